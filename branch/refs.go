@@ -247,3 +247,11 @@ func SetCurrent(b objectstore.Batch, refs objectstore.Refs, name Name) error {
 }
 
 func headRef(id ID) string { return refHead + id.String() }
+
+// CheckPolicy fails if a policy is neither automatic nor consistent.
+func CheckPolicy(policy string) error {
+	if policy != Automatic.String() && policy != Consistent.String() {
+		return fault.New("AG0102", "automatic runs the source's transactions again; consistent merges rows by cell", "%q is not a merge policy: write automatic or consistent", policy)
+	}
+	return nil
+}

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -170,4 +171,33 @@ func CheckEngineIn(states map[objectstore.Hash]dd.State, b branch.Header) error 
 		return nil
 	}
 	return CheckEngine(state, b)
+}
+
+// Used tells whether an account has made a call with Call.AnyAction and this idempotency key on a branch (empty: the
+// current one).
+func (l *Ledger) Used(branch string, account objectstore.Account, key string) (bool, error) {
+	rec, err := l.Record(branch)
+	if err != nil {
+		return false, err
+	}
+	state, err := l.HeadState(rec.ID)
+	if err != nil {
+		return false, err
+	}
+	salt, err := sqlcontract.IdempotencySalt(l.ID(), "", "", "", key)
+	if err != nil {
+		return false, err
+	}
+	_, status, err := sqlcontract.SeenIn(prolly.Load(l.Nodes(), state).Get, sqlcontract.KeyedOnce(account, salt))
+	return status != 0, err
+}
+
+// Reshape gives the source of a contract after CREATE, ALTER or DROP; see sqlcontract.Engine.Reshape.
+// Deploy puts it in force.
+func (l *Ledger) Reshape(branch, sql string) (contract, source string, err error) {
+	state, err := l.StateOf(branch)
+	if err != nil {
+		return "", "", err
+	}
+	return l.Engine().Reshape(state, sql)
 }

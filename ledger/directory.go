@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -392,4 +393,25 @@ func (r *Ledger) Called(account objectstore.Account) string {
 		return name
 	}
 	return string(account)
+}
+
+// KeysOf returns the keys with which the account of an identity signs now, as public lines, and how
+// many of them must sign. changes is the number of times that the keys were changed.
+func (l *Ledger) KeysOf(i dd.Identity) (threshold int, lines []string, changes uint64, err error) {
+	s, err := l.DD().Head()
+	if err != nil {
+		return 0, nil, 0, err
+	}
+	d, changes, err := dd.PresentKeys(s, i)
+	if err != nil {
+		return 0, nil, 0, err
+	}
+	for _, k := range d.Keys() {
+		line, err := sign.MarshalPublicKey(k, "")
+		if err != nil {
+			return 0, nil, 0, err
+		}
+		lines = append(lines, line)
+	}
+	return d.Threshold(), lines, changes, nil
 }

@@ -60,3 +60,33 @@ func (r *Ledger) known(ask func(id objectstore.Hash) ([]objectstore.Hash, error)
 		return nil, fault.New(branch.ShallowCode, "To get the older blocks, too: aergo fetch --unshallow", "this copy has only the headers of older blocks, which may say what became of %s", id.Short())
 	}
 }
+
+// Shallow says what a shallow copy lacks of the current branch.
+type Shallow struct {
+	Newest   uint64 // number of the newest block of which only the header is here
+	Contract string // only the rows of this contract are here; empty: all rows, or none
+	NoState  bool   // no rows are here
+}
+
+// Shallow tells what this copy lacks of the current branch, or returns nil.
+func (l *Ledger) Shallow() (*Shallow, error) {
+	id, err := l.Resolve("")
+	if err != nil {
+		return nil, err
+	}
+	head, err := l.History().Read(id)
+	if err != nil {
+		return nil, err
+	}
+	b, some, err := l.Since(head)
+	if err != nil || !some {
+		return nil, err
+	}
+	s := &Shallow{Newest: uint64(b.Number)}
+	if b.ID == id {
+		var received bool
+		s.Contract, received, err = l.States().HasReceived(id)
+		s.NoState = !received
+	}
+	return s, err
+}

@@ -15,7 +15,7 @@ func TestOneKeyForAllActions(t *testing.T) {
 	}
 	used := func(key string, want bool) {
 		t.Helper()
-		if got, err := l.Used("", account, key); got != want || err != nil {
+		if got, err := l.Ledger().Used("", account, key); got != want || err != nil {
 			t.Errorf("%s is used: %v, %v", key, got, err)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -48,7 +49,7 @@ func (r *Repository) mayProduce(state dd.State, account objectstore.Account, rec
 	if err := r.ledger.MayProduce(state, account, rec); err != nil {
 		return err
 	}
-	if together, err := r.shared(rec.ID); err != nil {
+	if together, err := council.Shared(r.ledger, rec.ID); err != nil {
 		return err
 	} else if together { // the directory names one producer, and they have yet to make the block that hands the branch over
 		return ledger.NotAlone(rec)

@@ -146,21 +146,7 @@ func (r *Repository) sits(id branch.ID) (bool, error) {
 	if seat == nil {
 		return false, nil
 	}
-	return r.shared(id)
-}
-
-// shared tells whether several producers make the next block of a branch.
-func (r *Repository) shared(id branch.ID) (bool, error) {
-	head, err := branch.Head(r.ledger.Store(), id)
-	if err != nil {
-		return false, err
-	}
-	b, err := r.ledger.History().Read(head)
-	if err != nil {
-		return false, err
-	}
-	_, ok, err := council.Next(r.ledger, id, b)
-	return ok, err
+	return council.Shared(r.ledger, id)
 }
 
 // mayBegin refuses a block of a single producer after a block where several may still make their first one.

@@ -373,7 +373,7 @@ func (r *Repository) agreedMerge(ctx context.Context, q request.Request, a Answe
 	if together, err := r.sits(st.Merging().Branch); err != nil || !together {
 		return a, err
 	}
-	if _, missing, err := r.Approved(st.Branch, st.Merging().Source, st.Account); err != nil || missing > 0 {
+	if _, missing, err := request.Approved(r.ledger, st.Branch, st.Merging().Source, st.Account); err != nil || missing > 0 {
 		return a, err
 	}
 	since, err := branch.Head(r.ledger.Store(), st.Merging().Branch)

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // works makes a branch on one machine, with a sale of each number of pieces.
@@ -92,7 +93,7 @@ func TestApprovalsReachAllProducers(t *testing.T) {
 		}
 	}
 	until(t, "the approval reaches acme", func() bool {
-		by, missing, err := acme.Approved("main", acme.head("eu").Head, s.Ledger().Owner())
+		by, missing, err := request.Approved(acme.Ledger(), "main", acme.head("eu").Head, s.Ledger().Owner())
 		return err == nil && len(by) == 2 && missing == 0
 	})
 	if err := merge(); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // A private branch: bob goes on from alice's ledger, and gives a call back.
@@ -42,7 +43,7 @@ func ExampleInitPrivate() {
 	fmt.Println("executed again:", did.Executed, "blocks:", did.Verification.Blocks)
 	res, err := mine.Call(ctx, bob, repo.Call{Contract: "shop", Action: "sell", Args: map[string]any{"sku": "tea", "n": int64(2)}})
 	check(err)
-	given, err := mine.Give(bob, "", []string{res.Transaction.String()})
+	given, err := request.Give(mine.Ledger(), bob, "", []string{res.Transaction.String()})
 	check(err)
 
 	shopLedger, err = repo.Open(shopDir, repo.Options{})

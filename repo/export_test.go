@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -277,7 +278,7 @@ func (r *Repository) Tag(ctx context.Context, key crypto.Signer, name, rev, mess
 
 // Approvals lists the stored approvals of source (a revision) for a branch (empty: the current one)
 // that count now, sorted by account.
-func (r *Repository) Approvals(source, into string) ([]Approval, error) {
+func (r *Repository) Approvals(source, into string) ([]request.KeptApproval, error) {
 	block, err := r.ledger.Resolve(source)
 	if err != nil {
 		return nil, err
@@ -294,9 +295,9 @@ func (r *Repository) Approvals(source, into string) ([]Approval, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := make([]Approval, len(kept))
+	list := make([]request.KeptApproval, len(kept))
 	for i, a := range kept {
-		if list[i], err = approvalOf(state, a); err != nil {
+		if list[i], err = request.DescribeApproval(state, a); err != nil {
 			return nil, err
 		}
 	}

@@ -5,36 +5,9 @@ import (
 	"crypto"
 	"errors"
 
-	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
-
-// IsFinal reports whether several producers have agreed on a block for ever.
-func IsFinal(l *ledger.Ledger, block objectstore.Hash) (bool, error) {
-	list, err := l.Branches()
-	for _, b := range list {
-		if final, err := council.Final(l, b.ID, block); err != nil || final {
-			return final, err
-		}
-	}
-	return false, err
-}
-
-// Finalizes returns an error if no block of a branch (empty: the current one) will ever be final.
-func (r *Repository) Finalizes(name string) error {
-	rec, err := r.ledger.Record(name)
-	if err != nil {
-		return err
-	}
-	if together, err := r.shared(rec.ID); err != nil || together {
-		return err
-	}
-	return fault.New("AG0111", "Do without: the answer comes when the block is on his disk. To make blocks final, let several producers agree: aergo branch protect "+string(rec.Name)+" --producers A,B,C,D",
-		"one producer makes the blocks of %s and could replace them, so none is ever final", rec.Name)
-}
 
 // CallFinal is CallAhead, then Push, and returns the answer on which the producers have agreed. If the call lacks signatures, it only
 // waits here, as after CallAhead.

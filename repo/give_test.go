@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -54,7 +55,7 @@ func TestGivenBack(t *testing.T) {
 	more := p.call("", "shop", "sell", args{"sku": "tea", "n": int64(1)})
 
 	// Bob is not the producer: he signs, alice submits.
-	txs, err := p.Give(p.key, "", []string{sell.Transaction.String(), more.Transaction.String()[:12]})
+	txs, err := request.Give(p.Ledger(), p.key, "", []string{sell.Transaction.String(), more.Transaction.String()[:12]})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +75,7 @@ func TestGivenBack(t *testing.T) {
 	p.verify()
 
 	// Twice counts once.
-	again, err := p.Give(p.key, "main", []string{sell.Transaction.String()})
+	again, err := request.Give(p.Ledger(), p.key, "main", []string{sell.Transaction.String()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,14 +105,14 @@ func TestGivenBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	for what, id := range map[string]objectstore.Hash{"scratch": scratch.Transaction, "failed": failed.Transaction, "carol's": signed.ID(), "the origin's own": block1.Calls[0].Transaction} {
-		if _, err := p.Give(p.key, "", []string{id.String()}); code(err) != "AG0546" {
+		if _, err := request.Give(p.Ledger(), p.key, "", []string{id.String()}); code(err) != "AG0546" {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	if _, err := s.Give(s.key, "", []string{block1.Calls[0].Transaction.String()}); code(err) != "AG0546" {
+	if _, err := request.Give(s.Ledger(), s.key, "", []string{block1.Calls[0].Transaction.String()}); code(err) != "AG0546" {
 		t.Errorf("a ledger without origin gives: %v", err)
 	}
-	if _, err := p.Give(p.key, "no-such", []string{sell.Transaction.String()}); code(err) != "AG0202" {
+	if _, err := request.Give(p.Ledger(), p.key, "no-such", []string{sell.Transaction.String()}); code(err) != "AG0202" {
 		t.Errorf("to no branch: %v", err)
 	}
 

@@ -2,11 +2,11 @@ package repo
 
 import "time"
 
-// DefaultBlockSize is the number of transactions that a Writer puts into one block. MaxBlockSize is
-// its maximum, because a block must fit one synced batch and one list object.
+// DefaultBlockSize is the number of transactions that a Writer puts into one block.
 const DefaultBlockSize = 1000
 
-const MaxBlockSize = 20_000
+// maxBlockSize is the most that a Writer takes, because a block must fit one synced batch and one list object.
+const maxBlockSize = 20_000
 
 // maxWaiting is how many calls can wait for the blocks of a branch. One account can have half of
 // them.

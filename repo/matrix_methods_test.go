@@ -155,10 +155,10 @@ var methods = []method{
 
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
-	"it reads what is here, and who reads the folder asks nobody": `Elsewhere File Files FilesBelow Names Folder OpenFile Finalizes PutCall Used Ahead Waiting AccountOfLine Approvals Approved Arguments Begin CallReadOnly Carried Close Dir GitDir Inspect KeysOf Ledger
-		Observe OnErase Outdated Plan Preview Query Reshape Shallow Status Together Typed Unsettled Verify TryDeploy Watch With WithPromises`,
+	"it reads what is here, and who reads the folder asks nobody": `Elsewhere File Files FilesBelow Names Folder OpenFile PutCall Ahead Waiting Approvals Begin CallReadOnly Carried Close Dir GitDir Inspect Ledger
+		Observe OnErase Outdated Plan Preview Query Status Together Typed Verify TryDeploy Watch With WithPromises`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `Sit`,
-	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Give Push`,
+	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push`,
 	"it changes what only this repository has: names, an open merge, what is kept of files": `AbortMerge Collect DeleteBranch Drop
 		RenameBranch Switch Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep NoteFile TakeDirectory`,

@@ -64,6 +64,11 @@ var questions = []question{
 		var list []ledger.Update
 		return &list, l.Updates(ctx, x.branch, objectstore.Hash{}, func(u ledger.Update) error { list = append(list, u); return nil })
 	}},
+	{"Used", func(l *ledger.Ledger, x asked) (any, error) { return l.Used(x.branch, accountOf("alice"), "order 7") }},
+	{"Reshape", func(l *ledger.Ledger, x asked) (any, error) {
+		_, source, err := l.Reshape(x.branch, "CREATE TABLE bank.note (id INTEGER PRIMARY KEY)")
+		return source, err
+	}},
 	{"Names", func(l *ledger.Ledger, x asked) (any, error) { return l.Names() }},
 	{"Block", func(l *ledger.Ledger, x asked) (any, error) { return l.Block(x.block.String()) }},
 	{"Transaction", func(l *ledger.Ledger, x asked) (any, error) { return l.Transaction(x.tx.String()) }},
@@ -166,8 +171,8 @@ var unasked = map[string]string{
 	"they are the tools of the packages that judge and write a ledger": `FileBlocks Files FilesIn FilesOf WantedFiles Store States Now Nodes History DD Engine Verifier Parts PartOf PastOf Load LoadAt Forget Index DistrustIndex`,
 	"they take what the caller has read": `Bodies RecentBodies Changes ContractStates Entry Describe BranchByID DiffTable DiffWith HeadState ContractState TreeOf TreeIn Nearest Judged Ran Since Partial MergeInput Overwritten OverwrittenAgain OverwrittenIn OverwrittenByCell TakenBack Held PastFor
 		Pins Speaker Remains Counts MayContinue MayMerge Within Stands Later Behind DirectoryBranches StateFor OtherLine`,
-	"they tell what an account may do, which they are given": `MayProduce MayWrite MayRun CheckRead ExportDirectory AccountFor`,
-	"they tell nothing that the ledger id and main do not":   `ID Owner ErasedIDs Origins Current CurrentName Period Free Called For`,
+	"they tell what an account may do, which they are given": `MayProduce MayWrite MayRun CheckRead ExportDirectory AccountFor KeysOf`,
+	"they tell nothing that the ledger id and main do not":   `ID Owner ErasedIDs Origins Current CurrentName Shallow Period Free Called For`,
 }
 
 func logOf(l *ledger.Ledger, rev string) (any, error) {

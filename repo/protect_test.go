@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // guardedTown is a shop with a protected main; bob and carol write on it, rita
@@ -60,7 +61,7 @@ func TestMergesNeedApprovals(t *testing.T) {
 	_, err := s.CherryPick(ctx, s.key, "dev", repo.PickOptions{})
 	s.wants("AG0552", err)
 
-	approve := func(who, source, into string) repo.Approval {
+	approve := func(who, source, into string) request.KeptApproval {
 		t.Helper()
 		a, err := s.approve(who, source, into)
 		if err != nil {

@@ -85,7 +85,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash) (proof.H
 	} else if b.Together(rec.ID) {
 		word.Certificate, err = council.Above(r.ledger, rec.ID, at)
 		return word, err
-	} else if together, err := r.shared(rec.ID); err != nil {
+	} else if together, err := council.Shared(r.ledger, rec.ID); err != nil {
 		return word, err
 	} else if together && key != nil {
 		return word, fault.New("AG0502", "Make the proof after their first block.", "several producers make the next block of %s, and have signed none yet", rec.Name)

@@ -381,7 +381,7 @@ func (r *Repository) believe(st request.Status, v sync.Verdict, e *effects) (a A
 			if err != nil {
 				return a, false, err
 			}
-			given, err := approvalOf(state, st.Approval())
+			given, err := request.DescribeApproval(state, st.Approval())
 			if err != nil {
 				return a, false, err
 			}

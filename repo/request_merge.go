@@ -197,7 +197,7 @@ func (r *Repository) mergesAlone(by signer, st request.Status) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	_, missing, err := r.Approved(st.Branch, st.Merging().Source, st.Account)
+	_, missing, err := request.Approved(r.ledger, st.Branch, st.Merging().Source, st.Account)
 	return missing == 0, err
 }
 

@@ -202,7 +202,7 @@ func TestServerMerges(t *testing.T) {
 	if head() != before {
 		t.Error("bob has approved what he asks for")
 	}
-	if by, missing, err := s.Approved("", mustBlock(s, "eu").ID, accountOf("bob")); err != nil || len(by) != 1 || missing != 1 {
+	if by, missing, err := request.Approved(s.Ledger(), "", mustBlock(s, "eu").ID, accountOf("bob")); err != nil || len(by) != 1 || missing != 1 {
 		t.Errorf("%v, %d missing: %v", by, missing, err)
 	}
 	asks("carol", repo.Approve{Source: "eu"})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/consensus"
+	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -82,7 +83,7 @@ func (r *Repository) votesOn(b objectstore.Batch, id branch.ID) error {
 	var m memory
 	was, err := r.ledger.Store().Ref(refVote + id.String())
 	if errors.Is(err, objectstore.ErrNotFound) {
-		if together, err := r.shared(id); err != nil || !together {
+		if together, err := council.Shared(r.ledger, id); err != nil || !together {
 			return nil //nolint:nilerr // perhaps the directory is what has to be restored
 		}
 	} else if err = errors.Join(err, wire.UnmarshalLimit(was, &m, objectstore.MaxRef)); err != nil {

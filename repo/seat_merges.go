@@ -128,8 +128,8 @@ func (s *seat) hearMerge(from objectstore.Account, data []byte) error {
 		return err
 	}
 	known := errors.New("it is here")
-	err = s.r.ledger.Store().Refs(refApproval+s.rec.ID.String()+"/", func(name string, data []byte) error {
-		if name == approvalRef(s.rec.ID, a.Approval.Source, a.Approval.Account) {
+	err = s.r.ledger.Store().Refs(request.ApprovalsRef(s.rec.ID), func(name string, data []byte) error {
+		if name == request.ApprovalRef(s.rec.ID, a.Approval.Source, a.Approval.Account) {
 			return known
 		}
 		if was, err := dd.DecodeApproval(data); err == nil && was.Approval.Account == a.Approval.Account && was.Approval.Created+dd.MaxOperationLife > s.r.ledger.Now().UnixMilli() {
@@ -191,7 +191,7 @@ func (s *seat) mayMerge() (ready []request.Status, lacks []objectstore.Hash, err
 			continue
 		}
 		if len(st.Merging().Picks) == 0 {
-			if _, missing, err := s.r.Approved(st.Branch, st.Merging().Source, st.Account); err != nil {
+			if _, missing, err := request.Approved(s.r.ledger, st.Branch, st.Merging().Source, st.Account); err != nil {
 				return nil, nil, err
 			} else if missing > 0 {
 				continue
@@ -255,7 +255,7 @@ func (s *seat) lookAtMerges(ctx context.Context) (tell []request.Request, err er
 	for _, st := range own {
 		tell = append(tell, st.Request)
 	}
-	return tell, l.Store().Refs(refApproval+s.rec.ID.String()+"/", func(_ string, data []byte) error {
+	return tell, l.Store().Refs(request.ApprovalsRef(s.rec.ID), func(_ string, data []byte) error {
 		a, err := dd.DecodeApproval(data)
 		if err != nil {
 			return nil //nolint:nilerr // made by another version, so it does not count
@@ -486,5 +486,5 @@ func (s *seat) settleMerge(b objectstore.Batch, block branch.Block) error {
 	if err := request.Drop(l, b, id); err != nil || rec.Kind == branch.Picked {
 		return err
 	}
-	return l.Store().Refs(approvalRef(s.rec.ID, rec.Source, ""), func(name string, data []byte) error { return b.SetRef(name, data, nil) })
+	return l.Store().Refs(request.ApprovalRef(s.rec.ID, rec.Source, ""), func(name string, data []byte) error { return b.SetRef(name, data, nil) })
 }

@@ -24,36 +24,6 @@ import (
 // StateOnly is the FetchOptions.Depth of a copy that gets the state of each head and no lists.
 const StateOnly = -1
 
-// Shallow says what a shallow copy lacks of the current branch.
-type Shallow struct {
-	Newest   uint64 // number of the newest block of which only the header is here
-	Contract string // only the rows of this contract are here; empty: all rows, or none
-	NoState  bool   // no rows are here
-}
-
-// Shallow tells what this copy lacks of the current branch, or returns nil.
-func (r *Repository) Shallow() (*Shallow, error) {
-	id, err := r.ledger.Resolve("")
-	if err != nil {
-		return nil, err
-	}
-	head, err := r.ledger.History().Read(id)
-	if err != nil {
-		return nil, err
-	}
-	b, some, err := r.ledger.Since(head)
-	if err != nil || !some {
-		return nil, err
-	}
-	s := &Shallow{Newest: uint64(b.Number)}
-	if b.ID == id {
-		var received bool
-		s.Contract, received, err = r.ledger.States().HasReceived(id)
-		s.NoState = !received
-	}
-	return s, err
-}
-
 // refReceiving, with the id of a branch, notes the state of which a part has come.
 const refReceiving = "receiving/"
 

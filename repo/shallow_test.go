@@ -94,7 +94,7 @@ func TestShallowCopy(t *testing.T) {
 		if _, err := c.Fetch(ctx, from, f); err != nil {
 			t.Fatal(err)
 		}
-		if lacks, err := c.Shallow(); err != nil || lacks != nil {
+		if lacks, err := c.Ledger().Shallow(); err != nil || lacks != nil {
 			t.Errorf("it still lacks %+v, %v", lacks, err)
 		}
 		same(c)

@@ -23,6 +23,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -149,14 +150,14 @@ func (s *story) query(rev, sql string) string {
 }
 
 // approve has somebody approve a source for a branch.
-func (s *story) approve(who, source, into string) (repo.Approval, error) {
+func (s *story) approve(who, source, into string) (request.KeptApproval, error) {
 	p, err := s.Ask(ctx, keyOf(who), repo.Approve{Source: source, Into: into}, "")
 	if err != nil {
-		return repo.Approval{}, err
+		return request.KeptApproval{}, err
 	}
 	answers, err := s.Repository.Run(ctx, nil, p.Request)
 	if err != nil || answers[0].Err != nil {
-		return repo.Approval{}, errors.Join(err, answers[0].Err)
+		return request.KeptApproval{}, errors.Join(err, answers[0].Err)
 	}
 	return *answers[0].Approval, nil
 }

@@ -40,7 +40,7 @@ func (r *Repository) Typed(ctx context.Context, branch, sql string, args ...any)
 // UPDATE, DELETE and CALL run as Typed says. CREATE, ALTER and DROP deploy the contract as they change it.
 func (r *Repository) Exec(ctx context.Context, key crypto.Signer, branch, sql string, args ...any) (Result, error) {
 	if sqlcontract.Reshapes(sql) {
-		contract, source, err := r.Reshape(branch, sql)
+		contract, source, err := r.ledger.Reshape(branch, sql)
 		if err != nil || contract == "" {
 			return Result{}, err
 		}
@@ -213,14 +213,4 @@ func (t *Transaction) Commit(ctx context.Context, r *Repository, key crypto.Sign
 		return Result{}, err
 	}
 	return r.Call(ctx, key, call)
-}
-
-// Reshape gives the source of a contract after CREATE, ALTER or DROP; see sqlcontract.Engine.Reshape.
-// Deploy puts it in force.
-func (r *Repository) Reshape(branch, sql string) (contract, source string, err error) {
-	state, err := r.ledger.StateOf(branch)
-	if err != nil {
-		return "", "", err
-	}
-	return r.ledger.Engine().Reshape(state, sql)
 }

@@ -20,13 +20,13 @@ func (r *Repository) called(ctx context.Context, c *sqlcontract.CallStatement, b
 	if action == nil {
 		return Call{}, fault.New("AG0222", "aergo contract show "+c.Contract+" lists its actions.", "contract %s has no action %s", c.Contract, c.Action)
 	}
-	args, err := r.Arguments(ctx, c, branch, action, params...)
+	args, err := r.arguments(ctx, c, branch, action, params...)
 	return Call{Contract: c.Contract, Action: c.Action, Args: args, Branch: branch}, err
 }
 
-// Arguments computes the arguments of a CALL statement for its action. The expressions can read the tables of a
+// arguments computes the arguments of a CALL statement for its action. The expressions can read the tables of a
 // revision. params are as in Query.
-func (r *Repository) Arguments(ctx context.Context, c *sqlcontract.CallStatement, rev string, action *sqlcontract.Action, params ...any) (args map[string]any, err error) {
+func (r *Repository) arguments(ctx context.Context, c *sqlcontract.CallStatement, rev string, action *sqlcontract.Action, params ...any) (args map[string]any, err error) {
 	form := callForm(c, action)
 	args = map[string]any{}
 	for i, name := range c.Names {

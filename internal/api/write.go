@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/preview"
 	"github.com/aergo-git/aergo-git/internal/record"
@@ -240,7 +241,7 @@ func (c *call) finalize(list []request.Request) error {
 		if err != nil || q.Kind == request.Change {
 			continue // submit says what is wrong
 		}
-		if err := c.sees.Finalizes(st.Branch); err != nil {
+		if err := council.Finalizes(c.sees.Ledger(), st.Branch); err != nil {
 			return err
 		}
 	}

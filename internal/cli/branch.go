@@ -8,6 +8,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/record"
@@ -213,7 +214,7 @@ func (a *app) renameBranch(r *repo.Repository, old, name string) error {
 
 func (a *app) branchPolicy(c *ucli.Context) error {
 	name, policy := c.Args().Get(0), c.Args().Get(1)
-	if err := repo.CheckPolicy(policy); err != nil {
+	if err := branch.CheckPolicy(policy); err != nil {
 		return err
 	}
 	r, key, err := a.openSigning()
@@ -266,7 +267,7 @@ func (a *app) createBranch(r *repo.Repository, c *ucli.Context, args []string) (
 		start = args[1]
 	}
 	if c.IsSet("merge") {
-		if err := repo.CheckPolicy(policy); err != nil {
+		if err := branch.CheckPolicy(policy); err != nil {
 			return ledger.Branch{}, err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/keys"
@@ -98,7 +99,7 @@ func (a *app) call(c *ucli.Context) error {
 		return a.ask(r, call)
 	}
 	if c.Bool("final") {
-		if err := r.Finalizes(branch); err != nil {
+		if err := council.Finalizes(r.Ledger(), branch); err != nil {
 			return err
 		}
 	}

@@ -198,7 +198,7 @@ func (a *app) clone(c *ucli.Context) error {
 
 // sayShallow says what a shallow copy lacks.
 func (a *app) sayShallow() error {
-	s, err := a.repo.Shallow()
+	s, err := a.repo.Ledger().Shallow()
 	if err == nil && s != nil {
 		a.say("  %s: aergo fetch --unshallow", shallowText(s))
 	}
@@ -206,7 +206,7 @@ func (a *app) sayShallow() error {
 }
 
 // shallowText says in one sentence what is missing in a shallow copy, and how to get it follows.
-func shallowText(s *repo.Shallow) string {
+func shallowText(s *ledger.Shallow) string {
 	text := fmt.Sprintf("Of block #%d and all before it, only the headers are here", s.Newest)
 	switch {
 	case s.Contract != "":

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // initPrivate makes a private branch of the ledger that --origin names.
@@ -138,7 +139,7 @@ func (a *app) give(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	txs, err := r.Give(key, c.String("branch"), c.Args().Slice())
+	txs, err := request.Give(r.Ledger(), key, c.String("branch"), c.Args().Slice())
 	if err != nil {
 		return err
 	}

@@ -74,7 +74,7 @@ func (a *app) descriptorOf(c *ucli.Context, r *repo.Repository, given string) ([
 		line, err := a.publicLine(key)
 		if fault.Is(err, "AG0221") {
 			if i, ok, e := r.Ledger().Identity(key); e == nil && ok {
-				if _, known, _, e := r.KeysOf(i); e == nil && len(known) == 1 {
+				if _, known, _, e := r.Ledger().KeysOf(i); e == nil && len(known) == 1 {
 					line, err = known[0], nil
 				}
 			}
@@ -148,7 +148,7 @@ func (a *app) identityList(c *ucli.Context, r *repo.Repository) error {
 }
 
 func (a *app) identityDocument(r *repo.Repository, i dd.Identity) error {
-	threshold, lines, changes, err := r.KeysOf(i)
+	threshold, lines, changes, err := r.Ledger().KeysOf(i)
 	if err != nil {
 		return err
 	}
@@ -171,7 +171,7 @@ func (a *app) identityShow(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	threshold, keys, changes, err := r.KeysOf(i)
+	threshold, keys, changes, err := r.Ledger().KeysOf(i)
 	if err != nil {
 		return err
 	}
@@ -256,7 +256,7 @@ func (a *app) nameOf(account objectstore.Account) (string, bool) {
 		switch {
 		case k.Account == account && mine == "":
 			mine = k.Name
-		case k.Account != account && k.Name == n && a.repo.AccountOfLine(k.Line) != account:
+		case k.Account != account && k.Name == n && a.accountOfLine(k.Line) != account:
 			n = ""
 		}
 	}

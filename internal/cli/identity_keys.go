@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // change changes the directory. After aergo request, or if others must sign too, it stores a
@@ -87,7 +88,7 @@ func (a *app) identityNewKeys(add bool) ucli.ActionFunc {
 		if a.json {
 			return a.identityDocument(r, i)
 		}
-		threshold, lines, _, err := r.KeysOf(i)
+		threshold, lines, _, err := r.Ledger().KeysOf(i)
 		if err != nil {
 			return err
 		}
@@ -102,16 +103,20 @@ func (a *app) identityNewKeys(add bool) ucli.ActionFunc {
 // tellUnsettled lists calls and approvals that would become invalid if the keys of an account
 // change. waits is true if there are any.
 func (a *app) tellUnsettled(r *repo.Repository, i dd.Identity) (waits bool, err error) {
-	u, err := r.Unsettled(i.Account)
-	if err != nil || len(u.Branches)+len(u.Approvals) == 0 {
+	branches, err := change.Unmerged(r.Ledger(), i.Account)
+	if err != nil {
+		return false, err
+	}
+	approvals, err := request.ApprovalsBy(r.Ledger(), i.Account)
+	if err != nil || len(branches)+len(approvals) == 0 {
 		return false, err
 	}
 	who := clean(i.Name)
-	if n := len(u.Branches); n > 0 {
-		a.note("Calls of %s on %s are not merged into main yet. A later merge will exclude them, because these keys are no longer valid then (AG0506).", who, some(u.Branches))
+	if n := len(branches); n > 0 {
+		a.note("Calls of %s on %s are not merged into main yet. A later merge will exclude them, because these keys are no longer valid then (AG0506).", who, some(branches))
 	}
-	if n := len(u.Approvals); n > 0 {
-		blocks := each(u.Approvals, func(p repo.Approval) string { return p.Source.Short() + " into " + clean(p.Branch) })
+	if n := len(approvals); n > 0 {
+		blocks := each(approvals, func(p request.KeptApproval) string { return p.Source.Short() + " into " + clean(p.Branch) })
 		a.note("The merges that %s approved are not made yet: %s. These approvals will no longer be valid.", who, some(blocks))
 	}
 	return true, nil

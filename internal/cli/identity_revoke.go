@@ -83,7 +83,7 @@ func (a *app) identityRevoke(c *ucli.Context, r *repo.Repository) error {
 	if err := a.changeAndTell(r, change); err != nil || a.json || !mine || w.Instead == "" {
 		return err
 	}
-	if _, lines, _, err := r.KeysOf(i); err != nil || !slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(w.Instead, l) }) {
+	if _, lines, _, err := r.Ledger().KeysOf(i); err != nil || !slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(w.Instead, l) }) {
 		return err // the revocation still waits for other admins
 	}
 	return a.useKey(r, c.String("replace"))

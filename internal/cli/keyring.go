@@ -292,7 +292,7 @@ func (a *app) account() objectstore.Account {
 		return ""
 	}
 	if a.repo != nil { // the key may have been added to an older account
-		if account := a.repo.AccountOfLine(k.Line); account != "" {
+		if account := a.accountOfLine(k.Line); account != "" {
 			return account
 		}
 	}
@@ -318,4 +318,18 @@ func (a *app) makeKey(name string, passphrase []byte) (publicKey, error) {
 		return publicKey{}, fmt.Errorf("writing the public key %s.pub: %w", path, err)
 	}
 	return publicKey{name, path, keys.Account(key), line}, nil
+}
+
+// accountOfLine returns the account for which a key signs in this ledger. line is the public line
+// of the key. If line is not a key, the result is "".
+func (a *app) accountOfLine(line string) objectstore.Account {
+	pub, _, err := sign.ParsePublicKey(line)
+	if err != nil {
+		return ""
+	}
+	account, err := a.repo.Ledger().AccountFor(keys.Public(pub))
+	if err != nil {
+		return ""
+	}
+	return account
 }

@@ -194,7 +194,7 @@ func (l *hookLedger) Done(h hook.Hook, id string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return l.Used(h.Branch, keys.Account(t.Key), hookKey(id, 0, 1))
+	return l.Ledger().Used(h.Branch, keys.Account(t.Key), hookKey(id, 0, 1))
 }
 
 // printedCall reads a line of a program. A field that nobody knows is an error, because it may be a misspelled one.

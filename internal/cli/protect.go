@@ -7,6 +7,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -87,7 +88,7 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 	}
 	if c.IsSet("merge") {
 		p.Policy = c.String("merge")
-		if err := repo.CheckPolicy(p.Policy); err != nil {
+		if err := branch.CheckPolicy(p.Policy); err != nil {
 			return err
 		}
 	}

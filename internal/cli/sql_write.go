@@ -136,7 +136,7 @@ func (s *sqlShell) shape(st statement) error {
 	if err != nil {
 		return err
 	}
-	contract, source, err := r.Reshape(s.branch, st.padded())
+	contract, source, err := r.Ledger().Reshape(s.branch, st.padded())
 	if err != nil {
 		return err
 	}
@@ -158,10 +158,11 @@ func (s *sqlShell) call(c *sqlcontract.CallStatement) error {
 	if err != nil {
 		return err
 	}
-	call := repo.Call{Contract: c.Contract, Action: action.Name, Branch: s.branch}
-	if call.Args, err = s.a.ahead(r, s.rev()).Arguments(s.a.ctx, c, s.rev(), action); err != nil {
+	call, err := s.a.ahead(r, s.rev()).Typed(s.a.ctx, s.rev(), c.Text)
+	if err != nil {
 		return err
 	}
+	call.Branch = s.branch
 	if action.ReadOnly {
 		return s.a.callReadOnly(r, s.rev(), call)
 	}

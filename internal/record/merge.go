@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // Merge is a merge, a cherry-pick or the preview of one.
@@ -260,7 +261,7 @@ type Approval struct {
 	Created string `json:"created"`
 }
 
-func ApprovalOf(p repo.Approval) Approval {
+func ApprovalOf(p request.KeptApproval) Approval {
 	return Approval{p.Branch, ID(p.Source), string(p.Account), Time(p.Created)}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // Compare is what a merge would bring.
@@ -50,7 +51,7 @@ func comparePage(v *visit) (page, error) {
 			return page{}, err
 		}
 	}
-	approved, missing, err := v.repo.Approved(into, p.Source, "")
+	approved, missing, err := request.Approved(v.repo.Ledger(), into, p.Source, "")
 	if err != nil {
 		return page{}, err
 	}

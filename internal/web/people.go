@@ -50,7 +50,7 @@ func (v *visit) Keys() (lines []string, err error) {
 	named, err := v.Identities()
 	for _, i := range named {
 		if i.Account == v.Account {
-			_, lines, _, err = v.repo.KeysOf(i)
+			_, lines, _, err = v.repo.Ledger().KeysOf(i)
 		}
 	}
 	return lines, err

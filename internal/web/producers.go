@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo"
 )
 
 // Producers says how several producers make the blocks of a branch.
@@ -66,5 +66,5 @@ func (v *visit) Final(block string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return repo.IsFinal(v.Ledger, id)
+	return council.FinalAnywhere(v.Ledger, id)
 }

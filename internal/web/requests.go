@@ -60,7 +60,7 @@ func (v *visit) waiting() ([]Waiting, error) {
 			w.From = branches[i].Name
 		}
 		if st.Kind == "merge" && st.Branch != "" {
-			by, missing, err := v.repo.Approved(st.Branch, source, st.Account)
+			by, missing, err := request.Approved(v.repo.Ledger(), st.Branch, source, st.Account)
 			if err != nil {
 				return nil, err
 			}

@@ -258,3 +258,28 @@ func keyEver(r *ledger.Ledger, i dd.Identity, key string) ([]byte, error) {
 	}
 	return nil, fault.New("AG0221", "aergo identity show "+i.Name+" shows the present keys, aergo dd log the earlier ones.", "%s has and had no key %s", i.Name, key)
 }
+
+// Unmerged returns the sorted names of the branches with transactions of an account that main does not have. If the
+// keys of the account change, a later merge excludes these transactions (AG0506).
+func Unmerged(r *ledger.Ledger, account objectstore.Account) (names []string, err error) {
+	main, err := branch.Lookup(r.Store(), branch.Main)
+	if err != nil {
+		return nil, err
+	}
+	branches, err := r.Branches()
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range branches {
+		if b.ID == main.ID {
+			continue
+		}
+		if signed, err := SignedBeside(r, main.ID, b.Head, account, false); err != nil {
+			return nil, err
+		} else if signed {
+			names = append(names, b.Name)
+		}
+	}
+	slices.Sort(names)
+	return names, nil
+}

@@ -1,13 +1,13 @@
-package repo
+package request
 
 import (
 	"crypto"
+	"crypto/rand"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -18,19 +18,19 @@ import (
 //
 // The account of the key must have signed the transactions, and they must have had an effect here.
 // If a transaction is given twice, it counts once in the origin, because its salt depends on it.
-func (r *Repository) Give(key crypto.Signer, branchName string, ids []string) ([]request.Request, error) {
-	if len(r.ledger.Parts()) < 2 {
+func Give(l *ledger.Ledger, key crypto.Signer, branchName string, ids []string) ([]Request, error) {
+	if len(l.Parts()) < 2 {
 		return nil, fault.New("AG0546", "To create a private branch: aergo init NAME --origin PATH", "this ledger has no origin, because it is not a private branch")
 	}
-	there, err := r.ledger.Parts()[1].Directory.Head()
+	there, err := l.Parts()[1].Directory.Head()
 	if err != nil {
 		return nil, err
 	}
-	own, err := r.ledger.AccountFor(key)
+	own, err := l.AccountFor(key)
 	if err != nil {
 		return nil, err
 	}
-	to, err := r.originBranch(there, branchName)
+	to, err := originBranch(l, there, branchName)
 	if err != nil {
 		return nil, err
 	}
@@ -38,13 +38,13 @@ func (r *Repository) Give(key crypto.Signer, branchName string, ids []string) ([
 	if err != nil {
 		return nil, err
 	}
-	given := make([]request.Request, len(ids))
+	given := make([]Request, len(ids))
 	taken := map[objectstore.Hash]bool{}
 	for i, prefix := range ids {
-		if err := r.ledger.CheckRead(own, objectstore.Hash{}); err != nil {
+		if err := l.CheckRead(own, objectstore.Hash{}); err != nil {
 			return nil, err
 		}
-		id, err := r.ledger.TransactionID(prefix)
+		id, err := l.TransactionID(prefix)
 		if err != nil {
 			return nil, err
 		}
@@ -52,31 +52,31 @@ func (r *Repository) Give(key crypto.Signer, branchName string, ids []string) ([
 			return nil, fault.New("AG0102", "", "transaction %s is listed twice", id.Short())
 		}
 		taken[id] = true
-		f, err := r.ledger.Find(id)
+		f, err := l.Find(id)
 		if err != nil {
 			return nil, err
 		}
-		if err := r.ledger.CheckRead(own, f.Block.ID); err != nil {
+		if err := l.CheckRead(own, f.Block.ID); err != nil {
 			return nil, err
 		}
-		if err := r.mayGive(f, account); err != nil {
+		if err := mayGive(l, f, account); err != nil {
 			return nil, err
 		}
-		t, err := r.giveOne(key, there, keys, f, to.ID)
+		t, err := giveOne(l, key, there, keys, f, to.ID)
 		if err != nil {
 			return nil, err
 		}
-		if given[i], err = request.Of(t); err != nil {
+		if given[i], err = Of(t); err != nil {
 			return nil, err
 		}
 	}
 	return given, nil
 }
 
-func (r *Repository) originBranch(head dd.State, name string) (dd.Branch, error) {
-	p := r.ledger.Parts()[1]
+func originBranch(l *ledger.Ledger, head dd.State, name string) (dd.Branch, error) {
+	p := l.Parts()[1]
 	if name == "" {
-		b, err := r.ledger.History().Read(p.Newest)
+		b, err := l.History().Read(p.Newest)
 		if err != nil {
 			return dd.Branch{}, err
 		}
@@ -93,12 +93,12 @@ func (r *Repository) originBranch(head dd.State, name string) (dd.Branch, error)
 }
 
 // mayGive returns an error that says why a transaction cannot be given to the origin, or nil.
-func (r *Repository) mayGive(f ledger.Found, account objectstore.Account) error {
+func mayGive(l *ledger.Ledger, f ledger.Found, account objectstore.Account) error {
 	no := func(next, what string, args ...any) error {
 		return fault.New("AG0546", next, "transaction %s cannot be given to the origin: "+what, append([]any{f.Id.Short()}, args...)...)
 	}
 	switch {
-	case f.Header.Ledger != r.ledger.ID():
+	case f.Header.Ledger != l.ID():
 		return no("", "it came from the origin")
 	case f.Header.Kind == sqlcontract.KindPatch:
 		return no("Send the calls that changed these rows.", "it is a patch, which fits only the rows of this branch")
@@ -116,16 +116,16 @@ func (r *Repository) mayGive(f ledger.Found, account objectstore.Account) error 
 
 // giveOne signs one transaction for the origin. It leaves out the preconditions, because their
 // hashes would reveal something about private rows.
-func (r *Repository) giveOne(key crypto.Signer, there dd.State, keys []byte, f ledger.Found, to objectstore.Hash) (sqlcontract.Transaction, error) {
-	origin := r.ledger.Parts()[1].Ledger
+func giveOne(l *ledger.Ledger, key crypto.Signer, there dd.State, keys []byte, f ledger.Found, to objectstore.Hash) (sqlcontract.Transaction, error) {
+	origin := l.Parts()[1].Ledger
 	salt, err := sqlcontract.IdempotencySalt(origin, f.Header.Contract, f.Header.Owner(), f.Header.Action, "given "+f.Id.String())
 	if err != nil {
 		return sqlcontract.Transaction{}, err
 	}
 	t, err := sqlcontract.NewVerifier(origin).Had(there.Had).Sign(sqlcontract.Request{
 		Kind: f.Header.Kind, Ledger: origin, Branch: to, Contract: f.Header.Contract, Action: f.Header.Action, Args: f.Args,
-		Account: f.Header.Account, Keys: keys, Salt: salt, Keyed: true, Created: r.ledger.Now(), GasLimit: f.Header.GasLimit, Provenance: f.Id,
+		Account: f.Header.Account, Keys: keys, Salt: salt, Keyed: true, Created: l.Now(), GasLimit: f.Header.GasLimit, Provenance: f.Id,
 		Owners: f.Header.Owners, Replaces: f.Header.Replaces, // no name changed its owner since the private branch began
-	}, key, r.random)
+	}, key, rand.Reader)
 	return t.Raw(), err
 }

@@ -1,0 +1,46 @@
+package council
+
+import (
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// FinalAnywhere reports whether several producers have agreed on a block for ever.
+func FinalAnywhere(l *ledger.Ledger, block objectstore.Hash) (bool, error) {
+	list, err := l.Branches()
+	for _, b := range list {
+		if final, err := Final(l, b.ID, block); err != nil || final {
+			return final, err
+		}
+	}
+	return false, err
+}
+
+// Finalizes returns an error if no block of a branch (empty: the current one) will ever be final.
+func Finalizes(l *ledger.Ledger, name string) error {
+	rec, err := l.Record(name)
+	if err != nil {
+		return err
+	}
+	if together, err := Shared(l, rec.ID); err != nil || together {
+		return err
+	}
+	return fault.New("AG0111", "Do without: the answer comes when the block is on his disk. To make blocks final, let several producers agree: aergo branch protect "+string(rec.Name)+" --producers A,B,C,D",
+		"one producer makes the blocks of %s and could replace them, so none is ever final", rec.Name)
+}
+
+// Shared tells whether several producers make the next block of a branch.
+func Shared(l *ledger.Ledger, id branch.ID) (bool, error) {
+	head, err := branch.Head(l.Store(), id)
+	if err != nil {
+		return false, err
+	}
+	b, err := l.History().Read(head)
+	if err != nil {
+		return false, err
+	}
+	_, ok, err := Next(l, id, b)
+	return ok, err
+}

@@ -1,0 +1,148 @@
+package request
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// KeptApproval is the statement of an account that a block may be merged into a branch.
+type KeptApproval struct {
+	Branch  string // name of the target branch
+	Source  objectstore.Hash
+	Account objectstore.Account
+	Created time.Time
+}
+
+// approvalPrefix + branch id in hex + "/" + source in hex + "/" + account =>
+// dd.SignedApproval
+const approvalPrefix = "approval/"
+
+// ApprovalsRef is how the names of the refs with the approvals for a branch begin.
+func ApprovalsRef(id branch.ID) string { return approvalPrefix + id.String() + "/" }
+
+// ApprovalRef names the ref with the approval of an account. Without an account, it is how the names for a source begin.
+func ApprovalRef(id branch.ID, source objectstore.Hash, account objectstore.Account) string {
+	return ApprovalsRef(id) + source.String() + "/" + string(account)
+}
+
+// DescribeApproval says what an approval states. It does not verify the approval.
+func DescribeApproval(state dd.State, a dd.SignedApproval) (KeptApproval, error) {
+	known, _, err := state.Branch(a.Approval.Branch)
+	return KeptApproval{Branch: known.Name, Source: a.Approval.Source, Account: a.Approval.Account, Created: time.UnixMilli(a.Approval.Created).UTC()}, err
+}
+
+// validApprovals returns the stored approvals of a source for a branch that are valid at a state of
+// the directory, sorted by account. It skips invalid approvals, for example of an account that lost
+// its role.
+func validApprovals(l *ledger.Ledger, state dd.State, id branch.ID, source objectstore.Hash) ([]dd.SignedApproval, error) {
+	var list []dd.SignedApproval
+	err := l.Store().Refs(ApprovalRef(id, source, ""), func(_ string, data []byte) error {
+		a, err := dd.DecodeApproval(data)
+		if err != nil || a.Approval.Branch != id || a.Approval.Source != source {
+			return nil //nolint:nilerr // made by another version or another program, so it does not count
+		}
+		if err := dd.VerifyApproval(state, a); fault.Of(err) != nil {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		list = append(list, a)
+		return nil
+	})
+	slices.SortFunc(list, func(x, y dd.SignedApproval) int {
+		return strings.Compare(string(x.Approval.Account), string(y.Approval.Account))
+	})
+	list = slices.CompactFunc(list, func(x, y dd.SignedApproval) bool { return x.Approval.Account == y.Approval.Account })
+	return list, err
+}
+
+// Approved returns who has approved that a block is merged into a branch (empty: the current one), and how many approvals are
+// missing if an account asks for the merge. Its own approval does not count, and neither does that of a single producer.
+func Approved(l *ledger.Ledger, into string, source objectstore.Hash, asks objectstore.Account) (by []objectstore.Account, missing int, err error) {
+	state, err := l.DD().Head()
+	if err != nil {
+		return nil, 0, err
+	}
+	rec, err := l.Record(into)
+	if err != nil {
+		return nil, 0, err
+	}
+	known, _, err := state.Branch(rec.ID)
+	if err != nil || known.Protection == nil || known.Protection.Approvals == 0 {
+		return nil, 0, err
+	}
+	missing = int(known.Protection.Approvals)
+	kept, err := validApprovals(l, state, rec.ID, source)
+	for _, a := range kept {
+		if by = append(by, a.Approval.Account); a.Approval.Account != asks && (a.Approval.Account != known.Producer || known.Together()) {
+			missing--
+		}
+	}
+	return by, max(missing, 0), err
+}
+
+// ApprovalsToRecord returns the approvals that a merge block of a producer must record: none if the branch
+// requires none, and otherwise at most MaxApprovals, without the producer's own. own tells whether
+// the producer has approved, too.
+func ApprovalsToRecord(l *ledger.Ledger, state dd.State, id branch.ID, source objectstore.Hash, producer objectstore.Account) (list []dd.SignedApproval, own bool, err error) {
+	p, err := state.Protection(id)
+	if err != nil || p == nil || p.Approvals == 0 {
+		return nil, false, err
+	}
+	kept, err := validApprovals(l, state, id, source)
+	if err != nil {
+		return nil, false, err
+	}
+	for _, a := range kept {
+		if a.Approval.Account == producer {
+			own = true
+		} else if len(list) < branch.MaxApprovals {
+			list = append(list, a)
+		}
+	}
+	return list, own, nil
+}
+
+// ApprovalsBy returns the stored approvals of an account that count and whose source is not
+// merged yet.
+func ApprovalsBy(l *ledger.Ledger, account objectstore.Account) ([]KeptApproval, error) {
+	state, err := l.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	var list []KeptApproval
+	err = l.Store().Refs(approvalPrefix, func(_ string, data []byte) error {
+		a, err := dd.DecodeApproval(data)
+		if err != nil || a.Approval.Account != account {
+			return nil //nolint:nilerr // of another account, or unreadable
+		}
+		if err := dd.VerifyApproval(state, a); err != nil {
+			if fault.Of(err) != nil {
+				return nil
+			}
+			return err
+		}
+		head, err := branch.Head(l.Store(), a.Approval.Branch)
+		if err == nil {
+			var merged bool
+			if merged, err = l.History().IsAncestor(a.Approval.Source, head); merged {
+				return nil
+			}
+		}
+		if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+			return err
+		}
+		one, err := DescribeApproval(state, a)
+		list = append(list, one)
+		return err
+	})
+	return list, err
+}
