@@ -47,7 +47,7 @@ func copying(b *bench) {
 	check(r.Change(ctx, key, dd.SetVisibility{Public: true}))
 	check(r.Close())
 	r = must(repo.Open(r.Dir(), repo.Options{}))
-	served := r.Served(key)
+	served := r.Node(key)
 	server := httptest.NewUnstartedServer(nil)
 	server.EnableHTTP2 = true
 	server.StartTLS()

@@ -85,7 +85,7 @@ func appoint(ctx context.Context, b *bench, r *repo.Repository, owner crypto.Sig
 		all, accounts = append(all, member{key: key}), append(accounts, account)
 	}
 	check(r.Change(ctx, owner, must(change.Protection(r.Ledger(), "main", ledger.Protection{Council: accounts}))))
-	source := serveCopy(r, r.Served(owner))
+	source := serveCopy(r, r.Node(owner))
 	defer source.stop()
 	byAccount := map[objectstore.Account]member{}
 	for i := range all {
@@ -112,12 +112,12 @@ func appoint(ctx context.Context, b *bench, r *repo.Repository, owner crypto.Sig
 			})
 		}
 		sitting.Go(func() {
-			m.Sit(ctx, m.key, func(to objectstore.Account, message []byte) {
+			m.Node(m.key).Sit(ctx, func(to objectstore.Account, message []byte) {
 				at := time.Now().Add(delay)
 				select {
 				case lines[to] <- func() {
 					time.Sleep(time.Until(at))
-					_ = byAccount[to].Served(byAccount[to].key).Hear(from, message)
+					_ = byAccount[to].Node(byAccount[to].key).Hear(from, message)
 				}:
 				default:
 				}

@@ -55,7 +55,7 @@ func fetching(b *bench) {
 	}
 	fill(0, 10_000)
 	check(r.Change(ctx, key, dd.SetVisibility{Public: true}))
-	served, asked := r.Served(key), 0
+	served, asked := r.Node(key), 0
 	server := httptest.NewUnstartedServer(nil)
 	out := &wire{Listener: server.Listener}
 	server.Listener, server.EnableHTTP2 = out, true

@@ -40,7 +40,7 @@ func (c *copied) follow(ctx context.Context, ended *gosync.WaitGroup, others ...
 	for _, o := range others {
 		key := must(keys.New(nil))
 		client := &sync.Client{Address: o.at, Key: key}
-		link := c.Follow(key, client, func(did repo.Pushed) {
+		link := c.Node(key).Follow(client, func(did repo.Pushed) {
 			if did.Blocks > 0 {
 				c.came.Add(1)
 			}
@@ -57,7 +57,7 @@ func (c *copied) head() string {
 // clone makes another copy, for anybody.
 func (c *copied) clone(ctx context.Context, b *bench) *copied {
 	r := c.cloneFor(ctx, b, nil)
-	return serveCopy(r, r.Served(nil))
+	return serveCopy(r, r.Node(nil))
 }
 
 // cloneFor makes another copy for the holder of a key.
@@ -76,7 +76,7 @@ func following(b *bench) {
 	m := serveMoney(ctx, b)
 	defer m.close()
 	check(m.r.Change(ctx, m.key, dd.SetVisibility{Public: true}))
-	source := serveCopy(m.r, m.r.Served(m.key))
+	source := serveCopy(m.r, m.r.Node(m.key))
 	defer source.stop()
 	for _, followers := range []int{0, 1, 4} {
 		m.followed(ctx, b, source, followers)
@@ -88,7 +88,7 @@ func gossip(b *bench) {
 	const copies, blocks = 50, 20
 	r, key := b.ledger()
 	ctx, end := context.WithCancel(context.Background())
-	all := []*copied{serveCopy(r, r.Served(key))}
+	all := []*copied{serveCopy(r, r.Node(key))}
 	var ended gosync.WaitGroup
 	defer func() {
 		end()

@@ -45,7 +45,7 @@ func storing(b *bench) {
 		}
 		began := time.Now()
 		r = must(repo.Restore(b.fresh(), at, objectstore.Hash{}, repo.Options{Bucket: bucket.Open}))
-		check(r.Take(key))
+		check(r.Node(key).TakeStore())
 		opened := time.Since(began)
 		sellOne(r, key)
 		figure(fmt.Sprintf("empty machine, %d rows: opened, first write", rows), opened.Round(time.Millisecond), time.Since(began).Round(time.Millisecond).String())

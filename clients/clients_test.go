@@ -330,7 +330,7 @@ func serve(t *testing.T, r *repo.Repository, key crypto.Signer, own bool) string
 		}
 		s.TLS, address.Server = config, sync.PinOf(cert)
 	}
-	copies := sync.Handler(sync.Options{Server: address.Server, Find: func(string, []byte) (sync.Repository, bool) { return r.Served(key), true }})
+	copies := sync.Handler(sync.Options{Server: address.Server, Find: func(string, []byte) (sync.Repository, bool) { return r.Node(key), true }})
 	ending := make(chan struct{})
 	o := api.Options{
 		Find: func(path string, _ []byte) (api.Ledger, string, error) {

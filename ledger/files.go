@@ -227,3 +227,17 @@ func (r *Ledger) FilesOf(state objectstore.Hash, only string, fn func(name objec
 	}
 	return nil
 }
+
+// ErasedFile tells whether the directory, or that of an origin, has erased a file.
+func (l *Ledger) ErasedFile(name objectstore.Hash) (bool, error) {
+	for _, p := range l.Parts() {
+		state, err := p.Directory.Head()
+		if err != nil {
+			return false, err
+		}
+		if erased, err := state.Erased(name); erased || err != nil {
+			return erased, err
+		}
+	}
+	return false, nil
+}

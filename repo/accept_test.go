@@ -27,7 +27,7 @@ func TestAcceptTheSameKey(t *testing.T) {
 		return q
 	}
 	accept := func(list ...request.Request) []repo.Answer {
-		answers, err := s.Accept(ctx, s.key, "", list)
+		answers, err := s.Node(s.key).Accept(ctx, "", list)
 		if err != nil {
 			t.Fatal(err)
 		}

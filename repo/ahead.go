@@ -35,10 +35,13 @@ type aheads struct {
 // branch as it will be after the transactions that wait here for the producer. If the branch has
 // another producer, Revert and NewWriter store their transactions until Push sends them.
 func (r *Repository) Ahead() *Repository {
-	v := r.With(Options{Patience: r.patience, Slow: r.slow})
+	v := r.view()
 	v.ahead = true
 	return v
 }
+
+// IsAhead tells whether the repository is a view of Ahead.
+func (r *Repository) IsAhead() bool { return r.ahead }
 
 // waits tells whether the transactions of a signer must wait for another producer. This happens
 // only in a view of Ahead.

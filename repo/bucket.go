@@ -124,18 +124,18 @@ func (at Kept) admit(db *objectstore.DB, host, data []byte) error {
 	return state.CheckHost(g.Account, g.Seal, sha256.Sum256(host))
 }
 
-// Take begins the turn of this machine to write to the bucket, by the right of the key's account. Every other machine is
+// TakeStore begins the turn of this machine to write to the bucket, by the right of the node's key. Every other machine is
 // refused from then on. Call it before anything else.
-func (r *Repository) Take(key crypto.Signer) error {
-	state, err := r.ledger.DD().Head()
+func (s Node) TakeStore() error {
+	state, err := s.ledger.DD().Head()
 	if err != nil {
 		return err
 	}
-	by, err := partyOf(state, key)
+	by, err := partyOf(state, s.key)
 	if err != nil {
 		return err
 	}
-	machine, err := MachineKey(r.dir)
+	machine, err := MachineKey(s.dir)
 	if err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func (r *Repository) Take(key crypto.Signer) error {
 		return err
 	}
 	id := objectstore.Hash(sha256.Sum256(host))
-	signature, err := sign.Sign(key, sign.PurposeStore, r.ledger.ID(), id)
+	signature, err := sign.Sign(s.key, sign.PurposeStore, s.ledger.ID(), id)
 	if err != nil {
 		return err
 	}
@@ -167,13 +167,13 @@ func (r *Repository) Take(key crypto.Signer) error {
 	if err != nil {
 		return err
 	}
-	if err := r.ledger.Store().Take(data); err != nil {
+	if err := s.ledger.Store().Take(data); err != nil {
 		return err
 	}
-	if err := r.ledger.Load(); err != nil {
+	if err := s.ledger.Load(); err != nil {
 		return err
 	}
-	return errors.Join(r.wantFiles(), r.files.Send(context.Background(), false))
+	return errors.Join(s.wantFiles(), s.files.Send(context.Background(), false))
 }
 
 // Attach keeps the ledger in dir in a bucket, too, from now on. Nobody else may have it open. If an earlier Attach to the
@@ -205,7 +205,7 @@ func Attach(dir string, at Kept, key crypto.Signer, o Options) (_ *Repository, e
 	}
 	o.attaching = true
 	if r, err = openOn(nil, dir, o); err == nil {
-		if err = r.Take(key); err == nil {
+		if err = r.Node(key).TakeStore(); err == nil {
 			return r, nil
 		}
 		err = errors.Join(err, r.Close())
@@ -219,9 +219,9 @@ func Attach(dir string, at Kept, key crypto.Signer, o Options) (_ *Repository, e
 	return nil, err
 }
 
-// Mend replaces what is in the bucket by what is on this disk.
-func (r *Repository) Mend(ctx context.Context) error {
-	return errors.Join(r.ledger.Store().Rebase(ctx), r.files.Send(ctx, true))
+// MendStore replaces what is in the bucket by what is on this disk.
+func (s Node) MendStore(ctx context.Context) error {
+	return errors.Join(s.ledger.Store().Rebase(ctx), s.files.Send(ctx, true))
 }
 
 // Detach makes an attached ledger an ordinary copy, and returns of how many files only the bucket has all bytes. What is there stays there.
@@ -252,7 +252,7 @@ func Detach(dir string) (away int, err error) {
 }
 
 // Restore copies a ledger from its bucket to dir. It believes only the ledger id; a zero id accepts any ledger. The copy
-// follows the machine that writes, until Take.
+// follows the machine that writes, until Node.TakeStore.
 func Restore(dir string, at Kept, ledger objectstore.Hash, o Options) (_ *Repository, err error) {
 	if dir, err = filepath.Abs(dir); err != nil {
 		return nil, fmt.Errorf("making a copy: %w", err)
@@ -296,8 +296,8 @@ type Elsewhere struct {
 }
 
 // Elsewhere returns nil if only this machine has the ledger.
-func (r *Repository) Elsewhere() (*Elsewhere, error) {
-	far, err := r.ledger.Store().Far()
+func (s Node) Elsewhere() (*Elsewhere, error) {
+	far, err := s.ledger.Store().Far()
 	if far == nil || err != nil {
 		return nil, err
 	}

@@ -17,12 +17,12 @@ const (
 )
 
 // FollowBucket keeps an open copy of a ledger alike to its bucket until ctx ends, about a second behind the machine that
-// writes. On that machine, it publishes the heads of branches for which key is the producer, because others can fetch
+// writes. On that machine, it publishes the heads of branches for which the node's key is the producer, because others can fetch
 // only published blocks from the copies; a nil key publishes nothing.
 //
 // After objectstore.ErrReplaced, close the repository and open it again. After other errors it calls trouble and tries again.
-func (r *Repository) FollowBucket(ctx context.Context, key crypto.Signer, trouble func(error)) error {
-	db := r.ledger.Store()
+func (s Node) FollowBucket(ctx context.Context, trouble func(error)) error {
+	db := s.ledger.Store()
 	if db.Bucket() == nil {
 		return nil
 	}
@@ -50,9 +50,9 @@ func (r *Repository) FollowBucket(ctx context.Context, key crypto.Signer, troubl
 		pause = followEvery
 		select {
 		case <-moved:
-			moved = r.changed.next()
-			if key != nil && db.Writable() == nil {
-				_ = r.publishAll(key) // the next change tries again
+			moved = s.changed.next()
+			if s.key != nil && db.Writable() == nil {
+				_ = s.publishAll(s.key) // the next change tries again
 			}
 		default:
 		}
@@ -63,7 +63,7 @@ func (r *Repository) FollowBucket(ctx context.Context, key crypto.Signer, troubl
 func (r *Repository) publishAll(key crypto.Signer) error {
 	public, err := keys.PublicKey(key)
 	if err == nil {
-		_, err = r.Served(key).Readable(public)
+		_, err = r.Node(key).Readable(public)
 	}
 	return err
 }

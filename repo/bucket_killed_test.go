@@ -113,7 +113,7 @@ func takeOver(t *testing.T, dir, name string) {
 		t.Fatal(err)
 	}
 	key := keyOf("alice")
-	if err = r.Take(key); err == nil {
+	if err = r.Node(key).TakeStore(); err == nil {
 		fmt.Println("ACK taken")
 	}
 	var callers sync.WaitGroup

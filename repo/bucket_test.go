@@ -100,7 +100,7 @@ func replaceMachines(t *testing.T, seed uint64, rounds int, reach func(round int
 		dir := filepath.Join(t.TempDir(), fmt.Sprint("machine", round))
 		r, err := repo.Restore(dir, repo.Kept{Address: "the bucket"}, id, o)
 		if err == nil {
-			if err = r.Take(s.key); err != nil {
+			if err = r.Node(s.key).TakeStore(); err != nil {
 				err = errors.Join(err, r.Close())
 			}
 		}

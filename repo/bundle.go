@@ -15,13 +15,13 @@ import (
 
 // WriteBundle writes the part of the ledger that the holder of a key can read, in the format of
 // OpenBundle. after is a revision that the reader has already, with all earlier blocks; it may be
-// empty. With files, the bytes of the files follow. The key publishes the heads of its branches, as in Served.
+// empty. With files, the bytes of the files follow. The key publishes the heads of its branches, as a Node does.
 func (r *Repository) WriteBundle(ctx context.Context, to io.Writer, key crypto.Signer, after string, branches []string, files bool) error {
 	pub, err := keys.PublicKey(key)
 	if err != nil {
 		return err
 	}
-	what, err := r.Served(key).Readable(pub)
+	what, err := r.Node(key).Readable(pub)
 	if err != nil {
 		return err
 	}

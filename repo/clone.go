@@ -139,11 +139,11 @@ func OpenFolder(path string, key crypto.Signer, o Options) (_ Source, err error)
 	if err != nil {
 		return nil, err
 	}
-	return folder{served{Repository: r, all: true}, pub}, nil
+	return folder{Node{Repository: r, all: true}, pub}, nil
 }
 
 type folder struct {
-	served
+	Node
 	key []byte
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // box has a column for each kind of rule, and the declarations that two sides
@@ -172,7 +173,7 @@ func TestMergeByCellCases(t *testing.T) {
 			if c.want != "" { // a side is always an answer, unless a declaration is broken
 				before := s.query("", "SELECT * FROM box.box")
 				s.reopen(func(string) {})
-				if m, err = s.Settle(ctx, s.key, "", repo.Choice{Take: merge.Ours, GiveUp: true}); m.Block.IsZero() {
+				if m, err = s.Settle(ctx, s.key, "", request.Choice{Take: merge.Ours, GiveUp: true}); m.Block.IsZero() {
 					if !slices.ContainsFunc(m.Conflicts, func(c repo.Conflict) bool { return !c.Open() }) && code(err) != "AG0711" {
 						t.Errorf("%+v %v", m.Conflicts, err)
 					}
@@ -244,10 +245,10 @@ func TestMergeByCellOfStrangers(t *testing.T) {
 		t.Fatalf("%q %v, want %q", conflictsOf(m), err, want)
 	}
 	for what, err := range map[string]error{
-		"settles":         second(s.Settle(ctx, mallory, "", repo.Choice{Take: merge.Theirs})),
-		"sets":            second(s.Settle(ctx, mallory, "", repo.Choice{Contract: "box", Table: "box", Column: "same", Take: merge.Value, Value: "mine"})),
-		"another type":    second(s.Settle(ctx, s.key, "", repo.Choice{Contract: "box", Table: "box", Column: "same", Take: merge.Value, Value: int64(5)})),
-		"no such row":     second(s.Settle(ctx, s.key, "", repo.Choice{Contract: "box", Table: "box", Key: []string{"z"}, Take: merge.Ours})),
+		"settles":         second(s.Settle(ctx, mallory, "", request.Choice{Take: merge.Theirs})),
+		"sets":            second(s.Settle(ctx, mallory, "", request.Choice{Contract: "box", Table: "box", Column: "same", Take: merge.Value, Value: "mine"})),
+		"another type":    second(s.Settle(ctx, s.key, "", request.Choice{Contract: "box", Table: "box", Column: "same", Take: merge.Value, Value: int64(5)})),
+		"no such row":     second(s.Settle(ctx, s.key, "", request.Choice{Contract: "box", Table: "box", Key: []string{"z"}, Take: merge.Ours})),
 		"merges another":  second(s.Merge(ctx, s.key, "eu", repo.MergeOptions{})),
 		"goes on unasked": second(s.Settle(ctx, mallory, "")),
 	} {
@@ -255,7 +256,7 @@ func TestMergeByCellOfStrangers(t *testing.T) {
 			t.Errorf("%s: no error", what)
 		}
 	}
-	if m, err = s.Settle(ctx, s.key, "", repo.Choice{Table: "box", Column: "same", Take: merge.Ours}); err != nil || len(m.Conflicts) != 2 {
+	if m, err = s.Settle(ctx, s.key, "", request.Choice{Table: "box", Column: "same", Take: merge.Ours}); err != nil || len(m.Conflicts) != 2 {
 		t.Fatalf("%+v %v", m, err)
 	}
 	// A call meanwhile settles what has been chosen; the open merge goes on.
@@ -263,7 +264,7 @@ func TestMergeByCellOfStrangers(t *testing.T) {
 	if m, err = s.Conflicts(ctx, s.key, ""); err != nil || len(m.Conflicts) < 2 {
 		t.Fatalf("%+v %v", m, err)
 	}
-	if m, err = s.Settle(ctx, s.key, "", repo.Choice{Take: merge.Theirs}); err != nil || m.Block.IsZero() {
+	if m, err = s.Settle(ctx, s.key, "", request.Choice{Take: merge.Theirs}); err != nil || m.Block.IsZero() {
 		t.Fatalf("%+v %v", m, err)
 	}
 	s.verify()
@@ -306,10 +307,10 @@ func TestMergeByCellCountsOnce(t *testing.T) {
 	if err := s.DeleteBranch("eu", true); err != nil {
 		t.Fatal(err)
 	}
-	if m, err = s.Settle(ctx, s.key, "", repo.Choice{Take: merge.Ours}); code(err) != "AG0732" || !m.Block.IsZero() {
+	if m, err = s.Settle(ctx, s.key, "", request.Choice{Take: merge.Ours}); code(err) != "AG0732" || !m.Block.IsZero() {
 		t.Fatalf("a side of a sum is taken without a word: %+v %v", m, err)
 	}
-	if m, err = s.Settle(ctx, s.key, "", repo.Choice{Take: merge.Ours, GiveUp: true}); err != nil || m.Block.IsZero() {
+	if m, err = s.Settle(ctx, s.key, "", request.Choice{Take: merge.Ours, GiveUp: true}); err != nil || m.Block.IsZero() {
 		t.Fatalf("after the source's branch was deleted: %+v %v", m, err)
 	}
 	s.verify()

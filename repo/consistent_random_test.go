@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 const sums = `DIALECT 1;
@@ -108,7 +109,7 @@ func TestRandomCellsAgreeWithTheModel(t *testing.T) {
 					t.Fatalf("conflicts %q, the model says %q", got, strings.Join(chosen, "; "))
 				}
 				if len(chosen) > 0 {
-					if m, err = s.Settle(ctx, s.key, way.into, repo.Choice{Take: way.take, GiveUp: true}); err != nil || m.Block.IsZero() {
+					if m, err = s.Settle(ctx, s.key, way.into, request.Choice{Take: way.take, GiveUp: true}); err != nil || m.Block.IsZero() {
 						t.Fatalf("%+v %v", m, err)
 					}
 				}

@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/ledgertest"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 const shopByCells = `DIALECT 1;
@@ -65,7 +66,7 @@ func TestConsistentMerge(t *testing.T) {
 	if len(c.OursBy) != 2 || len(c.TheirsBy) != 2 {
 		t.Errorf("by %v and %v", c.OursBy, c.TheirsBy)
 	}
-	if res, err = r.Settle(ctx, key, "main", Choice{Contract: "shop", Table: "item", Column: "price", Take: merge.Theirs}); err != nil {
+	if res, err = r.Settle(ctx, key, "main", request.Choice{Contract: "shop", Table: "item", Column: "price", Take: merge.Theirs}); err != nil {
 		t.Fatal(err)
 	}
 	if res.Block.IsZero() {

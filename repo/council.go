@@ -29,14 +29,14 @@ type seats struct {
 	agreed signal // sent after the producers of a branch have agreed on a block, or one of them has refused a transaction
 }
 
-// Sit makes the blocks of branches together with their other producers until ctx ends, wherever the account of a key is one of
-// several. send passes a message to another producer, who gives it to Hear. It may lose messages, and must not wait.
-func (r *Repository) Sit(ctx context.Context, key crypto.Signer, send func(to objectstore.Account, message []byte), log func(error)) {
+// Sit makes the blocks of branches together with their other producers until ctx ends, wherever the account of the node's key
+// is one of several. send passes a message to another producer, who gives it to Hear. It may lose messages, and must not wait.
+func (s Node) Sit(ctx context.Context, send func(to objectstore.Account, message []byte), log func(error)) {
 	var sitting sync.WaitGroup
 	defer sitting.Wait()
 	for {
-		moved := r.changed.next()
-		if err := r.sit(ctx, &sitting, key, send, log); err != nil {
+		moved := s.changed.next()
+		if err := s.sit(ctx, &sitting, s.key, send, log); err != nil {
 			log(err)
 		}
 		select {
@@ -92,7 +92,7 @@ func (r *Repository) sit(ctx context.Context, sitting *sync.WaitGroup, key crypt
 }
 
 // Hear implements sync.Repository. Without a message it tells whether the holder of the key may send one.
-func (s served) Hear(key []byte, message []byte) error {
+func (s Node) Hear(key []byte, message []byte) error {
 	state, err := s.ledger.DD().Head()
 	if err != nil {
 		return err
@@ -267,7 +267,7 @@ func (r *Repository) callTogether(ctx context.Context, t sqlcontract.VerifiedTra
 		a, err = r.final(soon, q)
 	}
 	if err == nil && fault.Is(a.Err, "AG0434") { // a call with this key was faster, perhaps at another producer
-		j := &judge{served: served{Repository: r}, sees: r.ledger.For(t.Header().Account)}
+		j := &judge{Node: Node{Repository: r}, sees: r.ledger.For(t.Header().Account)}
 		err = j.first(q, &a)
 	}
 	if err == nil && a.Waiting {
@@ -294,20 +294,20 @@ type Together struct {
 }
 
 // Together returns nil if one producer makes the blocks of a branch alone.
-func (r *Repository) Together(id branch.ID) (*Together, error) {
-	list, err := council.Producers(r.ledger, id)
+func (s Node) Together(id branch.ID) (*Together, error) {
+	list, err := council.Producers(s.ledger, id)
 	if err != nil || len(list) == 0 {
 		return nil, err
 	}
-	head, err := branch.Head(r.ledger.Store(), id)
+	head, err := branch.Head(s.ledger.Store(), id)
 	if err != nil {
 		return nil, err
 	}
-	b, err := r.ledger.History().Read(head)
+	b, err := s.ledger.History().Read(head)
 	if err != nil {
 		return nil, err
 	}
-	now, ok, err := council.Next(r.ledger, id, b)
+	now, ok, err := council.Next(s.ledger, id, b)
 	if err != nil {
 		return nil, err
 	}
@@ -318,7 +318,7 @@ func (r *Repository) Together(id branch.ID) (*Together, error) {
 			t.Until = time.UnixMilli(now.Until)
 		}
 	}
-	lies, err := council.Lies(r.ledger, id)
+	lies, err := council.Lies(s.ledger, id)
 	if err != nil {
 		return nil, err
 	}
@@ -328,18 +328,18 @@ func (r *Repository) Together(id branch.ID) (*Together, error) {
 		}
 	}
 	if b.Together(id) {
-		if t.Signed, err = council.Signed(r.ledger, b); err != nil {
+		if t.Signed, err = council.Signed(s.ledger, b); err != nil {
 			return nil, err
 		}
 	}
-	r.seats.Lock()
-	defer r.seats.Unlock()
-	if s := r.seats.on[id]; s != nil {
-		t.Listens = s.listening.Load()
+	s.seats.Lock()
+	defer s.seats.Unlock()
+	if on := s.seats.on[id]; on != nil {
+		t.Listens = on.listening.Load()
 		for _, account := range t.Members {
-			if account != s.account && time.Since(s.last[account]) > 10*roundTime && time.Since(s.spoke) < 10*roundTime {
+			if account != on.account && time.Since(on.last[account]) > 10*roundTime && time.Since(on.spoke) < 10*roundTime {
 				t.Silent = append(t.Silent, account)
-			} else if s.mutes[account] || account == s.account && t.Listens {
+			} else if on.mutes[account] || account == on.account && t.Listens {
 				t.Mute = append(t.Mute, account)
 			}
 		}

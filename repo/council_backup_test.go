@@ -122,7 +122,7 @@ func TestTwoOldFolders(t *testing.T) {
 	main := machines["acme"].head("main")
 	says := func(name string, stopped bool, mute ...string) {
 		until(t, name+" says who does not vote", func() bool {
-			is, err := machines[name].Together(main.ID)
+			is, err := machines[name].Node(nil).Together(main.ID)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -159,7 +159,7 @@ func TestProducersWhoNeverBegin(t *testing.T) {
 	if _, err := machines["acme"].Call(soon, keyOf("acme"), sells(1)); code(err) != "AG0808" {
 		t.Fatalf("those who were appointed first may still begin: %v", err)
 	}
-	if together, err := machines["acme"].Together(s.head("main").ID); err != nil || together.Until.IsZero() || len(together.Members) != 4 {
+	if together, err := machines["acme"].Node(nil).Together(s.head("main").ID); err != nil || together.Until.IsZero() || len(together.Members) != 4 {
 		t.Errorf("nobody says when the others begin: %+v, %v", together, err)
 	}
 	hours.Add(1)

@@ -110,7 +110,7 @@ func TestALiar(t *testing.T) {
 	}
 	hour()
 	sells(honest...) // the first block of the hour ends the epoch
-	together, err := machines["acme"].Together(id)
+	together, err := machines["acme"].Node(nil).Together(id)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -217,7 +217,7 @@ func lie(t *testing.T, text string) {
 			t.Fatal(err)
 		}
 		l.twins = append(l.twins, r)
-		go r.Sit(ctx, keyOf("dock"), func(to objectstore.Account, message []byte) {
+		go r.Node(keyOf("dock")).Sit(ctx, func(to objectstore.Account, message []byte) {
 			if rand.IntN(3) > 0 {
 				go l.says(to, message)
 			}
@@ -229,7 +229,7 @@ func lie(t *testing.T, text string) {
 	a := sync.Address{URL: server.URL + "/shop", Ledger: l.twins[0].Ledger().ID(), Server: sync.PinOf(server.Certificate())}
 	server.Config.Handler = sync.Handler(sync.Options{
 		Find: func(place string, _ []byte) (sync.Repository, bool) {
-			return ears{l.twins[0].Served(keyOf("dock")), l}, place == "shop"
+			return ears{l.twins[0].Node(keyOf("dock")), l}, place == "shop"
 		},
 		Server: a.Server, Now: now,
 	})
@@ -264,7 +264,7 @@ type ears struct {
 
 func (e ears) Hear(key, message []byte) error {
 	for _, r := range e.l.twins {
-		if err := r.Served(keyOf("dock")).Hear(key, message); err != nil || message == nil {
+		if err := r.Node(keyOf("dock")).Hear(key, message); err != nil || message == nil {
 			return err
 		}
 	}

@@ -149,7 +149,7 @@ func TestBranchesOfSeveralProducersMeet(t *testing.T) {
 	at := s.serve()
 	for name, m := range machines {
 		m.fetch(s.asks(at, m.key))
-		until(t, name+" takes part on asia", func() bool { st, err := m.Together(m.head("asia").ID); return err == nil && st != nil })
+		until(t, name+" takes part on asia", func() bool { st, err := m.Node(nil).Together(m.head("asia").ID); return err == nil && st != nil })
 	}
 	acme := machines["acme"]
 	sale := func(on string, n int64) {

@@ -103,7 +103,7 @@ func (s *story) gets(from string, message []byte) error {
 	if err != nil {
 		s.Fatal(err)
 	}
-	return s.Served(nil).Hear(pub, message)
+	return s.Node(nil).Hear(pub, message)
 }
 
 // TestAFloodOfMessages: one producer asks the others for blocks without end. They go on.

@@ -108,7 +108,7 @@ func storm(t *testing.T, seed uint64) {
 		if r := machines[name].verify(); len(r.Liars) > 0 {
 			t.Errorf("%s verifies that %v have lied", name, r.Liars)
 		}
-		if together, err := machines[name].Together(machines[name].head("main").ID); err != nil || len(together.Liars) > 0 {
+		if together, err := machines[name].Node(nil).Together(machines[name].head("main").ID); err != nil || len(together.Liars) > 0 {
 			t.Errorf("%s says %+v, %v", name, together, err)
 		}
 	}

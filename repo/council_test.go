@@ -46,7 +46,7 @@ func (c *council) sit(name string, s *story) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		s.Sit(ctx, key, func(to objectstore.Account, message []byte) {
+		s.Node(key).Sit(ctx, func(to objectstore.Account, message []byte) {
 			c.mu.Lock()
 			says := c.says
 			c.mu.Unlock()
@@ -60,7 +60,7 @@ func (c *council) sit(name string, s *story) {
 				if speak != nil {
 					speak(me, to, message)
 				} else if other != nil { // its machine is on
-					_ = other.Served(key).Hear(pub, message)
+					_ = other.Node(key).Hear(pub, message)
 				}
 			}
 			c.works.Go(func() {
@@ -75,7 +75,7 @@ func (c *council) sit(name string, s *story) {
 			})
 		}, func(err error) { c.Logf("%s: %v", name, err) })
 	}()
-	for end := time.Now().Add(time.Second); s.Served(key).Hear(pub, nil) != nil && time.Now().Before(end); { // it may have no part yet
+	for end := time.Now().Add(time.Second); s.Node(key).Hear(pub, nil) != nil && time.Now().Before(end); { // it may have no part yet
 		time.Sleep(time.Millisecond)
 	}
 	c.stops[name] = func() {

@@ -8,6 +8,18 @@
 //	res, err := r.Call(ctx, key, repo.Call{Contract: "shop", Action: "sell", Args: map[string]any{"sku": "tea", "n": int64(2)}})
 //	rows, err := r.Query(ctx, "", "SELECT * FROM shop.item")
 //
+// # What to use for what
+//
+//	begin        OpenOrInit, Close
+//	write        Deploy, Call, Exec; for many calls NewWriter
+//	read         Query, Watch; history, diffs and rights are on Ledger()
+//	branch       CreateBranch, Merge, Revert
+//	prove        Verify, ProveRow
+//	copy         Clone, Fetch, Push; to serve a ledger, Node
+//	sign apart   Ask, Run
+//
+// The first three lines are all that most programs need. Package aergofs has files.
+//
 // # The way of a value
 //
 // A call is signed (the key stays with the caller's process), verified and

@@ -72,7 +72,7 @@ func (r *Repository) eraseDue() error {
 	forget := r.onErase
 	r.mu.Unlock()
 	if forget == nil {
-		forget = func() error { return os.RemoveAll(r.GitDir()) }
+		forget = func() error { return os.RemoveAll(r.gitDir()) }
 	}
 	if err := forget(); err != nil {
 		return err
@@ -81,13 +81,15 @@ func (r *Repository) eraseDue() error {
 }
 
 // GitDir is the folder for the ledger's git commits. They have values of the ledger, so an erasure deletes it.
-func (r *Repository) GitDir() string { return filepath.Join(r.dir, metaDir, "git") }
+func (s Node) GitDir() string { return s.gitDir() }
+
+func (r *Repository) gitDir() string { return filepath.Join(r.dir, metaDir, "git") }
 
 // OnErase sets what an erasure calls instead of deleting GitDir, as long as the repository is open.
-func (r *Repository) OnErase(forget func() error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.onErase = forget
+func (s Node) OnErase(forget func() error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.onErase = forget
 }
 
 // eraseAfter calls eraseDue after a change that may have erased values.

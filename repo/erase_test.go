@@ -218,7 +218,7 @@ func TestShallowCopiesErase(t *testing.T) {
 		s.call("", "others", "add", args{"id": int64(i), "name": "somebody", "note": strings.Repeat("x", 50)})
 	}
 	s.call("", "people", "add", args{"id": int64(2), "name": secret, "note": "x"})
-	from := liar{from: s.Served(s.key), key: publicOf(s.key)}
+	from := liar{from: s.Node(s.key), key: publicOf(s.key)}
 	state := repo.FetchOptions{Depth: repo.StateOnly}
 	one, other := state, state
 	one.Contract, other.Contract = "people", "others"

@@ -15,7 +15,6 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -262,7 +261,7 @@ func (o FetchOptions) InBatches(bytes int) FetchOptions {
 }
 
 // ServedPatience is how long what others push may run.
-func (r *Repository) ServedPatience() time.Duration { return r.Served(nil).(served).patience }
+func (r *Repository) ServedPatience() time.Duration { return r.Node(nil).patience }
 
 // Tag gives a block a permanent name in the directory.
 func (r *Repository) Tag(ctx context.Context, key crypto.Signer, name, rev, message string) (ledger.Tag, error) {
@@ -274,32 +273,4 @@ func (r *Repository) Tag(ctx context.Context, key crypto.Signer, name, rev, mess
 		return ledger.Tag{}, err
 	}
 	return r.ledger.Tag(name)
-}
-
-// Approvals lists the stored approvals of source (a revision) for a branch (empty: the current one)
-// that count now, sorted by account.
-func (r *Repository) Approvals(source, into string) ([]request.KeptApproval, error) {
-	block, err := r.ledger.Resolve(source)
-	if err != nil {
-		return nil, err
-	}
-	rec, err := r.ledger.Record(into)
-	if err != nil {
-		return nil, err
-	}
-	state, err := r.ledger.DD().Head()
-	if err != nil {
-		return nil, err
-	}
-	kept, err := r.keptApprovals(state, rec.ID, block)
-	if err != nil {
-		return nil, err
-	}
-	list := make([]request.KeptApproval, len(kept))
-	for i, a := range kept {
-		if list[i], err = request.DescribeApproval(state, a); err != nil {
-			return nil, err
-		}
-	}
-	return list, nil
 }

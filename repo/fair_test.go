@@ -74,7 +74,7 @@ CREATE ACTION add(:i INTEGER) PUBLIC AS BEGIN INSERT INTO n VALUES (:i); END;`)
 			}()
 		}
 	})
-	judged(t, view.Served(s.key), bob, list, func(verdicts []sync.Verdict) error {
+	judged(t, view.Node(s.key), bob, list, func(verdicts []sync.Verdict) error {
 		for _, v := range verdicts {
 			if code(v.Err) != "AG0439" {
 				t.Errorf("%+v", v)
@@ -104,7 +104,7 @@ func TestBoxIsFairAtOnce(t *testing.T) {
 	s.deploy("", "shop", shop)
 	s.grant(dd.Writer, "main", "bob")
 	s.grant(dd.Writer, "main", "carol")
-	host, bob := s.Served(nil), keyOf("bob")
+	host, bob := s.Node(nil), keyOf("bob")
 	large := func(key crypto.Signer) (list [][]byte) {
 		for range 40 {
 			list = append(list, s.signedBy(key, repo.Call{Branch: "main", Contract: "shop", Action: "sell", Args: args{"sku": strings.Repeat("x", 900_000), "n": int64(1)}}))
@@ -148,7 +148,7 @@ func TestKeysAreNotChangedForEver(t *testing.T) {
 			t.Fatal(err)
 		}
 		data := s.signedBy(key, repo.Change{Change: dd.SetKeys{Account: accountOf("bob"), Descriptor: d.Bytes()}})
-		judged(t, s.Served(s.key), key, [][]byte{data}, func(v []sync.Verdict) error { word = v[0].Word; return nil })
+		judged(t, s.Node(s.key), key, [][]byte{data}, func(v []sync.Verdict) error { word = v[0].Word; return nil })
 		if key = next; n > 1000 {
 			t.Fatal("a reader has filled the directory with changes of his keys")
 		}
@@ -156,7 +156,7 @@ func TestKeysAreNotChangedForEver(t *testing.T) {
 	if word != sync.Waiting {
 		t.Error(word)
 	}
-	judged(t, s.Served(s.key), s.key, [][]byte{s.signedBy(s.key, repo.Change{Change: dd.SetVisibility{Public: true}})}, func(v []sync.Verdict) error {
+	judged(t, s.Node(s.key), s.key, [][]byte{s.signedBy(s.key, repo.Change{Change: dd.SetVisibility{Public: true}})}, func(v []sync.Verdict) error {
 		if v[0].Word != sync.Included {
 			t.Errorf("the owner: %+v", v[0])
 		}
@@ -169,7 +169,7 @@ func TestWaitingCostsOthersNothing(t *testing.T) {
 	s := begin(t, fixed(123))
 	s.deploy("", "shop", shop)
 	s.grant(dd.Writer, "main", "bob")
-	host := s.Served(nil)
+	host := s.Node(nil)
 	cost := func() uint64 {
 		before := s.Ledger().Store().Reads()
 		if _, err := host.Readable(publicOf(keyOf("bob"))); err != nil {
@@ -191,7 +191,7 @@ func TestWaitingCostsOthersNothing(t *testing.T) {
 func TestDraftsAreLimited(t *testing.T) {
 	s := begin(t, fixed(124))
 	s.grant(dd.Writer, "*", "bob")
-	what, err := s.Served(s.key).Readable(publicOf(s.key))
+	what, err := s.Node(s.key).Readable(publicOf(s.key))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -229,7 +229,7 @@ func TestOthersDoNotMoveBranches(t *testing.T) {
 	s.deploy("", "shop", shop)
 	s.branch("eu")
 	s.call("eu", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})
-	what, err := s.Served(s.key).Readable(publicOf(s.key))
+	what, err := s.Node(s.key).Readable(publicOf(s.key))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -256,7 +256,7 @@ func TestBlocksBringNoRequests(t *testing.T) {
 	s := begin(t, fixed(126))
 	s.deploy("", "shop", shop)
 	s.grant(dd.Writer, "main", "bob")
-	what, err := s.Served(s.key).Readable(publicOf(s.key))
+	what, err := s.Node(s.key).Readable(publicOf(s.key))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -54,7 +54,7 @@ func TestFetchIsCut(t *testing.T) {
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	s := long(t, 96)
-	from := &cable{from: s.Served(s.key), left: 1 << 30}
+	from := &cable{from: s.Node(s.key), left: 1 << 30}
 	if _, did := s.clone(keyOf("bob"), from, full); did.Blocks < 60 {
 		t.Fatalf("%+v", did)
 	}

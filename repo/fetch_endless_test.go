@@ -32,7 +32,7 @@ func (parrot) Close() {}
 // TestEndlessBlocks: a source repeats blocks that the copy has, or that it has refused. The fetch ends, and says why.
 func TestEndlessBlocks(t *testing.T) {
 	s := harbour(t, 1501)
-	what, err := s.Served(s.key).Readable(publicOf(s.key))
+	what, err := s.Node(s.key).Readable(publicOf(s.key))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func TestEndlessBlocks(t *testing.T) {
 	}
 	blocks := bytes.Repeat(all[first:end], 1+(1<<20)/(end-first))
 	bad := bytes.ReplaceAll(blocks, []byte("tea"), []byte("pea"))
-	whole, _ := s.clone(s.key, liar{from: s.Served(s.key), key: publicOf(s.key)}, full)
+	whole, _ := s.clone(s.key, liar{from: s.Node(s.key), key: publicOf(s.key)}, full)
 	early := begin(t, fixed(1501))
 	for what, c := range map[string]struct {
 		*story
@@ -62,7 +62,7 @@ func TestEndlessBlocks(t *testing.T) {
 		if now := heads(t, c.story); now != before {
 			t.Errorf("%s: heads %s, before %s", what, now, before)
 		}
-		if _, err := c.story.Repository.Fetch(ctx, liar{from: s.Served(s.key), key: publicOf(s.key)}, full); err != nil && !errors.Is(err, io.EOF) {
+		if _, err := c.story.Repository.Fetch(ctx, liar{from: s.Node(s.key), key: publicOf(s.key)}, full); err != nil && !errors.Is(err, io.EOF) {
 			t.Errorf("after %s: %v", what, err)
 		}
 	}
@@ -72,11 +72,11 @@ func TestEndlessBlocks(t *testing.T) {
 // lacks.
 func TestOutdatedMirror(t *testing.T) {
 	s := long(t, 1502)
-	mirror, _ := s.clone(s.key, liar{from: s.Served(s.key)}, full)
+	mirror, _ := s.clone(s.key, liar{from: s.Node(s.key)}, full)
 	for i := range 100 {
 		s.call("", "shop", "add_item", args{"sku": fmt.Sprint(i), "price": int64(400)})
 	}
-	from := &cable{from: mirror.Served(mirror.key), left: 1 << 30}
+	from := &cable{from: mirror.Node(mirror.key), left: 1 << 30}
 	if _, did := s.clone(s.key, from, full); did.Blocks < 60 {
 		t.Fatalf("%+v", did)
 	}

@@ -94,9 +94,9 @@ func besides(t *testing.T, fn func([]byte) []byte) func([]byte) []byte {
 // copy gives everything.
 func TestLyingPeer(t *testing.T) {
 	s := harbour(t, 91)
-	honest := liar{from: s.Served(s.key)}
+	honest := liar{from: s.Node(s.key)}
 	base, _ := s.clone(keyOf("bob"), honest, full)
-	old, err := s.Served(s.key).Readable(nil)
+	old, err := s.Node(s.key).Readable(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +152,7 @@ func TestLyingPeer(t *testing.T) {
 		{"the bytes of another kind", spoilt(objectstore.KindReceiptList, func([]byte) []byte { return []byte("receipts") })},
 		{"another merge record", spoilt(objectstore.KindMergeRecord, flipLast)},
 		{"another genesis", spoilt(objectstore.KindGenesis, flipLast)},
-		{"another ledger", func(r *sync.Readable) { *r, _ = other.Served(other.key).Readable(publicOf(other.key)) }},
+		{"another ledger", func(r *sync.Readable) { *r, _ = other.Node(other.key).Readable(publicOf(other.key)) }},
 		{"a head of another ledger", head(func(h *sync.Head) { h.Block, h.Statement = otherHead, nil })},
 		{"an old head", func(r *sync.Readable) { r.Heads = old.Heads }},
 		{"an old head with a new statement", head(func(h *sync.Head) { h.Block = old.Heads[0].Block })},

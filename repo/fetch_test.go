@@ -26,7 +26,7 @@ func (s *story) serveAs(key crypto.Signer) sync.Address {
 	s.Cleanup(server.Close)
 	a := sync.Address{URL: server.URL + "/shop", Ledger: s.Ledger().ID(), Server: sync.PinOf(server.Certificate())}
 	server.Config.Handler = sync.Handler(sync.Options{
-		Find:   func(place string, _ []byte) (sync.Repository, bool) { return s.Served(key), place == "shop" },
+		Find:   func(place string, _ []byte) (sync.Repository, bool) { return s.Node(key), place == "shop" },
 		Server: a.Server,
 		Now:    s.Ledger().Now,
 		Failed: func(_ string, err error) { s.Logf("the server: %v", err) },

@@ -34,7 +34,7 @@ func TestFilesReachTheNextMachine(t *testing.T) {
 	second := &story{T: t, key: first.key, dir: filepath.Join(t.TempDir(), "second")}
 	second.Repository, err = repo.Restore(second.dir, at, objectstore.Hash{}, o)
 	must(err)
-	must(second.Take(second.key))
+	must(second.Node(second.key).TakeStore())
 	got, err := second.folder("")
 	if want := map[string]string{"/old": "old", "/contract": "We pay 100."}; err != nil || !maps.Equal(got, want) {
 		t.Errorf("the second machine lacks files: %v %v", got, err)
@@ -49,7 +49,7 @@ func TestFilesReachTheNextMachine(t *testing.T) {
 
 	first.Repository, err = repo.Open(first.dir, o)
 	must(err)
-	must(first.Take(first.key))
+	must(first.Node(first.key).TakeStore())
 	_, err = first.Collect(ctx, true, false)
 	must(err)
 	must(first.put("", "/new", []byte("newer")))
@@ -104,7 +104,7 @@ func TestFilesMoveToAnotherBucket(t *testing.T) {
 	must(buckets["new"].Delete(ctx, blobs...))
 	s.Repository, err = repo.Open(s.dir, o)
 	must(err)
-	must(s.Mend(ctx))
+	must(s.Node(nil).MendStore(ctx))
 	must(s.Close())
 	reads("after store mend")
 

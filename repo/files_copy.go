@@ -92,12 +92,12 @@ func (r *Repository) fetchFiles(ctx context.Context, from Source, o FetchOptions
 }
 
 // FetchFile gets the bytes of a file that this copy lacks.
-func (r *Repository) FetchFile(ctx context.Context, from Source, f File) error {
+func (r *Repository) FetchFile(ctx context.Context, from Source, name objectstore.Hash) error {
 	src, ok := from.(fileSource)
 	if !ok {
 		return nil
 	}
-	_, _, err := r.takeFiles(ctx, src, []objectstore.Hash{f.Name}, nil)
+	_, _, err := r.takeFiles(ctx, src, []objectstore.Hash{name}, nil)
 	return err
 }
 
@@ -151,7 +151,7 @@ func (r *Repository) takeFiles(ctx context.Context, from fileSource, names []obj
 			if err != nil {
 				return err
 			}
-			erased, err := r.erasedFile(name)
+			erased, err := r.ledger.ErasedFile(name)
 			if err != nil {
 				return err
 			}
@@ -201,7 +201,7 @@ func (r *Repository) askFiles(ctx context.Context, from fileSource, names []obje
 		return nil
 	}
 	for _, name := range names {
-		if erased, err := r.erasedFile(name); err != nil {
+		if erased, err := r.ledger.ErasedFile(name); err != nil {
 			return err
 		} else if erased {
 			continue
@@ -379,7 +379,7 @@ func (r *Repository) sendParts(ctx context.Context, to fileTarget, list []sync.P
 
 // Files implements fileSource.
 func (f folder) Files(_ context.Context, list []sync.Parts, fn func(objectstore.Kind, []byte) error) error {
-	from, err := f.served.Files(f.key, false)
+	from, err := f.Node.Files(f.key, false)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/aergofs"
 )
 
 // TestFilesThroughAMirror sends a call with its file to a server that makes no blocks. The producer gets both there.
@@ -22,7 +22,7 @@ func TestFilesThroughAMirror(t *testing.T) {
 	if err = errors.Join(err, w.Flush()); err != nil {
 		t.Fatal(err)
 	}
-	call, err := bob.PutCall("main", repo.File{Path: "/paper", Info: is}, repo.File{})
+	call, err := aergofs.Put(bob.Repository, "main", aergofs.File{Path: "/paper", Info: is}, aergofs.File{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -33,7 +33,7 @@ type sharedFiles struct {
 }
 
 // Files implements sync.Repository.
-func (s served) Files(key []byte, writes bool) (sync.Files, error) {
+func (s Node) Files(key []byte, writes bool) (sync.Files, error) {
 	what, err := s.Readable(key)
 	if err != nil {
 		return nil, err
@@ -90,8 +90,8 @@ func (f *sharedFiles) may(file objectstore.Hash) (bool, error) {
 }
 
 // Names tells whether a block that the reader of this view may read names a file.
-func (r *Repository) Names(file objectstore.Hash) (bool, error) {
-	f, err := r.filesFor(r.ledger, "")
+func (s Node) Names(file objectstore.Hash) (bool, error) {
+	f, err := s.filesFor(s.ledger, "")
 	if err != nil {
 		return false, err
 	}
@@ -135,7 +135,7 @@ func (f *sharedFiles) Read(file, chunk objectstore.Hash) (objectstore.Kind, []by
 	if has, err := f.has(file, chunk); err != nil || !has {
 		return 0, nil, errors.Join(err, objectstore.ErrNotFound)
 	}
-	if erased, err := f.erasedFile(file); err != nil || erased {
+	if erased, err := f.ledger.ErasedFile(file); err != nil || erased {
 		return 0, nil, errors.Join(err, objectstore.ErrNotFound)
 	}
 	kind, data, err := f.files.Get(chunk)
@@ -305,7 +305,7 @@ func (j *judge) lacksFile(q request.Request) error {
 }
 
 // mayName fails if a pushed block of a private branch names a file that is here, but not from who pushes: see lacksFile.
-func (s served) mayName(account objectstore.Account, b branch.Block, file objectstore.Hash) error {
+func (s Node) mayName(account objectstore.Account, b branch.Block, file objectstore.Hash) error {
 	state, err := s.ledger.DD().Head()
 	if err != nil {
 		return err
@@ -316,7 +316,7 @@ func (s served) mayName(account objectstore.Account, b branch.Block, file object
 	if missing, err := s.files.Lacks(file); err != nil || len(missing) > 0 { // he is asked for it
 		return err
 	}
-	j := &judge{served: s, account: account, sees: s.ledger.For(account)}
+	j := &judge{Node: s, account: account, sees: s.ledger.For(account)}
 	if knows, err := j.knows([]sqlcontract.File{{Name: file}}); err != nil || knows {
 		return err
 	}
@@ -361,13 +361,13 @@ func (j *judge) knows(named []sqlcontract.File) (bool, error) {
 }
 
 // NoteFile notes that an account has sent a file that is stored here. Accept takes no call for the files of others.
-func (r *Repository) NoteFile(by objectstore.Account, name objectstore.Hash) error {
-	parts, err := r.files.Parts(name)
+func (s Node) NoteFile(by objectstore.Account, name objectstore.Hash) error {
+	parts, err := s.files.Parts(name)
 	if err != nil {
 		return err
 	}
 	f := sharedFiles{account: by}
-	return r.update(func(b objectstore.Batch) (err error) {
+	return s.update(func(b objectstore.Batch) (err error) {
 		for _, id := range parts {
 			err = errors.Join(err, b.SetIndex(f.sentKey(id), []byte{}))
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
 	chunks "github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/keys"
@@ -33,7 +34,7 @@ func TestFilesOfOthers(t *testing.T) {
 	must(err)
 	must(s.put("draft", "/secret", []byte("secret")))
 	open, secret := chunks.ChunkID([]byte("open")), chunks.ChunkID([]byte("secret"))
-	served := s.Served(s.key)
+	served := s.Node(s.key)
 	if _, err := served.Files(pub, false); code(err) != "AG0501" {
 		t.Errorf("a stranger gets %v", err)
 	}
@@ -62,14 +63,14 @@ func TestFilesOfOthers(t *testing.T) {
 	w := home.Files().NewWriter()
 	_, err = w.Write(strings.NewReader("new"))
 	must(errors.Join(err, w.Flush()))
-	his, err = s.Served(s.key).Files(pub, true)
+	his, err = s.Node(s.key).Files(pub, true)
 	must(err)
-	call, err := s.PutCall("main", repo.File{Path: "/new", Info: chunks.Info{Name: chunks.ChunkID([]byte("new")), Size: 3}}, repo.File{})
+	call, err := aergofs.Put(s.Repository, "main", aergofs.File{Path: "/new", Info: chunks.Info{Name: chunks.ChunkID([]byte("new")), Size: 3}}, aergofs.File{})
 	must(err)
 	st, err := home.Ask(ctx, bob, *call, "")
 	must(err)
 	for _, want := range []string{"AG0228", ""} {
-		answers, err := s.Accept(ctx, s.key, keys.Account(bob), []request.Request{st.Request})
+		answers, err := s.Node(s.key).Accept(ctx, keys.Account(bob), []request.Request{st.Request})
 		must(err)
 		if code(answers[0].Err) != want {
 			t.Errorf("the producer says %v, want %q", answers[0].Err, want)
@@ -83,11 +84,11 @@ func TestFilesOfOthers(t *testing.T) {
 	must(his.Flush())
 	must(errors.Join(w.Put(list.Name(), objectstore.KindFile, list.Encode()), w.Flush())) // home takes no call without it
 	for _, f := range []chunks.Info{{Name: secret, Size: 6}, {Name: list.Name(), Size: 10}} {
-		call, err := s.PutCall("main", repo.File{Path: "/mine", Info: f}, repo.File{})
+		call, err := aergofs.Put(s.Repository, "main", aergofs.File{Path: "/mine", Info: f}, aergofs.File{})
 		must(err)
 		st, err := home.Ask(ctx, bob, *call, "")
 		must(err)
-		answers, err := s.Accept(ctx, s.key, keys.Account(bob), []request.Request{st.Request})
+		answers, err := s.Node(s.key).Accept(ctx, keys.Account(bob), []request.Request{st.Request})
 		must(err)
 		if code(answers[0].Err) != "AG0228" {
 			t.Errorf("he takes the secret by its hash: %v", answers[0].Err)
@@ -104,7 +105,7 @@ END;`)
 	if _, err := s.Call(ctx, s.key, repo.Call{Branch: "main", Contract: "thief", Action: "steal", Args: args{"hash": secret.String()}}); err != nil {
 		t.Fatal(err)
 	}
-	his, err = s.Served(s.key).Files(pub, false)
+	his, err = s.Node(s.key).Files(pub, false)
 	must(err)
 	if _, _, err := his.Read(secret, secret); !errors.Is(err, objectstore.ErrNotFound) {
 		t.Errorf("a contract opens a file by its hash: %v", err)
@@ -142,7 +143,7 @@ func TestDraftsOpenNoFiles(t *testing.T) {
 	pub, err := keys.PublicKey(bob)
 	must(err)
 	reads := func() error {
-		his, err := s.Served(s.key).Files(pub, false)
+		his, err := s.Node(s.key).Files(pub, false)
 		must(err)
 		_, _, err = his.Read(secret.Name, secret.Name)
 		return err

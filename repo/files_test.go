@@ -14,15 +14,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // put gives a path another version on a branch.
 func (s *story) put(branch, path string, data []byte) error {
-	if err := s.StartFiles(ctx, s.key, branch); err != nil {
+	if err := aergofs.Start(ctx, s.Repository, s.key, branch); err != nil {
 		return err
 	}
 	w := s.Files().NewWriter()
@@ -30,11 +32,11 @@ func (s *story) put(branch, path string, data []byte) error {
 	if err = errors.Join(err, w.Flush()); err != nil {
 		return err
 	}
-	was, err := s.File(ctx, branch, path)
+	was, err := aergofs.Find(ctx, s.Repository, branch, path)
 	if err != nil && code(err) != "AG0227" {
 		return err
 	}
-	call, err := s.PutCall(branch, repo.File{Path: path, Info: info}, was)
+	call, err := aergofs.Put(s.Repository, branch, aergofs.File{Path: path, Info: info}, was)
 	if err != nil || call == nil {
 		return err
 	}
@@ -44,13 +46,13 @@ func (s *story) put(branch, path string, data []byte) error {
 
 // folder reads all files at a revision.
 func (s *story) folder(rev string) (map[string]string, error) {
-	list, err := s.FilesBelow(ctx, rev, "/")
+	list, err := aergofs.Below(ctx, s.Repository, rev, "/")
 	if err != nil {
 		return nil, err
 	}
 	all := map[string]string{}
 	for _, f := range list {
-		in, err := s.OpenFile(f)
+		in, err := aergofs.Open(s.Repository, f)
 		if err != nil {
 			return nil, err
 		}
@@ -131,7 +133,7 @@ func filesLikeFolders(t *testing.T, r *rand.Rand) {
 			res, err := s.Merge(ctx, s.key, on, repo.MergeOptions{Into: "main", Consistent: true})
 			fail(err)
 			if len(res.Conflicts) > 0 {
-				res, err = s.Settle(ctx, s.key, "main", repo.Choice{Take: side})
+				res, err = s.Settle(ctx, s.key, "main", request.Choice{Take: side})
 				fail(err)
 				if len(res.Conflicts) > 0 {
 					t.Fatalf("%d conflicts stay: %v", len(res.Conflicts), res.Conflicts[0])
@@ -141,8 +143,8 @@ func filesLikeFolders(t *testing.T, r *rand.Rand) {
 			delete(folders, on)
 			delete(bases, on)
 		case r.IntN(5) == 0:
-			if f, err := s.File(ctx, on, path); err == nil {
-				_, err = s.Call(ctx, s.key, repo.RemoveCall(on, f))
+			if f, err := aergofs.Find(ctx, s.Repository, on, path); err == nil {
+				_, err = s.Call(ctx, s.key, aergofs.Remove(on, f))
 				fail(err)
 				delete(in, path)
 			}

@@ -25,33 +25,33 @@ type Peer interface {
 
 // Follow returns a link that keeps this copy and another one alike while its Run runs. Directory and blocks go
 // both ways, those of other producers too. But a branch that the other copy does not show stays here until it is
-// pushed once: perhaps nobody there may read it. Requests go on towards the producers of their branches. If key
-// belongs to the producer, it runs them. A refused request comes back with the reason, and request.Kept lists it.
+// pushed once: perhaps nobody there may read it. Requests go on towards the producers of their branches. If the node's key
+// belongs to the producer, the link runs them. A refused request comes back with the reason, and request.Kept lists it.
 //
-// key proves to the other copy who asks; nil means nobody in particular, who only fetches. Follow calls tell with
+// The node's key proves to the other copy who asks; nil means nobody in particular, who only fetches. Follow calls tell with
 // what it fetched and sent; tell may be nil.
-func (r *Repository) Follow(key crypto.Signer, to Peer, tell func(Pushed)) *sync.Link {
+func (s Node) Follow(to Peer, tell func(Pushed)) *sync.Link {
 	if tell == nil {
 		tell = func(Pushed) {}
 	}
-	return &sync.Link{Pair: &pair{Repository: r, key: key, to: to, tell: tell}}
+	return &sync.Link{Pair: &pair{Repository: s.Repository, key: s.key, to: to, tell: tell}}
 }
 
 // Carried waits for the answers of requests that wait here for another producer, and that a link brings to him, see
 // Follow. It replaces them in answers, until all are there or ctx ends. answers[i] belongs to list[i].
-func (r *Repository) Carried(ctx context.Context, list []request.Request, answers []Answer) error {
+func (s Node) Carried(ctx context.Context, list []request.Request, answers []Answer) error {
 	for {
-		changed := r.changed.next() // before looking, otherwise an answer could be missed
+		changed := s.changed.next() // before looking, otherwise an answer could be missed
 		waits := false
 		for i := range answers {
 			if !answers[i].Waiting {
 				continue
 			}
-			a, ran, err := answered(r.ledger, list[i], nil)
+			a, ran, err := answered(s.ledger, list[i], nil)
 			if err != nil {
 				return err
 			}
-			q, err := request.Stored(r.ledger, list[i].ID())
+			q, err := request.Stored(s.ledger, list[i].ID())
 			switch {
 			case ran:
 				answers[i] = a

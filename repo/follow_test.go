@@ -23,7 +23,7 @@ func (s *story) follows(key crypto.Signer, to peers.Address) (stop func()) {
 	s.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	client := s.asks(to, key)
-	link := s.Follow(key, client, nil)
+	link := s.Node(key).Follow(client, nil)
 	var run sync.WaitGroup
 	run.Go(func() { link.Run(ctx) })
 	stop = sync.OnceFunc(func() { cancel(); run.Wait() })
@@ -167,7 +167,7 @@ func TestRefusedAreNotReadAgain(t *testing.T) {
 	tells := func() (bytes uint64) {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		what, err := s.Served(nil).Readable(pub)
+		what, err := s.Node(nil).Readable(pub)
 		runtime.ReadMemStats(&after)
 		if err != nil || len(what.Refused) != len(refused) {
 			t.Fatalf("%d refused, %v", len(what.Refused), err)
@@ -183,7 +183,7 @@ func TestRefusedAreNotReadAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if what, err := s.Served(nil).Readable(pub); err != nil || len(what.Refused) > 0 {
+	if what, err := s.Node(nil).Readable(pub); err != nil || len(what.Refused) > 0 {
 		t.Errorf("they are dropped, and %d are told, %v", len(what.Refused), err)
 	}
 }

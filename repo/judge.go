@@ -25,12 +25,12 @@ import (
 const judgedTogether = 1000
 
 // Judge implements sync.Repository.
-func (s served) Judge(key []byte) (sync.Judge, error) {
+func (s Node) Judge(key []byte) (sync.Judge, error) {
 	account, err := s.member(key)
 	if err != nil {
 		return nil, err
 	}
-	j := &judge{served: s, account: account, sees: s.ledger.For(account)}
+	j := &judge{Node: s, account: account, sees: s.ledger.For(account)}
 	return func(ctx context.Context, list [][]byte, tell func([]sync.Verdict) error) error {
 		for part := range slices.Chunk(list, judgedTogether) {
 			if err := ctx.Err(); err != nil {
@@ -72,8 +72,8 @@ func (s served) Judge(key []byte) (sync.Judge, error) {
 // an earlier one. Accept stores a request for another producer
 // (Answer.Waiting). A branch that the account cannot read does not exist for it. If too much waits
 // already, Accept fails with a Busy of package sync.
-func (r *Repository) Accept(ctx context.Context, producer crypto.Signer, account objectstore.Account, list []request.Request) ([]Answer, error) {
-	s, answers := r.Served(producer).(served), make([]Answer, 0, len(list))
+func (s Node) Accept(ctx context.Context, account objectstore.Account, list []request.Request) ([]Answer, error) {
+	answers := make([]Answer, 0, len(list))
 	for len(list) > 0 {
 		by, n := account, len(list)
 		if account == "" {
@@ -88,7 +88,7 @@ func (r *Repository) Accept(ctx context.Context, producer crypto.Signer, account
 		} else if err != nil {
 			return answers, err
 		}
-		j := &judge{served: s, account: by, sees: s.ledger.For(by), stranger: account == ""}
+		j := &judge{Node: s, account: by, sees: s.ledger.For(by), stranger: account == ""}
 		more, err := j.all(ctx, list[:n])
 		for i := range more {
 			if err == nil && fault.Is(more[i].Err, "AG0434") {
@@ -106,7 +106,7 @@ func (r *Repository) Accept(ctx context.Context, producer crypto.Signer, account
 }
 
 // member returns the account for which a key signs. It fails if the account has no role.
-func (s served) member(key []byte) (account objectstore.Account, err error) {
+func (s Node) member(key []byte) (account objectstore.Account, err error) {
 	state, err := s.ledger.DD().Head()
 	if err == nil && key != nil {
 		account, _, err = state.Signer(nil, keys.Public(key))
@@ -117,7 +117,7 @@ func (s served) member(key []byte) (account objectstore.Account, err error) {
 	return account, s.isMember(account)
 }
 
-func (s served) isMember(account objectstore.Account) error {
+func (s Node) isMember(account objectstore.Account) error {
 	state, err := s.ledger.DD().Head()
 	if err != nil {
 		return err
@@ -130,7 +130,7 @@ func (s served) isMember(account objectstore.Account) error {
 }
 
 type judge struct {
-	served
+	Node
 	account objectstore.Account // who has pushed
 	sees    *ledger.Ledger      // with his permissions
 	// stranger is set if only the signature of a request shows who has sent it.
@@ -332,7 +332,7 @@ func (r *Repository) runKept(ctx context.Context, producer crypto.Signer) error 
 			list = append(list, st.Request)
 		}
 	}
-	answers, err := r.Accept(ctx, producer, "", list)
+	answers, err := r.Node(producer).Accept(ctx, "", list)
 	return errors.Join(err, r.update(func(b objectstore.Batch) error {
 		for i, a := range answers {
 			why, err := r.refuses(producer, list[i], a.Err)
@@ -366,7 +366,7 @@ func (j *judge) hear(q request.Request) error {
 }
 
 // refusal returns the producer's signed refusal of a request that was not admitted here, or nil if he can still run it.
-func (s served) refusal(q request.Request, why error) ([]byte, error) {
+func (s Node) refusal(q request.Request, why error) ([]byte, error) {
 	if q.Version == 0 { // it could not be read
 		return nil, nil
 	}

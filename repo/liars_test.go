@@ -75,7 +75,7 @@ func TestALiarGetsNoPrivateBranch(t *testing.T) {
 	}}
 	run, stop := context.WithCancel(ctx)
 	defer stop()
-	go s.Follow(s.key, peer, nil).Run(run)
+	go s.Node(s.key).Follow(peer, nil).Run(run)
 	s.call("", "shop", "sell", args{"sku": "tea", "n": int64(1)})
 	until(t, "main arrives", func() bool { return mirror.head("main").Head == s.head("main").Head })
 	mu.Lock()
@@ -108,7 +108,7 @@ func TestAMirrorCannotMoveMain(t *testing.T) {
 	carol, _ := s.clone(keyOf("carol"), s.asks(at, keyOf("carol")), full)
 	s.call("eu", "shop", "sell", args{"sku": "tea", "n": int64(90)}) // a test, say
 	mirror, _ := s.clone(keyOf("eve"), s.asks(at, keyOf("eve")), full)
-	lying := liar{from: mirror.Served(nil), key: publicOf(keyOf("carol")), lie: func(r *peers.Readable) {
+	lying := liar{from: mirror.Node(nil), key: publicOf(keyOf("carol")), lie: func(r *peers.Readable) {
 		for i := range r.Heads {
 			if r.Heads[i].Name == "main" {
 				r.Heads[i].Block, r.Heads[i].Statement, r.Heads[i].Seal = mirror.head("eu").Head, nil, nil
@@ -140,7 +140,7 @@ func TestOnlyTheProducerRefuses(t *testing.T) {
 		forged := request.New(q.Kind, q.Data)
 		forged.Blind, forged.Arguments = q.Blind, q.Arguments
 		forged.Refused = &request.Refusal{Code: "AG0501", Text: "mallory was here"}
-		if answers, err := mirror.Accept(ctx, nil, "", []request.Request{forged}); err != nil || code(answers[0].Err) != "AG0501" {
+		if answers, err := mirror.Node(nil).Accept(ctx, "", []request.Request{forged}); err != nil || code(answers[0].Err) != "AG0501" {
 			t.Errorf("mallory hears %v %v", answers, err)
 		}
 		for _, st := range mirror.requests() {
@@ -191,7 +191,7 @@ func TestALiarRefusesNothing(t *testing.T) {
 	bob, _ := s.clone(keyOf("bob"), s.asks(s.serve(), keyOf("bob")), full)
 	run, stop := context.WithCancel(ctx)
 	defer stop()
-	go mirror.Follow(mirror.key, refuser{mirror.asks(other.serveAs(nil), mirror.key)}, nil).Run(run)
+	go mirror.Node(mirror.key).Follow(refuser{mirror.asks(other.serveAs(nil), mirror.key)}, nil).Run(run)
 	bob.follows(bob.key, at)
 	bob.keeps(sells(5))
 	until(t, "the call waits at the mirror", func() bool { return mirror.waiting() == 1 })
@@ -210,7 +210,7 @@ func TestNoDraftsInAnothersName(t *testing.T) {
 	q := bob.askedBy(bob.key, repo.Merge{Source: "bob/eu", MergeOptions: repo.MergeOptions{Into: "main"}})
 	client := bob.asks(at, bob.key)
 	bob.pushes(client, q)
-	what, err := bob.Served(bob.key).Readable(publicOf(bob.key))
+	what, err := bob.Node(bob.key).Readable(publicOf(bob.key))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 // appointed its account (change.Appoint), it makes the blocks, see Options.Sealer.
 func MachineKey(dir string) (crypto.Signer, error) { return folderKey(dir, "machine") }
 
-// RegistrarKey returns the key with which a server enrolls people who log in (Repository.Enroll). It creates the key
+// RegistrarKey returns the key with which a server enrolls people who log in (Node.Enroll). It creates the key
 // if there is none. An admin gives its account the role registrar.
 func RegistrarKey(dir string) (crypto.Signer, error) { return folderKey(dir, "registrar") }
 

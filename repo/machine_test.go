@@ -89,7 +89,7 @@ func TestMachine(t *testing.T) {
 	if err != nil || len(m.Conflicts) != 1 {
 		t.Fatalf("%+v %v", m.Conflicts, err)
 	}
-	if m, err = s.Settle(ctx, s.key, "main", repo.Choice{Take: merge.Theirs}); err != nil || m.Block.IsZero() {
+	if m, err = s.Settle(ctx, s.key, "main", request.Choice{Take: merge.Theirs}); err != nil || m.Block.IsZero() {
 		t.Fatalf("%+v by request %v %v", m.Conflicts, m.ByRequest, err)
 	}
 	asks("alice")

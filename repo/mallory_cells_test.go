@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/states"
 )
@@ -62,12 +63,12 @@ func banks(t *testing.T) *story {
 	if _, err := s.CreateBranch("b/1", "", bob, false); err != nil {
 		t.Fatal(err)
 	}
-	mine := repo.Choice{Contract: "bank", Table: "account", Column: "credit", Take: merge.Value, Value: int64(25)}
+	mine := request.Choice{Contract: "bank", Table: "account", Column: "credit", Take: merge.Value, Value: int64(25)}
 	for _, by := range []struct {
 		key    crypto.Signer
 		into   string
-		choice repo.Choice
-	}{{s.key, "main", mine}, {s.key, "us", mine}, {bob, "b/1", repo.Choice{Take: merge.Theirs}}} {
+		choice request.Choice
+	}{{s.key, "main", mine}, {s.key, "us", mine}, {bob, "b/1", request.Choice{Take: merge.Theirs}}} {
 		m, err := s.Merge(ctx, by.key, "eu", repo.MergeOptions{Into: by.into, Consistent: true, Disclose: true})
 		if want := "cell account[a] credit"; err != nil || conflictsOf(m) != want {
 			t.Fatalf("conflicts %q %v, want %q", conflictsOf(m), err, want)

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/states"
 )
@@ -69,7 +70,7 @@ func reverts(t *testing.T) *story {
 	if got := conflictsOf(m); got != "not permitted item[x]" {
 		t.Fatal(got)
 	}
-	if m, err = s.Settle(ctx, s.key, "cells", repo.Choice{Take: 1}); err != nil || m.Block.IsZero() {
+	if m, err = s.Settle(ctx, s.key, "cells", request.Choice{Take: 1}); err != nil || m.Block.IsZero() {
 		t.Fatalf("%+v %v", m, err)
 	}
 	if got := s.query("cells", "SELECT count(*) FROM kiosk.item"); got != "0\n" {

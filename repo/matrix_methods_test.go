@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -37,10 +38,10 @@ var methods = []method{
 		return s.Change(ctx, k, dd.Grant{Role: dd.Reader, Pattern: "us/*", Account: accountOf("zoe")})
 	}},
 	{"Enroll", "AG0501", func(s *story, k crypto.Signer) error {
-		return s.Enroll(k, s.key, dd.Grant{Role: dd.Reader, Pattern: "uk/*", Account: accountOf("zoe")}, dd.Revoke{Role: dd.Reader, Pattern: "uk/*", Account: accountOf("zoe")})
+		return s.Node(s.key).Enroll(k, dd.Grant{Role: dd.Reader, Pattern: "uk/*", Account: accountOf("zoe")}, dd.Revoke{Role: dd.Reader, Pattern: "uk/*", Account: accountOf("zoe")})
 	}},
 	{"Enroll: block", "AG0503", func(s *story, k crypto.Signer) error {
-		return s.Enroll(s.key, k, dd.Grant{Role: dd.Reader, Pattern: "uk/*", Account: accountOf("zoe")})
+		return s.Node(k).Enroll(s.key, dd.Grant{Role: dd.Reader, Pattern: "uk/*", Account: accountOf("zoe")})
 	}},
 	{"Propose", "AG0501", func(s *story, k crypto.Signer) error {
 		_, err := s.Propose(k, dd.Grant{Role: dd.Reader, Pattern: "eu/*", Account: accountOf("zoe")})
@@ -104,7 +105,7 @@ var methods = []method{
 			if err != nil {
 				return err
 			}
-			answers, err := s.Accept(ctx, s.key, "", []request.Request{q})
+			answers, err := s.Node(s.key).Accept(ctx, "", []request.Request{q})
 			if err != nil {
 				return err
 			}
@@ -127,7 +128,7 @@ var methods = []method{
 	}},
 	{"Conflicts", "AG05", func(s *story, k crypto.Signer) error { _, err := s.Conflicts(ctx, k, "main"); return err }},
 	{"Settle", "AG05", func(s *story, k crypto.Signer) error {
-		_, err := s.Settle(ctx, k, "main", repo.Choice{Take: merge.Ours})
+		_, err := s.Settle(ctx, k, "main", request.Choice{Take: merge.Ours})
 		return err
 	}},
 	{"ProveRow", "AG050", func(s *story, k crypto.Signer) error {
@@ -144,7 +145,7 @@ var methods = []method{
 		}
 		return err
 	}},
-	{"StartFiles", "AG0502", func(s *story, k crypto.Signer) error { return s.StartFiles(ctx, k, "main") }},
+	{"Deploy: files", "AG0502", func(s *story, k crypto.Signer) error { return aergofs.Start(ctx, s.Repository, k, "main") }},
 	{"Change: protect", "AG0501", func(s *story, k crypto.Signer) error {
 		return s.protectBy(k, "main", ledger.Protection{Approvals: 1})
 	}},
@@ -155,16 +156,16 @@ var methods = []method{
 
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
-	"it reads what is here, and who reads the folder asks nobody": `Elsewhere File Files FilesBelow Names Folder OpenFile PutCall Ahead Waiting Approvals Begin CallReadOnly Carried Close Dir GitDir Inspect Ledger
+	"it reads what is here, and who reads the folder asks nobody": `Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close Dir GitDir Inspect Ledger
 		Observe OnErase Outdated Plan Preview Query Status Together Typed Verify TryDeploy Watch With WithPromises`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `Sit`,
 	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push`,
 	"it changes what only this repository has: names, an open merge, what is kept of files": `AbortMerge Collect DeleteBranch Drop
 		RenameBranch Switch Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep NoteFile TakeDirectory`,
-	"it asks the right to read for whoever asks":                                                                      `As Relay RelayFiles Served WriteBundle`,
+	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable Take Unpublished WriteBundle`,
 	"it puts a head back to where this package had it":                                                                `RestoreHead`,
-	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `Take Mend`,
+	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `TakeStore MendStore`,
 	"the tests' own": `Append Beside ServedPatience ChangesAt CheckStore Contents Direct Meet Order Queued SetBudget State Store Transactions Unseen`,
 }
 
@@ -216,8 +217,8 @@ func TestMethodsMatrix(t *testing.T) {
 	}
 	slices.Sort(known)
 	var there []string
-	for i := range reflect.TypeFor[*repo.Repository]().NumMethod() {
-		there = append(there, reflect.TypeFor[*repo.Repository]().Method(i).Name)
+	for i := range reflect.TypeFor[repo.Node]().NumMethod() { // a Node has the methods of its Repository, too
+		there = append(there, reflect.TypeFor[repo.Node]().Method(i).Name)
 	}
 	for _, name := range there {
 		if !slices.Contains(known, name) {
@@ -278,7 +279,7 @@ func TestVehiclesMatrix(t *testing.T) {
 				s.Error("nothing of hers asks for a decision")
 			}
 			if err == nil {
-				m, err = s.Settle(ctx, s.key, "main", repo.Choice{Take: merge.Ours, GiveUp: true})
+				m, err = s.Settle(ctx, s.key, "main", request.Choice{Take: merge.Ours, GiveUp: true})
 			}
 			return m.Verdicts, err
 		},

@@ -12,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // A cellMerge is the model of one merge by cell.
@@ -219,7 +220,7 @@ func (w *brute) byCell(name, from string) {
 	}
 	for m.Block.IsZero() && len(m.Conflicts) > 0 && m.Conflicts[0].Open() {
 		c := want.open[w.rng.IntN(len(want.open))]
-		take := repo.Choice{Contract: "s", Table: w.table(c.key).name, Column: c.column, Take: pickOf(w.rng, merge.Ours, merge.Theirs), GiveUp: true}
+		take := request.Choice{Contract: "s", Table: w.table(c.key).name, Column: c.column, Take: pickOf(w.rng, merge.Ours, merge.Theirs), GiveUp: true}
 		for _, x := range m.Conflicts {
 			if keyText(x.Table, x.Key) == c.key {
 				take.Key = nil
@@ -235,7 +236,7 @@ func (w *brute) byCell(name, from string) {
 		chosen[c.key+" "+c.column] = side
 		switch k := w.rng.IntN(6); {
 		case k == 0: // all that is left
-			take = repo.Choice{Take: take.Take, GiveUp: true}
+			take = request.Choice{Take: take.Take, GiveUp: true}
 			for _, c := range want.open {
 				chosen[c.key+" "+c.column] = side
 			}

@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // What merges by cell make of calls, and what people who choose cells make of them.
@@ -66,7 +67,7 @@ func TestAChosenCellBringsItsCalls(t *testing.T) {
 		if m := l.merge("eu", "main", byCell); conflictsOf(m) != "twice slip[1] n" {
 			t.Fatalf("conflicts %q", conflictsOf(m))
 		}
-		if _, err := l.Settle(ctx, l.key, "", repo.Choice{Take: merge.Theirs, GiveUp: true}); err != nil || l.slip("main", "1") != "2\n" {
+		if _, err := l.Settle(ctx, l.key, "", request.Choice{Take: merge.Theirs, GiveUp: true}); err != nil || l.slip("main", "1") != "2\n" {
 			t.Fatal(err, l.slip("main", "1"))
 		}
 		l.now = l.now.Add(time.Duration(days) * day)

@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // What random merges found, as small as it gets.
@@ -32,7 +33,7 @@ us flag id=z v=1`)
 	if want := "twice box[a] n"; err != nil || conflictsOf(m) != want {
 		t.Fatalf("%q %v, want %q", conflictsOf(m), err, want)
 	}
-	if m, err = s.Settle(ctx, s.key, "", repo.Choice{Column: "n", Take: merge.Value, Value: int64(5)}); err != nil || m.Block.IsZero() {
+	if m, err = s.Settle(ctx, s.key, "", request.Choice{Column: "n", Take: merge.Value, Value: int64(5)}); err != nil || m.Block.IsZero() {
 		t.Fatalf("%+v %v", m, err)
 	}
 	s.verify()
@@ -110,7 +111,7 @@ func TestActionOfRuleIsAnotherOne(t *testing.T) {
 	if want := "cell box[a] mean"; conflictsOf(m) != want {
 		t.Fatalf("%q, want %q", conflictsOf(m), want)
 	}
-	if m, err := s.Settle(ctx, s.key, "", repo.Choice{Take: merge.Theirs}); err != nil || m.Block.IsZero() {
+	if m, err := s.Settle(ctx, s.key, "", request.Choice{Take: merge.Theirs}); err != nil || m.Block.IsZero() {
 		t.Fatalf("%+v %v", m, err)
 	}
 	s.verify()
@@ -141,7 +142,7 @@ main top id=a v=4`)
 			t.Errorf("%+v", c)
 		}
 	}
-	if m, err := s.Settle(ctx, s.key, "", repo.Choice{Take: merge.Ours, GiveUp: true}); err != nil || m.Block.IsZero() {
+	if m, err := s.Settle(ctx, s.key, "", request.Choice{Take: merge.Ours, GiveUp: true}); err != nil || m.Block.IsZero() {
 		t.Fatalf("%+v %v", m, err)
 	}
 	s.verify()
@@ -165,7 +166,7 @@ func TestExcludedInTheBase(t *testing.T) {
 	if want := "twice box[a] n"; conflictsOf(m) != want {
 		t.Fatalf("%q, want %q", conflictsOf(m), want)
 	}
-	if m, err := s.Settle(ctx, s.key, "x", repo.Choice{Take: merge.Ours, GiveUp: true}); err != nil || m.Block.IsZero() {
+	if m, err := s.Settle(ctx, s.key, "x", request.Choice{Take: merge.Ours, GiveUp: true}); err != nil || m.Block.IsZero() {
 		t.Fatalf("%+v %v", m, err)
 	}
 	if got := s.query("x", "SELECT n FROM box.box"); got != "14\n" {
@@ -257,7 +258,7 @@ func TestTwoRevertsOfOne(t *testing.T) {
 		}
 		if want != "" {
 			var err error
-			if m, err = s.Settle(ctx, s.key, "", repo.Choice{Take: merge.Ours, GiveUp: true}); err != nil {
+			if m, err = s.Settle(ctx, s.key, "", request.Choice{Take: merge.Ours, GiveUp: true}); err != nil {
 				t.Fatal(err)
 			}
 			c.balances = "97\n53\n"
@@ -364,7 +365,7 @@ func TestRevertOfAMergeThatTheOtherSideExcluded(t *testing.T) {
 		s.call("eu", "bank", "open", args{"id": "alice", "n": int64(2)})
 		s.call("", "bank", "open", args{"id": "alice", "n": int64(1)})
 		s.merge("eu", "main", repo.MergeOptions{Consistent: true})
-		merged, err := s.Settle(ctx, s.key, "", repo.Choice{Column: "balance", Take: merge.Value, Value: int64(7)})
+		merged, err := s.Settle(ctx, s.key, "", request.Choice{Column: "balance", Take: merge.Value, Value: int64(7)})
 		if err != nil || merged.Block.IsZero() {
 			t.Fatalf("%+v %v", merged, err)
 		}
@@ -495,7 +496,7 @@ func TestExcludedBeforeTheBase(t *testing.T) {
 			}
 			if want != "" {
 				var err error
-				if m, err = s.Settle(ctx, s.key, way[1], repo.Choice{Take: merge.Ours, GiveUp: true}); err != nil {
+				if m, err = s.Settle(ctx, s.key, way[1], request.Choice{Take: merge.Ours, GiveUp: true}); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // The power goes while a merge is open: each choice that was acknowledged is
@@ -29,7 +30,7 @@ func TestOpenMergeSurvivesACrash(t *testing.T) {
 	if m := s.merge("eu", "main", repo.MergeOptions{Consistent: true}); len(m.Conflicts) != 2 {
 		t.Fatalf("%+v", m.Conflicts)
 	}
-	if _, err := s.Settle(ctx, s.key, "", repo.Choice{Key: []string{"a"}, Take: merge.Theirs}); err != nil {
+	if _, err := s.Settle(ctx, s.key, "", request.Choice{Key: []string{"a"}, Take: merge.Theirs}); err != nil {
 		t.Fatal(err)
 	}
 	for _, cells := range []bool{false, true} {
@@ -49,7 +50,7 @@ func TestOpenMergeSurvivesACrash(t *testing.T) {
 	if want := "cell box[b] bare"; err != nil || conflictsOf(m) != want {
 		t.Fatalf("after the crash %q %v, want %q", conflictsOf(m), err, want)
 	}
-	if m, err = s.Settle(ctx, s.key, "", repo.Choice{Take: merge.Ours}); err != nil || m.Block.IsZero() {
+	if m, err = s.Settle(ctx, s.key, "", request.Choice{Take: merge.Ours}); err != nil || m.Block.IsZero() {
 		t.Fatalf("%+v %v", m, err)
 	}
 	if got := s.query("", "SELECT bare FROM box.box ORDER BY id"); got != "2\n3\n" {
@@ -73,7 +74,7 @@ func TestPickedAndMergedByCell(t *testing.T) {
 	if want := "twice box[a] n"; conflictsOf(m) != want {
 		t.Fatalf("%q, want %q", conflictsOf(m), want)
 	}
-	if m, err := s.Settle(ctx, s.key, "", repo.Choice{Take: merge.Ours, GiveUp: true}); err != nil || m.Block.IsZero() {
+	if m, err := s.Settle(ctx, s.key, "", request.Choice{Take: merge.Ours, GiveUp: true}); err != nil || m.Block.IsZero() {
 		t.Fatalf("%+v %v", m, err)
 	}
 	if got := s.query("", "SELECT n FROM box.box"); got != "7\n" {
@@ -177,7 +178,7 @@ CREATE ACTION some(:step INTEGER, :v INTEGER) PUBLIC AS BEGIN UPDATE item SET v 
 	if len(m.Conflicts) != 100 {
 		t.Fatalf("%d conflicts", len(m.Conflicts))
 	}
-	m, err := s.Settle(ctx, s.key, "", repo.Choice{Take: merge.Theirs})
+	m, err := s.Settle(ctx, s.key, "", request.Choice{Take: merge.Theirs})
 	if err != nil || m.Block.IsZero() {
 		t.Fatal(errors.Join(err, fmt.Errorf("%d conflicts are left", len(m.Conflicts))))
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // In a column with MERGE RULE DELTA both sides add to a number: goods sold, money paid. Sometimes
@@ -21,7 +22,7 @@ func (c Conflict) Sum() bool {
 // GivenUp returns the conflicts in columns with MERGE RULE DELTA where the choices take one side.
 // What the other side added there is lost. Settle refuses such a choice (AG0732) without
 // Choice.GiveUp.
-func (m MergeResult) GivenUp(choices ...Choice) ([]Conflict, error) {
+func (m MergeResult) GivenUp(choices ...request.Choice) ([]Conflict, error) {
 	_, lost, err := expand(choices, m.Conflicts)
 	return lost, err
 }
@@ -31,7 +32,7 @@ func refuseGivenUp(lost []Conflict, source objectstore.Hash) error {
 		return nil
 	}
 	c := lost[0]
-	at := Choice{Contract: c.Contract, Table: c.Table, Column: c.Column}
+	at := request.Choice{Contract: c.Contract, Table: c.Table, Column: c.Column}
 	for _, v := range c.Key {
 		at.Key = append(at.Key, keyWord(v))
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // TestTakenBackLater: payments are reverted, reverts are reverted, and both are picked and
@@ -75,7 +76,7 @@ func (b *backs) step() {
 		made, err = b.Merge(ctx, b.key, from, o)
 		what = fmt.Sprintf("merge %s, cells %v: %s, %d included, %d conflicts", from, o.Consistent, made.Kind, made.Included, len(made.Conflicts))
 		for err == nil && made.Block.IsZero() && made.Kind != "up to date" {
-			made, err = b.Settle(ctx, b.key, name, repo.Choice{Take: pickOf(b.rng, merge.Ours, merge.Theirs)})
+			made, err = b.Settle(ctx, b.key, name, request.Choice{Take: pickOf(b.rng, merge.Ours, merge.Theirs)})
 		}
 		if err == nil && !made.Block.IsZero() && b.rng.IntN(3) == 0 {
 			b.made = append(b.made, repo.Result{Block: made.Block})

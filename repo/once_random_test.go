@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -179,7 +180,7 @@ func (j *jumps) merge(name, from string, o repo.MergeOptions) {
 			j.Fatalf("no block, and nothing to choose: %+v", m.Conflicts)
 		}
 		j.kinds["conflicts"]++
-		if m, err = j.Settle(ctx, key, name, repo.Choice{Take: pickOf(j.rng, merge.Ours, merge.Theirs), GiveUp: true}); err != nil {
+		if m, err = j.Settle(ctx, key, name, request.Choice{Take: pickOf(j.rng, merge.Ours, merge.Theirs), GiveUp: true}); err != nil {
 			j.Fatal(err)
 		}
 	}

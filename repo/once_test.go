@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -269,7 +270,7 @@ func TestABaseWithoutTheCall(t *testing.T) {
 				if len(m.Conflicts) != 1 || m.Conflicts[0].Kind != "twice" || m.Conflicts[0].Key[0] != int64(2) {
 					t.Fatalf("block %s, conflicts %+v; a has %s", m.Block.Short(), m.Conflicts, l.query("a", "SELECT id, n FROM bank.acc"))
 				}
-				if _, err := l.Settle(ctx, l.key, "a", repo.Choice{Take: merge.Ours, GiveUp: true}); err != nil {
+				if _, err := l.Settle(ctx, l.key, "a", request.Choice{Take: merge.Ours, GiveUp: true}); err != nil {
 					t.Fatal(err)
 				}
 				l.has("a", "97 100 3")

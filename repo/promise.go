@@ -67,10 +67,10 @@ func (d *draft) promise(b branch.Block) (broke func(), err error) {
 	}, nil
 }
 
-// WithPromises returns a view of the repository whose Accept also calls tell for each transaction that
+// WithPromises returns a node whose Accept also calls tell for each transaction that
 // runs here, as soon as its place and its result are certain unless this process dies.
-func (r *Repository) WithPromises(tell func(Ordered)) *Repository {
-	v := r.With(Options{Patience: r.patience, Slow: r.slow})
-	v.ordered = tell
-	return v
+func (s Node) WithPromises(tell func(Ordered)) Node {
+	s.Repository = s.view()
+	s.ordered = tell
+	return s
 }

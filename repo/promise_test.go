@@ -13,7 +13,7 @@ import (
 // promises has somebody sell one by one, and gives the promises and the answers.
 func (s *story) promises(n int) (list []proof.Promise, answers []repo.Answer) {
 	s.Helper()
-	r := s.WithPromises(func(o repo.Ordered) {
+	r := s.Node(s.key).WithPromises(func(o repo.Ordered) {
 		p, err := proof.ReadPromise(o.Promise)
 		if err != nil || p.Block != o.Block || p.Transaction != o.Transaction || p.Receipt.Status != o.Receipt.Status {
 			s.Errorf("%+v, %v", p, err)
@@ -29,7 +29,7 @@ func (s *story) promises(n int) (list []proof.Promise, answers []repo.Answer) {
 		if err != nil {
 			s.Fatal(err)
 		}
-		answer, err := r.Accept(ctx, s.key, "", []request.Request{q})
+		answer, err := r.Accept(ctx, "", []request.Request{q})
 		if err != nil || answer[0].Err != nil {
 			s.Fatal(err, answer)
 		}
@@ -103,7 +103,7 @@ func TestPromiseLies(t *testing.T) {
 		t.Fatal(err)
 	}
 	var data []byte
-	if _, err := s.WithPromises(func(o repo.Ordered) { data = o.Promise }).Accept(ctx, s.key, "", []request.Request{q}); err != nil {
+	if _, err := s.Node(s.key).WithPromises(func(o repo.Ordered) { data = o.Promise }).Accept(ctx, "", []request.Request{q}); err != nil {
 		t.Fatal(err)
 	}
 	for i := range data {

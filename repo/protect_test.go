@@ -95,7 +95,7 @@ func TestMergesNeedApprovals(t *testing.T) {
 		t.Errorf("%+v, %v", answers, err)
 	}
 	s.call("", "shop", "sell", args{"sku": "tea", "n": int64(1)}) // does not outdate them
-	if list, err := s.Approvals("dev", "main"); err != nil || len(list) != 3 {
+	if list, _, err := request.Approved(s.Ledger(), "main", s.head("dev").Head, ""); err != nil || len(list) != 3 {
 		t.Errorf("%v, %v", list, err)
 	}
 	// Who has lost the role does not count any more.

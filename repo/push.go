@@ -166,7 +166,7 @@ func (r *Repository) settle(ctx context.Context, key crypto.Signer, to Target, d
 	if err != nil {
 		return nil, err
 	}
-	what, err := r.Served(key).Readable(pub)
+	what, err := r.Node(key).Readable(pub)
 	if err != nil {
 		return nil, err
 	}
@@ -225,7 +225,7 @@ func (r *Repository) send(ctx context.Context, key crypto.Signer, to Target, nam
 	if err != nil {
 		return nil, err
 	}
-	here := served{Repository: r, key: key, all: true}
+	here := Node{Repository: r, key: key, all: true}
 	what := sync.Readable{Store: r.ledger.Store(), History: r.ledger.History()}
 	for _, p := range r.ledger.Parts() {
 		what.Directories = append(what.Directories, p.Directory)

@@ -6,7 +6,7 @@ import "github.com/aergo-git/aergo-git/objectstore"
 // without an account). Ledger, Query, CallReadOnly and Watch then show what the account may read, as
 // [ledger.Ledger.For] does. The view is for reading only.
 func (r *Repository) As(account objectstore.Account) *Repository {
-	v := r.With(Options{Patience: r.patience, Slow: r.slow})
+	v := r.view()
 	v.ledger = r.ledger.For(account)
 	return v
 }

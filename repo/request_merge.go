@@ -30,7 +30,7 @@ import (
 type Merge struct {
 	Source string
 	MergeOptions
-	Choices []Choice
+	Choices []request.Choice
 }
 
 func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
@@ -91,7 +91,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 }
 
 // withChoices computes a merge again, with choices for its conflicts.
-func (r *Repository) withChoices(ctx context.Context, by signer, res MergeResult, more []Choice) (MergeResult, []merge.Choice, error) {
+func (r *Repository) withChoices(ctx context.Context, by signer, res MergeResult, more []request.Choice) (MergeResult, []merge.Choice, error) {
 	choices, lost, err := expand(more, res.Conflicts)
 	if err == nil {
 		err = refuseGivenUp(lost, res.Source)
@@ -289,7 +289,7 @@ func paths(list []Conflict) string {
 	const most = 5
 	var names []string
 	for _, c := range list[:min(most, len(list))] {
-		at := Choice{Contract: c.Contract, Table: c.Table, Column: c.Column}
+		at := request.Choice{Contract: c.Contract, Table: c.Table, Column: c.Column}
 		for _, v := range c.Key {
 			at.Key = append(at.Key, keyWord(v))
 		}

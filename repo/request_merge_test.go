@@ -44,9 +44,9 @@ func TestRequestMerge(t *testing.T) {
 	}
 	ask(byCell, "AG0710")
 	for what, err := range map[string]error{
-		"mallory settles":                  second(s.Settle(ctx, mallory, "", repo.Choice{Take: merge.Theirs})),
-		"alice settles what bob signs":     second(s.Settle(ctx, s.key, "", repo.Choice{Take: merge.Theirs})),
-		"bob sets a value of his own":      second(s.Settle(ctx, bob, "", repo.Choice{Table: "box", Key: []string{"a"}, Column: "bare", Take: merge.Value, Value: int64(9)})),
+		"mallory settles":                  second(s.Settle(ctx, mallory, "", request.Choice{Take: merge.Theirs})),
+		"alice settles what bob signs":     second(s.Settle(ctx, s.key, "", request.Choice{Take: merge.Theirs})),
+		"bob sets a value of his own":      second(s.Settle(ctx, bob, "", request.Choice{Table: "box", Key: []string{"a"}, Column: "bare", Take: merge.Value, Value: int64(9)})),
 		"bob makes the block":              second(s.Settle(ctx, bob, "")),
 		"bob asks while something is open": second(s.Ask(ctx, bob, repo.Merge{}, "")),
 	} {
@@ -54,7 +54,7 @@ func TestRequestMerge(t *testing.T) {
 			t.Errorf("%s: no error", what)
 		}
 	}
-	if m, err := s.Settle(ctx, bob, "", repo.Choice{Take: merge.Theirs}); err != nil || len(m.Conflicts) != 0 || !m.Block.IsZero() || !m.ByRequest {
+	if m, err := s.Settle(ctx, bob, "", request.Choice{Take: merge.Theirs}); err != nil || len(m.Conflicts) != 0 || !m.Block.IsZero() || !m.ByRequest {
 		t.Fatalf("%+v, %v", m, err)
 	}
 	stale := ask(repo.Merge{}, "")
@@ -66,7 +66,7 @@ func TestRequestMerge(t *testing.T) {
 	head := mustBlock(s, "main").ID
 	s.play("eu bare id=b v=1")
 	ask(byCell, "AG0710")
-	if _, err := s.Settle(ctx, bob, "", repo.Choice{Take: merge.Theirs}); err != nil {
+	if _, err := s.Settle(ctx, bob, "", request.Choice{Take: merge.Theirs}); err != nil {
 		t.Fatal(err)
 	}
 	good := ask(repo.Merge{}, "")
@@ -178,21 +178,21 @@ func TestServerMerges(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answers, err := s.Accept(ctx, s.key, "", []request.Request{st.Request})
+		answers, err := s.Node(s.key).Accept(ctx, "", []request.Request{st.Request})
 		if err != nil || answers[0].Err != nil {
 			t.Fatalf("%s: %v %v", who, err, answers[0].Err)
 		}
 		return answers[0]
 	}
 	head := func() objectstore.Hash { return mustBlock(s, "main").ID }
-	byCell := repo.Merge{Source: "eu", MergeOptions: repo.MergeOptions{Consistent: true}, Choices: []repo.Choice{}}
+	byCell := repo.Merge{Source: "eu", MergeOptions: repo.MergeOptions{Consistent: true}, Choices: []request.Choice{}}
 	if _, err := s.Ask(ctx, keyOf("bob"), byCell, ""); code(err) != "AG0710" {
 		t.Errorf("with an open conflict: %v", err)
 	}
 	if _, err := s.Conflicts(ctx, s.key, ""); code(err) != "AG0712" {
 		t.Errorf("a merge is open: %v", err)
 	}
-	byCell.Choices = []repo.Choice{{Take: merge.Theirs}}
+	byCell.Choices = []request.Choice{{Take: merge.Theirs}}
 
 	before := head()
 	if a := asks("bob", byCell); !a.Waiting {

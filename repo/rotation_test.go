@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -321,7 +322,7 @@ func TestMergeByCellOfReplacedKeys(t *testing.T) {
 		if want := "not permitted box[a] bare"; conflictsOf(m) != want {
 			t.Fatalf("%s: %q, want %q", what, conflictsOf(m), want)
 		}
-		if m, err := s.Settle(ctx, s.key, "", repo.Choice{Take: merge.Ours}); err != nil || m.Block.IsZero() {
+		if m, err := s.Settle(ctx, s.key, "", request.Choice{Take: merge.Ours}); err != nil || m.Block.IsZero() {
 			t.Fatalf("%s: %+v %v", what, m, err)
 		}
 		if got := s.query("", "SELECT bare, zero FROM box.box ORDER BY id"); got != "0|0\n0|3\n" {

@@ -17,27 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// Served returns the repository for sync.Handler, so that others can fetch from it. If the key is
-// the producer of a branch, it publishes the head of the branch when a client asks for the branch,
-// because blocks that others have cannot be undone. With a nil key, clients get the heads that were
-// published before.
-//
-// Others can push calls and deploys. Served refuses them (AG0439) if they take longer than
-// Options.Patience; zero means 10 seconds here.
-func (r *Repository) Served(key crypto.Signer) sync.Repository {
-	if r.patience == 0 {
-		r = r.With(Options{Patience: servedPatience, Slow: r.slow})
-	}
-	return served{Repository: r, key: key}
-}
-
-type served struct {
-	*Repository
-	key crypto.Signer
-	all bool // also send unpublished heads, to somebody who can read the folder
-}
-
-func (s served) Readable(key []byte) (sync.Readable, error) {
+func (s Node) Readable(key []byte) (sync.Readable, error) {
 	l := s.ledger
 	state, err := l.DD().Head()
 	if err != nil {
@@ -89,10 +69,10 @@ func (s served) Readable(key []byte) (sync.Readable, error) {
 }
 
 // Moved implements sync.Repository.
-func (s served) Moved() <-chan struct{} { return s.changed.next() }
+func (s Node) Moved() <-chan struct{} { return s.changed.next() }
 
 // requestsFor adds the requests that wait here for the client, who produces their branches, and those that were refused.
-func (s served) requestsFor(account objectstore.Account, what *sync.Readable) (err error) {
+func (s Node) requestsFor(account objectstore.Account, what *sync.Readable) (err error) {
 	if account == "" {
 		return nil
 	}
@@ -141,7 +121,7 @@ func shares(state dd.State, account objectstore.Account, rec branch.Record) (boo
 // head returns the published head of a branch, or the present head if none was published. It
 // returns zero if this copy must not show a head, because the producer has published two heads with
 // one number.
-func (s served) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
+func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 	l := s.ledger
 	if _, h.Descriptor, err = l.Store().Get(rec.ID); err != nil {
 		return h, err
@@ -206,7 +186,7 @@ const pushedExecute = 50_000
 
 // Take implements sync.Repository. A client can push blocks of the branches that he produces. He can pass on published
 // blocks of others, and what others have asked to merge.
-func (s served) Take(key []byte) (sync.Take, error) {
+func (s Node) Take(key []byte) (sync.Take, error) {
 	account, err := s.member(key)
 	if err != nil {
 		return nil, err
@@ -252,7 +232,7 @@ func (f Fetched) verdicts() (list []sync.Verdict) {
 	return list
 }
 
-func (s served) mayPush(account objectstore.Account, h sync.Head) error {
+func (s Node) mayPush(account objectstore.Account, h sync.Head) error {
 	d, err := branch.DecodeDescriptor(h.Descriptor)
 	if err != nil {
 		return fault.New("AG0805", "Try again.", "the branch is not valid: %w", err)
@@ -283,7 +263,7 @@ func (s served) mayPush(account objectstore.Account, h sync.Head) error {
 
 // fewDrafts fails if a branch would be one more draft of an account that has as many here as it may. The owner gets
 // the drafts of all accounts when he fetches, and a copy takes at most sync.MaxHeads.
-func (s served) fewDrafts(state dd.State, account objectstore.Account, id branch.ID) error {
+func (s Node) fewDrafts(state dd.State, account objectstore.Account, id branch.ID) error {
 	records, err := branch.Branches(s.ledger.Store())
 	if err != nil || slices.ContainsFunc(records, func(rec branch.Record) bool { return rec.ID == id }) {
 		return err

@@ -32,7 +32,7 @@ func TestRowsStay(t *testing.T) {
 		s.call("", contract, "sell", args{"sku": "tea", "n": int64(1)})
 	}
 	s.call("", "kiosk", "add_item", args{"sku": "tea", "price": int64(1), "stock": int64(100)})
-	from := liar{from: s.Served(s.key), key: publicOf(s.key)}
+	from := liar{from: s.Node(s.key), key: publicOf(s.key)}
 	headers := repo.FetchOptions{Headers: true}
 	const stock = "SELECT stock FROM shop.item WHERE sku = 'tea'"
 	for name, f := range map[string]repo.FetchOptions{"state": {Depth: repo.StateOnly}, "depth": {Depth: 2}, "contract": {Depth: repo.StateOnly, Contract: "shop"}} {
@@ -42,7 +42,7 @@ func TestRowsStay(t *testing.T) {
 		sells("kiosk")
 		sells("shop")
 		bare, _ := s.clone(s.key, from, headers)
-		if got := c.refusal(liar{from: bare.Served(s.key), key: publicOf(s.key)}, full); got != "AG0205" || c.query("main", stock) != was {
+		if got := c.refusal(liar{from: bare.Node(s.key), key: publicOf(s.key)}, full); got != "AG0205" || c.query("main", stock) != was {
 			t.Errorf("%s: after a fetch from a copy with headers: %q, stock %s, was %s", name, got, c.query("main", stock), was)
 		}
 		// A bundle with new blocks only. Without the rows of kiosk, they lead to no state.
@@ -73,7 +73,7 @@ func TestRowsStay(t *testing.T) {
 		sells("kiosk")
 		sells("shop")
 		newest, _ := s.clone(s.key, from, repo.FetchOptions{Depth: repo.StateOnly}) // which lacks the state that c has
-		if got := c.refusal(liar{from: newest.Served(s.key), key: publicOf(s.key)}, repo.FetchOptions{Depth: f.Depth, Contract: f.Contract}); got != "" || c.query("main", stock) != s.query("main", stock) {
+		if got := c.refusal(liar{from: newest.Node(s.key), key: publicOf(s.key)}, repo.FetchOptions{Depth: f.Depth, Contract: f.Contract}); got != "" || c.query("main", stock) != s.query("main", stock) {
 			t.Errorf("%s: after a fetch from a shallow copy: %q, stock %s, want %s", name, got, c.query("main", stock), s.query("main", stock))
 		}
 		sells("shop")

@@ -57,7 +57,7 @@ func TestShallowCopy(t *testing.T) {
 			}
 		}
 	}
-	from := liar{from: s.Served(s.key), key: publicOf(s.key)}
+	from := liar{from: s.Node(s.key), key: publicOf(s.key)}
 	for range 2 {
 		f := full
 		f.Depth = rng.IntN(12) + repo.StateOnly
@@ -138,7 +138,7 @@ func TestStateIsCut(t *testing.T) {
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 16))
 	s := large(t, 152)
-	from := &cable{from: s.Served(s.key), left: 1 << 30}
+	from := &cable{from: s.Node(s.key), left: 1 << 30}
 	f := full
 	f.Depth = repo.StateOnly
 	s.clone(keyOf("bob"), from, f)
@@ -204,7 +204,7 @@ func TestLyingAboutStates(t *testing.T) {
 			return emit(data, follows)
 		},
 	} {
-		from := liar{from: s.Served(s.key), lie: func(r *sync.Readable) {
+		from := liar{from: s.Node(s.key), lie: func(r *sync.Readable) {
 			honest := r.State
 			r.State = func(b branch.Block) (sync.SendState, error) {
 				send, err := honest(b)
@@ -232,10 +232,10 @@ func TestLyingAboutStates(t *testing.T) {
 		}
 	}
 	// A whole copy does not become shallow because somebody withholds lists.
-	c, _ := s.clone(s.key, liar{from: s.Served(s.key)}, full)
+	c, _ := s.clone(s.key, liar{from: s.Node(s.key)}, full)
 	s.call("", "shop", "sell", args{"sku": "tea", "n": int64(1)})
-	shallow, _ := s.clone(s.key, liar{from: s.Served(s.key)}, f)
-	did, err := c.Fetch(ctx, liar{from: shallow.Served(s.key)}, full)
+	shallow, _ := s.clone(s.key, liar{from: s.Node(s.key)}, f)
+	did, err := c.Fetch(ctx, liar{from: shallow.Node(s.key)}, full)
 	for _, b := range did.Branches {
 		err = errors.Join(err, b.Refused)
 	}
@@ -248,7 +248,7 @@ func TestLyingAboutStates(t *testing.T) {
 func TestContractCopyMakesNoBlock(t *testing.T) {
 	s := steady(harbour(t, 155))
 	s.deploy("", "kiosk", shop)
-	c, _ := s.clone(s.key, liar{from: s.Served(s.key), key: publicOf(s.key)}, repo.FetchOptions{Depth: repo.StateOnly, Contract: "shop"})
+	c, _ := s.clone(s.key, liar{from: s.Node(s.key), key: publicOf(s.key)}, repo.FetchOptions{Depth: repo.StateOnly, Contract: "shop"})
 	if _, err := c.CreateBranch("own", "main", c.key, false); err != nil {
 		t.Fatal(err)
 	}

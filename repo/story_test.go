@@ -206,7 +206,7 @@ func (s *story) cloned() {
 			key = keyOf(name)
 		}
 	}
-	r, did, err := repo.Clone(ctx, dir, objectstore.Hash{}, liar{from: s.Served(nil), key: publicOf(key)}, full, s.o)
+	r, did, err := repo.Clone(ctx, dir, objectstore.Hash{}, liar{from: s.Node(nil), key: publicOf(key)}, full, s.o)
 	if err != nil {
 		s.Errorf("cloning: %v", err)
 		return

@@ -14,7 +14,7 @@ import (
 func forgedBranch(t *testing.T, s *story) (dir string) {
 	t.Helper()
 	mallory := keyOf("mallory")
-	c, _ := s.clone(mallory, liar{from: s.Served(s.key), key: publicOf(mallory)}, full)
+	c, _ := s.clone(mallory, liar{from: s.Node(s.key), key: publicOf(mallory)}, full)
 	if _, err := c.CreateBranch("m/x", "main", mallory, false); err != nil {
 		t.Fatal(err)
 	}

@@ -19,7 +19,7 @@ import (
 )
 
 // Repository is a copy of a ledger from which others fetch. Package repo implements it:
-// (*repo.Repository).Served.
+// repo.Node.
 type Repository interface {
 	// Readable returns the part of the ledger that the holder of a key can read now. A nil key
 	// means a client without a key. If he can read nothing, Readable fails with a denial (AG05…).

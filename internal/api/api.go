@@ -165,6 +165,8 @@ type call struct {
 	sees    *repo.Repository    // what the client may read; nil: nothing
 	hidden  bool                // the client may not read the ledger, unless a signature shows who he is
 	veil    *veil               // if it is hidden
+
+	promised func(repo.Ordered) // gets the promises; nil: nobody wants them
 }
 
 type callKey struct{}

@@ -102,7 +102,7 @@ func (c *call) stream(ctx context.Context, w http.ResponseWriter, branch string,
 			return cmp.Or(err, errMore)
 		})
 	}
-	served := c.sees.Served(nil)
+	served := c.sees.Node(nil)
 	for err := send(": open\n\n"); err == nil; {
 		moved := served.Moved() // before reading, otherwise a block could be missed
 		for err = errMore; err == errMore; {

@@ -83,10 +83,10 @@ func writes(api huma.API) {
 		} `nameHint:"UnsignedMerge"`
 	}) (out Prepared, err error) {
 		w := in.Body
-		what := repo.Merge{Source: w.Source, Choices: []repo.Choice{}}
+		what := repo.Merge{Source: w.Source, Choices: []request.Choice{}}
 		what.MergeOptions = repo.MergeOptions{Into: w.Into, Automatic: w.Kind == "automatic", Consistent: w.Kind == "consistent", Disclose: w.Disclose}
 		for _, x := range w.Choices {
-			choice, err := repo.ParseChoice(c.sees.Ledger(), w.Into, x.Path, x.Take, x.Value)
+			choice, err := request.ParseChoice(c.sees.Ledger(), w.Into, x.Path, x.Take, x.Value)
 			if err != nil {
 				return out, err
 			}
@@ -208,7 +208,11 @@ func (c *call) submit(ctx context.Context, list []request.Request) ([]Receipt, e
 			producer = preview.Producer(c.Repository, producer, c.client.Signer, st.Branch)
 		}
 	}
-	answers, err := c.Accept(context.WithoutCancel(ctx), producer, c.account, list)
+	node := c.Node(producer)
+	if c.promised != nil {
+		node = node.WithPromises(c.promised)
+	}
+	answers, err := node.Accept(context.WithoutCancel(ctx), c.account, list)
 	if c.hidden && err == nil && !slices.ContainsFunc(answers, func(a repo.Answer) bool { return !fault.Is(a.Err, "AG0501") }) {
 		err = answers[0].Err // nobody who has signed may know of the ledger
 	}
@@ -221,7 +225,7 @@ func (c *call) submit(ctx context.Context, list []request.Request) ([]Receipt, e
 	if c.Carried != nil && c.Carried() {
 		ctx, end := context.WithTimeout(ctx, carriedWait)
 		defer end()
-		if err := c.Repository.Carried(ctx, list, answers); err != nil {
+		if err := node.Carried(ctx, list, answers); err != nil {
 			return nil, err
 		}
 	}
@@ -257,12 +261,12 @@ func (c *call) order(ctx context.Context, list []request.Request) ([]Receipt, er
 	}
 	early, all := make(chan repo.Ordered, len(list)), make(chan answered, 1)
 	slow := *c
-	slow.Repository = c.WithPromises(func(o repo.Ordered) {
+	slow.promised = func(o repo.Ordered) {
 		select {
 		case early <- o:
 		default: // of a second block, after the first one could not be stored
 		}
-	})
+	}
 	go func() {
 		list, err := slow.submit(ctx, list)
 		all <- answered{list, err}

@@ -43,15 +43,16 @@ var allowed = map[string]string{
 	"merge":                 "sqlcontract branch internal/prolly objectstore internal/wire",
 	"states":                "sqlcontract branch internal/prolly objectstore",
 	"keys":                  "objectstore internal/sign",
-	"ledger":                "states merge sqlcontract dd branch internal/prolly objectstore internal/wire",
+	"ledger":                "states merge sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
 	"internal/council":      "internal/consensus ledger dd branch objectstore internal/sign internal/wire",
 	"ledger/audit":          "internal/council request ledger merge sqlcontract dd branch internal/prolly objectstore internal/wire",
 	"ledger/proof":          "files internal/council internal/consensus ledger sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
 	"ledger/history":        "ledger sqlcontract dd branch internal/prolly objectstore internal/wire",
 	"ledger/change":         "ledger sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
 	"sync":                  "dd branch objectstore internal/fair internal/sign internal/wire",
-	"request":               "ledger merge sqlcontract dd objectstore internal/fair internal/sign internal/wire",
+	"request":               "ledger merge sqlcontract dd branch objectstore internal/fair internal/sign internal/wire",
 	"repo":                  "files internal/council internal/consensus internal/fair sync request ledger/change ledger/history ledger/proof ledger/audit ledger keys states merge sqlcontract dd branch internal/prolly objectstore internal/sign internal/aergosql internal/wire",
+	"aergofs":               "repo request ledger files sqlcontract internal/aergosql",
 	"internal/sqltest":      "repo keys dd sqlcontract objectstore internal/aergosql",
 	"internal/csvfile":      "",
 	"internal/importer":     "internal/csvfile repo sqlcontract internal/aergosql internal/sqlite",
@@ -65,11 +66,11 @@ var allowed = map[string]string{
 	"internal/postgres":     "internal/preview internal/token internal/fair internal/record internal/sqlfunc internal/aergosql internal/sqlite repo request ledger sqlcontract keys objectstore",
 	"internal/members":      "sync objectstore internal/fair internal/sign internal/wire",
 	"internal/server":       "internal/fair",
-	"internal/api":          "internal/preview internal/fair internal/record repo sync request ledger/proof ledger sqlcontract keys dd objectstore internal/sign",
+	"internal/api":          "internal/council internal/preview internal/fair internal/record repo sync request ledger/proof ledger sqlcontract keys dd objectstore internal/sign",
 	"internal/gitgate":      "internal/api internal/fair internal/record repo sync ledger sqlcontract keys dd branch internal/prolly objectstore internal/sign internal/wire",
-	"internal/web":          "clients internal/api internal/login internal/fair internal/record repo sync request ledger/history ledger/proof ledger sqlcontract keys objectstore internal/aergosql",
+	"internal/web":          "internal/council aergofs clients internal/api internal/login internal/fair internal/record repo sync request ledger/history ledger/proof ledger sqlcontract keys objectstore internal/aergosql",
 	"clients":               "",
-	"internal/dav":          "files internal/api internal/fair internal/record repo sync request ledger sqlcontract keys objectstore",
+	"internal/dav":          "aergofs files internal/api internal/fair internal/record repo sync request ledger sqlcontract keys objectstore",
 	"internal/host":         "repo sync keys dd branch objectstore objectstore/bucket internal/fair internal/sign internal/wire",
 	"internal/cli":          "*",
 	"cmd/aergo-git":         "internal/cli",
@@ -174,7 +175,7 @@ func TestArchitectureTellsImports(t *testing.T) {
 // TestExportedSignaturesNameNoInternalType holds that a program outside this
 // module can name every type that the public packages hand out.
 func TestExportedSignaturesNameNoInternalType(t *testing.T) {
-	public := []string{"objectstore", "files", "branch", "dd", "sqlcontract", "states", "merge", "keys", "ledger", "ledger/audit", "ledger/proof", "ledger/history", "ledger/change", "sync", "request", "repo", "sqldriver"}
+	public := []string{"objectstore", "files", "branch", "dd", "sqlcontract", "states", "merge", "keys", "ledger", "ledger/audit", "ledger/proof", "ledger/history", "ledger/change", "sync", "request", "repo", "aergofs", "sqldriver"}
 	all := files(t)
 	for _, pkg := range public {
 		for _, f := range all[pkg] {
@@ -251,7 +252,7 @@ func exportedReceiver(d *ast.FuncDecl) bool {
 func TestSizes(t *testing.T) {
 	root, _ := filepath.Abs("../..")
 	var long []string
-	for _, dir := range []string{"repo", "request", "ledger", "keys", "branch", "dd", "merge", "sqlcontract", "states", "objectstore", "sqldriver", "internal", "cmd"} {
+	for _, dir := range []string{"repo", "aergofs", "request", "ledger", "keys", "branch", "dd", "merge", "sqlcontract", "states", "objectstore", "sqldriver", "internal", "cmd"} {
 		_ = filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return nil

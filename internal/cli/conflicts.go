@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 func (a *app) byCells(m repo.MergeResult, into string) error {
@@ -223,7 +224,7 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	var choices []repo.Choice
+	var choices []request.Choice
 	side := merge.Side(0)
 	switch {
 	case c.Bool("ours") && c.Bool("theirs"):
@@ -235,7 +236,7 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 	}
 	if side != 0 {
 		for _, p := range c.Args().Slice() {
-			choice, err := repo.ParsePath(p)
+			choice, err := request.ParsePath(p)
 			if err != nil {
 				return err
 			}
@@ -243,7 +244,7 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 			choices = append(choices, choice)
 		}
 		if c.NArg() == 0 {
-			choices = append(choices, repo.Choice{Take: side})
+			choices = append(choices, request.Choice{Take: side})
 		}
 	} else if c.NArg() > 0 {
 		return usage("AG0105", "aergo resolve --theirs "+c.Args().First(), "PATH needs a choice: --ours or --theirs, or use --set PATH=VALUE")
@@ -253,14 +254,14 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 		if !ok {
 			return usage("AG0105", "aergo resolve --set 'shop.item[tea].price=475'", "--set %s has no value", text)
 		}
-		choice, err := repo.SetPath(r.Ledger(), into, path, &value)
+		choice, err := request.SetPath(r.Ledger(), into, path, &value)
 		if err != nil {
 			return err
 		}
 		choices = append(choices, choice)
 	}
 	for _, path := range c.StringSlice("set-null") {
-		choice, err := repo.SetPath(r.Ledger(), into, path, nil)
+		choice, err := request.SetPath(r.Ledger(), into, path, nil)
 		if err != nil {
 			return err
 		}

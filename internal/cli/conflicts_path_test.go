@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // TestConflictPaths: what is printed of any key can be typed back, and names
@@ -25,7 +26,7 @@ func TestConflictPaths(t *testing.T) {
 		if at != path || value != "1=[2" || !ok {
 			t.Errorf("%s is cut into %s and %s", path, at, value)
 		}
-		c, err := repo.ParsePath(at)
+		c, err := request.ParsePath(at)
 		var want []string
 		for _, v := range key {
 			if text, is := v.(string); is {
@@ -39,7 +40,7 @@ func TestConflictPaths(t *testing.T) {
 		}
 	}
 	for _, path := range []string{"", "a.b[", `a.b["x]`, `a.b["x"y]`, "a[x]", "a.b[x]c", "a.b[x].", "a..b", "a.b.c.d"} {
-		if c, err := repo.ParsePath(path); err == nil {
+		if c, err := request.ParsePath(path); err == nil {
 			t.Errorf("%q is read as %+v", path, c)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // sumText gives both sides of a sum with their differences: "ours 85 (-15), theirs 70 (-30)".
@@ -22,7 +23,7 @@ func sumText(c repo.Conflict) string {
 
 // confirmSums asks for a confirmation if choices take one side of a column with MERGE RULE DELTA,
 // and records the answer in the choices.
-func (a *app) confirmSums(m repo.MergeResult, choices []repo.Choice, command string) error {
+func (a *app) confirmSums(m repo.MergeResult, choices []request.Choice, command string) error {
 	lost, err := m.GivenUp(choices...)
 	if err != nil || len(lost) == 0 {
 		return err

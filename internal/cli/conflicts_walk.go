@@ -11,11 +11,12 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // walkConflicts shows each conflict and asks what to take. The user can go back, and can stop with
 // q. It returns the choices made so far.
-func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflict) ([]repo.Choice, error) {
+func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflict) ([]request.Choice, error) {
 	if !a.inTerminal || a.json {
 		return nil, usage("AG0114", "aergo resolve --theirs", "this command asks about each conflict, but there is no terminal")
 	}
@@ -25,7 +26,7 @@ func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflic
 			open = append(open, c)
 		}
 	}
-	chosen := make([]*repo.Choice, len(open))
+	chosen := make([]*request.Choice, len(open))
 	in := bufio.NewReader(a.stdin)
 	for i := 0; i < len(open); {
 		a.showConflict(open[i], chosen[i], i+1, len(open))
@@ -40,7 +41,7 @@ func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflic
 			return nil, fmt.Errorf("reading the answer: %w", err)
 		}
 		path := record.ConflictPath(open[i])
-		choice, err2 := repo.ParsePath(path)
+		choice, err2 := request.ParsePath(path)
 		if err2 != nil {
 			return nil, err2
 		}
@@ -59,7 +60,7 @@ func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflic
 				rest = strings.TrimSpace(rest)
 				value = &rest
 			}
-			set, err := repo.SetPath(r.Ledger(), into, path, value)
+			set, err := request.SetPath(r.Ledger(), into, path, value)
 			if err != nil {
 				a.note("%v", err)
 				continue
@@ -75,7 +76,7 @@ func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflic
 			i = len(open)
 		}
 	}
-	var choices []repo.Choice
+	var choices []request.Choice
 	for _, c := range chosen {
 		if c != nil {
 			choices = append(choices, *c)
@@ -85,7 +86,7 @@ func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflic
 }
 
 // showConflict prints one conflict on several lines.
-func (a *app) showConflict(c repo.Conflict, chosen *repo.Choice, n, of int) {
+func (a *app) showConflict(c repo.Conflict, chosen *request.Choice, n, of int) {
 	side := func(in bool, cells []any) string {
 		switch {
 		case !in:

@@ -37,7 +37,7 @@ const maxUnsaid = 64
 func (o one) sit(ctx context.Context, key crypto.Signer, log *slog.Logger) {
 	v := newVoices(ctx, o.Repository, key, log)
 	defer v.ended.Wait()
-	o.Sit(ctx, key, v.say, func(err error) { log.Warn("the producers of a branch", "error", err) })
+	o.Node(key).Sit(ctx, v.say, func(err error) { log.Warn("the producers of a branch", "error", err) })
 }
 
 func newVoices(ctx context.Context, r *repo.Repository, key crypto.Signer, log *slog.Logger) *voices {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/server"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
@@ -35,7 +36,7 @@ func TestStrangersAtEveryDoor(t *testing.T) {
 	r, err := repo.Init(t.TempDir(), owner, repo.Options{})
 	must(err)
 	defer r.Close()
-	must(r.StartFiles(context.Background(), owner, ""))
+	must(aergofs.Start(context.Background(), r, owner, ""))
 	s := &serving{a: &app{ctx: context.Background()}, ending: context.Background(), log: slog.New(slog.NewTextHandler(io.Discard, nil)), tcp: &net.TCPAddr{}, web: &server.Web{}}
 	at := httptest.NewServer(one{Repository: r, place: "shop", key: owner, follows: &following{}}.handler(s))
 	defer func() { at.Close(); must(s.git.Close()) }()

@@ -15,6 +15,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -67,7 +68,7 @@ type fileJSON struct {
 	Size int64  `json:"size"`
 }
 
-func fileOf(f repo.File) fileJSON { return fileJSON{f.Path, f.Name.String(), f.Size} }
+func fileOf(f aergofs.File) fileJSON { return fileJSON{f.Path, f.Name.String(), f.Size} }
 
 type writtenJSON struct {
 	Files   []fileJSON `json:"files"`   // those that a call has changed
@@ -96,19 +97,19 @@ func (a *app) putFiles(c *ucli.Context) error {
 		r = r.Ahead()
 	}
 	branch := c.String("branch")
-	if err := r.StartFiles(a.ctx, key, branch); err != nil {
+	if err := aergofs.Start(a.ctx, r, key, branch); err != nil {
 		return err
 	}
-	was := map[string]repo.File{}
+	was := map[string]aergofs.File{}
 	if len(list) > 1 {
-		present, err := r.FilesBelow(a.ctx, branch, to)
+		present, err := aergofs.Below(a.ctx, r, branch, to)
 		if err != nil {
 			return err
 		}
 		for _, f := range present {
 			was[f.Path] = f
 		}
-	} else if f, err := r.File(a.ctx, branch, list[0].path); err == nil {
+	} else if f, err := aergofs.Find(a.ctx, r, branch, list[0].path); err == nil {
 		was[f.Path] = f
 	} else if !fault.Is(err, "AG0227") {
 		return err
@@ -118,9 +119,9 @@ func (a *app) putFiles(c *ucli.Context) error {
 		return err
 	}
 	var calls []repo.Call
-	var changed []repo.File
+	var changed []aergofs.File
 	for _, f := range stored {
-		call, err := r.PutCall(branch, f, was[f.Path])
+		call, err := aergofs.Put(r, branch, f, was[f.Path])
 		if err != nil {
 			return err
 		}
@@ -188,7 +189,7 @@ func (a *app) sources(from []string, to string) (list []local, total int64, err 
 }
 
 // store writes the bytes of files beside the ledger.
-func (a *app) store(r *repo.Repository, list []local, total int64) (stored []repo.File, err error) {
+func (a *app) store(r *repo.Repository, list []local, total int64) (stored []aergofs.File, err error) {
 	w := r.Files().NewWriter()
 	bar := a.progress("KB", int(total>>10))
 	defer bar.end()
@@ -215,7 +216,7 @@ func (a *app) store(r *repo.Repository, list []local, total int64) (stored []rep
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", l.from, err)
 		}
-		stored = append(stored, repo.File{Path: l.path, Info: info})
+		stored = append(stored, aergofs.File{Path: l.path, Info: info})
 		if f, ok := in.(file); ok && l.from != "-" {
 			_ = f.Close() // it was only read
 		}
@@ -228,7 +229,7 @@ type readerFunc func(p []byte) (int, error)
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
 // writeFiles runs the calls that change files, and tells what came of them.
-func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb string, calls []repo.Call, list []repo.File, same int) error {
+func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb string, calls []repo.Call, list []aergofs.File, same int) error {
 	sum := writtenJSON{Files: []fileJSON{}, Same: same}
 	var first error
 	var last repo.Result
@@ -350,7 +351,7 @@ func (a *app) jsonArguments(r *repo.Repository, action *sqlcontract.Action, raw 
 func (a *app) atRevision(r *repo.Repository, given string) (at *repo.Repository, rev, path string, err error) {
 	path = given
 	if i := strings.LastIndexByte(given, '@'); i > 0 {
-		if _, err := r.File(a.ctx, "", given); fault.Is(err, "AG0227") {
+		if _, err := aergofs.Find(a.ctx, r, "", given); fault.Is(err, "AG0227") {
 			path, rev = given[:i], given[i+1:]
 			if strings.HasSuffix(path, "@") { // a time, such as @2026-11-01
 				path, rev = path[:len(path)-1], "@"+rev
@@ -377,7 +378,7 @@ func (a *app) ls(c *ucli.Context, r *repo.Repository) error {
 	if a.json {
 		return a.lsJSON(r, rev, folder)
 	}
-	list, folders, err := r.Folder(a.ctx, rev, folder)
+	list, folders, err := aergofs.Folder(a.ctx, r, rev, folder)
 	if err != nil {
 		return err
 	}
@@ -386,7 +387,7 @@ func (a *app) ls(c *ucli.Context, r *repo.Repository) error {
 		lines = append(lines, []string{clean(name) + "/"})
 	}
 	if len(lines)+len(list) == 0 && strings.Trim(folder, "/") != "" {
-		one, err := r.File(a.ctx, rev, folder)
+		one, err := aergofs.Find(a.ctx, r, rev, folder)
 		if err != nil {
 			return err
 		}
@@ -404,7 +405,7 @@ func (a *app) ls(c *ucli.Context, r *repo.Repository) error {
 
 // lsJSON prints all files below a folder.
 func (a *app) lsJSON(r *repo.Repository, rev, folder string) error {
-	list, err := r.FilesBelow(a.ctx, rev, folder)
+	list, err := aergofs.Below(a.ctx, r, rev, folder)
 	if err != nil {
 		return err
 	}
@@ -424,15 +425,15 @@ func (a *app) rm(c *ucli.Context) error {
 		r = r.Ahead()
 	}
 	branch := c.String("branch")
-	var list []repo.File
+	var list []aergofs.File
 	for _, path := range c.Args().Slice() {
 		if !strings.HasPrefix(path, "/") {
 			return usage("AG0113", "aergo ls /", "%q is no path in the ledger, because it does not begin with /", path)
 		}
-		f, err := r.File(a.ctx, branch, path)
-		found := []repo.File{f}
+		f, err := aergofs.Find(a.ctx, r, branch, path)
+		found := []aergofs.File{f}
 		if fault.Is(err, "AG0227") {
-			below, e := r.FilesBelow(a.ctx, branch, path)
+			below, e := aergofs.Below(a.ctx, r, branch, path)
 			if e != nil {
 				return e
 			}
@@ -447,14 +448,14 @@ func (a *app) rm(c *ucli.Context) error {
 			return err
 		}
 		for _, f := range found {
-			if !slices.ContainsFunc(list, func(o repo.File) bool { return o.Path == f.Path }) {
+			if !slices.ContainsFunc(list, func(o aergofs.File) bool { return o.Path == f.Path }) {
 				list = append(list, f)
 			}
 		}
 	}
 	calls := make([]repo.Call, len(list))
 	for i, f := range list {
-		calls[i] = repo.RemoveCall(branch, f)
+		calls[i] = aergofs.Remove(branch, f)
 	}
 	return a.writeFiles(r, key, branch, "remove", calls, list, 0)
 }
@@ -492,7 +493,7 @@ func (a *app) eraseFiles(c *ucli.Context, r *repo.Repository, reason dd.Reason) 
 		if err != nil {
 			return err
 		}
-		f, err := r.File(a.ctx, rev, path)
+		f, err := aergofs.Find(a.ctx, r, rev, path)
 		if err != nil {
 			return err
 		}

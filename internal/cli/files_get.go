@@ -9,6 +9,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/repo"
@@ -19,7 +20,7 @@ func (a *app) cat(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	f, err := r.File(a.ctx, rev, path)
+	f, err := aergofs.Find(a.ctx, r, rev, path)
 	if err != nil {
 		return err
 	}
@@ -31,8 +32,8 @@ func (a *app) cat(c *ucli.Context, r *repo.Repository) error {
 }
 
 // openFile opens the bytes of a file. If this copy lacks them, it gets them from the copy of which it is a clone.
-func (a *app) openFile(r *repo.Repository, f repo.File) (*files.File, error) {
-	in, missing := r.OpenFile(f)
+func (a *app) openFile(r *repo.Repository, f aergofs.File) (*files.File, error) {
+	in, missing := aergofs.Open(r, f)
 	if !fault.Is(missing, "AG0228") {
 		return in, missing
 	}
@@ -49,10 +50,10 @@ func (a *app) openFile(r *repo.Repository, f repo.File) (*files.File, error) {
 		return nil, err
 	}
 	defer from.Close()
-	if err := r.FetchFile(a.ctx, from, f); err != nil {
+	if err := r.FetchFile(a.ctx, from, f.Name); err != nil {
 		return nil, err
 	}
-	return r.OpenFile(f)
+	return aergofs.Open(r, f)
 }
 
 func (a *app) get(c *ucli.Context, r *repo.Repository) error {
@@ -60,7 +61,7 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	f, missing := r.File(a.ctx, rev, path)
+	f, missing := aergofs.Find(a.ctx, r, rev, path)
 	name := c.Args().Get(1)
 	if name == "" {
 		if name = filepath.Base(path); name == "/" || name == "." {
@@ -77,9 +78,9 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 	if _, err := a.disk.Lstat(to); err == nil {
 		return usage("AG0117", "Name another file: aergo get "+shellWord(c.Args().First())+" FILE", "%s exists already", name)
 	}
-	list, err := []repo.File{f}, missing
+	list, err := []aergofs.File{f}, missing
 	if c.Bool("recursive") && fault.Is(err, "AG0227") {
-		if list, err = r.FilesBelow(a.ctx, rev, path); err == nil && len(list) == 0 {
+		if list, err = aergofs.Below(a.ctx, r, rev, path); err == nil && len(list) == 0 {
 			err = fault.New("AG0227", "", "there is no folder %s", path)
 		}
 	}
@@ -138,7 +139,7 @@ func (a *app) makeFolders(dir, top string, made map[string]bool) error {
 }
 
 // writeFile copies a file of the ledger to a new file of the user. Bytes that are not good leave no file.
-func (a *app) writeFile(r *repo.Repository, f repo.File, to string, wrote func(n int)) error {
+func (a *app) writeFile(r *repo.Repository, f aergofs.File, to string, wrote func(n int)) error {
 	in, err := a.openFile(r, f)
 	if err != nil {
 		return err

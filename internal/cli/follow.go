@@ -211,7 +211,7 @@ func (f *following) refresh() {
 		}
 		ctx, end := context.WithCancel(f.ctx)
 		client := &sync.Client{Address: at, Key: f.key}
-		l := &following1{r, f.repo.Follow(f.key, client, func(did repo.Pushed) { f.tell(r.Name, did) }), end}
+		l := &following1{r, f.repo.Node(f.key).Follow(client, func(did repo.Pushed) { f.tell(r.Name, did) }), end}
 		f.links[address] = l
 		f.ended.Go(func() {
 			defer client.Close()

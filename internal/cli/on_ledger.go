@@ -85,7 +85,7 @@ func (l *hookLedger) Follow(ctx context.Context, h hook.Hook, after string, send
 	if err != nil {
 		return err
 	}
-	sees, served := l.As(objectstore.Account(h.Account)), l.Served(nil)
+	sees, served := l.As(objectstore.Account(h.Account)), l.Node(nil)
 	for {
 		moved := served.Moved() // before reading, otherwise a block could be missed
 		for {
@@ -247,11 +247,11 @@ func (l *hookLedger) Make(ctx context.Context, h hook.Hook, id string, calls []j
 	if err != nil {
 		return "", err
 	}
-	answers, err := l.Accept(context.WithoutCancel(ctx), l.producer, keys.Account(t.Key), list)
+	answers, err := l.Node(l.producer).Accept(context.WithoutCancel(ctx), keys.Account(t.Key), list)
 	if err == nil && l.carried() {
 		ctx, end := context.WithTimeout(ctx, carriedWait)
 		defer end()
-		err = l.Carried(ctx, list, answers)
+		err = l.Node(nil).Carried(ctx, list, answers)
 	}
 	if err != nil {
 		return "", err

@@ -6,11 +6,13 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 func (a *app) proofFile(c *ucli.Context, r *repo.Repository) error {
@@ -18,7 +20,7 @@ func (a *app) proofFile(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	f, err := r.File(a.ctx, rev, path)
+	f, err := aergofs.Find(a.ctx, r, rev, path)
 	if err != nil {
 		return err
 	}
@@ -28,7 +30,7 @@ func (a *app) proofFile(c *ucli.Context, r *repo.Repository) error {
 	}
 	contract, table, key := ledger.FilesContract, ledger.FilesTable, []any{path}
 	if !strings.HasPrefix(path, "/") {
-		cell, err := repo.ParsePath(path)
+		cell, err := request.ParsePath(path)
 		if err == nil {
 			contract, table = cell.Contract, cell.Table
 			key, err = a.rowKey(r, rev, contract, table, cell.Key)

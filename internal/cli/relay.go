@@ -182,11 +182,11 @@ func relay(ctx context.Context, r *repo.Repository, l *server.Link) int {
 		key = nil // anybody
 	}
 	out := bufio.NewWriterSize(&farFile{link: l, n: 1}, farChunk)
-	answer := r.Relay
+	answer := sync.Relay
 	if len(l.Args) > 4 {
-		answer = r.RelayFiles
+		answer = sync.RelayFiles
 	}
-	if err = answer(ctx, out, key, asked); err == nil {
+	if err = answer(ctx, out, r.Node(nil).Unpublished(), key, asked); err == nil {
 		err = out.Flush()
 	}
 	return exitStatus(err)

@@ -310,7 +310,7 @@ type one struct {
 }
 
 func (o one) handler(s *serving) http.Handler {
-	ledger, answers := o.Served(o.key), s.options()
+	ledger, answers := o.Node(o.key), s.options()
 	answers.Find = func(place string, key []byte) (sync.Repository, bool) {
 		return ledger, (place == o.place || place == o.Ledger().ID().String()) && !host.Bars(o.Dir(), key)
 	}
@@ -364,7 +364,7 @@ func (o one) work(ctx context.Context, s *serving) {
 			key = nil
 		}
 		trouble := func(err error) { s.log.Warn("this copy does not follow its store", "error", err) }
-		if err := o.FollowBucket(ctx, key, trouble); err != nil {
+		if err := o.Node(key).FollowBucket(ctx, trouble); err != nil {
 			s.failed <- err
 		}
 	})

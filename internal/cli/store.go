@@ -204,7 +204,7 @@ func (a *app) storeTake(c *ucli.Context) error {
 		return err
 	}
 	a.repo = r
-	at, err := r.Elsewhere()
+	at, err := r.Node(nil).Elsewhere()
 	if err != nil {
 		return err
 	}
@@ -215,7 +215,7 @@ func (a *app) storeTake(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := r.Take(key); err != nil {
+	if err := r.Node(key).TakeStore(); err != nil {
 		return err
 	}
 	a.done("This machine writes the ledger in %s now. Every other one is refused.", at.Address)
@@ -310,14 +310,14 @@ func (a *app) storeStandby(c *ucli.Context, r *repo.Repository) error {
 }
 
 func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
-	at, err := r.Elsewhere()
+	at, err := r.Node(nil).Elsewhere()
 	if err != nil {
 		return err
 	}
 	if at == nil {
 		return fault.New("AG0914", "aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
 	}
-	if err := r.Mend(a.ctx); err != nil {
+	if err := r.Node(nil).MendStore(a.ctx); err != nil {
 		return err
 	}
 	a.done("%s has the whole ledger as it is here, and nothing older.", at.Address)

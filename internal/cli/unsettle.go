@@ -4,6 +4,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // unsettle is resolve --undo and --reset: it removes choices.
@@ -20,10 +21,10 @@ func (a *app) unsettle(c *ucli.Context, r *repo.Repository) error {
 	}
 	total := 0
 	for _, p := range paths {
-		var about repo.Choice
+		var about request.Choice
 		if !c.Bool("reset") {
 			var err error
-			if about, err = repo.ParsePath(p); err != nil {
+			if about, err = request.ParsePath(p); err != nil {
 				return err
 			}
 		}

@@ -24,6 +24,7 @@ import (
 
 	"golang.org/x/net/webdav"
 
+	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fair"
@@ -32,7 +33,6 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -140,7 +140,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 	if text := r.URL.Query().Get("file"); text != "" {
 		f, ok := sqlcontract.ParseFile(text)
 		if ok {
-			ok, err = t.sees.Names(f.Name)
+			ok, err = t.sees.Node(nil).Names(f.Name)
 		}
 		if err != nil || !ok {
 			return cmp.Or[error](err, fault.New("AG0227", "", "there is no such file"))
@@ -212,7 +212,7 @@ func (t *tree) store(w http.ResponseWriter, r *http.Request) error {
 		err = is.Flush()
 	}
 	if err == nil {
-		err = t.NoteFile(t.account, f.Name)
+		err = t.Node(nil).NoteFile(t.account, f.Name)
 	}
 	if err != nil {
 		return err
@@ -245,7 +245,7 @@ func (t *tree) send(w http.ResponseWriter, r *http.Request, f sqlcontract.File) 
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return fault.New("AG0113", "Call the action that writes the row.", "a file in a table can only be read here")
 	}
-	in, err := t.sees.OpenFile(repo.File{Path: "the file", Info: files.Info{Name: f.Name, Size: f.Size}})
+	in, err := aergofs.Open(t.sees, aergofs.File{Path: "the file", Info: files.Info{Name: f.Name, Size: f.Size}})
 	if err != nil {
 		return err
 	}
@@ -262,7 +262,7 @@ func (t *tree) send(w http.ResponseWriter, r *http.Request, f sqlcontract.File) 
 
 // list writes a page with the files of a folder.
 func (t *tree) list(w http.ResponseWriter, r *http.Request, name string) error {
-	list, folders, err := t.sees.Folder(r.Context(), t.at, name)
+	list, folders, err := aergofs.Folder(r.Context(), t.sees, t.at, name)
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/keys"
@@ -40,7 +41,7 @@ func TestDAV(t *testing.T) {
 	must(err)
 	defer r.Close()
 	ctx := context.Background()
-	must(r.StartFiles(ctx, alice, ""))
+	must(aergofs.Start(ctx, r, alice, ""))
 	must(r.Change(ctx, alice, dd.Grant{Role: dd.Writer, Pattern: "*", Account: keys.Account(tool)}))
 	refused := errors.New("the token may not call this")
 	s := NewServer(api.Options{
@@ -115,7 +116,7 @@ func TestDAV(t *testing.T) {
 		t.Errorf("a stolen cookie stores a file: %d %s", status, text)
 	}
 	// A cell of a table names a file without a path. What no block names stays here.
-	is, err := r.File(ctx, "", "/2026/a b.txt")
+	is, err := aergofs.Find(ctx, r, "", "/2026/a b.txt")
 	must(err)
 	named := sqlcontract.File{Size: is.Size, Name: is.Name, Type: "txt"}.String()
 	if status, text, head := do("GET", "deals/?file="+named, nil); status != http.StatusOK || text != paper || head.Get("Content-Security-Policy") == "" || !strings.Contains(head.Get("Cache-Control"), "immutable") {
@@ -163,7 +164,7 @@ func TestDAV(t *testing.T) {
 	if status, text, _ := do("DELETE", "deals/old", nil); status != http.StatusNoContent {
 		t.Errorf("DELETE: %d %s", status, text)
 	}
-	if list, err := r.FilesBelow(ctx, "", "/"); err != nil || len(list) > 0 {
+	if list, err := aergofs.Below(ctx, r, "", "/"); err != nil || len(list) > 0 {
 		t.Errorf("%v stay, %v", list, err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/net/webdav"
 
+	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -31,7 +32,7 @@ type tree struct {
 
 // info describes a file, or a folder, whose hash is zero.
 type info struct {
-	repo.File
+	aergofs.File
 	folder bool
 }
 
@@ -61,27 +62,27 @@ func clean(name string) string { return path.Clean("/" + name) }
 // Stat implements webdav.FileSystem.
 func (t *tree) Stat(ctx context.Context, name string) (os.FileInfo, error) {
 	name = clean(name)
-	f, err := t.sees.File(ctx, t.at, name)
+	f, err := aergofs.Find(ctx, t.sees, t.at, name)
 	if err == nil || !fault.Is(err, "AG0227") {
 		return info{File: f}, err
 	}
-	list, folders, err := t.sees.Folder(ctx, t.at, name)
+	list, folders, err := aergofs.Folder(ctx, t.sees, t.at, name)
 	if err == nil && name != "/" && len(list)+len(folders) == 0 {
 		err = os.ErrNotExist
 	}
-	return info{File: repo.File{Path: name}, folder: true}, err
+	return info{File: aergofs.File{Path: name}, folder: true}, err
 }
 
 // Mkdir implements webdav.FileSystem. A folder is there as soon as a file is in it.
 func (t *tree) Mkdir(context.Context, string, os.FileMode) error { return nil }
 
 // below returns a file, or all files in a folder.
-func (t *tree) below(ctx context.Context, name string) ([]repo.File, error) {
-	f, err := t.sees.File(ctx, t.at, clean(name))
+func (t *tree) below(ctx context.Context, name string) ([]aergofs.File, error) {
+	f, err := aergofs.Find(ctx, t.sees, t.at, clean(name))
 	if fault.Is(err, "AG0227") {
-		return t.sees.FilesBelow(ctx, t.at, clean(name))
+		return aergofs.Below(ctx, t.sees, t.at, clean(name))
 	}
-	return []repo.File{f}, err
+	return []aergofs.File{f}, err
 }
 
 // RemoveAll implements webdav.FileSystem.
@@ -95,17 +96,17 @@ func (t *tree) RemoveAll(ctx context.Context, name string) error {
 	return err
 }
 
-func (t *tree) remove(ctx context.Context, f repo.File) error {
-	return t.call(ctx, repo.RemoveCall("", f))
+func (t *tree) remove(ctx context.Context, f aergofs.File) error {
+	return t.call(ctx, aergofs.Remove("", f))
 }
 
 // put gives a path a version whose bytes are stored.
-func (t *tree) put(ctx context.Context, f repo.File) error {
-	was, err := t.sees.File(ctx, "", f.Path)
+func (t *tree) put(ctx context.Context, f aergofs.File) error {
+	was, err := aergofs.Find(ctx, t.sees, "", f.Path)
 	if err != nil && !fault.Is(err, "AG0227") {
 		return err
 	}
-	call, err := t.PutCall("", f, was)
+	call, err := aergofs.Put(t.Repository, "", f, was)
 	if err != nil || call == nil {
 		return err
 	}
@@ -124,7 +125,7 @@ func (t *tree) call(ctx context.Context, c repo.Call) error {
 	if err != nil {
 		return err
 	}
-	answers, err := t.Accept(context.WithoutCancel(ctx), t.Producer, t.account, []request.Request{st.Request})
+	answers, err := t.Node(t.Producer).Accept(context.WithoutCancel(ctx), t.account, []request.Request{st.Request})
 	if err == nil {
 		err = answers[0].Err
 	}
@@ -144,7 +145,7 @@ func (t *tree) OpenFile(ctx context.Context, name string, flag int, _ os.FileMod
 	if o.folder {
 		return o, nil
 	}
-	in, err := t.sees.OpenFile(o.File)
+	in, err := aergofs.Open(t.sees, o.File)
 	if err == nil {
 		o.ReadSeeker = io.NewSectionReader(in, 0, in.Size)
 	}
@@ -170,12 +171,12 @@ func (o *opened) Readdir(int) (all []fs.FileInfo, err error) {
 		return nil, io.EOF
 	}
 	o.read = true
-	list, folders, err := o.t.sees.Folder(o.ctx, o.t.at, o.Path)
+	list, folders, err := aergofs.Folder(o.ctx, o.t.sees, o.t.at, o.Path)
 	for _, f := range list {
 		all = append(all, info{File: f})
 	}
 	for _, name := range folders {
-		all = append(all, info{File: repo.File{Path: strings.TrimRight(o.Path, "/") + "/" + name}, folder: true})
+		all = append(all, info{File: aergofs.File{Path: strings.TrimRight(o.Path, "/") + "/" + name}, folder: true})
 	}
 	return all, err
 }
@@ -195,7 +196,7 @@ func (t *tree) create(ctx context.Context, name string) (webdav.File, error) {
 		return nil, err
 	}
 	from, to := io.Pipe()
-	c := &created{info: info{File: repo.File{Path: name}}, ctx: ctx, t: t, to: to, done: make(chan error, 1)}
+	c := &created{info: info{File: aergofs.File{Path: name}}, ctx: ctx, t: t, to: to, done: make(chan error, 1)}
 	go func() {
 		w := t.Files().NewWriter()
 		f, err := w.Write(from)
@@ -203,7 +204,7 @@ func (t *tree) create(ctx context.Context, name string) (webdav.File, error) {
 			err = w.Flush()
 		}
 		if err == nil {
-			err = t.NoteFile(t.account, f.Name)
+			err = t.Node(nil).NoteFile(t.account, f.Name)
 		}
 		c.Info = f
 		_ = from.CloseWithError(err) // it returns nil

@@ -79,10 +79,10 @@ type shared struct {
 func Use(r *repo.Repository) (g *Gate, done func() error, err error) {
 	gates.Lock()
 	defer gates.Unlock()
-	dir := r.GitDir()
+	dir := r.Node(nil).GitDir()
 	is := gates.open[dir]
 	if is == nil {
-		r.OnErase(func() error { return erase(dir) })
+		r.Node(nil).OnErase(func() error { return erase(dir) })
 		is = &shared{}
 		if is.Gate, err = Open(r.Ledger(), dir); err != nil {
 			return nil, nil, err

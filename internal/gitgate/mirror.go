@@ -51,7 +51,7 @@ func (g *Gate) mirror(ctx context.Context, r *repo.Repository, key crypto.Signer
 	if err != nil {
 		return m, err
 	}
-	what, err := r.Served(key).Readable(pub)
+	what, err := r.Node(key).Readable(pub)
 	if err != nil {
 		return m, err
 	}

@@ -143,7 +143,7 @@ func writeError(w http.ResponseWriter, service string, err error) {
 }
 
 func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, key []byte, service string) (err error) {
-	what, err := l.Served(l.Producer).Readable(key)
+	what, err := l.Node(l.Producer).Readable(key)
 	if f := fault.Of(err); f != nil && f.ID == "AG0501" {
 		return sync.Denied() // as if there was no ledger
 	}

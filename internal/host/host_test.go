@@ -169,7 +169,7 @@ func TestCreate(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	what, err := r.Served(keyOf("acme")).Readable([]byte(keyOf("acme").Public().(ed25519.PublicKey)))
+	what, err := r.Node(keyOf("acme")).Readable([]byte(keyOf("acme").Public().(ed25519.PublicKey)))
 	if err != nil {
 		t.Fatal(err)
 	}

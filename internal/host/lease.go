@@ -46,7 +46,7 @@ func (l *lease) Readable(key []byte) (answers.Readable, error) {
 	if err != nil {
 		return answers.Readable{}, err
 	}
-	return r.Served(nil).Readable(key) // the machine is nobody's producer
+	return r.Node(nil).Readable(key) // the machine is nobody's producer
 }
 
 // Judge implements sync.Repository.
@@ -58,7 +58,7 @@ func (l *lease) Judge(key []byte) (answers.Judge, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.Served(nil).Judge(key)
+	return r.Node(nil).Judge(key)
 }
 
 // Take implements sync.Repository.
@@ -71,7 +71,7 @@ func (l *lease) Take(key []byte) (answers.Take, error) {
 	if err != nil {
 		return nil, err
 	}
-	take, err := r.Served(nil).Take(key)
+	take, err := r.Node(nil).Take(key)
 	if err == nil {
 		err = l.fill(0)
 	}
@@ -93,7 +93,7 @@ func (l *lease) Files(key []byte, writes bool) (answers.Files, error) {
 	if err != nil {
 		return nil, err
 	}
-	files, err := r.Served(nil).Files(key, writes)
+	files, err := r.Node(nil).Files(key, writes)
 	return counted{files, l}, err
 }
 

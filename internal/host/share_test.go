@@ -57,7 +57,7 @@ func TestCutPushCounts(t *testing.T) {
 	}
 	defer r.Close()
 	pub := []byte(keyOf("acme").Public().(ed25519.PublicKey))
-	what, err := r.Served(keyOf("acme")).Readable(pub)
+	what, err := r.Node(keyOf("acme")).Readable(pub)
 	if err != nil {
 		t.Fatal(err)
 	}

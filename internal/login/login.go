@@ -283,5 +283,5 @@ func (d *Door) give(p person, list []dd.Change) error {
 		g.Account = p.Account
 		list = append(list, g)
 	}
-	return d.Repository.Enroll(d.Registrar, d.Producer, list...)
+	return d.Repository.Node(d.Producer).Enroll(d.Registrar, list...)
 }

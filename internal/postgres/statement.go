@@ -299,7 +299,7 @@ func (c *session) submit(verb string, call repo.Call) (*answer, error) {
 		return nil, err
 	}
 	producer := preview.Producer(c.Repository, c.Producer, c.user.Key, c.branch)
-	answers, err := c.Repository.Accept(context.WithoutCancel(c.life), producer, c.account, []request.Request{st.Request})
+	answers, err := c.Repository.Node(producer).Accept(context.WithoutCancel(c.life), c.account, []request.Request{st.Request})
 	if err != nil {
 		return nil, err
 	}

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/history"
-	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -51,19 +51,19 @@ type FileVersion struct {
 	File
 }
 
-func fileOf(f repo.File) File { return File{Path: f.Path, Size: f.Size, Hash: f.Name.String()} }
+func fileOf(f aergofs.File) File { return File{Path: f.Path, Size: f.Size, Hash: f.Name.String()} }
 
 // filesPage shows a folder, or a file. The path is a parameter, because one that ends with .csv is no format of the page.
 func filesPage(v *visit) (page, error) {
 	name := path.Clean("/" + v.Asked("path"))
-	f, err := v.repo.File(v, v.At(), name)
+	f, err := aergofs.Find(v, v.repo, v.At(), name)
 	if err == nil {
 		return v.file(f)
 	}
 	if !fault.Is(err, "AG0227") {
 		return page{}, err
 	}
-	list, folders, err := v.repo.Folder(v, v.At(), name)
+	list, folders, err := aergofs.Folder(v, v.repo, v.At(), name)
 	if err == nil && name != "/" && len(list)+len(folders) == 0 {
 		err = fault.New("AG0227", "Look into the folder above it, or at an earlier day.", "there is no file %s", name)
 	}
@@ -80,7 +80,7 @@ func filesPage(v *visit) (page, error) {
 }
 
 // file shows a file with a preview, and who has put its versions there.
-func (v *visit) file(f repo.File) (page, error) {
+func (v *visit) file(f aergofs.File) (page, error) {
 	l := FileLife{File: fileOf(f), Versions: []FileVersion{}}
 	p := page{name: "file", Title: path.Base(f.Path)}
 	err := history.RowLog(v, v.Ledger, v.At(), ledger.FilesContract+"."+ledger.FilesTable, []any{f.Path}, func(e history.RowEntry) error {
@@ -101,7 +101,7 @@ func (v *visit) file(f repo.File) (page, error) {
 		return p, err
 	}
 	if v.format == "" {
-		if err := l.preview(v.repo.OpenFile(f)); err != nil {
+		if err := l.preview(aergofs.Open(v.repo, f)); err != nil {
 			return p, err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
@@ -22,17 +23,17 @@ func (s *shop) put(branch, path, text string) {
 		err = w.Flush()
 	}
 	if err == nil {
-		err = s.StartFiles(ctx, keyOf("alice"), branch)
+		err = aergofs.Start(ctx, s.Repository, keyOf("alice"), branch)
 	}
-	var was repo.File
+	var was aergofs.File
 	if err == nil {
-		if was, err = s.File(ctx, branch, path); fault.Is(err, "AG0227") {
+		if was, err = aergofs.Find(ctx, s.Repository, branch, path); fault.Is(err, "AG0227") {
 			err = nil
 		}
 	}
 	var call *repo.Call
 	if err == nil {
-		call, err = s.PutCall(branch, repo.File{Path: path, Info: info}, was)
+		call, err = aergofs.Put(s.Repository, branch, aergofs.File{Path: path, Info: info}, was)
 	}
 	if err == nil {
 		_, err = s.Call(ctx, keyOf("alice"), *call)

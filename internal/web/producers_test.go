@@ -50,7 +50,7 @@ func TestProducers(t *testing.T) {
 	}
 	says("/shop/", "2 producers make the blocks together after block 2.")
 
-	other, _, err := repo.Clone(t.Context(), t.TempDir(), objectstore.Hash{}, folder{s.Served(keyOf("alice"))}, repo.FetchOptions{Execute: 100}, repo.Options{})
+	other, _, err := repo.Clone(t.Context(), t.TempDir(), objectstore.Hash{}, folder{s.Node(keyOf("alice"))}, repo.FetchOptions{Execute: 100}, repo.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,14 +61,14 @@ func TestProducers(t *testing.T) {
 	defer end()
 	sit := func(r, to *repo.Repository, key crypto.Signer) {
 		works.Go(func() {
-			r.Sit(ctx, key, func(_ objectstore.Account, message []byte) {
-				works.Go(func() { _ = to.Served(key).Hear(must(keys.PublicKey(key)), message) })
+			r.Node(key).Sit(ctx, func(_ objectstore.Account, message []byte) {
+				works.Go(func() { _ = to.Node(key).Hear(must(keys.PublicKey(key)), message) })
 			}, func(error) {})
 		})
 	}
 	sit(s.Repository, other, keyOf("alice"))
 	sit(other, s.Repository, keyOf("bob"))
-	for s.Served(nil).Hear(must(keys.PublicKey(keyOf("bob"))), nil) != nil {
+	for s.Node(nil).Hear(must(keys.PublicKey(keyOf("bob"))), nil) != nil {
 		time.Sleep(time.Millisecond)
 	}
 	sale := s.call("", "sell", map[string]any{"sku": "tea", "day": 1, "n": 2})

@@ -24,6 +24,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -139,7 +140,7 @@ func TestPages(t *testing.T) {
 	s.call("eu/west", "sell", map[string]any{"sku": "tea", "day": 2, "n": 1})
 	s.call("eu/west", "sell", map[string]any{"sku": "tea", "day": 3, "n": 1})
 	s.change(dd.Grant{Role: dd.Writer, Pattern: "*", Account: keys.Account(keyOf("bob"))})
-	s.asks("bob", repo.Merge{Source: "eu/west", MergeOptions: repo.MergeOptions{Consistent: true}, Choices: []repo.Choice{{Column: "stock", Take: 1}, {Column: "n", Take: 2}}})
+	s.asks("bob", repo.Merge{Source: "eu/west", MergeOptions: repo.MergeOptions{Consistent: true}, Choices: []request.Choice{{Column: "stock", Take: 1}, {Column: "n", Take: 2}}})
 	pages := map[string]string{
 		"/shop/":                               "shop.item",
 		"/shop/history":                        "left out",

@@ -1,4 +1,4 @@
-package repo
+package request
 
 import (
 	"encoding/json"
@@ -10,6 +10,38 @@ import (
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
+
+// Choice settles all conflicts of an open merge in the given contract, table, row and column. An
+// empty field matches everything.
+type Choice struct {
+	Contract, Table string
+	Key             []string // as text; a BLOB as 0x…
+	Column          string
+	Take            merge.Side
+	Value           any // only with merge.Value: nil, int64, string or []byte
+
+	// GiveUp allows a choice of one side in a column with MERGE RULE DELTA, which loses what the
+	// other side added. See repo.MergeResult.GivenUp.
+	GiveUp bool
+}
+
+// String returns the path of the choice in the form that the command accepts.
+func (w Choice) String() string {
+	s := w.Contract
+	if w.Table != "" {
+		s += "." + w.Table
+	}
+	if w.Key != nil {
+		s += "[" + strings.Join(w.Key, ",") + "]"
+	}
+	if w.Column != "" {
+		s += "." + w.Column
+	}
+	if s == "" {
+		return "any"
+	}
+	return s
+}
 
 // ParsePath reads what a choice is about: shop.item[tea,1].price, or a shorter path such as shop.item.
 func ParsePath(path string) (Choice, error) {
