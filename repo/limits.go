@@ -47,8 +47,8 @@ const passedBatches = 8
 // maxOlder is how many blocks below its heads a copy names to the source of a fetch.
 const maxOlder = 256
 
-// stateBatch is how many bytes of a state are stored together.
-const stateBatch = 32 << 20
+// stateBatch is how many bytes of a state are stored together. One batch is written while the next one arrives.
+const stateBatch = 16 << 20
 
 // servedPatience is how long a pushed call or deploy may run, because other callers of the branch
 // have to wait.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/prolly"
@@ -163,10 +165,9 @@ func (a *arriving) state(b branch.Block, from *sync.Reader) error {
 			return a.erased[sqlcontract.ValueID(key, wire.Erased(value))]
 		},
 	}
-	load := &loader{db: a.store}
-	load.saved = func(batch objectstore.Batch) error {
-		return noteReceiving(batch, a.store, b.Branch, &receiving{Block: b.ID, Number: uint64(b.Number), Contract: a.contract, After: in.Last})
-	}
+	load := &loader{db: a.store, branch: b.Branch, place: func() *receiving {
+		return &receiving{Block: b.ID, Number: uint64(b.Number), Contract: a.contract, After: bytes.Clone(in.Last)}
+	}}
 	in.Put = func(id objectstore.Hash, kind objectstore.Kind, data []byte) error {
 		size += int64(len(data))
 		return load.put(id, kind, data)
@@ -176,9 +177,9 @@ func (a *arriving) state(b branch.Block, from *sync.Reader) error {
 		err = &sync.Lie{Err: fmt.Errorf("the state of block %s: it was announced and did not come", b.ID.Short())}
 	}
 	if fault.Trouble(err) {
-		return err
+		return errors.Join(err, load.wait())
 	}
-	if e := load.save(); e != nil { // what has come is good, whatever came after it
+	if e := errors.Join(load.save(), load.wait()); e != nil { // what has come is good, whatever came after it
 		return e
 	}
 	if err == nil {
@@ -287,12 +288,14 @@ func noteReceiving(batch objectstore.Batch, db *objectstore.DB, of branch.ID, no
 	return batch.SetRef(name, was, data)
 }
 
-// loader stores the objects of a state.
+// loader stores the objects of a state. It writes one batch while the next one arrives.
 type loader struct {
-	db    *objectstore.DB
-	held  []objectstore.Loaded
-	size  int
-	saved func(objectstore.Batch) error // notes how far the state has come
+	db      *objectstore.DB
+	branch  branch.ID
+	place   func() *receiving // how far the state has come
+	held    []objectstore.Loaded
+	size    int
+	writing errgroup.Group
 }
 
 func (l *loader) put(id objectstore.Hash, kind objectstore.Kind, data []byte) error {
@@ -303,11 +306,22 @@ func (l *loader) put(id objectstore.Hash, kind objectstore.Kind, data []byte) er
 	return l.save()
 }
 
+// save begins to write the held objects, after the batch before them is on the disk.
 func (l *loader) save() error {
-	if len(l.held) == 0 {
-		return nil
+	if err := l.wait(); err != nil || len(l.held) == 0 {
+		return err
 	}
-	write := func(fill func(objectstore.Batch) error) error {
+	list, place := l.held, l.place()
+	l.held, l.size = nil, 0
+	l.writing.Go(func() error { return l.write(list, place) })
+	return nil
+}
+
+// wait waits for the batch that is being written. After an error it returns that error again.
+func (l *loader) wait() error { return l.writing.Wait() }
+
+func (l *loader) write(list []objectstore.Loaded, place *receiving) error {
+	commit := func(fill func(objectstore.Batch) error) error {
 		batch := l.db.NewBatch()
 		defer batch.Close()
 		if err := fill(batch); err != nil {
@@ -315,8 +329,8 @@ func (l *loader) save() error {
 		}
 		return batch.Commit()
 	}
-	if err := write(func(batch objectstore.Batch) error {
-		for _, o := range l.held {
+	if err := commit(func(batch objectstore.Batch) error {
+		for _, o := range list {
 			if err := states.Note(batch, o.ID, o.Kind, o.Data); err != nil {
 				return err
 			}
@@ -325,12 +339,10 @@ func (l *loader) save() error {
 	}); err != nil {
 		return err
 	}
-	if err := l.db.Load(l.held); err != nil {
+	if err := l.db.Load(list); err != nil {
 		return err
 	}
-	clear(l.held) // the messages below it can be freed
-	l.held, l.size = l.held[:0], 0
-	return write(l.saved)
+	return commit(func(batch objectstore.Batch) error { return noteReceiving(batch, l.db, l.branch, place) })
 }
 
 // stateOf gives what sends the state of a block, or nil if it is not here.
