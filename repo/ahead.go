@@ -219,7 +219,7 @@ func tooManyWait() error {
 	return fault.New("AG0423", "Send the waiting calls first: aergo push", "this call could not be tried here, because the calls that wait for the producer fill a block already")
 }
 
-// read is Repository.read of this state.
+// read is like Repository.read, but reads the state after the waiting transactions.
 func (a *ahead) read(l *ledger.Ledger, fn func(t *sqlcontract.Tree, at branch.Block) error) error {
 	t, err := sqlcontract.OpenTree(sqlcontract.Options{Engine: a.engine, Ledger: l.ID(), Owner: l.Owner(), Root: a.at.State})
 	if err != nil {

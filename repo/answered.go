@@ -13,8 +13,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// answered returns the answer to a request that ran before. changes reads what a transaction
-// changed; nil leaves out the changes, and the answer that CallAhead gave.
+// answered returns the answer to a request that ran before. changes reads the row changes of a
+// transaction. If changes is nil, the answer has neither row changes nor the earlier answer of CallAhead.
 func answered(l *ledger.Ledger, q request.Request, changes func(ledger.Found) ([]ledger.RowDiff, error)) (a Answer, ok bool, err error) {
 	st, err := request.Look(l, q)
 	if err != nil || !fault.Is(st.Problem, "AG0705") || q.Kind == request.Approval {

@@ -21,18 +21,18 @@ import (
 // arriving stores blocks from an untrusted source. It keeps the blocks in memory, over the store,
 // and saves them only after their verification.
 type arriving struct {
-	db     *objectstore.DB // over the repository's store
+	db     *objectstore.DB // in-memory overlay on store
 	ledger *ledger.Ledger  // reads db
 	audit  *audit.Arrival
 	batch  int                       // bytes that are stored together
-	erased map[objectstore.Hash]bool // what the directory erases
+	erased map[objectstore.Hash]bool // values that the directory has erased
 
-	store    *objectstore.DB     // below db
-	contract string              // of states come only the rows of this contract; empty: all
+	store    *objectstore.DB     // the repository's store
+	contract string              // states contain only the rows of this contract; empty: all rows
 	by       objectstore.Account // see FetchOptions.by
 	names    func(branch.Block, objectstore.Hash) error
 	partial  bool // blocks may come without their lists
-	headers  bool // and without a state: the user wants only headers
+	headers  bool // blocks may also come without a state: the user wants only headers
 	passed   int  // bytes of blocks that were not taken
 
 	// toward is the branch whose blocks arrive. tips are the received blocks without a received
@@ -115,14 +115,14 @@ func (a *arriving) block(b sync.Block, from *sync.Reader) error {
 	if here {
 		return a.pass(b, from)
 	}
-	if b.Part == sync.WithState { // the state may be cut off, and the headers before it are good
+	if b.Part == sync.WithState { // save the verified headers first, because the state may be cut off
 		if err := errors.Join(a.note(), a.db.Save()); err != nil {
 			return err
 		}
 	}
 	back := a.db.Mark()
 	err = a.take(b, from)
-	if fault.Is(err, branch.ShallowCode) && b.Part == sync.Whole { // the state before it is not here
+	if fault.Is(err, branch.ShallowCode) && b.Part == sync.Whole { // this copy lacks the state of the parent
 		b.Part = sync.OnlyHeader
 		if err = errors.Join(back(), a.pass(b, from)); err == nil {
 			back = a.db.Mark()
@@ -147,7 +147,7 @@ func (a *arriving) block(b sync.Block, from *sync.Reader) error {
 	return a.db.Save()
 }
 
-// has reports whether nothing of what comes of a block is missing here.
+// has reports whether this copy already has all parts of the block that the source sends.
 func (a *arriving) has(b sync.Block) (bool, error) {
 	here, err := a.whole(b.Is.ID)
 	if err != nil || !here || !b.Part.InHistory() || b.Part == sync.OnlyHeader {
@@ -161,8 +161,8 @@ func (a *arriving) has(b sync.Block) (bool, error) {
 	return here && contract == a.contract, err
 }
 
-// pass reads what follows a block that is not taken. A source can send such blocks for ever, so there is
-// a limit for them.
+// pass reads and discards the lists and state of a block. Their total size is limited, because a source
+// could send such blocks endlessly.
 func (a *arriving) pass(b sync.Block, from *sync.Reader) error {
 	a.passed += len(b.Header) + len(b.Seal) + len(b.Record)
 	if err := from.Lists(func(_ objectstore.Kind, _ branch.List, data []byte) error { a.passed += len(data); return nil }); err != nil {
@@ -226,7 +226,7 @@ func (a *arriving) take(b sync.Block, from *sync.Reader) error {
 	return a.state(b.Is, from)
 }
 
-// deepen notes that the lists of a block have come of which only the header was here.
+// deepen marks a shallow block as complete after its lists have arrived.
 func (a *arriving) deepen(batch objectstore.Batch, b branch.Block) error {
 	shallow, err := a.ledger.History().Shallow(b.ID)
 	if err != nil || !shallow {

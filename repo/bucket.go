@@ -19,15 +19,14 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Kept says where a ledger is kept beyond this machine. The file store in the folder of the ledger has it. It has no
-// credentials.
+// Kept is the address of the bucket that stores a ledger. It is saved in the file .aergo/store and has no credentials.
 type Kept struct {
 	Address string `json:"address"`          // s3://BUCKET/PREFIX, or a folder
-	Ledger  string `json:"ledger,omitempty"` // its id
+	Ledger  string `json:"ledger,omitempty"` // ledger id
 	Behind  bool   `json:"behind,omitempty"` // see objectstore.Remote
 }
 
-// keptName is the name of that file.
+// keptName is the name of the file that holds a Kept.
 const keptName = "store"
 
 func keptIn(dir string) (at Kept, ok bool, err error) {
@@ -59,7 +58,7 @@ func (at Kept) note(dir string) error {
 	return nil
 }
 
-// remote returns how the store reaches its bucket, or nil. kept tells whether it has one.
+// remote returns the connection to the ledger's bucket, or nil. kept tells whether the ledger has a bucket.
 func (r *Repository) remote(o Options) (_ *objectstore.Remote, kept bool, err error) {
 	if r.dir == "" {
 		return nil, false, nil
@@ -92,11 +91,11 @@ func (r *Repository) remote(o Options) (_ *objectstore.Remote, kept bool, err er
 	}, true, err
 }
 
-// grant is by whose right a machine writes to the bucket.
+// grant is an account's signed permission for a machine to write to the bucket.
 type grant struct {
 	_       struct{} `cbor:",toarray"`
 	Account objectstore.Account
-	Seal    []byte // for the hash of the machine's key
+	Seal    []byte // signs the hash of the machine's key
 }
 
 // admit checks by the directory whether a machine may write. It verifies the directory first, because a stranger may
@@ -124,8 +123,8 @@ func (at Kept) admit(db *objectstore.DB, host, data []byte) error {
 	return state.CheckHost(g.Account, g.Seal, sha256.Sum256(host))
 }
 
-// TakeStore begins the turn of this machine to write to the bucket, by the right of the node's key. Every other machine is
-// refused from then on. Call it before anything else.
+// TakeStore makes this machine the only writer of the bucket, authorised by the node's key. Writes of
+// other machines are refused from then on. Call TakeStore before any other method.
 func (s Node) TakeStore() error {
 	state, err := s.ledger.DD().Head()
 	if err != nil {
@@ -176,8 +175,8 @@ func (s Node) TakeStore() error {
 	return errors.Join(s.wantFiles(), s.files.Send(context.Background(), false))
 }
 
-// Attach keeps the ledger in dir in a bucket, too, from now on. Nobody else may have it open. If an earlier Attach to the
-// same address was cut off, it begins again.
+// Attach stores the ledger in dir in a bucket, too, from now on. The ledger must not be open. If an
+// earlier Attach to the same address was interrupted, Attach starts over.
 func Attach(dir string, at Kept, key crypto.Signer, o Options) (_ *Repository, err error) {
 	if dir, err = Find(dir); err != nil {
 		return nil, err
@@ -192,7 +191,7 @@ func Attach(dir string, at Kept, key crypto.Signer, o Options) (_ *Repository, e
 	}
 	var r *Repository
 	if !kept {
-		if r, err = openOn(nil, dir, o); err == nil { // it must be in order, and closed
+		if r, err = openOn(nil, dir, o); err == nil { // check that the ledger opens
 			at.Ledger = r.ledger.ID().String()
 			err = errors.Join(r.files.Forget(), r.Close())
 		}
@@ -213,19 +212,19 @@ func Attach(dir string, at Kept, key crypto.Signer, o Options) (_ *Repository, e
 	if !kept {
 		return nil, errors.Join(err, os.Remove(filepath.Join(dir, metaDir, keptName)))
 	}
-	if fault.Is(err, "AG0914") { // the bucket has more than the beginning of an Attach
+	if fault.Is(err, "AG0914") { // the bucket holds more than an interrupted Attach
 		err = already
 	}
 	return nil, err
 }
 
-// MendStore replaces what is in the bucket by what is on this disk.
+// MendStore replaces the content of the bucket with the ledger on this disk.
 func (s Node) MendStore(ctx context.Context) error {
 	return errors.Join(s.ledger.Store().Rebase(ctx), s.files.Send(ctx, true))
 }
 
-// Detach makes an attached ledger an ordinary copy, and returns of how many files only the bucket has all bytes. What is there stays there.
-// Nobody may have the ledger open.
+// Detach turns an attached ledger into an ordinary copy and leaves the bucket unchanged. away is the
+// number of files that are complete only in the bucket. The ledger must not be open.
 func Detach(dir string) (away int, err error) {
 	if dir, err = Find(dir); err != nil {
 		return 0, err
@@ -286,10 +285,10 @@ func Restore(dir string, at Kept, ledger objectstore.Hash, o Options) (_ *Reposi
 	return r, nil
 }
 
-// Elsewhere says how a ledger stands to its bucket.
+// Elsewhere is the status of a ledger's bucket.
 type Elsewhere struct {
 	Address string
-	Writer  objectstore.Account // by whose right a machine writes there now
+	Writer  objectstore.Account // account that authorised the present writer
 	Refused error               // why this machine does not write, or nil
 	Behind  bool
 	Waiting int // commits that are only on this disk

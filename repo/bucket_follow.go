@@ -16,9 +16,9 @@ const (
 	followLater = time.Minute
 )
 
-// FollowBucket keeps an open copy of a ledger alike to its bucket until ctx ends, about a second behind the machine that
-// writes. On that machine, it publishes the heads of branches for which the node's key is the producer, because others can fetch
-// only published blocks from the copies; a nil key publishes nothing.
+// FollowBucket keeps an open copy of a ledger in sync with its bucket until ctx ends, about a second behind
+// the writing machine. On the writing machine, it publishes the heads of the branches that the node's key
+// produces, because others can fetch only published blocks from the copies; a nil key publishes nothing.
 //
 // After objectstore.ErrReplaced, close the repository and open it again. After other errors it calls trouble and tries again.
 func (s Node) FollowBucket(ctx context.Context, trouble func(error)) error {
@@ -26,7 +26,7 @@ func (s Node) FollowBucket(ctx context.Context, trouble func(error)) error {
 	if db.Bucket() == nil {
 		return nil
 	}
-	first := make(chan struct{}) // what was written before counts, too
+	first := make(chan struct{}) // closed, so that earlier blocks are published, too
 	close(first)
 	moved := (<-chan struct{})(first)
 	for pause := followEvery; ; {

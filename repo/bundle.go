@@ -13,9 +13,9 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// WriteBundle writes the part of the ledger that the holder of a key can read, in the format of
-// OpenBundle. after is a revision that the reader has already, with all earlier blocks; it may be
-// empty. With files, the bytes of the files follow. The key publishes the heads of its branches, as a Node does.
+// WriteBundle writes the part of the ledger that key may read, in the format of OpenBundle. after is a
+// revision that the reader already has with all its ancestors; it may be empty. If files is set, the bytes
+// of the files follow. Like a Node, WriteBundle publishes the heads of the branches that key produces.
 func (r *Repository) WriteBundle(ctx context.Context, to io.Writer, key crypto.Signer, after string, branches []string, files bool) error {
 	pub, err := keys.PublicKey(key)
 	if err != nil {

@@ -59,7 +59,7 @@ func openCloning(dir string, ledger objectstore.Hash, o Options) (*Repository, e
 	}
 	r, err := openOn(nil, dir, o)
 	if fault.Is(err, "AG0204") {
-		return nil, nil // it was cut off before the directory came
+		return nil, nil // the clone was interrupted before the directory arrived
 	}
 	if err != nil {
 		return nil, err
@@ -125,9 +125,8 @@ func (r *Repository) cloned(did Fetched) error {
 	})
 }
 
-// OpenFolder returns the ledger in a folder of this machine, limited to what the holder of a key
-// can read; a nil key means what everybody can read. It opens the ledger for reading only. The
-// ledger need not be trusted.
+// OpenFolder opens the ledger in a local folder read-only. The Source offers only the parts that key may
+// read, or the public parts if key is nil. The ledger need not be trusted.
 func OpenFolder(path string, key crypto.Signer, o Options) (_ Source, err error) {
 	var pub []byte
 	if key != nil {

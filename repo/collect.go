@@ -21,7 +21,7 @@ import (
 	"github.com/aergo-git/aergo-git/states"
 )
 
-// KeepUndone is how long Collect keeps blocks that nothing leads to any more.
+// KeepUndone is how long Collect keeps unreachable blocks.
 const KeepUndone = 14 * 24 * time.Hour
 
 // undoneKey is the prefix of index keys that tell since when no ref leads to a block. After the
@@ -31,7 +31,7 @@ const undoneKey = "undone/"
 // collectedKey is the index key that says when Collect ran last, in ms, 8 bytes big-endian.
 const collectedKey = "collected"
 
-// Garbage is what Collect removes.
+// Garbage counts the data that Collect removes.
 type Garbage struct {
 	Blocks       int // blocks of deleted branches, or undone blocks
 	Transactions int // transactions in these blocks
@@ -195,10 +195,10 @@ func (r *Repository) collectDirectories(at int64, dry bool, g *Garbage) error {
 	return errors.Join(batch.SetIndex([]byte(collectedKey), binary.BigEndian.AppendUint64(nil, uint64(at))), batch.Commit())
 }
 
-// tidyEvery is how often a process that makes blocks looks whether tidy has something to do, in ms.
+// tidyEvery is the interval, in ms, at which a process that makes blocks calls tidy.
 const tidyEvery = int64(time.Hour / time.Millisecond)
 
-// tidyBeside runs tidy beside the calls of a process that may never close. now is the time of a new block.
+// tidyBeside runs tidy in the background, because a server may never call Close. now is the time of a new block.
 func (r *Repository) tidyBeside(now int64) {
 	if due := r.tidied.Load() + tidyEvery; now >= due && r.tidied.CompareAndSwap(due-tidyEvery, now) {
 		r.beside.Go(r.tidy)

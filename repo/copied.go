@@ -51,7 +51,7 @@ func (r *Repository) mayProduce(state dd.State, account objectstore.Account, rec
 	}
 	if together, err := council.Shared(r.ledger, rec.ID); err != nil {
 		return err
-	} else if together { // the directory names one producer, and they have yet to make the block that hands the branch over
+	} else if together { // the directory names one producer, but the council has not handed the branch over yet
 		return ledger.NotAlone(rec)
 	}
 	if is, err := isCopied(r.ledger.Store(), rec.ID); !is || err != nil {

@@ -29,8 +29,8 @@ type seats struct {
 	agreed signal // sent after the producers of a branch have agreed on a block, or one of them has refused a transaction
 }
 
-// Sit makes the blocks of branches together with their other producers until ctx ends, wherever the account of the node's key
-// is one of several. send passes a message to another producer, who gives it to Hear. It may lose messages, and must not wait.
+// Sit takes part in consensus until ctx ends, on all branches where the node's account is one of several producers.
+// send passes a message to another producer, which calls Hear with it. send may lose messages, and must not block.
 func (s Node) Sit(ctx context.Context, send func(to objectstore.Account, message []byte), log func(error)) {
 	var sitting sync.WaitGroup
 	defer sitting.Wait()
@@ -47,7 +47,7 @@ func (s Node) Sit(ctx context.Context, send func(to objectstore.Account, message
 	}
 }
 
-// sit begins the seats that are missing.
+// sit starts a seat for each branch that needs one and has none.
 func (r *Repository) sit(ctx context.Context, sitting *sync.WaitGroup, key crypto.Signer, send func(objectstore.Account, []byte), log func(error)) error {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
@@ -85,13 +85,13 @@ func (r *Repository) sit(ctx context.Context, sitting *sync.WaitGroup, key crypt
 			s.run(ctx)
 			r.seats.Lock()
 			defer r.seats.Unlock()
-			delete(r.seats.on, rec.ID) // somebody may sit again
+			delete(r.seats.on, rec.ID) // a later Sit can start a new seat
 		})
 	}
 	return nil
 }
 
-// Hear implements sync.Repository. Without a message it tells whether the holder of the key may send one.
+// Hear implements sync.Repository. With a nil message it only checks whether the key may send messages.
 func (s Node) Hear(key []byte, message []byte) error {
 	state, err := s.ledger.DD().Head()
 	if err != nil {
@@ -130,7 +130,7 @@ func (s Node) Hear(key []byte, message []byte) error {
 	}
 	seat.last[account], seat.mutes[account] = time.Now(), h.Listens
 	if seat.load[account]+h.load > maxLoad {
-		return nil // it has too much to do; he asks again
+		return nil // the seat is overloaded; the sender will ask again
 	}
 	seat.load[account] += h.load
 	seat.heard = append(seat.heard, h)
@@ -149,7 +149,7 @@ func (r *Repository) sits(id branch.ID) (bool, error) {
 	return council.Shared(r.ledger, id)
 }
 
-// mayBegin refuses a block of a single producer after a block where several may still make their first one.
+// mayBegin refuses a single producer's block on parent while an earlier council may still make its first block there.
 func (r *Repository) mayBegin(state dd.State, rec branch.Record, parent branch.Block) error {
 	p, err := state.Protection(rec.ID)
 	if err != nil || p == nil || p.From != parent.ID {
@@ -162,8 +162,7 @@ func (r *Repository) mayBegin(state dd.State, rec branch.Record, parent branch.B
 	return err
 }
 
-// agreed returns the answer to a request that waits here: a, or that of a block if this open repository makes the next block of its
-// branch together with others.
+// agreed waits for the final answer to a stored request if this repository has a seat on its branch. Otherwise it returns a.
 func (r *Repository) agreed(ctx context.Context, q request.Request, a Answer) (Answer, error) {
 	if q.Kind == request.Merge {
 		return r.agreedMerge(ctx, q, a)
@@ -173,7 +172,7 @@ func (r *Repository) agreed(ctx context.Context, q request.Request, a Answer) (A
 	}
 	h, err := sqlcontract.DecodeHeader(q.Data)
 	if err != nil || len(h.Branch) != objectstore.HashSize {
-		return a, nil //nolint:nilerr // whoever runs it says what is wrong
+		return a, nil //nolint:nilerr // the error is reported when the request runs
 	}
 	if together, err := r.sits(branch.ID(h.Branch)); err != nil || !together {
 		return a, err
@@ -181,8 +180,7 @@ func (r *Repository) agreed(ctx context.Context, q request.Request, a Answer) (A
 	return r.final(ctx, q)
 }
 
-// final waits until the producers have agreed on a block with a request that waits here, and returns its answer. When ctx
-// ends before, the request still waits.
+// final waits until a final block has a stored request, and returns its answer. If ctx ends first, the request stays stored.
 func (r *Repository) final(ctx context.Context, q request.Request) (a Answer, err error) {
 	h, err := sqlcontract.DecodeHeader(q.Data)
 	if err != nil {
@@ -207,14 +205,14 @@ func (r *Repository) final(ctx context.Context, q request.Request) (a Answer, er
 		}
 		select {
 		case <-agreed:
-		case <-time.After(roundTime): // perhaps a fetch has brought it
+		case <-time.After(roundTime): // a fetch may have brought the block
 		case <-ctx.Done():
 			return Answer{Waiting: true}, nil
 		}
 	}
 }
 
-// broughtCall is a call that somebody brings to a seat.
+// broughtCall is a call that a local caller hands to a seat.
 type broughtCall struct {
 	request.Request
 	kept chan error // gets nil when it is stored
@@ -266,7 +264,7 @@ func (r *Repository) callTogether(ctx context.Context, t sqlcontract.VerifiedTra
 		defer cancel()
 		a, err = r.final(soon, q)
 	}
-	if err == nil && fault.Is(a.Err, "AG0434") { // a call with this key was faster, perhaps at another producer
+	if err == nil && fault.Is(a.Err, "AG0434") { // another call used the idempotency key first, perhaps elsewhere
 		j := &judge{Node: Node{Repository: r}, sees: r.ledger.For(t.Header().Account)}
 		err = j.first(q, &a)
 	}
@@ -279,18 +277,18 @@ func (r *Repository) callTogether(ctx context.Context, t sqlcontract.VerifiedTra
 	return a.Result, refusal(a.Receipt)
 }
 
-// Together says how the producers of a branch agree.
+// Together is the status of a branch with several producers.
 type Together struct {
-	Members []objectstore.Account // make the next block
-	Waiting []objectstore.Account // stand-bys, who get the seats of those who lie or miss their turns
+	Members []objectstore.Account // producers of the next block
+	Waiting []objectstore.Account // stand-bys, which replace members that lie or miss their turns
 	Liars   []objectstore.Account // proven to have lied; they have no seat, or lose it when the epoch ends
-	Signed  []objectstore.Account // those who have signed that the head is final; nil: they have made no block yet
-	Seats   int                   // so many producers the owner has asked for
-	Silent  []objectstore.Account // not heard for a while; nil if this repository makes no blocks with them
-	Until   time.Time             // when others make the first block, if these have not; zero: never
-	Listens bool                  // this one does not vote in this epoch, because its folder may be an old copy
-	Mute    []objectstore.Account // all who do not vote for that reason, as far as this one has heard
-	Stopped bool                  // so nothing is final until one of them votes again
+	Signed  []objectstore.Account // signers of the head's certificate; nil: the council has made no block yet
+	Seats   int                   // number of producers that the owner has asked for
+	Silent  []objectstore.Account // members not heard from for a while; nil if this repository has no seat
+	Until   time.Time             // when the next council takes over if this one has made no block; zero: never
+	Listens bool                  // this node does not vote in this epoch, because its folder may be an old copy
+	Mute    []objectstore.Account // all members known not to vote for that reason
+	Stopped bool                  // too few members vote: nothing is final until a member in Mute votes again
 }
 
 // Together returns nil if one producer makes the blocks of a branch alone.
@@ -322,7 +320,7 @@ func (s Node) Together(id branch.ID) (*Together, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, lie := range lies { // no block has them yet
+	for _, lie := range lies { // proofs that are in no block yet
 		if now.CheckLie(lie) == nil {
 			t.Liars = append(t.Liars, lie.By)
 		}

@@ -16,8 +16,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Nobody merges alone into a branch of several producers. Whoever merges signs a request, which goes to all of them. The leader of
-// a round makes the block, the others compute it again and vote, and the answer is read from the final block.
+// A merge into a branch with several producers is a signed request that goes to all of them. The leader of a round
+// makes the block, the other producers compute it again and vote, and the answer is read from the final block.
 
 // mergeTogether is Merge on a branch that several producers make together.
 func (r *Repository) mergeTogether(ctx context.Context, key crypto.Signer, by signer, source string, o MergeOptions) (MergeResult, error) {
@@ -57,7 +57,7 @@ func (r *Repository) mergeTogether(ctx context.Context, key crypto.Signer, by si
 	return res, err
 }
 
-// mayMergeTogether checks that the account which asks for a merge can decide about it, because no producer does.
+// mayMergeTogether checks that the requesting account has the right to merge, because no producer decides about the merge.
 func mayMergeTogether(state dd.State, account objectstore.Account, rec branch.Record, byCell bool) error {
 	if byCell {
 		return fault.New("AG0550", "Run the transactions again: aergo merge SRC --automatic. If the branch allows only merges by cell, an admin changes that: aergo branch protect "+string(rec.Name)+" --merge automatic",
@@ -119,8 +119,8 @@ func (r *Repository) askTogether(ctx context.Context, st request.Status) (MergeR
 	return res, err
 }
 
-// merged waits until final blocks after a block have the merge or the cherry-pick of a request, and returns its answer. done is false
-// if ctx ends before. While the producers work on it, merged calls goesOn.
+// merged waits until the final blocks after since complete a requested merge or cherry-pick, and returns
+// its result. done is false if ctx ends first. merged calls goesOn whenever the producers make progress.
 func (r *Repository) merged(ctx context.Context, st request.Status, since objectstore.Hash, goesOn func()) (res MergeResult, done bool, err error) {
 	m := st.Merging()
 	res = MergeResult{Merged: ledger.Merged{Kind: upToDate, Source: m.Source, Target: since}}
@@ -165,14 +165,14 @@ func (r *Repository) merged(ctx context.Context, st request.Status, since object
 		}
 		select {
 		case <-agreed:
-		case <-time.After(roundTime): // perhaps a fetch has brought it
+		case <-time.After(roundTime): // a fetch may have brought the block
 		case <-ctx.Done():
 			return res, false, nil
 		}
 	}
 }
 
-// mergesOf returns the blocks of a branch, after one and up to another, that were made for a request, the oldest first.
+// mergesOf returns the blocks in the range (after, last] that were made for a request, oldest first.
 func (r *Repository) mergesOf(st request.Status, after, last objectstore.Hash) (list []branch.Block, err error) {
 	for id := last; id != after; {
 		b, err := r.ledger.History().Read(id)
@@ -194,7 +194,7 @@ func (r *Repository) mergesOf(st request.Status, after, last objectstore.Hash) (
 	return list, nil
 }
 
-// mergedIn computes a merge block again, because the block does not have all that the answer tells.
+// mergedIn computes a merge block again, because the block does not record all fields of a MergeResult.
 func (r *Repository) mergedIn(ctx context.Context, st request.Status, b branch.Block) (res MergeResult, err error) {
 	info, err := r.ledger.Block(b.ID.String())
 	if err != nil {
@@ -221,8 +221,8 @@ func (r *Repository) mergedIn(ctx context.Context, st request.Status, b branch.B
 	return res, nil
 }
 
-// mergeAsked makes the next block of a merge or a cherry-pick that somebody has asked for, in the turn of the signer. It returns zero
-// if the branch has it already.
+// mergeAsked makes the next block of a requested merge or cherry-pick, in the signer's turn. It returns
+// zero if the branch has the source already.
 func (r *Repository) mergeAsked(ctx context.Context, by signer, st request.Status) (objectstore.Hash, error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
@@ -237,7 +237,7 @@ func (r *Repository) mergeAsked(ctx context.Context, by signer, st request.Statu
 		res, err := r.pickAsked(ctx, by, m, r.ledger.Now())
 		return res.Block, err
 	}
-	// Who may read the source was checked where somebody asked: only that copy knows the names of its branches.
+	// The copy that accepted the request has checked who may read the source: only that copy knows its branch names.
 	res, err := r.mergePart(ctx, by, m.Source, "", r.ledger.Now(), MergeOptions{Strict: m.Strict, NoFF: true, Disclose: true, requested: true})
 	return res.Block, err
 }
@@ -294,7 +294,7 @@ func pickLess(rec branch.Record) error {
 	return fault.New("AG0701", "Pick fewer at once: aergo cherry-pick --tx ID", "the transactions are too many for one block, and several producers make only one block of a cherry-pick into %s", rec.Name)
 }
 
-// pickAsked runs the transactions of a request again in one block, which it makes unless the signer only computes a preview.
+// pickAsked runs the transactions of a requested cherry-pick in one block. For a preview it does not store the block.
 func (r *Repository) pickAsked(ctx context.Context, by signer, m request.Merging, at time.Time) (MergeResult, error) {
 	d, err := r.begin(by, at, picked)
 	if err != nil {
@@ -332,8 +332,8 @@ func (r *Repository) pickAsked(ctx context.Context, by signer, m request.Merging
 	return res, err
 }
 
-// revertTogether is Revert on a branch that several producers make together. The patch goes to them like a call. If other calls change
-// the rows before, it fails there, and is computed again.
+// revertTogether is Revert on a branch with several producers. It submits the patch like a call. If
+// other calls change the rows first, the patch fails and revertTogether computes it again.
 func (r *Repository) revertTogether(ctx context.Context, by signer, rev string, o RevertOptions) (res RevertResult, err error) {
 	for range 3 {
 		var patch sqlcontract.VerifiedTransaction

@@ -1,5 +1,5 @@
-// Package repo is a ledger repository: the one place that decides when things
-// happen. Everything else in this module computes or stores.
+// Package repo is a ledger repository. It alone decides when blocks are made and heads move; the other
+// packages of this module compute or store.
 //
 //	key, err := keys.New(nil)
 //	r, err := repo.Init("books", key, repo.Options{})
@@ -22,14 +22,10 @@
 //
 // # The way of a value
 //
-// A call is signed (the key stays with the caller's process), verified and
-// authorised here, executed in a session of sqlcontract, which gives the rows
-// it changed and a receipt; a block is made over them, and one synced Pebble
-// batch stores block, bodies, state nodes and the moved head together. Only
-// then SQLite, the working tree, commits, and only then the caller hears of
-// success. If many call at once, the next block runs while those below are
-// synced: see stretch.go. See commit.go for what happens when the process dies
-// in between.
+// A call is signed in the caller's process, then verified and authorised here. A session of sqlcontract executes it and returns
+// the changed rows and a receipt. One synced Pebble batch stores the new block, its lists and the moved head together. Only then
+// does SQLite, the working tree, commit, and only then does the caller get its answer. With many concurrent calls, the next
+// block runs while earlier blocks are synced: see stretch.go. commit.go explains what happens if the process dies in between.
 //
 // # Invariants
 //

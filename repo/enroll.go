@@ -9,8 +9,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Enroll makes one directory block with several changes: a registrar names people, and gives and takes their roles. The
-// block has all changes or there is none. The node's key makes the block, if this folder's machine does not.
+// Enroll makes one directory block with all changes of a registrar, or with none: names for people, and granted or revoked
+// roles. The block is signed by the folder's machine key if that key produces the directory, otherwise by the node's key.
 func (s Node) Enroll(registrar crypto.Signer, list ...dd.Change) error {
 	if len(list) == 0 {
 		return nil

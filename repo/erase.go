@@ -26,16 +26,15 @@ import (
 // Until then the change lists keep the value, because a clone computes the state of the head from
 // them.
 
-// erasingKey is the index key of the rows with erased values that heads still had at the last check,
-// a CBOR array. eraseKey exists while there may be other values to delete, and deletedKey from the first
-// deletion on until no file has the bytes any more.
+// erasingKey is the index key of a CBOR array of the rows with erased values that heads still had at the last check. eraseKey
+// exists while there may be other values to delete. deletedKey exists from the first deletion until no file has the bytes.
 const (
 	erasingKey = "erasing"
 	eraseKey   = "erase"
 	deletedKey = "deleted"
 )
 
-// mayErase notes that erased values may have come.
+// mayErase notes that erased values may have arrived.
 func mayErase(b objectstore.Batch) error { return b.SetIndex([]byte(eraseKey), []byte{}) }
 
 // erasesMore notes that the directory erases more values.
@@ -65,7 +64,7 @@ func (r *Repository) eraseDue() error {
 	if _, err := r.collectFiles(context.Background(), false); err != nil {
 		return err
 	}
-	if err := db.Compact(context.Background()); err != nil { // or the bytes stay in the files
+	if err := db.Compact(context.Background()); err != nil { // otherwise the bytes stay in Pebble's files
 		return err
 	}
 	r.mu.Lock()
@@ -85,7 +84,7 @@ func (s Node) GitDir() string { return s.gitDir() }
 
 func (r *Repository) gitDir() string { return filepath.Join(r.dir, metaDir, "git") }
 
-// OnErase sets what an erasure calls instead of deleting GitDir, as long as the repository is open.
+// OnErase sets a function that an erasure calls instead of deleting GitDir. It applies until the repository is closed.
 func (s Node) OnErase(forget func() error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -185,7 +184,7 @@ func (r *Repository) erase() error {
 	if err != nil {
 		return err
 	}
-	last, err := r.erasing() // the state that had them may be an old one now
+	last, err := r.erasing() // a head that had these rows may have moved on
 	if err != nil {
 		return err
 	}
@@ -302,8 +301,7 @@ func (r *Repository) erasedPlaces(gone map[objectstore.Hash]bool) (blocks []bran
 	return blocks, rows, nil
 }
 
-// erasedInStates gives the erased values of rows in the states of a shallow copy. The lists of the blocks that wrote
-// them are not here.
+// erasedInStates returns the rows with erased values in the states of a shallow copy, which lacks the older change lists.
 func (r *Repository) erasedInStates(gone map[objectstore.Hash]bool) (rows []ledger.HeldRow, err error) {
 	if some, err := r.ledger.Partial(); err != nil || !some || len(gone) == 0 {
 		return nil, err

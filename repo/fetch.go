@@ -29,13 +29,13 @@ type Source interface {
 // FetchOptions say what to fetch.
 type FetchOptions struct {
 	Branches []string // names, or patterns such as eu/*; empty means all branches of the source
-	// Execute is the largest number of transactions that are executed again; heavy ones count more. For the other ones,
-	// Fetch verifies signatures and rights, and that the changes lead to the state of the block.
+	// Execute is the largest number of transactions that are executed again; heavy transactions count as several.
+	// For the rest, Fetch verifies signatures and rights, and that the changes lead to the state of the block.
 	Execute  int
 	Progress func(branch string, done, total int) // blocks of a branch
 
-	// Depth is how many blocks of each branch come with their transactions, the newest ones. Of the blocks before
-	// them come the headers, and one state. 0 means all blocks, StateOnly none.
+	// Depth is the number of newest blocks of each branch that are fetched with their transactions. For
+	// older blocks, Fetch gets the headers and one state. 0 means all blocks, StateOnly none.
 	Depth     int
 	Contract  string // with StateOnly: only the rows of this contract
 	Headers   bool   // only headers, and no state
@@ -45,13 +45,13 @@ type FetchOptions struct {
 
 	batch   int                                        // number of bytes that are saved together; 0 means arrivedBatch
 	may     func(h sync.Head) error                    // decides whether a branch is fetched; nil means all branches
-	by      objectstore.Account                        // who pushes: a new branch of his own may be empty
+	by      objectstore.Account                        // the pushing account; its own new branches may be empty
 	names   func(branch.Block, objectstore.Hash) error // decides whether a block may name a file; nil means yes
 	compare bool                                       // find out whether the source has the newest directory block, see Fetched.directory
-	partial bool                                       // take what the source has, even if that is less than all
+	partial bool                                       // accept blocks without their lists
 }
 
-// Fetched is what came.
+// Fetched is the result of a fetch.
 type Fetched struct {
 	Directory Taken
 	Branches  []FetchedBranch
@@ -73,16 +73,16 @@ type FetchedBranch struct {
 	Before objectstore.Hash // head, zero if the branch is new
 	Head   objectstore.Hash // head now
 	Number uint64           // of Head
-	Blocks int              // that came
+	Blocks int              // number of received blocks
 	// Refused says why the head did not move, or is nil. Other branches are not affected.
 	Refused error
 
-	// Left describes blocks that the branch has left for those of another producer, or is nil.
+	// Left describes the blocks that the branch dropped because another producer took over, or is nil.
 	Left *Left
 
 	id     branch.ID
 	shown  objectstore.Hash // head in the other copy
-	barred bool             // by FetchOptions.may
+	barred bool             // FetchOptions.may has refused the branch
 }
 
 // Fetch takes the new parts of another copy of this ledger: directory, blocks and heads. It
@@ -135,7 +135,7 @@ func (r *Repository) receive(ctx context.Context, from *sync.Reader, did *Fetche
 	if e == nil && err != io.EOF {
 		e = r.heads(ctx, did, next, from, o)
 	}
-	if e == nil && o.may == nil { // who pushes blocks sends his requests by themselves
+	if e == nil && o.may == nil { // in a push, requests are sent separately from blocks
 		e = r.keepFor(from, did)
 	}
 	if e != nil {
@@ -148,7 +148,7 @@ func (r *Repository) receive(ctx context.Context, from *sync.Reader, did *Fetche
 func (r *Repository) keepFor(from *sync.Reader, did *Fetched) error {
 	var list []request.Request
 	for _, data := range from.Requests {
-		if q, err := request.Parse(data); err == nil { // one that cannot run is no reason to refuse the blocks
+		if q, err := request.Parse(data); err == nil { // an invalid request is no reason to refuse the blocks
 			list = append(list, q)
 		}
 	}
@@ -193,7 +193,7 @@ func (r *Repository) asking(o FetchOptions) (q sync.Request, err error) {
 			id := objectstore.Hash(ids[:objectstore.HashSize])
 			if shallow, err := r.ledger.History().Shallow(id); err != nil {
 				return err
-			} else if !shallow || q.Shallow != nil { // otherwise its lists are wanted
+			} else if !shallow || q.Shallow != nil { // otherwise this copy wants the lists of the block
 				q.Blocks = append(q.Blocks, id)
 			}
 		}
@@ -206,7 +206,7 @@ func (r *Repository) asking(o FetchOptions) (q sync.Request, err error) {
 		return q, err
 	}
 	slices.SortStableFunc(records, func(a, b branch.Record) int {
-		return ledger.Rank(b.Name == branch.Main) - ledger.Rank(a.Name == branch.Main) // the others have much of its line
+		return ledger.Rank(b.Name == branch.Main) - ledger.Rank(a.Name == branch.Main) // main first: the others share its blocks
 	})
 	heads := make([]branch.Block, len(records))
 	for i, rec := range records {
@@ -219,7 +219,7 @@ func (r *Repository) asking(o FetchOptions) (q sync.Request, err error) {
 		}
 		q.Blocks = append(q.Blocks, head)
 	}
-	older := 0 // blocks, for a source whose heads are older than ours
+	older := 0 // count of ancestors named, in case the source's heads are older than ours
 	for _, head := range heads {
 		for back := branch.Number(1); back <= head.Number && older < maxOlder; back += (back + 1) / 2 {
 			id, err := r.ledger.History().AtNumber(head.ID, head.Number-back)
@@ -227,7 +227,7 @@ func (r *Repository) asking(o FetchOptions) (q sync.Request, err error) {
 				return q, err
 			}
 			if slices.Contains(q.Blocks, id) {
-				break // what is below is named, too
+				break // its ancestors are in the list, too
 			}
 			q.Blocks, older = append(q.Blocks, id), older+1
 		}
@@ -293,7 +293,7 @@ func (r *Repository) heads(ctx context.Context, did *Fetched, next any, from *sy
 	if err == io.EOF {
 		return r.again(in, did.Branches, all)
 	}
-	if !fault.Trouble(err) || ctx.Err() != nil { // what is held is good
+	if !fault.Trouble(err) || ctx.Err() != nil { // save the blocks that are verified already
 		if e := errors.Join(in.note(), in.db.Save()); e != nil {
 			return e
 		}
@@ -393,8 +393,7 @@ func (r *Repository) takeBranch(in *arriving, h sync.Head, from *sync.Reader, ma
 	return is, next, err // perhaps io.EOF
 }
 
-// moveOr moves a branch, or notes in is why it cannot move. It fails only after an error of this
-// machine.
+// moveOr moves a branch, or sets is.Refused to the reason why it cannot move. It returns only errors of this machine.
 func (r *Repository) moveOr(in *arriving, h sync.Head, is *FetchedBranch) error {
 	is.Refused = nil
 	back := in.db.Mark()
@@ -406,7 +405,7 @@ func (r *Repository) moveOr(in *arriving, h sync.Head, is *FetchedBranch) error 
 	return back()
 }
 
-// saveBranch saves what came of a branch.
+// saveBranch saves the received blocks and the head of a branch.
 func (r *Repository) saveBranch(in *arriving, is *FetchedBranch) error {
 	if is.Refused != nil && fault.Of(is.Refused) == nil {
 		is.Refused = fault.New("AG0603", "Fetch from another copy. If all have it, ask the branch's producer.", "%w", is.Refused)

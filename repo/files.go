@@ -16,7 +16,7 @@ import (
 // Files returns the store of the files' bytes. Write there first, and call aergofs.Put when Flush has returned.
 func (r *Repository) Files() *files.Store { return r.files }
 
-// stored fails with AG0228 if an argument names a file that nobody here has heard of.
+// stored fails with AG0228 if an argument names a file whose bytes are missing here and that no block names.
 func (r *Repository) stored(args map[string]any) error {
 	for name, v := range args {
 		text, _ := v.(string)
@@ -58,7 +58,7 @@ func (r *Repository) collectFiles(ctx context.Context, dry bool) (files.Garbage,
 	}, dry)
 }
 
-// namedFiles returns the files that a block names, a state of which the blocks are not here, or a request that waits here.
+// namedFiles returns the files that are named by a block, a received state of a shallow copy, or a stored request.
 func (r *Repository) namedFiles() ([]objectstore.Hash, error) {
 	named, err := r.ledger.Files()
 	if err != nil {
@@ -74,7 +74,7 @@ func (r *Repository) namedFiles() ([]objectstore.Hash, error) {
 	return named, err
 }
 
-// stateFiles calls fn with the files in the states of a shallow copy, of which the blocks that wrote them are not here.
+// stateFiles calls fn for each file in the states of a shallow copy, which lacks the blocks that wrote these rows.
 func (r *Repository) stateFiles(wants func(branch.Block) bool, fn func(name objectstore.Hash)) error {
 	if partial, err := r.ledger.Partial(); err != nil || !partial {
 		return err

@@ -16,12 +16,12 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// The bytes of files travel after the blocks that name them, or before the call that does. Whoever receives them asks for
-// the list of a file first, and then for the chunks that he lacks.
+// The bytes of a file are sent after the blocks that name the file, but before a call that names it. The
+// receiver asks for the file's list of chunks first, and then for the missing chunks.
 
 // fileSource is a Source that has files: a server, a folder or a bundle.
 type fileSource interface {
-	// Files calls fn with the parts in a list that the source has.
+	// Files calls fn for each listed part that the source has.
 	Files(ctx context.Context, list []sync.Parts, fn func(objectstore.Kind, []byte) error) error
 }
 
@@ -36,9 +36,9 @@ const refNoFiles = "no-files"
 
 // FileOptions say which files a fetch brings.
 type FileOptions struct {
-	// NoFiles leaves out the bytes of files, also in later fetches. AllFiles gets what they have left out.
+	// NoFiles leaves out the bytes of files, also in later fetches. AllFiles ends that and fetches the missing bytes.
 	NoFiles, AllFiles bool
-	FileProgress      func(bytes int) // that have come
+	FileProgress      func(bytes int) // called with the size of each received part
 }
 
 // fetchFiles gets the files that the received blocks name, unless the blocks came with an error.
@@ -133,8 +133,8 @@ func (r *Repository) wantFiles() error {
 	})
 }
 
-// takeFiles gets what is missing of some files. It returns how many are whole now, and how many the source does not have.
-// What has arrived stays when the connection breaks.
+// takeFiles fetches the missing parts of files. got counts the complete files, without the files that
+// the source lacks. Received parts stay stored if the connection breaks.
 func (r *Repository) takeFiles(ctx context.Context, from fileSource, names []objectstore.Hash, progress func(bytes int)) (got, without int, err error) {
 	w := r.files.NewWriter()
 	for range 2 { // lists, then chunks
@@ -171,7 +171,7 @@ func (r *Repository) takeFiles(ctx context.Context, from fileSource, names []obj
 	return got, without, err
 }
 
-// askFiles asks once for all that is known to be missing of some files.
+// askFiles makes one pass over the files, and fetches the parts that are known to be missing.
 func (r *Repository) askFiles(ctx context.Context, from fileSource, names []objectstore.Hash, w *files.Writer, progress func(int)) error {
 	var ask []sync.Parts
 	asked := map[objectstore.Hash]bool{}
@@ -235,7 +235,7 @@ func (r *Repository) giveFiles(ctx context.Context, to Target, ready []request.S
 	var ask []sync.Parts
 	for _, st := range ready {
 		named, asked := filesOf(st.Request), map[objectstore.Hash]bool{}
-		old := map[objectstore.Hash]bool{} // a new version shares parts with the one before, which the server has
+		old := map[objectstore.Hash]bool{} // files that the server has; a new version shares parts with them
 		for _, f := range named {
 			blocks, err := r.ledger.FileBlocks(f.Name)
 			if err != nil {
@@ -254,7 +254,7 @@ func (r *Repository) giveFiles(ctx context.Context, to Target, ready []request.S
 		for _, f := range named {
 			parts, err := r.files.Parts(f.Name)
 			if errors.Is(err, objectstore.ErrNotFound) {
-				continue // the server says so
+				continue // the server reports the missing file
 			}
 			if err != nil {
 				return err
@@ -289,7 +289,7 @@ func (r *Repository) giveNamed(ctx context.Context, to Target, heads []sync.Head
 		had, err2 := old.may(name)
 		parts, err3 := r.files.Parts(name)
 		if errors.Is(err3, objectstore.ErrNotFound) {
-			continue // the server says so
+			continue // the server reports the missing file
 		}
 		if err = errors.Join(err, err1, err2, err3); err == nil && gives && !had {
 			ask = append(ask, sync.Parts{File: name, Chunks: parts})
@@ -306,7 +306,7 @@ func (r *Repository) offer(ctx context.Context, target fileTarget, ask []sync.Pa
 	for len(ask) > 0 {
 		n, size := 0, 0
 		for n < len(ask) && (n == 0 || size+len(ask[n].Chunks) <= sync.MostParts) {
-			if len(ask[n].Chunks) > sync.MostParts { // of a file of more than 10 GB
+			if len(ask[n].Chunks) > sync.MostParts { // only for a file of more than 10 GB
 				ask = slices.Insert(ask, n+1, sync.Parts{File: ask[n].File, Chunks: ask[n].Chunks[sync.MostParts:]})
 				ask[n].Chunks = ask[n].Chunks[:sync.MostParts]
 			}
@@ -325,7 +325,7 @@ func (r *Repository) offer(ctx context.Context, target fileTarget, ask []sync.Pa
 	return nil
 }
 
-// giveWanted sends the files that another copy lacks of the blocks that it has.
+// giveWanted sends the files that the other copy lacks although its blocks name them.
 func (r *Repository) giveWanted(ctx context.Context, to Target) error {
 	target, ok := to.(fileTarget)
 	if empty, err := r.files.Empty(); !ok || err != nil || empty {

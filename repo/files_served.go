@@ -19,17 +19,17 @@ import (
 // sharedFiles implements sync.Files.
 type sharedFiles struct {
 	*Repository
-	w       *files.Writer       // nil: he can only read
-	account objectstore.Account // who reads or writes
-	heads   []sync.Head         // of the branches that he can read
+	w       *files.Writer       // nil: the client can only read
+	account objectstore.Account // the client
+	heads   []sync.Head         // of the branches that the client can read
 	blocks  map[objectstore.Hash]bool
 	rows    map[objectstore.Hash]bool // files in the states of a shallow copy; nil: not read yet
-	calls   map[objectstore.Hash]bool // files in requests that wait for him; nil: not read yet
-	file    objectstore.Hash          // the last one that was read
+	calls   map[objectstore.Hash]bool // files in requests that wait for the client; nil: not read yet
+	file    objectstore.Hash          // the file that was read last
 	chunks  map[objectstore.Hash]bool // of file
-	lists   int                       // how many chunks the lists had that were read
-	sent    []objectstore.Hash        // parts that are not noted yet
-	size    int                       // of these
+	lists   int                       // total number of chunks in the lists read so far
+	sent    []objectstore.Hash        // uploaded parts that are not in the index yet
+	size    int                       // bytes in sent
 }
 
 // Files implements sync.Repository.
@@ -48,7 +48,7 @@ func (s Node) Files(key []byte, writes bool) (sync.Files, error) {
 	return f, err
 }
 
-// may tells whether he can read a branch that names the file.
+// may tells whether the client can read a branch that names the file.
 func (f *sharedFiles) may(file objectstore.Hash) (bool, error) {
 	blocks, err := f.ledger.FileBlocks(file)
 	if err != nil {
@@ -74,7 +74,7 @@ func (f *sharedFiles) may(file objectstore.Hash) (bool, error) {
 			return false, err
 		}
 	}
-	if f.calls == nil && f.account != "" { // he runs the calls that wait here for him
+	if f.calls == nil && f.account != "" { // a producer needs the files of the calls that wait for it
 		f.calls = map[objectstore.Hash]bool{}
 		list, err := request.For(f.ledger, f.account)
 		if err != nil {
@@ -89,7 +89,7 @@ func (f *sharedFiles) may(file objectstore.Hash) (bool, error) {
 	return f.rows[file] || f.calls[file], nil
 }
 
-// Names tells whether a block that the reader of this view may read names a file.
+// Names tells whether a file is named by a block that this view may read.
 func (s Node) Names(file objectstore.Hash) (bool, error) {
 	f, err := s.filesFor(s.ledger, "")
 	if err != nil {
@@ -108,7 +108,7 @@ func (r *Repository) filesFor(sees *ledger.Ledger, account objectstore.Account) 
 	return f, err
 }
 
-// has tells whether a chunk belongs to a file that he can read.
+// has tells whether a chunk belongs to a file that the client can read.
 func (f *sharedFiles) has(file, chunk objectstore.Hash) (bool, error) {
 	if file != f.file {
 		f.file, f.chunks = file, nil
@@ -145,8 +145,8 @@ func (f *sharedFiles) Read(file, chunk objectstore.Hash) (objectstore.Kind, []by
 	return kind, data, err
 }
 
-// sentKey begins the index keys of parts that somebody has sent: his account and the id of the part follow. If his upload is cut off, he
-// goes on there. He learns nothing about the files of others.
+// sentKey is the prefix of the index keys of uploaded parts; the account and the id of the part follow.
+// With these keys a client can resume an upload without learning which files others have uploaded.
 const sentKey = "sent-part/"
 
 func (f *sharedFiles) sentKey(id objectstore.Hash) []byte {
@@ -183,7 +183,7 @@ func (f *sharedFiles) Lacks(list []sync.Parts) (lacks []sync.Parts, err error) {
 	return lacks, nil
 }
 
-// wants returns the files of his branches of which parts are missing here.
+// wants returns the missing parts of the files on the branches that the client can read.
 func (f *sharedFiles) wants() (lacks []sync.Parts, err error) {
 	names, err := f.ledger.WantedFiles()
 	n := 0
@@ -198,7 +198,7 @@ func (f *sharedFiles) wants() (lacks []sync.Parts, err error) {
 			return nil, err
 		}
 		if n += len(missing); n > sync.MostParts {
-			break // he asks again
+			break // the client asks again for the rest
 		}
 		if len(missing) > 0 {
 			lacks = append(lacks, sync.Parts{File: name, Chunks: missing})
@@ -253,7 +253,7 @@ func (f *sharedFiles) Flush() error {
 	return errors.Join(err, batch.Commit())
 }
 
-// forgetSent removes the notes about parts that somebody has sent.
+// forgetSent deletes the index entries of uploaded parts.
 func (r *Repository) forgetSent() error {
 	batch := r.ledger.Store().NewBatch()
 	defer batch.Close()
@@ -269,14 +269,14 @@ func filesOf(q request.Request) []sqlcontract.File {
 		return nil
 	}
 	list, err := sqlcontract.Transaction{Data: q.Data, Blind: q.Blind, Arguments: q.Arguments}.Files()
-	if err != nil { // whoever runs it says what is wrong
+	if err != nil { // the error is reported when the request runs
 		return nil
 	}
 	return list
 }
 
-// lacksFile returns an error if a request names a file whose bytes are not here, unless a block has the request already. It says the
-// same of bytes that the sender has neither sent nor may read: otherwise their hash would be enough to get them.
+// lacksFile fails if a request that is in no block names a file whose bytes are missing here. It returns the same error if
+// the sender has not uploaded the bytes and may not read them: otherwise knowing their hash would be enough to get them.
 func (j *judge) lacksFile(q request.Request) error {
 	named := filesOf(q)
 	if len(named) == 0 {
@@ -294,7 +294,7 @@ func (j *judge) lacksFile(q request.Request) error {
 		return err
 	}
 	if here {
-		if waits, _, err := request.Has(j.ledger, q.ID()); err != nil || waits { // it was judged when it came
+		if waits, _, err := request.Has(j.ledger, q.ID()); err != nil || waits { // the request was checked when it was stored
 			return err
 		}
 		if knows, err := j.knows(named); err != nil || knows {
@@ -304,7 +304,8 @@ func (j *judge) lacksFile(q request.Request) error {
 	return fault.New("AG0228", "Send the file first: aergo push does.", "the call names a file whose bytes are not here")
 }
 
-// mayName fails if a pushed block of a private branch names a file that is here, but not from who pushes: see lacksFile.
+// mayName fails if a pushed block of an unregistered branch names a stored file that the pushing account
+// has not uploaded and may not read, see lacksFile.
 func (s Node) mayName(account objectstore.Account, b branch.Block, file objectstore.Hash) error {
 	state, err := s.ledger.DD().Head()
 	if err != nil {
@@ -313,7 +314,7 @@ func (s Node) mayName(account objectstore.Account, b branch.Block, file objectst
 	if _, registered, err := state.Branch(b.Branch); err != nil || registered {
 		return err
 	}
-	if missing, err := s.files.Lacks(file); err != nil || len(missing) > 0 { // he is asked for it
+	if missing, err := s.files.Lacks(file); err != nil || len(missing) > 0 { // the client will be asked for the file
 		return err
 	}
 	j := &judge{Node: s, account: account, sees: s.ledger.For(account)}
@@ -323,7 +324,7 @@ func (s Node) mayName(account objectstore.Account, b branch.Block, file objectst
 	return fault.New("AG0228", "Send the file first: aergo push does.", "block %s names a file whose bytes are not here", b.ID.Short())
 }
 
-// knows tells whether the sender has sent each part of some files, or may read it in one of them.
+// knows tells whether the sender has uploaded, or may read, each part of the named files.
 func (j *judge) knows(named []sqlcontract.File) (bool, error) {
 	f, err := j.filesFor(j.sees, j.account)
 	if err != nil {
@@ -360,7 +361,7 @@ func (j *judge) knows(named []sqlcontract.File) (bool, error) {
 	return true, nil
 }
 
-// NoteFile notes that an account has sent a file that is stored here. Accept takes no call for the files of others.
+// NoteFile notes that an account has uploaded a stored file. Accept refuses calls that name the uploads of other accounts.
 func (s Node) NoteFile(by objectstore.Account, name objectstore.Hash) error {
 	parts, err := s.files.Parts(name)
 	if err != nil {

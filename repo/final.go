@@ -9,8 +9,8 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// CallFinal is CallAhead, then Push, and returns the answer on which the producers have agreed. If the call lacks signatures, it only
-// waits here, as after CallAhead.
+// CallFinal calls CallAhead and Push, and returns the answer on which the producers have agreed. If the
+// call lacks signatures, it is only stored here, as after CallAhead.
 func (r *Repository) CallFinal(ctx context.Context, key crypto.Signer, call Call, to Target) (st request.Status, res Result, err error) {
 	if st, res, err = r.CallAhead(ctx, key, call); err != nil || !st.Ready || res.Repeated {
 		return st, res, err

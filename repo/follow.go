@@ -16,20 +16,20 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// Peer is a copy of the ledger that tells what it has: a *sync.Client.
+// Peer is a copy of the ledger that announces its changes: a *sync.Client.
 type Peer interface {
 	Target
-	// Watch calls tell with what the copy has, now and whenever that changes, until the connection ends.
+	// Watch calls tell with the copy's heads, at once and after each change, until the connection ends.
 	Watch(ctx context.Context, tell func(sync.News)) error
 }
 
-// Follow returns a link that keeps this copy and another one alike while its Run runs. Directory and blocks go
-// both ways, those of other producers too. But a branch that the other copy does not show stays here until it is
-// pushed once: perhaps nobody there may read it. Requests go on towards the producers of their branches. If the node's key
-// belongs to the producer, the link runs them. A refused request comes back with the reason, and request.Kept lists it.
+// Follow returns a link whose Run keeps this copy and another one in sync. The directory and the blocks of all
+// producers go both ways. A branch that the other copy does not show is not sent until it has been pushed once, because
+// perhaps nobody there may read it. Requests are forwarded towards the producers of their branches; if the node's key
+// is the producer, the link runs them. A refused request comes back with the reason, and request.Kept lists it.
 //
-// The node's key proves to the other copy who asks; nil means nobody in particular, who only fetches. Follow calls tell with
-// what it fetched and sent; tell may be nil.
+// The node's key authenticates the link to the other copy; with a nil key the link is anonymous and only
+// fetches. The link calls tell with the result of each fetch and push; tell may be nil.
 func (s Node) Follow(to Peer, tell func(Pushed)) *sync.Link {
 	if tell == nil {
 		tell = func(Pushed) {}
@@ -37,8 +37,8 @@ func (s Node) Follow(to Peer, tell func(Pushed)) *sync.Link {
 	return &sync.Link{Pair: &pair{Repository: s.Repository, key: s.key, to: to, tell: tell}}
 }
 
-// Carried waits for the answers of requests that wait here for another producer, and that a link brings to him, see
-// Follow. It replaces them in answers, until all are there or ctx ends. answers[i] belongs to list[i].
+// Carried waits for the answers to stored requests that a link forwards to their producer, see Follow. It
+// replaces each waiting entry of answers until none is left or ctx ends. answers[i] belongs to list[i].
 func (s Node) Carried(ctx context.Context, list []request.Request, answers []Answer) error {
 	for {
 		changed := s.changed.next() // before looking, otherwise an answer could be missed
@@ -85,8 +85,8 @@ type pair struct {
 	ran     objectstore.Hash         // directory block for which runNow ran the requests
 }
 
-// untaken has what one of the copies has and the other one did not take: it refused it, or it leaves it for others.
-type untaken map[objectstore.Hash]error // nil: left for others, which is no fault
+// untaken has the ids of blocks and requests that one copy offered and the other did not take, each with the reason.
+type untaken map[objectstore.Hash]error // nil: skipped without an error
 
 func (u untaken) refuse(id objectstore.Hash, why error) { u[id] = why }
 
@@ -122,7 +122,7 @@ func (p *pair) Moved() <-chan struct{} { return p.changed.next() }
 func (p *pair) Settle(ctx context.Context, there *sync.News, anew bool) error {
 	if anew {
 		p.untaken, p.looked, p.given = untaken{}, map[objectstore.Hash]int{}, map[objectstore.Hash]int{}
-		if _, err := p.leaveOld(ctx); err != nil { // perhaps this copy was killed before it could
+		if _, err := p.leaveOld(ctx); err != nil { // the process may have been killed before leaveOld ran
 			return err
 		}
 	}
@@ -142,7 +142,7 @@ func (p *pair) Settle(ctx context.Context, there *sync.News, anew bool) error {
 	return p.untaken.err()
 }
 
-// take fetches what is missing here.
+// take fetches the blocks and requests that are missing here.
 func (p *pair) take(ctx context.Context, there *sync.News, anew bool) error {
 	lacks, err := p.lacks(*there)
 	if err != nil || len(lacks) == 0 && !anew {
@@ -161,7 +161,7 @@ func (p *pair) take(ctx context.Context, there *sync.News, anew bool) error {
 		if b.Refused != nil {
 			p.untaken.refuse(b.shown, b.Refused)
 		} else if b.Head != b.shown {
-			p.untaken.leave(b.shown) // an older head, or one that the branch has left for those of another producer
+			p.untaken.leave(b.shown) // an older head, or one that was dropped after a takeover
 		}
 	}
 	if err == nil {
@@ -223,7 +223,7 @@ func (p *pair) drop(ids []objectstore.Hash) error {
 	})
 }
 
-// showed adds the heads of an answer to what the other copy has.
+// showed updates there with the heads that the other copy showed in a fetch.
 func showed(there *sync.News, did Fetched) {
 	now := *there
 	now.Heads, now.Refused = nil, nil
@@ -235,8 +235,7 @@ func showed(there *sync.News, did Fetched) {
 	there.Add(now)
 }
 
-// turn waits for other links that fetch now, because they probably fetch the same. A slow one does not hold up the
-// others.
+// turn waits up to a second for another link that is fetching, because it probably fetches the same blocks.
 func (p *pair) turn(ctx context.Context) (done func()) {
 	select {
 	case p.fetching <- struct{}{}:
@@ -247,7 +246,7 @@ func (p *pair) turn(ctx context.Context) (done func()) {
 	return func() {}
 }
 
-// lacks returns what the other copy has and what is missing here. It passes over what was not taken before.
+// lacks returns the ids of the announced blocks and requests that are missing here, except those in p.untaken.
 func (p *pair) lacks(there sync.News) (list []objectstore.Hash, err error) {
 	l := p.ledger
 	missing := func(id objectstore.Hash, has func() (bool, error)) {
@@ -272,13 +271,13 @@ func (p *pair) lacks(there sync.News) (list []objectstore.Hash, err error) {
 			if old, err := ledger.Before(l.History(), h.Block, here); err != nil || !old {
 				return false, err
 			}
-			st, err := p.spoken(h.Branch) // perhaps a producer who took over goes on after an earlier block
+			st, err := p.spoken(h.Branch) // a new producer may continue from an earlier block
 			return st.Epoch >= h.Epoch, err
 		})
 	}
 	for _, id := range there.Requests {
 		missing(id, func() (bool, error) {
-			if ran, err := l.Ran(id, branch.ID{}); err != nil || ran { // perhaps only in a block that the branch has left
+			if ran, err := l.Ran(id, branch.ID{}); err != nil || ran { // the request may be only in a dropped block
 				return ran, err
 			}
 			kept, _, err := request.Has(l, id)
@@ -288,8 +287,8 @@ func (p *pair) lacks(there sync.News) (list []objectstore.Hash, err error) {
 	return list, err
 }
 
-// runNow runs the requests that have waited here since before the directory changed. Perhaps this copy has taken over from
-// their producer, or somebody has a role again.
+// runNow runs the stored requests once after each change of the directory: this copy may have become
+// their producer, or a signer may have got a role back.
 func (p *pair) runNow(ctx context.Context) error {
 	state, err := p.ledger.DD().Head()
 	if err != nil || state.Block().ID == p.ran {
@@ -331,7 +330,7 @@ func (p *pair) giveBack(ctx context.Context, there *sync.News) error {
 	return p.drop(ids)
 }
 
-// giveBlocks sends the blocks of branches, and of the directory, of which the other copy has older ones.
+// giveBlocks sends the newer blocks of the branches and the directory on which the other copy is behind.
 func (p *pair) giveBlocks(ctx context.Context, there *sync.News) error {
 	l := p.ledger
 	state, err := l.DD().Head()
@@ -345,7 +344,7 @@ func (p *pair) giveBlocks(ctx context.Context, there *sync.News) error {
 	now := *there
 	now.Directory, now.Heads, now.Refused = state.Block().ID, nil, nil
 	var names []string
-	said := map[objectstore.Hash]bool{} // heads that the other copy has, and of which it must hear from the present producer
+	said := map[objectstore.Hash]bool{} // heads for which the other copy lacks only the present producer's statement
 	for _, h := range there.Heads {
 		here, err := branch.Head(l.Store(), h.Branch)
 		if err == nil && here == h.Block {
@@ -357,7 +356,7 @@ func (p *pair) giveBlocks(ctx context.Context, there *sync.News) error {
 		if err != nil {
 			return err
 		}
-		if p.given[here] > 2 && !said[here] { // once or twice, the news was older than the blocks
+		if p.given[here] > 2 && !said[here] { // once or twice is normal: a News can be older than the push
 			p.untaken.refuse(here, fault.New("AG0805", "Follow another copy, too: aergo follow ADDRESS", "it took block %s, and says now that it has an older one", here.Short()))
 			continue
 		}
@@ -410,8 +409,8 @@ func (p *pair) giveBlocks(ctx context.Context, there *sync.News) error {
 	return err
 }
 
-// tookOver tells whether the other copy has the same head, but has not heard from the present producer that he goes on
-// after it. His head statement says so, also before he has made a block. Then the earlier producer leaves his later blocks.
+// tookOver tells whether the other copy has the same head, but lacks the head statement of the present producer. A new
+// producer signs that statement even before its first block, and it makes the earlier producer drop its later blocks.
 func (p *pair) tookOver(state dd.State, there sync.NewHead) (bool, error) {
 	known, _, err := state.Branch(there.Branch)
 	if err != nil || there.Epoch >= known.Epoch {
@@ -434,7 +433,7 @@ func (p *pair) spoken(id branch.ID) (dd.Statement, error) {
 	return st, err
 }
 
-// has returns what the other copy has, as a fetch would.
+// has converts the other copy's News to the Fetched that send needs.
 func (p *pair) has(there sync.News) (has Fetched, err error) {
 	for _, h := range there.Heads {
 		has.Branches = append(has.Branches, FetchedBranch{Head: h.Block, shown: h.Block})
@@ -444,7 +443,7 @@ func (p *pair) has(there sync.News) (has Fetched, err error) {
 		return has, err
 	}
 	if older, err := state.Includes(there.Directory); err != nil || !older {
-		return has, err // it follows a chain that is no better than ours, and gets all of ours
+		return has, err // the other copy is on another directory chain, so it gets our whole chain
 	}
 	has.directory = there.Directory
 	return has, nil
@@ -453,7 +452,7 @@ func (p *pair) has(there sync.News) (has Fetched, err error) {
 // giveRequests sends the stored requests that are new since the last time, towards their producers.
 func (p *pair) giveRequests(ctx context.Context, there *sync.News) error {
 	for _, id := range there.Refused {
-		delete(p.looked, id) // if this copy has sent it, it gets the reason by sending it again
+		delete(p.looked, id) // send the request again to get the reason for its refusal
 	}
 	there.Refused = nil
 	looked := map[objectstore.Hash]int{}
@@ -497,14 +496,14 @@ func (p *pair) giveRequests(ctx context.Context, there *sync.News) error {
 			err = why.Verify(state, q)
 		}
 		if err != nil {
-			p.untaken.refuse(id, a.Err) // it was not the producer who refused it, so the other copy gets it again later
+			p.untaken.refuse(id, a.Err) // the producer has not signed this refusal, so try again later
 			return nil
 		}
 		return request.Refuse(p.ledger, b, id, why)
 	})
 	showed(there, did.Fetched)
 	for i, a := range did.Answers {
-		// With AG0806 the block comes later, or the other copy is about to leave it.
+		// With AG0806 the block comes later, or the other copy is about to drop it.
 		if fault.Is(a.Err, "AG0806") || p.untaken.refused(a.Summary.Transaction) {
 			did.Answers[i].Waiting, did.Answers[i].Err = true, nil
 		}

@@ -66,12 +66,10 @@ func (s Node) Judge(key []byte) (sync.Judge, error) {
 	}, nil
 }
 
-// Accept runs requests that a client sends over a network, like Run. account is the client's; if it is
-// empty, each request counts as sent by the account that has signed it. A request that ran before gets
-// its first answer again (Result.Repeated), and so does a call with the idempotency key and the content of
-// an earlier one. Accept stores a request for another producer
-// (Answer.Waiting). A branch that the account cannot read does not exist for it. If too much waits
-// already, Accept fails with a Busy of package sync.
+// Accept is like Run, for requests that a client sends over a network. account is the client; if it is empty, each request
+// counts as sent by its signer. A request that ran before gets its first answer again (Result.Repeated), and so does a call with
+// the idempotency key and content of an earlier call. A request for another producer is stored (Answer.Waiting). Branches that
+// the account cannot read are treated as nonexistent. If too many calls are queued, Accept fails with a Busy of package sync.
 func (s Node) Accept(ctx context.Context, account objectstore.Account, list []request.Request) ([]Answer, error) {
 	answers := make([]Answer, 0, len(list))
 	for len(list) > 0 {
@@ -82,7 +80,7 @@ func (s Node) Accept(ctx context.Context, account objectstore.Account, list []re
 				n = 1 + other
 			}
 		}
-		if err := s.isMember(by); fault.Of(err) != nil && account == "" { // others have signed the next requests
+		if err := s.isMember(by); fault.Of(err) != nil && account == "" { // refuse only this account's requests
 			answers, list = append(answers, slices.Repeat([]Answer{{Err: err}}, n)...), list[n:]
 			continue
 		} else if err != nil {
@@ -131,8 +129,8 @@ func (s Node) isMember(account objectstore.Account) error {
 
 type judge struct {
 	Node
-	account objectstore.Account // who has pushed
-	sees    *ledger.Ledger      // with his permissions
+	account objectstore.Account // the client
+	sees    *ledger.Ledger      // the ledger as the client may read it
 	// stranger is set if only the signature of a request shows who has sent it.
 	stranger bool
 }
@@ -145,15 +143,15 @@ func (j *judge) all(ctx context.Context, requests []request.Request) ([]Answer, 
 	}
 	answers := make([]Answer, 0, len(requests))
 	var waiting []request.Request
-	var at []int // the places of their answers
+	var at []int // indexes in answers of the waiting requests
 	for len(requests) > 0 {
 		more, err := j.quick(ctx, requests)
 		if err != nil {
 			return nil, err
 		}
 		for i := range more {
-			// Who may not run a transaction hears no more than he may read, and who sends it again gets the
-			// first answer.
+			// Answer a refused transaction again with j.one, which reveals only data that the client may
+			// read, and gives a repeated transaction its first answer.
 			if more[i].Err != nil {
 				if more[i], err = j.one(ctx, requests[i]); err != nil {
 					return nil, err
@@ -185,7 +183,7 @@ func (j *judge) all(ctx context.Context, requests []request.Request) ([]Answer, 
 		}
 	}
 	if err == nil && slices.ContainsFunc(answers, func(a Answer) bool { return a.Approval != nil }) {
-		err = j.runKept(ctx, j.key) // perhaps a merge has waited for it
+		err = j.runKept(ctx, j.key) // a stored merge may have waited for this approval
 	}
 	return answers, err
 }
@@ -204,7 +202,7 @@ func (j *judge) quick(ctx context.Context, list []request.Request) ([]Answer, er
 	if err != nil {
 		return nil, err
 	}
-	if reads, err := ledger.Reads(state, j.account, on); err != nil || !reads { // one says what he may hear
+	if reads, err := ledger.Reads(state, j.account, on); err != nil || !reads { // j.one gives the denial
 		return nil, err
 	}
 	answers, err := j.submit(ctx, j.key, on, txs)
@@ -230,7 +228,7 @@ func (j *judge) produces(state dd.State, scope []byte) (bool, error) {
 	return err == nil, err
 }
 
-// one answers one request. The error is one of this machine, or a Busy.
+// one answers one request. It returns only errors of this machine and Busy; other errors are in the answer.
 func (j *judge) one(ctx context.Context, q request.Request) (Answer, error) {
 	a, err := j.careful(ctx, q)
 	if busy := (*sync.Busy)(nil); fault.Of(err) == nil || errors.As(err, &busy) {
@@ -280,7 +278,7 @@ func (j *judge) careful(ctx context.Context, q request.Request) (a Answer, err e
 			return a, err
 		}
 		if may, err = j.produces(state, rec.ID[:]); err == nil && !may && q.Kind == request.Approval {
-			may, err = j.sits(rec.ID) // it tells the other producers
+			may, err = j.sits(rec.ID) // the seat forwards the approval to the other producers
 		}
 		if err != nil {
 			return a, err
@@ -313,7 +311,7 @@ func (j *judge) careful(ctx context.Context, q request.Request) (a Answer, err e
 	return Answer{Waiting: true}, nil
 }
 
-// runKept runs the requests that wait here for this producer, and notes why others cannot run.
+// runKept runs the stored requests for this producer, and stores a signed refusal with each request that cannot run.
 func (r *Repository) runKept(ctx context.Context, producer crypto.Signer) error {
 	var list []request.Request
 	for _, key := range []crypto.Signer{producer, r.sealer} {
@@ -349,8 +347,8 @@ func (r *Repository) runKept(ctx context.Context, producer crypto.Signer) error 
 	}))
 }
 
-// hear notes the refusal of a request that waits here, if the producer has signed it. It returns the refusal, or what is
-// wrong.
+// hear stores the refusal of a stored request if the producer has signed it. It returns the refusal as
+// an error, or the reason why the refusal is invalid.
 func (j *judge) hear(q request.Request) error {
 	state, err := j.ledger.DD().Head()
 	if err != nil {
@@ -365,7 +363,7 @@ func (j *judge) hear(q request.Request) error {
 	return q.Refused.Fault()
 }
 
-// refusal returns the producer's signed refusal of a request that was not admitted here, or nil if he can still run it.
+// refusal returns the producer's signed refusal of a request that was not admitted here, or nil if the request may still run.
 func (s Node) refusal(q request.Request, why error) ([]byte, error) {
 	if q.Version == 0 { // it could not be read
 		return nil, nil
@@ -422,9 +420,9 @@ func (r *Repository) refuses(key crypto.Signer, q request.Request, why error) (*
 	return f, err
 }
 
-// fewChanges tells whether a server may run another change of the directory for an account. Everybody has to copy all
-// changes for ever, and anybody may change his own keys. So many changes wait for a person, unless an admin of
-// everything asks.
+// fewChanges tells whether a server may run another directory change for an account today. Every copy
+// stores all changes forever, and any account may change its own keys. So changes above changesInDay
+// wait for a person, unless the account is an admin of all branches.
 func (j *judge) fewChanges(state dd.State, account objectstore.Account) (bool, error) {
 	err := dd.Decide(state, dd.Question{Account: account, Right: dd.RightAdmin, Name: "*"})
 	if fault.Of(err) == nil {
@@ -452,8 +450,8 @@ func (j *judge) fewChanges(state dd.State, account objectstore.Account) (bool, e
 	return true, nil
 }
 
-// keepOthers stores requests that somebody else brings, and leaves room for those of others. refused[i] says why request
-// i is not stored, or is nil.
+// keepOthers stores requests from another copy or client, within each account's quota. refused[i] says
+// why request i was not stored, or is nil.
 func (r *Repository) keepOthers(list []request.Request) (refused []error, err error) {
 	if len(list) == 0 {
 		return nil, nil
@@ -480,8 +478,8 @@ func (r *Repository) keepOthers(list []request.Request) (refused []error, err er
 	})
 }
 
-// first replaces the refusal of a call whose idempotency key was used before by the first answer, if the two
-// calls are the same. Who lost the answer may have lost the signed call, too.
+// first replaces the refusal of a reused idempotency key with the first answer, if both calls are the
+// same. A client that lost the answer may also have lost the signed call, and signs it anew.
 func (j *judge) first(q request.Request, a *Answer) error {
 	h, args, err := sqlcontract.Transaction{Data: q.Data, Blind: q.Blind, Arguments: q.Arguments}.Read()
 	if err != nil || !h.Keyed {

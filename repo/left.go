@@ -15,9 +15,9 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// Left describes blocks that a branch has left, because the directory let another producer go on after
-// an earlier block. The calls that had an effect in them are stored as requests, and Push sends them to
-// the new producer. The blocks stay in the store until Collect removes them.
+// Left describes blocks that a branch has dropped, because the directory let another producer continue
+// from an earlier block. Their successful calls are stored as requests, and Push sends them to the new
+// producer. The blocks stay in the store until Collect removes them.
 type Left struct {
 	From, To uint64           // numbers of the first and the last of these blocks
 	Head     objectstore.Hash // the last of them
@@ -26,12 +26,12 @@ type Left struct {
 	// Lost is the number of calls and merges that the branch does not have any more, and that cannot run
 	// again as they were signed. Some were signed for another branch, and came with its blocks.
 	Lost int
-	// Unread is the number of blocks of which only the header is here. Nobody can say here what ran in them.
+	// Unread is the number of dropped blocks whose transactions are unknown, because this copy has only their headers.
 	Unread int
 }
 
-// leaveOld moves branches back to their newest blocks that still count (ledger.Remains). That happens when the directory of
-// another producer arrives, and he has not made a block since he took over.
+// leaveOld moves each branch back to its newest block that is still valid (ledger.Remains). This is
+// needed when the directory names a new producer that has not made a block yet.
 func (r *Repository) leaveOld(ctx context.Context) (list []FetchedBranch, err error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
@@ -64,13 +64,13 @@ func (r *Repository) leaveOld(ctx context.Context) (list []FetchedBranch, err er
 	return list, nil
 }
 
-// leaveFetched does that if a fetch has brought a directory.
+// leaveFetched calls leaveOld if a fetch has changed the directory.
 func (r *Repository) leaveFetched(ctx context.Context, did *Fetched, o FetchOptions) error {
 	if did.Directory.Before == did.Directory.Block {
 		return nil
 	}
 	left, err := r.leaveOld(ctx)
-	if o.may == nil { // who pushes blocks gets a verdict for each of his branches
+	if o.may == nil { // a push gets verdicts only for the pushed branches
 		did.Branches = append(did.Branches, left...)
 	}
 	return err
@@ -119,7 +119,7 @@ type epochs struct {
 	in      *arriving
 	now     dd.State
 	known   dd.Branch
-	earlier map[objectstore.Hash]bool // by directory block: everybody has left it, or it has another epoch or producer of the branch
+	earlier map[objectstore.Hash]bool // by directory block: it is off the chain, or names another epoch or producer
 }
 
 func (in *arriving) epochs(id branch.ID) (e epochs, err error) {
@@ -157,8 +157,8 @@ func (e epochs) before(b branch.Block) (bool, error) {
 	return !on, nil
 }
 
-// has reports whether the present producer has made or published a head, or it has the last anchor and the head here has
-// not. The statement is verified later.
+// has reports whether h supersedes earlier epochs: the present producer has made or published h, or h
+// contains the last anchor and ours does not. The head statement is verified later.
 func (e epochs) has(h sync.Head, ours objectstore.Hash) (bool, error) {
 	if st, err := dd.DecodeStatement(h.Statement); err == nil && st.Epoch == e.known.Epoch {
 		return true, nil
@@ -177,9 +177,9 @@ func (e epochs) has(h sync.Head, ours objectstore.Hash) (bool, error) {
 	return !old, err
 }
 
-// given returns the blocks on the line of the head left that are not on the line of the head kept, newest first. It
-// returns none unless all of them were made before the present epoch, and kept has the last anchor. Some may be
-// ancestors of kept, because somebody's branch that stood on them was merged.
+// given returns the blocks that are on the line of left but not on the line of kept, newest first. It
+// returns none unless all of them were made before the present epoch and kept contains the last anchor.
+// Some may still be ancestors of kept, through a merged branch that began at them.
 func (e epochs) given(left, kept objectstore.Hash) ([]branch.Block, error) {
 	history := e.in.ledger.History()
 	if has, err := ledger.MayHave(e.known)(history, e.known.Anchor.Block, kept); err != nil || !has {
@@ -201,9 +201,8 @@ func (e epochs) given(left, kept objectstore.Hash) ([]branch.Block, error) {
 	}
 }
 
-// compared compares the head of a branch here with that of another copy. news is false if there is nothing
-// to take. given has the blocks that this copy has to leave for those of the present producer. It fails if
-// both copies have new blocks.
+// compared compares the local head of a branch with the head in another copy. news is false if there is nothing to take. given
+// has the local blocks to drop in favour of the present producer's blocks. compared fails if both copies have new blocks.
 func (in *arriving) compared(rec branch.Record, ours objectstore.Hash, h sync.Head) (given []branch.Block, news bool, err error) {
 	if ours.IsZero() || ours == h.Block {
 		return nil, true, nil
@@ -233,8 +232,8 @@ func (in *arriving) compared(rec branch.Record, ours objectstore.Hash, h sync.He
 	return nil, on, err
 }
 
-// outdated reports whether another copy still follows an earlier producer of a branch and of the
-// directory: the block names a directory block that everybody has left. Then its blocks are no news.
+// outdated reports whether a block comes from a copy that still follows an earlier producer of the branch and the
+// directory: the block names a directory block that is off the present chain. The blocks of such a copy are ignored.
 func (in *arriving) outdated(b sync.Block) (bool, error) {
 	if b.Is.Ledger != in.ledger.ID() {
 		return false, nil
@@ -248,13 +247,13 @@ func (in *arriving) outdated(b sync.Block) (bool, error) {
 		return false, err
 	}
 	if _, err := branch.Head(in.db, in.toward); err != nil {
-		return false, nil //nolint:nilerr // the branch is not here yet, so the user has to hear what is wrong
+		return false, nil //nolint:nilerr // the branch is new here, so let the verification report the error
 	}
 	on, err := state.Includes(b.Is.Directory)
 	return !on, err
 }
 
-// stays says in is that a branch keeps its head here.
+// stays fills in the FetchedBranch of a branch whose head does not move.
 func (in *arriving) stays(is *FetchedBranch) error {
 	rec, err := in.ledger.BranchByID(in.toward)
 	if err != nil {
@@ -276,8 +275,7 @@ func (in *arriving) parted(rec branch.Record, ours, theirs objectstore.Hash) err
 		"branch %s has new blocks in both copies since block %s: its head is %s here, and %s there", rec.Name, base.Short(), ours.Short(), theirs.Short())
 }
 
-// keepLeft stores what people have signed in blocks that a branch has left. The head of the branch has
-// moved already.
+// keepLeft stores the calls and merges of dropped blocks as requests. The head of the branch has moved already.
 func (in *arriving) keepLeft(id branch.ID, list []branch.Block) (*Left, error) {
 	e, err := in.epochs(id)
 	if err != nil {
@@ -302,8 +300,8 @@ func (in *arriving) keepLeft(id branch.ID, list []branch.Block) (*Left, error) {
 	return left, in.write(func(batch objectstore.Batch) error { return request.KeepAgain(in.ledger, batch, again) })
 }
 
-// signed returns the requests for what people have signed in a block that a branch has left, if it had an
-// effect there and the branch does not have it. lost is the number of those that cannot run any more.
+// signed returns requests for the merge or the successful calls of a dropped block, unless the branch
+// still has them. lost counts the calls and merges that cannot run again.
 func (in *arriving) signed(id branch.ID, b branch.Block) (list []request.Request, lost int, err error) {
 	var made []request.Request
 	if !b.MergeRecord.IsZero() {
@@ -337,7 +335,7 @@ func (in *arriving) signed(id branch.ID, b branch.Block) (list []request.Request
 			if receipts[i].Status != sqlcontract.StatusOK {
 				continue
 			}
-			// It may have run on another branch, which does not help this one.
+			// The call may have run on another branch; only a run on this branch counts.
 			if ran, err := in.ledger.Ran(t.Id, id); err != nil {
 				return nil, 0, err
 			} else if ran {

@@ -5,17 +5,17 @@ import "time"
 // DefaultBlockSize is the number of transactions that a Writer puts into one block.
 const DefaultBlockSize = 1000
 
-// maxBlockSize is the most that a Writer takes, because a block must fit one synced batch and one list object.
+// maxBlockSize is the largest block size of a Writer, because a block must fit one synced batch and one list object.
 const maxBlockSize = 20_000
 
 // maxWaiting is how many calls can wait for the blocks of a branch. One account can have half of
 // them.
 const maxWaiting = 20_000
 
-// much is how many calls make it worth to run them while the block below is synced to disk.
+// much is the number of queued calls at which the next block starts while its parent is still being synced.
 const much = 32
 
-// mostStretch is how long callers of a branch can keep others from it: merges, and changes of the directory.
+// mostStretch is how long a stretch of calls can delay merges and changes of the directory.
 const mostStretch = 50 * time.Millisecond
 
 // defaultWait is how long Open waits for another process.
@@ -40,8 +40,7 @@ const statementLife = 30 * 24 * time.Hour
 // receive the unsaved blocks again.
 const arrivedBatch = 32 << 20
 
-// passedBatches times the size of a batch is how many bytes of blocks an answer may have that this copy has already or
-// cannot take. Half a million calls fit.
+// passedBatches limits the duplicate or unusable blocks in an answer, in multiples of the batch size. Half a million calls fit.
 const passedBatches = 8
 
 // maxOlder is how many blocks below its heads a copy names to the source of a fetch.
@@ -54,8 +53,7 @@ const stateBatch = 32 << 20
 // have to wait.
 const servedPatience = 10 * time.Second
 
-// changesInDay is how many changes of the directory a server runs in a day for an account that is no admin of
-// everything.
+// changesInDay is how many directory changes a server runs per day for an account that is not an admin of all branches.
 const changesInDay = 100
 
 // mostListed is how many chunks the files of one request can have. Reading the list of a million chunks takes half a second.

@@ -20,7 +20,7 @@ type openBranch struct {
 	made   objectstore.Hash // last block made here, so that all its rows are here; guarded by making
 
 	// Repository.mu guards the following fields.
-	lines  map[string]*line  // what waits for blocks, by the keys that sign them; see queue.go
+	lines  map[string]*line  // queues of calls, by the key that signs the blocks; see queue.go
 	tree   *sqlcontract.Tree // nil: not open
 	folder string            // of the working tree; "": none, or one in memory
 	head   objectstore.Hash  // head for queries while a block is made; otherwise zero
@@ -33,20 +33,20 @@ type locks struct {
 	names    sync.Mutex     // held while a branch or another local name changes
 	places   chan struct{}  // has an element for each block that is being made, see enter
 	fetching chan struct{}  // has an element while a link fetches, see pair.turn
-	made     atomic.Uint64  // blocks that had a place
-	beside   sync.WaitGroup // runs of eraseDue and tidy beside calls
-	tidied   atomic.Int64   // when tidy looked last, in ms of the blocks' time
-	forged   atomic.Int64   // until then, in ms, signatures are not checked together, see check
+	made     atomic.Uint64  // counts the blocks that got a place
+	beside   sync.WaitGroup // background runs of eraseDue and tidy
+	tidied   atomic.Int64   // block time of the last tidy, in ms
+	forged   atomic.Int64   // until this time, in ms, signatures are verified singly, see check
 	mu       sync.Mutex     // guards the following fields; held only briefly
 
 	branches  map[branch.ID]*openBranch
-	trees     []*openBranch // those with a working tree, the last used first; see trees.go
+	trees     []*openBranch // branches with a working tree, most recently used first; see trees.go
 	aheads    aheads
 	seats     seats
 	boot      boot         // of the promises
 	settled   bool         // this process has checked the folder of the working trees
 	temporary string       // folder of the working trees of an untouched repository; empty: none yet
-	onErase   func() error // see OnErase; nil: nobody
+	onErase   func() error // see OnErase; may be nil
 }
 
 // alone waits until no block is being made and no name changes. It prevents both until the caller

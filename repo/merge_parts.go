@@ -66,9 +66,9 @@ func (r *Repository) back(b branch.Block, steps int) (branch.Block, error) {
 	return r.ledger.History().Read(id)
 }
 
-// fitting returns the last block of the source's first-parent line up to which a merge fits one
-// block on the target. steps is the number of these blocks, at least one. They have at most most transactions, if that is not 0 and more
-// than the first one has; a block without any counts as one. fitting assumes that each transaction needs the same room as on the source.
+// fitting returns the last block of the source's first-parent line up to which a merge fits one block on the target.
+// steps is the number of these blocks, at least one. If most is not 0, it limits their transactions, except in the first
+// block; an empty block counts as one transaction. fitting assumes that transactions need the same room as on the source.
 func (r *Repository) fitting(source, target objectstore.Hash, cells bool, most int) (last branch.Block, steps int, err error) {
 	head, err := r.ledger.History().Read(source)
 	if err != nil {

@@ -2,8 +2,8 @@ package repo
 
 import "crypto"
 
-// Node is a repository as one machine among others, with the key by which the machine makes blocks. It has what a server
-// needs, and a program that only embeds a ledger needs none of it.
+// Node is a repository together with the key with which this machine makes blocks. It has the methods
+// for servers; a program that only embeds a ledger does not need it.
 //
 // A Node is a sync.Repository: give it to sync.Handler, and others can clone, fetch and push. If the key is the producer of a
 // branch, the node publishes the head of the branch when a client asks for it, because blocks that others have cannot be
@@ -25,8 +25,8 @@ func (r *Repository) Node(key crypto.Signer) Node {
 	return Node{Repository: r, key: key}
 }
 
-// Unpublished returns a node that also sends heads that were not published, as OpenFolder does. It is for a process of this
-// machine that may read the folder, but cannot open it while this process has it open.
+// Unpublished returns a node that also sends unpublished heads, as OpenFolder does. It serves a local
+// process that may read the folder, but cannot open it while this process has it open.
 func (s Node) Unpublished() Node {
 	s.all = true
 	return s

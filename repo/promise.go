@@ -8,8 +8,8 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/proof"
 )
 
-// Ordered is an answer before the block of the transaction is synced to disk. Promise is the word of
-// the producer that the block will have the transaction, see proof.Promise.
+// Ordered is an answer that is given before its block is synced to disk. Promise is the producer's
+// signed statement that the block will have the transaction, see proof.Promise.
 type Ordered struct {
 	Answer
 	Promise []byte
@@ -35,7 +35,7 @@ func (d *draft) promise(b branch.Block) (broke func(), err error) {
 	if len(d.promised) == 0 {
 		return func() {}, nil
 	}
-	sealed, err := d.session.Seal() // is the same again
+	sealed, err := d.session.Seal() // a second Seal returns the same result
 	if err != nil {
 		return nil, err
 	}

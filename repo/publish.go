@@ -14,10 +14,9 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// ProveRow proves that a table has a row at a revision, or that it does not. It publishes the head
-// of the revision's branch with a signed head statement, so it needs the key of the branch's
-// producer. With a nil key, it proves what the producer has published before. If several producers make the blocks of the branch, the
-// proof has the signatures of a quorum of them, and needs no key.
+// ProveRow proves that a table has a row at a revision, or that it does not. It publishes the head of the revision's
+// branch with a signed head statement, so it needs the producer's key. With a nil key, it uses the head that was
+// published last. On a branch with several producers it needs no key, because the proof has the signatures of a quorum.
 func (r *Repository) ProveRow(_ context.Context, key crypto.Signer, rev, contract, table string, pk []any) ([]byte, error) {
 	at, err := r.toShow(key, rev)
 	if err != nil {
@@ -152,7 +151,7 @@ func (r *Repository) publish(batch objectstore.Batch, by party, rec branch.Recor
 
 // mayShow calls CheckRead for the account of a key.
 func (r *Repository) mayShow(key crypto.Signer, block objectstore.Hash) error {
-	if key == nil { // the ledger of a view has asked, see As
+	if key == nil { // the view's ledger has checked the right to read, see As
 		return nil
 	}
 	account, err := r.ledger.AccountFor(key)

@@ -57,7 +57,7 @@ func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, bra
 	} else if err != nil {
 		return did, err
 	}
-	kept, err := request.Kept(r.ledger) // also the calls of blocks that were left just now
+	kept, err := request.Kept(r.ledger) // includes the calls of blocks that the fetch has just dropped
 	if err != nil {
 		return did, err
 	}
@@ -77,11 +77,11 @@ func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, bra
 	return did, r.deliver(ctx, to, ready, o, &did, func(b objectstore.Batch, a Answer) error { return request.Drop(r.ledger, b, a.Summary.Transaction) })
 }
 
-// toPush returns those of the stored requests that somebody else has to run, and that have all signatures.
+// toPush returns the stored requests that have all signatures and that another producer must run.
 func (r *Repository) toPush(key crypto.Signer, kept []request.Status) (ready []request.Status, err error) {
 	own, err := r.runsHere(key)
 	for _, st := range kept {
-		if !own[st.ID] && (st.Ready || st.Ran()) { // what has run already gets its answer
+		if !own[st.ID] && (st.Ready || st.Ran()) { // a request that has run is pushed to get its answer
 			ready = append(ready, st)
 		}
 	}
@@ -157,7 +157,8 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 	return err
 }
 
-// settle sends the whole ledger of an owner to a host that has denied it: an empty place of his own there takes it.
+// settle sends the owner's whole ledger to a host that denied the fetch. The host accepts it if the
+// owner has an empty place there.
 func (r *Repository) settle(ctx context.Context, key crypto.Signer, to Target, denied error) (did []SentBranch, err error) {
 	if account, err := r.ledger.AccountFor(key); err != nil || account != r.ledger.Owner() {
 		return nil, errors.Join(err, denied)
@@ -288,9 +289,9 @@ func (r *Repository) send(ctx context.Context, key crypto.Signer, to Target, nam
 	return sent(what.Heads, verdicts), err
 }
 
-// hasBranch tells whether a copy that names a block as the head of a branch surely has the branch, so that it may get
-// more of it. All readers of a directory know the ids of its branches, and where they begin. So the block must have been
-// made on the branch, unless everybody may read the branch or the directory does not know it.
+// hasBranch tells whether a copy that announces head for a branch really has the branch, so that it may
+// get newer blocks. Every reader of the directory knows the ids and beginnings of all branches. So head
+// must have been made on the branch, unless the branch is public or unregistered.
 func (r *Repository) hasBranch(state dd.State, rec branch.Record, head objectstore.Hash) (bool, error) {
 	if b, err := r.ledger.History().Read(head); err == nil && b.Branch == rec.ID {
 		return true, nil
@@ -331,7 +332,7 @@ func (r *Repository) sourceOf(source objectstore.Hash, known []objectstore.Hash)
 	return h, err
 }
 
-// and adds what a later fetch brought.
+// and adds the result of a later fetch.
 func (f *Fetched) and(more Fetched) {
 	if before := f.Directory.Before; !more.Directory.Block.IsZero() {
 		f.Directory = more.Directory
@@ -352,9 +353,8 @@ func (f *Fetched) and(more Fetched) {
 	f.Executed += more.Executed
 }
 
-// believe returns the answer to a pushed request. If the server says that the request ran, the
-// block with the request must be in this copy, or at least its header if more does not come. done is
-// false if the request stays stored.
+// believe returns the answer to a pushed request. If the server says that the request ran, this copy must have
+// the block with the request, or its header if the copy is shallow. done is false if the request stays stored.
 func (r *Repository) believe(st request.Status, v sync.Verdict, e *effects) (a Answer, done bool, err error) {
 	if a, done, err = answered(r.ledger, st.Request, e.of); done || err != nil {
 		return a, done, err
@@ -369,12 +369,12 @@ func (r *Repository) believe(st request.Status, v sync.Verdict, e *effects) (a A
 		a.Waiting = true
 	case v.Word == sync.NotAdmitted:
 		a.Err, done = v.Err, true
-	case st.Request.Kind == request.Transaction && onlyHeader: // this copy does not get transactions, so the server's word has to do
+	case st.Request.Kind == request.Transaction && onlyHeader: // a shallow copy has to trust the server's verdict
 		a.Result = Result{Transaction: st.ID, Block: v.Block, Branch: st.Branch, Receipt: sqlcontract.Receipt{Status: sqlcontract.StatusOK}}
 		a.Err, done = v.Err, true
 	case st.Request.Kind == request.Transaction || st.Request.Kind == request.Change:
 		a.Err = fault.New("AG0806", "Fetch again: aergo fetch. The request is stored until the block arrives.", "the server says that block %s has the request, but this copy did not get that block", v.Block.Short())
-	default: // no block has it
+	default: // a merge or an approval, whose verdict names no block
 		done = true
 		if a.Receipt.Status = sqlcontract.StatusOK; st.Request.Kind == request.Approval {
 			state, err := r.ledger.DD().Head()

@@ -17,48 +17,48 @@ import (
 	answers "github.com/aergo-git/aergo-git/sync"
 )
 
-// Goroutines that write to a branch at the same time share blocks, and so they share the sync of the
-// disk. What they bring waits in a line. One goroutine makes a block of all that waits, while more
-// arrives for the next block. It never waits for more: a single caller gets a block at once.
+// Goroutines that write to a branch at the same time share blocks, and so share the sync of the disk.
+// Their calls wait in a queue. One goroutine makes a block of all queued calls, while new calls queue
+// for the next block. It never waits for a block to fill: a single caller gets a block at once.
 
-// line has what waits for the blocks of a branch that one key signs.
+// line is the queue of entries for the blocks that one key signs on a branch.
 type line struct {
 	waiting *fair.Queue[queued]
 	open    atomic.Int64  // entries without an answer
 	busy    bool          // a goroutine makes blocks; guarded by Repository.mu
 	each    atomic.Int64  // ns that the last block took for each entry
-	arrived chan struct{} // has an element after something has arrived
-	eager   atomic.Bool   // somebody who waits wants a promise
+	arrived chan struct{} // signals a new entry
+	eager   atomic.Bool   // a waiting caller wants a promise
 }
 
-// brought is what one goroutine brings to a branch: a call, or transactions that others signed.
+// brought has the entries that one goroutine submits to a branch: a call, or transactions that others signed.
 type brought struct {
 	by      signer
-	account objectstore.Account // whose turn it takes in the line
+	account objectstore.Account // the queue takes turns between accounts
 	at      time.Time
 	n       int
 	// signed has transactions that others signed. Before entry i runs, checked gets the result of the
 	// check of its signatures.
 	signed  []sqlcontract.Transaction
 	checked func(i int, t sqlcontract.VerifiedTransaction, err error)
-	run     func(d *draft, i int) error         // executes entry i; the error is one of this machine
+	run     func(d *draft, i int) error         // executes entry i; returns only errors of this machine
 	made    func(i int, block objectstore.Hash) // the block with entry i is durable
 
 	mu       sync.Mutex // guards the following fields
 	answered int
-	err      error // of this machine; the later entries do not run
+	err      error // error of this machine; later entries do not run
 	left     int
 	done     chan struct{}
 }
 
-// queued is one entry of what was brought.
+// queued is entry i of a brought.
 type queued struct {
 	*brought
 	i int
 }
 
-// bring waits until blocks have all entries, or until an error of this machine. It returns how many
-// entries blocks have. If too much waits already, it fails with a Busy of package sync.
+// bring queues the entries and waits until all are in durable blocks, or until this machine has an error.
+// It returns the number of answered entries. If the queue is full, it fails with a Busy of package sync.
 func (r *Repository) bring(b *brought) (answered int, err error) {
 	b.at, b.left, b.done = r.ledger.Now(), b.n, make(chan struct{})
 	entries := make([]queued, b.n)
@@ -94,11 +94,11 @@ func (r *Repository) bring(b *brought) (answered int, err error) {
 	return b.answered, b.err
 }
 
-// idle is how long the goroutines that make blocks and store them stay when nothing waits. New ones would first have to
-// let their stacks grow to what SQLite and Pebble need.
+// idle is how long the goroutines that make and store blocks stay alive while the queue is empty. New
+// goroutines would first have to grow their stacks for SQLite and Pebble.
 const idle = 10 * time.Millisecond
 
-// work makes blocks until nothing has waited for a while.
+// work makes blocks until the queue has been empty for a while.
 func (r *Repository) work(l *line) {
 	disk := make(chan func(), 1)
 	defer close(disk)
@@ -127,8 +127,8 @@ func (r *Repository) work(l *line) {
 	}
 }
 
-// more returns what waits when blocks are stored, or earlier if it is much, or if somebody wants a promise:
-// signatures that are checked together take a third of the time.
+// more returns the next entries when the earlier blocks are stored, or sooner if many entries wait or a caller
+// wants a promise. Waiting pays, because signatures that are verified together take a third of the time.
 func (l *line) more(stored <-chan struct{}) []queued {
 	for l.waiting.Len() < much && !l.eager.Load() {
 		select {
@@ -139,18 +139,18 @@ func (l *line) more(stored <-chan struct{}) []queued {
 		break
 	}
 	l.eager.Store(false)
-	runtime.Gosched() // who is ready to bring something does so first: a block costs much the same whatever is in it
+	runtime.Gosched() // let runnable callers queue first: a block costs about the same whatever its size
 	return l.waiting.Take(DefaultBlockSize)
 }
 
-// back lets entries wait again, in front of the others of their callers.
+// back puts entries back into the queue, in front of the other entries of their accounts.
 func (l *line) back(list []queued) {
 	for _, q := range slices.Backward(list) {
 		l.waiting.Back(string(q.account), q)
 	}
 }
 
-// answer tells callers that a block has their entries, or which error of this machine they met.
+// answer reports the block of the entries, or an error of this machine, to their callers.
 func (l *line) answer(list []queued, block objectstore.Hash, err error) {
 	for _, q := range list {
 		q.mu.Lock()
@@ -175,9 +175,8 @@ func (b *brought) failed() bool {
 	return b.err != nil
 }
 
-// check verifies the signatures of entries together, which takes a third of the time. A false one has the
-// others checked again one by one. So for a second after it, each caller checks his own, before he gets
-// into the line.
+// check verifies the signatures of entries in one batch, which takes a third of the time. One invalid signature forces
+// all to be verified singly. So for a second after that, callers verify their own signatures before they enter the queue.
 func (r *Repository) check(list []queued) {
 	var txs []sqlcontract.Transaction
 	var of []queued
@@ -192,7 +191,7 @@ func (r *Repository) check(list []queued) {
 			r.forged.Store(q.at.UnixMilli() + 1000)
 		}
 		q.checked(q.i, good[i], errs[i])
-		q.signed[q.i] = sqlcontract.Transaction{} // checked, should it have to wait again
+		q.signed[q.i] = sqlcontract.Transaction{} // do not check the entry again if it returns to the queue
 	}
 }
 
@@ -218,7 +217,7 @@ func (r *Repository) Call(ctx context.Context, key crypto.Signer, c Call) (Resul
 	if err != nil {
 		return Result{}, err
 	}
-	c.Args = q.Args // as the types of SQL
+	c.Args = q.Args // converted to SQL types
 	sign := sync.OnceValues(func() (sqlcontract.VerifiedTransaction, error) {
 		return r.ledger.Verifier().Sign(q, key, r.random)
 	})

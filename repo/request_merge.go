@@ -177,8 +177,8 @@ func (r *Repository) dropMerged() error {
 	return r.update(func(b objectstore.Batch) error { return request.Drop(r.ledger, b, gone...) })
 }
 
-// mergesAlone tells whether a server may make a requested merge while no person reads it. The account that asks must have the
-// right to merge, and others must have given the approvals. A merge by cell of a machine needs a person, who signs its patch.
+// mergesAlone tells whether a server may make a requested merge without review by a person. The requesting account must have the
+// right to merge, and other accounts must have approved. A machine never merges by cell, because a person must sign the patch.
 func (r *Repository) mergesAlone(by signer, st request.Status) (bool, error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {

@@ -60,8 +60,8 @@ func (d *draft) revertOf(id objectstore.Hash) ([]objectstore.Hash, error) {
 	return t.Header.TakenBack(), err
 }
 
-// notReverted fails (AG0721) if an earlier revert undid a change of the list of, unless that revert was
-// reverted itself. named is the block or transaction that somebody wants to revert.
+// notReverted fails (AG0721) if an earlier revert undid one of the listed changes, unless that revert
+// was reverted itself. named is the block or transaction to revert.
 func (d *draft) notReverted(named objectstore.Hash, of []objectstore.Hash) error {
 	past := d.r.ledger.PastOf(d.parent.ID)
 	by, err := past.AlreadyReverted(of)
@@ -92,7 +92,7 @@ func (d *draft) inForce(b branch.Block, of []objectstore.Hash) error {
 		return err
 	}
 	var here map[int][]sqlcontract.RowChange
-	var read objectstore.Hash // the block from which here was read
+	var read objectstore.Hash // the block whose changes were read last
 	for _, id := range of {
 		if id == b.ID {
 			continue

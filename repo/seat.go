@@ -22,9 +22,9 @@ import (
 	syncing "github.com/aergo-git/aergo-git/sync"
 )
 
-// A seat is this machine's part in making the blocks of a branch with others. One goroutine has it. Package consensus says what
-// to do; the seat makes and checks blocks, stores, sends and keeps time. Blocks that are proposed are stored like others, and
-// the head of the branch moves only when one is final.
+// A seat is this machine's membership in the council of a branch. One goroutine owns it. Package consensus
+// decides the next step; the seat makes and checks blocks, stores state, sends messages and runs the timers.
+// Proposed blocks are stored like other blocks, but the head of the branch moves only to a final block.
 type seat struct {
 	r       *Repository
 	key     crypto.Signer
@@ -34,38 +34,38 @@ type seat struct {
 	log     func(error)
 
 	bell    chan struct{}    // has an element while messages wait
-	brought chan broughtCall // from callers here
-	ended   chan struct{}    // closed when the seat takes no more of them
+	brought chan broughtCall // calls from local callers
+	ended   chan struct{}    // closed when the seat stops reading brought
 	done    chan worked
-	begun   time.Time // by the clock of the ledger
-	since   time.Time // the same moment by the clock of this machine, which may be set, but not in here
+	begun   time.Time // start of the seat, by the ledger's clock
+	since   time.Time // the same moment by the machine's monotonic clock
 
 	// Of the present epoch:
 	council   council.Council
-	core      *consensus.Core // nil: the account has no part in it, or cannot vote
-	first     bool            // nobody has made a block with others yet
-	outside   bool            // the account has no part in it
+	core      *consensus.Core // nil: the account is no member, or cannot vote
+	first     bool            // the head was made by a single producer
+	outside   bool            // the account is no member
 	head      objectstore.Hash
-	directory objectstore.Hash // the newest block when the seat looked at the head
+	directory objectstore.Hash // newest directory block when the seat last read the head
 	wake      time.Time
 	lost      uint64                        // see consensus.State
 	mute      error                         // why the last vote could not be signed
-	listening atomic.Bool                   // it does not vote, because lost is set
+	listening atomic.Bool                   // the seat does not vote, because lost is set
 	want      *consensus.Certificate        // of a final block that has not come yet
-	asked     time.Time                     // when the seat has asked for it, or got its certificate
-	ahead     map[objectstore.Account]claim // what members in a later epoch say of their heads
-	waits     []sqlcontract.Transaction     // here, for the branch
-	calls     heardCalls                    // that wait at the others
-	merges    heardMerges                   // that wait at the others
-	merging   int                           // merges that can go on now
-	sources   sync.Map                      // ids of those that the seat has asked for, with their sourceState
-	sound     sync.Map                      // ids of those whose blocks are all final, which stays so
-	sought    time.Time                     // when the seat has asked for the sources of merges
-	judged    time.Time                     // when it has looked which calls cannot run; see judge
-	told      map[objectstore.Hash]bool     // those that the others have got
+	asked     time.Time                     // when the seat last asked for that block, or got its certificate
+	ahead     map[objectstore.Account]claim // heads announced by members in a later epoch
+	waits     []sqlcontract.Transaction     // transactions for the branch that are stored here
+	calls     heardCalls                    // stored at other producers
+	merges    heardMerges                   // stored at other producers
+	merging   int                           // number of merges that are ready
+	sources   sync.Map                      // sourceState by id, for the merge sources that the seat has asked for
+	sound     sync.Map                      // ids of merge sources whose blocks are all final
+	sought    time.Time                     // when the seat last asked for merge sources
+	judged    time.Time                     // when judge ran last
+	told      map[objectstore.Hash]bool     // requests that were sent to the other producers
 	works     sync.WaitGroup
-	stores    chan struct{} // has an element for each store that runs
-	slow      atomic.Int64  // merges that took too long, one after another
+	stores    chan struct{} // has an element for each running call of store
+	slow      atomic.Int64  // number of consecutive merges that took too long
 	preparing atomic.Bool   // sources of merges are being executed
 	taking    sync.Mutex    // held while blocks are checked
 	bringing  sync.Mutex    // held while the source of a merge is checked, so that the blocks of the branch need not wait
@@ -74,29 +74,29 @@ type seat struct {
 
 	// Guarded by Repository.seats:
 	heard  []heard                           // messages that wait; see maxLoad
-	last   map[objectstore.Account]time.Time // when a member was heard
-	mutes  map[objectstore.Account]bool      // a member said then that it does not vote, because its folder may be an old copy
-	spoke  time.Time                         // when this one has spoken
-	load   map[objectstore.Account]int       // of the messages that wait, by sender; see maxLoad
-	giving map[objectstore.Account]bool      // a member gets blocks just now
-	asks   map[asked]bool                    // what this one has asked for, without the answers
-	wants  map[objectstore.Account]wanted    // what a member has asked for last, and still lacks
+	last   map[objectstore.Account]time.Time // when each member was last heard from
+	mutes  map[objectstore.Account]bool      // the member's last message said that it does not vote
+	spoke  time.Time                         // when this seat last sent a message
+	load   map[objectstore.Account]int       // size of the waiting messages, by sender; see maxLoad
+	giving map[objectstore.Account]bool      // members to which blocks are being sent
+	asks   map[asked]bool                    // unanswered requests of this seat for blocks
+	wants  map[objectstore.Account]wanted    // the block that each member last asked for and still lacks
 }
 
-// worked is what came of a Build or a Check in an epoch.
+// worked is the result of a Build or a Check in an epoch.
 type worked struct {
 	epoch uint64
 	consensus.Input
 }
 
 const (
-	// maxStores is how many blocks are checked beside the seat, or wait for that.
+	// maxStores is how many calls of store may run or wait in the background.
 	maxStores = 4
-	// maxLoad is how much may wait for a seat from one member, in bytes, and a message counts as messageLoad more. It can do without
-	// those that come then. So nobody fills its memory, or takes the place of the others.
+	// maxLoad limits the bytes of waiting messages from one member; each message counts messageLoad extra. Further
+	// messages are dropped, which the protocol tolerates. So no member can fill the memory or crowd out the others.
 	maxLoad     = syncing.MaxSpoken + messageLoad
 	messageLoad = 1 << 20
-	// lookTime is the shortest time between two looks at what waits, so that many calls go together. It gets longer where much waits.
+	// lookTime is the shortest interval between two calls of look, so that calls are batched. The interval grows under load.
 	lookTime = 2 * time.Millisecond
 	// maxNever is how many refusals are remembered.
 	maxNever = 10_000
@@ -104,14 +104,14 @@ const (
 	maxTold = 1000
 )
 
-var ( // less in tests
+var ( // tests shorten these
 	// roundTime is how long a round takes at most when all is well.
 	roundTime = time.Second
-	// finalWait is how long a caller waits until his call is final, or until his merge goes on.
+	// finalWait is how long a caller waits for a call to become final, or for a merge to make progress.
 	finalWait = 30 * time.Second
 )
 
-// run keeps the seat until ctx ends. Without a part in the present council it only waits.
+// run is the seat's event loop, until ctx ends. It only waits while the account is not in the present council.
 func (s *seat) run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -161,14 +161,14 @@ func (s *seat) run(ctx context.Context) {
 	}
 }
 
-// again lets the seat look again after a round, because something did not work or has not come.
+// again schedules another look after roundTime, because something failed or has not arrived.
 func (s *seat) again() {
 	if at := time.Now().Add(roundTime); s.wake.IsZero() || at.Before(s.wake) {
 		s.wake = at
 	}
 }
 
-// set sets the timer to the time when the seat has something to do. A branch on which nothing happens needs none.
+// set sets the timer to the seat's next wake time. On an idle branch it stops the timer.
 func (s *seat) set(timer *time.Timer) {
 	if s.wake.IsZero() && (s.want != nil || len(s.ahead) > 0) {
 		s.again()
@@ -219,7 +219,7 @@ func (s *seat) keep(first broughtCall) {
 	}
 }
 
-// look follows the head of the branch, whose epoch may be another one, and passes on what waits.
+// look starts a new epoch if the head of the branch requires one, and forwards the stored requests to the other producers.
 func (s *seat) look(ctx context.Context) error {
 	l := s.r.ledger
 	id, err := branch.Head(l.Store(), s.rec.ID)
@@ -230,7 +230,7 @@ func (s *seat) look(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	open := s.core == nil || s.first // others may get the seats without a block
+	open := s.core == nil || s.first // the council can change without a new block
 	if id != s.head || s.core == nil && !s.outside || open && state.Block().ID != s.directory || s.council.Until > 0 && l.Now().UnixMilli() >= s.council.Until {
 		head, err := l.History().Read(id)
 		if err != nil {
@@ -241,7 +241,7 @@ func (s *seat) look(ctx context.Context) error {
 		}
 		s.head, s.directory = id, state.Block().ID
 	}
-	if s.council.Until > 0 { // the clock ends this epoch, and no message tells
+	if s.council.Until > 0 { // this epoch ends at a fixed time, without a message
 		s.again()
 	}
 	if s.core == nil && !s.outside {
@@ -295,7 +295,7 @@ func (s *seat) look(ctx context.Context) error {
 	if len(list) > 0 {
 		s.tell(-1, spoken{Requests: list})
 	}
-	if s.outside && len(s.waits) > 0 { // nobody asks him for what was lost
+	if s.outside && len(s.waits) > 0 { // no member asks an outsider to repeat lost requests, so send them again
 		clear(s.told)
 	}
 	if (s.outside || s.lost > 0) && len(s.waits) > 0 {
@@ -308,7 +308,7 @@ func (s *seat) look(ctx context.Context) error {
 	return nil
 }
 
-// begin begins the epoch that follows a head, or tells the core of a head that has come from elsewhere.
+// begin starts the epoch that follows a head, or tells the core about a head that a fetch has brought.
 func (s *seat) begin(ctx context.Context, head branch.Block) error {
 	l := s.r.ledger
 	next, ok, err := council.Next(l, s.rec.ID, head)
@@ -317,7 +317,7 @@ func (s *seat) begin(ctx context.Context, head branch.Block) error {
 	}
 	place := next.Place(s.account)
 	if s.outside = !ok || place < 0; s.outside {
-		s.core, s.council = nil, next // it hears how this epoch ends
+		s.core, s.council = nil, next // keep the council, to learn from its members how the epoch ends
 		return s.listens(head)
 	}
 	s.first = !head.Together(s.rec.ID)
@@ -373,9 +373,9 @@ func (s *seat) begin(ctx context.Context, head branch.Block) error {
 		by, err := next.Later(l, b)
 		return err == nil && by.Signed(place, b, seal)
 	})
-	if x := state.Final; x.Round > 0 && objectstore.Hash(x.Block) != head.ID { // a crash came between saving it and moving the head
+	if x := state.Final; x.Round > 0 && objectstore.Hash(x.Block) != head.ID { // a crash came before the head moved
 		s.want = &x
-	} else if x := final; !begins && x.Round > state.Final.Round { // others have gone on
+	} else if x := final; !begins && x.Round > state.Final.Round { // the other members are ahead
 		s.step(ctx, consensus.Input{Message: &consensus.Message{From: place, Epoch: next.Epoch, Certs: []consensus.Certificate{x}}})
 	}
 	return s.finish()
@@ -385,29 +385,29 @@ func (s *seat) oldCopy() error {
 	return fmt.Errorf("this may be an old copy, which lacks what this producer has signed on %s, so he does not vote before the next hour. If the folder was only moved, stop the server, and run: aergo branch restore %[1]s", s.rec.Name)
 }
 
-// lostNow is the time after which an epoch must begin for who has lost his memory now.
+// lostNow returns State.Lost for a seat that has lost its state now: it may vote only in epochs that begin after this time.
 func (s *seat) lostNow() uint64 { return uint64(s.r.ledger.Now().Add(audit.HeadAhead).UnixMilli()) }
 
-// step tells the core what has happened, and does what it says, in this order.
+// step passes an input to the core, and carries out the core's output in order.
 func (s *seat) step(ctx context.Context, in consensus.Input) {
 	if s.core == nil {
 		return
 	}
 	in.Now, in.Work = uint64(s.begun.Add(time.Since(s.since)).UnixMilli()), len(s.waits)+s.calls.len()+s.merging > 0 && !s.council.Late(s.r.ledger.Now().UnixMilli())
 	out := s.core.Step(in)
-	if s.mute != nil { // it has counted votes that it could not sign
+	if s.mute != nil { // the core has counted votes that could not be signed
 		s.log(fmt.Errorf("this producer cannot vote: %w", s.mute))
 		s.core, s.mute = nil, nil
 		return
 	}
 	if out.Save != nil {
-		if out.Save.Lost > 0 && s.lost == 0 { // somebody else's clock may be ahead
+		if out.Save.Lost > 0 && s.lost == 0 { // use a later time, because another member's clock may be ahead
 			s.lost = s.lostNow()
 			s.listening.Store(true)
 			s.log(s.oldCopy())
 		}
 		out.Save.Lost = max(out.Save.Lost, s.lost)
-		if err := s.save(*out.Save); err != nil { // without a memory it must not speak
+		if err := s.save(*out.Save); err != nil { // never send a ballot that is not saved
 			s.log(fmt.Errorf("saving what this producer signs: %w", err))
 			s.core = nil
 			return
@@ -454,7 +454,7 @@ func (s *seat) step(ctx context.Context, in consensus.Input) {
 	}
 }
 
-// answer does a longer work beside the seat, and tells the core what came of it.
+// answer runs a Build or a Check in the background, and passes the result to the core.
 func (s *seat) answer(ctx context.Context, epoch uint64, do func() (consensus.Input, error)) {
 	s.works.Go(func() {
 		in, err := do()

@@ -46,8 +46,8 @@ type asked struct {
 	of objectstore.Account
 }
 
-// answers tells whether a member was asked for a block. He may answer once. Otherwise he could let this seat check and store what he
-// likes, or answer in place of the others.
+// answers tells whether a member was asked for a block, and accepts one answer only. Otherwise a member
+// could make this seat check and store arbitrary blocks, or answer in place of the others.
 func (s *seat) answers(id objectstore.Hash, of objectstore.Account) bool {
 	s.r.seats.Lock()
 	defer s.r.seats.Unlock()
@@ -56,8 +56,8 @@ func (s *seat) answers(id objectstore.Hash, of objectstore.Account) bool {
 	return did
 }
 
-// await waits until a block is here that the producers have accepted. Perhaps it is being checked, so this seat asks for it only
-// after a while.
+// await waits for a block that the producers have accepted. It asks for the block only after a while,
+// because this seat may be checking it already.
 func (s *seat) await(ctx context.Context, now council.Council, id objectstore.Hash) error {
 	ctx, cancel := context.WithTimeout(ctx, roundTime)
 	defer cancel()
@@ -76,7 +76,7 @@ func (s *seat) await(ctx context.Context, now council.Council, id objectstore.Ha
 	}
 }
 
-// give sends a block to a member, with those after a block that it has. It works beside the seat, once at a time for each member.
+// give sends a member the blocks after has, up to id. It runs in the background, one transfer at a time for each member.
 func (s *seat) give(ctx context.Context, to objectstore.Account, id, has objectstore.Hash) {
 	if !s.gives(to, true) {
 		return
@@ -109,7 +109,7 @@ func (s *seat) give(ctx context.Context, to objectstore.Account, id, has objects
 	})
 }
 
-// gives notes that a member gets blocks, or has got them. It returns false if nothing has changed.
+// gives sets whether blocks are being sent to a member. It returns false if the flag had that value already.
 func (s *seat) gives(to objectstore.Account, now bool) bool {
 	s.r.seats.Lock()
 	defer s.r.seats.Unlock()
@@ -118,10 +118,10 @@ func (s *seat) gives(to objectstore.Account, now bool) bool {
 	return was != now
 }
 
-// short holds what fits into a message.
+// short is a buffer that is limited to the size of a message.
 type short struct{ bytes.Buffer }
 
-// errLong means that a member lacks too many blocks for a message. It fetches them like any copy.
+// errLong means that a member lacks too many blocks for one message. The member gets them by an ordinary fetch.
 var errLong = errors.New("the blocks do not fit into a message")
 
 func (b *short) Write(data []byte) (int, error) {
@@ -131,7 +131,7 @@ func (b *short) Write(data []byte) (int, error) {
 	return b.Buffer.Write(data)
 }
 
-// stream returns blocks up to one as copies get them, without those up to other ones.
+// stream encodes block id and its ancestors in the format of a fetch, without the blocks in has and their ancestors.
 func (s *seat) stream(ctx context.Context, id objectstore.Hash, has ...objectstore.Hash) ([]byte, error) {
 	l := s.r.ledger
 	what := syncing.Readable{Store: l.Store(), History: l.History()}
@@ -148,7 +148,7 @@ func (s *seat) stream(ctx context.Context, id objectstore.Hash, has ...objectsto
 	}
 	what.Heads = []syncing.Head{{Name: string(s.rec.Name), Descriptor: descriptor, Block: id}}
 	known := syncing.Request{Directory: []objectstore.Hash{state.Block().ID}, Blocks: slices.DeleteFunc(slices.Clone(has), objectstore.Hash.IsZero)}
-	if len(known.Blocks) > 0 { // whoever has that block has its directory block, but perhaps not those that the next blocks name
+	if len(known.Blocks) > 0 { // the receiver has the directory up to that block, but perhaps no newer part
 		if b, err := l.History().Read(known.Blocks[0]); err == nil {
 			known.Directory = []objectstore.Hash{b.Directory}
 		} else if !errors.Is(err, objectstore.ErrNotFound) {
@@ -160,8 +160,8 @@ func (s *seat) stream(ctx context.Context, id objectstore.Hash, has ...objectsto
 	return body.Bytes(), err
 }
 
-// propose makes a block of the transactions that wait, after any stored block, and moves no head. If there is nothing to add, it
-// returns the parent itself. body is the block for the others.
+// propose makes a block of the waiting transactions on any stored parent, and moves no head. If there is
+// nothing to add, it returns the parent itself. body is the encoded block for the other members.
 func (s *seat) propose(ctx context.Context, now council.Council, p consensus.Proposal) (id objectstore.Hash, body []byte, err error) {
 	r, onto := s.r, objectstore.Hash(p.Parent)
 	if err := s.await(ctx, now, onto); err != nil {
@@ -172,7 +172,7 @@ func (s *seat) propose(ctx context.Context, now council.Council, p consensus.Pro
 		return id, nil, err
 	}
 	next, ok, err := council.Next(r.ledger, s.rec.ID, parent)
-	if err != nil || !ok || next.Epoch != now.Epoch || now.Late(r.ledger.Now().UnixMilli()) { // the parent ends the epoch, or others do
+	if err != nil || !ok || next.Epoch != now.Epoch || now.Late(r.ledger.Now().UnixMilli()) { // the epoch is over
 		return onto, nil, err
 	}
 	waiting, err := request.Waiting(r.ledger, s.rec.ID)
@@ -224,7 +224,7 @@ func (s *seat) propose(ctx context.Context, now council.Council, p consensus.Pro
 	}
 	defer d.abandon()
 	for i, t := range waiting {
-		if answers[i].Err != nil && !own[t.ID()] { // perhaps who has told of it has spoiled it, and another producer has the right one
+		if answers[i].Err != nil && !own[t.ID()] { // the forwarder may have damaged the call; accept another copy
 			s.calls.remove(t.ID())
 		}
 	}
@@ -232,7 +232,7 @@ func (s *seat) propose(ctx context.Context, now council.Council, p consensus.Pro
 	if err != nil {
 		return id, nil, err
 	}
-	if d.head == onto && len(never) > 0 { // else they ran in the parent
+	if d.head == onto && len(never) > 0 { // otherwise they may have run in the parent, which is not final yet
 		if err := s.refuse(never); err != nil {
 			return id, nil, err
 		}
@@ -248,14 +248,14 @@ func (s *seat) propose(ctx context.Context, now council.Council, p consensus.Pro
 	return block.ID, body, err
 }
 
-// admit runs transactions as long as there is time, and returns those that cannot run. Of those that are not this producer's own, the
-// signatures prove nothing.
+// admit runs transactions for up to a quarter of a round, and returns those that can never run. It only
+// skips a forwarded transaction with an invalid signature, because the forwarder may have damaged it.
 func (d *draft) admit(waiting []sqlcontract.Transaction, own map[objectstore.Hash]bool, answers []Answer, verified []sqlcontract.VerifiedTransaction) (map[objectstore.Hash]error, error) {
 	never := map[objectstore.Hash]error{}
 	until := time.Now().Add(roundTime / 4)
 	_, err := d.runAll(0, len(verified), func(d *draft, i int) error {
 		if time.Now().After(until) {
-			return nil // the next block has it
+			return nil // leave the transaction for the next block
 		}
 		err := answers[i].Err
 		if err != nil && !own[waiting[i].ID()] {
@@ -283,10 +283,10 @@ type turn struct {
 // check verifies a proposed block, executes it and stores it.
 func (s *seat) check(ctx context.Context, now council.Council, p consensus.Proposal) error {
 	id, parent := objectstore.Hash(p.Block), objectstore.Hash(p.Parent)
-	if now.Late(s.r.ledger.Now().UnixMilli()) { // also if it is proposed again: a vote could make it final when the others begin
+	if now.Late(s.r.ledger.Now().UnixMilli()) { // even a repeated proposal could conflict with the next council
 		return errors.New("it comes too late: others were appointed to make the first block")
 	}
-	if err := s.await(ctx, now, parent); err != nil || id == parent { // it stands already, and who votes for it must have it
+	if err := s.await(ctx, now, parent); err != nil || id == parent { // a voter needs a repeated block, too
 		return err
 	}
 	err := s.take(ctx, id, p.Body)
@@ -321,14 +321,14 @@ func said(b branch.Block) uint64 {
 	return b.Conduct.Missed
 }
 
-// take verifies the blocks of the branch up to one, executes them and stores them. It moves no head.
+// take verifies, executes and stores the blocks in body, up to last. It moves no head.
 func (s *seat) take(ctx context.Context, last objectstore.Hash, body []byte) error {
 	one := &s.taking
 	if _, source := s.sources.Load(last); source {
 		one = &s.bringing
 		if s.sources.CompareAndSwap(last, lacked, checking) {
 			defer s.came.send()
-			defer s.sources.CompareAndSwap(last, checking, lacked) // the next look tells whether it is usable
+			defer s.sources.CompareAndSwap(last, checking, lacked) // the next look decides whether the source is usable
 		}
 	}
 	one.Lock()
@@ -428,8 +428,8 @@ func (s *seat) takeDirectory(c chain) error {
 	return err
 }
 
-// execute runs the transactions of those blocks that never ran here. Blocks of other branches have another working tree, so that the
-// blocks of this branch do not wait for them.
+// execute runs the transactions of the blocks that never ran here. Blocks of other branches use a
+// separate working tree, so that they do not delay the blocks of this branch.
 func (s *seat) execute(ctx context.Context, blocks []objectstore.Hash) error {
 	var own, others []objectstore.Hash
 	for _, id := range blocks {
@@ -483,7 +483,7 @@ func (s *seat) finish() error {
 	}
 	r, id := s.r, objectstore.Hash(s.want.Block)
 	if here, err := r.ledger.History().Whole(id); err != nil || !here {
-		return err // see look
+		return err // look asks for the missing block
 	}
 	data, err := wire.Marshal(*s.want)
 	if err != nil {
@@ -517,7 +517,7 @@ func (s *seat) finish() error {
 	return s.settle(head, id)
 }
 
-// settle deletes the requests that are in the blocks after one and up to another.
+// settle deletes the stored requests that ran in the blocks of the range (after, last].
 func (s *seat) settle(after, last objectstore.Hash) error {
 	l := s.r.ledger
 	b := l.Store().NewBatch()

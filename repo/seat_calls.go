@@ -15,12 +15,12 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// heardCalls has the transactions that wait at the other producers of a branch, so that this one can put them into its blocks, too.
-// They are only in memory: whoever got a transaction from its signer stores it, and tells the others again when they ask.
+// heardCalls has the transactions that other producers of a branch have forwarded, so that this producer can include them.
+// They are only in memory: the producer that got a transaction from its signer stores it, and forwards it again on request.
 type heardCalls struct {
 	mu    sync.Mutex
 	by    map[objectstore.Hash]heardCall // by id
-	bytes map[objectstore.Account]int    // by the producer who has told of them
+	bytes map[objectstore.Account]int    // by forwarding producer
 }
 
 type heardCall struct {
@@ -31,19 +31,18 @@ type heardCall struct {
 	bytes   int
 }
 
-// maxHeardCalls is how many bytes of transactions a producer remembers for another one.
+// maxHeardCalls is how many bytes of forwarded transactions are kept for each other producer.
 const maxHeardCalls = 16 << 20
 
-// add remembers a request that a producer has told of, if it is a transaction with all signatures, this one has not
-// refused it, and there is room. verify checks the signature, which is done only if somebody has told of the same call with another
-// one: the first of them may have spoiled it.
+// add keeps a forwarded transaction if it has all signatures, was not refused here, and there is room. It calls verify
+// only if a different copy of the same transaction is known, because the first forwarder may have damaged the signature.
 func (c *heardCalls) add(from objectstore.Account, state dd.State, data []byte, refused func(objectstore.Hash) bool, verify func(sqlcontract.Transaction) (sqlcontract.VerifiedTransaction, error)) error {
 	q, err := request.Parse(data)
 	if err != nil || q.Kind != request.Transaction {
 		return errors.Join(err, errors.New("a request that waits is no transaction"))
 	}
 	t, quick, err := q.Quick(state)
-	if err != nil || !quick || refused(t.ID()) { // if others must sign, only the producer who stores it can put it into a block
+	if err != nil || !quick || refused(t.ID()) { // a call with several signers is included only by the producer that stores it
 		return err
 	}
 	h, err := sqlcontract.DecodeHeader(t.Data)
@@ -58,7 +57,7 @@ func (c *heardCalls) add(from objectstore.Account, state dd.State, data []byte, 
 	}
 	if known {
 		if _, err := verify(t); err != nil {
-			return nil //nolint:nilerr // the other one may be right
+			return nil //nolint:nilerr // keep the known copy, which may be valid
 		}
 		c.bytes[was.from] -= was.bytes
 	}
@@ -87,8 +86,8 @@ func (c *heardCalls) len() int {
 	return len(c.by)
 }
 
-// and returns transactions with those that were heard and are not among them. Each account gets a turn between two calls of another one,
-// so that nobody can shut the others out of the next blocks. Those of one account come in the order of their times, which he has chosen.
+// and returns own together with the forwarded transactions, without duplicates. The accounts take turns, so that no account
+// can fill the next blocks alone. The forwarded transactions of an account are ordered by the times that it has signed.
 func (c *heardCalls) and(own []sqlcontract.Transaction) []sqlcontract.Transaction {
 	known := map[objectstore.Hash]bool{}
 	for _, t := range own {
@@ -119,7 +118,7 @@ func (c *heardCalls) and(own []sqlcontract.Transaction) []sqlcontract.Transactio
 	return all.Take(all.Len())
 }
 
-// judge refuses the calls that wait here and cannot run. A producer who leads no round finds that out in no other way.
+// judge refuses the stored calls that cannot run. A producer that leads no round has no other way to find them.
 func (s *seat) judge() error {
 	r := s.r
 	by, err := r.previewer(string(s.rec.Name))
@@ -148,14 +147,14 @@ func (s *seat) judge() error {
 	return s.refuse(never)
 }
 
-// neverRan tells whether this producer has not admitted a transaction.
+// neverRan tells whether this producer has refused a transaction.
 func (r *Repository) neverRan(id objectstore.Hash) bool {
 	r.seats.Lock()
 	defer r.seats.Unlock()
 	return r.seats.never[id] != nil
 }
 
-// mayRunNow forgets why requests were not admitted, because somebody asks again.
+// mayRunNow forgets the refusals of requests that are submitted again.
 func (r *Repository) mayRunNow(list []request.Request) {
 	r.seats.Lock()
 	defer r.seats.Unlock()

@@ -6,7 +6,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/council"
 )
 
-// accuse keeps the proof that a producer has lied, and tells the others. The next block that this one makes has it.
+// accuse stores the proof that a producer has lied, and sends it to the others. This seat's next block includes the proof.
 func (s *seat) accuse(now council.Council, lie council.Lie) error {
 	isNew, err := now.KeepLie(s.r.ledger, lie)
 	if err != nil {

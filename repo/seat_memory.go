@@ -13,18 +13,18 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// memory is what a seat finds again after a crash. Place tells an old copy of the folder, which has forgotten what was signed
-// after it was made.
+// memory is the state that a seat loads after a crash. Place identifies the folder, to detect an old
+// copy, which lacks the ballots that were signed after it was made.
 type memory struct {
 	Place string          `cbor:"1,keyasint"`
 	State consensus.State `cbor:"2,keyasint"`
 }
 
-// refVote, with the id of a branch, is a ref with the memory of its seat. No copy gets it.
+// refVote, with the id of a branch, is a ref with the memory of its seat. It is never sent to other copies.
 const refVote = "vote/"
 
-// remembers returns what the seat has signed last. If the folder is an old copy, or has no memory although the producers have
-// begun, the seat listens until an epoch begins after now.
+// remembers loads the seat's consensus state. If the folder is an old copy, or has no state although the
+// council has made blocks, Lost is set: the seat does not vote until a later epoch begins.
 func (s *seat) remembers(head branch.Block) (consensus.State, error) {
 	lost := consensus.State{Lost: s.lostNow()}
 	data, err := s.r.ledger.Store().Ref(refVote + s.rec.ID.String())
@@ -47,7 +47,7 @@ func (s *seat) remembers(head branch.Block) (consensus.State, error) {
 	return m.State, nil
 }
 
-// listens notes that this producer has signed nothing until now, so that he can vote as soon as he gets a seat.
+// listens saves an initial state for a producer without a seat, so that it can vote as soon as it gets one.
 func (s *seat) listens(head branch.Block) error {
 	if _, err := s.r.ledger.Store().Ref(refVote + s.rec.ID.String()); !errors.Is(err, objectstore.ErrNotFound) {
 		return err
@@ -59,7 +59,7 @@ func (s *seat) listens(head branch.Block) error {
 	return s.save(state)
 }
 
-// votesHere identifies the folder, as that of the working trees.
+// votesHere identifies the repository's folder with placeOf.
 func (r *Repository) votesHere() (string, error) {
 	if r.dir == "" {
 		return "", nil
@@ -78,13 +78,13 @@ func (r *Repository) votesHere() (string, error) {
 	return placeOf(dir)
 }
 
-// votesOn notes that this copy has all that a producer has signed on a branch, although its folder was moved or copied.
+// votesOn declares that this copy has all of the producer's ballots on a branch, although its folder was moved or copied.
 func (r *Repository) votesOn(b objectstore.Batch, id branch.ID) error {
 	var m memory
 	was, err := r.ledger.Store().Ref(refVote + id.String())
 	if errors.Is(err, objectstore.ErrNotFound) {
 		if together, err := council.Shared(r.ledger, id); err != nil || !together {
-			return nil //nolint:nilerr // perhaps the directory is what has to be restored
+			return nil //nolint:nilerr // the directory itself may need to be restored
 		}
 	} else if err = errors.Join(err, wire.UnmarshalLimit(was, &m, objectstore.MaxRef)); err != nil {
 		return err
@@ -93,7 +93,7 @@ func (r *Repository) votesOn(b objectstore.Batch, id branch.ID) error {
 	return r.noteVotes(b, id, m.State)
 }
 
-// noteVotes stores what a producer has signed on a branch.
+// noteVotes stores a producer's consensus state for a branch.
 func (r *Repository) noteVotes(b objectstore.Batch, id branch.ID, state consensus.State) error {
 	here, err := r.votesHere()
 	if err != nil {

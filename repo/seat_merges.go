@@ -18,7 +18,7 @@ import (
 	syncing "github.com/aergo-git/aergo-git/sync"
 )
 
-// heardMerges has the merges and cherry-picks that wait at the other producers of a branch. They are only in memory, as heardCalls.
+// heardMerges has the merges and cherry-picks that other producers have forwarded. Like heardCalls, it is only in memory.
 type heardMerges struct {
 	sync.Mutex
 	by map[objectstore.Hash]heardMerge // by id
@@ -32,23 +32,23 @@ type heardMerge struct {
 }
 
 const (
-	// maxHeardMerges is how many merges a producer remembers for another one.
+	// maxHeardMerges is how many forwarded merges are kept for each other producer.
 	maxHeardMerges = 8
-	// maxHeardApprovals is how many approvals of an account a producer takes from the others, for merges that have not been made.
+	// maxHeardApprovals is how many forwarded approvals of one account are stored for pending merges.
 	maxHeardApprovals = 100
 	// mostMerged is how many transactions a leader merges at once. There are fewer after a merge that took too long.
 	mostMerged = 250
-	// maxSteps is how many blocks on the line of the source the others accept.
+	// maxSteps is the largest number of blocks on the source's line that the members accept in one merge block.
 	maxSteps = 1000
 )
 
-// sourceState says how far the source of a merge is that the seat has asked for.
+// sourceState is the progress of a merge source that the seat has asked for.
 type sourceState int
 
 const (
 	lacked   sourceState = iota
-	checking             // it has come, and is being executed
-	usable               // the others know that
+	checking             // the source has arrived and is being executed
+	usable               // the source is checked, and the other members were told
 )
 
 // add returns false if a merge is known, or there is no room for it.
@@ -79,8 +79,8 @@ func (h *heardMerges) remove(ids ...objectstore.Hash) {
 	}
 }
 
-// picks counts the cherry-picks that this producer has just heard of. He may lack their calls, but another one has them, and rounds must
-// go by until it is his turn. That takes three rounds at most when all is well.
+// picks counts the recently forwarded cherry-picks. This producer may lack their calls, so rounds must
+// pass until a producer that has them leads. That normally takes at most three rounds.
 func (h *heardMerges) picks() (n int) {
 	h.Lock()
 	defer h.Unlock()
@@ -101,7 +101,7 @@ func (h *heardMerges) list() (list []request.Request) {
 	return list
 }
 
-// hearMerge remembers a merge, or an approval of one, that another producer has told of.
+// hearMerge keeps a merge request or an approval that another producer has forwarded.
 func (s *seat) hearMerge(from objectstore.Account, data []byte) error {
 	if len(data) > request.MaxMerge {
 		return nil
@@ -116,7 +116,7 @@ func (s *seat) hearMerge(from objectstore.Account, data []byte) error {
 	}
 	if q.Kind == request.Merge {
 		if (st.Ready || st.LacksSource()) && !s.r.neverRan(st.ID) && s.merges.add(from, st.Request, len(st.Merging().Picks) > 0) {
-			s.came.send() // the seat looks at once what the merge needs
+			s.came.send() // wake the seat, so that it asks for the source at once
 		}
 		return nil
 	}
@@ -159,7 +159,7 @@ func (s *seat) hasMerged(source objectstore.Hash) (bool, error) {
 	return l.History().IsAncestor(source, head)
 }
 
-// mayMerge returns the merges that can go on now, the oldest first, and the sources that have not come yet. Those that ran are dropped.
+// mayMerge returns the merges that are ready, oldest first, and the missing sources. It drops forwarded merges that cannot run.
 func (s *seat) mayMerge() (ready []request.Status, lacks []objectstore.Hash, err error) {
 	l := s.r.ledger
 	head, err := branch.Head(l.Store(), s.rec.ID)
@@ -210,7 +210,7 @@ func (s *seat) mayMerge() (ready []request.Status, lacks []objectstore.Hash, err
 	return ready, lacks, nil
 }
 
-// lookAtMerges brings what merges need, and returns what the others have to know: the merges that wait here, and the approvals.
+// lookAtMerges fetches and executes the sources of merges. It returns the stored merges and approvals, to be forwarded.
 func (s *seat) lookAtMerges(ctx context.Context) (tell []request.Request, err error) {
 	l := s.r.ledger
 	ready, lacks, err := s.mayMerge()
@@ -266,7 +266,7 @@ func (s *seat) lookAtMerges(ctx context.Context) (tell []request.Request, err er
 	})
 }
 
-// prepare executes the blocks that a merge brings and that never ran here. Otherwise the merge could not be checked in one round.
+// prepare executes the unexecuted blocks of a merge's source in advance, so that the merge can be checked in one round.
 func (s *seat) prepare(ctx context.Context, source, target objectstore.Hash) error {
 	if some, err := s.r.anyUnexecuted(); err != nil || !some {
 		return err
@@ -278,8 +278,8 @@ func (s *seat) prepare(ctx context.Context, source, target objectstore.Hash) err
 	return s.execute(ctx, blocks)
 }
 
-// proposeMerge makes a block of the first merge that can go on after a block. It returns zero if there is none. skipped is how many rounds
-// have made nothing since.
+// proposeMerge makes a block for the first merge that can run, or returns zero. skipped is the number of
+// rounds that were skipped since the parent.
 func (s *seat) proposeMerge(ctx context.Context, by signer, merges []request.Status, skipped uint64) (made objectstore.Hash, err error) {
 	head, err := branch.Head(s.r.ledger.Store(), s.rec.ID)
 	if err != nil {
@@ -288,7 +288,8 @@ func (s *seat) proposeMerge(ctx context.Context, by signer, merges []request.Sta
 	never := map[objectstore.Hash]error{}
 	for _, st := range merges {
 		by.turn.most = max(1, mostMerged>>s.slow.Load())
-		// The others need as long to check it, and all of it must fit a round. Their patience doubles with each round that makes nothing.
+		// The other members need as long to check the block, and both must fit a round. Their timeout
+		// doubles with each skipped round.
 		soon, cancel := context.WithTimeout(ctx, roundTime/2<<min(skipped, 4))
 		made, err = s.r.mergeAsked(soon, by, st)
 		late := soon.Err() != nil && ctx.Err() == nil
@@ -297,8 +298,8 @@ func (s *seat) proposeMerge(ctx context.Context, by signer, merges []request.Sta
 		case err == nil && !made.IsZero():
 			s.slow.Store(max(0, s.slow.Load()-1))
 			return made, nil
-		case err == nil, fault.Is(err, "AG0551"), fault.Is(err, "AG0736"): // the parent has it, or it has to wait
-		case late && s.slow.Add(1) < maxSlow: // there is no time for another one
+		case err == nil, fault.Is(err, "AG0551"), fault.Is(err, "AG0736"): // merged already, or not ready yet
+		case late && s.slow.Add(1) < maxSlow: // no time to try another merge
 			return objectstore.Hash{}, nil
 		case late:
 			s.slow.Store(0)
@@ -318,7 +319,7 @@ func (s *seat) proposeMerge(ctx context.Context, by signer, merges []request.Sta
 	return objectstore.Hash{}, nil
 }
 
-// streamMerge returns a merge block for members who have its source.
+// streamMerge encodes a merge block for members that have its source.
 func (s *seat) streamMerge(ctx context.Context, id objectstore.Hash) ([]byte, error) {
 	b, err := s.r.ledger.History().Read(id)
 	if err != nil {
@@ -331,7 +332,7 @@ func (s *seat) streamMerge(ctx context.Context, id objectstore.Hash) ([]byte, er
 	return s.stream(ctx, id, slices.Concat(b.Parents, []objectstore.Hash{rec.Asked})...)
 }
 
-// spread tells whether enough producers have the source of a merge. Whoever lacks it asks for it again and again.
+// spread tells whether a quorum has the source of a merge. A member that lacks the source keeps asking for it.
 func (s *seat) spread(now council.Council, source objectstore.Hash) bool {
 	s.r.seats.Lock()
 	defer s.r.seats.Unlock()
@@ -364,13 +365,13 @@ func (r *Repository) spreads(st request.Status) bool {
 type wanted struct {
 	id     objectstore.Hash
 	since  time.Time
-	checks bool // it has come, but he has not checked it yet
+	checks bool // the member has received the block and is checking it
 }
 
-// maxSlow is how often a leader tries a merge with fewer blocks at once.
+// maxSlow is how often a leader retries a slow merge with fewer blocks.
 const maxSlow = 12
 
-// mayBring checks what a proposed merge brings, beyond the rules that everybody can check later.
+// mayBring checks the source of a proposed merge, beyond the rules that any verifier can check later.
 func (s *seat) mayBring(ctx context.Context, b branch.Block) error {
 	if b.MergeRecord.IsZero() {
 		return nil
@@ -426,7 +427,7 @@ func (s *seat) hasSource(in *arriving, b syncing.Block) error {
 	if err == nil && here {
 		var rec branch.MergeRecord
 		if rec, err = branch.DecodeMergeRecord(b.Record); err == nil && !rec.Asked.IsZero() {
-			source = rec.Asked // who has it gets no headers of it
+			source = rec.Asked // the leader sends no headers up to this block, so it must be here
 			here, err = in.db.Has(source)
 		}
 	}
@@ -443,7 +444,8 @@ func (l *lacking) Error() string {
 	return "the source of the merge, " + l.source.Short() + ", has not come"
 }
 
-// mayGive tells whether the other producers may have a block: the branch has it, it was made there, or somebody has asked to merge it.
+// mayGive tells whether other producers may get a block: it is in the branch, was made on it, or is the
+// source of a merge request.
 func (s *seat) mayGive(b branch.Block) (bool, error) {
 	if b.Branch == s.rec.ID {
 		return true, nil
@@ -463,7 +465,7 @@ func (s *seat) mayGive(b branch.Block) (bool, error) {
 		return true, nil
 	}
 	for _, q := range s.merges.list() {
-		if st, err := request.Look(s.r.ledger, q); err != nil || st.Ready && st.Merging().Source == b.ID { // else who asks may not read it
+		if st, err := request.Look(s.r.ledger, q); err != nil || st.Ready && st.Merging().Source == b.ID { // only if valid
 			return err == nil, err
 		}
 	}

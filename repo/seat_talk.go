@@ -25,13 +25,13 @@ type heard struct {
 type spoken struct {
 	Branch   branch.ID          `cbor:"1,keyasint"`
 	Message  *consensus.Message `cbor:"2,keyasint,omitempty"`
-	Requests [][]byte           `cbor:"3,keyasint,omitempty"` // that wait for the branch
-	Want     objectstore.Hash   `cbor:"4,keyasint,omitzero"`  // a block that the sender lacks; if it is Has, too, he checks it
-	Has      objectstore.Hash   `cbor:"5,keyasint,omitzero"`  // his head; with Blocks, the last of them; alone, a source that has come
+	Requests [][]byte           `cbor:"3,keyasint,omitempty"` // forwarded requests for the branch
+	Want     objectstore.Hash   `cbor:"4,keyasint,omitzero"`  // a block that the sender lacks, or is checking if equal to Has
+	Has      objectstore.Hash   `cbor:"5,keyasint,omitzero"`  // sender's head; with Blocks, their last; alone, a new source
 	Blocks   []byte             `cbor:"6,keyasint,omitempty"` // the answer to Want
-	Final    []byte             `cbor:"7,keyasint,omitempty"` // certificate of the sender's head, for who is in an older epoch
+	Final    []byte             `cbor:"7,keyasint,omitempty"` // certificate of the sender's head, for members in older epochs
 	Lie      []byte             `cbor:"8,keyasint,omitempty"` // the proof that a producer has lied
-	Listens  bool               `cbor:"9,keyasint,omitempty"` // the sender does not vote in this epoch, because its folder may be an old copy
+	Listens  bool               `cbor:"9,keyasint,omitempty"` // the sender does not vote, because its folder may be an old copy
 }
 
 // tell sends a message to the member at a place, or to all others (-1).
@@ -55,12 +55,12 @@ func (s *seat) say(members []objectstore.Account, to int, m spoken) {
 }
 
 func (s *seat) hear(ctx context.Context, h heard) error {
-	if len(h.Requests) > 0 && s.core != nil { // also of who has no seat now
+	if len(h.Requests) > 0 && s.core != nil { // also from a producer without a seat
 		state, err := s.r.ledger.DD().Head()
 		if err != nil {
 			return err
 		}
-		var wrong error // one that this producer does not understand must not hide the others
+		var wrong error // an invalid request must not hide the following ones
 		for _, data := range h.Requests[:min(len(h.Requests), maxTold)] {
 			if request.KindOf(data) != request.Transaction {
 				err = s.hearMerge(h.from, data)
@@ -80,23 +80,23 @@ func (s *seat) hear(ctx context.Context, h heard) error {
 	}
 	if m := h.Message; m != nil {
 		if m.Ask {
-			clear(s.told) // perhaps it has just begun
+			clear(s.told) // the sender may have restarted, so forward all requests again
 		}
-		if m.Epoch < s.council.Epoch { // it does not know yet how the epoch ended
+		if m.Epoch < s.council.Epoch { // the sender does not know yet how its epoch ended
 			final, err := council.Certificate(s.r.ledger, s.rec.ID)
 			if err == nil && final != nil {
 				s.tell(from, spoken{Final: final})
 			}
 			return err
 		}
-		if m.Epoch > s.council.Epoch { // let it say how the present one ended
+		if m.Epoch > s.council.Epoch { // make the sender reply with the certificate of its head
 			s.tell(from, spoken{Message: &consensus.Message{Epoch: s.council.Epoch}})
 			return nil
 		}
 		m.From = from
 		s.step(ctx, consensus.Input{Message: m})
 		if p := m.Proposal; p != nil && p.Block != p.Parent && s.core != nil && p.Round > s.early && p.Round <= s.core.Round()+1 {
-			s.early = p.Round // the others may accept it before this one has checked it
+			s.early = p.Round // the others may accept the block before the core asks for a check
 			s.store(ctx, objectstore.Hash(p.Block), p.Body)
 		}
 	}
@@ -133,7 +133,7 @@ func (s *seat) hear(ctx context.Context, h heard) error {
 	return nil
 }
 
-// store takes blocks beside the seat. It passes over them if others wait to be checked already.
+// store checks and stores blocks in the background. It drops them if maxStores calls are pending.
 func (s *seat) store(ctx context.Context, last objectstore.Hash, body []byte) {
 	select {
 	case s.stores <- struct{}{}:
@@ -142,18 +142,18 @@ func (s *seat) store(ctx context.Context, last objectstore.Hash, body []byte) {
 	}
 	s.works.Go(func() {
 		defer func() { <-s.stores }()
-		_ = s.take(ctx, last, body) // whoever needs the block asks for it, and says what is wrong
+		_ = s.take(ctx, last, body) // if the block is needed, await asks for it again and reports the error
 	})
 }
 
-// claim is what a member in a later epoch says of his head. Its block has not come yet, so nobody could verify it. Each member has
-// one, or somebody who lies could keep this producer from the truth.
+// claim is the certificate that a member in a later epoch has sent for its head. It cannot be verified until the
+// block arrives. The seat keeps one claim for each member, so that a false claim cannot displace a true one.
 type claim struct {
 	consensus.Certificate
 	since time.Time
 }
 
-// follow goes to the heads of other members, who are in a later epoch.
+// follow catches up with the heads that members in a later epoch have claimed.
 func (s *seat) follow() error {
 	var errs []error
 	ask := time.Since(s.asked) > roundTime/4

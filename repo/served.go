@@ -71,7 +71,7 @@ func (s Node) Readable(key []byte) (sync.Readable, error) {
 // Moved implements sync.Repository.
 func (s Node) Moved() <-chan struct{} { return s.changed.next() }
 
-// requestsFor adds the requests that wait here for the client, who produces their branches, and those that were refused.
+// requestsFor adds the stored requests for branches that the client produces, and the ids of refused requests.
 func (s Node) requestsFor(account objectstore.Account, what *sync.Readable) (err error) {
 	if account == "" {
 		return nil
@@ -81,7 +81,7 @@ func (s Node) requestsFor(account objectstore.Account, what *sync.Readable) (err
 		reads[objectstore.Sum(objectstore.KindBranch, h.Descriptor)] = true
 	}
 	if what.Refused, err = request.Refused(s.ledger, account, reads); err != nil || slices.Contains(what.Producers, string(account)) {
-		return err // the client runs his requests here
+		return err // this server runs the client's requests itself
 	}
 	list, err := request.For(s.ledger, account)
 	if err != nil {
@@ -137,7 +137,7 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 	if err == nil {
 		err = l.MayContinue(state, rec, now)
 	}
-	if fault.Is(err, "AG0512") { // whoever has the missing blocks learns here that this copy lacks them
+	if fault.Is(err, "AG0512") { // show the head, so that a copy with the missing blocks sends them
 		h.Block = now.ID
 		return h, nil
 	}
@@ -149,7 +149,7 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 	}
 	st, seal, err := l.DD().LatestStatement(rec.ID)
 	known := err == nil
-	if known { // an anchor may have taken its place
+	if known { // an anchor may have superseded the statement
 		known, err = state.Binds(st)
 	}
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
@@ -165,7 +165,7 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 		done()
 		if err == nil {
 			st, seal, known = newer, its, true
-		} else if fault.Of(err) == nil { // else somebody else is its producer
+		} else if fault.Of(err) == nil { // a denial only means that another account is the producer
 			return h, err
 		}
 	}
@@ -184,8 +184,8 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 // few seconds. A server without a key makes no blocks of its own, and executes none.
 const pushedExecute = 50_000
 
-// Take implements sync.Repository. A client can push blocks of the branches that he produces. He can pass on published
-// blocks of others, and what others have asked to merge.
+// Take implements sync.Repository. A client can push blocks of the branches that it produces, published
+// blocks of other producers, and the sources of requested merges.
 func (s Node) Take(key []byte) (sync.Take, error) {
 	account, err := s.member(key)
 	if err != nil {
@@ -211,8 +211,8 @@ func (s Node) Take(key []byte) (sync.Take, error) {
 	}, nil
 }
 
-// Take makes a copy of a ledger in dir from what somebody pushes, with a verdict for each branch. It executes no
-// transactions.
+// Take creates a copy of a ledger in dir from a pushed stream, and returns a verdict for each branch. It
+// executes no transactions.
 func Take(ctx context.Context, dir string, from *sync.Reader) ([]sync.Verdict, error) {
 	r, did, err := Clone(ctx, dir, objectstore.Hash{}, pushed{from}, FetchOptions{}, Options{})
 	if err == nil {
@@ -246,7 +246,7 @@ func (s Node) mayPush(account objectstore.Account, h sync.Head) error {
 	if err != nil {
 		return err
 	}
-	if registered && (b.Producer == account || len(h.Statement) > 0) { // what its producer has published, anybody may pass on
+	if registered && (b.Producer == account || len(h.Statement) > 0) { // anybody may forward published blocks
 		return nil
 	}
 	own := d.Creator == account
@@ -261,8 +261,8 @@ func (s Node) mayPush(account objectstore.Account, h sync.Head) error {
 	return fault.New("AG0502", "Push your calls instead: the producer will make the blocks.", "you are not the producer of branch %s", printable(h.Name))
 }
 
-// fewDrafts fails if a branch would be one more draft of an account that has as many here as it may. The owner gets
-// the drafts of all accounts when he fetches, and a copy takes at most sync.MaxHeads.
+// fewDrafts fails if a new unregistered branch would exceed the account's limit, maxDrafts. The limit exists
+// because the owner fetches the drafts of all accounts, and a fetch takes at most sync.MaxHeads branches.
 func (s Node) fewDrafts(state dd.State, account objectstore.Account, id branch.ID) error {
 	records, err := branch.Branches(s.ledger.Store())
 	if err != nil || slices.ContainsFunc(records, func(rec branch.Record) bool { return rec.ID == id }) {

@@ -17,14 +17,13 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// A shallow copy has the headers of all blocks, and the lists of the newest ones. Before those it has one
-// state, which came as nodes. So it knows what stands on which branch and who might make it, and says of
-// older transactions that they are not here.
+// A shallow copy has the headers of all blocks, the lists of the newest blocks, and the state before these, which was received
+// as nodes. So it can check the blocks of each branch and their producers' rights, but reports older transactions as missing.
 
 // StateOnly is the FetchOptions.Depth of a copy that gets the state of each head and no lists.
 const StateOnly = -1
 
-// refReceiving, with the id of a branch, notes the state of which a part has come.
+// refReceiving, with the id of a branch, is a ref with the progress of a partly received state.
 const refReceiving = "receiving/"
 
 type receiving struct {
@@ -35,7 +34,7 @@ type receiving struct {
 	After    []byte // the first key of the last rows that are stored
 }
 
-// shallow gives the part of a request that asks for less than all, or nil.
+// shallow returns the Shallow part of a request for these options, or nil for a full fetch.
 func (o FetchOptions) shallow() *sync.Shallow {
 	if o.Depth == 0 && !o.Headers && o.Contract == "" {
 		return nil
@@ -43,8 +42,8 @@ func (o FetchOptions) shallow() *sync.Shallow {
 	return &sync.Shallow{Blocks: uint64(max(0, o.Depth)), Headers: o.Headers, Contract: o.Contract}
 }
 
-// usual is what Fetch asks for without options. The first branch with rows decides, the current one before others:
-// all blocks (nil), or the newest rows of one contract. A copy without rows gets headers.
+// usual returns the Shallow part for a Fetch without options. The first branch with rows decides, starting with
+// the current one: all blocks (nil), or the newest rows of one contract. A copy without rows gets headers.
 func (r *Repository) usual(records []branch.Record) (q *sync.Shallow, err error) {
 	current := r.ledger.CurrentName()
 	records = slices.Clone(records)
@@ -70,7 +69,7 @@ func (r *Repository) usual(records []branch.Record) (q *sync.Shallow, err error)
 	return q, nil
 }
 
-// shallow is the part of a request that asks for less than all, or nil.
+// shallow returns the Shallow part of a request with the states that this copy has, or nil for a full fetch.
 func (r *Repository) shallow(o FetchOptions) (*sync.Shallow, error) {
 	records, err := branch.Branches(r.ledger.Store())
 	if err != nil || o.Unshallow {
@@ -114,7 +113,7 @@ func (r *Repository) shallow(o FetchOptions) (*sync.Shallow, error) {
 		}
 		known = append(known, sync.Known{Block: head, Number: uint64(top.Number), Since: uint64(since.Number)})
 	}
-	if err := r.ledger.States().Save(); err != nil { // what differs from a state is stored beside it
+	if err := r.ledger.States().Save(); err != nil { // received states share nodes with these states
 		return nil, err
 	}
 	err = r.ledger.Store().Refs(refReceiving, func(_ string, data []byte) error {
@@ -129,14 +128,14 @@ func (r *Repository) shallow(o FetchOptions) (*sync.Shallow, error) {
 	return q, err
 }
 
-// rowsOf gives the keys of a contract's rows, and of those that say what the contract is and who may call it.
-// Empty means all rows.
+// rowsOf returns the key ranges of a contract and of the system contracts, which hold its source and
+// roles. An empty contract means all rows.
 func rowsOf(contract string) (spans []prolly.Span, err error) {
 	if contract == "" {
 		return nil, nil
 	}
 	for _, name := range append(sqlcontract.SystemContracts(), contract) {
-		if name == "aergo_seen" { // the calls of all contracts: only who executes needs them
+		if name == "aergo_seen" { // lists the calls of all contracts, and is needed only to execute
 			continue
 		}
 		key, err := wire.AppendKey(nil, name)
@@ -178,7 +177,7 @@ func (a *arriving) state(b branch.Block, from *sync.Reader) error {
 	if fault.Trouble(err) {
 		return err
 	}
-	if e := load.save(); e != nil { // what has come is good, whatever came after it
+	if e := load.save(); e != nil { // the nodes so far are verified, so save them even after an error
 		return e
 	}
 	if err == nil {
@@ -239,7 +238,7 @@ func (a *arriving) hasRows(id objectstore.Hash) (bool, error) {
 	return received, err
 }
 
-// release lets go of the state of an earlier head of a branch, on which nothing builds any more.
+// release allows the received state of an earlier head to be deleted, unless a branch still builds on it.
 func (a *arriving) release(before objectstore.Hash) error {
 	if _, received, err := a.ledger.States().HasReceived(before); err != nil || !received {
 		return err
@@ -264,7 +263,7 @@ func (a *arriving) release(before objectstore.Hash) error {
 	return a.write(func(batch objectstore.Batch) error { return a.ledger.States().Superseded(batch, before) })
 }
 
-// noteReceiving replaces what refReceiving says about a branch.
+// noteReceiving replaces the progress in refReceiving for a branch.
 func noteReceiving(batch objectstore.Batch, db *objectstore.DB, of branch.ID, now *receiving) error {
 	name := refReceiving + of.String()
 	was, err := db.Ref(name)
@@ -274,7 +273,7 @@ func noteReceiving(batch objectstore.Batch, db *objectstore.DB, of branch.ID, no
 	var data []byte
 	var old receiving
 	if was != nil && now != nil && wire.Unmarshal(was, &old) == nil && old.Contract == now.Contract && bytes.Compare(now.After, old.After) <= 0 {
-		return nil // the branch went on, and only rows that changed before this place have come since
+		return nil // keep the further position: the new state has not passed it yet
 	}
 	if now != nil && len(now.After) > 0 {
 		if data, err = wire.Marshal(now); err != nil {
@@ -328,12 +327,12 @@ func (l *loader) save() error {
 	if err := l.db.Load(l.held); err != nil {
 		return err
 	}
-	clear(l.held) // the messages below it can be freed
+	clear(l.held) // lets the garbage collector free the messages
 	l.held, l.size = l.held[:0], 0
 	return write(l.saved)
 }
 
-// stateOf gives what sends the state of a block, or nil if it is not here.
+// stateOf returns a function that sends the state of a block, or nil if this copy lacks the state.
 func stateOf(l *ledger.Ledger, b branch.Block) (sync.SendState, error) {
 	shallow, err := l.History().Shallow(b.ID)
 	if err != nil {
@@ -356,7 +355,7 @@ func stateOf(l *ledger.Ledger, b branch.Block) (sync.SendState, error) {
 		if !has.ID.IsZero() {
 			if err := l.States().Need(has); err == nil {
 				w.Has = has.State
-			} else if !fault.Is(err, branch.ShallowCode) { // otherwise send all: what differs is not known here
+			} else if !fault.Is(err, branch.ShallowCode) { // without that state, send all nodes instead of the difference
 				return err
 			}
 		}
@@ -367,7 +366,7 @@ func stateOf(l *ledger.Ledger, b branch.Block) (sync.SendState, error) {
 	}, nil
 }
 
-// complete gives those of some blocks whose ancestors are all here with their lists.
+// complete keeps only the ids of blocks that are here with their lists and those of all ancestors.
 func (r *Repository) complete(ids []objectstore.Hash) ([]objectstore.Hash, error) {
 	var failed error
 	return slices.DeleteFunc(ids, func(id objectstore.Hash) bool {

@@ -11,9 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// stretch makes blocks on a branch, one after another. While some are synced to disk, the next one runs on
-// their state, which is not stored yet. If a block cannot be stored, all after it fall with it. Nobody
-// sees a block, and no caller gets an answer, before the block is on the disk.
+// stretch makes consecutive blocks on a branch. While earlier blocks are synced to disk, the next block
+// runs on their unstored state. If a block cannot be stored, all later blocks fail, too. No reader sees
+// a block, and no caller gets an answer, before the block is on the disk.
 type stretch struct {
 	r     *Repository
 	l     *line
@@ -26,23 +26,22 @@ type stretch struct {
 	sealed *group        // blocks that wait for the disk; nil: none
 	stored chan struct{} // closed when all sealed blocks are on the disk
 	err    error         // why a block could not be stored
-	runs   bool          // entries run, or will at once
+	runs   bool          // entries are running or about to run
 	due    func()        // answers the callers of the last blocks, when the branch is free again
 }
 
 // group has blocks that are stored together, with one sync.
 type group struct {
 	batch  objectstore.Batch
-	head   objectstore.Hash // of the branch before them
+	head   objectstore.Hash // head of the branch before the group
 	last   branch.Block
 	ids    []objectstore.Hash
 	lists  [][]queued // the entries of each block
 	erases bool
-	broke  func() // ends the promises about the blocks
+	broke  func() // marks the promises for these blocks as broken
 }
 
-// stretch makes blocks of a list and of what arrives meanwhile, until nothing waits, or until others
-// should get at the branch.
+// stretch makes blocks from list and from later entries, until the queue is empty or mostStretch has passed.
 func (r *Repository) stretch(l *line, disk chan<- func(), list []queued) {
 	s := &stretch{r: r, l: l, disk: disk, began: time.Now(), stored: make(chan struct{}), runs: true}
 	close(s.stored)
@@ -61,13 +60,13 @@ func (r *Repository) stretch(l *line, disk chan<- func(), list []queued) {
 		if !ok {
 			return
 		}
-		// The block takes what arrives until those below are stored, unless somebody wants a promise.
+		// Add new entries to the block until the earlier blocks are stored, unless a caller wants a promise.
 		if !full && len(s.in) < DefaultBlockSize && len(s.d.promised) == 0 {
 			if list = l.more(s.stored); len(list) > 0 {
 				continue
 			}
 		}
-		if s.d.session.Len() == 0 { // no block; an answer can name one below
+		if s.d.session.Len() == 0 { // no new block, but an answer may name an earlier block, so wait for the disk
 			l.answer(s.in, objectstore.Hash{}, s.wait())
 			return
 		}
@@ -89,8 +88,8 @@ func (r *Repository) stretch(l *line, disk chan<- func(), list []queued) {
 	}
 }
 
-// run executes entries, and reports whether the block is full. If one meets an error of this machine, the
-// stretch ends (ok is false), and the others run again without it.
+// run executes entries, and reports whether the block is full. If an entry meets an error of this
+// machine, the stretch ends (ok is false), and the other entries return to the queue.
 func (s *stretch) run(list []queued) (full, ok bool) {
 	s.r.check(list)
 	at := 0
@@ -205,7 +204,7 @@ func (s *stretch) store(done chan struct{}) {
 			_ = g.batch.Close() // it is stored, or refused
 		}
 		s.mu.Lock()
-		if s.sealed == nil && !s.runs && s.l.waiting.Len() == 0 { // the stretch ends, and who is answered finds the branch free
+		if s.sealed == nil && !s.runs && s.l.waiting.Len() == 0 { // answer later, when the stretch has unlocked the branch
 			s.due = tell
 			close(done)
 			s.mu.Unlock()
@@ -216,7 +215,7 @@ func (s *stretch) store(done chan struct{}) {
 	}
 }
 
-// settle gives the answers that wait for the stretch. runs says whether it goes on.
+// settle sends the answers that store has postponed. runs tells whether the stretch continues.
 func (s *stretch) settle(runs bool) {
 	s.mu.Lock()
 	due := s.due

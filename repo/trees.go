@@ -11,17 +11,15 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// There are a few working trees, however many branches there are. A branch without one takes over
-// that of another branch if few rows differ: so the first call on a new branch copies nothing.
-// Otherwise it gets a tree of its own, whose files begin as copies. A tree that is lent stays with
-// its branch, so branches that are written at the same time have their own.
+// The number of working trees is small, however many branches there are. A branch without a tree takes over the tree of
+// another branch if few rows differ, so the first call on a new branch copies nothing. Otherwise it gets a new tree, whose
+// files begin as copies. A lent tree stays with its branch, so branches that are written concurrently have separate trees.
 //
 // Each tree has a folder below workDir. The file branchFile in it names the branch.
 const branchFile = "branch"
 
-// near finds the branch whose working tree b takes over because few rows differ. It returns nil if b has
-// a tree or no branch is near. It makes the states again that it needs, so the caller must not hold mu: other
-// branches do not wait for them.
+// near returns a branch whose working tree b can take over because few rows differ, or nil if there is none or b
+// has a tree. It may have to compute states, so the caller must not hold mu, which would block other branches.
 func (r *Repository) near(b *openBranch) *openBranch {
 	r.mu.Lock()
 	err := r.settleWork() // tree returns the error
@@ -126,7 +124,7 @@ func (r *Repository) newFolder() (string, error) {
 	}
 }
 
-// findTrees finds the working trees of an earlier time. The caller holds mu.
+// findTrees finds the working trees that earlier processes left. The caller holds mu.
 func (r *Repository) findTrees() {
 	entries, _ := os.ReadDir(r.workDir()) // none is fine
 	for _, e := range entries {

@@ -14,9 +14,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Typed gives the call that runs a statement as somebody typed it. CALL shop.sell(sku => 'tea', n => 2) runs an
-// action. INSERT, UPDATE and DELETE run with the tables of one contract: its owner may do that, and the roles that
-// it names with ROLE … MAY WRITE. They are signed, checked and merged as every call. args are as in Query.
+// Typed returns the call that runs a typed SQL statement. CALL shop.sell(sku => 'tea', n => 2) runs an
+// action. INSERT, UPDATE and DELETE run on the tables of one contract, and are allowed for its owner and
+// for roles with ROLE … MAY WRITE. They are signed, checked and merged like any call. args are as in Query.
 //
 //	call, err := r.Typed(ctx, "", "UPDATE shop.item SET price = ? WHERE sku = ?", 900, "tea")
 //	call.IdempotencyKey = "price list of May, tea"
@@ -36,8 +36,8 @@ func (r *Repository) Typed(ctx context.Context, branch, sql string, args ...any)
 	return Call{Contract: t.Contract, Action: t.Text, Args: t.Args, Branch: branch}, err
 }
 
-// Exec runs a statement as somebody typed it, and returns when its block is synced to disk. INSERT,
-// UPDATE, DELETE and CALL run as Typed says. CREATE, ALTER and DROP deploy the contract as they change it.
+// Exec runs a typed SQL statement, and returns when its block is synced to disk. For INSERT, UPDATE,
+// DELETE and CALL, see Typed. CREATE, ALTER and DROP deploy a changed version of the contract.
 func (r *Repository) Exec(ctx context.Context, key crypto.Signer, branch, sql string, args ...any) (Result, error) {
 	if sqlcontract.Reshapes(sql) {
 		contract, source, err := r.ledger.Reshape(branch, sql)
@@ -56,14 +56,13 @@ func (r *Repository) Exec(ctx context.Context, key crypto.Signer, branch, sql st
 	return r.Call(ctx, key, call)
 }
 
-// Transaction is what somebody types between BEGIN and COMMIT. Its statements see the block at which
-// it began, and what they have written. Nobody else sees that before Commit, which signs one call of
-// all statements. If a row that they returned is another one then, or if they change another number of
-// rows, Commit fails (AG0444) and changes nothing, so no update is lost. A merge excludes the call for the
-// same reason.
+// Transaction has the statements between BEGIN and COMMIT. They see the block at which the transaction
+// began, and their own writes. Others see the writes only after Commit, which signs all statements as
+// one call. If a statement then returns other rows or changes another number of rows, Commit fails
+// (AG0444) and changes nothing, so no update is lost. A merge excludes the call for the same reason.
 //
-// A Transaction holds nothing open. It can outlive the Repository, and be dropped at any time. One
-// goroutine may use it. A copy of it is a savepoint: it knows nothing of what the other one does later.
+// A Transaction holds nothing open. It can outlive the Repository, and be dropped at any time. It is not safe
+// for concurrent use. A copy of the struct is a savepoint: later statements on the original do not affect it.
 type Transaction struct {
 	Branch string           // its name; empty: the current branch
 	Block  objectstore.Hash // the block at which it began
@@ -93,7 +92,7 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 	if err != nil || !typed.Writes && (!t.writes || t.contract != typed.Contract) {
 		rows, e := r.Query(ctx, t.Block.String(), sql, args...)
 		if fault.Is(e, "AG0107") && err != nil {
-			return nil, err // it writes, and is wrong
+			return nil, err // the statement writes, so report why Typed refused it
 		}
 		if e != nil || !rows.Present() {
 			return rows, e
@@ -123,7 +122,7 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 	return answer.Result(ctx), nil
 }
 
-// apart notes a query whose answer nobody can ask for again when the transaction is committed.
+// apart notes a query that Commit cannot repeat. A transaction that writes must not have one.
 func (t *Transaction) apart(sql string) error {
 	if t.writes {
 		return t.cannotRepeat(sql)
@@ -147,7 +146,7 @@ func (t *Transaction) add(s sqlcontract.Typed) {
 	maps.Copy(t.args, s.Args)
 }
 
-// try runs the statements on the block at which the transaction began. more tells that others follow.
+// try runs the statements on the block at which the transaction began. more tells that further statements may follow.
 func (t *Transaction) try(r *Repository, at branch.Block, more bool) (sqlcontract.Answer, error) {
 	now := r.ledger.Now()
 	answer, err := t.tryAt(r, at, more, now)

@@ -62,7 +62,7 @@ func (r *Repository) madeIn() string {
 	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() || info.Size() > maxPlace {
 		return ""
 	}
-	text, _ := os.ReadFile(path) // as above
+	text, _ := os.ReadFile(path) // after an error the place is unknown
 	return string(text)
 }
 
@@ -102,12 +102,11 @@ func (r *Repository) renewWork() (files int, err error) {
 // each block's change set leads from its parent's state to its own. With Full
 // it also executes every transaction again and compares every root.
 //
-// If all is well it removes the working trees, so that what is read afterwards is
-// made from what was verified.
+// If the ledger is valid, Verify removes the working trees, so that later reads use only verified data.
 func (r *Repository) Verify(ctx context.Context, o audit.Options) (audit.Report, error) {
 	report, err := audit.Verify(ctx, r.ledger, o)
 	if stopped := ctx.Err(); err != nil && stopped != nil {
-		return report, stopped // which is not a verdict about the ledger
+		return report, stopped // an interruption says nothing about the ledger
 	}
 	if err != nil || r.dir == "" {
 		return report, err
