@@ -25,15 +25,15 @@ type KeptApproval struct {
 // dd.SignedApproval
 const approvalPrefix = "approval/"
 
-// ApprovalsRef is how the names of the refs with the approvals for a branch begin.
+// ApprovalsRef returns the prefix of the refs with the approvals for a branch.
 func ApprovalsRef(id branch.ID) string { return approvalPrefix + id.String() + "/" }
 
-// ApprovalRef names the ref with the approval of an account. Without an account, it is how the names for a source begin.
+// ApprovalRef returns the name of the ref with an account's approval. For an empty account it returns the prefix for the source.
 func ApprovalRef(id branch.ID, source objectstore.Hash, account objectstore.Account) string {
 	return ApprovalsRef(id) + source.String() + "/" + string(account)
 }
 
-// DescribeApproval says what an approval states. It does not verify the approval.
+// DescribeApproval returns the content of an approval. It does not verify the approval.
 func DescribeApproval(state dd.State, a dd.SignedApproval) (KeptApproval, error) {
 	known, _, err := state.Branch(a.Approval.Branch)
 	return KeptApproval{Branch: known.Name, Source: a.Approval.Source, Account: a.Approval.Account, Created: time.UnixMilli(a.Approval.Created).UTC()}, err
@@ -64,8 +64,8 @@ func validApprovals(l *ledger.Ledger, state dd.State, id branch.ID, source objec
 	return list, err
 }
 
-// Approved returns who has approved that a block is merged into a branch (empty: the current one), and how many approvals are
-// missing if an account asks for the merge. Its own approval does not count, and neither does that of a single producer.
+// Approved returns the accounts that approved merging source into a branch (empty: the current one), and the number
+// of missing approvals if asks requests the merge. The approvals of asks and of a single producer do not count.
 func Approved(l *ledger.Ledger, into string, source objectstore.Hash, asks objectstore.Account) (by []objectstore.Account, missing int, err error) {
 	state, err := l.DD().Head()
 	if err != nil {

@@ -80,8 +80,7 @@ func (r Request) Account() objectstore.Account {
 	return by
 }
 
-// sender returns the account that asks, the branch for which it asks, if it is one, and the time until which the
-// request can run, in ms since 1970.
+// sender returns the requesting account, the id of the branch if the request has one, and the expiry time in ms since 1970.
 func (r Request) sender() (by objectstore.Account, on objectstore.Hash, expires int64, err error) {
 	switch r.Kind {
 	case Transaction:

@@ -43,7 +43,7 @@ func (w Choice) String() string {
 	return s
 }
 
-// ParsePath reads what a choice is about: shop.item[tea,1].price, or a shorter path such as shop.item.
+// ParsePath parses the path of a choice: shop.item[tea,1].price, or a shorter path such as shop.item.
 func ParsePath(path string) (Choice, error) {
 	bad := func() (Choice, error) {
 		return Choice{}, fault.New("AG0105", "aergo conflicts", "%q is not a path such as shop.item[tea].price", path)
@@ -104,8 +104,8 @@ func parseKey(text string) (key []string, rest string, ok bool) {
 	}
 }
 
-// ParseChoice reads a choice in a merge into a branch (empty: the current one) from its text. take is ours, theirs or set, and
-// only set has a value; nil means NULL.
+// ParseChoice parses a choice for a merge into a branch (empty: the current one). take is "ours",
+// "theirs" or "set". Only "set" uses value; nil means NULL.
 func ParseChoice(l *ledger.Ledger, into, path, take string, value *string) (Choice, error) {
 	for _, side := range []merge.Side{merge.Ours, merge.Theirs} {
 		if take == side.String() {

@@ -10,8 +10,8 @@ const (
 	MaxKept     = 10_000
 	maxKeptSize = 64 << 20
 
-	// MaxMerge is the largest size of a merge or cherry-pick that waits for several producers, and maxMerges how many
-	// of them wait at once. They look at all of them again and again.
+	// MaxMerge is the largest size of a merge or cherry-pick request for several producers, and maxMerges the
+	// largest number of pending ones. Both are small, because each producer checks all pending merges repeatedly.
 	MaxMerge  = 16 << 10
 	maxMerges = 64
 

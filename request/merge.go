@@ -28,7 +28,7 @@ type Merging struct {
 	Strict   bool   `cbor:"8,keyasint,omitempty"`  // as in a merge record
 	NoFF     bool   `cbor:"9,keyasint,omitempty"`  // a merge block even if a fast-forward is possible
 	Disclose bool   `cbor:"10,keyasint,omitempty"` // accounts that cannot read the source may read it afterwards
-	Choices  []byte `cbor:"11,keyasint,omitempty"` // also merge if this shows the source to accounts that cannot read it now
+	Choices  []byte `cbor:"11,keyasint,omitempty"` // choices for the conflicts of a merge by cell
 	// Target is the block of the branch for which the choices were made.
 	Target objectstore.Hash `cbor:"12,keyasint,omitzero"`
 	// Picks has the transactions of a cherry-pick in order. Then Source is empty, and the new block
@@ -167,7 +167,7 @@ func (s *Status) mayMerge(l *ledger.Ledger) (problem, err error) {
 		if id.IsZero() && id == s.merging.Target {
 			continue
 		}
-		if here, err := l.History().Whole(id); err != nil { // a cherry-pick brings a block without those before it
+		if here, err := l.History().Whole(id); err != nil { // a cherry-pick can bring a block without its ancestors
 			return nil, err
 		} else if !here {
 			return fault.New("AG0202", "Merge on a copy that has the block.", "block %s is not in this copy", id.Short()), nil
@@ -203,7 +203,7 @@ func (s *Status) mayPick(l *ledger.Ledger) (problem, err error) {
 			return fault.New("AG0202", "Pick on a copy that has the transaction.", "transaction %s is not in this copy", id.Short()), nil
 		}
 		var problem error
-		for _, p := range places { // a block that several producers have only proposed is one, too, and nobody may read it
+		for _, p := range places { // any readable block will do; nobody may read a block that was only proposed
 			if problem, err = s.mayShow(l, p.Block); problem == nil || err != nil {
 				break
 			}
@@ -215,8 +215,8 @@ func (s *Status) mayPick(l *ledger.Ledger) (problem, err error) {
 	return nil, nil
 }
 
-// mayShow returns the denial if the account cannot read a block, which a merge would show to it. One of several producers gets sources
-// of branches that it does not have. Then the copy where somebody has asked has checked this.
+// mayShow returns a denial if the account may not read a block, which a merge would disclose to it. It skips the
+// check on a council member that lacks the block's branch: the copy that accepted the request has made the check.
 func (s *Status) mayShow(l *ledger.Ledger, block objectstore.Hash) (problem, err error) {
 	b, err := l.History().Read(block)
 	if err != nil {

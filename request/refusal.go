@@ -14,8 +14,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Refusal says why a producer did not admit a request. It leaves no trace in the ledger, so it travels back
-// with the request, to who has signed it. Its producer signs it, so no other copy can refuse a request for good.
+// Refusal says why a producer did not admit a request. The ledger does not record it, so it travels back to
+// the signer with the request. The producer signs it, so that no other copy can refuse a request permanently.
 type Refusal struct {
 	Code string `cbor:"1,keyasint"`
 	Text string `cbor:"2,keyasint"`
@@ -92,8 +92,8 @@ func (f *Refusal) check() error {
 // Fault returns the refusal as an error.
 func (f *Refusal) Fault() error { return fault.New(f.Code, f.Next, "%s", f.Text) }
 
-// RefusalOf returns the refusal for an error. It is nil if the request may still run: the error has no code, as trouble of
-// this machine, or the branch or the source of a merge has not arrived yet.
+// RefusalOf returns the refusal for an error, or nil if the request may still run: the error has no code
+// (a problem of this machine), or the branch or the source of a merge has not arrived yet.
 func RefusalOf(err error) *Refusal {
 	why := fault.Of(err)
 	if why == nil || why.ID == "AG0202" {
@@ -134,12 +134,12 @@ func Refuse(l *ledger.Ledger, b objectstore.Batch, id objectstore.Hash, why *Ref
 	if len(data) > objectstore.MaxRef { // there is no room for the reason
 		return b.SetRef(name, old, nil)
 	}
-	by, on, _, _ := r.sender() // nobody, if it cannot be read
+	by, on, _, _ := r.sender() // empty if the request cannot be read
 	from, err := wire.Marshal(sender{by, on})
 	return errors.Join(err, b.SetRef(name, old, nil), b.SetRef(refRefused+id.String(), nil, data), b.SetRef(refSender+id.String(), nil, from))
 }
 
-// sender says who asks, and for which branch, see Request.sender.
+// sender has the account and the branch of a request, see Request.sender.
 type sender struct {
 	By objectstore.Account `cbor:"1,keyasint"`
 	On objectstore.Hash    `cbor:"2,keyasint,omitzero"`
@@ -174,8 +174,8 @@ func refusalOf(l *ledger.Ledger, id objectstore.Hash) (why, err error) {
 	return r.Refused.Fault(), nil
 }
 
-// Refused returns the ids of the stored requests that were refused: those of an account, and those for the branches
-// that it can read. Somebody may have sent them here for others.
+// Refused returns the ids of the refused requests that an account has made, or that are for branches
+// that it can read, because the account may have forwarded those.
 func Refused(l *ledger.Ledger, account objectstore.Account, reads map[objectstore.Hash]bool) (list []objectstore.Hash, err error) {
 	return list, l.Store().Refs(refSender, func(name string, data []byte) error {
 		id, err := objectstore.ParseHash(name[len(refSender):])

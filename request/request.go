@@ -1,8 +1,6 @@
-// Package request is what somebody asks of a ledger, with the signatures so far: a
-// call, a deploy, a merge or its approval, a change of the directory. All of them
-// have one form, a line of text. Look tells who still has to sign a request, whether
-// it is whole, and why it could not run. Package repo makes, signs, keeps and runs
-// requests.
+// Package request defines requests to a ledger, with their signatures so far: a call, a deploy, a merge or its
+// approval, or a change of the directory. All have one form, a line of text. Look tells who still has to sign a
+// request, whether it is complete, and why it could not run. Package repo makes, signs, stores and runs requests.
 package request
 
 import (
@@ -37,16 +35,16 @@ const (
 	Merge       Kind = 4 // a Merging
 )
 
-// Request is what somebody asks for, with the signatures so far. Look checks a request from another
-// machine; before that, trust nothing in it.
+// Request is an operation on a ledger with its signatures so far. Trust nothing in a request from
+// another machine until Look has checked it.
 type Request struct {
 	Version    uint64         `cbor:"1,keyasint"` // 1
 	Kind       Kind           `cbor:"2,keyasint"`
-	Data       []byte         `cbor:"3,keyasint"` // what is signed
+	Data       []byte         `cbor:"3,keyasint"` // the signed bytes
 	Blind      []byte         `cbor:"4,keyasint,omitempty"`
 	Arguments  []byte         `cbor:"5,keyasint,omitempty"` // with Blind: of a transaction
 	Signatures []dd.Signature `cbor:"6,keyasint"`           // by account and key
-	Refused    *Refusal       `cbor:"7,keyasint,omitempty"` // the answer of the producer who did not admit it
+	Refused    *Refusal       `cbor:"7,keyasint,omitempty"` // set if the producer did not admit the request
 }
 
 // New returns a request without signatures.
@@ -107,7 +105,7 @@ func (r Request) sealed(account objectstore.Account, data []byte) (Request, erro
 	return r, nil
 }
 
-// ID is the id of what is signed.
+// ID returns the id of the signed data.
 func (r Request) ID() objectstore.Hash {
 	switch r.Kind {
 	case Transaction:
@@ -269,7 +267,7 @@ func Sign(l *ledger.Ledger, key crypto.Signer, r Request, account objectstore.Ac
 	if r.Kind == Change {
 		return Look(l, st.Request)
 	}
-	err = st.collect(s) // all else is as before
+	err = st.collect(s) // only the signatures have changed
 	st.settle(true)
 	return st, err
 }

@@ -17,15 +17,14 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Status is what a request asks for, and which signatures are missing, at the present state of the
-// ledger.
+// Status describes a request and its missing signatures, at the present state of the ledger.
 type Status struct {
 	Request Request // with the valid signatures only
 	ID      objectstore.Hash
 	Kind    string              // call, deploy, patch, approval, or the name of the change in the log of the directory
-	Account objectstore.Account // in whose name it is asked for
+	Account objectstore.Account // the requesting account
 	Created time.Time
-	Expires time.Time // after which no block may take it
+	Expires time.Time // no block may include the request after this time
 
 	Change dd.Entry        // the change of the directory, or an empty entry for other requests
 	Branch string          // the branch of a transaction, merge or approval; "" if this copy does not have it
@@ -34,7 +33,7 @@ type Status struct {
 	Root    bool                  // it needs the consent of several admins
 	Needed  int                   // number of accounts that must sign, including the author
 	Signed  []objectstore.Account // accounts with all necessary signatures, the author first
-	Missing []objectstore.Account // who still has to sign, or could
+	Missing []objectstore.Account // accounts that must or could still sign
 	Ready   bool                  // it has all signatures and no Problem
 	// Keys is how many keys of Account have signed, and KeysNeeded how many must. KeysNeeded is 0
 	// if the directory does not know the keys of the account.
@@ -43,8 +42,8 @@ type Status struct {
 	Problem error
 
 	text     string
-	holder   objectstore.Account // of a role that is granted or revoked; follows text
-	where    string              // follows holder
+	holder   objectstore.Account // account that gains or loses a role; printed after text
+	where    string              // printed after holder
 	fields   []dd.Field
 	header   sqlcontract.Header
 	approval dd.Approval
@@ -63,8 +62,8 @@ func (s Status) Text(who func(objectstore.Account) string) string {
 	return s.text + s.where
 }
 
-// roleText describes a call that grants or revokes a role of a contract. holder comes after text, so that the others who
-// sign know who gets the role. ok is false for other calls, and for names that could be taken for something else.
+// roleText describes a call that grants or revokes a contract role. holder is printed after text, so
+// that signers see who gets the role. ok is false for other calls, and for names that could mislead.
 func roleText(h sqlcontract.Header, args map[string]any) (text string, holder objectstore.Account, ok bool) {
 	to := map[string]string{"grant": "to", "revoke": "from"}[h.Action]
 	if h.Contract != "aergo_role" || to == "" {
@@ -140,7 +139,7 @@ func (s *Status) settle(signed bool) {
 	if s.Problem == nil && signed && len(s.Request.Signatures) == 0 {
 		s.Problem = fault.New("AG0523", "Ask the author to sign a new request with his present keys.", "request %s has no valid signature", s.ID.Short())
 	}
-	if s.Request.Refused != nil && !fault.Is(s.Problem, "AG0705") { // else it ran in spite of that
+	if s.Request.Refused != nil && !fault.Is(s.Problem, "AG0705") { // AG0705: it ran despite the refusal
 		s.Problem = s.Request.Refused.Fault()
 	}
 	s.Ready = s.Ready && s.Problem == nil
@@ -285,7 +284,7 @@ func (s *Status) collect(state dd.State) error {
 	return nil
 }
 
-// Purpose returns what a signature of Account has to be made for, see docs/formats/keys-and-signatures.md.
+// Purpose returns the purpose for which Account must sign, see docs/formats/keys-and-signatures.md.
 func (s Status) Purpose() string {
 	switch s.Request.Kind {
 	case Approval:

@@ -14,10 +14,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// refRequest, with the id of a request, is the ref of a stored request, and refRefused that of one which its
-// producer has refused. refSender says for such a one who has sent it, because reading all of it takes long. refAhead is
-// that of the answer which this copy gave to a stored call. refSent is there if a server keeps the request for its
-// producer, too.
+// These prefixes, with the id of a request, name refs. refRequest has a stored request, and refRefused a request
+// that its producer has refused. refSender has the sender of a refused request, to save parsing it. refAhead has the
+// answer that this copy gave to a stored call. refSent exists if a server also stores the request for its producer.
 const (
 	refRequest = "request/"
 	refRefused = "refused/"
@@ -49,7 +48,7 @@ func keptIn(l *ledger.Ledger, places ...string) ([]Status, error) {
 	return list, nil
 }
 
-// Sort sorts requests as they were made: of transactions in the same millisecond, the salt grows.
+// Sort sorts requests by creation time. Transactions of the same millisecond are sorted by salt, which increases.
 func Sort(list []Status) {
 	slices.SortStableFunc(list, func(a, b Status) int {
 		return cmp.Or(a.Created.Compare(b.Created), bytes.Compare(a.header.Salt[:], b.header.Salt[:]), bytes.Compare(a.ID[:], b.ID[:]))
@@ -68,8 +67,7 @@ func Stored(l *ledger.Ledger, id objectstore.Hash) (Request, error) {
 	return Parse(data)
 }
 
-// Each calls fn for each stored request that nobody has refused, with its present form for Parse, which grows with each
-// signature.
+// Each calls fn with the bytes (see Parse) of each stored request that is not refused. They grow with each signature.
 func Each(l *ledger.Ledger, fn func(id objectstore.Hash, data []byte) error) error {
 	return l.Store().Refs(refRequest, func(name string, data []byte) error {
 		id, err := objectstore.ParseHash(name[len(refRequest):])
@@ -99,7 +97,7 @@ func Waiting(l *ledger.Ledger, branch objectstore.Hash) (list []sqlcontract.Tran
 			return err
 		}
 		t, quick, err := r.Quick(state)
-		if fault.Is(err, "AG0506") { // its account has changed its keys since, and the calls of others must not wait for that
+		if fault.Is(err, "AG0506") { // the account has changed its keys; this must not block other calls
 			return nil
 		}
 		if err != nil {
@@ -224,8 +222,8 @@ func KeepNew(l *ledger.Ledger, b objectstore.Batch, list []Request) error {
 	return put(b, list)
 }
 
-// KeepAgain stores requests that have run in blocks that their branch has left. There is always room for
-// them, because the blocks needed it before.
+// KeepAgain stores the requests of blocks that their branch has dropped. It applies no limit, because
+// the blocks took the same room before.
 func KeepAgain(l *ledger.Ledger, b objectstore.Batch, list []Request) error {
 	var more []Request
 	for _, r := range list {
@@ -289,7 +287,7 @@ func Drop(l *ledger.Ledger, b objectstore.Batch, ids ...objectstore.Hash) error 
 		some := errors.New("there are some")
 		err := l.Store().Refs(place, func(string, []byte) error { return some })
 		if err == nil {
-			continue // the store remembers that there are none, but not for each id
+			continue // skip the lookups: the store caches that a prefix is empty, but not missing ids
 		} else if !errors.Is(err, some) {
 			return err
 		}
