@@ -6,7 +6,7 @@
 //	call, err := aergofs.Put(r, "", aergofs.File{Path: "/deals/acme.pdf", Info: info}, aergofs.File{})
 //	res, err := r.Call(ctx, key, *call)
 //
-// Each function shows what its repository shows: give it a view of As or Ahead to read as these do.
+// Each function reads through the given repository, so views from As and Ahead apply here, too.
 package aergofs
 
 import (
@@ -64,8 +64,8 @@ func hasFiles(ctx context.Context, r *repo.Repository, rev string) (bool, error)
 	return true, rows.Close()
 }
 
-// Put returns the call that gives a path another version, or nil if the path has this one. It fails if the file was
-// erased. was is the present version; its name is zero if the path is new.
+// Put returns the call that stores a new version of a file, or nil if the path has this version already.
+// It fails if the file was erased. was is the present version; its Name is zero if the path is new.
 func Put(r *repo.Repository, branch string, f File, was File) (*repo.Call, error) {
 	if f.Name == was.Name {
 		return nil, nil
@@ -82,7 +82,7 @@ func Put(r *repo.Repository, branch string, f File, was File) (*repo.Call, error
 	return &repo.Call{Contract: ledger.FilesContract, Action: "put", Args: args, Branch: branch}, nil
 }
 
-// version writes the column of that name.
+// version returns the value of the column "version" for a file.
 func version(f File) string { return sqlcontract.File{Size: f.Size, Name: f.Name}.String() }
 
 // Remove returns the call that removes a file.
@@ -140,7 +140,7 @@ func cellFile(ctx context.Context, r *repo.Repository, rev, path string) (File, 
 	return File{}, errors.Join(rows.Err(), fault.New("AG0227", "", "there is no file in %s", path))
 }
 
-// Below returns the files in a folder and in its folders, by path. "/" and "" mean all.
+// Below returns the files in a folder and its subfolders, sorted by path. "/" and "" mean all files.
 func Below(ctx context.Context, r *repo.Repository, rev, folder string) ([]File, error) {
 	folder = strings.TrimRight(folder, "/")
 	return listFiles(ctx, r, rev, folder+"/", folder+"0") // 0 comes after /
@@ -149,7 +149,7 @@ func Below(ctx context.Context, r *repo.Repository, rev, folder string) ([]File,
 // errEnough ends a listing.
 var errEnough = errors.New("enough")
 
-// Folder returns what stands directly in a folder: its files, and the names of its folders. It does not read what is in these.
+// Folder returns the files directly in a folder and the names of its subfolders. It does not read the subfolders.
 func Folder(ctx context.Context, r *repo.Repository, rev, folder string) (list []File, folders []string, err error) {
 	top := strings.TrimRight(folder, "/") + "/"
 	for from := top; ; {
@@ -175,7 +175,7 @@ func listFiles(ctx context.Context, r *repo.Repository, rev, from, to string) (l
 	})
 }
 
-// eachFile calls fn with the files whose paths are from or after it, and before to.
+// eachFile calls fn for each file whose path is in the range [from, to).
 func eachFile(ctx context.Context, r *repo.Repository, rev, from, to string, fn func(File) error) error {
 	if !r.IsAhead() {
 		id, err := r.Ledger().Resolve(rev)
