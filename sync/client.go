@@ -20,10 +20,10 @@ import (
 // Client asks one server for one ledger. Several goroutines can use it.
 type Client struct {
 	Address Address
-	Key     crypto.Signer    // who asks; nil: nobody in particular
+	Key     crypto.Signer    // authenticates the client; nil: anonymous
 	Now     func() time.Time // nil: the machine's clock
 
-	waits *pace // shorter ones, in tests
+	waits *pace // shorter timeouts, for tests
 
 	mu    sync.Mutex // guards the following fields
 	http  *http.Client
@@ -163,7 +163,7 @@ func (c *Client) greet(ctx context.Context) (string, error) {
 	return c.token, nil
 }
 
-// Do sends a request to another door of the same server, in the name of the key.
+// Do sends a request to another endpoint of the same server, authenticated with the key.
 func (c *Client) Do(r *http.Request) (*http.Response, error) {
 	token, err := c.greet(r.Context())
 	if err != nil {
@@ -197,7 +197,7 @@ func (c *Client) post(ctx context.Context, to, token string, b body, p pace) (An
 	r.Body, r.ContentLength = sending{b.open(), func() { late.Reset(max(first, frameWait)) }, func() { late.Reset(first) }}, b.size
 	r.Header.Set("Content-Type", "application/cbor")
 	if b.size < 0 || b.size > maxRequest {
-		r.Header.Set("Expect", "100-continue") // who may not push it hears that first
+		r.Header.Set("Expect", "100-continue") // get a denial before sending a large body
 	}
 	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
@@ -207,13 +207,13 @@ func (c *Client) post(ctx context.Context, to, token string, b body, p pace) (An
 		defer end()
 		return Answer{}, 0, c.cut(ctx, err)
 	}
-	p.left = p.pause // it has begun
+	p.left = p.pause // the answer has begun
 	late.Stop()
 	from := &paced{resp.Body, p, func(left time.Duration) { late.Reset(left) }, func() { late.Stop() }}
 	return Answer{&Reader{Live: true, from: reading{from, func(err error) error { return c.cut(ctx, err) }}}, func() { _ = resp.Body.Close(); end() }}, resp.StatusCode, nil
 }
 
-// sending is the body of a request. moves is called while it is sent, and sent at its end.
+// sending is the body of a request. It calls moves at each read, and sent at the end.
 type sending struct {
 	io.ReadCloser
 	moves, sent func()

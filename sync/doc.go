@@ -19,6 +19,6 @@
 //
 // # Sessions
 //
-// A client proves that it holds a key by signing a greeting, which names the server and counts once.
-// It gets a token. Which account the key signs for, the directory of each ledger says.
+// A client proves that it holds a key by signing a greeting, which names the server and is valid once.
+// It gets a token in return. The directory of each ledger decides for which account the key signs.
 package sync

@@ -12,7 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Parts names parts of a file: chunks, and perhaps the file itself, which is its only chunk or the list of its chunks.
+// Parts lists parts of a file: chunks, and perhaps the file's own object, which is its only chunk or its list of chunks.
 type Parts struct {
 	_      struct{} `cbor:",toarray"`
 	File   objectstore.Hash
@@ -21,18 +21,18 @@ type Parts struct {
 
 // Files has the files that the holder of a key can read and write. Package repo implements it.
 type Files interface {
-	// Read returns the file itself, or one of its chunks. It fails with objectstore.ErrNotFound if the part is not here, and
-	// if he may not read the file.
+	// Read returns the file's own object or one of its chunks. It fails with objectstore.ErrNotFound if
+	// the part is missing or the client may not read the file.
 	Read(file, chunk objectstore.Hash) (objectstore.Kind, []byte, error)
-	// Lacks returns those of the parts that he has to send. If he names none, it returns the files of his branches
-	// that are missing here.
+	// Lacks returns the listed parts that the client has to send. For an empty list, it returns the
+	// missing parts of files on the branches that the client can read.
 	Lacks(list []Parts) ([]Parts, error)
-	// Write stores a part that he sends, and Flush makes all of them durable.
+	// Write stores an uploaded part, and Flush makes all written parts durable.
 	Write(kind objectstore.Kind, data []byte) error
 	Flush() error
 }
 
-// PartsBytes gives a request for RelayFiles.
+// PartsBytes encodes a request for RelayFiles.
 func PartsBytes(list []Parts) ([]byte, error) { return wire.Marshal(list) }
 
 func decodeParts(data []byte) (list []Parts, err error) {
@@ -65,7 +65,7 @@ func ReadParts(r io.Reader, fn func(kind objectstore.Kind, data []byte) error) e
 		case k != kindPart:
 			return lie("it sent something else than parts of files")
 		case len(data) == 0:
-			return lie("it sent an empty part of a file") // it could go on for ever
+			return lie("it sent an empty part of a file") // the sender could repeat this endlessly
 		}
 		if err := fn(objectstore.Kind(data[0]), data[1:]); err != nil {
 			return err
@@ -95,7 +95,7 @@ func SendParts(ctx context.Context, to io.Writer, from Files, list []Parts) erro
 	return write(to, kindEnd)
 }
 
-// WriteParts writes the parts that each sends, after the answer in a bundle or as an upload.
+// WriteParts writes the parts that the function each yields, at the end of a bundle or as an upload.
 func WriteParts(to io.Writer, each func(send func(kind objectstore.Kind, data []byte) error) error) error {
 	if err := each(func(kind objectstore.Kind, data []byte) error { return writePart(to, kind, data) }); err != nil {
 		return err
@@ -121,7 +121,7 @@ func BundleParts(from io.Reader, fn func(kind objectstore.Kind, data []byte) err
 	return ReadParts(buffered, fn)
 }
 
-// Files asks for parts of files, and calls fn with each that comes. It verifies nothing.
+// Files asks for parts of files, and calls fn for each received part. It verifies nothing.
 func (c *Client) Files(ctx context.Context, list []Parts, fn func(kind objectstore.Kind, data []byte) error) error {
 	body, err := PartsBytes(list)
 	if err != nil {
@@ -135,7 +135,8 @@ func (c *Client) Files(ctx context.Context, list []Parts, fn func(kind objectsto
 	return ReadParts(answer.from, fn)
 }
 
-// FilesLacking returns those of the parts that the server needs. Without any, it returns the files that it lacks by itself.
+// FilesLacking returns the listed parts that the server needs. For an empty list, it returns the missing
+// parts of the files that the server's blocks name.
 func (c *Client) FilesLacking(ctx context.Context, list []Parts) ([]Parts, error) {
 	body, err := PartsBytes(list)
 	if err != nil {
@@ -160,7 +161,7 @@ func (c *Client) FilesLacking(ctx context.Context, list []Parts) ([]Parts, error
 	return decodeParts(lacks)
 }
 
-// GiveFiles sends the parts that each sends. each may be called again, if the server wants a new greeting.
+// GiveFiles uploads the parts that the function each yields. It calls each again if the token has expired.
 func (c *Client) GiveFiles(ctx context.Context, each func(send func(kind objectstore.Kind, data []byte) error) error) error {
 	open := func() io.ReadCloser { return piped(func(to io.Writer) error { return WriteParts(to, each) }) }
 	answer, err := c.ask(ctx, "upload", body{open, -1}, pace{left: judgeWait, pause: judgeWait})
@@ -171,7 +172,7 @@ func (c *Client) GiveFiles(ctx context.Context, each func(send func(kind objects
 	return ReadParts(answer.from, func(objectstore.Kind, []byte) error { return lie("it sent parts of files") })
 }
 
-// fileDoors are the requests about files.
+// fileDoors returns the handler for the endpoints files, lacks and upload.
 func (h *Server) fileDoors(what string) func(http.ResponseWriter, *asked) {
 	return func(w http.ResponseWriter, a *asked) {
 		files, err := a.repository.Files(a.key, what == "upload")
@@ -210,7 +211,7 @@ func (h *Server) fileDoors(what string) func(http.ResponseWriter, *asked) {
 func (h *Server) upload(w http.ResponseWriter, a *asked, to Files) {
 	from := a.stream()
 	defer from.close()
-	err := errors.Join(ReadParts(from, to.Write), to.Flush()) // what came before a cut stays
+	err := errors.Join(ReadParts(from, to.Write), to.Flush()) // keep the parts that arrived before an error
 	if err != nil && fault.Trouble(err) {
 		h.Failed(a.place, err)
 		h.refuse(w, http.StatusInternalServerError, fault.New("AG0801", "Try again later.", "the server has a problem with its disk or memory"))

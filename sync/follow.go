@@ -7,27 +7,26 @@ import (
 	"time"
 )
 
-// Pair is a copy of a ledger on this machine and another copy, which a [Link] keeps alike.
+// Pair is a copy of a ledger on this machine and another copy, which a [Link] keeps in sync.
 type Pair interface {
-	// Watch calls tell with what the other copy has, now and whenever that changes, until the connection or
-	// ctx ends.
+	// Watch calls tell with the other copy's heads, at once and after each change, until the connection or ctx ends.
 	Watch(ctx context.Context, tell func(News)) error
 	// Moved returns a channel that is closed when the copy on this machine has changed.
 	Moved() <-chan struct{}
-	// Settle brings each copy what it lacks of the other one. there is what the other copy has; Settle adds what
-	// it has sent. An error says what could not be settled; Settle leaves that alone until anew is set. anew also
-	// asks the other copy if nothing seems to be missing, as after a new connection.
+	// Settle exchanges the missing blocks and requests. there describes the other copy, and Settle
+	// updates it after sending. Items that fail are reported in the error, and not tried again until anew
+	// is set. With anew, Settle also fetches if nothing seems to be missing, as after a new connection.
 	Settle(ctx context.Context, there *News, anew bool) error
 }
 
 const (
-	// shortPause and longPause limit the time until the next try after a lost connection, or after something
-	// that could not be settled. It doubles each time.
+	// shortPause and longPause bound the delay before a retry after a lost connection or a failed
+	// Settle. The delay doubles each time.
 	shortPause = time.Second
 	longPause  = 5 * time.Minute
 )
 
-// Link keeps two copies of a ledger alike as long as Run runs. Only this machine opens connections, so a
+// Link keeps two copies of a ledger in sync while Run runs. Only this machine opens connections, so a
 // firewall or a changing address does not matter.
 type Link struct {
 	Pair
@@ -38,16 +37,16 @@ type Link struct {
 	state LinkState
 }
 
-// LinkState is what a link knows of the other copy.
+// LinkState is the status of a link.
 type LinkState struct {
 	Connected bool
 	Since     time.Time // when the connection began or was lost; zero: there was none yet
-	Problem   error     // why there is no connection, or what cannot be settled; nil: none
-	Again     time.Time // when it tries again; zero if there is nothing to try
-	There     News      // what the other copy has, as far as it has told
+	Problem   error     // why the connection or the last Settle failed, or nil
+	Again     time.Time // time of the next retry; zero if none is due
+	There     News      // the announced state of the other copy
 }
 
-// State returns what the link knows now.
+// State returns the present status of the link.
 func (l *Link) State() LinkState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -94,7 +93,7 @@ func (l *Link) spread(pause time.Duration) time.Duration {
 	return pause/2 + time.Duration(random()*float64(pause)/2)
 }
 
-// connected keeps the copies alike until the connection ends. worked tells that the other copy has answered.
+// connected keeps the copies in sync until the connection ends. worked tells that the other copy has answered.
 func (l *Link) connected(ctx context.Context) (worked bool, err error) {
 	ctx, end := context.WithCancel(ctx)
 	news, over := make(chan News), make(chan error, 1)
@@ -113,7 +112,7 @@ func (l *Link) connected(ctx context.Context) (worked bool, err error) {
 		}
 	}()
 	var there News
-	var settled, retry time.Time // when it was tried last, and when all is tried again
+	var settled, retry time.Time // time of the last Settle, and of the next retry of failed items
 	var problem error
 	anew := true
 	for pause := shortPause; ; {
@@ -126,7 +125,7 @@ func (l *Link) connected(ctx context.Context) (worked bool, err error) {
 		if worked {
 			err := l.Settle(ctx, &there, anew)
 			if err == nil && !anew && !retry.IsZero() {
-				err = problem // what failed before was not tried again
+				err = problem // keep the earlier error: the failed items were not tried again
 			}
 			if problem = err; err == nil {
 				pause, retry = shortPause, time.Time{}

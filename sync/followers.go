@@ -8,12 +8,12 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Follower is a client who watches a ledger, and fetches what is new there.
+// Follower is a client that watches a ledger and fetches its changes.
 type Follower struct {
-	Key     []byte // nil: nobody in particular
+	Key     []byte // nil: anonymous
 	Address string
 	Since   time.Time // when the connection began
-	Heads   []NewHead // what it has surely, because it fetched or sent these blocks since then
+	Heads   []NewHead // heads that the client has fetched or sent since then
 }
 
 // followers are the clients who watch the ledgers of a server.
@@ -28,7 +28,7 @@ type following struct {
 	ledger objectstore.Hash
 }
 
-// Followers lists the clients who watch a ledger, those that came first before the others.
+// Followers lists the clients that watch a ledger, oldest connection first.
 func (h *Server) Followers(ledger objectstore.Hash) (list []Follower) {
 	h.followers.mu.Lock()
 	defer h.followers.mu.Unlock()
@@ -53,7 +53,7 @@ func (f *followers) begin(a *asked, ledger objectstore.Hash) (end func()) {
 	}
 }
 
-// has notes what a client has: those heads of a ledger for which known is true. It calls read only if the client watches.
+// has notes that a client has the heads for which known returns true. It calls read only if the client is watching.
 func (f *followers) has(a *asked, read func() (Readable, error), known func(Head) bool) error {
 	f.mu.Lock()
 	watches := slices.ContainsFunc(f.all, func(is *following) bool { return is.who == a.who })

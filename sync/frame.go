@@ -33,8 +33,7 @@ const (
 // frameHead is the size of a frame's kind and length.
 const frameHead = 5
 
-// stateHead is the size of what stands before an object of a state: its length (4 bytes, big-endian), and that of
-// the bits after it.
+// stateHead is the size of the header of a state object: its length (4 bytes, big-endian), and the length of the bits after it.
 const stateHead = 5
 
 // limits has the largest size of each kind of message.
@@ -77,9 +76,9 @@ func write(w io.Writer, k kind, payload ...[]byte) error {
 	return nil
 }
 
-// holder is a reader that says how much memory there is for what it reads.
+// holder is a reader with a memory limit for its messages.
 type holder interface {
-	// hold tells how many bytes are in memory now. It fails if there is no room for them.
+	// hold reports the number of bytes that are in memory now. It fails if they exceed the limit.
 	hold(bytes int) error
 }
 
@@ -93,8 +92,8 @@ func hold(r io.Reader, bytes int) error {
 // read reads the next message.
 func read(r io.Reader) (kind, []byte, error) { return readAfter(r, 0) }
 
-// readAfter reads the next message while so many bytes of earlier ones are still in memory. Its memory grows with the
-// bytes that have arrived, not with those that were announced.
+// readAfter reads the next message while kept bytes of earlier messages are still in memory. It
+// allocates as bytes arrive, not by the announced size.
 func readAfter(r io.Reader, kept int) (kind, []byte, error) {
 	var is kind
 	var data []byte
@@ -116,7 +115,7 @@ func readAfter(r io.Reader, kept int) (kind, []byte, error) {
 		case size > MaxFrame || len(data)+int(size) > limit:
 			return 0, nil, lie("a message of kind %d is larger than %d bytes", k, limit)
 		case size == 0 && (begun || kind(head[0])&more != 0):
-			return 0, nil, lie("it sent an empty frame") // it could go on for ever
+			return 0, nil, lie("it sent an empty frame") // the sender could repeat this endlessly
 		}
 		if err := hold(r, kept+len(data)+int(size)); err != nil {
 			return 0, nil, err

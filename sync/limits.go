@@ -12,9 +12,8 @@ const (
 	// MaxFrame is the largest payload of a frame.
 	MaxFrame = 64 << 10
 
-	// firstWait is how long each side waits until the other one begins. Then the other side has to
-	// send 1 KB in a second. Who was faster, or has just begun, may pause for frameWait: a server
-	// that reads a long history needs some seconds.
+	// firstWait is how long each side waits until the other side begins. Then the other side has to send 1 KB per second. A
+	// side that was faster, or has just begun, may pause for frameWait: a server needs some seconds to read a long history.
 	firstWait = 10 * time.Second
 	perByte   = time.Second / 1024
 	frameWait = MaxFrame * perByte
@@ -79,15 +78,15 @@ const (
 	// more, the oldest become invalid.
 	maxTokens = 100_000
 
-	// MaxSpoken is the largest size of what a producer tells the others of its branch: a block with its lists.
+	// MaxSpoken is the largest size of a message between the producers of a branch: a block with its lists.
 	MaxSpoken = 80 << 20
 
 	// maxStreams is the largest number of simultaneous answers to one key, or to one address
 	// without a key.
 	maxStreams = 4
 
-	// maxHeld is how much memory a server has for what its clients send, with some hundred KB for free to each. The
-	// largest message fits. An address gets at most half of what the others leave.
+	// maxHeld is a server's memory for incoming messages; each client's first freeHeld bytes do not
+	// count. The largest message fits. An address gets at most half of the memory that the others leave.
 	maxHeld  = 2*objectstore.MaxObject + freeHeld
 	freeHeld = 512 << 10
 
@@ -98,10 +97,9 @@ const (
 	// maxWatchers is the largest number of clients who watch ledgers. Each takes a connection and some KB.
 	maxWatchers = 1024
 
-	// tick is how often a server without news says that it is alive. Client and server give each other up
-	// after three times that.
+	// tick is the interval of keep-alive messages from a server without news. Either side gives up after three ticks.
 	tick = 10 * time.Second
 
-	// beat is the shortest time between two News of a stream. Many blocks go together then.
+	// beat is the shortest time between two News of a stream, so that one News covers many blocks.
 	beat = 50 * time.Millisecond
 )

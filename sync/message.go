@@ -14,8 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Request asks for the parts of a ledger that the client does not have. The zero Request asks for
-// everything that he can read.
+// Request asks for the parts of a ledger that the client lacks. The zero Request asks for everything that the client can read.
 type Request struct {
 	Version uint64 `cbor:"1,keyasint"` // 1
 	// Ledger is the id that the ledger must have. Zero allows any ledger.
@@ -32,12 +31,11 @@ type Request struct {
 	Shallow *Shallow `cbor:"6,keyasint,omitempty"`
 }
 
-// Shallow asks for the newest blocks of each branch, and for the state before them. Of older blocks only
-// the headers come.
+// Shallow asks for the newest blocks of each branch, the state before them, and only the headers of older blocks.
 type Shallow struct {
 	Blocks   uint64  `cbor:"1,keyasint,omitempty"` // how many blocks; 0: only the state of the head
 	Headers  bool    `cbor:"2,keyasint,omitempty"` // only headers, and no state
-	Contract string  `cbor:"3,keyasint,omitempty"` // only the rows of this contract, and what describes it
+	Contract string  `cbor:"3,keyasint,omitempty"` // only the rows of this contract and the system contracts
 	States   []Known `cbor:"4,keyasint,omitempty"`
 }
 
@@ -95,11 +93,11 @@ type Head struct {
 	Descriptor []byte           `cbor:"2,keyasint"` // whose hash is the branch's id
 	Block      objectstore.Hash `cbor:"3,keyasint"`
 	Begin      objectstore.Hash `cbor:"4,keyasint,omitzero"`  // where the branch's own blocks begin
-	Scratch    bool             `cbor:"5,keyasint,omitempty"` // what is called there stays there
+	Scratch    bool             `cbor:"5,keyasint,omitempty"` // the branch's calls cannot be merged or published
 	Policy     string           `cbor:"6,keyasint,omitempty"` // the default kind of merges into the branch
-	Statement  []byte           `cbor:"7,keyasint,omitempty"` // of its producer, who publishes Block
+	Statement  []byte           `cbor:"7,keyasint,omitempty"` // the producer's head statement for Block
 	Seal       []byte           `cbor:"8,keyasint,omitempty"` // of Statement
-	Blocks     uint64           `cbor:"9,keyasint,omitempty"` // so many blocks follow
+	Blocks     uint64           `cbor:"9,keyasint,omitempty"` // number of blocks that follow
 	// Certificate shows that a quorum of several producers has signed Block (ledger.Council).
 	Certificate []byte `cbor:"10,keyasint,omitempty"`
 }
@@ -115,7 +113,7 @@ type Block struct {
 	Is branch.Block `cbor:"-"` // Header, decoded
 }
 
-// Part says what comes of a block.
+// Part says which parts of a block are sent.
 type Part uint64
 
 const (
@@ -200,8 +198,8 @@ type Reader struct {
 
 	size  int // bytes in Requests
 	from  io.Reader
-	lists []wanted // that have to follow
-	state bool     // has to follow
+	lists []wanted // lists that must be read before the next message
+	state bool     // a state must be read before the next message
 }
 
 // NewReader reads an answer from a file or a pipe.
@@ -313,8 +311,8 @@ func (r *Reader) Lists(fn func(kind objectstore.Kind, l branch.List, data []byte
 	return nil
 }
 
-// State calls fn with each node and large value of the state of the block that Next returned last, and with the
-// bits that say what follows it. See package prolly for their order.
+// State calls fn with each node and large value of the state of the block that Next returned last, and
+// with the bits that say which of its children follow. See package prolly for the order.
 func (r *Reader) State(fn func(data, follows []byte) error) error {
 	for r.state {
 		k, data, err := r.read()

@@ -14,13 +14,13 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// News says what a copy of a ledger has, as far as the client can read it. Nothing is believed because of
-// it: it only tells the client what to fetch. A later News of a stream has only the heads that are new.
+// News announces the heads and requests of a copy that the client may read. It is not trusted: it only
+// tells the client when to fetch. A later News of a stream has only the changed heads.
 type News struct {
 	Directory objectstore.Hash   `cbor:"1,keyasint"`           // newest block of the directory
 	Heads     []NewHead          `cbor:"2,keyasint,omitempty"` // of the branches
-	Requests  []objectstore.Hash `cbor:"3,keyasint,omitempty"` // that wait there for the client, who produces their branches
-	Refused   []objectstore.Hash `cbor:"4,keyasint,omitempty"` // requests that were refused since the last News; perhaps the client has sent them
+	Requests  []objectstore.Hash `cbor:"3,keyasint,omitempty"` // stored requests for branches that the client produces
+	Refused   []objectstore.Hash `cbor:"4,keyasint,omitempty"` // requests refused since the last News
 }
 
 // NewHead is the head of a branch. Block is zero if the client cannot read the branch any more.
@@ -28,10 +28,10 @@ type NewHead struct {
 	Branch branch.ID        `cbor:"1,keyasint"`
 	Block  objectstore.Hash `cbor:"2,keyasint,omitzero"`
 	Number uint64           `cbor:"3,keyasint,omitempty"` // of Block
-	Epoch  uint64           `cbor:"4,keyasint,omitempty"` // in which a producer has published Block as the head, if the copy knows that
+	Epoch  uint64           `cbor:"4,keyasint,omitempty"` // epoch of the head statement for Block, if there is one
 }
 
-// newsOf says what a client can read.
+// newsOf returns the News for the readable part of a ledger.
 func newsOf(what Readable) (n News, err error) {
 	state, err := what.Directories[0].Head()
 	if err != nil {
@@ -65,7 +65,7 @@ func (n News) Head(id branch.ID) (NewHead, bool) {
 	return n.Heads[i], true
 }
 
-// Add brings what is known of a copy up to date with a later News.
+// Add updates n with a later News.
 func (n *News) Add(later News) {
 	heads := map[branch.ID]NewHead{}
 	for _, h := range later.Heads {
@@ -77,13 +77,13 @@ func (n *News) Add(later News) {
 			all = append(all, h)
 		}
 	}
-	all = all[:min(len(all), MaxHeads)] // nobody has more
+	all = all[:min(len(all), MaxHeads)] // an honest server never exceeds this
 	refused := append(n.Refused, later.Refused...)
-	refused = refused[max(0, len(refused)-maxPush):] // after the next connection, the client asks for all of its own
+	refused = refused[max(0, len(refused)-maxPush):] // after a reconnect, the client sends all its requests again
 	n.Directory, n.Heads, n.Requests, n.Refused = later.Directory, all, later.Requests, refused
 }
 
-// since returns what has changed after an earlier News, and whether anything has.
+// since returns the changes since an earlier News, and whether there are any.
 func (n News) since(old News) (change News, any bool) {
 	was := map[branch.ID]NewHead{}
 	for _, h := range old.Heads {
@@ -110,8 +110,8 @@ func (n News) since(old News) (change News, any bool) {
 	return change, len(change.Heads) > 0 || n.Directory != old.Directory || len(change.Refused) > 0 || !slices.Equal(n.Requests, old.Requests)
 }
 
-// watching tells what a copy has, and again whenever that changes, until ctx ends or a function fails. Without news it
-// tells nil now and then, so that the other side knows that the connection works.
+// watching calls tell with the News of a copy, at once and after each change, until ctx ends or a
+// function fails. Without changes it calls tell(nil) at each tick, as a keep-alive.
 func watching(ctx context.Context, moved func() <-chan struct{}, read func() (News, error), tell func(*News) error) error {
 	var told News
 	for first := true; ; first = false {
@@ -123,7 +123,7 @@ func watching(ctx context.Context, moved func() <-chan struct{}, read func() (Ne
 		} else if err != nil {
 			return err
 		}
-		if first { // the client asks for its own requests at the beginning
+		if first { // omit old refusals: a new client sends all its requests anyway
 			told.Refused = now.Refused
 		}
 		if change, any := now.since(told); any || first {
@@ -144,7 +144,7 @@ func watching(ctx context.Context, moved func() <-chan struct{}, read func() (Ne
 				return ctx.Err()
 			}
 		}
-		select { // what changes until then goes together
+		select { // collect further changes into one News
 		case <-time.After(time.Until(again)):
 		case <-ctx.Done():
 			return ctx.Err()
@@ -152,7 +152,7 @@ func watching(ctx context.Context, moved func() <-chan struct{}, read func() (Ne
 	}
 }
 
-// watch tells a client what a ledger has. It asks for permission each time, so the stream ends with the right to read.
+// watch streams News to a client. It checks the right to read for each News, so the stream ends when the right is revoked.
 func (h *Server) watch(w http.ResponseWriter, a *asked) {
 	ctx, end := context.WithCancel(a.Context())
 	defer end()
@@ -202,15 +202,14 @@ func (h *Server) watch(w http.ResponseWriter, a *asked) {
 	case a.Context().Err() != nil: // the client has gone
 	case ctx.Err() != nil:
 		_ = write(w, kindEnd)
-	case fault.Of(err) != nil: // he may not read it any more, and hears what a stranger hears
+	case fault.Of(err) != nil: // the client lost the right to read, and gets the same denial as a stranger
 		_ = refuse(w, denied)
 	default:
 		h.completes(a, err)
 	}
 }
 
-// Watch calls tell with what the server has, now and whenever that changes, until the connection ends. It
-// fails as Fetch does.
+// Watch calls tell with the server's News, at once and after each change, until the connection ends. It fails as Fetch does.
 func (c *Client) Watch(ctx context.Context, tell func(News)) error {
 	answer, err := c.ask(ctx, "watch", bytesOf(nil), pace{left: firstWait, pause: 3 * tick, calm: true})
 	if err != nil {
@@ -223,7 +222,7 @@ func (c *Client) Watch(ctx context.Context, tell func(News)) error {
 		case err != nil:
 			return err
 		case k == kindNews && len(data) == 0:
-			time.Sleep(beat) // it can say no more often that nothing has changed
+			time.Sleep(beat) // limits the rate of keep-alive messages
 		case k == kindNews:
 			var n News
 			if err := decode(data, &n); err != nil {

@@ -9,7 +9,7 @@ import (
 type pace struct {
 	left  time.Duration // the time that the next byte may take
 	pause time.Duration // the most that left can become
-	calm  bool          // the other side has little to say: any byte gives it the whole pause again
+	calm  bool          // the other side rarely sends: any byte resets left to pause
 }
 
 // moved notes that n bytes came after a wait.
@@ -21,7 +21,7 @@ func (p *pace) moved(wait time.Duration, n int) {
 	p.left = min(p.left-wait+gain, p.pause)
 }
 
-// paced reads from the other side. What this side does between two reads takes nothing from the time.
+// paced is a reader that enforces a pace. Time between two reads does not count.
 type paced struct {
 	io.Reader
 	pace

@@ -27,13 +27,12 @@ type Verdict struct {
 	Block objectstore.Hash // block of the branch or of the directory; zero for an approval
 	Err   error            // why the request failed or was not admitted
 
-	// Refusal is the signed word of the producer that he did not admit the request: request.Refusal. Without it, the
-	// request can still run.
+	// Refusal is the producer's signed request.Refusal. If it is empty, the request may still run.
 	Refusal []byte
 }
 
-// Judge runs requests in order. list has their stored form. When answers are durable, it passes
-// them to tell. An error comes from this machine or from tell.
+// Judge runs requests, given in their stored form, in order. It passes the verdicts to tell when they
+// are durable. An error comes from this machine or from tell.
 type Judge func(ctx context.Context, requests [][]byte, tell func([]Verdict) error) error
 
 // Take stores the valid blocks of a stream. It returns a verdict for each branch, in order:
@@ -155,7 +154,7 @@ func (c *Client) Give(ctx context.Context, what Readable, known Request) (verdic
 	return verdicts, nil
 }
 
-// Speak tells another producer of a branch something, see package repo.
+// Speak sends a consensus message to another producer of a branch, see package repo.
 func (c *Client) Speak(ctx context.Context, message []byte) error {
 	answer, err := c.ask(ctx, "council", bytesOf(message), pace{left: firstWait, pause: frameWait})
 	if err != nil {

@@ -7,11 +7,11 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
-// Bytes gives a request for Relay.
+// Bytes encodes a request for Relay.
 func (q Request) Bytes() ([]byte, error) { return q.encode() }
 
-// Relay writes the answer to a request, for another process of this machine that reads it with
-// NewReader. key is who asks. The answer to who may not read the ledger is a refusal.
+// Relay writes the answer to a request for another local process, which reads it with NewReader. key
+// identifies the client. If the key may not read the ledger, the answer is a refusal.
 func Relay(ctx context.Context, to io.Writer, from Repository, key, request []byte) error {
 	q, err := decodeRequest(request)
 	if err != nil {

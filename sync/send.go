@@ -20,17 +20,17 @@ type Readable struct {
 	Store       objectstore.Source
 	History     *branch.History
 	Directories []*dd.Directory    // directories of the ledger and then of its origins
-	Heads       []Head             // of the branches that he may read
-	Requests    [][]byte           // for the client, who produces their branches; in their stored form
+	Heads       []Head             // of the branches that the client may read
+	Requests    [][]byte           // stored form of the requests for branches that the client produces
 	Waiting     []objectstore.Hash // ids of Requests
-	Refused     []objectstore.Hash // ids of requests that were refused, of the client or for branches that he can read
+	Refused     []objectstore.Hash // ids of refused requests, of the client or for branches that it can read
 	Producers   []string           // accounts that make blocks in this copy
-	// State gives what sends the state of a block, or nil if this copy does not have that state.
+	// State returns a function that sends the state of a block, or nil if this copy lacks the state.
 	State func(b branch.Block) (SendState, error)
 }
 
-// SendState calls emit with the objects of a state that somebody lacks who has the state of another block (zero:
-// none). after is Known.After, contract Shallow.Contract.
+// SendState calls emit with the objects of a state that are not in the state of the block has (zero:
+// with all objects). after is Known.After, and contract is Shallow.Contract.
 type SendState func(has branch.Block, after []byte, contract string, emit func(data, follows []byte) error) error
 
 // Send answers a request: first the directory, then each branch with its blocks. It finds blocks
@@ -231,8 +231,8 @@ func (s *sender) beside(b branch.Block, head objectstore.Hash) error {
 	return Beside(s.what.Store, s.what.History, b, s.known, func(id objectstore.Hash, part Part) error { return s.part(id, part, head) })
 }
 
-// Beside calls need for the parts of other blocks that are needed to verify the merge record of a block. known has blocks that are there
-// with their ancestors.
+// Beside calls need for the parts of other blocks that are needed to verify the merge record of b. known
+// has the blocks that the receiver has with all their ancestors.
 func Beside(store objectstore.Source, history *branch.History, b branch.Block, known map[objectstore.Hash]bool, need func(objectstore.Hash, Part) error) error {
 	if b.MergeRecord.IsZero() {
 		return nil
@@ -277,7 +277,7 @@ func (s *sender) part(id objectstore.Hash, part Part, head objectstore.Hash) err
 		return err
 	}
 	if part == CallsOnly {
-		if err := s.beside(b, head); err != nil { // it may have picked its calls, too
+		if err := s.beside(b, head); err != nil { // the source block may be a cherry-pick itself
 			return err
 		}
 	}

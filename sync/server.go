@@ -21,20 +21,18 @@ import (
 // Repository is a copy of a ledger from which others fetch. Package repo implements it:
 // repo.Node.
 type Repository interface {
-	// Readable returns the part of the ledger that the holder of a key can read now. A nil key
-	// means a client without a key. If he can read nothing, Readable fails with a denial (AG05…).
+	// Readable returns the part of the ledger that a key can read now. A nil key means an anonymous
+	// client. If the key can read nothing, Readable fails with a denial (AG05…).
 	Readable(key []byte) (Readable, error)
-	// Judge returns the function that runs the requests which the holder of a key pushes. It fails
-	// with a denial if he has no role.
+	// Judge returns the function that runs the requests that a key pushes. It fails with a denial if the key has no role.
 	Judge(key []byte) (Judge, error)
 	// Take returns the function that stores the blocks which the holder of a key pushes. It fails like
 	// Judge.
 	Take(key []byte) (Take, error)
-	// Hear takes a message from the holder of a key, who makes the blocks of a branch together with this server. It fails with a
-	// denial if he does not.
+	// Hear takes a consensus message from a key. It fails with a denial unless the key produces a branch
+	// together with this server.
 	Hear(key []byte, message []byte) error
-	// Files returns the files that the holder of a key can read, and with writes those that he can write. It fails like
-	// Readable or Judge.
+	// Files returns the files that a key can read; if writes is set, it also allows uploads. It fails like Readable or Judge.
 	Files(key []byte, writes bool) (Files, error)
 	// Moved returns a channel that is closed when the ledger has changed. It asks for no permission.
 	Moved() <-chan struct{}
@@ -46,7 +44,7 @@ type Options struct {
 	// ends, such as "shop". If there is none for the holder of a key, it returns any repository and false. Then the answer
 	// takes as long as for an unreadable ledger, so nobody can tell the two cases apart.
 	Find func(place string, key []byte) (r Repository, found bool)
-	// Done is called with what Find gave when the answer is complete. nil: nobody needs to know.
+	// Done is called with the result of Find when the answer is complete. It may be nil.
 	Done func(r Repository)
 	// Server is the pin of the server's certificate. It is zero if a proxy has the certificate, or
 	// if a known authority has signed it.
@@ -93,15 +91,14 @@ func Handler(o Options) *Server {
 type Server struct {
 	Options
 	sessions sessions
-	answers  crowd // on their way
+	answers  crowd // answers in progress
 	watchers crowd
 	room     fair.Places // for the bytes of unfinished requests
 
 	followers followers
 }
 
-// Busy is the error for somebody who may read a ledger, but has asked for too much. He may come again
-// after some time.
+// Busy is the error for a client that may read a ledger, but has asked for too much. It can retry after After.
 type Busy struct {
 	Why   error // AG0804
 	After time.Duration
@@ -110,7 +107,7 @@ type Busy struct {
 func (b *Busy) Error() string { return b.Why.Error() }
 func (b *Busy) Unwrap() error { return b.Why }
 
-// Denied is the one answer to who may not read a ledger, or asks for one that is not there.
+// Denied returns the error for a ledger that does not exist or that the client may not read.
 func Denied() error { return denied }
 
 // denied is the answer both if a ledger does not exist and if the client cannot read it.
@@ -155,7 +152,7 @@ func (h *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (h *Server) refuse(w http.ResponseWriter, status int, why *fault.Error) {
 	deadlines(http.NewResponseController(w))(firstWait) // package http reads the rest of the request first
 	w.WriteHeader(status)
-	_ = refuse(w, why) // who has left needs no answer
+	_ = refuse(w, why) // the client may have disconnected
 }
 
 // readBody reads the request of a client.
@@ -163,9 +160,9 @@ func readBody(w http.ResponseWriter, r *http.Request, conn *http.ResponseControl
 	return io.ReadAll(&paced{http.MaxBytesReader(w, r.Body, most), pace{left: firstWait, pause: firstWait}, deadlines(conn), endless(conn)})
 }
 
-// deadlines and endless bound the next read of a request, before which the client may have to hear that he can send it.
-// A connection of HTTP/1.1 whose deadline passes while the answer is sent would end it. A recorder in a test has no
-// deadlines.
+// deadlines sets the deadline of the next read, and of writes, because the read may first send "100
+// Continue". endless clears the read deadline, which would otherwise end an HTTP/1.1 connection during
+// the answer. Both ignore errors: a test recorder has no deadlines.
 func deadlines(conn *http.ResponseController) func(time.Duration) {
 	return func(left time.Duration) {
 		at := time.Now().Add(left)
@@ -186,14 +183,14 @@ func (h *Server) session(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(token)
 }
 
-// Greeted reads the greeting of somebody who proves that he has a key, and returns a new token for him. It fails with
-// AG0803 if the greeting is not valid.
+// Greeted reads a client's signed greeting, and returns a new token for its key. It fails with AG0803 if
+// the greeting is invalid.
 func (h *Server) Greeted(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	body, err := readBody(w, r, http.NewResponseController(w), maxGreeting)
 	if err == nil {
 		body, err = h.sessions.token(body, r.Host, h.Now())
 	}
-	if err != nil && !fault.Is(err, "AG0803") { // that is the one of different clocks
+	if err != nil && !fault.Is(err, "AG0803") { // keep the more specific error about different clocks
 		err = fault.New("AG0803", "Use the address that aergo serve prints.", "your key signed a greeting that is not valid for this server")
 	}
 	return body, err
@@ -205,8 +202,8 @@ type asked struct {
 	*http.Request
 	h          *Server
 	conn       *http.ResponseController
-	key        []byte // of the client; nil: nobody in particular
-	from, who  string // address of the client, and key or address
+	key        []byte // of the client; nil: anonymous
+	from, who  string // the client's address, and its key or else its address
 	place      string
 	repository Repository
 	found      bool
@@ -218,7 +215,7 @@ func (a *asked) open() bool {
 	return a.repository != nil
 }
 
-// close gives the ledger back.
+// close releases the repository.
 func (a *asked) close() {
 	if a.repository != nil {
 		a.h.Done(a.repository)
@@ -268,9 +265,9 @@ func (i *incoming) hold(bytes int) error {
 	return nil
 }
 
-func (i *incoming) close() { _ = i.hold(0) } // there is always room for nothing
+func (i *incoming) close() { _ = i.hold(0) } // releasing memory cannot fail
 
-// ends reads the end of a stream. If more follows, or nothing comes, the answer does not wait for it, and ends the connection.
+// ends expects the end of a stream. If more data or no EOF arrives, it lets the deadline expire, which closes the connection.
 func (a *asked) ends(from *incoming) {
 	if _, err := from.ReadByte(); err != io.EOF {
 		deadlines(a.conn)(0)
@@ -338,7 +335,7 @@ func (h *Server) fetch(w http.ResponseWriter, a *asked) {
 		h.refuse(w, http.StatusNotFound, denied)
 		return
 	}
-	_ = a.conn.Flush() // the client hears that it begins, before a long history is read
+	_ = a.conn.Flush() // send the HTTP header now, because reading a long history takes time
 	err = Send(a.Context(), w, what, q)
 	if err == nil {
 		err = h.followers.has(a, func() (Readable, error) { return what, nil }, func(h Head) bool { return q.wants(h.Name) })
@@ -346,7 +343,7 @@ func (h *Server) fetch(w http.ResponseWriter, a *asked) {
 	h.completes(a, err)
 }
 
-// hear reads what another producer says.
+// hear reads a message of another producer.
 func (h *Server) hear(w http.ResponseWriter, a *asked) {
 	if !h.may(w, a, a.repository.Hear(a.key, nil)) {
 		return
@@ -386,7 +383,7 @@ func (h *Server) push(w http.ResponseWriter, a *asked) {
 				return err
 			}
 		}
-		_ = a.conn.Flush() // who cannot flush answers later
+		_ = a.conn.Flush() // without a flush the verdicts only arrive later
 		return nil
 	})
 	if err == nil {
@@ -438,7 +435,7 @@ func (h *Server) completes(a *asked, err error) {
 	}
 }
 
-// crowd counts what clients use at the same time, by key and by address.
+// crowd counts concurrent requests, by key and by address.
 type crowd struct {
 	most int
 
@@ -474,8 +471,7 @@ func (c *crowd) end(who, from string) {
 	}
 }
 
-// patient limits the time that a client may take for an answer. What the server does between two writes takes nothing
-// from it.
+// patient limits the time that a client may take to read an answer. Time between two writes does not count.
 type patient struct {
 	http.ResponseWriter
 	conn *http.ResponseController

@@ -12,7 +12,7 @@ type plan struct {
 	Shallow
 	whole  map[objectstore.Hash]bool   // with their lists
 	states map[objectstore.Hash][]byte // with their states, from these keys on
-	ready  map[objectstore.Hash]bool   // were sent with what leads to their states
+	ready  map[objectstore.Hash]bool   // blocks whose state the client can compute from the data sent
 }
 
 // plan finds, for each head, the newest blocks that the client wants whole, and the one before them. It reads
@@ -41,7 +41,7 @@ func (s *sender) plan(heads []Head, q Shallow) error {
 			} else if id != k.Block {
 				continue
 			}
-			if len(k.After) > 0 { // go on with that state
+			if len(k.After) > 0 { // resume the partly received state
 				first, after = k.Number, k.After
 			} else {
 				known = k
@@ -80,7 +80,7 @@ func (s *sender) plan(heads []Head, q Shallow) error {
 	return nil
 }
 
-// partOf says how much of a block comes: no more than is here.
+// partOf returns the part of a block to send, limited to the parts that this copy has.
 func (s *sender) partOf(b branch.Block) (Part, SendState, error) {
 	shallow, err := s.what.History.Shallow(b.ID)
 	if err != nil {
@@ -142,6 +142,6 @@ func (s *sender) state(b branch.Block, send SendState) error {
 	if err != nil {
 		return err
 	}
-	s.has = b // of the next state comes only what differs
+	s.has = b // send the next state as a difference to this one
 	return write(s.to, kindState)
 }
