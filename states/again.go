@@ -93,10 +93,9 @@ func (s *Store) Need(b branch.Block) error {
 	return err
 }
 
-// replay makes the state of a block again and returns an object of it. The caller has called alone.
+// replay computes the state of a block again and returns one of its objects. The caller has called alone.
 //
-// It begins at the nearest state that is whole. Where the disk has lost a node, that state may lack
-// it, too: then replay begins at earlier ones.
+// It starts from the nearest complete state. If the disk has lost a node of that state, too, it starts from earlier states.
 func (s *Store) replay(b branch.Block, id objectstore.Hash) (object, error) {
 	for blocks := 1; ; blocks *= 8 {
 		from, line, first, err := s.lineTo(b, blocks)
@@ -138,8 +137,8 @@ func (s *Store) replay(b branch.Block, id objectstore.Hash) (object, error) {
 	}
 }
 
-// lineTo gives the blocks that lead to a block from an earlier state that is whole, newest first: at
-// least so many blocks, if there are. first tells that there is no earlier state.
+// lineTo returns the blocks that lead from an earlier complete state to b, newest first. least is the minimum
+// number of blocks, if the line is that long. first tells that there is no earlier state.
 func (s *Store) lineTo(b branch.Block, least int) (from objectstore.Hash, line []objectstore.Hash, first bool, err error) {
 	state := b.State
 	shallow, err := s.history.Shallow(b.ID)
@@ -191,9 +190,9 @@ type step struct {
 	*sqlcontract.Sealed
 }
 
-// apply applies the changes of blocks, newest first, to a state. It returns the last state, and those
-// 1, 2, 4, 8, … blocks before it: who reads a history backwards needs them next, and would otherwise replay
-// the whole line for each block.
+// apply applies the changes of the blocks in line, which lists the newest first, to a state. It returns
+// the last state, and the states 1, 2, 4, 8, … blocks before it. A reader that walks the history
+// backwards needs these next, and would otherwise replay the whole line for each block.
 func (s *Store) apply(engine *sqlcontract.Engine, from objectstore.Hash, line []objectstore.Hash) (steps []step, err error) {
 	var made *sqlcontract.Sealed
 	for i := len(line) - 1; i >= 0; i-- {

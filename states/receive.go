@@ -14,8 +14,8 @@ const refReceived = "received/"
 
 const allRows = "*"
 
-// Received notes in a batch that the state of a shallow block is stored, with so many bytes of nodes.
-// Of a contract (empty: none) it has only the rows of that contract and the system's.
+// Received notes in a batch that the state of a shallow block is stored; bytes is the size of its nodes.
+// If contract is not empty, the state has only the rows of that contract and of the system contracts.
 func (s *Store) Received(b objectstore.Batch, block branch.Block, contract string, bytes int64) error {
 	if contract == "" {
 		contract = allRows
@@ -40,15 +40,14 @@ func (s *Store) HasReceived(block objectstore.Hash) (contract string, ok bool, e
 	return contract, err == nil, err
 }
 
-// Complete fails with AG0205 if not all rows of a block can be here, because only its header came, or only the rows of
-// one contract.
+// Complete fails with AG0205 if this copy has only the header of a block, or only the rows of one contract.
 func (s *Store) Complete(b branch.Block) error {
 	shallow, err := s.history.Shallow(b.ID)
 	if err != nil || !shallow {
 		return err
 	}
 	contract, received, err := s.HasReceived(b.ID)
-	if err == nil && !received { // another block may have the same state for now
+	if err == nil && !received { // even if another block has the same state at present
 		err = branch.OnlyHeader(b)
 	} else if err == nil && contract != "" {
 		err = fault.New(branch.ShallowCode, "To get all rows: aergo fetch --state-only", "this copy has only the rows of contract %s", contract)
@@ -56,7 +55,7 @@ func (s *Store) Complete(b branch.Block) error {
 	return err
 }
 
-// Superseded notes in a batch that the state of a block, which was received, need not stay.
+// Superseded notes in a batch that the received state of a block may be deleted.
 func (s *Store) Superseded(b objectstore.Batch, block objectstore.Hash) error {
 	was, err := s.db.Ref(refReceived + block.String())
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -68,8 +67,8 @@ func (s *Store) Superseded(b objectstore.Batch, block objectstore.Hash) error {
 	return b.SetRef(refReceived+block.String(), was, nil)
 }
 
-// Lasting calls fn for the blocks whose states stay: the heads of branches, and those whose states were received, with
-// the contract whose rows came (empty: all).
+// Lasting calls fn for each block whose state is never thinned: the heads of branches, and blocks with a
+// received state. contract is set if the state has only the rows of that contract.
 func (s *Store) Lasting(fn func(b branch.Block, contract string) error) error {
 	return errors.Join(s.received(fn), s.heads(func(b branch.Block) error {
 		contract, _, err := s.HasReceived(b.ID)

@@ -6,9 +6,8 @@
 // made again from the nearest earlier state, by the changes of the blocks between. No hash depends
 // on which states are stored.
 //
-// New nodes are held in memory. Now and then the states of the branches' heads are written, a root
-// after all nodes below it. So of a state whose root is held or stored, all nodes are held or stored,
-// unless the disk has lost some.
+// New nodes are held in memory. The states of the branches' heads are written periodically, each root after all
+// nodes below it. So if a root is held or stored, all nodes of its state are, too, unless the disk has lost some.
 package states
 
 import (
@@ -24,16 +23,16 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A replay applies about 20,000 small transactions in a second. These constants limit how many
-// transactions there can be between the stored state and the head of a branch, after the process
-// was killed and after it was closed. So many bytes of changes take as long as one more transaction.
+// A replay applies about 20,000 small transactions per second. mostAfterKill and mostAfterClose limit
+// the transactions between the stored state and the head of a branch, after a kill and after Close.
+// transactionBytes of changes count as one more transaction.
 const (
 	mostAfterKill    = 20_000
 	mostAfterClose   = 500
 	transactionBytes = 300
 )
 
-// mostTold is how many states told has.
+// mostTold is the largest number of entries in Store.told.
 const mostTold = 100
 
 // batchBytes is how much of a state goes into one batch of the store.
@@ -53,7 +52,7 @@ type Store struct {
 	mu    sync.RWMutex // guards the following fields; locked after saving
 	held  map[objectstore.Hash]object
 	size  int                                   // bytes in held
-	limit int                                   // bytes of nodes that are held in memory: above, the heads' states are written and superseded nodes forgotten
+	limit int                                   // bytes in held above which trim saves the heads' states and drops old nodes
 	open  int                                   // transactions since the last save, larger ones counted as several
 	most  int                                   // size of held at which trim starts to work
 	tips  map[objectstore.Hash]objectstore.Hash // roots of states in memory that have no later state in memory, with their blocks
@@ -101,7 +100,7 @@ func (s *Store) Get(id objectstore.Hash) (objectstore.Kind, []byte, error) {
 // Outgoing reads the objects of states for another copy. It does not compute their ids, because the other copy does.
 type Outgoing struct{ *Store }
 
-// Get is Store.Get without that check.
+// Get is like Store.Get, but does not verify the object's id.
 func (o Outgoing) Get(id objectstore.Hash) (objectstore.Kind, []byte, error) {
 	return o.get(id, o.db.Unchecked)
 }
@@ -228,11 +227,11 @@ func (s *Store) Close() error {
 	return s.save(false, true)
 }
 
-// save writes the states of the branches' heads, and the other newest states if all is set. It forgets
-// what no newest state has. Unless must is set, that is all it does if it makes room enough. In a store that is
-// only read, nothing is written. The caller holds saving.
+// save drops the nodes that no newest state has. Then it writes the states of the branches' heads, and
+// the other newest states if all is set. It skips the writing if the store is read-only, or if must is
+// false and dropping freed enough memory. The caller holds saving.
 func (s *Store) save(all, must bool) error {
-	var heads []branch.Block // a newer head is among the tips
+	var heads []branch.Block // a head that moves meanwhile is in s.tips
 	err := s.heads(func(b branch.Block) error {
 		heads = append(heads, b)
 		return nil

@@ -16,8 +16,8 @@ import (
 // the number of written bytes.
 const storedKey = "stored/"
 
-// largeKey, with the id of a leaf, is the index key of a stored leaf that names large values. So remove has to read no
-// other leaves, which are most of a state.
+// largeKey, with the id of a leaf, is the index key of a stored leaf that names large values. It saves
+// remove from reading the other leaves, which are most of a state.
 const largeKey = "large/"
 
 func largeIndex(leaf objectstore.Hash) []byte { return append([]byte(largeKey), leaf[:]...) }
@@ -85,10 +85,9 @@ func (s *Store) Stored(fn func(block objectstore.Hash) error) error {
 	return s.each(func(o stored) error { return fn(o.ID) })
 }
 
-// Thin removes stored states. It keeps the states of the branches' heads, and of each branch the newest
-// state of each hour of the last day, of each day of the last month, and of each month before. Deleted
-// branches count as one. Time is that of the newest stored state. States of the blocks gone do not stay. If
-// dry is set, Thin only tells what it would remove.
+// Thin removes stored states. It keeps the states of the branches' heads, and for each branch the newest state of each hour
+// of the last day, of each day of the last month, and of each earlier month. Deleted branches count as one branch. Ages are
+// relative to the newest stored state. The states of the blocks in gone are removed. If dry is set, Thin only counts.
 func (s *Store) Thin(gone map[objectstore.Hash]bool, dry bool) (Stored, error) {
 	s.saving.Lock()
 	defer s.saving.Unlock()
