@@ -10,18 +10,18 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// keepEvery says how many blocks have one certificate that is kept when a newer one comes. So the proof of an old block needs few headers.
+// keepEvery is the interval, in blocks, at which old certificates are kept, so that the proof of an old block needs few headers.
 const keepEvery = 16
 
 func refKept(id branch.ID, number uint64) string {
 	return fmt.Sprintf("%s%s/%d", refFinal, id, number/keepEvery)
 }
 
-// keep keeps a certificate that a newer one replaces, if it is the first one among so many blocks.
+// keep stores a superseded certificate if it is the first in its interval of keepEvery blocks.
 func keep(l *ledger.Ledger, b objectstore.Batch, id branch.ID, data []byte) error {
 	x, err := Decode(data)
 	if err != nil {
-		return nil //nolint:nilerr // a damaged one is replaced like others
+		return nil //nolint:nilerr // a damaged certificate is simply replaced
 	}
 	number, err := l.History().Number(objectstore.Hash(x.Block))
 	if err != nil {
@@ -34,7 +34,7 @@ func keep(l *ledger.Ledger, b objectstore.Batch, id branch.ID, data []byte) erro
 	return err
 }
 
-// Above returns a certificate that covers a block of a branch: that of the next block of which one was kept, or the newest one.
+// Above returns a certificate that covers a block of a branch: the next kept certificate at or after it, or else the newest.
 func Above(l *ledger.Ledger, id branch.ID, block objectstore.Hash) ([]byte, error) {
 	number, err := l.History().Number(block)
 	if err != nil {
@@ -55,7 +55,7 @@ func Above(l *ledger.Ledger, id branch.ID, block objectstore.Hash) ([]byte, erro
 	for n := number; n < last; n += keepEvery {
 		data, err := l.Store().Ref(refKept(id, n))
 		if errors.Is(err, objectstore.ErrNotFound) {
-			continue // a copy has only those of the heads that it fetched
+			continue // a copy has only the certificates of the heads that it fetched
 		}
 		if err != nil {
 			return nil, err
@@ -71,8 +71,8 @@ func Above(l *ledger.Ledger, id branch.ID, block objectstore.Hash) ([]byte, erro
 	return newest, nil
 }
 
-// Signed returns the producers who have signed that a block is final, which several have made: the head of its branch. It fails with
-// AG0556 if they are no quorum.
+// Signed returns the producers that have signed the certificate of b, the head of a branch with several
+// producers. It fails with AG0556 if they are not a quorum.
 func Signed(l *ledger.Ledger, b branch.Block) ([]objectstore.Account, error) {
 	data, err := Certificate(l, b.Branch)
 	if err != nil {

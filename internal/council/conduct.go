@@ -13,23 +13,23 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Conduct decides who keeps his seat. When an epoch ends, all who were proven to have lied leave, until a list of the owner lacks them, and the one
-// who has missed the most turns lately goes to the end of the line of stand-bys, if one of them can take his seat. Each block counts on from
-// what its parent says (branch.Conduct), so two headers are enough to know who makes the next block.
+// Conduct decides which producers keep their seats. When an epoch ends, proven liars lose their seats,
+// and stay out until the owner appoints a list without them. The member that has missed the most turns
+// lately moves behind the stand-bys, if there is a stand-by to replace it. Each block updates the
+// counters of its parent (branch.Conduct), so two headers determine who makes the next block.
 //
 // A quorum always needs as many signatures as the owner has asked for, also when a seat stays empty.
 
 const (
-	// tooLate is how many turns more than he has kept somebody must have missed to lose his seat.
+	// tooLate is the number of missed turns, minus kept turns, at which a member loses its seat.
 	tooLate = 3
-	// latest is how much of that is counted, so that somebody who comes back can make up for it.
+	// latest caps that count, so that a returning member can make up for it.
 	latest = 2 * tooLate
 )
 
-// seats returns how many seats there are.
 func (c *Council) seats() int { return len(c.Weight) + int(c.Vacant) }
 
-// line returns the places of those who have a seat, and of those who wait for one.
+// line returns the indexes in c.named of the members, followed by the stand-bys.
 func (c *Council) line() []byte {
 	if len(c.conduct.Seats) > 0 {
 		return slices.Clone(c.conduct.Seats)
@@ -51,7 +51,7 @@ func (c *Council) elect() {
 	var stay []byte
 	for _, liar := range c.conduct.Liars {
 		if len(line) <= int(c.Quorum()) {
-			stay = append(stay, liar) // without him nobody could ever make a block again
+			stay = append(stay, liar) // without this member no quorum would be left
 			continue
 		}
 		line = slices.DeleteFunc(line, func(p byte) bool { return p == liar })
@@ -80,7 +80,7 @@ func unless0(list []byte) []byte {
 	return list
 }
 
-// goOn counts on from what a block says. Perhaps nobody has verified the block yet.
+// goOn adopts the conduct in a block's header. It checks the form, because the block may be unverified.
 func (c *Council) goOn(from branch.Conduct) error {
 	places := make([]bool, len(c.named))
 	for _, p := range from.Seats {
@@ -96,7 +96,8 @@ func (c *Council) goOn(from branch.Conduct) error {
 	return nil
 }
 
-// follow counts on from what the last block of a council says of it. If the owner has named others since, their turns begin anew, but who has lied stays out.
+// follow adopts the conduct in the last block of the council was. If the owner has appointed other
+// producers since, the counts of missed turns restart, but liars stay excluded.
 func (c *Council) follow(was Council, says branch.Conduct) error {
 	if c.alike(was) {
 		return c.goOn(says)
@@ -114,7 +115,7 @@ func (c *Council) follow(was Council, says branch.Conduct) error {
 
 var errWrong = errors.New("what a block says of its producers' conduct does not follow from the blocks before it")
 
-// sit gives the seats to those who are in line.
+// sit fills Members and Waiting in the order of line.
 func (c *Council) sit() {
 	line, n := c.line(), c.seats()
 	c.Liars = c.liars()
@@ -128,7 +129,7 @@ func (c *Council) sit() {
 	c.Vacant, c.First = uint64(n-len(c.Members)), c.Epoch
 }
 
-// liars returns who has no seat because he has lied, or loses it when the epoch ends.
+// liars returns the proven liars, which have lost their seats or lose them when the epoch ends.
 func (c *Council) liars() (list []objectstore.Account) {
 	line := c.line()
 	for p, a := range c.named {
@@ -139,8 +140,8 @@ func (c *Council) liars() (list []objectstore.Account) {
 	return list
 }
 
-// Conduct returns what the block of a round has to say about the producers. missed turns just before it have passed without a
-// proposal; lie is a proof, or empty.
+// Conduct returns the conduct for the header of a round's block. missed is the number of rounds without
+// a proposal just before this round; lie is a proof, or empty.
 func (c Council) Conduct(parent branch.Header, round, missed uint64, lie []byte) (*branch.Conduct, error) {
 	var stood uint64 // the newest round that had a proposal: the parent, perhaps for the second time
 	if parent.Branch == c.branch && parent.Epoch == c.Epoch {
@@ -182,7 +183,7 @@ func (c Council) Conduct(parent branch.Header, round, missed uint64, lie []byte)
 	return &is, nil
 }
 
-// Lie proves that a producer has lied: two ballots of which an honest one never signs both.
+// Lie proves that a producer has lied: it has signed two ballots that contradict each other.
 type Lie struct {
 	By      objectstore.Account `cbor:"1,keyasint"`
 	Ballots [2]consensus.Ballot `cbor:"2,keyasint"`
@@ -209,8 +210,8 @@ func DecodeLie(data []byte) (l Lie, err error) {
 	return l, err
 }
 
-// CheckLie checks the proof of a lie. It must be of a producer who was appointed with the present ones, whom nobody has proven to
-// have lied yet, and whose keys have not changed.
+// CheckLie verifies the proof of a lie. The accused must be appointed to this council and not be a known
+// liar, and the ballots must be signed with its present keys.
 func (c Council) CheckLie(l Lie) error {
 	if !slices.Contains(c.named, l.By) || slices.Contains(c.Liars, l.By) {
 		return fmt.Errorf("%s is no producer any more, or is known to lie", l.By)
@@ -226,10 +227,10 @@ func (c Council) CheckLie(l Lie) error {
 	return nil
 }
 
-// refLie, with the id of a branch and an account, is a ref with the proof that he has lied.
+// refLie, with the id of a branch and an account, is a ref with the proof that the account has lied.
 const refLie = "lie/"
 
-// Lies returns the proofs that this copy has of producers of a branch. Those of earlier producers are among them.
+// Lies returns the stored proofs against present and earlier producers of a branch.
 func Lies(l *ledger.Ledger, id branch.ID) (list []Lie, err error) {
 	err = l.Store().Refs(refLie+id.String()+"/", func(_ string, data []byte) error {
 		lie, err := DecodeLie(data)

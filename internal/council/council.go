@@ -24,16 +24,16 @@ import (
 // Council has the producers who make the blocks of a branch together. A block is final when a quorum of them has signed a
 // Final ballot for it or for a later one.
 //
-// Time is cut into epochs. In an epoch the council stays the same, and each member remembers what it has signed. Who has lost
-// his memory listens until the next epoch (consensus.State). So an epoch is short: it ends with the first block that names
-// another council than its parent, or other keys of its members, or that was made in another hour (UTC).
+// Time is divided into epochs. Within an epoch the council is fixed, and each member stores its ballots. A member that
+// has lost them does not vote until the next epoch (consensus.State). So epochs are short: an epoch ends with the
+// first block that names another council or other member keys than its parent, or that was made in another hour (UTC).
 type Council struct {
 	consensus.Set
 	Epoch   uint64
 	Members []objectstore.Account
 	Waiting []objectstore.Account // stand-bys, who get the seats of others
-	Liars   []objectstore.Account // who have lied since they were appointed
-	Until   int64                 // when others make the first block, if these have not; 0: never
+	Liars   []objectstore.Account // producers that have lied since their appointment
+	Until   int64                 // when the next council takes over if this one has made no block; 0: never
 
 	named   []objectstore.Account // all who were appointed, see branch.Conduct
 	conduct branch.Conduct        // up to the next block
@@ -41,7 +41,7 @@ type Council struct {
 	branch branch.ID
 	since  uint64 // number of the directory block that has appointed the council
 	state  dd.State
-	later  *dd.State // members who have changed their keys since sign with those of this state, see Later
+	later  *dd.State // its keys are valid for ballots, too; see Later
 }
 
 // of returns the council of a branch in a state of the directory, without an epoch. ok is false if one producer makes
@@ -58,8 +58,8 @@ func of(state dd.State, id branch.ID) (c Council, ok bool, err error) {
 // directories gives the state of the directory after one of its blocks.
 type directories func(objectstore.Hash) (dd.State, error)
 
-// makers returns the council that makes the block after a block at a time, without an epoch. A council goes on until one of its own
-// blocks names another one. A council that follows a single producer begins after the block that the directory names.
+// makers returns the council that makes the block after parent, without an epoch. A council serves until one of its own
+// blocks names another council. A council that succeeds a single producer begins after the block that the directory names.
 func makers(id branch.ID, parent branch.Block, directory objectstore.Hash, at directories, now func() int64) (Council, bool, error) {
 	if !parent.Together(id) {
 		return first(id, parent, directory, at, now)
@@ -72,16 +72,16 @@ func makers(id branch.ID, parent branch.Block, directory objectstore.Hash, at di
 }
 
 const (
-	// beginTime is how long producers may still make their first block after others were appointed.
+	// beginTime is how long a council may still make its first block after its successor was appointed.
 	beginTime = epochTime
-	// pause is the end of that time, in which they do not vote for it any more. So clocks may differ, and what they have agreed on
-	// reaches the others.
+	// pause is the last part of beginTime, in which the council no longer votes for a first block. It
+	// allows for clock differences, and lets a final block reach the successor.
 	pause = beginTime / 2
 )
 
-// first returns the council that makes the first block after one of a single producer. It is the first one that was appointed: if it
-// were the newest one, both could make a final block there before they hear of each other. But perhaps it cannot make a block at all.
-// So the next one begins after beginTime.
+// first returns the council that makes the first block after a single producer's block. The earliest
+// appointed council has priority: otherwise two councils could each finalize a block before they hear of
+// each other. Because that council may be unable to make a block, its successor takes over after beginTime.
 func first(id branch.ID, parent branch.Block, directory objectstore.Hash, at directories, now func() int64) (c Council, ok bool, err error) {
 	var appointed []dd.State // the newest first
 	for directory != parent.Directory && !directory.IsZero() {
@@ -112,7 +112,7 @@ func first(id branch.ID, parent branch.Block, directory objectstore.Hash, at dir
 			break
 		}
 		if began {
-			next.Epoch = c.Epoch + 1 // what was signed in the other one does not count
+			next.Epoch = c.Epoch + 1 // ballots of the earlier council must not count
 		}
 		if began = began || together; began {
 			c, ok = next, together
@@ -121,14 +121,15 @@ func first(id branch.ID, parent branch.Block, directory objectstore.Hash, at dir
 	return c, ok, nil
 }
 
-// made gives the time of a block.
+// made returns a clock that shows the time of a block.
 func made(b branch.Block) func() int64 { return func() int64 { return b.Time } }
 
-// Late tells whether others may soon make the first block, so that this council must not vote for it any more.
+// Late tells whether the next council may soon take over, so that this council must stop voting for a first block.
 func (c Council) Late(now int64) bool { return c.Until > 0 && now >= c.Until-pause }
 
-// After returns the council that makes the next block of a branch after a block. directory is the directory block that
-// the next block names, and now gives its time, which hardly ever matters. read reads the parent of parent. ok is false if one producer makes the next block alone.
+// After returns the council that makes the block after parent on a branch. directory is the directory
+// block that the new block names. now returns the new block's time, which matters only for a council's
+// first block. read reads the parent of parent. ok is false if a single producer makes the block.
 func After(read func(objectstore.Hash) (branch.Block, error), id branch.ID, parent branch.Block, directory objectstore.Hash, at directories, now func() int64) (c Council, ok bool, err error) {
 	if c, ok, err = makers(id, parent, directory, at, now); err != nil || !ok {
 		return c, ok, err
@@ -201,8 +202,8 @@ func Next(l *ledger.Ledger, id branch.ID, parent branch.Block) (Council, bool, e
 	return After(l.History().Read, id, parent, state.Block().ID, l.DD().At, func() int64 { return l.Now().UnixMilli() })
 }
 
-// Producers returns the accounts that were appointed to make the blocks of a branch together, now and since, with their stand-bys.
-// It returns none if one producer makes them alone.
+// Producers returns the members and stand-bys of a branch's present council and of its appointed
+// successor. It returns none if the branch has a single producer.
 func Producers(l *ledger.Ledger, id branch.ID) (list []objectstore.Account, err error) {
 	state, err := l.DD().Head()
 	if err != nil {
@@ -238,7 +239,7 @@ func For(l *ledger.Ledger, b branch.Block) (Council, error) {
 	return By(b, l.History().Read, l.DD().At)
 }
 
-// By is For for who has only the headers of a block, of its parent and of the block before, and the directory.
+// By is like For, but needs only the directory and the headers of the block, its parent and its grandparent.
 func By(b branch.Block, read func(objectstore.Hash) (branch.Block, error), at directories) (Council, error) {
 	parent, err := read(b.Parents[0])
 	if err != nil {
@@ -269,12 +270,12 @@ func (c Council) Signers(x consensus.Certificate) (list []objectstore.Account) {
 	return list
 }
 
-// Shared returns how many members any two quorums share at least. Two final blocks exclude each other only if so many have lied.
+// Shared returns the least number of members that two quorums share. Conflicting final blocks need at least that many liars.
 func (c Council) Shared() int { return 2*int(c.Quorum()) - len(c.Members) }
 
-// Later returns the council with the keys that count for a ballot beside those of its beginning. They are those of the directory
-// block that the final block names, so everybody can check its certificate; for other ballots, the newest ones. Otherwise members
-// who change their keys while nobody calls could never make a block again.
+// Later returns a council that also accepts newer keys for a ballot. For a Final ballot these are the keys at the
+// directory block that the final block names, so that anybody can check its certificate; for other ballots, the
+// newest keys. Otherwise members that change their keys while the branch is idle could never make a block again.
 func (c Council) Later(l *ledger.Ledger, b consensus.Ballot) (Council, error) {
 	state, err := l.DD().Head()
 	if err == nil && b.Kind == consensus.Final {
@@ -367,8 +368,8 @@ func Decode(data []byte) (c consensus.Certificate, err error) {
 	return c, err
 }
 
-// CheckTurn checks that the right member has made a block, and what the block says of the producers. It returns who has lied, if the
-// block proves that.
+// CheckTurn checks that the leader of its round has made a block, and that the block's conduct is
+// correct. If the block proves a lie, CheckTurn returns the liar.
 func (c Council) CheckTurn(b, parent branch.Header) (liar objectstore.Account, err error) {
 	if b.Epoch != c.Epoch || b.Round == 0 || b.Producer != c.Members[c.Leader(b.Round)] {
 		return "", fault.New("AG0502", "Fetch from another copy.", "round %d of epoch %d does not belong to %s, and the present epoch is %d", b.Round, b.Epoch, b.Producer, c.Epoch)

@@ -7,7 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// FinalAnywhere reports whether several producers have agreed on a block for ever.
+// FinalAnywhere reports whether a block is final on any branch.
 func FinalAnywhere(l *ledger.Ledger, block objectstore.Hash) (bool, error) {
 	list, err := l.Branches()
 	for _, b := range list {
