@@ -3,7 +3,7 @@ package consensus
 // ID names a block.
 type ID [32]byte
 
-// Kind is what a ballot says.
+// Kind is the kind of a ballot.
 type Kind uint8
 
 // The kinds of a ballot.
@@ -13,7 +13,7 @@ const (
 	Final                 // this block stands, and I never skip its round
 )
 
-// Ballot is what is signed, together with ledger and branch.
+// Ballot is a vote of any kind. A producer signs it together with the ledger and the branch.
 type Ballot struct {
 	Kind  Kind   `cbor:"1,keyasint,omitzero"`
 	Epoch uint64 `cbor:"2,keyasint,omitzero"`
@@ -38,7 +38,7 @@ type Certificate struct {
 // Set is the producers of an epoch, in the order of their accounts: 1 to 128.
 type Set struct {
 	Weight []uint64 // stake, or 1 each; the sum stays under 2^62
-	Vacant uint64   // weight of producers who have left: a quorum needs as much as with them
+	Vacant uint64   // weight of empty seats, which still counts for the size of a quorum
 	First  uint64   // place of the leader of round 0, so that epochs need not begin with the same one
 	Crash  bool     // producers may stop but not lie: a majority is a quorum
 }
@@ -58,7 +58,7 @@ func (s Set) Quorum() uint64 {
 // Leader gives the place of the round's leader.
 func (s Set) Leader(round uint64) int { return int((s.First + round) % uint64(len(s.Weight))) }
 
-// Mine is what this node has signed in a round.
+// Mine has this node's ballots of one round.
 type Mine struct {
 	Round uint64 `cbor:"1,keyasint,omitzero"`
 	Vote  ID     `cbor:"2,keyasint,omitzero"`
@@ -66,20 +66,20 @@ type Mine struct {
 	Final ID     `cbor:"4,keyasint,omitzero"`
 }
 
-// State is what a node must find again after a crash: some hundred bytes.
+// State is the data that a node must persist across a crash: a few hundred bytes.
 type State struct {
 	Epoch uint64        `cbor:"1,keyasint,omitzero"`
 	Final Certificate   `cbor:"2,keyasint,omitzero"` // of the newest final block; round 0 and no signatures where the epoch begins
 	Certs []Certificate `cbor:"3,keyasint,omitzero"` // of Vote and Skip, in later rounds
 	Mine  []Mine        `cbor:"4,keyasint,omitzero"` // in later rounds
-	Lost  uint64        `cbor:"5,keyasint,omitzero"` // when this node's memory was lost: it listens, see Next; 0: never
+	Lost  uint64        `cbor:"5,keyasint,omitzero"` // when the node lost its State and stopped voting, see Next; 0: never
 }
 
-// Next gives the state in which the epoch after a sealing block begins; made is that block's time.
+// Next returns the initial state of the epoch that follows block, the last block of this epoch. made is that block's time.
 //
-// Who has lost his memory does not know how far he had come: he may have voted in later
-// epochs than his old copy speaks of. Only an epoch that began after the loss is new to him.
-// So Check must refuse a block whose time is ahead of the clock, and Lost be as late as clocks may differ.
+// A node that has lost its State may have voted in later epochs than its old copy shows. It can safely
+// vote only in an epoch that began after the loss. So Check must refuse a block whose time is ahead of
+// the clock, and Lost must include the largest allowed clock difference.
 func (s State) Next(block ID, made uint64) State {
 	next := State{Epoch: s.Epoch + 1, Final: Certificate{Ballot: Ballot{Kind: Final, Epoch: s.Epoch + 1, Block: block}}}
 	if made <= s.Lost {
@@ -88,7 +88,7 @@ func (s State) Next(block ID, made uint64) State {
 	return next
 }
 
-// Proposal is a block for a round. Body is the caller's.
+// Proposal is a block for a round. Body is opaque to this package.
 type Proposal struct {
 	Round       uint64 `cbor:"1,keyasint,omitzero"`
 	Block       ID     `cbor:"2,keyasint,omitzero"`
@@ -102,11 +102,11 @@ type Message struct {
 	From     int           `cbor:"-"` // place in the set: the connection knows the peer
 	To       int           `cbor:"-"` // -1: all
 	Epoch    uint64        `cbor:"1,keyasint,omitzero"`
-	Round    uint64        `cbor:"2,keyasint,omitzero"` // the first one that the sender has no certificate of
+	Round    uint64        `cbor:"2,keyasint,omitzero"` // first round for which the sender has no certificate
 	Final    uint64        `cbor:"3,keyasint,omitzero"` // round of its newest final block
-	Ask      bool          `cbor:"4,keyasint,omitzero"` // it does not get on
-	Life     uint64        `cbor:"8,keyasint,omitzero"` // it has begun, and wants to know what it has signed before
-	Echo     uint64        `cbor:"9,keyasint,omitzero"` // Life of the receiver, whose ballots are here
+	Ask      bool          `cbor:"4,keyasint,omitzero"` // the sender makes no progress and asks for certificates
+	Life     uint64        `cbor:"8,keyasint,omitzero"` // the sender has started and asks for its earlier ballots
+	Echo     uint64        `cbor:"9,keyasint,omitzero"` // the receiver's Life; Votes has its earlier ballots
 	Certs    []Certificate `cbor:"5,keyasint,omitzero"`
 	Votes    []Signed      `cbor:"6,keyasint,omitzero"`
 	Proposal *Proposal     `cbor:"7,keyasint,omitzero"`
@@ -115,21 +115,21 @@ type Message struct {
 // Input is one thing that happened. Now is always set.
 type Input struct {
 	Now     uint64 // milliseconds since 1970, as in blocks, never going back
-	Work    bool   // transactions wait that a block would take in: if Build finds none, rounds go by without a pause
+	Work    bool   // transactions wait for a block; if Build then finds none, rounds pass without a pause
 	Message *Message
 	Built   *Proposal // the answer to Output.Build
 	Checked *Proposal // the answer to Output.Check: the block is valid and stored
-	Refused *Proposal // or it is not valid
+	Refused *Proposal // the answer to Output.Check: the block is invalid
 }
 
-// Output is what the caller has to do, in this order.
+// Output has the actions that the caller must take, in this order.
 type Output struct {
 	Save   *State       // write and sync it before Send
 	Send   []Message    //
 	Final  *Certificate // this block is final, with all below it; it may be the head again, or the block that began the epoch
 	Build  *Proposal    // build a block on Parent, or answer with Parent itself
 	Check  *Proposal    // execute and store it
-	Lies   [][2]Signed  // two ballots of one producer that must not be together
-	Forged bool         // the message held a false signature: no honest node sends that, so cut the line
+	Lies   [][2]Signed  // pairs of contradicting ballots of one producer
+	Forged bool         // the message had a forged signature, which no honest node sends: disconnect
 	Wake   uint64       // call Step at this time at the latest; 0: no need
 }
