@@ -68,13 +68,13 @@ func (r *Ledger) Contract(rev, name string) (*sqlcontract.Contract, ContractInfo
 	return c, info, err
 }
 
-// ContractState returns a state that has the contracts of a block. It is the newest one of the block's branch, because the
-// state of an old block may have to be computed again.
+// ContractState returns a state that has the contracts of a block. It picks the newest such state on the block's branch, because
+// the state of an old block may have to be computed again.
 func (r *Ledger) ContractState(b branch.Block) (objectstore.Hash, error) {
 	return (&ContractStates{r: r}).Of(b)
 }
 
-// ContractStates gives ContractState for blocks of one line. It is fast if they come one after the other.
+// ContractStates caches ContractState for the blocks of one line. It is fast for consecutive blocks.
 type ContractStates struct {
 	r            *Ledger
 	branch       branch.ID
@@ -92,7 +92,7 @@ func (c *ContractStates) Of(b branch.Block) (objectstore.Hash, error) {
 	}
 	r := c.r
 	some, err := r.Partial()
-	if err != nil || some { // a block of which only the header is here may have deployed
+	if err != nil || some { // a shallow block may contain a deploy
 		return b.State, err
 	}
 	last, err := branch.Head(r.db, b.Branch)

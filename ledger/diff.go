@@ -62,15 +62,15 @@ func (r *Ledger) Diff(ctx context.Context, a, b string, fn func(RowDiff) error) 
 	return nil
 }
 
-// Diff reads the changes of so many blocks, with so many rows, instead of the states before and after them.
+// Up to these numbers of blocks and rows, Diff reads the change lists instead of comparing the two states.
 const (
 	fewBlocks = 100
 	fewRows   = 100_000
 )
 
-// changesSince returns the rows that a block and those before it have changed since an earlier block of their line, in key
-// order. An old state may have to be computed again, but the changes of blocks are always here. ok is false if it is better
-// to compare the states: there are many changes, or one of the blocks has deployed.
+// changesSince returns the rows changed by the blocks after from, up to and including to, in key order. An old state may have to
+// be computed again, but change lists are always stored. ok is false if it is better to compare the states: there are many
+// changes, or one of the blocks has a deploy.
 func (r *Ledger) changesSince(from, to branch.Block) (rows []sqlcontract.RowChange, ok bool, err error) {
 	if from.Number > to.Number || to.Number-from.Number > fewBlocks {
 		return nil, false, nil
@@ -108,7 +108,7 @@ func (r *Ledger) changesSince(from, to branch.Block) (rows []sqlcontract.RowChan
 	return rows, true, nil
 }
 
-// DiffWith is Diff between the state of a block and one that no block has. It stores nothing.
+// DiffWith is Diff between the state of a block and a snapshot that belongs to no block. It stores nothing.
 func (r *Ledger) DiffWith(ctx context.Context, b branch.Block, with sqlcontract.Snapshot, fn func(RowDiff) error) error {
 	over := &beside{Store: r.states, made: map[objectstore.Hash]node{}}
 	to, err := with.Write(func(id objectstore.Hash, kind objectstore.Kind, data []byte) error {
@@ -124,7 +124,7 @@ func (r *Ledger) DiffWith(ctx context.Context, b branch.Block, with sqlcontract.
 	return v.diff(ctx, b.State, to, fn)
 }
 
-// beside has nodes of a state that is not stored, besides those of the states.
+// beside adds the nodes of an unstored state to the state store.
 type beside struct {
 	*states.Store
 	made map[objectstore.Hash]node

@@ -21,7 +21,7 @@ type DirectoryInfo struct {
 	Ledger   objectstore.Hash
 	Owner    objectstore.Account
 	Producer objectstore.Account   // the account that makes directory blocks
-	Standbys []objectstore.Account // who may take over from Producer
+	Standbys []objectstore.Account // accounts that may take over from Producer
 	// Threshold is the number of admins who must sign a root matter.
 	Threshold uint64
 	Public    bool
@@ -52,8 +52,8 @@ type DirectoryBranch struct {
 	Statement *dd.Statement
 }
 
-// Directory returns the content of the directory, sorted by name, and notices of what is unusual.
-// It reads the whole directory. To read a part, use DirectoryHead, Identities or Grants.
+// Directory returns the content of the directory, sorted by name, and notices about unusual findings. It reads the whole
+// directory. To read a part, use DirectoryHead, Identities or Grants.
 func (r *Ledger) Directory() (DirectoryInfo, error) {
 	s, err := r.state()
 	if err != nil {

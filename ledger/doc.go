@@ -1,5 +1,5 @@
-// Package ledger reads one ledger: its blocks with what they hold, its branches and
-// tags, its directory, and who may do what at a block.
+// Package ledger reads one ledger: its blocks with their contents, its branches and tags, its directory, and who may do what at
+// a block.
 //
 //	r, err := repo.Open("books", repo.Options{})
 //	l := r.Ledger()
@@ -8,11 +8,10 @@
 //	tx, err := l.Transaction("f9c5f2b")
 //	err = l.Diff(ctx, "main", "dev", func(d ledger.RowDiff) error { … })
 //
-// A Ledger takes no lock, has no key and moves nothing. Several goroutines may use it
-// at once, while package repo writes to the same store.
+// A Ledger takes no lock, has no key and moves no head. Several goroutines may use it at once, while package repo writes to the
+// same store.
 //
-// Package audit checks a ledger and believes nothing; package proof makes and judges
-// proof files; package history gives queries the functions log(), txs(), events(),
-// history(), blame() and diff(); package change builds what an admin asks of the
-// directory. The methods of access.go are for these packages and for repo.
+// Package audit verifies a ledger; package proof makes and judges proof files; package history gives queries the functions
+// log(), txs(), events(), history(), blame() and diff(); package change builds changes of the directory for admins. The methods
+// of access.go are for these packages and for repo.
 package ledger

@@ -21,19 +21,20 @@ const (
 	FilesTable    = "file"
 )
 
-// fileRows begins the state keys of these rows.
+// fileRows is the prefix of the state keys of that table's rows.
 var fileRows = func() []byte {
 	key, err := wire.AppendKey(nil, FilesContract, FilesTable)
 	if err != nil {
-		panic(err) // it has two short texts
+		panic(err) // encoding two short texts cannot fail
 	}
 	return key
 }()
 
-// filesKey begins the index keys that say which blocks name a file: its name and the id of the block follow.
+// filesKey is the prefix of the index keys that map a file to the blocks that name it. The file name and the block id follow.
 const filesKey = "file/"
 
-// putFiles adds the files that a block names to the index: those in rows that a transaction wrote, if its arguments have them, too.
+// putFiles adds the files that a block names to the index. A file counts if it is both in a row that a transaction wrote and in
+// the arguments of that transaction.
 func putFiles(batch objectstore.Batch, b branch.Block, by func() (sqlcontract.Transaction, error), rows []sqlcontract.RowChange) error {
 	in := map[objectstore.Hash]bool{}
 	for _, r := range rows {
@@ -68,7 +69,7 @@ func putFiles(batch objectstore.Batch, b branch.Block, by func() (sqlcontract.Tr
 	return err
 }
 
-// wantedKey begins the index keys of the files that were named by a received block, until their bytes are here.
+// wantedKey is the prefix of the index keys for files that a received block names and whose bytes have not arrived yet.
 const wantedKey = "wanted-file/"
 
 // WantFile notes that the bytes of a file may be missing here.
@@ -76,7 +77,7 @@ func WantFile(batch objectstore.Batch, name objectstore.Hash) error {
 	return batch.SetIndex(append([]byte(wantedKey), name[:]...), []byte{})
 }
 
-// GotFile notes that nothing is missing of a file, or that nobody wants it.
+// GotFile removes the note of WantFile, because the file is complete or no longer needed.
 func GotFile(batch objectstore.Batch, name objectstore.Hash) error {
 	return batch.SetIndex(append([]byte(wantedKey), name[:]...), nil)
 }
@@ -95,7 +96,7 @@ func (r *Ledger) WantedFiles() (names []objectstore.Hash, err error) {
 // Wanting is the batch of a received block. Index then notes the files that the block names.
 type Wanting struct {
 	objectstore.Batch
-	Admit func(name objectstore.Hash) error // tells whether the block may name a file; nil: it may
+	Admit func(name objectstore.Hash) error // returns an error if the block may not name the file; nil allows all files
 }
 
 func (w Wanting) SetIndex(key, value []byte) error {
@@ -139,8 +140,8 @@ func (r *Ledger) FileBlocks(name objectstore.Hash) (blocks []objectstore.Hash, e
 	return blocks, err
 }
 
-// FilesIn calls fn with the files in a state whose paths begin with from or come after it, and stand before to. An empty to means
-// no end. It reads the state itself, so an old one costs no more than the newest.
+// FilesIn calls fn for each file of a state with from <= path < to. An empty to means no upper bound. It reads the state map
+// directly, so an old state costs no more than the newest.
 func (r *Ledger) FilesIn(state objectstore.Hash, from, to string, fn func(path string, f sqlcontract.File) error) error {
 	first, last := fileRows, wire.KeyPrefixEnd(fileRows)
 	var err1, err2 error
@@ -178,8 +179,8 @@ func (r *Ledger) FilesIn(state objectstore.Hash, from, to string, fn func(path s
 
 var errFiles = errors.New("the first columns of aergofs.file are not path and version")
 
-// FilesOf calls fn with each file in the rows of a state: those with a path, and those in columns of the type FILE. only is the one contract
-// whose rows are there, or "" for all.
+// FilesOf calls fn for each file in the rows of a state: files with a path, and files in columns of the type FILE. only
+// restricts the search to one contract; "" means all contracts.
 func (r *Ledger) FilesOf(state objectstore.Hash, only string, fn func(name objectstore.Hash)) error {
 	t, err := r.TreeOf(state)
 	if err != nil {

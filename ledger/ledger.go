@@ -31,7 +31,7 @@ type Ledger struct {
 	owner     objectstore.Account
 	parts     []*Part // this ledger, then its origins
 	recent    *recent
-	names     *sync.Map            // by branch id: the name that the branch had the last time, see named
+	names     *sync.Map            // cache of named: the last known name of each branch, by id
 	asks      *objectstore.Account // the reader, see For; nil means the owner of the folder, who may read everything
 }
 

@@ -67,9 +67,8 @@ func Keeps(h *branch.History, block, head, begin objectstore.Hash) (bool, error)
 	return Before(h, block, begin)
 }
 
-// MayHave returns the check whether a branch head may still have a block, for a caller who does not
-// know at which block the branch was restarted. The check is OnLine for a Fixed branch, and Before
-// for other branches.
+// MayHave returns the function that checks whether a head still has a block, for callers that do not know where the branch was
+// restarted: OnLine for a Fixed branch, and Before for other branches.
 func MayHave(known dd.Branch) func(h *branch.History, block, head objectstore.Hash) (bool, error) {
 	if known.Fixed() {
 		return OnLine
@@ -126,9 +125,9 @@ func (r *Ledger) Speaker(s dd.State, rec branch.Record) (branch.Block, error) {
 	return head, r.MayContinue(s, rec, head)
 }
 
-// Remains returns the newest block of a branch that still counts: the head, or a block before it. Those after it do not, because
-// everybody has left their directory blocks (AG0513), or because the producer made them alone before he heard that several
-// producers go on after that block.
+// Remains returns the newest valid block of a branch: the head or an earlier block. A later block is invalid if its directory
+// block was dropped from the chain (AG0513), or if a single producer made it before learning that a council had taken over the
+// branch.
 func (r *Ledger) Remains(s dd.State, rec branch.Record) (branch.Block, error) {
 	id, err := branch.Head(r.db, rec.ID)
 	if err == nil {
@@ -147,8 +146,8 @@ func (r *Ledger) Remains(s dd.State, rec branch.Record) (branch.Block, error) {
 	return branch.Block{}, err
 }
 
-// handedOver returns the block at which several producers take over a branch, if the head is a later block of the producer before.
-// Otherwise it returns the head.
+// handedOver returns the block at which a council took over a branch, if the head is a later block of the previous single
+// producer. Otherwise it returns the head.
 func (r *Ledger) handedOver(s dd.State, rec branch.Record, head objectstore.Hash) (objectstore.Hash, error) {
 	p, err := s.Protection(rec.ID)
 	if err != nil || p == nil || len(p.Council) == 0 {
@@ -164,12 +163,12 @@ func (r *Ledger) handedOver(s dd.State, rec branch.Record, head objectstore.Hash
 	return p.From, nil
 }
 
-// Counts returns AG0513 if everybody has left the directory block of a block.
+// Counts returns AG0513 if a block names a directory block that was dropped from the chain.
 func (r *Ledger) Counts(s dd.State, b branch.Block) error {
 	return r.checkDirectory(s, b, "Fetch the blocks of the present producer.")
 }
 
-// checkDirectory returns AG0513 if everybody has left the directory block of a block.
+// checkDirectory is Counts with next as the advice in the error.
 func (r *Ledger) checkDirectory(s dd.State, b branch.Block, next string) error {
 	if b.Ledger != r.ledger {
 		return nil
@@ -181,7 +180,7 @@ func (r *Ledger) checkDirectory(s dd.State, b branch.Block, next string) error {
 	return err
 }
 
-// MayMerge returns AG0513 if everybody has left the directory block of a source.
+// MayMerge returns AG0513 if the source names a directory block that was dropped from the chain.
 func (r *Ledger) MayMerge(source objectstore.Hash) error {
 	b, err := r.history.Read(source)
 	if err != nil {

@@ -80,7 +80,7 @@ func (r *Ledger) span(rev string) (heads []objectstore.Hash, only map[objectstor
 		}
 		return heads, nil, err
 	}
-	if ids := strings.Fields(rev); len(ids) > 1 && len(ids[0]) == 2*objectstore.HashSize { // 2 days ago is a revision
+	if ids := strings.Fields(rev); len(ids) > 1 && len(ids[0]) == 2*objectstore.HashSize { // not "2 days ago"
 		for _, id := range ids {
 			head, err := r.Resolve(id)
 			if err != nil {
@@ -139,7 +139,7 @@ func (r *Ledger) Names() (Names, error) {
 	return n, r.originNames(n)
 }
 
-// Entry reads a block for a log, with at most n calls, first those that failed.
+// Entry reads a block for a log. It lists at most n calls, failed calls first.
 func (r *Ledger) Entry(b branch.Block, names Names, n int) (Entry, error) {
 	state, err := r.ContractState(b)
 	if err != nil {
@@ -179,7 +179,7 @@ func (r *Ledger) entry(b branch.Block, state objectstore.Hash, names Names, n in
 		deploys = deploys || tx.Header.Kind != sqlcontract.KindCall
 		shown = append(shown, i)
 	}
-	if n >= 0 && len(shown) > n { // who made a call that failed must see it
+	if n >= 0 && len(shown) > n { // show failed calls first, so that their senders see them
 		failed := func(i int) bool { return receipts[i].Status != sqlcontract.StatusOK }
 		slices.SortStableFunc(shown, func(i, j int) int {
 			switch {

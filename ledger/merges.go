@@ -22,7 +22,7 @@ func (r *Ledger) MergeInput(directory dd.State, rec branch.Record, source, targe
 		May: func(account objectstore.Account, keys []byte) error { return Runs(directory, account, keys, rec) }}
 }
 
-// PatchContract is the contract that the patch of a merge names: that of the merge rules.
+// PatchContract is the contract that the patch of a merge names. It is the system contract with the merge rules.
 const PatchContract = "aergo_merge"
 
 func (r *Ledger) recorded(b branch.Block, calls []CallSummary) (*Merged, error) {
@@ -76,7 +76,7 @@ func ChosenIn(args map[string]any) ([]Chosen, error) {
 type OpenMerge struct {
 	_       struct{} `cbor:",toarray"`
 	Source  objectstore.Hash
-	Account objectstore.Account // nobody else chooses: he signs it all
+	Account objectstore.Account // the only account that may make choices, because it signs all of them
 }
 
 func OpenRef(id branch.ID) string { return "merge/" + id.String() }
@@ -88,8 +88,8 @@ func ChoiceRef(id branch.ID, c merge.Choice) string {
 	return OpenRef(id) + "/" + hex.EncodeToString(about[:])
 }
 
-// Opened reads the open merge of a branch. ok is false if there is none whose source the reader may know. If a ref cannot be read,
-// the error is AG0714, and AbortMerge removes the refs.
+// Opened reads the open merge of a branch. ok is false if no merge is open, or if the reader may not read its source. If a ref
+// cannot be read, the error is AG0714, and AbortMerge removes the refs.
 func (r *Ledger) Opened(id branch.ID) (open OpenMerge, choices []merge.Choice, ok bool, err error) {
 	unreadable := func(why error) error {
 		return fault.New("AG0714", "Give the merge up with aergo merge --abort, and merge again. The branch itself is not affected.",

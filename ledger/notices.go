@@ -104,7 +104,7 @@ func (r *Ledger) trustNotices(s dd.State) (list []Notice, err error) {
 	return list, nil
 }
 
-// Behind returns a notice for each branch of which this copy is outdated.
+// Behind returns a notice for each branch that is outdated in this copy.
 func (r *Ledger) Behind(s dd.State) (list []Notice, err error) {
 	records, err := r.records()
 	if err != nil {

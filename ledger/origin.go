@@ -162,7 +162,7 @@ func (r *Ledger) originNames(n Names) error {
 	return nil
 }
 
-// originTag finds a tag of an origin whose block came with it.
+// originTag finds a tag of an origin, if the tagged block was copied into this repository.
 func (r *Ledger) originTag(name string) (Tag, error) {
 	for _, p := range r.parts[1:] {
 		head, err := p.Directory.Head()

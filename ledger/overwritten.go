@@ -52,11 +52,11 @@ func (r *Ledger) Overwritten(bases []objectstore.Hash, l Layouts, outcomes []mer
 	})
 }
 
-// OverwrittenAgain is Overwritten for transactions that ran again on target and were not compared with
-// their source: those of a cherry-pick, a rebase or a recorded merge. at is the time of their block.
-// Without bases, those of their source blocks and the target count.
+// OverwrittenAgain is Overwritten for re-executed transactions that were not compared with their source yet: in a cherry-pick, a
+// rebase or a recorded merge. at is the time of their block. If bases is empty, it uses the merge bases of their source blocks
+// and target.
 func (r *Ledger) OverwrittenAgain(bases []objectstore.Hash, target objectstore.Hash, at int64, l Layouts, outcomes []merge.Outcome) ([]RowDiff, error) {
-	newest := map[branch.ID]branch.Block{} // of each branch: the others are behind it
+	newest := map[branch.ID]branch.Block{} // newest source block of each branch; the others are its ancestors
 	for _, o := range outcomes {
 		b, err := r.history.Read(o.Block)
 		if err != nil {
@@ -117,7 +117,7 @@ func (r *Ledger) OverwrittenIn(block objectstore.Hash) ([]RowDiff, error) {
 		}
 		return r.OverwrittenAgain(rec.Bases, b.Parents[0], b.Time, l, outcomes)
 	}
-	patch := len(rec.Verdicts) // it stands after the verdicts
+	patch := len(rec.Verdicts) // the patch follows the transactions that have verdicts
 	rows := map[string]*overwriting{}
 	for _, c := range groups[patch] {
 		if !c.Derived() {

@@ -24,7 +24,7 @@ func (r *Ledger) MayProduce(s dd.State, a objectstore.Account, rec branch.Record
 	return dd.Decide(s, Question(dd.RightProduce, a, rec))
 }
 
-// NotAlone refuses a block that one producer makes on a branch of several.
+// NotAlone returns the error for a block that a single producer makes on a branch with several producers.
 func NotAlone(rec branch.Record) error {
 	return fault.New("AG0502", "To ask them: aergo push sends calls, deploys, reverts, and what aergo request merge SRC asks for. Cherry-pick on the server of one of them.", "the blocks of %s are made by several producers together", rec.Name)
 }
@@ -122,7 +122,7 @@ func (r *Ledger) CheckRead(account objectstore.Account, block objectstore.Hash) 
 		if err != nil {
 			return err
 		}
-		// Try the branch first on which the block was made. It is nearly always the right one.
+		// Try the branch on which the block was made first. It is nearly always the right one.
 		slices.SortStableFunc(records, func(x, y branch.Record) int { return Rank(y.ID == made.Branch) - Rank(x.ID == made.Branch) })
 		for _, rec := range records {
 			if ok, err := Reads(state, account, rec); err != nil {

@@ -19,8 +19,7 @@ func (r *Ledger) Partial() (bool, error) {
 	return false, err
 }
 
-// Since gives the newest block on the line of a block of which only the header is here. ok is false if there is
-// none: then the whole line is here.
+// Since returns the newest shallow block on the line of b. ok is false if the line has no shallow block.
 func (r *Ledger) Since(b branch.Block) (newest branch.Block, ok bool, err error) {
 	if some, err := r.Partial(); err != nil || !some {
 		return newest, false, err
@@ -38,8 +37,8 @@ func (r *Ledger) Since(b branch.Block) (newest branch.Block, ok bool, err error)
 	}
 }
 
-// known wraps a question about the past of a transaction or block for a merge. What has no place here may have one
-// in a block of which only the header is here.
+// known wraps a merge's lookup in the history of a transaction or block. In a shallow copy, an empty result may be wrong if the
+// id is unknown here, because a shallow block may contain it. Then the wrapped lookup fails.
 func (r *Ledger) known(ask func(id objectstore.Hash) ([]objectstore.Hash, error)) func(id objectstore.Hash) ([]objectstore.Hash, error) {
 	return func(id objectstore.Hash) ([]objectstore.Hash, error) {
 		list, err := ask(id)
@@ -61,14 +60,14 @@ func (r *Ledger) known(ask func(id objectstore.Hash) ([]objectstore.Hash, error)
 	}
 }
 
-// Shallow says what a shallow copy lacks of the current branch.
+// Shallow describes the parts of the current branch that a shallow copy lacks.
 type Shallow struct {
 	Newest   uint64 // number of the newest block of which only the header is here
 	Contract string // only the rows of this contract are here; empty: all rows, or none
 	NoState  bool   // no rows are here
 }
 
-// Shallow tells what this copy lacks of the current branch, or returns nil.
+// Shallow returns the parts of the current branch that this copy lacks, or nil if the copy is complete.
 func (l *Ledger) Shallow() (*Shallow, error) {
 	id, err := l.Resolve("")
 	if err != nil {

@@ -8,9 +8,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// TakenBack lists the calls of a target that a merge by cell of source takes back: they count on the
-// target and in the merge bases, and a merge on the source's line has excluded them. From is the block
-// where they ran on the target, and the reason is that of the exclusion. at has the target's contracts.
+// TakenBack lists the calls of target that a merge by cell of source would undo. Such a call is in effect on target and in the
+// merge bases, but a merge on the source's line excluded it. In each verdict, From is the block where the call ran on target,
+// and the reason comes from the exclusion. at has the target's contracts.
 func (r *Ledger) TakenBack(at contracts, source, target objectstore.Hash) (list []Verdict, err error) {
 	excluded, err := r.excluded(source, target, map[objectstore.Hash]bool{})
 	if err != nil || len(excluded) == 0 {
@@ -49,7 +49,7 @@ func (r *Ledger) TakenBack(at contracts, source, target objectstore.Hash) (list 
 			return nil, err
 		}
 		if h := f.Header; h.OfMerge() || h.Kind != sqlcontract.KindPatch && (h.Kind == sqlcontract.KindDeploy || sqlcontract.IsSystem(h.Contract)) {
-			continue // a merge by cell runs deploys and roles again, and asks for the calls of a merge one by one
+			continue // a merge by cell replays deploys and roles, and the calls of a merge are checked one by one
 		}
 		why, ok, err := r.Judged(x.Transaction, source)
 		if err != nil {
@@ -63,8 +63,8 @@ func (r *Ledger) TakenBack(at contracts, source, target objectstore.Hash) (list 
 	return list, nil
 }
 
-// excluded gives the verdicts that exclude transactions, of the merges on the line of head since it
-// parted from that of target. A merge by cell has brought what its source excluded, too.
+// excluded returns the excluding verdicts of all merges on the line of head since that line forked from the line of target. For
+// a merge by cell, it adds the exclusions of that merge's source.
 func (r *Ledger) excluded(head, target objectstore.Hash, done map[objectstore.Hash]bool) (list []branch.Verdict, err error) {
 	fork, err := r.history.Fork(head, target)
 	if err != nil {

@@ -41,7 +41,7 @@ func CallText(contract, action string, a *sqlcontract.Action, args map[string]an
 	return contract + "." + action + "(" + strings.Join(parts, ", ") + ")"
 }
 
-// ActionName names what a call calls: shop.sell, or for typed statements shop: UPDATE item …
+// ActionName returns the name of the called action: shop.sell, or for typed statements shop: UPDATE item …
 func ActionName(contract, action string) string {
 	if sqlcontract.IsTyped(action) {
 		return contract + ": " + typedText(action, nil)
@@ -168,8 +168,8 @@ func revertText(b Body) string {
 	return text
 }
 
-// Failed turns the error of a check into a failed verification, and adds where it happened. No check has failed if
-// this machine has trouble, or if its clock and that of others differ (AG0508).
+// Failed turns the error of a check into a failed verification, and adds where it happened. A local failure or a clock
+// difference (AG0508) only stops the verification.
 func Failed(where string, err error) error {
 	if fault.Trouble(err) || fault.Is(err, "AG0508") {
 		return fmt.Errorf("verification stopped at %s: %w", where, err)

@@ -37,8 +37,8 @@ func (r *Ledger) Appearances(tx objectstore.Hash) ([]branch.Place, error) {
 	return seen, nil
 }
 
-// Ran reports whether a transaction is in a block of a branch, or of any branch if id is zero or the
-// branch is not in this copy. Blocks that a branch has left do not count.
+// Ran reports whether a transaction is in a block of a branch, or of any branch if id is zero or the branch is not in this copy.
+// Blocks that were dropped from the branch do not count.
 func (r *Ledger) Ran(tx objectstore.Hash, id branch.ID) (bool, error) {
 	places, err := r.Appearances(tx)
 	if err != nil || len(places) == 0 {
@@ -157,7 +157,7 @@ func (r *Ledger) Transaction(idPrefix string) (TransactionInfo, error) {
 	return r.transaction(id)
 }
 
-// TransactionID finds the one transaction whose id begins so.
+// TransactionID finds the only transaction whose id begins with prefix.
 func (r *Ledger) TransactionID(prefix string) (objectstore.Hash, error) {
 	found := map[objectstore.Hash]bool{}
 	if raw, err := hexPrefix(prefix); err == nil {
@@ -196,7 +196,7 @@ func (r *Ledger) TransactionID(prefix string) (objectstore.Hash, error) {
 	return objectstore.Hash{}, fault.New("AG0201", "To list the transactions of a block: aergo show BLOCK", "there is no transaction %q here", prefix)
 }
 
-// wholeID reads the id of a transaction of which the index has the first half.
+// wholeID returns the full id of a transaction, given the first half that the index stores.
 func (r *Ledger) wholeID(half objectstore.Hash) (objectstore.Hash, error) {
 	places, err := branch.Places(r.db, half)
 	if err != nil || len(places) == 0 {
@@ -279,7 +279,7 @@ type recent struct {
 	receipts []sqlcontract.Receipt
 }
 
-// Forget drops what is cached, because something was erased.
+// Forget clears the cache. Call it after an erasure.
 func (r *Ledger) Forget() {
 	r.nodes.Clear()
 	r.recent.mu.Lock()

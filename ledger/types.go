@@ -118,7 +118,7 @@ type ContractInfo struct {
 	Author  objectstore.Account // author of this version
 	Created time.Time
 	Code    objectstore.Hash
-	Origin  string // where the source stands, as its author says: the address of a commit
+	Origin  string // location of the source, as stated by its author: the address of a commit
 	Current bool
 }
 
@@ -159,7 +159,7 @@ type Chosen struct {
 	Value           any // only with merge.Value
 }
 
-// Verdict is what a merge decided about one transaction.
+// Verdict is the decision of a merge about one transaction.
 type Verdict struct {
 	CallSummary
 	Included  bool

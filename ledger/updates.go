@@ -24,7 +24,7 @@ type Update struct {
 type EmittedEvent struct {
 	sqlcontract.Event
 	Transaction objectstore.Hash
-	Account     objectstore.Account // that has signed it
+	Account     objectstore.Account // the signer of the transaction
 	Block       objectstore.Hash    // the block with the transaction
 }
 

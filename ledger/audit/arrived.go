@@ -19,7 +19,7 @@ type Arrival struct {
 	most int
 }
 
-// callGas is what a usual transaction needs. Who limits how many are executed again means such ones.
+// callGas is the gas of a typical transaction. The limit on re-executed transactions is counted in this unit.
 const callGas = 1000
 
 // Arriving starts to verify received blocks. It executes at most the given number of transactions
@@ -36,7 +36,7 @@ func Arriving(ctx context.Context, r *ledger.Ledger, execute int) (*Arrival, err
 // Close frees the working trees.
 func (a *Arrival) Close() { a.run.close() }
 
-// Report counts what was found good.
+// Report returns the counts of the verification so far.
 func (a *Arrival) Report() Report { return a.run.report }
 
 // Block verifies a block and writes its state. Its parents have to be verified before. executed tells
@@ -45,7 +45,7 @@ func (a *Arrival) Block(id objectstore.Hash) (executed bool, err error) {
 	v := a.run
 	v.full = v.work < a.most
 	if err := errors.Join(v.ctx.Err(), v.block(id)); err != nil {
-		if v.full { // its receipts may have hidden how much it needs
+		if v.full { // its receipts may understate its gas, so charge a full block
 			v.work += sqlcontract.BlockGas / callGas
 		}
 		return false, err
@@ -54,8 +54,8 @@ func (a *Arrival) Block(id objectstore.Hash) (executed bool, err error) {
 	return v.full, nil
 }
 
-// Execute executes the transactions of blocks again that arrived without it, parents first. It uses a
-// working tree that no session has, and leaves it at another state.
+// Execute re-executes blocks that were not executed on arrival, parents first. No session may be using tree. Execute leaves the
+// tree at another state.
 func Execute(ctx context.Context, r *ledger.Ledger, tree *sqlcontract.Tree, blocks []objectstore.Hash) error {
 	v, err := standing(ctx, r)
 	if err != nil {
@@ -70,7 +70,7 @@ func Execute(ctx context.Context, r *ledger.Ledger, tree *sqlcontract.Tree, bloc
 	return nil
 }
 
-// later executes a block. All else was verified when it arrived.
+// later executes a block. All other checks were done when the block arrived.
 func (v *run) later(id objectstore.Hash) error {
 	if shallow, err := v.history.Shallow(id); err != nil || shallow {
 		return err
@@ -100,7 +100,7 @@ func (v *run) later(id objectstore.Hash) error {
 		return err
 	}
 	if err := v.r.States().Need(parent); fault.Is(err, branch.ShallowCode) {
-		return nil // something was erased from the state that came with the older blocks
+		return nil // a value was erased from the base state of this shallow copy
 	} else if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func (a *Arrival) Origin() error {
 	return v.originLines(v.r.Parts())
 }
 
-// sure repeats the checks that needed blocks which had not arrived yet.
+// sure repeats the revocation checks that were postponed because a block had not arrived yet.
 func (v *run) sure() error {
 	for id := range v.unsure {
 		b, err := v.history.Read(id)

@@ -57,7 +57,7 @@ func (v *run) execute(b branch.Block, parent branch.Header, state dd.State, m *m
 		sealed, err = v.again(part, s, b.Parents[0], state, m, txs, receipts)
 	}
 	if err != nil {
-		_ = s.Rollback() // the first error counts
+		_ = s.Rollback() // keep the first error
 		return err
 	}
 	if sealed.State != b.State || sealed.Receipts != b.Receipts.Root || sealed.Changes != b.Changes.Root || sealed.Transactions != b.Transactions.Root {

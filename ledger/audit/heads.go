@@ -13,9 +13,9 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// MayStand decides whether the head of a branch may be at the block now, and gives the reason if not.
-// was is an earlier head that was valid, or zero. Open calls it if another program moved a head.
-// Verify asks the same of every head, and a fetch of each head that comes, before the ref moves.
+// MayStand decides whether the head of a branch may be at the block now, and gives the reason if not. was is an earlier head
+// that was valid, or zero. Open calls it if another program moved a head. Verify checks every head in the same way, and a fetch
+// checks each received head before the ref moves.
 //
 // The line of the head must have the published, anchored and protected blocks. Each block that is
 // on this line, but not on the line of was, must have a producer, a signature, a directory block,
@@ -88,7 +88,7 @@ func (v *run) final(rec branch.Record, known dd.Branch, b branch.Block) error {
 		return nil
 	}
 	if after, err := v.history.IsAncestor(p.From, b.ID); err != nil || !after {
-		return err // the head of an older copy
+		return err // the head is older than the council
 	}
 	return fault.New("AG0556", "Fetch from a producer of the branch.", "several producers make the blocks of %s after block %s, and no quorum has signed block %s", rec.Name, p.From.Short(), b.ID.Short())
 }

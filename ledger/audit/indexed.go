@@ -9,8 +9,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// indexed takes the index entries of a block and compares them with the stored ones. No signature covers
-// the index, and queries of the history believe it.
+// indexed takes the index entries of a block and compares them with the stored ones. No signature covers the index, and queries
+// of the history trust it.
 type indexed struct {
 	objectstore.Batch // nil: only SetIndex is called
 	db                *objectstore.DB

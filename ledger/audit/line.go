@@ -10,11 +10,9 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// begins returns the block below the branch's own blocks, without trusting this copy. For a
-// registered branch, it is the beginning that the producer published last, or else the first
-// beginning in the directory. The branch may have been restarted after this copy was made, and the
-// copy may know that from the directory only. Then its own note is all there is, and MayContinue
-// prevents new blocks.
+// begins returns the block at which a branch begins, without trusting this copy. For a registered branch, this is the beginning
+// that the producer published last, or else the first beginning in the directory. If the branch was restarted after this copy
+// was made, begins falls back to the local branch record, and MayContinue prevents new blocks.
 func (v *run) begins(rec branch.Record, known dd.Branch, registered bool, head objectstore.Hash) (objectstore.Hash, error) {
 	if !registered {
 		return rec.From, nil

@@ -31,8 +31,8 @@ func (v *run) directories() error {
 	return nil
 }
 
-// heads returns the heads of branches, the blocks with tags, and the last block of each origin. It passes over
-// outdated drafts.
+// heads returns the heads of branches, the blocks with tags, and the last block of each origin. It skips outdated unregistered
+// branches.
 func (v *run) heads() ([]objectstore.Hash, error) {
 	r := v.r
 	branches, err := r.Branches()
@@ -81,7 +81,7 @@ func (v *run) heads() ([]objectstore.Hash, error) {
 	return heads, nil
 }
 
-// isOutdated reports whether an unregistered branch was made under a directory block that everybody has left since.
+// isOutdated reports whether the head of an unregistered branch names a directory block that has been dropped from the chain.
 func (v *run) isOutdated(b ledger.Branch) (bool, error) {
 	head, err := v.r.History().Read(b.Head)
 	if err != nil || b.Registered || head.Ledger != v.r.ID() {
@@ -91,7 +91,7 @@ func (v *run) isOutdated(b ledger.Branch) (bool, error) {
 		return false, err
 	}
 	_, err = v.r.DD().Block(head.Directory)
-	return err == nil, nil // one that is not here is damage
+	return err == nil, nil // a missing directory block means damage, not an outdated branch
 }
 
 // originLines checks that the last block of each origin could be on a branch that the origin's
@@ -107,7 +107,7 @@ func (v *run) originLines(origins []*ledger.Part) error {
 		if err != nil {
 			return ledger.Failed("the origin's directory", err)
 		}
-		// Try the branch first on which the block was made. It is nearly always the right one.
+		// Try the branch on which the block was made first. It is nearly always the right one.
 		slices.SortStableFunc(branches, func(x, y dd.Branch) int { return ledger.Rank(y.ID == b.Branch) - ledger.Rank(x.ID == b.Branch) })
 		good := false
 		for _, known := range branches {

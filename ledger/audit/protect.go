@@ -79,7 +79,8 @@ func AskedBy(state dd.State, b branch.Header, rec branch.MergeRecord) (objectsto
 	}
 	same := m.Source == rec.AskedFor() && m.ByCell == (rec.Kind == branch.Consistent) && m.Strict == rec.Strict && len(m.Picks) == 0
 	if rec.Kind == branch.Picked {
-		// Among several producers, other calls may come first. There the request counts once, because no transaction runs twice.
+		// With several producers, other calls may come first. The request still counts only once, because no transaction runs
+		// twice.
 		same = (m.Target == b.Parents[0] || b.Round > 0 && slices.ContainsFunc(rec.Verdicts, func(v branch.Verdict) bool { return v.Code == branch.Included })) && slices.EqualFunc(m.Picks, rec.Verdicts, func(id objectstore.Hash, v branch.Verdict) bool { return id == v.Transaction })
 	}
 	if !same || m.Branch != b.Branch || b.Time > m.Created+dd.MaxOperationLife {

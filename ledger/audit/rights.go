@@ -114,13 +114,13 @@ func (v *run) descriptor(id branch.ID) error {
 	return err
 }
 
-// statement checks the newest head statement of a branch that counts, if there is one: its form,
-// producer and signature, and that its directory block is part of the chain.
+// statement checks the newest valid head statement of a branch, if there is one: its form, producer and signature, and that its
+// directory block is part of the chain.
 func (v *run) statement(id branch.ID) error {
 	r := v.r
 	st, seal, err := r.DD().LatestStatement(id)
 	if errors.Is(err, objectstore.ErrNotFound) {
-		return nil // everybody has left the directory blocks that its statements name
+		return nil // its statements name directory blocks that were dropped from the chain
 	}
 	if err != nil {
 		return err
@@ -182,7 +182,7 @@ func (v *run) lines() error {
 // allowed a fast-forward with this block at some time after the block was made.
 func (v *run) forwarded(part *ledger.Part, b branch.Block, rec branch.Record) error {
 	in, err := ClaimsOf(v.r, v.history, ledger.ParentOf(b), b.ID, part.Ledger, rec)
-	if fault.Is(err, branch.ShallowCode) { // who signed its transactions is not here
+	if fault.Is(err, branch.ShallowCode) { // a shallow copy lacks the signers of the transactions
 		return nil
 	}
 	if err != nil {

@@ -31,17 +31,17 @@ const cheapTransactions = 1000
 
 const cheapRows = 100_000
 
-// Options choose how deep to look.
+// Options select how much Verify checks.
 type Options struct {
 	Full     bool // re-execute every transaction
 	Activity bool // fill in Report.Activity
 	Progress func(done, total int)
 }
 
-// Report counts what was found good.
+// Report has the counts of a verification.
 type Report struct {
 	Blocks       int
-	Shallow      int // blocks of which only the header is here, or the state before them is not
+	Shallow      int // blocks that could not be checked, because their lists or their parent's state are missing
 	Signatures   int
 	Transactions int
 	Executed     int // transactions re-executed
@@ -49,12 +49,12 @@ type Report struct {
 	Rows         uint64
 	Erased       int // transactions without arguments
 	Renewed      int // SQLite files that were deleted, so that they are made again from the verified state
-	Unchecked    int // tables' files that were left, because nothing may change; queries that may write use them
+	Unchecked    int // SQLite files that were kept because the repository must not be modified; they were not verified
 	Unexecuted   int // blocks that Options.Full could not execute, because arguments were erased
 	Unjudged     int // merges and cherry-picks whose record was not checked: only the headers of their sources are here
 	DirBlocks    int
-	Liars        []objectstore.Account // producers who have lied, as blocks prove
-	Activity     *Activity             // nil if Options do not ask for it; of a failed verification, up to the error
+	Liars        []objectstore.Account // producers whom a block proves to have lied
+	Activity     *Activity             // nil unless Options.Activity is set; after a failure, covers the blocks up to the error
 	// Notices has the problems that the newest directories of the origins show with the origins'
 	// blocks.
 	Notices []ledger.Notice
@@ -164,16 +164,16 @@ type run struct {
 	late      bool // see Execute
 	branches  map[branch.ID]branch.Record
 	maker     objectstore.Hash          // the block whose seal was verified last
-	ahead     time.Duration             // of this machine's clock: the latest block
+	ahead     time.Duration             // how far the latest block is ahead of this machine's clock
 	unsure    map[objectstore.Hash]bool // blocks whose revocation names a last accepted block that has not arrived yet
 	history   *branch.History
 	report    Report
-	work      int                                     // what was executed, as so many usual transactions
-	activity  *recorder                               // nil: nobody asks
+	work      int                                     // executed work, in units of callGas
+	activity  *recorder                               // nil unless Options.Activity is set
 	directory dd.State                                // the verified chain's end
-	verified  map[objectstore.Hash]dd.State           // the same of each part, by ledger
-	trees     map[objectstore.Hash]*sqlcontract.Tree  // to execute again, by ledger
-	outdated  map[branch.ID]bool                      // unregistered branches that heads has passed over
+	verified  map[objectstore.Hash]dd.State           // the verified chain's end of each part, by ledger
+	trees     map[objectstore.Hash]*sqlcontract.Tree  // working trees for re-execution, by ledger
+	outdated  map[branch.ID]bool                      // unregistered branches that heads has skipped
 	checked   map[objectstore.Hash]bool               // blocks
 	reverts   map[objectstore.Hash][]objectstore.Hash // reverts in verified blocks, by the id that they revert
 	unlisted  map[objectstore.Hash][]objectstore.Hash // blocks that list a transaction but are missing in the index, by transaction
@@ -244,7 +244,7 @@ func (v *run) block(id objectstore.Hash) error {
 		return errors.Join(v.genesis(b), v.noted(b, txs, receipts))
 	}
 	if err := r.States().Need(branch.Block{ID: b.Parents[0], Header: parents[0]}); fault.Is(err, branch.ShallowCode) && !v.arriving {
-		v.report.Shallow++ // something was erased from the state that came with the older blocks
+		v.report.Shallow++ // a value was erased from the base state of this shallow copy
 		return v.noted(b, txs, receipts)
 	} else if err != nil {
 		return err
@@ -335,7 +335,7 @@ func (v *run) executed(b branch.Block, parent branch.Header, state dd.State, txs
 		return nil
 	}
 	err := v.execute(b, parent, state, m, txs, receipts)
-	if errors.Is(err, prolly.ErrErased) || fault.Is(err, branch.ShallowCode) { // a row or an older block that it would need is gone
+	if errors.Is(err, prolly.ErrErased) || fault.Is(err, branch.ShallowCode) { // needs an erased row or a shallow block
 		v.report.Unexecuted++
 		return nil
 	}
@@ -396,7 +396,7 @@ func (v *run) permissions(part *ledger.Part, b branch.Block, parents []branch.He
 	if err != nil {
 		return state, err
 	}
-	if state.Ledger() != b.Ledger { // it is known, as another ledger's
+	if state.Ledger() != b.Ledger { // the cached state belongs to another ledger
 		return state, fmt.Errorf("it names directory block %s, which belongs to ledger %s", b.Directory.Short(), state.Ledger().Short())
 	}
 	for _, p := range parents {
@@ -429,7 +429,7 @@ func (v *run) permissions(part *ledger.Part, b branch.Block, parents []branch.He
 	if err != nil {
 		return state, err
 	}
-	if v.maker != b.ID { // else it was just asked
+	if v.maker != b.ID { // otherwise the seal was just verified
 		if err := branch.VerifySeal(b, present, data); err != nil {
 			return state, err
 		}
@@ -458,7 +458,7 @@ func (v *run) mayMake(part *ledger.Part, b branch.Block, rec branch.Record, stat
 		return ledger.May(state, dd.RightProduce, b.Producer, rec)
 	}
 	parent, err := v.history.Read(b.Parents[0])
-	if errors.Is(err, objectstore.ErrNotFound) && b.Round == 0 { // the source of a cherry-pick, which came alone
+	if errors.Is(err, objectstore.ErrNotFound) && b.Round == 0 { // the source block of a cherry-pick arrives without its parents
 		return ledger.May(state, dd.RightProduce, b.Producer, rec)
 	} else if err != nil {
 		return err
@@ -578,7 +578,7 @@ func (v *run) record(b branch.Block, txs []ledger.Body, receipts []sqlcontract.R
 			return nil, fmt.Errorf("verdict %d of the merge record contradicts receipt %d", i, i)
 		}
 		for next < len(m.candidates) && m.candidates[next].Transaction.ID() != verdict.Transaction {
-			next++ // the target had seen it
+			next++ // skip candidates that the target already had
 		}
 		if next == len(m.candidates) || m.candidates[next].Block != verdict.Block {
 			return nil, fmt.Errorf("its merge record has a verdict about transaction %s, which the source does not have in this place", verdict.Transaction.Short())

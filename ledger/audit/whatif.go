@@ -17,42 +17,42 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// If is what WhatIf changes.
+// If describes the change that WhatIf simulates.
 type If struct {
-	Contract, Source string           // a contract and its other source, which is in force from the beginning
+	Contract, Source string           // a contract, and the replacement source that is in force from the start
 	Without          objectstore.Hash // a transaction that does not run
 }
 
-// WhatIfResult is what would be otherwise.
+// WhatIfResult reports how the results would differ after the simulated change.
 type WhatIfResult struct {
 	Since, Head branch.Block
 	Calls       int // transactions that ran again
 	Answers     []OtherAnswers
-	Rows        []ledger.RowDiff // from the rows at Head to those that there would be
+	Rows        []ledger.RowDiff // differences between the rows at Head and the simulated rows
 }
 
-// OtherAnswers are transactions that get another answer, in the same way.
+// OtherAnswers groups the transactions whose result changes from Was to Now.
 type OtherAnswers struct {
 	Was, Now string // a code, or "ok"
 	Count    int
-	First    []OtherAnswer // a few
+	First    []OtherAnswer // the first few of them
 }
 
-// OtherAnswer is a transaction that gets another answer.
+// OtherAnswer is a transaction whose result changes.
 type OtherAnswer struct {
-	ledger.CallSummary                  // as it was
+	ledger.CallSummary                  // the recorded call
 	Number             branch.Number    // of its block
-	Said               sqlcontract.Said // what it answered
+	Said               sqlcontract.Said // the recorded answer
 	Now                sqlcontract.Receipt
 }
 
-// mostNamed is how many transactions OtherAnswers names.
+// mostNamed is the maximum length of OtherAnswers.First.
 const mostNamed = 3
 
-// WhatIf runs the transactions after the block since, up to the block head on the same line, again with something changed. It
-// works in memory and writes nothing.
+// WhatIf re-executes the transactions after the block since, up to the block head on the same line, with the change that with
+// describes. It works in memory and writes nothing.
 //
-// A later deploy of with.Contract does not run. A merge by cell sets its rows as it did.
+// A later deploy of with.Contract does not run. A merge by cell writes its recorded rows.
 func WhatIf(ctx context.Context, r *ledger.Ledger, since, head string, with If) (res WhatIfResult, err error) {
 	for _, end := range []struct {
 		rev string
@@ -114,17 +114,17 @@ type whatIf struct {
 	run    *sqlcontract.Rehearsal
 	groups map[[2]string]*OtherAnswers
 
-	last       branch.Block // that ran
-	invariants bool         // its branch kept the INVARIANTS there
+	last       branch.Block // the last block that ran
+	invariants bool         // whether deploys at that block had to keep the INVARIANTs
 }
 
-// begin puts the other contract in force, in the name of its owner, if there was one at the beginning.
+// begin deploys the replacement source in the name of the contract's owner, if the contract exists at the start.
 func (w *whatIf) begin() error {
 	if w.Contract == "" {
 		return nil
 	}
 	if _, err := sqlcontract.Compile(w.Contract, w.Source); err != nil {
-		return err // in full; a receipt would have only its code
+		return err // return the full error; a receipt would have only its code
 	}
 	_, owner, _, err := w.run.Contract(w.Contract)
 	if fault.Is(err, "AG0401") {
@@ -260,7 +260,7 @@ func (w *whatIf) block(b ranBlock) error {
 	w.last = b.Block
 	w.run.Next(sqlcontract.Block{
 		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Merge: b.kind != 0, Cells: b.kind == branch.Consistent, Again: b.kind == branch.Picked, Invariants: w.invariants,
-		May: func(objectstore.Account, []byte) error { return nil }, // the block has it
+		May: func(objectstore.Account, []byte) error { return nil }, // the recorded block passed this check
 	})
 	var changes map[int][]sqlcontract.RowChange
 	if b.kind == branch.Consistent {
@@ -305,7 +305,7 @@ func refusedByMerge(r sqlcontract.Receipt) bool {
 		(r.Code == merge.StrictCode || r.Code == merge.StaysCode || r.Code == sqlcontract.FullCode || sqlcontract.NotAdmitted(fault.New(r.Code, "", "")))
 }
 
-// otherwise notes that a transaction gets another answer.
+// otherwise records that the result of a transaction changes.
 func (w *whatIf) otherwise(b ranBlock, tx sqlcontract.VerifiedTransaction, was, now sqlcontract.Receipt) {
 	code := func(r sqlcontract.Receipt) string {
 		if r.Status == sqlcontract.StatusOK {

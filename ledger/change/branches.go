@@ -140,7 +140,7 @@ func Epoch(r *ledger.Ledger, name string, producer objectstore.Account, rev stri
 	if err != nil {
 		return change, "", err
 	}
-	if err := r.Counts(s, b); err != nil { // nobody else would take the branch
+	if err := r.Counts(s, b); err != nil { // other copies would reject the branch
 		return change, "", err
 	}
 	refuse := func(why string) error {

@@ -18,8 +18,8 @@ import (
 // Erasure has the changes that erase something, and their consequences.
 type Erasure struct {
 	Changes      []dd.Change // several, if one operation cannot hold all ids
-	Transactions int         // of which the arguments and answers go
-	Values       int         // of rows
+	Transactions int         // number of transactions whose arguments and answers are erased
+	Values       int         // number of erased row values
 	// Unexecuted is the number of blocks that a full verification cannot execute any more.
 	Unexecuted int
 	// Staying has the rows whose erased value is still at the head of a branch. The value stays
@@ -89,7 +89,7 @@ func EraseRow(r *ledger.Ledger, reason dd.Reason, key []byte) (Erasure, error) {
 	return e.result(reason)
 }
 
-// eraser collects what is to be erased.
+// eraser collects the transactions and values to erase.
 type eraser struct {
 	r            *ledger.Ledger
 	transactions map[objectstore.Hash]bool
@@ -258,7 +258,7 @@ func (e *eraser) unexecuted() (n int, err error) {
 	return n, nil
 }
 
-// meets tells whether a block runs a contract that has one of the rows.
+// meets reports whether a block runs a contract that owns one of the rows.
 func (e *eraser) meets(b branch.Block, rows map[string]bool) (bool, error) {
 	of := map[string]bool{}
 	for key := range rows {

@@ -8,8 +8,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// DirectoryProducer returns the change that makes an account the producer of the directory, with
-// these stand-bys. after is the directory block after which he continues; "" means the newest.
+// DirectoryProducer returns the change that makes an account the producer of the directory, with these stand-bys. after is the
+// directory block after which the producer continues; "" means the newest.
 func DirectoryProducer(r *ledger.Ledger, producer objectstore.Account, standbys []objectstore.Account, after string) (dd.SetProducer, error) {
 	c := dd.SetProducer{Account: producer, Standbys: standbys}
 	if after != "" {

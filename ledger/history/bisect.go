@@ -19,34 +19,34 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Answer is what a query answered at one state.
+// Answer is the result of a query at one state.
 type Answer struct {
 	Columns []string
 	Rows    [][]any
-	Refused error // why the query has no answer, because a table was not there yet, for instance
+	Refused error // why the query has no answer, for example because a table did not exist yet
 }
 
-// Turn is where a query got another answer than before.
+// Turn is the point in history at which the answer of a query changed.
 type Turn struct {
 	Good, Bad     branch.Block // the ends of the search
 	Same          bool         // the answers at the ends are equal, so nothing was searched
-	Before, After Answer       // around Call
+	Before, After Answer       // the answers before and after Call
 	Block         branch.Block
 	Call          ledger.CallSummary
 }
 
-// Bisect finds a call after which a query has another answer than at the block good: the answer before this call is the
-// one at good. good is on the line of bad. If good is empty, it is the first block at which the query has an answer, with rows
-// if there is one.
+// Bisect finds a call that changed the answer of a query: before the call, the answer equals the answer at the block good, and
+// after the call it differs. good is on the line of bad. An empty good means the first block at which the query has an answer,
+// preferably one with rows.
 //
-// The search begins with the states that are stored. From there it goes backwards and takes back the changes of the
-// contracts that the query reads, so no other state has to be made.
+// The search starts with the stored states. From there it goes backwards and undoes the changes of the contracts that the query
+// reads, so no other state has to be computed.
 func Bisect(ctx context.Context, r *ledger.Ledger, good, bad, sql string) (Turn, error) {
 	t, err := bisect(ctx, r, good, bad, sql)
 	if good != "" || err != nil || t.Same || len(t.Before.Rows) > 0 {
 		return t, err
 	}
-	// The first rows came with this call. What changed them is a better answer.
+	// This call only added the first rows. A later call that changed them is a better result.
 	if later, err := bisect(ctx, r, t.Block.ID.String(), bad, sql); err != nil || !later.Same {
 		return later, err
 	}
@@ -122,18 +122,18 @@ type search struct {
 	ctx      context.Context
 	r        *ledger.Ledger
 	sql      string
-	first    Answer   // at the good end
-	prefixes [][]byte // of the state keys of what the query reads
+	first    Answer   // the answer at the good end
+	prefixes [][]byte // state key prefixes of the contracts that the query reads
 }
 
 // step is a block or transaction that may have changed the answer.
 type step struct {
 	number branch.Number // of a block
 	groups []sqlcontract.ChangeGroup
-	read   bool // groups has its changes to what the query reads
+	read   bool // groups has been loaded
 }
 
-// ask asks the query.
+// ask runs the query on a snapshot.
 func (s *search) ask(at sqlcontract.Snapshot) (a Answer, err error) {
 	rows, err := at.Query(s.ctx, sqlcontract.Past{State: s.r.StateOf}, s.sql)
 	if err == nil {
@@ -217,7 +217,7 @@ func (s *search) begin(good string, bad branch.Block) (branch.Block, error) {
 	return bad, nil
 }
 
-// stored moves the ends nearer, as far as stored states can tell.
+// stored narrows the range from low to high by a binary search over the stored states.
 func (s *search) stored(low, high branch.Block) (branch.Block, branch.Block, error) {
 	h := s.r.History()
 	var between []branch.Block
@@ -249,7 +249,7 @@ func (s *search) stored(low, high branch.Block) (branch.Block, branch.Block, err
 	return low, high, err
 }
 
-// changing gives the blocks after low, up to high, that may have changed what the query reads, newest first.
+// changing returns the blocks after low, up to high, that may have changed the query's input, newest first.
 func (s *search) changing(low, high branch.Block) (steps []step, err error) {
 	var numbers []branch.Number
 	for _, prefix := range s.prefixes {
@@ -268,8 +268,8 @@ func (s *search) changing(low, high branch.Block) (steps []step, err error) {
 	return steps, nil
 }
 
-// narrow finds one of several steps, newest first, before which the answer is the first one, and after which it is another.
-// state is the state after all steps. narrow also returns the state after the step that it found.
+// narrow finds a step before which the answer equals s.first and after which it differs. steps are newest first, and state is
+// the state after all of them. narrow also returns the state after the step that it found.
 func (s *search) narrow(steps []step, head objectstore.Hash, state sqlcontract.Snapshot) (step, sqlcontract.Snapshot, error) {
 	for len(steps) > 1 {
 		newer, older := steps[:len(steps)/2], steps[len(steps)/2:]
@@ -299,7 +299,7 @@ func (s *search) narrow(steps []step, head objectstore.Hash, state sqlcontract.S
 	return steps[0], state, s.read(steps, head)
 }
 
-// read reads the changes of blocks on the line of head. It uses all processors: these blocks can be many.
+// read loads the changes of blocks on the line of head. It uses all processors, because there can be many blocks.
 func (s *search) read(steps []step, head objectstore.Hash) error {
 	errs := make([]error, runtime.GOMAXPROCS(0))
 	var all sync.WaitGroup
@@ -317,7 +317,7 @@ func (s *search) read(steps []step, head objectstore.Hash) error {
 	return errors.Join(errs...)
 }
 
-// changes gives the changes of a block to what the query reads, by transaction.
+// changes returns a block's changes to the contracts that the query reads, by transaction.
 func (s *search) changes(head objectstore.Hash, number branch.Number) (groups []sqlcontract.ChangeGroup, err error) {
 	if err := s.ctx.Err(); err != nil {
 		return nil, err
@@ -335,7 +335,7 @@ func (s *search) changes(head objectstore.Hash, number branch.Number) (groups []
 		return nil, fmt.Errorf("block %s: %w", b.ID.Short(), err)
 	}
 	for _, l := range leaves {
-		// A leaf has its keys verbatim, so others need not be decoded.
+		// A leaf contains its keys verbatim, so a leaf without any of the prefixes need not be decoded.
 		if !slices.ContainsFunc(s.prefixes, func(p []byte) bool { return bytes.Contains(l.Data, p) }) {
 			continue
 		}

@@ -19,7 +19,7 @@ import (
 // cellOf returns the value of one column of the current row.
 type cellOf = func(column int) (any, error)
 
-// declared has the lists that columns has made, by their text: each query asks for all of them.
+// declared caches the results of columns by their text, because every query needs all of them.
 var declared sync.Map
 
 // columns declares columns or arguments. The text has names and types in turn. Do not modify the list.
@@ -36,7 +36,7 @@ func columns(namesAndTypes string) []sqlcontract.Param {
 	return list
 }
 
-// Of returns what a query at a block can read of the past: the states of other revisions, and the functions on history.
+// Of returns the history that a query at a block can read: the states of other revisions, and the functions on history.
 func Of(r *ledger.Ledger, head objectstore.Hash) sqlcontract.Past {
 	return sqlcontract.Past{Functions: functions(r, head), State: r.StateOf}
 }

@@ -210,8 +210,7 @@ func (p past) changing(ctx context.Context, args map[string]any, rows *tableRows
 	return p.whole()
 }
 
-// whole fails with AG0205 if this copy has only the header of a block of this part of the line. The index does not
-// know what such a block did.
+// whole fails with AG0205 if a block of this part of the line is shallow. The index does not have the changes of such a block.
 func (p past) whole() error {
 	b, some, err := p.r.Since(p.head)
 	if err == nil && some && uint64(b.Number) >= p.floor {
@@ -308,7 +307,7 @@ func (b *bodies) signed(position int) (*sqlcontract.Header, error) {
 	return b.header, nil
 }
 
-// arguments are those of the transaction at a position; nil when erased.
+// arguments returns the arguments of the transaction at a position, or nil if they were erased.
 func (b *bodies) arguments(position int) (map[string]any, error) {
 	l, err := b.leaf(&b.transactions, objectstore.KindTransactionList, position)
 	if err != nil {

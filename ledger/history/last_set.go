@@ -8,8 +8,8 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 )
 
-// LastSet finds the last change, on the line of a revision, of the columns that row has beside its
-// key. It returns who made the change, and when. ok is false if there is no such change.
+// LastSet finds the last change to the non-key columns of row on the line of a revision. It returns who made the change, and
+// when. ok is false if there is no such change.
 func LastSet(ctx context.Context, r *ledger.Ledger, revision string, row ledger.RowDiff) (last RowEntry, ok bool, err error) {
 	found := errors.New("found")
 	err = RowLog(ctx, r, revision, row.Contract+"."+row.Table, row.Key, func(e RowEntry) error {

@@ -10,7 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// RowEntry is one change of a row: when, by which call, from what, to what.
+// RowEntry is one change of a row: its time, its call, and the old and new values.
 type RowEntry struct {
 	Block  objectstore.Hash
 	Number uint64
@@ -67,7 +67,7 @@ func (t *tableRows) entry(b *bodies, position int, c ledger.Change, fn func(RowE
 	return err
 }
 
-// summary describes the transaction at a position in a line.
+// summary returns a one-line description of the transaction at a position.
 func (b *bodies) summary(position int, states *ledger.ContractStates) (s ledger.CallSummary, err error) {
 	receipt, err := b.answer(position)
 	if err != nil {

@@ -12,13 +12,12 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// finality proves that the first block of a proof is final, on a branch with several producers. It stands in place of a head
-// statement.
+// finality proves that the first block of a proof is final, on a branch with several producers. It replaces the head statement.
 type finality struct {
 	_           struct{}              `cbor:",toarray"`
 	Since       uint64                // number of the directory block that appointed the producers
-	Parents     [][]byte              // headers of the block before, and of the one before that if several producers made both: they tell who had a seat
-	Certificate consensus.Certificate // the ballots of a quorum of them
+	Parents     [][]byte              // headers of the parent and, if a council made both, the grandparent; they give the seats
+	Certificate consensus.Certificate // the votes of a quorum of the producers
 }
 
 // addFinal adds the certificate of a block of several producers.
@@ -107,8 +106,8 @@ func (in *Proven) final(d branch.Descriptor, states map[objectstore.Hash]dd.Stat
 	return nil
 }
 
-// notRevoked checks that the first header still counts although keys were revoked since. Of several producers, so many must have lost
-// theirs that a thief could bring about two final blocks.
+// notRevoked checks that later key revocations have not invalidated the first header. With several producers, the header is
+// invalid once so many signers are revoked that a thief could have made two conflicting blocks final.
 func (p Proven) notRevoked(s dd.State, within func(objectstore.Hash) (bool, error)) error {
 	if p.File.Final == nil {
 		return s.CheckRevoked(p.Statement.Producer, p.File.Seal, p.Statement.Branch, within)
@@ -126,7 +125,8 @@ func (p Proven) notRevoked(s dd.State, within func(objectstore.Hash) (bool, erro
 	return nil
 }
 
-// agrees checks that the first header and the final head here are on one line. here tells whether the line has that block.
+// agrees checks that the first header and the local final head are on one line. here reports whether the local line has the
+// block.
 func (p Proven) agrees(r *ledger.Ledger) (here bool, err error) {
 	id, err := branch.Head(r.Store(), p.Statement.Branch)
 	if err != nil || id.IsZero() {
@@ -143,7 +143,7 @@ func (p Proven) agrees(r *ledger.Ledger) (here bool, err error) {
 	return err == nil, err
 }
 
-// replaced tells if others have been appointed since in place of the producers who signed. They could sign another past.
+// replaced adds a notice if the producers who signed have been replaced since, because they could still sign another history.
 func (p Proven) replaced(s dd.State, r *ledger.Ledger, rep *Report) error {
 	known, _, err := s.Branch(p.Statement.Branch)
 	if err != nil || known.Epoch <= p.Statement.Epoch || p.Statement.Number <= known.Anchor.Number {

@@ -76,7 +76,7 @@ type Proven struct {
 	state     dd.State // state after the last directory block of the proof
 	Statement dd.Statement
 	headers   []branch.Block  // from the published head backwards
-	council   council.Council // whose quorum has signed the published head; none: a single producer
+	council   council.Council // the council whose quorum signed the published head; empty for a single producer
 }
 
 // judged checks that the proof still counts at the newest directory. r is nil if only the directory

@@ -14,7 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Known is what a checker took along about a branch of a ledger. With it he judges proofs on paper without a network.
+// Known is the data about a branch that a checker stores in advance, to verify paper proofs without a network.
 type Known struct {
 	Ledger    objectstore.Hash `json:"ledger"`
 	Branch    objectstore.Hash `json:"branch"`
@@ -28,20 +28,20 @@ type KnownProducer struct {
 	Account objectstore.Account `json:"account"`
 	Name    string              `json:"name"`
 	Epoch   uint64              `json:"epoch"`
-	Last    *uint64             `json:"last,omitempty"` // number of the last block that counts; nil: he still produces
-	Keys    [][]byte            `json:"keys"`           // each of them signs alone
+	Last    *uint64             `json:"last,omitempty"` // number of the last valid block; nil for the current producer
+	Keys    [][]byte            `json:"keys"`           // each key can sign alone
 }
 
-// KnownTable is the form that a table has from a block on.
+// KnownTable is the layout of a table from a given block on.
 type KnownTable struct {
 	Table    string   `json:"table"` // contract.table
 	Since    uint64   `json:"since"` // number of the block
 	Columns  []string `json:"columns"`
-	Key      int      `json:"key"`      // so many of the columns
+	Key      int      `json:"key"`      // number of leading columns that form the key
 	Defaults []byte   `json:"defaults"` // row with the defaults of the other columns
 }
 
-// Take returns what a checker has to know about a branch. The caller adds its tables.
+// Take returns the data about a branch that a checker needs. The caller adds the tables.
 func Take(ctx context.Context, r *ledger.Ledger, b ledger.Branch) (Known, error) {
 	k := Known{Ledger: r.ID(), Branch: b.ID, Name: b.Name, Tables: []KnownTable{}}
 	state, err := r.DD().Head()
@@ -77,7 +77,7 @@ func signersIn(genesis dd.Genesis, log []dd.Change) map[objectstore.Account][][]
 	add := func(account objectstore.Account, descriptor []byte) {
 		d, err := sign.ParseDescriptor(descriptor)
 		if err != nil || d.Threshold() != 1 {
-			return // he signs with others
+			return // no key of this account can sign alone
 		}
 		if account == "" {
 			account = objectstore.Account(sign.AccountOf(d))
@@ -119,7 +119,7 @@ func notRevoked(state dd.State, account objectstore.Account, keys [][]byte) ([][
 	return left, nil
 }
 
-// producersIn returns who has produced a branch, by epoch. The log has the oldest change first.
+// producersIn returns the producers of a branch, by epoch. log has the oldest change first.
 func producersIn(id objectstore.Hash, log []dd.Change, b ledger.Branch) []KnownProducer {
 	list := []KnownProducer{{Account: b.Creator}}
 	next := func(account objectstore.Account, after uint64) {

@@ -19,14 +19,14 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// paper is a proof of a row for a QR code. It leaves out what Known has, and what follows from its other parts.
+// paper is a proof of a row for a QR code. It omits the data in Known and all fields that can be derived from the others.
 type paper struct {
 	_         struct{} `cbor:",toarray"`
 	Version   uint64   // 1
 	Branch    []byte   // the first bytes of its id
 	Statement fields   // without ledger, branch, block, number and producer
 	Signature []byte   // of the statement
-	Header    fields   // of the published block, without ledger, state and what is as in the statement
+	Header    fields   // of the published block, without ledger, state and fields equal to the statement's
 	Row       prolly.Proof
 }
 
@@ -39,7 +39,7 @@ const shortID = 4
 // fields are fields of an object by their keys.
 type fields map[uint64]wire.Raw
 
-// header restores the header: what the paper leaves out is as in the statement. Only the row tells the state.
+// header restores the header. The omitted fields come from the statement; the state root is computed from the row's proof.
 func (p *paper) header(k Known, by objectstore.Account, state objectstore.Hash) ([]byte, error) {
 	whole := fields{1: raw(1), 3: raw(k.Branch), 13: p.Statement[10], 19: raw(by)}
 	maps.Copy(whole, p.Header)
@@ -62,7 +62,7 @@ func raw(v any) wire.Raw {
 	return data
 }
 
-// Paper makes a proof on paper of a proof file. The file must show a row of the head that it publishes.
+// Paper converts a proof file to a paper proof. The file must prove a row of the published head itself.
 func Paper(file []byte) ([]byte, error) {
 	var f ProofFile
 	if err := wire.UnmarshalLimit(file, &f, MaxProof); err != nil {

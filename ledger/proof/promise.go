@@ -18,9 +18,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Word is what a producer promises before a block is synced to disk: this will be the block. The
-// promise ends with the process that gave it, because that process may die before the sync. So one
-// promise alone accuses nobody. Two promises of one process can contradict each other, see Broken.
+// Word is a producer's promise of a block that is not synced to disk yet. The promise binds only while the process that gave it
+// runs, because that process may die before the sync. So a single promise proves no fault, but two promises of one process can
+// contradict each other; see Broken.
 type Word struct {
 	Version uint64           `cbor:"1,keyasint"` // 1
 	Ledger  objectstore.Hash `cbor:"2,keyasint"`
@@ -46,9 +46,9 @@ type Promise struct {
 	Header      branch.Block
 	Position    uint64
 	Transaction objectstore.Hash
-	Account     objectstore.Account // who signed the transaction
+	Account     objectstore.Account // the signer of the transaction
 	Receipt     sqlcontract.Receipt
-	By          objectstore.Account // whose key signed the promise
+	By          objectstore.Account // the signer of the promise
 	key         []byte
 }
 
@@ -85,8 +85,7 @@ func MakePromises(w Word, b branch.Block, txs, receipts []objectstore.Leaf, key 
 	return list, nil
 }
 
-// ReadPromise verifies a promise. It does not know whether the signer may produce the branch: the
-// directory tells.
+// ReadPromise verifies a promise. It does not check that the signer may produce the branch; ask the directory for that.
 func ReadPromise(data []byte) (Promise, error) {
 	p, err := readPromise(data)
 	if err != nil {
@@ -128,9 +127,9 @@ func readPromise(data []byte) (p Promise, err error) {
 	return p, nil
 }
 
-// Broken tells whether two promises show that their producer broke one. Both must be of one boot, so the
-// process lived on after the first: then its block was stored, and later blocks of the branch stand on
-// it. header reads the header of a block; it is called for the blocks between the two.
+// Broken reports whether two promises prove that their producer broke one. Both must have the same Boot. Then the process
+// outlived the first promise, so the first block was stored and later blocks of the branch must descend from it. header reads
+// the headers of the blocks between the two.
 func Broken(p, later Promise, header func(objectstore.Hash) (branch.Block, error)) (bool, error) {
 	if p.Number > later.Number {
 		p, later = later, p

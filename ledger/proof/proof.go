@@ -427,7 +427,7 @@ func (l *listProof) under(b branch.Block, had func(objectstore.Account, []byte) 
 	return tx, receipt, nil
 }
 
-// Report has what a verified proof shows.
+// Report has the facts that a verified proof shows.
 type Report struct {
 	Kind      string // "row", "absent", "transaction"
 	Ledger    objectstore.Hash
@@ -446,7 +446,7 @@ type Report struct {
 
 	// of a branch with several producers
 	Producers []objectstore.Account
-	Quorum    []objectstore.Account // those who have signed that the block Published is final
+	Quorum    []objectstore.Account // the producers who signed that the block Published is final
 
 	// Directory, with its number and time, is the newest directory block with which the proof was
 	// judged. Later revocations are not known.
@@ -454,7 +454,7 @@ type Report struct {
 	DirectoryNumber uint64
 	DirectoryTime   time.Time
 	Expired         bool            // the statement has expired at Options.Now
-	Notices         []ledger.Notice // what is unusual about the proof, and which checks were not possible
+	Notices         []ledger.Notice // unusual findings, and checks that were not possible
 
 	// Origin is the ledger of which this ledger is a private branch, or zero. FromOrigin is set if
 	// the block is the last block of the origin. Then this ledger confirms the block, but the proof
@@ -471,7 +471,7 @@ type Report struct {
 
 	// of a transaction
 	Transaction objectstore.Hash
-	Account     objectstore.Account // who signed it
+	Account     objectstore.Account // the signer of the transaction
 	Call        string
 	Receipt     *sqlcontract.Receipt
 }
