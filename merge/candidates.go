@@ -42,9 +42,8 @@ func (c Candidate) OfMerge() bool { return c.ofMerge }
 func (c Candidate) Contract() string             { return c.contract }
 func (c Candidate) Account() objectstore.Account { return c.account }
 
-// Candidates gives, in the order of replay, the transactions of blocks that can be reached
-// from source but not from target, if their last status on the source's line is ok. The
-// target may have seen some of them already: only its state knows.
+// Candidates gives, in the order of replay, the transactions of blocks that can be reached from source but not from target, if
+// their last status on the source's line is ok. The target may have seen some of them already: only its state shows that.
 func Candidates(history *branch.History, source, target objectstore.Hash) ([]Candidate, error) {
 	blocks, err := readLine(history, source, target)
 	if err != nil {
@@ -95,7 +94,7 @@ func candidates(history *branch.History, blocks []lineBlock) ([]Candidate, error
 		}
 		contracts[b.ID] = state
 		if slices.ContainsFunc(b.entries, func(e Candidate) bool { return e.kind != sqlcontract.KindCall }) {
-			state = objectstore.Hash{} // it may have deployed
+			state = objectstore.Hash{} // the block may contain a deploy
 		}
 	}
 	offered := all[:0]
@@ -186,7 +185,7 @@ const keptBlocks = 8
 // sourceRows reads the change lists of the source's blocks, with a cache for the last ones.
 type sourceRows struct {
 	*Past
-	own    own // as the last comparison left it
+	own    own // cells with the target's own value, after the last comparison
 	blocks map[objectstore.Hash]map[uint64][]sqlcontract.RowChange
 }
 

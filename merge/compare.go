@@ -12,8 +12,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Unlike has the cells of the target that a transaction overwrites although its author did not see
-// their values: names of columns by the state key of their row. The name "" stands for the whole row.
+// Unlike lists the cells of the target that a transaction overwrites although its author did not see their values. It maps the
+// state key of a row to column names. The name "" stands for the whole row.
 //
 //	there    here
 //	10 → 7    9 → 7   unlike: the 9 is overwritten
@@ -24,11 +24,11 @@ import (
 // or none.
 type Unlike map[string][]string
 
-// own has the cells that the source changed and the merge did not: the target has its own value there,
-// even if it is the same. A later call that changes it overwrites what the target set.
+// own is the set of cells that a transaction changed on the source but not in the merge. The target set these values itself,
+// even if they equal the source's. So a later call that changes such a cell overwrites a value of the target.
 type own map[string]map[string]bool // state key of the row, column
 
-// A comparison is of one transaction's two executions.
+// A comparison compares the two executions of one transaction, on the source and on the target.
 type comparison struct {
 	there []sqlcontract.RowChange // on the source, in key order
 	later int64                   // ms from the source's block to the block on the target
@@ -36,7 +36,7 @@ type comparison struct {
 	tables map[[2]string]*sqlcontract.Table
 
 	own     own
-	changed own // the cells that this transaction changes on the source; false: here, too
+	changed own // cells that this transaction changes on the source; false if it changes them on the target too
 }
 
 // comparison prepares to compare a transaction that stands at a position of a source block. contracts is a state with the
@@ -95,9 +95,9 @@ func (s *sourceRows) sameTable(here *sqlcontract.Table, state objectstore.Hash, 
 	return here, nil
 }
 
-// with compares the rows that the transaction writes on the target, in key order, also those that it
-// leaves as they are. different tells whether the effect is another one than on the source. It gives
-// wire.ErrErased if a value is needed that was erased.
+// with compares the source's changes with here: the rows that the transaction writes on the target, in key order, including rows
+// whose values stay the same. different reports whether the effect differs from that on the source. with returns wire.ErrErased
+// if it needs an erased value.
 func (x *comparison) with(here []sqlcontract.RowChange) (unlike Unlike, different bool, err error) {
 	unlike, here = Unlike{}, sqlcontract.WithoutDerived(here)
 	there := x.there
@@ -193,7 +193,7 @@ func (o own) set(row, column string, is bool) {
 	o[row][column] = is
 }
 
-// done tells the next comparisons what this transaction has changed on the target.
+// done updates x.own for the next comparisons with the cells that this transaction changed.
 func (x *comparison) done(included bool) {
 	for row, columns := range x.changed {
 		for column, own := range columns {
@@ -202,9 +202,8 @@ func (x *comparison) done(included bool) {
 	}
 }
 
-// Compare fills in, for transactions that ran again, how their effect compares with that on their
-// source. at is the time of their block; table gives a table as it was before the transaction at a
-// position. What was erased is not compared.
+// Compare fills in Outcome.Compared for re-executed transactions. at is the time of their block; table returns a table as it was
+// before the transaction at a position. Erased values are not compared.
 func (p *Past) Compare(outcomes []Outcome, at int64, table func(contract, table string, position int) (*sqlcontract.Table, error)) error {
 	rows := sourceRows{Past: p}
 	for i, o := range outcomes {
@@ -259,7 +258,7 @@ func (x *comparison) alike(a, b, c, d any) bool {
 	if equal(a, b) && equal(c, d) || equal(a, c) && equal(b, d) {
 		return true
 	}
-	if equal(b, d) { // set, and not added: from nothing there, and from 0 here
+	if equal(b, d) { // same result from different old values: the value was set, not added to
 		return false
 	}
 	was, ok1 := number(a)
@@ -279,7 +278,7 @@ func equal(a, b any) bool {
 	return x == y && (x || equalCell(a, b))
 }
 
-// none tells whether a cell had no value: a first time, such as that of a payment, is no later one.
+// none reports whether a cell has no value. Setting a first time, such as that of a payment, differs from replacing a time.
 func none(v any) bool {
 	_, absent := v.(absent)
 	return absent || v == nil

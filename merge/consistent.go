@@ -123,8 +123,7 @@ func (in Input) sameColumns(s *sqlcontract.Session, theirs *prolly.Map) error {
 // joinNext tells people how to reconcile two versions of a contract.
 const joinNext = "aergo merge SRC --automatic keeps the target's version, and writes a version with both changes to a file. Deploy that version on both branches."
 
-// begins tells whether the columns of table was are the first columns of table is, so that its rows
-// can be read.
+// begins reports whether the columns of was are a prefix of the columns of is. Then the layout is can read the rows of was.
 func begins(is, was *sqlcontract.Table) bool {
 	stored := func(t *sqlcontract.Table, columns []int) []sqlcontract.Column {
 		var list []sqlcontract.Column
@@ -272,7 +271,7 @@ func (p *Plan) Write(in Input, s *sqlcontract.Session, patch sqlcontract.Verifie
 				return nil, err
 			}
 			if e.block.IsZero() {
-				continue // it still does not count
+				continue // the transaction has no effect after the merge either
 			}
 		}
 		rows = append(rows, r.RowChange)

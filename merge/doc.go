@@ -9,8 +9,8 @@
 //	included  it succeeded on the target
 //	excluded  it failed on the target; Reason says why
 //
-// compare.go compares the effect on the target with that on the source: for people, who see
-// what a merge overwrites, and for a strict merge, which excludes what has another effect.
+// compare.go compares the effect on the target with that on the source: to show users the values that a merge overwrites, and to
+// let a strict merge exclude transactions whose effect differs.
 //
 // The state after the merge is the state after running the included
 // transactions one after the other on the target's head, byte for byte.

@@ -12,14 +12,14 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// mark finds the cells that are in question because of the transactions that wrote them.
+// mark finds the cells that need a decision because of the transactions that wrote them.
 //
-// Twice gets the cells of each transaction that both sides have run, excluded or reverted since the merge
-// bases: DELTA would count it twice. Denied gets the cells that the source brings from a signer
-// who may not write on the target, or who signed with keys that the account has replaced; not what was reverted.
+// Twice gets the cells of each transaction that both sides have run, excluded or reverted since the merge bases: DELTA would
+// count it twice. Denied gets the cells that the source brings from a signer who may not write on the target, or who signed with
+// keys that the account has replaced. Reverted transactions are left out of Denied.
 //
-// there has the blocks that the source has and the target lacks. overruled are the transactions that count on
-// the source, and failed or were excluded on the target.
+// there lists the blocks that the source has and the target lacks. overruled lists the transactions that are in effect on the
+// source, but failed or were excluded on the target.
 func (m *threeWay) mark(in Input, there []lineBlock, overruled []objectstore.Hash) error {
 	m.Twice, m.Denied = Cells{}, Cells{}
 	rows := &sourceRows{Past: in.Past}
@@ -125,8 +125,8 @@ func (m *threeWay) markDenied(in Input, rows *sourceRows, there []lineBlock, ove
 	return nil
 }
 
-// countsInSource tells whether an execution counts in the source, was not reverted there, and is not the one
-// that counts in the merge bases.
+// countsInSource reports whether an execution is in effect and not reverted on the source, and differs from the execution that
+// is in effect in the merge bases.
 func (in Input) countsInSource(e execution, bases []objectstore.Hash) (bool, error) {
 	c, err := in.call(e.transaction)
 	if err != nil {
@@ -138,8 +138,8 @@ func (in Input) countsInSource(e execution, bases []objectstore.Hash) (bool, err
 	return is.block == e.block && text(is) != base && back.IsZero(), errors.Join(err1, err2, err3)
 }
 
-// twins gives a transaction, and those with its idempotency key that the states of some blocks know: each line
-// may have run another one.
+// twins returns a transaction and all transactions with the same idempotency key in the states of heads. Each line may have run
+// a different transaction under that key.
 func (in Input) twins(id objectstore.Hash, heads []objectstore.Hash) ([]*pastCall, error) {
 	c, err := in.call(id)
 	if err != nil || !c.is.keyed {
@@ -263,9 +263,9 @@ func (p *Past) apart(head objectstore.Hash, bases []objectstore.Hash) (n branch.
 	return n, nil
 }
 
-// changed calls fn for the transactions because of which the states of two blocks differ: those that ran on
-// one of the two lines since they parted. A merge by cell adds those in which its source differs from its
-// merge bases, and, if it has choices, those in which its target differs from them.
+// changed calls fn for each transaction that makes the states of two blocks differ: each one that succeeded on either line since
+// the fork. For a merge by cell it also visits the transactions between the merge's source and its bases, and, if the merge has
+// choices, those between its target and its bases.
 func (p *Past) changed(a, b objectstore.Hash, done map[[2]objectstore.Hash]bool, fn func(Candidate) error) error {
 	pair := [2]objectstore.Hash{a, b}
 	if a == b || done[pair] {

@@ -12,9 +12,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// A merge by cell merges calls as it merges cells. The value of a call in a state is the execution by which
-// it counts there, or nothing. The side that differs from the merge base decides; if both differ, the
-// cells of the call are in question (mark), and the choices for these cells decide.
+// A merge by cell merges calls in the same way as cells. The value of a call in a state is its execution that is in effect
+// there, or nothing. The side that differs from the merge base wins. If both differ, the cells of the call need a decision (see
+// mark), and the choices for these cells decide.
 
 // An execution is one execution of a transaction, at a position of a block's list.
 type execution struct {
@@ -42,7 +42,7 @@ func executed(block objectstore.Hash, position int, e Candidate) (execution, err
 type pastCall struct {
 	*Past
 	places map[objectstore.Hash]execution
-	is     execution                      // any of them: account, salt and what it reverts are the same in all
+	is     execution                      // any one execution; all have the same account, salt and reverted ids
 	lowest uint64                         // lowest generation of these blocks
 	known  map[objectstore.Hash]execution // cache of at
 }
@@ -98,10 +98,9 @@ func (c *pastCall) counts(s *sqlcontract.Session) (bool, error) {
 	return !e.block.IsZero(), err
 }
 
-// at gives the execution by which the transaction counts in the state of block head; its block
-// is zero if the transaction does not count there. The nearest block of the first-parent chain
-// that lists the transaction decides. A merge by cell does not list the calls whose rows it
-// brings or takes away, see merged.
+// at returns the execution of the transaction that is in effect in the state of block head; its block is zero if there is none.
+// The nearest block of the first-parent chain that lists the transaction decides. A merge by cell does not list the calls whose
+// rows it adds or removes; see merged.
 func (c *pastCall) at(head objectstore.Hash) (execution, error) {
 	if e, ok := c.known[head]; ok {
 		return e, nil
@@ -151,7 +150,7 @@ func (c *pastCall) at(head objectstore.Hash) (execution, error) {
 	return found, nil
 }
 
-// run is at as a text that can be compared: empty if the transaction does not count.
+// run returns the result of at as a comparable string. It is empty if the transaction is not in effect.
 func (c *pastCall) run(head objectstore.Hash) (string, error) {
 	e, err := c.at(head)
 	if err != nil || e.block.IsZero() {
@@ -160,8 +159,8 @@ func (c *pastCall) run(head objectstore.Hash) (string, error) {
 	return string(e.block[:]), nil
 }
 
-// story tells what has become of the transaction in the state of a block: by which execution it counts,
-// and which reverts took it back.
+// story returns a comparable string for the fate of the transaction in the state of a block: the execution that is in effect,
+// and the reverts that undid it.
 func (c *pastCall) story(head objectstore.Hash) (string, error) {
 	story, err := c.run(head)
 	if err != nil || story == "" {
@@ -183,8 +182,8 @@ func (c *pastCall) story(head objectstore.Hash) (string, error) {
 	return story, nil
 }
 
-// merged gives the execution by which the transaction counts after a merge by cell of two blocks. table
-// gives the tables that hold after the merge.
+// merged returns the execution of the transaction that is in effect after a merge by cell of two blocks. table returns the
+// tables in force after the merge.
 func (c *pastCall) merged(ours, theirs objectstore.Hash, bases []objectstore.Hash, choices []Choice, table func(key []byte) (*layout, error)) (execution, error) {
 	here, err := c.at(ours)
 	if err != nil {
@@ -215,8 +214,8 @@ func text(e execution) string {
 	return string(e.block[:])
 }
 
-// chosenFrom gives the execution by which a transaction counts after choices for cells that it wrote: it counts
-// if it counts in one of its cells. is says what becomes of it in cells without a choice.
+// chosenFrom returns the execution that is in effect after the choices for the cells that a transaction wrote. The transaction
+// stays in effect if one of its cells keeps its value. The argument is applies to cells without a choice.
 func (p *Past) chosenFrom(choices []Choice, table func(key []byte) (*layout, error), here, there, is execution) (execution, error) {
 	cells, rows := Cells{}, sourceRows{Past: p}
 	for _, e := range []execution{here, there} {
@@ -233,7 +232,7 @@ func (p *Past) chosenFrom(choices []Choice, table func(key []byte) (*layout, err
 		}
 		for i := range columns {
 			if i == WholeRow && len(columns) > 1 {
-				continue // the other cells of the row tell
+				continue // the cells of the row decide
 			}
 			choice, ok := by[cellName{key, ""}]
 			if !ok && i != WholeRow {
@@ -255,7 +254,7 @@ func (p *Past) chosenFrom(choices []Choice, table func(key []byte) (*layout, err
 	return execution{}, nil
 }
 
-// choices gives the choices of a merge by cell. If they are erased, it is as if there had been none.
+// choices returns the choices of a merge by cell. Erased choices are treated as no choices.
 func (p *Past) choices(b branch.Block) ([]Choice, error) {
 	if list, ok := p.chosen[b.ID]; ok {
 		return list, nil
@@ -303,8 +302,8 @@ func (p *Past) tables(state objectstore.Hash) func(key []byte) (*layout, error) 
 	}
 }
 
-// join gives what several merge bases say together, as the join of their states does for a cell: one that
-// differs from their own merge base decides. If two do, the answer is no story of any block.
+// join combines the results of the function of for several merge bases, in the same way as cells are joined: a result that
+// differs from their own merge base wins. If two results differ from it, join returns a string that matches no block.
 func (p *Past) join(bases []objectstore.Hash, of func(block objectstore.Hash) (string, error)) (string, error) {
 	is, err := of(bases[0])
 	for i := 1; i < len(bases) && err == nil; i++ {

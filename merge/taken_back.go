@@ -10,14 +10,13 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Two sides can revert the same transaction by different reverts. So each revert names the transactions that
-// it reverts. It does so itself, because a node may lack the block for which the revert was made.
+// Two sides can revert the same transaction by different reverts. So each revert names the transactions that it reverts. The
+// list is in the revert itself, because a node may lack the block for which the revert was made.
 
-// TakesBack gives the list that a revert names. position -1 stands for a revert of the whole
-// block: the block id, then, ascending, the transactions that the block brought to its
-// first-parent line and did not exclude. For the patch of a merge the list is the patch and
-// all transactions that the merge brought, and so it is for the block of that patch: to revert
-// either is the same. For any other transaction the list is just the transaction.
+// TakesBack gives the list that a revert names. position -1 stands for a revert of the whole block: the block id, then,
+// ascending, the transactions that the block brought to its first-parent line and did not exclude. For the patch of a merge the
+// list is the patch and all transactions that the merge brought, and the block of that patch has the same list, because
+// reverting either has the same effect. For any other transaction the list is just the transaction.
 func TakesBack(history *branch.History, b branch.Block, position int) ([]objectstore.Hash, error) {
 	entries, err := readBlock(history, b)
 	if err != nil {
@@ -51,7 +50,7 @@ func TakesBack(history *branch.History, b branch.Block, position int) ([]objects
 	return append([]objectstore.Hash{named}, slices.Compact(brought)...), nil
 }
 
-// NamedBy gives what a revert in a block's list names, or nil for any other transaction.
+// NamedBy returns the ids that a revert in a block's list reverts, or nil for any other transaction.
 func NamedBy(l objectstore.Leaf) ([]objectstore.Hash, error) {
 	h, err := sqlcontract.DecodeHeader(l.Data)
 	if err != nil {
