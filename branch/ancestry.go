@@ -51,7 +51,7 @@ func (h *History) MergeBases(a, b objectstore.Hash) ([]objectstore.Hash, error) 
 	if err != nil {
 		return nil, err
 	}
-	var common queue // the newest on each line
+	var common queue // the newest common block on each line
 	err = past.without(a, func(_, end objectstore.Hash) error {
 		if end.IsZero() {
 			return nil
@@ -118,13 +118,13 @@ func (h *History) Only(source, target objectstore.Hash) ([]objectstore.Hash, err
 	return replayed(source, only), nil
 }
 
-// Unknown is Only for somebody who has the known blocks and their ancestors. It reads no block that
-// cannot be reached from source.
+// Unknown is Only for a peer that has the known blocks and their ancestors. It reads only blocks that can be reached from
+// source.
 func (h *History) Unknown(source objectstore.Hash, known map[objectstore.Hash]bool) ([]objectstore.Hash, error) {
 	nodes := map[objectstore.Hash]node{}
-	has := map[objectstore.Hash]bool{} // blocks that are waiting or were read: the other one has them
+	has := map[objectstore.Hash]bool{} // for each queued or visited block: whether the peer has it
 	var waits queue                    // by descending generation: all descendants of a block come before it
-	open := 0                          // those that the other one lacks
+	open := 0                          // number of queued blocks that the peer lacks
 	add := func(id objectstore.Hash, had bool) error {
 		was, queued := has[id]
 		if !queued {

@@ -95,8 +95,8 @@ func ChangedNumbers(scan func(prefix []byte, fn func(key, value []byte) error) e
 	return slices.Compact(numbers), err
 }
 
-// changing reads from the index which blocks changed rows, newest first: the complement of the number of each block, and the
-// first bytes of its id.
+// changing reads from the index which blocks changed rows, newest first. Each entry has the bitwise complement of the number of
+// each block, and the first bytes of its id.
 func changing(scan func(prefix []byte, fn func(key, value []byte) error) error, prefix []byte, table bool) (found [][numberSize + idSize]byte, err error) {
 	space := changedRow
 	if table {
@@ -118,7 +118,7 @@ func ChangedAnywhere(db *objectstore.DB, key []byte) (blocks []objectstore.Hash,
 	space := append([]byte(changedRow), key...)
 	err = db.ScanIndex(space, func(entry, _ []byte) error {
 		if len(entry) != len(space)+numberSize+idSize {
-			return nil // of a longer key
+			return nil // the entry belongs to a longer key
 		}
 		ids, err := blocksLike(db, entry[len(entry)-idSize:])
 		blocks = append(blocks, ids...)
@@ -145,8 +145,8 @@ func blocksLike(store objectstore.Store, first []byte) (blocks []objectstore.Has
 	return blocks, err
 }
 
-// The index says where transactions stand. An entry's key has the first half of the transaction's id and of
-// the block's: nobody finds two with the same half. Its value is the position there, 4 bytes big-endian.
+// The index maps transactions to their places. An entry's key has the first half of the transaction id and the first half of the
+// block id; half an id is long enough to prevent collisions. The value is the position in the block, 4 bytes big-endian.
 const (
 	placed    = "tx/"
 	placeSize = objectstore.HashSize / 2
@@ -156,7 +156,7 @@ func placeKey(tx, block objectstore.Hash) []byte {
 	return slices.Concat([]byte(placed), tx[:placeSize], block[:placeSize])
 }
 
-// Place is where a transaction stands: a block and the position in it.
+// Place is the location of a transaction: a block and the position in it.
 type Place struct {
 	Block    objectstore.Hash
 	Position int
@@ -170,7 +170,7 @@ func Places(db *objectstore.DB, tx objectstore.Hash) (places []Place, err error)
 			return errors.New("the index of transactions is damaged")
 		}
 		ids, err := db.Prefix(hex.EncodeToString(key[len(prefix):]), 1)
-		if len(ids) == 0 { // the block is lost: who reads it is told so
+		if len(ids) == 0 { // the block is lost; return the partial id, so that reading it fails
 			ids = make([]objectstore.Hash, 1)
 			copy(ids[0][:], key[len(prefix):])
 		}

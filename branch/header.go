@@ -57,9 +57,9 @@ type Header struct {
 	// For a branch with several producers.
 	Epoch   uint64   `cbor:"16,keyasint"`
 	Round   uint64   `cbor:"17,keyasint"`
-	Conduct *Conduct `cbor:"18,keyasint,omitempty"` // nil: there is nothing to say
+	Conduct *Conduct `cbor:"18,keyasint,omitempty"` // nil if empty
 
-	Producer objectstore.Account `cbor:"19,keyasint"` // who signs the block
+	Producer objectstore.Account `cbor:"19,keyasint"` // the signer of the block
 
 	// Extensions holds canonical CBOR values under the keys of later versions. An unknown
 	// odd key is ignored; an unknown even key is an error.

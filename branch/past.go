@@ -7,14 +7,15 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// past has the ancestors of some blocks, and these blocks. It is found as far as somebody asks.
+// past is the set of some blocks and all their ancestors. It is computed lazily.
 //
-// First parents make lines. A stretch of a line begins above a merge or a genesis, its foot, and has no other merge. Whoever knows
-// where the past enters a stretch knows all that it has of it. So a hundred thousand blocks without a merge cost a few jumps.
+// A stretch is a part of a first-parent chain that begins above a merge or a genesis, its foot, and contains no other merge. The
+// blocks at which the set enters a stretch determine all its blocks in that stretch. So a hundred thousand blocks without a
+// merge cost a few jumps.
 type past struct {
 	h       *History
-	entries map[objectstore.Hash][]objectstore.Hash // by foot: blocks of the stretches above it, from which the past goes down to the foot
-	feet    queue                                   // those whose parents are not in entries yet
+	entries map[objectstore.Hash][]objectstore.Hash // by foot: the blocks at which the set enters the stretches above that foot
+	feet    queue                                   // feet whose parents are not in entries yet
 }
 
 func (h *History) pastOf(ids ...objectstore.Hash) (*past, error) {
@@ -53,7 +54,7 @@ func (h *History) foot(id objectstore.Hash) (objectstore.Hash, node, error) {
 	return id, n, err
 }
 
-// above finds the entries of all stretches with blocks of this generation or higher ones.
+// above fills in entries for all stretches that have blocks of this generation or higher.
 func (p *past) above(generation uint64) error {
 	for len(p.feet) > 0 && p.feet[0].generation > generation {
 		n, err := p.h.node(heap.Pop(&p.feet).(waiting).id)
@@ -115,8 +116,8 @@ func (p *past) newest(id objectstore.Hash) (best objectstore.Hash, err error) {
 	return best, nil
 }
 
-// without calls part for each stretch, or piece of one, that can be reached from a block and is not in the past: it goes down from top
-// to the block above end, or to the foot if end is zero. end is in the past. Pieces may overlap.
+// without calls part for each stretch, or piece of one, that can be reached from a block and is not in the set. A piece runs
+// from top down to the block above end, or to the foot if end is zero. end is in the set. Pieces may overlap.
 func (p *past) without(id objectstore.Hash, part func(top, end objectstore.Hash) error) error {
 	seen := map[objectstore.Hash]bool{}
 	for stack := []objectstore.Hash{id}; len(stack) > 0; {

@@ -14,7 +14,7 @@ const shallowPrefix = "shallow/"
 
 func shallowKey(id objectstore.Hash) []byte { return append([]byte(shallowPrefix), id[:]...) }
 
-// ShallowCode is the error for something that only the lists of a shallow block tell.
+// ShallowCode is the error code for an operation that needs the lists of a shallow block.
 const ShallowCode = "AG0205"
 
 // Shallow reports whether only the header of a block is here.

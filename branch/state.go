@@ -8,8 +8,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// The index says which blocks have a state. An entry's key has the first bytes of the state's root
-// and of the block's id. Its value is empty.
+// The index maps state roots to blocks. An entry's key has the first bytes of the state root and of the block id. Its value is
+// empty.
 const (
 	blockOfState = "state/"
 	rootSize     = 8
@@ -19,8 +19,8 @@ func stateKey(b Block) []byte {
 	return slices.Concat([]byte(blockOfState), b.State[:rootSize], b.ID[:idSize])
 }
 
-// WithState returns a block that has a state. It fails with objectstore.ErrNotFound if the index names
-// none. scan reads the store's index ((*objectstore.DB).ScanIndex).
+// WithState returns a block with the given state root. It fails with objectstore.ErrNotFound if the index has none. scan reads
+// the store's index ((*objectstore.DB).ScanIndex).
 func (h *History) WithState(scan func(prefix []byte, fn func(key, value []byte) error) error, state objectstore.Hash) (Block, error) {
 	var found Block
 	stop := errors.New("found")

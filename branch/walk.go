@@ -125,7 +125,7 @@ func (h *History) Fork(a, b objectstore.Hash) (objectstore.Hash, error) {
 			return objectstore.Hash{}, err
 		}
 	}
-	for a != b { // both have one number, so their jumps go to one number, too
+	for a != b { // both blocks have the same number, and so do their jumps
 		if na, err = h.node(a); err != nil {
 			return objectstore.Hash{}, err
 		}
