@@ -159,7 +159,7 @@ func (c Grant) records(s State, op Operation) ([]record, error) {
 	switch c.Role {
 	case Reader, Writer:
 		q.Right, q.Whom = RightEnroll, c.Account
-	case Registrar: // he names people, for the whole ledger
+	case Registrar: // a registrar names people for the whole ledger
 		q.Name = "*"
 	}
 	if err := Decide(s, q); err != nil {

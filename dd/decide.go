@@ -71,8 +71,8 @@ type Question struct {
 	// the account's first descriptor, whose hash is the account. RightName uses it, too: the
 	// first descriptor of the account that gets the name.
 	Keys []byte
-	// Whom and By are used by RightEnroll: the account whose roles change and, if it loses one,
-	// who gave it.
+	// Whom and By are used by RightEnroll: the account whose roles change and, if it loses a role, the account that granted the
+	// role.
 	Whom, By objectstore.Account
 	// With is used by RightRoot: the other accounts that have signed.
 	With []objectstore.Account

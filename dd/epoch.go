@@ -66,7 +66,7 @@ func (c AnchorBranch) records(s State, op Operation) ([]record, error) {
 		return nil, fault.New("AG0202", "Register the branch first: aergo branch --register NAME", "branch %s is not registered", c.Branch.Short())
 	}
 	denied := Decide(s, Question{Account: op.Account, Right: RightProduce, Branch: c.Branch})
-	if denied == nil && b.Together() { // else one of them could stop the others with a block that is not final
+	if denied == nil && b.Together() { // otherwise one producer could block the others by anchoring a block that is not final
 		denied = fault.New("AG0502", "Ask an admin.", "the blocks of %s are made by several producers, and none of them anchors it alone", b.Name)
 	}
 	if denied != nil {

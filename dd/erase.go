@@ -17,11 +17,11 @@ type Reason uint64
 
 // The reasons. Values are part of the format.
 const (
-	ReasonPerson  Reason = 1 // the person whom it is about asked for it
+	ReasonPerson  Reason = 1 // the person concerned asked for it
 	ReasonLaw     Reason = 2 // a law or a court demands it
 	ReasonSecret  Reason = 3 // it was a secret, such as a password
 	ReasonMistake Reason = 4 // it was written by mistake
-	ReasonExpired Reason = 5 // the time for which it was to be kept is over
+	ReasonExpired Reason = 5 // the retention period is over
 )
 
 // Reasons has the names of the reasons, in their order from 1.
@@ -42,9 +42,9 @@ func ParseReason(name string) (Reason, error) {
 	return 0, fault.New("AG0102", "Use "+strings.Join(Reasons, ", ")+".", "%q is not a reason for erasing something", name)
 }
 
-// Erase says that values are erased: the arguments and answers of transactions, and values of
-// rows, and files. Every copy deletes them, and no copy needs them to be whole. The directory knows only ids, and
-// not whether they mean anything. It needs the right Admin on everything.
+// Erase erases the arguments and answers of transactions, values of rows, and files. Every copy deletes them, and a copy is
+// complete without them. The directory stores only ids, and does not check that they exist. Erase needs the right Admin on
+// everything.
 type Erase struct {
 	Reason       Reason             `cbor:"1,keyasint"`
 	Transactions []objectstore.Hash `cbor:"2,keyasint,omitempty"` // ascending
@@ -70,7 +70,7 @@ func (s State) ErasedBy(id objectstore.Hash) (number uint64, err error) {
 	return number, err
 }
 
-// ErasedIDs returns the ids of all that is erased, ascending.
+// ErasedIDs returns all erased ids, ascending.
 func (s State) ErasedIDs() (ids []objectstore.Hash, err error) {
 	from, err := encodeKey([]any{"erased"})
 	if err != nil {

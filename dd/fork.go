@@ -73,7 +73,7 @@ func firstOfTenure(from State, line []Block, after func(Block) (State, error)) (
 			}
 			rekeys = rekeys || op.Kind == KindKeys || op.Kind == KindRevokeKey
 		}
-		if rekeys { // only the state says whether these were the keys of somebody in office
+		if rekeys { // only the state shows whether the keys belonged to the producer or a stand-by
 			s, err := after(b)
 			if err != nil {
 				return nil, err

@@ -80,7 +80,7 @@ type ProposalStatus struct {
 	Signed    []objectstore.Account // accounts that have signed with enough keys, the author first
 	Missing   []objectstore.Account // accounts that could still sign; the author must
 	Ready     bool
-	Good      []Signature // those that count
+	Good      []Signature // the valid signatures
 
 	// Keys is how many keys of the author's account have signed, and KeysNeeded how many
 	// must. Both are 0 if the directory does not know the account's keys.

@@ -28,8 +28,8 @@ type Protection struct {
 	// Since is the number of the directory block with the protection. Every later merge,
 	// cherry-pick or deploy names that directory block or a newer one.
 	Since uint64 `cbor:"5,keyasint"`
-	// Council has the accounts that make the blocks together, in ascending order; none: the producer does it alone. A block
-	// is final when a quorum has voted for it.
+	// Council has the accounts that make the blocks together, in ascending order; if it is empty, the producer makes them alone.
+	// A block is final when a quorum has voted for it.
 	Council []objectstore.Account `cbor:"6,keyasint,omitempty"`
 	// Crash means that the council's members may fail, but do not lie: a majority is a quorum.
 	Crash bool `cbor:"7,keyasint,omitempty"`
@@ -79,9 +79,9 @@ func (c ProtectBranch) records(s State, op Operation) ([]record, error) {
 		b.Epoch++
 	}
 	if len(c.Council) > 0 {
-		b.Epoch++ // later blocks of the producer before do not count
+		b.Epoch++ // later blocks of the previous producer are invalid
 		if !slices.Contains(c.Council, b.Producer) {
-			b.Producer = c.Council[0] // goes on alone when the council ends
+			b.Producer = c.Council[0] // continues alone when the council ends
 		}
 	}
 	if slices.Contains(c.Standbys, b.Producer) {
@@ -158,7 +158,7 @@ type Approval struct {
 	Ledger  objectstore.Hash    `cbor:"2,keyasint"`
 	Branch  objectstore.Hash    `cbor:"3,keyasint"` // id of the target
 	Source  objectstore.Hash    `cbor:"4,keyasint"` // block
-	Account objectstore.Account `cbor:"5,keyasint"` // who approves
+	Account objectstore.Account `cbor:"5,keyasint"` // the approver
 	Created int64               `cbor:"6,keyasint"` // ms since 1970
 }
 
@@ -231,9 +231,8 @@ func (s State) CheckRefusal(a objectstore.Account, seal []byte, id objectstore.H
 	return s.checkSeal(seal, a, sign.PurposeRefusal, id)
 }
 
-// CheckHost verifies that an account lets a machine write where the ledger is kept (objectstore.Remote.Admit). The
-// account must be an admin, or the producer of the directory or one of its stand-bys. host is the hash of the
-// machine's key.
+// CheckHost verifies that an account allows a machine to write to the ledger's bucket (objectstore.Remote.Admit). The account
+// must be an admin, or the producer of the directory or one of its stand-bys. host is the hash of the machine's key.
 func (s State) CheckHost(a objectstore.Account, seal []byte, host objectstore.Hash) error {
 	if in, err := s.inOffice(a); err != nil {
 		return err

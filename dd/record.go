@@ -111,7 +111,7 @@ const (
 	Admin    Role = "admin"
 	// Machine lets an account make and read blocks. An account with this role cannot have other roles.
 	Machine Role = "machine"
-	// Registrar lets an account name people, and give and take the roles reader and writer. A server has it that
+	// Registrar lets an account name people, and grant and revoke the roles reader and writer. It is meant for a server that
 	// enrolls people who log in with their company's account.
 	Registrar Role = "registrar"
 )

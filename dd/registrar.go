@@ -6,8 +6,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// The key of a registrar is on a server, where nobody watches it. So it can add people, and take back what it
-// gave. It cannot change what anybody else has: his name, his keys, his roles, or for whom his key signs.
+// A registrar's key is on an unattended server. So a registrar can only add people and revoke the roles that it granted. It
+// cannot change an existing account's name, keys or other roles, or the account for which a key signs.
 
 // mayEnroll is the rule of RightEnroll.
 func (s State) mayEnroll(q Question, t target) error {
@@ -61,8 +61,8 @@ func (s State) mayName(q Question) error {
 	return s.signsForNoOther(account, d.Keys()[0])
 }
 
-// overrules reports whether an admin gives a role that a registrar has given already. Then it is the admin's, and the
-// registrar cannot take it back.
+// overrules reports whether an admin grants a role that a registrar has already granted. The grant then belongs to the admin,
+// and the registrar cannot revoke it.
 func (s State) overrules(by objectstore.Account, given RoleRecord) (bool, error) {
 	is, err := s.holds(by, given.Pattern, Admin)
 	if !is || err != nil {

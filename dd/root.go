@@ -11,8 +11,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// isRoot reports whether a change is a root matter, which needs the signatures of several admins
-// (Needed). It fails with AG0501 if only admins may change the author's own keys, and he is none.
+// isRoot reports whether a change is a root matter, which needs the signatures of several admins (Needed). It fails with AG0501
+// if the author changes its own keys, needs admins for that, and is not an admin.
 func (s State) isRoot(op Operation, c Change) (bool, error) {
 	switch c := c.(type) {
 	case Grant:
@@ -23,8 +23,8 @@ func (s State) isRoot(op Operation, c Change) (bool, error) {
 		if c.Account != op.Account {
 			return true, nil
 		}
-		// An account may change its own keys, unless that begins a term of the directory. Who has
-		// stolen the key could do the same, and nobody could say which of the two is right.
+		// An account may change its own keys, unless that begins a term of the directory. A thief of the key could do the same,
+		// and nobody could tell which of the two changes is legitimate.
 		in, err := s.inOffice(c.Account)
 		if err != nil || !in {
 			return false, err

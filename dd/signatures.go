@@ -18,7 +18,7 @@ import (
 // first has returned. The zero value is ready; one goroutine uses it.
 type signatures struct {
 	batch sign.Batch
-	alone []func() error             // for each signature in the batch: verifies it alone and words the error
+	alone []func() error             // for each signature in the batch: verifies it alone and builds the error
 	known map[string]sign.Descriptor // descriptors of single keys seen so far; nil turns this cache off
 }
 

@@ -24,24 +24,24 @@ type State struct {
 	// over has the changes of a block while its operations are applied; otherwise it is
 	// nil. Root does not include them.
 	over *changes
-	// decoded has records that were read; nil: none are kept.
+	// decoded caches the records that were read; nil turns the cache off.
 	decoded *decoded
 }
 
-// decoded has records of a state by their keys, nil for one that is absent. Each call asks the same few
-// questions, and a record takes longer to decode than to find.
+// decoded caches the records of a state by key, with nil for an absent record. Every call reads the same few records, and
+// decoding a record takes longer than finding it.
 type decoded struct {
 	mu      sync.RWMutex
 	records map[string]any
 }
 
-// present stands for a record that is there and was not decoded.
+// present marks a record that exists but was not decoded.
 type present struct{}
 
-// mostDecoded is how many records are kept; then it begins again.
+// mostDecoded is the size limit of the cache, in records. A full cache is cleared.
 const mostDecoded = 10_000
 
-// kept returns the decoded records of a state, or nil while it changes.
+// kept returns the cache of a state, or nil while operations are being applied to the state.
 func (s State) kept() *decoded {
 	if s.over != nil {
 		return nil
@@ -71,10 +71,9 @@ func (d *decoded) put(key []byte, record any) {
 	d.records[string(key)] = record
 }
 
-// remember returns the answer to a question about a state. It finds the answer once, because each call asks the same
-// few questions.
+// remember caches the result of find for a state, because every call asks the same few questions.
 func remember[T any](s State, question, about string, find func() (T, error)) (T, error) {
-	key, kept := []byte(question+" "+about), s.kept() // the key of a record begins with a tag
+	key, kept := []byte(question+" "+about), s.kept() // cannot collide with a record key, which begins with a tag
 	if known, ok := kept.get(key); ok {
 		return known.(T), nil
 	}

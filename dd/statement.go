@@ -201,7 +201,7 @@ func (d *Directory) allStated(branch objectstore.Hash) (list []numbered, err err
 func (d *Directory) nextSequence(branch objectstore.Hash, epoch uint64) (uint64, error) {
 	newest, _, err := d.counted(d.newestStatement(branch))
 	if err == nil && newest.Epoch == epoch {
-		return newest.Sequence + 1, nil // it was made above all others
+		return newest.Sequence + 1, nil // its sequence is above all others
 	} else if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 		return 0, err
 	}

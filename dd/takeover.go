@@ -9,10 +9,9 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Term numbers the times of the directory's producers: how often admins have decided who makes the
-// directory and by which keys, and how often a stand-by has taken over since then. A later term is
-// better (State.Better). So admins can always correct a stand-by, and neither a stand-by whom they
-// have removed nor a key that they have replaced can come back.
+// Term identifies the tenure of a directory producer. Appointed counts how often admins have chosen the producer or its keys,
+// and Taken how often a stand-by has taken over since then. A later term is better (State.Better). So admins can always overrule
+// a stand-by, and neither a removed stand-by nor a replaced key can come back.
 type Term struct{ Appointed, Taken uint64 }
 
 func (t Term) String() string { return fmt.Sprintf("%d.%d", t.Appointed, t.Taken) }
@@ -48,8 +47,8 @@ func (s State) inOffice(a objectstore.Account) (bool, error) {
 	return a == s.Producer() || slices.Contains(standbys, a), err
 }
 
-// rekeyed begins a term in l if the keys of an account in office change. Otherwise somebody with the
-// old key could go on after an older block, which does not have the change.
+// rekeyed begins a term in l if the keys of the producer or a stand-by change. Otherwise a holder of the old key could continue
+// the chain from a block before the change.
 func (s State) rekeyed(a objectstore.Account, l *ledgerRecord) error {
 	in, err := s.inOffice(a)
 	if in {
