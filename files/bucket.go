@@ -17,21 +17,21 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// A store that is kept in a bucket has each needle there, too: in a blob with those that became durable at the same time. Another
-// machine that gets the index has all files, and reads what it is asked for. So this disk needs no room for all of them.
+// A store with a bucket also keeps each needle there, in one blob with the other needles of the same flush. Another machine that
+// gets the index can read any file from the bucket on demand. So the local disk need not have room for all files.
 
-// blob names an object of the bucket. Names are random, so that nobody deletes what another machine has just written.
+// blob names an object in the bucket. Names are random, so that no machine deletes an object that another one has just written.
 type blob [16]byte
 
 func (b blob) String() string { return "blob/" + hex.EncodeToString(b[:]) }
 
 const (
-	// blobKey and the id of a needle are the index key of its place in the bucket.
+	// blobKey followed by the id of a needle is the index key of the needle's place in the bucket.
 	blobKey = "blob/"
 
 	// patience is how long a request to the bucket may take.
 	patience = time.Minute
-	// perMB is how much longer it may take for each megabyte that goes there: some lines send 1 Mbit/s.
+	// perMB is the extra time for each uploaded megabyte: some connections send only 1 Mbit/s.
 	perMB = 10 * time.Second
 )
 
@@ -67,7 +67,7 @@ func (s *Store) needleFar(p place) ([]byte, error) {
 	return s.bucket.Part(ctx, p.blob.String(), int64(p.offset), int64(p.length))
 }
 
-// parcel has needles on their way to the bucket, one after another.
+// parcel holds concatenated needles that are about to be uploaded to the bucket.
 type parcel struct {
 	there   map[objectstore.Hash]place // without the name of the blob
 	needles []byte
@@ -92,7 +92,7 @@ func (s *Store) send(l parcel) (map[objectstore.Hash]place, error) {
 	defer cancel()
 	err := s.bucket.Create(ctx, b.String(), l.needles)
 	for range 2 {
-		if err != nil && !errors.Is(err, objectstore.ErrExists) { // else the answer before was lost
+		if err != nil && !errors.Is(err, objectstore.ErrExists) { // ErrExists means that an earlier attempt succeeded
 			err = s.bucket.Create(ctx, b.String(), l.needles)
 		}
 	}
@@ -106,18 +106,19 @@ func (s *Store) send(l parcel) (map[objectstore.Hash]place, error) {
 	return l.there, nil
 }
 
-// ReadFrom gives a store that only reads the bucket, which its index does not open.
+// ReadFrom sets the bucket of a read-only store, whose index does not open the bucket itself.
 func (s *Store) ReadFrom(b objectstore.Bucket) { s.bucket = b }
 
-// Forget drops the places in a bucket that the store has left, so that Send puts everything into the next one. Call it while there is none.
+// Forget removes all places in the former bucket from the index, so that Send uploads everything to the next bucket. Call it
+// while the store has no bucket.
 func (s *Store) Forget() error {
 	return s.update(func(b objectstore.Batch) error {
 		return s.db.ScanIndex([]byte(blobKey), func(key, _ []byte) error { return b.SetIndex(bytes.Clone(key), nil) })
 	})
 }
 
-// Send puts all needles into the bucket that are only here; with anew, also the others that are here. Call it when the store has just got a
-// bucket. If it was interrupted, it goes on.
+// Send uploads all needles that are only on this disk; with anew, it uploads all local needles. Call it when the store has just
+// got a bucket. After an interruption, the next call continues.
 func (s *Store) Send(ctx context.Context, anew bool) error {
 	if s.bucket == nil {
 		return nil
@@ -167,7 +168,7 @@ func (s *Store) sendAll(ctx context.Context, all []objectstore.Hash) error {
 		if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 			return fault.Here(fmt.Errorf("reading a file: %w", err))
 		}
-		if _, _, err := decodeNeedle(id, needle); err != nil { // it may stand in another place, too; and a blob that is still named is never deleted
+		if _, _, err := decodeNeedle(id, needle); err != nil { // damaged; the bucket may have a good copy
 			if err := s.forget(id, p); err != nil {
 				return err
 			}
@@ -193,7 +194,7 @@ func setFar(b objectstore.Batch, there map[objectstore.Hash]place) error {
 	return nil
 }
 
-// sendNew puts what flush has just made durable into the bucket, but for what is there. The caller holds mu.
+// sendNew uploads the needles that flush has just made durable, except those already in the bucket. The caller holds mu.
 func (s *Store) sendNew() (map[objectstore.Hash]place, error) {
 	var l parcel
 	for id, p := range s.pending {
@@ -214,7 +215,8 @@ func (s *Store) sendNew() (map[objectstore.Hash]place, error) {
 	return s.send(l)
 }
 
-// makeRoom removes the oldest volumes, of which everything is in the bucket, until enough tells that the disk has room. The caller holds mu.
+// makeRoom removes the oldest volumes that are completely in the bucket, until enough reports that the disk has room. The caller
+// holds mu.
 func (s *Store) makeRoom(enough func() bool) error {
 	ends, err := s.ends()
 	if err != nil || s.bucket == nil {
@@ -239,7 +241,7 @@ func (s *Store) makeRoom(enough func() bool) error {
 		}); err != nil {
 			return err
 		}
-		if !sent { // the next Send does it
+		if !sent { // the next Send uploads the rest
 			continue
 		}
 		if err := s.update(func(b objectstore.Batch) error {
@@ -264,7 +266,8 @@ func (s *Store) makeRoom(enough func() bool) error {
 	return nil
 }
 
-// collectFar rewrites the blobs of which keep does not want 40 %, and those that have a needle of an erased file. The caller holds mu.
+// collectFar rewrites each blob that is at least 40 % dead according to keep, or has a needle of an erased file. The caller
+// holds mu.
 func (s *Store) collectFar(ctx context.Context, keep func(id objectstore.Hash, p place) bool, erased map[objectstore.Hash]bool) error {
 	if s.bucket == nil || s.db.Writable() != nil {
 		return nil
@@ -313,8 +316,8 @@ func (s *Store) collectFar(ctx context.Context, keep func(id objectstore.Hash, p
 	return s.sweepFar(ctx)
 }
 
-// sweepFar deletes the blobs that the index does not know: rewritten ones, and those of flushes that failed. Only the machine that has the turn
-// may do so. That its commit succeeds after it has listed the blobs proves that no other machine had written any of them.
+// sweepFar deletes the blobs that are not in the index: rewritten blobs, and blobs of failed flushes. Only the machine that has
+// the turn may do so. It lists the blobs and then commits; a successful commit proves that no other machine wrote any of them.
 func (s *Store) sweepFar(ctx context.Context) error {
 	names, err := s.bucket.List(ctx, "blob/", "")
 	if err != nil || len(names) == 0 {

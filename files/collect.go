@@ -13,15 +13,15 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Garbage is what Collect removes.
+// Garbage counts the data that Collect removes.
 type Garbage struct {
 	Parts int   // chunks and lists
-	Bytes int64 // of these
+	Bytes int64 // their total size
 }
 
-// Collect removes the chunks and lists that no named file has and that are older than Unnamed. Those that only erased files
-// have go at once, and their bytes leave the disk. With dry it only counts. Writers wait until it is done. names is called while they
-// wait: whoever finds a chunk here after a Flush can name it.
+// Collect removes the chunks and lists that belong to no named file and are older than Unnamed. Parts that belong only to erased
+// files are removed at once, and their bytes are deleted from the disk. With dry it only counts. Writers wait until Collect is
+// done. names is called while they wait, so a writer that has found a chunk here and called Flush can safely name it.
 func (s *Store) Collect(ctx context.Context, names func() (named, erased []objectstore.Hash, err error), dry bool) (g Garbage, err error) {
 	if empty, err := s.Empty(); err != nil || empty {
 		return g, err
@@ -75,14 +75,14 @@ func (s *Store) Collect(ctx context.Context, names func() (named, erased []objec
 	}); err != nil || dry {
 		return g, err
 	}
-	// Volumes with erased bytes are noted together with the loss of their places: after a crash, the next run rewrites them.
+	// Mark volumes with erased bytes in the batch that deletes their places, so that the next run rewrites them after a crash.
 	var rewrite []uint32
 	for n, v := range volumes {
 		if v.secret {
 			rewrite = append(rewrite, n)
 		}
 	}
-	if len(rewrite) > 0 { // behind its end there may be bytes of a killed upload
+	if len(rewrite) > 0 { // the newest volume may have bytes of a killed upload after its end
 		rewrite = append(rewrite, s.volume)
 	}
 	for chunk := range slices.Chunk(dead, 10_000) {
@@ -110,10 +110,10 @@ func (s *Store) Collect(ctx context.Context, names func() (named, erased []objec
 	}, gone)
 }
 
-// volume is what Collect finds in a volume.
+// volume is the result of Collect's scan of one volume.
 type volume struct {
 	live   []objectstore.Hash
-	bytes  int64 // of live
+	bytes  int64 // total size of the live needles
 	secret bool  // has bytes of an erased file
 }
 
@@ -138,7 +138,7 @@ func (s *Store) parts(names []objectstore.Hash) (map[objectstore.Hash]bool, erro
 	return all, nil
 }
 
-// compact rewrites the volumes of which 40 % is dead, and those that have erased or damaged bytes.
+// compact rewrites each volume that is at least 40 % dead, or has erased or damaged bytes.
 func (s *Store) compact(ctx context.Context, volumes map[uint32]*volume) error {
 	ends, err := s.ends()
 	if err != nil {
@@ -154,7 +154,7 @@ func (s *Store) compact(ctx context.Context, volumes map[uint32]*volume) error {
 			old = append(old, number)
 		}
 	}
-	if slices.Contains(old, s.volume) { // what is moved must not get into a volume that goes
+	if slices.Contains(old, s.volume) { // do not move needles into a volume that will be removed
 		if err := s.next(); err != nil {
 			return err
 		}
@@ -171,7 +171,7 @@ func (s *Store) compact(ctx context.Context, volumes map[uint32]*volume) error {
 	return s.sweep()
 }
 
-// sweep removes the files of volumes that the index does not know: moved ones, and what a crash has left.
+// sweep removes the volume files that are not in the index: moved volumes, and leftovers of a crash.
 func (s *Store) sweep() error {
 	ends, err := s.ends()
 	if err != nil {
@@ -216,7 +216,7 @@ func (s *Store) move(ctx context.Context, from uint32, ids []objectstore.Hash) e
 		if err != nil && !errors.Is(err, io.EOF) {
 			return fault.Here(err)
 		}
-		if _, _, err := decodeNeedle(id, needle); err != nil { // a damaged one is as good as none, and the next fetch brings it
+		if _, _, err := decodeNeedle(id, needle); err != nil { // treat a damaged needle as missing; the next fetch restores it
 			if err := s.forget(id, p); err != nil {
 				return err
 			}

@@ -8,9 +8,9 @@ import (
 	_ "github.com/PlakarKorp/go-cdc-chunkers/chunkers/fastcdc" // registers the algorithm
 )
 
-// cutters keeps their memory of 8 MB for the next file.
+// cutters is a pool of chunkers, so that the next file reuses their 8 MB of memory.
 var cutters = sync.Pool{New: func() any {
-	// The version in the name keeps the places of the cuts: a test has them.
+	// The version in the name fixes the chunk boundaries. A test checks them.
 	c, err := chunkers.NewChunker("fastcdc-v1.0.0", nil, &chunkers.ChunkerOpts{MinSize: minChunk, NormalSize: usualChunk, MaxSize: MaxChunk})
 	if err != nil {
 		panic(err) // the sizes are constants

@@ -1,7 +1,7 @@
 // Package files keeps files of any size beside the tables of a ledger.
 //
-// A file is cut into chunks where its content says, so two versions share the chunks that did not
-// change. The name of a file is a hash that covers all of its bytes:
+// A file is cut into content-defined chunks, so two versions share the chunks that did not change. The name of a file is a hash
+// that covers all of its bytes:
 //
 //	w := store.NewWriter()
 //	f, err := w.Write(reader)          // f.Name, f.Size
@@ -16,8 +16,8 @@
 //
 // # Format
 //
-// A file of one chunk is named by its chunk, a longer one by its [List]. Chunks and lists lie in
-// volumes: files of up to 1 GiB, to which needles are only appended. The index of the object store
-// says in which volume a needle lies, and how far each volume is written. Bytes behind that are
-// left over from a crash, and the next writer overwrites them. docs/formats/files.md has the bytes.
+// A file of one chunk is named by its chunk, a longer one by its [List]. Chunks and lists are stored in volumes: files of up to
+// 1 GiB, to which needles are only appended. The index of the object store says which volume has a needle, and how far each
+// volume is written. Bytes after that point are left over from a crash, and the next writer overwrites them.
+// docs/formats/files.md describes the format.
 package files

@@ -129,7 +129,7 @@ func (f *File) WriteTo(to io.Writer) (n int64, err error) {
 	return n, nil
 }
 
-// Lacks returns the ids of what is missing of a file: its name if nothing is here, or else chunks.
+// Lacks returns the ids of the missing parts of a file: its name if nothing is stored, or else the missing chunks.
 func (s *Store) Lacks(name objectstore.Hash) (missing []objectstore.Hash, err error) {
 	p, err := s.find(name)
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -149,7 +149,7 @@ func (s *Store) Lacks(name objectstore.Hash) (missing []objectstore.Hash, err er
 	return missing, err
 }
 
-// Parts returns the ids of all that a file consists of: its name, and each of its chunks once. A short file is one chunk, which Parts
+// Parts returns the ids of all parts of a file: its name, and each of its chunks once. A short file is one chunk, which Parts
 // does not read.
 func (s *Store) Parts(name objectstore.Hash) ([]objectstore.Hash, error) {
 	parts := []objectstore.Hash{name}

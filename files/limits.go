@@ -16,23 +16,22 @@ const (
 	// MaxList is the largest size of a stored List.
 	MaxList = MaxChunks * entrySize
 
-	// volumeSize is how long a volume grows.
+	// volumeSize is the maximum size of a volume.
 	volumeSize = 1 << 30
 
-	// flushBytes is how much is written before it is synced: what a killed upload sends again.
+	// flushBytes is the number of bytes between syncs. A killed upload must send at most this much again.
 	flushBytes = 64 << 20
 
 	// writeBytes is how much is collected for one write to a volume.
 	writeBytes = 1 << 20
 
-	// Unnamed is how long chunks stay that no file of a caller has: an upload comes before the
-	// transaction that names it.
+	// Unnamed is how long chunks of no named file are kept, because an upload comes before the transaction that names the file.
 	Unnamed = 24 * time.Hour
 
-	// touchAfter is the age from which a chunk that somebody writes again counts as new.
+	// touchAfter is the age after which writing a stored chunk again renews its time.
 	touchAfter = time.Hour
 
-	// keepFree is the space of the disk that files leave to the ledger, unless the disk is so small that
-	// a twentieth of it is less. A ledger that cannot write stops.
+	// keepFree is the disk space that files leave free for the ledger, or a twentieth of the disk if that is less. A ledger that
+	// cannot write stops.
 	keepFree = 256 << 20
 )

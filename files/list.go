@@ -43,7 +43,7 @@ func named(size, chunks uint64, root objectstore.Hash) objectstore.Hash {
 	return objectstore.Sum(objectstore.KindFile, head, root[:])
 }
 
-// leaves returns what the root covers: for each chunk its offset, length and id.
+// leaves returns the leaves under the root: for each chunk its offset, length and id.
 func (l List) leaves() []objectstore.Leaf {
 	leaves, at := make([]objectstore.Leaf, len(l)), uint64(0)
 	for i, c := range l {

@@ -11,8 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// A needle is a chunk or list in a volume: its id, its kind, how its bytes are stored, their number, and
-// the bytes.
+// A needle is a chunk or list in a volume: its id, kind, compression method, length and bytes.
 const needleHead = objectstore.HashSize + 1 + 1 + 4
 
 // How the bytes of a needle are stored.
@@ -29,7 +28,7 @@ var decompressor = sync.OnceValues(func() (*zstd.Decoder, error) {
 	return zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecoderMaxMemory(MaxList))
 })
 
-// sample is how many bytes of a long chunk tell whether compression helps.
+// sample is how many bytes of a long chunk are tested to decide whether compression helps.
 const sample = 64 << 10
 
 // encodeNeedle returns a needle. It compresses the bytes if that saves a twentieth.

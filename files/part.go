@@ -8,11 +8,11 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Part is a chunk of a file, with what proves its place there to somebody who knows only the name of the file.
+// Part is a chunk of a file with a proof of its offset. Checking the proof needs only the name of the file.
 type Part struct {
 	Size   uint64             `cbor:"1,keyasint"`          // of the file
 	Chunks uint64             `cbor:"2,keyasint"`          // of the file
-	Index  uint64             `cbor:"3,keyasint"`          // of this one
+	Index  uint64             `cbor:"3,keyasint"`          // of this chunk
 	Offset uint64             `cbor:"4,keyasint"`          // of its first byte
 	Root   objectstore.Hash   `cbor:"5,keyasint,omitzero"` // of the list of chunks; the name of the file covers it
 	Path   []objectstore.Hash `cbor:"6,keyasint,omitempty"`

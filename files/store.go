@@ -26,25 +26,26 @@ type Store struct {
 	fs    vfs.FS
 	db    *objectstore.DB
 	now   func() time.Time
-	grows int64 // how long a volume grows
+	grows int64 // maximum size of a volume
 	own   atomic.Pointer[folderID]
 
 	bucket objectstore.Bucket // has all needles, too; nil: only this disk has them
 
-	mu      sync.Mutex                 // of writers; guards the following fields
+	mu      sync.Mutex                 // serializes writers and guards the following fields
 	volume  uint32                     // to which needles are appended; 0: not known yet
-	end     int64                      // of the volume, with buffer
+	end     int64                      // end of the volume, including buffer
 	file    vfs.File                   // the volume; nil: not open
 	buffer  []byte                     // needles that are not written yet
-	synced  int64                      // so much of the volume is durable and in the index
+	synced  int64                      // length of the volume that is durable and indexed
 	pending map[objectstore.Hash]place // needles that are not in the index yet
 	failed  int                        // how often pending was lost
 }
 
-// folderID is in the keys of the index. The index may travel to another machine, to which the folder does not: see objectstore.Remote.
+// folderID identifies a folder in the index keys, because the index may move to another machine without the folder; see
+// objectstore.Remote.
 type folderID [16]byte
 
-// place says where a needle lies.
+// place is the location of a needle.
 type place struct {
 	volume, offset, length uint32
 	written                uint32 // in seconds since 1970
@@ -90,7 +91,7 @@ func decodePlace(b []byte) (p place, err error) {
 	return p, nil
 }
 
-// key begins the index keys of this folder. A folder without an id has nothing in the index, and gets the zero id here.
+// key returns a prefix of this folder's index keys. A folder without an id has no index entries, and uses the zero id.
 func (s *Store) key(kind string) []byte {
 	id := s.own.Load()
 	if id == nil {
@@ -121,7 +122,7 @@ func (s *Store) begin() error {
 	}
 	id := folderID{}
 	err := s.readID(&id)
-	if missing(err) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) { // a crash leaves a short one
+	if missing(err) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) { // a crash can leave a truncated id file
 		err = s.makeID(&id)
 	}
 	if err == nil {
@@ -170,7 +171,7 @@ func (s *Store) path(volume uint32) string {
 	return filepath.Join(s.dir, fmt.Sprintf("%06d.vol", volume))
 }
 
-// Has reports whether a chunk or list is stored. Of a file it tells only that it begins here: see Lacks.
+// Has reports whether a chunk or list is stored. The chunks of a stored list may still be missing; see Lacks.
 func (s *Store) Has(id objectstore.Hash) (bool, error) {
 	_, err := s.find(id)
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -213,7 +214,6 @@ func (s *Store) Get(id objectstore.Hash) (kind objectstore.Kind, data []byte, er
 	}
 }
 
-// needle reads a needle.
 func (s *Store) needle(p place) ([]byte, error) {
 	if p.blob != (blob{}) {
 		return s.needleFar(p)
@@ -266,7 +266,7 @@ func (s *Store) put(id objectstore.Hash, kind objectstore.Kind, data []byte) err
 	if err != nil {
 		return err
 	}
-	if known, err := s.touch(id, now); known || err != nil { // erasing relies on each needle standing in one place only
+	if known, err := s.touch(id, now); known || err != nil { // erasing relies on each needle being stored only once
 		return err
 	}
 	return s.append(id, needle, now)
@@ -379,7 +379,7 @@ func (s *Store) write() error {
 	return err
 }
 
-// flush makes durable what was appended: first the bytes, then their places.
+// flush makes the appended needles durable: first their bytes, then their places.
 func (s *Store) flush() error {
 	if len(s.pending) == 0 {
 		return nil
@@ -404,7 +404,7 @@ func (s *Store) flush() error {
 	if err := s.update(func(b objectstore.Batch) error {
 		for id, p := range s.pending {
 			if p.blob != (blob{}) {
-				there[id] = p // touched
+				there[id] = p // only its time was renewed
 			} else if err := b.SetIndex(s.placeKey(id), p.encode()); err != nil {
 				return err
 			}
@@ -412,7 +412,7 @@ func (s *Store) flush() error {
 		if err := setFar(b, there); err != nil {
 			return err
 		}
-		if s.file == nil { // only touched
+		if s.file == nil { // no needle was appended, only times were renewed
 			return nil
 		}
 		return b.SetIndex(s.endKey(s.volume), binary.BigEndian.AppendUint64(nil, uint64(s.end)))
@@ -441,9 +441,9 @@ func (s *Store) closeVolume() error {
 	return f.Close()
 }
 
-// fail drops what is not durable. Each Writer learns it at its Flush.
+// fail drops all needles that are not durable yet. Each Writer gets the error from its next Flush.
 func (s *Store) fail(err error) error {
-	_ = s.closeVolume() // the first error counts
+	_ = s.closeVolume() // keep the first error
 	clear(s.pending)
 	s.buffer, s.volume, s.end, s.synced = nil, 0, 0, 0
 	s.failed++

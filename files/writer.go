@@ -49,7 +49,7 @@ func (w *Writer) Write(from io.Reader) (Info, error) {
 		})
 		return ctx.Err()
 	})
-	if e := work.Wait(); e != nil { // the reason why err is that it was cancelled
+	if e := work.Wait(); e != nil { // this error is the cause; err only reports the cancellation
 		err = e
 	}
 	if err != nil {
