@@ -21,9 +21,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/wire"
 )
 
-// base is the header of a base: all files of the store as they were after an entry. A machine that lacks the entries
-// before begins with it. Small files are in the payload, one after another. Each large one is an object of its own,
-// which later bases of the same machine name again.
+// base is the header of a snapshot: all files of the store as they were after an entry. A machine that lacks the earlier entries
+// starts from it. Small files are concatenated in the payload. Each large file is a separate object, which later bases of the
+// same machine reuse.
 type base struct {
 	Version uint64     `cbor:"1,keyasint"`
 	Entry   uint64     `cbor:"2,keyasint"`
@@ -47,9 +47,9 @@ const (
 	keptBases = 2 // the newest ones; one may be damaged
 )
 
-// mayBase makes a base beside if many entries came since the last one.
+// mayBase makes a base in the background if many entries were written since the last base.
 func (r *remote) mayBase() {
-	first := r.at.Base == 0 && len(r.at.Turns) == 1 && !r.New // the process that began the log has ended before it made one
+	first := r.at.Base == 0 && len(r.at.Turns) == 1 && !r.New // the process that began the log ended before it made a base
 	if !first && r.at.Entry-r.at.Base < entriesForBase && r.at.Since < bytesForBase || !r.basing.TryLock() {
 		return
 	}
@@ -74,8 +74,8 @@ func (db *DB) Rebase(ctx context.Context) (err error) {
 	return db.remote.makeBase(ctx, 1)
 }
 
-// compacted follows when the files of this disk have lost what was deleted. Other machines do the same, and no
-// object of the bucket has the deleted bytes afterwards.
+// compacted is called after compaction has removed deleted bytes from the local files. It tells other machines to compact too,
+// and makes a new base, so that no object in the bucket has the deleted bytes.
 func (r *remote) compacted(ctx context.Context) error {
 	r.db.commit.Lock()
 	r.sending.Lock()
@@ -94,7 +94,7 @@ func (r *remote) compacted(ctx context.Context) error {
 	return r.db.Rebase(ctx)
 }
 
-// makeBase writes a base, and deletes what it replaces. The caller holds basing.
+// makeBase writes a base, and deletes the objects that it replaces. The caller holds basing.
 func (r *remote) makeBase(ctx context.Context, keep int) error {
 	fs, dir := r.db.witness.fs, r.db.witness.dir+".base"
 	defer func() { _ = fs.RemoveAll(dir) }() // the next base removes it
@@ -111,7 +111,7 @@ func (r *remote) makeBase(ctx context.Context, keep int) error {
 	owner := Hash(sha256.Sum256(r.Host))
 	prefix := filePrefix + owner.String()[:16] + "/"
 	stored := map[string]bool{}
-	if keep == 1 { // believe nothing that is there
+	if keep == 1 { // reuse no stored file
 		r.files = nil
 	} else {
 		objects, err := r.list(ctx, prefix, "")
@@ -162,7 +162,7 @@ func (r *remote) makeBase(ctx context.Context, keep int) error {
 	if err != nil {
 		return err
 	}
-	if err := r.insist(ctx, baseName(at.Entry), data); err != nil && !errors.Is(err, errTaken) { // one that was made before is as good
+	if err := r.insist(ctx, baseName(at.Entry), data); err != nil && !errors.Is(err, errTaken) { // an existing base will do
 		return err
 	}
 	r.files = files
@@ -189,7 +189,7 @@ func (r *remote) checkpoint(ctx context.Context, dir string) (at place, err erro
 	defer db.commit.Unlock()
 	r.sending.Lock()
 	defer r.sending.Unlock()
-	if r.Behind { // or the base would have what the log does not have yet
+	if r.Behind { // otherwise the base would contain batches that are not in the log yet
 		err = r.drain(ctx)
 	}
 	if err := cmp.Or(err, r.writable(), db.healthy(), db.witness.fs.RemoveAll(dir)); err != nil {
@@ -210,8 +210,8 @@ func (r *remote) checkpoint(ctx context.Context, dir string) (at place, err erro
 	return r.at, damage(Hash{}, err)
 }
 
-// sweep deletes old bases, the entries before the remaining ones, and files that none of these has. An entry that
-// began a turn stays: it stops the machine that had the turn before, however late that machine writes again.
+// sweep deletes old bases, the entries before the remaining bases, and files that no remaining base uses. An entry that began a
+// turn is kept: it blocks the machine that had the previous turn, however late that machine writes again.
 func (r *remote) sweep(ctx context.Context, keep int, turns []uint64) error {
 	bases, err := r.list(ctx, basePrefix, "")
 	if err != nil {
@@ -243,8 +243,8 @@ func (r *remote) sweep(ctx context.Context, keep int, turns []uint64) error {
 	if err != nil {
 		return err
 	}
-	// A machine that has taken the turn meanwhile needs its first entry, and files that no base has yet. If it takes the
-	// turn later, nothing of it is in these lists.
+	// A machine that has taken the turn meanwhile needs its first entry, and files that are in no base yet. If it takes the turn
+	// after this check, none of its objects are in these lists.
 	r.sending.Lock()
 	newest := entryName(r.at.Entry)
 	r.sending.Unlock()
@@ -268,10 +268,10 @@ func (r *remote) sweep(ctx context.Context, keep int, turns []uint64) error {
 	return nil
 }
 
-// oldDir ends the name of the folder that keeps what a restore replaces, until the new store is open.
+// oldDir is the suffix of the folder that keeps the replaced files during a restore, until the new store is open.
 const oldDir = ".old"
 
-// restore replaces what is in a folder by the newest base that is whole.
+// restore replaces the contents of a folder with the newest complete base.
 func (r *remote) restore(fs vfs.FS, dir string) error {
 	names, err := r.list(r.ctx, basePrefix, "")
 	if err != nil {
@@ -283,7 +283,7 @@ func (r *remote) restore(fs vfs.FS, dir string) error {
 			break
 		}
 	}
-	if newer, _ := r.list(r.ctx, basePrefix, ""); err != nil && len(newer) > 0 && !slices.Equal(newer, names) { // a newer base has replaced what was being read
+	if newer, _ := r.list(r.ctx, basePrefix, ""); err != nil && len(newer) > 0 && !slices.Equal(newer, names) { // base was replaced
 		return r.restore(fs, dir)
 	}
 	if err != nil {

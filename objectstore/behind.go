@@ -10,8 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// With Remote.Behind a batch is stored twice in one synced write: as it is, and under spaceQueue. ship sends what is in
-// the queue.
+// With Remote.Behind, one synced write stores a batch twice: normally, and in the queue under spaceQueue. ship uploads the
+// queue.
 
 // later stores a batch on this disk only, for now.
 func (r *remote) later(b *batch) error {
@@ -92,7 +92,7 @@ func (r *remote) drain(ctx context.Context) error {
 	}
 }
 
-// collect puts the oldest batches of the queue together.
+// collect combines the oldest batches of the queue into one.
 func (r *remote) collect(all *batch) (last uint64, err error) {
 	full := errors.New("full")
 	err = r.db.scan(spaceQueue, "", func(key, value []byte) error {
@@ -111,7 +111,7 @@ func (r *remote) collect(all *batch) (last uint64, err error) {
 func (r *remote) sendQueued(all *batch, last uint64) error {
 	e := entry{Queued: last}
 	data, id, err := r.create(&e, pack(all.p))
-	if errors.Is(err, errLate) { // it had the same batches, or some of them
+	if errors.Is(err, errLate) { // an earlier attempt has already stored some or all of these batches
 		return nil
 	}
 	if err != nil {

@@ -27,11 +27,10 @@
 //   - SetRef changes a ref only if it still has the value that the writer read.
 //   - After ErrStateUnknown every call fails until the store is opened again.
 //
-// # What arrives from elsewhere
+// # Data from other machines
 //
-// Write it to a store from DB.Over, which holds it in memory and reads it over what is
-// stored. Verify it there as if it were stored. Then call Save; or take back what failed, with
-// Mark.
+// Write such data to a store from DB.Over, which holds it in memory as an overlay on the stored data. Verify it there as if it
+// were stored. Then call Save, or use Mark to drop the data that failed.
 //
 // # Duties of the caller
 //

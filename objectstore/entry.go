@@ -21,17 +21,17 @@ import (
 type entry struct {
 	Version uint64 `cbor:"1,keyasint"`
 	Number  uint64 `cbor:"2,keyasint"`           // 1 for the first entry
-	Before  Hash   `cbor:"3,keyasint"`           // of the header of the entry before
+	Before  Hash   `cbor:"3,keyasint"`           // hash of the previous entry's header
 	Payload Hash   `cbor:"4,keyasint"`           // SHA-256
 	Host    []byte `cbor:"5,keyasint"`           // key of the machine that wrote it
 	Run     []byte `cbor:"6,keyasint"`           // random, so that entries of two processes always differ
 	Grant   []byte `cbor:"7,keyasint,omitempty"` // begins the turn of the host, see Remote.Admit
-	Queued  uint64 `cbor:"8,keyasint,omitempty"` // the last commit in it, if the host had stored them before
-	Compact bool   `cbor:"9,keyasint,omitempty"` // the files must lose what was deleted
+	Queued  uint64 `cbor:"8,keyasint,omitempty"` // number of its last commit, if the host had queued the commits
+	Compact bool   `cbor:"9,keyasint,omitempty"` // readers must compact their files to remove deleted bytes
 }
 
-// sealed is what every object in a bucket but a file begins with: a mark, the signature of the host and the signed
-// header, each after its length.
+// sealedMark begins every object in a bucket except files. The host's signature and the signed header follow, each after its
+// length.
 const sealedMark = "aergo-store 1\n"
 
 // maxHeader is the largest header: a base has a line for each of its files.

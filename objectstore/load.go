@@ -14,9 +14,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
-// Load stores many objects as one sorted table, which the store takes as it is. That takes a third of
-// the time of a batch, whose bytes are written to a log first. The ids are verified already. When Load returns, the
-// objects are durable, all or none.
+// Load stores many objects as one sorted table, which Pebble ingests directly. That takes a third of the time of a batch, whose
+// bytes go to a log first. The caller has verified the ids. When Load returns, all objects are durable, or none.
 func (db *DB) Load(objects []Loaded) (err error) {
 	defer guard(&err)
 	if err := errors.Join(db.Writable(), db.health.broken(), db.health.stalled()); err != nil || len(objects) == 0 {
@@ -34,7 +33,7 @@ func (db *DB) Load(objects []Loaded) (err error) {
 	defer db.commit.Unlock()
 	fs, path := db.witness.fs, db.witness.fs.PathJoin(db.witness.dir, loadName)
 	if err := writeTable(fs, path, db.p.TableFormat(), objects); err != nil {
-		_ = fs.Remove(path) // the first error counts
+		_ = fs.Remove(path) // keep the first error
 		return fault.Here(err)
 	}
 	if err := db.p.Ingest(context.Background(), []string{path}); err != nil {
@@ -46,7 +45,7 @@ func (db *DB) Load(objects []Loaded) (err error) {
 	return nil
 }
 
-// loadBatch is Load for a store with a bucket: its log takes batches only.
+// loadBatch is Load for a store with a bucket, because the bucket's log accepts only batches.
 func (db *DB) loadBatch(objects []Loaded) error {
 	b := db.NewBatch().(*batch)
 	defer b.Close()

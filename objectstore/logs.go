@@ -19,8 +19,8 @@ import (
 // and refs would go back to old values. So each batch also has the number of the batch
 // before.
 
-// follow reports whether the batches in the logs continue from batch last without a gap.
-// Pebble judges how a log may end.
+// follow reports whether the batches in the logs continue from batch last without a gap. Pebble itself checks the end of each
+// log.
 func follow(disk vfs.FS, dir string, last uint64) (bool, error) {
 	logs, err := wal.Scan(wal.Dir{FS: disk, Dirname: dir})
 	for _, log := range logs {

@@ -55,9 +55,9 @@ const (
 	// smaller.
 	separateFrom = 512
 
-	// newTables is twice the number of flushed tables that Pebble lets lie on each other. Each command
-	// that writes flushes one, and merging them rewrites a small store as a whole. With Pebble's 4,
-	// each second command did so. Filters keep reads from looking into each table.
+	// newTables is twice the number of flushed tables that may overlap before Pebble compacts them. Each command that writes
+	// flushes one table, and a compaction rewrites a small store completely. With Pebble's default of 4, every second command
+	// caused one. Filters keep reads from searching every table.
 	newTables = 16
 
 	// formatVersion is pinned, so that a newer Pebble writes files that this one can
@@ -70,13 +70,13 @@ const (
 	cacheBytes = 128 << 20 // for blocks read from disk, less the memtables
 	openFiles  = 1000
 
-	// mostShare is the memory for what the first open store writes. The nth one has 1/n² of
-	// it, so that together they have less than twice as much, and leastShare each.
+	// mostShare is the write buffer memory of the first open store. The nth store gets 1/n² of it, but at least leastShare.
+	// Apart from that minimum, all stores together use less than twice mostShare.
 	mostShare  = 64 << 20
 	leastShare = 1 << 20
 )
 
-// caches makes what all stores share.
+// caches creates the caches that all stores share.
 var caches = sync.OnceValues(func() (*pebble.Cache, *pebble.FileCache) {
 	return pebble.NewCache(cacheBytes), pebble.NewFileCache(runtime.GOMAXPROCS(0), openFiles)
 })
@@ -84,7 +84,7 @@ var caches = sync.OnceValues(func() (*pebble.Cache, *pebble.FileCache) {
 // writing is how many stores are open for writing.
 var writing atomic.Int64
 
-// Share is how many bytes of memory are a fair share for what waits to be written to this store.
+// Share returns this store's share of memory for pending writes, in bytes.
 func (db *DB) Share() int { return db.share }
 
 // pebbleOptions returns options that we measured for the writes of a ledger: mostly new

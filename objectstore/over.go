@@ -42,7 +42,7 @@ func (o *over) hold(b *batch) error {
 	return o.batch.Apply(b.p, nil)
 }
 
-// hold replaces what is held.
+// hold replaces the unsaved writes.
 func (db *DB) hold(batch *pebble.Batch, refs map[string][]byte) error {
 	old := db.over.batch
 	db.over.batch, db.over.refs, db.read = batch, refs, batch
@@ -84,12 +84,12 @@ func (db *DB) Save() (err error) {
 			break
 		}
 		switch {
-		case key[0] == spaceRef: // below
+		case key[0] == spaceRef: // refs are handled below
 		case kind != pebble.InternalKeyKindSet:
 			err = b.set(bytes.Clone(key), nil)
 		case key[0] == spaceSettled:
 			settled[Hash(key[1:])] = true
-		case key[0] == spaceObject && len(key) == 1+HashSize && keepsStored(Kind(value[0])): // the store below may have got it meanwhile
+		case key[0] == spaceObject && len(key) == 1+HashSize && keepsStored(Kind(value[0])): // it may exist below by now
 			h := Hash(key[1:])
 			err = b.putList(h, list{kind: Kind(value[0]), data: value[1:], replace: settled[h]})
 		default:

@@ -21,12 +21,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/wire"
 )
 
-// Remote keeps a store in a bucket, beyond this machine. Each commit is one object there, an entry of a log, which is
-// created only if no object has its number. So one request is the write-ahead log, the comparison with what other
-// machines wrote, and the fence that keeps a replaced machine from writing. What is on this disk is a cache.
+// Remote keeps a store in a bucket. Each commit is one object there: a log entry, which is created only if no object has its
+// number. So a single request serves as the write-ahead log, detects writes of other machines, and fences off a replaced
+// machine. The local disk is a cache.
 //
-// One machine writes at a time: it has the turn. Another one takes the turn with DB.Take, and the next commit of the
-// first one fails. No clock and no lease decides.
+// One machine writes at a time: it has the turn. Another machine takes the turn with DB.Take, and then the next commit of the
+// first one fails. No clocks or leases are involved.
 type Remote struct {
 	Bucket Bucket
 	Name   string // of the bucket, for people
@@ -34,11 +34,11 @@ type Remote struct {
 	Host  []byte
 	Sign  func(id Hash) ([]byte, error)
 	Check func(host, signature []byte, id Hash) error
-	// Admit returns an error if a host may not take the turn. db is the store before the turn, and grant what the
-	// host gave to Take. After a restore, db is the restored store.
+	// Admit returns an error if a host may not take the turn. db is the store before the turn, and grant is the argument that
+	// the host passed to Take. After a restore, db is the restored store.
 	Admit func(db *DB, host, grant []byte) error
-	// Behind lets Commit return when the batch is on this disk. The bucket gets it later. If this machine is lost
-	// before, so is the batch.
+	// Behind lets Commit return as soon as the batch is on the local disk, and uploads it later. If the machine is lost before
+	// the upload, the batch is lost too.
 	Behind bool
 	// New begins a log in a bucket that has none. Then call Take.
 	New bool
@@ -49,25 +49,25 @@ type Remote struct {
 const (
 	usualPatience = 15 * time.Second
 
-	// A new base is made after so many entries or bytes. They are what another machine reads before it can go on.
+	// A new base is made after this many entries or bytes. They bound how much log another machine must read after the base.
 	entriesForBase = 1000
 	bytesForBase   = 64 << 20
 
-	mostTogether = 16 << 20 // bytes of the batches that one entry takes along
+	mostTogether = 16 << 20 // bytes of batches in one entry
 	readAhead    = 16       // entries that are read at the same time
 
-	// surelyLast is how long an entry is surely the last one of the log after this process has seen that. See look.
+	// surelyLast is how long this process trusts its last check of the log's newest entry. See look.
 	surelyLast = 10 * time.Second
 
-	farewell = time.Second // for what Remote.Behind has not sent when the store is closed
+	farewell = time.Second // time to upload the queue of Remote.Behind on close
 )
 
-// place is how far this machine has read the log. The batch that brings an entry also sets it, under spacePlace.
+// place records how far this machine has read the log. The batch that applies an entry also stores it, under spacePlace.
 type place struct {
 	Entry uint64   `cbor:"1,keyasint"`
 	ID    Hash     `cbor:"2,keyasint"`
-	Host  []byte   `cbor:"3,keyasint"` // who has the turn
-	Grant []byte   `cbor:"4,keyasint"` // by what right
+	Host  []byte   `cbor:"3,keyasint"` // the machine that has the turn
+	Grant []byte   `cbor:"4,keyasint"` // its authorization, see Remote.Admit
 	Turns []uint64 `cbor:"5,keyasint"` // the entries that began a turn
 	Base  uint64   `cbor:"6,keyasint"` // the entry of the newest base that this machine made, or began with
 	Since uint64   `cbor:"7,keyasint"` // bytes of the entries after that base
@@ -85,10 +85,10 @@ type remote struct {
 
 	sending sync.Mutex // guards the following fields; locked after db.commit
 	at      place
-	unsure  bool // the entry after at may be there, or arrive later
+	unsure  bool // the entry after at may exist already, or may arrive later
 	looked  time.Time
 
-	shown    atomic.Pointer[place] // at, for readers that do not wait
+	shown    atomic.Pointer[place] // copy of at, for readers that do not take the lock
 	replaced bool                  // see DB.Replaced
 	followed followed
 
@@ -108,8 +108,8 @@ type waiting struct {
 }
 
 var (
-	// ErrReplaced means that the store must be opened again: the bucket no longer has the entries that this machine
-	// lacks, or an erasure has come.
+	// ErrReplaced means that the store must be opened again: the bucket no longer has the entries that this machine lacks, or
+	// another machine has erased data.
 	ErrReplaced = errors.New("the bucket has replaced what this machine lacks; open the ledger again to read it")
 	errTaken    = errors.New("another process has written to the bucket")
 )
@@ -124,7 +124,7 @@ func openRemote(dir string, o Options) (*DB, error) {
 	_, _ = rand.Read(r.run) // it never fails
 	r.ctx, r.stop = context.WithCancel(context.Background())
 	lost := o.Lost
-	o.Remote, o.Lost = nil, true // the log may have what this disk has lost
+	o.Remote, o.Lost = nil, true // the log may have batches that this disk has lost
 	_, size := sizes(o.FS, dir)
 	restored := size == 0 && !r.New
 	if restored {
@@ -137,7 +137,7 @@ func openRemote(dir string, o Options) (*DB, error) {
 		if err == nil {
 			err = r.join(db, restored)
 			if err == nil {
-				if missing := db.Lost(); missing != nil && !lost && !r.looked.IsZero() { // what an unread log has is not lost
+				if missing := db.Lost(); missing != nil && !lost && !r.looked.IsZero() { // an unread log may still have them
 					err = fmt.Errorf("open store %s: %w", dir, missing)
 				}
 			}
@@ -147,8 +147,8 @@ func openRemote(dir string, o Options) (*DB, error) {
 			}
 			err = errors.Join(err, db.Close())
 		}
-		again := restored && try < 5 && errors.Is(err, ErrReplaced) // newer bases came while this one was read
-		if restored && size > 0 && !again {                         // what was here is better than nothing
+		again := restored && try < 5 && errors.Is(err, ErrReplaced) // a newer base came meanwhile
+		if restored && size > 0 && !again {                         // put the previous files back
 			return nil, errors.Join(err, o.FS.RemoveAll(dir), o.FS.Rename(dir+oldDir, dir))
 		}
 		var damaged *CorruptError
@@ -162,7 +162,7 @@ func openRemote(dir string, o Options) (*DB, error) {
 	}
 }
 
-// join reads what other machines wrote since this store was open last.
+// join reads the entries that other machines wrote since this store was last open.
 func (r *remote) join(db *DB, restored bool) error {
 	if db.readOnly != nil { // the disk is full
 		return nil
@@ -198,7 +198,7 @@ func (r *remote) join(db *DB, restored bool) error {
 		}
 	}
 	err = r.read(ctx)
-	if errors.Is(err, ErrReplaced) { // a base would replace what is only here
+	if errors.Is(err, ErrReplaced) { // restoring a base would lose the queued batches
 		if n, failed := r.behind(); n > 0 || failed != nil {
 			err = cmp.Or(failed, r.parted(n))
 		}
@@ -221,13 +221,13 @@ func (r *remote) stand(err error) {
 		r.refuse(err)
 	case !own:
 		r.refuse(r.other())
-	case err != nil: // reading works, and perhaps the bucket answers when somebody writes
+	case err != nil: // reads still work; the bucket may answer at the next write
 		r.unsure = true
 	}
 }
 
-// vacant fails if the bucket has a log. One that this machine began, and left before its first base was stored, has no
-// writes: it is deleted.
+// vacant fails if the bucket has a log. But if this machine began the log and stopped before storing its first base, the log has
+// no writes, and vacant deletes it.
 func (r *remote) vacant(ctx context.Context) error {
 	names, err := r.list(ctx, "log/", "")
 	if err != nil || len(names) == 0 {
@@ -250,8 +250,8 @@ func (r *remote) vacant(ctx context.Context) error {
 	return fault.New("AG0914", "Choose another name there. To get the ledger that is there: aergo clone "+r.Name, "%s has a ledger already", r.Name)
 }
 
-// store writes to this disk what an entry brings, together with the place. Number is that of the batch, or 0 if the
-// batch only says what the bucket has.
+// store writes the changes of an entry to the local disk, together with the new place. number is the number of the batch, or 0
+// if the batch only records the progress of the bucket.
 func (r *remote) store(b *batch, e entry, id Hash, size int, number uint64) error {
 	at := r.at
 	at.Entry, at.ID, at.Host, at.Since = e.Number, id, e.Host, at.Since+uint64(size)
@@ -274,7 +274,7 @@ func (r *remote) store(b *batch, e entry, id Hash, size int, number uint64) erro
 	return err
 }
 
-// commit stores a batch. Those that wait while an entry is on its way go into the next entry together.
+// commit stores a batch. Batches that wait while an entry is being uploaded share the next entry.
 func (r *remote) commit(b *batch) error {
 	if r.Behind {
 		return r.later(b)
@@ -309,15 +309,15 @@ func (r *remote) next() []*waiting {
 	return list
 }
 
-// together stores batches in one entry. Each sees the writes of those before it. If the refs of one have changed,
-// only that one fails.
+// together stores batches in one entry. Each batch sees the writes of the earlier ones. A ref conflict fails only the batch that
+// has it.
 func (r *remote) together(list []*waiting) error {
 	r.sending.Lock()
 	defer r.sending.Unlock()
 	for {
 		err := cmp.Or(r.db.healthy(), r.writable())
 		if err == nil && r.unsure {
-			err = r.put(entry{}, nil) // takes the place of what may still be on its way
+			err = r.put(entry{}, nil) // take the number of an entry that may still be in flight
 		}
 		if err == nil {
 			err = r.once(list)
@@ -337,7 +337,7 @@ func (r *remote) once(list []*waiting) error {
 	} else {
 		over := r.db.above()
 		all = &batch{db: r.db, p: over.over.batch, refs: map[string]move{}}
-		defer func() { _ = all.p.Close() }() // it is stored, or nobody needs it
+		defer func() { _ = all.p.Close() }() // stored already, or no longer needed
 		for _, w := range list {
 			w.db = over
 			if w.err = w.check(); w.err != nil {
@@ -393,8 +393,8 @@ func (r *remote) create(e *entry, payload []byte) (data []byte, id Hash, err err
 // errLate means that an entry of this machine, whose outcome was unknown, has arrived.
 var errLate = errors.New("an earlier write of this machine has arrived")
 
-// taken looks at who wrote the next entry. If this machine did, perhaps in a process that was killed, the entry
-// counts. Otherwise the turn of this machine is over.
+// taken checks who wrote the next entry. If this machine did, perhaps in a process that was killed, the entry is applied.
+// Otherwise the turn of this machine is over.
 func (r *remote) taken() error {
 	data, err := r.object(r.ctx, entryName(r.at.Entry+1))
 	if err != nil {
@@ -404,7 +404,7 @@ func (r *remote) taken() error {
 	var e entry
 	_, _, _, err = unseal(data, &e)
 	own := err == nil && e.Grant == nil && bytes.Equal(e.Host, r.Host)
-	if own && r.Behind { // else a copy of this folder, with the same key, wrote it
+	if own && r.Behind { // if it is not queued, a copy of this folder with the same key wrote it
 		own, err = r.queued(e.Queued)
 	}
 	if err == nil && own {
@@ -417,8 +417,8 @@ func (r *remote) taken() error {
 	return cmp.Or(err, r.writable())
 }
 
-// insist creates an object, and asks until it knows the outcome: an answer may be lost after the write, and a
-// request may arrive twice.
+// insist creates an object, and retries until it knows the outcome: a response may be lost after the write, and a request may
+// arrive twice.
 func (r *remote) insist(ctx context.Context, name string, data []byte) error {
 	size := time.Duration(len(data)>>20) * time.Second // at least 1 MB/s
 	ctx, cancel := context.WithTimeout(ctx, r.Patience+size)
@@ -458,11 +458,11 @@ func (r *remote) look() error {
 			return r.writable()
 		}
 	}
-	r.looked = time.Now().Round(0) // a clock that goes on while the machine sleeps
+	r.looked = time.Now().Round(0) // use the wall clock, which also runs while the machine sleeps
 	return nil
 }
 
-// close ends the work beside.
+// close stops the background work.
 func (r *remote) close() {
 	r.basing.Lock() // a base is finished first, or short commands would never make one
 	defer r.basing.Unlock()
@@ -477,8 +477,8 @@ func (r *remote) close() {
 	r.beside.Wait()
 }
 
-// Replaced reports whether Open has taken an erasure from the bucket, or the whole store. Delete what was derived from
-// the objects before: it may have erased bytes.
+// Replaced reports whether Open applied an erasure from the bucket, or restored the whole store. If so, delete all data that was
+// derived from the objects: it may contain erased bytes.
 func (db *DB) Replaced() bool { return db.remote != nil && db.remote.replaced }
 
 func queueKey(n uint64) []byte { return binary.BigEndian.AppendUint64([]byte{spaceQueue}, n) }

@@ -8,15 +8,15 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
-// followed is what DB.Follow has seen. Only Follow uses it.
+// followed is the progress of DB.Follow. Only Follow uses it.
 type followed struct {
 	at    *place
-	there time.Time // when the bucket still had the entry at
+	there time.Time // when the entry at was last seen in the bucket
 }
 
-// Follow takes what other machines have written to the bucket since it was read last. While the store is open, one
-// goroutine calls it again and again. If nothing is new, it costs one small request, or none if this machine has
-// written since the last call. After ErrReplaced, close the store and open it again.
+// Follow applies the entries that other machines have written to the bucket since the last read. One goroutine calls it
+// repeatedly while the store is open. If nothing is new, it costs one small request, or none if this machine has written since
+// the last call. After ErrReplaced, close the store and open it again.
 func (db *DB) Follow(ctx context.Context) (err error) {
 	defer guard(&err)
 	r := db.remote
@@ -53,8 +53,7 @@ func (db *DB) Follow(ctx context.Context) (err error) {
 	return err
 }
 
-// quiet makes sure, now and then, that no entry follows because nothing was written, not because a base has replaced
-// what was.
+// quiet checks periodically that the next entry is missing because nothing was written, not because a base has replaced it.
 func (r *remote) quiet(ctx context.Context, at *place) error {
 	if at == r.followed.at && time.Since(r.followed.there) < surelyLast {
 		return nil

@@ -46,12 +46,12 @@ func (r *remote) read(ctx context.Context) error {
 			return err
 		}
 	}
-	r.looked = time.Now().Round(0) // a clock that goes on while the machine sleeps
+	r.looked = time.Now().Round(0) // use the wall clock, which also runs while the machine sleeps
 	return nil
 }
 
-// gap tells why an entry is not there. If a newer base has replaced it, this machine begins with the base. Otherwise the
-// bucket has lost it, and perhaps this disk has the only copy.
+// gap explains why an entry is missing. If a newer base has replaced it, this machine must start from that base. Otherwise the
+// bucket has lost it, and this disk may have the only copy.
 func (r *remote) gap(ctx context.Context, number uint64) error {
 	bases, err := r.list(ctx, basePrefix, "")
 	switch {
@@ -66,7 +66,7 @@ func (r *remote) gap(ctx context.Context, number uint64) error {
 		"%s has lost %s, which this copy has read. Nothing was changed here", r.Name, entryName(number))
 }
 
-// thrice reads from the bucket. A network may lose some requests.
+// thrice tries a read from the bucket up to three times, because a network may lose requests.
 func thrice[T any](ctx context.Context, read func() (T, error)) (v T, err error) {
 	for try := range 3 {
 		if v, err = read(); err == nil || errors.Is(err, ErrNotFound) || ctx.Err() != nil {
@@ -122,7 +122,7 @@ func (r *remote) get(ctx context.Context, names []string, ahead int) iter.Seq2[[
 	}
 }
 
-// apply checks an entry and stores what it brings.
+// apply checks an entry and stores its changes.
 func (r *remote) apply(data []byte) error {
 	db, name := r.db, entryName(r.at.Entry+1)
 	var e entry
@@ -139,7 +139,7 @@ func (r *remote) apply(data []byte) error {
 	case !bytes.Equal(e.Host, r.at.Host):
 		err = errors.New("its machine did not have the turn")
 	case e.Compact && db.remote != nil && !bytes.Equal(e.Host, r.Host):
-		return ErrReplaced // what was derived from erased bytes is in use
+		return ErrReplaced // data derived from the erased bytes is still in use
 	}
 	if err != nil {
 		return r.damaged(name, err)

@@ -8,8 +8,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
-// Take begins the turn of this machine. Call it before anybody else uses the store: it may bring entries of others.
-// Admit gets grant on other machines.
+// Take begins the turn of this machine. Call it before any other use of the store, because it may apply entries of other
+// machines. Other machines pass grant to Admit.
 func (db *DB) Take(grant []byte) (err error) {
 	defer guard(&err)
 	r := db.remote
@@ -63,7 +63,7 @@ func (r *remote) more() error {
 	}
 }
 
-// Far says how a store stands to its bucket.
+// Far is the status of a store with respect to its bucket.
 type Far struct {
 	Name    string
 	Grant   []byte // of the machine that has the turn

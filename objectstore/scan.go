@@ -50,7 +50,7 @@ func (db *DB) ScanIndex(prefix []byte, fn func(key, value []byte) error) (err er
 	return db.scan(spaceIndex, string(prefix), fn)
 }
 
-// begin begins a read, for whose end Close waits.
+// begin begins a read. Close waits until end is called.
 func (db *DB) begin() (end func(), err error) {
 	if err := db.health.broken(); err != nil {
 		return nil, err

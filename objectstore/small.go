@@ -10,8 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// smallValues keeps refs and settings (index entries with short keys) in memory, and which of them are absent. Each
-// block that is made reads a dozen of them, and Pebble looks for an absent key in every table.
+// smallValues caches refs and settings (index entries with short keys), including absent ones. Making a block reads a dozen of
+// them, and Pebble searches every table for an absent key.
 type smallValues struct {
 	mu     sync.Mutex
 	values map[string][]byte // by key; nil: absent
@@ -29,7 +29,7 @@ func isSmall(key []byte) bool {
 	return key[0] == spaceRef || key[0] == spaceIndex && len(key) <= maxSetting
 }
 
-// get returns what read would return. The caller owns the value.
+// get returns the cached value of a key, or calls read. The caller owns the value.
 func (s *smallValues) get(key []byte, read func(key []byte) ([]byte, error)) ([]byte, error) {
 	s.mu.Lock()
 	value, known := s.values[string(key)]
@@ -53,7 +53,7 @@ func (s *smallValues) get(key []byte, read func(key []byte) ([]byte, error)) ([]
 	return value, err
 }
 
-// scan calls read, which tells whether a ref has the prefix, unless it is known that none has.
+// scan calls read, unless the cache knows that no ref has the prefix. read reports whether it found a ref.
 func (s *smallValues) scan(prefix string, read func() (some bool, err error)) error {
 	s.mu.Lock()
 	none, began := s.none[prefix], s.writes
@@ -82,8 +82,8 @@ type smallValue struct {
 	value []byte
 }
 
-// write forgets the values that a batch sets. Until done is called, it keeps no others. If the batch is stored, done
-// keeps those that it has set.
+// write drops the cached values that a batch sets, and suspends caching until done is called. If the batch was stored, done
+// caches its values.
 func (s *smallValues) write(set []smallValue) (done func(stored bool)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

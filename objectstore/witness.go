@@ -63,7 +63,7 @@ const (
 	witnessName = "CONFIRMED"
 	spareTail   = 256 // how many outdated records may collect before the file is rewritten
 
-	// emptyLog is a size that a log without records never reaches.
+	// emptyLog is an upper bound for the size of a log without records.
 	emptyLog = 64
 )
 
@@ -114,8 +114,7 @@ func (w *witness) note(c Confirmed) {
 	}
 }
 
-// lost returns the batches that the witness knows and the store, whose last batch has the
-// number last, does not.
+// lost returns the batches that the witness has recorded after last, the number of the store's last batch.
 func (w *witness) lost(last uint64) *LostError {
 	if w.last <= last {
 		return nil

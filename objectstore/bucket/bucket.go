@@ -33,14 +33,14 @@ func Open(address string) (objectstore.Bucket, error) {
 	return Folder(address), nil
 }
 
-// writers is how many race for a name in Check, and rounds how often.
+// writers is the number of goroutines that race for a name in Check, and rounds is the number of races.
 const (
 	writers = 20
 	rounds  = 10
 )
 
-// Check lets many writers create the same object, again and again. It fails if not exactly one of them wins each time,
-// or if an object has other bytes than its winner wrote.
+// Check lets many writers race to create the same object, several times. It fails unless each race has exactly one winner and
+// the object has the winner's bytes.
 func Check(ctx context.Context, b objectstore.Bucket) (err error) {
 	var names []string
 	defer func() { err = errors.Join(err, b.Delete(context.WithoutCancel(ctx), names...)) }()

@@ -42,7 +42,7 @@ func (f Folder) Create(_ context.Context, name string, data []byte) (err error) 
 	return syncFolder(filepath.Dir(path))
 }
 
-// unfinished begins the names of files that are being written.
+// unfinished is the name prefix of files that are being written.
 const unfinished = ".new-"
 
 func (f Folder) path(name string) string { return filepath.Join(string(f), filepath.FromSlash(name)) }

@@ -28,7 +28,7 @@ type s3 struct {
 	bucket, prefix string
 }
 
-// openS3 finds the credentials, the region and the endpoint where the tools of AWS find them.
+// openS3 finds the credentials, the region and the endpoint in the same places as the AWS tools.
 func openS3(address string) (objectstore.Bucket, error) {
 	bucket, prefix, _ := strings.Cut(strings.TrimPrefix(address, "s3://"), "/")
 	if prefix = strings.Trim(prefix, "/"); prefix != "" {
@@ -37,7 +37,7 @@ func openS3(address string) (objectstore.Bucket, error) {
 	region := cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"), configured("region"))
 	endpoint := cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), configured("endpoint_url"))
 	providers := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
-	o := minio.Options{Region: region, Secure: true, MaxRetries: 1} // who asks tries again
+	o := minio.Options{Region: region, Secure: true, MaxRetries: 1} // the caller retries
 	host := "s3.amazonaws.com"
 	if endpoint == "" {
 		providers = append(providers, &credentials.IAM{})
@@ -81,7 +81,7 @@ func configured(name string) string {
 func (s s3) Create(ctx context.Context, name string, data []byte) error {
 	o := minio.PutObjectOptions{DisableMultipart: true, ContentType: "application/octet-stream"}
 	o.SetMatchETagExcept("*")
-	cut := 0 // requests without an answer: some engines hang up on who loses a race
+	cut := 0 // requests without an answer: some engines close the connection of a writer that loses a race
 	for pause := 5 * time.Millisecond; ; pause *= 2 {
 		_, err := s.client.PutObject(ctx, s.bucket, s.prefix+name, bytes.NewReader(data), int64(len(data)), o)
 		status := minio.ToErrorResponse(err).StatusCode
@@ -89,10 +89,10 @@ func (s s3) Create(ctx context.Context, name string, data []byte) error {
 		case err == nil:
 			return nil
 		case status == http.StatusPreconditionFailed:
-			return objectstore.ErrExists // perhaps by an earlier request: whoever needs to know compares
+			return objectstore.ErrExists // perhaps by our own earlier request; the caller can compare the bytes
 		case status == 0 && cut < 3:
 			cut++
-		case status != http.StatusConflict: // else another request for this name is not finished
+		case status != http.StatusConflict: // a conflict means that another request for this name is in progress
 			return s.told(err)
 		}
 		select {

@@ -7,7 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Bill is a bucket that counts what an engine would charge for. Deleting is free everywhere.
+// Bill is a bucket that counts the requests and bytes that a provider would charge for. No provider charges for deleting.
 type Bill struct {
 	objectstore.Bucket
 	Writes, Reads  atomic.Int64 // requests; a list has the price of a write

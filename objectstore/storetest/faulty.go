@@ -11,8 +11,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Faulty is a bucket behind a bad network. Of a hundred requests, so many fail: some before they have an effect,
-// some after it, some take effect later than the error, and some are sent twice.
+// Faulty is a bucket behind a bad network. A given percentage of requests fail: some before they have an effect, some after it,
+// some take effect after the error was returned, and some are sent twice.
 type Faulty struct {
 	objectstore.Bucket
 	Percent int

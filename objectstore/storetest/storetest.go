@@ -16,7 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Bucket checks what every bucket must do. It must be empty.
+// Bucket tests the behavior that every bucket must have. b must be empty.
 func Bucket(t *testing.T, b objectstore.Bucket) {
 	t.Helper()
 	ctx := t.Context()
@@ -113,7 +113,7 @@ func (m *Memory) set(name string, data []byte) {
 	m.objects[name] = bytes.Clone(data)
 }
 
-// Set overwrites an object, as somebody may who can write to the bucket.
+// Set overwrites an object, as anybody with write access to the bucket could.
 func (m *Memory) Set(name string, data []byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
