@@ -29,7 +29,7 @@ type ABIAction struct {
 	Visibility  string     `json:"visibility"` // public, role, owner, private
 	Roles       []string   `json:"roles,omitempty"`
 	ReadOnly    bool       `json:"readonly,omitempty"`
-	Constructor bool       `json:"constructor"` // never left out: in JavaScript, every object has something of that name
+	Constructor bool       `json:"constructor"` // never omitted: every JavaScript object has a property of this name
 	Returns     []ABIParam `json:"returns,omitempty"`
 }
 

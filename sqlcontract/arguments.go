@@ -264,7 +264,7 @@ func (e *Engine) convert(from get, r *Request) error {
 			if action = d.contract.Action(r.Action); action == nil {
 				return nil
 			}
-			r.Args = maps.Clone(r.Args) // the caller keeps his map
+			r.Args = maps.Clone(r.Args) // do not modify the caller's map
 		}
 		for _, p := range action.Params {
 			if p.Name != name {

@@ -28,7 +28,7 @@ func (r RowChange) Derived() bool {
 
 var derived = [2][]byte{contractPrefix(systemSeen), contractPrefix(systemTotal)}
 
-// WithoutDerived gives the changes of other rows than derived ones.
+// WithoutDerived returns the changes without those of derived rows.
 func WithoutDerived(rows []RowChange) []RowChange {
 	return slices.DeleteFunc(slices.Clone(rows), RowChange.Derived)
 }

@@ -121,7 +121,7 @@ func (c *compiler) open() (err error) {
 // work estimates the time for compiling so far, see maxWork.
 func (c *compiler) work() uint64 { return c.steps + c.fence.names*workName }
 
-// worked notes the work in the compiled contract, or in the error.
+// worked records the work in the compiled contract, or in the error.
 func (c *compiler) worked(done *Contract, err error) error {
 	if err != nil {
 		return &refused{err, c.work()}

@@ -124,11 +124,11 @@ func (c *compiler) lowerNames(o *object, names map[string]bool) {
 	sql := []byte(o.SQL)
 	for i := o.from; i < o.to; i++ {
 		t := c.Tokens[i]
-		if t.End-start > len(sql) { // options of a table
+		if t.End-start > len(sql) { // the rest are table options
 			break
 		}
 		name := sql[t.Start-start : t.End-start]
-		if (t.Kind == aergosql.Word || t.Kind == aergosql.Quoted) && names[aergosql.NameOf(c.Val(i))] && string(name) == c.Val(i) { // not a type that was replaced
+		if (t.Kind == aergosql.Word || t.Kind == aergosql.Quoted) && names[aergosql.NameOf(c.Val(i))] && string(name) == c.Val(i) { // skip replaced types
 			copy(name, aergosql.Fold(c.Val(i)))
 		}
 	}

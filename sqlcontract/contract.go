@@ -23,7 +23,7 @@ type Contract struct {
 	Invariants []*Invariant
 	Migrations []*Migration // in source order
 
-	// OwnerMayNot has what the owner may not do, in order: "DEPLOY", "GRANT role", "WRITE".
+	// OwnerMayNot lists the rights that the owner has given up, sorted: "DEPLOY", "GRANT role", "WRITE".
 	OwnerMayNot []string
 
 	// Writers has the roles that may write with typed statements, as the owner may; see IsTyped.
@@ -49,7 +49,7 @@ type Table struct {
 	Values  []int // non-key, non-generated columns in source order
 	Line    int   // line of the CREATE TABLE in Source, from 1
 
-	AppendOnly bool // rows come, and never change or go
+	AppendOnly bool // rows can be inserted, but never updated or deleted
 	foreign    []foreignKey
 }
 

@@ -30,8 +30,8 @@ type deploy struct {
 	fresh  *database // database of the new version, under construction
 }
 
-// OriginArg is the argument of a deploy that says where its source stands, such as the address of a commit: at most maxOrigin
-// bytes without blanks. No parameter of a CONSTRUCTOR has such a name.
+// OriginArg is the argument of a deploy that gives the location of its source, such as the address of a commit: at most
+// maxOrigin bytes without blanks. No parameter of a CONSTRUCTOR can have this name.
 const OriginArg = "@origin"
 
 const maxOrigin = 1000
@@ -119,9 +119,9 @@ func (d *deploy) do() error {
 	return nil
 }
 
-// meetsVersion fails if the version in force is another one than when the deploy was signed
-// (AG0729) or if there is none (AG0401): the deploy would silently undo a version that its signer
-// does not know. The version's number matters only if it decides which MIGRATION block runs.
+// meetsVersion fails if the version in force has changed since the deploy was signed (AG0729) or if there is none (AG0401): the
+// deploy would silently undo a version that its signer does not know. The version's number matters only if it decides which
+// MIGRATION block runs.
 func (d *deploy) meetsVersion(c *Contract) error {
 	was := d.header.Replaces
 	switch {
@@ -247,7 +247,7 @@ func (d *deploy) build(c *Contract) (err error) {
 	if err := db.begin(&s.capture); err != nil {
 		return err
 	}
-	if d.old == nil { // the rows of an upgrade are all checked here
+	if d.old == nil { // in an upgrade, build itself checks all rows
 		d.touched = append(d.touched, d.place)
 	}
 	return d.rebuildInvariants(c, totals)

@@ -14,7 +14,8 @@ import (
 // FileType is the type of columns and parameters that name a file. SQLite gets TEXT.
 const FileType = "FILE"
 
-// File is a value of the type FILE. The bytes lie beside the ledger, under their name; a contract sees only this.
+// File is a value of the type FILE. The bytes are stored outside the ledger, under the file's name; a contract sees only this
+// value.
 type File struct {
 	Size int64 // in bytes
 	Name objectstore.Hash
@@ -31,7 +32,7 @@ func ParseFile(text string) (File, bool) {
 	return File{Size: size, Name: name, Type: kind}, err == nil
 }
 
-// String writes the file as contracts have it.
+// String formats the file as the text that contracts see.
 func (f File) String() string {
 	text := fmt.Sprintf("%d-%s", f.Size, f.Name)
 	if f.Type != "" {
@@ -40,8 +41,8 @@ func (f File) String() string {
 	return text
 }
 
-// Files returns the files that the arguments name. Whoever signed them has the bytes or may read them, so only they say to whom a
-// file belongs: a contract can put the text of any FILE together. None: the arguments are erased.
+// Files returns the files that the arguments name; it returns none if the arguments are erased. Only arguments show to whom a
+// file belongs: their signer has the bytes or may read them, whereas a contract can construct the text of any FILE.
 func (t Transaction) Files() (list []File, err error) {
 	if len(NamesIn(t.Arguments)) == 0 { // nearly always
 		return nil, nil
@@ -57,7 +58,7 @@ func (t Transaction) Files() (list []File, err error) {
 	return list, err
 }
 
-// NamesIn returns everything in encoded data that can be the name of a file: 64 hexadecimal digits after a digit and a dash.
+// NamesIn returns all possible file names in encoded data: 64 hexadecimal digits after a digit and a dash.
 func NamesIn(data []byte) (names []objectstore.Hash) {
 	const digits = 2 * objectstore.HashSize
 	for {
@@ -74,8 +75,8 @@ func NamesIn(data []byte) (names []objectstore.Hash) {
 	}
 }
 
-// fileColumns gives SQLite a table with texts in place of files. end is the token of the parenthesis that closes it. What stands in the
-// source keeps its place.
+// fileColumns returns the SQL of a table with TEXT in place of FILE, and a CHECK for each such column. end is the token of the
+// table's closing parenthesis. Offsets in the source stay valid.
 func (p *parser) fileColumns(o *object, end int) string {
 	sql, start := []byte(p.counting(o.from, end+1)), p.Tokens[o.from].Start
 	for _, d := range definitions(p.Source, o.from, o.to) {

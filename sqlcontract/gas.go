@@ -35,10 +35,10 @@ const (
 	gasRowBuilt    = 5 * gasUnit  // a stored row that an upgrade copies, besides its bytes and the steps for writing it
 
 	gasPrepared   = 20     // an instruction of a statement, when it first runs in a transaction
-	manyRegisters = 10_000 // the price of a register rises by its base price for each so many registers
+	manyRegisters = 10_000 // the price of a register rises by its base price per this many registers
 
 	gasByteKept = 2        // a byte in a sorter or temporary table of a running statement
-	manyKept    = 32 << 20 // the price of a temporary byte rises by its base price for each so many bytes
+	manyKept    = 32 << 20 // the price of a temporary byte rises by its base price per this many bytes
 )
 
 // mostSteps is, by tier, the largest number of VM steps between two calls of the progress handler;
@@ -98,8 +98,8 @@ type meter struct {
 	held  uint64 // registers in the frames of its triggers
 	kept  uint64 // largest number of temporary bytes so far
 
-	until time.Time // end of the producer's patience; zero for no limit
-	late  bool      // the patience has ended, so the transaction stops and is refused
+	until time.Time // the producer's deadline; zero for no limit
+	late  bool      // the deadline has passed, so the transaction stops and is refused
 }
 
 func newMeter(limit uint64) meter { return meter{limit: limit * gasUnit} }
@@ -136,7 +136,7 @@ func (m *meter) raise() bool {
 
 func (m *meter) over() bool { return m.used > m.limit || m.look() }
 
-// look notes whether the producer's patience has ended.
+// look checks whether the producer's deadline has passed.
 func (m *meter) look() bool {
 	if !m.until.IsZero() && !m.late {
 		m.late = time.Now().After(m.until)
@@ -257,7 +257,7 @@ const (
 	MaxTransactions  = BlockBytes / transactionFrame
 	transactionFrame = 1 << 10
 
-	// rowFrame is what a changed row counts besides key and values: its overhead in the change list.
+	// rowFrame is the overhead of a changed row in the change list, besides its key and values.
 	rowFrame = 80
 
 	// maxChanges bounds the changes of one transaction, in bytes. With the largest header and receipt

@@ -17,7 +17,7 @@ type Version struct {
 	Code    objectstore.Hash
 	Author  objectstore.Account
 	Created time.Time // creation time of the transaction that deployed it
-	Origin  string    // where its source stands, or ""
+	Origin  string    // location of its source, or ""
 }
 
 // Version gives a version of a contract, in force or not. AG0401 means that there is none.
@@ -99,7 +99,7 @@ func (s *Session) Contract(name string) (*Contract, objectstore.Account, int, er
 	return d.contract, d.owner, int(d.version), nil
 }
 
-// CountRows counts the rows of a contract in a state. It stops at most.
+// CountRows counts the rows of a contract in a state, up to the limit most.
 func (e *Engine) CountRows(root objectstore.Hash, contract string, most int) (int, error) {
 	n := 0
 	enough := errors.New("enough")

@@ -28,7 +28,7 @@ func (e *Engine) Near(a, b objectstore.Hash) (bool, error) {
 	}
 	err := prolly.Diff(from, to, nil, seen, count)
 	if err == nil {
-		err = prolly.Diff(from, to, wire.KeyPrefixEnd(seen), nil, count) // rows of aergo_seen are in no file
+		err = prolly.Diff(from, to, wire.KeyPrefixEnd(seen), nil, count) // the SQLite files do not have aergo_seen
 	}
 	if errors.Is(err, errFar) {
 		return false, nil

@@ -112,7 +112,7 @@ func (c *compiler) limits() error {
 	return nil
 }
 
-// promised forbids a change that the version in force has excluded for ever.
+// promised forbids a change that the version in force has permanently ruled out.
 func (p *Plan) promised(what, why string) {
 	p.Entries = append(p.Entries, PlanEntry{Class: PlanForbidden, Sign: "~", What: what, Why: why, promise: true})
 }
@@ -158,7 +158,7 @@ func (p *Plan) appendOnly(old, new *Contract) {
 		case !t.AppendOnly && next != nil && next.AppendOnly:
 			p.add(PlanSafe, "~", "table "+t.Name+", now APPEND ONLY", "")
 		case !t.AppendOnly:
-		case next == nil && p.Migration == nil: // only an empty table can go
+		case next == nil && p.Migration == nil: // only an empty table can be dropped
 		case next == nil || p.remade[t.Name]:
 			p.promised("rows of "+t.Name, "the table is APPEND ONLY")
 		case !next.AppendOnly:
@@ -204,7 +204,7 @@ func (d *deployed) ownerHolds(account objectstore.Account, role string) bool {
 // Along one line of blocks the owner of a name never changes, so checking the USEs at the deploy
 // also covers every later CALL.
 
-// owner gives the owner that the signer meant for contract i of those that a transaction names.
+// owner returns the owner that the signer expects for the i-th contract that the transaction names.
 func (h *Header) owner(i int) objectstore.Account {
 	if i < len(h.Owners) {
 		return h.Owners[i]

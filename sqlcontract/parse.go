@@ -241,7 +241,7 @@ func (p *parser) schemaName(kind string) (string, error) {
 	return name, nil
 }
 
-// needsQuotes refuses a keyword without quotes as a name. of is what it names.
+// needsQuotes refuses an unquoted keyword as a name. of is the kind of object that is being named.
 func (p *parser) needsQuotes(i int, of string) error {
 	if word := p.Upper(i); word == "END" || aergosql.ReservedWord(word) {
 		return p.Fail(codeSyntax, p.Offset(i), "write "+aergosql.Name(aergosql.Fold(word)), "%s is a keyword, so it needs quotes as the name of %s", p.Val(i), of)
@@ -507,8 +507,7 @@ func isType(word string) bool {
 	return here != "" || word == "INTEGER" || word == "TEXT" || word == "BLOB" || word == FileType
 }
 
-// definition is a column or a constraint of a CREATE TABLE, as the tokens from from up to to,
-// without to.
+// definition is a column or a constraint of a CREATE TABLE: the tokens [from, to).
 type definition struct {
 	from, to   int
 	constraint bool
@@ -535,7 +534,7 @@ func definitions(s *aergosql.Source, from, to int) []definition {
 				d := definition{from: at, to: i}
 				switch s.Upper(at) {
 				case "PRIMARY", "UNIQUE", "CHECK", "FOREIGN":
-					d.constraint = !isType(s.Upper(at + 1)) // check TEXT is a column without its quotes
+					d.constraint = !isType(s.Upper(at + 1)) // in "check TEXT", check is an unquoted column name
 				case "CONSTRAINT":
 					d.constraint = true
 				}

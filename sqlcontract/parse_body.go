@@ -394,7 +394,7 @@ func (p *parser) countsAll(i int) bool {
 	return p.Op(i, "*") && p.Upper(i-2) == "COUNT" && p.Op(i-1, "(") && p.Op(i+1, ")")
 }
 
-// counting gives the text of the tokens from to to, without to, with count(1) in place of count(*).
+// counting returns the text of the tokens [from, to), with count(1) in place of count(*).
 func (p *parser) counting(from, to int) string {
 	start := p.Tokens[from].Start
 	sql := []byte(p.Text[start:p.Tokens[to-1].End])

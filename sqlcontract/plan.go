@@ -364,7 +364,7 @@ func (p *Plan) differ(noun string, before, after []string) {
 	}
 }
 
-// each returns what fn makes of each element of a list.
+// each maps fn over a list.
 func each[T, U any](list []T, fn func(T) U) []U {
 	made := make([]U, len(list))
 	for i, v := range list {
@@ -413,7 +413,7 @@ func (p Plan) unkept() *failure {
 	return p.Entries[i].kept
 }
 
-// kept gives the error for what KeepInvariants forbids, or nil.
+// kept returns the error for a change that KeepInvariants forbids, or nil.
 func (p Plan) kept() error {
 	f := p.unkept()
 	switch {

@@ -82,7 +82,7 @@ func (p *Plan) table(old, new *Table, oldSQL, newSQL *Object) {
 	}
 }
 
-// remake replaces the entries of a table from before on: the MIGRATION block will fill the table.
+// remake replaces the entries of a table, from the index before on, because the MIGRATION block will fill the table.
 func (p *Plan) remake(before int, t *Table) {
 	for i := range p.Entries[before:] {
 		if e := &p.Entries[before+i]; e.Class == PlanForbidden || e.Class == PlanChecked {

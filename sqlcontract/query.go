@@ -53,8 +53,8 @@ type queried interface {
 	has(name, table string) (bool, error)
 }
 
-// maxQueryValue is the longest text or BLOB in a query, in bytes. All values that a query holds at the same time have at most
-// maxQueryMemory. So in a query with many expressions, each can be less long, but always as long as a value of a contract.
+// maxQueryValue is the longest text or BLOB in a query, in bytes. maxQueryMemory limits all values that a query holds at once.
+// So a query with many expressions has a lower limit per value, but never lower than the limit in a contract.
 const (
 	maxQueryValue  = 64 << 20
 	maxQueryMemory = 256 << 20
@@ -63,8 +63,8 @@ const (
 // maxAttached is SQLite's limit for schemas of one connection.
 const maxAttached = 10
 
-// openQuery opens a query. with calls its argument with the state of the query. It may lock the state, so the tables AS OF
-// other revisions are opened before: their states may have to be made again.
+// openQuery opens a query. with calls its argument with the queried state, and may lock that state. So the tables AS OF other
+// revisions are opened first, because their states may have to be computed again.
 func (e *Engine) openQuery(ctx context.Context, past Past, sql string, args []any, with func(open func(queried) error) error) (*Rows, error) {
 	o := &opening{Rows: &Rows{ctx: ctx}, typed: sql}
 	err := o.tablesAsOf(e, past)
@@ -83,7 +83,7 @@ func (e *Engine) openQuery(ctx context.Context, past Past, sql string, args []an
 // connect gives the query its connection: one that has read the same contract before, or a new one.
 func (o *opening) connect(names []string) error {
 	if o.conn != nil {
-		return nil // it has the tables AS OF other revisions
+		return nil // tablesAsOf has already opened it
 	}
 	head, ok := o.on.(*headState)
 	for _, name := range names {
@@ -122,7 +122,7 @@ func (o *opening) openNew() (err error) {
 	return nil
 }
 
-// guard limits what the query can take, since strangers may ask queries.
+// guard limits the resources of the query, since it may come from an untrusted user.
 func (o *opening) guard() {
 	o.conn.Limit(sqlite.LimitLength, maxQueryValue)
 	o.conn.SetProgress(10_000, func() bool { return o.ctx.Err() != nil })
@@ -179,11 +179,11 @@ type opening struct {
 	sql       string // the query for SQLite; see tablesAsOf
 	on        queried
 	attached  []string // schemas of the connection
-	contracts []string // those of them that are contracts somebody deployed
+	contracts []string // the attached schemas that are deployed contracts
 	guarded   bool     // statements may only read
 }
 
-// schemas attaches what stands before a dot in the query: tables of functions, and contracts.
+// schemas attaches each name that precedes a dot in the query: schemas of table functions, and contracts.
 func (o *opening) schemas(functions []TableFunction, sql string) error {
 	names := schemasIn(sql)
 	if err := o.connect(names); err != nil {
@@ -211,7 +211,7 @@ func (o *opening) schemas(functions []TableFunction, sql string) error {
 		}
 	}
 	if called {
-		o.home = nil // the functions are this query's own
+		o.home = nil // do not reuse the connection: its functions belong to this query
 	}
 	return nil
 }
@@ -257,8 +257,7 @@ func (o *opening) read(sql string) (*sqlite.Stmt, string, error) {
 	return o.conn.Prepare(sql)
 }
 
-// prepare prepares the query. If a table stands there without its contract, it attaches the contract and
-// tries again.
+// prepare prepares the query. If the query names a table without its contract, it attaches the contract and tries again.
 func (o *opening) prepare() error {
 	for {
 		st, tail, err := o.read(o.sql)

@@ -13,7 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Past is what a query can read besides its own state.
+// Past is the history that a query can read besides its own state.
 type Past struct {
 	// Functions are the functions that the query can read like tables.
 	Functions []TableFunction
@@ -37,8 +37,8 @@ const maxAsOf = 64
 //	SELECT * FROM shop.stock AS OF 'main~1' a JOIN shop.stock b USING (sku)
 //	SELECT * FROM "@0"                      a JOIN shop.stock b USING (sku)
 //
-// The rest of the query keeps its place, so SQLite's errors point into the query as it was typed. In plain SQL, no text
-// can follow AS OF.
+// The rest of the query keeps its offsets, so SQLite's errors point into the query as it was typed. In plain SQL, no text can
+// follow AS OF.
 func (o *opening) tablesAsOf(e *Engine, past Past) error {
 	toks := aergosql.Split(o.typed)
 	text := func(i int) string {

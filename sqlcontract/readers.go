@@ -9,8 +9,8 @@ import (
 // maxReaders is how many connections a contract's file keeps for queries.
 const maxReaders = 4
 
-// readers are connections that have one contract's file attached and read nothing now. To open and attach takes five times
-// as long as to look up a row, so the next query of this contract takes one of them.
+// readers is a pool of idle connections that have one contract's file attached. Opening and attaching takes five times as long
+// as looking up a row, so queries reuse them.
 type readers struct {
 	mu     sync.Mutex
 	idle   []*sqlite.Conn

@@ -22,7 +22,7 @@ func (t *Tree) Rehearse(b Block) (*Rehearsal, error) {
 	return r, nil
 }
 
-// Next makes the following transactions run as in another block. The blocks need no room: they have no limit for gas.
+// Next makes the following transactions run as part of block b. Rehearsed blocks have no limit on gas or bytes.
 func (r *Rehearsal) Next(b Block) {
 	r.s.mu.Lock()
 	defer r.s.mu.Unlock()

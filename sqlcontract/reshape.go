@@ -226,7 +226,7 @@ func (m *mender) types(from, to int) {
 		at := d.from + 1
 		here, _ := otherType(m.Upper(at))
 		if d.constraint || here == "" || slices.Contains([]string{"SERIAL", "BIGSERIAL", "DECIMAL", "NUMERIC", "NUMBER", "MONEY", "REAL", "FLOAT", "DOUBLE"}, m.Upper(at)) {
-			continue // the compiler says what to write
+			continue // leave it to the compiler's error message
 		}
 		end := m.typeEnd(at)
 		if long := end - 2; strings.Contains(m.Upper(at), "CHAR") && m.Op(end-1, ")") {

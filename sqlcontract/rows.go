@@ -11,7 +11,7 @@ import (
 type Rows struct {
 	ctx     context.Context
 	conn    *sqlite.Conn
-	home    *readers // keeps the connection for other queries; nil: nobody does
+	home    *readers // pool that gets the connection back; nil: the connection is closed
 	st      *sqlite.Stmt
 	columns []string
 	types   []string

@@ -19,8 +19,7 @@ func (e *Engine) Snapshot(root objectstore.Hash) Snapshot {
 	return Snapshot{e, prolly.Load(e.nodes, root)}
 }
 
-// Before gives the state before some changes, the last of which led to this state. They are in the order in which they
-// were made.
+// Before returns the state before the given changes. The changes are oldest first, and the last one led to this state.
 func (s Snapshot) Before(changes []RowChange) (Snapshot, error) {
 	old := map[string][]byte{} // the first change of a row has its oldest value
 	for i := len(changes) - 1; i >= 0; i-- {

@@ -176,7 +176,7 @@ func findCheck(c *Contract, text string) (table *Table, check string, off int) {
 			}
 			t.i += 2
 			condition := t.upTo()
-			if name == "" { // SQLite takes CHECK ("to" >= 0) for one with the name to
+			if name == "" { // SQLite reports CHECK ("to" >= 0) under the name to
 				if name = condition; strings.ContainsAny(condition[:min(1, len(condition))], "\"`[") {
 					_, n := aergosql.Next(condition)
 					name = condition[1 : n-1]
@@ -184,7 +184,7 @@ func findCheck(c *Contract, text string) (table *Table, check string, off int) {
 			}
 			if name == text {
 				if table != nil {
-					return nil, "", 0 // two of them: which one, nobody says
+					return nil, "", 0 // ambiguous: two CHECKs match
 				}
 				table, check, off = in, condition, t.list[at].Start
 			}
@@ -273,7 +273,7 @@ func (f *Refusal) stored(l looker) {
 	for _, i := range b.l.stored() {
 		in.Columns = append(in.Columns, b.l.Columns[i].Name)
 	}
-	if _, unique := keyNames(f.Text); unique != nil { // the rows before, which have the same key
+	if _, unique := keyNames(f.Text); unique != nil { // also show the earlier rows with the same key
 		var where []string
 		for _, name := range unique {
 			if i := slices.Index(in.Columns, name); i >= 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// lastHeaders has the headers that were decoded last, by the beginning of their ids: all who pass a new transaction on
-// read its header.
+// lastHeaders caches recently decoded headers by the first bytes of their ids, because every layer that handles a new
+// transaction reads its header.
 var lastHeaders [1024]atomic.Pointer[lastHeader]
 
 type lastHeader struct {
@@ -18,8 +18,8 @@ type lastHeader struct {
 	header Header
 }
 
-// DecodeHeader decodes the hashed part of a transaction without further checks. Others may get the same slices, so do
-// not change their elements.
+// DecodeHeader decodes the hashed part of a transaction without further checks. The slices in the result may be shared, so do
+// not modify their elements.
 func DecodeHeader(data []byte) (Header, error) {
 	if len(data) > mostRemembered {
 		return decodeHeader(data)

@@ -11,9 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Statements that somebody types run as an anonymous action: the name of the called action is their
-// text. They are signed, metered, checked and merged as every call. Their parameters are the
-// arguments of the transaction, so the values can be erased and the text stays.
+// Typed statements run as an anonymous action: the name of the called action is their text. They are signed, metered, checked
+// and merged like every call. Their parameters are the arguments of the transaction, so the values can be erased while the text
+// stays.
 
 // IsTyped tells whether the action of a call is the text of typed statements, and not a name. The
 // text ends each statement with a semicolon.
@@ -91,7 +91,7 @@ func compileTyped(c *Contract, text string, most uint64) (with *Contract, err er
 	if err := cc.callsOf(a); err != nil {
 		return nil, err
 	}
-	// The text follows the source, so that an offset has one meaning.
+	// The text is appended to the source, so that offsets are unambiguous.
 	all := *c
 	with = &all
 	with.typed = len(c.Source) + 1
@@ -99,7 +99,7 @@ func compileTyped(c *Contract, text string, most uint64) (with *Contract, err er
 	with.Actions = append(slices.Clip(c.Actions), a)
 	for _, q := range p.pending {
 		q.q.Offset += with.typed
-		q.q.typed = true // its database keeps it for a while only
+		q.q.typed = true // cached only temporarily, see maxTyped
 	}
 	for st := range a.Statements() {
 		st.Offset += with.typed
@@ -147,7 +147,7 @@ func parametersOf(s *aergosql.Source) (names []string, err error) {
 	return names, nil
 }
 
-// typist gives an action without a body, for those who may write with typed statements.
+// typist returns an action without a body whose visibility says who may write with typed statements.
 func (c *Contract) typist(text string) *Action {
 	a := &Action{Name: text, Visibility: Owner, Line: 1}
 	if len(c.Writers) > 0 {
@@ -183,9 +183,8 @@ func (r *run) typed(text string) error {
 	return nil
 }
 
-// answer takes the rows that a typed statement returns, or else the number of rows that it changes. The
-// receipt gets the rows of the last one. Somebody who tries statements, or who has seen their answers
-// before he signed, needs the hash.
+// answer collects the rows that a typed statement returns, or else the number of rows that it changes. The receipt gets the rows
+// of the last statement. The answer is hashed only for Try, or if the transaction has a precondition on the hash.
 func (r *run) answer(q *Query) error {
 	var rows [][]any
 	var hashes []objectstore.Hash
@@ -249,8 +248,7 @@ func (r *run) answer(q *Query) error {
 	return nil
 }
 
-// asSeen fails if typed statements have another answer than their signer saw, or if they fail now: when
-// he saw it, they did not.
+// asSeen fails if the answer of typed statements differs from the answer that their signer saw, or if they fail now.
 func (r *run) asSeen(err error) error {
 	var f *failure
 	if r.seen == nil || err != nil && (!errors.As(err, &f) || f == tooLong) || err == nil && bytes.Equal(r.seen, r.answers[:]) {
@@ -259,7 +257,7 @@ func (r *run) asSeen(err error) error {
 	return stale
 }
 
-// Answer is what typed statements return to somebody who tries them.
+// Answer is the result of typed statements in Try.
 type Answer struct {
 	Columns []string // of the last statement
 	Rows    [][]any
@@ -267,10 +265,9 @@ type Answer struct {
 	Hash    objectstore.Hash // of the answers of all statements, for a Precondition of the kind AnswerIs
 }
 
-// Try runs an unsigned transaction on the rows of the block: a deploy for a preview, or typed
-// statements, which give an Answer. With more, other statements are to follow, so what must hold at
-// the end of a transaction is not checked. Roll the session back afterwards. q must have been completed by
-// Engine.Complete for the account that would sign.
+// Try runs an unsigned transaction on the rows of the block: a deploy for a preview, or typed statements, which give an Answer.
+// With more, other statements are to follow, so the end-of-transaction constraints are not checked. Roll the session back
+// afterwards. q must have been completed by Engine.Complete for the account that would sign.
 func (s *Session) Try(q Request, more bool) (Receipt, Answer, error) {
 	var answer Answer
 	tx, err := (&Verifier{ledger: q.Ledger}).unsigned(q, nil)

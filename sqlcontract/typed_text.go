@@ -13,7 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Typed is a statement as a call signs it.
+// Typed is a typed statement in the form that a call signs.
 type Typed struct {
 	Contract string
 	Text     string         // the action, see IsTyped
@@ -21,11 +21,10 @@ type Typed struct {
 	Writes   bool           // it can change rows or emit events
 }
 
-// Typed prepares a statement that somebody typed, such as UPDATE shop.item SET price = 900, for the
-// contracts in force in a state. It moves the values in it into parameters, so that they can be
-// erased, and writes out what the text leaves to the contract's version: the columns of an INSERT
-// and of a star. So a merge into another version runs the same statement or excludes it. args bind
-// the parameters as in a query. Parameters are numbered after the given number of earlier ones.
+// Typed prepares a statement that somebody typed, such as UPDATE shop.item SET price = 900, for the contracts in force in a
+// state. It moves the values in it into parameters, so that they can be erased, and spells out the parts that depend on the
+// contract's version: the columns of an INSERT and of a star. So a merge into another version runs the same statement or
+// excludes it. args bind the parameters as in a query. Parameters are numbered after the given number of earlier ones.
 func (e *Engine) Typed(state objectstore.Hash, sql string, after int, args ...any) (Typed, error) {
 	on := e.oldState(prolly.Load(e.nodes, state))
 	s := aergosql.PlainText("statement", oneSemicolon(sql))
@@ -70,7 +69,7 @@ type typedText struct {
 	with     map[string]bool // tables that a WITH defines
 	into     int             // token of the written table or its contract; -1 for a query
 	out      strings.Builder
-	cuts     [][2]int // offsets in out and in the statement where they go on alike
+	cuts     [][2]int // pairs of corresponding offsets in out and in the statement
 
 	given []any             // arguments
 	used  int               // how many positional arguments have a parameter
@@ -151,7 +150,7 @@ func (w *typedText) tableAt(i int) bool {
 func (w *typedText) write() error {
 	at := w.Offset(0)
 	w.cuts = append(w.cuts, [2]int{0, at})
-	replace := func(from, to int, text string) { // the tokens from to to
+	replace := func(from, to int, text string) { // replaces a range of tokens
 		start := w.Tokens[from].Start
 		w.out.WriteString(w.Text[at:start])
 		w.cuts = append(w.cuts, [2]int{w.out.Len(), start})
@@ -159,8 +158,8 @@ func (w *typedText) write() error {
 		at = w.Tokens[to].End
 		w.cuts = append(w.cuts, [2]int{w.out.Len(), at})
 	}
-	sorts := []bool{false} // for each open parenthesis: in ORDER BY or GROUP BY, where a number is the place of a column
-	conflict := false      // between ON CONFLICT and DO: must be written as the index is
+	sorts := []bool{false} // for each open parenthesis: inside ORDER BY or GROUP BY, where a number means a column
+	conflict := false      // between ON CONFLICT and DO, where the text must match the index
 	for i := 0; i < len(w.Tokens); i++ {
 		last := len(sorts) - 1
 		switch t := w.Tokens[i]; t.Kind {
@@ -452,8 +451,8 @@ func WithValues(text string, args map[string]any) string {
 	return b.String()
 }
 
-// inStatement shows the place of an error in a statement as somebody typed it. cuts has offsets in
-// the text that the error is about and in the statement from which both go on alike.
+// inStatement shows the place of an error in the statement as it was typed. cuts has pairs of corresponding offsets in the
+// rewritten text and in the typed statement.
 func inStatement(s *aergosql.Source, cuts [][2]int, err error) error {
 	var at *aergosql.Place
 	f := fault.Of(err)
