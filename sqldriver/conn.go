@@ -21,7 +21,7 @@ type conn struct {
 	*connector
 	repo   *repo.Repository
 	block  string            // the block that the open transaction reads; empty without one
-	open   *repo.Transaction // the same if it may write, else nil
+	open   *repo.Transaction // the open transaction if it may write, else nil
 	ctx    context.Context   // of BeginTx
 	closes *connector        // closed with the connection, if set
 }
@@ -43,8 +43,8 @@ func (c *conn) Ping(ctx context.Context) error {
 
 func (c *conn) Begin() (driver.Tx, error) { return c.BeginTx(context.Background(), driver.TxOptions{}) }
 
-// BeginTx fixes the block that the transaction's queries read. That state never changes, and Commit
-// fails if they would read something else now. So every isolation level is satisfied.
+// BeginTx fixes the block that the transaction's queries read. That state never changes, and Commit fails if the queries would
+// now return other results. So every isolation level is satisfied.
 func (c *conn) BeginTx(ctx context.Context, o driver.TxOptions) (driver.Tx, error) {
 	if c.block != "" {
 		return nil, errOpenTx

@@ -29,10 +29,9 @@
 //
 // # Consistency
 //
-// Each query reads the state at the head when the query begins, so two queries may read
-// two states. In a transaction (DB.Begin, any isolation level) all queries read the same
-// state and what the transaction itself has written. A transaction blocks nobody. Commit fails
-// with AG0444 if a row that the transaction has read is another one now: begin again.
+// Each query reads the state at the head when the query begins, so two queries may read two states. In a transaction (DB.Begin,
+// any isolation level) all queries read the same state and what the transaction itself has written. A transaction blocks nobody.
+// Commit fails with AG0444 if a row that the transaction has read has changed since: begin again.
 //
 // # Values
 //

@@ -28,7 +28,7 @@ func init() { sql.Register(Name, ledgerDriver{}) }
 type Options struct {
 	Branch string        // empty means the current branch
 	At     string        // a revision; see the package comment
-	Key    crypto.Signer // signs what is written; nil: the DB only reads
+	Key    crypto.Signer // signs the writes; nil: the DB only reads
 }
 
 func (o Options) revision() string {
