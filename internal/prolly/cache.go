@@ -30,7 +30,7 @@ type Cache struct {
 	slots map[objectstore.Hash]int // places in the ring; guarded by mu
 }
 
-// room is memory for the nodes of one Cache or several.
+// room is the memory budget of one or several Caches.
 type room struct {
 	limit int64
 
@@ -49,9 +49,8 @@ type slot struct {
 // shared is the room of all caches from Shared: enough for random edits in about a million rows.
 var shared = &room{limit: 256 << 20}
 
-// Shared returns a cache over from. All such caches of a process have one room, so a program
-// with many open ledgers needs no more memory than with one. When a cache is not used any more, the
-// garbage collector empties it.
+// Shared returns a cache over from. All such caches of a process share one memory budget, so a program with many open ledgers
+// needs no more memory than one with a single ledger. When a cache is not used any more, the garbage collector empties it.
 func Shared(from Getter) *Cache {
 	c := &Cache{room: shared, from: from, slots: map[objectstore.Hash]int{}}
 	runtime.AddCleanup(c, shared.clear, c.slots)

@@ -16,9 +16,9 @@ type Cursor struct {
 // Cursor returns a cursor without a current entry. Call Seek or Last first.
 func (m *Map) Cursor() *Cursor { return &Cursor{m: m} }
 
-// Seek moves to the first entry whose key is at least key, or to the first of all if key
-// is nil. Seek and Next end before the first entry whose key is at least to, and read no
-// node that has only such entries: a copy of some rows lacks it. A nil to means no bound.
+// Seek moves to the first entry whose key is at least key, or to the first of all if key is nil. Seek and Next end before the
+// first entry whose key is at least to, and read no node that has only such entries, because a partial copy may lack such nodes.
+// A nil to means no bound.
 //
 // ok is false if there is no such entry, or on an error; then call Seek or Last again. The
 // same holds for the other methods.

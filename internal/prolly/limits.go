@@ -47,8 +47,7 @@ const (
 	// not count, and as many entries with a key of 1 byte as span allows.
 	maxEntries = 1 + span/(entryWeight+1)
 
-	// treeHeight is how many hashes stand beside an entry on the way to the root of the
-	// largest node's tree.
+	// treeHeight is the maximum number of sibling hashes on the path from an entry to the root of its node's hash tree.
 	treeHeight = 7
 
 	// maxRows bounds row counts, so that their sums cannot overflow.

@@ -38,10 +38,10 @@ type ProofNode struct {
 	_      struct{} `cbor:",toarray"`
 	Count  uint64   // number of entries
 	Index  uint64   // index of the entry on the path
-	Shared uint64   // so many bytes of its key are those of the key in the node below; 0 in a leaf
+	Shared uint64   // length of the prefix that its key shares with the key in the node below; 0 in a leaf
 	Key    []byte   // the other bytes of its key
 	Rows   uint64   // row count of that entry; 0 in a leaf
-	Beside []byte   // hashes that stand beside the way from the entry to the root of the node's tree
+	Beside []byte   // sibling hashes on the path from the entry to the root of the node's hash tree
 }
 
 // errProof is wrapped by every error of a false proof.

@@ -8,14 +8,13 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// A state travels as its nodes and large values, parents first, in key order, without their ids: the
-// receiver knows which one comes next. Beside a node stands one bit for each entry: whether its child
-// or large value follows.
+// A state is sent as its nodes and large values, parents first, in key order. Ids are omitted, because the receiver knows which
+// object comes next. Each node comes with one bit per entry that says whether the entry's child or large value follows.
 
-// Span is a range of keys: From and above, below To. A nil To means to the end.
+// Span is the key range [From, To). A nil To means no upper bound.
 type Span struct{ From, To []byte }
 
-// meets reports whether a span has some of the keys from low on and below high; nil: no bound.
+// meets reports whether the span overlaps the key range [low, high). A nil high means no upper bound.
 func (s Span) meets(low, high []byte) bool {
 	return (s.To == nil || bytes.Compare(low, s.To) < 0) && (high == nil || bytes.Compare(s.From, high) < 0)
 }
@@ -29,16 +28,16 @@ func wanted(spans []Span, low, high []byte) bool {
 	return len(spans) == 0
 }
 
-// Wanted says what somebody lacks of a state.
+// Wanted describes the parts of a state that a receiver lacks.
 type Wanted struct {
 	Root  objectstore.Hash
-	Has   objectstore.Hash // a state that he has; EmptyRoot: none
+	Has   objectstore.Hash // a state that the receiver has; EmptyRoot for none
 	After []byte           // the key at which an earlier transfer stopped, or nil
-	Spans []Span           // the rows that he wants; none: all
+	Spans []Span           // the wanted rows; empty means all
 }
 
-// Send calls emit for the root and each node and large value that somebody lacks. follows is nil if nothing
-// can follow. from need not verify the bytes, because the Receiver does.
+// Send calls emit for the root and for each node and large value that the receiver lacks. follows is nil if nothing can follow.
+// from need not verify the bytes, because the Receiver does.
 func Send(from Getter, w Wanted, emit func(data, follows []byte) error) error {
 	if w.Root == EmptyRoot() {
 		return nil
@@ -59,14 +58,14 @@ func Send(from Getter, w Wanted, emit func(data, follows []byte) error) error {
 	return s.send(part{node: top}, has)
 }
 
-// part is a node with the keys that a map looks up in it: from and above, below to; nil: no bound. They depend on
-// the nodes beside it, so the same node can have other ones in another state.
+// part is a node with the key range [from, to) that a map looks up in it; nil means no bound. The range depends on the
+// neighbouring nodes, so the same node can have another range in another state.
 type part struct {
 	*node
 	from, to []byte
 }
 
-// under gives the keys that a map looks up in child i.
+// under returns the key range that a map looks up in child i.
 func (p part) under(i int) Span {
 	s := Span{p.from, p.to}
 	if i > 0 {
@@ -101,8 +100,7 @@ func (s *sending) node(root, id objectstore.Hash) (*node, error) {
 	return parseNode(kind, data)
 }
 
-// send sends a node and what is below it. has are nodes of the other state that cover its keys, on its
-// level or above it.
+// send sends a node and its subtree. has lists nodes of the receiver's state that cover its keys, on its level or above.
 func (s *sending) send(n part, has []part) error {
 	var known map[objectstore.Hash]Span
 	if len(has) > 0 && n.links() {
@@ -160,19 +158,19 @@ func (s *sending) send(n part, has []part) error {
 	return nil
 }
 
-// wants reports whether a child with these keys has to be sent to somebody who has no other state.
+// wants reports whether a child with this key range must be sent to a receiver that has no other state.
 func (s *sending) wants(keys Span) bool {
 	return (s.After == nil || keys.To == nil || bytes.Compare(s.After, keys.To) < 0) && wanted(s.Spans, keys.From, keys.To)
 }
 
-// grew reports whether wanted keys are looked up in a node now that were not when it was sent. Then something at
-// its edge may not have been sent.
+// grew reports whether a node's key range has grown by wanted keys since the node was sent. If so, children at its edge may not
+// have been sent.
 func (s *sending) grew(was, is Span) bool {
 	return len(s.Spans) > 0 && (bytes.Compare(is.From, was.From) < 0 && wanted(s.Spans, is.From, was.From) ||
 		was.To != nil && (is.To == nil || bytes.Compare(was.To, is.To) < 0) && wanted(s.Spans, was.To, is.To))
 }
 
-// down replaces nodes above a level by their children that were sent and have keys from low on and below to.
+// down replaces the nodes above a level by those descendants that were sent and overlap the key range [low, to).
 func (s *sending) down(nodes []part, level int, low, to []byte) (list []part, err error) {
 	for _, n := range nodes {
 		if n.level <= level {
@@ -205,7 +203,7 @@ func (s *sending) down(nodes []part, level int, low, to []byte) (list []part, er
 	return list, nil
 }
 
-// link gives what entry i refers to: a child, or a large value.
+// link returns the id of the child or large value that entry i refers to.
 func (n *node) link(i int) (objectstore.Hash, bool) {
 	tag, v := n.value(i)
 	if n.level == 0 && tag != tagOutside {
@@ -214,7 +212,7 @@ func (n *node) link(i int) (objectstore.Hash, bool) {
 	return objectstore.Hash(v[:objectstore.HashSize]), true
 }
 
-// links reports whether something can follow a node.
+// links reports whether a node refers to children or large values.
 func (n *node) links() bool {
 	if n.level > 0 {
 		return true
@@ -237,11 +235,11 @@ func (n *node) bits() []byte {
 
 func bit(bits []byte, i int) bool { return i/8 < len(bits) && bits[i/8]&(1<<(i%8)) != 0 }
 
-// Receiver takes what Send sends from somebody whom nobody need trust. It holds one path of the tree,
-// and stores a node when all below it is stored.
+// Receiver receives the output of Send from an untrusted sender. It holds one path of the tree, and stores a node once its whole
+// subtree is stored.
 type Receiver struct {
 	Wanted
-	// Stored reports whether an object is stored, with all below it.
+	// Stored reports whether an object is stored with its whole subtree.
 	Stored func(id objectstore.Hash) (bool, error)
 	Put    Put
 	// MayLack reports whether the value of a row may be missing, because it was erased.
@@ -253,7 +251,7 @@ type Receiver struct {
 	done bool
 }
 
-// coming is a node of which something below has to come.
+// coming is a node whose subtree has not been received completely.
 type coming struct {
 	part
 	id      objectstore.Hash
@@ -261,12 +259,12 @@ type coming struct {
 	next    int // the entry that comes next
 }
 
-// Done reports whether the state has come.
+// Done reports whether the whole state has been received.
 func (r *Receiver) Done() bool { return r.done || r.Root == EmptyRoot() }
 
-// Whole reports whether all wanted rows can be looked up in what is stored, once the state has come. A node that was
-// stored earlier had other nodes beside it, and so other keys were looked up in its last child. That child may be
-// missing if the sender lies. It matters only where a span begins.
+// Whole checks, after the transfer, that all wanted rows can be looked up in the store. A node that was stored earlier had other
+// neighbours then, so its last child covered another key range. A dishonest sender can leave that child out. This matters only
+// at the start of a span.
 func (r *Receiver) Whole(from Getter) error {
 	if r.Root == EmptyRoot() {
 		return nil
@@ -325,7 +323,7 @@ func (r *Receiver) Take(data, follows []byte) error {
 	return r.climb()
 }
 
-// lacks refuses a node if something below it neither follows nor is here, although it was wanted.
+// lacks refuses a node if a wanted child or large value neither follows nor is stored.
 func (r *Receiver) lacks(n part, follows []byte) error {
 	for i := range n.count {
 		id, ok := n.link(i)
@@ -350,7 +348,7 @@ func (r *Receiver) lacks(n part, follows []byte) error {
 	return nil
 }
 
-// climb puts the nodes that are complete, and moves to what comes next.
+// climb stores the completed nodes, and moves to the next expected object.
 func (r *Receiver) climb() error {
 	for len(r.path) > 0 {
 		l := &r.path[len(r.path)-1]

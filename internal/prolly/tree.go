@@ -6,12 +6,12 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// The entries of a node are the leaves of a binary Merkle tree, so that a proof needs few hashes. The tree has the
-// shape of RFC 6962, section 2.1: neighbours make a pair, and who is left over goes up alone.
+// The entries of a node are the leaves of a binary Merkle tree, so that a proof needs few hashes. The tree has the shape of RFC
+// 6962, section 2.1: neighbours make a pair, and an unpaired hash moves up unchanged.
 //
 // A tree of hashes is a slice: first the hashes of the entries, then those of the pairs, and so on up to the root.
 
-// treeSize returns how many hashes the tree over so many entries has.
+// treeSize returns the number of hashes in the tree over count entries.
 func treeSize(count int) int {
 	size := count
 	for ; count > 1; size += count {
@@ -60,7 +60,7 @@ func hashBoth(left, right objectstore.Hash) objectstore.Hash {
 	return sha256.Sum256(b[:])
 }
 
-// proveTree returns the joined hashes that stand beside the way from entry i to the root.
+// proveTree returns the concatenated sibling hashes on the path from entry i to the root.
 func proveTree(tree []objectstore.Hash, count, i int) (beside []byte) {
 	for ; count > 1; i, count = i/2, (count+1)/2 {
 		if i^1 < count {
@@ -71,8 +71,8 @@ func proveTree(tree []objectstore.Hash, count, i int) (beside []byte) {
 	return beside
 }
 
-// climb computes the root of a tree from the hash of entry i and what proveTree returned. ok is false if beside has
-// another length.
+// climb computes the root of a tree from the hash of entry i and the result of proveTree. ok is false if beside has the wrong
+// length.
 func climb(h objectstore.Hash, count, i int, beside []byte) (root objectstore.Hash, ok bool) {
 	for ; count > 1; i, count = i/2, (count+1)/2 {
 		if i^1 >= count {
