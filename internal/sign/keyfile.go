@@ -57,7 +57,7 @@ func ParsePrivateKey(file, passphrase []byte) (ed25519.PrivateKey, error) {
 	return nil, fmt.Errorf("the key file has a key of type %T, and only ed25519 keys can sign", raw)
 }
 
-// unreadable says what a file is that holds no private key that can be read.
+// unreadable returns an error that describes a file without a readable private key.
 func unreadable(file []byte, err error) error {
 	block, _ := pem.Decode(file)
 	switch {

@@ -45,7 +45,7 @@ const (
 	PurposeBranch      Purpose = "branch"      // creation of a branch
 	PurposeApproval    Purpose = "approval"    // approval of a merge
 	PurposeMerge       Purpose = "merge"       // a request to merge
-	PurposeSession     Purpose = "session"     // a greeting: who asks a server
+	PurposeSession     Purpose = "session"     // a client's greeting to a server
 	PurposePromise     Purpose = "promise"     // a promise to store a block
 	PurposeRefusal     Purpose = "refusal"     // the refusal of a request
 	PurposeStore       Purpose = "store"       // an object in a bucket, or the turn of a machine to write there
@@ -122,7 +122,7 @@ type points struct {
 	known map[[32]byte]struct{}
 }
 
-// mostPoints is how many points are remembered; then it begins again.
+// mostPoints is the size limit of the cache of points. A full cache is cleared.
 const mostPoints = 10_000
 
 func (p *points) has(point [32]byte) bool {
