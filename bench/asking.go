@@ -23,7 +23,7 @@ BEGIN
 END;
 `
 
-// asking measures questions about the past of 100,000 calls, in blocks of one call and of 1,000.
+// asking measures history queries over 100,000 calls, in blocks of one call and of 1,000.
 func asking(b *bench) {
 	ctx, calls := context.Background(), 100_000
 	if b.count > 0 {

@@ -92,7 +92,7 @@ func served(s shell, run func()) string {
 	out := must(cmd.StdoutPipe())
 	check(cmd.Start())
 	defer func() { _ = cmd.Process.Signal(os.Interrupt); _ = cmd.Wait() }()
-	_, err := bufio.NewReader(out).ReadString('\n') // it says that it serves
+	_, err := bufio.NewReader(out).ReadString('\n') // wait for the server's first line
 	check(err)
 	first, next := repeat(1, run), repeat(15, run)
 	return fmt.Sprintf("%v (%v)", first.Round(time.Millisecond), next.Round(time.Millisecond))

@@ -33,8 +33,8 @@ BEGIN
 END;
 `
 
-// copying measures how long the state of a million rows takes to another process, over HTTPS on this machine. A plain
-// copy of a file with the same bytes, and git, which clones it, stand beside it.
+// copying measures the transfer of a state with a million rows to another process, over HTTPS on this machine. For comparison it
+// measures a plain copy of a file with the same bytes, and git clone.
 func copying(b *bench) {
 	const rows, chunk = 1_000_000, 10_000
 	ctx := context.Background()

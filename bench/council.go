@@ -73,7 +73,7 @@ type member struct {
 	key crypto.Signer
 }
 
-// appoint lets new copies make the blocks of main.
+// appoint creates n copies and makes them the producers of main.
 func appoint(ctx context.Context, b *bench, r *repo.Repository, owner crypto.Signer, n int, delay time.Duration) (all []member, stop func()) {
 	var accounts []objectstore.Account
 	for range n {

@@ -40,8 +40,8 @@ func (w wired) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// fetching measures a whole clone over HTTPS on this machine beside the check of the same ledger at home, and then how 100 new
-// rows come.
+// fetching measures a full clone over HTTPS on this machine, a local verification of the same ledger for comparison, and then a
+// fetch of 100 new rows.
 func fetching(b *bench) {
 	ctx, transfers := context.Background(), 100_000
 	if b.count > 0 {

@@ -35,7 +35,7 @@ func serveCopy(r *repo.Repository, served sync.Repository) *copied {
 	return c
 }
 
-// follow keeps a copy and others alike until ctx ends.
+// follow keeps the copy in sync with the others until ctx ends.
 func (c *copied) follow(ctx context.Context, ended *gosync.WaitGroup, others ...*copied) {
 	for _, o := range others {
 		key := must(keys.New(nil))
@@ -54,7 +54,7 @@ func (c *copied) head() string {
 	return must(branch.Head(c.Ledger().Store(), rec.ID)).String()
 }
 
-// clone makes another copy, for anybody.
+// clone makes another copy with anonymous access.
 func (c *copied) clone(ctx context.Context, b *bench) *copied {
 	r := c.cloneFor(ctx, b, nil)
 	return serveCopy(r, r.Node(nil))
@@ -70,7 +70,7 @@ func (c *copied) cloneFor(ctx context.Context, b *bench, key crypto.Signer) *rep
 	return r
 }
 
-// following measures what followers cost a busy producer.
+// following measures how much followers slow down a busy producer.
 func following(b *bench) {
 	ctx := context.Background()
 	m := serveMoney(ctx, b)
@@ -83,7 +83,7 @@ func following(b *bench) {
 	}
 }
 
-// gossip measures how long a new block takes to fifty copies on this machine, of which each knows eight others.
+// gossip measures how long a new block takes to reach fifty copies on this machine. Each copy knows eight others.
 func gossip(b *bench) {
 	const copies, blocks = 50, 20
 	r, key := b.ledger()
@@ -136,7 +136,7 @@ func reached(all []*copied) {
 	}
 }
 
-// followed measures transfers of 64 clients while so many copies follow.
+// followed measures transfers of 64 clients with the given number of followers.
 func (m *money) followed(ctx context.Context, b *bench, source *copied, followers int) {
 	ctx, end := context.WithCancel(ctx)
 	var ended gosync.WaitGroup

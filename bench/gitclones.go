@@ -43,7 +43,7 @@ func gitClones(b *bench) {
 	}
 	sell(1000)
 	must(r.CreateBranch("first", "main", key, false))
-	check(r.Change(ctx, key, must(change.Registration(r.Ledger(), "first")))) // a mirror has no drafts
+	check(r.Change(ctx, key, must(change.Registration(r.Ledger(), "first")))) // a mirror has only registered branches
 	sell(blocks - 1000)
 	g, done, err := gitgate.Use(r)
 	check(err)

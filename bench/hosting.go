@@ -82,8 +82,8 @@ func hosting(b *bench) {
 
 func place(i int) string { return fmt.Sprintf("owner%d/ledger%d", i/100, i) }
 
-// hosted fills a folder with n ledgers of 20 blocks and 1,000 rows. Each has a store of its own; the files that a
-// store never changes are shared. It gives keys that may read them.
+// hosted fills a folder with n ledgers of 20 blocks and 1,000 rows, and returns keys that may read them. Each ledger has its own
+// store; the stores share their immutable files.
 func hosted(b *bench, root string, n int) (readers []crypto.Signer) {
 	ctx := context.Background()
 	dir := b.fresh()
@@ -95,7 +95,7 @@ func hosted(b *bench, root string, n int) (readers []crypto.Signer) {
 		args := map[string]any{"from": int64(i * 56), "n": int64(56), "balance": int64(100)}
 		must(r.Call(ctx, key, repo.Call{Contract: "money", Action: "fill", Args: args}))
 	}
-	for range busy/4 + 1 { // the host gives four answers to a key at a time
+	for range busy/4 + 1 { // the host serves four requests per key at a time
 		reader := must(keys.New(nil))
 		check(r.Change(ctx, key, dd.Grant{Role: dd.Reader, Pattern: "*", Account: keys.Account(reader)}))
 		readers = append(readers, reader)
@@ -182,7 +182,7 @@ func ask(c *sync.Client) error {
 	}
 }
 
-// memory gives the most memory that the host has had so far. Only Linux tells.
+// memory returns the peak memory of the host. It works only on Linux.
 func (h *running) memory() string {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", h.cmd.Process.Pid))
 	var kb int

@@ -88,7 +88,7 @@ func main() {
 	os.Exit(code)
 }
 
-// check ends a part at an error, as t.Fatal ends a test: what was deferred still runs.
+// check aborts a benchmark on an error, as t.Fatal aborts a test: deferred functions still run.
 func check(err error) {
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "error:", err)
@@ -102,7 +102,7 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// ends tells whether a function came to its end, and not to an error.
+// ends runs a function and reports whether it finished without a failed check.
 func ends(run func()) (ended bool) {
 	done := make(chan struct{})
 	go func() {
@@ -114,7 +114,7 @@ func ends(run func()) (ended bool) {
 	return ended
 }
 
-// bench is the workplace of one part.
+// bench holds the state of one benchmark.
 type bench struct {
 	dir   string
 	n     int

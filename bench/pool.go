@@ -28,10 +28,9 @@ import (
 
 const poolRows = 10_000
 
-// pool measures an API that many clients call at once: signed transfers over HTTP, each answered when it is
-// synced to disk. Beside it SQLite (WAL, FULL) takes the same transfers from as many goroutines without
-// a network, and PostgreSQL from as many clients of pgbench, if its programs are in the PATH.
-// The clients run on the same machine. They have signed before.
+// pool measures the API with many concurrent clients: signed transfers over HTTP, each answered when it is synced to disk. For
+// comparison, SQLite (WAL, FULL) runs the same transfers from as many goroutines without a network, and PostgreSQL from as many
+// pgbench clients, if its programs are in the PATH. The clients run on the same machine and sign in advance.
 func pool(b *bench) {
 	ctx := context.Background()
 	m := serveMoney(ctx, b)
@@ -103,7 +102,7 @@ func (m *money) close() {
 	_ = m.r.Close()
 }
 
-// sign makes a transfer between two drawn accounts.
+// sign makes a transfer between two random accounts.
 func (m *money) sign(ctx context.Context, draw func() int) string {
 	from, to := draw(), draw()
 	if from == to {
@@ -130,7 +129,7 @@ func (c *client) send(line, until string) {
 	}
 }
 
-// clients has n clients do the same at once.
+// clients runs do in n concurrent clients.
 func (m *money) clients(n int, do func(c *client)) {
 	sideBySide(n, func(int) {
 		conn := must(net.Dial("tcp", m.server.Listener.Addr().String()))
@@ -152,7 +151,7 @@ func (m *money) busy(ctx context.Context, draw func() int, long time.Duration) i
 	return n.Load()
 }
 
-// skewed draws an account: all alike with skew 0, otherwise by Zipf's law.
+// skewed returns a function that picks a random account: uniformly with skew 0, otherwise by Zipf's law.
 func skewed(skew float64) func() int {
 	if skew == 0 {
 		return func() int { return rand.IntN(poolRows) }
@@ -168,7 +167,7 @@ func (m *money) serve(ctx context.Context, clients, n int, skew float64, until s
 	}
 	waits := make([]time.Duration, n)
 	var next atomic.Int64
-	runtime.GC() // what sign left
+	runtime.GC() // collect the garbage from signing
 	c := costOf(n, func() {
 		m.clients(clients, func(c *client) {
 			for {

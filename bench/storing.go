@@ -14,8 +14,8 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// storing measures a ledger that is kept beyond this machine, beside one that is not. AERGO_STORE is the address of the
-// store, for example s3://bench; without it, a folder is the store.
+// storing compares a ledger that has a store with a ledger that has none. AERGO_STORE is the address of the store, for example
+// s3://bench; without it, a folder is the store.
 func storing(b *bench) {
 	address := os.Getenv("AERGO_STORE")
 	if address == "" {

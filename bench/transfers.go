@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	_ "modernc.org/sqlite" // the named alternative
+	_ "modernc.org/sqlite" // the baseline for comparison
 
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -135,7 +135,7 @@ func loadTransfers(r *repo.Repository, key crypto.Signer, branch string, rows, n
 	})
 }
 
-// write puts calls into blocks of so many.
+// write writes calls in blocks of the given size.
 func write(r *repo.Repository, key crypto.Signer, branch string, block int, calls func(call func(repo.Call))) {
 	ctx, line := context.Background(), 0
 	var failed error
