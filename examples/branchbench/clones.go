@@ -48,7 +48,7 @@ func (c *clones) drop(name string) error {
 	return err
 }
 
-// line gives the commits of a revision.
+// line returns the commits of a revision.
 func (c *clones) line(revision string) []commit {
 	if line, ok := c.lines[revision]; ok {
 		return line
@@ -144,7 +144,7 @@ func (c *clones) Revert(branch, id string) error {
 
 func (c *clones) Reset(branch, commit string) error { return c.begin(branch, commit, nil) }
 
-// begin lets a branch begin again at a revision, and runs commits there.
+// begin resets a branch to a revision and replays commits on it.
 func (c *clones) begin(branch, at string, again []commit) error {
 	next := branch + ".next"
 	if err := c.Branch(next, at); err != nil {

@@ -15,13 +15,13 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// ledger is aergo-git. A commit is a block. SQL, commits and the log go over the wire to aergo serve
-// --sql, and what SQL has no words for to the command, which aergo serve answers too.
+// ledger is aergo-git. A commit is a block. SQL, commits and the log use the PostgreSQL protocol of aergo serve --sql.
+// Operations that have no SQL form use the command, which aergo serve also answers.
 type ledger struct {
 	wire
 	command, dir string
 	server       *exec.Cmd
-	schema       map[string][]string // what changed the schema on a branch since it began
+	schema       map[string][]string // statements that changed the schema, by branch
 }
 
 func newLedger(command, dir string) (*ledger, error) {
@@ -66,7 +66,7 @@ func newLedger(command, dir string) (*ledger, error) {
 func (l *ledger) exec(args ...string) *exec.Cmd {
 	c := exec.Command(l.command, args...)
 	c.Dir = l.dir
-	c.Env = append(os.Environ(), "HOME="+l.dir, "XDG_CONFIG_HOME="+l.dir) // its keys go with the folder
+	c.Env = append(os.Environ(), "HOME="+l.dir, "XDG_CONFIG_HOME="+l.dir) // so the keys are deleted with the folder
 	return c
 }
 
@@ -160,7 +160,7 @@ func (l *ledger) Reset(branch, commit string) error {
 	return l.begin(branch, commit, func(string) error { return nil })
 }
 
-// begin lets a branch begin again at a revision.
+// begin resets a branch to a revision.
 func (l *ledger) begin(branch, at string, then func(next string) error) error {
 	next := branch + ".next"
 	if err := l.Branch(next, at); err != nil {

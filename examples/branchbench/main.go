@@ -1,6 +1,5 @@
-// Command branchbench gives databases that branch the work of six agents, checks what must hold
-// afterwards, and prints time and disk of each database. The work follows the public descriptions of the
-// contest BranchBench 2.
+// Command branchbench runs the workloads of six agents on databases that support branches, checks the results, and prints the
+// time and disk usage of each database. The workloads follow the public descriptions of the contest BranchBench 2.
 package main
 
 import (
@@ -17,8 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// database is what the contest asks of one: its nine verbs, and SQL. A revision is a branch or a
-// commit.
+// database is the interface that the contest requires: nine verbs, and SQL. A revision is a branch or a commit.
 type database interface {
 	Branch(name, from string) error
 	Commit(branch string, sql ...string) (id string, err error) // all statements or none
@@ -100,7 +98,7 @@ func play(name string, db database, rows, agents int) error {
 
 func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
-// wire has a connection in PostgreSQL's protocol to each database that was asked.
+// wire keeps a PostgreSQL connection to each database that was used.
 type wire struct {
 	url  string // %s stands for the database
 	open map[string]*pgconn.PgConn

@@ -17,13 +17,13 @@ CREATE TABLE sale (id INTEGER PRIMARY KEY, day INTEGER NOT NULL, amount INTEGER 
 CREATE TABLE revenue (day INTEGER PRIMARY KEY, amount INTEGER NOT NULL);
 `
 
-// work gives a database its work. After the first error it does nothing more.
+// work runs the scenarios on a database. After the first error its methods do nothing.
 type work struct {
 	db           database
 	rows, agents int
 	took         map[string][]time.Duration // by verb
 	total        time.Duration              // of the scenario
-	disk         int64                      // the most that was in use
+	disk         int64                      // peak usage
 	checks       int
 	err          error
 }
@@ -83,7 +83,7 @@ func (w *work) check(what, revision, sql, want string) {
 	w.same(what, w.query(revision, sql), want)
 }
 
-// differ fails the scenario unless so many rows differ.
+// differ fails the scenario unless exactly want rows differ.
 func (w *work) differ(what, from, to string, want int) {
 	var got int
 	w.do("diff", func() (err error) { got, err = w.db.Diff(from, to); return err })
@@ -166,7 +166,7 @@ func (w *work) rollouts() {
 	}
 }
 
-// context shortens an assistant's memory in two ways, takes one, regrets it later, and goes on from the other one.
+// context compacts an assistant's memory in two ways, chooses one, and later switches to the other.
 func (w *work) context() {
 	w.branch("memory", "main")
 	turn, want := 0, []string{}
@@ -196,7 +196,7 @@ func (w *work) context() {
 	w.delete("memory")
 }
 
-// together lets agents change one plan at once, and merges them while the plan goes on.
+// together lets agents change one plan concurrently, and merges their branches while the plan keeps changing.
 func (w *work) together() {
 	w.branch("plan", "main")
 	w.commit("plan", "INSERT INTO task VALUES (0, 'open', 0), (1, 'open', 0), (2, 'open', 0), (3, 'open', 0)")
@@ -222,7 +222,7 @@ func (w *work) together() {
 	w.delete("plan")
 }
 
-// developing writes a feature on branches, while production changes the same table. The last time both add the same column.
+// developing writes a feature on branches, while production changes the same table. In the last round both add the same column.
 func (w *work) developing() {
 	w.branch("production", "main")
 	feature := func(branch, column string) {
