@@ -2,9 +2,9 @@ package aergosql
 
 import "strings"
 
-// Name writes a name in SQL: in quotes only if it needs them. It is the one place that decides this.
-// Some words need quotes although SQLite takes them as names without: in an expression it reads cast
-// or current_date in another way, and a contract reads end or rollback so.
+// Name returns a name for use in SQL, quoted only if necessary. No other function decides about quoting. Some words are quoted
+// although SQLite accepts them as names: in an expression, cast and current_date have a special meaning, and so have end and
+// rollback in a contract.
 func Name(name string) string {
 	plain, ok := PlainName(name)
 	quotes := !ok || plain != name || ReservedWord(name)

@@ -68,8 +68,8 @@ func NewSource(name, text string) (*Source, error) {
 	return s, nil
 }
 
-// hides tells whether a character can make a terminal or an editor show another source than the
-// compiler reads: control characters, other line ends than SQLite's, and changes of the direction.
+// hides tells whether a character can make the displayed source differ from the compiled source: control characters, line ends
+// that SQLite does not recognize, and changes of the text direction.
 func hides(r rune) bool {
 	return unicode.IsControl(r) && r != '\t' && r != '\n' || r >= '\u2028' && r <= '\u202e' || r >= '\u2066' && r <= '\u2069'
 }
@@ -186,8 +186,7 @@ func (s *Source) Val(i int) string {
 	return s.Text[s.Tokens[i].Start:s.Tokens[i].End]
 }
 
-// Upper returns the word i in upper case, or "" if token i is not a word, or is a name after a point:
-// the end of :r.end ends nothing.
+// Upper returns token i in upper case, or "" if it is not a word or follows a dot: in :r.end, end is not a keyword.
 func (s *Source) Upper(i int) string {
 	if i < 0 || i >= len(s.Tokens) || s.Tokens[i].Kind != Word || s.Op(i-1, ".") {
 		return ""
