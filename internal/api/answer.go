@@ -20,8 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// add adds an operation that answers with a record. Its function gets the call of the client and the
-// parameters.
+// add registers an operation that answers with a record. fn receives the client's call and the parameters.
 func add[I, O any](api huma.API, method, path, id, summary string, fn func(ctx context.Context, c *call, in *I) (O, error)) {
 	register(api, method, path, id, summary, jsonOf[O](api), func(ctx context.Context, c *call, in *I) (func(huma.Context), error) {
 		out, err := fn(ctx, c, in)
@@ -36,11 +35,11 @@ func jsonOf[O any](api huma.API) content {
 	return content{"application/json": {Schema: api.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[O](), true, "")}}
 }
 
-// register adds an operation. Its function returns what writes the answer.
+// register adds an operation. fn returns a function that writes the answer.
 func register[I any](api huma.API, method, path, id, summary string, answers content, fn func(ctx context.Context, c *call, in *I) (func(huma.Context), error)) {
 	huma.Register(api, operation(method, path, id, summary, answers), func(ctx context.Context, in *I) (*huma.StreamResponse, error) {
 		c := from(ctx)
-		_ = c.conn.SetReadDeadline(time.Time{}) // it was for the body; later, it would look as if the client had left
+		_ = c.conn.SetReadDeadline(time.Time{}) // the deadline was for the body; expiring later, it would look like a disconnect
 		ctx, cancel := context.WithTimeout(ctx, patience)
 		defer cancel()
 		write, err := fn(ctx, c, in)
@@ -58,8 +57,7 @@ func operation(method, path, id, summary string, answers content) huma.Operation
 	}
 }
 
-// writeRecord writes a record as JSON, for curl on several lines. A client that asks again for what has not
-// changed gets no second copy.
+// writeRecord writes a record as JSON, indented for curl. If the client has the same text cached, the answer is 304.
 func (c *call) writeRecord(to huma.Context, out any) {
 	text, err := record.Line(out)
 	if err != nil {
@@ -78,16 +76,16 @@ func (c *call) writeRecord(to huma.Context, out any) {
 			data = lines.Bytes()
 		}
 	}
-	_, _ = to.BodyWriter().Write(append(data, '\n')) // who has left needs no answer
+	_, _ = to.BodyWriter().Write(append(data, '\n')) // fails only if the client has disconnected
 }
 
-// unchanged writes the headers for caches. It returns true, and has answered, if the client has this text.
+// unchanged writes the cache headers. If the client already has this text, it answers 304 and returns true.
 func (c *call) unchanged(to huma.Context, text string) bool {
 	if to.Method() != http.MethodGet && to.Method() != http.MethodHead {
 		to.SetHeader("Cache-Control", "no-store")
 		return false
 	}
-	// The tag is weak, because the text may have line ends.
+	// The ETag is weak, because the JSON may be indented.
 	sum := sha256.Sum256([]byte(text))
 	tag := fmt.Sprintf(`W/"%x"`, sum[:16])
 	to.SetHeader("ETag", tag)
@@ -108,12 +106,12 @@ func (c *call) unchanged(to huma.Context, text string) bool {
 	return true
 }
 
-// only notes that an answer depends on nothing but these revisions. If all are ids of blocks, it never changes.
+// only notes that an answer depends only on these revisions. If all are block ids, the answer is immutable.
 func (c *call) only(revs ...string) {
 	c.forever = !slices.ContainsFunc(revs, func(rev string) bool { _, err := objectstore.ParseHash(rev); return err != nil })
 }
 
-// file is an answer that is a file.
+// file returns a function that sends a file as the answer.
 func file(name string, data []byte) func(huma.Context) {
 	return func(to huma.Context) {
 		to.SetHeader("Content-Type", "application/octet-stream")

@@ -32,38 +32,38 @@ const prefix = "/api/v1/"
 // Ledger is an open ledger that the API serves.
 type Ledger struct {
 	*repo.Repository
-	Producer crypto.Signer // makes the blocks of what clients send; nil: requests wait for their producer
+	Producer crypto.Signer // makes blocks from the clients' requests; nil: requests wait for their producer
 
-	// Carried tells whether what waits here is sent to its producer at once. Then callers wait for the answer. nil: no.
+	// Carried tells whether waiting requests are forwarded to their producer at once; callers then wait for the answer. nil: no.
 	Carried func() bool
 
-	// Only of a host, which closes the ledgers that nobody uses. The API has no streams there.
-	Room func(bytes int) error // counts what a client sends, and fails if there is no room for it
+	// These fields are set only by a host, which closes idle ledgers. The API has no streams there.
+	Room func(bytes int) error // counts uploaded bytes against the quota, and fails if it is exceeded
 	Done func()                // is called after the answer, by the same goroutine as Find
 }
 
-// Options say what a Handler serves.
+// Options configure a Handler.
 type Options struct {
 	// Find returns the ledger at the beginning of an escaped path, and the rest of the path, which begins
 	// with a slash. It fails with [sync.Denied] if there is none, or if the holder of the key may not read it.
 	Find func(path string, key []byte) (l Ledger, rest string, err error)
-	// Client tells who has sent a request.
+	// Client identifies the sender of a request.
 	Client func(r *http.Request) (Client, error)
-	// Certificate is that of the server, if no authority vouches for it.
+	// Certificate is the server's certificate, if no certificate authority has signed it.
 	Certificate *x509.Certificate
 	// Ending is closed when the server ends. Then streams end.
 	Ending <-chan struct{}
-	// Failed is called with an error of this machine, of which the client learns only that it happened.
+	// Failed is called with an internal error. The client gets no details of the error.
 	Failed func(path string, err error)
 }
 
-// Client is who sends a request. Nobody in particular has the zero value.
+// Client is the sender of a request. The zero value is an anonymous client.
 type Client struct {
-	Key    []byte                              // his public key
-	Signer crypto.Signer                       // of a token: the key that the server keeps for him
-	May    func(contract, action string) error // of a token: why it may not call an action, or nil
+	Key    []byte                              // public key
+	Signer crypto.Signer                       // for a token: the key with which the server signs
+	May    func(contract, action string) error // for a token: returns an error if the action is not allowed
 
-	// Signed is set for a token that is good for nothing but messages that their sender has signed. It fails if he has not.
+	// Signed is set for a token that accepts only signed messages. It fails if the sender's signature is missing or wrong.
 	Signed func(h http.Header, body []byte) error
 }
 
@@ -105,8 +105,8 @@ func Handler(o Options) http.Handler {
 	}))
 }
 
-// veil hides a ledger from a client until he has shown by a signature that he may write there: each error looks as if
-// there was no ledger.
+// veil hides a ledger from a client until a signature proves the right to write: every error looks as if the ledger did not
+// exist.
 type veil struct {
 	http.ResponseWriter
 	denial       func() *problem
@@ -131,8 +131,8 @@ func (v *veil) Write(p []byte) (int, error) {
 // Unwrap is for http.ResponseController.
 func (v *veil) Unwrap() http.ResponseWriter { return v.ResponseWriter }
 
-// AnyOrigin lets the pages of all sites use a handler. That is safe where a header tells who somebody is, which
-// only his own program can set, and no cookie.
+// AnyOrigin allows cross-origin requests from all sites. That is safe only for a handler that authenticates by a header, which
+// the client must set explicitly, and not by a cookie.
 func AnyOrigin(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
@@ -156,17 +156,17 @@ type call struct {
 	Ledger
 	*shares
 	client  Client
-	sender  string // his address
+	sender  string // the client's network address
 	conn    *http.ResponseController
 	path    string
 	forever bool                // the answer never changes
-	account objectstore.Account // of the client; empty: nobody in particular
+	account objectstore.Account // of the client; empty: anonymous
 	member  bool                // the account may send requests
-	sees    *repo.Repository    // what the client may read; nil: nothing
-	hidden  bool                // the client may not read the ledger, unless a signature shows who he is
-	veil    *veil               // if it is hidden
+	sees    *repo.Repository    // the view that the client may read; nil: none
+	hidden  bool                // the client may not read the ledger, unless a signature identifies it
+	veil    *veil               // set if hidden is true
 
-	promised func(repo.Ordered) // gets the promises; nil: nobody wants them
+	promised func(repo.Ordered) // receives the promises; may be nil
 }
 
 type callKey struct{}
@@ -191,7 +191,7 @@ func (c *call) enter(r *http.Request) (rest string, err error) {
 	if err != nil {
 		return "", err
 	}
-	// Who signs what he sends needs no session: his signature shows who he is.
+	// A signed request needs no session: the signature identifies the sender.
 	signs := r.Method == http.MethodPost && (rest == "/transactions" || rest == "/prepared")
 	if c.hidden = ledger.MayRead(state, c.account, nil) != nil; c.hidden && !signs {
 		return "", sync.Denied()
@@ -203,10 +203,10 @@ func (c *call) enter(r *http.Request) (rest string, err error) {
 	return rest, nil
 }
 
-// place is the metadata with the number of an operation.
+// place is the metadata key for the position of an operation.
 const place = "place"
 
-// config is that of huma, without what it adds to answers.
+// config returns huma's configuration, without the fields that huma adds to answers.
 func config() huma.Config {
 	c := huma.DefaultConfig("aergo-git", "1")
 	c.CreateHooks = nil // no "$schema" in each answer
@@ -215,7 +215,7 @@ func config() huma.Config {
 	json := huma.Format{Marshal: record.Write, Unmarshal: json.Unmarshal}
 	c.Formats = map[string]huma.Format{
 		"application/json":                  json,
-		"application/x-www-form-urlencoded": json, // what curl -d says if nobody tells it more
+		"application/x-www-form-urlencoded": json, // the default content type of curl -d
 	}
 	added := 0
 	c.OnAddOperation = append(c.OnAddOperation, func(_ *huma.OpenAPI, op *huma.Operation) {
@@ -253,7 +253,7 @@ func (p *problem) GetHeaders() http.Header {
 	return h
 }
 
-// seeReference is what to do after a wrong request.
+// seeReference is the advice after an invalid request.
 const seeReference = "The page /api/v1/LEDGER/ of this server describes all operations."
 
 func init() {
@@ -280,7 +280,7 @@ var statuses = map[string]int{
 	"AG05": http.StatusForbidden, "AG06": http.StatusUnprocessableEntity, "AG07": http.StatusConflict, "AG08": http.StatusBadGateway,
 }
 
-// problem converts an error. An error of this machine is logged, and the client learns no more than that.
+// problem converts an error for the client. An internal error is logged, and the client gets no details.
 func (c *call) problem(err error) *problem {
 	if p := (*problem)(nil); errors.As(err, &p) {
 		return p
@@ -301,7 +301,7 @@ func (c *call) problem(err error) *problem {
 		status = http.StatusUnauthorized
 	case "AG0401": // there is no such contract or action
 		status = http.StatusNotFound
-	case "AG0523": // what was sent is not a request
+	case "AG0523": // the body is not a request
 		status = http.StatusBadRequest
 	case "AG0501":
 		if f == sync.Denied() {

@@ -2,15 +2,15 @@
 //
 //	handler := api.Handler(api.Options{Find: …, Client: …})
 //
-// Each operation is a function from a struct of parameters to a record of package record. From
-// these types huma makes the OpenAPI document, so the document cannot differ from the answers. manual.go
-// has what people read beside it, with a line for curl; a test plays each line.
+// Each operation is a function from a struct of parameters to a record of package record. From these types huma makes the
+// OpenAPI document, so the document cannot differ from the answers. manual.go has the description of each operation, with a curl
+// example; a test runs each example.
 //
 // # Invariants
 //
-//   - A request reads through a view of the ledger that shows what its account may read. Who may not
+//   - A request reads through a view of the ledger that is limited to its account's rights. A client that may not
 //     read a ledger gets the same answer as for one that does not exist.
 //   - A GET changes nothing. A proof publishes the head of a branch, as when somebody clones the ledger.
-//   - What a block id names never changes, so caches keep it.
+//   - Data that is addressed by a block id never changes, so caches keep it.
 //   - The package decides nothing about a ledger: ledger reads, repo writes.
 package api

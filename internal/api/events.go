@@ -17,8 +17,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// events streams what happens on a branch. One message has all of a block, so a client that stores its id
-// with what it made of the message gets each event once.
+// events streams the events of a branch. One message covers a whole block, so a client that stores the message id together with
+// its own results processes each event once.
 func events(api huma.API) {
 	update := jsonOf[record.Update](api)["application/json"]
 	huma.Register(api, huma.Operation{
@@ -77,12 +77,12 @@ func (c *call) stream(ctx context.Context, w http.ResponseWriter, branch string,
 	}()
 	conn := http.NewResponseController(w)
 	send := func(text string) error {
-		_ = conn.SetWriteDeadline(time.Now().Add(slowReader)) // a recorder in a test has none
+		_ = conn.SetWriteDeadline(time.Now().Add(slowReader)) // a test recorder supports no deadlines
 		_, err := w.Write([]byte(text))
 		return errors.Join(err, conn.Flush())
 	}
-	// next sends the next block, and returns errMore, or nil if there is none. An update can have many megabytes, so it
-	// takes a turn. Between two blocks, somebody else at the same address gets one.
+	// next sends the next block and returns errMore, or returns nil if there is no block. An update can have many megabytes, so
+	// next takes a turn for each block. Other requests from the same address can run between blocks.
 	errMore := errors.New("there may be more")
 	next := func() error {
 		done, err := c.turns.Take(ctx, c.sender)

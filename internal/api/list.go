@@ -17,7 +17,7 @@ import (
 type list struct {
 	*call
 	to      huma.Context
-	text    bytes.Buffer // what was not sent yet
+	text    bytes.Buffer // buffered, not sent yet
 	kind    string       // content type
 	end     string       // what follows the last entry
 	entries int
@@ -43,7 +43,7 @@ func addList[I any](api huma.API, method, path, id, summary string, answers cont
 func (l *list) write(fn func(ctx context.Context) error) error {
 	ctx, cancel := context.WithTimeout(l.to.Context(), patienceForLists)
 	defer cancel()
-	_ = l.conn.SetReadDeadline(time.Time{}) // it was for the body; later, it would look as if the client had left
+	_ = l.conn.SetReadDeadline(time.Time{}) // the deadline was for the body; expiring later, it would look like a disconnect
 	if err := fn(ctx); err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (l *list) flush() error {
 		l.to.SetHeader("Content-Type", l.kind)
 		l.begun = true
 	}
-	_ = l.conn.SetWriteDeadline(time.Now().Add(slowReader)) // a recorder in a test has none
+	_ = l.conn.SetWriteDeadline(time.Now().Add(slowReader)) // a test recorder supports no deadlines
 	_, err := l.text.WriteTo(l.to.BodyWriter())
 	return err
 }

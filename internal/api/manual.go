@@ -25,8 +25,7 @@ var groups = []struct{ name, text string }{
 	{"Prove", "Files that convince somebody who knows nothing but the id of the ledger."},
 }
 
-// entry is what the reference says of an operation besides its types. In a line for curl, words like TABLE
-// stand for things of the ledger, see sample.
+// entry describes an operation in the reference. In its curl example, words like TABLE are placeholders, see sample.
 type entry struct{ group, curl, text string }
 
 // manual has the entry of each operation.

@@ -14,8 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Revision is the parameter of what is read at a block. It is exported because huma looks only into embedded
-// structs that are.
+// Revision is the parameter that selects the block to read. It is exported because huma ignores unexported embedded structs.
 type Revision struct {
 	At string `query:"at" doc:"revision; empty: the head of main" example:"main~3"`
 }
@@ -52,7 +51,7 @@ func operations(api huma.API) {
 	}) (record.Block, error) {
 		b, err := c.sees.Ledger().Block(in.Revision)
 		if c.only(in.Revision); c.forever {
-			b.Refs = nil // names move
+			b.Refs = nil // refs can move, so they must not be cached
 		}
 		return record.BlockOf(b), err
 	})

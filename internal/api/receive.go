@@ -14,7 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// receives takes messages of programs that know nothing of the ledger, such as webhooks.
+// receives adds the operation for messages from programs that know nothing of the ledger, such as webhooks.
 func receives(api huma.API) {
 	add(api, "POST", "/in/{action}", "receive", "Hand any JSON to an action, with the key of a token", func(ctx context.Context, c *call, in *struct {
 		Action string `path:"action" doc:"as CONTRACT.ACTION; it needs one argument, a TEXT" example:"shop.receive"`
@@ -24,9 +24,9 @@ func receives(api huma.API) {
 		At     string `header:"Webhook-Timestamp" doc:"of a signed message: when it was sent, in seconds since 1970"`
 		Signed string `header:"Webhook-Signature" doc:"signatures, as Standard Webhooks say, if the token needs one"`
 		Body   json.RawMessage
-		// RawBody has each byte, because the sender has signed them all.
+		// RawBody keeps the exact bytes, because the sender's signature covers them.
 		RawBody []byte
-	}) (out Receipt, err error) { // share has let only tokens pass
+	}) (out Receipt, err error) { // share admits only tokens here
 		contract, name, _ := strings.Cut(in.Action, ".")
 		if err := c.client.May(contract, name); err != nil {
 			return out, err
@@ -48,7 +48,7 @@ func receives(api huma.API) {
 		if err != nil {
 			return out, err
 		}
-		if a := answers[0]; a.Status == "not admitted" { // the sender has to know that it must come again
+		if a := answers[0]; a.Status == "not admitted" { // the sender must know that it has to retry
 			return out, &problem{status: http.StatusForbidden, Code: a.Code, What: a.Reason, Next: a.Next}
 		}
 		return answers[0], nil

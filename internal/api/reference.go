@@ -23,7 +23,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// examples has answers to the lines for curl. A test asks a server for them.
+// examples has the answers to the curl examples. A test gets them from a server.
 //
 //go:embed examples reference.html
 var examples embed.FS
@@ -110,7 +110,7 @@ func describe(api *huma.OpenAPI) *document {
 			delete(records.Map()[name].Properties, field)
 		}
 	}
-	for gone := true; gone; { // records that only those fields have
+	for gone := true; gone; { // remove the records that only those fields refer to
 		d.json, gone = encoded(api), false
 		for name := range records.Map() {
 			if !bytes.Contains(d.json, []byte(`"`+refs+name+`"`)) {
@@ -130,13 +130,13 @@ var unsent = map[string]string{
 	"Merge":       "joined left missing_approvals part preview",
 }
 
-// refs is how the name of a record begins.
+// refs is the prefix of a reference to a record's schema.
 const refs = "#/components/schemas/"
 
 func encoded(api *huma.OpenAPI) []byte {
 	data, err := json.Marshal(api)
 	if err != nil {
-		panic(err) // the same for each start, and a test starts it
+		panic(err) // independent of input, so the tests would catch it
 	}
 	return data
 }
@@ -252,7 +252,7 @@ func quoted(text string) string {
 	return string(data[1 : len(data)-1])
 }
 
-// sample has what a line for curl names.
+// sample has the values for the placeholders in curl examples.
 type sample struct {
 	url, contract, table, column, key, value, action, arguments, public, transaction, earlier, source string
 }
@@ -262,19 +262,19 @@ var exampleSample = sample{
 	public: "Zsel8QXYZQlFPJ5pRbZ8XkRgz3f2sFqqn9hZlVDSJrQ=", transaction: "f9c5f2b", earlier: "main~1", source: "eu",
 }
 
-// in puts the sample into a line.
+// in replaces the placeholders in a line.
 func (s sample) in(line string) string {
 	return strings.NewReplacer("URL", s.url, "CONTRACT", s.contract, "TABLE", s.table, "COLUMN", s.column, "KEY", s.key, "VALUE", s.value, "ACTION", s.action,
 		"ARGUMENTS", s.arguments, "PUBLIC", s.public, "TRANSACTION", s.transaction, "EARLIER", s.earlier, "SOURCE", s.source).Replace(line)
 }
 
-// plain are texts of a ledger that stand in a line for a shell.
+// plain matches ledger names and values that are safe in a shell command.
 var plain = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)
 
-// address is what may stand in a line for a shell. Others choose the path, and its text is in links.
+// address matches URLs that are safe in a shell command. The path is untrusted: it can come from a link.
 var address = regexp.MustCompile(`^https?://[A-Za-z0-9.:\[\]-]+/[A-Za-z0-9._~%/-]+$`)
 
-// sampleOf finds things in the client's ledger, or else takes those of the example.
+// sampleOf takes sample values from the client's ledger, or else from the example ledger.
 func (c *call) sampleOf(url string) sample {
 	s := exampleSample
 	s.url = url
@@ -343,8 +343,8 @@ var (
 	style = regexp.MustCompile(`(?s)<style>(.*?)</style>`)
 )
 
-// answers answers a request for the OpenAPI document or for the reference. Both are the same for a ledger that
-// somebody may not read as where there is none.
+// answers serves the OpenAPI document and the reference. Both look the same for a ledger that the client may not read and for a
+// ledger that does not exist.
 func (d *document) answers(w http.ResponseWriter, r *http.Request, c *call, rest string, denied error) bool {
 	at := r.URL.EscapedPath()
 	if denied == nil && rest == "/" && !strings.HasSuffix(at, "/") { // links on the page need the slash
@@ -369,7 +369,7 @@ func (d *document) answers(w http.ResponseWriter, r *http.Request, c *call, rest
 	if isDocument {
 		url, path := quoted(base), quoted(strings.TrimPrefix(base, scheme+r.Host))
 		h.Set("Content-Type", "application/json")
-		_, _ = io.WriteString(w, strings.NewReplacer(exampleURL, url, `"url":"`+examplePath+`"`, `"url":"`+path+`"`).Replace(string(d.json))) // who has left needs no answer
+		_, _ = io.WriteString(w, strings.NewReplacer(exampleURL, url, `"url":"`+examplePath+`"`, `"url":"`+path+`"`).Replace(string(d.json)))
 		return true
 	}
 	trust := ""

@@ -16,18 +16,18 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// shares are what all clients share. A client is an address here.
+// shares are the resources that all clients share. A client is identified by its network address.
 type shares struct {
 	turns   *fair.Turns
 	streams fair.Places
-	memory  fair.Places // for what clients send
+	memory  fair.Places // for request bodies
 }
 
 func newShares() *shares {
 	return &shares{turns: fair.NewTurns(mostTurns), streams: fair.Places{Limit: mostStreams}, memory: fair.Places{Limit: mostMemory}}
 }
 
-// share runs an operation when its client gets a turn. Only then the server reads what he sends.
+// share runs an operation when its client gets a turn. The server does not read the body before that.
 func share(ctx huma.Context, next func(huma.Context)) {
 	c, op := from(ctx.Context()), ctx.Operation()
 	r, w := humago.Unwrap(ctx)
@@ -72,7 +72,7 @@ func busy(why string) error {
 	return &sync.Busy{Why: fault.New("AG0804", "Try again in a moment.", "%s", why), After: time.Second}
 }
 
-// body is what a client sends. Until he has his answer, it counts in the memory for all.
+// body is a request body. It counts against the shared memory limit until the answer is sent.
 type body struct {
 	io.ReadCloser
 	c         *call
@@ -99,7 +99,7 @@ func (b *body) Read(p []byte) (n int, err error) {
 		b.held += n * b.takes
 		return n, err
 	}
-	if !b.c.hidden { // otherwise they would tell that there is a ledger
+	if !b.c.hidden { // the headers would reveal that the ledger exists
 		maps.Copy(b.headers, refused.GetHeaders())
 	}
 	return 0, refused

@@ -124,7 +124,7 @@ func writes(api huma.API) {
 		}
 		return answers[0], nil
 	})
-	add(api, "POST", "/calls", "call", "Call an action with the key of a token", func(ctx context.Context, c *call, in *struct{ Body CallRequest }) (out Receipt, err error) { // share has let only tokens pass
+	add(api, "POST", "/calls", "call", "Call an action with the key of a token", func(ctx context.Context, c *call, in *struct{ Body CallRequest }) (out Receipt, err error) { // only tokens
 		if err := c.client.May(in.Body.Contract, in.Body.Action); err != nil {
 			return out, err
 		}
@@ -144,7 +144,7 @@ func writes(api huma.API) {
 	})
 }
 
-// prepare makes a request for the holder of a key, who signs it himself.
+// prepare makes an unsigned request for the holder of a key to sign.
 func (c *call) prepare(ctx context.Context, key []byte, what repo.Matter) (out Prepared, err error) {
 	l := c.sees.Ledger()
 	if _, err := keys.PublicKey(keys.Public(key)); err != nil {
@@ -185,9 +185,9 @@ func (w CallRequest) Read(l *ledger.Ledger) (repo.Call, error) {
 	return out, err
 }
 
-// submit runs requests. Who has no session acts for the account that has signed.
+// submit runs requests. A client without a session acts as the account that signed them.
 func (c *call) submit(ctx context.Context, list []request.Request) ([]Receipt, error) {
-	if c.hidden && len(list) == 0 { // no signature shows who he is
+	if c.hidden && len(list) == 0 { // no signature identifies the client
 		return nil, sync.Denied()
 	}
 	if len(list) > mostRequests {
@@ -214,7 +214,7 @@ func (c *call) submit(ctx context.Context, list []request.Request) ([]Receipt, e
 	}
 	answers, err := node.Accept(context.WithoutCancel(ctx), c.account, list)
 	if c.hidden && err == nil && !slices.ContainsFunc(answers, func(a repo.Answer) bool { return !fault.Is(a.Err, "AG0501") }) {
-		err = answers[0].Err // nobody who has signed may know of the ledger
+		err = answers[0].Err // no signer is allowed to know that the ledger exists
 	}
 	if c.hidden {
 		c.veil.lifted = !fault.Is(err, "AG0501")
@@ -264,7 +264,7 @@ func (c *call) order(ctx context.Context, list []request.Request) ([]Receipt, er
 	slow.promised = func(o repo.Ordered) {
 		select {
 		case early <- o:
-		default: // of a second block, after the first one could not be stored
+		default: // a promise for a second block, after the first block could not be stored
 		}
 	}
 	go func() {
@@ -281,7 +281,7 @@ func (c *call) order(ctx context.Context, list []request.Request) ([]Receipt, er
 		select {
 		case o := <-early:
 			note(o)
-		case a := <-all: // the disk was as fast, and the promises are there, too
+		case a := <-all: // the block was stored at the same time; the promises are ready too
 			for len(early) > 0 {
 				note(<-early)
 			}
@@ -298,7 +298,7 @@ func (c *call) order(ctx context.Context, list []request.Request) ([]Receipt, er
 	return out, nil
 }
 
-// missingRole says how the caller gets a role that the action asks for, or returns "" if no role lets him call it.
+// missingRole says how the caller gets a role that the action requires, or returns "" if no role would allow the call.
 func (c *call) missingRole(a repo.Answer) string {
 	k, _, err := c.Repository.Ledger().Contract(a.Branch, a.Call.Contract)
 	if err != nil {
