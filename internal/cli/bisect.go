@@ -67,7 +67,7 @@ func (a *app) bisect(c *ucli.Context) error {
 	return nil
 }
 
-// showAnswer prints what a query answered, or why it did not.
+// showAnswer prints the result of a query, or its error.
 func (a *app) showAnswer(n history.Answer) error {
 	if n.Refused != nil {
 		a.say("no answer: %s", clean(n.Refused.Error()))

@@ -57,7 +57,7 @@ func (a *app) bundleCreate(c *ucli.Context) error {
 		err = e
 	}
 	if err != nil {
-		_ = a.disk.RemoveAll(name) // the first error counts
+		_ = a.disk.RemoveAll(name) // return the first error, not this one
 		return err
 	}
 	info, err := a.disk.Stat(name)

@@ -118,7 +118,7 @@ func (a *app) call(c *ucli.Context) error {
 	return a.submitCall(r, key, call)
 }
 
-// submitCall signs and runs a call, and tells what came of it.
+// submitCall signs and runs a call, and prints the result.
 func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) error {
 	format, err := a.format()
 	if err != nil {
@@ -158,9 +158,9 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 	return nil
 }
 
-// runCall runs a call. If another machine makes the blocks of the branch, the call waits here until it is pushed, and
-// the result has no block. With --json, runCall prints the result. done means that the call lacks signatures, and that
-// the user knows who has to sign.
+// runCall runs a call. If another machine makes the blocks of the branch, the call waits here until it is pushed, and the result
+// has no block. With --json, runCall prints the result. done means that the call lacks signatures, and that the missing signers
+// were printed.
 func (a *app) runCall(r *repo.Repository, key crypto.Signer, call repo.Call) (res repo.Result, done bool, err error) {
 	res, err = r.Call(a.ctx, key, call)
 	if a.waits(err) {
@@ -198,7 +198,7 @@ func (a *app) callFinal(r *repo.Repository, key crypto.Signer, call repo.Call) (
 	return r.CallFinal(a.ctx, key, call, to)
 }
 
-// ranIn says which block has a call, if one has it.
+// ranIn names the block that contains a call, if any.
 func ranIn(res repo.Result) string {
 	if res.Block.IsZero() {
 		return "in this copy"
@@ -215,7 +215,7 @@ func (a *app) askProducer(err error, command string) error {
 		return err
 	}
 	if b, e := a.branchNamed(a.repo, a.cmd.String("into")); e == nil && b.Protection != nil && len(b.Protection.Council) > 0 {
-		return err // none of its producers can do it for him
+		return err // none of its producers can run the command for the user
 	}
 	if a.pushes() {
 		return fault.New("AG0502", "aergo request "+command+", then aergo push. Or work on a branch of your own: aergo switch -c NAME", "%w", err)
@@ -229,7 +229,7 @@ func (a *app) callFailed(name string, res repo.Result, err error) error {
 	f := fault.Of(err)
 	if fault.Is(err, "AG0502") {
 		command := "call " + name + " …"
-		if !strings.Contains(name, ".") { // of a call that was typed as SQL only the contract
+		if !strings.Contains(name, ".") { // for a typed statement, name is only the contract
 			command = `sql "…"`
 		}
 		return a.askProducer(err, command)
@@ -250,7 +250,7 @@ func (a *app) findAction(r *repo.Repository, rev, full string) (string, *sqlcont
 	name, action, ok := strings.Cut(full, ".")
 	if !ok || name == "" || action == "" {
 		next := "aergo call CONTRACT.ACTION name=value…"
-		infos, _ := r.Ledger().Contracts(rev) // without them, the general form is the advice
+		infos, _ := r.Ledger().Contracts(rev) // on an error the advice shows the general form
 		for _, info := range infos {
 			if k, _, err := r.Ledger().Contract(rev, info.Name); err == nil && k.Action(full) != nil {
 				next = strings.Join(append([]string{"aergo call " + k.Name + "." + full}, each(a.cmd.Args().Tail(), shellWord)...), " ")

@@ -103,7 +103,7 @@ func (a *app) source(given string, key crypto.Signer) (from repo.Source, address
 			defer done()
 			from, err = repo.OpenBundle(path)
 		}
-	} else if info, e := os.Stat(address); e == nil && !info.IsDir() { // one that was noted as a remote
+	} else if info, e := os.Stat(address); e == nil && !info.IsDir() { // a file that is stored as a remote
 		from, err = repo.OpenBundle(address)
 	} else {
 		from, err = a.folder(address, key)
@@ -111,8 +111,7 @@ func (a *app) source(given string, key crypto.Signer) (from repo.Source, address
 	return from, address, ledger, err
 }
 
-// reader returns the key with which a ledger is read, or nil if the user has no key. Without a key
-// he can read only public ledgers.
+// reader returns the key for reading a ledger, or nil if the user has no key. Only public ledgers can be read without a key.
 func (a *app) reader() (crypto.Signer, error) {
 	key, err := a.key()
 	if fault.Is(err, "AG0221") && a.cmd.String("key") == "" {
@@ -205,7 +204,7 @@ func (a *app) sayShallow() error {
 	return err
 }
 
-// shallowText says in one sentence what is missing in a shallow copy, and how to get it follows.
+// shallowText says what a shallow copy lacks. The caller appends the command that gets the rest.
 func shallowText(s *ledger.Shallow) string {
 	text := fmt.Sprintf("Of block #%d and all before it, only the headers are here", s.Newest)
 	switch {
@@ -217,7 +216,7 @@ func shallowText(s *ledger.Shallow) string {
 	return text + ". To get the rest"
 }
 
-// stranger adds the owner's command to the error of a denied read.
+// stranger adds to an access error the command with which the owner grants the role.
 func (a *app) stranger(key crypto.Signer, role dd.Role, err error) error {
 	if !fault.Is(err, "AG0501") {
 		return err
@@ -350,7 +349,7 @@ func upstream(l *ledger.Ledger, b ledger.Branch) (branch.Record, error) {
 	return l.BranchByID(from.Branch)
 }
 
-// behindText says how many blocks the branch on which b began has since the last merge into b; "" if none.
+// behindText says how many blocks the upstream of b has gained since the last merge into b; "" if none.
 func (a *app) behindText(r *repo.Repository, b ledger.Branch) (string, error) {
 	l := r.Ledger()
 	up, err := upstream(l, b)
@@ -372,7 +371,7 @@ func (a *app) behindText(r *repo.Repository, b ledger.Branch) (string, error) {
 	return fmt.Sprintf("%s has %s more: aergo merge %s", up.Name, plural(int(there.Number-uint64(base.Number)), "block"), up.Name), nil
 }
 
-// sayNoBlocks says what else a fetch without new blocks brought. sayFetched has named the requests.
+// sayNoBlocks prints the result of a fetch that brought no blocks. sayFetched has already printed the requests.
 func (a *app) sayNoBlocks(did repo.Fetched) {
 	switch {
 	case did.Directory.Block != did.Directory.Before:

@@ -53,7 +53,7 @@ type typed struct {
 	flags map[string]string // flags typed so far with their values, by first name
 	flag  string            // the first name of the flag whose value is being typed; "" for none
 	head  string            // the part of the same word before the value: "--at="
-	word  string            // what is being typed
+	word  string            // the word at the cursor
 	ended bool              // "--" ended the flags
 }
 

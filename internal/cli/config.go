@@ -18,7 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// settings are the options of a repository that somebody sets once, in .aergo/config.toml.
+// settings are the permanent options of a repository, in .aergo/config.toml.
 type settings struct {
 	Serve struct {
 		Listen      string `toml:"listen" json:"listen"`
@@ -33,7 +33,7 @@ type settings struct {
 	} `toml:"serve" json:"serve"`
 }
 
-// setting is one of them for people.
+// setting describes one option for users.
 type setting struct {
 	name  string // its name in the file and as a flag
 	value *string
@@ -85,7 +85,7 @@ func parseConfig(file string, text []byte, next string, into any) error {
 	return nil
 }
 
-// given adds to the settings what a flag says.
+// given overrides the settings with the values of flags.
 func (a *app) given(s *settings) {
 	for _, x := range s.list() {
 		if a.cmd.IsSet(x.name) {
@@ -97,7 +97,7 @@ func (a *app) given(s *settings) {
 	}
 }
 
-// put changes a setting. The name of a file counts in every folder from then on.
+// put changes a setting. File names are made absolute, so that they work from any folder.
 func (a *app) put(x setting, value string) {
 	if file := strings.HasPrefix(x.name, "tls-") || x.name == "gossip-key"; file && value != "" {
 		if path, err := filepath.Abs(a.path(value)); err == nil {
@@ -162,7 +162,7 @@ func (s *settings) text() string {
 		if *x.value == "" {
 			mark = "# "
 		}
-		value, _ := json.Marshal(*x.value) // a text of JSON is one of TOML
+		value, _ := json.Marshal(*x.value) // a JSON string is a valid TOML string
 		fmt.Fprintf(&b, "# %s\n%s%s = %s\n", x.usage, mark, x.name, value)
 	}
 	return b.String()
@@ -174,7 +174,7 @@ func (a *app) unit(flag, dir string, s settings) error {
 	if err != nil {
 		return fmt.Errorf("looking for this program: %w", err)
 	}
-	if _, err := repo.MachineKey(dir); err != nil { // the unit may not write where keys are
+	if _, err := repo.MachineKey(dir); err != nil { // the unit has no write access to the key folder
 		return err
 	}
 	command := []string{program, "serve", flag, dir}

@@ -23,7 +23,7 @@ func (a *app) byCells(m repo.MergeResult, into string) error {
 		return a.emitMerge(m, into)
 	}
 	if len(m.Conflicts) > 0 {
-		a.takenBack(m, into) // otherwise it has asked
+		a.takenBack(m, into) // without conflicts, the merge has already listed them and asked for confirmation
 	}
 	a.verdicts(m)
 	all := "aergo diff " + m.Target.Short() + " " + m.Block.Short()

@@ -25,7 +25,7 @@ func (a *app) contractGetCommand() *ucli.Command {
 type gotContractJSON struct {
 	Contract string   `json:"contract"`
 	Code     string   `json:"code"`   // hash of the source, as aergo contract list shows it
-	Origin   string   `json:"origin"` // the URL that gives exactly this source, or fails
+	Origin   string   `json:"origin"` // a URL that is pinned to this source
 	Files    []string `json:"files"`
 }
 

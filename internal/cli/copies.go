@@ -24,10 +24,10 @@ func (a *app) syncCommand() *ucli.Command {
 	}
 }
 
-// askWait is how long a copy that is not followed may take to say what it has.
+// askWait is how long a copy that is not followed may take to report its heads.
 const askWait = 10 * time.Second
 
-// copies shows how far each other copy is, and what stands in the way.
+// copies shows the sync state of each other copy, and any problems.
 func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
 	list, err := a.readRemotes()
 	if err != nil {
@@ -51,7 +51,7 @@ func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
 		if err != nil {
 			return err
 		}
-		remote.Followed = false // nobody does it now
+		remote.Followed = false // no server is following it now
 		c, err := copyOf(r.Ledger(), remote, state)
 		if err != nil {
 			return err
@@ -120,7 +120,7 @@ func connections(l *ledger.Ledger, follows *following, copies *sync.Server, who 
 	return all, nil
 }
 
-// askOnce asks a copy that is not followed what it has.
+// askOnce requests the state of a copy that is not followed.
 func (a *app) askOnce(r remote) (s sync.LinkState, err error) {
 	at, err := sync.ParseAddress(r.Address)
 	if err != nil {
@@ -187,7 +187,7 @@ func (a *app) sayCopy(c record.Copy) {
 	a.say("%s  %s  %s", clean(c.Name), clean(at), state)
 	var lines [][]string
 	same, fetch, push := 0, "", ""
-	if !c.Followed && !c.Follower { // then nothing brings them by itself
+	if !c.Followed && !c.Follower { // so nothing syncs automatically
 		fetch, push = ": aergo fetch "+c.Name, ": aergo push "+c.Name
 	}
 	for _, b := range c.Branches {

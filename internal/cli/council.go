@@ -16,21 +16,21 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// voices carries what this server says to the other producers of its branches.
+// voices sends this server's messages to the other producers of its branches.
 type voices struct {
 	repo *repo.Repository
 	key  crypto.Signer
 	log  *slog.Logger
 	ctx  context.Context
 
-	patience time.Duration // how long a producer may take to hear a message
+	patience time.Duration // timeout for delivering a message
 
 	mu    gosync.Mutex
 	lines map[objectstore.Account]chan []byte
 	ended gosync.WaitGroup
 }
 
-// maxUnsaid is how many messages wait for a producer. One that does not answer misses the others, and asks for them later.
+// maxUnsaid is the length of a producer's message queue. Further messages are dropped; the producer asks for them later.
 const maxUnsaid = 64
 
 // sit makes the blocks of branches together with other producers, if the key is one of several.

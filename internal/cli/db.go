@@ -30,7 +30,7 @@ func (a *app) dbCommand() *ucli.Command {
 	}
 }
 
-// previewToken is the name of the token for all previews. One is enough, so that they leave nothing in the directory.
+// previewToken is the name of the token that all previews share, so that a preview adds nothing to the directory.
 const previewToken = "previews"
 
 type previewJSON struct {
@@ -59,7 +59,7 @@ func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	secret := ""
-	if t.Hash == nil { // nobody has seen one yet
+	if t.Hash == nil { // no secret was issued yet
 		if secret, err = token.Issue(inRepository(r.Dir(), ""), t.Name); err != nil {
 			return err
 		}

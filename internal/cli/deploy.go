@@ -55,8 +55,8 @@ func (a *app) deploy(c *ucli.Context) error {
 	return a.putInForce(r, name, branch, source, func() error { return a.outdated(c, r, file, name, source) }, "aergo deploy "+file+" --yes")
 }
 
-// putInForce shows the plan of a deploy and runs it. outdated fails if the source was made from an
-// older version. command confirms the deploy; "" means that the user has asked for just this.
+// putInForce shows the plan of a deploy and runs it. outdated fails if the source was made from an older version. command is the
+// command line that confirms the deploy; "" means that no confirmation is needed.
 func (a *app) putInForce(r *repo.Repository, name, branch, source string, outdated func() error, command string) error {
 	plan, err := r.Plan(a.ctx, branch, name, source)
 	if err != nil {

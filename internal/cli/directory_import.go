@@ -29,7 +29,7 @@ func (a *app) directoryImport(c *ucli.Context) error {
 		return err
 	}
 	t, err := r.TakeDirectory(a.ctx, []byte(data))
-	if err != nil && t.Fork != nil { // the directory was taken, the head statement was not
+	if err != nil && t.Fork != nil { // the directory was imported, but the head statement was not
 		return fault.New("AG0607", "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this copy follows the better chain. The rest of the proof was not imported: %w", a.forkText(*t.Fork), err)
 	}
 	if err != nil {
@@ -61,7 +61,7 @@ func (a *app) directoryImport(c *ucli.Context) error {
 	return contested
 }
 
-// told says what was taken.
+// told prints the result of an import.
 func (a *app) told(t repo.Taken) {
 	number := strconv.FormatUint(t.Number, 10)
 	switch {

@@ -132,8 +132,8 @@ type section struct {
 	query string // SQL that prints a whole list, without the list's name
 }
 
-// list prints some lines of a list of n, given by their indices, and the number of the others.
-// Each line can have more lines below it.
+// list prints the lines with the given indices from a list of n entries, and counts the other entries. Each line can have more
+// lines below it.
 func (s section) list(title string, places []int, n int, line func(i int) (cells []string, below string)) {
 	if n == 0 {
 		return

@@ -14,8 +14,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server"
 )
 
-// disk accesses the files of the command line. If a daemon runs the verb, the command opens, reads
-// and writes the files for the daemon, see answerer. The methods are like those of package os.
+// disk accesses the files that the command line names. If a daemon runs the verb, the client process opens, reads and writes the
+// files for the daemon, see answerer. The methods are like those of package os.
 type disk struct{ link *server.Link } // nil: the files of this process
 
 // file is an open file of a disk.

@@ -14,10 +14,10 @@
 //     answer is a stream (log). Errors are a JSON document on standard error.
 //     Field names are stable. INTEGER is a number, BLOB a string "0x…", NULL is
 //     null, a time is RFC 3339 in UTC.
-//   - What is meant for people is free to change; text from a ledger has its
+//   - Output for people may change between versions; text from a ledger has its
 //     control characters replaced before it reaches a terminal.
-//   - Nothing is asked without a terminal: what would be asked is an error that
-//     names the flag which answers it.
+//   - Without a terminal the command never prompts: it fails with an error that
+//     names the flag which answers the question.
 //   - The exit status comes from the class of the error's code (package fault):
 //     0 ok, 1 conflict or differs, 2 usage, 3 not found, 4 denied, 5 network,
 //     6 verification failed, 7 contract refused, 8 trouble of this machine (disk,

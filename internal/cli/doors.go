@@ -14,8 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// doors answers machines that copy ledgers, programs that use the API, and browsers. follows and door are nil for many
-// ledgers.
+// doors returns the handler for sync, the API and browsers. follows and door are nil on a host of many ledgers.
 func (s *serving) doors(copies *sync.Server, follows *following, door *login.Door, failed func(string, error), o api.Options) http.Handler {
 	s.copies = copies
 	o.Certificate, o.Ending, o.Failed = s.cert, s.ending.Done(), failed

@@ -91,8 +91,8 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// showEvents prints the events of a revision that from does not have, and returns the revision's
-// block. If this block is shown, it prints nothing.
+// showEvents prints the events of a revision that from does not have, and returns the revision's block. It prints nothing if
+// that block equals shown.
 func (a *app) showEvents(l *lister, rev string, from, shown objectstore.Hash) (objectstore.Hash, error) {
 	r, err := a.open()
 	if err != nil {

@@ -24,10 +24,10 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// This file is the daemon's side of a command: the verb runs here, and whatever belongs to the
-// command is asked for through its link. See answerer for the other side.
+// This file is the daemon's side of a command: the verb runs here, and requests files, keys and terminal input from the client
+// process through a link. See answerer for the other side.
 
-// far has what a command needs in addition if the daemon runs it.
+// far has the additional state of a command that the daemon runs.
 type far struct {
 	repo    *repo.Repository
 	failed  error        // why it is not open, or nil
@@ -41,7 +41,7 @@ type far struct {
 	taken   chan struct{} // closed when a verb reads signals itself
 }
 
-// runFar runs the command line of a link over what the daemon has open. It is the heart of a server.Runner.
+// runFar runs the command line of a link against the daemon's open ledger. It is the core of a server.Runner.
 func runFar(ctx context.Context, f far, l *server.Link, signals <-chan os.Signal) int {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -187,7 +187,7 @@ const aborted = 1
 
 func (f farLine) Remember(lines []string) {
 	for _, l := range lines {
-		_, _ = f.link.Ask(server.Message{Do: "remember", Data: []byte(l)}) // a history is only a help
+		_, _ = f.link.Ask(server.Message{Do: "remember", Data: []byte(l)}) // the history is optional
 	}
 }
 

@@ -71,7 +71,7 @@ type fileJSON struct {
 func fileOf(f aergofs.File) fileJSON { return fileJSON{f.Path, f.Name.String(), f.Size} }
 
 type writtenJSON struct {
-	Files   []fileJSON `json:"files"`   // those that a call has changed
+	Files   []fileJSON `json:"files"`   // files that a call has changed
 	Same    int        `json:"same"`    // files that had this version already
 	Refused int        `json:"refused"` // files whose call was refused
 	Block   string     `json:"block"`   // the last one; "" if another machine makes the blocks
@@ -188,7 +188,7 @@ func (a *app) sources(from []string, to string) (list []local, total int64, err 
 	return list, total, nil
 }
 
-// store writes the bytes of files beside the ledger.
+// store copies the contents of files into the repository.
 func (a *app) store(r *repo.Repository, list []local, total int64) (stored []aergofs.File, err error) {
 	w := r.Files().NewWriter()
 	bar := a.progress("KB", int(total>>10))
@@ -228,7 +228,7 @@ type readerFunc func(p []byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// writeFiles runs the calls that change files, and tells what came of them.
+// writeFiles runs the calls that change files, and prints the results.
 func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb string, calls []repo.Call, list []aergofs.File, same int) error {
 	sum := writtenJSON{Files: []fileJSON{}, Same: same}
 	var first error
@@ -298,7 +298,8 @@ func fileSize(n int64) string {
 	return plural(int(n), "byte")
 }
 
-// fileArgument stores a file of the user that he passes to an action, and returns what the action gets. text may be that already.
+// fileArgument stores a local file that is passed to an action, and returns the argument's value. text may already be such a
+// value.
 func (a *app) fileArgument(r *repo.Repository, text string) (string, error) {
 	if _, ok := sqlcontract.ParseFile(text); ok || text == "" {
 		return text, nil
@@ -313,13 +314,13 @@ func (a *app) fileArgument(r *repo.Repository, text string) (string, error) {
 	}
 	f := sqlcontract.File{Size: stored[0].Size, Name: stored[0].Name, Type: strings.ToLower(strings.TrimPrefix(path.Ext(text), "."))}
 	if _, ok := sqlcontract.ParseFile(f.String()); !ok {
-		f.Type = "" // it has other letters
+		f.Type = "" // the extension is not a valid type
 	}
 	return f.String(), nil
 }
 
-// jsonArguments reads the arguments of a call, and stores the files whose paths they have. In a batch, a path leads to the folder where the user
-// is or below it: others may have written the batch, and get nothing else of this machine.
+// jsonArguments reads the arguments of a call, and stores the files that they name. In a batch, a path must be inside the
+// working folder: the batch may be untrusted, and must not read other files of this machine.
 func (a *app) jsonArguments(r *repo.Repository, action *sqlcontract.Action, raw json.RawMessage, batch bool) (map[string]any, error) {
 	var given map[string]json.RawMessage
 	for _, p := range action.Params {
@@ -347,7 +348,7 @@ func (a *app) jsonArguments(r *repo.Repository, action *sqlcontract.Action, raw 
 	return action.JSONArgs(raw)
 }
 
-// atRevision splits PATH@REV. A path that has an @ itself needs no revision, if the current branch has it.
+// atRevision splits PATH@REV. A path that contains an @ is not split if the current branch has such a file.
 func (a *app) atRevision(r *repo.Repository, given string) (at *repo.Repository, rev, path string, err error) {
 	path = given
 	if i := strings.LastIndexByte(given, '@'); i > 0 {

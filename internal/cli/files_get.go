@@ -31,7 +31,7 @@ func (a *app) cat(c *ucli.Context, r *repo.Repository) error {
 	return err
 }
 
-// openFile opens the bytes of a file. If this copy lacks them, it gets them from the copy of which it is a clone.
+// openFile opens the contents of a file. If this copy lacks them, it fetches them from the origin.
 func (a *app) openFile(r *repo.Repository, f aergofs.File) (*files.File, error) {
 	in, missing := aergofs.Open(r, f)
 	if !fault.Is(missing, "AG0228") {
@@ -67,7 +67,7 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 		if name = filepath.Base(path); name == "/" || name == "." {
 			return usage("AG0113", "aergo get -r / DIR", "the copy needs a folder of its own")
 		}
-		if f.Type != "" { // of a cell
+		if f.Type != "" { // a file in a table cell has its own type
 			name = name[strings.LastIndexByte(name, '.')+1:] + "." + f.Type
 		}
 	}
@@ -138,7 +138,7 @@ func (a *app) makeFolders(dir, top string, made map[string]bool) error {
 	return nil
 }
 
-// writeFile copies a file of the ledger to a new file of the user. Bytes that are not good leave no file.
+// writeFile copies a file of the ledger to a new local file. If verification fails, it removes the new file.
 func (a *app) writeFile(r *repo.Repository, f aergofs.File, to string, wrote func(n int)) error {
 	in, err := a.openFile(r, f)
 	if err != nil {
@@ -157,7 +157,7 @@ func (a *app) writeFile(r *repo.Repository, f aergofs.File, to string, wrote fun
 		return n, err
 	}))
 	if err = errors.Join(err, out.Close()); err != nil {
-		_ = a.disk.RemoveAll(to) // the first error counts
+		_ = a.disk.RemoveAll(to) // return the first error, not this one
 		var here *fs.PathError
 		if errors.As(err, &here) {
 			err = fault.New("AG0220", "", "%s cannot be written: %w", to, err)
@@ -170,7 +170,7 @@ type writerFunc func(p []byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// filesComing shows how much of files has come. It shows nothing as long as none comes.
+// filesComing shows the progress of a file download. It shows nothing until the first bytes arrive.
 func (a *app) filesComing() (came func(bytes int), end func()) {
 	var bar *progress
 	done := 0

@@ -28,7 +28,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// mostPeers is how many peers of the directory a copy calls by itself. News reach everybody although each knows few.
+// mostPeers is how many peers of the directory a copy connects to. Gossip reaches all copies although each knows few.
 const mostPeers = 8
 
 func (a *app) banCommand() *ucli.Command {
@@ -75,7 +75,7 @@ func (a *app) followCommand() *ucli.Command {
 	}
 }
 
-// follow notes that a copy is followed. Whoever serves the repository does the work: a daemon, or else this command.
+// follow marks a copy as followed. The process that serves the repository does the syncing: a daemon, or else this command.
 func (a *app) follow(c *ucli.Context, r *repo.Repository) error {
 	is, err := a.followed(c.Args().First(), !c.Bool("end"))
 	if err != nil {
@@ -147,7 +147,7 @@ func (a *app) followed(given string, follow bool) (is remote, err error) {
 // following keeps the links of an open repository to the copies that it follows.
 type following struct {
 	repo *repo.Repository
-	key  crypto.Signer // nil: nobody in particular
+	key  crypto.Signer // nil: anonymous
 	own  sync.Pin      // of this server
 	near *members.List // the user's other machines
 	log  *slog.Logger
@@ -182,7 +182,7 @@ func (f *following) run(ctx context.Context) {
 	}
 }
 
-// refresh begins and ends links after a change of what is followed.
+// refresh starts and stops links after the list of followed copies has changed.
 func (f *following) refresh() {
 	wanted, err := f.wanted()
 	if err != nil {
@@ -271,7 +271,7 @@ func (f *following) wanted() (map[string]remote, error) {
 	for _, p := range peers {
 		address, err := addressOf(p, f.repo)
 		if err != nil || address.Server == f.own || slices.Contains(banned, p.Account) {
-			continue // it cannot be called, or it is this machine
+			continue // the peer has no address, or is this machine
 		}
 		if slices.ContainsFunc(slices.Collect(maps.Keys(wanted)), func(known string) bool { return strings.HasPrefix(known, address.URL) }) {
 			continue
@@ -300,7 +300,7 @@ func addressOf(p dd.Peer, r *repo.Repository) (at sync.Address, err error) {
 	return at, err
 }
 
-// tell logs what a link has brought.
+// tell logs the changes that arrived through a link.
 func (f *following) tell(name string, did repo.Pushed) {
 	for _, b := range did.Branches {
 		switch {
@@ -327,7 +327,7 @@ func (f *following) tell(name string, did repo.Pushed) {
 	}
 }
 
-// sends tells whether requests go to their producers by themselves, now or when somebody is there again.
+// sends tells whether requests are forwarded to their producers automatically, now or when a link reconnects.
 func (f *following) sends() bool { return f != nil && (f.near != nil || len(f.all()) > 0) }
 
 // connected tells whether a link has a connection now.

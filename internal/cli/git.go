@@ -33,7 +33,7 @@ func (a *app) gitCommand() *ucli.Command {
 	}
 }
 
-// gate opens the commits of the ledger.
+// gate opens the git view of the ledger.
 func (a *app) gate(r *repo.Repository) (g *gitgate.Gate, done func() error, err error) {
 	if !a.cmd.Bool("read-only") {
 		return gitgate.Use(r)
@@ -96,8 +96,8 @@ func (a *app) gitExport(c *ucli.Context) (err error) {
 	return nil
 }
 
-// writeMirror writes the files of a bare repository. config is that of a new one, or nil. The refs come last: they name only
-// what is there.
+// writeMirror writes the files of a bare repository. config is the config file of a new repository, or nil. The refs are written
+// last, so that they never point to missing objects.
 func (a *app) writeMirror(dir string, m gitgate.Mirror, config []byte) error {
 	packs := filepath.Join(dir, "objects", "pack")
 	if config != nil {

@@ -20,8 +20,7 @@ type graph struct {
 	columns []objectstore.Hash // the block that each column waits for
 }
 
-// row draws the next block. Print the lines joins before it, node at the beginning of its own
-// line, and the lines after below it.
+// row draws the next block. The caller prints joins above the block's line, node at the start of that line, and after below it.
 func (g *graph) row(block objectstore.Hash, parents []objectstore.Hash, firstParent bool) (joins []string, node string, after []string) {
 	at := slices.Index(g.columns, block)
 	if at < 0 {

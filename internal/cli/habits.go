@@ -120,7 +120,7 @@ var sqlDialects = []struct {
 	{regexp.MustCompile(`(?i)\b(now|getdate)\s*\(`), "write @time, the block's time in milliseconds, in a statement that writes, and datetime('now') in a query"},
 }
 
-// advised adds what to write instead to an error about SQL of another database.
+// advised adds the equivalent in SQLite's SQL to an error that another database's syntax caused.
 func advised(text string, err error) error {
 	f := fault.Of(err)
 	if f == nil || !slices.Contains([]string{"AG0106", "AG0301", "AG0302", "AG0305", "AG0403"}, f.ID) {

@@ -134,8 +134,8 @@ func (m many) handler(s *serving) http.Handler {
 
 func (m many) healthy() error { return m.Healthy() }
 
-// work reads the settings again, so that the host can take a new owner without a restart. It keeps the old ones while
-// the file is not valid.
+// work reloads the settings, so that the host can accept a new owner without a restart. It keeps the old settings while the file
+// is invalid.
 func (m many) work(ctx context.Context, s *serving) {
 	again := time.NewTicker(time.Second)
 	defer again.Stop()

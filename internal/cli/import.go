@@ -173,7 +173,7 @@ func (a *app) importLoad(c *ucli.Context, file *importer.File, j importJSON) err
 	if err != nil {
 		return err
 	}
-	j.Tables = importTables(file.Draft) // as the contract in force calls them
+	j.Tables = importTables(file.Draft) // with the names of the deployed contract
 	if j.Files, err = a.writeDraft(file, c.String("output")); err != nil {
 		return err
 	}

@@ -181,7 +181,7 @@ func (a *app) passphrase(prompt string) func() ([]byte, error) {
 	return a.hidden(prompt)
 }
 
-// hidden asks on the terminal for something that nobody shall see there. Without a terminal it returns nil.
+// hidden prompts on the terminal without echo. Without a terminal it returns nil.
 func (a *app) hidden(prompt string) func() ([]byte, error) {
 	in, ok := a.stdin.(*os.File)
 	if !ok || !a.inTerminal {

@@ -6,8 +6,7 @@ const (
 	// maxSource is the largest size of a contract or query from a file or standard input. The
 	// compiler has a lower limit of its own.
 	maxSource = 4 << 20
-	// proof.MaxProof is the largest size of a proof file; a path of a state map has about a dozen
-	// nodes.
+	// maxProof is the largest size of a proof file; a path of a state map has about a dozen nodes.
 	maxProof = 64 << 20
 	// maxSigned is the largest size of a file of requests: the calls of a full block.
 	maxSigned = 64 << 20
@@ -18,8 +17,7 @@ const (
 	// tableSample is the number of rows that decide the widths of a table's columns. Later rows are
 	// printed as they come.
 	tableSample = 1000
-	// watchPoll is the time between two looks of aergo test --watch at the files. A change counts when
-	// two looks find the same files.
+	// watchPoll is how often aergo test --watch polls the files. It acts on a change when two polls in a row agree.
 	watchPoll = 200 * time.Millisecond
 	// completeWithin limits how long Tab reads the names of a ledger.
 	completeWithin = time.Second

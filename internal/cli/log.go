@@ -211,7 +211,7 @@ func (f *logFilter) shows(e ledger.Entry) (bool, error) {
 	if e.Time.Before(f.from) {
 		return false, nil
 	}
-	if f.author == "" || e.Shallow { // nobody here knows who signed what is in a shallow block
+	if f.author == "" || e.Shallow { // the signers in a shallow block are unknown
 		return true, nil
 	}
 	calls := e.Calls

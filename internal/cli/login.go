@@ -92,7 +92,7 @@ func (a *app) password(user string) (string, error) {
 	return strings.TrimRight(line, "\r\n"), err
 }
 
-// asksDoor sends a step of a login to the server. It waits if the user has not logged in yet.
+// asksDoor sends a step of a login to the server. waits is true if the user has not logged in yet.
 func (a *app) asksDoor(server *sync.Client, step string, what, into any) (waits bool, err error) {
 	body, err := json.Marshal(what)
 	if err != nil {
@@ -127,8 +127,8 @@ func (a *app) asksDoor(server *sync.Client, step string, what, into any) (waits 
 	return false, fault.New("AG0807", "Ask the person who runs the server for the role reader or writer.", "nobody can log in at %s with the account of a company", u.Host)
 }
 
-// door opens the door for people of the company that .aergo/login.toml names. Without that file, or if the server answers
-// no other machines, it is nil.
+// door sets up the company login that .aergo/login.toml configures. It returns nil without that file, or if the server does not
+// listen on the network.
 func (s *serving) door(r *repo.Repository, producer crypto.Signer) (*login.Door, error) {
 	path := inRepository(s.dir, "login.toml")
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || s.web == nil {

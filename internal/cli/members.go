@@ -9,7 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// meet looks for the user's other machines, if he has said by which key they know each other.
+// meet discovers the user's other machines, if a gossip key is set.
 func (s *serving) meet() error {
 	a, set := s.a, s.set.Serve
 	if set.GossipKey == "" {

@@ -61,7 +61,7 @@ func (a *app) merge(c *ucli.Context) error {
 	return a.mergeFrom(r, source, o)
 }
 
-// mergeFrom merges a branch into o.Into and prints what came of it.
+// mergeFrom merges a branch into o.Into and prints the result.
 func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) error {
 	into := o.Into
 	key, err := a.key()
@@ -117,7 +117,7 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	return err
 }
 
-// emitMerge is a merge that was made, as JSON.
+// emitMerge prints a completed merge as JSON.
 func (a *app) emitMerge(m repo.MergeResult, into string) error {
 	j := record.MergeOf(m)
 	var err error

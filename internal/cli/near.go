@@ -139,7 +139,7 @@ type answerer struct {
 	last   int64                    // last number of an open file; the first numbers are the standard streams
 	made   []string                 // new folders
 	keys   map[string]crypto.Signer // open, by name
-	ledger [32]byte                 // for which the command signs
+	ledger [32]byte                 // the ledger for which the command signs
 }
 
 // answer answers a question of disk, farFile or farSigner.
@@ -273,8 +273,8 @@ func (n *answerer) named(path string, changes bool) bool {
 	return false
 }
 
-// got tells whether aergo get may make a file, or one in a folder: that which the command line names, or the last part of the
-// path in the ledger.
+// got tells whether aergo get may create path. path must be the target or inside it. The target is a word of the command line,
+// or the base name of that word.
 func (n *answerer) got(word, path string) bool {
 	name, _, _ := strings.Cut(filepath.Base(word), "@")
 	for _, to := range []string{word, n.a.path(name), n.a.path(filepath.Base(word))} {
@@ -306,7 +306,7 @@ func (n *answerer) stream(m server.Message) (server.Message, error) {
 			p := make([]byte, min(m.M, farChunk))
 			got, err := r.Read(p)
 			if got > 0 && errors.Is(err, io.EOF) {
-				err = nil // it comes again
+				err = nil // the next read returns the error again
 			}
 			return server.Message{Data: p[:got]}, err
 		}
@@ -379,8 +379,8 @@ func (n *answerer) sign(name string, what []byte) (server.Message, error) {
 	if n.ledger == [32]byte{} && purpose != sign.PurposeSession {
 		n.ledger = ledger
 	}
-	other := n.ledger != ledger && n.verb != "aergo give" // which signs for the origin, too
-	if purpose == sign.PurposeSession {                   // it greets a server, in no ledger's name
+	other := n.ledger != ledger && n.verb != "aergo give" // aergo give also signs for the origin
+	if purpose == sign.PurposeSession {                   // a session signature belongs to no ledger
 		other = !slices.Contains([]string{"aergo get", "aergo cat", "aergo fetch", "aergo pull", "aergo push", "aergo sync", "aergo sync status"}, n.verb)
 	}
 	n.mu.Unlock()

@@ -43,13 +43,13 @@ func (a *app) onCommand() *ucli.Command {
 	}
 }
 
-// hookJSON is a hook with how far it has come.
+// hookJSON is a hook with its progress.
 type hookJSON struct {
 	hook.Hook
 	hook.State
-	Waiting int       `json:"waiting"`              // messages that it has not taken, at most mostWaiting
-	Next    time.Time `json:"next,omitzero"`        // when it runs, if it runs at times
-	Key     string    `json:"public_key,omitempty"` // that signs messages for URLs
+	Waiting int       `json:"waiting"`              // undelivered messages, at most mostWaiting
+	Next    time.Time `json:"next,omitzero"`        // next run of a scheduled hook
+	Key     string    `json:"public_key,omitempty"` // the key that signs webhook messages
 }
 
 func (a *app) on(c *ucli.Context, r *repo.Repository) error {
@@ -248,7 +248,7 @@ func (a *app) hookRecord(r *repo.Repository, h hook.Hook) (j hookJSON, err error
 		return j, nil
 	}
 	j.Waiting, err = countWaiting(a.ctx, r.As(objectstore.Account(h.Account)).Ledger(), h, j.Last)
-	if fault.Of(err) != nil { // it may not read the branch any more, as its own error says
+	if fault.Of(err) != nil { // the hook may no longer read the branch; its own error reports that
 		err = nil
 	}
 	return j, err
@@ -302,7 +302,7 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 // mostShown is how many failures of a hook are listed. The others are often the same.
 const mostShown = 3
 
-// failures says what a hook has not taken and why, or returns "".
+// failures describes the failed deliveries of a hook, or returns "".
 func (a *app) failures(j hookJSON) string {
 	var list []string
 	add := func(where string, t hook.Trial) {
@@ -316,7 +316,7 @@ func (a *app) failures(j hookJSON) string {
 			list = append(list, fmt.Sprintf("and %d more: aergo on --json", len(j.Failed)-i))
 			break
 		}
-		what := x.Message // a time
+		what := x.Message // for a scheduled hook, the id is a time
 		if tx, _, ok := strings.Cut(what, "."); ok {
 			what = "transaction " + tx[:7]
 		}

@@ -26,11 +26,10 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// carriedWait is how long a hook waits for the answer of another machine that makes the blocks. Then its calls are on
-// their way.
+// carriedWait is how long a hook waits for the answer of a remote producer. After that, its calls stay queued.
 const carriedWait = 30 * time.Second
 
-// hooksOf returns what runs the hooks of a ledger that is served alone.
+// hooksOf returns the hook runner for a ledger that is served alone.
 func hooksOf(r *repo.Repository, producer, machine crypto.Signer, follows *following) *hook.Runner {
 	return &hook.Runner{Dir: inRepository(r.Dir(), ""), Ledger: &hookLedger{Repository: r, producer: producer, carried: follows.connected}, Key: machine, Log: follows.log}
 }
@@ -39,13 +38,13 @@ func hooksOf(r *repo.Repository, producer, machine crypto.Signer, follows *follo
 type hookLedger struct {
 	*repo.Repository
 	producer crypto.Signer // see api.Ledger
-	carried  func() bool   // the same
+	carried  func() bool   // see api.Ledger
 
 	mu    gosync.Mutex
-	known []knownUpdate // the newest last: all hooks of a branch ask for the same
+	known []knownUpdate // cache, newest last: all hooks of a branch ask for the same updates
 }
 
-// knownUpdate is what has followed a block when the branch had this head.
+// knownUpdate caches the update that follows a block, for one head of the branch.
 type knownUpdate struct {
 	from, head objectstore.Hash
 	ledger.Update
@@ -54,7 +53,7 @@ type knownUpdate struct {
 // mostKnown is how many updates are kept. One can have many megabytes.
 const mostKnown = 4
 
-// next returns what follows a block of a branch, or false.
+// next returns the update that follows a block of a branch, or false.
 func (l *hookLedger) next(ctx context.Context, on branch.Record, from objectstore.Hash) (u ledger.Update, ok bool, err error) {
 	head, err := branch.Head(l.Ledger().Store(), on.ID)
 	if err != nil || head == from {
@@ -77,8 +76,7 @@ func (l *hookLedger) next(ctx context.Context, on branch.Record, from objectstor
 	return u, true, nil
 }
 
-// Follow implements hook.Ledger. A place is the id of a block, or that and the last event of the next block that the hook
-// has taken.
+// Follow implements hook.Ledger. A position is a block id, optionally with the last delivered event of the next block.
 func (l *hookLedger) Follow(ctx context.Context, h hook.Hook, after string, send func(hook.Message) error) error {
 	at, last, _ := strings.Cut(after, "/")
 	from, err := objectstore.ParseHash(at)
@@ -89,7 +87,7 @@ func (l *hookLedger) Follow(ctx context.Context, h hook.Hook, after string, send
 	for {
 		moved := served.Moved() // before reading, otherwise a block could be missed
 		for {
-			on, err := sees.Ledger().Record(h.Branch) // its rights may end while it catches up
+			on, err := sees.Ledger().Record(h.Branch) // the hook's rights may be revoked while it catches up
 			if err != nil {
 				return err
 			}
@@ -120,7 +118,7 @@ func (l *hookLedger) Follow(ctx context.Context, h hook.Hook, after string, send
 	}
 }
 
-// messages returns what a hook gets of the update after a block.
+// messages returns a hook's messages for the update after a block.
 func messages(h hook.Hook, from objectstore.Hash, u ledger.Update) (list []hook.Message, err error) {
 	if h.On == hook.Block {
 		if !h.Rows {
@@ -134,7 +132,7 @@ func messages(h hook.Hook, from objectstore.Hash, u ledger.Update) (list []hook.
 		if i > 0 && u.Events[i-1].Transaction != e.Transaction {
 			n = 0
 		}
-		if e.Contract+"."+e.Name != h.On || h.Signs && string(e.Account) == h.Account { // it could run in a circle
+		if e.Contract+"."+e.Name != h.On || h.Signs && string(e.Account) == h.Account { // its own events could cause a loop
 			continue
 		}
 		fields, err := json.Marshal(record.Object(e.Fields, e.Values))
@@ -154,7 +152,7 @@ func messages(h hook.Hook, from objectstore.Hash, u ledger.Update) (list []hook.
 // mostWaiting bounds the work of counting.
 const mostWaiting = 100
 
-// countWaiting returns how many messages a hook gets after a place, at most mostWaiting.
+// countWaiting counts a hook's messages after a position, up to mostWaiting.
 func countWaiting(ctx context.Context, l *ledger.Ledger, h hook.Hook, after string) (n int, err error) {
 	at, last, _ := strings.Cut(after, "/")
 	from, err := objectstore.ParseHash(at)
@@ -176,7 +174,7 @@ func countWaiting(ctx context.Context, l *ledger.Ledger, h hook.Hook, after stri
 	return min(n, mostWaiting), err
 }
 
-// hookKey is the idempotency key of one of the calls for a message. The last one tells that all are made.
+// hookKey is the idempotency key of call i of n for a message. The key of the last call marks the message as done.
 func hookKey(id string, i, n int) string {
 	if i == n-1 {
 		return "on " + id
@@ -197,7 +195,7 @@ func (l *hookLedger) Done(h hook.Hook, id string) (bool, error) {
 	return l.Ledger().Used(h.Branch, keys.Account(t.Key), hookKey(id, 0, 1))
 }
 
-// printedCall reads a line of a program. A field that nobody knows is an error, because it may be a misspelled one.
+// printedCall parses a line of a program's output. An unknown field is an error, because it may be misspelled.
 func printedCall(text []byte) (line batchLine, err error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
@@ -258,7 +256,7 @@ func (l *hookLedger) Make(ctx context.Context, h hook.Hook, id string, calls []j
 	}
 	for i, a := range answers {
 		switch {
-		case fault.Is(a.Err, "AG0434"): // the program said something else on another host, which was faster
+		case fault.Is(a.Err, "AG0434"): // another host ran the hook first, and the program printed other calls there
 			err = errors.Join(err, l.Drop(list[i].ID()))
 		case a.Err != nil:
 			return refused, a.Err

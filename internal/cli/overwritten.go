@@ -6,8 +6,8 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// overwritten prints the first changes of branch into that a merge, cherry-pick or rebase overwrites, and
-// who made them. does says it in words; all is the command that lists all of them.
+// overwritten prints the first changes of branch into that a merge, cherry-pick or rebase overwrites, and their authors. does is
+// the phrase for the operation; all is the command that lists all changes.
 func (a *app) overwritten(m repo.MergeResult, does, into, all string) error {
 	if len(m.Overwritten) == 0 {
 		return nil

@@ -67,8 +67,7 @@ func (a *app) emit(v any) error {
 	return nil
 }
 
-// document ends a command with its record. Without --json it prints nothing, because people have read
-// the sentences before; with --json those were silent.
+// document prints the record of a command with --json. Otherwise it prints nothing, because the command has printed text.
 func (a *app) document(v any) error {
 	if a.json {
 		return a.emit(v)
@@ -229,7 +228,7 @@ func changed(rows []ledger.RowDiff) string {
 	return strings.Join(parts, ", ")
 }
 
-// dd.KeyText is a row's key: "sku=tea" or "id=7 account=1".
+// keyText is a row's key: "sku=tea" or "id=7 account=1".
 func keyText(r ledger.RowDiff) string { return keyBy(r, cell) }
 
 func keyBy(r ledger.RowDiff, show func(v any) string) string {
@@ -292,8 +291,7 @@ func (a *app) rowValues(r ledger.RowDiff) (mark, values string) {
 	return mark, strings.Join(parts, ", ")
 }
 
-// known formats what the stored value does not show to people: an account as its name, and
-// milliseconds in a column of times as a time.
+// known makes a stored value readable: an account as its name, and milliseconds in a column of times as a time.
 func (a *app) known(column string, v any) (text string, ok bool) {
 	if t, ok := record.TimeIn(column, v); ok {
 		return a.date(t), true
@@ -341,7 +339,7 @@ func shortCell(v any) string {
 	return sideCell(v)
 }
 
-// grouped is a number as people read it: 3,000.
+// grouped formats a number with thousands separators: 3,000.
 func grouped(n int) string {
 	s := strconv.Itoa(n)
 	for i := len(s) - 3; i > 0; i -= 3 {
@@ -360,7 +358,7 @@ func shellWord(s string) string {
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
-// each returns what fn makes of each element of a list.
+// each maps a list with fn.
 func each[T, U any](list []T, fn func(T) U) []U {
 	made := make([]U, len(list))
 	for i, v := range list {

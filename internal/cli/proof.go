@@ -109,7 +109,7 @@ func (a *app) writeProof(proof []byte, what string) error {
 	return a.document(map[string]any{"file": out, "bytes": len(proof), "ledger": record.ID(a.repo.Ledger().ID())})
 }
 
-// writeBinary writes data to the file of --output. Without one it writes to standard output, and is done.
+// writeBinary writes data to the file of --output. Without that flag it writes to standard output and returns done.
 func (a *app) writeBinary(data []byte, form, what, it string) (out string, done bool, err error) {
 	out = a.cmd.String("output")
 	if out == "" || out == "-" {

@@ -107,7 +107,7 @@ func (a *app) rememberOrigin(address string) error {
 	return nil
 }
 
-// unlisted adds to the error of a denied push what lets the ledger in.
+// unlisted adds to the error of a denied push how to get the ledger admitted.
 func (a *app) unlisted(r *repo.Repository, key crypto.Signer, address string, err error) error {
 	address, _, _ = strings.Cut(address, "#")
 	at, e := url.Parse(address)
@@ -165,7 +165,7 @@ func (a *app) nothingToPush(r *repo.Repository) error {
 	return nil
 }
 
-// unsent says how the current branch gets to a server that has no such branch.
+// unsent says how to send the current branch to a server that lacks it.
 func (a *app) unsent(r *repo.Repository, to string, has repo.Fetched) error {
 	list, err := r.Ledger().Branches()
 	for _, b := range list {
@@ -188,10 +188,10 @@ func (a *app) pushes() bool {
 	})
 }
 
-// sends tells whether the daemon sends by itself what waits here for a producer.
+// sends tells whether the daemon forwards waiting requests to their producer automatically.
 func (a *app) sends() bool { return a.far != nil && a.far.follows.sends() }
 
-// nextPushChange says how a change that this producer has made reaches the server, if nothing else is to do first.
+// nextPushChange suggests pushing a local change to the server, unless another next step was printed.
 func (a *app) nextPushChange() {
 	if a.repo != nil && a.unpushed && !a.toldNext && !a.sends() && a.pushes() { // serve has closed it
 		a.next("aergo push")
@@ -228,8 +228,7 @@ func (a *app) waiting(r *repo.Repository, branch string) ([]repo.Answer, error) 
 	return list, nil
 }
 
-// ahead returns the repository as the reader of a copy sees it: with the calls that still wait for
-// the producer of a branch.
+// ahead returns a view of the repository that includes the calls that still wait for the producer of a branch.
 func (a *app) ahead(r *repo.Repository, rev string) *repo.Repository {
 	waiting, err := a.waiting(r, rev)
 	if err != nil || len(waiting) == 0 || fault.Is(waiting[0].Err, branch.ShallowCode) { // an error means that rev is not a branch

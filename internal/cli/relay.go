@@ -33,8 +33,8 @@ type relayed struct {
 	slow func()
 }
 
-// folder opens the ledger in a folder as the holder of a key may read it: through the daemon that has it
-// open, if there is one.
+// folder opens the ledger in a folder with the read rights of a key. If a daemon has the ledger open, it reads through the
+// daemon.
 func (a *app) folder(dir string, key crypto.Signer) (repo.Source, error) {
 	is, err := serves(dir)
 	if err != nil {
@@ -53,8 +53,8 @@ func (a *app) folder(dir string, key crypto.Signer) (repo.Source, error) {
 	return r, err
 }
 
-// serves tells whether a daemon of this user has the repository in a folder. Where .aergo is a link, it may lead
-// to another ledger, which only this user may read: repo.OpenFolder refuses it.
+// serves tells whether a daemon of this user has the repository in a folder open. If .aergo is a symlink, it may point to
+// another ledger that only this user may read; repo.OpenFolder refuses such a folder.
 func serves(dir string) (bool, error) {
 	if info, err := os.Lstat(filepath.Join(dir, ".aergo")); err != nil || !info.IsDir() {
 		return false, nil
@@ -66,8 +66,8 @@ func serves(dir string) (bool, error) {
 	return true, c.Close()
 }
 
-// standIn gives the folder of a ledger that can be opened: of one that a daemon has open, a clone, which is there
-// until done is called.
+// standIn returns a folder in which the ledger can be opened. If a daemon has the ledger open, that is a temporary clone, which
+// exists until done is called.
 func (a *app) standIn(dir string, key crypto.Signer) (path string, done func(), err error) {
 	if is, err := serves(dir); !is || err != nil {
 		return dir, func() {}, err
@@ -111,7 +111,7 @@ func (f relayed) Fetch(ctx context.Context, q sync.Request) (sync.Answer, error)
 	return sync.Answer{Reader: sync.NewReader(from), Close: done}, nil
 }
 
-// relayedParts is how many parts of files one question names: the command line of relayVerb has them.
+// relayedParts is the most file parts in one request, because they are passed on the command line of relayVerb.
 const relayedParts = 500
 
 // Files gets parts of files.
@@ -163,7 +163,7 @@ func (f relayed) ask(ctx context.Context, args ...string) (answer io.Reader, don
 			n, err := to.Write(m.Data)
 			return server.Message{N: int64(n)}, err
 		}, f.slow)
-		if told := fault.Of(err); told != nil { // of this machine, and not of what came
+		if told := fault.Of(err); told != nil { // a local error, not a fault of the received data
 			err = fault.Mark(err, told.ID, told.Next)
 		}
 		_ = to.CloseWithError(err) // it returns nil
@@ -179,7 +179,7 @@ func relay(ctx context.Context, r *repo.Repository, l *server.Link) int {
 		return 2
 	}
 	if len(key) == 0 {
-		key = nil // anybody
+		key = nil // anonymous
 	}
 	out := bufio.NewWriterSize(&farFile{link: l, n: 1}, farChunk)
 	answer := sync.Relay

@@ -20,7 +20,7 @@ import (
 type remote struct {
 	Name     string `json:"name"`
 	Address  string `json:"address"`
-	Followed bool   `json:"followed,omitempty"` // aergo follow keeps this copy and that one alike
+	Followed bool   `json:"followed,omitempty"` // aergo follow keeps the two copies in sync
 
 	member bool // not in the file: one of the user's other machines, which perhaps lacks the ledger
 }

@@ -212,7 +212,7 @@ func (a *app) requestShow(c *ucli.Context, r *repo.Repository) error {
 	if err := a.printRequests(all); err != nil || a.json {
 		return err
 	}
-	for _, p := range all { // who signs a contract reads it first
+	for _, p := range all { // show the contract's source before the user signs it
 		if source := p.Source(); source != "" {
 			a.say("\n%s", strings.TrimRight(cleanLines(source), "\n"))
 		}
@@ -289,7 +289,7 @@ func (a *app) requests(r *repo.Repository, what string) ([]request.Request, erro
 	return list, err
 }
 
-// looked tells what requests are, and what they lack.
+// looked returns the status of each request.
 func (a *app) looked(r *repo.Repository, list []request.Request) (all []request.Status, err error) {
 	all = make([]request.Status, len(list))
 	for i, q := range list {

@@ -72,28 +72,28 @@ type serving struct {
 	set     settings
 	log     *slog.Logger
 	metrics *server.Metrics
-	dir     string            // what it serves
+	dir     string            // the served folder
 	cert    *x509.Certificate // certificate that clients recognize by its key; nil if a known authority has signed the certificate, or a proxy has it
-	web     *server.Web       // nil if nobody else is answered
+	web     *server.Web       // nil if the server does not listen
 	at      net.Listener
 	tcp     *net.TCPAddr    // the address of at
 	sql     net.Listener    // for PostgreSQL's protocol; nil without --sql
 	pages   *web.Pages      // for browsers
 	members *members.List   // the user's other machines; nil without --gossip-key
-	git     *gitgate.Server // answers git clone; nil if nobody else is answered
-	copies  *sync.Server    // answers other machines; nil if nobody else is answered
+	git     *gitgate.Server // answers git clone; nil if the server does not listen
+	copies  *sync.Server    // answers other machines; nil if the server does not listen
 	follows string          // name of the copy for which aergo follow runs; "" for aergo serve
 	failed  chan error      // ends the run
 	ending  context.Context // streams end with it
 }
 
-// served is what aergo serve serves: a ledger or a folder with many.
+// served is a single ledger, or a folder with many, that aergo serve serves.
 type served interface {
-	handler(*serving) http.Handler // answers those who clone, fetch and push
+	handler(*serving) http.Handler // answers clone, fetch and push
 	healthy() error
-	tell(*serving) error // prints the line for the other side
+	tell(*serving) error // prints how clients connect
 	run(ctx context.Context, s *serving, l *server.Link, signals <-chan os.Signal) int
-	work(ctx context.Context, s *serving) // talks to others by itself until ctx ends
+	work(ctx context.Context, s *serving) // runs background work until ctx ends
 	close(*app) error
 }
 
@@ -124,7 +124,7 @@ func (a *app) serve(c *ucli.Context) error {
 	return a.serveOne(dir, s)
 }
 
-// serveOne serves the repository in dir alone. If its store has replaced what this copy has, it opens the copy again.
+// serveOne serves only the repository in dir. If the store has replaced older blocks, serveOne reopens the repository.
 func (a *app) serveOne(dir string, s *serving) error {
 	for {
 		if err := a.serveOnce(dir, s); !errors.Is(err, objectstore.ErrReplaced) {
@@ -158,7 +158,7 @@ func (a *app) serveOnce(dir string, s *serving) (err error) {
 	})
 }
 
-// key returns the key that makes blocks while nobody is there, or nil.
+// key returns the key that makes blocks unattended, or nil.
 func (s *serving) key() crypto.Signer {
 	key, err := s.a.reader()
 	if machine, e := repo.MachineKey(s.dir); key == nil && e == nil {
@@ -178,7 +178,7 @@ func (a *app) serving(dir string, set settings) *serving {
 	return s
 }
 
-// start opens the ports, then what is served, and answers until an interrupt.
+// start opens the ports, then calls open, and serves until an interrupt.
 func (s *serving) start(open func() (served, error)) error {
 	if err := s.listen(); err != nil {
 		return err
@@ -289,7 +289,7 @@ func (s *serving) pin() sync.Pin {
 	return sync.PinOf(s.cert)
 }
 
-// options are those of the handler for other machines.
+// options returns the options of the sync handler.
 func (s *serving) options() sync.Options {
 	return sync.Options{
 		Server: s.pin(),
@@ -305,7 +305,7 @@ type one struct {
 	curl    string        // see serving.curl
 	key     crypto.Signer // see serving.key
 	follows *following
-	door    *login.Door // for people of a company; nil: nobody logs in
+	door    *login.Door // company login; nil if none is configured
 	hooks   *hook.Runner
 }
 
@@ -333,8 +333,8 @@ func (o one) handler(s *serving) http.Handler {
 	})
 }
 
-// absent is the answer for a place without a ledger. It costs the same reads as the one for a hidden ledger, so nobody can tell
-// them apart by the time.
+// absent is the answer for a path without a ledger. It does the same reads as for a hidden ledger, so that timing does not
+// reveal the difference.
 func (o one) absent(key []byte) error {
 	if state, err := o.Ledger().DD().Head(); err == nil && key != nil {
 		_, _, _ = state.Signer(nil, keys.Public(key))
@@ -483,7 +483,7 @@ func (s *serving) run(what served, socket *server.Socket) error {
 
 func (o one) close(a *app) error { return a.close() }
 
-// healthy tells whether the ledger can be read, and written unless another machine writes it.
+// healthy checks that the ledger is readable, and also writable unless another machine is its writer.
 func (o one) healthy() error {
 	if err := o.Ledger().Store().Writable(); err != nil && !fault.Is(err, "AG0910") {
 		return err
@@ -547,7 +547,7 @@ func openBrowser(url string) {
 	_ = exec.Command(name, args...).Start() // the URL is printed, too
 }
 
-// tell prints what is served, and the line for the other side.
+// tell prints what is served, and how clients connect.
 func (s *serving) tell(id, what, text, place string, ledger objectstore.Hash) error {
 	a, j := s.a, servingJSON{Ledger: id}
 	if s.web != nil {

@@ -47,8 +47,8 @@ type sqlShell struct {
 
 	key     crypto.Signer
 	words   words            // names for Tab, read after each statement
-	signals <-chan os.Signal // context of the interactive shell, which an interrupt does not end
-	again   context.Context  // context of the process
+	signals <-chan os.Signal // interrupts for the interactive shell; otherwise nil
+	again   context.Context  // the shell's context, which an interrupt does not end
 	failed  func(error) bool // prints an error and returns true if the shell continues
 }
 

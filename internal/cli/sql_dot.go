@@ -11,7 +11,7 @@ import (
 
 type dotCommand struct {
 	name, args, usage string
-	most              int // arguments
+	most              int // maximum number of arguments
 	run               func(s *sqlShell, args []string) error
 }
 

@@ -255,7 +255,7 @@ type words struct {
 
 type actionWord struct{ Name, Form string } // shop.sell, sku=TEXT [n=INTEGER]
 
-// wordsOf reads the names at a revision. It ignores errors, because Tab is only a help.
+// wordsOf reads the names at a revision. It ignores errors, because completion is optional.
 func wordsOf(r *repo.Repository, rev string) words {
 	w := words{Columns: map[string][]string{}}
 	if list, err := r.Ledger().Branches(); err == nil {

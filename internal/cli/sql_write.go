@@ -127,7 +127,7 @@ func (s *sqlShell) transaction(word string) error {
 	return s.submit(r, call)
 }
 
-// shape deploys the contract as a CREATE, ALTER or DROP changes it.
+// shape applies a CREATE, ALTER or DROP to the contract and deploys the result.
 func (s *sqlShell) shape(st statement) error {
 	if s.open != nil {
 		return usage("AG0113", "COMMIT; or ROLLBACK;", "tables cannot be changed within a transaction; end it first")
@@ -147,8 +147,8 @@ func (s *sqlShell) shape(st statement) error {
 	return s.a.putInForce(r, contract, s.branch, source, func() error { return nil }, "")
 }
 
-// call runs a CALL statement: a READONLY action where the shell reads, any other
-// as a signed transaction on the shell's branch.
+// call runs a CALL statement: a READONLY action at the shell's revision, any other as a signed transaction on the shell's
+// branch.
 func (s *sqlShell) call(c *sqlcontract.CallStatement) error {
 	r, err := s.a.open()
 	if err != nil {

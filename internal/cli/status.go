@@ -126,7 +126,7 @@ func (a *app) togetherText(s repo.Status) string {
 	return text
 }
 
-// conductLines says what is wrong with the producers of the current branch, and what to do.
+// conductLines describes problems with the producers of the current branch, and their remedies.
 func (a *app) conductLines(t *repo.Together) (lines [][]string) {
 	for _, liar := range t.Liars {
 		text := a.who(liar) + " has lied and lost its seat. Take it off the list: aergo branch protect"

@@ -106,7 +106,7 @@ func servedAlready() error {
 	return fault.New("AG0901", "End aergo serve, run this command, and start aergo serve again.", "aergo serve has the ledger open")
 }
 
-// attach checks a store, and keeps the ledger in a folder there.
+// attach checks a store and attaches it to the ledger in dir.
 func (a *app) attach(dir, given string, behind bool) (address string, err error) {
 	if address, err = a.storeAddress(given); err != nil {
 		return "", err
@@ -166,7 +166,7 @@ func (a *app) cloneStore(c *ucli.Context) error {
 	return a.document(map[string]any{"ledger": record.ID(r.Ledger().ID()), "dir": r.Dir(), "machine": keys.PublicLine(machine, "")})
 }
 
-// taker returns the key by whose right this machine may write: the user's, or that of the machine.
+// taker returns the key that authorizes this machine to write: the user's key or the machine's key.
 func (a *app) taker(r *repo.Repository) (key crypto.Signer, err error) {
 	state, err := r.Ledger().DD().Head()
 	if err != nil {
@@ -227,7 +227,7 @@ func (a *app) storeTake(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, b := range branches { // the machine before made their blocks with its own key
+	for _, b := range branches { // the previous machine made their blocks with its own key
 		if b.Protection == nil || !slices.Contains(b.Protection.Standbys, as) {
 			continue
 		}
@@ -324,7 +324,7 @@ func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
 	return a.document(map[string]any{"address": at.Address})
 }
 
-// storeText says in status how the ledger stands to its store.
+// storeText describes the state of the ledger's store for aergo status.
 func storeText(at *repo.Elsewhere) string {
 	switch {
 	case fault.Is(at.Refused, "AG0912"), fault.Is(at.Refused, "AG0915"):

@@ -175,8 +175,8 @@ func (a *app) answer(s repo.Answer, dry bool) record.Answer {
 	return j
 }
 
-// argumentsNow says how an action has changed since somebody signed a call, and how to call it now. It returns "" if
-// the arguments fit, because then another action refused what it was given.
+// argumentsNow says how an action has changed since a call was signed, and how to call it now. It returns "" if the arguments
+// still fit: then the error came from a nested call.
 func (a *app) argumentsNow(branch string, call repo.Call) string {
 	k, _, err := a.repo.Ledger().Contract(branch, call.Contract)
 	if err != nil || k.Action(call.Action) == nil {
@@ -190,7 +190,7 @@ func (a *app) argumentsNow(branch string, call repo.Call) string {
 	return fmt.Sprintf("%s has changed since the call was signed: %s\nCall again: aergo call %s %s", name, why, name, form(action))
 }
 
-// differsText lists the values of an answer that are not what this copy answered before.
+// differsText lists the values in an answer that differ from this copy's earlier answer.
 func differsText(list []record.Differs) string {
 	value := func(v any) string {
 		if v == nil {

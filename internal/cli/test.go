@@ -106,7 +106,7 @@ func (a *app) test(c *ucli.Context) error {
 	}
 }
 
-// sqlFiles describes the .sql files beside those that the arguments name. It changes with each of them.
+// sqlFiles returns a fingerprint of the .sql files in the folders of the arguments. It changes when any of the files changes.
 func (a *app) sqlFiles(args []string) string {
 	if len(args) == 0 {
 		args = []string{"."}
@@ -229,7 +229,7 @@ func (a *app) runTests(files []testFile, o sqltest.Options) []sqltest.File {
 	return reports
 }
 
-// testsOf counts what became of the files.
+// testsOf sums up the test results of the files.
 func testsOf(reports []sqltest.File) testsJSON {
 	j := testsJSON{Files: []testFileJSON{}}
 	for _, f := range reports {

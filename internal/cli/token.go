@@ -252,7 +252,7 @@ func exampleCall(contract string, action *sqlcontract.Action) string {
 	return fmt.Sprintf(`{"contract": %q, "action": %q, "args": {%s}}`, contract, action.Name, strings.Join(args, ", "))
 }
 
-// admit gives the account of a token its name, and a role on a branch if it has none that is enough. If others must
+// admit registers the name of a token's account, and grants it a role on a branch unless it has a sufficient one. If others must
 // sign first, it returns done.
 func (a *app) admit(r *repo.Repository, t token.Token, branch string, calls bool) (done bool, err error) {
 	descriptor, account, err := keys.Descriptor(keys.PublicLine(t.Key, ""))
@@ -329,9 +329,9 @@ func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository) error {
 	return a.document(tokenOf(t))
 }
 
-// tokenClient returns who sends a request with a token.
+// tokenClient authenticates a request by its token.
 func tokenClient(dir string, r *http.Request, name, secret string) (api.Client, error) {
-	if err := http.NewCrossOriginProtection().Check(r); err != nil { // a browser adds the token to what any page sends
+	if err := http.NewCrossOriginProtection().Check(r); err != nil { // a browser would add the token to the requests of any page
 		return api.Client{}, fault.New("AG0501", "", "a page of another site has sent this request")
 	}
 	t, err := token.Find(inRepository(dir, ""), name, secret)
@@ -341,7 +341,7 @@ func tokenClient(dir string, r *http.Request, name, secret string) (api.Client, 
 	key, err := keys.PublicKey(t.Key)
 	c := api.Client{Key: key, Signer: t.Key, May: t.May}
 	if t.Sender != "" {
-		if !strings.HasPrefix(r.URL.Path, "/api/v1/") { // the API knows what such a token is for
+		if !strings.HasPrefix(r.URL.Path, "/api/v1/") { // the API checks the scope of such a token itself
 			return api.Client{}, fault.New("AG0501", "Use another token.", "this token is only for signed messages")
 		}
 		c.Signed = func(h http.Header, body []byte) error { return t.Signed(h, body, time.Now()) }

@@ -42,7 +42,7 @@ func thisVersion() versionJSON {
 	return v
 }
 
-// build tells this program from other versions, for a daemon that runs commands.
+// build identifies this build of the program, so that a daemon can detect a command of another version.
 func build() string {
 	v := thisVersion()
 	return strings.TrimSpace(v.Version + " " + v.Revision)
