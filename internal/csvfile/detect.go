@@ -19,9 +19,9 @@ var (
 	looseComma = regexp.MustCompile(`(^|\D),|,(\D|$)`)
 )
 
-// separator finds the character that cuts the first lines into equally many fields. If both semicolon
-// and comma do, semicolon wins if the commas after the first line are decimal points. If none does, a
-// line is wrong: then the most frequent one of the first line is taken, and reading names the line.
+// separator finds the character that splits the first lines into equally many fields. If both semicolon and comma do, semicolon
+// wins if the commas after the first line are decimal points. If none does, a line is malformed: separator then takes the most
+// frequent candidate in the first line, and Read reports the malformed line.
 func separator(name string, head []byte) (byte, error) {
 	const separators = "\t;|,"
 	end := max(bytes.IndexAny(head, "\r\n"), 0)
@@ -55,7 +55,7 @@ func fits(head []byte, comma byte) bool {
 	}
 }
 
-// formats lists what is no table: how such a file begins, what it is and what to do with it.
+// formats lists file formats that are not CSV: a pattern for the first bytes, a name, and advice.
 var formats = []struct {
 	begins   func(head []byte) bool
 	is, next string

@@ -14,8 +14,8 @@
 //	separators  , ; tab and |, or the character that a first line "sep=;" names
 //	quotes      only at the beginning of a field: 5" is a field with a quote in it
 //
-// An empty field without quotes is NULL, with quotes it is the empty text. PostgreSQL's COPY
-// and the exports of this project follow the same rule. So is \N without quotes, which MySQL writes.
+// An empty field without quotes is NULL, with quotes it is the empty text. PostgreSQL's COPY and the exports of this project
+// follow the same rule. \N without quotes, which MySQL writes, is NULL too.
 //
 // The standard library's encoding/csv cannot tell these two apart, changes CRLF inside quotes to
 // LF, and does not accept CR as a line end.
