@@ -1,10 +1,10 @@
-// Package dav answers browsers and file managers that want the files of a ledger: HTTP with ranges, and WebDAV.
+// Package dav serves the files of a ledger to browsers and file managers: HTTP with ranges, and WebDAV.
 //
 //	/-/files/LEDGER/deals/acme.pdf                 the file on the current branch
 //	/-/files/LEDGER/deals/acme.pdf?at=51d7a0e1…    at a revision; with a whole block id the answer stays the same for ever
 //
-// Everybody sees the branches that he may read. A token writes if it may call aergofs.put and aergofs.remove: the
-// server signs for it, as it does for other calls.
+// A client sees only the branches that it may read. A token can write if it may call aergofs.put and aergofs.remove: the server
+// signs for it, as it does for other calls.
 package dav
 
 import (
@@ -104,7 +104,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodPost { // by a program that uses the API
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
-		_ = json.NewEncoder(w).Encode(record.Problem(err)) // who has left needs no answer
+		_ = json.NewEncoder(w).Encode(record.Problem(err)) // fails only if the client has disconnected
 		return
 	}
 	http.Error(w, f.Error()+"\n"+f.Next, status)
@@ -131,7 +131,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 	head := w.Header()
 	head.Set("X-Content-Type-Options", "nosniff")
 	head.Set("Cache-Control", "private, no-cache")
-	if client.Key != nil { // what somebody may read is not for other sites that he visits
+	if client.Key != nil { // other sites must not read private files through the user's browser
 		head.Set("Cross-Origin-Resource-Policy", "same-origin")
 	}
 	if _, err := objectstore.ParseHash(t.at); err == nil {
@@ -148,7 +148,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 		return t.send(w, r, f)
 	}
 	if r.Method == http.MethodPost {
-		if r.Header.Get("Authorization") == "" { // the cookie of a browser only reads
+		if r.Header.Get("Authorization") == "" { // a cookie grants only read access
 			return fault.New("AG0501", "Send the token of a session or a tool. The form of an action does.", "a cookie is not enough to store a file")
 		}
 		if member, err := state.IsMember(t.account); err != nil || !member {
@@ -157,7 +157,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 		r.Body = &body{ReadCloser: r.Body, conn: http.NewResponseController(w)}
 		return t.store(w, r)
 	}
-	if path.Ext(name) != ".pdf" { // a page of somebody else must not act for who reads it; browsers show no PDF in a sandbox
+	if path.Ext(name) != ".pdf" { // sandbox untrusted pages, so they cannot act as the reader; browsers show no PDF in a sandbox
 		head.Set("Content-Security-Policy", "sandbox")
 	}
 	switch r.Method {
@@ -204,7 +204,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 	return nil
 }
 
-// store stores a file for a call of who sends it, and answers with the argument of the call.
+// store stores an uploaded file, and answers with the argument value that passes the file to a call.
 func (t *tree) store(w http.ResponseWriter, r *http.Request) error {
 	is := t.Files().NewWriter()
 	f, err := is.Write(counted{r.Body, t.Room})
@@ -222,11 +222,11 @@ func (t *tree) store(w http.ResponseWriter, r *http.Request) error {
 		value.Type = ""
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(map[string]string{"file": value.String()}) // who has left needs no answer
+	_ = json.NewEncoder(w).Encode(map[string]string{"file": value.String()}) // fails only if the client has disconnected
 	return nil
 }
 
-// counted counts what a client sends. room fails if there is no room for it; it may be nil.
+// counted counts uploaded bytes. room fails if they exceed the quota; it may be nil.
 type counted struct {
 	io.Reader
 	room func(bytes int) error
@@ -240,7 +240,7 @@ func (c counted) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// send answers with the bytes of a file in a table. Its address never gets others.
+// send answers with the contents of a file in a table. The contents at this URL never change.
 func (t *tree) send(w http.ResponseWriter, r *http.Request, f sqlcontract.File) error {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return fault.New("AG0113", "Call the action that writes the row.", "a file in a table can only be read here")
@@ -284,22 +284,22 @@ func (t *tree) list(w http.ResponseWriter, r *http.Request, name string) error {
 		link(path.Base(f.Path))
 	}
 	page.WriteString("</ul>\n")
-	_, _ = w.Write([]byte(page.String())) // who has left needs no answer
+	_, _ = w.Write([]byte(page.String())) // fails only if the client has disconnected
 	return nil
 }
 
-// patient gives a client some time for each part of a file.
+// patient renews the write deadline for each part of a file.
 type patient struct {
 	http.ResponseWriter
 	conn *http.ResponseController
 }
 
 func (p patient) Write(data []byte) (int, error) {
-	_ = p.conn.SetWriteDeadline(time.Now().Add(patience)) // a recorder in a test has none
+	_ = p.conn.SetWriteDeadline(time.Now().Add(patience)) // a test recorder supports no deadlines
 	return p.ResponseWriter.Write(data)
 }
 
-// WriteHeader lets nobody keep an answer that may soon be another: who may read, and which bytes are here, changes.
+// WriteHeader forbids caching an error, because rights and locally available files can change.
 func (p patient) WriteHeader(status int) {
 	if status >= http.StatusBadRequest {
 		p.Header().Set("Cache-Control", "no-store")

@@ -25,9 +25,9 @@ type tree struct {
 	api.Ledger
 	client  api.Client
 	account objectstore.Account
-	sees    *repo.Repository // what he may read
+	sees    *repo.Repository // the view that the client may read
 	at      string           // revision
-	body    *body            // that he sends; nil: none
+	body    *body            // the uploaded file, or nil
 }
 
 // info describes a file, or a folder, whose hash is zero.
@@ -41,7 +41,7 @@ func (i info) Size() int64  { return i.File.Size }
 func (i info) IsDir() bool  { return i.folder }
 func (i info) Sys() any     { return nil }
 
-// ModTime gives no time: a file has a hash instead, and blame tells when it came.
+// ModTime returns a constant: a file has a hash instead of a time, and blame tells when it was added.
 func (i info) ModTime() time.Time { return time.Unix(0, 0) }
 
 func (i info) Mode() fs.FileMode {
@@ -73,7 +73,7 @@ func (t *tree) Stat(ctx context.Context, name string) (os.FileInfo, error) {
 	return info{File: aergofs.File{Path: name}, folder: true}, err
 }
 
-// Mkdir implements webdav.FileSystem. A folder is there as soon as a file is in it.
+// Mkdir implements webdav.FileSystem. It does nothing: a folder exists as soon as it contains a file.
 func (t *tree) Mkdir(context.Context, string, os.FileMode) error { return nil }
 
 // below returns a file, or all files in a folder.
@@ -100,7 +100,7 @@ func (t *tree) remove(ctx context.Context, f aergofs.File) error {
 	return t.call(ctx, aergofs.Remove("", f))
 }
 
-// put gives a path a version whose bytes are stored.
+// put points a path to file contents that are already stored.
 func (t *tree) put(ctx context.Context, f aergofs.File) error {
 	was, err := aergofs.Find(ctx, t.sees, "", f.Path)
 	if err != nil && !fault.Is(err, "AG0227") {
@@ -187,7 +187,7 @@ type created struct {
 	ctx    context.Context
 	t      *tree
 	to     *io.PipeWriter
-	done   chan error // when all is stored; nil: it is
+	done   chan error // receives the result of storing; nil once it was received
 	failed error
 }
 
