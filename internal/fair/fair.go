@@ -1,4 +1,4 @@
-// Package fair divides what is limited among those who want it, so that nobody can shut the others out.
+// Package fair divides limited resources among clients, so that no client can shut the others out.
 package fair
 
 import (
@@ -8,11 +8,11 @@ import (
 	"strings"
 )
 
-// Share is how much somebody may have of a limited thing: half of what the others leave. He has this much now, and all
-// together have total.
+// Share returns how much of a resource one client may hold: half of the amount that the other clients do not use. has is this
+// client's usage, and total the usage of all clients.
 func Share[N int | int64](has, total, limit N) N { return (limit - (total - has) + 1) / 2 }
 
-// Client gives the name of who has an address. Whoever has one address of IPv6 has the 2^64 beside it, too.
+// Client returns the client name for a network address. All addresses of an IPv6 /64 network count as one client.
 func Client(address string) string {
 	if host, _, err := net.SplitHostPort(address); err == nil {
 		address = host
@@ -29,7 +29,7 @@ func Client(address string) string {
 	return ip.String()
 }
 
-// Sender gives the name of who sent a request. A proxy on this machine adds his address to the header.
+// Sender returns the client name for a request. A proxy on this machine passes the client's address in a header.
 func Sender(r *http.Request) string {
 	host, _, _ := net.SplitHostPort(r.RemoteAddr)
 	if ip := net.ParseIP(host); ip != nil && ip.IsLoopback() {

@@ -11,8 +11,7 @@ type Places struct {
 	from map[string]int // by client
 }
 
-// Enter takes a place for the client who has an address. Call leave once to give it back. ok is false if he has his
-// share already.
+// Enter takes a place for the client at an address. Call leave once to release it. ok is false if the client's share is used up.
 func (p *Places) Enter(address string) (leave func(), ok bool) {
 	who := Client(address)
 	if !p.Hold(who, 1) {
@@ -21,8 +20,8 @@ func (p *Places) Enter(address string) (leave func(), ok bool) {
 	return sync.OnceFunc(func() { p.Hold(who, -1) }), true
 }
 
-// Hold takes more places for a client or, if more is negative, gives some back. It returns false, and takes none, if he
-// would have more than his share.
+// Hold takes more places for a client or, if more is negative, releases some. If the client would exceed its share, Hold takes
+// none and returns false.
 func (p *Places) Hold(who string, more int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -2,9 +2,8 @@ package fair
 
 import "sync"
 
-// Queue is a bounded queue that is fair by account. What one account adds comes out in the order in which
-// it went in, and between two entries of an account each other account that waits gets a turn. The
-// methods may be called by several goroutines.
+// Queue is a bounded queue that is fair by account. The entries of one account stay in order, and the accounts are served
+// round-robin. It is safe for concurrent use.
 type Queue[T any] struct {
 	limit int
 
@@ -55,8 +54,7 @@ func (q *Queue[T]) Take(most int) []T {
 	return taken
 }
 
-// Back puts an entry that was taken back in front of the others of its account. There is always room for
-// it.
+// Back returns a taken entry to the front of its account's queue. It ignores the limit.
 func (q *Queue[T]) Back(account string, entry T) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

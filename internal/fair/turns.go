@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// Turns lets each client do a few things at the same time. The others of his things wait. Several goroutines may use it.
+// Turns limits the concurrent operations of each client; further operations wait. It is safe for concurrent use.
 type Turns struct {
 	most    int
 	mu      sync.Mutex
@@ -14,10 +14,10 @@ type Turns struct {
 
 type turn struct {
 	taken chan struct{}
-	users int // who have a turn or wait for one
+	users int // operations that have a turn or wait for one
 }
 
-// NewTurns makes turns for most things of a client at the same time.
+// NewTurns allows each client up to most concurrent operations.
 func NewTurns(most int) *Turns { return &Turns{most: most, clients: map[string]*turn{}} }
 
 // Take waits for a turn of a client. After it, call done.
