@@ -7,9 +7,8 @@ import (
 	"syscall"
 )
 
-// trouble marks an error of this machine: a full disk, too little memory, damaged bytes,
-// a bug. It says nothing about a ledger or about who made it, so it must never count as a
-// verdict. Therefore New keeps the code of trouble, and Of finds no fault around it.
+// trouble marks an error of this machine: a full disk, too little memory, damaged bytes, a bug. It says nothing about a ledger
+// or its authors, so it must never count as a verdict. Therefore New keeps the code of trouble, and Of finds no fault around it.
 type trouble struct {
 	id, next string
 	error
@@ -34,7 +33,7 @@ func Trouble(err error) bool {
 }
 
 func troubleIn(err error) *trouble {
-	if err == nil { // mostly; what follows needs memory
+	if err == nil { // the common case; the code below allocates
 		return nil
 	}
 	var t *trouble
@@ -42,8 +41,7 @@ func troubleIn(err error) *trouble {
 	return t
 }
 
-// Mark marks err as trouble, with a code and what to do next. It returns nil, and an
-// error that is marked already, unchanged.
+// Mark marks err as trouble, with a code and a next step. If err is nil or already marked, Mark returns it unchanged.
 func Mark(err error, id, next string) error {
 	if err == nil || troubleIn(err) != nil {
 		return err
