@@ -21,8 +21,8 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// Check tells whether each commit, file and message of a clone is what the ledger in it gives. r is that ledger, as repo.Clone
-// has verified it. dir is an empty folder.
+// Check verifies that each commit, file and message of a git clone matches the ledger that the clone contains. r is that ledger,
+// as repo.Clone has verified it. dir is an empty folder.
 func (c *Clone) Check(ctx context.Context, r *repo.Repository, dir string) error {
 	g, err := Open(r.Ledger(), dir)
 	if err != nil {
@@ -77,7 +77,7 @@ func (c *Clone) Check(ctx context.Context, r *repo.Repository, dir string) error
 	return nil
 }
 
-// sound reads an object, and checks its bytes: go-git does not.
+// sound reads an object and verifies its hash, which go-git does not do.
 func (c *Clone) sound(id ID) ([]byte, error) {
 	o, err := c.git.Storer.EncodedObject(plumbing.AnyObject, plumbing.Hash(id))
 	if err != nil {
@@ -95,8 +95,8 @@ func (c *Clone) sound(id ID) ([]byte, error) {
 	return data, nil
 }
 
-// tag checks an annotated tag: it is one of the directory, or has the head statement of a branch. Its SSH signature, if it
-// has one, is by the producer.
+// tag checks an annotated tag. It must be a tag of the directory, or contain the head statement of a branch. An SSH signature,
+// if present, must be the producer's.
 func (c *Clone) tag(ctx context.Context, g *Gate, name string, text []byte) error {
 	bad := func(err error) error {
 		if fault.Trouble(err) {
@@ -166,7 +166,7 @@ func (c *Clone) tag(ctx context.Context, g *Gate, name string, text []byte) erro
 	return nil
 }
 
-// differs says where a commit is not what its block gives.
+// differs reports where a commit differs from the commit that is derived from its block.
 func (g *Gate) differs(c *Clone, want ID, id plumbing.Hash) error {
 	got, err := c.git.CommitObject(id)
 	if err != nil {
@@ -186,7 +186,7 @@ func (g *Gate) differs(c *Clone, want ID, id plumbing.Hash) error {
 	return invalid("%s in commit %s is not what the block says", path, id.String()[:7])
 }
 
-// firstOther finds the first file that differs between a folder and one of a clone.
+// firstOther finds the first file that differs between the expected folder and the clone's folder.
 func (g *Gate) firstOther(c *Clone, f *folder, other plumbing.Hash, path string) (string, error) {
 	if err := g.load(f); err != nil {
 		return "", err

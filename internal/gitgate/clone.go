@@ -50,7 +50,7 @@ type chain struct {
 	number         uint64
 }
 
-// word is what a producer says of the head of his branch.
+// word is a producer's head statement for a branch.
 type word struct {
 	dd.Statement
 	data, seal []byte
@@ -66,8 +66,8 @@ func invalid(what string, args ...any) error {
 	return fault.New("AG0603", next, what, args...)
 }
 
-// open opens a git repository, also a worktree or one that shares the objects of another. A file that is larger than a ledger
-// can have does not come into memory.
+// open opens a git repository, also a worktree or a repository with alternates. A file that exceeds the ledger's size limit is
+// not loaded into memory.
 func open(dir string) (*git.Repository, error) {
 	r, err := git.PlainOpenWithOptions(dir, &git.PlainOpenOptions{EnableDotGitCommonDir: true})
 	if err != nil {
@@ -133,7 +133,7 @@ func OpenClone(ctx context.Context, dir string) (*Clone, error) {
 	return c, nil
 }
 
-// pointsTo gives the commit of a ref. It notes what the producer says in an annotated tag.
+// pointsTo returns the commit of a ref. It records the head statement in an annotated tag.
 func (c *Clone) pointsTo(id plumbing.Hash) (plumbing.Hash, error) {
 	tag, err := c.git.TagObject(id)
 	if errors.Is(err, plumbing.ErrObjectNotFound) {
@@ -467,7 +467,7 @@ func (c *Clone) heads() ([]sync.Head, error) {
 	return list, nil
 }
 
-// begin gives the block after which the own blocks of a branch begin.
+// begin returns the block at which a branch was forked.
 func (c *Clone) begin(b branch.Block) (objectstore.Hash, error) {
 	for own := b.Branch; len(b.Parents) > 0; {
 		_, header, err := c.Get(b.Parents[0])

@@ -3,7 +3,7 @@
 // Each block is a commit, each branch and tag a ref. docs/formats/git.md describes the files of a commit. They are a function
 // of the block and of [Version], so all copies of a ledger have the same commits, as long as nothing of the block was erased.
 //
-// Git's SHA-1 is no proof. In each commit stands the block as it was signed, and Clone reads a ledger from there.
+// Git's SHA-1 is no proof. Each commit contains the signed block, and Clone reads the ledger from these blocks.
 package gitgate
 
 import (
@@ -17,7 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// Version is the version of the commits. Another one gives all commits other ids.
+// Version is the version of the commit format. Changing it changes all commit ids.
 const Version = 1
 
 // Gate makes and keeps the commits of a ledger. It is safe for concurrent use.
@@ -26,7 +26,7 @@ type Gate struct {
 	objects *objects
 
 	mu    sync.Mutex // guards the following fields
-	at    *view      // of the last commit; nil: unknown
+	at    *view      // the view at the last commit; nil: unknown
 	parts []part     // of the commit that is being made
 }
 
@@ -47,7 +47,7 @@ func Open(l *ledger.Ledger, dir string) (*Gate, error) {
 	return g, nil
 }
 
-// from tells what the commits are made from.
+// from identifies the source of the commits: the format version and the ledger.
 func (g *Gate) from() []byte { return fmt.Appendf(nil, "%d %s", Version, g.ledger.ID()) }
 
 // forget deletes all commits. They are made anew when somebody asks for them.
@@ -60,10 +60,10 @@ func (g *Gate) forget() error {
 
 // Close closes the folder.
 func (g *Gate) Close() error {
-	return errors.Join(g.objects.db.Flush(), g.objects.db.Close()) // without a log, only Flush keeps what was made last
+	return errors.Join(g.objects.db.Flush(), g.objects.db.Close()) // no write-ahead log: only Flush saves the last writes
 }
 
-// gates are those of this process, by their folder: Pebble lets one program open a folder once.
+// gates has the open gates of this process by folder, because Pebble can open a folder only once.
 var gates = struct {
 	sync.Mutex
 	open map[string]*shared
@@ -74,8 +74,8 @@ type shared struct {
 	uses int
 }
 
-// Use gives the gate of a repository, which is in its folder .aergo/git. All who use it at the same time share it. Call done
-// before the repository is closed.
+// Use returns the gate of a repository, which is stored in .aergo/git. Concurrent callers share one gate. Call done before the
+// repository is closed.
 func Use(r *repo.Repository) (g *Gate, done func() error, err error) {
 	gates.Lock()
 	defer gates.Unlock()

@@ -29,7 +29,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// Mirror is what a git repository lacks of a ledger.
+// Mirror has the objects and refs of a ledger that a git repository lacks.
 type Mirror struct {
 	gate *Gate
 	refs []ref
@@ -38,13 +38,13 @@ type Mirror struct {
 	sum  ID // of the exported pack
 
 	Commits int
-	// Anew is true if the repository has something else than the ledger under a name of the ledger's: commits from before an
-	// erasure, or commits of others. Mirror has everything then.
+	// Anew is true if a ref of the ledger points to other commits in the git repository: commits from before an erasure, or
+	// foreign commits. Then the Mirror contains all objects.
 	Anew bool
 }
 
-// mirror finds out what a repository lacks that has some refs, by their names. Those that are no refs of a ledger do not
-// matter.
+// mirror computes the Mirror for a git repository. has holds that repository's refs by name; refs that do not belong to a ledger
+// are ignored.
 func (g *Gate) mirror(ctx context.Context, r *repo.Repository, key crypto.Signer, has map[string]ID, thin bool) (m Mirror, err error) {
 	m = Mirror{gate: g, thin: thin}
 	pub, err := keys.PublicKey(key)
@@ -86,7 +86,7 @@ func (g *Gate) mirror(ctx context.Context, r *repo.Repository, key crypto.Signer
 		}
 		if made, err := g.objects.get('o', was[:]); err != nil {
 			return m, err
-		} else if made == nil && !strings.HasPrefix(f.name, headTags) { // those are signed by whom pushed first
+		} else if made == nil && !strings.HasPrefix(f.name, headTags) { // head tags keep the signature of the first pusher
 			m.Anew = true
 		}
 		q.have = append(q.have, was)
@@ -106,7 +106,7 @@ func (g *Gate) mirror(ctx context.Context, r *repo.Repository, key crypto.Signer
 	return m, err
 }
 
-// Export finds out what a bare repository lacks. packed is its file packed-refs, or nil for a new one.
+// Export computes the Mirror for a bare repository. packed is its file packed-refs, or nil for a new repository.
 func (g *Gate) Export(ctx context.Context, r *repo.Repository, key crypto.Signer, packed []byte) (Mirror, error) {
 	has := map[string]ID{}
 	for line := range strings.Lines(string(packed)) {
@@ -137,7 +137,7 @@ func (m Mirror) Refs() []byte {
 	return text.Bytes()
 }
 
-// Name gives the name of the pack, without an ending: as Git's own ones, it has the hash of its bytes. Some programs check that.
+// Name returns the name of the pack, without extension. As in Git, it contains the pack's checksum; some programs check that.
 func (m Mirror) Name() string { return "pack-" + m.sum.String() }
 
 // Write writes the pack with its index. It writes nothing if nothing is missing.
@@ -165,8 +165,8 @@ func (m Mirror) Write(ctx context.Context, pack, index io.Writer) error {
 // IsEmpty tells whether nothing is missing.
 func (m Mirror) IsEmpty() bool { return len(m.list) == 0 }
 
-// Push sends a git host what it lacks: https://…, ssh://…, git@HOST:PATH or a folder. It fails if a branch or tag there is not
-// from the ledger, unless force is true: then the host loses all that the ledger does not have.
+// Push sends the missing objects and refs to a git host: https://…, ssh://…, git@HOST:PATH or a folder. It fails if a branch or
+// tag there is not from the ledger, unless force is true: then the host loses all that the ledger does not have.
 func (g *Gate) Push(ctx context.Context, r *repo.Repository, key crypto.Signer, to string, force bool) (m Mirror, err error) {
 	failed := func(err error) error {
 		if u := (*url.Error)(nil); errors.As(err, &u) { // its text has the address, with a token in it

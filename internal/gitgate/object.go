@@ -71,7 +71,7 @@ type objects struct {
 	db *pebble.DB
 
 	mu     sync.Mutex
-	recent map[ID][]byte // content of objects that were made last: the next ones differ little from them
+	recent map[ID][]byte // contents of the newest objects, as bases for deltas
 	size   int           // of recent, in bytes
 }
 
@@ -87,7 +87,7 @@ func (o *objects) keep(id ID, content []byte) {
 	o.recent[id] = content
 }
 
-// blocks caches what all gates of the process have read last.
+// blocks is the block cache that all gates of the process share.
 var blocks = sync.OnceValue(func() *pebble.Cache { return pebble.NewCache(64 << 20) })
 
 func openObjects(dir string) (*objects, error) {
@@ -103,7 +103,7 @@ func openObjects(dir string) (*objects, error) {
 	return &objects{db: db}, nil
 }
 
-// quiet drops what Pebble would print.
+// quiet discards Pebble's log output.
 type quiet struct{}
 
 func (quiet) Infof(string, ...any)  {}
@@ -158,7 +158,7 @@ func (o *objects) entry(id ID) (e entry, err error) {
 	return entry{data[0], kind(data[1]), data[2:]}, nil
 }
 
-// base gives the object from which a delta leads to this one, or zero.
+// base returns the base object of a delta, or zero.
 func (e entry) base() (id ID) {
 	if kind(e.packed[0]>>4&7) == kindDelta {
 		copy(id[:], e.packed[sizeOfHead(e.packed):])
@@ -202,16 +202,16 @@ func (o *objects) content(id ID) (kind, []byte, error) {
 	return e.kind, data, nil
 }
 
-// worthDelta is the size from which on an object is stored as its difference from an earlier version, in bytes.
+// worthDelta is the smallest size of an object that is stored as a delta, in bytes.
 const worthDelta = 512
 
-// put stores an object, as its difference from base if that is much smaller. It tells whether the stored entry needs only
-// base, or nothing.
+// put stores an object, as a delta against base if that is much smaller. alone is true if the stored entry depends on no object
+// other than base.
 func (o *objects) put(k kind, content []byte, base ID) (id ID, alone bool, err error) {
 	id = idOf(k, content)
 	if data, err := o.get('o', id[:]); err != nil {
 		return id, false, err
-	} else if data != nil { // perhaps as a difference from an object of another branch
+	} else if data != nil { // already stored, perhaps as a delta against an object of another branch
 		needs := entry{packed: data[2:]}.base()
 		return id, needs.IsZero() || needs == base, nil
 	}
@@ -258,12 +258,12 @@ func pack(k kind, content, base []byte) []byte {
 	z := packers.Get().(*zlib.Writer)
 	defer packers.Put(z)
 	z.Reset(&b)
-	z.Write(content) // a buffer takes everything
+	z.Write(content) // writing to a buffer cannot fail
 	z.Close()
 	return b.Bytes()
 }
 
-// packers keeps compressors: to make one takes longer than to pack a block's header.
+// packers pools compressors: creating one takes longer than compressing a block's header.
 var packers = sync.Pool{New: func() any {
 	z, _ := zlib.NewWriterLevel(nil, zlib.BestSpeed) // the level is valid
 	return z
@@ -290,7 +290,7 @@ func unpack(packed []byte) ([]byte, error) {
 // part is an object that a commit needs and its first parent does not have.
 type part struct {
 	ID
-	alone bool // its entry needs no object but one that the first parent has
+	alone bool // its entry depends only on objects of the first parent
 }
 
 // setCommit notes the commit of a block.

@@ -15,12 +15,12 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// plan is what somebody gets.
+// plan describes the pack for one fetch.
 type plan struct {
-	common  []ID // what the client has, too
-	ready   bool // enough is known of what the client has
+	common  []ID // commits that the client has too
+	ready   bool // negotiation has found enough common commits
 	commits []step
-	loose   []ID // objects that are asked for by themselves
+	loose   []ID // objects that the client requests directly
 	filter  string
 
 	shallow, deeper []ID // commits that lose or get back their parents in the clone
@@ -32,7 +32,8 @@ type step struct {
 	whole bool // the client does not have the first parent
 }
 
-// plan finds out what a client lacks. It may ask for what its refs reach, and learns of nothing else whether it exists.
+// plan computes which objects a client lacks. The client may request only objects that its visible refs reach, and cannot learn
+// whether other objects exist.
 func (g *Gate) plan(ctx context.Context, q request, refs []ref) (p plan, err error) {
 	p.filter = q.filter
 	named := map[ID]ref{}
@@ -104,7 +105,7 @@ func blocksOf(refs []ref) []objectstore.Hash {
 	return heads.list()
 }
 
-// visible gives the blocks of those commits that heads reach, in one walk: a client can name a hundred thousand.
+// visible returns the blocks of the listed commits that heads reach. It walks once, because a client can list 100,000 commits.
 func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[]ID) (map[ID]objectstore.Hash, error) {
 	asked, found := map[objectstore.Hash]ID{}, map[ID]objectstore.Hash{}
 	lowest := uint64(math.MaxUint64)
@@ -146,7 +147,7 @@ func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[
 func (g *Gate) lacking(ctx context.Context, want, have set) (list []objectstore.Hash, err error) {
 	const wanted, had = 1, 2
 	reached := map[objectstore.Hash]byte{}
-	open := 0 // blocks that only want reaches, and the walk does not yet
+	open := 0 // unvisited blocks that only want reaches
 	reach := func(id objectstore.Hash, by byte) {
 		if reached[id] == wanted {
 			open--
@@ -183,8 +184,8 @@ func (g *Gate) lacking(ctx context.Context, want, have set) (list []objectstore.
 	return list, nil
 }
 
-// meets tells whether each wanted block goes on from one that the client has named. Until then he may have more of what he
-// lacks. lacking is the list of that function.
+// meets tells whether each wanted block descends from a block that the client has named. If not, the client may have more blocks
+// than it has named so far. lacking is the result of the function lacking.
 func (g *Gate) meets(lacking []objectstore.Hash, want, have set) (bool, error) {
 	if len(have) == 0 {
 		return false, nil
@@ -206,7 +207,7 @@ func (g *Gate) meets(lacking []objectstore.Hash, want, have set) (bool, error) {
 	return true, nil
 }
 
-// someOf plans for a client that has or wants a history without its beginning.
+// someOf plans a fetch for a client that has or wants a shallow history.
 func (g *Gate) someOf(ctx context.Context, p *plan, want, have, cut set, depth int) error {
 	// walk calls fn for blocks and their ancestors, the nearest first, with the distance from 1 on, until fn returns false.
 	walk := func(from []objectstore.Hash, fn func(b objectstore.Hash, far int) bool) error {
@@ -306,7 +307,7 @@ func (g *Gate) reach(ctx context.Context, heads []objectstore.Hash, ids []ID) er
 	return fault.New("AG0202", "Fetch again: the ledger may have changed.", "there is no object %s that you can read", ids[0])
 }
 
-// sent is an object of a pack. If whole is true, the client may lack the object from which the entry is a difference.
+// sent is an object of a pack. If whole is true, the client may lack the base of the entry's delta.
 type sent struct {
 	ID
 	whole bool
@@ -388,8 +389,8 @@ func (g *Gate) below(f *folder, fn func(ID) error) error {
 	return nil
 }
 
-// writePack writes objects as a pack (https://git-scm.com/docs/gitformat-pack). In a thin pack, an object can be a difference
-// from one that the reader has. written gets each object with its place and checksum, and may be nil. It returns the
+// writePack writes objects as a pack (https://git-scm.com/docs/gitformat-pack). In a thin pack, an object can be a delta against
+// an object that the reader has. written gets each object with its offset and checksum, and may be nil. writePack returns the
 // checksum of the pack.
 func (g *Gate) writePack(ctx context.Context, to io.Writer, list []sent, thin bool, written func(id ID, at uint64, sum uint32)) (sum ID, err error) {
 	all := sha1.New()

@@ -49,7 +49,7 @@ func (g *Gate) Commit(ctx context.Context, block objectstore.Hash) (ID, error) {
 			return ID{}, err
 		}
 		var commits []ID
-		for _, parent := range slices.Backward(b.Parents) { // the first parent last, because the block goes on from there
+		for _, parent := range slices.Backward(b.Parents) { // the first parent last, so that its view is still current
 			commit, _, err := g.objects.commit(parent)
 			if err != nil {
 				return ID{}, err
@@ -73,7 +73,7 @@ func (g *Gate) Commit(ctx context.Context, block objectstore.Hash) (ID, error) {
 	return commit, err
 }
 
-// project makes the commit of a block whose parents have theirs.
+// project makes the commit of a block. The commits of its parents must exist.
 func (g *Gate) project(b branch.Block, parents []ID) error {
 	g.parts = g.parts[:0]
 	v, err := g.before(b, parents)
@@ -256,7 +256,7 @@ func (g *Gate) changed(v *view, contract, name string, keys [][]byte) error {
 type call struct {
 	account objectstore.Account
 	id      objectstore.Hash
-	short   string // in one line, with the beginnings of long values
+	short   string // one line, with long values shortened
 	long    string // with whole values
 	receipt sqlcontract.Receipt
 }
@@ -385,7 +385,7 @@ func isProof(name string) bool {
 
 const transactionsText = "transactions.txt"
 
-// proof writes the block as it was signed, and what is needed to check it.
+// proof writes the signed block and the objects that are needed to verify it.
 func (g *Gate) proof(v *view, b branch.Block, calls []call) error {
 	in, err := g.folder(v.files, "ledger")
 	if err != nil {
@@ -519,7 +519,7 @@ func (g *Gate) directory(in *folder, v *view, b branch.Block) error {
 	return g.chain(all, part.Directory, b.Directory, v.block.Directory)
 }
 
-// chain writes the blocks of a directory from one back to another, which it leaves out.
+// chain writes the blocks of a directory, starting at from and going back to until, which is excluded.
 func (g *Gate) chain(all *folder, of *dd.Directory, from, until objectstore.Hash) error {
 	for id := from; !id.IsZero() && id != until; {
 		block, err := of.Block(id)
@@ -546,8 +546,7 @@ func (g *Gate) chain(all *folder, of *dd.Directory, from, until objectstore.Hash
 	return nil
 }
 
-// erased writes the blocks of the directory that have erased something of a block, and came after the block's own one: without
-// them, the block looks as if somebody withheld it.
+// erased writes the later directory blocks that erased values of block b. Without them, the values would look withheld.
 func (g *Gate) erased(in *folder, b branch.Block) error {
 	part, err := g.ledger.PartOf(b.Ledger)
 	if err != nil {

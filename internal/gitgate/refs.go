@@ -27,8 +27,8 @@ type ref struct {
 	block  objectstore.Hash
 }
 
-// refs gives the refs for a reader: HEAD first, then branches and tags. heads has the branches that he may read. key signs
-// heads, or is nil.
+// refs returns the refs for a reader: HEAD first, then branches and tags. heads has the branches that the reader may read. key
+// signs heads, or is nil.
 func (g *Gate) refs(ctx context.Context, heads []sync.Head, key crypto.Signer) ([]ref, error) {
 	var list []ref
 	add := func(name string, block objectstore.Hash) (*ref, error) {
@@ -83,13 +83,13 @@ func (g *Gate) refs(ctx context.Context, heads []sync.Head, key crypto.Signer) (
 	return list, nil
 }
 
-// besides ends the name of a ref that is also the beginning of others: Git cannot have eu beside eu/dev, and gets eu/_. No name of
-// a ledger ends so.
+// besides is appended to a ref that is a path prefix of other refs: Git cannot have both eu and eu/dev, so eu becomes eu/_. No
+// name in a ledger has this suffix.
 const besides = "/_"
 
 func ledgerName(ref string) string { return strings.TrimSuffix(ref, besides) }
 
-// withoutClashes sorts refs, and gives them names that Git can have beside each other.
+// withoutClashes sorts refs, and renames those that would clash in Git.
 func withoutClashes(list []ref) []ref {
 	folders := map[string]bool{}
 	for _, f := range list {
@@ -105,11 +105,11 @@ func withoutClashes(list []ref) []ref {
 		}
 	}
 	slices.SortStableFunc(list, func(a, b ref) int { return cmp.Compare(a.name, b.name) })
-	return slices.CompactFunc(list, func(a, b ref) bool { return a.name == b.name }) // somebody has called his tag head/main/3
+	return slices.CompactFunc(list, func(a, b ref) bool { return a.name == b.name }) // a user's tag may be named head/main/3
 }
 
-// tags gives the tags in the newest directory that the commits of some heads have. A later one comes with the commit of the next
-// block, which proves it.
+// tags returns the tags of the newest directory block that the commits of the heads contain. A later tag appears with the commit
+// of the next block, which contains its proof.
 func (g *Gate) tags(heads []sync.Head) ([]dd.Tag, error) {
 	d := g.ledger.DD()
 	var newest dd.Block
@@ -118,7 +118,7 @@ func (g *Gate) tags(heads []sync.Head) ([]dd.Tag, error) {
 		if err != nil {
 			return nil, err
 		}
-		if b.Ledger != d.Ledger() { // it is one of the origin
+		if b.Ledger != d.Ledger() { // the block belongs to the origin
 			continue
 		}
 		at, err := d.Block(b.Directory)
@@ -163,7 +163,7 @@ func textOfHead(commit ID, branch string, w word) []byte {
 		base64.StdEncoding.EncodeToString(w.data), base64.StdEncoding.EncodeToString(w.seal)))
 }
 
-// headTags begins the refs of the tags that vouch for heads.
+// headTags is the ref prefix of the tags that vouch for heads.
 const headTags = "refs/tags/head/"
 
 func nameOfHead(branch string, number uint64) string {
@@ -186,7 +186,7 @@ func (g *Gate) tag(text []byte, key crypto.Signer) (ID, error) {
 // signedEvery is how often the producer of a branch signs its head for Git.
 const signedEvery = time.Minute
 
-// headTag is the tag of a head that was made last.
+// headTag is the most recent tag of a branch's head.
 type headTag struct {
 	ID
 	Name  string
@@ -194,8 +194,8 @@ type headTag struct {
 	Time  int64 // of the head statement, in ms
 }
 
-// headTag gives an annotated tag that vouches for a head and all commits below it, such as head/main/1204. It has the head
-// statement, and the signature of the branch's producer if key is his.
+// headTag returns an annotated tag that vouches for a head and all its ancestors, such as head/main/1204. The tag has the head
+// statement and, if key is the producer's key, a signature.
 func (g *Gate) headTag(ctx context.Context, h sync.Head, key crypto.Signer) (t headTag, err error) {
 	branch := objectstore.Sum(objectstore.KindBranch, h.Descriptor)
 	data, err := g.objects.get('h', branch[:])
@@ -240,8 +240,8 @@ func (g *Gate) headTag(ctx context.Context, h sync.Head, key crypto.Signer) (t h
 	return t, g.objects.set('h', branch[:], data)
 }
 
-// proves tells whether the commit of a head has the block of the directory with the producer's right. If the directory has
-// changed since, the commit of the next block has it.
+// proves tells whether the commit of a head contains the directory block that authorizes the producer. If the directory has
+// changed since, only the commit of the next block contains it.
 func (g *Gate) proves(st dd.Statement) (bool, error) {
 	b, err := g.ledger.History().Read(st.Block)
 	if err != nil || b.Ledger != st.Ledger {

@@ -27,9 +27,9 @@ const (
 	maxRequest = 8 << 20
 	// mostTurns is how many requests of one address are answered at the same time. The others wait.
 	mostTurns = 8
-	// patience is how long a client may take for his request, and for each part of the answer.
+	// patience is how long a client may take to send its request, and to read each part of the answer.
 	patience = 2 * time.Minute
-	// mostPrefixes is how many beginnings of refs a client may name. Who names more gets all refs, as Git's servers do it.
+	// mostPrefixes is how many ref prefixes a client may send. A client that sends more gets all refs, as from Git's own server.
 	mostPrefixes = 1000
 )
 
@@ -41,7 +41,7 @@ type Server struct {
 	turns *fair.Turns
 
 	mu   gosync.Mutex
-	kept map[string]func() error // closes the gate of a ledger that is open as long as the server
+	kept map[string]func() error // functions that close the gates kept open by keep
 }
 
 // NewServer returns a server for the ledgers of an API.
@@ -49,13 +49,14 @@ func NewServer(o api.Options) *Server {
 	return &Server{Options: o, turns: fair.NewTurns(mostTurns), kept: map[string]func() error{}}
 }
 
-// Is tells whether a request comes from Git. A ledger has pages of its own at such paths: for the table refs of a contract info.
+// Is tells whether a request comes from Git. The path is not enough: info/refs is also the page of a table refs in a contract
+// info.
 func Is(r *http.Request) bool {
 	_, service, ok := placeOf(r.URL.EscapedPath())
 	return ok && (service != "/info/refs" || r.URL.Query().Has("service"))
 }
 
-// placeOf takes the path of a request apart: the place of the ledger, and what Git asks for.
+// placeOf splits the path of a request into the ledger's place and the Git service.
 func placeOf(path string) (place, service string, ok bool) {
 	for _, service := range []string{"/info/refs", "/git-upload-pack", "/git-receive-pack"} {
 		if place, ok := strings.CutSuffix(path, service); ok {
@@ -65,7 +66,7 @@ func placeOf(path string) (place, service string, ok bool) {
 	return "", "", false
 }
 
-// Close closes what answers have left open.
+// Close closes the gates that were kept open.
 func (s *Server) Close() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -76,7 +77,7 @@ func (s *Server) Close() (err error) {
 	return err
 }
 
-// keep leaves the gate of a ledger open for the next answer, unless a host closes ledgers that nobody uses.
+// keep leaves the gate of a ledger open for the next request, except on a host, which closes idle ledgers.
 func (s *Server) keep(l api.Ledger) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -134,7 +135,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	writeError(w, asked, err)
 }
 
-// writeError tells Git's user what is wrong: Git shows no text of an answer with another status.
+// writeError sends an error with status 200, because Git does not show the body of an answer with another status.
 func writeError(w http.ResponseWriter, service string, err error) {
 	if service != "" {
 		w.Header().Set("Content-Type", "application/x-"+service+"-advertisement")
@@ -175,7 +176,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, ke
 		return errors.Join(err, out.Flush())
 	}
 	w.Header().Set("Content-Type", "application/x-git-upload-pack-result")
-	_ = conn.SetReadDeadline(time.Now().Add(patience)) // a recorder in a test has none
+	_ = conn.SetReadDeadline(time.Now().Add(patience)) // a test recorder supports no deadlines
 	body := http.MaxBytesReader(w, r.Body, maxRequest)
 	if r.Header.Get("Content-Encoding") == "gzip" {
 		plain, err := gzip.NewReader(body)
@@ -188,7 +189,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, ke
 	if err != nil {
 		return fault.New("AG0113", "", "the request is not valid: %w", err)
 	}
-	_ = conn.SetReadDeadline(time.Time{}) // it would end the answer
+	_ = conn.SetReadDeadline(time.Time{}) // an expired deadline would abort the answer
 	if q.command == "ls-refs" {
 		err = q.listRefs(out, refs)
 	} else {
@@ -197,7 +198,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, ke
 	return errors.Join(err, out.Flush())
 }
 
-// patient is an answer that may take hours, as long as the client takes it.
+// patient renews the write deadline on each write, so an answer may take hours as long as the client keeps reading.
 type patient struct {
 	io.Writer
 	conn *http.ResponseController
@@ -211,7 +212,7 @@ func (p patient) Write(b []byte) (int, error) {
 
 const agent = "agent=aergo-git"
 
-// advertise says what a server of version 2 can do.
+// advertise sends the capabilities of protocol version 2.
 func advertise(w io.Writer) error {
 	e := pktline.NewEncoder(w)
 	return errors.Join(e.EncodeString("version 2\n", agent+"\n", "ls-refs=unborn\n", "fetch=shallow filter wait-for-done\n", "object-format=sha1\n"), e.Flush())
@@ -247,17 +248,17 @@ func advertiseRefs(w io.Writer, refs []ref) error {
 	return e.Flush()
 }
 
-// request is what Git asks for.
+// request is a parsed Git request.
 type request struct {
 	second     bool // version 2
-	detailed   bool // an older client wants to know of each commit whether it is here
+	detailed   bool // an older client wants an ACK for each common commit
 	command    string
 	want, have []ID
 	shallow    []ID // commits whose parents the client lacks
-	depth      int  // so many commits of each line; 0: all
+	depth      int  // depth of a shallow fetch; 0: full history
 	filter     string
 	done       bool
-	thin       bool // the client can take differences from what it has
+	thin       bool // the client accepts a thin pack
 	wait       bool // the client says when it is done
 	prefixes   []string
 	peel, refs bool
@@ -277,7 +278,7 @@ func readRequest(body io.Reader, second bool) (q request, err error) {
 		var id ID
 		switch word {
 		case "want", "have", "shallow":
-			var can string // in version 0
+			var can string // capabilities, in version 0
 			rest, can, _ = strings.Cut(rest, " ")
 			q.detailed = q.detailed || strings.Contains(can, "multi_ack_detailed")
 			q.thin = q.thin || strings.Contains(can, "thin-pack")
@@ -324,7 +325,7 @@ func readRequest(body io.Reader, second bool) (q request, err error) {
 	}
 }
 
-// readLine reads a line (https://git-scm.com/docs/protocol-common). A mark between lines is an empty one.
+// readLine reads a pkt-line (https://git-scm.com/docs/protocol-common). It returns "" for a flush or delimiter packet.
 func readLine(from io.Reader) (string, error) {
 	var head [4]byte
 	if _, err := io.ReadFull(from, head[:]); err != nil {
@@ -365,7 +366,7 @@ func (q request) listRefs(w io.Writer, refs []ref) error {
 	return e.Flush()
 }
 
-// band writes to a channel of the answer: 1 the pack, 2 what the user reads.
+// band writes to a sideband channel: 1 for the pack, 2 for messages to the user.
 type band struct {
 	e    *pktline.Encoder
 	band byte
@@ -385,7 +386,7 @@ func (b band) Write(p []byte) (n int, err error) {
 	return n, nil
 }
 
-// fetch answers who wants commits.
+// fetch answers a fetch request.
 func (g *Gate) fetch(ctx context.Context, w io.Writer, q request, refs []ref) error {
 	e := pktline.NewEncoder(w)
 	p, err := g.plan(ctx, q, refs)

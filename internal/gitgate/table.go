@@ -91,7 +91,8 @@ func (t table) isSmall() (bool, error) {
 	return n <= wholeRows, err
 }
 
-// text gives the rows from a key on as CSV, up to the next key that begins a file if part is true. next is that key, or nil.
+// text returns the rows as CSV, starting at key from. If part is true, it stops at the next key that begins a file, and returns
+// that key as next.
 func (t table) text(from []byte, part bool) (text, next []byte, err error) {
 	head := make([]any, 0, len(t.Columns))
 	for _, name := range ledger.ColumnsOf(t.Table) {
@@ -127,7 +128,7 @@ func (t table) text(from []byte, part bool) (text, next []byte, err error) {
 	return text, nil, err
 }
 
-// before gives the last key before a key that begins a file, or the beginning of the table.
+// before returns the nearest preceding key that begins a file, or the beginning of the table.
 func (t table) before(key []byte) ([]byte, error) {
 	c := t.rows.Cursor()
 	ok, err := c.Seek(key, nil)

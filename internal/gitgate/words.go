@@ -12,8 +12,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// The texts of this file are hashed by Git. They depend neither on the release of Go, whose tables of characters grow, nor on
-// what other pages of aergo-git show. Whoever changes one changes all ids of commits, and so [Version].
+// The texts in this file become part of Git objects. They must not depend on the Go release, whose Unicode tables grow, nor on
+// other output of aergo-git. Changing a text changes all commit ids, and requires a new [Version].
 
 // plain escapes characters that could hide or change what a terminal shows, and shortens the text.
 func plain(s string, most int) string {
