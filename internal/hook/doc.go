@@ -1,19 +1,18 @@
-// Package hook lets something happen after an event of a ledger, or at a time: a program runs, or a URL gets a signed
-// POST.
+// Package hook runs a program or sends a signed POST to a URL, after an event of a ledger or on a schedule.
 //
 //	h, err := hook.Set(dir, hook.Hook{Name: "mail", On: "shop.sold", Program: []string{"./mail.sh"}, …})
 //	runner := hook.Runner{Dir: dir, Ledger: …, Key: …, Log: …}
 //	runner.Run(ctx)
 //
-// A program gets the message as JSON on its standard input. What it prints on standard output as JSON objects, one a
-// line, are calls. A URL gets the message with the headers of Standard Webhooks (https://www.standardwebhooks.com).
+// A program gets the message as JSON on its standard input. Each line of its standard output that is a JSON object is a call. A
+// URL gets the message with the headers of Standard Webhooks (https://www.standardwebhooks.com).
 //
 // # Invariants
 //
-//   - A hook gets each message at least once, one at a time and in order. It has taken a message when the program has
+//   - A hook gets each message at least once, one at a time and in order. A message is delivered when the program has
 //     ended with status 0 and its calls are made, or when the URL has answered with a status 2xx.
-//   - An event that fails is tried again later, and the next ones go on. After a block that fails, nothing goes on:
-//     whoever follows blocks builds on the one before.
+//   - A failed event is retried later, and later events do not wait for it. A failed block stops the hook,
+//     because a consumer of blocks needs them in order.
 //   - The calls for a message have the same idempotency keys on every host. So they count once, wherever they are made
 //     and however often.
 //   - The calls of a program are on the disk before the first of them is made. So a host that dies between two calls makes

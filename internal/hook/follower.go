@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// follower serves one hook. It also goes on if its state cannot be written: then a message may come twice.
+// follower serves one hook. It continues if its state cannot be written; then a message may be delivered twice.
 type follower struct {
 	*Runner
 	hook   Hook
@@ -20,7 +20,8 @@ type follower struct {
 	saved  time.Time
 }
 
-// newFollower begins where the hook was. What has failed is tried at once, as the user wants it or a server has started.
+// newFollower resumes from the hook's stored state. Failed messages are retried at once, because either the user has asked for
+// that or the server has restarted.
 func newFollower(s *Runner, h Hook) *follower {
 	f := &follower{Runner: s, hook: h, follow: s.Ledger.Follow, log: s.Log.With("hook", h.Name), state: StateOf(s.Dir, h), saved: time.Now()}
 	if t, err := ParseTimes(h.On); err == nil {
@@ -58,7 +59,7 @@ func (t *Trial) fail(h Hook, err error) time.Time {
 
 func (f *follower) save() {
 	f.saved, f.state.Hook = time.Now(), f.hook.ID
-	if err := write(stateOf(f.Dir, f.hook), f.state); err != nil && !errors.Is(err, fs.ErrNotExist) { // else it was just removed
+	if err := write(stateOf(f.Dir, f.hook), f.state); err != nil && !errors.Is(err, fs.ErrNotExist) { // the hook may be gone
 		f.log.Error("the state of a hook is not stored", "error", err)
 	}
 }
@@ -89,10 +90,10 @@ func (f *follower) run(ctx context.Context) {
 	}
 }
 
-// errAside ends following after a message has failed and was put aside.
+// errAside stops following after a failed message was queued for a retry.
 var errAside = errors.New("a message is tried again later")
 
-// take gives new messages to the hook until one fails, or until a failed one is due; then it returns nil.
+// take delivers new messages until one fails. It returns nil when a retry is due.
 func (f *follower) take(ctx context.Context, due time.Time) error {
 	until, cancel := ctx, context.CancelFunc(func() {})
 	if !due.IsZero() {
@@ -147,8 +148,8 @@ func (f *follower) next(ctx context.Context, m Message) error {
 	return err
 }
 
-// retry gives those failed messages to the hook whose time has come. It returns when the next one is due, or zero. After a
-// turn it leaves the others for later: new messages do not wait for a hundred that hang.
+// retry delivers the failed messages that are due. It returns when the next one is due, or zero. It stops after one turn, so
+// that new messages do not wait behind many hanging retries.
 func (f *follower) retry(ctx context.Context) (due time.Time) {
 	var left []Failed
 	tried, end := false, time.Now().Add(turn)
@@ -188,7 +189,7 @@ func (f *follower) again(ctx context.Context, x *Failed) error {
 	if err != found {
 		return err
 	}
-	if m.ID != x.Message { // an undo has removed its block, or so many times were missed that it does not count
+	if m.ID != x.Message { // an undo has removed its block, or the scheduled run is older than mostMissed allows
 		return nil
 	}
 	return f.give(ctx, m, &x.Trial)

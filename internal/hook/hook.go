@@ -17,16 +17,16 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
-// Hook says what happens after which event.
+// Hook binds a program or URL to an event or schedule.
 type Hook struct {
 	Name    string    `json:"name"`
 	On      string    `json:"on"` // [Block], CONTRACT.EVENT, or times as cron writes them
 	Branch  string    `json:"branch"`
-	Account string    `json:"account"`        // with whose rights it reads
+	Account string    `json:"account"`        // the hook reads with this account's rights
 	Rows    bool      `json:"rows,omitempty"` // messages of blocks also have the rows that changed
-	After   string    `json:"after"`          // it gets what happens after this block or time
-	Set     time.Time `json:"set"`            // failures before do not count
-	Skip    []string  `json:"skip,omitempty"` // messages that it does not get
+	After   string    `json:"after"`          // the hook starts after this block or time
+	Set     time.Time `json:"set"`            // when the hook was set; earlier failures are reset
+	Skip    []string  `json:"skip,omitempty"` // ids of messages to skip
 
 	ID  string `json:"id"` // the endpoint id of Standard Webhooks: the receiver needs it to check signatures
 	URL string `json:"url,omitempty"`
@@ -48,30 +48,30 @@ func (h Hook) Target() string {
 	return strings.Join(h.Program, " ")
 }
 
-// State is how far a hook has come.
+// State is the progress of a hook.
 type State struct {
 	Hook   string    `json:"hook"`         // its ID
-	Last   string    `json:"last"`         // where the ledger goes on, see Message.At
-	Ran    time.Time `json:"ran,omitzero"` // when it took the last message
+	Last   string    `json:"last"`         // the position at which to resume, see Message.At
+	Ran    time.Time `json:"ran,omitzero"` // time of the last delivery
 	Trial            // of the next message
-	Failed []Failed  `json:"failed,omitempty"` // messages that it has not taken, while later ones go on
+	Failed []Failed  `json:"failed,omitempty"` // messages that wait for a retry while later ones are delivered
 }
 
-// Trial is what is known of a message that a hook has not taken yet.
+// Trial is the delivery state of a message that is not delivered yet.
 type Trial struct {
-	Message string    `json:"message,omitempty"` // the one that fails, or whose calls are being made
-	Failing time.Time `json:"failing,omitzero"`  // since when
+	Message string    `json:"message,omitempty"` // id of the message that fails, or whose calls are being made
+	Failing time.Time `json:"failing,omitzero"`  // time of the first failure
 	Error   string    `json:"error,omitempty"`   // of the last attempt
-	Resting bool      `json:"resting,omitempty"` // nobody tries any more
-	Said    string    `json:"said,omitempty"`    // the last words of the program
+	Resting bool      `json:"resting,omitempty"` // retries have stopped
+	Said    string    `json:"said,omitempty"`    // the end of the program's output
 
-	Calls   []json.RawMessage `json:"calls,omitempty"` // that the program has printed for Message
+	Calls   []json.RawMessage `json:"calls,omitempty"` // calls that the program has printed for Message
 	Printed time.Time         `json:"printed,omitzero"`
 }
 
 // Failed is a message that is tried again later.
 type Failed struct {
-	After string    `json:"after"`         // the place before it
+	After string    `json:"after"`         // the position before the message
 	Next  time.Time `json:"next,omitzero"` // when it is tried again
 	Trial
 }
@@ -119,11 +119,11 @@ func Get(dir, name string) (Hook, error) {
 	return list[i], nil
 }
 
-// StateOf returns how far a hook has come. If its file was lost with the machine's power, the hook begins again:
-// better twice than never.
+// StateOf returns the progress of a hook. If the state file was lost in a power failure, the hook starts over: a duplicate
+// message is better than a lost one.
 func StateOf(dir string, h Hook) State {
 	var s State
-	if err := read(stateOf(dir, h), &s); err != nil || s.Hook != h.ID { // or of an earlier hook with this name
+	if err := read(stateOf(dir, h), &s); err != nil || s.Hook != h.ID { // another ID: an earlier hook with this name
 		return State{Last: h.After}
 	}
 	return s
@@ -131,11 +131,10 @@ func StateOf(dir string, h Hook) State {
 
 func stateOf(dir string, h Hook) string { return filepath.Join(dir, folder, h.Name, stateFile) }
 
-// goodName is also a name of an identity, because the token of a hook has its name.
+// goodName matches the names of hooks. They must be valid identity names, because a hook's token has the hook's name.
 var goodName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,99}$`)
 
-// Set adds a hook. If there is one with this name that does the same, it gets the new settings and goes on after its last
-// message.
+// Set adds a hook. If an equivalent hook with this name exists, that hook gets the new settings and keeps its position.
 func Set(dir string, h Hook) (Hook, error) {
 	if !goodName.MatchString(h.Name) {
 		return h, fault.New("AG0102", "aergo on EVENT --name mail …", "%q is no name for a hook: a-z 0-9 . _ - are allowed, and it begins with a letter or digit", h.Name)
@@ -170,8 +169,7 @@ func Set(dir string, h Hook) (Hook, error) {
 	return h, write(filepath.Join(at, hookFile), h)
 }
 
-// Again has the messages that fail tried at once, and the program run for them once more. With skip, the hook goes on
-// without them.
+// Again retries the failed messages at once, and runs the program for them again. With skip, it drops them instead.
 func Again(dir, name string, skip bool) (Hook, error) {
 	h, err := Get(dir, name)
 	if err != nil {
@@ -216,7 +214,7 @@ func read(path string, into any) error {
 	return nil
 }
 
-// write replaces a file, whole or not at all. It makes no folder: that of a removed hook stays away.
+// write replaces a file atomically. It creates no folder, so that it cannot restore the folder of a removed hook.
 func write(path string, v any) error {
 	data, err := json.Marshal(v)
 	if err == nil {

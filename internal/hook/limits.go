@@ -3,7 +3,7 @@ package hook
 import "time"
 
 const (
-	// most is how many hooks a repository has. Each has a goroutine, and a URL a connection.
+	// most is the maximum number of hooks in a repository. Each hook needs a goroutine, and each webhook a connection.
 	most = 1000
 	// together is how many programs run at the same time. All hooks of an event would otherwise start at once.
 	together = 32
@@ -15,21 +15,22 @@ const (
 	// are made together, in one block if possible.
 	mostOutput = 1 << 20
 	mostCalls  = 1000
-	// mostWords is how many bytes are kept of the end of what a program says.
+	// mostWords is how many bytes are kept from the end of a program's text output.
 	mostWords = 1000
-	// shortest and longest bound the pause after a failure. In between it is as long as the failures last already.
+	// shortest and longest bound the pause after a failure. Within these bounds, the pause equals the time since the first
+	// failure.
 	shortest = time.Second
 	longest  = time.Hour
 	// patience is how long a message is tried again. Then the hook rests until somebody sets it again, or until the
 	// server starts again.
 	patience = 24 * time.Hour
-	// mostFailed is how many events wait to be tried again while later ones go on. If more fail, it is not the events that
-	// are wrong, and the hook waits.
+	// mostFailed is how many events can wait for a retry while later ones are delivered. If more fail, the hook itself is
+	// probably broken, so delivery pauses.
 	mostFailed = 100
-	// turn is how long failed messages are tried before new ones come, and the other way round.
+	// turn is the time slice in which retries and new messages alternate.
 	turn = time.Second
-	// mostMissed is how many times are made up after no server was running. Of more than these, the newest count.
+	// mostMissed is how many missed scheduled runs are made up after downtime. Older runs are dropped.
 	mostMissed = 100
-	// noteEvery is how often a hook without events notes how far it has come.
+	// noteEvery is how often a hook without events saves its position.
 	noteEvery = time.Minute
 )

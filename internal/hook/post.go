@@ -46,13 +46,13 @@ func (s *Runner) post(ctx context.Context, h Hook, m Message) error {
 	return nil
 }
 
-// PublicKey returns a key as receivers take it.
+// PublicKey formats a key for receivers of webhooks.
 func PublicKey(key []byte) string { return "whpk_" + base64.StdEncoding.EncodeToString(key) }
 
 // sign returns the asymmetric signature of Standard Webhooks. It names the receiver, so that nobody can pass the
 // message on to another one.
 //
-// The key signs for ledgers, too. These 32 bytes cannot be a text that a ledger knows.
+// The same key also signs for ledgers. That is safe: these 32 bytes cannot be a valid signed message of a ledger.
 func sign(key crypto.Signer, endpoint, id, at string, message []byte) (string, error) {
 	hash := sha256.Sum256(append([]byte(endpoint+"."+id+"."+at+"."), message...))
 	signature, err := key.Sign(nil, hash[:], crypto.Hash(0))

@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// run runs the program of a hook for one message. It returns the calls that the program has printed, and its last words.
-// A program that does not end with status 0 has printed nothing that counts.
+// run runs the program of a hook for one message. It returns the calls that the program has printed, and the end of its text
+// output. If the exit status is not 0, the calls are discarded.
 func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMessage, said string, err error) {
 	select {
 	case s.places <- struct{}{}:
@@ -60,7 +60,7 @@ func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMe
 	}
 	err = c.Wait()
 	late.Stop()
-	_ = end(c) // what it has left in the background
+	_ = end(c) // kill leftover background processes
 	printed.end()
 	saying.end()
 	read.Wait()
@@ -80,8 +80,8 @@ func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMe
 	return calls, said, err
 }
 
-// pipe is the reading end of what a program prints. The end of a program is the end of its pipes, also if it has left
-// something in the background.
+// pipe is the read end of a program's output. Reading stops soon after the program exits, even if a background process keeps the
+// pipe open.
 type pipe struct {
 	*os.File
 	err error // of reading to the end
@@ -100,16 +100,16 @@ func pipes(c *exec.Cmd) (out, words *pipe, err error) {
 	return &pipe{File: r1}, &pipe{File: r2}, nil
 }
 
-// end gives the rest some time to come.
+// end sets a deadline for reading the remaining output.
 func (p *pipe) end() { _ = p.SetReadDeadline(time.Now().Add(endWait)) }
 
-// output is what a program prints. A line that begins with { is a call. All else are words for people.
+// output collects a program's output. A line that begins with { is a call. All other lines are text for the user.
 type output struct {
 	flood func(what string)
 
 	mu    sync.Mutex
 	size  int
-	line  []byte // that has not ended yet
+	line  []byte // the incomplete last line
 	calls []json.RawMessage
 	said  []byte
 }
@@ -145,7 +145,7 @@ func (o *output) end(line []byte) {
 
 func (o *output) say(p []byte) {
 	o.said = append(o.said, p...)
-	if n := len(o.said) - mostWords; n > mostWords { // not for each line
+	if n := len(o.said) - mostWords; n > mostWords { // trim in batches, not on every line
 		o.said = append(o.said[:0], o.said[n:]...)
 	}
 }

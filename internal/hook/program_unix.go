@@ -7,5 +7,5 @@ import (
 	"syscall"
 )
 
-// end kills a program with what it has started.
+// end kills a program's process group.
 func end(c *exec.Cmd) error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }

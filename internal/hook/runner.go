@@ -13,19 +13,19 @@ import (
 // Message is what a hook gets.
 type Message struct {
 	ID   string // the same on every host, and whenever the message comes again
-	At   string // where the ledger goes on after this message
+	At   string // the position at which to resume after this message
 	Text []byte // JSON; nil: there is nothing for this hook up to At
 }
 
-// Ledger is what hooks need of a ledger.
+// Ledger is the interface through which hooks use a ledger.
 type Ledger interface {
 	// Follow calls send for each message after a place, in order, and waits for more until ctx ends. It ends with the first
 	// error of send.
 	Follow(ctx context.Context, h Hook, after string, send func(Message) error) error
 	// Done tells whether all calls for a message are made, here or by another host.
 	Done(h Hook, id string) (bool, error)
-	// Make makes the calls for a message, or none of them if the hook may not make one. Those that are made already count
-	// once. refused says which call a contract has refused, and why: that is its answer for ever.
+	// Make makes the calls for a message, or none if any of them is not allowed. Calls that were already made are not repeated.
+	// refused says which call a contract has refused, and why; a refusal is final.
 	Make(ctx context.Context, h Hook, id string, calls []json.RawMessage) (refused string, err error)
 }
 
@@ -51,7 +51,7 @@ func (s *Runner) Look() {
 	s.begin()
 	select {
 	case s.look <- struct{}{}:
-	default: // it will look anyway
+	default: // a notification is already pending
 	}
 }
 

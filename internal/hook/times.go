@@ -12,10 +12,10 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
-// Times are the times of a hook, such as "0 6 * * *" or "CRON_TZ=Europe/Berlin 0 6 * * *".
+// Times is the schedule of a hook, such as "0 6 * * *" or "CRON_TZ=Europe/Berlin 0 6 * * *".
 //
-// Times of certain hours are those of the clock on the wall. One that summer time skips comes when the gap ends, and one
-// that comes twice counts once. Times of every hour go by the hours that pass: the hour that is repeated has them twice.
+// Times with specific hours follow the wall clock: a time that daylight saving skips runs when the gap ends, and a repeated time
+// runs once. Times for every hour follow elapsed time, so they run in both passes of a repeated hour.
 type Times struct {
 	spec   *cron.SpecSchedule
 	zone   *time.Location
@@ -52,7 +52,7 @@ func ParseTimes(text string) (Times, error) {
 	const allHours = 1<<24 - 1
 	t := Times{spec: spec, zone: spec.Location, hourly: spec.Hour&allHours == allHours}
 	if !t.hourly {
-		spec.Location = time.UTC // for walls, see next
+		spec.Location = time.UTC // next computes with wall-clock times in UTC
 	}
 	if t.first(time.Now()).at.IsZero() {
 		return fail(errNever)
@@ -80,7 +80,7 @@ func (t Times) first(after time.Time) aTime {
 	return n
 }
 
-// before returns a name after which the first time after now comes.
+// before returns the name of a position from which the first scheduled time after now follows.
 func (t Times) before(now time.Time) string {
 	first, _ := time.Parse(t.form(), t.first(now).name) // it was written in this form
 	return first.Add(-time.Minute).Format(t.form())
@@ -99,7 +99,7 @@ func (t Times) after(name string) (aTime, error) {
 	return t.next(last), err
 }
 
-// next returns the time after an hour on the wall, or after an instant if the times are those of every hour.
+// next returns the scheduled time after last. last is a wall-clock time, or an instant if the schedule is for every hour.
 func (t Times) next(last time.Time) aTime {
 	n := t.spec.Next(last)
 	switch {
@@ -111,13 +111,13 @@ func (t Times) next(last time.Time) aTime {
 	return aTime{n.Format(wallForm), instant(n, t.zone)}
 }
 
-// wall returns what a clock on the wall shows, as if it was in UTC.
+// wall returns the wall-clock reading of t as a time in UTC.
 func wall(t time.Time) time.Time {
 	_, offset := t.Zone()
 	return t.UTC().Add(time.Duration(offset) * time.Second)
 }
 
-// instant returns when a clock on the wall first shows a time, or jumps over it.
+// instant returns the instant at which the wall clock first shows a time, or skips it.
 func instant(shown time.Time, zone *time.Location) time.Time {
 	t := time.Date(shown.Year(), shown.Month(), shown.Day(), shown.Hour(), shown.Minute(), 0, 0, zone)
 	begin, end := t.ZoneBounds()
@@ -136,7 +136,7 @@ func instant(shown time.Time, zone *time.Location) time.Time {
 	return t
 }
 
-// follow has the times of a hook as messages, see Ledger.Follow.
+// follow sends a message at each scheduled time, see Ledger.Follow.
 func (t Times) follow(ctx context.Context, _ Hook, after string, send func(Message) error) error {
 	next, err := t.after(after)
 	if err != nil {
