@@ -11,7 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// bannedFile has the accounts with which a copy has nothing to do, one on each line.
+// bannedFile returns the file that lists the banned accounts, one on each line.
 func bannedFile(dir string) string { return filepath.Join(dir, ".aergo", "banned") }
 
 // Banned lists the accounts that a repository neither asks nor answers.
@@ -38,8 +38,7 @@ func Ban(dir string, list []objectstore.Account) error {
 	return nil
 }
 
-// Bars tells whether a repository has nothing to do with the holder of a key. If the list cannot be read, it has
-// nothing to do with anybody.
+// Bars tells whether a repository has banned the holder of a key. If the list cannot be read, everybody counts as banned.
 func Bars(dir string, key []byte) bool {
 	list, err := Banned(dir)
 	for _, who := range list {

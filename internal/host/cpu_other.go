@@ -6,5 +6,5 @@ import "time"
 
 var began = time.Now()
 
-// threadTime counts the time of waiting, too: other systems have no simple clock for a thread.
+// threadTime returns the elapsed time instead of CPU time: other systems have no simple clock for a thread.
 func threadTime() time.Duration { return time.Since(began) }

@@ -31,16 +31,16 @@ func Is(root string) bool {
 }
 
 const (
-	// mostOpen is how many repositories stay open. Each has some ten files. There are more only while all are in
-	// use, and package sync limits how many are.
+	// mostOpen is how many repositories stay open, each with tens of files. The limit is exceeded only while all are in use;
+	// package sync limits that number.
 	mostOpen = 64
-	// idle is how long a repository stays open that nobody uses.
+	// idle is how long an unused repository stays open.
 	idle = time.Minute
 	// scanning is how often the host looks for ledgers that were made or changed in its folder.
 	scanning = 30 * time.Second
 )
 
-// Settings say who may store how much.
+// Settings are the owners and quotas of a host.
 type Settings struct {
 	Quota Quota `toml:"quota"`
 	// Accounts has the owners by the names of their folders. Nobody else may store new ledgers.
@@ -71,7 +71,7 @@ type Host struct {
 	mu     sync.Mutex // guards the following fields
 	set    Settings
 	open   map[string]*opened
-	making map[string]bool          // places where a ledger is made
+	making map[string]bool          // places where a ledger is being created
 	stamps map[string]string        // of the entries in the index
 	uses   map[string]*use          // by the owner's folder
 	waits  map[string]chan struct{} // closed when the ledger at a place has changed
@@ -94,7 +94,7 @@ type opened struct {
 	closed chan struct{} // set when it is being closed
 }
 
-// Open begins to keep the ledgers in a folder.
+// Open opens the host in a folder.
 func Open(root string, set Settings, log *slog.Logger) (*Host, error) {
 	if err := os.MkdirAll(filepath.Join(root, indexFolder), 0o700); err != nil {
 		return nil, fmt.Errorf("opening the host's folder: %w", err)
@@ -140,7 +140,7 @@ func (h *Host) Close() error {
 // Healthy returns an error if the host cannot write.
 func (h *Host) Healthy() error { return h.index.db.Writable() }
 
-// part is what each of the two parts of a place is like. Names in lower case are the same on all systems.
+// part matches each of the two parts of a place. It allows only lower case, so that names mean the same on all file systems.
 var part = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,99}$`)
 
 // split gives the parts of a place; ok is false if it cannot be one.
@@ -184,7 +184,7 @@ func (h *Host) Use(place string) (r *repo.Repository, done func(), err error) {
 	return is.r, done, nil
 }
 
-// take counts a user of a repository, which need not be open yet.
+// take increments the use count of a repository, which need not be open yet.
 func (h *Host) take(place string) *opened {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -219,7 +219,7 @@ func (h *Host) openAt(place string) (*repo.Repository, error) {
 	return repo.Open(h.dir(place), repo.Options{Bucket: bucket.Open})
 }
 
-// leastUsed finds the repository that nobody uses for the longest time, or nil. The caller holds mu.
+// leastUsed returns the least recently used idle repository, or nil. The caller holds mu.
 func (h *Host) leastUsed() (found *opened) {
 	for _, is := range h.open {
 		if is.users == 0 && is.closed == nil && (found == nil || is.used.Before(found.used)) {
@@ -245,7 +245,7 @@ func (h *Host) leave(is *opened) {
 	}
 }
 
-// rest closes what nobody has used since then.
+// rest closes the repositories that were not used since the given time.
 func (h *Host) rest(since time.Time) {
 	h.mu.Lock()
 	var old []*opened
@@ -276,7 +276,7 @@ func (h *Host) shut(is *opened) {
 	delete(h.open, is.place)
 }
 
-// restamp notes what a repository wrote while it was closed: states, and nothing that the index has.
+// restamp updates the stamp of a repository after it was closed. Closing writes states, but nothing that the index records.
 func (h *Host) restamp(place string) error {
 	stamp := stampOf(h.dir(place))
 	h.mu.Lock()
@@ -332,7 +332,7 @@ func (h *Host) enter(place string, r *repo.Repository, stamp string) error {
 		}
 	} else if fault.Of(err) == nil {
 		return err
-	} // else it is a clone that is not complete: nobody can read it, and its bytes count
+	} // otherwise the clone is incomplete: nobody can read it, but its bytes count against the quota
 	e.Stamp, e.Bytes = stamp, sizeOf(h.dir(place))
 	if err := h.index.put(place, &e); err != nil {
 		return err
@@ -347,7 +347,7 @@ func (h *Host) enter(place string, r *repo.Repository, stamp string) error {
 	return nil
 }
 
-// counted notes in memory that the entry of a ledger has changed.
+// counted updates the in-memory records after the entry of a ledger has changed.
 func (h *Host) counted(place string, was, is entry) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -397,7 +397,7 @@ func sizeOf(dir string) (total int64) {
 	return total
 }
 
-// scan finds what was made, changed or removed in the folder while the host did not have it open.
+// scan finds ledgers that were created, changed or removed while the host did not have them open.
 func (h *Host) scan() {
 	h.scans.Lock()
 	defer h.scans.Unlock()

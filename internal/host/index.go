@@ -12,7 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// index says who may read what. It is derived from the repositories: without it, the host makes it anew.
+// index records which keys may read which ledger. It is derived from the repositories, and is rebuilt if it is missing.
 type index struct{ db *objectstore.DB }
 
 // entry is what the index knows of a ledger.
@@ -24,8 +24,8 @@ type entry struct {
 	Ledger    objectstore.Hash      `cbor:"5,keyasint,omitzero"`  // its id
 }
 
-// The index has an entry for each ledger, and a key for each of its readers: a question about one reader
-// costs the same for any ledger.
+// The index has an entry for each ledger, and a key for each of its readers, so that looking up a reader takes the same time for
+// any ledger.
 func placeKey(place string) []byte { return []byte("p" + place) }
 
 func readerKey(place string, who objectstore.Account) []byte {
@@ -40,7 +40,7 @@ func accountOf(key []byte) objectstore.Account {
 	return keys.Account(keys.Public(key))
 }
 
-// readers tells whether the holder of a key, and whether everybody may read a ledger. It always reads twice.
+// readers tells whether the holder of a key may read a ledger, and whether everybody may. It always does both lookups.
 func (x index) readers(place string, key []byte) (he, all bool, err error) {
 	has := func(who objectstore.Account) bool {
 		_, e := x.db.Index(readerKey(place, who))
@@ -105,8 +105,8 @@ func (x index) each(fn func(place string, e entry)) error {
 	})
 }
 
-// readersOf gives the keys that may read something of a ledger, as accounts of single keys. Whoever signs only
-// together with others reads with a key of his own.
+// readersOf returns the keys that may read any part of a ledger, as single-key accounts. Each member of a multi-key account
+// reads with the member's own key.
 func readersOf(state dd.State) ([]objectstore.Account, error) {
 	roles, err := state.Roles()
 	if err != nil {
@@ -124,7 +124,7 @@ func readersOf(state dd.State) ([]objectstore.Account, error) {
 		if err != nil {
 			return nil, err
 		}
-		if data == nil { // it still has its first keys, whose hash it is
+		if data == nil { // the account still has its initial keys, and is their hash
 			found[a] = true
 			continue
 		}

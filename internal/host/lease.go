@@ -12,7 +12,7 @@ import (
 	answers "github.com/aergo-git/aergo-git/sync"
 )
 
-// Serve says how a handler answers for the host.
+// Serve returns the options with which a handler answers for the host.
 func (h *Host) Serve(o answers.Options) answers.Options {
 	o.Find = func(place string, _ []byte) (answers.Repository, bool) {
 		return &lease{h: h, place: h.placeOf(place)}, true
@@ -21,22 +21,22 @@ func (h *Host) Serve(o answers.Options) answers.Options {
 	return o
 }
 
-// Read opens the repository at a place for who may read it. Room counts bytes that he sends, and fails if there is
-// no room for them. Call done in the same goroutine, also after an error.
+// Read opens the repository at a place if the holder of key may read it. room counts uploaded bytes, and fails if they exceed
+// the quota. Call done in the same goroutine, also after an error.
 func (h *Host) Read(place string, key []byte) (r *repo.Repository, room func(bytes int) error, done func(), err error) {
 	l := &lease{h: h, place: place}
 	r, err = l.open(key)
 	return r, l.fill, l.end, err
 }
 
-// lease is a ledger of the host for one request. Its repository is opened for who may read it. One goroutine uses
-// it.
+// lease is one request's use of a ledger of the host. It opens the repository only for a client that may read it. It is not safe
+// for concurrent use.
 type lease struct {
 	h     *Host
 	place string
-	who   objectstore.Account // who asks; empty if the ledger does not know him
-	came  int64               // bytes that he sent
-	done  func()              // nil: he got nothing
+	who   objectstore.Account // the client; empty if the ledger does not know the key
+	came  int64               // bytes received
+	done  func()              // releases the repository; nil if it was not opened
 	began time.Duration
 }
 
@@ -113,7 +113,7 @@ func (c counted) Write(kind objectstore.Kind, data []byte) error {
 // Moved implements sync.Repository. It does not open the ledger.
 func (l *lease) Moved() <-chan struct{} { return l.h.changed(l.place) }
 
-// fill counts bytes that come.
+// fill counts received bytes against the quota.
 func (l *lease) fill(n int) error {
 	err := l.h.fill(l.place, l.who, int64(n))
 	if err == nil {
@@ -122,7 +122,7 @@ func (l *lease) fill(n int) error {
 	return err
 }
 
-// open opens the repository for who may read it.
+// open opens the repository if the holder of key may read it.
 func (l *lease) open(key []byte) (*repo.Repository, error) {
 	he, all, err := l.h.index.readers(l.place, key)
 	if err != nil {
@@ -165,8 +165,8 @@ func (l *lease) end() {
 	l.h.filled(l.place, l.came)
 }
 
-// empty tells whether somebody may make a ledger at a place: an empty one of his own, or one where his push was cut off.
-// Elsewhere, the answer would tell which places are taken.
+// empty tells whether the holder of key may create a ledger at a place: the place must belong to that account, and be empty or
+// hold an interrupted push. For other places the answer would reveal which are taken.
 func (h *Host) empty(place string, key []byte) bool {
 	_, _, ok := split(place)
 	who := accountOf(key)
@@ -202,7 +202,7 @@ func (l *lease) make(ctx context.Context, from *answers.Reader) ([]answers.Verdi
 	}
 	from.Limit(l.fill)
 	verdicts, err := repo.Take(ctx, h.dir(l.place), from)
-	if stamp := stampOf(h.dir(l.place)); stamp != "" { // what came before a cut counts, too
+	if stamp := stampOf(h.dir(l.place)); stamp != "" { // the bytes of an interrupted push count too
 		err = errors.Join(err, h.read(l.place, stamp))
 	}
 	return verdicts, err

@@ -9,7 +9,7 @@ import (
 	answers "github.com/aergo-git/aergo-git/sync"
 )
 
-// Quota is what the ledgers of one owner may use together. Zero means no limit.
+// Quota limits the total usage of one owner's ledgers. Zero means no limit.
 type Quota struct {
 	Bytes    int64 `toml:"bytes"`
 	Ledgers  int   `toml:"ledgers"`
@@ -17,15 +17,15 @@ type Quota struct {
 	CPU      int   `toml:"cpu"`      // seconds in a minute
 }
 
-// use is what the ledgers of one owner use.
+// use is the total usage of one owner's ledgers.
 type use struct {
 	bytes   int64
 	ledgers int
-	pushed  map[objectstore.Account]int64 // by whom, since the host began
+	pushed  map[objectstore.Account]int64 // bytes by sender, since the host started
 
-	since time.Time // the minute of the fields below
+	since time.Time // start of the minute that the fields below count
 	spent
-	by map[objectstore.Account]spent // who asked
+	by map[objectstore.Account]spent // by client
 }
 
 type spent struct {
@@ -33,8 +33,8 @@ type spent struct {
 	cpu      time.Duration
 }
 
-// may tells whether somebody may use more of what the ledgers of an owner may use. The owner may use all of it, and
-// everybody else half of what the others leave. Limit 0 means no limit. The caller holds mu.
+// may tells whether a client may use more of an owner's quota. The owner may use all of it; any other client may use half of the
+// amount that the others do not use. Limit 0 means no limit. The caller holds mu.
 func (h *Host) may(place string, who objectstore.Account, has, total, limit int64) bool {
 	if limit == 0 || who != "" && who == h.owner(place) {
 		return limit == 0 || total < limit
@@ -59,8 +59,8 @@ func (h *Host) useOf(place string) *use {
 	return u
 }
 
-// charge counts a request of somebody for a place; who is empty for those whom the ledger does not know. It returns an
-// error if he may have no more requests or CPU time in this minute.
+// charge counts a client's request for a place; who is empty if the ledger does not know the client. It returns an error if the
+// client has used up its requests or CPU time for this minute.
 func (h *Host) charge(place string, who objectstore.Account) *answers.Busy {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -84,13 +84,13 @@ func (h *Host) used(place string, who objectstore.Account, cpu time.Duration) {
 	defer h.mu.Unlock()
 	u := h.useOf(place)
 	u.cpu += cpu
-	if his, ok := u.by[who]; ok { // else it began in the minute before
+	if his, ok := u.by[who]; ok { // otherwise the request began in the previous minute
 		his.cpu += cpu
 		u.by[who] = his
 	}
 }
 
-// oneMore fails if the owner of a place has as many ledgers as he may.
+// oneMore fails if the owner of a place has reached the maximum number of ledgers.
 func (h *Host) oneMore(place string) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -116,14 +116,14 @@ func (h *Host) fill(place string, who objectstore.Account, n int64) error {
 	return nil
 }
 
-// filled forgets bytes that came: the index knows what was stored.
+// filled stops counting received bytes, because the index now has the stored size.
 func (h *Host) filled(place string, n int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.useOf(place).bytes -= n
 }
 
-// full is the error for an owner who has used up what does not come back in a minute.
+// full is the error for an exhausted quota that does not reset each minute.
 func full(most string, args ...any) error {
 	return &answers.Busy{After: time.Hour, Why: fault.New("AG0804", "Ask the person who runs the host for more, or delete a ledger there.", "the ledgers of this owner may have "+most, args...)}
 }
