@@ -66,7 +66,7 @@ func (t *Table) actions() string {
 	return b.String()
 }
 
-// list puts each column into a text and joins the texts with commas, in lines of some 100 characters.
+// list formats each column with text and joins the results with commas, in lines of about 100 characters.
 func list(indent int, text string, columns []Column) string {
 	var b strings.Builder
 	at := 0

@@ -38,7 +38,7 @@ const (
 	blob         // bytes
 )
 
-// read finds out what a text is. One that nobody could restore from the number stays a text: 007, +1, -0, 1e5.
+// read classifies a text. A text that could not be restored from its number stays a text: 007, +1, -0, 1e5.
 func read(s string, comma bool) cell {
 	before, after := split(s)
 	first := strings.TrimPrefix(before, "-")
@@ -89,7 +89,7 @@ func (c *Column) store(v cell) (any, error) {
 	return nil, fmt.Errorf("%q is not a number with up to %d decimals", short(v.text), c.Scale)
 }
 
-// study is what the values of a column have in common.
+// study summarizes the values of a column.
 type study struct {
 	has   [blob + 1]bool   // by kind
 	first [blob + 1]string // of each kind
@@ -98,7 +98,7 @@ type study struct {
 	before, after int  // most digits before and after the point
 	uneven        bool // the fractions differ in length
 	endInZero     bool // some fraction ends in 0
-	points        bool // some have a decimal point, some a comma
+	points        bool // the values mix decimal points and decimal commas
 }
 
 // add looks at the next value.
@@ -150,7 +150,7 @@ func (c *Column) settle() (note string) {
 		}
 	case s.has[text]:
 		c.Type = "TEXT"
-		if first := s.first[text]; !digits(first) && (s.mixed() || isNumber(strings.TrimSpace(first))) { // leading zeros are meant
+		if first := s.first[text]; !digits(first) && (s.mixed() || isNumber(strings.TrimSpace(first))) { // keep leading zeros
 			return fmt.Sprintf("stays TEXT: %q is no plain number", short(first))
 		}
 	case c.empty(): // the declared type stays

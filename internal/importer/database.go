@@ -90,7 +90,7 @@ func openDatabase(ctx context.Context, path string, o Options) (_ source, err er
 	return s, nil
 }
 
-// beginning reads the first bytes of a file; what cannot be read is 0.
+// beginning reads the first bytes of a file; bytes that cannot be read are 0.
 func beginning(path string) []byte {
 	head := make([]byte, 20)
 	if f, err := os.Open(path); err == nil {
@@ -100,7 +100,7 @@ func beginning(path string) []byte {
 	return head
 }
 
-// copyFile copies a file as long as it is now. If ctx ends, copyFile returns its error.
+// copyFile copies a file up to its current length. If ctx ends, copyFile returns its error.
 func copyFile(ctx context.Context, from, to string) error {
 	in, err := os.Open(from)
 	if err != nil {
@@ -170,7 +170,7 @@ func (s *sqliteSource) each(sql string, args []string, fn func(n int64, row []ce
 	}
 }
 
-// written gives a value of SQLite as a CSV file would have it.
+// written converts an SQLite value to the cell that a CSV file would give.
 func written(v any) cell {
 	switch v := v.(type) {
 	case int64:
@@ -178,7 +178,7 @@ func written(v any) cell {
 	case float64:
 		c := read(strconv.FormatFloat(v+0, 'f', -1, 64), false) // -0.0 + 0 is 0
 		if c.kind == whole {
-			c.kind = decimal // half of 3.0 is 1.5
+			c.kind = decimal // a REAL is a decimal even if it is whole: half of 3.0 is 1.5
 		}
 		return c
 	case string:

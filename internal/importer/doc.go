@@ -10,7 +10,7 @@
 // this way:
 //
 //   - csvSource or sqliteSource reads it as cells.
-//   - Table.study notes what decides the types of the columns, and Column.settle decides.
+//   - Table.study collects statistics of the values, and Column.settle decides the column types.
 //   - Column.store converts the values, and Table.fit adapts that to a contract in force.
 //   - stored tells whether the table has the row already, and sender sends it.
 //

@@ -56,7 +56,7 @@ type Table struct {
 	keys      map[uint64]bool // hashes of the keys
 	noKey     string          // why the key was dropped
 	fixed     bool            // the key has to stay: the user named it, or the table has no rowid
-	sureAfter int64           // rows after which a column that differs in all is a key
+	sureAfter int64           // a column that is unique in this many rows counts as a key
 }
 
 // Object is an index, view or trigger of the file.
@@ -141,8 +141,8 @@ func (d *Draft) compile(ctx context.Context) error {
 	return nil
 }
 
-// addFitting adds to a list of the draft what the contract compiles with, and gives the rest. It tries many
-// at once, because compiling takes time.
+// addFitting appends the items of more with which the draft still compiles to a list of the draft, and returns the rest. It
+// tries many items at once, because compiling is slow.
 func addFitting[T any](ctx context.Context, d *Draft, list *[]T, more []T) (rest []T) {
 	before := *list
 	*list = slices.Concat(before, more)

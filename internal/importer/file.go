@@ -36,7 +36,7 @@ type source interface {
 	// scan reads the rows of a table, in the same order every time. at is the place of a row for people,
 	// such as its line.
 	scan(t *Table, fn func(at int64, row []cell) error) error
-	// complete adds the keys and what else depends on the rows, after draft has read them.
+	// complete adds the keys and the other parts that depend on the rows, after draft has read them.
 	complete(ctx context.Context, d *Draft) error
 	close() error
 }

@@ -92,10 +92,10 @@ func (t *Table) fit(c *sqlcontract.Contract) error {
 // unit gives the comment that marks a column whose INTEGERs count units of 10^-scale.
 func unit(scale int) string { return "in 1/1" + strings.Repeat("0", scale) }
 
-// marked finds such a comment. A name of the file, which comes before it in quotes, does not count.
+// marked matches such a comment, but not inside the quoted original column name that precedes it.
 var marked = regexp.MustCompile(`--.*in 1/1(0+)[^"]*$`)
 
-// unitOf reads the scale of a column from its line in a source, in which the table begins at a line.
+// unitOf reads the scale of a column from the column's comment in source. line is the first line of the table.
 func unitOf(source string, line int, column string) int {
 	table := strings.SplitN(source, "\n", line)[line-1]
 	declared := regexp.MustCompile(`(?im)^\s*"?` + column + `"?\s.*$`).FindString(table)

@@ -12,9 +12,9 @@ const keyWords = "(id|key|code|no|nr|num|number|uuid|guid|sku|isbn|ean|gtin)_?$"
 
 var keyName, keyEnd = regexp.MustCompile("^_?" + keyWords), regexp.MustCompile("_" + keyWords)
 
-// guessKey takes the column with the name of a key, or the first one. Of the others, customer_id refers to
-// another table, unless the table is called customers. A column without such a name must differ in many rows:
-// in few it may differ by chance.
+// guessKey picks a column that is named like a key, or else the first column. A name like customer_id counts as a reference to
+// another table, unless the table is called customers. A column without a key's name must be unique in many rows, because in a
+// few rows it may be unique by chance.
 func (t *Table) guessKey() {
 	inTable := func(c Column) string { return strings.TrimPrefix(c.Name, strings.TrimSuffix(t.Name, "s")) }
 	i := slices.IndexFunc(t.Columns, func(c Column) bool { return keyName.MatchString(inTable(c)) })

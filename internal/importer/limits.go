@@ -2,7 +2,7 @@ package importer
 
 import "fmt"
 
-// Limits of contracts, in bytes where nothing else is said.
+// Limits of contracts, in bytes unless noted.
 const (
 	maxColumns  = 256           // columns of a table
 	maxParams   = 64            // arguments of an action
@@ -18,8 +18,8 @@ const (
 	// length: beyond 8 KiB a row costs twenty times as much.
 	usualCall    = 8<<10 - 200
 	callsInBlock = 128  // about 1 MB
-	sureRows     = 1000 // in so many rows, a column does not differ by chance
-	surelyEqual  = 20   // so many rows of a file and a table are not equal by chance
+	sureRows     = 1000 // a column that is unique in this many rows is not unique by chance
+	surelyEqual  = 20   // this many equal rows in a file and a table are no coincidence
 )
 
 // Limits on databases, which may be hostile.

@@ -41,7 +41,7 @@ type Loaded struct {
 	Repeated int64 `json:"repeated"` // skipped: the table had them with the same values
 	Updated  int64 `json:"updated"`  // replaced or kept, by LoadOptions.Other
 	Skipped  int64 `json:"skipped"`
-	Again    int64 `json:"-"` // of Rows, in tables without a key of their own: the table had equal ones
+	Again    int64 `json:"-"` // rows of Rows that equal an existing row, in tables without their own key
 	Calls    int   `json:"calls"`
 	Blocks   int   `json:"blocks"`
 	Deployed int   `json:"-"` // number of deployed versions of the contract
@@ -205,7 +205,7 @@ func (s *sender) report(n int, res repo.Result, err error) {
 	})
 }
 
-// count changes the result, and says how many rows need no more work.
+// count updates the result, and reports the progress.
 func (s *sender) count(change func(l *Loaded)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

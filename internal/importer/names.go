@@ -17,9 +17,8 @@ var (
 	reserved = regexp.MustCompile(`^([0-9]|sqlite_|aergo_|jsonb?_|pragma_|fts5|rtree|dbstat|geopoly)`)
 )
 
-// rename turns names of a file into different names that AERGOSQL accepts: 번호 becomes beonho. A name
-// without letters and digits becomes kind and its place. Each has at most 40 characters, so that names
-// of actions can contain it.
+// rename turns the names in a file into distinct names that AERGOSQL accepts: 번호 becomes beonho. A name without letters and
+// digits becomes kind plus its position. Each name has at most 40 characters, so that names of actions can contain it.
 func rename(kind string, from ...string) []string {
 	var list []string
 	for i, name := range from {

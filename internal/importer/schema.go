@@ -57,8 +57,8 @@ func containsFold(list []string, name string) bool {
 	return slices.ContainsFunc(list, func(x string) bool { return strings.EqualFold(x, name) })
 }
 
-// columns reads the columns of a table and its primary key. The declared type is that of a column without
-// values, and DECIMAL(10,2) says how many decimals later files may have.
+// columns reads the columns of a table and its primary key. The declared type is used only for a column without values, but
+// DECIMAL(10,2) says how many decimals later files may have.
 func (s *sqliteSource) columns(d *Draft, t *Table) error {
 	rows, err := s.query(`SELECT name, hidden, "notnull", iif(type GLOB '*[, ][1-9])', substr(type, -2, 1), '0'),
 		CASE WHEN type LIKE '%INT%' OR type LIKE '%BOOL%' THEN 'INTEGER' WHEN type LIKE '%BLOB%' THEN 'BLOB' ELSE 'TEXT' END
@@ -75,7 +75,7 @@ func (s *sqliteSource) columns(d *Draft, t *Table) error {
 		c.seen.after = int(rows[i][3][0] - '0')
 		t.Columns = append(t.Columns, c)
 		if c.computed {
-			s.conn.Limit(sqlite.LimitLength, maxRow) // one call of instr takes the square of it, and cannot be interrupted
+			s.conn.Limit(sqlite.LimitLength, maxRow) // instr takes time quadratic in the length, and cannot be interrupted
 			d.note(t.Name+"."+name, "is a generated column in the file; the draft stores its values")
 		}
 	}
@@ -96,7 +96,7 @@ func (t *Table) named(from string) (list []string) {
 	return list
 }
 
-// complete adds keys, constraints, indexes, views and triggers, and names the SQL that is left to people.
+// complete adds keys, constraints, indexes, views and triggers, and lists the SQL that the user must translate by hand.
 func (s *sqliteSource) complete(ctx context.Context, d *Draft) error {
 	var err error
 	for _, t := range d.Tables {
@@ -140,7 +140,7 @@ func (s *sqliteSource) unique(d *Draft, t *Table) error {
 // objects adds the indexes, views and triggers that mean the same in the draft, word for word and in the order
 // in which they were made.
 func (s *sqliteSource) objects(ctx context.Context, d *Draft) error {
-	changed := map[string]bool{} // names in the file of what has another name or meaning in the draft
+	changed := map[string]bool{} // original names of things that have another name or meaning in the draft
 	mixed := map[string]bool{}   // of these, columns in which values that differed may be equal now
 	for _, t := range d.Tables {
 		if t.Name != strings.ToLower(t.From) || t.Columns[0].field == numberOfRow { // an INSERT without a number fails now
@@ -156,7 +156,7 @@ func (s *sqliteSource) objects(ctx context.Context, d *Draft) error {
 	var same []Object
 	for _, r := range rows[:min(len(rows), maxObjects)] {
 		sql, words := wordsOf(r[2])
-		// An index of whole columns may have them in another form, unless equal values matter.
+		// An index on plain columns still works if their form has changed, unless it is UNIQUE and distinct values became equal.
 		index, unique := r[0] == "index" && !slices.Contains(words, "WHERE"), slices.Contains(words, "UNIQUE")
 		if !slices.ContainsFunc(words, func(w string) bool { return changed[w] && !index || mixed[w] && unique }) {
 			same = append(same, Object{r[0], r[1], sql})

@@ -11,10 +11,10 @@ import (
 
 // stored has the rows that a table of the ledger has already, as 64-bit hashes.
 type stored struct {
-	rows map[uint64]uint64 // what identify gives
+	rows map[uint64]uint64 // key and value hashes, see identify
 
-	// If the key counts the rows, the table has the first rows of the file, up to known, after the
-	// number base. The others come after its last row.
+	// If the key is a row number: the table has the first known rows of the file, numbered from base+1. The other rows of the
+	// file are numbered after last, the table's last row.
 	base, known, last int64
 	again             int64 // rows that are new although the table has equal ones
 }
@@ -33,7 +33,7 @@ func hash(values []any) uint64 {
 	return h.Sum64()
 }
 
-// identify gives the key of a row and its values, as hashes; of a counted row the number and the other values.
+// identify returns hashes of a row's key and values. If the key is a row number, key is that number and values omits it.
 func (t *Table) identify(row []any) (key, values uint64) {
 	if t.counted() {
 		return uint64(row[0].(int64)), hash(row[1:])
@@ -86,16 +86,15 @@ func (f *File) stored(ctx context.Context, r *repo.Repository, branch string, t 
 	return x, err
 }
 
-// align finds the rows of a file in a table that counts its rows. The table may have the rows of this
-// file (some may have been deleted since), of a shorter version of it, or of its interrupted import:
-// then it has the first known rows, after the number base. A few equal rows at the end of the table are
-// taken as a coincidence.
+// align locates the rows of a file in a table whose key is a row number. The table may have the rows of this file (some may have
+// been deleted since), of a shorter version of it, or of an interrupted import. align sets known to the number of these rows,
+// and base to their offset. A few equal rows at the end of the table count as a coincidence.
 func (x *stored) align(file []uint64) {
 	place := map[uint64]int64{} // row -> its first place in the file, from 1
 	for i, row := range slices.Backward(file) {
 		place[row] = int64(i) + 1
 	}
-	votes := map[int64]int{} // for each base: rows of the table that are where it puts them
+	votes := map[int64]int{} // for each possible base: how many rows of the table match it
 	x.base = x.last
 	in := map[uint64]bool{}
 	for number, row := range x.rows {
