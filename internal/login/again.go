@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	// every is how often the company is asked for the groups of all who have logged in.
+	// every is how often the company's server is asked for the groups of all known users.
 	every = 5 * time.Minute
-	// patience is how long it may take to answer about one of them.
+	// patience is the timeout for the query about one user.
 	patience = 15 * time.Second
 )
 
-// Run keeps the roles of all who have logged in as their groups are, until ctx ends.
+// Run keeps the roles of all known users in sync with their groups, until ctx ends.
 func (d *Door) Run(ctx context.Context) {
 	for {
 		if err := d.Again(ctx); err != nil && ctx.Err() == nil {
@@ -31,8 +31,8 @@ func (d *Door) Run(ctx context.Context) {
 	}
 }
 
-// Again asks the company once about all who have logged in. Who has left, or logged in at another company than the
-// present one, loses the roles that he has from here, in one block.
+// Again refreshes the groups of all known users once. A user who has left, or who logged in through another issuer than the
+// configured one, loses the roles that this Door granted, in one block.
 func (d *Door) Again(ctx context.Context) error {
 	d.mu.Lock()
 	people := slices.Clone(d.people)
@@ -64,7 +64,7 @@ func (d *Door) ask(ctx context.Context, p person) error {
 	defer d.mu.Unlock()
 	i := slices.IndexFunc(d.people, func(o person) bool { return o.Issuer == p.Issuer && o.Subject == p.Subject })
 	if d.people[i].Refresh != before || d.people[i].Account != p.Account {
-		return nil // he has logged in meanwhile
+		return nil // the user has logged in again meanwhile
 	}
 	if p.Refresh != before { // the issuer takes each token once
 		if err := d.keep(p); err != nil {

@@ -26,14 +26,14 @@ type Config struct {
 	Rights map[string]string `toml:"rights"` // roles by group, such as sales = "writer on eu/*, reader on main"
 }
 
-// next is what to do about a wrong configuration.
+// next is the advice for an invalid configuration.
 const next = "docs/how-to/log-in-with-the-companys-account.md has an example."
 
 func wrong(what string, args ...any) error {
 	return fault.New("AG0102", next, ".aergo/login.toml is not valid: "+what, args...)
 }
 
-// company returns the company of a configuration. back is where an issuer sends browsers.
+// company returns the company of a configuration. back is the redirect URL for browsers.
 func (c Config) company(back string) (company, error) {
 	secret := ""
 	if c.Secret != "" {
@@ -64,13 +64,13 @@ func (c Config) company(back string) (company, error) {
 	return &directory{Config: c, at: at, secret: secret}, nil
 }
 
-// isLoopback tells whether nobody between this machine and the server can read what is sent.
+// isLoopback tells whether a URL points to this machine, so that nobody on the network can read the traffic.
 func isLoopback(u *url.URL) bool {
 	ip := net.ParseIP(u.Hostname())
 	return u.Hostname() == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// roles are what the members of a group get. They have no account.
+// roles are the grants for the members of a group, with the account left empty.
 type roles []dd.Grant
 
 // rights reads the table of the configuration.

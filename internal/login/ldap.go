@@ -22,8 +22,7 @@ type directory struct {
 	secret string
 }
 
-// lasting are attributes that name a person for ever, and that he cannot change. OpenLDAP has the first one, Active Directory
-// only the second.
+// lasting are the attributes with a user's immutable id. OpenLDAP has the first one, Active Directory only the second.
 var lasting = []string{"entryUUID", "objectGUID"}
 
 func (d *directory) begin(context.Context, []byte, bool) (Step, error) {
@@ -32,7 +31,7 @@ func (d *directory) begin(context.Context, []byte, bool) (Step, error) {
 
 func (d *directory) end(ctx context.Context, _ []byte, a Answer) (p person, err error) {
 	no := refused("Try again.", "the company does not know this user with this password")
-	if a.User == "" || a.Password == "" { // many servers say yes to a login without a password, and mean nobody by it
+	if a.User == "" || a.Password == "" { // many servers accept an empty password as an anonymous login
 		return p, no
 	}
 	c, err := d.connect(ctx)
@@ -84,8 +83,8 @@ func (d *directory) again(ctx context.Context, p *person) error {
 	return errGone
 }
 
-// sees fails if the reader finds nothing at all. Who may not read something gets the same answer as if it was not there, so
-// one that does not find somebody must find others.
+// sees fails if the reader account finds nothing at all. LDAP reports an unreadable entry as missing, so a missing user counts
+// as deleted only if other entries are visible.
 func (d *directory) sees(c *ldap.Conn, base string, scope int, filter string) error {
 	found, err := c.Search(ldap.NewSearchRequest(base, scope, ldap.NeverDerefAliases, 1, 0, false, filter, []string{"1.1"}, nil))
 	if ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded) {
@@ -100,7 +99,7 @@ func (d *directory) sees(c *ldap.Conn, base string, scope int, filter string) er
 	return nil
 }
 
-// connect returns a connection of the reader. Only this machine itself is asked without encryption.
+// connect returns a connection that is bound as the reader. Only connections to this machine may be unencrypted.
 func (d *directory) connect(ctx context.Context) (*ldap.Conn, error) {
 	dialer := &net.Dialer{Timeout: patience}
 	if until, ok := ctx.Deadline(); ok {
@@ -164,7 +163,7 @@ func (d *directory) read(c *ldap.Conn, e *ldap.Entry) (p person, err error) {
 	}
 	for _, name := range lasting {
 		if id := e.GetRawAttributeValue(name); len(id) > 0 && p.Subject == "" {
-			p.Subject = fmt.Sprintf("(%s=%s)", name, ldap.EscapeFilter(string(id))) // the filter that finds him
+			p.Subject = fmt.Sprintf("(%s=%s)", name, ldap.EscapeFilter(string(id))) // the filter that finds this user
 		}
 	}
 	if p.Subject == "" || p.name == "" {

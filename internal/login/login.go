@@ -22,14 +22,14 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// company knows who somebody is, and in which groups.
+// company is an identity provider: it knows users and their groups.
 type company interface {
 	// begin tells where the holder of a key logs in.
 	begin(ctx context.Context, key []byte, terminal bool) (Step, error)
-	// end returns who has logged in. It fails with ErrWaiting if he has not yet.
+	// end returns the user who has logged in. It fails with ErrWaiting if the login is not complete.
 	end(ctx context.Context, key []byte, a Answer) (person, error)
-	// again asks for the present groups of somebody. It fails with errGone if the company says that it does not know him
-	// any more. All other errors say nothing about him.
+	// again refreshes the groups of a user. It fails with errGone if the company says that the user no longer exists. Other
+	// errors say nothing about the user.
 	again(ctx context.Context, p *person) error
 }
 
@@ -40,13 +40,13 @@ var errGone = errors.New("the company does not know this account any more")
 
 // Step tells a person what to do.
 type Step struct {
-	URL      string `json:"url,omitempty"`      // where he logs in
-	Code     string `json:"code,omitempty"`     // what he types there; only for a terminal
-	State    string `json:"state,omitempty"`    // belongs into the Answer
-	Password bool   `json:"password,omitempty"` // he gives his user name and password to this server instead
+	URL      string `json:"url,omitempty"`      // the login page
+	Code     string `json:"code,omitempty"`     // the code to type there; only for a terminal
+	State    string `json:"state,omitempty"`    // must be returned in the Answer
+	Password bool   `json:"password,omitempty"` // the user sends name and password to this server instead
 }
 
-// Answer is what has come of a Step.
+// Answer is the result of a Step.
 type Answer struct {
 	State    string `json:"state"`
 	Code     string `json:"code"` // from the issuer, by way of the browser
@@ -54,35 +54,35 @@ type Answer struct {
 	Password string `json:"password"`
 }
 
-// person is somebody who has logged in. Issuer and Subject together never mean somebody else.
+// person is a user who has logged in. The pair of Issuer and Subject is unique and never reused.
 type person struct {
 	Issuer  string              `json:"issuer"`
 	Subject string              `json:"subject"`
 	Account objectstore.Account `json:"account"`
-	Refresh string              `json:"refresh,omitempty"` // token with which an issuer tells more about him
+	Refresh string              `json:"refresh,omitempty"` // the issuer's refresh token
 
-	name   string // what people call him; others can have the same
+	name   string // display name; not unique
 	groups []string
 }
 
-// Welcome tells somebody who he is in the ledger.
+// Welcome tells a user's identity in the ledger after a login.
 type Welcome struct {
 	Name  string   `json:"name"`
 	Roles []string `json:"roles"`
 }
 
-// Options say whom a Door serves.
+// Options configure a Door.
 type Options struct {
 	Config
 	Dir        string // the folder .aergo
 	Repository *repo.Repository
-	Registrar  crypto.Signer // signs who has which rights
+	Registrar  crypto.Signer // signs the changes of identities and roles
 	Producer   crypto.Signer // makes the blocks of the directory, if the machine of the repository does not
 	URL        string        // of this server, for browsers
 	Log        *slog.Logger
 }
 
-// Door lets people in.
+// Door handles logins.
 type Door struct {
 	Options
 	company
@@ -90,13 +90,13 @@ type Door struct {
 	by     objectstore.Account // of Registrar
 
 	mu     sync.Mutex
-	people []person // who has ever logged in here
+	people []person // all users who have ever logged in here
 }
 
 // file has the people, and is in the folder .aergo. Only its owner can read it.
 const file = "logins.json"
 
-// Open reads who has logged in before.
+// Open returns a Door with the stored list of users.
 func Open(o Options) (*Door, error) {
 	d := &Door{Options: o, by: keys.Account(o.Registrar)}
 	var err error
@@ -143,13 +143,13 @@ func (d *Door) Needs() (commands []string, err error) {
 	return commands, nil
 }
 
-// Begin tells where the holder of a key logs in: in this browser, or, for a terminal, in any.
+// Begin starts a login for the holder of a key: in this browser or, for a terminal, in any browser.
 func (d *Door) Begin(ctx context.Context, key []byte, terminal bool) (Step, error) {
 	return d.begin(ctx, key, terminal)
 }
 
-// End gives the key of who has logged in an account and the roles of his groups. It fails with ErrWaiting if he has
-// not logged in yet.
+// End completes a login: it gives the key an account and the roles of the user's groups. It fails with ErrWaiting if the user
+// has not logged in yet.
 func (d *Door) End(ctx context.Context, key []byte, a Answer) (Welcome, error) {
 	p, err := d.end(ctx, key, a)
 	if err != nil {
@@ -189,7 +189,7 @@ func (d *Door) enroll(key []byte, p person) (w Welcome, err error) {
 		switch same := other.Issuer == p.Issuer && other.Subject == p.Subject; {
 		case err != nil:
 			return w, err
-		case !known || same == (other.Account == account): // nobody, somebody else, or he himself
+		case !known || same == (other.Account == account): // no conflict between the key's account and the person
 		case same:
 			line := keys.PublicLine(keys.Public(key), "")
 			return w, refused(fmt.Sprintf("On that device, accept this one: open your page under People there, or run aergo identity add-key %s \"%s\"\nIf you have lost that device, ask an admin for: aergo identity rotate %[1]s \"%[2]s\"", is, line),
@@ -206,7 +206,7 @@ func (d *Door) enroll(key []byte, p person) (w Welcome, err error) {
 		list = append(list, dd.AddIdentity{Name: name, Descriptor: descriptor})
 	}
 	p.Account = account
-	// Whoever gets rights is known before, so that he also loses them.
+	// Store the user before granting rights, so that the rights can always be revoked later.
 	if err := d.keep(p); err != nil {
 		return w, err
 	}
@@ -220,7 +220,7 @@ func (d *Door) enroll(key []byte, p person) (w Welcome, err error) {
 	return w, nil
 }
 
-// freeName returns a name that nobody has, like the one that somebody wishes.
+// freeName returns an unused name that is similar to wish.
 func freeName(s dd.State, wish string) (string, error) {
 	wish, _, _ = strings.Cut(strings.ToLower(wish), "@")
 	wish = strings.Trim(strings.Map(func(r rune) rune {
@@ -229,7 +229,7 @@ func freeName(s dd.State, wish string) (string, error) {
 		}
 		return '-'
 	}, wish), "-")
-	if wish = wish[:min(len(wish), 60)]; wish == "" || strings.HasPrefix(wish, "ag1") { // that is how accounts begin
+	if wish = wish[:min(len(wish), 60)]; wish == "" || strings.HasPrefix(wish, "ag1") { // ag1 is the prefix of accounts
 		wish = "person"
 	}
 	for name, i := wish, 2; ; i++ {
@@ -240,7 +240,7 @@ func freeName(s dd.State, wish string) (string, error) {
 	}
 }
 
-// keep stores who somebody is.
+// keep stores a user's record.
 func (d *Door) keep(p person) error {
 	i := slices.IndexFunc(d.people, func(o person) bool { return o.Issuer == p.Issuer && o.Subject == p.Subject })
 	if i < 0 {
@@ -257,10 +257,10 @@ func (d *Door) keep(p person) error {
 	return nil
 }
 
-// give changes the roles of somebody to those of his groups, after other changes, in one block.
+// give applies the changes in list and sets a user's roles to match the groups, in one block.
 func (d *Door) give(p person, list []dd.Change) error {
 	s, err := d.Repository.Ledger().DD().Head()
-	if err != nil || p.Account == s.Owner() { // who has every right, and loses none
+	if err != nil || p.Account == s.Owner() { // the owner has every right and cannot lose any
 		return err
 	}
 	grants, err := s.Roles()

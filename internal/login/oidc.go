@@ -21,7 +21,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
-// issuer is a company with OpenID Connect. It tells who somebody is when he logs in, and later for a refresh token.
+// issuer is a company with OpenID Connect. It identifies a user at login, and later by a refresh token.
 type issuer struct {
 	Config
 	secret string
@@ -37,15 +37,15 @@ func newIssuer(c Config, secret, back string) *issuer {
 	return &issuer{Config: c, secret: secret, back: back, proof: []byte(rand.Text()), http: &http.Client{Timeout: patience}}
 }
 
-// prove returns a text that only this server can make. It depends on the key with which a login begins, so nobody can
-// end the login with another key: neither who sends somebody a link to log in, nor who finds a code.
+// prove returns a text that only this server can compute. The text depends on the key that began the login. So an attacker who
+// sends a user a login link, or who steals a code, cannot complete the login with another key.
 func (i *issuer) prove(key []byte, state, what string) string {
 	h := hmac.New(sha256.New, i.proof)
 	_, _ = fmt.Fprintf(h, "%x %s %s", key, what, state)
 	return base64.RawURLEncoding.EncodeToString(h.Sum(nil))
 }
 
-// connect finds out how to ask the issuer.
+// connect discovers the issuer's endpoints.
 func (i *issuer) connect(ctx context.Context) (context.Context, *oidc.Provider, oauth2.Config, error) {
 	ctx = oidc.ClientContext(ctx, i.http)
 	i.mu.Lock()
@@ -65,7 +65,7 @@ func (i *issuer) connect(ctx context.Context) (context.Context, *oidc.Provider, 
 	}
 	scopes := []string{oidc.ScopeOpenID}
 	for _, s := range []string{"profile", "groups", oidc.ScopeOfflineAccess} {
-		if slices.Contains(knows.Scopes, s) { // some issuers refuse what they do not know
+		if slices.Contains(knows.Scopes, s) { // some issuers reject unknown scopes
 			scopes = append(scopes, s)
 		}
 	}
@@ -107,7 +107,7 @@ func (i *issuer) begin(ctx context.Context, key []byte, terminal bool) (Step, er
 // deviceState is the state of a login from a terminal.
 type deviceState struct {
 	Code  string `json:"code"`
-	Every int64  `json:"every"` // seconds between two questions to the issuer
+	Every int64  `json:"every"` // polling interval in seconds
 	Proof string `json:"proof"`
 }
 
@@ -142,7 +142,7 @@ func (i *issuer) end(ctx context.Context, key []byte, a Answer) (p person, err e
 	if err != nil {
 		return p, i.trouble(err)
 	}
-	if t.RefreshToken == "" { // then nobody would notice that he leaves
+	if t.RefreshToken == "" { // without it, the server could not notice that the user has left
 		return p, refused("Its admin has to allow the scope offline_access for "+i.Client+".", "the login server of the company gives no refresh token")
 	}
 	p.Issuer, p.Refresh = i.Issuer, t.RefreshToken
@@ -179,9 +179,8 @@ func (i *issuer) again(ctx context.Context, p *person) error {
 	return nil
 }
 
-// read finds out who somebody is and in which groups, from his ID token or else from the issuer's page about him. A
-// person who is known already must be the same. The ID token is nil if the issuer sends none, as some do for a
-// refresh token.
+// read gets a user's identity and groups from the ID token, or else from the UserInfo endpoint. For a known user the subject
+// must not change. The returned ID token is nil if the issuer sends none, as some do for a refresh token.
 func (i *issuer) read(ctx context.Context, provider *oidc.Provider, config oauth2.Config, t *oauth2.Token, p *person) (is *oidc.IDToken, err error) {
 	var says claims
 	if raw, ok := t.Extra("id_token").(string); ok {
@@ -213,7 +212,7 @@ func (i *issuer) read(ctx context.Context, provider *oidc.Provider, config oauth
 			return nil, err
 		}
 	}
-	if says.Groups == nil && is == nil { // when he logged in, an ID token had them
+	if says.Groups == nil && is == nil { // at login, the groups came from an ID token
 		return nil, errors.New("it does not tell the groups")
 	}
 	p.groups, p.name = says.Groups, says.Name
@@ -227,7 +226,7 @@ type claims struct {
 	Elsewhere map[string]string `json:"_claim_names"` // of claims that are too long
 }
 
-// names are a list, or one name where an issuer leaves out the list of one.
+// names is a JSON list of strings, or a single string.
 type names []string
 
 // UnmarshalJSON implements json.Unmarshaler.
