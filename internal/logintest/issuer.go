@@ -4,8 +4,8 @@
 //	server := httptest.NewServer(company)
 //	company.URL = server.URL
 //
-// Whoever comes is Company.Here. The server checks what a real one checks: the client, the address to which it sends the
-// browser, PKCE, and that each code and each refresh token is used once.
+// Every login is for Company.Here. The server makes the checks of a real one: the client, the redirect URL, PKCE, and that each
+// code and each refresh token is used only once.
 package logintest
 
 import (
@@ -34,13 +34,13 @@ const Client = "aergo"
 type Person struct {
 	Subject, Name string
 	Groups        []string
-	Gone          bool // he has left
+	Gone          bool // has left the company
 }
 
 // Company is the login server. The fields may change between two requests.
 type Company struct {
 	URL  string
-	Here *Person // who logs in next; nil: he says no
+	Here *Person // the user of the next login; nil: the user declines
 	Alg  string  // of ID tokens: RS256 or ES256
 	// Spoil changes what the next ID tokens say. The result is signed.
 	Spoil func(claims map[string]any)
@@ -56,14 +56,14 @@ type Company struct {
 	open map[string]grant // by code, device code, refresh token and access token
 }
 
-// grant is what somebody has agreed to.
+// grant is an authorization that a user has given.
 type grant struct {
 	kind                    string
 	who                     *Person
 	nonce, challenge, sends string
 }
 
-// New returns a company in which Chris is in some groups, and logs in.
+// New returns a company whose next login is for Chris, a member of the given groups.
 func New(groups ...string) *Company {
 	rs, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
