@@ -19,9 +19,9 @@ type Member struct {
 	Version string              // of the program
 }
 
-// about is a Member on the network. The account is the name of the machine there.
+// about is the network encoding of a Member. The account is sent as the node name.
 type about struct {
-	// URL may lack the host, as in https://:7070. Then it is the address at which the machine answers members.
+	// URL may lack the host, as in https://:7070. Then the host is the machine's gossip address.
 	URL        string          `cbor:"1,keyasint,omitempty"`
 	Pin        sync.Pin        `cbor:"2,keyasint,omitzero"`
 	Version    string          `cbor:"3,keyasint,omitempty"`
@@ -46,7 +46,7 @@ func decode(data []byte) (a about, err error) {
 	return a, a.Extensions.Check(nil)
 }
 
-// member reads what the machine with a name said, who answers members at ip.
+// member decodes the metadata of a node. ip is its gossip address.
 func member(name string, ip net.IP, data []byte) (m Member, err error) {
 	if _, _, err := sign.ParseAccount(name); err != nil {
 		return m, err
@@ -64,7 +64,7 @@ func member(name string, ip net.IP, data []byte) (m Member, err error) {
 			return m, fmt.Errorf("%q is not the URL of a server", a.URL)
 		}
 	}
-	if strings.HasPrefix(a.URL, "http:") && !ip.IsLoopback() { // it is on that machine, not on this one
+	if strings.HasPrefix(a.URL, "http:") && !ip.IsLoopback() { // its plain HTTP port is reachable only from that machine
 		a.URL = ""
 	}
 	return Member{objectstore.Account(name), a.URL, a.Pin, a.Version}, nil

@@ -7,10 +7,10 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// delegate is how memberlist talks to a List. It calls the methods under its own lock, so they must not call it.
+// delegate receives memberlist's callbacks for a List. memberlist holds its lock during them, so they must not call memberlist.
 type delegate struct{ *List }
 
-// learn stores what a machine says.
+// learn stores the metadata of a node.
 func (l *List) learn(n *memberlist.Node) {
 	if n.Name == string(l.o.Account) {
 		return
@@ -33,7 +33,7 @@ func (l *List) learn(n *memberlist.Node) {
 	l.signal()
 }
 
-// name is how people know the machine.
+// name returns the machine's name for messages.
 func (m Member) name() string { return cmp.Or(m.URL, string(m.Account)) }
 
 func (l *List) signal() {

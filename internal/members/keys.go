@@ -75,8 +75,8 @@ func readKeys(file string) (keys [][]byte, err error) {
 	return keys, nil
 }
 
-// install makes ring have these keys in this order, and tells whether that changed it. Only the last key of a ring is
-// ever removed: for another one memberlist would write into the list from which it decrypts at the same time.
+// install sets the keys of ring, in this order, and tells whether they changed. It only ever removes the last key of the ring:
+// to remove another key, memberlist would modify a list that it reads concurrently for decryption.
 func install(ring *memberlist.Keyring, keys [][]byte) (changed bool, err error) {
 	was := ring.GetKeys()
 	if err := errors.Join(ring.AddKey(keys[0]), ring.UseKey(keys[0])); err != nil {

@@ -31,7 +31,7 @@ type Options struct {
 	Network func() (memberlist.NodeAwareTransport, error)
 }
 
-// List is what this machine knows of the others. A nil List knows nobody.
+// List is this machine's view of the other members. A nil List is empty.
 type List struct {
 	o       Options
 	ring    *memberlist.Keyring
@@ -46,18 +46,18 @@ type List struct {
 	mu     sync.Mutex
 	self   string           // the address at which others reach this machine
 	known  map[string]*peer // by account
-	trying map[string]bool  // addresses that somebody is calling now
-	told   map[string]bool  // what the log has said already
+	trying map[string]bool  // addresses with a connection attempt in progress
+	told   map[string]bool  // warnings that were already logged
 }
 
-// peer is another machine that lives, or has gone within patience.
+// peer is another machine that is alive, or that left less than patience ago.
 type peer struct {
 	Member
-	at   string    // where it answers members
-	gone time.Time // zero: it lives
+	at   string    // its gossip address
+	gone time.Time // zero while it is alive
 }
 
-// Join opens the port, and looks for the others until Leave. That none of them answers is no error: it goes on trying.
+// Join opens the port, and looks for the other machines until Leave. It is no error if none answers: the List keeps trying.
 func Join(o Options) (*List, error) {
 	keys, err := readKeys(o.KeyFile)
 	if err != nil {
@@ -169,7 +169,7 @@ func (l *List) rekey() {
 	}
 }
 
-// follow begins again when this machine has got another address. memberlist cannot change its own.
+// follow restarts memberlist when this machine's address has changed, because memberlist cannot change its own address.
 func (l *List) follow() {
 	if l.m != nil {
 		if at, err := addressOf(l.net); err != nil || at == l.Address() {
@@ -221,7 +221,7 @@ func (l *List) retry(ctx context.Context) {
 	}
 }
 
-// try exchanges with one machine what both know, unless it is known to live.
+// try exchanges member lists with one machine, unless that machine is known to be alive.
 func (l *List) try(ctx context.Context, m *memberlist.Memberlist, at string, named bool) {
 	defer func() {
 		l.mu.Lock()
@@ -236,7 +236,7 @@ func (l *List) try(ctx context.Context, m *memberlist.Memberlist, at string, nam
 	}
 	if err == nil {
 		if _, err = m.Join(list); err != nil {
-			err = cmp.Or(errors.Unwrap(err), err) // the first of several, which have many lines together
+			err = cmp.Or(errors.Unwrap(err), err) // only the first error: the whole list has many lines
 		}
 	}
 	switch {
@@ -250,7 +250,7 @@ func (l *List) try(ctx context.Context, m *memberlist.Memberlist, at string, nam
 	}
 }
 
-// lives tells whether a machine that answers has this address. This one does.
+// lives tells whether a live machine, including this one, has the address.
 func (l *List) lives(address string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -265,7 +265,7 @@ func (l *List) lives(address string) bool {
 	return false
 }
 
-// once warns of something that may last, the first time.
+// once logs a warning about a lasting condition, only the first time.
 func (l *List) once(about, text string, args ...any) {
 	l.mu.Lock()
 	told := l.told[about]
@@ -313,7 +313,7 @@ func (l *List) Changed() <-chan struct{} {
 	return l.changed
 }
 
-// Leave tells the others that this machine ends, and closes the port. The second time it does nothing.
+// Leave tells the others that this machine is leaving, and closes the port. Further calls do nothing.
 func (l *List) Leave() {
 	if l == nil {
 		return

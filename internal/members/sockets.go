@@ -14,10 +14,10 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
-// sockets is the network as it is: UDP and TCP at one port.
+// sockets is the real network transport: UDP and TCP on one port.
 type sockets struct {
 	*memberlist.NetTransport
-	named   net.IP   // at which others reach this machine, if somebody said so
+	named   net.IP   // the configured address of this machine, or nil
 	join    []string // addresses of others
 	found   net.IP   // the last answer of FinalAdvertiseAddr
 	places  fair.Places
@@ -25,8 +25,8 @@ type sockets struct {
 	done    chan struct{}
 }
 
-// open opens the port at listen, which is HOST:PORT or :PORT. HOST is how others reach this machine. If that is an
-// address of somebody else who passes packets on, such as a router, the port is open at all addresses of this machine.
+// open opens the port at listen, which is HOST:PORT or :PORT. HOST is how others reach this machine. If HOST belongs to a device
+// that forwards packets, such as a router, open listens on all local addresses.
 func open(listen string, join []string, chatter *log.Logger) (memberlist.NodeAwareTransport, error) {
 	host, service, err := net.SplitHostPort(listen)
 	port, e := strconv.ParseUint(service, 10, 16)
@@ -63,8 +63,8 @@ func own(ip net.IP) bool {
 	return false
 }
 
-// FinalAdvertiseAddr implements memberlist.Transport. It returns the address at which others reach this machine: the one
-// from which it would reach them. A machine that has no network yet returns that of itself.
+// FinalAdvertiseAddr implements memberlist.Transport. It returns the address at which others reach this machine: the local
+// address of the route to them. Without a network it returns the loopback address.
 func (s *sockets) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 	port := s.GetAutoBindPort()
 	if s.named != nil {
@@ -74,7 +74,7 @@ func (s *sockets) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
 		return s.found, port, nil
 	}
 	s.found = net.IPv4(127, 0, 0, 1)
-	for _, to := range append(s.join[:len(s.join):len(s.join)], "192.0.2.1:9") { // the last one is anywhere; no packet is sent
+	for _, to := range append(s.join[:len(s.join):len(s.join)], "192.0.2.1:9") { // last: default route; nothing is sent
 		c, err := net.DialTimeout("udp", to, probeWait)
 		if err != nil {
 			continue
@@ -124,7 +124,7 @@ func (s *sockets) Shutdown() error {
 // stream is a connection that somebody else opened.
 type stream struct {
 	net.Conn
-	left  int // bytes that he may send
+	left  int // bytes that the peer may still send
 	leave func()
 }
 
