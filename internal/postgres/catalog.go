@@ -12,13 +12,13 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// maxAnswer is how many bytes an answer of the catalog has. It waits in memory.
+// maxAnswer is the largest result of a catalog query, in bytes. The result is held in memory.
 const maxAnswer = 16 << 20
 
-// version is the PostgreSQL whose catalog we have.
+// version is the PostgreSQL version whose catalog is emulated.
 const version = "15.0"
 
-// settings are what SHOW and current_setting know. Those that are told go to each client after the login.
+// settings are the values for SHOW and current_setting. Those marked told are sent to each client after the login.
 var settings = []struct {
 	name, value string
 	told        bool
@@ -50,7 +50,7 @@ func show(w wordList) (*answer, error) {
 //go:embed catalog.sql
 var catalogTables string
 
-// informationTables tell the same with the names of the SQL standard.
+// informationTables define information_schema, the SQL standard's view of the catalog.
 //
 //go:embed information.sql
 var informationTables string
@@ -58,18 +58,18 @@ var informationTables string
 // catalog has PostgreSQL's tables about the contracts of a branch, in memory.
 type catalog struct {
 	*sqlite.Conn
-	of      string             // the contracts that it is about
+	of      string             // identifies the contracts that it describes
 	last    int64              // the last OID
 	names   map[int64]string   // by OID: of tables, schemas and types
-	texts   map[int64]string   // by OID: what defines a constraint, an index or an action
+	texts   map[int64]string   // by OID: the definition of a constraint, an index or an action
 	schemas []string           // the contracts
 	indexed map[int64][]string // by OID of an index: its columns
 	err     error
 }
 
-// contracts are those of a branch, with the types of what statements name.
+// contracts has the contracts of a branch, with the types of their columns and parameters.
 type contracts struct {
-	state   objectstore.Hash // the last one that has them
+	state   objectstore.Hash // the last state known to have these contracts
 	of      string
 	list    []*sqlcontract.Contract
 	columns map[string]uint32              // by name; 0 if several differ
@@ -158,7 +158,7 @@ func (c *session) catalogOf() (*catalog, error) {
 		_ = db.Close()
 		return nil, k.err
 	}
-	// From now on only questions come, from strangers.
+	// From here on the database runs only untrusted queries.
 	db.SetProgress(10_000, func() bool { return c.life.Err() != nil })
 	db.SetAuthorizer(func(a sqlite.Action, _, _, _, _ string) sqlite.Verdict {
 		if slices.Contains([]sqlite.Action{sqlite.ActionSelect, sqlite.ActionRead, sqlite.ActionFunction, sqlite.ActionRecursive}, a) {
@@ -340,7 +340,7 @@ func (k *catalog) checks(table string, w wordList, oid, space int64) (n int64) {
 	return n
 }
 
-// numbered gives the numbers of columns.
+// numbered maps column names to their numbers in the table, as strings.
 func numbered(numbers map[string]int64, names []string) (list []string) {
 	for _, n := range names {
 		list = append(list, fmt.Sprint(numbers[n]))

@@ -70,7 +70,7 @@ func (k *catalog) functions(c *session) {
 		}
 		return "???"
 	})
-	fn("regclass", func(a []any) any { // the name of a number, or the number of a name or text
+	fn("regclass", func(a []any) any { // OID to name, or name to OID
 		if _, text := a[0].(string); !text {
 			if name := k.names[number(a[0])]; name != "" {
 				return name
@@ -102,7 +102,7 @@ func (k *catalog) functions(c *session) {
 		}
 		return text(a)
 	})
-	fn("element", func(a []any) any { // x[1] or x[1:2]. The first one has the number 1 in {1,2}, and 0 in 1 2
+	fn("element", func(a []any) any { // x[1] or x[1:2]. Indexes start at 1 in the form {1,2}, and at 0 in the form 1 2
 		if a[0] == nil {
 			return nil
 		}
@@ -220,7 +220,7 @@ func (k *catalog) functions(c *session) {
 		"pg_table_size", "pg_relation_size", "pg_total_relation_size", "pg_database_size", "pg_tablespace_size", "pg_size_pretty", "pg_get_triggerdef", "pg_get_partkeydef", "pg_get_ruledef", "pg_stat_get_numscans", "aclexplode")
 	one("PostgreSQL "+version+" (aergo-git)", "version")
 	one(c.database, "current_database")
-	fn("current_schema", func([]any) any { // names without a schema are found in all, so only a single one is the current one
+	fn("current_schema", func([]any) any { // unqualified names are searched in all schemas; current only if there is one
 		if len(k.schemas) == 1 {
 			return k.schemas[0]
 		}

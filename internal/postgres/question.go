@@ -10,7 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 )
 
-// maxQuestion is how many words a question about the catalog has. Rewriting takes their square.
+// maxQuestion is the most tokens in a catalog query. Rewriting takes quadratic time.
 const maxQuestion = 5000
 
 // ask answers a question about the catalog or the server.
@@ -50,7 +50,7 @@ func (c *session) ask(w wordList, args []any) (*answer, error) {
 		}
 		return row, nil
 	}
-	var rows [][]any // another question may come before the last row was read, so they wait in memory
+	var rows [][]any // buffered, because another query may arrive before the last row was read
 	size := 0
 	for {
 		row, err := read()
@@ -113,7 +113,7 @@ func (w wordList) declOf(column string) string {
 	return x.decl()
 }
 
-// unfolded moves the functions that give a row for each value of an array from the list of a SELECT to its FROM:
+// unfolded moves set-returning array functions from the select list to the FROM clause:
 //
 //	SELECT unnest(a.x) n, generate_subscripts(a.x, 1) i FROM a WHERE …
 //	SELECT u0.value n, u0.key + 1 i FROM a, json_each(json_of(a.x)) u0 WHERE …
@@ -189,8 +189,7 @@ func (w wordList) isTable(i int) bool {
 	return after == "WITH" // ORDINALITY
 }
 
-// table writes a function at i, in a FROM, as a subquery. Its columns have the names in AS t(value, number), or that of the
-// table.
+// table rewrites the table function at i as a subquery. Its columns are named by AS t(value, number), or after the table.
 func (w wordList) table(i int) wordList {
 	end := w.close(i + 1)
 	call := slices.Clone(w[i:min(end+1, len(w))])
@@ -235,7 +234,7 @@ func gathered(values wordList) wordList {
 	return slices.Concat(words("(WITH list(x) AS ("), values, words(") SELECT '{' || coalesce(group_concat(array_item(x)), '') || '}' FROM list)"))
 }
 
-// outside gives the index of the first such word that is in no parentheses, or len(w).
+// outside returns the index of the first such word outside of parentheses, or len(w).
 func (w wordList) outside(upper string) int {
 	for i := 0; i < len(w); i++ {
 		if w.op(i, "(") || w.op(i, "[") {
@@ -247,8 +246,8 @@ func (w wordList) outside(upper string) int {
 	return len(w)
 }
 
-// ordered writes ORDER BY x as ORDER BY t.x if the answer has the column t.x. PostgreSQL takes that one, and SQLite does not know
-// which one if two tables have an x.
+// ordered rewrites ORDER BY x as ORDER BY t.x if the result has the column t.x. PostgreSQL prefers that column; for SQLite x is
+// ambiguous if two tables have it.
 func (w wordList) ordered() wordList {
 	columns := map[string]wordList{}
 	for i, from := 1, w.outside("FROM"); i < from; i++ {
@@ -270,7 +269,7 @@ func (w wordList) ordered() wordList {
 // aggregates are those that SQLite has under another name.
 var aggregates = map[string]string{"BOOL_AND": "min", "EVERY": "min", "BOOL_OR": "max", "JSON_BUILD_OBJECT": "json_object"}
 
-// forCatalog writes a question in the words of SQLite.
+// forCatalog translates a catalog query to SQLite's dialect.
 func (w wordList) forCatalog() string {
 	w = slices.Clone(w).ordered()
 	for i := 0; i < len(w); i++ { // first, because they stand before ::

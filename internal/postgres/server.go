@@ -29,19 +29,19 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// User is who can log in.
+// User is an account that can log in.
 type User struct {
 	Login token.Login
-	Key   crypto.Signer                       // signs what he writes
-	May   func(contract, action string) error // why he may not call an action, or nil
+	Key   crypto.Signer                       // signs the user's writes
+	May   func(contract, action string) error // returns an error if the user may not call the action
 }
 
-// Options say what a Server serves.
+// Options configure a Server.
 type Options struct {
 	Repository *repo.Repository
-	Producer   crypto.Signer // makes the blocks of what users send; nil: requests wait for their producer
+	Producer   crypto.Signer // makes blocks from the users' writes; nil: requests wait for their producer
 	Name       string        // of the ledger: the database of its main branch
-	// User finds a user. Nobody learns whether the name or the password was wrong.
+	// User finds a user. The client is not told whether the name or the password was wrong.
 	User func(name string) (User, bool, error)
 	// TLS is nil if a server answers this machine alone.
 	TLS *tls.Config
@@ -52,7 +52,7 @@ const (
 	mostSessions  = 200 // of all users
 	acceptPause   = 50 * time.Millisecond
 	loginTime     = 10 * time.Second // from the connection to the end of the login
-	statementTime = 30 * time.Second // of a query until its next row, and of a client until he takes the rows
+	statementTime = 30 * time.Second // for a query to produce its next row, and for a client to read the rows
 	readingTime   = 10 * time.Minute // until a client asks for more rows of an open query
 	maxLogin      = 10_000           // bytes of a message before the login
 	maxMessage    = 1 << 20
@@ -63,7 +63,7 @@ const (
 // Server answers clients. Its methods may be called by several goroutines.
 type Server struct {
 	Options
-	secret string // makes up the logins of names that nobody has
+	secret string // seed of the fake logins for unknown users
 
 	mu       sync.Mutex
 	sessions map[uint32]*session // by process id, which is what cancels a query
@@ -93,7 +93,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 		if errors.Is(err, net.ErrClosed) {
 			return err
 		}
-		if err != nil { // too many open files, for instance: that passes
+		if err != nil { // a temporary error, such as too many open files
 			s.Log.Warn("a connection for SQL was not taken", "error", err)
 			time.Sleep(acceptPause)
 			continue
@@ -127,7 +127,7 @@ func (s *Server) enter(from string) (leave func(), ok bool) {
 	}, true
 }
 
-// answer talks to one client. A panic ends his session alone.
+// answer serves one client. A panic ends only this session.
 func (s *Server) answer(ctx context.Context, conn net.Conn) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -257,7 +257,7 @@ func (c *session) login(name string) error {
 	return nil
 }
 
-// nobody gives a login for a name that nobody has: the same one each time, as for other names.
+// nobody returns a fake login for an unknown user. It is the same each time, like a real one.
 func (s *Server) nobody(name string) token.Login {
 	of := func(what string) []byte {
 		sum := hmac.New(sha256.New, []byte(s.secret))
@@ -268,7 +268,7 @@ func (s *Server) nobody(name string) token.Login {
 	return token.Login{KeyFactors: scram.KeyFactors{Salt: salt, Iters: token.Iterations}, StoredKey: of("stored"), ServerKey: of("server")}
 }
 
-// admit tells whether the user may still be here. His token may be gone since the last statement, and his role, too.
+// admit checks that the user still has access. The token or the role may have been revoked since the last statement.
 func (c *session) admit() error {
 	user, known, err := c.User(c.name)
 	if err != nil {

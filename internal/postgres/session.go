@@ -25,7 +25,7 @@ type session struct {
 	name    string // of the user
 	user    User
 	account objectstore.Account
-	sees    *repo.Repository // what the account may read
+	sees    *repo.Repository // the view that the account may read
 
 	database string
 	branch   string            // or the id of a block
@@ -33,14 +33,14 @@ type session struct {
 	in       *repo.Transaction // after BEGIN
 	failed   bool              // the transaction has had an error, and waits for ROLLBACK
 	reads    bool              // the client has said READ ONLY for this transaction
-	reader   bool              // and for all that follow
+	reader   bool              // READ ONLY is the default for the session
 	saved    []savepoint       // of the transaction
 
 	prepared map[string]*statement
 	portals  map[string]*portal
 	cursors  map[string]*answer
 	has      *contracts
-	about    *catalog // nil before the first question about it
+	about    *catalog // nil before the first catalog query
 
 	process uint32
 	key     [4]byte // with it, another connection can cancel a query
@@ -57,7 +57,7 @@ type statement struct {
 	params []uint32 // types of the parameters
 }
 
-// savepoint is a transaction as it was.
+// savepoint is a snapshot of a transaction.
 type savepoint struct {
 	name string
 	in   repo.Transaction
@@ -84,7 +84,7 @@ func (c *session) interrupt() {
 	}
 }
 
-// during runs fn, which a request to cancel ends. Rows that fn opens can be read later.
+// during runs fn so that a cancel request can interrupt it. Rows that fn opens can be read later.
 func (c *session) during(ctx context.Context, fn func() error) error {
 	c.mu.Lock()
 	if c.life == nil || c.life.Err() != nil {
@@ -101,13 +101,13 @@ func (c *session) during(ctx context.Context, fn func() error) error {
 	return err
 }
 
-// Flush sends what waits. A client who does not take it is gone.
+// Flush sends the buffered messages. It fails if the client does not read them in time.
 func (c *session) Flush() error {
 	_ = c.conn.SetWriteDeadline(time.Now().Add(statementTime))
 	return c.Backend.Flush()
 }
 
-// push sends rows when there are enough. size is what waits to be sent, in bytes. The statement gets time for more rows.
+// push flushes the rows when enough are buffered, and renews the statement's timeout. size counts the buffered bytes.
 func (c *session) push(size *int, row [][]byte) error {
 	for _, v := range row {
 		*size += len(v) + 4
@@ -164,7 +164,7 @@ func (c *session) run(ctx context.Context) error {
 	if err := c.ready(); err != nil {
 		return err
 	}
-	skip, admitted := false, false // after an error, until Sync; since the last Sync
+	skip, admitted := false, false // skip: after an error, until Sync; admitted: since the last Sync
 	for {
 		until := time.Time{}
 		if len(c.portals)+len(c.cursors) > 0 {
@@ -429,7 +429,7 @@ type sqlError struct{ state, what, next string }
 
 func (e *sqlError) Error() string { return e.what }
 
-// states are the SQLSTATEs that programs ask for. Other codes have that of their kind.
+// states maps error codes to the SQLSTATEs that programs check for. Other codes get the SQLSTATE of their class.
 var states = map[string]string{
 	"AG0106": "42601", "AG0107": "25006", "AG0203": "42P01", "AG0222": "42883", "AG0305": "42703", "AG0403": "22023", "AG0402": "42501",
 	"AG0410": "P0001", "AG0411": "23514", "AG0412": "23505", "AG0413": "23502", "AG0414": "23503", "AG0444": "40001", "AG0445": "0A000",

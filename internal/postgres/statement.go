@@ -16,7 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// answer is what a statement gives: a tag, and rows if it has columns.
+// answer is the result of a statement: a tag, and rows if it has columns.
 type answer struct {
 	columns []column
 	next    func() ([]any, error) // gives nil at the end
@@ -177,7 +177,7 @@ func (c *session) qualified(w wordList) (wordList, error) {
 	return nil, &sqlError{"42725", "several contracts have an action " + action, "CALL " + in[0] + "." + action + "(…), or that of " + strings.Join(in[1:], ", ")}
 }
 
-// set runs SET. Most settings change nothing here, but nobody may rely on one that we do not have.
+// set runs SET. It applies READ ONLY and READ WRITE, refuses encodings other than UTF-8, and ignores all other settings.
 func (c *session) set(w wordList) error {
 	switch {
 	case w.has("READ", "ONLY"), w.has("READ", "WRITE"):
@@ -196,7 +196,7 @@ func (c *session) set(w wordList) error {
 	return nil
 }
 
-// ahead is how many rows are read for the types of expressions, which only values tell.
+// ahead is how many rows are read in advance to infer the types of expressions from their values.
 const ahead = 100
 
 // rows makes an answer from the rows of the ledger.
@@ -412,8 +412,8 @@ func (c *session) shape(st *statement) (*answer, error) {
 	return said(""), nil
 }
 
-// parameters gives the types of a statement's parameters: as the client says, or that of the column or argument for
-// which one stands. Any other is a text, which SQLite takes for a number where it needs one.
+// parameters returns the types of a statement's parameters: the type that the client declared, or else that of the matching
+// column or argument. The default is text, which SQLite converts to a number where needed.
 func (c *session) parameters(w wordList, told []uint32) ([]uint32, error) {
 	if err := w.check(); err != nil {
 		return nil, err
@@ -445,7 +445,7 @@ func (c *session) parameters(w wordList, told []uint32) ([]uint32, error) {
 	return list, nil
 }
 
-// typeFor gives the type of what the parameter at i stands for, or 0.
+// typeFor returns the type of the column or argument that the parameter at i matches, or 0.
 func (k *contracts) typeFor(w wordList, i int) uint32 {
 	marked := func(i int, marks ...string) bool {
 		return i >= 0 && i < len(w) && w[i].kind == mark && slices.Contains(marks, w[i].text)

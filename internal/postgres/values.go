@@ -156,7 +156,7 @@ func encode(v any, of column, format int16) ([]byte, error) {
 		}
 	case typeInt8, typeInt4, typeInt2, typeOID:
 		n, ok := v.(int64)
-		if s, text := v.(string); text { // so SQLite keeps some numbers of the catalog
+		if s, text := v.(string); text { // SQLite stores some numbers of the catalog as text
 			var err error
 			n, err = strconv.ParseInt(s, 10, 64)
 			ok = err == nil

@@ -182,7 +182,8 @@ func (w wordList) verb() string {
 	return first
 }
 
-// expression gives what a SELECT calls by a name, with AS; or the words of the name, which SQLite takes from the expression.
+// expression returns the expression that has this alias in a SELECT. Without such an alias it returns the tokens of the name,
+// because SQLite names a column after its expression.
 func (w wordList) expression(as string) wordList {
 	for i := 2; i < len(w); i++ {
 		if w.upper(i-1) != "AS" || w[i].name() != as {
@@ -207,7 +208,7 @@ func (w wordList) expression(as string) wordList {
 // truths are the functions of the catalog that give true or false.
 var truths = regexp.MustCompile(`^(bool_and|bool_or|every|has_\w+_privilege|pg_has_role|pg_is_\w+|pg_\w+_is_\w+)$`)
 
-// decl gives the type of an expression that shows it, as a column declares it: BOOL, TEXTS for an array, or nothing.
+// decl returns the declared type of an expression if its form shows one: BOOL, TEXTS for an array, or "".
 func (w wordList) decl() string {
 	depth := 0
 	switch w.upper(0) {
@@ -246,7 +247,7 @@ func (w wordList) before(i int) wordList {
 	return w[from:i]
 }
 
-// maxRewriting is how many words may be moved to rewrite a statement. Each place that changes moves all words after it.
+// maxRewriting is how many words may be moved to rewrite a statement. Each replacement moves all words after it.
 const maxRewriting = 20_000_000
 
 // check fails if a parenthesis or quote is not closed, or if rewriting would take too long. All that follows relies on it.
@@ -293,8 +294,7 @@ func (w wordList) close(i int) int {
 	return i
 }
 
-// operand gives where the operand begins that ends before i: a value, a chain of names, a call, or what stands in
-// parentheses.
+// operand returns the start of the operand that ends before i: a value, a dotted name, a call, or an expression in parentheses.
 func (w wordList) operand(i int) int {
 	i--
 	if w.op(i, ")") {
@@ -333,7 +333,7 @@ var sqliteTypes = map[string]string{
 	"NUMERIC": "REAL", "DECIMAL": "REAL", "FLOAT": "REAL", "FLOAT4": "REAL", "FLOAT8": "REAL", "REAL": "REAL", "DOUBLE": "REAL", "BYTEA": "BLOB", "BLOB": "BLOB",
 }
 
-// casts writes x::type as CAST(x AS type). It asks of for a type that SQLite has no word for.
+// casts rewrites x::type as CAST(x AS type). For a type that SQLite lacks, it calls the function of.
 func (w wordList) casts(of func(typ string, x wordList) wordList) wordList {
 	for i := 0; i < len(w); i++ {
 		if !w.op(i, "::") {
@@ -373,7 +373,7 @@ func (w wordList) casts(of func(typ string, x wordList) wordList) wordList {
 // likes are PostgreSQL's operators for LIKE, which postgres_fdw writes.
 var likes = map[string]string{"~~": "LIKE", "!~~": "NOT LIKE", "~~*": "LIKE", "!~~*": "NOT LIKE"}
 
-// forLedger writes a statement in the words that a ledger knows. It fails where SQLite would understand something else.
+// forLedger translates a statement to the ledger's dialect. It fails if SQLite would give the statement another meaning.
 func (w wordList) forLedger() (string, error) {
 	var err error
 	unknown := func(typ string) {
@@ -408,7 +408,7 @@ func (w wordList) forLedger() (string, error) {
 				return "", &sqlError{"22P02", "this is not an array: " + w[i+2].text, ""}
 			}
 			w[i-1], w[i], w[i+2].text = word{name, "IN", true}, word{blank, "", true}, "'"+strings.Join(list, "', '")+"'"
-		case w.op(i, "~~"), w.op(i, "!~~"): // LIKE, as postgres_fdw writes it. Nobody checks its answer for A and a again.
+		case w.op(i, "~~"), w.op(i, "!~~"): // postgres_fdw's LIKE; it must be case-sensitive, as nothing rechecks it
 			if i+1 == len(w) || w[i+1].kind != text {
 				return "", &sqlError{"0A000", "~~ needs a text as its pattern", ""}
 			}
@@ -431,7 +431,7 @@ var arrays = strings.NewReplacer(`\"`, `""`, `\\`, `\`)
 // globs writes a pattern of LIKE as one of GLOB.
 var globs = strings.NewReplacer(`\%`, "%", `\_`, "_", `\\`, `\`, "%", "*", "_", "?", "*", "[*]", "?", "[?]", "[", "[[]")
 
-// These words tell that a statement asks about the catalog or the server: a reserved word alone, a function, a table.
+// These words mark a query about the catalog or the server: reserved words, functions and tables.
 var (
 	aboutServer    = regexp.MustCompile(`^(current_schema|current_user|session_user|current_catalog)$`)
 	catalogCalls   = regexp.MustCompile(`^(pg_\w+|current_schemas|version|current_database|current_setting|format_type|has_\w+_privilege|set_config)$`)
