@@ -3,7 +3,7 @@
 //
 //	b, err := preview.Make(r, server, user, "pr-41") // the branch preview/pr-41
 //
-// Who may write on preview/* makes and ends previews. Sweep deletes the old ones.
+// An account that may write on preview/* can create and delete previews. Sweep deletes the old ones.
 package preview
 
 import (
@@ -20,17 +20,17 @@ import (
 )
 
 const (
-	// Folder is where the names of previews begin.
+	// Folder is the prefix of the names of previews.
 	Folder = "preview/"
-	// Life is how long a preview stays. Who wants to keep it gives the branch a name elsewhere.
+	// Life is the lifetime of a preview. A branch with a name outside Folder does not expire.
 	Life = 7 * 24 * time.Hour
 )
 
 // Make makes a preview from the head of main for the user of a token. A preview with the same name is deleted first: each
 // push to a pull request is tested with fresh rows.
 //
-// The server makes the blocks of the preview, so that everybody with the right can write there. An appointed machine may
-// not, because it makes only those of registered branches. Then the key of the token does, and only the token can write.
+// The server makes the blocks of the preview, so that every authorized account can write there. An appointed machine may make
+// blocks only for registered branches. In that case the token's key is the producer, and only the token can write.
 func Make(r *repo.Repository, server, user crypto.Signer, name string) (ledger.Branch, error) {
 	account, err := r.Ledger().AccountFor(user)
 	if err != nil {
@@ -69,7 +69,7 @@ func End(r *repo.Repository, account objectstore.Account, name string) error {
 	return r.DeleteBranch(string(rec.Name), true)
 }
 
-// May returns the branch of a preview. Only if the account may write there, it learns whether there is one.
+// May returns the branch of a preview. An account that may not write there does not learn whether the preview exists.
 func May(r *repo.Repository, account objectstore.Account, name string) (rec branch.Record, err error) {
 	l := r.Ledger()
 	if rec.Name, err = branch.ParseName(Folder + name); err != nil {
