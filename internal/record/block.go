@@ -153,7 +153,7 @@ type Status struct {
 	Store     *Store     `json:"store,omitempty"`   // nil if only this machine has the ledger
 }
 
-// Store says how a ledger stands to the store where it is kept, too.
+// Store describes the state of the ledger's store.
 type Store struct {
 	Address string `json:"address"`
 	Writes  bool   `json:"writes"` // false: this copy follows another machine, or Problem says why not
@@ -221,13 +221,13 @@ type Diff struct {
 	Changes []Row  `json:"changes"`
 }
 
-// WhatIf is what would be otherwise with another contract, or without a call.
+// WhatIf is the outcome of a replay with another contract, or without a call.
 type WhatIf struct {
 	Since   string         `json:"since"` // id of the block after which the calls ran again
 	Head    string         `json:"head"`
 	Calls   int            `json:"calls"`
 	Answers []OtherAnswers `json:"answers"`
-	Changes []Row          `json:"changes"` // from the rows as they are to those that there would be
+	Changes []Row          `json:"changes"` // from the actual rows to the hypothetical rows
 }
 
 // OtherAnswers are calls that would get another answer. Was and Now are ok or the code of an error.
@@ -310,9 +310,9 @@ type Shallow struct {
 // Final says how the producers of a branch agree.
 type Final struct {
 	Producers []string `json:"producers"`
-	Waiting   []string `json:"waiting"` // stand-bys, who get the seats of those who lie or miss their turns
+	Waiting   []string `json:"waiting"` // stand-bys; they replace producers that lie or miss their turns
 	Liars     []string `json:"liars"`   // proven to have lied
-	Signed    int      `json:"signed"`  // so many have signed that the head is final
+	Signed    int      `json:"signed"`  // number of producers that signed the head as final
 	Silent    []string `json:"silent"`  // not heard for a while by this server
 	Listens   bool     `json:"listens"` // this server does not vote before the next hour, because its folder may be an old copy
 }
@@ -358,7 +358,7 @@ type Size struct {
 type Garbage struct {
 	Blocks       int   `json:"blocks"`
 	Transactions int   `json:"transactions"`
-	Waiting      int   `json:"waiting"` // more blocks, which go later
+	Waiting      int   `json:"waiting"` // further blocks that a later gc removes
 	States       int   `json:"states"`
 	Trees        int   `json:"trees"`
 	Files        int   `json:"file_parts"`

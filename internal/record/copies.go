@@ -11,7 +11,7 @@ type Copy struct {
 	Name      string       `json:"name"`
 	Address   string       `json:"address"`
 	Followed  bool         `json:"followed"`
-	Follower  bool         `json:"follower"` // it follows this copy; Name is who does, and Branches what has come from here
+	Follower  bool         `json:"follower"` // it follows this copy; Name is the follower, Branches what it has fetched
 	Connected bool         `json:"connected"`
 	Since     *time.Time   `json:"since,omitempty"` // when the connection began or was lost
 	Again     *time.Time   `json:"again,omitempty"` // when the next try is
@@ -23,7 +23,7 @@ type Copy struct {
 type CopyBranch struct {
 	Name  string `json:"name"`
 	Here  uint64 `json:"here"`  // number of the head; 0 without the branch
-	There uint64 `json:"there"` // the same
+	There uint64 `json:"there"` // the same for the other copy
 	Same  bool   `json:"same"`  // the two heads are the same block
 }
 

@@ -218,7 +218,7 @@ func PeersOf(list []dd.Peer) []Peer {
 	return all
 }
 
-// Notices gives what is unusual in a directory; nil for none.
+// Notices returns the warnings about a directory as records; nil for none.
 func Notices(list []ledger.Notice) []Notice {
 	var all []Notice
 	for _, n := range list {
@@ -248,7 +248,7 @@ func DirectoryImportOf(t repo.Taken) DirectoryImport {
 	return j
 }
 
-// Origin is the ledger from which a private branch went on.
+// Origin is the ledger from which a private branch was forked.
 type Origin struct {
 	Ledger    string `json:"ledger"`
 	Block     string `json:"block"` // last block that was copied from the origin

@@ -25,7 +25,7 @@ type FetchedBranch struct {
 	Left    *Left  `json:"left,omitempty"`
 }
 
-// Left has the blocks that a branch has left for those of another producer.
+// Left describes the blocks that a branch has dropped in favour of another producer's blocks.
 type Left struct {
 	From     uint64 `json:"from"` // number of the first block
 	To       uint64 `json:"to"`

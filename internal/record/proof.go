@@ -84,8 +84,8 @@ type Verification struct {
 	Rows         uint64   `json:"rows"`
 	Erased       int      `json:"erased"`
 	DirBlocks    int      `json:"directory_blocks"`
-	Liars        []string `json:"liars,omitempty"`           // producers who have lied, as blocks prove
-	Unchecked    int      `json:"unchecked_files,omitempty"` // files of tables that --read-only had to leave: queries without it read them
+	Liars        []string `json:"liars,omitempty"`           // producers whose lies are proven by blocks
+	Unchecked    int      `json:"unchecked_files,omitempty"` // table files that --read-only could not check; queries use them
 	Notices      []Notice `json:"notices,omitempty"`         // warnings of the origin's newer directory about blocks copied from there
 	Report       string   `json:"report,omitempty"`          // the file of the signed report
 }

@@ -1,10 +1,8 @@
 // Package record has the JSON of a ledger: what --json prints, and what a server answers.
 //
-// Each record is a struct, and a function of the same name with Of makes it from what
-// packages ledger and repo give. The names of the fields are stable: fields are added and never
-// renamed. INTEGER is a number, BLOB a string "0x…", NULL is null, a hash is 64 digits and a
-// time is RFC 3339 in UTC. Write and Line turn a record into text that is safe for a
-// terminal.
+// Each record is a struct X with a function XOf, which makes it from the results of packages ledger and repo. The names of the
+// fields are stable: fields are added and never renamed. INTEGER is a number, BLOB a string "0x…", NULL is null, a hash is 64
+// digits and a time is RFC 3339 in UTC. Write and Line turn a record into text that is safe for a terminal.
 package record
 
 // ErrorDocument is what --json prints on standard error.
@@ -19,5 +17,5 @@ type Error struct {
 	Next string `json:"next"`
 	Exit int    `json:"exit"`
 
-	Why *Refusal `json:"why,omitempty"` // of a refusal by a contract: what it met
+	Why *Refusal `json:"why,omitempty"` // the values and rows that explain a contract's refusal
 }

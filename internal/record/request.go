@@ -18,7 +18,7 @@ type Request struct {
 	Account string         `json:"account"` // who asks for it
 	Created string         `json:"created"`
 	Expires string         `json:"expires"`
-	Needed  int            `json:"needed"` // accounts
+	Needed  int            `json:"needed"` // number of accounts that must sign
 	Signed  []string       `json:"signed"`
 	Missing []string       `json:"missing"` // accounts that can still sign; the author must always sign
 	Ready   bool           `json:"ready"`
@@ -49,12 +49,12 @@ type Answer struct {
 	Gas       uint64 `json:"gas"`
 	Changes   []Row  `json:"changes"`
 	Directory uint64 `json:"directory_block"` // number of the directory block with the change, or 0
-	// Differs has the values that are not what this copy answered before the producer ran the call.
+	// Differs has the values that differ from this copy's preliminary answer, given before the producer ran the call.
 	Differs []Differs `json:"differs,omitempty"`
 }
 
-// Differs is a value of the answer to a call that is not what a copy answered before. Now or Was is
-// nil if one of the answers does not have the value.
+// Differs is a value in the answer to a call that differs from a copy's earlier answer. Now or Was is nil if one of the answers
+// does not have the value.
 type Differs struct {
 	Name string `json:"name"` // column, or event and field
 	Now  any    `json:"now"`

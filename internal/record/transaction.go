@@ -94,7 +94,7 @@ type Bisect struct {
 	Bad         string   `json:"bad"`
 }
 
-// Answered is what a query answered.
+// Answered is the result of a query.
 type Answered struct {
 	Columns []string         `json:"columns"`
 	Rows    []map[string]any `json:"rows"`

@@ -178,7 +178,7 @@ func Steers(r rune) bool {
 	return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) || r == '\u2028' || r == '\u2029'
 }
 
-// TimeIn reads the time that a cell has: an INTEGER of milliseconds since 1970, in a column with a usual name for times.
+// TimeIn reads a cell as a time if it is an INTEGER of milliseconds since 1970, in a column with a usual name for times.
 func TimeIn(column string, cell any) (t time.Time, ok bool) {
 	const from, to = 1_000_000_000_000, 4_000_000_000_000 // 2001 to 2096
 	ms, ok := cell.(int64)
