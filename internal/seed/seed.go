@@ -1,7 +1,7 @@
 // Package seed gives random tests their seeds.
 //
-//	AERGO_SEED=7 go test ./repo -run TestTills     repeats what a failed test has logged
-//	AERGO_SEEDS=1 go test ./...                    draws the same in each run, to judge a change and not the luck
+//		AERGO_SEED=7 go test ./repo -run TestTills     repeats what a failed test has logged
+//	        AERGO_SEEDS=1 go test ./...                    uses fixed seeds, so that runs are comparable
 package seed
 
 import (
