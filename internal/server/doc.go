@@ -16,9 +16,9 @@
 //	Message{ID, N} ->
 //	       <- Message{Do: "exit", N}
 //
-// A Message without an ID is an interrupt in one direction, and the beginning or the end in the other one.
-// Each message is one CBOR object. When one side goes away, the other one notices at once: the
-// daemon cancels the verb, and the command says that it does not know how the verb ended.
+// A Message without an ID is an interrupt if the command sends it, and marks the beginning or the end if the daemon sends it.
+// Each message is one CBOR object. When one side goes away, the other one notices at once: the daemon cancels the verb, and the
+// command says that it does not know how the verb ended.
 //
 // # Invariants
 //

@@ -46,7 +46,7 @@ type Link struct {
 	mu      sync.Mutex
 	last    uint64                  // ID of the last question
 	waiting map[uint64]chan Message // for an answer
-	gone    error                   // why no answers come any more
+	gone    error                   // why the link has closed
 }
 
 // errGone cancels the verb when the command has gone.
@@ -84,7 +84,7 @@ func (l *Link) listen(in *cbor.Decoder, signals chan<- os.Signal) {
 		if m.ID == 0 {
 			select {
 			case signals <- signalOf(m.N):
-			default: // one waits already
+			default: // a signal is already pending
 			}
 			continue
 		}
@@ -127,13 +127,13 @@ func (s *Socket) Serve(ctx context.Context, version string, run Runner) {
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
-		if err != nil { // too many open files, perhaps: it passes
+		if err != nil { // a temporary error, such as too many open files
 			time.Sleep(100 * time.Millisecond)
 			continue
 		}
 		wait.Go(func() {
 			defer func() { _ = c.Close() }()
-			if sameUser(c) == nil { // others learn nothing, not even why
+			if sameUser(c) == nil { // other users are disconnected without a reason
 				serve(ctx, c, version, run)
 			}
 		})
@@ -165,7 +165,7 @@ func serve(ctx context.Context, c net.Conn, version string, run Runner) {
 // ErrNobody means that a daemon stopped before it began to run the command.
 var ErrNobody = errors.New("nobody serves this repository any more")
 
-// SlowAfter is how long somebody waits in silence. Then he hears for what.
+// SlowAfter is how long a command waits silently before it tells the user the reason.
 const SlowAfter = 3 * time.Second
 
 // Run lets a daemon run a command and returns its exit status. answer answers the daemon's

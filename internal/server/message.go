@@ -31,7 +31,7 @@ type Message struct {
 	Failure *Failure `cbor:"7,keyasint,omitempty"`
 }
 
-// Failure is an error that is sent: its text for people, and what programs can ask about it.
+// Failure is the wire form of an error: its text, and the properties that programs can test.
 type Failure struct {
 	Text    string `cbor:"1,keyasint"`
 	Code    string `cbor:"2,keyasint,omitempty"` // of a fault, or of trouble of this machine

@@ -35,7 +35,7 @@ func Listen(dir string) (*Socket, error) {
 	path, done, err := short(dir)
 	if err == nil {
 		defer done()
-		_ = os.Remove(path) // a killed daemon left the socket, which would keep the lock
+		_ = os.Remove(path) // a killed daemon may have left its socket file
 		var l *net.UnixListener
 		if l, err = net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"}); err == nil {
 			l.SetUnlinkOnClose(false) // path may be gone by then

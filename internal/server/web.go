@@ -45,7 +45,8 @@ const (
 	idleWait = 2 * time.Minute
 	// maxHeader bounds the head of a request; the protocol needs less than 1 KB.
 	maxHeader = 16 << 10
-	// maxConnections leaves enough files for the ledgers. An address gets at most half of what the others leave.
+	// maxConnections leaves enough file descriptors for the ledgers. One address gets at most half of those that others do not
+	// use.
 	maxConnections = 2048
 )
 
@@ -55,7 +56,7 @@ func (w *Web) Serve(l net.Listener) error {
 	mux.HandleFunc("GET /healthz", func(out http.ResponseWriter, _ *http.Request) {
 		if err := w.Healthy(); err != nil {
 			w.Log.Error("not healthy", "error", err)
-			http.Error(out, "not healthy", http.StatusServiceUnavailable) // why, is in the log only
+			http.Error(out, "not healthy", http.StatusServiceUnavailable) // the reason is only in the log
 			return
 		}
 		_, _ = out.Write([]byte("ok\n"))
@@ -63,7 +64,7 @@ func (w *Web) Serve(l net.Listener) error {
 	mux.Handle("/", w.Handler)
 	w.server = &http.Server{
 		Handler: w.watched(mux), ReadHeaderTimeout: headerWait, IdleTimeout: idleWait, MaxHeaderBytes: maxHeader,
-		ErrorLog: slog.NewLogLogger(w.Log.Handler(), slog.LevelDebug), // what strangers do wrong
+		ErrorLog: slog.NewLogLogger(w.Log.Handler(), slog.LevelDebug), // errors of clients, such as bad handshakes
 	}
 	l = &sharing{l, fair.Places{Limit: maxConnections}}
 	if w.TLS != nil {
@@ -117,7 +118,7 @@ func (w *Web) Stop(ctx context.Context) {
 func (w *Web) watched(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		began, answer := time.Now(), &answerWriter{ResponseWriter: out, status: http.StatusOK}
-		if r.ContentLength != 0 { // package http reads what the handler leaves of it. Without a body, the limit would end a long answer
+		if r.ContentLength != 0 { // net/http drains the unread body. Without a body, the deadline would abort a long answer
 			_ = http.NewResponseController(out).SetReadDeadline(began.Add(idleWait))
 		}
 		defer func() { // deferred, so that it also runs after a panic, with which a handler cuts off its answer
@@ -129,7 +130,7 @@ func (w *Web) watched(next http.Handler) http.Handler {
 	})
 }
 
-// answerWriter notes what was answered. A client has some time to take it, unless the handler sets limits of its own.
+// answerWriter records the answer for the log. It sets a write deadline, unless the handler sets its own.
 type answerWriter struct {
 	http.ResponseWriter
 	status int
@@ -155,9 +156,9 @@ func (w *answerWriter) Write(p []byte) (int, error) {
 // Unwrap is for http.ResponseController.
 func (w *answerWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// OwnCertificate creates a certificate for the machine's key. Programs insist on that key. Browsers know no ed25519
-// keys: they get a certificate with another key, derived from the machine's key. It is the same after each start,
-// so that a browser warns of it once only.
+// OwnCertificate creates a certificate for the machine's key. Programs pin that key. Browsers do not support ed25519: they get a
+// certificate with another key, derived from the machine's key. It is the same after each start, so that a browser warns only
+// once.
 func OwnCertificate(key crypto.Signer) (*x509.Certificate, *tls.Config, error) {
 	machine, ok := key.(ed25519.PrivateKey)
 	if !ok {
@@ -198,7 +199,7 @@ func ownCertificate(key crypto.Signer) (tls.Certificate, error) {
 		NotBefore: time.Unix(0, 0), NotAfter: time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // RFC 5280: no end
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
-	der, err := x509.CreateCertificate(nil, about, about, key.Public(), key) // without chance: the same each time
+	der, err := x509.CreateCertificate(nil, about, about, key.Public(), key) // no randomness: the same certificate each time
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("making the certificate: %w", err)
 	}
