@@ -20,7 +20,7 @@ func ParseFile(text string) (size int64, hash, kind string, ok bool) {
 	return size, hash, kind, true
 }
 
-// Files registers what contracts may know of a file. What is no FILE has neither size nor type.
+// Files registers the SQL functions file_size and file_type. They return NULL for a value that is not a FILE.
 func Files(c *sqlite.Conn) error {
 	err := c.CreateFunction("file_size", 1, true, texts(func(x []string, _ []any) (any, error) {
 		if size, _, _, ok := ParseFile(x[0]); ok {
