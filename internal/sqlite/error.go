@@ -113,7 +113,7 @@ func (c Code) Judges() bool {
 	return false
 }
 
-// marked marks an error as an error of this machine, unless its code judges.
+// marked marks an error as an error of this machine, unless Judges is true for its code.
 func (e *Error) marked() error {
 	if e.Code.Judges() {
 		return e

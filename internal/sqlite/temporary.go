@@ -54,9 +54,8 @@ func temporary(cursors uintptr, n int32) (sum uint64) {
 	return sum
 }
 
-// taken gives the bytes of records in a sorter, in memory or in its file. When SQLite writes a run
-// of records to the file depends on the size of a pointer, so do not count the length that SQLite
-// writes before each run.
+// taken gives the bytes of records in a sorter, in memory or in its file. The moment at which SQLite writes a run of records to
+// the file depends on the pointer size, so taken does not count the length field before each run.
 //
 // Invariant: that length has 4 bytes, except before the last run. This holds for runs of 2 to 256
 // MiB, which result from a page cache of 32 to 256 MiB.
