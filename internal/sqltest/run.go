@@ -189,7 +189,7 @@ func newWorld(ctx context.Context, dir fs.FS, s *script, mirror bool) (*world, e
 	}
 	w.repo.Observe(w.observe)
 	if err := w.begin(); err != nil {
-		_ = w.repo.Close() // the first error counts
+		_ = w.repo.Close() // return the first error, not this one
 		return nil, err
 	}
 	if mirror {
