@@ -13,12 +13,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
-// oldest is how old a signed message may be, or how far in the future, as clocks differ. The libraries of Standard
-// Webhooks say the same.
+// oldest is the tolerance for the timestamp of a signed message, in both directions. The libraries of Standard Webhooks use the
+// same value.
 const oldest = 5 * time.Minute
 
-// SignedBy makes a token good for nothing but messages that a sender has signed. key is what the sender shows: whsec_…
-// or whpk_…, see https://www.standardwebhooks.com. An empty key ends that.
+// SignedBy restricts a token to messages that a sender has signed. key is the sender's key: whsec_… or whpk_…, see
+// https://www.standardwebhooks.com. An empty key removes the restriction.
 func SignedBy(dir, name, key string) (Token, error) {
 	if _, _, err := senderKey(key); key != "" && err != nil {
 		return Token{}, err
@@ -26,7 +26,7 @@ func SignedBy(dir, name, key string) (Token, error) {
 	return edit(dir, name, func(t *Token) { t.Sender = key })
 }
 
-// senderKey returns the key, and how signatures with it begin.
+// senderKey parses a key, and returns it with the version prefix of its signatures.
 func senderKey(text string) (key []byte, version string, err error) {
 	size := 0
 	switch {

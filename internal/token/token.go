@@ -3,8 +3,8 @@
 //
 //	t, err := token.Find(dir, name, secret)
 //
-// The name is that of an account in the directory. What the account may read and write is decided there. The
-// token adds which actions it may call.
+// The name is that of an account in the directory, which decides the account's rights to read and write. The token further
+// limits which actions it may call.
 //
 // # Invariants
 //
@@ -37,13 +37,13 @@ type Token struct {
 	Name  string             `json:"name"`           // of its account in the directory
 	Calls []string           `json:"calls"`          // the actions that it may call, as contract.action; contract.* is for INSERT, UPDATE and DELETE, and * for all
 	Hash  []byte             `json:"hash,omitempty"` // SHA-256 of the secret; absent: nobody can use the token yet
-	Login Login              `json:"login"`          // the same for tools of SQL
+	Login Login              `json:"login"`          // the secret's SCRAM credentials, for SQL clients
 	Key   ed25519.PrivateKey `json:"key"`
 
-	Sender string `json:"sender,omitempty"` // the key of who signs its messages, see SignedBy
+	Sender string `json:"sender,omitempty"` // the key of the sender of signed messages, see SignedBy
 }
 
-// Login is what checks the secret by SCRAM-SHA-256 (RFC 7677), so that it never crosses the network.
+// Login has the credentials that verify the secret by SCRAM-SHA-256 (RFC 7677), so that it never crosses the network.
 type Login = scram.StoredCredentials
 
 // Iterations of SCRAM for each Login. The secret is random, so that few suffice.
@@ -59,7 +59,7 @@ func NewLogin(secret string) (Login, error) {
 }
 
 const (
-	// most is how many tokens a repository has. Each request reads them all.
+	// most is the maximum number of tokens in a repository. Each request reads them all.
 	most = 100
 	// mostCalls is how many actions a token names.
 	mostCalls = 100
@@ -127,7 +127,7 @@ func Make(dir, name string) (Token, error) {
 	})
 }
 
-// Issue returns a new secret for a token. The secret before it is worth nothing any more.
+// Issue returns a new secret for a token. The previous secret becomes invalid.
 func Issue(dir, name string) (secret string, err error) {
 	secret = rand.Text()
 	hash := sha256.Sum256([]byte(secret))
@@ -144,7 +144,7 @@ func Allow(dir, name string, calls []string) (Token, error) {
 	return edit(dir, name, func(t *Token) { t.Calls = calls })
 }
 
-// Stop makes the secret of a token worthless.
+// Stop invalidates the secret of a token.
 func Stop(dir, name string) (Token, error) {
 	return edit(dir, name, func(t *Token) { t.Hash, t.Login = nil, Login{} })
 }
@@ -188,7 +188,7 @@ func missing(name string) error {
 // commands.
 var changing sync.Mutex
 
-// change replaces the tokens by what fn makes of them, and returns the one with a name. fn gets its index, or -1.
+// change replaces the list of tokens by the result of fn, and returns the named token. fn gets that token's index, or -1.
 func change(dir, name string, fn func(list []Token, i int) ([]Token, error)) (t Token, err error) {
 	changing.Lock()
 	defer changing.Unlock()
