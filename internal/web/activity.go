@@ -11,22 +11,22 @@ import (
 type Activity struct {
 	Calls    int     `json:"calls"`
 	Unit     string  `json:"unit"`  // minute, hour or day
-	Times    []Count `json:"times"` // the oldest first, also those without calls
-	Most     int     `json:"most"`  // calls in one of them
+	Times    []Count `json:"times"` // oldest first, including periods without calls
+	Most     int     `json:"most"`  // the highest count in Times
 	People   []Count `json:"people"`
 	Refusals []Count `json:"refusals"`
 }
 
-// Count has the calls of a time, of an account, or with an error.
+// Count counts the calls of a period, of an account, or with an error.
 type Count struct {
 	Name    string `json:"name"`
 	Calls   int    `json:"calls"`
 	Refused int    `json:"refused"`
 	Last    string `json:"last"`          // id of the newest one
-	Why     string `json:"why,omitempty"` // it was refused
+	Why     string `json:"why,omitempty"` // the reason for the refusal
 }
 
-// units are the lengths of time by which calls are counted, each with the longest time for which it is good.
+// units are the periods by which calls are counted, each with the longest time span for which it is used.
 var units = []struct {
 	name, format string
 	step, most   time.Duration
@@ -36,7 +36,7 @@ var units = []struct {
 	{"day", time.DateOnly, 24 * time.Hour, 1 << 62},
 }
 
-// activityPage shows how much is called, by whom, and why calls were refused.
+// activityPage shows the number of calls, their callers, and the reasons for refusals.
 func activityPage(v *visit) (page, error) {
 	a := Activity{Times: []Count{}, People: []Count{}, Refusals: []Count{}}
 	rows, err := v.repo.Query(v, v.At(), "SELECT time, account, status <> 'ok', ifnull(code, ''), tx FROM txs() LIMIT ?1", activityCalls)

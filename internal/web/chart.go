@@ -23,7 +23,7 @@ type chart struct {
 	Width, Height int
 }
 
-// charts draws the numbers that changed in the life of a row, the newest change first.
+// charts draws a chart for each numeric column that changed in a row's history. life has the newest change first.
 func charts(life []record.RowChange) (list []chart) {
 	values := map[string][]int64{}
 	var names []string
@@ -48,7 +48,7 @@ func charts(life []record.RowChange) (list []chart) {
 		if _, isTime := record.TimeIn(name, most); least == most || isTime {
 			continue
 		}
-		least, most = min(least, 0), max(most, 0) // so a height is a number, not only a difference
+		least, most = min(least, 0), max(most, 0) // include zero, so that heights are proportional to values
 		c := chart{Column: name, Least: least, Most: most, First: v[0], Last: v[len(v)-1], Width: chartWidth, Height: chartHeight}
 		var path strings.Builder
 		to := 'M'

@@ -44,8 +44,8 @@ func hashOf(text string) string {
 	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 }
 
-// checkPage checks codes on paper, and needs no server for that. It knows only the branch that the visitor sees: anybody who
-// may write can make a branch, and sign on it what he likes.
+// checkPage verifies printed QR codes in the browser, without a server. It accepts only the branch that the visitor is viewing,
+// because any writer can create a branch and sign anything on it.
 func checkPage(v *visit) (page, error) {
 	p := page{name: "check", Title: "Check a QR code", policy: checkPolicy()}
 	k, err := v.known()
@@ -56,10 +56,10 @@ func checkPage(v *visit) (page, error) {
 // Now is the time for people.
 func (v *visit) Now() string { return time.Now().Format(minute) }
 
-// known returns what the page that checks codes takes along. It has the tables in each form that they had.
+// known returns the data that is embedded in the page that checks codes. It includes every version of each table's schema.
 func (v *visit) known() (k proof.Known, err error) {
 	b, err := v.Branch(v.At())
-	if err != nil { // he sees a day or a block
+	if err != nil { // the revision is a day or a block, not a branch
 		b, err = v.Branch("")
 	}
 	if err == nil {
@@ -118,7 +118,7 @@ func (v *visit) code(prove func(by crypto.Signer) ([]byte, error)) (*Code, error
 	}
 	var rep proof.Report
 	paper, err := proof.Paper(file)
-	if err == nil { // the page that checks it has to know enough for that
+	if err == nil { // make sure that the checking page can verify it
 		rep, err = k.Check(paper)
 	}
 	c := &Code{Branch: rep.Branch, Number: rep.Number, Signed: record.Time(rep.Signed), Names: rep.Columns}

@@ -14,17 +14,17 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// Compare is what a merge would bring.
+// Compare is the preview of a merge.
 type Compare struct {
 	Into     string       `json:"into"`
 	Source   string       `json:"from"`
 	Merge    record.Merge `json:"merge"`
-	Requests []Waiting    `json:"requests"` // for this merge, and approvals on their way to its producer
-	Rows     []record.Row `json:"rows"`     // that the source has changed since the branches parted
+	Requests []Waiting    `json:"requests"` // requests for this merge, and approvals that wait for the producer
+	Rows     []record.Row `json:"rows"`     // rows that the source has changed since the merge base
 	More     bool         `json:"more"`     // there are more of them
 }
 
-// comparePage shows what a merge would bring, and changes nothing.
+// comparePage shows the preview of a merge, and changes nothing.
 func comparePage(v *visit) (page, error) {
 	into, source, ok := strings.Cut(v.r.PathValue("sides"), "...")
 	if !ok {
@@ -75,7 +75,7 @@ func comparePage(v *visit) (page, error) {
 	return page{name: "compare", Title: "What " + source + " would bring to " + into, Data: c, list: c.Merge.Verdicts}, enough(err)
 }
 
-// setBy returns the call that has given a conflicting cell or row the value that it has at a block.
+// setBy returns the call that last set a conflicting cell or row, as of a block.
 func (v *visit) setBy(block objectstore.Hash, c repo.Conflict) ([]record.Call, error) {
 	row := ledger.RowDiff{Contract: c.Contract, Table: c.Table, Key: c.Key, Columns: slices.Concat(c.KeyNames, c.Columns)}
 	last, ok, err := history.LastSet(v, v.Ledger, block.String(), row)
@@ -92,7 +92,7 @@ func (c Compare) Waits(kind string, account objectstore.Account) bool {
 	})
 }
 
-// Chosen returns what somebody who asks for this merge has chosen for a conflict.
+// Chosen returns the choice for a conflict from a waiting request for this merge.
 func (c Compare) Chosen(path string) record.Choice {
 	for _, w := range c.Requests {
 		choices, _ := w.Change["choices"].([]record.Choice)

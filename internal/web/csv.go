@@ -10,11 +10,11 @@ import (
 	"github.com/aergo-git/aergo-git/internal/record"
 )
 
-// formula matches a text that a spreadsheet would run. A telephone number is none.
+// formula matches a text that a spreadsheet would run as a formula. It does not match telephone numbers.
 var formula = regexp.MustCompile(`^([=@\t\r]|[+-].*[^-+0-9 ().])`)
 
-// textLine gives a line of CSV. A text that looks like a formula gets an apostrophe, because anybody may have written it, and it could send
-// other cells elsewhere. The API and aergo query give each text as it is.
+// textLine returns a line of CSV. A text that looks like a formula gets a leading apostrophe, because an untrusted formula could
+// leak other cells. The API and aergo query leave texts unchanged.
 func textLine(cells []any) string {
 	cells = slices.Clone(cells)
 	for i, c := range cells {

@@ -8,5 +8,5 @@
 //   - A page reads with the rights of the visitor, and a GET changes nothing. Only a proof publishes the head of
 //     its branch, as a clone does.
 //   - A page needs no script and nothing from elsewhere. Scripts of this package only sign what the visitor sends.
-//   - What a contract, a row or a name says is text, never markup.
+//   - Text from contracts, rows and names is always escaped, never used as markup.
 package web

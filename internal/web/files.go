@@ -18,7 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Folder is what stands in a folder.
+// Folder is the listing of a folder.
 type Folder struct {
 	Path    string   `json:"path"`
 	Folders []string `json:"folders"` // their names
@@ -41,8 +41,8 @@ type FileLife struct {
 
 	Kind    string        `json:"-"` // of the preview: picture, pdf, text or empty
 	Text    string        `json:"-"` // the beginning of a text
-	Cut     bool          `json:"-"` // the text goes on
-	Missing *record.Error `json:"-"` // why there are no bytes
+	Cut     bool          `json:"-"` // the text is truncated
+	Missing *record.Error `json:"-"` // why the contents are unavailable
 }
 
 // FileVersion is a file after a call. It has no hash if the call has removed it.
@@ -53,7 +53,8 @@ type FileVersion struct {
 
 func fileOf(f aergofs.File) File { return File{Path: f.Path, Size: f.Size, Hash: f.Name.String()} }
 
-// filesPage shows a folder, or a file. The path is a parameter, because one that ends with .csv is no format of the page.
+// filesPage shows a folder or a file. The path is a query parameter, so that a name ending in .csv is not taken for a page
+// format.
 func filesPage(v *visit) (page, error) {
 	name := path.Clean("/" + v.Asked("path"))
 	f, err := aergofs.Find(v, v.repo, v.At(), name)
@@ -79,7 +80,7 @@ func filesPage(v *visit) (page, error) {
 	return page{name: "files", Title: "Files", Data: d, list: d.Files}, nil
 }
 
-// file shows a file with a preview, and who has put its versions there.
+// file shows a file with a preview, and its versions with their authors.
 func (v *visit) file(f aergofs.File) (page, error) {
 	l := FileLife{File: fileOf(f), Versions: []FileVersion{}}
 	p := page{name: "file", Title: path.Base(f.Path)}
@@ -170,8 +171,8 @@ func (v *visit) Bytes(name, at string) string {
 	return u.String()
 }
 
-// Visitor tells who has sent a request, as Client does, and also knows the sessions of browsers. A session only reads: it has no key that
-// signs.
+// Visitor identifies the sender of a request, as Client does, and also accepts browser sessions. A session is read-only: it has
+// no signing key.
 func (p *Pages) Visitor(r *http.Request) (api.Client, error) {
 	if r.Header.Get("Authorization") != "" {
 		return p.Client(r)

@@ -33,7 +33,7 @@ type line struct {
 type dot struct {
 	X, Y, Color int
 	Block       string
-	Merge, Left bool // a merge, and one that left out calls
+	Merge, Left bool // Left: the merge excluded calls
 }
 
 // lane is a branch in a graph. It takes the rows from first to last, with its lines to other branches.
@@ -84,7 +84,7 @@ func draw(blocks []record.Entry) graph {
 	return g
 }
 
-// lanesOf finds a column for each branch, in which no other branch has one of its rows.
+// lanesOf assigns each branch a column that no other branch uses in the same rows.
 func lanesOf(blocks []record.Entry) map[string]*lane {
 	lanes, at := map[string]*lane{}, map[string]string{}
 	var order []*lane
@@ -111,7 +111,7 @@ func lanesOf(blocks []record.Entry) map[string]*lane {
 			}
 		}
 	}
-	slices.SortStableFunc(order, func(a, b *lane) int { return b.last - a.last }) // what goes on longest is on the left
+	slices.SortStableFunc(order, func(a, b *lane) int { return b.last - a.last }) // longest-lived lane on the left
 	var columns [][]*lane
 	for _, l := range order {
 		l.column = slices.IndexFunc(columns, func(column []*lane) bool {

@@ -22,7 +22,7 @@ func historyPage(v *visit) (page, error) {
 	return page{name: "history", Title: "History", Data: l, list: l.Blocks}, err
 }
 
-// log reads up to so many blocks of a branch, or of all. from has the ids of the blocks where it begins.
+// log reads up to lines blocks of a branch, or of all branches. from has the ids of the blocks where it begins.
 func (v *visit) log(branch, from string, lines int) (l Log, err error) {
 	l = Log{Branch: branch, Blocks: []record.Entry{}}
 	open := map[string]bool{} // blocks that follow
@@ -75,7 +75,7 @@ func blockPage(v *visit) (page, error) {
 	data := record.BlockOf(b)
 	p := page{name: "block", Title: "Block " + b.ID.Short(), Data: &data, list: data.Calls}
 	if p.forever = rev == data.Block; p.forever {
-		data.Refs = nil // names move
+		data.Refs = nil // refs can move, so they must not be cached
 	}
 	if data.Merge != nil {
 		p.list = data.Merge.Verdicts

@@ -8,14 +8,14 @@ import (
 	"github.com/aergo-git/aergo-git/internal/record"
 )
 
-// Home says what a ledger is, and what happened last.
+// Home is the summary of a ledger, with its newest blocks.
 type Home struct {
 	Ledger    string          `json:"ledger"`
 	Owner     string          `json:"owner"`
 	Public    bool            `json:"public"`
 	Clone     string          `json:"clone"` // address for aergo clone
 	Branches  []record.Branch `json:"branches"`
-	Producers []Producers     `json:"producers,omitempty"` // of branches that several make together
+	Producers []Producers     `json:"producers,omitempty"` // of branches with several producers
 	Contracts []Contract      `json:"contracts"`
 	Last      []record.Entry  `json:"last"` // blocks
 }
@@ -46,7 +46,7 @@ func home(v *visit) (page, error) {
 	return page{name: "home", Title: v.Name(), Data: h, list: h.Branches}, err
 }
 
-// searchPage leads to the page of what somebody looks for: a block, a transaction, a branch, a table or a person.
+// searchPage redirects to the page of the block, transaction, branch, table or person that was searched for.
 func searchPage(v *visit) (page, error) {
 	q := strings.TrimSpace(v.r.FormValue("q"))
 	contract, table, dotted := strings.Cut(q, ".")

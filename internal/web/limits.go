@@ -16,11 +16,11 @@ const (
 	lifeLines  = 50
 	rowLines   = 500
 
-	// csvLines is how many rows or changes a file has. aergo query gives all.
+	// csvLines is the most rows or changes in a CSV download. aergo query has no limit.
 	csvLines = 100_000
 
-	// mostBytes is how many bytes of values a page may have. On its way to the visitor, a byte takes several times as much
-	// memory, and one query can make values of gigabytes.
+	// mostBytes is how many bytes of values a page may have. Rendering needs several times as much memory, and one query can
+	// produce gigabytes.
 	mostBytes = 32 << 20
 
 	// mostText is how many bytes of a text file a page shows.
@@ -32,13 +32,13 @@ const (
 	// mostProof is the size of a proof file that the server checks.
 	mostProof = 4 << 20
 
-	// mostLogin is the size of a step of a login, and guess is how long a wrong one takes.
+	// mostLogin is the largest request of a login step, and guess is the delay after a failed one.
 	mostLogin = 16 << 10
 	guess     = 2 * time.Second
 
-	// checks is the path before that of a ledger to which a browser sends a proof file.
+	// checks is the prefix, before a ledger's path, of the URL to which a browser posts a proof file.
 	checks = "/-/check"
 
-	// forever is how long browsers keep what a block id names. A value can be erased, and must leave them then.
+	// forever is the cache lifetime of pages that are addressed by a block id. It is finite, because values can be erased.
 	forever = "max-age=86400, immutable"
 )

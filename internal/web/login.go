@@ -13,8 +13,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/record"
 )
 
-// logins answers who logs in with the account of his company: a browser, or aergo login. Each request shows by a session
-// that he has a key.
+// logins adds the handlers for company logins, from a browser or from aergo login. Each request needs a session, which proves
+// possession of a key.
 func (p *Pages) logins(mux *http.ServeMux) {
 	turns := fair.NewTurns(mostTurns)
 	step := func(do func(ctx context.Context, key []byte, body *json.Decoder) (any, error)) http.HandlerFunc {
@@ -22,7 +22,7 @@ func (p *Pages) logins(mux *http.ServeMux) {
 			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(patience))
 			leave, err := turns.Take(r.Context(), fair.Sender(r))
 			if err != nil {
-				return // he has left
+				return // the client has disconnected
 			}
 			defer leave()
 			key, err := p.proven(r)
@@ -37,13 +37,13 @@ func (p *Pages) logins(mux *http.ServeMux) {
 			case errors.Is(err, login.ErrWaiting):
 				w.WriteHeader(http.StatusAccepted)
 				return
-			case f == nil || f.ID == "AG0801" || f.ID[:4] == "AG09" || fault.Trouble(err): // only the log tells what the company has where
+			case f == nil || f.ID == "AG0801" || f.ID[:4] == "AG09" || fault.Trouble(err): // details go only to the log
 				p.Failed(r.URL.Path, err)
 				err = fault.New("AG0801", "Try again later. The reason is in the log of the server.", "the login server of the company does not answer")
 				fallthrough
 			default:
 				if f != nil && f.ID == "AG0807" {
-					time.Sleep(guess) // he keeps his turn, so that nobody can try many passwords
+					time.Sleep(guess) // hold the client's turn, to slow down password guessing
 				}
 				answer = record.Problem(err)
 				w.WriteHeader(http.StatusForbidden)
@@ -79,8 +79,8 @@ func badLogin(err error) error {
 	return fault.New("AG0102", "Use a newer version of aergo.", "the server does not understand the request: %w", err)
 }
 
-// proven returns the key of a visitor who has shown that he has it. A link of aergo serve --open shows nothing, and the key
-// of a token is the server's.
+// proven returns the key whose possession a visitor has proven. A link of aergo serve --open proves nothing, and the key of a
+// token belongs to the server.
 func (p *Pages) proven(r *http.Request) ([]byte, error) {
 	if c, err := r.Cookie(cookieOf(r)); err == nil && r.Header.Get("Authorization") == "" {
 		r.Header.Set("Authorization", "Bearer "+c.Value)

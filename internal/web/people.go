@@ -17,7 +17,7 @@ type Person struct {
 	Grants  []record.Grant `json:"grants"`
 }
 
-// people returns who has a name or a role.
+// people returns the accounts that have a name or a role.
 func (v *visit) people() (list []Person, err error) {
 	named, err := v.Identities()
 	if err != nil {

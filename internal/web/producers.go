@@ -14,21 +14,21 @@ import (
 type Producers struct {
 	Branch string     `json:"branch"`
 	Number uint64     `json:"number"` // of the newest block
-	Signed int        `json:"signed"` // so many have signed that it is final; 0: they have yet to make their first one
+	Signed int        `json:"signed"` // producers that signed it as final; 0: they have made no block yet
 	Each   []Producer `json:"producers"`
 	Silent []string   `json:"silent"` // not heard for a while by this server
 }
 
-// Producer is one of them.
+// Producer is one of the producers of a branch.
 type Producer struct {
 	Account string `json:"account"`
-	Signed  bool   `json:"signed"`           // that the newest block is final
+	Signed  bool   `json:"signed"`           // has signed the newest block as final
 	Silent  bool   `json:"silent"`           // see Producers
-	Number  uint64 `json:"number,omitempty"` // of his newest block, if it is one of the last lookBack of the branch
+	Number  uint64 `json:"number,omitempty"` // of this producer's newest block, if it is among the last lookBack blocks
 	Time    string `json:"time,omitempty"`
 }
 
-// lookBack is among how many blocks the page looks for the last one of each producer.
+// lookBack is how many blocks the page searches for the newest block of each producer.
 const lookBack = 100
 
 // producers returns nil for a branch with one producer.
@@ -57,7 +57,7 @@ func (v *visit) producers(b ledger.Branch) (*Producers, error) {
 	return p, nil
 }
 
-// Final tells whether several producers have agreed on a block for ever.
+// Final tells whether a quorum of producers has made a block final.
 func (v *visit) Final(block string) (bool, error) {
 	if block == "" {
 		return false, nil // the page says that there is no such call

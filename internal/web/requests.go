@@ -20,7 +20,7 @@ type Waiting struct {
 	Producer string   `json:"producer"` // account that can run the request
 }
 
-// requestsPage lists what waits.
+// requestsPage lists the waiting requests.
 func requestsPage(v *visit) (page, error) {
 	list, err := v.waiting()
 	return page{name: "requests", Title: "Requests", Data: list, list: list}, err
@@ -71,8 +71,8 @@ func (v *visit) waiting() ([]Waiting, error) {
 	return list, nil
 }
 
-// concerns tells whether the visitor may see a request: he has asked for it, can sign it, or may read its branch and what it
-// would merge.
+// concerns tells whether the visitor may see a request: the visitor is its author, can sign it, or may read both its branch and
+// its merge source.
 func (v *visit) concerns(st request.Status, source string) bool {
 	if v.Account != "" && slices.Contains(append([]objectstore.Account{st.Account}, append(st.Signed, st.Missing...)...), v.Account) {
 		return true

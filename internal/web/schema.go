@@ -15,8 +15,7 @@ const (
 	lineRoom   = 90 // between two columns of boxes
 )
 
-// schema draws the tables of a contract that refer to one another. A line goes from a column to the table of which it
-// names a row; that table is further left.
+// schema draws the foreign keys of a contract. A line goes from a column to the referenced table, which is further left.
 type schema struct {
 	Width, Height int
 	Boxes         []schemaBox
@@ -38,7 +37,7 @@ func schemaOf(tables []sqlcontract.ABITable) *schema {
 		return slices.IndexFunc(tables, func(t sqlcontract.ABITable) bool { return t.Name == name })
 	}
 	boxes, levels := make([]schemaBox, len(tables)), make([]int, len(tables))
-	for range tables { // a table stands right of those to which it refers, as far as they do not refer back
+	for range tables { // place a table to the right of the tables that it references, except in cycles
 		for i, t := range tables {
 			for _, r := range t.References {
 				if to := at(r.Table); to != i {

@@ -13,7 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// invitations let somebody read who can see the terminal of this server, without a key in his browser.
+// invitations give read access to a user who can see this server's terminal but has no key in the browser.
 type invitations struct {
 	mu     sync.Mutex
 	links  map[string][]byte // public keys by the token of a link; each is valid once
@@ -40,7 +40,7 @@ func (p *Pages) open(w http.ResponseWriter, r *http.Request) {
 		p.opened[session] = key
 		p.remember(w, r, session)
 	}
-	to := url.URL{Path: "/" + strings.TrimLeft(r.PathValue("place"), "/")} // what a browser would take for another host is escaped, or gone
+	to := url.URL{Path: "/" + strings.TrimLeft(r.PathValue("place"), "/")} // so that the redirect cannot lead to another host
 	http.Redirect(w, r, to.String(), http.StatusSeeOther)
 }
 
@@ -62,13 +62,13 @@ func cookieOf(r *http.Request) string {
 	return "aergo-session" + port
 }
 
-// remember gives the browser a session. It lets the visitor read; whatever he changes is signed.
+// remember gives the browser a session cookie. The session only allows reading; each change needs a signature.
 func (p *Pages) remember(w http.ResponseWriter, r *http.Request, token string) {
 	secure := strings.HasPrefix(p.Clone("", objectstore.Hash{}), "https://") // also where a proxy has the certificate
 	http.SetCookie(w, &http.Cookie{Name: cookieOf(r), Value: token, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: secure})
 }
 
-// key returns the public key of a visitor, or nil. He has a cookie or, like a spreadsheet, the name and secret of a token.
+// key returns the public key of a visitor, or nil. The visitor is identified by a cookie or by the name and secret of a token.
 func (p *Pages) key(r *http.Request) ([]byte, error) {
 	if c, err := r.Cookie(cookieOf(r)); err == nil && r.Header.Get("Authorization") == "" {
 		p.mu.Lock()

@@ -106,7 +106,7 @@ func (v *visit) table() (*sqlcontract.Contract, *sqlcontract.Table, error) {
 	return is, t, nil
 }
 
-// lines is how many rows or changes the visitor gets at once: so many on a page.
+// lines returns how many rows or changes to return at once. page is the number for an HTML page.
 func (v *visit) lines(page int) int {
 	if v.format == ".csv" {
 		return csvLines
@@ -114,7 +114,7 @@ func (v *visit) lines(page int) int {
 	return page
 }
 
-// query reads one part of a query's rows: that of the parameter page, from 1.
+// query reads one page of a query's rows. The URL parameter page selects it, from 1.
 func (v *visit) query(sql string, args ...any) (t Table, err error) {
 	id, err := v.Resolve(v.At())
 	if err != nil {
@@ -161,7 +161,7 @@ func sqlPage(v *visit) (page, error) {
 	return p, err
 }
 
-// Life is what has happened to a row.
+// Life is the history of a row.
 type Life struct {
 	Table   string             `json:"table"`
 	Key     []any              `json:"key"`
@@ -170,7 +170,7 @@ type Life struct {
 	Code    *Code              `json:"code,omitempty"` // if the visitor wants one
 }
 
-// rowPage shows the life of a row, and its proof as a code to print.
+// rowPage shows the history of a row, and its proof as a printable QR code.
 func rowPage(v *visit) (page, error) {
 	is, t, err := v.table()
 	if err != nil {

@@ -12,14 +12,14 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Trust is what the directory says, and what the visitor has asked to check.
+// Trust has the contents of the directory, and the result of checking the visitor's proof file.
 type Trust struct {
 	record.Directory
-	Proof  *record.Proof `json:"proof,omitempty"`  // that the visitor has sent, if it is good
+	Proof  *record.Proof `json:"proof,omitempty"`  // the visitor's proof, if it is valid
 	Copies []record.Copy `json:"copies,omitempty"` // to which this server has a connection; only for admins
 }
 
-// trustPage shows what the directory says, and how to check the ledger without this server. It checks a proof file.
+// trustPage shows the directory, and how to verify the ledger without this server. It also checks a proof file.
 func trustPage(v *visit) (page, error) {
 	d, err := v.Directory()
 	if err != nil {
@@ -29,7 +29,7 @@ func trustPage(v *visit) (page, error) {
 	admin := slices.ContainsFunc(t.Grants, func(g record.Grant) bool {
 		return g.Role == "admin" && g.Pattern == "*" && g.Account == string(v.Account)
 	})
-	if admin { // the others need not know who reads
+	if admin { // only admins may see who reads the ledger
 		if t.Copies, err = v.Options.Copies(v.Ledger, func(a objectstore.Account) string { return v.Who(string(a)) }); err != nil {
 			return page{}, err
 		}

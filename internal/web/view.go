@@ -64,7 +64,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 	return all
 })
 
-// Name is how people call the ledger.
+// Name is the display name of the ledger.
 func (v *visit) Name() string {
 	name, err := url.PathUnescape(path.Base(v.Place))
 	if err != nil {
@@ -82,7 +82,7 @@ func (v *visit) AtDay() bool {
 	return err == nil || v.At() == ""
 }
 
-// From names the branch on which a merged block was made. If the visitor knows none, it gives the beginning of the id.
+// From names the branch on which a merged block was made. If the visitor can see no such branch, it returns the short block id.
 func (v *visit) From(block string) string {
 	id, err := objectstore.ParseHash(block)
 	if err != nil {
@@ -94,7 +94,7 @@ func (v *visit) From(block string) string {
 	}
 	rec, err := v.BranchByID(b.Branch)
 	if err == nil {
-		_, err = v.Branch(string(rec.Name)) // fails if he may not read it
+		_, err = v.Branch(string(rec.Name)) // fails if the visitor may not read it
 	}
 	if err != nil {
 		return short(block)
@@ -111,15 +111,15 @@ func (v *visit) To(path ...string) string {
 	return u.String()
 }
 
-// Menu has the pages that each page leads to.
+// Menu lists the pages of the navigation menu.
 func (v *visit) Menu() []string {
 	return []string{"history", "tables", "files", "contracts", "sql", "requests", "activity", "people", "trust"}
 }
 
-// Asked is a parameter of the page.
+// Asked returns a URL parameter of the page.
 func (v *visit) Asked(name string) string { return v.r.FormValue(name) }
 
-// Number is the part of a list that the visitor wants to see, from 1.
+// Number is the requested page number of a list, from 1.
 func (v *visit) Number() int {
 	n, err := strconv.Atoi(v.r.FormValue("page"))
 	if err != nil || n > 1_000_000 {
@@ -192,7 +192,7 @@ func (v *visit) Show(column string, value any) any {
 	return template.HTML(fmt.Sprintf(`<a href="%s">%s %s bytes</a>`, template.HTMLEscapeString(u.String()), f.Type, thousands(f.Size))) //nolint:gosec // all parts are escaped or plain
 }
 
-// isName tells whether the numbers of a column name something, as the number of an order does, or a year.
+// isName tells whether the numbers in a column are identifiers, such as order numbers or years, and not quantities.
 func (v *visit) isName(column string) bool {
 	if v.names == nil {
 		v.names = map[string]bool{}
@@ -249,7 +249,7 @@ func (v *visit) TableOf(name string) string {
 	return v.To("tables", strings.Replace(name, ".", "/", 1))
 }
 
-// right tells for each column whether it stands on the right, because it has only numbers.
+// right tells for each column whether it has only numbers and is therefore right-aligned.
 func right(columns []string, rows [][]any) []bool {
 	list := make([]bool, len(columns))
 	for _, row := range rows {
@@ -321,7 +321,7 @@ func plural(n int, one, many string) string {
 type tableChanges struct {
 	Name                  string
 	Columns               []string
-	Keys                  int    // so many columns are the key
+	Keys                  int    // number of key columns
 	Right                 []bool // columns of numbers
 	Added, Changed, Taken int
 	Rows                  []changedRow

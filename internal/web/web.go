@@ -26,13 +26,13 @@ import (
 // Options say what a Handler shows.
 type Options struct {
 	api.Options // Find, Client and Failed
-	// Greeted returns a token for whoever proves by a request that he has a key.
+	// Greeted returns a session token if the request proves possession of a key.
 	Greeted func(w http.ResponseWriter, r *http.Request) ([]byte, error)
 	// Server is the pin of the server's certificate in hexadecimal digits, or empty.
 	Server string
 	// Clone returns the address for aergo clone.
 	Clone func(place string, ledger objectstore.Hash) string
-	// Login lets people in who have an account of a company; nil: nobody.
+	// Login handles company logins; nil: none are configured.
 	Login *login.Door
 	// Copies compares this copy with those to which the server has a connection. who names an account.
 	Copies func(l *ledger.Ledger, who func(objectstore.Account) string) ([]record.Copy, error)
@@ -51,7 +51,7 @@ type visit struct {
 	Place          string              // address of the ledger, without a slash at its end
 	Path           string              // of the page, below Place and without format
 	format         string              // .json, .csv, .proof or empty
-	Account        objectstore.Account // of the visitor; empty: nobody in particular
+	Account        objectstore.Account // of the visitor; empty: anonymous
 	Address        string              // for aergo clone
 	Options
 	names map[string]bool // see isName
@@ -66,8 +66,8 @@ type page struct {
 	list    any // the part of the data that .csv gives: a slice of records, or a table
 	forever bool
 	proof   func(by crypto.Signer) ([]byte, error) // what .proof gives
-	to      string                                 // another page, where the visitor goes instead
-	policy  string                                 // what the browser may load, if it is not as guard says
+	to      string                                 // redirect target
+	policy  string                                 // a Content-Security-Policy that replaces the default
 }
 
 // pages are by their path in a ledger.
@@ -103,7 +103,7 @@ type Pages struct {
 	invitations
 }
 
-// New makes the pages. They are at all paths that other doors do not have.
+// New makes the pages. They answer all paths that no other handler serves.
 func New(o Options) *Pages {
 	p := &Pages{Options: o, invitations: invitations{links: map[string][]byte{}, opened: map[string][]byte{}}}
 	turns := fair.NewTurns(mostTurns)
@@ -137,7 +137,7 @@ func New(o Options) *Pages {
 			return // the visitor has left
 		}
 		defer leave()
-		if r.Method == http.MethodPost { // who sends slowly must not keep his turn
+		if r.Method == http.MethodPost { // a slow sender must not hold its turn
 			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(patience))
 		}
 		v, done, err := p.enter(ctx, r)
@@ -153,7 +153,7 @@ func New(o Options) *Pages {
 		inside.ServeHTTP(w, r)
 	})
 	mux.Handle("GET /", show)
-	mux.Handle("POST "+checks+"/", http.StripPrefix(checks, show)) // the server has other doors for what is sent to a ledger
+	mux.Handle("POST "+checks+"/", http.StripPrefix(checks, show)) // other handlers take POSTs to a ledger's own path
 	p.Handler = http.NewCrossOriginProtection().Handler(mux)       // otherwise another site could begin a session for its own key
 	return p
 }
@@ -163,7 +163,7 @@ type visitKey struct{}
 // policy is what a page may load: nothing from elsewhere.
 const policy = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
-// guard sets the headers that keep a page alone with this server.
+// guard sets the security headers that isolate a page from other sites.
 func guard(h http.Header) {
 	h.Set("Content-Security-Policy", policy)
 	h.Set("X-Content-Type-Options", "nosniff")
@@ -181,7 +181,7 @@ func cached(next http.Handler) http.Handler {
 	})
 }
 
-// enter finds the ledger and what the visitor may read.
+// enter finds the ledger and the view that the visitor may read.
 func (p *Pages) enter(ctx context.Context, r *http.Request) (v *visit, done func(), err error) {
 	done = func() {}
 	key, err := p.key(r)

@@ -19,7 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// shown is what a template gets.
+// shown is the data for a template.
 type shown struct {
 	*visit
 	page
@@ -68,7 +68,7 @@ func (v *visit) write(w http.ResponseWriter, p page, err error) {
 	}
 	if status != http.StatusOK {
 		w.WriteHeader(status)
-		_, _ = text.WriteTo(w) // who has left needs no answer
+		_, _ = text.WriteTo(w) // fails only if the client has disconnected
 		return
 	}
 	if p.forever {
@@ -79,8 +79,7 @@ func (v *visit) write(w http.ResponseWriter, p page, err error) {
 	http.ServeContent(w, v.r, "", time.Time{}, bytes.NewReader(text.Bytes()))
 }
 
-// problem writes what went wrong into the answer, and returns its status. Of an error of this machine the visitor learns
-// only that it happened.
+// problem writes an error into the answer, and returns its status. The visitor gets no details of an internal error.
 func (v *visit) problem(text *bytes.Buffer, kind *string, p page, err error) int {
 	status, f := http.StatusBadRequest, fault.Of(err)
 	switch {
@@ -121,7 +120,7 @@ func placeIn(path string) string {
 	return cmp.Or(place, "NAME")
 }
 
-// refuse answers where there is no ledger that the visitor may read. All such places look the same.
+// refuse answers if the path has no ledger that the visitor may read. Missing and hidden ledgers look the same.
 func (p *Pages) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	if fault.Of(err) != sync.Denied() {
 		p.Failed(r.URL.Path, err)
