@@ -105,10 +105,27 @@ func (r *Repository) published(rec branch.Record, at objectstore.Hash) (dd.State
 	if err == nil {
 		has, err = ledger.OnLine(r.ledger.History(), at, st.Block)
 	}
+	if has {
+		has, err = r.notGivenUp(st, at)
+	}
 	if errors.Is(err, objectstore.ErrNotFound) || err == nil && !has {
 		err = fault.New("AG0502", "Try again after the producer has pushed the branch, or has served it to somebody.", "the producer of branch %s has not published block %s yet", rec.Name, at.Short())
 	}
 	return st, seal, err
+}
+
+// notGivenUp tells whether a block below a statement still counts: a later producer may have gone on from an earlier block.
+func (r *Repository) notGivenUp(st dd.Statement, at objectstore.Hash) (bool, error) {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return false, err
+	}
+	known, _, err := state.Branch(st.Branch)
+	if err != nil || known.Epoch <= st.Epoch {
+		return true, err
+	}
+	b, err := r.ledger.History().Read(at)
+	return uint64(b.Number) <= known.Anchor.Number, err
 }
 
 // publishHead publishes the head of a branch with the key of its producer. The caller holds alone.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"crypto"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -57,15 +58,35 @@ func (a *app) proofRow(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	signer, err := a.key()
-	if err != nil {
-		return err
-	}
-	proof, err := r.ProveRow(a.ctx, signer, c.String("at"), name, table, key)
+	proof, err := a.proveRow(r, c.String("at"), name, table, key)
 	if err != nil {
 		return err
 	}
 	return a.writeProof(proof, "row "+c.Args().First()+" "+strings.Join(c.Args().Tail(), " "))
+}
+
+func (a *app) proveRow(r *repo.Repository, rev, contract, table string, key []any) ([]byte, error) {
+	return a.prove(r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
+		return r.ProveRow(a.ctx, by, rev, contract, table, key)
+	})
+}
+
+// prove makes a proof. The producer publishes the head of his branch for the proof. Every other reader proves
+// what the producer has published before.
+func (a *app) prove(r *repo.Repository, with func(*repo.Repository, crypto.Signer) ([]byte, error)) ([]byte, error) {
+	key, err := a.key()
+	if err != nil {
+		return nil, err
+	}
+	data, err := with(r, key)
+	if !fault.Is(err, "AG0501") && !fault.Is(err, "AG0502") {
+		return data, err
+	}
+	account, e := r.Ledger().AccountFor(key)
+	if e != nil || r.Ledger().CheckRead(account, objectstore.Hash{}) != nil {
+		return nil, err
+	}
+	return with(r.As(account), nil)
 }
 
 // rowKey reads key values by the types of the table's key.
@@ -88,11 +109,9 @@ func (a *app) keyBegin(r *repo.Repository, rev, contract, table string, text []s
 }
 
 func (a *app) proofTransaction(c *ucli.Context, r *repo.Repository) error {
-	signer, err := a.key()
-	if err != nil {
-		return err
-	}
-	proof, err := r.ProveTransaction(a.ctx, signer, c.Args().First())
+	proof, err := a.prove(r, func(r *repo.Repository, by crypto.Signer) ([]byte, error) {
+		return r.ProveTransaction(a.ctx, by, c.Args().First())
+	})
 	if err != nil {
 		return err
 	}

@@ -22,10 +22,6 @@ func (a *app) proofFile(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	signer, err := a.key()
-	if err != nil {
-		return err
-	}
 	contract, table, key := ledger.FilesContract, ledger.FilesTable, []any{path}
 	if !strings.HasPrefix(path, "/") {
 		cell, err := repo.ParsePath(path)
@@ -37,7 +33,7 @@ func (a *app) proofFile(c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 	}
-	data, err := r.ProveRow(a.ctx, signer, rev, contract, table, key)
+	data, err := a.proveRow(r, rev, contract, table, key)
 	if err != nil || !c.IsSet("part") {
 		if err == nil {
 			err = a.writeProof(data, "file "+path)
