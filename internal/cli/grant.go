@@ -94,8 +94,20 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 		return err
 	}
 	res, done, err := a.runCall(r, key, call)
+	command := strings.Join([]string{verb, role, "--contract", contract, "--" + who, name}, " ")
 	if fault.Is(err, "AG0502") {
-		return a.askProducer(err, strings.Join([]string{verb, role, "--contract", contract, "--" + who, name}, " "))
+		return a.askProducer(err, command)
+	}
+	if fault.Is(err, "AG0728") {
+		_, info, e := r.Ledger().Contract(branch, contract)
+		if e != nil {
+			return e
+		}
+		owner := a.who(info.Owner)
+		if strings.HasSuffix(owner, "…") {
+			owner = string(info.Owner)
+		}
+		return fault.New("AG0728", "Only its owner, "+owner+", gives and takes its roles. If your key is one of the owner's keys: aergo request --as "+owner+" "+command, "%s %s: %w", verb, role, err)
 	}
 	if done || err != nil {
 		return a.callFailed(verb+" "+role, res, err)
