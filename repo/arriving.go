@@ -329,6 +329,15 @@ func chains(from *sync.Reader) (list []chain, next any, err error) {
 	}
 }
 
+// begins tells whether the chain can begin at block 0. It verifies nothing.
+func (c chain) begins() bool {
+	if len(c.blocks) == 0 {
+		return false
+	}
+	first, err := dd.DecodeBlock(c.blocks[0].Data)
+	return err != nil || first.Number == 0
+}
+
 // adopt verifies directories from their genesis on, and writes them to a new store. If own is true,
 // the first one becomes the directory of the store's ledger.
 func adopt(batch objectstore.Batch, list []chain, own bool) error {
@@ -339,6 +348,9 @@ func adopt(batch objectstore.Batch, list []chain, own bool) error {
 		}
 		if g.StateFormat != prolly.StateFormat {
 			return fault.New("AG0603", "Update the program.", "ledger %s has state format %d, but this program knows only %d", c.ledger.Short(), g.StateFormat, prolly.StateFormat)
+		}
+		if !c.begins() {
+			return fault.New("AG0805", "A bundle of --since has only what is new. Run this in a copy that has the earlier blocks: aergo fetch FILE", "the beginning of the ledger is missing")
 		}
 		take := dd.AdoptOrigin
 		if own && i == 0 {

@@ -68,8 +68,19 @@ func (b bundle) Fetch(context.Context, sync.Request) (sync.Answer, error) {
 	if _, err := b.file.Seek(0, io.SeekStart); err != nil {
 		return sync.Answer{}, fmt.Errorf("reading the bundle: %w", err)
 	}
-	r, err := sync.ReadBundle(bufio.NewReaderSize(b.file, 1<<20))
+	r, err := sync.ReadBundle(unended{bufio.NewReaderSize(b.file, 1<<20)})
 	return sync.Answer{Reader: r, Close: func() {}}, err
+}
+
+// unended reads the messages of a bundle. The last message says that it is the last, so nobody reads up to the end of a whole file.
+type unended struct{ io.Reader }
+
+func (u unended) Read(p []byte) (int, error) {
+	n, err := u.Reader.Read(p)
+	if err == io.EOF {
+		err = fault.New("AG0801", "Copy the file again, or ask for a new one.", "the end of the bundle is missing")
+	}
+	return n, err
 }
 
 func (b bundle) Close() { _ = b.file.Close() } // it was only read

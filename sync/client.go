@@ -255,5 +255,8 @@ func (c *Client) cut(ctx context.Context, err error) error {
 	if u := (*url.Error)(nil); errors.As(err, &u) { // its text repeats the address
 		err = u.Err
 	}
+	if e := (*tls.CertificateVerificationError)(nil); errors.As(err, &e) {
+		return fault.New("AG0801", "If the server made its own certificate, the address needs the part after # that aergo serve prints.", "the certificate of %s is not accepted: %w", c.Address.URL, e.Err)
+	}
 	return fault.New("AG0801", "Try again. Blocks that have arrived are stored.", "%s does not answer: %w", c.Address.URL, err)
 }
