@@ -40,6 +40,8 @@ func (r *Repository) Follow(key crypto.Signer, to Peer, tell func(Pushed)) *sync
 // Carried waits for the answers of requests that wait here for another producer, and that a link brings to him, see
 // Follow. It replaces them in answers, until all are there or ctx ends. answers[i] belongs to list[i].
 func (r *Repository) Carried(ctx context.Context, list []request.Request, answers []Answer) error {
+	effects := effects{l: r.ledger}
+	defer effects.close()
 	for {
 		changed := r.changed.next() // before looking, otherwise an answer could be missed
 		waits := false
@@ -47,7 +49,7 @@ func (r *Repository) Carried(ctx context.Context, list []request.Request, answer
 			if !answers[i].Waiting {
 				continue
 			}
-			a, ran, err := answered(r.ledger, list[i], nil)
+			a, ran, err := answered(r.ledger, list[i], effects.of)
 			if err != nil {
 				return err
 			}

@@ -65,7 +65,14 @@ func (a *app) bundleCreate(c *ucli.Context) error {
 		return err
 	}
 	a.done("%s written, %d KB.", c.Args().First(), (info.Size()+999)/1000)
-	a.next("aergo clone %s DIR", shellWord(c.Args().First()))
+	if n := len(keptIn(r)); n > 0 {
+		a.say("  A bundle has blocks only. To send the %s of this copy, too: aergo request -o FILE", plural(n, "request"))
+	}
+	if c.IsSet("since") {
+		a.next("aergo fetch %s, in a copy that has the earlier blocks", shellWord(c.Args().First()))
+	} else {
+		a.next("aergo clone %s DIR", shellWord(c.Args().First()))
+	}
 	return nil
 }
 

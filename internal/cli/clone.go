@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -222,6 +223,9 @@ func (a *app) stranger(key crypto.Signer, role dd.Role, err error) error {
 	if !fault.Is(err, "AG0501") {
 		return err
 	}
+	if key == nil && a.keyChoice() != "" {
+		return fault.New("AG0501", "To read a private ledger, name one of your keys: "+a.keyChoice(), "%w", err)
+	}
 	if key == nil {
 		return fault.New("AG0501", "To read a private ledger you need a key: aergo key new default. Then run this command again.", "%w", err)
 	}
@@ -303,7 +307,33 @@ func (a *app) fetched(c *ucli.Context) (did repo.Fetched, err error) {
 			a.status = exitStatus(b.Refused)
 		}
 	}
+	if err == nil && did.Blocks > 0 && !a.json && !a.sends() {
+		err = a.sayRan(r)
+	}
 	return did, err
+}
+
+// sayRan prints the results of the user's waiting requests that have run, and deletes these requests.
+func (a *app) sayRan(r *repo.Repository) error {
+	kept, err := request.Kept(r.Ledger())
+	if len(kept) == 0 || err != nil {
+		return err
+	}
+	own := a.account()
+	for _, st := range kept {
+		if !st.Ran() || st.Account != own || st.Request.Kind == request.Approval {
+			continue
+		}
+		answers := []repo.Answer{{Waiting: true}}
+		if err := r.Carried(a.ctx, []request.Request{st.Request}, answers); err != nil {
+			return err
+		}
+		a.answer(answers[0], false)
+		if err := r.Drop(st.ID); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (a *app) pullCommand() *ucli.Command {

@@ -28,5 +28,6 @@
 // A key is an OpenSSH file in the key folder (AERGO_KEYS, or aergo-git/keys in
 // the user's configuration folder), its public line beside it in NAME.pub. The
 // key of a command is --key (a name or a path), else AERGO_KEY, else the name
-// recorded in the repository's .aergo/key, else "default".
+// recorded in the repository's .aergo/key, else the only key in the key folder,
+// else "default".
 package cli

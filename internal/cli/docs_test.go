@@ -312,7 +312,7 @@ output with its ` + "`status`" + `, and the error.
 | variable | |
 |---|---|
 | ` + "`AERGO_KEYS`" + ` | the folder of keys; otherwise aergo-git/keys in the user's configuration folder |
-| ` + "`AERGO_KEY`" + ` | the key to sign with where --key does not say, a name or a file; otherwise what ` + "`init`" + ` recorded in .aergo/key, otherwise ` + "`default`" + ` |
+| ` + "`AERGO_KEY`" + ` | the key to sign with where --key does not say, a name or a file; otherwise what ` + "`init`" + ` recorded in .aergo/key, otherwise your only key, otherwise ` + "`default`" + ` |
 | ` + "`NO_COLOR`" + ` | set: no colours |
 | ` + "`TERM`" + ` | ` + "`dumb`" + `: no colours and no line editing |
 | ` + "`XDG_STATE_HOME`" + ` | the folder in which ` + "`sql`" + ` keeps its history, aergo-git/sql_history, for its owner alone; otherwise ~/.local/state |

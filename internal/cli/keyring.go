@@ -70,7 +70,7 @@ func (a *app) keyPath(k string) (string, error) {
 }
 
 // chosenKey returns the name or path of the key to sign with: --key, or else AERGO_KEY, the
-// repository's default key, or "default".
+// repository's default key, the user's only key, or "default".
 func (a *app) chosenKey() string {
 	if a.repo != nil {
 		return a.chosenKeyIn(a.repo.Dir())
@@ -95,7 +95,15 @@ func (a *app) chosenKeyIn(dir string) string {
 			}
 		}
 	}
+	if list := a.keys(); len(list) == 1 && a.knownKey(defaultKey).Line == "" {
+		return list[0].Name
+	}
 	return defaultKey
+}
+
+// keyChoice lists the flags that name the user's keys. It returns "" if the user has no key.
+func (a *app) keyChoice() string {
+	return strings.Join(each(a.keys(), func(p publicKey) string { return "--key " + p.Name }), ", ")
 }
 
 // recordedKey returns the file with the name of a repository's default key.
@@ -144,6 +152,8 @@ func (a *app) openKey(k string) (crypto.Signer, error) {
 		hint := "aergo key list · aergo key new " + filepath.Base(k)
 		if best := closest(k, names); best != "" {
 			hint = "Did you mean --key " + best + "?  " + hint
+		} else if k == defaultKey && len(names) > 0 {
+			hint = "Name one of your keys: " + a.keyChoice()
 		}
 		return nil, fault.New("AG0221", hint, "there is no key %s (no file %s)", k, path)
 	}

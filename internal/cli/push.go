@@ -51,6 +51,9 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 	if len(did.Sent)+len(did.Answers) == 0 {
 		err = a.unlisted(r, key, given, err)
 	}
+	if fault.Is(err, "AG0801") && len(keptIn(r)) > 0 {
+		err = fault.New("AG0801", "Your requests wait in this copy: push again later. To send them without a network: aergo request -o FILE", "%w", err)
+	}
 	if !a.json {
 		a.sayFetched(did.Fetched)
 	}
@@ -64,12 +67,13 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 	if err != nil && len(did.Answers) == 0 {
 		return err
 	}
+	a.sayStuck(keptIn(r))
 	if did.Rights && !a.json {
 		a.done("The changes of the directory are pushed: aergo dd log")
 	}
 	if len(did.Answers)+len(did.Sent) == 0 && !a.json {
 		if !did.Rights {
-			err = a.nothingToPush(r)
+			a.nothingToPush(r)
 		}
 		return errors.Join(err, a.unsent(r, cmp.Or(c.Args().First(), usualRemote), did.Fetched))
 	}
@@ -147,22 +151,24 @@ func (a *app) pushDry(r *repo.Repository) error {
 		answers = append(answers, answer)
 	}
 	if len(answers) == 0 && !a.json {
-		return a.nothingToPush(r)
+		a.nothingToPush(r)
+		return nil
 	}
 	return a.answered(answers, true)
 }
 
 // nothingToPush prints which requests are not ready, if there are any.
-func (a *app) nothingToPush(r *repo.Repository) error {
-	kept, err := request.Kept(r.Ledger())
-	if err != nil {
-		return err
-	}
+func (a *app) nothingToPush(r *repo.Repository) {
 	a.done("Nothing to push.")
-	if len(kept) > 0 {
-		a.say("  %s cannot run yet: aergo request", plural(len(kept), "request"))
+	if n := len(keptIn(r)); n > 0 {
+		a.say("  %s cannot run yet: aergo request", plural(n, "request"))
 	}
-	return nil
+}
+
+// keptIn returns the requests that wait in this copy, for a hint.
+func keptIn(r *repo.Repository) []request.Status {
+	kept, _ := request.Kept(r.Ledger()) // after an error the hint is left out
+	return kept
 }
 
 // unsent says how the current branch gets to a server that has no such branch.

@@ -186,8 +186,9 @@ func (a *app) requestList(c *ucli.Context) error {
 	if c.NArg() > 0 {
 		return usage("AG0110", "aergo "+form+" · aergo request show FILE", "there is no command %q", c.Args().First())
 	}
-	if c.IsSet("as") || c.IsSet("output") || c.IsSet("unsigned") {
-		return usage("AG0113", "aergo "+form, "request needs the command that others must sign or run")
+	noCommand := usage("AG0113", "aergo "+form, "request needs the command that others must sign or run")
+	if c.IsSet("as") || c.IsSet("unsigned") {
+		return noCommand
 	}
 	r, err := a.open()
 	if err != nil {
@@ -197,7 +198,23 @@ func (a *app) requestList(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	return a.printRequests(list)
+	if !c.IsSet("output") {
+		return a.printRequests(list)
+	}
+	a.sayStuck(list)
+	if list = slices.DeleteFunc(list, func(st request.Status) bool { return !st.Ready }); len(list) == 0 {
+		return noCommand
+	}
+	return a.leave(r, c.String("output"), list...)
+}
+
+// sayStuck names the user's requests that are not sent because they cannot run, such as those that have expired.
+func (a *app) sayStuck(kept []request.Status) {
+	for _, st := range kept {
+		if st.Problem != nil && !st.Ran() && st.Account == a.account() {
+			a.note("  ✗ %s  not sent: %s. To delete it: aergo request drop %s", clean(st.Text(a.who)), clean(st.Problem.Error()), st.ID.Short())
+		}
+	}
 }
 
 func (a *app) requestShow(c *ucli.Context, r *repo.Repository) error {
