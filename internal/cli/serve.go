@@ -254,13 +254,15 @@ func (s *serving) url() string {
 			scheme = "http://"
 		}
 		if host == "" {
-			name := "localhost"
+			host = "localhost"
 			if !at.IP.IsLoopback() {
-				if name, _ = os.Hostname(); name == "" || !at.IP.IsUnspecified() {
-					name = at.IP.String()
+				if host, _ = os.Hostname(); host == "" || !at.IP.IsUnspecified() {
+					host = at.IP.String()
 				}
 			}
-			host = net.JoinHostPort(strings.ToLower(name), fmt.Sprint(at.Port))
+		}
+		if _, _, err := net.SplitHostPort(host); err != nil { // without a port, others reach the port at which the server listens
+			host = net.JoinHostPort(strings.ToLower(strings.Trim(host, "[]")), fmt.Sprint(at.Port))
 		}
 		base = scheme + host
 	}
@@ -428,6 +430,7 @@ func (s *serving) run(what served, socket *server.Socket) error {
 		metrics := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}
 		defer func() { _ = metrics.Close() }()
 		go func() { _ = metrics.Serve(l) }() // until Close
+		s.log.Info("metrics", "at", "http://"+l.Addr().String()+"/metrics")
 	}
 	if err := s.meet(); err != nil {
 		return err

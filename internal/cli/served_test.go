@@ -95,6 +95,7 @@ var notServed = map[string]string{
 	"follow":         "the same",
 	"cluster":        "the same",
 	"host":           "the same",
+	"mirrors":        "the same",
 	"private_branch": "aergo init --origin reads the origin's store itself",
 	"mallory_verbs":  "the test itself opens the repository",
 }
