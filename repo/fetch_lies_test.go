@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto"
 	"crypto/ed25519"
+	"encoding/binary"
 	"errors"
 	"slices"
 	"strings"
@@ -20,6 +21,8 @@ type liar struct {
 	from sync.Repository
 	key  []byte
 	lie  func(*sync.Readable)
+	// order changes the blocks of an answer, each with its lists. It may be nil.
+	order func(blocks [][]byte)
 }
 
 func (l liar) Fetch(ctx context.Context, q sync.Request) (sync.Answer, error) {
@@ -30,7 +33,32 @@ func (l liar) Fetch(ctx context.Context, q sync.Request) (sync.Answer, error) {
 	if l.lie != nil {
 		l.lie(&what)
 	}
-	return sync.Local(ctx, what, q), nil
+	if l.order == nil {
+		return sync.Local(ctx, what, q), nil
+	}
+	var answer bytes.Buffer
+	if err := sync.Send(ctx, &answer, what, q); err != nil {
+		return sync.Answer{}, err
+	}
+	const kindBlock, kindList = 5, 6
+	var begin, end []byte
+	var blocks [][]byte // of the first branch
+	for rest := answer.Bytes(); end == nil; {
+		n := 5 + binary.BigEndian.Uint32(rest[1:])
+		switch frame := rest[:n:n]; {
+		case frame[0] == kindBlock:
+			blocks = append(blocks, frame)
+		case frame[0] == kindList:
+			blocks[len(blocks)-1] = append(blocks[len(blocks)-1], frame...)
+		case blocks == nil:
+			begin = append(begin, frame...)
+		default:
+			end = rest
+		}
+		rest = rest[n:]
+	}
+	l.order(blocks)
+	return sync.Answer{Reader: sync.NewReader(bytes.NewReader(slices.Concat(begin, slices.Concat(blocks...), end))), Close: func() {}}, nil
 }
 
 func (liar) Close() {}
@@ -124,10 +152,18 @@ func TestLyingPeer(t *testing.T) {
 			}
 		}
 	}
+	orders := map[string]func([][]byte){
+		"children before their parents": slices.Reverse[[][]byte],
+		"a withheld block":              func(blocks [][]byte) { blocks[0] = nil },
+		"a withheld head":               func(blocks [][]byte) { blocks[len(blocks)-1] = nil },
+	}
 	for _, lie := range []struct {
 		what string
 		tell func(*sync.Readable)
 	}{
+		{"children before their parents", nil},
+		{"a withheld block", nil},
+		{"a withheld head", nil},
 		{"a changed header", spoilt(objectstore.KindBlock, flipLast)},
 		{"a header that is none", spoilt(objectstore.KindBlock, flipFirst)},
 		{"the seal of another block", func(r *sync.Readable) {
@@ -143,7 +179,10 @@ func TestLyingPeer(t *testing.T) {
 			r.Store = altered{Source: r.Store, seal: func(_ objectstore.Hash, seal []byte) []byte { return flipLast(bytes.Clone(seal)) }}
 		}},
 		{"a changed list of transactions", spoilt(objectstore.KindTransactionList, flipLast)},
-		{"false signatures of transactions", spoilt(objectstore.KindTransactionList, besides(t, flipLast))},
+		{"false signatures of transactions", spoilt(objectstore.KindTransactionList, besides(t, func(beside []byte) []byte {
+			beside[40] ^= 1 // in the seal, with which it begins
+			return beside
+		}))},
 		{"no signatures of transactions", spoilt(objectstore.KindTransactionList, besides(t, func([]byte) []byte { return nil }))},
 		{"changed receipts", spoilt(objectstore.KindReceiptList, flipFirst)},
 		{"withheld answers", spoilt(objectstore.KindReceiptList, besides(t, func([]byte) []byte { return nil }))},
@@ -160,7 +199,7 @@ func TestLyingPeer(t *testing.T) {
 		{"a statement with another seal", head(func(h *sync.Head) { h.Seal = flipLast(bytes.Clone(h.Seal)) })},
 		{"another branch", head(func(h *sync.Head) { h.Descriptor = flipLast(bytes.Clone(h.Descriptor)) })},
 		{"a name that writes to the terminal", head(func(h *sync.Head) { h.Name = "\x1b[2J" })},
-		{"a million known blocks", func(r *sync.Readable) { r.Heads = slices.Repeat(r.Heads, 1000) }},
+		{"each branch a thousand times", func(r *sync.Readable) { r.Heads = slices.Repeat(r.Heads, 1000) }},
 	} {
 		c := &story{T: t, key: base.key, dir: base.twin(), o: s.o}
 		r, err := repo.Open(c.dir, c.o)
@@ -169,13 +208,13 @@ func TestLyingPeer(t *testing.T) {
 		}
 		c.Repository = r
 		from := honest
-		from.lie = lie.tell
+		from.lie, from.order = lie.tell, orders[lie.what]
 		did, err := c.Fetch(ctx, from, full)
 		for _, b := range did.Branches {
 			err = errors.Join(err, b.Refused)
 		}
 		now := heads(t, c)
-		harmless := strings.HasPrefix(lie.what, "an old head") || lie.what == "a name that writes to the terminal" || lie.what == "a million known blocks"
+		harmless := strings.HasPrefix(lie.what, "an old head") || lie.what == "a name that writes to the terminal" || lie.what == "each branch a thousand times"
 		if !harmless && (err == nil || now != before) {
 			t.Errorf("%s: %v, heads %s, before %s", lie.what, err, now, before)
 		}

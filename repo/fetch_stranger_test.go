@@ -55,7 +55,8 @@ func (s *story) asked(a sync.Address, key crypto.Signer, q sync.Request) string 
 }
 
 // TestStrangerLearnsNothing asks with every request that could show whether something is there. Who may
-// not read a ledger, or a branch of it, gets the same answer for what is there and for what is not.
+// not read a ledger, or a branch of it, gets the same answer for what is there and for what is not, after the same number
+// of store reads.
 func TestStrangerLearnsNothing(t *testing.T) {
 	s := begin(t, fixed(95))
 	s.deploy("", "shop", shop)
@@ -92,7 +93,13 @@ func TestStrangerLearnsNothing(t *testing.T) {
 	there, not := requests(secret.Block, "vault"), requests(hashOf("nothing"), "nowhere")
 	for i := range there {
 		for who, key := range map[string]crypto.Signer{"nobody": nil, "mallory": keyOf("mallory"), "bob": keyOf("bob")} {
-			is, none := s.asked(a, key, there[i]), s.asked(a, key, not[i])
+			counted := func(q sync.Request) string {
+				s.asked(a, key, q) // some things are read once
+				before := s.Ledger().Store().Reads()
+				text := s.asked(a, key, q)
+				return fmt.Sprintf("%s\nafter %d reads", text, s.Ledger().Store().Reads()-before)
+			}
+			is, none := counted(there[i]), counted(not[i])
 			if is != none {
 				t.Errorf("%s asks %+v and gets\n%.300s\nand for what does not exist\n%.300s", who, there[i], is, none)
 			}
