@@ -139,22 +139,16 @@ END;`); err != nil {
 			}
 		})
 	}
-	done := make(chan struct{})
-	go func() { clients.Wait(); close(done) }()
-	kills := 0
-	for ended := false; !ended; {
-		select {
-		case <-done:
-			ended = true
-		case <-time.After(time.Duration(200+rng.IntN(600)) * time.Millisecond):
-			if kills < n/1000 {
-				kills++
-				_ = server.Process.Kill()
-				_ = server.Wait()
-				server = start()
-			}
+	kills := n / 1000
+	for kill := range kills { // once in each thousand calls, however fast they go
+		for at := int64(kill*1000 + 100 + rng.IntN(800)); next.Load() < at && !t.Failed(); {
+			time.Sleep(time.Millisecond)
 		}
+		_ = server.Process.Kill()
+		_ = server.Wait()
+		server = start()
 	}
+	clients.Wait()
 	_ = server.Process.Kill()
 	_ = server.Wait()
 	t.Logf("%d kills, %d requests without an answer", kills, lost.Load())
@@ -175,16 +169,23 @@ END;`); err != nil {
 	if err := rows.Close(); err != nil {
 		t.Error(err)
 	}
+	stands := map[string]string{}
+	if rows, err = r.Query(ctx, "", "SELECT tx, block FROM txs()"); err != nil {
+		t.Fatal(err)
+	}
+	for rows.Next() {
+		stands[fmt.Sprint(rows.Values()[0])] = fmt.Sprint(rows.Values()[1])
+	}
+	if err := rows.Close(); err != nil {
+		t.Error(err)
+	}
 	for i, line := range lines {
 		list, err := request.Decode([]byte(line))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if i%100 == 0 {
-			tx, err := r.Ledger().Transaction(list[0].ID().String())
-			if err != nil || tx.Block.String() != blocks[i] {
-				t.Errorf("call %d was answered with block %s, and stands in %s: %v", i, blocks[i], tx.Block, err)
-			}
+		if in := stands[list[0].ID().String()]; in != blocks[i] {
+			t.Errorf("call %d was answered with block %s, and stands in %q", i, blocks[i], in)
 		}
 	}
 	if _, err := r.Verify(ctx, audit.Options{}); err != nil {
