@@ -6,6 +6,10 @@
 //	go run ./bench hosting 10000     with so many ledgers
 //	go run ./bench load 10           for so many minutes
 //
+// On Linux, strace makes a disk that needs 5 ms for a sync, as plain cloud disks do:
+//
+//	strace -f --seccomp-bpf -o /dev/null -e trace=fsync,fdatasync -e inject=fsync,fdatasync:delay_exit=5000 go run ./bench pool
+//
 // Figures are medians of several runs, for people to compare; nothing here is a test. AERGO_TESTDATA
 // names the folder with the real bank data. Without it, the command skips that part and says so.
 package main

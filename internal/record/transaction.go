@@ -44,7 +44,7 @@ type Result struct {
 	Columns     []string         `json:"columns,omitempty" doc:"of the returned rows"`
 	Rows        []map[string]any `json:"rows,omitzero" doc:"what the action returned"`
 	Events      []Event          `json:"events,omitempty"`
-	Changes     []Row            `json:"changes" doc:"rows that changed"`
+	Changes     []Row            `json:"changes" doc:"rows that changed; empty if repeated"`
 }
 
 func ResultOf(res repo.Result) Result {
