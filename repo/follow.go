@@ -40,6 +40,8 @@ func (s Node) Follow(to Peer, tell func(Pushed)) *sync.Link {
 // Carried waits for the answers to stored requests that a link forwards to their producer, see Follow. It
 // replaces each waiting entry of answers until none is left or ctx ends. answers[i] belongs to list[i].
 func (s Node) Carried(ctx context.Context, list []request.Request, answers []Answer) error {
+	effects := effects{l: s.ledger}
+	defer effects.close()
 	for {
 		changed := s.changed.next() // before looking, otherwise an answer could be missed
 		waits := false
@@ -47,7 +49,7 @@ func (s Node) Carried(ctx context.Context, list []request.Request, answers []Ans
 			if !answers[i].Waiting {
 				continue
 			}
-			a, ran, err := answered(s.ledger, list[i], nil)
+			a, ran, err := answered(s.ledger, list[i], effects.of)
 			if err != nil {
 				return err
 			}
