@@ -55,11 +55,10 @@ func copying(b *bench) {
 	at := sync.Address{URL: server.URL + "/bench", Server: sync.PinOf(server.Certificate())}
 	server.Config.Handler = sync.Handler(sync.Options{Find: func(string, []byte) (sync.Repository, bool) { return served, true }, Server: at.Server})
 
-	plain := b.fresh()
-	file := filepath.Join(plain, "state")
+	file := filepath.Join(b.fresh(), "state")
 	bytes := writeState(served, file)
 	speed := func(d time.Duration) string { return fmt.Sprintf("%.0f MB/s", float64(bytes)/1e6/d.Seconds()) }
-	for round := range 3 {
+	for range 3 {
 		to := b.fresh()
 		client := exec.Command(os.Args[0])
 		client.Env = append(os.Environ(), copyFrom+"="+at.String(), copyTo+"="+filepath.Join(to, "clone"))
@@ -69,18 +68,20 @@ func copying(b *bench) {
 		took := must(time.ParseDuration(word))
 		ours, theirs := processTime()-before, client.ProcessState.UserTime()+client.ProcessState.SystemTime()
 		figure(fmt.Sprintf("state of 1M rows, %.0f MB, verified", float64(bytes)/1e6), speed(took), fmt.Sprintf("%s of CPU time; server %v, client %v; client's peak memory %s", speed(ours+theirs), ours.Round(time.Millisecond), theirs.Round(time.Millisecond), memory))
-		began := time.Now()
-		check(exec.Command("cp", file, filepath.Join(to, "state")).Run())
-		check(exec.Command("sync", filepath.Join(to, "state")).Run())
-		figure("  the same bytes by cp and sync", speed(time.Since(began)), "")
-		if round == 0 {
-			git := shell{bin: "git", dir: plain, env: append(os.Environ(), "HOME="+plain)}
-			steps(git, "init -q .", "add state", "-c user.name=x -c user.email=x commit -q -m x")
-		}
-		began = time.Now()
-		check(exec.Command("git", "clone", "-q", "file://"+plain, filepath.Join(to, "git")).Run())
-		figure("  the same bytes by git clone", speed(time.Since(began)), "")
 	}
+	plainCopies(b, file, speed)
+}
+
+// plainCopies measures cp and git clone of a file that is alone in its folder. show formats a duration.
+func plainCopies(b *bench, file string, show func(time.Duration) string) {
+	dir := filepath.Dir(file)
+	figure("  the same bytes by cp and sync", show(repeat(3, func() {
+		to := filepath.Join(b.fresh(), "copy")
+		check(exec.Command("cp", file, to).Run())
+		check(exec.Command("sync", to).Run())
+	})), "")
+	steps(shell{bin: "git", dir: dir, env: append(os.Environ(), "HOME="+dir)}, "init -q .", "add .", "-c user.name=x -c user.email=x commit -q -m x")
+	figure("  the same bytes by git clone", show(repeat(3, func() { check(exec.Command("git", "clone", "-q", "file://"+dir, b.fresh()).Run()) })), "")
 }
 
 // writeState writes the objects of main's state to a file.

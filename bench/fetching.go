@@ -2,10 +2,12 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"sync/atomic"
 	"time"
@@ -41,7 +43,7 @@ func (w wired) Write(p []byte) (int, error) {
 }
 
 // fetching measures a full clone over HTTPS on this machine, a local verification of the same ledger for comparison, and then a
-// fetch of 100 new rows.
+// fetch of 100 changed rows.
 func fetching(b *bench) {
 	ctx, transfers := context.Background(), 100_000
 	if b.count > 0 {
@@ -50,10 +52,7 @@ func fetching(b *bench) {
 	r, key := b.ledger()
 	defer func() { _ = r.Close() }()
 	must(r.Deploy(ctx, key, "", "money", transferSource))
-	fill := func(from, n int) {
-		must(r.Call(ctx, key, repo.Call{Contract: "money", Action: "fill", GasLimit: sqlcontract.MaxGas, Args: map[string]any{"from": from, "n": n, "balance": 1_000_000}}))
-	}
-	fill(0, 10_000)
+	must(r.Call(ctx, key, repo.Call{Contract: "money", Action: "fill", GasLimit: sqlcontract.MaxGas, Args: map[string]any{"from": 0, "n": 10_000, "balance": 1_000_000}}))
 	check(r.Change(ctx, key, dd.SetVisibility{Public: true}))
 	served, asked := r.Node(key), 0
 	server := httptest.NewUnstartedServer(nil)
@@ -84,13 +83,14 @@ func fetching(b *bench) {
 	cloneWork := processTime() - work
 	figure(fmt.Sprintf("clone of %d transfers over HTTPS", transfers), took.Round(time.Millisecond), fmt.Sprintf("%.2f times verify, %v; %.2f times its CPU time, server included", took.Seconds()/verified.Seconds(), verified.Round(time.Millisecond), cloneWork.Seconds()/verifyWork.Seconds()))
 	figure("  bytes on the wire for a transfer", (bytes-empty)/int64(transfers), "")
+	bundle := must(os.Create(filepath.Join(b.fresh(), "bundle")))
+	check(errors.Join(r.WriteBundle(ctx, bundle, key, "", nil, false), bundle.Close()))
+	plainCopies(b, bundle.Name(), func(d time.Duration) string { return d.Round(time.Millisecond).String() })
 	var all []time.Duration
-	rows := 10_000
 	for range 9 {
-		fill(rows, 100)
-		rows += 100
+		loadTransfers(r, key, "", 10_000, 50)
 		bytes, asked = out.bytes.Load(), 0
 		timed(&all, func() { must(c.Fetch(ctx, client, repo.FetchOptions{})) })
 	}
-	figure("fetch of 100 new rows", median(all).Round(100*time.Microsecond), fmt.Sprintf("%d bytes, round trips: %d", out.bytes.Load()-bytes, asked))
+	figure("fetch of 50 transfers, which change 100 rows", median(all).Round(100*time.Microsecond), fmt.Sprintf("%d bytes, round trips: %d", out.bytes.Load()-bytes, asked))
 }
