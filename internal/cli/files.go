@@ -317,8 +317,24 @@ func (a *app) fileArgument(r *repo.Repository, text string) (string, error) {
 	return f.String(), nil
 }
 
-// jsonArguments reads the arguments of a call, and stores the files whose paths they have. In a batch, a path leads to the folder where the user
-// is or below it: others may have written the batch, and get nothing else of this machine.
+// inSight fails unless a path leads to a file that the user sees in his folder or below it. Others may have written a batch, and
+// must not get keys or other files of this machine.
+func (a *app) inSight(file string) error {
+	if !filepath.IsLocal(file) {
+		return fault.New("AG0113", "Run the command in a folder above the files, and write their paths from there.", "a batch can name only files in this folder and below it, not %s", file)
+	}
+	at := ""
+	for name := range strings.SplitSeq(filepath.FromSlash(file), string(filepath.Separator)) {
+		at = filepath.Join(at, name)
+		info, err := a.disk.Lstat(a.path(at))
+		if name != "." && strings.HasPrefix(name, ".") || err == nil && !info.IsDir() && !info.Mode().IsRegular() {
+			return fault.New("AG0113", "If others may read the file, copy it into this folder.", "a batch can name no hidden file and no link, and %s is one", at)
+		}
+	}
+	return nil
+}
+
+// jsonArguments reads the arguments of a call, and stores the files whose paths they have.
 func (a *app) jsonArguments(r *repo.Repository, action *sqlcontract.Action, raw json.RawMessage, batch bool) (map[string]any, error) {
 	var given map[string]json.RawMessage
 	for _, p := range action.Params {
@@ -329,8 +345,10 @@ func (a *app) jsonArguments(r *repo.Repository, action *sqlcontract.Action, raw 
 		if json.Unmarshal(given[p.Name], &text) != nil || text == "" {
 			continue
 		}
-		if _, is := sqlcontract.ParseFile(text); batch && !is && !filepath.IsLocal(text) {
-			return nil, fault.New("AG0113", "Run the command in a folder above the files, and write their paths from there.", "a batch can name only files in this folder and below it, not %s", text)
+		if _, is := sqlcontract.ParseFile(text); batch && !is {
+			if err := a.inSight(text); err != nil {
+				return nil, err
+			}
 		}
 		file, err := a.fileArgument(r, text)
 		if err == nil {
