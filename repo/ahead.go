@@ -65,6 +65,9 @@ func (r *Repository) CallAhead(ctx context.Context, key crypto.Signer, what Matt
 		return st, res, err
 	}
 	t, err := r.ledger.Verifier().Verify(st.Transaction())
+	if err == nil {
+		err = r.stored(t.Arguments())
+	}
 	if err != nil {
 		return st, res, err
 	}

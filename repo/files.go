@@ -51,7 +51,8 @@ func (r *Repository) StartFiles(ctx context.Context, key crypto.Signer, branch s
 	return fault.New("AG0502", "Ask the producer of the branch to put the first file there.", "the branch has no files yet, and only its producer can begin with them: %w", err)
 }
 
-// stored fails with AG0228 if an argument names a file that nobody here has heard of.
+// stored fails with AG0228 if an argument names a file that nobody here has heard of. That tells which files are here, so Ask, which
+// servers call for their clients, leaves it to lacksFile.
 func (r *Repository) stored(args map[string]any) error {
 	for name, v := range args {
 		text, _ := v.(string)
@@ -60,11 +61,12 @@ func (r *Repository) stored(args map[string]any) error {
 			continue
 		}
 		missing, err := r.files.Lacks(f.Name)
-		if err != nil || len(missing) == 0 {
+		blocks, e := r.ledger.FileBlocks(f.Name)
+		if err = errors.Join(err, e); err != nil {
 			return err
 		}
-		if blocks, err := r.ledger.FileBlocks(f.Name); err != nil || len(blocks) > 0 {
-			return err
+		if len(missing) == 0 || len(blocks) > 0 {
+			continue
 		}
 		return fault.New("AG0228", "Store the file first: a command does that when it gets the path of a file on this machine.", "the bytes of argument %s are not here", name)
 	}

@@ -272,16 +272,13 @@ func (r *Repository) giveFiles(ctx context.Context, to Target, ready []request.S
 }
 
 // giveNamed sends the files that some branches name. known has the blocks that the other copy has already.
-func (r *Repository) giveNamed(ctx context.Context, to Target, heads []sync.Head, known []objectstore.Hash) error {
+func (r *Repository) giveNamed(ctx context.Context, to Target, of []sync.Head, known []objectstore.Hash) error {
 	target, ok := to.(fileTarget)
 	if !ok {
 		return nil
 	}
-	old := &sharedFiles{Repository: r, blocks: map[objectstore.Hash]bool{}, rows: map[objectstore.Hash]bool{}}
-	for _, id := range known {
-		old.heads = append(old.heads, sync.Head{Block: id})
-	}
-	given := &sharedFiles{Repository: r, heads: heads, blocks: map[objectstore.Hash]bool{}, rows: map[objectstore.Hash]bool{}}
+	old, given := r.readerOf(known), r.readerOf(heads(of))
+	old.rows, given.rows = map[objectstore.Hash]bool{}, map[objectstore.Hash]bool{}
 	names, err := r.ledger.Files()
 	var ask []sync.Parts
 	for _, name := range names {
@@ -315,7 +312,7 @@ func (r *Repository) offer(ctx context.Context, target fileTarget, ask []sync.Pa
 		}
 		lacks, err := target.FilesLacking(ctx, ask[:n])
 		if err == nil {
-			err = r.sendParts(ctx, target, lacks)
+			err = r.sendParts(ctx, target, among(lacks, ask[:n]))
 		}
 		if err != nil {
 			return blame(ctx, err)
@@ -325,24 +322,40 @@ func (r *Repository) offer(ctx context.Context, target fileTarget, ask []sync.Pa
 	return nil
 }
 
-// giveWanted sends the files that another copy lacks of the blocks that it has.
-func (r *Repository) giveWanted(ctx context.Context, to Target) error {
+// among leaves out what was not offered. Another copy could ask for any chunk whose hash it knows or guesses.
+func among(lacks, offered []sync.Parts) []sync.Parts {
+	open := map[objectstore.Hash]bool{}
+	for _, p := range offered {
+		for _, id := range p.Chunks {
+			open[id] = true
+		}
+	}
+	for i := range lacks {
+		lacks[i].Chunks = slices.DeleteFunc(lacks[i].Chunks, func(id objectstore.Hash) bool { return !open[id] })
+	}
+	return lacks
+}
+
+// giveWanted sends the files that another copy lacks, if one of its blocks or their ancestors names them.
+func (r *Repository) giveWanted(ctx context.Context, to Target, its []objectstore.Hash) error {
 	target, ok := to.(fileTarget)
 	if empty, err := r.files.Empty(); !ok || err != nil || empty {
 		return err
 	}
-	sent := map[objectstore.Hash]bool{}
+	reader, sent := r.readerOf(its), map[objectstore.Hash]bool{}
 	for {
 		lacks, err := target.FilesLacking(ctx, nil)
 		if err != nil {
 			return blame(ctx, err)
 		}
 		fresh := false
-		for i := range lacks {
-			lacks[i].Chunks = slices.DeleteFunc(lacks[i].Chunks, func(id objectstore.Hash) bool {
-				has, e := r.files.Has(id)
-				err = errors.Join(err, e)
-				return !has || sent[id]
+		for i, p := range lacks {
+			reader.lists = 0 // the limit is for servers
+			lacks[i].Chunks = slices.DeleteFunc(p.Chunks, func(id objectstore.Hash) bool {
+				may, err1 := reader.has(p.File, id)
+				here, err2 := r.files.Has(id)
+				err = errors.Join(err, err1, err2)
+				return !may || !here || sent[id]
 			})
 			for _, id := range lacks[i].Chunks {
 				sent[id], fresh = true, true
@@ -355,6 +368,15 @@ func (r *Repository) giveWanted(ctx context.Context, to Target) error {
 			return blame(ctx, err)
 		}
 	}
+}
+
+// readerOf returns the files of somebody who has some blocks.
+func (r *Repository) readerOf(blocks []objectstore.Hash) *sharedFiles {
+	f := &sharedFiles{Repository: r, blocks: map[objectstore.Hash]bool{}}
+	for _, id := range blocks {
+		f.heads = append(f.heads, sync.Head{Block: id})
+	}
+	return f
 }
 
 func (r *Repository) sendParts(ctx context.Context, to fileTarget, list []sync.Parts) error {
@@ -422,11 +444,9 @@ func (b bundle) Files(_ context.Context, list []sync.Parts, fn func(objectstore.
 }
 
 // writeFiles adds the files of some branches to a bundle. known has the blocks that the reader has already.
-func (r *Repository) writeFiles(ctx context.Context, to io.Writer, heads []sync.Head, known []objectstore.Hash) error {
-	reader, old := &sharedFiles{Repository: r, heads: heads, blocks: map[objectstore.Hash]bool{}}, &sharedFiles{Repository: r, blocks: map[objectstore.Hash]bool{}, rows: map[objectstore.Hash]bool{}}
-	for _, id := range known {
-		old.heads = append(old.heads, sync.Head{Block: id})
-	}
+func (r *Repository) writeFiles(ctx context.Context, to io.Writer, of []sync.Head, known []objectstore.Hash) error {
+	reader, old := r.readerOf(heads(of)), r.readerOf(known)
+	old.rows = map[objectstore.Hash]bool{}
 	names, err := r.namedFiles()
 	if err != nil {
 		return err

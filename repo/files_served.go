@@ -2,7 +2,6 @@ package repo
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"slices"
 
@@ -275,11 +274,11 @@ func filesOf(q request.Request) []sqlcontract.File {
 	return list
 }
 
-// lacksFile returns an error if a request names a file whose bytes are not here, unless a block has the request already. It says the
-// same of bytes that the sender has neither sent nor may read: otherwise their hash would be enough to get them.
+// lacksFile returns an error if a request names a file whose bytes are not here. It says the same of bytes that the sender has
+// neither sent nor may read: otherwise their hash would be enough to get them, or to learn that they are here.
 func (j *judge) lacksFile(q request.Request) error {
 	named := filesOf(q)
-	if len(named) == 0 {
+	if !slices.ContainsFunc(named, func(f sqlcontract.File) bool { return !j.known[f.Name] }) {
 		return nil
 	}
 	here := true
@@ -289,9 +288,6 @@ func (j *judge) lacksFile(q request.Request) error {
 			return err
 		}
 		here = here && len(missing) == 0
-	}
-	if on, err := j.ledger.Appearances(q.ID()); err != nil || len(on) > 0 {
-		return err
 	}
 	if here {
 		if waits, _, err := request.Has(j.ledger, q.ID()); err != nil || waits { // it was judged when it came
@@ -304,23 +300,24 @@ func (j *judge) lacksFile(q request.Request) error {
 	return fault.New("AG0228", "Send the file first: aergo push does.", "the call names a file whose bytes are not here")
 }
 
-// mayName fails if a pushed block of a private branch names a file that is here, but not from who pushes: see lacksFile.
+// mayName fails if a pushed block of a private branch names a file that who pushes has neither sent nor may read: see lacksFile.
+// An unknown file is no exception, because its list could come later and name the chunks of others.
 func (s served) mayName(account objectstore.Account, b branch.Block, file objectstore.Hash) error {
 	state, err := s.ledger.DD().Head()
 	if err != nil {
 		return err
 	}
-	if _, registered, err := state.Branch(b.Branch); err != nil || registered {
+	if _, registered, err := state.Branch(b.Branch); err != nil || registered || account == state.Owner() {
 		return err
 	}
-	if missing, err := s.files.Lacks(file); err != nil || len(missing) > 0 { // he is asked for it
+	if erased, err := s.erasedFile(file); err != nil || erased { // nobody can send it, and nobody gets it
 		return err
 	}
 	j := &judge{served: s, account: account, sees: s.ledger.For(account)}
 	if knows, err := j.knows([]sqlcontract.File{{Name: file}}); err != nil || knows {
 		return err
 	}
-	return fault.New("AG0228", "Send the file first: aergo push does.", "block %s names a file whose bytes are not here", b.ID.Short())
+	return fault.New("AG0228", "Send the file first: aergo push does. If this copy lacks it, get it: aergo fetch --files", "block %s names a file whose bytes are not here", b.ID.Short())
 }
 
 // knows tells whether the sender has sent each part of some files, or may read it in one of them.
@@ -336,7 +333,7 @@ func (j *judge) knows(named []sqlcontract.File) (bool, error) {
 			return false, err
 		}
 		parts, err := j.files.Parts(is.Name)
-		if err != nil {
+		if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 			return false, err
 		}
 		in := unknown
@@ -357,6 +354,12 @@ func (j *judge) knows(named []sqlcontract.File) (bool, error) {
 			return false, err
 		}
 	}
+	if j.known == nil {
+		j.known = map[objectstore.Hash]bool{}
+	}
+	for _, is := range named {
+		j.known[is.Name] = true
+	}
 	return true, nil
 }
 
@@ -373,23 +376,4 @@ func (r *Repository) NoteFile(by objectstore.Account, name objectstore.Hash) err
 		}
 		return err
 	})
-}
-
-// lackFiles answers requests if some of them name files that are not here. The others run as usual.
-func (j *judge) lackFiles(ctx context.Context, requests []request.Request) (answers []Answer, some bool, err error) {
-	for i, q := range requests {
-		why := j.lacksFile(q)
-		if why == nil {
-			continue
-		}
-		if fault.Of(why) == nil {
-			return nil, false, why
-		}
-		if answers, err = j.all(ctx, requests[:i]); err != nil {
-			return nil, true, err
-		}
-		after, err := j.all(ctx, requests[i+1:])
-		return append(append(answers, Answer{Err: why}), after...), true, err
-	}
-	return nil, false, nil
 }

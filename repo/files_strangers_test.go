@@ -2,8 +2,11 @@ package repo_test
 
 import (
 	"context"
+	"crypto/ed25519"
 	"errors"
+	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -152,6 +156,145 @@ func TestDraftsOpenNoFiles(t *testing.T) {
 	}
 	if _, did, err := home.push(home.asks(at, bob), "bob/x"); err != nil || len(did.Sent) != 1 || did.Sent[0].Err != nil || reads() != nil {
 		t.Errorf("who has the file cannot push it: %v %v, %v", did.Sent, err, reads())
+	}
+}
+
+// hidden is a ledger with the file secret on a branch that bob may not read. He writes on main and on his drafts, and has a clone.
+func hidden(t *testing.T) (s, home *story, at sync.Address) {
+	s = begin(t, fixed(1))
+	s.branch("draft")
+	if err := errors.Join(s.put("main", "/open", []byte("open")), s.put("draft", "/secret", []byte("secret"))); err != nil {
+		t.Fatal(err)
+	}
+	s.grant(dd.Writer, "bob/*", "bob")
+	s.grant(dd.Writer, "main", "bob")
+	at = s.serve()
+	home, _ = s.clone(keyOf("bob"), s.asks(at, keyOf("bob")), full)
+	home.branch("bob/x")
+	return s, home, at
+}
+
+// bobReads tells whether the server gives bob the secret as a part of a file.
+func (s *story) bobReads(file objectstore.Hash) bool {
+	his, err := s.Served(s.key).Files(keyOf("bob").Public().(ed25519.PublicKey), false)
+	if err != nil {
+		s.Fatal(err)
+	}
+	_, _, err = his.Read(file, chunks.ChunkID([]byte("secret")))
+	return err == nil
+}
+
+// naming returns a call for any branch that names a file. A changed program needs no bytes for that.
+func (s *story) naming(path, content string) request.Request {
+	s.Helper()
+	q := sqlcontract.Request{
+		Kind: sqlcontract.KindCall, Ledger: s.Ledger().ID(), Account: keys.Account(s.key), Created: s.Ledger().Now(), Contract: "aergofs", Action: "put",
+		Args: args{"path": path, "version": sqlcontract.File{Size: int64(len(content)), Name: chunks.ChunkID([]byte(content))}.String()},
+	}
+	state, err1 := s.Ledger().HeadState(s.head("main").ID)
+	err2 := s.Ledger().Engine().Complete(state, &q)
+	t, err3 := s.Ledger().Verifier().Sign(q, s.key, nil)
+	signed, err4 := request.Of(t.Raw())
+	if err := errors.Join(err1, err2, err3, err4); err != nil {
+		s.Fatal(err)
+	}
+	return signed
+}
+
+// TestListsOpenNoFiles pushes a draft that names an unknown file, and then the list of this file, in which the secret is a chunk.
+func TestListsOpenNoFiles(t *testing.T) {
+	s, home, at := hidden(t)
+	list := chunks.List{{Length: 6, ID: chunks.ChunkID([]byte("secret"))}, {Length: 4, ID: chunks.ChunkID([]byte("open"))}}
+	w := home.Files().NewWriter()
+	_, err1 := w.Write(strings.NewReader("secret")) // only so that this program signs the call; the bytes are never sent
+	err2 := errors.Join(w.Put(list.Name(), objectstore.KindFile, list.Encode()), w.Flush())
+	call, err3 := home.PutCall("bob/x", repo.File{Path: "/mine", Info: chunks.Info{Name: list.Name(), Size: 10}}, repo.File{})
+	_, err4 := home.Call(ctx, home.key, *call)
+	to := home.asks(at, home.key)
+	for range 2 {
+		_, _, err5 := home.push(struct{ repo.Target }{to}, "bob/x")
+		err6 := to.GiveFiles(ctx, func(send func(objectstore.Kind, []byte) error) error {
+			return send(objectstore.KindFile, list.Encode())
+		})
+		if err := errors.Join(err1, err2, err3, err4, err5, err6); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if s.bobReads(list.Name()) {
+		t.Error("a list opens the files whose hashes it has")
+	}
+}
+
+// TestFailedCallsOpenNoFiles lets a call with the hash of the secret fail in a draft, and then sends the same call for main.
+func TestFailedCallsOpenNoFiles(t *testing.T) {
+	s, home, at := hidden(t)
+	q := home.naming("/mine", "secret")
+	st, err1 := request.Look(home.Ledger(), q)
+	err2 := home.put("bob/x", "/mine", []byte("in the way"))
+	failed, err3 := home.Submit(ctx, home.key, "bob/x", []sqlcontract.Transaction{st.Transaction()})
+	_, did, err4 := home.push(home.asks(at, home.key), "bob/x")
+	if err := errors.Join(err1, err2, err3, err4); err != nil || failed[0].Receipt.Status != sqlcontract.StatusFailed || did.Sent[0].Err != nil {
+		t.Fatal(err, failed, did.Sent)
+	}
+	if words := home.pushes(home.asks(at, home.key), q); s.bobReads(chunks.ChunkID([]byte("secret"))) {
+		t.Errorf("the call opens the file: %v", words)
+	}
+}
+
+// TestNobodyGuessesFiles asks for the secret and for a file that is not there. Who may not read the secret gets one answer for both.
+func TestNobodyGuessesFiles(t *testing.T) {
+	s, _, _ := hidden(t)
+	answers := func(content string) string {
+		forged := s.naming("/guess", content) // in the owner's name
+		forged.Signatures[0].Bytes[0] ^= 1
+		stranger, err := s.Accept(ctx, s.key, "", []request.Request{forged})
+		if err != nil {
+			t.Fatal(err)
+		}
+		call, err := s.PutCall("main", repo.File{Path: "/guess", Info: chunks.Info{Name: chunks.ChunkID([]byte(content)), Size: 6}}, repo.File{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		bob := keys.Account(keyOf("bob"))
+		_, prepared := s.As(bob).Ask(ctx, nil, *call, bob)
+		return fmt.Sprintf("a stranger gets %q, a reader %q", code(stranger[0].Err), code(prepared))
+	}
+	if right, wrong := answers("secret"), answers("Secret"); right != wrong {
+		t.Errorf("for the right guess %s; for a wrong one %s", right, wrong)
+	}
+}
+
+// greedy is a server that says that it lacks the secret, whatever it is asked.
+type greedy struct {
+	*sync.Client
+	got []string
+}
+
+func (*greedy) FilesLacking(context.Context, []sync.Parts) ([]sync.Parts, error) {
+	secret := []objectstore.Hash{chunks.ChunkID([]byte("secret"))}
+	return []sync.Parts{{File: secret[0], Chunks: secret}, {File: chunks.ChunkID([]byte("open")), Chunks: slices.Clone(secret)}}, nil
+}
+
+func (g *greedy) GiveFiles(_ context.Context, each func(func(objectstore.Kind, []byte) error) error) error {
+	return each(func(_ objectstore.Kind, data []byte) error {
+		g.got = append(g.got, string(data))
+		return nil
+	})
+}
+
+// TestServersGetNoFilesOfDrafts pushes a branch and a call to a server that asks for the file of another branch, which stays at home.
+func TestServersGetNoFilesOfDrafts(t *testing.T) {
+	_, home, at := hidden(t)
+	home.branch("bob/y")
+	if err := home.put("bob/y", "/secret", []byte("secret")); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := home.Keep(home.naming("/again", "open")); err != nil {
+		t.Fatal(err)
+	}
+	to := &greedy{Client: home.asks(at, home.key)}
+	if _, _, err := home.push(to, "bob/x"); err != nil || len(to.got) > 0 {
+		t.Errorf("the server gets %q, %v", to.got, err)
 	}
 }
 

@@ -135,14 +135,12 @@ type judge struct {
 	sees    *ledger.Ledger      // with his permissions
 	// stranger is set if only the signature of a request shows who has sent it.
 	stranger bool
+	known    map[objectstore.Hash]bool // files that he has sent or may read
 }
 
 // all answers requests in order. It runs a request if the server's key can produce the branch, and
 // otherwise stores it for the producer, after all others have run.
 func (j *judge) all(ctx context.Context, requests []request.Request) ([]Answer, error) {
-	if answers, some, err := j.lackFiles(ctx, requests); some || err != nil {
-		return answers, err
-	}
 	answers := make([]Answer, 0, len(requests))
 	var waiting []request.Request
 	var at []int // the places of their answers
@@ -196,6 +194,9 @@ func (j *judge) quick(ctx context.Context, list []request.Request) ([]Answer, er
 	if j.key == nil || list[0].Kind != request.Transaction {
 		return nil, nil
 	}
+	if j.lacksFile(list[0]) != nil {
+		return nil, nil //nolint:nilerr // one says why
+	}
 	txs, on, err := j.together(list[:min(DefaultBlockSize, len(list))])
 	if err != nil || len(txs) == 0 {
 		return nil, err
@@ -206,6 +207,9 @@ func (j *judge) quick(ctx context.Context, list []request.Request) ([]Answer, er
 	}
 	if reads, err := ledger.Reads(state, j.account, on); err != nil || !reads { // one says what he may hear
 		return nil, err
+	}
+	if i := slices.IndexFunc(list[1:len(txs)], func(q request.Request) bool { return j.lacksFile(q) != nil }); i >= 0 {
+		txs = txs[:1+i]
 	}
 	answers, err := j.submit(ctx, j.key, on, txs)
 	if fault.Is(err, "AG0502") || fault.Is(err, "AG0503") { // another producer, or none
@@ -265,6 +269,9 @@ func (j *judge) careful(ctx context.Context, q request.Request) (a Answer, err e
 	}
 	if err == nil {
 		err = st.Whole(j.sees)
+	}
+	if err == nil {
+		err = j.lacksFile(q)
 	}
 	if err != nil {
 		return a, err

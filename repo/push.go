@@ -177,7 +177,7 @@ func (r *Repository) settle(ctx context.Context, key crypto.Signer, to Target, d
 	if err != nil {
 		err = blame(ctx, err)
 	} else {
-		err = r.giveWanted(ctx, to)
+		err = r.giveWanted(ctx, to, heads(what.Heads))
 	}
 	return sent(what.Heads, verdicts), err
 }
@@ -283,7 +283,7 @@ func (r *Repository) send(ctx context.Context, key crypto.Signer, to Target, nam
 	if err != nil {
 		err = blame(ctx, err)
 	} else {
-		err = r.giveWanted(ctx, to)
+		err = r.giveWanted(ctx, to, append(heads(what.Heads), known.Blocks...))
 	}
 	return sent(what.Heads, verdicts), err
 }

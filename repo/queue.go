@@ -215,6 +215,9 @@ func (r *Repository) Call(ctx context.Context, key crypto.Signer, c Call) (Resul
 		}
 	}
 	q, err := by.complete(c.request())
+	if err == nil {
+		err = r.stored(q.Args)
+	}
 	if err != nil {
 		return Result{}, err
 	}
