@@ -278,7 +278,7 @@ func (r *Ledger) PublishedBy(block objectstore.Hash, has func(h *branch.History,
 			deleted = dd.Decide(state, Question(dd.RightProduce, rec.Creator, rec))
 			continue
 		}
-		if local == nil {
+		if local == nil || local.Scratch {
 			local, localHead = &rec, head
 		}
 	}

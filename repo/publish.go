@@ -79,6 +79,9 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash) (proof.H
 	if err != nil {
 		return word, err
 	}
+	if rec.Scratch { // a server signs its blocks, but whoever tests there chooses contracts and rows
+		return word, fault.New("AG0438", "Make the proof on another branch.", "%s is a scratch branch, so nobody vouches for its rows", rec.Name)
+	}
 	word.Branch = rec
 	if b, err := r.ledger.History().Read(head); err != nil {
 		return word, err

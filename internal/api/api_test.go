@@ -98,7 +98,12 @@ func (m *market) options() Options {
 			if ok {
 				c.Signer = keyOf(name)
 				c.Key = c.Signer.Public().(ed25519.PublicKey)
-				c.May = token.Token{Calls: []string{"shop.sell", "shop.receive"}}.May
+				c.May = func(contract, action string) error {
+					if name == "ci" || name != "till" && contract == token.All { // all others may ask for previews
+						return nil
+					}
+					return token.Token{Calls: []string{"shop.sell", "shop.receive"}}.May(contract, action)
+				}
 			}
 			return c, nil
 		},

@@ -61,7 +61,7 @@ var manual = map[string]entry{
 	"receive": {"Write", `curl URL/in/shop.receive -u "$TOKEN" -d '{"order": 1017}'`,
 		"For webhooks of other services: the URL that they call is https://NAME:SECRET@…. The action takes the JSON apart with json_extract. Any status but 2xx means that the message must come again."},
 	"preview": {"Write", `curl -X POST URL/previews/pr-41 -u "$TOKEN"`,
-		"It is the branch preview/pr-41, with the rows that main has now. A second time it begins again. The token needs the role writer of preview/*, which aergo db preview gives it. After 7 days, the branch is deleted."},
+		"It is the branch preview/pr-41, with the rows that main has now. A second time it begins again. Only the token that aergo db preview makes can do that. After 7 days, the branch is deleted."},
 	"preview-deploy": {"Write", `curl --data-binary @shop.sql URL/previews/pr-41/shop -u "$TOKEN"`,
 		"The server signs the deploy with its own key, so the owner of the contract must be the one whose key it has. Nothing leaves the preview."},
 	"preview-end": {"Write", `curl -X DELETE URL/previews/pr-41 -u "$TOKEN"`, ""},

@@ -14,6 +14,7 @@ func TestPreviews(t *testing.T) {
 	m := open(t)
 	m.change(dd.Grant{Role: dd.Writer, Pattern: preview.Folder + "*", Account: accountOf("ci")})
 	m.change(dd.Grant{Role: dd.Reader, Pattern: "main", Account: accountOf("erin")})
+	m.change(dd.Grant{Role: dd.Writer, Pattern: "*", Account: accountOf("till")})
 	for _, c := range []struct {
 		who, what string
 		code      int
@@ -27,6 +28,9 @@ func TestPreviews(t *testing.T) {
 		{"ci", "POST /previews/pr-1/shop " + strings.Replace(shop, "stock >= 0", "stock > 1000000", 1) + "CREATE TABLE sale (id INTEGER PRIMARY KEY);", 422, "AG0442"},
 		{"ci", `POST /calls {"contract":"shop","action":"sell","args":{"sku":"tea","n":1},"branch":"preview/pr-1"}`, 200, "ok"},
 		{"ci", `POST /calls {"contract":"shop","action":"sell","args":{"sku":"tea","n":1},"branch":"main"}`, 404, "AG0201"},
+		{"ci", "GET /proofs/rows/shop.item?key=tea&at=preview/pr-1", 422, "AG0438"}, // the owner would sign what the CI has made up
+		{"till", "POST /previews/pr-1/shop " + shop, 403, "AG0501"},                 // this token may only sell
+		{"till", "DELETE /previews/pr-1", 403, "AG0501"},
 		{"ci", "POST /previews/..%2Fmain", 400, "AG0101"},
 		{"erin", "DELETE /previews/pr-1", 403, "AG0501"},
 		{"ci", "DELETE /previews/pr-1", 200, "preview/pr-1"},
@@ -35,7 +39,8 @@ func TestPreviews(t *testing.T) {
 		w := m.ask(c.who, c.what)
 		var got struct{ Status, Name, Branch, Code string }
 		if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil {
-			t.Fatal(err, w.Body)
+			t.Errorf("%s: %.60s: %d, no JSON: %v", c.who, c.what, w.Code, err)
+			continue
 		}
 		if w.Code != c.code || got.Status != c.want && got.Name != c.want && got.Branch != c.want && got.Code != c.want {
 			t.Errorf("%s: %.60s: %d %s", c.who, c.what, w.Code, w.Body)

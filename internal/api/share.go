@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -38,6 +39,8 @@ func share(ctx huma.Context, next func(huma.Context)) {
 	case "call", "receive", "preview", "preview-deploy", "preview-end": // the same
 		if c.client.Signer == nil {
 			err = &problem{status: http.StatusUnauthorized, Code: "AG0501", What: "only a token can call without a signature", Next: "Sign the call yourself, or ask the person who runs the server for a token: aergo token new NAME"}
+		} else if strings.HasPrefix(op.OperationID, "preview") && c.client.May("*", "*") != nil { // the owner's key signs what it deploys
+			err = fault.New("AG0501", "Use the token that aergo db preview shows.", "only the token for previews can make or change one")
 		}
 	case "events": // A stream takes a turn for each block.
 		var ok bool

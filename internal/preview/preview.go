@@ -9,7 +9,9 @@ package preview
 import (
 	"crypto"
 	"errors"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -24,7 +26,12 @@ const (
 	Folder = "preview/"
 	// Life is how long a preview stays. Who wants to keep it gives the branch a name elsewhere.
 	Life = 7 * 24 * time.Hour
+	// most is how many previews a ledger has. The copies of its owner get all of them, and take only so many branches.
+	most = 500
 )
+
+// making is held from counting the previews until the new one is there.
+var making sync.Mutex
 
 // Make makes a preview from the head of main for the user of a token. A preview with the same name is deleted first: each
 // push to a pull request is tested with fresh rows.
@@ -36,8 +43,15 @@ func Make(r *repo.Repository, server, user crypto.Signer, name string) (ledger.B
 	if err != nil {
 		return ledger.Branch{}, err
 	}
+	making.Lock()
+	defer making.Unlock()
 	if err := End(r, account, name); err != nil && !fault.Is(err, "AG0202") {
 		return ledger.Branch{}, err
+	}
+	if list, err := all(r); err != nil {
+		return ledger.Branch{}, err
+	} else if len(list) >= most {
+		return ledger.Branch{}, fault.New("AG0105", "Delete the previews of closed pull requests: aergo branch -D "+Folder+"NAME", "the ledger has %d previews, which is the limit", len(list))
 	}
 	if server != nil {
 		b, err := r.CreateBranch(Folder+name, string(branch.Main), server, true)
@@ -90,16 +104,19 @@ func May(r *repo.Repository, account objectstore.Account, name string) (rec bran
 
 // Sweep deletes the previews that are older than [Life].
 func Sweep(r *repo.Repository) error {
-	list, err := branch.Branches(r.Ledger().Store())
-	if err != nil {
-		return err
-	}
+	list, err := all(r)
 	for _, rec := range list {
-		if strings.HasPrefix(string(rec.Name), Folder) && rec.Scratch && !r.Ledger().Now().Before(Ends(rec)) {
+		if !r.Ledger().Now().Before(Ends(rec)) {
 			err = errors.Join(err, r.DeleteBranch(string(rec.Name), true))
 		}
 	}
 	return err
+}
+
+// all returns the branches of the previews.
+func all(r *repo.Repository) ([]branch.Record, error) {
+	list, err := branch.Branches(r.Ledger().Store())
+	return slices.DeleteFunc(list, func(rec branch.Record) bool { return !rec.Scratch || !strings.HasPrefix(string(rec.Name), Folder) }), err
 }
 
 // Ends returns when Sweep deletes a preview.

@@ -3,6 +3,7 @@ package preview
 import (
 	"context"
 	"crypto"
+	"fmt"
 	"testing"
 	"time"
 
@@ -90,4 +91,15 @@ func TestLifeOfAPreview(t *testing.T) {
 	if err := End(r, objectstore.Account("ag1nobody"), "pr-43"); !fault.Is(err, "AG0501") {
 		t.Errorf("a stranger learns that there is no preview: %v", err)
 	}
+
+	// The owner's copies get all previews, and take only so many branches.
+	for i := range 499 {
+		_, err = r.CreateBranch(fmt.Sprint(Folder, "flood-", i), "main", owner, true)
+		must(err)
+	}
+	if _, err := Make(r, owner, ci, "one-more"); !fault.Is(err, "AG0105") {
+		t.Errorf("a stolen token makes previews without end: %v", err)
+	}
+	_, err = Make(r, owner, ci, "pr-44") // one that is there can be made anew
+	must(err)
 }
