@@ -3,17 +3,21 @@ package repo_test
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/consensus"
 	voting "github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	syncing "github.com/aergo-git/aergo-git/sync"
 )
@@ -197,4 +201,39 @@ func TestTheOthersMerge(t *testing.T) {
 	if _, err := acme.CherryPick(soon, s.key, "us", repo.PickOptions{Into: "main", Disclose: true}); code(err) != "AG0808" {
 		t.Errorf("a cherry-pick whose call nobody else has: %v", err)
 	}
+}
+
+// TestAWriterCrowdsNoMergeOut: somebody who may not merge asks for as many merges as the producers look at, of blocks that never come.
+// He chooses small ids, which are read first.
+func TestAWriterCrowdsNoMergeOut(t *testing.T) {
+	mallory := keyOf("mallory")
+	s, c, machines := gatherLate(t, repo.Options{}, func(s *story) { s.grant(dd.Writer, "main", "mallory") }, "acme", "bolt", "cargo", "dock")
+	acme := machines["acme"]
+	m := request.Merging{Version: 1, Ledger: acme.Ledger().ID(), Branch: acme.head("main").ID, Account: keys.Account(mallory), Created: time.Now().UnixMilli()}
+	state, err := acme.Ledger().DD().Head()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var list []request.Request
+	for i := uint64(1); len(list) < 64; i++ {
+		binary.BigEndian.PutUint64(m.Source[:], i)
+		data, err := wire.Marshal(m)
+		if q := request.New(request.Merge, data); err == nil && q.ID()[0] == 0 {
+			q.Signatures = make([]dd.Signature, 1)
+			q.Signatures[0], err = state.SignFor(m.Account, request.Status{Request: q}.Purpose(), q.ID(), mallory)
+			list = append(list, q)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	answers, err := acme.Accept(ctx, acme.key, m.Account, list)
+	if err != nil || code(answers[0].Err) != "AG0501" {
+		t.Errorf("his merge waits: %v, %v", answers[0].Err, err)
+	}
+	acme.works(s, "eu", "main", 10, 20)
+	if _, err := acme.Merge(ctx, s.key, "eu", repo.MergeOptions{Into: "main", Disclose: true}); err != nil {
+		t.Fatalf("the owner's merge: %v", err)
+	}
+	c.stands(machines, "70")
 }

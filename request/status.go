@@ -324,6 +324,14 @@ func (s *Status) mayRun(l *ledger.Ledger, state dd.State, keys []byte) (problem,
 		return err, nil
 	}
 	if s.Request.Kind == Merge {
+		// Nobody decides about it for several producers. So it could never run, and would take the place of one that can.
+		if into, _, err := state.Branch(on); err != nil {
+			return nil, err
+		} else if into.Together() {
+			if err := dd.Decide(state, ledger.Question(dd.RightMerge, s.Account, rec)); err != nil {
+				return err, nil
+			}
+		}
 		return s.mayMerge(l)
 	}
 	if by, err := state.By(s.Account); err != nil {
