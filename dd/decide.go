@@ -337,6 +337,12 @@ func (s State) IsMember(a objectstore.Account) (bool, error) {
 	return s.hasRecord(keyMember(a))
 }
 
+// OnlyReads reports whether an account has no other role than reader, and is not the owner.
+func (s State) OnlyReads(a objectstore.Account) (bool, error) {
+	m, _, err := get[member](s, keyMember(a))
+	return a != s.Owner() && m == member{Reader: m.Reader}, err
+}
+
 // holds reports whether an account is the owner or has one of the roles on a name or
 // pattern. The cost depends on the depth of the name, not on the number of grants.
 func (s State) holds(a objectstore.Account, target string, roles ...Role) (bool, error) {

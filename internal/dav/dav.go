@@ -151,7 +151,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 		if r.Header.Get("Authorization") == "" { // the cookie of a browser only reads
 			return fault.New("AG0501", "Send the token of a session or a tool. The form of an action does.", "a cookie is not enough to store a file")
 		}
-		if member, err := state.IsMember(t.account); err != nil || !member {
+		if reads, err := state.OnlyReads(t.account); err != nil || reads {
 			return cmp.Or[error](err, fault.New("AG0501", "Ask the owner for the role writer.", "you may not write here"))
 		}
 		r.Body = &body{ReadCloser: r.Body, conn: http.NewResponseController(w)}

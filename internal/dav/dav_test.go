@@ -56,6 +56,9 @@ func TestDAV(t *testing.T) {
 				c.Key, err = keys.PublicKey(tool)
 				return c, err
 			}
+			if r.Header.Get("Authorization") == "viewer" {
+				c.Key, err = keys.PublicKey(keyOf("viewer"))
+			}
 			if name, _, ok := r.BasicAuth(); ok && name == "tool" {
 				c.Signer, c.May = tool, func(_, action string) error {
 					if action != "put" && action != "remove" {
@@ -113,6 +116,10 @@ func TestDAV(t *testing.T) {
 	}
 	if status, text, _ := do("POST", "deals/", strings.NewReader("the paper"), "Stranger", "1", "Cookie", "session=stolen"); status != http.StatusForbidden {
 		t.Errorf("a stolen cookie stores a file: %d %s", status, text)
+	}
+	must(r.Change(ctx, alice, dd.Grant{Role: dd.Reader, Pattern: "*", Account: keys.Account(keyOf("viewer"))}))
+	if status, text, _ := do("POST", "deals/", strings.NewReader("noise"), "Stranger", "1", "Authorization", "viewer"); status != http.StatusForbidden {
+		t.Errorf("a reader fills the disk: %d %s", status, text)
 	}
 	// A cell of a table names a file without a path. What no block names stays here.
 	is, err := r.File(ctx, "", "/2026/a b.txt")
