@@ -51,6 +51,7 @@ func (a *app) contractGet(c *ucli.Context) error {
 		return err
 	}
 	code := record.ID(contract.Code)
+	origin := (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path, RawPath: u.RawPath, Fragment: code}).String() // no password or token: a deploy keeps it for ever
 	if pin != "" && pin != code {
 		return fault.New("AG0601", "Compare the new source with the one that you know, before you use it: aergo contract get "+shellWord(from), "the contract at %s has changed: its code is %s, not %s", u.Redacted(), code, pin)
 	}
@@ -63,7 +64,6 @@ func (a *app) contractGet(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	origin := from + "#" + code
 	if a.json {
 		if err := a.emit(gotContractJSON{name, code, origin, files}); err != nil {
 			return err

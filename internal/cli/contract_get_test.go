@@ -45,6 +45,10 @@ func TestContractGet(t *testing.T) {
 	if _, out, status := get(pinned); status != 0 {
 		t.Errorf("status %d\n%s", status, out)
 	}
+	server.URL = strings.Replace(server.URL, "//", "//me:hunter2@", 1)
+	if _, out, status := get("/bank.sql?token=hunter2"); status != 0 || strings.Contains(out, "hunter2") {
+		t.Errorf("the origin, which stays in the ledger, has a secret: status %d\n%s", status, out)
+	}
 	site["/bank.sql"] += "\n-- one line more"
 	for address, want := range map[string]string{
 		pinned: "AG0601 the contract at", "/page.sql": "a page for people", "/alone.sql": "no tests that can be run", "/nothing.sql": "404 Not Found", "/bank": "has to end with",
