@@ -16,7 +16,8 @@ import (
 // Files returns the store of the files' bytes. Write there first, and call aergofs.Put when Flush has returned.
 func (r *Repository) Files() *files.Store { return r.files }
 
-// stored fails with AG0228 if an argument names a file whose bytes are missing here and that no block names.
+// stored fails with AG0228 if an argument names a file that nobody here has heard of. That tells which files are here, so Ask, which
+// servers call for their clients, leaves it to lacksFile.
 func (r *Repository) stored(args map[string]any) error {
 	for name, v := range args {
 		text, _ := v.(string)
@@ -25,11 +26,12 @@ func (r *Repository) stored(args map[string]any) error {
 			continue
 		}
 		missing, err := r.files.Lacks(f.Name)
-		if err != nil || len(missing) == 0 {
+		blocks, e := r.ledger.FileBlocks(f.Name)
+		if err = errors.Join(err, e); err != nil {
 			return err
 		}
-		if blocks, err := r.ledger.FileBlocks(f.Name); err != nil || len(blocks) > 0 {
-			return err
+		if len(missing) == 0 || len(blocks) > 0 {
+			continue
 		}
 		return fault.New("AG0228", "Store the file first: a command does that when it gets the path of a file on this machine.", "the bytes of argument %s are not here", name)
 	}
