@@ -76,6 +76,7 @@ func ChosenIn(args map[string]any) ([]Chosen, error) {
 type OpenMerge struct {
 	_       struct{} `cbor:",toarray"`
 	Source  objectstore.Hash
+	Seen    objectstore.Hash    // head of the target when the stored choices were made
 	Account objectstore.Account // nobody else chooses: he signs it all
 }
 

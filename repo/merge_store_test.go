@@ -50,7 +50,7 @@ func FuzzOpenMerge(f *testing.F) {
 	must(f, err)
 	row, err := wire.AppendKey(nil, "shop", "item", "tea")
 	must(f, err)
-	open, err := wire.Marshal(ledger.OpenMerge{Source: source})
+	open, err := wire.Marshal(ledger.OpenMerge{Source: source, Seen: head})
 	must(f, err)
 	elsewhere, err := wire.Marshal(ledger.OpenMerge{Source: rec.ID}) // which is no block
 	must(f, err)

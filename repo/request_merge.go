@@ -99,7 +99,9 @@ func (r *Repository) withChoices(ctx context.Context, by signer, res MergeResult
 	if err != nil {
 		return res, nil, err
 	}
-	res, err = r.consistent(ctx, by, res.Source, choices, false)
+	seen := res.Target
+	res, err = r.consistent(ctx, by, res.Source, seen, choices, false)
+	res.Target = seen // the request names the head for which the choices were made
 	return res, choices, err
 }
 

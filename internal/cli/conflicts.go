@@ -295,11 +295,14 @@ func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error
 	}
 	into = cmp.Or(into, r.Ledger().Current())
 	if a.json {
-		return a.emit(record.MergeOf(m))
+		return a.emitMerge(m, into)
 	}
 	if done {
 		a.done("%s has all these changes already. The merge is closed without a block.", into)
 		return nil
+	}
+	if err := a.overwritten(m, "This merge overwrites", into, "aergo diff "+m.Target.Short()+" "+m.Block.Short()); err != nil {
+		return err
 	}
 	a.done("Checks pass. Merge block %s on %s.", m.Block.Short(), into)
 	return nil
