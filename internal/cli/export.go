@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/importer"
 	"github.com/aergo-git/aergo-git/internal/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 	"github.com/aergo-git/aergo-git/repo"
@@ -128,7 +129,8 @@ func (a *app) exported(r *repo.Repository, at, only string) (list []*sqlcontract
 	return list, nil
 }
 
-// exportCSV writes a file for each table into a new folder.
+// exportCSV writes a file for each table into a new folder. A CSV file has no comments that name units, so a column
+// that counts in 1/100 gets its decimal point back.
 func (d disk) exportCSV(dir string, list []*sqlcontract.Contract, read reader) error {
 	if err := d.Mkdir(dir, 0o755); err != nil {
 		return err
@@ -142,12 +144,20 @@ func (d disk) exportCSV(dir string, list []*sqlcontract.Contract, read reader) e
 			w := &rowWriter{a: &app{out: bufio.NewWriter(f)}, format: "csv"}
 			var names []string
 			var head []any
+			var scales []int
 			for _, col := range t.Columns {
-				names, head = append(names, col.Name), append(head, col.Name)
+				names, head, scales = append(names, col.Name), append(head, col.Name), append(scales, importer.Scale(c, t, col.Name))
 			}
 			err = w.csvRow(head)
 			if err == nil {
-				err = read(c, t, names, w.csvRow)
+				err = read(c, t, names, func(row []any) error {
+					for i, v := range row {
+						if n, ok := v.(int64); ok && scales[i] > 0 {
+							row[i] = importer.Decimal(n, scales[i])
+						}
+					}
+					return w.csvRow(row)
+				})
 			}
 			if err = errors.Join(err, w.a.out.Flush(), f.Close()); err != nil {
 				return err

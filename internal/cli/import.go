@@ -82,10 +82,7 @@ func (a *app) importFile(c *ucli.Context) error {
 		return err
 	}
 	defer func() { _ = file.Close() }()
-	j := importJSON{File: name, Contract: file.Draft.Contract, Notes: file.Draft.Notes, Plan: []string{}, Files: []string{}}
-	if j.Notes == nil {
-		j.Notes = []importer.Note{}
-	}
+	j := importJSON{File: name, Contract: file.Draft.Contract, Notes: append([]importer.Note{}, file.Draft.Notes...), Plan: []string{}, Files: []string{}}
 	j.Tables = importTables(file.Draft)
 	if c.Bool("draft") {
 		return a.importDraft(file, j, c.String("output"))
@@ -174,6 +171,7 @@ func (a *app) importLoad(c *ucli.Context, file *importer.File, j importJSON) err
 		return err
 	}
 	j.Tables = importTables(file.Draft) // as the contract in force calls them
+	j.Notes = append(j.Notes[:0], file.Draft.Notes...)
 	if j.Files, err = a.writeDraft(file, c.String("output")); err != nil {
 		return err
 	}

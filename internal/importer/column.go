@@ -18,6 +18,7 @@ type Column struct {
 	inKey    bool // part of the primary key
 	computed bool // a generated column of a database
 	filled   bool // an empty field of a CSV becomes '', since the contract in force takes no NULL
+	scaled   int  // the INTEGERs of a database count units of 10^-scaled already, as those of an export do
 	field    int  // CSV: its place in a line, or numberOfRow
 	seen     study
 }
@@ -81,8 +82,8 @@ func (c *Column) store(v cell) (any, error) {
 		return []byte(v.text), nil
 	}
 	before, after := split(v.text)
-	if len(after) <= c.Scale {
-		if n, err := strconv.ParseInt(before+after+strings.Repeat("0", c.Scale-len(after)), 10, 64); err == nil {
+	if zeros := c.Scale - c.scaled - len(after); zeros >= 0 {
+		if n, err := strconv.ParseInt(before+after+strings.Repeat("0", zeros), 10, 64); err == nil {
 			return n, nil
 		}
 	}
@@ -143,6 +144,10 @@ func (s *study) unfit() string {
 // since the next file may have other values.
 func (c *Column) settle() (note string) {
 	s := &c.seen
+	if slices.Contains(s.has[decimal:], true) {
+		c.scaled = 0
+	}
+	c.Scale = c.scaled
 	switch unfit := s.unfit(); {
 	case s.has[blob]:
 		if c.Type = "BLOB"; s.mixed() {

@@ -1,7 +1,6 @@
 package importer
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
@@ -26,7 +25,7 @@ func (f *File) Prepare(r *repo.Repository, branch string) (inForce string, err e
 		return "", err
 	}
 	for _, t := range f.Draft.Tables {
-		if err := t.fit(c); err != nil {
+		if err := t.fit(f.Draft, c); err != nil {
 			return "", err
 		}
 	}
@@ -34,7 +33,7 @@ func (f *File) Prepare(r *repo.Repository, branch string) (inForce string, err e
 }
 
 // fit adapts the table to a contract in force.
-func (t *Table) fit(c *sqlcontract.Contract) error {
+func (t *Table) fit(d *Draft, c *sqlcontract.Contract) error {
 	refuse := func(what string, args ...any) error {
 		return fault.New("AG0123", "aergo import --draft shows what the file asks for; --as NAME makes a contract of another name.",
 			"the contract %s in force does not fit: "+what, append([]any{c.Name}, args...)...)
@@ -70,7 +69,7 @@ func (t *Table) fit(c *sqlcontract.Contract) error {
 		if i < 0 {
 			continue
 		}
-		col, scale := t.Columns[i], unitOf(c.Source, table.Line, kept.Name)
+		col, scale := t.Columns[i], Scale(c, table, kept.Name)
 		switch {
 		case col.empty(), kept.Type == col.Type && scale >= col.Scale, kept.Type == "TEXT" && col.Type == "INTEGER":
 		case kept.Type == "INTEGER" && col.Type == "INTEGER":
@@ -78,6 +77,10 @@ func (t *Table) fit(c *sqlcontract.Contract) error {
 				t.Name, col.Name, strings.TrimPrefix(unit(scale), "in "), col.Scale, unit(col.Scale))
 		default:
 			return refuse("%s.%s is %s, the file needs %s", t.Name, col.Name, kept.Type, col.Type)
+		}
+		if kept.Type == "INTEGER" && col.Scale == 0 && scale > 0 && !col.empty() {
+			first := col.seen.first[whole]
+			d.note(t.Name+"."+col.Name, "counts %s, and the file has whole numbers only: %s becomes %[2]s%s", unit(scale), first, strings.Repeat("0", scale))
 		}
 		col.Type, col.Scale, col.filled = kept.Type, scale, t.rowid == "" && kept.Type == "TEXT" && kept.NotNull
 		columns = append(columns, col)
@@ -87,20 +90,4 @@ func (t *Table) fit(c *sqlcontract.Contract) error {
 	}
 	t.Columns = columns
 	return nil
-}
-
-// unit gives the comment that marks a column whose INTEGERs count units of 10^-scale.
-func unit(scale int) string { return "in 1/1" + strings.Repeat("0", scale) }
-
-// marked finds such a comment. A name of the file, which comes before it in quotes, does not count.
-var marked = regexp.MustCompile(`--.*in 1/1(0+)[^"]*$`)
-
-// unitOf reads the scale of a column from its line in a source, in which the table begins at a line.
-func unitOf(source string, line int, column string) int {
-	table := strings.SplitN(source, "\n", line)[line-1]
-	declared := regexp.MustCompile(`(?im)^\s*"?` + column + `"?\s.*$`).FindString(table)
-	if found := marked.FindStringSubmatch(declared); found != nil {
-		return len(found[1])
-	}
-	return 0
 }

@@ -61,7 +61,8 @@ func containsFold(list []string, name string) bool {
 // values, and DECIMAL(10,2) says how many decimals later files may have.
 func (s *sqliteSource) columns(d *Draft, t *Table) error {
 	rows, err := s.query(`SELECT name, hidden, "notnull", iif(type GLOB '*[, ][1-9])', substr(type, -2, 1), '0'),
-		CASE WHEN type LIKE '%INT%' OR type LIKE '%BOOL%' THEN 'INTEGER' WHEN type LIKE '%BLOB%' THEN 'BLOB' ELSE 'TEXT' END
+		CASE WHEN type LIKE '%INT%' OR type LIKE '%BOOL%' THEN 'INTEGER' WHEN type LIKE '%BLOB%' THEN 'BLOB' ELSE 'TEXT' END,
+		iif(type = 'INTEGER', (SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?1), '')
 		FROM pragma_table_xinfo(?1)`, t.From)
 	if err != nil {
 		return err
@@ -72,7 +73,7 @@ func (s *sqliteSource) columns(d *Draft, t *Table) error {
 	}
 	for i, name := range rename("column", from...) {
 		c := Column{From: from[i], Name: name, computed: rows[i][1] != "0", NotNull: rows[i][2] != "0", Type: rows[i][4]}
-		c.seen.after = int(rows[i][3][0] - '0')
+		c.seen.after, c.scaled = int(rows[i][3][0]-'0'), scaleIn(rows[i][5], name)
 		t.Columns = append(t.Columns, c)
 		if c.computed {
 			s.conn.Limit(sqlite.LimitLength, maxRow) // one call of instr takes the square of it, and cannot be interrupted
