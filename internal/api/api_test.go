@@ -389,3 +389,18 @@ func TestPrepareMerge(t *testing.T) {
 		t.Errorf("%v", rows.Rows)
 	}
 }
+
+// TestIdempotencyHeader: a tool repeats a call with the usual header.
+func TestIdempotencyHeader(t *testing.T) {
+	m := open(t)
+	sell := func() (r struct{ Block string }) {
+		w := m.ask("alice", `POST /calls {"contract": "shop", "action": "sell", "args": {"sku": "tea", "n": 1}}`, "Idempotency-Key: 7")
+		if err := json.Unmarshal(w.Body.Bytes(), &r); err != nil || w.Code != http.StatusOK {
+			t.Fatalf("%d %s: %v", w.Code, w.Body, err)
+		}
+		return r
+	}
+	if first, second := sell(), sell(); first.Block != second.Block {
+		t.Errorf("the call ran twice, in blocks %s and %s", first.Block, second.Block)
+	}
+}

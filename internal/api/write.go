@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -123,7 +124,11 @@ func writes(api huma.API) {
 		}
 		return answers[0], nil
 	})
-	add(api, "POST", "/calls", "call", "Call an action with the key of a token", func(ctx context.Context, c *call, in *struct{ Body CallRequest }) (out Receipt, err error) { // share has let only tokens pass
+	add(api, "POST", "/calls", "call", "Call an action with the key of a token", func(ctx context.Context, c *call, in *struct {
+		Key  string `header:"Idempotency-Key" doc:"in place of idempotency_key in the body"`
+		Body CallRequest
+	}) (out Receipt, err error) { // share has let only tokens pass
+		in.Body.Key = cmp.Or(in.Body.Key, in.Key)
 		if err := c.client.May(in.Body.Contract, in.Body.Action); err != nil {
 			return out, err
 		}
