@@ -144,7 +144,7 @@ func AnyOrigin(next http.Handler) http.Handler {
 			return
 		}
 		h.Set("Access-Control-Allow-Methods", "GET, HEAD, POST")
-		h.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, If-None-Match, Last-Event-ID")
+		h.Set("Access-Control-Allow-Headers", "Authorization, Content-Type, Idempotency-Key, If-None-Match, Last-Event-ID")
 		h.Set("Access-Control-Max-Age", "86400")
 		w.WriteHeader(http.StatusNoContent)
 	})
@@ -158,6 +158,7 @@ type call struct {
 	client  Client
 	sender  string // his address
 	conn    *http.ResponseController
+	url     *url.URL // as the client sent it
 	path    string
 	forever bool                // the answer never changes
 	account objectstore.Account // of the client; empty: nobody in particular
@@ -173,7 +174,7 @@ func from(ctx context.Context) *call { return ctx.Value(callKey{}).(*call) }
 
 // enter finds the ledger and the client, and returns the path of the operation.
 func (c *call) enter(r *http.Request) (rest string, err error) {
-	c.path = r.URL.EscapedPath()
+	c.url, c.path = r.URL, r.URL.EscapedPath()
 	if c.client, err = c.Client(r); err != nil {
 		return "", err
 	}

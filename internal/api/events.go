@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sync"
 )
 
 // events streams what happens on a branch. One message has all of a block, so a client that stores its id
@@ -59,13 +60,26 @@ func events(api huma.API) {
 			if r.Method == http.MethodHead {
 				return
 			}
-			c.stream(ctx, w, string(rec.Name), after, in.Rows)
+			c.stream(ctx, w, r, string(rec.Name), after, in.Rows)
 		}}, nil
 	})
 }
 
+// stillAdmitted lets the client of a running request enter again. Since he entered, his token may have got a new secret,
+// or his key may have been revoked.
+func (c *call) stillAdmitted(r *http.Request) error {
+	r = r.Clone(r.Context())
+	r.URL = c.url
+	again := &call{Options: c.Options}
+	_, err := again.enter(r)
+	if err == nil && again.account != c.account {
+		return sync.Denied()
+	}
+	return err
+}
+
 // stream sends updates until the client leaves or may not read the branch any more.
-func (c *call) stream(ctx context.Context, w http.ResponseWriter, branch string, after objectstore.Hash, rows bool) {
+func (c *call) stream(ctx context.Context, w http.ResponseWriter, r *http.Request, branch string, after objectstore.Hash, rows bool) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	go func() {
@@ -90,6 +104,9 @@ func (c *call) stream(ctx context.Context, w http.ResponseWriter, branch string,
 			return err
 		}
 		defer done()
+		if err := c.stillAdmitted(r); err != nil {
+			return err
+		}
 		return c.sees.Ledger().Updates(ctx, branch, after, func(u ledger.Update) error {
 			if !rows {
 				u.Rows = nil
