@@ -27,9 +27,10 @@ type Refusal struct {
 	Notes  []string     // sentences
 
 	// For AG0402, who may run the action:
-	Owner  objectstore.Account
-	Roles  []string
-	Caller string // contract that called the action; empty: the signer did
+	Owner     objectstore.Account
+	Roles     []string
+	Grantable string // one of Roles that the owner may grant; empty: none
+	Caller    string // contract that called the action; empty: the signer did
 }
 
 // NamedValue is a variable with its name in the source: ":n", ":row.id", "@caller".
@@ -287,6 +288,14 @@ func (f *Refusal) called(l looker, k *Call) {
 	}
 }
 
+// grantable returns the first of the roles that the owner may grant, or "".
+func (c *Contract) grantable(roles []string) string {
+	if i := slices.IndexFunc(roles, func(role string) bool { return c.OwnerMay(mayGrant + role) }); i >= 0 {
+		return roles[i]
+	}
+	return ""
+}
+
 // typist says who may write with typed statements.
 func (f *Refusal) typist(c *Contract) {
 	switch {
@@ -295,7 +304,7 @@ func (f *Refusal) typist(c *Contract) {
 	case len(c.Writers) == 0:
 		f.Notes = append(f.Notes, "only the owner of "+c.Name+" can write with SQL; everybody else calls its actions")
 	default:
-		f.Roles = c.Writers
+		f.Roles, f.Grantable = c.Writers, c.grantable(c.Writers)
 		f.Notes = append(f.Notes, "to write with SQL one needs the role "+strings.Join(c.Writers, " or ")+" of "+c.Name+", or owns the contract")
 	}
 }
@@ -309,8 +318,10 @@ func (f *Refusal) permission(c *Contract, a *Action) {
 	case a.Visibility == Role:
 		f.Roles = slices.Clone(a.Roles)
 		note := a.Name + " needs the role " + strings.Join(a.Roles, " or ") + " of " + f.Contract
-		if slices.ContainsFunc(a.Roles, func(role string) bool { return c.OwnerMay(mayGrant + role) }) {
+		if f.Grantable = c.grantable(a.Roles); f.Grantable != "" {
 			note += "; the owner can call it, too"
+		} else {
+			note += "; the contract says OWNER MAY NOT (GRANT " + a.Roles[0] + "), so only those who have the role already can call it"
 		}
 		f.Notes = append(f.Notes, note)
 	case a.Visibility == Private:

@@ -117,14 +117,14 @@ func (a *app) why(f sqlcontract.Refusal, caller objectstore.Account) string {
 	}
 	if f.Code == "AG0402" && f.Owner != "" {
 		lines = append(lines, "its owner is "+a.whoFull(f.Owner))
-		if len(f.Roles) > 0 {
+		if f.Grantable != "" {
 			who := string(caller)
 			if f.Caller != "" {
 				who = f.Caller
 			} else if name := a.who(caller); name != "you" && !strings.HasSuffix(name, "…") {
 				who = name
 			}
-			lines = append(lines, "the owner can grant the role: aergo grant "+f.Roles[0]+" --contract "+f.Contract+" --to "+shellWord(who))
+			lines = append(lines, "the owner can grant the role: aergo grant "+f.Grantable+" --contract "+f.Contract+" --to "+shellWord(who))
 		}
 	}
 	if f.Code == "AG0420" {

@@ -36,6 +36,9 @@ func (a *app) logCommand() *ucli.Command {
 
 func (a *app) log(c *ucli.Context) error {
 	limit, args := c.Int("limit"), c.Args().Slice()
+	if len(args) == 2 && !strings.Contains(strings.ReplaceAll(args[0], "..", ""), ".") && strings.HasPrefix(args[1], "-") { // log main -5; after a table, -5 is a key
+		args = []string{args[1], args[0]}
+	}
 	if len(args) > 0 && strings.HasPrefix(args[0], "-") { // log -5
 		n, err := strconv.Atoi(args[0])
 		if err != nil {

@@ -154,6 +154,7 @@ func (a *app) mergeNotes(m repo.MergeResult, source string, dry bool) {
 
 // shortVerdicts prints the first verdicts of a merge, and counts the rest.
 func (a *app) shortVerdicts(m repo.MergeResult) {
+	defer a.renumbered(m.Verdicts)
 	if len(m.Verdicts) <= maxVerdicts {
 		a.verdicts(m)
 		return
@@ -178,6 +179,17 @@ func (a *app) shortVerdicts(m repo.MergeResult) {
 		a.next("to list all: aergo show %s", m.Block.Short())
 	} else {
 		a.say("  After the merge, aergo show BLOCK lists all of them.")
+	}
+}
+
+// renumbered warns if a call added other rows than on its branch, and later calls were included. Their arguments
+// still have the keys that the rows had there.
+func (a *app) renumbered(list []ledger.Verdict) {
+	i := slices.IndexFunc(list, func(v ledger.Verdict) bool {
+		return v.Different && slices.ContainsFunc(v.Changes, func(row ledger.RowDiff) bool { return row.Old == nil })
+	})
+	if i >= 0 && slices.ContainsFunc(list[i+1:], func(v ledger.Verdict) bool { return v.Included }) {
+		a.say("Check the calls after %s: it adds other rows here than on its branch. If these rows have other keys here, later calls may name the wrong rows.", clean(list[i].Text))
 	}
 }
 

@@ -86,7 +86,7 @@ func (a *app) on(c *ucli.Context, r *repo.Repository) error {
 		when = "at " + h.On + ", next " + dateThere(j.Next)
 	}
 	if h.URL != "" {
-		a.done("%s gets a message %s.", clean(h.URL), when)
+		a.done("%s gets a message %s.", clean(j.URL), when)
 		a.say("  The receiver checks signatures with these two\n  endpoint  %s\n  key       %s", h.ID, j.Key)
 	} else {
 		a.done("%s runs %s.", clean(h.Target()), when)
@@ -233,6 +233,7 @@ func (a *app) hooksChanged() {
 func (a *app) hookRecord(r *repo.Repository, h hook.Hook) (j hookJSON, err error) {
 	j = hookJSON{Hook: h, State: hook.StateOf(inRepository(r.Dir(), ""), h)}
 	if h.URL != "" {
+		j.URL = withoutPasswords(h.URL)
 		machine, err := repo.MachineKey(r.Dir())
 		if err != nil {
 			return j, err
@@ -290,7 +291,7 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 			how += ", next " + dateThere(j.Next)
 		}
 		records = append(records, j)
-		lines = append(lines, []string{h.Name, clean(h.On), clean(h.Branch), clean(h.Target()), how})
+		lines = append(lines, []string{h.Name, clean(h.On), clean(h.Branch), clean(withoutPasswords(h.Target())), how})
 	}
 	if a.json {
 		return a.emit(records)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -120,7 +121,13 @@ func clean(s string) string {
 	}, s)
 }
 
-// cleanLines does the same, but keeps line ends and tabs.
+// password finds the password in a URL.
+var password = regexp.MustCompile(`(://[^\s/:@]*):[^\s/]+@`)
+
+// withoutPasswords hides the passwords of the URLs in a text, which may end up in a log.
+func withoutPasswords(text string) string { return password.ReplaceAllString(text, "$1:xxxxx@") }
+
+// cleanLines is like clean, but keeps line ends and tabs.
 func cleanLines(s string) string {
 	lines := strings.Split(strings.ReplaceAll(s, "\t", "    "), "\n")
 	for i, l := range lines {

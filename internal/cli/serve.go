@@ -225,6 +225,10 @@ func (s *serving) listen() (err error) {
 // certify finds the certificate for the address.
 func (s *serving) certify() (err error) {
 	set := s.set.Serve
+	if strings.Contains(strings.TrimRight(strings.TrimPrefix(set.Address, "https://"), "/"), "/") {
+		return usage("AG0113", "Give the server a host name of its own: aergo serve --address https://ledger.example.org",
+			"%s cannot be the address of the server: write HOST:PORT or https://HOST, without a path", set.Address)
+	}
 	s.web = &server.Web{Log: s.log, Metrics: s.metrics}
 	switch {
 	case set.Certificate != "":
