@@ -370,7 +370,7 @@ func (s State) notDeleted(id objectstore.Hash) error {
 	d, ok, err := s.Deleted(id)
 	if err == nil && ok {
 		return fault.New("AG0532", "Continue on a new branch from its head: aergo switch -c NAME",
-			"branch %s, %s, was deleted in directory block %d by %s", d.Name, id.Short(), d.Since, s.who(d.By))
+			"branch %s (id %s) was deleted in directory block %d by %s", d.Name, id.Short(), d.Since, s.who(d.By))
 	}
 	return err
 }

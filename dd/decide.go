@@ -192,7 +192,7 @@ func (s State) find(q Question) (target, error) {
 		}
 		id, err := s.branchID(q.Creator, q.Salt)
 		if err != nil {
-			return target{}, fault.New("AG0202", "", "branch %s is not registered, and the question does not name its creator: %w", q.Branch.Short(), err)
+			return target{}, fault.New("AG0202", "", "the rights on branch %s cannot be checked, because the branch is not registered and its creator is unknown: %w", q.Branch.Short(), err)
 		}
 		if id != q.Branch {
 			return target{}, fault.New("AG0601", "Name the account that created the branch.", "%[2]s did not create branch %[1]s: the id of the branch names another creator or salt", q.Branch.Short(), s.who(q.Creator))
@@ -205,13 +205,13 @@ func (s State) find(q Question) (target, error) {
 			return target{}, err
 		}
 		if ok {
-			return target{}, fault.New("AG0504", "give it another name with: aergo branch -m",
-				"the name %s belongs to branch %s, not to this one, %s", q.Name, other.ID.Short(), q.Branch.Short())
+			return target{}, fault.New("AG0504", "Give this branch another name: aergo branch -m NEW",
+				"the name %s is registered for the branch with the id %s, and this branch has the id %s", q.Name, other.ID.Short(), q.Branch.Short())
 		}
 		return target{q.Name, nil}, nil
 	}
 	if q.Name == "" {
-		return target{}, fault.New("AG0102", "", "the right to %s needs a branch or a pattern", q.Right)
+		return target{}, fault.New("AG0102", "", "the right to %s cannot be checked, because no branch or pattern was given", q.Right)
 	}
 	if err := CheckPattern(q.Name); err != nil {
 		return target{}, err

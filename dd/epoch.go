@@ -31,7 +31,7 @@ func (b *Branch) anchor(s State, op Operation, next Anchor, without bool) error 
 			return err
 		}
 		if seen < was.Since {
-			return fault.New("AG0605", "Fetch the directory and look at the branch again.", "after this was signed, directory block %d anchored branch %s at block %d, %s",
+			return fault.New("AG0605", "Run aergo fetch, and decide again.", "this request is out of date: after it was signed, directory block %d anchored branch %s at block %d, %s",
 				was.Since, b.Name, was.Number, was.Block.Short())
 		}
 		if was.Epoch == b.Epoch {
@@ -67,7 +67,7 @@ func (c AnchorBranch) records(s State, op Operation) ([]record, error) {
 	}
 	denied := Decide(s, Question{Account: op.Account, Right: RightProduce, Branch: c.Branch})
 	if denied == nil && b.Together() { // else one of them could stop the others with a block that is not final
-		denied = fault.New("AG0502", "Ask an admin.", "the blocks of %s are made by several producers, and none of them anchors it alone", b.Name)
+		denied = fault.New("AG0502", "Ask an admin.", "several producers make the blocks of %s, so a single producer cannot anchor the branch", b.Name)
 	}
 	if denied != nil {
 		if err := Decide(s, Question{Account: op.Account, Right: RightAdmin, Name: b.Name}); err != nil {

@@ -105,7 +105,7 @@ func (c Erase) records(s State, op Operation) ([]record, error) {
 	for _, ids := range [][]objectstore.Hash{c.Transactions, c.Values, c.Files} {
 		for i, id := range ids {
 			if i > 0 && bytes.Compare(ids[i-1][:], id[:]) >= 0 {
-				return nil, fault.New("AG0102", "", "the ids of what is erased do not ascend")
+				return nil, fault.New("AG0102", "", "the ids of the values to erase must be in ascending order")
 			}
 			if known, err := s.Erased(id); err != nil {
 				return nil, err

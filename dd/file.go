@@ -130,7 +130,7 @@ func PartingOf(chain, other []SealedBlock) (int, error) {
 			return i + 1, nil
 		}
 	}
-	return 0, fault.New("AG0608", "", "its second chain does not branch off from the first: it follows block %s", first.Parent.Short())
+	return 0, fault.New("AG0608", "", "the second chain in the file does not branch off from the first chain: it follows block %s", first.Parent.Short())
 }
 
 // MaxDirectory is the largest size of an exported directory: some 80,000 blocks with one

@@ -97,7 +97,7 @@ func (s State) signsBy(a objectstore.Account, descriptor []byte) error {
 			return err
 		}
 		return fault.New("AG0506", fmt.Sprintf("Sign with the present keys of %s.", s.who(a)),
-			"%s has other keys since directory block %d", s.who(a), k.Since)
+			"the keys of %s were changed in directory block %d", s.who(a), k.Since)
 	case len(descriptor) == 0:
 		return nil
 	}
@@ -320,7 +320,7 @@ func (s State) signsForNoOther(a objectstore.Account, key []byte) error {
 		}
 		present, err := sign.ParseDescriptor(data)
 		if err == nil && present.Threshold() == 1 {
-			err = fault.New("AG0507", "Make a new key.", "key %x can already sign for %s without other keys, and a key can do this for one account only", sign.Point(key)[:4], s.who(other))
+			err = fault.New("AG0507", "Make a new key.", "key %x signs for %s already, and a key can be the sole signer of only one account", sign.Point(key)[:4], s.who(other))
 		}
 		return err
 	})
@@ -377,7 +377,7 @@ func (c SetKeys) change(s State, op Operation, l *ledgerRecord) ([]record, error
 	if had, err := s.Had(c.Account, c.Descriptor); err != nil {
 		return nil, err
 	} else if had {
-		return nil, fault.New("AG0703", "Make a new key.", "%s has or had exactly these keys, and an account cannot return to earlier keys", s.who(c.Account))
+		return nil, fault.New("AG0703", "Make a new key.", "these are the present or earlier keys of %s, and an account cannot return to earlier keys", s.who(c.Account))
 	}
 	if err := s.checkAlone(c.Account, d); err != nil {
 		return nil, err

@@ -149,7 +149,7 @@ func (s State) mayMove(q Question) error {
 	}
 	if err := Decide(s, Question{Account: q.Account, Right: RightAdmin, Name: "*"}); err != nil {
 		if ok {
-			return fault.New("AG0501", "Ask "+s.who(p.Account)+" or an admin of everything.", "%s may not change the addresses of peer %s: only its account %s and admins on * may", s.who(q.Account), q.Name, s.who(p.Account))
+			return fault.New("AG0501", "Ask "+s.who(p.Account)+" or an admin of all branches.", "%s may not change the addresses of peer %s: only its account %s and admins on * may", s.who(q.Account), q.Name, s.who(p.Account))
 		}
 		return err
 	}

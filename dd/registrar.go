@@ -18,7 +18,7 @@ func (s State) mayEnroll(q Question, t target) error {
 		return err
 	}
 	if q.By != "" && q.By != q.Account {
-		return fault.New("AG0501", "Ask an admin to revoke it.", "%s may take back only the roles that it gave itself, and %s gave this one", s.who(q.Account), s.who(q.By))
+		return fault.New("AG0501", "Ask an admin to revoke it.", "%s may revoke only the roles that it has granted, and %s granted this role", s.who(q.Account), s.who(q.By))
 	}
 	// A role for an account without a name could change for whom a key signs (State.Signer).
 	_, named, err := s.NameOf(q.Whom)
@@ -56,7 +56,7 @@ func (s State) mayName(q Question) error {
 	}
 	if part || changed || d.Kind() != sign.KindKey {
 		return fault.New("AG0501", "Ask an admin for: aergo identity add NAME KEY",
-			"%s may name only accounts that have one key, no role, and never changed their keys. %s is another one", s.who(q.Account), account)
+			"%s may name only new accounts, which have one key, no role and no earlier keys; %s is not such an account", s.who(q.Account), account)
 	}
 	return s.signsForNoOther(account, d.Keys()[0])
 }

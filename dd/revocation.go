@@ -118,8 +118,8 @@ func (s State) checkRevoked(a objectstore.Account, seal []byte, branch objectsto
 	if err != nil || r == nil {
 		return err
 	}
-	return fault.New("AG0509", "Take the branch only up to its last accepted block.",
-		"%s was revoked in directory block %d, and this was signed after its last accepted block on branch %s", s.what(a, r.Key), r.Since, branch.Short())
+	return fault.New("AG0509", "Use the branch only up to the last block that stays valid.",
+		"%s was revoked in directory block %d, and this signature comes after the last block that stays valid on branch %s", s.what(a, r.Key), r.Since, branch.Short())
 }
 
 func (s State) revoking(a objectstore.Account, seal []byte, branch objectstore.Hash, within func(last objectstore.Hash) (bool, error), merged bool) (*Revocation, error) {

@@ -89,7 +89,7 @@ func (s State) mayRoot(q Question) error {
 		}
 		if !ok {
 			return fault.New("AG0501", "Collect the signatures of admins of the whole ledger.",
-				"%s may not decide this: it needs the role admin on *, which %s have", s.who(a), s.holders("*", Admin))
+				"%s may not decide this; only the admins of all branches may: %s", s.who(a), s.holders("*", Admin))
 		}
 		if slices.Contains(all[:i], a) {
 			return fault.New("AG0505", "Each admin must sign once.", "%s has signed twice", s.who(a))
@@ -157,7 +157,7 @@ func (c SetThreshold) records(s State, _ Operation) ([]record, error) {
 		return nil, err
 	}
 	if c.Threshold == 0 || c.Threshold > MaxThreshold || c.Threshold > uint64(len(admins)) {
-		return nil, fault.New("AG0102", "Make more accounts admin of everything first: aergo grant admin --to WHO", "%d of %d admins: the threshold must be 1 to %d, and at most the number of admins",
+		return nil, fault.New("AG0102", "First make more accounts admins of all branches: aergo grant admin --to WHO", "%d of %d admins: the threshold must be 1 to %d, and at most the number of admins",
 			c.Threshold, len(admins), MaxThreshold)
 	}
 	l := s.ledger
@@ -209,7 +209,7 @@ func (c SetProducer) records(s State, _ Operation) ([]record, error) {
 		return nil, err
 	}
 	if !c.After.IsZero() && c.After != s.block.ID {
-		return nil, fault.New("AG0601", "Make a new request.", "the change is valid only in the block after directory block %s, but this block follows %s", c.After.Short(), s.block.ID.Short())
+		return nil, fault.New("AG0601", "Make a new request.", "the request is out of date: it was signed when directory block %s was the newest, and now %s is", c.After.Short(), s.block.ID.Short())
 	}
 	if c.Account == s.Producer() && c.After.IsZero() {
 		return nil, fault.New("AG0707", "", "%s is the directory's producer already", s.who(c.Account))

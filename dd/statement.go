@@ -109,7 +109,7 @@ func VerifyStatement(s State, st Statement, seal []byte, local Question) error {
 	}
 	if a := b.Anchor; a != nil && b.Fixed() && (st.Number < a.Number || st.Number == a.Number && st.Block != a.Block) {
 		return fault.New("AG0511", "The producer has an outdated copy of the ledger and must copy it again. This is not evidence of fraud.",
-			"head statement %d of branch %s publishes block %d, %s, although the directory block that it names anchors the branch at block %d, %s", st.Sequence, b.Name, st.Number, st.Block.Short(), a.Number, a.Block.Short())
+			"head statement %d of branch %s publishes block %d, %s, but the branch was already anchored at block %d, %s", st.Sequence, b.Name, st.Number, st.Block.Short(), a.Number, a.Block.Short())
 	}
 	local.Account, local.Right, local.Branch = st.Producer, RightProduce, st.Branch
 	if err := Decide(s, local); err != nil {

@@ -111,7 +111,7 @@ func (TakeDirectory) records(s State, op Operation) ([]record, error) {
 	if seen, _, err := s.numberOf(op.Base); err != nil {
 		return nil, err
 	} else if seen < s.ledger.Appointed {
-		return nil, fault.New("AG0605", "Fetch the directory and look at it again.", "after this was signed, directory block %d decided who makes the directory, or by which keys: %s", s.ledger.Appointed, s.who(s.Producer()))
+		return nil, fault.New("AG0605", "Run aergo fetch, and decide again.", "this request is out of date: after it was signed, directory block %d changed the directory's producer or its keys: %s", s.ledger.Appointed, s.who(s.Producer()))
 	}
 	standbys = slices.Delete(slices.Clone(standbys), i, i+1)
 	if _, gone, err := s.Revoked(s.Producer(), nil); err != nil {

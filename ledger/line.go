@@ -218,7 +218,7 @@ func (r *Ledger) MayContinue(s dd.State, rec branch.Record, at branch.Block) err
 		if ok, err := Keeps(r.history, p.Block, at.ID, Begin(known, rec)); err != nil {
 			return err
 		} else if !ok {
-			return fault.New("AG0512", "This copy may be an old backup. Copy the ledger again from a machine that has the block, and submit there the calls that only this copy has.",
+			return fault.New("AG0512", "This copy may be an old backup. Clone the ledger from a machine that has the block. If only this copy has some calls, submit them in the clone.",
 				"block %s of branch %s %s, but the branch does not have this block here", p.Block.Short(), rec.Name, p.Why)
 		}
 	}
@@ -289,5 +289,5 @@ func (r *Ledger) PublishedBy(block objectstore.Hash, has func(h *branch.History,
 		return fail(deleted)
 	}
 	return fail(fault.New("AG0201", "To prove the results of the block itself, create a branch at it: aergo branch NAME "+block.Short(),
-		"block %s is on the line of no branch here; a merge has run its calls again, perhaps with other results", block.Short()))
+		"block %s belongs to no branch here; a merge has run its calls again, perhaps with other results", block.Short()))
 }

@@ -179,7 +179,7 @@ func (r *Ledger) idPrefix(prefix string, want objectstore.Kind) (objectstore.Has
 func (r *Ledger) Free(name string, forTag bool) error {
 	_, _, err := r.Period(name)
 	if err == nil {
-		return fault.New("AG0702", "Choose another name.", "%s is a time, and means the block at that time", name)
+		return fault.New("AG0702", "Choose another name.", "%s is a time, so it cannot be a name", name)
 	}
 	if _, err = r.idPrefix(name, objectstore.KindBlock); err == nil && len(name) >= shortID {
 		return fault.New("AG0702", "Choose another name.", "%s is the id of a block", name)

@@ -26,7 +26,7 @@ func (r *Ledger) MayProduce(s dd.State, a objectstore.Account, rec branch.Record
 
 // NotAlone refuses a block that one producer makes on a branch of several.
 func NotAlone(rec branch.Record) error {
-	return fault.New("AG0502", "To ask them: aergo push sends calls, deploys, reverts, and what aergo request merge SRC asks for. Cherry-pick on the server of one of them.", "the blocks of %s are made by several producers together", rec.Name)
+	return fault.New("AG0502", "Send calls, deploys and reverts to the producers with aergo push. For a merge: aergo request merge SRC, then aergo push. A cherry-pick must run on the server of a producer.", "the blocks of %s are made by several producers together", rec.Name)
 }
 
 func (r *Ledger) MayWrite(s dd.State, a objectstore.Account, rec branch.Record) error {

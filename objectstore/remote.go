@@ -182,7 +182,7 @@ func (r *remote) join(db *DB, restored bool) error {
 		r.at.Base, r.at.Since = r.at.Entry, 0
 	}
 	if r.at.Entry == 0 && !r.New {
-		return fault.New("AG0914", "aergo store detach. Then attach it to another name there.", "the ledger here is not the one that %s has", r.Name)
+		return fault.New("AG0914", "Run aergo store detach. Then attach the ledger under another name in the store.", "the ledger here is not the one that %s has", r.Name)
 	}
 	r.replaced = restored
 	at := r.at

@@ -62,7 +62,7 @@ func (r *remote) gap(ctx context.Context, number uint64) error {
 	case number > r.at.Entry:
 		return r.damaged(entryName(number), ErrNotFound)
 	}
-	return fault.New("AG0912", "On the copy with the newest blocks: aergo store detach. Then attach it to another name.",
+	return fault.New("AG0912", "On the copy with the newest blocks, run aergo store detach. Then attach that copy under another name.",
 		"%s has lost %s, which this copy has read. Nothing was changed here", r.Name, entryName(number))
 }
 

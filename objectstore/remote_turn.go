@@ -106,7 +106,7 @@ func (r *remote) other() error {
 
 func (r *remote) parted(n int) error {
 	return fault.New("AG0915", "This machine still has these writes. To use them: aergo store detach, then copy the ledger from the store to another folder and fetch from that copy.",
-		"another machine has written to the store %s since, and the newest writes of this machine are not in it: %d", r.Name, n)
+		"another machine has taken over the store %s, which lacks the last writes of this machine (%d)", r.Name, n)
 }
 
 func (r *remote) silent(err error) error {

@@ -188,7 +188,7 @@ func (a *arriving) take(b sync.Block, from *sync.Reader) error {
 	}
 	shallow := b.Part.InHistory() && b.Part != sync.Whole
 	if shallow && !a.partial {
-		return fault.New(branch.ShallowCode, "Fetch from a whole copy. To go on with the newest state all the same: aergo fetch --state-only", "the other copy has only the header of block #%d %s", b.Is.Number, b.Is.ID.Short())
+		return fault.New(branch.ShallowCode, "Fetch from a whole copy. To take only the newest rows: aergo fetch --state-only", "the other copy has only the header of block #%d %s", b.Is.Number, b.Is.ID.Short())
 	}
 	if err := a.write(func(batch objectstore.Batch) error { return putHeader(batch, a.ledger.History(), b) }); err != nil {
 		return err

@@ -186,7 +186,7 @@ func Attach(dir string, at Kept, key crypto.Signer, o Options) (_ *Repository, e
 	if err != nil {
 		return nil, err
 	}
-	already := fault.New("AG0914", "aergo status shows how it stands.", "the ledger is kept in %s already", was.Address)
+	already := fault.New("AG0914", "aergo status shows the state of the store.", "the ledger is kept in %s already", was.Address)
 	if at.Ledger = was.Ledger; kept && was != at {
 		return nil, already
 	}

@@ -107,7 +107,7 @@ func SetPath(l *ledger.Ledger, into, path string, text *string) (Choice, error) 
 			}
 			if text == nil {
 				if column.NotNull {
-					err = fault.New("AG0403", "aergo conflicts", "%s is NOT NULL", path)
+					err = fault.New("AG0403", "aergo conflicts", "%s cannot be set to NULL, because the column is NOT NULL", path)
 				}
 				return choice, err
 			}

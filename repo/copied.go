@@ -76,7 +76,7 @@ func (r *Repository) mayDirect(head dd.State) error {
 }
 
 func mayBeOld(what, name string, number uint64, id objectstore.Hash) error {
-	return fault.New("AG0557", fmt.Sprintf("Ask a server that has it: aergo fetch ADDRESS\nIf no other copy has newer blocks, and none goes on: aergo branch restore %s", name),
+	return fault.New("AG0557", fmt.Sprintf("Fetch the newest blocks from a server: aergo fetch ADDRESS\nIf no other copy has newer blocks or will make any: aergo branch restore %s", name),
 		"%s was copied up to block #%d %s, and the other copy may have newer blocks. If you make a second block #%d here, the two blocks contradict each other, and anybody can prove it", what, number, id.Short(), number+1)
 }
 

@@ -97,7 +97,7 @@ func (s served) Hear(key []byte, message []byte) error {
 	if err != nil {
 		return err
 	}
-	denied := fault.New("AG0501", "Ask the owner to appoint you: aergo branch protect --producers", "you do not make blocks together with this server")
+	denied := fault.New("AG0501", "Ask the owner to appoint you: aergo branch protect --producers", "you are not one of the producers of this branch")
 	if key == nil {
 		return denied
 	}
@@ -171,7 +171,7 @@ func (r *Repository) mayBegin(state dd.State, rec branch.Record, parent branch.B
 	}
 	c, together, err := council.Next(r.ledger, rec.ID, parent)
 	if err == nil && together {
-		err = fault.New("AG0502", "Wait until then.", "the producers who were appointed before may still make the next block of %s, until %s", rec.Name, time.UnixMilli(c.Until).UTC().Format(time.RFC3339))
+		err = fault.New("AG0502", "Wait until then.", "the previous producers of %s may still make its next block until %s", rec.Name, time.UnixMilli(c.Until).UTC().Format(time.RFC3339))
 	}
 	return err
 }
@@ -285,7 +285,7 @@ func (r *Repository) callTogether(ctx context.Context, t sqlcontract.VerifiedTra
 		err = j.first(q, &a)
 	}
 	if err == nil && a.Waiting {
-		err = fault.New("AG0808", "Look who is silent: aergo status. The call is stored and runs when enough of them answer again.", "the producers of the branch have not agreed on a block with the call in %v", finalWait)
+		err = fault.New("AG0808", "aergo status shows which producers do not answer. The call is stored and runs when enough of them answer again.", "the producers of the branch have not agreed on a block with the call in %v", finalWait)
 	}
 	if err = errors.Join(err, a.Err); err != nil {
 		return Result{Transaction: t.ID()}, err

@@ -114,7 +114,7 @@ func (r *Repository) askTogether(ctx context.Context, st request.Status) (MergeR
 	defer patience.Stop()
 	res, done, err := r.merged(soon, st, since, func() { patience.Reset(finalWait) })
 	if err == nil && !done {
-		err = fault.New("AG0808", "Look who is silent: aergo status. The request is stored, and they merge when enough of them answer again.", "the producers of %s have not agreed on the merge in %v", st.Branch, finalWait)
+		err = fault.New("AG0808", "aergo status shows which producers do not answer. The request is stored, and they merge when enough of them answer again.", "the producers of %s have not agreed on the merge in %v", st.Branch, finalWait)
 	}
 	return res, err
 }
@@ -274,7 +274,7 @@ func (r *Repository) pickTogether(ctx context.Context, key crypto.Signer, by sig
 	case res.Included == 0 && !o.Empty:
 		return res, nil
 	case res.Included == 0:
-		return res, fault.New("AG0105", "Leave --allow-empty out.", "several producers make the blocks of %s, and they pick nothing where all is excluded", by.record.Name)
+		return res, fault.New("AG0105", "Leave --allow-empty out.", "--allow-empty is not possible, because several producers make the blocks of %s", by.record.Name)
 	}
 	data, err := wire.Marshal(m)
 	if err != nil {

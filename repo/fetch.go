@@ -409,7 +409,7 @@ func (r *Repository) moveOr(in *arriving, h sync.Head, is *FetchedBranch) error 
 // saveBranch saves what came of a branch.
 func (r *Repository) saveBranch(in *arriving, is *FetchedBranch) error {
 	if is.Refused != nil && fault.Of(is.Refused) == nil {
-		is.Refused = fault.New("AG0603", "Fetch from another copy. If all have it, ask the branch's producer.", "%w", is.Refused)
+		is.Refused = fault.New("AG0603", "Fetch from another copy. If every copy gives this error, ask the branch's producer.", "%w", is.Refused)
 	}
 	if is.Refused == nil {
 		in.tips = nil

@@ -48,7 +48,7 @@ func (r *Repository) StartFiles(ctx context.Context, key crypto.Signer, branch s
 		_, _, err := r.CallAhead(ctx, key, Deploy{Branch: branch, Contract: ledger.FilesContract, Source: filesSource})
 		return err
 	}
-	return fault.New("AG0502", "Ask the producer of the branch to put the first file there.", "the branch has no files yet, and only its producer can begin with them: %w", err)
+	return fault.New("AG0502", "Ask the producer of the branch to put the first file there.", "the branch has no files yet, and only its producer can store the first file: %w", err)
 }
 
 // stored fails with AG0228 if an argument names a file that nobody here has heard of.
@@ -66,7 +66,7 @@ func (r *Repository) stored(args map[string]any) error {
 		if blocks, err := r.ledger.FileBlocks(f.Name); err != nil || len(blocks) > 0 {
 			return err
 		}
-		return fault.New("AG0228", "Store the file first: a command does that when it gets the path of a file on this machine.", "the bytes of argument %s are not here", name)
+		return fault.New("AG0228", "Give the path of a file on this machine as the argument. The command then stores the file.", "the bytes of argument %s are not here", name)
 	}
 	return nil
 }
@@ -92,7 +92,7 @@ func (r *Repository) PutCall(branch string, f File, was File) (*Call, error) {
 	if erased, err := r.erasedFile(f.Name); err != nil {
 		return nil, err
 	} else if erased {
-		return nil, fault.New("AG0226", "Put another version of the file.", "%s was erased from this ledger, and stays so", f.Path)
+		return nil, fault.New("AG0226", "Put another version of the file.", "%s was erased from this ledger, and the same bytes cannot be stored again", f.Path)
 	}
 	args := map[string]any{"path": f.Path, "version": version(f)}
 	if !was.Name.IsZero() {

@@ -301,7 +301,7 @@ func (j *judge) lacksFile(q request.Request) error {
 			return err
 		}
 	}
-	return fault.New("AG0228", "Send the file first: aergo push does.", "the call names a file whose bytes are not here")
+	return fault.New("AG0228", "Send the file first, with aergo push.", "the call names a file whose bytes are not here")
 }
 
 // mayName fails if a pushed block of a private branch names a file that is here, but not from who pushes: see lacksFile.
@@ -320,7 +320,7 @@ func (s served) mayName(account objectstore.Account, b branch.Block, file object
 	if knows, err := j.knows([]sqlcontract.File{{Name: file}}); err != nil || knows {
 		return err
 	}
-	return fault.New("AG0228", "Send the file first: aergo push does.", "block %s names a file whose bytes are not here", b.ID.Short())
+	return fault.New("AG0228", "Send the file first, with aergo push.", "block %s names a file whose bytes are not here", b.ID.Short())
 }
 
 // knows tells whether the sender has sent each part of some files, or may read it in one of them.

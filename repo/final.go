@@ -32,8 +32,8 @@ func (r *Repository) Finalizes(name string) error {
 	if together, err := r.shared(rec.ID); err != nil || together {
 		return err
 	}
-	return fault.New("AG0111", "Do without: the answer comes when the block is on his disk. To make blocks final, let several producers agree: aergo branch protect "+string(rec.Name)+" --producers A,B,C,D",
-		"one producer makes the blocks of %s and could replace them, so none is ever final", rec.Name)
+	return fault.New("AG0111", "Call without waiting for a final block: the answer then comes when the producer has stored the block. To make blocks final, let several producers agree: aergo branch protect "+string(rec.Name)+" --producers A,B,C,D",
+		"no block of %s is ever final, because its single producer could replace the blocks", rec.Name)
 }
 
 // CallFinal is CallAhead, then Push, and returns the answer on which the producers have agreed. If the call lacks signatures, it only

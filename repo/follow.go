@@ -167,7 +167,7 @@ func (p *pair) take(ctx context.Context, there *sync.News, anew bool) error {
 	if err == nil {
 		lacks, err = p.lacks(*there)
 	}
-	why := fault.New("AG0805", "Follow another copy, too: aergo follow ADDRESS", "it says that it has %d more blocks, and did not send them", len(lacks))
+	why := fault.New("AG0805", "Follow another copy, too: aergo follow ADDRESS", "the other copy announced %d more blocks, but did not send them", len(lacks))
 	for _, id := range lacks {
 		if slices.ContainsFunc(there.Heads, func(h sync.NewHead) bool { return h.Block == id }) {
 			p.untaken.refuse(id, why)
@@ -358,7 +358,7 @@ func (p *pair) giveBlocks(ctx context.Context, there *sync.News) error {
 			return err
 		}
 		if p.given[here] > 2 && !said[here] { // once or twice, the news was older than the blocks
-			p.untaken.refuse(here, fault.New("AG0805", "Follow another copy, too: aergo follow ADDRESS", "it took block %s, and says now that it has an older one", here.Short()))
+			p.untaken.refuse(here, fault.New("AG0805", "Follow another copy, too: aergo follow ADDRESS", "the other copy accepted block %s, but now reports an older head", here.Short()))
 			continue
 		}
 		old, err := ledger.Before(l.History(), h.Block, here)

@@ -133,7 +133,7 @@ func TestHeadMovedThroughASecondParent(t *testing.T) {
 			if quiet != (opened == nil) || !quiet && !strings.Contains(opened.Error(), "which was the head of the branch before") {
 				t.Errorf("main moved to %s, quiet %v: open says %v", to, quiet, opened)
 			}
-			if _, err := s.Verify(ctx, audit.Options{}); code(err) != "AG0603" || !strings.Contains(err.Error(), "was made on branch main") {
+			if _, err := s.Verify(ctx, audit.Options{}); code(err) != "AG0603" || !strings.Contains(err.Error(), "back to branch main") {
 				t.Errorf("main moved to %s: verify says %v", to, err)
 			}
 		}

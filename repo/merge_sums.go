@@ -42,6 +42,6 @@ func refuseGivenUp(lost []Conflict, source objectstore.Hash) error {
 // takesBack refuses a merge by cell that would take back calls of the target, see
 // MergeOptions.Keep.
 func takesBack(lost []ledger.Verdict, source objectstore.Hash, into branch.Record) error {
-	return fault.New("AG0735", "Run the calls of the source again, which keeps them: aergo merge "+source.Short()+" --automatic",
+	return fault.New("AG0735", "To keep these calls, merge by running the source's calls again: aergo merge "+source.Short()+" --automatic",
 		"the merge by cell would take back %d calls that count on %s, because the source has excluded them; the first is %s in block %s", len(lost), into.Name, lost[0].Text, lost[0].From.Short())
 }

@@ -42,7 +42,7 @@ func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Opti
 		}
 	}()
 	if at, kept, err := keptIn(r.dir); kept || err != nil { // the new ledger would not continue the old one there
-		return nil, did, cmp.Or[error](err, fault.New("AG0914", "aergo store detach. Afterwards attach it again, to another name.", "the ledger is kept in %s", at.Address))
+		return nil, did, cmp.Or[error](err, fault.New("AG0914", "Run aergo store detach first. Afterwards attach the ledger under another name.", "the ledger is kept in %s", at.Address))
 	}
 	if err := r.renewable(); err != nil {
 		return nil, did, err
@@ -110,7 +110,7 @@ func hasStore(dir string) (bool, error) {
 // renewable checks that a private branch has nothing but calls on main.
 func (r *Repository) renewable() error {
 	if len(r.ledger.Parts()) < 2 {
-		return fault.New("AG0546", "A private branch is made with: aergo init NAME --origin PATH", "this ledger is no private branch of another one")
+		return fault.New("AG0546", "A private branch is made with: aergo init NAME --origin PATH", "this ledger is not a private branch of another ledger")
 	}
 	state, err := r.ledger.DD().Head()
 	if err != nil {
@@ -171,7 +171,7 @@ func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Bod
 	h := t.Header
 	switch {
 	case h.Account != keys.Account(key):
-		return Result{}, fault.New("AG0546", "Its signer can call again.", "somebody else signed it")
+		return Result{}, fault.New("AG0546", "Its signer can call again.", "somebody else signed the call")
 	case t.Args == nil:
 		return Result{}, fault.New("AG0546", "", "its arguments are erased")
 	case h.Kind == sqlcontract.KindDeploy:
@@ -180,5 +180,5 @@ func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Bod
 	case h.Kind == sqlcontract.KindCall:
 		return r.Call(ctx, key, Call{Contract: h.Contract, Action: h.Action, Args: t.Args, GasLimit: h.GasLimit})
 	}
-	return Result{}, fault.New("AG0546", "Revert the calls again.", "it is a revert, which fits the rows of the old private branch only")
+	return Result{}, fault.New("AG0546", "Revert the calls again.", "a revert cannot be repeated on the new private branch, which has other rows")
 }

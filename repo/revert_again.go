@@ -121,7 +121,7 @@ func (d *draft) inForce(b branch.Block, of []objectstore.Hash) error {
 			}
 			if !slices.EqualFunc(sqlcontract.WithoutDerived(there[i]), sqlcontract.WithoutDerived(here[position]), sameStep) {
 				return fault.New("AG0721", "To revert its changes on this branch: aergo revert --tx "+id.Short(),
-					"transaction %s changed other values on branch %s than in block %s", id.Short(), d.record.Name, b.ID.Short())
+					"transaction %s ran again on branch %s, with another effect than in block %s", id.Short(), d.record.Name, b.ID.Short())
 			}
 			continue
 		}

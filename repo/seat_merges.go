@@ -302,7 +302,7 @@ func (s *seat) proposeMerge(ctx context.Context, by signer, merges []request.Sta
 			return objectstore.Hash{}, nil
 		case late:
 			s.slow.Store(0)
-			never[st.ID] = fault.New("AG0701", "Run its calls again here, or split them: aergo cherry-pick --tx ID", "one block of the source takes the producers longer than they have for a block")
+			never[st.ID] = fault.New("AG0701", "Run its calls again here, or split them: aergo cherry-pick --tx ID", "the producers cannot merge one block of the source within their time limit for a block")
 		case fault.Trouble(err):
 			return made, err
 		case fault.Of(err) == nil:

@@ -133,8 +133,8 @@ func (t *Transaction) apart(sql string) error {
 }
 
 func (t *Transaction) cannotRepeat(sql string) error {
-	return fault.New("AG0445", "Ask it before BEGIN or after COMMIT. A query that can be repeated reads tables of the written contract, and uses the functions of contracts: sum and count, not avg.",
-		"a transaction that writes cannot have this query, because COMMIT could not check whether its answer is still true: %s", sql)
+	return fault.New("AG0445", "Run the query before BEGIN or after COMMIT. Inside the transaction, a query can read only the contract that is written, and use only functions that contracts have: sum and count, but not avg.",
+		"this query cannot be part of a transaction that writes, because COMMIT could not check whether its answer is still true: %s", sql)
 }
 
 func (t *Transaction) add(s sqlcontract.Typed) {
@@ -154,7 +154,7 @@ func (t *Transaction) try(r *Repository, at branch.Block, more bool) (sqlcontrac
 	if err == nil && strings.Contains(t.text, "@") { // @time, for instance
 		var later sqlcontract.Answer
 		if later, err = t.tryAt(r, at, more, now.Add(time.Second)); err == nil && later.Hash != answer.Hash {
-			err = fault.New("AG0445", "Leave the time out of what the statements return. They may write it.", "COMMIT could not check an answer that depends on the time")
+			err = fault.New("AG0445", "Statements may store the time, but must not return it.", "COMMIT could not check an answer that depends on the time")
 		}
 	}
 	return answer, err

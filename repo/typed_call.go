@@ -32,7 +32,7 @@ func (r *Repository) Arguments(ctx context.Context, c *sqlcontract.CallStatement
 	for i, name := range c.Names {
 		if name == "" {
 			if i >= len(action.Params) {
-				return nil, fault.New("AG0403", form, "%s has %d arguments, and here are %d", action.Name, len(action.Params), len(c.Names))
+				return nil, fault.New("AG0403", form, "%s takes %d arguments, but got %d", action.Name, len(action.Params), len(c.Names))
 			}
 			name = action.Params[i].Name
 			c.Names[i] = name

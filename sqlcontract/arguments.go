@@ -167,7 +167,7 @@ func (t *Table) ParseKey(text []string, whole bool) ([]any, error) {
 			key[i] = s
 		}
 		if err != nil {
-			return nil, fault.New("AG0113", next, "%q is not a value of %s, which is %s", s, c.Name, forms[c.Type])
+			return nil, fault.New("AG0113", next, "%q does not fit %s, which must be %s", s, c.Name, forms[c.Type])
 		}
 	}
 	return key, nil

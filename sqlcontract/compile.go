@@ -69,7 +69,7 @@ func checkContractName(name string, system bool) error {
 		return fault.New(codeSchema, "begin with a-z, then use a-z, 0-9 and _, at most 63 characters", "%.80q cannot be the name of a contract", name)
 	}
 	if strings.HasPrefix(name, accountStart) {
-		return fault.New(codeSchema, "choose another name", "the name of a contract cannot begin with %s, because accounts begin so", accountStart)
+		return fault.New(codeSchema, "choose another name", "the name of a contract cannot begin with %s, because accounts begin with these letters", accountStart)
 	}
 	if IsSystem(name) && !system {
 		return fault.New(codeSchema, "choose another name", "contract names that begin with aergo_ belong to the system")

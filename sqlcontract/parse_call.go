@@ -23,7 +23,7 @@ func (p *parser) use() error {
 	case IsSystem(u.Contract):
 		return p.Fail(codeSchema, at, "call it from outside: aergo grant, aergo revoke", "a contract cannot call a system contract")
 	case strings.HasPrefix(u.Contract, accountStart):
-		return p.Fail(codeSchema, at, "", "the name of a contract cannot begin with %s, because accounts begin so", accountStart)
+		return p.Fail(codeSchema, at, "", "the name of a contract cannot begin with %s, because accounts begin with these letters", accountStart)
 	}
 	if p.i < len(p.Tokens) && p.Tokens[p.i].Kind == aergosql.Variable && p.Val(p.i)[0] == '@' {
 		digits := p.Val(p.i)[1:]

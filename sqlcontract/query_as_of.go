@@ -62,7 +62,7 @@ func (o *opening) tablesAsOf(e *Engine, past Past) error {
 		}
 		first := i - 3 // the first token of the table's name
 		if first < 0 || nameOf(o.typed, toks[first]) == "" || strings.EqualFold(text(first), "SYSTEM_TIME") {
-			return fail(i-2, fault.New(codeQuery, "Write it so: FROM shop.stock AS OF 'main~1'", "AS OF must follow the name of a table or view"))
+			return fail(i-2, fault.New(codeQuery, "For example: FROM shop.stock AS OF 'main~1'", "AS OF must follow the name of a table or view"))
 		}
 		if past.State == nil {
 			return fail(i-2, fault.New(codeQuery, "", "this query can read only one state"))

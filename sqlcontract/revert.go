@@ -96,7 +96,7 @@ func (p revert) permit(account objectstore.Account, rows []PatchRow) error {
 			}
 			if !ok {
 				if d, err := p.find(contract); err == nil && d != nil && !d.contract.OwnerMay(mayWrite) {
-					return fault.New("AG0501", "Correct the rows with a call.", "%s says OWNER MAY NOT (WRITE), so only a role that RESOLVE ROLE names can revert its rows", contract)
+					return fault.New("AG0501", "Correct the rows with a call.", "%s says OWNER MAY NOT (WRITE), so only accounts with a role from RESOLVE ROLE can revert its rows", contract)
 				}
 				what := contract + "." + table
 				if column != "" {

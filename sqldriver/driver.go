@@ -110,7 +110,7 @@ func parse(source string) (*connector, error) {
 	}
 	c.rev, c.branch = o.revision(), o.Branch
 	if c.key != nil && o.At != "" {
-		return nil, fault.New("AG0130", form, "the data source has a key to write with, and at=, an older state that nobody can write")
+		return nil, fault.New("AG0130", form, "a data source cannot have both key= and at=, because an older state cannot be written")
 	}
 	return c, nil
 }

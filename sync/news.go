@@ -237,7 +237,7 @@ func (c *Client) Watch(ctx context.Context, tell func(News)) error {
 			}
 			return f.asFault()
 		case k == kindEnd:
-			return fault.New("AG0801", "Wait until it runs again.", "%s has ended", c.Address.URL)
+			return fault.New("AG0801", "Wait until the server runs again.", "the server %s has shut down", c.Address.URL)
 		default:
 			return lie("it sent other data than news")
 		}

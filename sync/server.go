@@ -262,7 +262,7 @@ func (i *incoming) hold(bytes int) error {
 		return nil
 	}
 	if !i.h.room.Hold(i.from, more) {
-		return fault.New("AG0804", "Try again in a moment.", "the server has no memory for what you send")
+		return fault.New("AG0804", "Try again in a moment.", "the server has too little free memory for your request")
 	}
 	i.held = bytes
 	return nil
@@ -290,7 +290,7 @@ func (h *Server) answer(w http.ResponseWriter, r *http.Request, conn *http.Respo
 		who = hex.EncodeToString(key)
 	}
 	if !room.begin(who, from) {
-		h.refuse(w, http.StatusTooManyRequests, fault.New("AG0804", "Try again when some of your requests are finished.", "you have as many requests running on this server as it allows"))
+		h.refuse(w, http.StatusTooManyRequests, fault.New("AG0804", "Try again when some of your requests are finished.", "you have too many requests running on this server"))
 		return
 	}
 	defer room.end(who, from)

@@ -33,7 +33,7 @@ func events(api huma.API) {
 	}) (*huma.StreamResponse, error) {
 		c := from(ctx)
 		if c.Done != nil {
-			return nil, c.problem(fault.New("AG0113", "Ask for /log again and again. With the header If-None-Match, an answer without news has no content.", "a host of many ledgers has no streams"))
+			return nil, c.problem(fault.New("AG0113", "Poll /log instead. Send the header If-None-Match, so that the answer is empty when nothing is new.", "a host of many ledgers has no streams"))
 		}
 		since := in.Since
 		if in.Last != "" {

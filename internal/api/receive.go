@@ -75,7 +75,7 @@ func (c *call) textOf(branch, contract, name string) (text string, err error) {
 		}
 	}
 	if needed != 1 || text == "" {
-		return "", fault.New("AG0403", "CREATE ACTION receive(:message TEXT) …, which reads the JSON with json_extract", "%s.%s cannot take a message, because it needs other arguments than one TEXT", contract, name)
+		return "", fault.New("AG0403", "CREATE ACTION receive(:message TEXT) …, which reads the JSON with json_extract", "%s.%s cannot take a message, because the action must have exactly one argument, of the type TEXT", contract, name)
 	}
 	return text, nil
 }

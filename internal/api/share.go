@@ -93,7 +93,7 @@ func (b *body) Read(p []byte) (n int, err error) {
 	if max(came+int64(n), b.announced) > b.most {
 		refused = &problem{status: http.StatusRequestEntityTooLarge, Code: "AG0113", What: fmt.Sprintf("you send more than %d MB", b.most>>20), Next: "Send it in several parts. " + seeReference}
 	} else if !b.c.memory.Hold(b.c.sender, n*b.takes) {
-		refused = b.c.problem(busy("the server has no memory for what you send"))
+		refused = b.c.problem(busy("the server has too little free memory for your request"))
 	}
 	if refused == nil {
 		b.held += n * b.takes

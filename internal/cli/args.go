@@ -220,7 +220,7 @@ func checkArguments(name string, c *ucli.Context) error {
 	case n < least:
 		return usage("AG0113", next, "an argument is missing after %s", name)
 	case n > most && name == "aergo sql":
-		return usage("AG0113", `aergo query "SELECT …" · aergo sql < QUERY.sql`, "aergo sql takes no arguments: it reads statements from the terminal or a file")
+		return usage("AG0113", `aergo sql "SELECT …" · aergo sql < QUERY.sql`, "aergo sql takes its statements as one argument: put them in quotes")
 	case n > most:
 		return usage("AG0113", next, "unexpected argument %q", c.Args().Get(most))
 	}

@@ -86,7 +86,7 @@ func (a *app) callBatch(c *ucli.Context) error {
 	if c.IsSet("csv") {
 		file = c.String("csv")
 	} else if c.NArg() > 0 {
-		return usage("AG0113", "aergo call --batch FILE.jsonl", "--batch takes all calls from its file, so %q has to go", c.Args().First())
+		return usage("AG0113", "aergo call --batch FILE.jsonl", "--batch takes all calls from its file, so leave out %q", c.Args().First())
 	}
 	for _, f := range []string{"args", "gas", "scratch", "who", "final"} {
 		if c.IsSet(f) {

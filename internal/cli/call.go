@@ -59,7 +59,7 @@ func (a *app) call(c *ucli.Context) error {
 		}
 	}
 	if c.Bool("final") && c.Bool("create") {
-		return usage("AG0111", "aergo call … -c", "one producer makes the blocks of a new branch, so none is ever final")
+		return usage("AG0111", "aergo call … -c", "--final cannot be used with -c: only blocks of several producers become final, and a new branch has one producer")
 	}
 	if c.Bool("scratch") && !c.Bool("create") || c.Bool("create") && c.String("branch") == "" {
 		return usage("AG0113", "aergo call … --branch NAME -c [--scratch]", "-c needs the name of the new branch, and --scratch needs -c")
@@ -93,7 +93,7 @@ func (a *app) call(c *ucli.Context) error {
 	}
 	if a.asking != nil {
 		if action.ReadOnly || c.Bool("create") || c.Bool("final") {
-			return usage("AG0111", "aergo call …", "a request needs an existing branch and an action that is not READONLY, and it does not wait")
+			return usage("AG0111", "aergo call …", "this call cannot be requested: a request cannot create a branch, call a READONLY action, or wait for its block")
 		}
 		return a.ask(r, call)
 	}

@@ -77,7 +77,7 @@ func fetchOptions(c *ucli.Context, execute int) (o repo.FetchOptions, err error)
 		}
 	}
 	if ways > 1 {
-		return o, usage("AG0113", "aergo help clone", "of --depth, --state-only, --contract, --verify headers and --unshallow only one can be given")
+		return o, usage("AG0113", "aergo help clone", "give only one of --depth, --state-only, --contract, --verify headers and --unshallow")
 	}
 	if c.Bool("state-only") || o.Contract != "" {
 		o.Depth = repo.StateOnly

@@ -44,7 +44,7 @@ func (a *app) contractGet(c *ucli.Context) error {
 		return err
 	}
 	if strings.HasPrefix(strings.TrimSpace(source), "<") {
-		return fault.New("AG0301", "On a code host, take the address behind Raw.", "%s is a page for people, and not the file itself", u.Redacted())
+		return fault.New("AG0301", "On GitHub or GitLab, open the file, click Raw, and use that address.", "%s is a web page, not the source of a contract", u.Redacted())
 	}
 	contract, err := sqlcontract.Compile(name, source)
 	if err != nil {
@@ -99,7 +99,7 @@ func (a *app) download(u *url.URL) (string, error) {
 	}
 	defer func() { _ = answer.Body.Close() }()
 	if answer.StatusCode != http.StatusOK {
-		return "", fault.New("AG0220", "Compare the address.", "%s cannot be read: the server answered %s", u.Redacted(), clean(answer.Status))
+		return "", fault.New("AG0220", "Check the address.", "%s cannot be read: the server answered %s", u.Redacted(), clean(answer.Status))
 	}
 	text, err := io.ReadAll(io.LimitReader(answer.Body, maxSource+1))
 	if err != nil {

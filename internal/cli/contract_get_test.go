@@ -47,7 +47,7 @@ func TestContractGet(t *testing.T) {
 	}
 	site["/bank.sql"] += "\n-- one line more"
 	for address, want := range map[string]string{
-		pinned: "AG0601 the contract at", "/page.sql": "a page for people", "/alone.sql": "no tests that can be run", "/nothing.sql": "404 Not Found", "/bank": "has to end with",
+		pinned: "AG0601 the contract at", "/page.sql": "a web page, not the source", "/alone.sql": "no tests that can be run", "/nothing.sql": "404 Not Found", "/bank": "has to end with",
 	} {
 		dir, out, status := get(address)
 		if left, _ := os.ReadDir(dir); status == 0 || !strings.Contains(out, want) || len(left) > 0 {

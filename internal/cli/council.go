@@ -102,7 +102,7 @@ func (v *voices) connect(to objectstore.Account, client **sync.Client) error {
 	}
 	i := slices.IndexFunc(peers, func(p dd.Peer) bool { return p.Account == to })
 	if i < 0 {
-		return fault.New("AG0203", "An admin says where it is: aergo peers add NAME WHO https://HOST:PORT/PATH", "the directory has no address for this producer")
+		return fault.New("AG0203", "An admin can add the address: aergo peers add NAME WHO https://HOST:PORT/PATH", "the directory has no address for this producer")
 	}
 	at, err := addressOf(peers[i], v.repo)
 	if err == nil {

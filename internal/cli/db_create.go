@@ -26,7 +26,7 @@ type createdJSON struct {
 func (a *app) dbCreate(c *ucli.Context) error {
 	name := c.Args().First()
 	if !c.IsSet("on") || filepath.Base(name) != name {
-		return usage("AG0113", "aergo db create shop --on https://HOST:7070/OWNER", "the command needs a name, and the address of a host with the name that it lists for you")
+		return usage("AG0113", "aergo db create shop --on https://HOST:7070/OWNER", "db create needs a name for the ledger, and --on with the address of your folder on a host")
 	}
 	at, err := sync.ParseAddress(c.String("on"))
 	if err != nil {

@@ -40,7 +40,7 @@ func (a *app) deploy(c *ucli.Context) error {
 		}
 		var ok bool
 		if name, ok = strings.CutSuffix(filepath.Base(file), ".sql"); !ok {
-			return usage("AG0113", "aergo deploy "+shellWord(file)+" --name NAME; for a CSV file or an SQLite database: aergo import "+shellWord(file), "%s does not end in .sql, so it gives the contract no name", file)
+			return usage("AG0113", "aergo deploy "+shellWord(file)+" --name NAME; for a CSV file or an SQLite database: aergo import "+shellWord(file), "%s does not end in .sql, so the contract cannot be named after the file", file)
 		}
 	}
 	source, err := a.readText(file, maxSource)

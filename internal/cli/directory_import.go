@@ -30,7 +30,7 @@ func (a *app) directoryImport(c *ucli.Context) error {
 	}
 	t, err := r.TakeDirectory(a.ctx, []byte(data))
 	if err != nil && t.Fork != nil { // the directory was taken, the head statement was not
-		return fault.New("AG0607", "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this copy follows the better chain. The rest of the proof was not imported: %w", a.forkText(*t.Fork), err)
+		return fault.New("AG0607", "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this copy follows one of the chains until the admins choose. The rest of the proof was not imported: %w", a.forkText(*t.Fork), err)
 	}
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func (a *app) directoryImport(c *ucli.Context) error {
 	j := record.DirectoryImportOf(t)
 	var contested error
 	if f := t.Fork; f != nil {
-		contested = fault.New("AG0607", "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this copy follows the better chain", a.forkText(*f))
+		contested = fault.New("AG0607", "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this copy follows one of the chains until the admins choose", a.forkText(*f))
 	}
 	if e := t.Contested; e != nil {
 		other := e.A.Block

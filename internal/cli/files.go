@@ -82,7 +82,7 @@ type local struct{ from, path string }
 func (a *app) putFiles(c *ucli.Context) error {
 	from, to := c.Args().Slice()[:c.NArg()-1], c.Args().Get(c.NArg()-1)
 	if !strings.HasPrefix(to, "/") {
-		return usage("AG0113", "aergo put "+shellWord(from[0])+" /"+path.Base(filepath.ToSlash(from[0])), "%q is no path in the ledger, because it does not begin with /", to)
+		return usage("AG0113", "aergo put "+shellWord(from[0])+" /"+path.Base(filepath.ToSlash(from[0])), "%q is not a path in the ledger, because it does not begin with /", to)
 	}
 	list, total, err := a.sources(from, to)
 	if err != nil {
@@ -360,7 +360,7 @@ func (a *app) atRevision(r *repo.Repository, given string) (at *repo.Repository,
 		}
 	}
 	if !strings.HasPrefix(path, "/") && !strings.Contains(path, "[") {
-		return r, "", "", usage("AG0113", "aergo ls /", "%q is no path in the ledger, because it does not begin with /, and no cell such as shop.deal[7].paper", path)
+		return r, "", "", usage("AG0113", "aergo ls /", "%q is neither a path in the ledger, which begins with /, nor a cell such as shop.deal[7].paper", path)
 	}
 	return a.ahead(r, rev), rev, path, nil
 }
@@ -427,7 +427,7 @@ func (a *app) rm(c *ucli.Context) error {
 	var list []repo.File
 	for _, path := range c.Args().Slice() {
 		if !strings.HasPrefix(path, "/") {
-			return usage("AG0113", "aergo ls /", "%q is no path in the ledger, because it does not begin with /", path)
+			return usage("AG0113", "aergo ls /", "%q is not a path in the ledger, because it does not begin with /", path)
 		}
 		f, err := r.File(a.ctx, branch, path)
 		found := []repo.File{f}

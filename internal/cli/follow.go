@@ -286,7 +286,7 @@ func (f *following) wanted() (map[string]remote, error) {
 // addressOf gives the address of a peer with the pin of its key.
 func addressOf(p dd.Peer, r *repo.Repository) (at sync.Address, err error) {
 	if len(p.Addresses) == 0 {
-		return at, fault.New("AG0203", "", "peer %s only calls others", p.Name)
+		return at, fault.New("AG0203", "", "peer %s has no address, so this copy cannot connect to it", p.Name)
 	}
 	if at, err = sync.ParseAddress(p.Addresses[0]); err != nil {
 		return at, err

@@ -51,7 +51,7 @@ func (a *app) fromOrigin(from repo.From, key crypto.Signer, do func(repo.From) e
 // pullOrigin begins a private branch again at the newest block of its origin.
 func (a *app) pullOrigin(c *ucli.Context) error {
 	if a.far != nil {
-		return fault.New("AG0901", "End aergo serve, and run this command again.", "a private branch that begins again cannot be served meanwhile")
+		return fault.New("AG0901", "End aergo serve, and run this command again.", "a private branch cannot be created again while aergo serve has it open")
 	}
 	key, err := a.key()
 	if err != nil {

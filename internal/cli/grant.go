@@ -158,7 +158,7 @@ func (a *app) holderOf(r *repo.Repository, branch, who string) (objectstore.Acco
 	case err != nil:
 		return objectstore.Account(who), nil
 	}
-	return "", usage("AG0113", "For the key write its account: "+string(account)+"; for the contract: aergo call aergo_role.grant contract=… role=… account="+who,
+	return "", usage("AG0113", "If you mean the key, write its account: "+string(account)+". If you mean the contract: aergo call aergo_role.grant contract=… role=… account="+who,
 		"%s is both one of your keys and a contract", who)
 }
 

@@ -56,7 +56,7 @@ func (a *app) login(c *ucli.Context) error {
 	answer := login.Answer{State: step.State}
 	if step.Password {
 		if answer.User = c.String("user"); answer.User == "" {
-			return usage("AG0113", "aergo login "+c.Args().First()+" --user NAME", "the server asks for the name and password that you have in the company")
+			return usage("AG0113", "aergo login "+c.Args().First()+" --user NAME", "the server needs the user name and password of your company account")
 		}
 		if answer.Password, err = a.password(answer.User); err != nil {
 			return err
@@ -124,7 +124,7 @@ func (a *app) asksDoor(server *sync.Client, step string, what, into any) (waits 
 	case json.Unmarshal(text, &no) == nil && no.Code != "":
 		return false, fault.New(no.Code, clean(no.Next), "%s", clean(no.What))
 	}
-	return false, fault.New("AG0807", "Ask the person who runs the server for the role reader or writer.", "nobody can log in at %s with the account of a company", u.Host)
+	return false, fault.New("AG0807", "Ask the person who runs the server for the role reader or writer.", "%s offers no login with a company account", u.Host)
 }
 
 // door opens the door for people of the company that .aergo/login.toml names. Without that file, or if the server answers

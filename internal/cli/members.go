@@ -14,7 +14,7 @@ func (s *serving) meet() error {
 	a, set := s.a, s.set.Serve
 	if set.GossipKey == "" {
 		if set.Join != "" || set.Gossip != "" {
-			return usage("AG0113", "aergo serve --join HOST --gossip-key FILE", "--join and --gossip need --gossip-key, the file by which the machines know each other")
+			return usage("AG0113", "aergo serve --join HOST --gossip-key FILE", "--join and --gossip need --gossip-key, the file with the key that your machines share")
 		}
 		return nil
 	}

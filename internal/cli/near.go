@@ -55,7 +55,7 @@ func (a *app) forward(name, dir string) (done bool, err error) {
 		return false, err
 	}
 	if a.cmd != nil && a.cmd.Bool("read-only") {
-		return false, errors.Join(c.Close(), usage("AG0111", "Leave --read-only out, or run the command on a copy.", "--read-only cannot hold here: aergo serve has the ledger open, and writes to its folder"))
+		return false, errors.Join(c.Close(), usage("AG0111", "Leave --read-only out, or run the command on a copy.", "--read-only is not possible: aergo serve has the ledger open, and writes to its folder"))
 	}
 	a.status, err = a.hand(c, name, found)
 	if errors.Is(err, server.ErrNobody) {

@@ -126,7 +126,7 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 	name, target := "", c.Args().Tail()
 	if len(target) == 1 && strings.Contains(target[0], "://") {
 		if c.IsSet("call") {
-			return h, usage("AG0111", "aergo on EVENT --call CONTRACT.ACTION -- PROGRAM", "--call works only with a program, because the answer of a URL calls nothing")
+			return h, usage("AG0111", "aergo on EVENT --call CONTRACT.ACTION -- PROGRAM", "--call works only with a program, because a URL cannot make calls")
 		}
 		h.URL = target[0]
 		if u, err := url.Parse(h.URL); err == nil {
@@ -148,7 +148,7 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 			path = filepath.Join(h.Folder, path)
 		}
 		if _, err := exec.LookPath(path); errors.Is(err, fs.ErrPermission) {
-			return h, fault.New("AG0220", "chmod +x "+target[0], "%s may not be run as a program", path)
+			return h, fault.New("AG0220", "chmod +x "+target[0], "%s is not executable", path)
 		} else if err != nil {
 			return h, fault.New("AG0220", "", "there is no program %s", path)
 		}

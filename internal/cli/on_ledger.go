@@ -213,7 +213,7 @@ func printedCall(text []byte) (line batchLine, err error) {
 // requests signs the calls for a message.
 func (l *hookLedger) requests(ctx context.Context, h hook.Hook, id string, calls []json.RawMessage) (t token.Token, list []request.Request, err error) {
 	if !h.Signs {
-		return t, nil, fault.New("AG0501", "aergo on … --call CONTRACT.ACTION", "%s printed a call, and may make none: %s", h.Program[0], calls[0])
+		return t, nil, fault.New("AG0501", "aergo on … --call CONTRACT.ACTION", "%s printed a call, but the hook may not make calls: %s", h.Program[0], calls[0])
 	}
 	if t, err = l.token(h); err != nil {
 		return t, nil, err

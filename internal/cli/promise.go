@@ -29,7 +29,7 @@ func (a *app) proofPromise(c *ucli.Context) error {
 		return err
 	}
 	if len(file.List) == 0 {
-		return fault.New("AG0604", "A call with until=ordered is answered with one.", "the file has no promise")
+		return fault.New("AG0604", "To get a promise, send a call to the API with until=ordered, and save the promise of its answer.", "the file has no promise")
 	}
 	var l *ledger.Ledger
 	if r, err := a.open(); err == nil && r.Ledger().ID() == file.List[0].Ledger {

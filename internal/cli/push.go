@@ -117,9 +117,9 @@ func (a *app) unlisted(r *repo.Repository, key crypto.Signer, address string, er
 	}
 	if path.Dir(at.Path) == "/" {
 		at.Path = "/OWNER" + at.Path
-		return fault.New("AG0501", "A host takes a new ledger in the folder of a name that it lists for your account. Write this name instead of OWNER: aergo push "+at.String(), "%w", err)
+		return fault.New("AG0501", "The host has a folder name for your account, and takes new ledgers only there. Write that name instead of OWNER: aergo push "+at.String(), "%w", err)
 	}
-	return fault.New("AG0501", fmt.Sprintf("A host takes new ledgers only in the folder of a name that it lists for your account. If it does not list you yet, send this line to the person who runs the host, for [accounts] in .aergo/config.toml:\n%s = %q", path.Base(path.Dir(at.Path)), keys.Account(key)), "%w", err)
+	return fault.New("AG0501", fmt.Sprintf("The host takes new ledgers only from accounts that it lists, each in its own folder. If the host does not list you yet, send this line to the person who runs the host, for [accounts] in .aergo/config.toml:\n%s = %q", path.Base(path.Dir(at.Path)), keys.Account(key)), "%w", err)
 }
 
 // pushDry prints what push would send.

@@ -83,7 +83,7 @@ func (a *app) remoteOr(given string) (string, error) {
 		}
 	}
 	if name == usualRemote {
-		return "", fault.New("AG0229", "aergo remote add origin SOURCE · to join a branch of this copy: aergo merge BRANCH", "this copy was not cloned, and does not know where another one is")
+		return "", fault.New("AG0229", "aergo remote add origin SOURCE · to join a branch of this copy: aergo merge BRANCH", "this ledger was not cloned, so it has no remote to ask")
 	}
 	return given, nil
 }

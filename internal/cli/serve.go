@@ -504,7 +504,7 @@ type servingJSON struct {
 
 func (o one) tell(s *serving) error {
 	if s.a.cmd.Bool("open") && s.web == nil {
-		return usage("AG0113", "aergo serve --open", "a browser needs --listen, which is off")
+		return usage("AG0113", "aergo serve --open", "a browser cannot reach a server with --listen off")
 	}
 	what, text := o.Dir(), "Serving %s. Other commands work here as before. To end: Ctrl-C"
 	if s.follows != "" {

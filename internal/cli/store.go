@@ -190,7 +190,7 @@ func (a *app) taker(r *repo.Repository) (key crypto.Signer, err error) {
 	if slices.Contains(may, keys.Account(machine)) {
 		return machine, nil
 	}
-	return nil, fault.New("AG0501", "Where the ledger is written now, or with the key of its owner: aergo store standby '"+keys.PublicLine(machine, "")+"'",
+	return nil, fault.New("AG0501", "Run this on the machine that writes the ledger now, or with the owner's key: aergo store standby '"+keys.PublicLine(machine, "")+"'",
 		"neither your key nor this machine may write the ledger")
 }
 

@@ -109,7 +109,7 @@ func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if !c.IsSet("call") && !c.Bool("new-secret") && !c.IsSet("sender") {
-		return usage("AG0113", "aergo token edit "+name+" --call CONTRACT.ACTION", "nothing is to be changed: --call, --new-secret or --sender is missing")
+		return usage("AG0113", "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --new-secret or --sender")
 	}
 	if c.IsSet("sender") {
 		if t, err = token.SignedBy(inRepository(r.Dir(), ""), name, c.String("sender")); err != nil {

@@ -43,7 +43,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 	}
 	const next = "aergo whatif --contract shop=new.sql --since yesterday · aergo whatif --without TX"
 	if with.Contract == "" && c.String("without") == "" || since == "" && with.Contract != "" || c.NArg() > 0 {
-		return usage("AG0113", next, "whatif needs a contract and a time to begin, or a transaction to leave out")
+		return usage("AG0113", next, "whatif needs --contract with --since, or --without")
 	}
 	r, err := a.open()
 	if err != nil {

@@ -328,7 +328,7 @@ func (c Council) Signed(place int, b consensus.Ballot, seal []byte) bool {
 // Certify checks the certificate of a final block.
 func (c Council) Certify(block objectstore.Hash, x consensus.Certificate) error {
 	if x.Kind != consensus.Final || x.Epoch != c.Epoch || objectstore.Hash(x.Block) != block || !x.Verify(c.Set, c.Signed) {
-		return fault.New("AG0556", "Fetch from another copy.", "no quorum of the producers has signed that block %s is final", block.Short())
+		return fault.New("AG0556", "Fetch from another copy.", "block %s is not final, because too few of its producers have signed it", block.Short())
 	}
 	return nil
 }

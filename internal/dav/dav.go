@@ -149,7 +149,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 	}
 	if r.Method == http.MethodPost {
 		if r.Header.Get("Authorization") == "" { // the cookie of a browser only reads
-			return fault.New("AG0501", "Send the token of a session or a tool. The form of an action does.", "a cookie is not enough to store a file")
+			return fault.New("AG0501", "Upload the file with the form of an action, or send a token with the request.", "a cookie is not enough to store a file")
 		}
 		if member, err := state.IsMember(t.account); err != nil || !member {
 			return cmp.Or[error](err, fault.New("AG0501", "Ask the owner for the role writer.", "you may not write here"))
@@ -171,7 +171,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 		}
 	case "OPTIONS", "PROPFIND":
 		if r.Header.Get("Depth") == "infinity" || r.Method == "PROPFIND" && r.Header.Get("Depth") == "" {
-			return fault.New("AG0113", "Ask for one folder at a time.", "the server lists no folders within folders")
+			return fault.New("AG0113", "Ask for one folder at a time.", "the server lists only one level of folders at a time")
 		}
 	default:
 		if client.Signer == nil {
@@ -243,7 +243,7 @@ func (c counted) Read(p []byte) (int, error) {
 // send answers with the bytes of a file in a table. Its address never gets others.
 func (t *tree) send(w http.ResponseWriter, r *http.Request, f sqlcontract.File) error {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
-		return fault.New("AG0113", "Call the action that writes the row.", "a file in a table can only be read here")
+		return fault.New("AG0113", "Call the action that writes the row.", "this file is a cell of a table, so WebDAV cannot change it")
 	}
 	in, err := t.sees.OpenFile(repo.File{Path: "the file", Info: files.Info{Name: f.Name, Size: f.Size}})
 	if err != nil {

@@ -92,7 +92,7 @@ func IsClone(dir string) bool {
 func OpenClone(ctx context.Context, dir string) (*Clone, error) {
 	r, err := open(dir)
 	if err != nil {
-		return nil, fault.New("AG0220", "Name the folder of a clone that git clone has made.", "%s is no git repository: %w", dir, err)
+		return nil, fault.New("AG0220", "Name the folder of a clone that git clone has made.", "%s is not a git repository: %w", dir, err)
 	}
 	c := &Clone{git: r, places: map[objectstore.Hash]place{}, seals: map[objectstore.Hash]plumbing.Hash{}, commits: map[plumbing.Hash]branch.Block{}, words: map[objectstore.Hash]word{}}
 	all, err := r.References()

@@ -138,7 +138,7 @@ var goodName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,99}$`)
 // message.
 func Set(dir string, h Hook) (Hook, error) {
 	if !goodName.MatchString(h.Name) {
-		return h, fault.New("AG0102", "aergo on EVENT --name mail …", "%q is no name for a hook: a-z 0-9 . _ - are allowed, and it begins with a letter or digit", h.Name)
+		return h, fault.New("AG0102", "aergo on EVENT --name mail …", "%q cannot be the name of a hook: use a-z 0-9 . _ - and begin with a letter or digit", h.Name)
 	}
 	u, err := url.Parse(h.URL)
 	if h.URL != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "") {
@@ -188,7 +188,7 @@ func Again(dir, name string, skip bool) (Hook, error) {
 			h.Skip = append(h.Skip, x.Message)
 		}
 		if h.Skip == nil {
-			return h, fault.New("AG0229", "aergo on", "nothing fails at hook %s", name)
+			return h, fault.New("AG0229", "aergo on", "hook %s has no failed event", name)
 		}
 	}
 	return h, write(filepath.Join(dir, folder, name, hookFile), h)

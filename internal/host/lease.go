@@ -190,7 +190,7 @@ func (l *lease) make(ctx context.Context, from *answers.Reader) ([]answers.Verdi
 	h.making[l.place] = true
 	h.mu.Unlock()
 	if busy {
-		return nil, fault.New("AG0804", "Try again when it is done.", "somebody else pushes to %s", l.place)
+		return nil, fault.New("AG0804", "Try again when it is done.", "somebody else is pushing to %s", l.place)
 	}
 	defer func() {
 		h.mu.Lock()

@@ -70,7 +70,7 @@ func (h *Host) charge(place string, who objectstore.Account) *answers.Busy {
 	}
 	his := u.by[who]
 	if !h.may(place, who, int64(his.requests), int64(u.requests), int64(h.set.Quota.Requests)) || !h.may(place, who, int64(his.cpu), int64(u.cpu), int64(h.set.Quota.CPU)*int64(time.Second)) {
-		return &answers.Busy{After: u.since.Add(time.Minute).Sub(now), Why: fault.New("AG0804", "Try again in a minute.", "the ledgers of this owner have done for you what they may in a minute: %d requests, %v of CPU time", his.requests, his.cpu.Round(time.Millisecond))}
+		return &answers.Busy{After: u.since.Add(time.Minute).Sub(now), Why: fault.New("AG0804", "Try again in a minute.", "you have used up your share of this owner's quota for one minute; the quota is %d requests and %v of CPU time", his.requests, his.cpu.Round(time.Millisecond))}
 	}
 	u.requests++
 	his.requests++
@@ -125,5 +125,5 @@ func (h *Host) filled(place string, n int64) {
 
 // full is the error for an owner who has used up what does not come back in a minute.
 func full(most string, args ...any) error {
-	return &answers.Busy{After: time.Hour, Why: fault.New("AG0804", "Ask the person who runs the host for more, or delete a ledger there.", "the ledgers of this owner may have "+most, args...)}
+	return &answers.Busy{After: time.Hour, Why: fault.New("AG0804", "Ask the person who runs the host for more, or delete a ledger there.", "the quota of this owner is used up: the host allows "+most, args...)}
 }

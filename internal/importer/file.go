@@ -89,7 +89,7 @@ func (f *File) draft(ctx context.Context, progress func(rows int64)) error {
 		return err
 	}
 	if len(d.Tables) == 0 {
-		return fault.New("AG0122", "Virtual tables are left out. If another program has it open, copy the file "+d.From+"-wal, too.", "%s has no table to import", d.From)
+		return fault.New("AG0122", "Virtual tables are left out. If another program has the database open, copy the file "+d.From+"-wal, too.", "%s has no table to import", d.From)
 	}
 	for _, t := range d.Tables {
 		t.keys = map[uint64]bool{}

@@ -35,8 +35,8 @@ func (f *File) Prepare(r *repo.Repository, branch string) (inForce string, err e
 // fit adapts the table to a contract in force.
 func (t *Table) fit(d *Draft, c *sqlcontract.Contract) error {
 	refuse := func(what string, args ...any) error {
-		return fault.New("AG0123", "aergo import --draft shows what the file asks for; --as NAME makes a contract of another name.",
-			"the contract %s in force does not fit: "+what, append([]any{c.Name}, args...)...)
+		return fault.New("AG0123", "To see the contract that the file needs, add --draft. To import into a new contract, add --as NAME.",
+			"the deployed contract %s does not fit the file: "+what, append([]any{c.Name}, args...)...)
 	}
 	if t.rowid == "" && !t.chosen && len(c.Tables) == 1 { // next month's CSV has another name
 		t.Name = c.Tables[0].Name

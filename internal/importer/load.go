@@ -221,7 +221,7 @@ func (s *sender) refuse(t *Table, at int64, row []any) error {
 	for i, v := range t.keyOf(row) {
 		key = append(key, fmt.Sprintf("%s = %v", t.Key[i], v))
 	}
-	return fault.New("AG0412", "--update writes the file's rows over them, --skip leaves them as they are.",
+	return fault.New("AG0412", "To replace such rows with those of the file, add --update. To keep them, add --skip.",
 		"%s: a row of %s with this key is there already, with other values: %s", t.place(at), t.Name, strings.Join(key, ", "))
 }
 

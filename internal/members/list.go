@@ -121,7 +121,7 @@ func (l *List) start() error {
 	}
 	if err != nil {
 		_ = network.Shutdown()
-		return fault.New("AG0907", "aergo serve --gossip HOST:7946", "other machines cannot be answered: %w", err)
+		return fault.New("AG0907", "aergo serve --gossip HOST:7946", "the server cannot listen for your other machines: %w", err)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -83,7 +83,7 @@ func May(r *repo.Repository, account objectstore.Account, name string) (rec bran
 		return rec, err
 	}
 	if rec, err = l.Record(string(rec.Name)); err == nil && !rec.Scratch {
-		err = fault.New("AG0702", "Choose another name for the preview.", "branch %s is not a preview, because its calls can be merged", rec.Name)
+		err = fault.New("AG0702", "Choose another name for the preview.", "branch %s exists, and is not a preview: a preview is a scratch branch", rec.Name)
 	}
 	return rec, err
 }

@@ -202,7 +202,7 @@ func Run(c net.Conn, start Start, signals <-chan os.Signal, answer func(Message)
 			if !begun {
 				return 0, ErrNobody
 			}
-			return 0, fault.New("AG0906", "What it had confirmed is stored: aergo log shows it. Then run the command again.", "aergo serve ended while it ran this command")
+			return 0, fault.New("AG0906", "Check with aergo log whether the command succeeded. If not, run it again.", "aergo serve ended while it ran this command")
 		}
 		late.Stop()
 		if m.Do == "begin" {

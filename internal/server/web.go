@@ -161,7 +161,7 @@ func (w *answerWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 func OwnCertificate(key crypto.Signer) (*x509.Certificate, *tls.Config, error) {
 	machine, ok := key.(ed25519.PrivateKey)
 	if !ok {
-		return nil, nil, fault.New("AG0102", "aergo key new NAME", "a hardware key cannot be the key of a server, which signs without anybody there")
+		return nil, nil, fault.New("AG0102", "aergo key new NAME", "a server cannot use a hardware key, because nobody is there to touch the device")
 	}
 	forPrograms, err := ownCertificate(machine)
 	if err != nil {

@@ -38,7 +38,7 @@ func senderKey(text string) (key []byte, version string, err error) {
 	_, digits, _ := strings.Cut(text, "_")
 	key, err = base64.StdEncoding.DecodeString(digits)
 	if version == "" || err != nil || len(key) == 0 || size > 0 && len(key) != size {
-		return nil, "", fault.New("AG0113", "The settings of the service show its key. It begins with whsec_ or whpk_.", "this is no key of Standard Webhooks")
+		return nil, "", fault.New("AG0113", "The settings of the service show its key. It begins with whsec_ or whpk_.", "this is not a key of Standard Webhooks")
 	}
 	return key, version, nil
 }
@@ -46,7 +46,7 @@ func senderKey(text string) (key []byte, version string, err error) {
 // Signed fails unless the sender of a token has signed a message.
 func (t Token) Signed(h http.Header, body []byte, now time.Time) error {
 	no := func(why string) error {
-		return fault.New("AG0501", "Ask the person who runs the server for the key that it knows: aergo token edit "+t.Name+" --sender KEY", "%s", why)
+		return fault.New("AG0501", "The server may have another key for this sender. The person who runs the server can set the key: aergo token edit "+t.Name+" --sender KEY", "%s", why)
 	}
 	key, version, err := senderKey(t.Sender)
 	if err != nil {

@@ -54,7 +54,7 @@ func answerPage(v *visit) (page, error) {
 	}
 	a := is.Action(name)
 	if a == nil || !a.ReadOnly {
-		return page{}, fault.New("AG0401", "The page of the contract has its actions.", "contract %s has no action %s that only reads", is.Name, name)
+		return page{}, fault.New("AG0401", "The page of the contract has its actions.", "contract %s has no READONLY action %s", is.Name, name)
 	}
 	given := map[string]string{}
 	for _, p := range a.Params {

@@ -65,7 +65,7 @@ func filesPage(v *visit) (page, error) {
 	}
 	list, folders, err := v.repo.Folder(v, v.At(), name)
 	if err == nil && name != "/" && len(list)+len(folders) == 0 {
-		err = fault.New("AG0227", "Look into the folder above it, or at an earlier day.", "there is no file %s", name)
+		err = fault.New("AG0227", "Open the parent folder, or choose an earlier day.", "there is no file %s", name)
 	}
 	if err != nil {
 		return page{}, err

@@ -69,7 +69,7 @@ func personPage(v *visit) (page, error) {
 	}
 	i := slices.IndexFunc(all, func(p Person) bool { return p.Name == who || p.Account == who })
 	if i < 0 {
-		return page{}, fault.New("AG0223", "The page of people has all who have a name or a role.", "nobody here is called %s", who)
+		return page{}, fault.New("AG0223", "The page People lists everybody with a name or a role.", "nobody here is called %s", who)
 	}
 	return page{name: "person", Title: who, Data: all[i], list: all[i].Grants}, nil
 }

@@ -62,7 +62,7 @@ func tablePage(v *visit) (page, error) {
 		}
 		switch n, err := strconv.ParseInt(v.r.FormValue("value"), 10, 64); {
 		case operator == "":
-			return page{}, fault.New("AG0113", "Choose one of the list.", "%q is no comparison", v.r.FormValue("sign"))
+			return page{}, fault.New("AG0113", "Choose a comparison from the list in the filter.", "%q is not a comparison that a filter can use", v.r.FormValue("sign"))
 		case operator == "LIKE":
 			value = "%" + strings.NewReplacer(`\`, `\\`, "%", `\%`, "_", `\_`).Replace(v.r.FormValue("value")) + "%"
 		case value == "": // an empty field means that there is no value

@@ -52,7 +52,7 @@ func ClaimsOf(r *ledger.Ledger, history *branch.History, from, to, ledger object
 			if kept, err := history.OnLine(id, to); err != nil {
 				return in, err
 			} else if !kept {
-				return in, fault.New("AG0552", "", "block %s was made on branch %s, and a merge on another branch ran its calls again, perhaps with other results: a fast-forward cannot bring it back, only a merge", id.Short(), rec.Name)
+				return in, fault.New("AG0552", "", "a fast-forward cannot bring block %s back to branch %s, because a merge on another branch ran its calls again, perhaps with other results; use a merge", id.Short(), rec.Name)
 			}
 		}
 		needs(claim{dd.RightProduce, b.Producer})

@@ -79,7 +79,7 @@ func (v *run) holds(known dd.Branch, id branch.ID, begin, was objectstore.Hash, 
 		if stood, err := v.stoodAt(id, was, p.Block); err != nil {
 			return err
 		} else if stood || begin.IsZero() && uint64(head.Number) >= p.Number {
-			return fault.New(p.Code, "Fetch the branch from another peer.", "the line of its head %s does not have block %s, which %s", head.ID.Short(), p.Block.Short(), p.Why)
+			return fault.New(p.Code, "Fetch the branch from another peer.", "the history of the branch's head %s lacks block %s, which %s", head.ID.Short(), p.Block.Short(), p.Why)
 		}
 	}
 	return v.anchors(known)
@@ -161,7 +161,7 @@ func (v *run) aboveAnchor(part *ledger.Part, b branch.Block, parents []branch.He
 	}
 	ok, err := ledger.MayHave(known)(v.history, anchor, b.Parents[0])
 	if err == nil && !ok {
-		err = fault.New("AG0511", "Fetch the branch from another peer.", "the line of the block does not have the anchor of its branch: by directory block %d, branch %s is anchored at block %d, %s",
+		err = fault.New("AG0511", "Fetch the branch from another peer.", "the block does not descend from the anchor of its branch: since directory block %d, branch %s is anchored at block %d, %s",
 			state.Block().Number, known.Name, known.Anchor.Number, anchor.Short())
 	}
 	return err

@@ -156,7 +156,7 @@ func (v *run) deploys(b branch.Block) (bool, error) {
 // the protection has rules, it must name a directory block with the protection.
 func (v *run) since(p dd.Protection, b branch.Block, rec branch.Record) error {
 	if b.Branch != rec.ID {
-		return fault.New("AG0552", "", "it was made on another branch, but branch %s is protected since block %s and takes blocks of other branches only by a merge", rec.Name, p.From.Short())
+		return fault.New("AG0552", "", "the block was made on another branch, but branch %s is protected since block %s and takes blocks of other branches only by a merge", rec.Name, p.From.Short())
 	}
 	if v.states[b.Directory].Block().Number >= p.Since || b.Round > 0 { // a council goes on until one of its blocks names the directory block
 		return nil
@@ -169,7 +169,7 @@ func (v *run) since(p dd.Protection, b branch.Block, rec branch.Record) error {
 		}
 	}
 	if bad {
-		return fault.New("AG0552", "", "it merges, picks or deploys, but names a directory block from before the protection of branch %s", rec.Name)
+		return fault.New("AG0552", "", "the block merges, picks or deploys, but names a directory block from before the protection of branch %s", rec.Name)
 	}
 	return nil
 }

@@ -50,7 +50,7 @@ func NewKeys(r *ledger.Ledger, i dd.Identity, line string, add bool) (dd.Change,
 	if had, err := s.Had(i.Account, next.Bytes()); err != nil {
 		return nil, err
 	} else if had {
-		return nil, fault.New("AG0703", "Make a new key.", "%s has or had exactly these keys, and an account cannot return to earlier keys", i.Name)
+		return nil, fault.New("AG0703", "Make a new key.", "these are the present or earlier keys of %s, and an account cannot return to earlier keys", i.Name)
 	}
 	return dd.SetKeys{Account: i.Account, Descriptor: next.Bytes()}, nil
 }
@@ -256,5 +256,5 @@ func keyEver(r *ledger.Ledger, i dd.Identity, key string) ([]byte, error) {
 			}
 		}
 	}
-	return nil, fault.New("AG0221", "aergo identity show "+i.Name+" shows the present keys, aergo dd log the earlier ones.", "%s has and had no key %s", i.Name, key)
+	return nil, fault.New("AG0221", "aergo identity show "+i.Name+" shows the present keys, aergo dd log the earlier ones.", "%s never had the key %s", i.Name, key)
 }

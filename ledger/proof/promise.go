@@ -90,7 +90,7 @@ func MakePromises(w Word, b branch.Block, txs, receipts []objectstore.Leaf, key 
 func ReadPromise(data []byte) (Promise, error) {
 	p, err := readPromise(data)
 	if err != nil {
-		return p, fault.New("AG0604", "A promise comes from the server that took the call. This one says nothing.", "the promise is not valid: %w", err)
+		return p, fault.New("AG0604", "A promise comes from the server that took the call. This promise proves nothing.", "the promise is not valid: %w", err)
 	}
 	return p, nil
 }
@@ -136,7 +136,7 @@ func Broken(p, later Promise, header func(objectstore.Hash) (branch.Block, error
 		p, later = later, p
 	}
 	if p.Ledger != later.Ledger || p.Branch != later.Branch || p.Boot != later.Boot || !bytes.Equal(p.key, later.key) {
-		return false, fault.New("AG0604", "Compare promises that one server gave for one branch without a restart between them.", "the promises come from different processes, so one says nothing about the other")
+		return false, fault.New("AG0604", "Compare promises that one server gave for one branch without a restart between them.", "the promises cannot be compared, because the server was restarted between them, or two servers gave them")
 	}
 	if p.Number == later.Number {
 		return p.Block != later.Block, nil

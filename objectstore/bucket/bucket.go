@@ -72,15 +72,15 @@ func Check(ctx context.Context, b objectstore.Bucket) (err error) {
 		got, err := b.Get(ctx, name)
 		switch {
 		case len(won) > 1:
-			return fault.New("AG0913", "Take another engine, or a newer version of this one. It must support If-None-Match on PUT.",
+			return fault.New("AG0913", "Use another storage server, or a newer version of this one. It must support If-None-Match on PUT.",
 				"%d of %d writers were told that they created the same object. Two machines could both write the ledger, and lose blocks", len(won), writers)
 		case failed != nil:
 			return fmt.Errorf("creating an object: %w", failed)
 		case err != nil:
 			return fmt.Errorf("reading an object that was just created: %w", err)
 		case len(won) == 0 || !bytes.Equal(got, []byte(won[0])):
-			return fault.New("AG0913", "Take another engine, or a newer version of this one. It must support If-None-Match on PUT.",
-				"an object has other bytes than the writer wrote who was told that he created it")
+			return fault.New("AG0913", "Use another storage server, or a newer version of this one. It must support If-None-Match on PUT.",
+				"the store confirmed one writer's object, but kept other bytes")
 		}
 	}
 	return nil
