@@ -192,7 +192,7 @@ func (s *sender) report(n int, res repo.Result, err error) {
 	s.count(func(l *Loaded) {
 		c := s.calls[n]
 		if err != nil {
-			s.stop(fmt.Errorf("%s to %d: none of these rows was written; correct the file or the contract and import again: %w", c.table.place(c.first), c.last, err))
+			s.stop(fmt.Errorf("%ss %d to %d of %s were not written; correct the file or the contract and import again: %w", c.table.line, c.first, c.last, short(c.table.From), err))
 			return
 		}
 		l.Calls++
