@@ -182,12 +182,13 @@ func (a *app) shortVerdicts(m repo.MergeResult) {
 	}
 }
 
-// renumbered warns if a call added other rows than on its branch, and later calls were included. Their arguments
-// still have the keys that the rows had there.
+// renumbered warns if a call added other numbered rows than on its branch, and later calls were included. Their
+// arguments still have the keys that the rows had there.
 func (a *app) renumbered(list []ledger.Verdict) {
-	i := slices.IndexFunc(list, func(v ledger.Verdict) bool {
-		return v.Different && slices.ContainsFunc(v.Changes, func(row ledger.RowDiff) bool { return row.Old == nil })
-	})
+	numbered := func(row ledger.RowDiff) bool {
+		return row.Old == nil && slices.ContainsFunc(row.Key, func(v any) bool { _, ok := v.(int64); return ok })
+	}
+	i := slices.IndexFunc(list, func(v ledger.Verdict) bool { return v.Different && slices.ContainsFunc(v.Changes, numbered) })
 	if i >= 0 && slices.ContainsFunc(list[i+1:], func(v ledger.Verdict) bool { return v.Included }) {
 		a.say("Check the calls after %s: it adds other rows here than on its branch. If these rows have other keys here, later calls may name the wrong rows.", clean(list[i].Text))
 	}
