@@ -49,7 +49,7 @@ func Start(ctx context.Context, r *repo.Repository, key crypto.Signer, branch st
 		_, _, err := r.CallAhead(ctx, key, repo.Deploy{Branch: branch, Contract: ledger.FilesContract, Source: filesSource})
 		return err
 	}
-	return fault.New("AG0502", "Ask the producer of the branch to put the first file there.", "the branch has no files yet, and only its producer can begin with them: %w", err)
+	return fault.New("AG0502", "Ask the producer of the branch to put the first file there.", "the branch has no files yet, and only its producer can store the first file: %w", err)
 }
 
 // hasFiles tells whether there is a table of files at a revision.
@@ -73,7 +73,7 @@ func Put(r *repo.Repository, branch string, f File, was File) (*repo.Call, error
 	if erased, err := r.Ledger().ErasedFile(f.Name); err != nil {
 		return nil, err
 	} else if erased {
-		return nil, fault.New("AG0226", "Put another version of the file.", "%s was erased from this ledger, and stays so", f.Path)
+		return nil, fault.New("AG0226", "Put another version of the file.", "%s was erased from this ledger, and the same bytes cannot be stored again", f.Path)
 	}
 	args := map[string]any{"path": f.Path, "version": version(f)}
 	if !was.Name.IsZero() {

@@ -76,7 +76,8 @@ func ChosenIn(args map[string]any) ([]Chosen, error) {
 type OpenMerge struct {
 	_       struct{} `cbor:",toarray"`
 	Source  objectstore.Hash
-	Account objectstore.Account // the only account that may make choices, because it signs all of them
+	Seen    objectstore.Hash    // head of the target when the stored choices were made
+	Account objectstore.Account // nobody else chooses: he signs it all
 }
 
 func OpenRef(id branch.ID) string { return "merge/" + id.String() }

@@ -33,7 +33,7 @@ func (r *Repository) stored(args map[string]any) error {
 		if len(missing) == 0 || len(blocks) > 0 {
 			continue
 		}
-		return fault.New("AG0228", "Store the file first: a command does that when it gets the path of a file on this machine.", "the bytes of argument %s are not here", name)
+		return fault.New("AG0228", "Give the path of a file on this machine as the argument. The command then stores the file.", "the bytes of argument %s are not here", name)
 	}
 	return nil
 }

@@ -297,7 +297,7 @@ func (j *judge) lacksFile(q request.Request) error {
 			return err
 		}
 	}
-	return fault.New("AG0228", "Send the file first: aergo push does.", "the call names a file whose bytes are not here")
+	return fault.New("AG0228", "Send the file first, with aergo push.", "the call names a file whose bytes are not here")
 }
 
 // mayName fails if a pushed block of an unregistered branch names a file that the pushing account
@@ -318,7 +318,7 @@ func (s Node) mayName(account objectstore.Account, b branch.Block, file objectst
 	if knows, err := j.knows([]sqlcontract.File{{Name: file}}); err != nil || knows {
 		return err
 	}
-	return fault.New("AG0228", "Send the file first: aergo push does. If this copy lacks it, get it: aergo fetch --files", "block %s names a file whose bytes are not here", b.ID.Short())
+	return fault.New("AG0228", "Send the file first, with aergo push. If this copy lacks it, get it: aergo fetch --files", "block %s names a file whose bytes are not here", b.ID.Short())
 }
 
 // knows tells whether the sender has uploaded, or may read, each part of the named files.

@@ -209,7 +209,7 @@ func TestListsOpenNoFiles(t *testing.T) {
 	w := home.Files().NewWriter()
 	_, err1 := w.Write(strings.NewReader("secret")) // only so that this program signs the call; the bytes are never sent
 	err2 := errors.Join(w.Put(list.Name(), objectstore.KindFile, list.Encode()), w.Flush())
-	call, err3 := home.PutCall("bob/x", aergofs.File{Path: "/mine", Info: chunks.Info{Name: list.Name(), Size: 10}}, aergofs.File{})
+	call, err3 := aergofs.Put(home.Repository, "bob/x", aergofs.File{Path: "/mine", Info: chunks.Info{Name: list.Name(), Size: 10}}, aergofs.File{})
 	_, err4 := home.Call(ctx, home.key, *call)
 	to := home.asks(at, home.key)
 	for range 2 {

@@ -48,7 +48,7 @@ func TestBlocksFallTogether(t *testing.T) {
 	promises, answers := make(chan repo.Ordered, 2), make(chan error, 2)
 	send := func(q request.Request) repo.Ordered {
 		go func() {
-			list, err := s.WithPromises(func(o repo.Ordered) { promises <- o }).Node(s.key).Accept(ctx, "", []request.Request{q})
+			list, err := s.Node(s.key).WithPromises(func(o repo.Ordered) { promises <- o }).Accept(ctx, "", []request.Request{q})
 			if err == nil {
 				err = list[0].Err
 			}

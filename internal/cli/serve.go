@@ -225,6 +225,10 @@ func (s *serving) listen() (err error) {
 // certify finds the certificate for the address.
 func (s *serving) certify() (err error) {
 	set := s.set.Serve
+	if strings.Contains(strings.TrimRight(strings.TrimPrefix(set.Address, "https://"), "/"), "/") {
+		return usage("AG0113", "Give the server a host name of its own: aergo serve --address https://ledger.example.org",
+			"%s cannot be the address of the server: write HOST:PORT or https://HOST, without a path", set.Address)
+	}
 	s.web = &server.Web{Log: s.log, Metrics: s.metrics}
 	switch {
 	case set.Certificate != "":
@@ -503,7 +507,7 @@ type servingJSON struct {
 
 func (o one) tell(s *serving) error {
 	if s.a.cmd.Bool("open") && s.web == nil {
-		return usage("AG0113", "aergo serve --open", "a browser needs --listen, which is off")
+		return usage("AG0113", "aergo serve --open", "a browser cannot reach a server with --listen off")
 	}
 	what, text := o.Dir(), "Serving %s. Other commands work here as before. To end: Ctrl-C"
 	if s.follows != "" {

@@ -192,7 +192,7 @@ func (s *sender) report(n int, res repo.Result, err error) {
 	s.count(func(l *Loaded) {
 		c := s.calls[n]
 		if err != nil {
-			s.stop(fmt.Errorf("%s to %d: none of these rows was written; correct the file or the contract and import again: %w", c.table.place(c.first), c.last, err))
+			s.stop(fmt.Errorf("%ss %d to %d of %s were not written; correct the file or the contract and import again: %w", c.table.line, c.first, c.last, short(c.table.From), err))
 			return
 		}
 		l.Calls++
@@ -221,7 +221,7 @@ func (s *sender) refuse(t *Table, at int64, row []any) error {
 	for i, v := range t.keyOf(row) {
 		key = append(key, fmt.Sprintf("%s = %v", t.Key[i], v))
 	}
-	return fault.New("AG0412", "--update writes the file's rows over them, --skip leaves them as they are.",
+	return fault.New("AG0412", "To replace such rows with those of the file, add --update. To keep them, add --skip.",
 		"%s: a row of %s with this key is there already, with other values: %s", t.place(at), t.Name, strings.Join(key, ", "))
 }
 
