@@ -475,10 +475,14 @@ func TestRefusedAndCorrected(t *testing.T) {
 	if _, err := r.Deploy(ctx, o.Key, "", "file", strict); err != nil {
 		t.Fatal(err)
 	}
+	before, _ := r.Ledger().Resolve("")
 	for range 2 {
 		if l, err := f.Load(ctx, r, o); !fault.Is(err, "AG0411") || l.Rows != 0 {
 			t.Fatalf("%+v, %v", l, err)
 		}
+	}
+	if after, err := r.Ledger().Resolve(""); err != nil || after != before {
+		t.Errorf("the refused import has left a block in the history: %v", err)
 	}
 	if _, err := r.Deploy(ctx, o.Key, "", "file", f.Draft.Source()); err != nil {
 		t.Fatal(err)

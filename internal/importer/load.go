@@ -108,6 +108,7 @@ func (s *sender) tables(ctx context.Context, r *repo.Repository) (err error) {
 	if s.writer, err = r.NewWriter(s.Key, s.Branch, callsInBlock, s.report); err != nil {
 		return err
 	}
+	s.writer.OmitFailed = true
 	for _, t := range s.file.Draft.Tables {
 		if err = s.table(ctx, r, t); err != nil {
 			break
