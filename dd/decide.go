@@ -195,7 +195,7 @@ func (s State) find(q Question) (target, error) {
 			return target{}, fault.New("AG0202", "", "the rights on branch %s cannot be checked, because the branch is not registered and its creator is unknown: %w", q.Branch.Short(), err)
 		}
 		if id != q.Branch {
-			return target{}, fault.New("AG0601", "Name the account that created the branch.", "%[2]s did not create branch %[1]s: the id of the branch names another creator or salt", q.Branch.Short(), s.who(q.Creator))
+			return target{}, fault.New("AG0601", "Name the account that created the branch.", "%[2]s is not the creator of branch %[1]s, because the id of the branch does not match this account", q.Branch.Short(), s.who(q.Creator))
 		}
 		if err := checkName(q.Name); err != nil {
 			return target{}, err

@@ -108,7 +108,7 @@ func VerifyFork(from State, a, b []SealedBlock) (Fork, error) {
 	}
 	// If both chains begin with the same block, they branch off later than claimed.
 	if len(list) == 0 || lines[0][0].ID == lines[1][0].ID {
-		return Fork{}, fault.New("AG0608", "", "the two chains after directory block %d do not prove a fork: no producer made blocks of both chains in one term", from.block.Number)
+		return Fork{}, fault.New("AG0608", "", "the directory has two chains after block %d, but they prove no lie, because no producer signed both while he was in office", from.block.Number)
 	}
 	return list[len(list)-1], nil // of the latest term
 }

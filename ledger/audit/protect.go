@@ -170,7 +170,7 @@ func (v *run) since(p dd.Protection, b branch.Block, rec branch.Record) error {
 		}
 	}
 	if bad {
-		return fault.New("AG0552", "", "the block merges, picks or deploys, but names a directory block from before the protection of branch %s", rec.Name)
+		return fault.New("AG0552", "", "the block avoids the protection of branch %s: it is a merge, cherry-pick or deploy that uses the rights from before the branch was protected", rec.Name)
 	}
 	return nil
 }

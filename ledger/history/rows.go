@@ -60,7 +60,7 @@ func newTableRows(r *ledger.Ledger, state objectstore.Hash, args map[string]any)
 		return nil, fault.New("AG0106", "history('shop.item'), blame('shop.item'), diff('shop.item', 'main~5')", "%q does not name a table: write CONTRACT.TABLE", full)
 	}
 	if name == "aergo_seen" {
-		return nil, fault.New("AG0106", "SELECT * FROM txs()", "%s has no history: txs() lists the same transactions", full)
+		return nil, fault.New("AG0106", "SELECT * FROM txs()", "%s is a list of transactions, and has no history. To read transactions, use txs()", full)
 	}
 	tree, err := r.TreeOf(state)
 	if err != nil {
