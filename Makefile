@@ -19,9 +19,9 @@ race: ## the tests of what runs at once, with the race detector
 served: ## all stories of the command once more, with a daemon in each repository
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestScriptsServed' ./internal/cli
 
-judges: ## PostgreSQL's tools and Firefox read and write a ledger, and OpenLDAP lets people in; says which program is missing
+judges: ## PostgreSQL's tools, rclone and Firefox read and write a ledger, and OpenLDAP lets people in; says which program is missing
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox' -v ./internal/cli
-	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/postgres ./internal/login
+	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/postgres ./internal/login ./internal/dav
 
 # Go shrinks each new input for a minute unless told otherwise, and that minute
 # counts as fuzzing.
@@ -34,7 +34,7 @@ fuzz: ## every decoder, FUZZTIME each
 
 SOAK ?= 2m
 soak: ## kill -9, lost power, damage, and random histories and contracts, for SOAK each
-	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Killed|Power|Damaged|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TimesThatJump|TakenBackLater' ./repo
+	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Killed|Power|Damaged|FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TimesThatJump|TakenBackLater' ./repo
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomContracts' ./sqlcontract
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Damaged|PowerCuts' ./objectstore
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Killed' ./internal/api

@@ -9,7 +9,6 @@ package dav
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"html"
@@ -18,6 +17,7 @@ import (
 	"net/url"
 	"os"
 	"path"
+	"slices"
 	"strings"
 	gosync "sync"
 	"time"
@@ -47,6 +47,10 @@ const (
 	lockTime = "Second-600"
 	// mostTurns is how many requests of one address are answered at the same time. The others wait.
 	mostTurns = 16
+	// mostFolders is how many folders without files a server remembers of a ledger.
+	mostFolders = 1000
+	// maxPath is the longest path that the contract of files takes, in bytes.
+	maxPath = 900
 	// patience is how long a client may take for each part of a file.
 	patience = time.Minute
 )
@@ -58,12 +62,52 @@ type Server struct {
 	turns *fair.Turns
 
 	mu    gosync.Mutex
-	locks map[objectstore.Hash]webdav.LockSystem // by ledger
+	desks map[objectstore.Hash]*desk // by ledger
 }
 
 // NewServer returns a server for the ledgers of an API.
 func NewServer(o api.Options) *Server {
-	return &Server{Options: o, turns: fair.NewTurns(mostTurns), locks: map[objectstore.Hash]webdav.LockSystem{}}
+	return &Server{Options: o, turns: fair.NewTurns(mostTurns), desks: map[objectstore.Hash]*desk{}}
+}
+
+// desk is what the clients of a ledger share, and what the ledger does not keep. It lasts as long as the server runs.
+type desk struct {
+	locks webdav.LockSystem
+
+	mu      gosync.Mutex
+	folders []string // which are there also without a file, each with / at its end
+}
+
+func (s *Server) desk(ledger objectstore.Hash) *desk {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.desks[ledger] == nil {
+		s.desks[ledger] = &desk{locks: webdav.NewMemLS()}
+	}
+	return s.desks[ledger]
+}
+
+// below returns the paths of a folder and of those in it, from there on. With forget, they are there no longer.
+func (d *desk) below(folder string, forget bool) (list []string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.folders = slices.DeleteFunc(d.folders, func(name string) bool {
+		rest, in := strings.CutPrefix(name, strings.TrimRight(folder, "/")+"/")
+		if in {
+			list = append(list, rest)
+		}
+		return in && forget
+	})
+	return list
+}
+
+// keep remembers a folder.
+func (d *desk) keep(folder string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if name := strings.TrimRight(clean(folder), "/") + "/"; !slices.Contains(d.folders, name) {
+		d.folders = append(d.folders[max(0, len(d.folders)+1-mostFolders):], name)
+	}
 }
 
 // ServeHTTP implements http.Handler.
@@ -123,7 +167,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 	if err != nil {
 		return err
 	}
-	t.sees = l.As(t.account)
+	t.sees, t.desk = l.As(t.account), s.desk(l.Repository.Ledger().ID())
 	name, err := url.PathUnescape(rest)
 	if err != nil {
 		return sync.Denied()
@@ -131,13 +175,16 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 	head := w.Header()
 	head.Set("X-Content-Type-Options", "nosniff")
 	head.Set("Cache-Control", "private, no-cache")
-	if client.Key != nil { // what somebody may read is not for other sites that he visits
+	keeper := "public"
+	if client.Key != nil { // what somebody may read is not for a CDN, nor for other sites that he visits
+		keeper = "private"
 		head.Set("Cross-Origin-Resource-Policy", "same-origin")
 	}
-	if _, err := objectstore.ParseHash(t.at); err == nil {
-		head.Set("Cache-Control", "private, max-age=31536000, immutable")
+	text := r.URL.Query().Get("file")
+	if _, err := objectstore.ParseHash(t.at); err == nil || text != "" {
+		head.Set("Cache-Control", keeper+", max-age=31536000, immutable")
 	}
-	if text := r.URL.Query().Get("file"); text != "" {
+	if text != "" {
 		f, ok := sqlcontract.ParseFile(text)
 		if ok {
 			ok, err = t.sees.Names(f.Name)
@@ -154,7 +201,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 		if member, err := state.IsMember(t.account); err != nil || !member {
 			return cmp.Or[error](err, fault.New("AG0501", "Ask the owner for the role writer.", "you may not write here"))
 		}
-		r.Body = &body{ReadCloser: r.Body, conn: http.NewResponseController(w)}
+		r.Body = body{r.Body, http.NewResponseController(w)}
 		return t.store(w, r)
 	}
 	if path.Ext(name) != ".pdf" { // a page of somebody else must not act for who reads it; browsers show no PDF in a sandbox
@@ -162,12 +209,14 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 	}
 	switch r.Method {
 	case http.MethodGet, http.MethodHead:
-		if info, err := t.Stat(r.Context(), name); errors.Is(err, os.ErrNotExist) {
+		if is, err := t.Stat(r.Context(), name); errors.Is(err, os.ErrNotExist) {
 			return fault.New("AG0227", "", "there is no file %s", name)
 		} else if err != nil {
 			return err
-		} else if info.IsDir() {
-			return t.list(w, r, name)
+		} else if is.IsDir() {
+			return t.list(w, r, clean(name))
+		} else if _, err := t.sees.OpenFile(is.(info).File); err != nil {
+			return err
 		}
 	case "OPTIONS", "PROPFIND":
 		if r.Header.Get("Depth") == "infinity" || r.Method == "PROPFIND" && r.Header.Get("Depth") == "" {
@@ -177,25 +226,22 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 		if client.Signer == nil {
 			return fault.New("AG0501", "Ask the person who runs the server for a token: aergo token new NAME --call aergofs.put --call aergofs.remove", "only a token can write files here")
 		}
+		if to, err := url.Parse(r.Header.Get("Destination")); err == nil && to.Path != "" { // COPY and MOVE delete what is there first
+			if a, b := clean(r.URL.Path)+"/", clean(to.Path)+"/"; strings.HasPrefix(a, b) || strings.HasPrefix(b, a) {
+				return fault.New("AG0113", "Choose another name.", "%s cannot go to itself, into itself, or in place of its folder", name)
+			}
+		}
 		r.Header.Set("Timeout", lockTime)
 	}
 	if r.Method == http.MethodPut {
-		t.body = &body{ReadCloser: r.Body, conn: http.NewResponseController(w)}
-		r.Body = t.body
+		r.Body = body{r.Body, http.NewResponseController(w)}
 	} else {
 		r.Body = http.MaxBytesReader(w, r.Body, maxXML)
 	}
-	s.mu.Lock()
-	id := l.Repository.Ledger().ID()
-	if s.locks[id] == nil {
-		s.locks[id] = webdav.NewMemLS()
-	}
-	locks := s.locks[id]
-	s.mu.Unlock()
 	u := *r.URL
 	u.Path, u.RawPath = strings.TrimSuffix(r.URL.Path, name)+name, ""
 	r.URL = &u
-	h := webdav.Handler{Prefix: strings.TrimSuffix(strings.TrimSuffix(u.Path, name), "/"), FileSystem: t, LockSystem: locks, Logger: func(r *http.Request, err error) {
+	h := webdav.Handler{Prefix: strings.TrimSuffix(strings.TrimSuffix(u.Path, name), "/"), FileSystem: t, LockSystem: t.desk.locks, Logger: func(r *http.Request, err error) {
 		if err != nil && fault.Trouble(err) {
 			s.Failed(r.URL.Path, err)
 		}
@@ -250,7 +296,6 @@ func (t *tree) send(w http.ResponseWriter, r *http.Request, f sqlcontract.File) 
 		return err
 	}
 	head, name := w.Header(), "file."+f.Type
-	head.Set("Cache-Control", "private, max-age=31536000, immutable")
 	head.Set("ETag", `"`+f.Name.String()+`"`)
 	head.Set("Content-Disposition", `inline; filename="`+name+`"`)
 	if f.Type != "pdf" {
@@ -310,34 +355,13 @@ func (p patient) WriteHeader(status int) {
 // body is a file that a client sends.
 type body struct {
 	io.ReadCloser
-	conn  *http.ResponseController
-	whole bool // it was read to its end
+	conn *http.ResponseController
 }
 
-func (b *body) Read(p []byte) (int, error) {
+func (b body) Read(p []byte) (int, error) {
 	_ = b.conn.SetReadDeadline(time.Now().Add(patience))
-	n, err := b.ReadCloser.Read(p)
-	b.whole = b.whole || err == io.EOF
-	return n, err
+	return b.ReadCloser.Read(p)
 }
 
 // Unwrap is for http.ResponseController.
 func (p patient) Unwrap() http.ResponseWriter { return p.ResponseWriter }
-
-var _ webdav.FileSystem = (*tree)(nil)
-
-// Rename moves a file, or a folder with all that is in it. The bytes stay where they are.
-func (t *tree) Rename(ctx context.Context, from, to string) error {
-	list, err := t.below(ctx, from)
-	if err != nil {
-		return err
-	}
-	for _, f := range list {
-		moved := f
-		moved.Path = strings.TrimRight(to, "/") + strings.TrimPrefix(f.Path, strings.TrimRight(from, "/"))
-		if err := errors.Join(t.put(ctx, moved), t.remove(ctx, f)); err != nil {
-			return err
-		}
-	}
-	return nil
-}

@@ -11,12 +11,15 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
@@ -27,21 +30,30 @@ func keyOf(name string) crypto.Signer {
 	return ed25519.NewKeyFromSeed(seed[:])
 }
 
-// TestDAV reads and writes files as a browser and a file manager do. In the end a private ledger is closed to strangers.
-func TestDAV(t *testing.T) {
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+// deals is a served ledger of alice. The token tool writes main, and may read no other branch.
+type deals struct {
+	*testing.T
+	*repo.Repository
+	url string
+}
+
+var ctx, alice = context.Background(), keyOf("alice")
+
+func (d deals) must(err error) {
+	d.Helper()
+	if err != nil {
+		d.Fatal(err)
 	}
-	alice, tool := keyOf("alice"), keyOf("tool")
+}
+
+func serve(t *testing.T) deals {
+	tool := keyOf("tool")
 	r, err := repo.Init(t.TempDir(), alice, repo.Options{})
-	must(err)
-	defer r.Close()
-	ctx := context.Background()
-	must(r.StartFiles(ctx, alice, ""))
-	must(r.Change(ctx, alice, dd.Grant{Role: dd.Writer, Pattern: "*", Account: keys.Account(tool)}))
+	d := deals{T: t, Repository: r}
+	d.must(err)
+	t.Cleanup(func() { _ = r.Close() })
+	d.must(r.StartFiles(ctx, alice, ""))
+	d.must(r.Change(ctx, alice, dd.Grant{Role: dd.Writer, Pattern: "main", Account: keys.Account(tool)}))
 	refused := errors.New("the token may not call this")
 	s := NewServer(api.Options{
 		Find: func(path string, _ []byte) (api.Ledger, string, error) {
@@ -70,25 +82,59 @@ func TestDAV(t *testing.T) {
 		Failed: func(path string, err error) { t.Errorf("%s: %v", path, err) },
 	})
 	server := httptest.NewServer(s)
-	defer server.Close()
-	do := func(method, path string, body io.Reader, head ...string) (int, string, http.Header) {
-		t.Helper()
-		q, err := http.NewRequest(method, server.URL+Prefix+path, body)
-		must(err)
-		for i := 0; i < len(head); i += 2 {
-			q.Header.Set(head[i], head[i+1])
-		}
-		if len(head) == 0 || head[0] != "Stranger" {
-			q.SetBasicAuth("tool", "secret")
-		}
-		a, err := http.DefaultClient.Do(q)
-		if err != nil {
-			return 0, err.Error(), nil
-		}
-		defer a.Body.Close()
-		data, _ := io.ReadAll(a.Body)
-		return a.StatusCode, string(data), a.Header
+	t.Cleanup(server.Close)
+	d.url = server.URL + Prefix
+	return d
+}
+
+// do sends a request with the token, unless the first header is Stranger.
+func (d deals) do(method, path string, body io.Reader, head ...string) (int, string, http.Header) {
+	d.Helper()
+	q, err := http.NewRequest(method, d.url+path, body)
+	d.must(err)
+	for i := 0; i < len(head); i += 2 {
+		q.Header.Set(head[i], head[i+1])
 	}
+	if len(head) == 0 || head[0] != "Stranger" {
+		q.SetBasicAuth("tool", "secret")
+	}
+	a, err := http.DefaultClient.Do(q)
+	if err != nil {
+		return 0, err.Error(), nil
+	}
+	defer a.Body.Close()
+	data, _ := io.ReadAll(a.Body)
+	return a.StatusCode, string(data), a.Header
+}
+
+// wants sends a request, and returns the answer if it has a status.
+func (d deals) wants(status int, method, path, body string, head ...string) string {
+	d.Helper()
+	got, text, _ := d.do(method, "deals/"+path, strings.NewReader(body), head...)
+	if got != status {
+		d.Errorf("%s %s: %d, want %d: %s", method, path, got, status, text)
+	}
+	return text
+}
+
+// has checks which files the ledger has, with their bytes.
+func (d deals) has(want string) {
+	d.Helper()
+	list, err := d.FilesBelow(ctx, "", "/")
+	d.must(err)
+	var got []string
+	for _, f := range list {
+		got = append(got, f.Path+"="+d.wants(http.StatusOK, "GET", f.Path[1:], ""))
+	}
+	if strings.Join(got, " ") != want {
+		d.Errorf("the ledger has %q, want %s", got, want)
+	}
+}
+
+// TestDAV reads and writes files as a browser and a file manager do. In the end a private ledger is closed to strangers.
+func TestDAV(t *testing.T) {
+	r := serve(t)
+	do, must := r.do, r.must
 	paper := strings.Repeat("all that we have agreed on. ", 40_000)
 	if status, text, _ := do("PUT", "deals/2026/a%20b.txt", strings.NewReader(paper)); status != http.StatusCreated {
 		t.Fatalf("PUT: %d %s", status, text)
@@ -135,7 +181,7 @@ func TestDAV(t *testing.T) {
 	if status, _, _ := do("PUT", "deals/2026/a%20b.txt", io.MultiReader(strings.NewReader("half"), failing{})); status == http.StatusCreated {
 		t.Error("half a file was taken")
 	}
-	if status, text, _ := do("MOVE", "deals/2026", nil, "Destination", server.URL+Prefix+"deals/old"); status != http.StatusCreated {
+	if status, text, _ := do("MOVE", "deals/2026", nil, "Destination", r.url+"deals/old"); status != http.StatusCreated {
 		t.Errorf("MOVE: %d %s", status, text)
 	}
 	if status, text, _ := do("PROPFIND", "deals/old", nil, "Depth", "1"); status != http.StatusMultiStatus || !strings.Contains(text, "/old/a%20b.txt") {
@@ -166,6 +212,121 @@ func TestDAV(t *testing.T) {
 	if list, err := r.FilesBelow(ctx, "", "/"); err != nil || len(list) > 0 {
 		t.Errorf("%v stay, %v", list, err)
 	}
+}
+
+// TestFileManager does what Finder and Explorer do: it makes a folder and names it, copies a file, and lists a folder with an erased file.
+func TestFileManager(t *testing.T) {
+	d := serve(t)
+	d.wants(http.StatusCreated, "MKCOL", "untitled", "")
+	d.wants(http.StatusCreated, "MOVE", "untitled", "", "Destination", d.url+"deals/new")
+	d.wants(http.StatusMultiStatus, "PROPFIND", "new", "", "Depth", "1")
+	if text := d.wants(http.StatusMultiStatus, "PROPFIND", "", "", "Depth", "1"); !strings.Contains(text, "/new/") || strings.Contains(text, "untitled") {
+		t.Errorf("the new folder: %s", text)
+	}
+	d.wants(http.StatusCreated, "PUT", "new/cafe\u0301", "one") // as macOS writes é
+	d.wants(http.StatusCreated, "PUT", "new/caf\u00e9", "two")
+	d.wants(http.StatusCreated, "PUT", "copy", "old")
+	d.wants(http.StatusNoContent, "COPY", "new/cafe\u0301", "", "Destination", d.url+"deals/copy")
+	d.wants(http.StatusForbidden, "MOVE", "new/cafe\u0301", "", "Destination", d.url+"deals/new/caf%C3%A9", "Overwrite", "T")
+	d.has("/copy=two /new/caf\u00e9=two")
+	d.wants(http.StatusNoContent, "DELETE", "new/caf\u00e9", "")
+	d.wants(http.StatusNoContent, "DELETE", "new", "")
+	d.wants(http.StatusNotFound, "PROPFIND", "new", "", "Depth", "0")
+
+	d.wants(http.StatusCreated, "PUT", "a-secret", "secret")
+	secret, err := d.File(ctx, "", "/a-secret")
+	d.must(err)
+	d.must(d.Change(ctx, alice, dd.Erase{Reason: dd.ReasonSecret, Files: []objectstore.Hash{secret.Name}}))
+	if text := d.wants(http.StatusMultiStatus, "PROPFIND", "", "", "Depth", "1"); !strings.Contains(text, "/copy<") || !strings.HasSuffix(text, "multistatus>") {
+		t.Errorf("a folder with an erased file: %s", text)
+	}
+	if text := d.wants(http.StatusNotFound, "GET", "a-secret", ""); !strings.Contains(text, "was erased") {
+		t.Errorf("an erased file: %s", text)
+	}
+}
+
+// TestRefusals holds that a client hears of a call that the contract refuses, and loses no file by it.
+func TestRefusals(t *testing.T) {
+	d := serve(t)
+	c, _, err := d.Ledger().Contract("", "aergofs")
+	d.must(err)
+	_, err = d.Deploy(ctx, alice, "", "aergofs", strings.Replace(c.Source, "  LET :now", "REQUIRE :path NOT GLOB '/closed/*' ELSE 'closed'; LET :now", 1))
+	d.must(err)
+	d.wants(http.StatusCreated, "PUT", "a", "one")
+	d.wants(http.StatusMethodNotAllowed, "PUT", "closed/a", "one")
+	d.wants(http.StatusForbidden, "MOVE", "a", "", "Destination", d.url+"deals/closed/a")
+	d.has("/a=one")
+}
+
+// TestOtherBranches holds that no address shows a file of a branch that the token may not read.
+func TestOtherBranches(t *testing.T) {
+	d := serve(t)
+	_, err := d.CreateBranch("board", "", alice, false)
+	d.must(err)
+	w := d.Files().NewWriter()
+	info, err := w.Write(strings.NewReader("the bonus"))
+	d.must(errors.Join(err, w.Flush()))
+	call, err := d.PutCall("board", repo.File{Path: "/bonus.txt", Info: info}, repo.File{})
+	d.must(err)
+	res, err := d.Call(ctx, alice, *call)
+	d.must(err)
+	addresses := []string{"bonus.txt?at=board", "bonus.txt?at=" + res.Block.String(), "?at=board", "?file=" + sqlcontract.File{Size: info.Size, Name: info.Name}.String()}
+	for _, address := range addresses {
+		for _, method := range []string{"GET", "PROPFIND", "COPY", "MOVE"} {
+			if status, text, _ := d.do(method, "deals/"+address, nil, "Depth", "0", "Destination", d.url+"deals/mine"); status < http.StatusBadRequest || strings.Contains(text, "bonus") {
+				t.Errorf("%s %s: %d %s", method, address, status, text)
+			}
+		}
+	}
+	d.has("")
+	d.must(d.Change(ctx, alice, dd.Grant{Role: dd.Reader, Pattern: "board", Account: keys.Account(keyOf("tool"))}))
+	for _, address := range addresses {
+		if text := d.wants(http.StatusOK, "GET", address, ""); !strings.Contains(text, "bonus") {
+			t.Errorf("a reader of the branch gets %s: %s", address, text)
+		}
+	}
+}
+
+// TestCDN holds that a shared cache may keep what everybody can read, and nothing else.
+func TestCDN(t *testing.T) {
+	d := serve(t)
+	d.must(d.Change(ctx, alice, dd.SetVisibility{Public: true}))
+	d.wants(http.StatusCreated, "PUT", "a", "one")
+	f, err := d.File(ctx, "", "/a")
+	d.must(err)
+	main, err := d.Ledger().Branch("")
+	d.must(err)
+	for _, address := range []string{"deals/a?at=" + main.Head.String(), "deals/?file=" + sqlcontract.File{Size: f.Size, Name: f.Name}.String()} {
+		for who, want := range map[string]string{"Stranger": "public", "Token": "private"} {
+			if _, text, head := d.do("GET", address, nil, who, "1"); text != "one" || head.Get("Cache-Control") != want+", max-age=31536000, immutable" {
+				t.Errorf("%s gets %s: %s, %v", who, address, text, head)
+			}
+		}
+	}
+}
+
+// TestJudges has rclone copy a folder into a ledger, change it there, and read it back.
+func TestJudges(t *testing.T) {
+	if _, err := exec.LookPath("rclone"); err != nil && os.Getenv("AERGO_REQUIRE_ALL_JUDGES") == "" {
+		t.Skip("NOT JUDGED: rclone is not installed. This runs where it is, and make judges fails without it")
+	}
+	d := serve(t)
+	cmd := exec.Command("sh", "-exc", `
+export RCLONE_WEBDAV_USER=tool RCLONE_WEBDAV_PASS=$(rclone obscure secret)
+mkdir -p in/deep; echo one > 'in/a b'; echo two > in/deep/c; head -c 3000000 /dev/urandom > in/long
+rclone copy in :webdav:in
+rclone check --download in :webdav:in
+tail -c +2000001 in/long | head -c 9 > part; rclone cat --offset 2000000 --count 9 :webdav:in/long | cmp - part
+rm in/long; echo ONE > 'in/a b'
+rclone sync --ignore-times in :webdav:in
+rclone copyto ':webdav:in/a b' :webdav:copy
+rclone move :webdav:in/deep :webdav:moved`)
+	cmd.Dir = t.TempDir()
+	cmd.Env = append(os.Environ(), "HOME="+cmd.Dir, "RCLONE_RETRIES=1", "RCLONE_LOW_LEVEL_RETRIES=1", "RCLONE_WEBDAV_URL="+d.url+"deals")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, out)
+	}
+	d.has("/copy=ONE\n /in/a b=ONE\n /moved/c=two\n")
 }
 
 type failing struct{}

@@ -1,22 +1,28 @@
 package dav
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"io/fs"
+	"mime"
 	"os"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
 	"golang.org/x/net/webdav"
+	"golang.org/x/text/unicode/norm"
 
+	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // tree shows the files of a ledger to one client.
@@ -25,8 +31,8 @@ type tree struct {
 	client  api.Client
 	account objectstore.Account
 	sees    *repo.Repository // what he may read
-	at      string           // revision
-	body    *body            // that he sends; nil: none
+	desk    *desk
+	at      string // revision
 }
 
 // info describes a file, or a folder, whose hash is zero.
@@ -55,8 +61,13 @@ func (i info) ETag(context.Context) (string, error) {
 	return `"` + i.File.Name.String() + `"`, nil
 }
 
-// clean gives the path as the ledger has it.
-func clean(name string) string { return path.Clean("/" + name) }
+// ContentType implements webdav.ContentTyper, so that a list of files reads none of them.
+func (i info) ContentType(context.Context) (string, error) {
+	return cmp.Or(mime.TypeByExtension(path.Ext(i.Path)), "application/octet-stream"), nil
+}
+
+// clean gives the path as the ledger has it. macOS writes é as e and an accent, and others as one letter.
+func clean(name string) string { return norm.NFC.String(path.Clean("/" + name)) }
 
 // Stat implements webdav.FileSystem.
 func (t *tree) Stat(ctx context.Context, name string) (os.FileInfo, error) {
@@ -66,14 +77,39 @@ func (t *tree) Stat(ctx context.Context, name string) (os.FileInfo, error) {
 		return info{File: f}, err
 	}
 	list, folders, err := t.sees.Folder(ctx, t.at, name)
-	if err == nil && name != "/" && len(list)+len(folders) == 0 {
-		err = os.ErrNotExist
+	if err == nil && name != "/" && len(list)+len(folders)+len(t.emptyFolders(name)) == 0 {
+		err = &fs.PathError{Op: "stat", Path: name, Err: fs.ErrNotExist} // a list of files goes on after such an error
 	}
 	return info{File: repo.File{Path: name}, folder: true}, err
 }
 
-// Mkdir implements webdav.FileSystem. A folder is there as soon as a file is in it.
-func (t *tree) Mkdir(context.Context, string, os.FileMode) error { return nil }
+// emptyFolders returns what desk.below does. An earlier block has none.
+func (t *tree) emptyFolders(name string) []string {
+	if t.at != "" {
+		return nil
+	}
+	return t.desk.below(name, false)
+}
+
+// Mkdir implements webdav.FileSystem. The ledger has a folder as soon as a file is in it. Until then, only the desk has it.
+func (t *tree) Mkdir(_ context.Context, name string, _ os.FileMode) error {
+	if len(name) > maxPath {
+		return fs.ErrInvalid
+	}
+	err := t.may("put")
+	if err == nil {
+		t.desk.keep(name)
+	}
+	return err
+}
+
+// may fails if the client cannot call an action of the contract of files.
+func (t *tree) may(action string) error {
+	if t.at != "" {
+		return fault.New("AG0501", "Leave out ?at= to write to the newest block.", "?at= shows an earlier block, which cannot be changed")
+	}
+	return t.client.May(ledger.FilesContract, action)
+}
 
 // below returns a file, or all files in a folder.
 func (t *tree) below(ctx context.Context, name string) ([]repo.File, error) {
@@ -86,17 +122,42 @@ func (t *tree) below(ctx context.Context, name string) ([]repo.File, error) {
 
 // RemoveAll implements webdav.FileSystem.
 func (t *tree) RemoveAll(ctx context.Context, name string) error {
-	list, err := t.below(ctx, name)
-	for _, f := range list {
-		if err == nil {
-			err = t.remove(ctx, f)
-		}
-	}
-	return err
+	return t.move(ctx, name, "")
 }
 
-func (t *tree) remove(ctx context.Context, f repo.File) error {
-	return t.call(ctx, repo.RemoveCall("", f))
+// Rename implements webdav.FileSystem. The bytes stay where they are.
+func (t *tree) Rename(ctx context.Context, from, to string) error {
+	if len(to) > maxPath {
+		return fs.ErrInvalid
+	}
+	return t.move(ctx, from, clean(to))
+}
+
+// move moves a file, or a folder with all that is in it, to another path, or to none. A file goes only when the other path has it.
+func (t *tree) move(ctx context.Context, from, to string) error {
+	from = clean(from)
+	list, err := t.below(ctx, from)
+	if err = cmp.Or(err, t.may("remove")); err != nil {
+		return err
+	}
+	for _, f := range list {
+		if to != "" {
+			err = t.put(ctx, repo.File{Path: path.Join(to, strings.TrimPrefix(f.Path, from)), Info: f.Info})
+		}
+		if err == nil {
+			err = t.call(ctx, repo.RemoveCall("", f))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	for _, rest := range t.desk.below(from, true) {
+		if to != "" {
+			t.desk.keep(to + "/" + rest)
+		}
+	}
+	t.desk.keep(path.Dir(from)) // it stays when its last file has gone
+	return nil
 }
 
 // put gives a path a version whose bytes are stored.
@@ -114,10 +175,7 @@ func (t *tree) put(ctx context.Context, f repo.File) error {
 
 // call signs a call for the token, and runs it.
 func (t *tree) call(ctx context.Context, c repo.Call) error {
-	if t.at != "" {
-		return fault.New("AG0501", "Leave out ?at= to write to the newest block.", "?at= shows an earlier block, which cannot be changed")
-	}
-	if err := t.client.May(ledger.FilesContract, c.Action); err != nil {
+	if err := t.may(c.Action); err != nil {
 		return err
 	}
 	st, err := t.Ask(ctx, t.client.Signer, c, "")
@@ -125,15 +183,18 @@ func (t *tree) call(ctx context.Context, c repo.Call) error {
 		return err
 	}
 	answers, err := t.Accept(context.WithoutCancel(ctx), t.Producer, t.account, []request.Request{st.Request})
-	if err == nil {
-		err = answers[0].Err
+	if err != nil {
+		return err
 	}
-	return err
+	if a := answers[0]; a.Err == nil && !a.Waiting && a.Receipt.Status != sqlcontract.StatusOK {
+		return fault.New(a.Receipt.Code, "", "%s", sqlcontract.Explain(a.Receipt))
+	}
+	return answers[0].Err
 }
 
 // OpenFile implements webdav.FileSystem.
 func (t *tree) OpenFile(ctx context.Context, name string, flag int, _ os.FileMode) (webdav.File, error) {
-	if flag&(os.O_WRONLY|os.O_RDWR) != 0 {
+	if flag&os.O_CREATE != 0 {
 		return t.create(ctx, clean(name))
 	}
 	is, err := t.Stat(ctx, name)
@@ -141,14 +202,8 @@ func (t *tree) OpenFile(ctx context.Context, name string, flag int, _ os.FileMod
 		return nil, err
 	}
 	o := &opened{ctx: ctx, t: t, info: is.(info)}
-	if o.folder {
-		return o, nil
-	}
-	in, err := t.sees.OpenFile(o.File)
-	if err == nil {
-		o.ReadSeeker = io.NewSectionReader(in, 0, in.Size)
-	}
-	return o, err
+	o.ReadSeeker = io.NewSectionReader(o, 0, o.Size())
+	return o, nil
 }
 
 // opened is a file or folder that somebody reads.
@@ -158,6 +213,19 @@ type opened struct {
 	ctx  context.Context
 	t    *tree
 	read bool
+	in   *files.File // nil: nobody has asked for bytes yet
+}
+
+// ReadAt opens the bytes only now: a list of files has those, too, whose bytes are erased or not in this copy.
+func (o *opened) ReadAt(p []byte, at int64) (int, error) {
+	if o.in == nil {
+		in, err := o.t.sees.OpenFile(o.File)
+		if err != nil {
+			return 0, err
+		}
+		o.in = in
+	}
+	return o.in.ReadAt(p, at)
 }
 
 func (o *opened) Close() error                { return nil }
@@ -174,6 +242,11 @@ func (o *opened) Readdir(int) (all []fs.FileInfo, err error) {
 	for _, f := range list {
 		all = append(all, info{File: f})
 	}
+	for _, rest := range o.t.emptyFolders(o.Path) {
+		if name, _, _ := strings.Cut(rest, "/"); name != "" && !slices.Contains(folders, name) {
+			folders = append(folders, name)
+		}
+	}
 	for _, name := range folders {
 		all = append(all, info{File: repo.File{Path: strings.TrimRight(o.Path, "/") + "/" + name}, folder: true})
 	}
@@ -188,10 +261,11 @@ type created struct {
 	to     *io.PipeWriter
 	done   chan error // when all is stored; nil: it is
 	failed error
+	cut    bool // not all bytes have come
 }
 
 func (t *tree) create(ctx context.Context, name string) (webdav.File, error) {
-	if err := t.client.May(ledger.FilesContract, "put"); err != nil {
+	if err := t.may("put"); err != nil {
 		return nil, err
 	}
 	from, to := io.Pipe()
@@ -212,13 +286,11 @@ func (t *tree) create(ctx context.Context, name string) (webdav.File, error) {
 	return c, nil
 }
 
-func (c *created) Write(p []byte) (int, error) {
-	if c.t.Room != nil {
-		if err := c.t.Room(len(p)); err != nil {
-			return 0, err
-		}
-	}
-	return c.to.Write(p)
+// ReadFrom is how all bytes come: from the client, or from the file that he copies.
+func (c *created) ReadFrom(from io.Reader) (int64, error) {
+	n, err := io.Copy(c.to, counted{from, c.t.Room})
+	c.cut = err != nil
+	return n, err
 }
 
 // finish waits until the bytes are stored. It fails if the client was cut off.
@@ -227,7 +299,7 @@ func (c *created) finish() error {
 		return c.failed
 	}
 	why := error(nil)
-	if c.t.body == nil || !c.t.body.whole {
+	if c.cut {
 		why = io.ErrUnexpectedEOF
 	}
 	_ = c.to.CloseWithError(why) // it returns nil
@@ -249,6 +321,7 @@ func (c *created) Close() error {
 	return c.t.put(c.ctx, c.File)
 }
 
+func (c *created) Write([]byte) (int, error)          { c.cut = true; return 0, fs.ErrInvalid }
 func (c *created) Read([]byte) (int, error)           { return 0, fs.ErrPermission }
 func (c *created) Seek(int64, int) (int64, error)     { return 0, fs.ErrPermission }
 func (c *created) Readdir(int) ([]fs.FileInfo, error) { return nil, fs.ErrInvalid }
