@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
+	"golang.org/x/text/unicode/norm"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
@@ -79,8 +80,16 @@ type writtenJSON struct {
 // local is a file of the user, with its path in the ledger.
 type local struct{ from, path string }
 
+// onePath writes a path as the ledger has it. macOS writes é as e and an accent, and others as one letter.
+func onePath(path string) string {
+	if !strings.HasPrefix(path, "/") {
+		return path // the key in a cell is not ours to change
+	}
+	return norm.NFC.String(path)
+}
+
 func (a *app) putFiles(c *ucli.Context) error {
-	from, to := c.Args().Slice()[:c.NArg()-1], c.Args().Get(c.NArg()-1)
+	from, to := c.Args().Slice()[:c.NArg()-1], onePath(c.Args().Get(c.NArg()-1))
 	if !strings.HasPrefix(to, "/") {
 		return usage("AG0113", "aergo put "+shellWord(from[0])+" /"+path.Base(filepath.ToSlash(from[0])), "%q is no path in the ledger, because it does not begin with /", to)
 	}
@@ -117,18 +126,8 @@ func (a *app) putFiles(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	var calls []repo.Call
-	var changed []repo.File
-	for _, f := range stored {
-		call, err := r.PutCall(branch, f, was[f.Path])
-		if err != nil {
-			return err
-		}
-		if call != nil {
-			calls, changed = append(calls, *call), append(changed, f)
-		}
-	}
-	return a.writeFiles(r, key, branch, "put", calls, changed, len(stored)-len(changed))
+	changed := slices.DeleteFunc(stored, func(f repo.File) bool { return f.Name == was[f.Path].Name })
+	return a.writeFiles(r, key, branch, "put", changed, len(stored)-len(changed), func(f repo.File) (*repo.Call, error) { return r.PutCall(branch, f, was[f.Path]) })
 }
 
 // sources finds the files that the command line names, and their size together.
@@ -143,7 +142,7 @@ func (a *app) sources(from []string, to string) (list []local, total int64, err 
 		}
 		switch {
 		case info.Mode().IsRegular():
-			list, total = append(list, local{file, to}), total+info.Size()
+			list, total = append(list, local{file, onePath(to)}), total+info.Size()
 			return nil
 		case !info.IsDir():
 			a.note("%s is left out, because it is no regular file.", file)
@@ -194,14 +193,11 @@ func (a *app) store(r *repo.Repository, list []local, total int64) (stored []rep
 	defer bar.end()
 	done := int64(0)
 	for _, l := range list {
-		var in io.Reader = a.stdin
+		in := io.NopCloser(a.stdin)
 		if l.from != "-" {
-			f, err := a.disk.Open(l.from)
-			if err != nil {
+			if in, err = a.disk.Open(l.from); err != nil {
 				return nil, fault.New("AG0220", "", "%s cannot be read: %w", l.from, err)
 			}
-			defer func() { _ = f.Close() }()
-			in = f
 		}
 		info, err := w.Write(readerFunc(func(p []byte) (int, error) {
 			if err := a.ctx.Err(); err != nil {
@@ -212,13 +208,11 @@ func (a *app) store(r *repo.Repository, list []local, total int64) (stored []rep
 			bar.set(int(done>>10), int(total>>10))
 			return n, err
 		}))
+		_ = in.Close() // it was only read
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", l.from, err)
 		}
 		stored = append(stored, repo.File{Path: l.path, Info: info})
-		if f, ok := in.(file); ok && l.from != "-" {
-			_ = f.Close() // it was only read
-		}
 	}
 	return stored, w.Flush()
 }
@@ -227,12 +221,12 @@ type readerFunc func(p []byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// writeFiles runs the calls that change files, and tells what came of them.
-func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb string, calls []repo.Call, list []repo.File, same int) error {
+// writeFiles runs a call for each file, and tells what came of them.
+func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb string, list []repo.File, same int, callFor func(repo.File) (*repo.Call, error)) error {
 	sum := writtenJSON{Files: []fileJSON{}, Same: same}
 	var first error
 	var last repo.Result
-	if len(calls) > 0 {
+	if len(list) > 0 {
 		w, err := r.NewWriter(key, branch, 0, func(i int, res repo.Result, err error) {
 			if err != nil {
 				if sum.Refused++; first == nil {
@@ -243,11 +237,12 @@ func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb str
 			last, sum.Files = res, append(sum.Files, fileOf(list[i]))
 		})
 		if err != nil {
-			return a.askProducer(err, "call aergofs."+calls[0].Action+" …")
+			return a.askProducer(err, "call aergofs."+verb+" …")
 		}
-		for i, call := range calls {
-			if err = w.Add(a.ctx, i, call); err != nil {
-				break
+		for i := 0; i < len(list) && err == nil; i++ {
+			var call *repo.Call
+			if call, err = callFor(list[i]); err == nil {
+				err = w.Add(a.ctx, i, *call)
 			}
 		}
 		if e := w.Close(a.ctx); err == nil {
@@ -348,6 +343,7 @@ func (a *app) jsonArguments(r *repo.Repository, action *sqlcontract.Action, raw 
 
 // atRevision splits PATH@REV. A path that has an @ itself needs no revision, if the current branch has it.
 func (a *app) atRevision(r *repo.Repository, given string) (at *repo.Repository, rev, path string, err error) {
+	given = onePath(given)
 	path = given
 	if i := strings.LastIndexByte(given, '@'); i > 0 {
 		if _, err := r.File(a.ctx, "", given); fault.Is(err, "AG0227") {
@@ -425,8 +421,9 @@ func (a *app) rm(c *ucli.Context) error {
 	}
 	branch := c.String("branch")
 	var list []repo.File
+	listed := map[string]bool{}
 	for _, path := range c.Args().Slice() {
-		if !strings.HasPrefix(path, "/") {
+		if path = onePath(path); !strings.HasPrefix(path, "/") {
 			return usage("AG0113", "aergo ls /", "%q is no path in the ledger, because it does not begin with /", path)
 		}
 		f, err := r.File(a.ctx, branch, path)
@@ -447,16 +444,12 @@ func (a *app) rm(c *ucli.Context) error {
 			return err
 		}
 		for _, f := range found {
-			if !slices.ContainsFunc(list, func(o repo.File) bool { return o.Path == f.Path }) {
-				list = append(list, f)
+			if !listed[f.Path] {
+				list, listed[f.Path] = append(list, f), true
 			}
 		}
 	}
-	calls := make([]repo.Call, len(list))
-	for i, f := range list {
-		calls[i] = repo.RemoveCall(branch, f)
-	}
-	return a.writeFiles(r, key, branch, "remove", calls, list, 0)
+	return a.writeFiles(r, key, branch, "remove", list, 0, func(f repo.File) (*repo.Call, error) { return new(repo.RemoveCall(branch, f)), nil })
 }
 
 // diffFiles prints the files among changed rows.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -92,27 +93,37 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 	}
 	bar := a.progress("KB", int(total>>10))
 	defer bar.end()
-	made := map[string]bool{}
+	made, left := map[string]bool{}, 0
+	wrote := func(n int) { bar.add(n >> 10) }
+	if missing == nil {
+		err, list = a.writeFile(r, f, to, wrote), nil
+	} else {
+		err = a.makeFolders(to, to, made)
+	}
+	if err != nil {
+		return err
+	}
 	for _, f := range list {
-		at := to
-		if f.Path != path {
-			below := filepath.FromSlash(strings.TrimPrefix(f.Path, strings.TrimRight(path, "/")+"/"))
-			if !filepath.IsLocal(below) { // somebody may have changed the rules of the contract
-				return fault.New("AG0220", "", "%s cannot be written as a file of this machine", clean(f.Path))
-			}
-			at = filepath.Join(to, below)
-			if err := a.makeFolders(filepath.Dir(at), to, made); err != nil {
-				return err
-			}
+		below := filepath.FromSlash(strings.TrimPrefix(f.Path, strings.TrimRight(path, "/")+"/"))
+		if !filepath.IsLocal(below) { // somebody may have changed the rules of the contract
+			err = fault.New("AG0220", "", "%s cannot be written as a file of this machine", f.Path)
+		} else if err = a.makeFolders(filepath.Dir(filepath.Join(to, below)), to, made); err == nil {
+			err = a.writeFile(r, f, filepath.Join(to, below), wrote)
 		}
-		if err := a.writeFile(r, f, at, func(n int) { bar.add(n >> 10) }); err != nil {
+		if fault.Is(err, "AG0226") || fault.Is(err, "AG0220") && !errors.Is(err, syscall.ENOSPC) {
+			left++
+			a.note("Left out: %s", clean(fault.Of(err).What))
+		} else if err != nil {
 			return err
 		}
 	}
-	if a.json {
-		return a.emit(map[string]any{"file": name, "files": len(list), "bytes": total})
+	if left > 0 {
+		return fault.New("AG0220", "To get a file under another name: aergo get PATH FILE", "%d of %d files are not in %s", left, len(list), name)
 	}
-	if len(list) == 1 && list[0].Path == path {
+	if a.json {
+		return a.emit(map[string]any{"file": name, "files": max(1, len(list)), "bytes": total})
+	}
+	if missing == nil {
 		a.done("%s in %s, %s", clean(path), name, fileSize(total))
 	} else {
 		a.done("%s in %s, %s", plural(len(list), "file"), name, fileSize(total))
