@@ -125,6 +125,9 @@ func TestCrashChild(t *testing.T) {
 		t.Fatal(err)
 	}
 	fmt.Println("GO")
+	if mode == "files" {
+		putAndErase(&story{T: t, Repository: r, key: key}, seed)
+	}
 	for step := 0; ; step++ {
 		branch := []string{"main", "eu"}[rng.IntN(2)]
 		id := func(i int) string { return fmt.Sprintf("%d-%d-%d", seed, step, i) }

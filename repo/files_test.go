@@ -2,6 +2,7 @@ package repo_test
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"maps"
@@ -9,11 +10,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/seed"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -87,10 +89,7 @@ func settled(base, ours, theirs map[string]string, side merge.Side) map[string]s
 
 // TestFilesLikeFolders compares random histories of files with plain folders: put, remove, branch, merge, look back, gc, clone.
 func TestFilesLikeFolders(t *testing.T) {
-	seed := rand.Uint64N(1 << 32)
-	if text := os.Getenv("AERGO_SEED"); text != "" {
-		seed, _ = strconv.ParseUint(text, 10, 64)
-	}
+	seed := seed.New(t)
 	for end := time.Now().Add(soak()); ; seed++ {
 		t.Logf("AERGO_SEED=%d", seed)
 		filesLikeFolders(t, rand.New(rand.NewPCG(seed, 1)))
@@ -191,4 +190,99 @@ func filesLikeFolders(t *testing.T, r *rand.Rand) {
 	}
 	_, err = copied.Verify(ctx, audit.Options{Full: true})
 	fail(err)
+}
+
+// paper returns the bytes that belong at a path: one chunk or several, which nobody can compress.
+func paper(path string) []byte {
+	r := rand.NewChaCha8(sha256.Sum256([]byte(path)))
+	data := make([]byte, 100+r.Uint64()%(1<<20))
+	_, _ = r.Read(data) // it never fails
+	return data
+}
+
+// putAndErase is what the process does that TestKilledWithFiles kills. Each erasure rewrites the volume that has all other files.
+func putAndErase(s *story, seed uint64) {
+	do := func(what, path string, err error) {
+		if err != nil {
+			s.Fatal(err)
+		}
+		fmt.Println("ACK", what, path)
+	}
+	for step := 0; ; step++ {
+		stays, goes := fmt.Sprintf("/stays/%d-%d", seed, step), fmt.Sprintf("/goes/%d-%d", seed, step)
+		do("put", stays, s.put("main", stays, paper(stays)))
+		do("put", goes, s.put("main", goes, paper(goes)))
+		f, err := s.File(ctx, "main", goes)
+		do("found", goes, err)
+		do("erased", goes, s.Change(ctx, s.key, dd.Erase{Reason: dd.ReasonSecret, Files: []objectstore.Hash{f.Name}}))
+		_, err = s.Collect(ctx, true, false)
+		do("collected", "-", err)
+	}
+}
+
+// TestKilledWithFiles kills a process while it stores files, erases some, and rewrites volumes. Afterwards every acknowledged file is there, no
+// row lacks its bytes, and a gc leaves nothing of the erased ones.
+func TestKilledWithFiles(t *testing.T) {
+	seed := seed.New(t)
+	rng := rand.New(rand.NewPCG(seed, 1))
+	s := begin(t, repo.Options{})
+	if err := errors.Join(s.StartFiles(ctx, s.key, "main"), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	told, after := map[string]bool{}, map[string]int{}
+	until := time.Now().Add(soak())
+	for round := 0; round < 4 || after["erased"]+after["found"] == 0 || time.Now().Before(until); round++ {
+		acked, _ := kill(t, time.Duration(rng.IntN(100+20*min(round, 100)))*time.Millisecond, crashMode+"=files", crashDir+"="+s.dir, fmt.Sprint(crashSeed, "=", seed+uint64(round)))
+		for i, line := range acked {
+			if told[line] = true; i == len(acked)-1 {
+				after[strings.Fields(line)[0]]++
+			}
+		}
+		var err error
+		if s.Repository, err = repo.Open(s.dir, repo.Options{}); err != nil {
+			t.Fatalf("round %d: after the kill: %v", round, err)
+		}
+		var disk []byte
+		if round%2 == 1 { // in the other rounds, the next process meets what this one has left
+			s.collect(true, false)
+			volumes, _ := filepath.Glob(filepath.Join(s.dir, ".aergo", "files", "*.vol"))
+			for _, name := range volumes {
+				data, err := os.ReadFile(name)
+				if err != nil {
+					t.Fatal(err)
+				}
+				disk = append(disk, data...)
+			}
+		}
+		list, err := s.FilesBelow(ctx, "main", "/")
+		if err != nil {
+			t.Fatal(err)
+		}
+		lost := maps.Clone(told)
+		for _, f := range list {
+			delete(lost, "put "+f.Path)
+			var data bytes.Buffer
+			in, err := s.OpenFile(f)
+			if err == nil {
+				_, err = in.WriteTo(&data)
+			}
+			if want := paper(f.Path); code(err) == "AG0226" && told["found "+f.Path] {
+				if bytes.Contains(disk, want[:64]) {
+					t.Errorf("round %d: bytes of the erased file %s are on the disk", round, f.Path)
+				}
+			} else if err != nil || told["erased "+f.Path] || !bytes.Equal(data.Bytes(), want) {
+				t.Errorf("round %d: %s has %d bytes, want %d; erased: %v; %v", round, f.Path, data.Len(), len(want), told["erased "+f.Path], err)
+			}
+		}
+		for line := range lost {
+			if strings.HasPrefix(line, "put ") {
+				t.Errorf("round %d: an acknowledged file is lost: %s", round, line)
+			}
+		}
+		_, err = s.Verify(ctx, audit.Options{})
+		if err = errors.Join(err, s.Close()); err != nil {
+			t.Fatalf("round %d: %v", round, err)
+		}
+	}
+	t.Logf("the last word before each kill: %v", after)
 }
