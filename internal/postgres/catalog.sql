@@ -26,6 +26,7 @@ CREATE TABLE pg_catalog.pg_roles (oid OID, rolname NAME, rolsuper BOOL DEFAULT 0
   rolvaliduntil TEXT, rolreplication BOOL DEFAULT 0, rolbypassrls BOOL DEFAULT 0);
 CREATE TABLE pg_catalog.pg_user (usename NAME, usesysid OID);
 CREATE TABLE pg_catalog.pg_settings (name TEXT, setting TEXT);
+CREATE TABLE pg_catalog.pg_get_keywords (word TEXT);
 CREATE TABLE pg_catalog.pg_language (oid OID, lanname NAME);
 CREATE TABLE pg_catalog.pg_collation (oid OID, collname NAME, collnamespace OID DEFAULT 11);
 CREATE TABLE pg_catalog.pg_conversion (oid OID, conname NAME, contoencoding INT4);
@@ -68,6 +69,7 @@ CREATE TABLE information_schema.columns (table_catalog TEXT, table_schema TEXT, 
   character_maximum_length INT4, numeric_precision INT4, numeric_scale INT4, datetime_precision INT4, is_identity TEXT DEFAULT 'NO', is_generated TEXT DEFAULT 'NEVER', udt_schema TEXT DEFAULT 'pg_catalog');
 INSERT INTO pg_catalog.pg_namespace (oid, nspname) VALUES (11, 'pg_catalog'), (12, 'information_schema');
 INSERT INTO pg_catalog.pg_am VALUES (2, 'heap', 't'), (403, 'btree', 'i');
+INSERT INTO pg_catalog.pg_get_keywords VALUES ('glob'), ('ilike'), ('limit'), ('offset'), ('returning'), ('select');
 INSERT INTO pg_catalog.pg_language VALUES (14, 'sql');
 INSERT INTO pg_catalog.pg_collation (oid, collname) VALUES (950, 'C');
 INSERT INTO pg_catalog.pg_conversion VALUES (4396, 'utf8', 6);

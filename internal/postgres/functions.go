@@ -216,7 +216,7 @@ func (k *catalog) functions(c *session) {
 	one(int64(1), "pg_table_is_visible", "pg_type_is_visible", "pg_collation_is_visible", "pg_opclass_is_visible", "pg_function_is_visible", "has_schema_privilege", "has_database_privilege", "has_column_privilege", "pg_has_role")
 	one(int64(0), "pg_relation_is_publishable", "pg_is_in_recovery", "pg_is_other_temp_schema", "pg_my_temp_schema")
 	one("UTF8", "pg_encoding_to_char")
-	one(nil, "col_description", "obj_description", "shobj_description", "pg_get_serial_sequence", "pg_get_function_result", "pg_get_statisticsobjdef_columns", "pg_partition_ancestors", "pg_tablespace_location",
+	one(nil, "col_description", "obj_description", "shobj_description", "pg_get_serial_sequence", "pg_get_function_result", "pg_get_function_sqlbody", "pg_get_statisticsobjdef_columns", "pg_partition_ancestors", "pg_tablespace_location",
 		"pg_table_size", "pg_relation_size", "pg_total_relation_size", "pg_database_size", "pg_tablespace_size", "pg_size_pretty", "pg_get_triggerdef", "pg_get_partkeydef", "pg_get_ruledef", "pg_stat_get_numscans", "aclexplode")
 	one("PostgreSQL "+version+" (aergo-git)", "version")
 	one(c.database, "current_database")

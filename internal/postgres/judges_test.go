@@ -13,7 +13,7 @@ import (
 // machine does not have.
 func TestJudges(t *testing.T) {
 	for _, j := range []struct{ name, wants, run, says string }{
-		{"psql", "psql --version", `psql -XA "$URL" -c '\d+ shop.item' -c '\d shop.sale' -c '\d shop.cheap' -c '\dt' -c '\di' -c '\df' -c '\l'`, `
+		{"psql", "psql --version", `psql -XA "$URL" -c '\d+ shop.item' -c '\d shop.sale' -c '\d shop.cheap' -c '\dt' -c '\di' -c '\df' -c '\df+' -c '\l'`, `
 sku|text||not null||extended|||
 price|bigint||not null||plain|||
 "item_pkey" PRIMARY KEY, btree (sku)
@@ -24,6 +24,7 @@ price|bigint|||
 shop|item|table|ledger
 shop|sale_pkey|index|ledger|sale
 shop|sell||sku text, n bigint|proc
+shop|sell||sku text, n bigint|proc|volatile
 market|ledger|UTF8|C|C||libc|`},
 		{"SQLAlchemy and pandas", "/usr/bin/python3 -c 'import pandas, sqlalchemy, psycopg2'", `/usr/bin/python3 -W ignore testdata/judge.py "postgresql+psycopg2${URL#postgres}"`, `
 tables: ['item', 'sale'] ['cheap']
@@ -45,6 +46,7 @@ refused: 23514
 columns: [sku text NO, price int8 NO, stock int8 NO, photo bytea YES]
 tables: [db.note, shop.item, shop.sale, shop.cheap]
 keys: [sku, item.sku, item_pkey]
+words beyond the standard: glob,ilike,limit,offset,returning
 arrays: 1,{1}`},
 		{"psqlODBC", "isql --version && grep 'PostgreSQL Unicode' /etc/odbcinst.ini", `echo 'SELECT sku, price FROM shop.item ORDER BY sku' | isql -b -d, -k "Driver={PostgreSQL Unicode};Server=$HOST;Port=$PORT;Database=market;UID=excel;PWD=$PGPASSWORD;UseDeclareFetch=1;Fetch=1"`, `
 milk,90

@@ -340,6 +340,8 @@ func (w wordList) forCatalog() string {
 			w[i] = word{number, map[bool]string{true: "1", false: "0"}[strings.HasPrefix(w[i].text, "'t")], true}
 		case w[i].is("ILIKE"):
 			w[i].text = "LIKE"
+		case w.upper(i) == "PG_GET_KEYWORDS" && w.op(i+1, "(") && w.op(i+2, ")"):
+			w = w.replaced(i+1, i+3)
 		case w.op(i+1, "(") && w.isTable(i):
 			w = w.table(i)
 		case w.op(i, "[") && i > 0: // x[1] or x[1:2]
@@ -365,10 +367,11 @@ func (w wordList) forCatalog() string {
 			}
 		case slices.Contains([]string{"CURRENT_USER", "SESSION_USER", "USER", "CURRENT_CATALOG"}, w.upper(i)) && !w.op(i-1, ".") && w.upper(i-1) != "AS":
 			w[i] = word{text, "'ledger'", true}
-		case w.upper(i) == "ANY" && w.op(i-1, "=") && w.op(i+1, "("):
+		case (w.upper(i) == "ANY" && w.op(i-1, "=") || w.upper(i) == "ALL" && (w.op(i-1, "<>") || w.op(i-1, "!="))) && w.op(i+1, "("):
 			from, end := w.operand(i-1), w.close(i+1)
-			x, list := slices.Clone(w[from:i-1]), slices.Clone(w[i+2:end])
-			w = w.replaced(from, end+1, slices.Concat(wordList{{name, "in_array", true}, {mark, "(", false}}, x, wordList{{mark, ",", false}}, list, wordList{{mark, ")", false}})...)
+			call := words(map[string]string{"ANY": "in_array(", "ALL": "NOT in_array("}[w.upper(i)])
+			call[0].gap = true
+			w = w.replaced(from, end+1, slices.Concat(call, w[from:i-1], words(","), w[i+2:end], words(")"))...)
 			i = from
 		}
 	}

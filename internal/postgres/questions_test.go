@@ -137,6 +137,22 @@ CREATE PROCEDURE shop.sell(sku TEXT, n BIGINT) LANGUAGE sql AS ''`); err != nil 
 		t.Fatal(err)
 	}
 	answered(t, c)
+
+	// psql describes the tables of both alike, but for the names of CHECKs, and the word IN before a parameter.
+	ours := strings.NewReplacer("item_price_check", "item_check1", "IN sku text, IN n", "sku text, n")
+	ledger := open(t)
+	for _, command := range []string{`\d shop.item`, `\d+ shop.item`, `\d shop.sale`, `\d db.note`, `\d shop.cheap`, `\d shop.sale_by_sku`, `\dt shop.*`, `\di shop.*`, `\dv shop.*`, `\df shop.sell`, `\dn shop`} {
+		psql := func(to string) string {
+			out, err := exec.Command("psql", "-XA", "-c", command, to).CombinedOutput()
+			if err != nil {
+				t.Errorf("%s: %v", command, err)
+			}
+			return string(out)
+		}
+		if got, want := psql("postgres://excel:open%20sesame@"+ledger.address+"/market"), ours.Replace(psql("host="+dir+" user=ledger dbname=market")); got != want {
+			t.Errorf("%s:\n%s\nwant:\n%s", command, got, want)
+		}
+	}
 }
 
 // answered asks all questions.

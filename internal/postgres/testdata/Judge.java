@@ -58,6 +58,7 @@ class Judge {
             for (var r = m.getImportedKeys(null, "shop", "sale"); r.next();) names.add(r.getString("PKTABLE_NAME") + "." + r.getString("PKCOLUMN_NAME"));
             for (var r = m.getIndexInfo(null, "shop", "item", false, false); r.next();) names.add(r.getString("INDEX_NAME"));
             System.out.println("keys: " + names);
+            System.out.println("words beyond the standard: " + m.getSQLKeywords());
             show("arrays", c.createStatement().executeQuery("SELECT i.indkey, k.conkey FROM pg_index i JOIN pg_constraint k ON k.conindid = i.indexrelid WHERE k.conname = 'sale_pkey'"));
         }
     }
