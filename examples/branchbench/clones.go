@@ -28,11 +28,7 @@ const admin = "postgres"
 
 func newClones(url string) (*clones, error) {
 	c := &clones{wire: wire{url, map[string]*pgconn.PgConn{}}, lines: map[string][]commit{}}
-	if err := c.copy("main", "template1"); err != nil {
-		return nil, err
-	}
-	_, err := c.Commit("main", strings.Split(strings.TrimSuffix(strings.TrimSpace(schema), ";"), ";\n")...)
-	return c, err
+	return c, c.copy(trunk, "template1")
 }
 
 // copy clones a database. Nobody may be connected to it meanwhile.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bufio"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,32 +9,36 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// ledger is aergo-git. A commit is a block. SQL, commits and the log go over the wire to aergo serve
-// --sql, and what SQL has no words for to the command, which aergo serve answers too.
+// ledger is aergo-git. A commit is a block. The command starts the server and makes a token; all else goes over the wire.
 type ledger struct {
 	wire
-	command, dir string
-	server       *exec.Cmd
-	schema       map[string][]string // what changed the schema on a branch since it began
+	dir    string
+	server *exec.Cmd
+	schema map[string][]string // what changed the schema on a branch since it began
+	again  int                 // how often a branch had to begin again
 }
 
 func newLedger(command, dir string) (*ledger, error) {
-	l := &ledger{command: command, dir: dir, schema: map[string][]string{}}
-	source := "DIALECT 1;\n" + schema + "ROLE (agent) MAY WRITE;\n"
-	if err := os.WriteFile(filepath.Join(dir, "bench.sql"), []byte(source), 0o600); err != nil {
-		return nil, err
+	aergo := func(line string) *exec.Cmd {
+		c := exec.Command(command, strings.Fields(line)...)
+		c.Dir = dir
+		c.Env = append(os.Environ(), "HOME="+dir, "XDG_CONFIG_HOME="+dir) // its keys go with the folder
+		return c
 	}
-	for _, line := range []string{"init", "deploy bench.sql --yes"} {
-		if _, err := l.aergo(strings.Fields(line)...); err != nil {
-			return nil, err
+	var told []byte
+	for _, line := range []string{"init", "token new agent --call *", "grant writer --to agent --branch *"} {
+		out, err := aergo(line).CombinedOutput()
+		if told = append(told, out...); err != nil {
+			return nil, fmt.Errorf("aergo %s: %w\n%s", line, err, out)
 		}
 	}
-	l.server = l.exec("serve", "--listen", "localhost:0", "--sql", "localhost:0")
+	l := &ledger{dir: dir, server: aergo("serve --listen localhost:0 --sql localhost:0"), schema: map[string][]string{}}
 	out, err := l.server.StdoutPipe()
 	if err != nil {
 		return nil, err
@@ -43,71 +46,56 @@ func newLedger(command, dir string) (*ledger, error) {
 	if err := l.server.Start(); err != nil {
 		return nil, err
 	}
-	address := ""
-	for lines := bufio.NewScanner(out); address == "" && lines.Scan(); {
-		if found := regexp.MustCompile(`postgres://NAME@([^/]+)/`).FindStringSubmatch(lines.Text()); found != nil {
-			address = found[1]
-		}
+	var address []string
+	for lines := bufio.NewScanner(out); address == nil && lines.Scan(); {
+		address = regexp.MustCompile(`postgres://NAME@([^/]+)/`).FindStringSubmatch(lines.Text())
 	}
-	told, err := l.aergo("token", "new", "agent", "--call", "bench.*")
-	secret := regexp.MustCompile(`only now: (\w+)`).FindStringSubmatch(told)
-	if err != nil || address == "" || secret == nil {
-		return nil, errors.Join(err, errors.New("aergo serve has not said where it listens"), l.Close())
+	secret := regexp.MustCompile(`only now: (\w+)`).FindStringSubmatch(string(told))
+	if address == nil || secret == nil {
+		return nil, errors.Join(errors.New("aergo serve has not said where it listens"), l.Close())
 	}
-	l.wire = wire{"postgres://agent:" + secret[1] + "@" + address + "/%s", map[string]*pgconn.PgConn{}}
-	for _, line := range []string{"grant agent --contract bench --to agent", "grant writer --to agent"} {
-		if _, err := l.aergo(strings.Fields(line)...); err != nil {
-			return nil, errors.Join(err, l.Close())
-		}
+	l.wire = wire{"postgres://agent:" + secret[1] + "@" + address[1] + "/%s", map[string]*pgconn.PgConn{}}
+	if err := l.Branch(trunk, "main"); err != nil {
+		return nil, errors.Join(err, l.Close())
 	}
 	return l, nil
 }
 
-func (l *ledger) exec(args ...string) *exec.Cmd {
-	c := exec.Command(l.command, args...)
-	c.Dir = l.dir
-	c.Env = append(os.Environ(), "HOME="+l.dir, "XDG_CONFIG_HOME="+l.dir) // its keys go with the folder
-	return c
-}
-
-// aergo runs the command.
-func (l *ledger) aergo(args ...string) (string, error) {
-	out, err := l.exec(args...).Output()
-	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
-		err = fmt.Errorf("aergo %s: %s", strings.Join(args, " "), failed.Stderr)
+// call runs a verb on a branch. It fails if a merge or rebase has excluded a commit, for another reason than except.
+func (l *ledger) call(on, verb, argument string, except ...string) error {
+	excluded, err := l.run(on, fmt.Sprintf("CALL aergo_branch.%s('%s')", verb, argument))
+	for line := range strings.Lines(excluded) {
+		if except == nil || !strings.Contains(line, except[0]) {
+			err = errors.Join(err, fmt.Errorf("%s has left out %s", on, line))
+		}
 	}
-	return string(out), err
-}
-
-func (l *ledger) Branch(name, from string) error {
-	_, err := l.aergo("branch", name, from)
 	return err
 }
 
+func (l *ledger) Branch(name, from string) error {
+	if len(from) == 64 { // a commit
+		defer l.hangUp(from)
+	}
+	return l.call(from, "create", name)
+}
+
 func (l *ledger) Commit(branch string, sql ...string) (string, error) {
-	if changesSchema(sql[0]) {
-		if _, err := l.aergo("sql", "--branch", branch, strings.Join(sql, ";")); err != nil {
-			return "", err
-		}
-		l.schema[branch] = append(l.schema[branch], sql...)
-	} else if _, err := l.run(branch, sql...); err != nil {
+	if _, err := l.run(branch, sql...); err != nil {
 		return "", err
+	}
+	if strings.HasPrefix(sql[0], "CREATE") || strings.HasPrefix(sql[0], "ALTER") {
+		l.schema[branch] = append(l.schema[branch], sql...)
 	}
 	return l.run(branch, "SELECT block FROM log() LIMIT 1")
 }
 
-func changesSchema(sql string) bool {
-	return strings.HasPrefix(sql, "CREATE") || strings.HasPrefix(sql, "ALTER")
-}
-
-func (l *ledger) Diff(from, to string) (int, error) {
-	out, err := l.aergo("diff", from, to, "--json")
-	if err != nil {
-		return 0, err
+func (l *ledger) Diff(from, to string) (rows int, err error) {
+	tables, err := l.run(to, "SELECT table_name FROM information_schema.tables WHERE table_schema = 'db'")
+	for _, table := range strings.Fields(tables) {
+		keys, e := l.run(to, fmt.Sprintf("SELECT key FROM diff('db.%s', '%s', '%s')", table, from, to))
+		rows, err = rows+len(slices.Collect(strings.Lines(keys))), errors.Join(err, e)
 	}
-	var diff struct{ Changes []json.RawMessage }
-	err = json.Unmarshal([]byte(out), &diff)
-	return len(diff.Changes), err
+	return rows, err
 }
 
 func (l *ledger) Log(revision string) ([]string, error) {
@@ -115,72 +103,57 @@ func (l *ledger) Log(revision string) ([]string, error) {
 	return strings.Split(out, "\n"), err
 }
 
-func (l *ledger) Merge(into, source string) error { return l.merge(into, source, "") }
+func (l *ledger) Merge(into, source string) error { return l.call(into, "merge", source) }
 
-// merge fails if the merge has excluded a commit, for another reason than except.
-func (l *ledger) merge(into, source, except string) error {
-	out, err := l.aergo("merge", source, "--into", into, "--json")
-	if err != nil {
-		return err
-	}
-	var merge struct {
-		Verdicts []struct{ Verdict, Code, Call, Reason string }
-	}
-	err = json.Unmarshal([]byte(out), &merge)
-	for _, v := range merge.Verdicts {
-		if v.Verdict == "excluded" && v.Code != except {
-			err = errors.Join(err, fmt.Errorf("%s does not count on %s: %s", v.Call, into, v.Reason))
-		}
-	}
-	return err
-}
+func (l *ledger) Revert(branch, commit string) error { return l.call(branch, "revert", commit) }
 
-// Rebase runs the commits of the branch again on a new branch, which then takes its name. aergo
-// rebase does this in one step, but not for calls that somebody else has signed, such as a token.
-//
-// If both sides have deployed a contract, a merge keeps the version of the target. So the branch's
+// Rebase is the ledger's own, if that removes no block that another branch has, and the branch has kept its schema. Otherwise a new branch
+// takes over the commits by a merge. If both sides have deployed a contract, a merge keeps the version of the target. So the branch's
 // changes of the schema come first.
 func (l *ledger) Rebase(branch, onto string) error {
-	return l.begin(branch, onto, func(next string) error {
-		for _, sql := range l.schema[branch] {
-			if _, err := l.aergo("sql", "--branch", next, sql); err != nil {
-				return fmt.Errorf("schema conflict: %w", err)
-			}
+	if l.schema[branch] == nil {
+		if err := l.call(branch, "rebase", onto); !shared(err) {
+			return err
 		}
-		return l.merge(next, branch, "AG0729") // a schema that was changed on both sides
-	})
-}
-
-func (l *ledger) Revert(branch, commit string) error {
-	_, err := l.aergo("revert", commit, "--into", branch)
-	return err
-}
-
-func (l *ledger) Reset(branch, commit string) error {
-	return l.begin(branch, commit, func(string) error { return nil })
-}
-
-// begin lets a branch begin again at a revision.
-func (l *ledger) begin(branch, at string, then func(next string) error) error {
+	}
 	next := branch + ".next"
-	if err := l.Branch(next, at); err != nil {
+	err := l.Branch(next, onto)
+	if err == nil && l.schema[branch] != nil {
+		_, err = l.run(next, l.schema[branch]...)
+	}
+	if err == nil {
+		err = l.call(next, "merge", branch, "AG0729") // a schema that was changed on both sides
+	}
+	if err == nil {
+		err = l.begin(branch, next)
+	}
+	return errors.Join(err, l.Delete(next))
+}
+
+// Reset is the ledger's undo, if that removes no block that another branch has.
+func (l *ledger) Reset(branch, commit string) error {
+	if err := l.call(branch, "undo", commit); !shared(err) {
 		return err
 	}
-	if err := then(next); err != nil {
-		return errors.Join(err, l.Delete(next))
-	}
-	if _, err := l.aergo("branch", "-D", branch); err != nil {
-		return err
-	}
-	_, err := l.aergo("branch", "-m", next, branch)
-	return err
+	return l.begin(branch, commit)
+}
+
+// shared tells whether the ledger has refused to remove blocks, because they are not those of one branch alone.
+func shared(err error) bool {
+	return err != nil && (strings.Contains(err.Error(), "AG0725") || strings.Contains(err.Error(), "AG0726"))
+}
+
+// begin lets a new branch at a revision take the name of an old one.
+func (l *ledger) begin(branch, at string) error {
+	l.again++
+	keep := branch + ".keep" // nobody can read a block that no branch has
+	return errors.Join(l.Branch(keep, at), l.call(trunk, "delete", branch), l.Branch(branch, keep), l.Delete(keep))
 }
 
 func (l *ledger) Delete(branch string) error {
 	l.hangUp(branch)
 	delete(l.schema, branch)
-	_, err := l.aergo("branch", "-D", branch)
-	return err
+	return l.call(trunk, "delete", branch)
 }
 
 func (l *ledger) Query(revision, sql string) (string, error) { return l.run(revision, sql) }

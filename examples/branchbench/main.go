@@ -58,8 +58,12 @@ func run(command, postgres string, rows, agents int) error {
 		return err
 	}
 	defer ledger.Close()
-	if err := play("aergo-git", ledger, rows, agents); err != nil || postgres == "" {
+	if err := play("aergo-git", ledger, rows, agents); err != nil {
 		return err
+	}
+	fmt.Printf("%d resets and rebases took several verbs\n", ledger.again)
+	if postgres == "" {
+		return nil
 	}
 	clones, err := newClones(postgres)
 	if err != nil {

@@ -17,6 +17,9 @@ CREATE TABLE sale (id INTEGER PRIMARY KEY, day INTEGER NOT NULL, amount INTEGER 
 CREATE TABLE revenue (day INTEGER PRIMARY KEY, amount INTEGER NOT NULL);
 `
 
+// trunk is the branch from which all others begin.
+const trunk = "trunk"
+
 // work gives a database its work. After the first error it does nothing more.
 type work struct {
 	db           database
@@ -97,16 +100,19 @@ func (w *work) same(what, got, want string) {
 	w.checks++
 }
 
-// seed fills the table that all branches share.
+// seed makes the tables, and fills the table that all branches share.
 func (w *work) seed() error {
+	if _, err := w.db.Commit(trunk, schema); err != nil {
+		return err
+	}
 	const most = 5000 // rows of one transaction
 	for from := 1; from <= w.rows; from += most {
-		_, err := w.db.Query("main", fmt.Sprintf("INSERT INTO item (id, price, stock) WITH RECURSIVE n(i) AS (VALUES (%d) UNION ALL SELECT i + 1 FROM n WHERE i < %d) SELECT i, i %% 100, 10 FROM n", from, min(from+most-1, w.rows)))
+		_, err := w.db.Query(trunk, fmt.Sprintf("INSERT INTO item (id, price, stock) WITH RECURSIVE n(i) AS (VALUES (%d) UNION ALL SELECT i + 1 FROM n WHERE i < %d) SELECT i, i %% 100, 10 FROM n", from, min(from+most-1, w.rows)))
 		if err != nil {
 			return err
 		}
 	}
-	_, err := w.db.Commit("main", "INSERT INTO deployed VALUES ('v0', 'ops')")
+	_, err := w.db.Commit(trunk, "INSERT INTO deployed VALUES ('v0', 'ops')")
 	return err
 }
 
@@ -132,7 +138,7 @@ func (w *work) rollouts() {
 	const ways, steps, path = 4, 5, -1000
 	for t := range w.agents {
 		task := fmt.Sprint("task", t)
-		w.branch(task, "main")
+		w.branch(task, trunk)
 		start := w.commit(task, fmt.Sprintf("UPDATE item SET stock = -1 WHERE id = %d", w.rows), fmt.Sprintf("INSERT INTO item VALUES (%d, 1, 0), (%d, 0, 0)", -1-t, path))
 		var leaves []string
 		half := ""
@@ -168,7 +174,7 @@ func (w *work) rollouts() {
 
 // context shortens an assistant's memory in two ways, takes one, regrets it later, and goes on from the other one.
 func (w *work) context() {
-	w.branch("memory", "main")
+	w.branch("memory", trunk)
 	turn, want := 0, []string{}
 	talk := func() {
 		turn++
@@ -198,7 +204,7 @@ func (w *work) context() {
 
 // together lets agents change one plan at once, and merges them while the plan goes on.
 func (w *work) together() {
-	w.branch("plan", "main")
+	w.branch("plan", trunk)
 	w.commit("plan", "INSERT INTO task VALUES (0, 'open', 0), (1, 'open', 0), (2, 'open', 0), (3, 'open', 0)")
 	version := 0
 	for round := range 2 {
@@ -224,7 +230,7 @@ func (w *work) together() {
 
 // developing writes a feature on branches, while production changes the same table. The last time both add the same column.
 func (w *work) developing() {
-	w.branch("production", "main")
+	w.branch("production", trunk)
 	feature := func(branch, column string) {
 		w.commit(branch, "CREATE TABLE loyalty (id INTEGER PRIMARY KEY, name TEXT)")
 		w.commit(branch, "ALTER TABLE item ADD COLUMN "+column+" TEXT")
@@ -277,7 +283,7 @@ const (
 
 // operating finds the commit that broke production, and sets production back to the one before it.
 func (w *work) operating() {
-	w.branch("production", "main")
+	w.branch("production", trunk)
 	var commits []string
 	count := 4 * w.agents
 	bad := count - w.agents/2
@@ -320,7 +326,7 @@ func (w *work) operating() {
 // loading fills a warehouse with batches that change the same sums. A step of each batch fails once and is done again.
 func (w *work) loading() {
 	const steps, rows = 4, 100
-	w.branch("warehouse", "main")
+	w.branch("warehouse", trunk)
 	name := func(batch int) string { return fmt.Sprint("batch", batch) }
 	sales := func(batch int) string {
 		return fmt.Sprintf("SELECT count(*) FROM sale WHERE id / 1000 = %d", batch+1)

@@ -62,7 +62,7 @@ var allowed = map[string]string{
 	"internal/preview":      "repo ledger branch objectstore",
 	"internal/logintest":    "",
 	"internal/login":        "internal/token repo keys dd objectstore",
-	"internal/postgres":     "internal/preview internal/token internal/fair internal/record internal/sqlfunc internal/aergosql internal/sqlite repo request ledger sqlcontract keys objectstore",
+	"internal/postgres":     "internal/preview internal/token internal/fair internal/record internal/sqlfunc internal/aergosql internal/sqlite repo request ledger sqlcontract keys branch objectstore",
 	"internal/members":      "sync objectstore internal/fair internal/sign internal/wire",
 	"internal/server":       "internal/fair",
 	"internal/api":          "internal/preview internal/fair internal/record repo sync request ledger/proof ledger sqlcontract keys dd objectstore internal/sign",

@@ -196,3 +196,46 @@ func TestValues(t *testing.T) {
 	}
 	m.is(one(c, "SELECT CAST(photo AS TEXT) FROM item ORDER BY sku"), "other first")
 }
+
+// TestBranchesOfATool lets an agent work on branches below agent/. He reaches no other branch, and changes no contract of others.
+func TestBranchesOfATool(t *testing.T) {
+	m := open(t)
+	m.change(dd.Grant{Role: dd.Reader, Pattern: "main", Account: keys.Account(keyOf("agent"))})
+	for _, name := range []string{"agent", "excel"} {
+		m.change(dd.Grant{Role: dd.Writer, Pattern: "agent/*", Account: keys.Account(keyOf(name))})
+	}
+	m.exec("secret", "INSERT INTO item (sku, price) VALUES ('hidden gold', 1)")
+	secret, err := m.Ledger().Resolve("secret")
+	if _, e := m.CreateBranch("agent/alices", "", keyOf("alice"), false); err != nil || e != nil {
+		t.Fatal(err, e)
+	}
+	main := m.user("agent", "market")
+	for _, name := range []string{"agent/a", "agent/b"} {
+		m.is(one(main, "CALL aergo_branch.create($1)", name), "")
+	}
+	a, b := m.user("agent", "agent/a"), m.user("agent", "agent/b")
+	m.is(one(a, "CALL shop.sell('tea', 1)"), "9")
+	m.is(one(b, "CALL shop.sell('tea', 2)"), "8")
+	m.is(one(a, "CALL aergo_branch.merge($1)", "agent/b"), "")
+	m.is(one(a, "SELECT stock FROM item WHERE sku = 'tea'"), "7")
+	before, _ := m.Ledger().Resolve("agent/a")
+	for sql, want := range map[string]string{
+		"CALL aergo_branch.create('secret')": "42501", "CALL aergo_branch.create('free')": "42501", "CALL aergo_branch.create('agent/../free')": "22023",
+		"CALL aergo_branch.delete('main')": "42501", "CALL aergo_branch.delete('agent/alices')": "42501", "CALL aergo_branch.delete('secret')": "3D000",
+		"CALL aergo_branch.merge('secret')": "3D000", "CALL aergo_branch.rebase('" + secret.String() + "')": "3D000", "CALL aergo_branch.merge('a', 'b')": "22023",
+	} {
+		if got := one(a, sql); got != want {
+			t.Errorf("%s: %s, want %s", sql, got, want)
+		}
+	}
+	m.is(one(b, "ALTER TABLE shop.item ADD COLUMN x TEXT"), "55000") // alice owns the contract
+	m.is(one(main, "CALL aergo_branch.merge('agent/a')"), "42501")
+	m.is(one(main, "CREATE TABLE mine.t (id INTEGER PRIMARY KEY)"), "42501")
+	m.is(one(m.user("excel", "market"), "CALL aergo_branch.create('agent/c')"), "42501") // its token has a list of calls
+	m.is(one(main, "CALL aergo_branch.delete('agent/b')"), "")
+	m.change(dd.Revoke{Role: dd.Writer, Pattern: "agent/*", Account: keys.Account(keyOf("agent"))})
+	m.is(one(main, "CALL aergo_branch.delete('agent/a')"), "42501")
+	if after, err := m.Ledger().Resolve("agent/a"); err != nil || after != before {
+		t.Errorf("a refused statement has changed the branch: %v", err)
+	}
+}

@@ -94,8 +94,11 @@ func serve(t testing.TB, r *repo.Repository) *market {
 	}
 	s := postgres.New(postgres.Options{Repository: r, Producer: keyOf("alice"), Name: "market", Log: slog.New(slog.NewTextHandler(t.Output(), nil)), User: func(name string) (postgres.User, bool, error) {
 		may := token.Token{Name: name, Calls: []string{"shop.sell", "shop.stock_of", "shop.*"}}.May
+		if name == "agent" {
+			may = token.Token{Calls: []string{token.All}}.May
+		}
 		_, gone := m.gone.Load(name)
-		return postgres.User{Login: login, Key: keyOf(name), May: may}, !gone && (name == "excel" || name == "view"), nil
+		return postgres.User{Login: login, Key: keyOf(name), May: may}, !gone && (name == "excel" || name == "view" || name == "agent"), nil
 	}})
 	l, err := net.Listen("tcp", "localhost:0")
 	if err != nil {

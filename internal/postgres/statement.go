@@ -114,13 +114,20 @@ func (c *session) execute(sql string, args []any) (*answer, error) {
 	case "COPY":
 		return c.copy(w)
 	case "CREATE", "ALTER", "DROP", "COMMENT":
-		return nil, &sqlError{"42501", "a contract changes by its owner's signature, not by this door", `aergo sql "CREATE TABLE …", or aergo deploy FILE.sql`}
+		if c.owns(c.branch) != nil {
+			return nil, &sqlError{"42501", "a tool can change tables only on a branch of its own, outside a transaction", `aergo sql "CREATE TABLE …", or aergo deploy FILE.sql`}
+		}
+		_, err := c.Repository.Exec(c.life, c.user.Key, c.branch, sql)
+		return said(verb + " " + w.upper(1)), err
 	case "SELECT", "WITH", "VALUES", "INSERT", "UPDATE", "DELETE", "CALL":
 	default:
 		return nil, &sqlError{"42601", "a statement cannot begin with " + w[0].text, ""}
 	}
 	if len(c.portals)+len(c.cursors) >= mostOpen {
 		return nil, &sqlError{"53200", fmt.Sprintf("%d queries have unread rows", mostOpen), "Close some of them."}
+	}
+	if w.aboutBranches() {
+		return c.branches(w, args)
 	}
 	if w.aboutCatalog() {
 		return c.ask(w, args)
@@ -378,6 +385,13 @@ func (c *session) shape(st *statement) (*answer, error) {
 		}
 		return c.execute(st.text, args)
 	case "CALL":
+		if w.aboutBranches() {
+			a := said("CALL")
+			if w[3].is("MERGE") || w[3].is("REBASE") {
+				a.columns = leftOut
+			}
+			return a, nil
+		}
 		text, err := w.forLedger()
 		if err != nil {
 			return nil, err
@@ -495,105 +509,4 @@ func (k *contracts) typeFor(w wordList, i int) uint32 {
 		return k.columns[strings.ToLower(names[2*at].name())]
 	}
 	return 0
-}
-
-// cursor runs DECLARE, FETCH, MOVE and CLOSE.
-func (c *session) cursor(w wordList, verb string, args []any) (*answer, error) {
-	if verb == "DECLARE" {
-		at := slices.IndexFunc(w, func(x word) bool { return x.is("FOR") })
-		if at < 2 {
-			return nil, &sqlError{"42601", "DECLARE needs a query", "DECLARE c CURSOR FOR SELECT …"}
-		}
-		a, err := c.execute(w[at+1:].String(), args)
-		if err != nil {
-			return nil, err
-		}
-		c.cursors[w[1].name()] = a
-		return said("DECLARE CURSOR"), nil
-	}
-	name := w[len(w)-1].name()
-	if verb == "CLOSE" && w[len(w)-1].is("ALL") {
-		for _, a := range c.cursors {
-			a.close()
-		}
-		clear(c.cursors)
-		return said("CLOSE CURSOR"), nil
-	}
-	a := c.cursors[name]
-	if verb == "CLOSE" {
-		if a != nil {
-			a.close()
-			delete(c.cursors, name)
-		}
-		return said("CLOSE CURSOR"), nil
-	}
-	if a == nil {
-		return nil, &sqlError{"34000", "there is no cursor " + name, ""}
-	}
-	most := 1
-	for _, x := range w[1:max(1, len(w)-1)] {
-		n, err := strconv.Atoi(x.text)
-		switch {
-		case err == nil:
-			most = n
-		case x.is("ALL"):
-			most = -1
-		case !x.is("NEXT") && !x.is("FORWARD") && !x.is("FROM") && !x.is("IN"):
-			return nil, &sqlError{"0A000", "a cursor goes forward only", ""}
-		}
-	}
-	part := *a
-	part.tag, part.count, part.close = verb, true, func() {}
-	if verb == "MOVE" {
-		n := 0
-		for ; n != most; n++ {
-			if row, err := a.next(); row == nil || err != nil {
-				return said(fmt.Sprint("MOVE ", n)), err
-			}
-		}
-		return said(fmt.Sprint("MOVE ", n)), nil
-	}
-	part.next = func() ([]any, error) {
-		if most == 0 {
-			return nil, nil
-		}
-		most--
-		return a.next()
-	}
-	return &part, nil
-}
-
-// copy runs COPY table (columns) TO STDOUT and COPY (query) TO STDOUT.
-func (c *session) copy(w wordList) (*answer, error) {
-	to := slices.IndexFunc(w, func(x word) bool { return x.is("TO") })
-	if to < 0 || to+1 >= len(w) || !w[to+1].is("STDOUT") {
-		return nil, &sqlError{"0A000", "COPY can only go TO STDOUT", "To load rows: aergo import FILE"}
-	}
-	sql, from := "", w[1:to]
-	if len(from) > 1 && from[0].text == "(" {
-		sql = from[1 : len(from)-1].String()
-	} else {
-		columns, table := "*", from
-		if at := slices.IndexFunc(from, func(x word) bool { return x.text == "(" }); at > 0 {
-			columns, table = from[at+1:len(from)-1].String(), from[:at]
-		}
-		sql = "SELECT " + columns + " FROM " + table.String()
-	}
-	a, err := c.execute(sql, nil)
-	if err != nil {
-		return nil, err
-	}
-	a.tag, a.count, a.copy = "COPY", true, "text"
-	for _, x := range w[to+2:] {
-		switch {
-		case x.is("CSV"):
-			a.copy = "csv"
-		case x.is("HEADER"):
-			a.header = true
-		case x.kind != mark && !x.is("WITH") && !x.is("FORMAT") && !x.is("TEXT") && !x.is("TRUE"):
-			a.close()
-			return nil, &sqlError{"0A000", "COPY knows the formats text and csv, and HEADER, not " + x.text, ""}
-		}
-	}
-	return a, nil
 }

@@ -48,13 +48,15 @@ func Make(r *repo.Repository, server, user crypto.Signer, name string) (ledger.B
 	return r.CreateBranch(Folder+name, string(branch.Main), user, true)
 }
 
-// Producer returns the key that makes the blocks of a branch when the user of a token writes there, see [Make].
+// Producer returns the key that makes the blocks of a branch when the user of a token writes there: his own on a branch that he has made, see [Make].
 func Producer(r *repo.Repository, server, user crypto.Signer, on string) crypto.Signer {
 	rec, err := r.Ledger().Record(on)
-	if err != nil || !strings.HasPrefix(string(rec.Name), Folder) {
+	if err != nil || rec.Name == branch.Main {
 		return server
 	}
-	if account, err := r.Ledger().AccountFor(user); err != nil || account != rec.Creator {
+	state, err := r.Ledger().DD().Head()
+	account, e := r.Ledger().AccountFor(user)
+	if err != nil || e != nil || account != rec.Creator || r.Ledger().MayProduce(state, account, rec) != nil {
 		return server
 	}
 	return user
