@@ -16,12 +16,14 @@ type shell struct {
 	env      []string
 }
 
-func (s shell) run(args ...string) {
+func (s shell) run(args ...string) string {
 	cmd := exec.Command(s.bin, args...)
 	cmd.Dir, cmd.Env = s.dir, s.env
-	if out, err := cmd.CombinedOutput(); err != nil {
+	out, err := cmd.CombinedOutput()
+	if err != nil {
 		check(fmt.Errorf("%s: %w\n%s", strings.Join(args, " "), err, out))
 	}
+	return string(out)
 }
 
 func newShell(b *bench, bin string) shell {

@@ -5,6 +5,7 @@
 //	go run ./bench transfers start   some
 //	go run ./bench hosting 10000     with so many ledgers
 //	go run ./bench load 10           for so many minutes
+//	go run ./bench papers 100000     with so many files
 //
 // Figures are medians of several runs, for people to compare; nothing here is a test. AERGO_TESTDATA
 // names the folder with the real bank data. Without it, the command skips that part and says so.
@@ -52,6 +53,10 @@ var parts = []part{
 	{"council", council},
 	{"storing", storing},
 	{"paying", paying},
+	{"sql", overSQL},
+	{"agents", agents},
+	{"papers", papers},
+	{"film", film},
 }
 
 func main() {

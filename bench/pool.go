@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
@@ -214,31 +213,12 @@ func sqliteClients(b *bench, clients, n int) {
 
 // postgres runs the same transfers with pgbench on a server of its own.
 func postgres() {
-	for _, program := range []string{"initdb", "pg_ctl", "psql", "pgbench"} {
-		if _, err := exec.LookPath(program); err != nil {
-			fmt.Println("PostgreSQL is left out: its programs (initdb, pg_ctl, pgbench) are not in the PATH.")
-			return
-		}
+	pg := startPostgres()
+	if pg == nil {
+		return
 	}
-	dir := must(os.MkdirTemp("", "aergo-postgres")) // outside of b.dir, which only its user may enter
-	defer os.RemoveAll(dir)
-	var as []string
-	if os.Geteuid() == 0 { // PostgreSQL refuses to run as root
-		as = []string{"setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"}
-		check(os.Chown(dir, 65534, 65534))
-	}
-	data := filepath.Join(dir, "data")
-	do := func(name string, args ...string) (string, error) {
-		line := append(append(as[:len(as):len(as)], name), args...)
-		out, err := exec.Command(line[0], line[1:]...).CombinedOutput()
-		if err != nil {
-			err = fmt.Errorf("%s: %w\n%s", name, err, out)
-		}
-		return string(out), err
-	}
-	must(do("initdb", "-D", data, "-U", "bench", "--auth=trust"))
-	must(do("pg_ctl", "-D", data, "-w", "-l", filepath.Join(dir, "log"), "-o", "-c listen_addresses='' -k "+dir, "start"))
-	defer func() { _, _ = do("pg_ctl", "-D", data, "-m", "immediate", "stop") }()
+	defer pg.stop()
+	dir, do := pg.dir, pg.do
 	script := filepath.Join(dir, "transfer.sql")
 	check(os.WriteFile(script, []byte(`\set a random(0, 9999)
 \set b random(0, 9999)
