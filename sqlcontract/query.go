@@ -185,7 +185,7 @@ type opening struct {
 
 // schemas attaches what stands before a dot in the query: tables of functions, and contracts.
 func (o *opening) schemas(functions []TableFunction, sql string) error {
-	names := schemasIn(sql)
+	names := append(schemasIn(sql), o.unnamed()...)
 	if err := o.connect(names); err != nil {
 		return err
 	}

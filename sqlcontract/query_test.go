@@ -244,6 +244,11 @@ func TestQueriesShareConnections(t *testing.T) {
 		if got := w.query("SELECT price FROM shop.item"); got != "4\n" {
 			t.Error(got)
 		}
+		if rows, err := ask(Past{}, "SELECT i.price FROM item i"); err == nil && rows.home == nil {
+			t.Error("a query that leaves out the contract opens a connection each time")
+		} else if got := w.read(rows, err); got != "4\n" {
+			t.Error(got)
+		}
 		ctx, stop := context.WithCancel(context.Background())
 		rows, err := w.tree.Query(ctx, "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT count(*) FROM n, shop.item")
 		if err != nil {

@@ -1,8 +1,10 @@
 package sqlcontract
 
 import (
+	"slices"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 )
 
@@ -56,4 +58,24 @@ func (r *readers) close() (first error) {
 	}
 	r.idle = nil
 	return first
+}
+
+// unnamed gives the contract of a query's first table, if the table stands without it: such a query gets a kept connection, too.
+func (o *opening) unnamed() []string {
+	if _, head := o.on.(*headState); !head || o.conn != nil {
+		return nil
+	}
+	toks := aergosql.Split(o.sql)
+	at := slices.IndexFunc(toks, func(t aergosql.Token) bool { return t.Kind == aergosql.Word && nameOf(o.sql, t) == "from" }) + 1
+	if at == 0 || at == len(toks) || nameOf(o.sql, toks[0]) != "select" { // WITH may give the name to a table of its own
+		return nil
+	}
+	if at+1 < len(toks) && slices.Contains([]string{".", "("}, o.sql[toks[at+1].Start:toks[at+1].End]) {
+		return nil
+	}
+	name, err := owner(o.on, nameOf(o.sql, toks[at]))
+	if err != nil { // prepare says what is wrong
+		return nil
+	}
+	return []string{name}
 }
