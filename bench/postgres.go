@@ -94,7 +94,7 @@ func overSQL(b *bench) {
 
 func reading(name, url string, rows int) {
 	ctx := context.Background()
-	const reads = 12_800
+	const reads = 6400
 	for _, clients := range []int{1, 64} {
 		var conns []*pgx.Conn
 		for range clients {
