@@ -5,6 +5,7 @@
 //	go run ./bench transfers start   some
 //	go run ./bench hosting 10000     with so many ledgers
 //	go run ./bench load 10           for so many minutes
+//	go run ./bench papers 100000     with so many files
 //
 // On Linux, strace makes a disk that needs 5 ms for a sync, as plain cloud disks do:
 //
@@ -56,6 +57,10 @@ var parts = []part{
 	{"council", council},
 	{"storing", storing},
 	{"paying", paying},
+	{"sql", overSQL},
+	{"agents", agents},
+	{"papers", papers},
+	{"film", film},
 }
 
 func main() {

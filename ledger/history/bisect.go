@@ -157,7 +157,7 @@ func (s *search) ask(at sqlcontract.Snapshot) (a Answer, err error) {
 func (s *search) reading(contracts []string) error {
 	for _, name := range append([]string{"aergo_contract"}, contracts...) { // a deploy can change the columns and views
 		if name == "aergo_seen" || name == "aergo_total" {
-			return fault.New("AG0106", "SELECT * FROM txs()", "%s has no history: txs() lists the same transactions", name)
+			return fault.New("AG0106", "SELECT * FROM txs()", "%s is a list of transactions, and has no history. To read transactions, use txs()", name)
 		}
 		prefix, err := wire.AppendKey(nil, name)
 		if err != nil {
