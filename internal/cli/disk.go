@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/importer"
 	"github.com/aergo-git/aergo-git/internal/server"
 )
@@ -43,11 +42,11 @@ func (d disk) OpenFile(name string, flag int, mode fs.FileMode) (file, error) {
 }
 
 func (d disk) Open(name string) (file, error) {
-	return aergofs.Open(d.Repository, name, os.O_RDONLY, 0)
+	return d.OpenFile(name, os.O_RDONLY, 0)
 }
 
 func (d disk) Create(name string) (file, error) {
-	return aergofs.Open(d.Repository, name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o666)
+	return d.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o666)
 }
 
 func (d disk) ReadFile(name string) ([]byte, error) {
@@ -69,7 +68,7 @@ func (d disk) WriteNew(name string, data []byte) error {
 }
 
 func (d disk) write(name string, flag int, data []byte, mode fs.FileMode) error {
-	f, err := aergofs.Open(d.Repository, name, flag, mode)
+	f, err := d.OpenFile(name, flag, mode)
 	if err != nil {
 		return err
 	}
@@ -206,7 +205,7 @@ func (d disk) Make(name string, write func(path string) error) error {
 		return err
 	}
 	defer func() { _ = from.Close() }()
-	to, err := aergofs.Open(d.Repository, name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	to, err := d.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
 		return err
 	}

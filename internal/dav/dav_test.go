@@ -169,7 +169,7 @@ func TestDAV(t *testing.T) {
 		t.Errorf("a reader fills the disk: %d %s", status, text)
 	}
 	// A cell of a table names a file without a path. What no block names stays here.
-	is, err := aergofs.Find(ctx, r, "", "/2026/a b.txt")
+	is, err := aergofs.Find(ctx, r.Repository, "", "/2026/a b.txt")
 	must(err)
 	named := sqlcontract.File{Size: is.Size, Name: is.Name, Type: "txt"}.String()
 	if status, text, head := do("GET", "deals/?file="+named, nil); status != http.StatusOK || text != paper || head.Get("Content-Security-Policy") == "" || !strings.Contains(head.Get("Cache-Control"), "immutable") {
@@ -217,7 +217,7 @@ func TestDAV(t *testing.T) {
 	if status, text, _ := do("DELETE", "deals/old", nil); status != http.StatusNoContent {
 		t.Errorf("DELETE: %d %s", status, text)
 	}
-	if list, err := aergofs.Below(ctx, r, "", "/"); err != nil || len(list) > 0 {
+	if list, err := aergofs.Below(ctx, r.Repository, "", "/"); err != nil || len(list) > 0 {
 		t.Errorf("%v stay, %v", list, err)
 	}
 }

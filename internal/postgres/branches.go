@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"cmp"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/preview"
@@ -35,7 +34,7 @@ func (c *session) branches(w wordList, args []any) (*answer, error) {
 		}
 		from, e := c.sees.Ledger().Resolve(c.branch)
 		if err = cmp.Or(err, e); err == nil {
-			_, err = r.CreateBranch(given, from.String(), key, strings.HasPrefix(given, preview.Folder))
+			err = preview.MakeOwn(r, key, given, from.String())
 		}
 		return said("CALL"), err
 	case "delete":

@@ -232,6 +232,10 @@ func TestBranchesOfATool(t *testing.T) {
 	m.is(one(main, "CALL aergo_branch.merge('agent/a')"), "42501")
 	m.is(one(main, "CREATE TABLE mine.t (id INTEGER PRIMARY KEY)"), "42501")
 	m.is(one(m.user("excel", "market"), "CALL aergo_branch.create('agent/c')"), "42501") // its token has a list of calls
+	for i := 2; i < 500; i++ {                                                           // the owner's copies get them all
+		m.is(one(main, "CALL aergo_branch.create($1)", fmt.Sprint("agent/", i)), "")
+	}
+	m.is(one(main, "CALL aergo_branch.create('agent/more')"), "22023")
 	m.is(one(main, "CALL aergo_branch.delete('agent/b')"), "")
 	m.change(dd.Revoke{Role: dd.Writer, Pattern: "agent/*", Account: keys.Account(keyOf("agent"))})
 	m.is(one(main, "CALL aergo_branch.delete('agent/a')"), "42501")

@@ -62,7 +62,28 @@ func Make(r *repo.Repository, server, user crypto.Signer, name string) (ledger.B
 	return r.CreateBranch(Folder+name, string(branch.Main), user, true)
 }
 
-// Producer returns the key that makes the blocks of a branch when the user of a token writes there: his own on a branch that he has made, see [Make].
+// MakeOwn makes a branch at a revision for the user of a token, whose key then makes its blocks. The limit for previews
+// holds for the branches of each user, too.
+func MakeOwn(r *repo.Repository, user crypto.Signer, name, from string) error {
+	account, err := r.Ledger().AccountFor(user)
+	if err != nil {
+		return err
+	}
+	making.Lock()
+	defer making.Unlock()
+	list, err := branch.Branches(r.Ledger().Store())
+	if err != nil {
+		return err
+	}
+	if own := slices.DeleteFunc(list, func(rec branch.Record) bool { return rec.Creator != account }); len(own) >= most {
+		return fault.New("AG0105", "Delete a branch that you do not need any more.", "you have %d branches here, which is the limit", len(own))
+	}
+	_, err = r.CreateBranch(name, from, user, strings.HasPrefix(name, Folder))
+	return err
+}
+
+// Producer returns the key that makes the blocks of a branch when the user of a token writes there. On a branch that
+// the user has made, it is the key of the user; see [Make] and [MakeOwn].
 func Producer(r *repo.Repository, server, user crypto.Signer, on string) crypto.Signer {
 	rec, err := r.Ledger().Record(on)
 	if err != nil || rec.Name == branch.Main {
