@@ -16,6 +16,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -57,6 +59,7 @@ type world struct {
 	url  string
 	home string
 	git  *gitgate.Server
+	late atomic.Int64 // so much time has passed for the ledger, beyond the time of the test
 }
 
 func newWorld(t *testing.T) *world {
@@ -64,11 +67,12 @@ func newWorld(t *testing.T) *world {
 		t.Skip("NOT JUDGED: git is not installed. This runs where it is, as in CI")
 	}
 	key := ed25519.NewKeyFromSeed([]byte(strings.Repeat("k", 32)))
-	r, err := repo.Init(filepath.Join(t.TempDir(), "shop"), key, repo.Options{})
+	w := &world{T: t, key: key, home: t.TempDir()}
+	r, err := repo.Init(filepath.Join(t.TempDir(), "shop"), key, repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(w.late.Load())) }})
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{T: t, Repository: r, key: key, home: t.TempDir()}
+	w.Repository = r
 	w.git = gitgate.NewServer(api.Options{
 		Find: func(string, []byte) (api.Ledger, string, error) {
 			return api.Ledger{Repository: r, Producer: key}, "/", nil
@@ -466,6 +470,75 @@ func TestFetchBringsWhatIsNew(t *testing.T) {
 	}
 	w.sell("", 1)
 	w.has(w.run("a", "fetch", "--progress"), "remote: 1 commits")
+}
+
+// steps counts how often a server looks whether its client has left: once for each block that it reads, or object that it sends.
+type steps struct {
+	context.Context
+	n atomic.Int64
+}
+
+func (s *steps) Err() error { s.n.Add(1); return nil }
+
+// TestOldRefsCostNothing fetches one block for a client who also has an old branch. The server does not read the blocks between.
+func TestOldRefsCostNothing(t *testing.T) {
+	w := newWorld(t)
+	w.begin("old", "main")
+	w.sell("", 100)
+	w.run("", "clone", "-q", w.url, "a")
+	ids := strings.Fields(w.run("a", "rev-parse", "main", "main~1", "origin/old"))
+	asked := fmt.Sprintf("0032want %s\n00000032have %s\n0032have %s\n0009done\n", ids[0], ids[1], ids[2])
+	answer, count := httptest.NewRecorder(), &steps{Context: ctx}
+	w.git.ServeHTTP(answer, httptest.NewRequestWithContext(count, http.MethodPost, "/shop.git/git-upload-pack", strings.NewReader(asked)))
+	w.has(answer.Body.String(), "1 commits")
+	if n := count.n.Load(); n > 50 {
+		t.Errorf("%d steps for one commit", n)
+	}
+}
+
+// TestClonesWhileBlocksAreMade has several people clone at once, while the shop sells.
+func TestClonesWhileBlocksAreMade(t *testing.T) {
+	w := newWorld(t)
+	w.call("", "add", map[string]any{"from": 0, "to": 20})
+	var clones sync.WaitGroup
+	var cloned atomic.Int64
+	dirs := []string{"a", "b", "c"}
+	for _, dir := range dirs {
+		clones.Go(func() {
+			defer cloned.Add(1)
+			if out, err := w.try("", "clone", "-q", w.url, dir); err != nil {
+				t.Error(err, out)
+			}
+		})
+	}
+	for cloned.Load() < int64(len(dirs)) {
+		w.sell("", 1)
+		time.Sleep(5 * time.Millisecond) // or the clones have thousands of blocks
+	}
+	clones.Wait()
+	for _, dir := range dirs {
+		w.run(dir, "pull", "-q", "--ff-only")
+		w.run(dir, "fsck", "--full", "--strict")
+		w.has(w.run(dir, "log", "-1"), w.head("main").String())
+	}
+}
+
+// TestLastHeadIsSigned has a block that comes within a minute after a tag, and then no more blocks. It gets its tag a minute later.
+func TestLastHeadIsSigned(t *testing.T) {
+	w := newWorld(t)
+	w.run("", "clone", "-q", w.url, "a")
+	for _, step := range []struct {
+		sales int
+		late  time.Duration
+		tags  string
+	}{{1, 0, "head/main/1\n"}, {0, time.Minute, "head/main/1\nhead/main/2\n"}, {1, time.Minute, "head/main/1\nhead/main/2\n"}} {
+		w.late.Store(int64(step.late))
+		w.sell("", step.sales)
+		w.run("a", "fetch", "-q")
+		if tags := w.run("a", "tag"); tags != step.tags {
+			t.Errorf("after %v: %q, want %q", step.late, tags, step.tags)
+		}
+	}
 }
 
 // TestErasedValuesAreGone erases what a call was given while the ledger is served. Nobody gets it by Git from then on.

@@ -40,7 +40,7 @@ func (g *Gate) plan(ctx context.Context, q request, refs []ref) (p plan, err err
 		named[f.id], named[f.commit] = f, f
 	}
 	heads := blocksOf(refs)
-	visible, err := g.visible(ctx, heads, q.want, q.have, q.shallow)
+	visible, err := g.visible(ctx, heads, named, q.want, q.have, q.shallow)
 	if err != nil {
 		return p, err
 	}
@@ -104,11 +104,16 @@ func blocksOf(refs []ref) []objectstore.Hash {
 	return heads.list()
 }
 
-// visible gives the blocks of those commits that heads reach, in one walk: a client can name a hundred thousand.
-func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[]ID) (map[ID]objectstore.Hash, error) {
+// visible gives the blocks of those commits that heads reach, in one walk: a client can name a hundred thousand. What a ref
+// names needs no walk, however old it is.
+func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, named map[ID]ref, lists ...[]ID) (map[ID]objectstore.Hash, error) {
 	asked, found := map[objectstore.Hash]ID{}, map[ID]objectstore.Hash{}
 	lowest := uint64(math.MaxUint64)
 	for _, id := range slices.Concat(lists...) {
+		if f := named[id]; f.commit == id {
+			found[id] = f.block
+			continue
+		}
 		block, err := g.objects.blockOf(id)
 		if err != nil {
 			return nil, err
@@ -132,11 +137,12 @@ func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[
 		if err != nil {
 			return nil, err
 		}
-		if len(found) == len(asked) || b.Generation < lowest {
+		if len(asked) == 0 || b.Generation < lowest {
 			break
 		}
 		if id, ok := asked[b.ID]; ok {
 			found[id] = b.ID
+			delete(asked, b.ID)
 		}
 	}
 	return found, nil

@@ -191,7 +191,7 @@ type headTag struct {
 	ID
 	Name  string
 	Block objectstore.Hash
-	Time  int64 // of the head statement, in ms
+	Time  int64 // at which it was made, in ms
 }
 
 // headTag gives an annotated tag that vouches for a head and all commits below it, such as head/main/1204. It has the head
@@ -211,7 +211,8 @@ func (g *Gate) headTag(ctx context.Context, h sync.Head, key crypto.Signer) (t h
 		return t, err
 	}
 	st, err := dd.DecodeStatement(h.Statement)
-	if err != nil || t.Block == st.Block || st.Time < t.Time+signedEvery.Milliseconds() {
+	now := g.ledger.Now().UnixMilli()
+	if err != nil || t.Block == st.Block || now < t.Time+signedEvery.Milliseconds() {
 		return t, err
 	}
 	if ok, err := g.proves(st); err != nil || !ok {
@@ -230,7 +231,7 @@ func (g *Gate) headTag(ctx context.Context, h sync.Head, key crypto.Signer) (t h
 			key = nil
 		}
 	}
-	t = headTag{Name: nameOfHead(h.Name, st.Number), Block: st.Block, Time: st.Time}
+	t = headTag{Name: nameOfHead(h.Name, st.Number), Block: st.Block, Time: now}
 	if t.ID, err = g.tag(textOfHead(commit, h.Name, word{st, h.Statement, h.Seal}), key); err != nil {
 		return t, err
 	}
