@@ -28,6 +28,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/gitgate"
 	"github.com/aergo-git/aergo-git/internal/seed"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -50,6 +52,9 @@ END;
 CREATE ACTION clear(:from INTEGER, :to INTEGER) PUBLIC AS
 BEGIN DELETE FROM item WHERE cast(substr(sku, 5) AS INTEGER) BETWEEN :from AND :to - 1; END;
 `
+
+// erin asks instead of the owner if a request says so.
+var erin = ed25519.NewKeyFromSeed([]byte(strings.Repeat("e", 32)))
 
 // world is a served ledger and a folder for clones.
 type world struct {
@@ -77,7 +82,12 @@ func newWorld(t *testing.T) *world {
 		Find: func(string, []byte) (api.Ledger, string, error) {
 			return api.Ledger{Repository: r, Producer: key}, "/", nil
 		},
-		Client: func(*http.Request) (api.Client, error) { return api.Client{Key: key.Public().(ed25519.PublicKey)}, nil },
+		Client: func(r *http.Request) (api.Client, error) {
+			if r.Header.Get("Who") == "erin" {
+				return api.Client{Key: erin.Public().(ed25519.PublicKey)}, nil
+			}
+			return api.Client{Key: key.Public().(ed25519.PublicKey)}, nil
+		},
 		Failed: func(path string, err error) { t.Errorf("%s: %v", path, err) },
 	})
 	s := httptest.NewServer(w.git)
@@ -157,9 +167,13 @@ func TestClone(t *testing.T) {
 	w := newWorld(t)
 	w.call("", "add", map[string]any{"from": 0, "to": 20})
 	w.sell("", 30)
-	w.run("", "clone", "-q", w.url, "a")
+	w.call("", "sell", map[string]any{"sku": "nothing", "n": 1})
+	if out := w.run("", "clone", "-q", w.url, "a"); out != "" {
+		t.Error("a quiet clone says:", out)
+	}
 	w.run("a", "fsck", "--full", "--strict")
-	w.has(w.run("a", "log", "-1"), "shop.sell(sku => 'sku 1', n => 1)")
+	w.has(w.run("a", "log", "-2", "--format=%s"), "Refused: shop.sell(sku => 'nothing', n => 1)\nshop.sell(sku => 'sku 1', n => 1)")
+	w.has(w.run("a", "show", "HEAD:README.md"), fmt.Sprint("version ", gitgate.Version))
 	w.sell("", 100)
 	w.has(w.run("a", "fetch"), "main")
 	w.run("a", "merge", "-q", "--ff-only")
@@ -538,6 +552,29 @@ func TestLastHeadIsSigned(t *testing.T) {
 		if tags := w.run("a", "tag"); tags != step.tags {
 			t.Errorf("after %v: %q, want %q", step.late, tags, step.tags)
 		}
+	}
+}
+
+// TestReaderOfOneBranch has a reader of main ask for the commit, the folder and a file of another branch, by their ids.
+func TestReaderOfOneBranch(t *testing.T) {
+	w := newWorld(t)
+	w.begin("vault", "main")
+	registration, err := change.Registration(w.Ledger(), "vault")
+	if err == nil {
+		err = errors.Join(w.Change(ctx, w.key, registration), w.Change(ctx, w.key, dd.Grant{Role: dd.Reader, Pattern: "main", Account: keys.Account(erin)}))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.call("vault", "add", map[string]any{"from": 0, "to": 2})
+	w.run("", "clone", "-q", w.url, "owner")
+	w.run("", "clone", "-q", "-c", "http.extraHeader=Who: erin", w.url, "erin")
+	if refs := w.run("erin", "ls-remote"); strings.Contains(refs, "vault") || !strings.Contains(refs, "refs/heads/main") {
+		t.Error(refs)
+	}
+	for _, id := range strings.Fields(w.run("owner", "rev-parse", "origin/vault", "origin/vault:shop", "origin/vault:shop/item.csv")) {
+		out, _ := w.try("erin", "fetch", "origin", id)
+		w.has(out, "there is no object "+id)
 	}
 }
 

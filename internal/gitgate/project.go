@@ -353,6 +353,8 @@ func (g *Gate) message(v *view, b branch.Block, calls []call) string {
 	switch {
 	case len(b.Parents) == 2:
 		subject = fmt.Sprintf("Merge block %s, calls: %d", b.Parents[1].Short(), len(calls))
+	case len(calls) == 1 && failed == 1:
+		subject = "Refused: " + plain(calls[0].short, 61)
 	case len(calls) == 1:
 		subject = plain(calls[0].short, 70)
 	case len(calls) > 1:
@@ -421,7 +423,7 @@ func (g *Gate) proof(v *view, b branch.Block, calls []call) error {
 			return err
 		}
 		id := b.Ledger.String()
-		if err := errors.Join(g.file(v.files, "README.md", fmt.Appendf(nil, readme, id)), g.file(v.files, ".gitattributes", []byte(attributes))); err != nil {
+		if err := errors.Join(g.file(v.files, "README.md", fmt.Appendf(nil, readme, id, Version)), g.file(v.files, ".gitattributes", []byte(attributes))); err != nil {
 			return err
 		}
 	}

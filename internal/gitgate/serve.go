@@ -258,6 +258,7 @@ type request struct {
 	filter     string
 	done       bool
 	thin       bool // the client can take differences from what it has
+	quiet      bool // the client shows no progress
 	wait       bool // the client says when it is done
 	prefixes   []string
 	peel, refs bool
@@ -280,6 +281,7 @@ func readRequest(body io.Reader, second bool) (q request, err error) {
 			var can string // in version 0
 			rest, can, _ = strings.Cut(rest, " ")
 			q.detailed = q.detailed || strings.Contains(can, "multi_ack_detailed")
+			q.quiet = q.quiet || strings.Contains(can, "no-progress")
 			q.thin = q.thin || strings.Contains(can, "thin-pack")
 			if id, err = parseID(rest); err != nil {
 				return q, err
@@ -304,6 +306,8 @@ func readRequest(body io.Reader, second bool) (q request, err error) {
 			}
 		case "thin-pack":
 			q.thin = true
+		case "no-progress":
+			q.quiet = true
 		case "done":
 			q.done = true
 		case "wait-for-done":
@@ -456,7 +460,9 @@ func (g *Gate) fetch(ctx context.Context, w io.Writer, q request, refs []ref) er
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(band{e, 2}, "%d commits, %d objects\n", len(p.commits), len(list))
+	if !q.quiet {
+		fmt.Fprintf(band{e, 2}, "%d commits, %d objects\n", len(p.commits), len(list))
+	}
 	pack := bufio.NewWriterSize(band{e, 1}, maxBand)
 	if _, err := g.writePack(ctx, pack, list, q.thin, nil); err != nil {
 		return err

@@ -130,6 +130,9 @@ Without aergo: the SHA-256 of the byte 31 (hex) and ledger/header.cbor is the id
 
     (printf '\x31'; cat ledger/header.cbor) | sha256sum
 
+Where a call or a row says "erased", an admin has erased its values. From there on, the commits have other ids than before
+the erasure. Otherwise each copy of the ledger gives the same commits, by version %[2]d of this view.
+
 Nobody can push here. To call an action or to get the ledger itself, clone it with aergo clone.
 `
 
