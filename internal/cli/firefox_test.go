@@ -1,102 +1,92 @@
 package cli
 
 import (
-	"bytes"
+	"bufio"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 )
 
-// firefox is a person's Firefox, driven by geckodriver (https://w3.org/TR/webdriver).
+// firefox is a person's Firefox, driven by its own protocol (https://firefox-source-docs.mozilla.org/testing/marionette/Protocol.html).
 type firefox struct {
 	*testing.T
-	session string // its URL
+	to   net.Conn
+	from *bufio.Reader
 }
 
 func newFirefox(t *testing.T) firefox {
-	for _, program := range []string{"geckodriver", "firefox"} {
-		if _, err := exec.LookPath(program); err != nil {
-			if os.Getenv("AERGO_REQUIRE_ALL_JUDGES") != "" {
-				t.Fatal(err)
-			}
-			t.Skip("NOT JUDGED: there is no " + program + " in the PATH. This runs where it is, and make judges fails without it")
-		}
+	if _, err := exec.LookPath("firefox"); os.Getenv("AERGO_REQUIRE_ALL_JUDGES") == "" {
+		t.Skip("NOT JUDGED: make judges runs Firefox")
+	} else if err != nil {
+		t.Fatal("apt-get install firefox-esr: ", err)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, port, _ := net.SplitHostPort(l.Addr().String())
-	_ = l.Close()
-	driver := exec.Command("geckodriver", "--port", port)
-	if err := driver.Start(); err != nil {
-		t.Fatal(err)
-	}
-	f := firefox{t, "http://127.0.0.1:" + port + "/session"}
-	t.Cleanup(func() { _ = driver.Process.Kill(); _ = driver.Wait() })
-	var is struct{ SessionID string }
-	for end := time.Now().Add(30 * time.Second); ; time.Sleep(50 * time.Millisecond) {
-		err := f.ask("POST", "", map[string]any{"capabilities": map[string]any{"alwaysMatch": map[string]any{"moz:firefoxOptions": map[string]any{"args": []string{"-headless"}}}}}, &is)
+	f, profile := firefox{T: t}, t.TempDir()
+	f.must(os.WriteFile(filepath.Join(profile, "user.js"), []byte(`user_pref("marionette.port", 0);`), 0o600))
+	program := exec.Command("firefox", "--headless", "--marionette", "--no-remote", "--profile", profile)
+	f.must(program.Start())
+	t.Cleanup(func() { _ = program.Process.Signal(os.Interrupt); _ = program.Wait() })
+	for end := time.Now().Add(time.Minute); f.to == nil; time.Sleep(50 * time.Millisecond) {
+		port, err := os.ReadFile(filepath.Join(profile, "MarionetteActivePort"))
 		if err == nil {
-			break
+			f.to, err = net.Dial("tcp", "127.0.0.1:"+string(port))
 		}
-		if time.Now().After(end) {
+		if err != nil && time.Now().After(end) {
 			t.Fatal(err)
 		}
 	}
-	f.session += "/" + is.SessionID
-	t.Cleanup(func() { _ = f.ask("DELETE", "", nil, nil) })
+	f.from = bufio.NewReader(f.to)
+	f.must(f.read(new(any))) // a greeting
+	f.must(f.ask("NewSession", map[string]any{}, nil))
 	return f
 }
 
-func (f firefox) ask(method, path string, body, answer any) error {
-	data, err := json.Marshal(body)
-	if err != nil {
+// read reads a message, which has its length and a colon before it.
+func (f firefox) read(message any) error {
+	var n int
+	if _, err := fmt.Fscanf(f.from, "%d:", &n); err != nil {
 		return err
 	}
-	q, err := http.NewRequest(method, f.session+path, bytes.NewReader(data))
-	if err != nil {
-		return err
-	}
-	res, err := http.DefaultClient.Do(q)
-	if err != nil {
-		return err
-	}
-	defer res.Body.Close()
-	var a struct{ Value json.RawMessage }
-	if err := json.NewDecoder(res.Body).Decode(&a); err != nil {
-		return err
-	}
-	if res.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s: %s", path, a.Value)
-	}
-	if answer == nil {
-		return nil
-	}
-	return json.Unmarshal(a.Value, answer)
+	data := make([]byte, n)
+	_, err := io.ReadFull(f.from, data)
+	return errors.Join(err, json.Unmarshal(data, message))
 }
 
-// element waits for an element that says a text, and gives its path.
+func (f firefox) ask(command string, with map[string]any, answer any) error {
+	data, err := json.Marshal([]any{0, 1, "WebDriver:" + command, with})
+	f.must(err)
+	_, err = fmt.Fprintf(f.to, "%d:%s", len(data), data)
+	f.must(err)
+	var problem map[string]any
+	f.must(f.read(&[]any{new(int), new(int), &problem, &struct{ Value any }{answer}}))
+	if problem != nil {
+		return fmt.Errorf("%s: %v", command, problem["message"])
+	}
+	return nil
+}
+
+// element waits for an element that says a text, and gives its id.
 func (f firefox) element(selector, text string) string {
 	f.Helper()
 	find := fmt.Sprintf("return [...document.querySelectorAll(%q)].find(e => e.innerText.includes(%q) || !%[2]q)", selector, text)
 	var found map[string]string
 	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		found = nil
-		if err := f.ask("POST", "/execute/sync", map[string]any{"script": find, "args": []any{}}, &found); err == nil && len(found) > 0 {
+		if err := f.ask("ExecuteScript", map[string]any{"script": find, "args": []any{}}, &found); err == nil && len(found) > 0 {
 			for _, id := range found {
-				return "/element/" + id
+				return id
 			}
 		}
 	}
 	var page string
-	_ = f.ask("POST", "/execute/sync", map[string]any{"script": "return document.body.innerText", "args": []any{}}, &page)
+	_ = f.ask("ExecuteScript", map[string]any{"script": "return document.body.innerText", "args": []any{}}, &page)
 	f.Fatalf("%s does not say %q:\n%s", selector, text, page)
 	return ""
 }
@@ -110,17 +100,17 @@ func (f firefox) must(err error) {
 
 func (f firefox) goes(url string) {
 	f.Helper()
-	f.must(f.ask("POST", "/url", map[string]any{"url": url}, nil))
+	f.must(f.ask("Navigate", map[string]any{"url": url}, nil))
 }
 
 func (f firefox) clicks(selector string) {
 	f.Helper()
-	f.must(f.ask("POST", f.element(selector, "")+"/click", map[string]any{}, nil))
+	f.must(f.ask("ElementClick", map[string]any{"id": f.element(selector, "")}, nil))
 }
 
 func (f firefox) types(selector, text string) {
 	f.Helper()
-	f.must(f.ask("POST", f.element(selector, "")+"/value", map[string]any{"text": text}, nil))
+	f.must(f.ask("ElementSendKeys", map[string]any{"id": f.element(selector, ""), "text": text}, nil))
 }
 
 // TestFirefox has a clerk sell tea who has only Firefox. Its key is one that the browser cannot give away.
@@ -130,7 +120,7 @@ func TestFirefox(t *testing.T) {
 	host, _, _ := strings.Cut(invited, "/-/")
 	f.goes(host + "/shop/")
 	var key string
-	f.must(f.ask("GET", f.element("pre[data-key]", "ssh-ed25519")+"/text", nil, &key))
+	f.must(f.ask("GetElementText", map[string]any{"id": f.element("pre[data-key]", "ssh-ed25519")}, &key))
 	aergo("identity", "add", "anna", strings.TrimSpace(key))
 	aergo("grant", "writer", "--to", "anna", "--branch", "main")
 	f.clicks("#again")
