@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,53 +14,68 @@ import (
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/web"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // pages measures the pages for browsers, of a ledger with a table of a million rows and 10,000 blocks, or as many as the
-// command line says.
+// command line says. The branch of the compare begins 10,000 blocks before the end.
 func pages(b *bench) {
 	blocks := b.count
 	if blocks == 0 {
 		blocks = 10_000
 	}
 	r, key := b.ledger()
-	defer r.Close()
+	defer func() { _ = r.Close() }()
 	l := &book{Repository: r, key: key, ctx: context.Background(), rows: mergeRows}
 	must(l.Deploy(l.ctx, key, "", "shop", editSource))
 	for at := 0; at < l.rows; at += 10_000 {
 		l.call("", "fill", map[string]any{"from": int64(at), "n": int64(10_000)})
 	}
-	must(l.CreateBranch("eu", "main", key, false))
-	for i := range 10 {
-		l.edit("eu", 500+i, 1)
-	}
 	for i := range blocks {
+		if i == max(blocks-10_000, 0) {
+			must(l.CreateBranch("eu", "main", key, false))
+			for i := range 10 {
+				l.edit("eu", 500+i, 1)
+			}
+		}
 		l.edit("", i%100, 1)
 	}
 	check(l.Change(l.ctx, key, dd.SetVisibility{Public: true}))
 	show := web.New(web.Options{
 		Options: api.Options{
 			Find: func(path string, _ []byte) (api.Ledger, string, error) {
-				return api.Ledger{Repository: r}, strings.TrimPrefix(path, "shop"), nil
+				return api.Ledger{Repository: r, Producer: key}, strings.TrimPrefix(path, "shop"), nil
 			},
 			Client: func(*http.Request) (api.Client, error) { return api.Client{}, nil },
 			Failed: func(path string, err error) { fmt.Println(path, err) },
 		},
 		Clone: func(string, objectstore.Hash) string { return "" },
 	})
+	get := func(path string) {
+		w := httptest.NewRecorder()
+		if show.ServeHTTP(w, httptest.NewRequest("GET", "/shop"+path, nil)); w.Code != http.StatusOK {
+			check(fmt.Errorf("%s: status %d", path, w.Code))
+		}
+	}
+	check(r.Close())
+	began := time.Now()
+	r = must(repo.Open(r.Dir(), repo.Options{}))
+	get("/")
+	figure("opening the ledger, and its first page", time.Since(began).Round(time.Millisecond), "aim 500ms")
+	aims := map[string]string{"rows": "50ms at 1M blocks", "compare": "200ms"}
+	var every []time.Duration
 	for _, path := range []string{
-		"/", "/history", "/blocks/main~5000", "/tables/shop/item", "/tables/shop/item?sort=-price", "/tables/shop/item?column=id&sign=is&value=777777", "/tables/shop/item?at=main~5000",
-		"/rows/shop/item?key=7", "/compare/main...eu", "/contracts/shop", "/activity", "/people", "/trust",
+		"/", "/history", "/blocks/main", fmt.Sprint("/blocks/main~", blocks/2), "/tables", "/tables/shop/item", "/tables/shop/item?page=100", "/tables/shop/item?sort=-price", "/tables/shop/item?column=id&sign=is&value=777777",
+		fmt.Sprint("/tables/shop/item?at=main~", blocks/2), "/rows/shop/item?key=7", "/rows/shop/item?key=777777", "/compare/main...eu", "/contracts", "/contracts/shop", "/sql?q=SELECT+*+FROM+shop.item+WHERE+id+>+500000",
+		"/files", "/requests", "/activity", "/people", "/trust", "/check",
 	} {
 		var all []time.Duration
 		for range 9 {
-			timed(&all, func() {
-				w := httptest.NewRecorder()
-				if show.ServeHTTP(w, httptest.NewRequest("GET", "/shop"+path, nil)); w.Code != http.StatusOK {
-					check(fmt.Errorf("%s: status %d", path, w.Code))
-				}
-			})
+			timed(&all, func() { get(path) })
 		}
-		figure(path, median(all).Round(100*time.Microsecond), fmt.Sprintf("at first %v; aim 100ms", all[0].Round(100*time.Microsecond)))
+		every = append(every, all...)
+		figure(path, median(all).Round(100*time.Microsecond), fmt.Sprintf("at first %v; aim %s", all[0].Round(100*time.Microsecond), cmp.Or(aims[strings.Split(path, "/")[1]], "100ms")))
 	}
+	slices.Sort(every)
+	figure("95 % of these pages take at most", every[len(every)*95/100].Round(100*time.Microsecond), "aim 100ms at 100,000 blocks")
 }
