@@ -14,14 +14,15 @@ async function keepOpen () {
   await kept.addAll([...new Set(open)].filter(url => url.startsWith(registration.scope)))
 }
 
-/** Takes the newest page if the server answers within a second. */
+/** Takes the newest page. If the server needs more than a second, it takes the kept page, or waits if there is none. */
 async function open (url) {
   const kept = await keep()
+  const old = await kept.match(url)
   try {
-    const answer = await fetch(url, { signal: AbortSignal.timeout(1000) })
+    const answer = await fetch(url, { signal: old && AbortSignal.timeout(1000) })
     if (answer.ok) await kept.put(url, answer.clone())
     return answer
   } catch (e) {
-    return await kept.match(url) ?? await kept.match(url, { ignoreSearch: true }) ?? Promise.reject(e)
+    return old ?? await kept.match(url, { ignoreSearch: true }) ?? Promise.reject(e)
   }
 }
