@@ -107,7 +107,7 @@ export class Key {
 
   static async #of ({ privateKey, publicKey }) {
     const key = new Uint8Array(await crypto.subtle.exportKey('raw', publicKey))
-    return new Key(privateKey, key, bech32m('ag', join([1], await digest(0x60, cbor([1, key])))))
+    return new Key(privateKey, key, await accountOf(key))
   }
 
   /** Writes a new file that load can read, and nobody but you. Only for Node. */
@@ -175,14 +175,22 @@ class Ledger {
    */
   async accept (line, keys, directory) {
     if (!keys.includes(this.key.line)) throw new Refused('AG0506', 'this key does not sign for the account', 'Accept the device where you have used the account before.')
-    const points = [...keys, line].map(l => {
-      const [kind, data = ''] = l.trim().split(' ')
-      if (kind !== 'ssh-ed25519' || data.length !== 68) throw new Refused('AG0102', 'this is not the line of a key', 'It begins with ssh-ed25519.')
-      return bytes(atob(data)).slice(19)
-    }).sort((a, b) => hex(a) < hex(b) ? -1 : 1)
+    const points = [...keys, line].map(pointOf).sort((a, b) => hex(a) < hex(b) ? -1 : 1)
+    return this.#change(9, [this.account, cbor([2, 1, points])], directory) // one signature is enough
+  }
+
+  /** Gives the key of a line a name, and a role on the branches of a pattern. Only an admin may. directory is as for accept. */
+  async admit (name, line, role, pattern, directory) {
+    const key = pointOf(line)
+    await this.#change(5, [name, cbor([1, key])], directory)
+    return this.#change(3, [role, pattern, await accountOf(key)], directory)
+  }
+
+  /** Signs and sends an operation of docs/formats/directory.md. */
+  async #change (kind, fields, directory) {
     const id = unhex(this.id)
-    const body = cbor(new Map([[1, this.account], [2, cbor([2, 1, points])]])) // one signature is enough
-    const change = cbor(new Map([[1, 1], [2, id], [3, 9], [4, body], [5, this.account], [6, random(32)], [7, Date.now()], [8, unhex(directory)]]))
+    const body = cbor(new Map(fields.map((v, i) => [i + 1, v])))
+    const change = cbor(new Map([[1, 1], [2, id], [3, kind], [4, body], [5, this.account], [6, random(32)], [7, Date.now()], [8, unhex(directory)]]))
     const signature = await this.key.sign('directory', id, await digest(0x22, change))
     const request = cbor(new Map([[1, 1], [2, 3], [3, change], [6, [[this.account, ...signature]]]]))
     return accepted((await this.submit(['aergo-request-v1 ' + base64(request)]))[0])
@@ -343,6 +351,17 @@ class Ledger {
     }
     return this.#owners.get(contract) ?? this.account
   }
+}
+
+/** Reads the public key in a line of OpenSSH. */
+function pointOf (line) {
+  const [kind, data = ''] = line.trim().split(/\s+/)
+  if (kind !== 'ssh-ed25519' || data.length !== 68) throw new Refused('AG0102', 'this is not the line of a key', 'It begins with ssh-ed25519.')
+  return bytes(atob(data)).slice(19)
+}
+
+async function accountOf (key) {
+  return bech32m('ag', join([1], await digest(0x60, cbor([1, key]))))
 }
 
 function accepted (receipt) {

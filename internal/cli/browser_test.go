@@ -35,7 +35,12 @@ func newBrowser(t *testing.T) browser {
 		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
 			t.Fatal(err)
 		}
-		t.Skip("the pages were not tried in a browser: there is no chromium in the PATH")
+		said := "NOT JUDGED: " + t.Name() + " needs a browser, and there is no chromium in the PATH"
+		if terminal, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0); err == nil { // go test shows nothing of tests that it skips
+			fmt.Fprintln(terminal, said)
+			_ = terminal.Close()
+		}
+		t.Skip(said)
 	}
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.UserDataDir(t.TempDir()), chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true))
 	if os.Geteuid() == 0 {
@@ -52,7 +57,7 @@ func newBrowser(t *testing.T) browser {
 func (b browser) does(what string, steps ...step) {
 	b.Helper()
 	if err := chromedp.Do(b.ctx, steps...); err != nil {
-		text, _ := chromedp.Run(b.ctx, chromedp.Text("body"))
+		text, _ := chromedp.Run(b.ctx, chromedp.Evaluate[string]("document.body?.innerText")) // Text would wait for ever for a page that has not come
 		b.Fatalf("%s: %v\n%s", what, err, text)
 	}
 }
@@ -102,13 +107,16 @@ func (b browser) reads(url string) {
 			return err
 		})
 	}
-	for _, colours := range []string{"light", "dark"} {
-		b.does(url, set(true, colours), chromedp.Navigate(url))
+	for i, colours := range []string{"light", "dark"} { // the second time on a telephone
+		b.does(url, chromedp.EmulateViewport([]int64{1200, 375}[i], 800), set(true, colours), chromedp.Navigate(url))
 		found, err := chromedp.Run(b.ctx, chromedp.Evaluate[string](string(axe)+`;
 			axe.run().then(r => r.violations.map(v => v.help + ": " + v.nodes.map(n => n.html + " " + n.failureSummary).join("; ")).join("\n"))`, chromedp.EvalAwaitPromise))
 		if err != nil || found != "" {
 			b.Errorf("%s in %s colours: %v %s", url, colours, err, found)
 		}
+	}
+	if wide, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool]("document.documentElement.scrollWidth > 375")); wide || err != nil {
+		b.Errorf("%s is wider than a telephone: %v", url, err)
 	}
 	words := chromedp.Evaluate[string](`[...document.querySelectorAll("main :not(form, form *, [data-device], [data-device] *, noscript, noscript *)")].flatMap(e => [...e.childNodes].filter(n => n.nodeType == 3).map(n => n.data.trim())).join(" ")`)
 	with, err := chromedp.Run(b.ctx, words)
@@ -122,6 +130,12 @@ func (b browser) reads(url string) {
 // shopInBrowsers serves a shop with some tea. It returns the owner's command, the link with which his browser gets in, and what ends
 // the server. What is in before happens first, and gets the folder.
 func shopInBrowsers(t *testing.T, before ...func(aergo func(args ...string) string, dir string)) (aergo func(args ...string) string, invited string, stop func()) {
+	t.Helper()
+	return shopServed(t, nil, before...)
+}
+
+// shopServed is shopInBrowsers with more flags for aergo serve.
+func shopServed(t *testing.T, flags []string, before ...func(aergo func(args ...string) string, dir string)) (aergo func(args ...string) string, invited string, stop func()) {
 	t.Helper()
 	dir := t.TempDir()
 	env := append(os.Environ(), "AERGO_KEYS="+filepath.Join(dir, "keys"), "AERGO_KEY=")
@@ -153,6 +167,7 @@ func shopInBrowsers(t *testing.T, before ...func(aergo func(args ...string) stri
 		do(aergo, filepath.Join(dir, "shop"))
 	}
 	serve := exec.Command("aergo", "-C", filepath.Join(dir, "shop"), "serve", "--listen", "localhost:0", "--open")
+	serve.Args = append(serve.Args, flags...)
 	serve.Env = append(env, "PATH="+filepath.Dir(must(exec.LookPath("aergo")))) // without the browser of this machine
 	out, err := serve.StdoutPipe()
 	if err == nil {
@@ -179,23 +194,19 @@ func (b browser) enters(aergo func(args ...string) string, ledger, name, role, o
 	}
 	aergo("identity", "add", name, strings.TrimSpace(key))
 	aergo("grant", role, "--to", name, "--branch", on)
-	b.does(name+" gets in", chromedp.Click("#again"), sees(".log", "shop.add_item"))
+	b.does(name+" gets in", chromedp.Click("#again"), sees(".log", "shop."))
 }
 
-// TestBrowser has the owner of a shop look at it, and a clerk who has only a browser sell tea.
+// TestBrowser has the owner of a shop look at it, and a clerk who has only a browser sell tea. The server has a key of its own.
 func TestBrowser(t *testing.T) {
 	owner, clerk := newBrowser(t), newBrowser(t)
-	aergo, invited, _ := shopInBrowsers(t)
+	aergo, invited, _ := shopServed(t, []string{"--appoint", "--yes"})
 	host, _, _ := strings.Cut(invited, "/-/")
 
 	owner.does("the owner opens the ledger", chromedp.Navigate(invited), sees("h1", "shop"), sees(".log", "shop.add_item(sku=tea, price=400, stock=10)"))
 
-	clerk.enters(aergo, host+"/shop/", "anna", "writer", "main")
+	owner.does("a wrong address does not end his session", chromedp.Navigate(host), sees("pre[data-key]", "ssh-ed25519"), chromedp.Sleep(300*time.Millisecond), chromedp.Navigate(host+"/shop/"), sees("h1", "shop"))
 	const form = `form[data-action="shop.sell"]`
-	clerk.does("the clerk finds out how to sell", chromedp.Click(`a[href$="#sell"]`), sees("h1", "shop"))
-	clerk.does("the clerk sells", chromedp.SendKeys(form+` input[name=sku]`, "tea"), chromedp.SendKeys(form+` input[name=n]`, "3"), chromedp.Click(form+" button:enabled"), sees(form+" output", "✓ Done"))
-	clerk.does("the clerk sells too much", chromedp.SendKeys(form+` input[name=sku]`, "tea"), chromedp.SendKeys(form+` input[name=n]`, "8"), chromedp.Click(form+" button:enabled"), sees(form+" output", "✗"))
-
 	owner.does("the owner's browser has no right to write", chromedp.Navigate(host+"/shop/contracts/shop"), chromedp.SendKeys(form+` input[name=sku]`, "tea"), chromedp.SendKeys(form+` input[name=n]`, "1"), chromedp.Click(form+" button:enabled"), sees(form+" output", "does not know the key of your browser"), sees("[data-device]", "aergo identity add-key owner"))
 	key, err := chromedp.Run(owner.ctx, chromedp.Text("[data-device] [data-key]"))
 	if err != nil {
@@ -208,11 +219,24 @@ func TestBrowser(t *testing.T) {
 		t.Error(log)
 	}
 
+	clerk.does("the clerk does not get in", chromedp.Navigate(host+"/shop/"), sees("pre[data-key]", "ssh-ed25519"))
+	if key, err = chromedp.Run(clerk.ctx, chromedp.Text("pre[data-key]")); err != nil {
+		t.Fatal(err)
+	}
+	const admit = "form[data-admit]"
+	owner.does("the owner lets her in", chromedp.Navigate(host+"/shop/people"), chromedp.SendKeys(admit+" [name=person]", "anna"), chromedp.SendKeys(admit+" [name=key]", key), chromedp.Click(admit+" button:enabled"), sees(admit+" output", "✓ anna is in"))
+	clerk.does("the clerk gets in", chromedp.Click("#again"), sees(".log", "shop.add_item"))
+	clerk.does("the clerk finds out how to sell", chromedp.Click(`a[href$="#sell"]`), sees("h1", "shop"))
+	clerk.does("the clerk sells", chromedp.SendKeys(form+` input[name=sku]`, "tea"), chromedp.SendKeys(form+` input[name=n]`, "3"), chromedp.Click(form+" button:enabled"), sees(form+" output", "✓ Done"))
+	clerk.does("the clerk sells too much", chromedp.SendKeys(form+` input[name=sku]`, "tea"), chromedp.SendKeys(form+` input[name=n]`, "8"), chromedp.Click(form+" button:enabled"), sees(form+" output", "✗"))
+	const price = `form[data-action="shop.set_price"]`
+	clerk.does("the clerk learns how to get a role", chromedp.SendKeys(price+` input[name=sku]`, "tea"), chromedp.SendKeys(price+` input[name=price]`, "1"), chromedp.Click(price+" button:enabled"), sees(price+" output", "aergo grant manager --contract shop"))
+
 	if log := aergo("log", "-n", "3"); !strings.Contains(log, "shop.sell(sku=tea, n=3) by anna") {
 		t.Error(log)
 	}
 	owner.does("the owner sees who has sold", chromedp.Navigate(host+"/shop/"), sees(".log", "shop.sell(sku=tea, n=3) by anna"))
-	owner.does("the owner looks at the tea", chromedp.Navigate(host+"/shop/rows/shop/item?key=tea"), sees(".life", "anna"), sees(".life", "10 → 7"), sees(".life", "7 → 6"))
+	owner.does("the owner looks at the tea", chromedp.Navigate(host+"/shop/rows/shop/item?key=tea"), sees(".life", "anna"), sees(".life", "10 → 9"), sees(".life", "9 → 6"))
 
 	proof := filepath.Join(t.TempDir(), "tea.proof")
 	aergo("proof", "row", "shop.item", "tea", "-o", proof)
@@ -227,7 +251,7 @@ func TestBrowser(t *testing.T) {
 	aergo("verify", "--full")
 	for _, path := range []string{
 		"/", "/history", "/history/eu/west", "/blocks/main", "/blocks/main~1", "/transactions/" + sold(aergo("show", "main~1", "--json")), "/tables", "/tables/shop/item?at=2100-01-01", "/tables/shop/item?at=eu/west&sort=-price",
-		"/tables/nothing/here", "/files", "/files?path=/2026/tea.svg", "/rows/shop/item?key=tea", "/compare/main...eu/west", "/contracts", "/contracts/shop", "/requests", "/sql", "/sql?q=SELECT+1+AS+one", "/sql?q=nonsense", "/activity", "/people", "/people/anna", "/trust", "/check", "/rows/shop/item?key=tea&code=yes",
+		"/tables/nothing/here", "/files", "/files?path=/2026/tea.svg", "/rows/shop/item?key=tea", "/compare/main...eu/west", "/contracts", "/contracts/shop", "/requests", "/sql", "/sql?q=SELECT+1+AS+one", "/sql?q=nonsense", "/activity", "/people", "/people/anna", "/people/owner", "/nothing", "/trust", "/check", "/rows/shop/item?key=tea&code=yes",
 	} {
 		owner.reads(host + "/shop" + path)
 	}
@@ -247,7 +271,14 @@ func sold(block string) string {
 // call, and the other one has a conflict.
 func TestMergeInBrowser(t *testing.T) {
 	cora, anna, ben := newBrowser(t), newBrowser(t), newBrowser(t)
-	aergo, invited, _ := shopInBrowsers(t)
+	aergo, invited, _ := shopInBrowsers(t, func(aergo func(args ...string) string, dir string) {
+		notes := "DIALECT 1; CREATE TABLE note (sku TEXT PRIMARY KEY, note TEXT); MERGE RULE ON note (note) BY MANUAL RESOLVE ROLE (editor);"
+		if err := os.WriteFile(filepath.Join(dir, "notes.sql"), []byte(notes), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		aergo("deploy", "--yes", "notes.sql")
+		aergo("sql", "INSERT INTO notes.note VALUES ('tea', 'green')")
+	})
 	host, _, _ := strings.Cut(invited, "/-/")
 	ledger := host + "/shop/"
 	aergo("branch", "eu")
@@ -257,8 +288,11 @@ func TestMergeInBrowser(t *testing.T) {
 	aergo("call", "--branch", "prices", "shop.set_price", "sku=tea", "price=450")
 	aergo("call", "shop.sell", "sku=tea", "n=4")
 	aergo("call", "shop.set_price", "sku=tea", "price=420")
+	aergo("sql", "--branch", "prices", "UPDATE notes.note SET note = 'dear'")
+	aergo("sql", "UPDATE notes.note SET note = 'cheap'")
 	aergo("branch", "protect", "main", "--approvals", "2")
 	cora.enters(aergo, ledger, "cora", "producer", "*")
+	aergo("grant", "editor", "--contract", "notes", "--to", "cora")
 	anna.enters(aergo, ledger, "anna", "writer", "*")
 	ben.enters(aergo, ledger, "ben", "writer", "*")
 
@@ -274,10 +308,11 @@ func TestMergeInBrowser(t *testing.T) {
 	cora.does("cora asks for the merge", chromedp.Click(ask), sees("main", "✓ You have asked for this merge"), sees("main li", "cora"))
 	approved("the sales")
 	cora.does("cora sees a conflict", chromedp.Navigate(ledger+"compare/main...prices"), chromedp.Click(`a[href*="kind=consistent"]`), sees("legend", "shop.item[tea].price"), sees(ask, "Ask")) // only then nothing moves any more
-	cora.does("cora takes the new price", chromedp.Click(`input[value=theirs]`), chromedp.Click(ask), sees("main", "✓ You have asked for this merge"))
+	cora.does("cora takes the new price, and no note", chromedp.Click(`input[name$=price][value=theirs]`), chromedp.Click(`input[value=null]`), chromedp.Click(ask), sees("main", "✓ You have asked for this merge"),
+		chromedp.WaitReady(`input[name$=note][value=null]:checked`), chromedp.Navigate(ledger+"requests"), sees("td", "gets no value"))
 	approved("the price")
 
-	if rows := aergo("query", "SELECT price, stock FROM shop.item", "--format", "csv"); !strings.Contains(rows, "450,4") {
+	if rows := aergo("query", "SELECT price, stock, note IS NULL FROM shop.item, notes.note", "--format", "csv"); !strings.Contains(rows, "450,4,1") {
 		t.Error(rows)
 	}
 	if merge := aergo("show", "main"); !strings.Contains(merge, "approved by anna, ben") {
@@ -309,7 +344,10 @@ func TestCodeOnPaper(t *testing.T) {
 	stop()
 
 	const is = "shop.item"
-	inspector.does("he takes a picture of the code", chromedp.SetUploadFiles("#picture", []string{paper}), sees(".good", is), sees(".good td", "400"), sees(".good", "the branch main of shop"), sees(".good", "block 2,"), sees(".good", "owner"))
+	began := time.Now()
+	inspector.does("he takes a picture of the code", chromedp.SetUploadFiles("#picture", []string{paper}), sees(".good", is))
+	t.Log("from the picture to the answer:", time.Since(began))
+	inspector.does("he reads the answer", sees(".good td", "400"), sees(".good", "the branch main of shop"), sees(".good", "block 2,"), sees(".good", "owner"))
 	inspector.does("another picture has no code", chromedp.Evaluate[chromedp.Void]("show('https://elsewhere')"), sees(".problem", "another kind of code"))
 	if _, err := exec.LookPath("zbarimg"); err != nil {
 		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" {

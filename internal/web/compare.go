@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Compare is what a merge would bring.
@@ -84,6 +85,15 @@ func (v *visit) setBy(block objectstore.Hash, c repo.Conflict) ([]record.Call, e
 	return []record.Call{record.CallOf(last.Call)}, nil
 }
 
+// MayBeNull tells whether the cell of a conflict can be without a value on a branch.
+func (v *visit) MayBeNull(branch string, c record.Conflict) bool {
+	is, _, err := v.Contract(branch, c.Contract)
+	if err != nil || is.Table(c.Table) == nil {
+		return false
+	}
+	return slices.ContainsFunc(is.Table(c.Table).Columns, func(k sqlcontract.Column) bool { return k.Name == c.Column && !k.NotNull })
+}
+
 // Waits tells whether a request of an account waits here: its merge, or its approval.
 func (c Compare) Waits(kind string, account objectstore.Account) bool {
 	return slices.ContainsFunc(c.Requests, func(w Waiting) bool {
@@ -91,13 +101,15 @@ func (c Compare) Waits(kind string, account objectstore.Account) bool {
 	})
 }
 
-// Chosen returns what somebody who asks for this merge has chosen for a conflict.
+// Chosen returns what somebody who asks for this merge has chosen for a conflict. Take is "null" for NULL.
 func (c Compare) Chosen(path string) record.Choice {
 	for _, w := range c.Requests {
 		choices, _ := w.Change["choices"].([]record.Choice)
 		if i := slices.IndexFunc(choices, func(x record.Choice) bool { return x.Path == path }); i >= 0 {
 			if c := choices[i]; c.Value != nil {
 				return record.Choice{Path: path, Take: c.Take, Value: fmt.Sprint(c.Value)}
+			} else if c.Take == "set" {
+				return record.Choice{Path: path, Take: "null"}
 			}
 			return choices[i]
 		}

@@ -105,7 +105,7 @@ func TestCompareTellsWhatIsLost(t *testing.T) {
 		}
 	}
 	_, text := s.get("alice", "/shop/compare/main...eu")
-	for _, want := range []string{"It changes other values than on its branch.", "Values that it would replace", "<del>Black tea</del> → <ins>Green tea</ins>"} {
+	for _, want := range []string{"Other calls have changed its rows meanwhile.", "Values that it would replace", "<del>Black tea</del> → <ins>Green tea</ins>"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page does not say %q:\n%s", want, text)
 		}

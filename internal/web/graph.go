@@ -1,7 +1,10 @@
 package web
 
 import (
+	"cmp"
 	"fmt"
+	"hash/crc32"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/record"
@@ -15,7 +18,7 @@ const (
 	colors    = 8 // in static/style.css
 )
 
-// graph draws how the blocks of a log are connected. Each branch has a lane and a colour, as long as the log shows it.
+// graph draws how the blocks of a log are connected. Each branch has a lane, as long as the log shows it, and a colour.
 type graph struct {
 	Width, Height int
 	Lines         []line
@@ -57,7 +60,7 @@ func draw(blocks []record.Entry) graph {
 		g.Width = max(g.Width, l.x()+margin)
 		g.Branches = append(g.Branches, *l)
 	}
-	slices.SortFunc(g.Branches, func(a, b lane) int { return a.Color - b.Color })
+	slices.SortFunc(g.Branches, func(a, b lane) int { return cmp.Or(a.column-b.column, a.first-b.first) })
 	for i, b := range blocks {
 		at, y := lanes[b.Branch], rowHeight*i+rowHeight/2
 		left := slices.ContainsFunc(b.Calls, func(c record.Call) bool { return c.Status == "excluded" })
@@ -92,7 +95,7 @@ func lanesOf(blocks []record.Entry) map[string]*lane {
 		at[b.Block] = b.Branch
 		l := lanes[b.Branch]
 		if l == nil {
-			l = &lane{Name: b.Branch, Color: len(order) % colors, first: i}
+			l = &lane{Name: b.Branch, first: i}
 			lanes[b.Branch] = l
 			order = append(order, l)
 		}
@@ -112,6 +115,10 @@ func lanesOf(blocks []record.Entry) map[string]*lane {
 		}
 	}
 	slices.SortStableFunc(order, func(a, b *lane) int { return b.last - a.last }) // what goes on longest is on the left
+	if i := slices.Index(order, lanes["main"]); i > 0 {
+		order = slices.Insert(slices.Delete(order, i, i+1), 0, lanes["main"])
+	}
+	paint(lanes)
 	var columns [][]*lane
 	for _, l := range order {
 		l.column = slices.IndexFunc(columns, func(column []*lane) bool {
@@ -124,4 +131,28 @@ func lanesOf(blocks []record.Entry) map[string]*lane {
 		columns[l.column] = append(columns[l.column], l)
 	}
 	return lanes
+}
+
+// paint gives each branch the colour of its name, so that it has the same one on every page and day. Only if two names on a page
+// have one colour, the later name takes the next free one.
+func paint(lanes map[string]*lane) {
+	taken := map[int]bool{}
+	for _, name := range slices.Sorted(maps.Keys(lanes)) {
+		if name == "main" { // it has colour 0
+			continue
+		}
+		c := int(crc32.ChecksumIEEE([]byte(name)) % (colors - 1))
+		for taken[c] && len(taken) < colors-1 {
+			c = (c + 1) % (colors - 1)
+		}
+		taken[c], lanes[name].Color = true, c+1
+	}
+}
+
+// Class gives the class with the colour of a branch, or nothing for another name.
+func (g graph) Class(name string) string {
+	if i := slices.IndexFunc(g.Branches, func(l lane) bool { return l.Name == name }); i >= 0 {
+		return fmt.Sprint("c", g.Branches[i].Color)
+	}
+	return ""
 }

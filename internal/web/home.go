@@ -46,6 +46,10 @@ func home(v *visit) (page, error) {
 	return page{name: "home", Title: v.Name(), Data: h, list: h.Branches}, err
 }
 
+func noPage(v *visit) (page, error) {
+	return page{}, fault.New("AG0223", "Choose a page from the menu.", "this ledger has no page %s", v.Path)
+}
+
 // searchPage leads to the page of what somebody looks for: a block, a transaction, a branch, a table or a person.
 func searchPage(v *visit) (page, error) {
 	q := strings.TrimSpace(v.r.FormValue("q"))

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -43,6 +44,12 @@ func (v *visit) people() (list []Person, err error) {
 	}
 	slices.SortStableFunc(list, func(a, b Person) int { return strings.Compare(a.Name, b.Name) })
 	return list, err
+}
+
+// IsAdmin tells whether the visitor decides who may do what on all branches.
+func (v *visit) IsAdmin() (bool, error) {
+	roles, err := v.Grants()
+	return slices.ContainsFunc(roles, func(g dd.RoleRecord) bool { return g.Role == dd.Admin && g.Pattern == "*" && g.Account == v.Account }), err
 }
 
 // Keys returns the keys with which the visitor's account signs, if it has a name.

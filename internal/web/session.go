@@ -68,13 +68,21 @@ func (p *Pages) remember(w http.ResponseWriter, r *http.Request, token string) {
 	http.SetCookie(w, &http.Cookie{Name: cookieOf(r), Value: token, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: secure})
 }
 
+// invited returns the key as whose holder a visitor reads by an invitation, or nil.
+func (p *Pages) invited(r *http.Request) []byte {
+	c, err := r.Cookie(cookieOf(r))
+	if err != nil {
+		return nil
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.opened[c.Value]
+}
+
 // key returns the public key of a visitor, or nil. He has a cookie or, like a spreadsheet, the name and secret of a token.
 func (p *Pages) key(r *http.Request) ([]byte, error) {
 	if c, err := r.Cookie(cookieOf(r)); err == nil && r.Header.Get("Authorization") == "" {
-		p.mu.Lock()
-		key := p.opened[c.Value]
-		p.mu.Unlock()
-		if key != nil {
+		if key := p.invited(r); key != nil {
 			return key, nil
 		}
 		r.Header.Set("Authorization", "Bearer "+c.Value)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/record"
@@ -26,9 +25,10 @@ func trustPage(v *visit) (page, error) {
 		return page{}, err
 	}
 	t := Trust{Directory: record.DirectoryOf(d)}
-	admin := slices.ContainsFunc(t.Grants, func(g record.Grant) bool {
-		return g.Role == "admin" && g.Pattern == "*" && g.Account == string(v.Account)
-	})
+	admin, err := v.IsAdmin()
+	if err != nil {
+		return page{}, err
+	}
 	if admin { // the others need not know who reads
 		if t.Copies, err = v.Options.Copies(v.Ledger, func(a objectstore.Account) string { return v.Who(string(a)) }); err != nil {
 			return page{}, err

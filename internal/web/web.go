@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto"
+	"crypto/rand"
 	"embed"
 	"net/http"
 	"net/url"
@@ -94,6 +95,7 @@ var pages = map[string]func(v *visit) (page, error){
 	"GET /trust":                         trustPage,
 	"POST /trust":                        trustPage, // with a proof to check
 	"GET /search":                        searchPage,
+	"GET /{other...}":                    noPage,
 }
 
 // Pages answers browsers.
@@ -172,10 +174,13 @@ func guard(h http.Header) {
 	h.Set("Cross-Origin-Resource-Policy", "same-origin")
 }
 
+// cached lets browsers keep styles and scripts until the server starts again: a newer program has pages that need newer ones.
 func cached(next http.Handler) http.Handler {
+	started := `"` + rand.Text() + `"`
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		guard(w.Header())
-		w.Header().Set("Cache-Control", "max-age=3600")
+		w.Header().Set("Cache-Control", "no-cache")
+		w.Header().Set("ETag", started)
 		w.Header().Set("Service-Worker-Allowed", "/") // worker.js is for pages of ledgers
 		next.ServeHTTP(w, r)
 	})

@@ -36,7 +36,7 @@ type shop struct {
 	pages *Pages
 }
 
-const source = `DIALECT 1;
+const source = `DIALECT 1; -- <script>alert(2)</script>
 CREATE TABLE item (sku TEXT PRIMARY KEY, name TEXT, stock INTEGER NOT NULL CHECK (stock >= 0));
 CREATE TABLE sale (sku TEXT REFERENCES item, day INTEGER, n INTEGER NOT NULL, PRIMARY KEY (sku, day));
 CREATE ACTION add_item(:sku TEXT, :name TEXT DEFAULT NULL, :stock INTEGER) OWNER AS BEGIN INSERT INTO item VALUES (:sku, :name, :stock); END;
@@ -197,7 +197,7 @@ func TestPages(t *testing.T) {
 	}
 	for path, says := range map[string]string{
 		"/shop/tables/shop/nothing": "contract shop has no table nothing", "/shop/blocks/nothing": "there is no branch, tag or block", "/shop/search?q=nothing": "nothing here is called",
-		"/shop/sql?q=DELETE+FROM+shop.item": "alert", "/shop/rows/shop/item": "the key of table item has 1 values, not 0", "/shop/nothing": "404",
+		"/shop/sql?q=DELETE+FROM+shop.item": "alert", "/shop/rows/shop/item": "the key of table item has 1 values, not 0", "/shop/nothing": "this ledger has no page /nothing",
 	} {
 		if status, text := s.get("", path); status < 400 || status >= 500 || !strings.Contains(text, says) {
 			t.Errorf("%s: %d %s", path, status, text)
@@ -266,6 +266,21 @@ func TestCookies(t *testing.T) {
 	}
 }
 
+// TestScriptsAreOfThisProgram has a browser that keeps a script, and a server that starts again.
+func TestScriptsAreOfThisProgram(t *testing.T) {
+	ask := func(p *Pages, has string) *httptest.ResponseRecorder {
+		w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/-/static/page.js", nil)
+		r.Header.Set("If-None-Match", has)
+		p.ServeHTTP(w, r)
+		return w
+	}
+	p := New(Options{})
+	first := ask(p, "").Header()
+	if same, next := ask(p, first.Get("ETag")).Code, ask(New(Options{}), first.Get("ETag")).Code; first.Get("Cache-Control") != "no-cache" || same != http.StatusNotModified || next != http.StatusOK {
+		t.Error(first, same, next)
+	}
+}
+
 func TestPlaceIn(t *testing.T) {
 	for path, want := range map[string]string{"/": "NAME", "/shop": "shop", "/shop/": "shop", "/acme/books/history/eu/west": "acme/books", "/shop/rows/shop/item": "shop", "/shop/trust": "shop"} {
 		if got := placeIn(path); got != want {
@@ -310,6 +325,32 @@ func TestHistoryGoesOn(t *testing.T) {
 	}
 	if len(seen) != 2*logLines+3 {
 		t.Errorf("%d blocks", len(seen))
+	}
+}
+
+// TestColoursStay draws two parts of a history, in which the branches come in another order.
+func TestColoursStay(t *testing.T) {
+	block := func(id, branch string) record.Entry {
+		return record.Entry{Block: id, Branch: branch, Parents: []string{"older"}}
+	}
+	one := draw([]record.Entry{block("a", "eu"), block("b", "us"), block("c", "main")})
+	two := draw([]record.Entry{block("d", "main"), block("e", "us")})
+	if one.Dots[2].X != two.Dots[0].X || one.Dots[2].Color != two.Dots[0].Color || one.Dots[1].Color != two.Dots[1].Color || one.Dots[0].Color == one.Dots[1].Color {
+		t.Errorf("%v\n%v", one.Dots, two.Dots)
+	}
+}
+
+// TestEndlessQuery has a query that never ends. The server gives it up when the time of the page is over.
+func TestEndlessQuery(t *testing.T) {
+	s := open(t)
+	s.change(dd.SetVisibility{Public: true})
+	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond) // instead of patience
+	defer cancel()
+	q := url.QueryEscape("WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c) SELECT count(*) FROM c")
+	w := httptest.NewRecorder()
+	s.pages.ServeHTTP(w, httptest.NewRequestWithContext(ctx, "GET", "/shop/sql?q="+q, nil))
+	if w.Code != http.StatusServiceUnavailable || !strings.Contains(w.Body.String(), "takes too long") {
+		t.Error(w.Code, w.Body)
 	}
 }
 
@@ -438,7 +479,7 @@ func TestNobodySeesMore(t *testing.T) {
 	for pattern := range pages {
 		_, name, _ := strings.Cut(pattern, "/")
 		name, _, _ = strings.Cut(name, "/")
-		if !asked[name] && name != "{$}" {
+		if !asked[name] && !strings.HasPrefix(name, "{") {
 			t.Errorf("nobody asks for %s", pattern)
 		}
 	}

@@ -70,7 +70,7 @@ if (document.body.id === 'back') {
 
 if (document.body.id === 'door') {
   document.querySelector('#again').addEventListener('click', goIn)
-  await goIn()
+  if (!('invited' in document.body.dataset)) await goIn() // it would end the session of a link, which is valid once
 }
 
 // Each form signs something, and sends it to a branch.
@@ -119,7 +119,7 @@ async function again () {
 signs('form[data-merge]', async (form, ledger) => {
   const choices = Array.from(form.querySelectorAll('[data-path]'), conflict => {
     const take = conflict.querySelector(':checked').value
-    return { path: conflict.dataset.path, take, value: take === 'set' ? conflict.querySelector('[data-value]').value : undefined }
+    return { path: conflict.dataset.path, take: take === 'null' ? 'set' : take, value: take === 'set' ? conflict.querySelector('[data-value]').value : undefined }
   })
   await ledger.merge(form.dataset.merge, { kind: form.dataset.kind, choices, disclose: !!form.elements.disclose?.checked })
   await again()
@@ -133,6 +133,14 @@ signs('form[data-approve]', async (form, ledger) => {
 signs('form[data-accept]', async (form, ledger, say) => {
   await ledger.accept(form.elements.key.value, form.dataset.accept.split(';').filter(Boolean), form.dataset.directory)
   say('✓ The other device is you from now on.')
+})
+
+// An admin lets in who has only a browser.
+signs('form[data-admit]', async (form, ledger, say) => {
+  const { person, key, role, branches } = Object.fromEntries(new FormData(form))
+  const { status } = await ledger.admit(person, key, role, branches, form.dataset.admit)
+  say(status === 'waiting' ? '✓ Signed. The page Requests says for whom it waits.' : `✓ ${person} is in. She presses Try again in her browser.`)
+  form.reset()
 })
 
 function rows (list = []) {
