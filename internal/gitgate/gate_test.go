@@ -500,7 +500,7 @@ func TestOldRefsCostNothing(t *testing.T) {
 	w.begin("old", "main")
 	w.sell("", 100)
 	w.run("", "clone", "-q", w.url, "a")
-	ids := strings.Fields(w.run("a", "rev-parse", "main", "main~1", "origin/old"))
+	ids := strings.Fields(w.run("a", "rev-parse", "main", "main~1", "origin/old~1"))
 	asked := fmt.Sprintf("0032want %s\n00000032have %s\n0032have %s\n0009done\n", ids[0], ids[1], ids[2])
 	answer, count := httptest.NewRecorder(), &steps{Context: ctx}
 	w.git.ServeHTTP(answer, httptest.NewRequestWithContext(count, http.MethodPost, "/shop.git/git-upload-pack", strings.NewReader(asked)))

@@ -40,7 +40,7 @@ func (g *Gate) plan(ctx context.Context, q request, refs []ref) (p plan, err err
 		named[f.id], named[f.commit] = f, f
 	}
 	heads := blocksOf(refs)
-	visible, err := g.visible(ctx, heads, named, q.want, q.have, q.shallow)
+	visible, err := g.visible(ctx, heads, q.want, q.have, q.shallow)
 	if err != nil {
 		return p, err
 	}
@@ -104,16 +104,15 @@ func blocksOf(refs []ref) []objectstore.Hash {
 	return heads.list()
 }
 
-// visible gives the blocks of those commits that heads reach, in one walk: a client can name a hundred thousand. What a ref
-// names needs no walk, however old it is.
-func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, named map[ID]ref, lists ...[]ID) (map[ID]objectstore.Hash, error) {
+// mostLooks is how often a request may look for a block on the line of a head, which takes as long as some steps of a walk.
+const mostLooks = 2000
+
+// visible gives the blocks of those commits that heads reach. Most are on the line of a head, where the index finds them however old
+// they are. One walk finds the others: a client can name a hundred thousand.
+func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[]ID) (map[ID]objectstore.Hash, error) {
 	asked, found := map[objectstore.Hash]ID{}, map[ID]objectstore.Hash{}
-	lowest := uint64(math.MaxUint64)
+	lowest, looks := uint64(math.MaxUint64), 0
 	for _, id := range slices.Concat(lists...) {
-		if f := named[id]; f.commit == id {
-			found[id] = f.block
-			continue
-		}
 		block, err := g.objects.blockOf(id)
 		if err != nil {
 			return nil, err
@@ -127,6 +126,14 @@ func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, named map[
 		}
 		if err != nil {
 			return nil, err
+		}
+		if slices.ContainsFunc(heads[:min(len(heads), mostLooks-looks)], func(head objectstore.Hash) bool {
+			looks++
+			on, err := g.ledger.History().OnLine(block, head)
+			return on && err == nil // the walk reports an error
+		}) {
+			found[id] = block
+			continue
 		}
 		asked[block], lowest = id, min(lowest, b.Generation)
 	}
