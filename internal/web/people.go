@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -49,7 +48,12 @@ func (v *visit) people() (list []Person, err error) {
 // IsAdmin tells whether the visitor decides who may do what on all branches.
 func (v *visit) IsAdmin() (bool, error) {
 	roles, err := v.Grants()
-	return slices.ContainsFunc(roles, func(g dd.RoleRecord) bool { return g.Role == dd.Admin && g.Pattern == "*" && g.Account == v.Account }), err
+	for _, g := range roles {
+		if g.Role == "admin" && g.Pattern == "*" && g.Account == v.Account {
+			return true, err
+		}
+	}
+	return false, err
 }
 
 // Keys returns the keys with which the visitor's account signs, if it has a name.
