@@ -226,7 +226,7 @@ func TestBrowser(t *testing.T) {
 	const admit = "form[data-admit]"
 	owner.does("the owner lets her in", chromedp.Navigate(host+"/shop/people"), chromedp.SendKeys(admit+" [name=person]", "anna"), chromedp.SendKeys(admit+" [name=key]", key), chromedp.Click(admit+" button:enabled"), sees(admit+" output", "✓ anna is in"))
 	clerk.does("the clerk gets in", chromedp.Click("#again"), sees(".log", "shop.add_item"))
-	clerk.does("the clerk finds out how to sell", chromedp.Click(`a[href$="#sell"]`), sees("h1", "shop"))
+	clerk.does("the clerk finds out how to sell", chromedp.Click(`a[href$="#sell"]`), sees(form+" button:enabled", "Sign"))
 	clerk.does("the clerk sells", chromedp.SendKeys(form+` input[name=sku]`, "tea"), chromedp.SendKeys(form+` input[name=n]`, "3"), chromedp.Click(form+" button:enabled"), sees(form+" output", "✓ Done"))
 	clerk.does("the clerk sells too much", chromedp.SendKeys(form+` input[name=sku]`, "tea"), chromedp.SendKeys(form+` input[name=n]`, "8"), chromedp.Click(form+" button:enabled"), sees(form+" output", "✗"))
 	const price = `form[data-action="shop.set_price"]`
