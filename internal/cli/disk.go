@@ -41,9 +41,7 @@ func (d disk) OpenFile(name string, flag int, mode fs.FileMode) (file, error) {
 	return &farFile{d.link, name, m.N}, nil
 }
 
-func (d disk) Open(name string) (file, error) {
-	return d.OpenFile(name, os.O_RDONLY, 0)
-}
+func (d disk) Open(name string) (file, error) { return d.OpenFile(name, os.O_RDONLY, 0) }
 
 func (d disk) Create(name string) (file, error) {
 	return d.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o666)

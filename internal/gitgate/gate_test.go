@@ -16,6 +16,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -26,6 +28,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/gitgate"
 	"github.com/aergo-git/aergo-git/internal/seed"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -49,6 +53,9 @@ CREATE ACTION clear(:from INTEGER, :to INTEGER) PUBLIC AS
 BEGIN DELETE FROM item WHERE cast(substr(sku, 5) AS INTEGER) BETWEEN :from AND :to - 1; END;
 `
 
+// erin asks instead of the owner if a request says so.
+var erin = ed25519.NewKeyFromSeed([]byte(strings.Repeat("e", 32)))
+
 // world is a served ledger and a folder for clones.
 type world struct {
 	*testing.T
@@ -57,6 +64,7 @@ type world struct {
 	url  string
 	home string
 	git  *gitgate.Server
+	late atomic.Int64 // so much time has passed for the ledger, beyond the time of the test
 }
 
 func newWorld(t *testing.T) *world {
@@ -64,16 +72,22 @@ func newWorld(t *testing.T) *world {
 		t.Skip("NOT JUDGED: git is not installed. This runs where it is, as in CI")
 	}
 	key := ed25519.NewKeyFromSeed([]byte(strings.Repeat("k", 32)))
-	r, err := repo.Init(filepath.Join(t.TempDir(), "shop"), key, repo.Options{})
+	w := &world{T: t, key: key, home: t.TempDir()}
+	r, err := repo.Init(filepath.Join(t.TempDir(), "shop"), key, repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(w.late.Load())) }})
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{T: t, Repository: r, key: key, home: t.TempDir()}
+	w.Repository = r
 	w.git = gitgate.NewServer(api.Options{
 		Find: func(string, []byte) (api.Ledger, string, error) {
 			return api.Ledger{Repository: r, Producer: key}, "/", nil
 		},
-		Client: func(*http.Request) (api.Client, error) { return api.Client{Key: key.Public().(ed25519.PublicKey)}, nil },
+		Client: func(r *http.Request) (api.Client, error) {
+			if r.Header.Get("Who") == "erin" {
+				return api.Client{Key: erin.Public().(ed25519.PublicKey)}, nil
+			}
+			return api.Client{Key: key.Public().(ed25519.PublicKey)}, nil
+		},
 		Failed: func(path string, err error) { t.Errorf("%s: %v", path, err) },
 	})
 	s := httptest.NewServer(w.git)
@@ -153,9 +167,13 @@ func TestClone(t *testing.T) {
 	w := newWorld(t)
 	w.call("", "add", map[string]any{"from": 0, "to": 20})
 	w.sell("", 30)
-	w.run("", "clone", "-q", w.url, "a")
+	w.call("", "sell", map[string]any{"sku": "nothing", "n": 1})
+	if out := w.run("", "clone", "-q", w.url, "a"); out != "" {
+		t.Error("a quiet clone says:", out)
+	}
 	w.run("a", "fsck", "--full", "--strict")
-	w.has(w.run("a", "log", "-1"), "shop.sell(sku => 'sku 1', n => 1)")
+	w.has(w.run("a", "log", "-2", "--format=%s"), "Refused: shop.sell(sku => 'nothing', n => 1)\nshop.sell(sku => 'sku 1', n => 1)")
+	w.has(w.run("a", "show", "HEAD:README.md"), fmt.Sprint("version ", gitgate.Version))
 	w.sell("", 100)
 	w.has(w.run("a", "fetch"), "main")
 	w.run("a", "merge", "-q", "--ff-only")
@@ -466,6 +484,98 @@ func TestFetchBringsWhatIsNew(t *testing.T) {
 	}
 	w.sell("", 1)
 	w.has(w.run("a", "fetch", "--progress"), "remote: 1 commits")
+}
+
+// steps counts how often a server looks whether its client has left: once for each block that it reads, or object that it sends.
+type steps struct {
+	context.Context
+	n atomic.Int64
+}
+
+func (s *steps) Err() error { s.n.Add(1); return nil }
+
+// TestOldRefsCostNothing fetches one block for a client who also has an old branch. The server does not read the blocks between.
+func TestOldRefsCostNothing(t *testing.T) {
+	w := newWorld(t)
+	w.begin("old", "main")
+	w.sell("", 100)
+	w.run("", "clone", "-q", w.url, "a")
+	ids := strings.Fields(w.run("a", "rev-parse", "main", "main~1", "origin/old~1"))
+	asked := fmt.Sprintf("0032want %s\n00000032have %s\n0032have %s\n0009done\n", ids[0], ids[1], ids[2])
+	answer, count := httptest.NewRecorder(), &steps{Context: ctx}
+	w.git.ServeHTTP(answer, httptest.NewRequestWithContext(count, http.MethodPost, "/shop.git/git-upload-pack", strings.NewReader(asked)))
+	w.has(answer.Body.String(), "1 commits")
+	if n := count.n.Load(); n > 50 {
+		t.Errorf("%d steps for one commit", n)
+	}
+}
+
+// TestClonesWhileBlocksAreMade has several people clone at once, while the shop sells.
+func TestClonesWhileBlocksAreMade(t *testing.T) {
+	w := newWorld(t)
+	w.call("", "add", map[string]any{"from": 0, "to": 20})
+	var clones sync.WaitGroup
+	var cloned atomic.Int64
+	dirs := []string{"a", "b", "c"}
+	for _, dir := range dirs {
+		clones.Go(func() {
+			defer cloned.Add(1)
+			if out, err := w.try("", "clone", "-q", w.url, dir); err != nil {
+				t.Error(err, out)
+			}
+		})
+	}
+	for cloned.Load() < int64(len(dirs)) {
+		w.sell("", 1)
+		time.Sleep(5 * time.Millisecond) // or the clones have thousands of blocks
+	}
+	clones.Wait()
+	for _, dir := range dirs {
+		w.run(dir, "pull", "-q", "--ff-only")
+		w.run(dir, "fsck", "--full", "--strict")
+		w.has(w.run(dir, "log", "-1"), w.head("main").String())
+	}
+}
+
+// TestLastHeadIsSigned has a block that comes within a minute after a tag, and then no more blocks. It gets its tag a minute later.
+func TestLastHeadIsSigned(t *testing.T) {
+	w := newWorld(t)
+	w.run("", "clone", "-q", w.url, "a")
+	for _, step := range []struct {
+		sales int
+		late  time.Duration
+		tags  string
+	}{{1, 0, "head/main/1\n"}, {0, time.Minute, "head/main/1\nhead/main/2\n"}, {1, time.Minute, "head/main/1\nhead/main/2\n"}} {
+		w.late.Store(int64(step.late))
+		w.sell("", step.sales)
+		w.run("a", "fetch", "-q")
+		if tags := w.run("a", "tag"); tags != step.tags {
+			t.Errorf("after %v: %q, want %q", step.late, tags, step.tags)
+		}
+	}
+}
+
+// TestReaderOfOneBranch has a reader of main ask for the commit, the folder and a file of another branch, by their ids.
+func TestReaderOfOneBranch(t *testing.T) {
+	w := newWorld(t)
+	w.begin("vault", "main")
+	registration, err := change.Registration(w.Ledger(), "vault")
+	if err == nil {
+		err = errors.Join(w.Change(ctx, w.key, registration), w.Change(ctx, w.key, dd.Grant{Role: dd.Reader, Pattern: "main", Account: keys.Account(erin)}))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.call("vault", "add", map[string]any{"from": 0, "to": 2})
+	w.run("", "clone", "-q", w.url, "owner")
+	w.run("", "clone", "-q", "-c", "http.extraHeader=Who: erin", w.url, "erin")
+	if refs := w.run("erin", "ls-remote"); strings.Contains(refs, "vault") || !strings.Contains(refs, "refs/heads/main") {
+		t.Error(refs)
+	}
+	for _, id := range strings.Fields(w.run("owner", "rev-parse", "origin/vault", "origin/vault:shop", "origin/vault:shop/item.csv")) {
+		out, _ := w.try("erin", "fetch", "origin", id)
+		w.has(out, "there is no object "+id)
+	}
 }
 
 // TestErasedValuesAreGone erases what a call was given while the ledger is served. Nobody gets it by Git from then on.

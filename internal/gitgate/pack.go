@@ -105,10 +105,14 @@ func blocksOf(refs []ref) []objectstore.Hash {
 	return heads.list()
 }
 
-// visible returns the blocks of the listed commits that heads reach. It walks once, because a client can list 100,000 commits.
+// mostLooks is how often a request may look for a block on the line of a head, which takes as long as some steps of a walk.
+const mostLooks = 2000
+
+// visible gives the blocks of those commits that heads reach. Most are on the line of a head, where the index finds them however old
+// they are. One walk finds the others: a client can name a hundred thousand.
 func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[]ID) (map[ID]objectstore.Hash, error) {
 	asked, found := map[objectstore.Hash]ID{}, map[ID]objectstore.Hash{}
-	lowest := uint64(math.MaxUint64)
+	lowest, looks := uint64(math.MaxUint64), 0
 	for _, id := range slices.Concat(lists...) {
 		block, err := g.objects.blockOf(id)
 		if err != nil {
@@ -124,6 +128,14 @@ func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[
 		if err != nil {
 			return nil, err
 		}
+		if slices.ContainsFunc(heads[:min(len(heads), mostLooks-looks)], func(head objectstore.Hash) bool {
+			looks++
+			on, err := g.ledger.History().OnLine(block, head)
+			return on && err == nil // the walk reports an error
+		}) {
+			found[id] = block
+			continue
+		}
 		asked[block], lowest = id, min(lowest, b.Generation)
 	}
 	for b, err := range g.ledger.History().Walk(false, heads...) {
@@ -133,11 +145,12 @@ func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[
 		if err != nil {
 			return nil, err
 		}
-		if len(found) == len(asked) || b.Generation < lowest {
+		if len(asked) == 0 || b.Generation < lowest {
 			break
 		}
 		if id, ok := asked[b.ID]; ok {
 			found[id] = b.ID
+			delete(asked, b.ID)
 		}
 	}
 	return found, nil

@@ -45,6 +45,17 @@ func (v *visit) people() (list []Person, err error) {
 	return list, err
 }
 
+// IsAdmin tells whether the visitor decides who may do what on all branches.
+func (v *visit) IsAdmin() (bool, error) {
+	roles, err := v.Grants()
+	for _, g := range roles {
+		if g.Role == "admin" && g.Pattern == "*" && g.Account == v.Account {
+			return true, err
+		}
+	}
+	return false, err
+}
+
 // Keys returns the keys with which the visitor's account signs, if it has a name.
 func (v *visit) Keys() (lines []string, err error) {
 	named, err := v.Identities()
