@@ -52,8 +52,8 @@ func (r *Repository) near(b *openBranch) *openBranch {
 	return nil
 }
 
-// tree returns the working tree of a branch, and opens it first if necessary. near is the result of
-// near. The caller holds mu.
+// tree returns the working tree of a branch, and opens it first if necessary. The caller has called the method near
+// for the second argument, and holds mu.
 func (r *Repository) tree(b, near *openBranch) (*sqlcontract.Tree, error) {
 	if b.tree != nil && r.trees[0] == b {
 		return b.tree, nil
