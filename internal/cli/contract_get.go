@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -39,7 +40,7 @@ func (a *app) contractGet(c *ucli.Context) error {
 	if !ok || !contractName.MatchString(name) {
 		return usage("AG0113", "aergo contract get https://example.org/contracts/bank.sql", "the URL has to end with the name of a contract and .sql")
 	}
-	source, err := a.download(u)
+	source, err := download(a.ctx, nil, u)
 	if err != nil {
 		return err
 	}
@@ -56,7 +57,7 @@ func (a *app) contractGet(c *ucli.Context) error {
 		return fault.New("AG0601", "Compare the new source with the one that you know, before you use it: aergo contract get "+shellWord(from), "the contract at %s has changed: its code is %s, not %s", u.Redacted(), code, pin)
 	}
 	u.Path = strings.TrimSuffix(u.Path, ".sql") + sqltest.Suffix
-	tests, err := a.download(u)
+	tests, err := download(a.ctx, nil, u)
 	if err != nil {
 		return fmt.Errorf("the contract has no tests that can be run: %w", err)
 	}
@@ -87,13 +88,24 @@ func (a *app) contractGet(c *ucli.Context) error {
 }
 
 // download returns a text file of another machine.
-func (a *app) download(u *url.URL) (string, error) {
-	r, err := http.NewRequestWithContext(a.ctx, http.MethodGet, u.String(), nil)
+func download(ctx context.Context, via http.RoundTripper, u *url.URL) (string, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
 		return "", err
 	}
-	client := http.Client{Timeout: 30 * time.Second}
+	client := http.Client{Transport: via, Timeout: 30 * time.Second, CheckRedirect: func(to *http.Request, before []*http.Request) error {
+		if to.URL.Scheme != "https" && before[len(before)-1].URL.Scheme == "https" {
+			return fault.New("AG0220", "Ask the author of the contract for an address with https.", "%s leads to an address without https, where others could change the contract", u.Redacted())
+		}
+		if len(before) > 10 {
+			return http.ErrUseLastResponse
+		}
+		return nil
+	}}
 	answer, err := client.Do(r)
+	if f := fault.Of(err); f != nil {
+		return "", f
+	}
 	if err != nil {
 		return "", fault.New("AG0801", "Try again.", "%s cannot be read: %w", u.Redacted(), err)
 	}
