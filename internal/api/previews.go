@@ -31,7 +31,7 @@ func previews(api huma.API) {
 		if k, info, err := c.Repository.Ledger().Contract(on, in.Contract); err == nil && k.Source == source {
 			return record.Result{Contract: in.Contract, Version: info.Version, Status: "unchanged", Changes: []record.Row{}}, nil
 		}
-		res, err := c.Deploy(ctx, preview.Producer(c.Repository, c.Producer, c.client.Signer, on), on, in.Contract, source)
+		res, err := c.Node(nil).Deploy(ctx, preview.Producer(c.Repository, c.Producer, c.client.Signer, on), on, in.Contract, source) // a node has a time limit
 		return record.ResultOf(res), err
 	})
 	add(api, "DELETE", "/previews/{name}", "preview-end", "Delete such a database", func(_ context.Context, c *call, in *named) (Ended, error) {

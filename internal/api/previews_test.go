@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/preview"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // A CI tests a pull request that changes a contract. It can do so on previews, and nowhere else.
@@ -48,5 +50,19 @@ func TestPreviews(t *testing.T) {
 	}
 	if k, _, err := m.Ledger().Contract("", "shop"); err != nil || k.Source != shop {
 		t.Errorf("the contract of main has changed: %v", err)
+	}
+}
+
+// The CI writes what a deploy on a preview runs, so the server's time limit applies, although the owner's key signs.
+func TestDeployOnAPreviewHasATimeLimit(t *testing.T) {
+	m := open(t)
+	m.change(dd.Grant{Role: dd.Writer, Pattern: preview.Folder + "*", Account: accountOf("ci")})
+	m.Repository = m.With(repo.Options{Patience: time.Millisecond})
+	m.ask("ci", "POST /previews/pr-1")
+	w := m.ask("ci", "POST /previews/pr-1/shop "+shop+`MIGRATION FROM 1 AS BEGIN
+  LET :n = (WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 500000) SELECT count(*) FROM n);
+END;`)
+	if !strings.Contains(w.Body.String(), "AG0439") {
+		t.Errorf("%d %s", w.Code, w.Body)
 	}
 }
