@@ -296,6 +296,8 @@ func (in *Proven) published(states map[objectstore.Hash]dd.State, rep *Report) (
 		return fail(err)
 	} else if ok {
 		rep.Branch = string(known.Name)
+	} else {
+		rep.notice("", "branch %s is not registered, so nobody has signed its name: any writer can make such a branch, and call it as he likes", p.Name)
 	}
 	if err := in.Line(); err != nil {
 		return fail(err)
