@@ -144,6 +144,12 @@ func (c *Client) Give(ctx context.Context, what Readable, known Request) (verdic
 		return nil, err
 	}
 	defer answer.Close()
+	if len(what.Heads) == 0 { // only the directory was sent: no verdict comes, but a refusal may
+		if _, err = answer.Next(); err == io.EOF {
+			err = nil
+		}
+		return nil, err
+	}
 	for range what.Heads {
 		v, err := answer.verdict()
 		if err != nil {
