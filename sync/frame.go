@@ -1,6 +1,7 @@
 package sync
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -97,6 +98,8 @@ func read(r io.Reader) (kind, []byte, error) { return readAfter(r, 0) }
 func readAfter(r io.Reader, kept int) (kind, []byte, error) {
 	var is kind
 	var data []byte
+	var full [][]byte // the bytes before data; one growing slice would be copied again and again
+	came := 0
 	for begun := false; ; begun = true {
 		var head [frameHead]byte
 		if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -112,13 +115,17 @@ func readAfter(r io.Reader, kept int) (kind, []byte, error) {
 			return 0, nil, lie("it sent a message of the unknown kind %d", k)
 		case begun && k != is:
 			return 0, nil, lie("it sent a message of kind %d in the middle of another message", k)
-		case size > MaxFrame || len(data)+int(size) > limit:
+		case size > MaxFrame || came+int(size) > limit:
 			return 0, nil, lie("a message of kind %d is larger than %d bytes", k, limit)
 		case size == 0 && (begun || kind(head[0])&more != 0):
 			return 0, nil, lie("it sent an empty frame") // the sender could repeat this endlessly
 		}
-		if err := hold(r, kept+len(data)+int(size)); err != nil {
+		came += int(size)
+		if err := hold(r, kept+came); err != nil {
 			return 0, nil, err
+		}
+		if len(data) >= MaxFrame {
+			full, data = append(full, data), nil
 		}
 		is = k
 		at := len(data)
@@ -130,6 +137,9 @@ func readAfter(r io.Reader, kept int) (kind, []byte, error) {
 			return 0, nil, err
 		}
 		if kind(head[0])&more == 0 {
+			if full != nil {
+				data = bytes.Join(append(full, data), nil)
+			}
 			return is, data, nil
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -341,5 +342,18 @@ func TestEndlessAnswers(t *testing.T) {
 		case <-time.After(20 * time.Second):
 			t.Errorf("%s come for ever", c.what)
 		}
+	}
+}
+
+// TestEndlessMessage: a message that never ends takes no more memory than the bytes that have come.
+func TestEndlessMessage(t *testing.T) {
+	from := newRepeated(append([]byte{byte(kindPart | more), 0, 1, 0, 0}, make([]byte, MaxFrame)...))
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, _, err := read(from)
+	runtime.ReadMemStats(&after)
+	took := after.TotalAlloc - before.TotalAlloc
+	if is := (*Lie)(nil); !errors.As(err, &is) || took > 3*maxPart { // the race detector allocates each frame twice
+		t.Errorf("%d MB took %d MB: %v", maxPart>>20, took>>20, err)
 	}
 }
