@@ -124,16 +124,6 @@ func (a *app) serve(c *ucli.Context) error {
 	return a.serveOne(dir, s)
 }
 
-// serveOne serves only the repository in dir. If the store has replaced older blocks, serveOne reopens the repository.
-func (a *app) serveOne(dir string, s *serving) error {
-	for {
-		if err := a.serveOnce(dir, s); !errors.Is(err, objectstore.ErrReplaced) {
-			return err
-		}
-		s.log.Info("the store has replaced older blocks, or erased values: reading it again")
-	}
-}
-
 func (a *app) serveOnce(dir string, s *serving) (err error) {
 	if at := s.set.Serve.SQL; at != "" {
 		if s.sql, err = net.Listen("tcp", at); err != nil {
@@ -363,6 +353,7 @@ func (o one) work(ctx context.Context, s *serving) {
 			}
 		})
 	}
+	follows.Go(func() { o.watchDisk(ctx, s) })
 	follows.Go(func() { o.sweep(s, ctx.Done()) })
 	follows.Go(func() {
 		key := o.key
@@ -419,7 +410,7 @@ func (s *serving) run(what served, socket *server.Socket) error {
 	ending, leave := context.WithCancel(a.ctx)
 	defer leave()
 	s.ending = ending
-	s.failed = make(chan error, 2)
+	s.failed = make(chan error, 3)
 	if s.web != nil {
 		s.web.Handler, s.web.Healthy = what.handler(s), what.healthy
 		go func() { s.failed <- s.web.Serve(s.at) }()
