@@ -250,7 +250,7 @@ func blame(ctx context.Context, err error) error {
 	}
 	var refused *sync.Refused
 	f := fault.Of(err)
-	if fault.Trouble(err) || errors.As(err, &refused) || f != nil && f.ID[:4] == "AG08" {
+	if fault.Trouble(err) || fault.Local(err) || errors.As(err, &refused) || f != nil && f.ID[:4] == "AG08" {
 		return err
 	}
 	return fault.New("AG0805", "Fetch from another copy. Only verified blocks were stored.", "the received data is not valid: %w", err)
@@ -356,7 +356,7 @@ func (r *Repository) takeBranch(in *arriving, h sync.Head, from *sync.Reader, ma
 		}
 		if e := in.block(b, from); e != nil {
 			var lie *sync.Lie
-			if fault.Trouble(e) || errors.As(e, &lie) || fault.Is(e, "AG0801") {
+			if fault.Trouble(e) || fault.Local(e) || errors.As(e, &lie) || fault.Is(e, "AG0801") || fault.Is(e, "AG0804") {
 				return is, nil, e
 			}
 			bad = e

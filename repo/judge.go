@@ -235,7 +235,10 @@ func (j *judge) produces(state dd.State, scope []byte) (bool, error) {
 // one answers one request. It returns only errors of this machine and Busy; other errors are in the answer.
 func (j *judge) one(ctx context.Context, q request.Request) (Answer, error) {
 	a, err := j.careful(ctx, q)
-	if busy := (*sync.Busy)(nil); fault.Of(err) == nil || errors.As(err, &busy) {
+	if fault.Local(a.Err) { // the client would drop a request that is not admitted
+		err = a.Err
+	}
+	if busy := (*sync.Busy)(nil); fault.Of(err) == nil || fault.Local(err) || errors.As(err, &busy) {
 		return a, err
 	}
 	return Answer{Err: err}, nil

@@ -212,9 +212,8 @@ func (h *Server) upload(w http.ResponseWriter, a *asked, to Files) {
 	from := a.stream()
 	defer from.close()
 	err := errors.Join(ReadParts(from, to.Write), to.Flush()) // keep the parts that arrived before an error
-	if err != nil && fault.Trouble(err) {
-		h.Failed(a.place, err)
-		h.refuse(w, http.StatusInternalServerError, fault.New("AG0801", "Try again later.", "the server has a problem with its disk or memory"))
+	if fault.Trouble(err) || fault.Local(err) {
+		h.fails(w, a, err)
 		return
 	}
 	if err != nil {

@@ -309,8 +309,7 @@ func (h *Server) may(w http.ResponseWriter, a *asked, err error) bool {
 		return false
 	}
 	if err != nil && fault.Of(err) == nil && a.found {
-		h.Failed(a.place, err)
-		h.refuse(w, http.StatusInternalServerError, fault.New("AG0801", "Try again later.", "the server has a problem with its disk or memory"))
+		h.fails(w, a, err)
 		return false
 	}
 	if err != nil || !a.found {
@@ -318,6 +317,16 @@ func (h *Server) may(w http.ResponseWriter, a *asked, err error) bool {
 		return false
 	}
 	return true
+}
+
+// fails tells a client why its request failed. Only the log gets the details of an error of this machine.
+func (h *Server) fails(w http.ResponseWriter, a *asked, err error) {
+	if f := fault.Public(err); f != nil {
+		h.refuse(w, http.StatusBadRequest, f)
+		return
+	}
+	h.Failed(a.place, err)
+	h.refuse(w, http.StatusInternalServerError, fault.New("AG0801", "Try again later.", "the server has a problem with its disk or memory"))
 }
 
 func (h *Server) fetch(w http.ResponseWriter, a *asked) {
@@ -386,7 +395,9 @@ func (h *Server) push(w http.ResponseWriter, a *asked) {
 		_ = a.conn.Flush() // without a flush the verdicts only arrive later
 		return nil
 	})
-	if err == nil {
+	if fault.Is(err, "AG0910") { // in place of the next verdict
+		err = refuse(w, fault.Public(err))
+	} else if err == nil {
 		err = write(w, kindEnd)
 	}
 	h.completes(a, err)
@@ -401,13 +412,8 @@ func (h *Server) blocks(w http.ResponseWriter, a *asked) {
 	from := a.stream()
 	defer from.close()
 	verdicts, err := take(a.Context(), NewReader(from))
-	if err != nil && fault.Of(err) == nil {
-		h.Failed(a.place, err)
-		h.refuse(w, http.StatusInternalServerError, fault.New("AG0801", "Try again later.", "the server has a problem with its disk or memory"))
-		return
-	}
 	if err != nil {
-		h.refuse(w, http.StatusBadRequest, fault.Of(err))
+		h.fails(w, a, err)
 		return
 	}
 	a.ends(from)

@@ -279,6 +279,7 @@ func init() {
 var statuses = map[string]int{
 	"AG01": http.StatusBadRequest, "AG02": http.StatusNotFound, "AG03": http.StatusUnprocessableEntity, "AG04": http.StatusUnprocessableEntity,
 	"AG05": http.StatusForbidden, "AG06": http.StatusUnprocessableEntity, "AG07": http.StatusConflict, "AG08": http.StatusBadGateway,
+	"AG09": http.StatusServiceUnavailable,
 }
 
 // problem converts an error for the client. An internal error is logged, and the client gets no details.
@@ -286,7 +287,7 @@ func (c *call) problem(err error) *problem {
 	if p := (*problem)(nil); errors.As(err, &p) {
 		return p
 	}
-	f, busy := fault.Of(err), (*sync.Busy)(nil)
+	f, busy := fault.Public(err), (*sync.Busy)(nil)
 	switch {
 	case errors.As(err, &busy):
 		return &problem{status: http.StatusTooManyRequests, after: max(busy.After, 1), Code: "AG0804", What: busy.Error(), Next: fault.Of(busy).Next}

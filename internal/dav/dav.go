@@ -89,7 +89,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err == nil || r.Context().Err() != nil {
 		return
 	}
-	f, status := fault.Of(err), http.StatusForbidden
+	f, status := fault.Public(err), http.StatusForbidden
 	switch {
 	case f == nil || fault.Trouble(err):
 		s.Failed(r.URL.Path, err)
@@ -100,11 +100,13 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		status = http.StatusUnauthorized
 	case f == sync.Denied() || strings.HasPrefix(f.ID, "AG02"):
 		status = http.StatusNotFound
+	case fault.Local(f):
+		status = http.StatusServiceUnavailable
 	}
 	if r.Method == http.MethodPost { // by a program that uses the API
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
-		_ = json.NewEncoder(w).Encode(record.Problem(err)) // fails only if the client has disconnected
+		_ = json.NewEncoder(w).Encode(record.Problem(f)) // fails only if the client has disconnected
 		return
 	}
 	http.Error(w, f.Error()+"\n"+f.Next, status)

@@ -18,6 +18,7 @@ package fault
 import (
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // Error is an error for people. The field What says in one sentence what happened and
@@ -63,6 +64,25 @@ func Of(err error) *Error {
 		return e
 	}
 	return nil
+}
+
+// Public is Of for a server that answers a client. An error of the server's machine (AG09…) names its folders and its store, so
+// only the log gets it. The client learns only that it writes to the wrong server.
+func Public(err error) *Error {
+	switch f := Of(err); {
+	case Is(err, "AG0910"):
+		return New(f.ID, "Write to the server that writes the ledger.", "this server only reads: another machine writes the ledger. Nothing was written")
+	case Local(err):
+		return nil
+	default:
+		return f
+	}
+}
+
+// Local reports whether err is a fault of this machine (AG09…). Like trouble, it is no verdict on a request or a block.
+func Local(err error) bool {
+	f := Of(err)
+	return f != nil && strings.HasPrefix(f.ID, "AG09")
 }
 
 // Is reports whether err carries the given code.

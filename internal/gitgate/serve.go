@@ -124,7 +124,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	f := fault.Of(err)
 	switch {
-	case f == nil || fault.Trouble(err):
+	case f == nil || fault.Local(err) || fault.Trouble(err):
 		s.Failed(place, err)
 		err = errors.New("the server has a problem; the reason is in its log")
 	case client.Key == nil && strings.HasPrefix(f.ID, "AG05"), f.ID == "AG0803": // Git asks for a password only then

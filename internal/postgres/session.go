@@ -441,7 +441,7 @@ func (c *session) fail(err error) {
 	c.failed = c.in != nil
 	e := &pgproto3.ErrorResponse{Severity: "ERROR", SeverityUnlocalized: "ERROR", Code: "XX000"}
 	var known *sqlError
-	if f := fault.Of(err); f != nil {
+	if f := fault.Public(err); f != nil {
 		e.Message, e.Hint = f.ID+" "+f.What, f.Next
 		if e.Code = states[f.ID]; e.Code == "" {
 			e.Code = states[f.ID[:4]]
