@@ -17,7 +17,6 @@ import (
 
 	"github.com/peterh/liner"
 
-	"github.com/aergo-git/aergo-git/internal/hook"
 	"github.com/aergo-git/aergo-git/internal/server"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/repo"
@@ -34,7 +33,7 @@ type far struct {
 	curl    string       // see serving.curl
 	sql     string       // see serving.sqlAddress
 	follows *following   // nil on a host of many ledgers
-	hooks   *hook.Runner // nil on a host of many ledgers
+	hooks   func()       // tells the server that a hook has changed; nil on a node
 	copies  *sync.Server // see serving.copies
 	folder  string       // the working folder of the command
 	signals <-chan os.Signal

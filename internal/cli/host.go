@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"strings"
+	gosync "sync"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/api"
@@ -76,7 +77,7 @@ func (a *app) serveMany(root string) error {
 	}
 	return s.start(func() (served, error) {
 		h, err := host.Open(root, set.Settings, s.log)
-		return many{h, root, set.Settings}, err
+		return many{h, root, set.Settings, make(chan struct{}, 1)}, err
 	})
 }
 
@@ -113,6 +114,7 @@ type many struct {
 	*host.Host
 	root string
 	set  host.Settings // when the server started
+	look chan struct{} // a hook has changed; nil on a node
 }
 
 func (m many) handler(s *serving) http.Handler {
@@ -134,9 +136,16 @@ func (m many) handler(s *serving) http.Handler {
 
 func (m many) healthy() error { return m.Healthy() }
 
-// work reloads the settings, so that the host can accept a new owner without a restart. It keeps the old settings while the file
-// is invalid.
 func (m many) work(ctx context.Context, s *serving) {
+	var hooks gosync.WaitGroup
+	defer hooks.Wait()
+	hooks.Go(func() { m.runHooks(ctx, s.log) })
+	m.reload(ctx, s)
+}
+
+// reload reads the settings again and again, so that the host can accept a new owner without a restart. It keeps the old settings while the file
+// is invalid.
+func (m many) reload(ctx context.Context, s *serving) {
 	again := time.NewTicker(time.Second)
 	defer again.Stop()
 	for told := ""; ; {
@@ -166,10 +175,6 @@ func (m many) tell(s *serving) error {
 	if len(m.set.Accounts) == 0 {
 		s.a.note("Nobody can store new ledgers here yet. Add who may to [accounts] in %s", inRepository(m.root, configFile))
 	}
-	if waiting, _ := filepath.Glob(filepath.Join(m.root, "*", "*", ".aergo", "hooks", "*", "hook.json")); len(waiting) > 0 { // the pattern is valid
-		dir := filepath.Dir(filepath.Dir(filepath.Dir(filepath.Dir(waiting[0]))))
-		s.a.note("A host of many ledgers runs no hooks, and %s has some. Clone the ledger, and there: aergo on …, then aergo follow", dir)
-	}
 	return s.tell("", m.root, "Serving the ledgers in %s. Other commands work there as before. To end: Ctrl-C", "OWNER/NAME", objectstore.Hash{})
 }
 
@@ -180,5 +185,9 @@ func (m many) run(ctx context.Context, s *serving, l *server.Link, signals <-cha
 	if err == nil {
 		defer done()
 	}
-	return runFar(ctx, far{repo: r, failed: err, copies: s.copies}, l, signals)
+	f := far{repo: r, failed: err, copies: s.copies}
+	if m.look != nil {
+		f.hooks = m.hooksChanged
+	}
+	return runFar(ctx, f, l, signals)
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -28,6 +29,7 @@ func (a *app) onCommand() *ucli.Command {
 		Name: "on", Usage: "run a program, or tell a URL, when something happens", ArgsUsage: "[list] | EVENT URL | EVENT -- PROGRAM…", Category: "work", Action: a.inRepo(a.on),
 		Flags: []ucli.Flag{
 			&ucli.StringSliceFlag{Name: "call", Usage: "let the program call the action `CONTRACT.ACTION`; may be repeated"},
+			&ucli.StringSliceFlag{Name: "fetch", Usage: "let a program FILE.wasm ask `HOST` by https; may be repeated"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "events of branch `B`, not of the current one"},
 			&ucli.StringFlag{Name: "name", Usage: "name the hook `N` (default: the name of the program or of the URL's host)"},
 			&ucli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "stop the program after `TIME`"},
@@ -59,11 +61,14 @@ func (a *app) on(c *ucli.Context, r *repo.Repository) error {
 	case c.NArg() == 1:
 		return usage("AG0113", fmt.Sprintf("aergo on %q -- PROGRAM · aergo on %[1]q URL", c.Args().First()), "there is no program and no URL after the event")
 	case a.far != nil && a.far.hooks == nil:
-		return usage("AG0113", "aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers runs no hooks")
+		return usage("AG0113", "In the owner's copy: aergo on …, then aergo node use", "a node runs only the hooks that owners hand to it")
 	}
 	h, err := a.newHook(c, r)
 	if err != nil {
 		return err
+	}
+	if h.URL == "" && !h.Sandboxed() && a.far != nil && a.far.follows == nil {
+		return usage("AG0113", "Compile the program to FILE.wasm. Or run it on a machine of yours: aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers runs only WebAssembly modules")
 	}
 	done, err := a.allow(r, &h, c.StringSlice("call"))
 	if done || err != nil {
@@ -90,6 +95,9 @@ func (a *app) on(c *ucli.Context, r *repo.Repository) error {
 		a.say("  The receiver checks signatures with these two\n  endpoint  %s\n  key       %s", h.ID, j.Key)
 	} else {
 		a.done("%s runs %s.", clean(h.Target()), when)
+		if h.Sandboxed() {
+			a.say("  It runs in a sandbox, without files, and can reach %s.", cmp.Or(clean(strings.Join(h.Fetch, ", ")), "no network"))
+		}
 		if h.Signs {
 			a.say("  With its own key it can call %s.", strings.Join(c.StringSlice("call"), ", "))
 		}
@@ -147,12 +155,22 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 		if filepath.Base(path) != path && !filepath.IsAbs(path) {
 			path = filepath.Join(h.Folder, path)
 		}
-		if _, err := exec.LookPath(path); errors.Is(err, fs.ErrPermission) {
+		if h.Sandboxed() {
+			if _, err := hook.ReadModule(h.Module()); err != nil {
+				return h, fault.New("AG0220", "", "the module cannot be used: %w", err)
+			}
+		} else if _, err := exec.LookPath(path); errors.Is(err, fs.ErrPermission) {
 			return h, fault.New("AG0220", "chmod +x "+target[0], "%s is not executable", path)
 		} else if err != nil {
 			return h, fault.New("AG0220", "", "there is no program %s", path)
 		}
 		name = strings.TrimSuffix(filepath.Base(target[0]), filepath.Ext(target[0]))
+	}
+	if h.Fetch = c.StringSlice("fetch"); len(h.Fetch) > 0 && !h.Sandboxed() {
+		return h, usage("AG0111", "aergo on EVENT --fetch HOST -- FILE.wasm", "--fetch works only with a WebAssembly module, because other programs can reach any host")
+	}
+	if i := slices.IndexFunc(h.Fetch, func(host string) bool { return host == "" || strings.ContainsAny(host, "/, *") }); i >= 0 {
+		return h, usage("AG0112", "--fetch api.example.org", "--fetch takes HOST or HOST:PORT, not %q", h.Fetch[i])
 	}
 	if h.Name == "" {
 		h.Name = strings.Trim(unnamed.ReplaceAllString(strings.ToLower(name), "-"), ".-_")
@@ -226,7 +244,7 @@ func (a *app) allow(r *repo.Repository, h *hook.Hook, names []string) (done bool
 // hooksChanged tells the server, if there is one.
 func (a *app) hooksChanged() {
 	if a.far != nil && a.far.hooks != nil {
-		a.far.hooks.Look()
+		a.far.hooks()
 	}
 }
 
@@ -276,8 +294,8 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 				how = "failed for a day, and rests since"
 			}
 		}
-		if len(j.Failed) > 0 {
-			how += fmt.Sprintf(", %d failed", len(j.Failed))
+		if j.Failures > 0 {
+			how += fmt.Sprintf(", %d failed", j.Failures)
 		}
 		if text := a.failures(j); text != "" {
 			below[len(lines)] = text
@@ -314,7 +332,7 @@ func (a *app) failures(j hookJSON) string {
 	}
 	for i, x := range j.Failed {
 		if i == mostShown {
-			list = append(list, fmt.Sprintf("and %d more: aergo on --json", len(j.Failed)-i))
+			list = append(list, fmt.Sprintf("and %d more: aergo on --json", j.Failures-i))
 			break
 		}
 		what := x.Message // for a scheduled hook, the id is a time

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	gosync "sync"
@@ -29,9 +30,9 @@ import (
 // carriedWait is how long a hook waits for the answer of a remote producer. After that, its calls stay queued.
 const carriedWait = 30 * time.Second
 
-// hooksOf returns the hook runner for a ledger that is served alone.
-func hooksOf(r *repo.Repository, producer, machine crypto.Signer, follows *following) *hook.Runner {
-	return &hook.Runner{Dir: inRepository(r.Dir(), ""), Ledger: &hookLedger{Repository: r, producer: producer, carried: follows.connected}, Key: machine, Log: follows.log}
+// hooksOf returns the hook runner of a ledger. The machine's key signs webhooks.
+func hooksOf(r *repo.Repository, producer, machine crypto.Signer, carried func() bool, log *slog.Logger) *hook.Runner {
+	return &hook.Runner{Dir: inRepository(r.Dir(), ""), Ledger: &hookLedger{Repository: r, producer: producer, carried: carried}, Key: machine, Log: log}
 }
 
 // hookLedger implements hook.Ledger.
@@ -219,7 +220,7 @@ func (l *hookLedger) requests(ctx context.Context, h hook.Hook, id string, calls
 	for i, text := range calls {
 		line, err := printedCall(text)
 		if err != nil {
-			return t, nil, fmt.Errorf("%s printed a line that is no call: %s: %w", h.Program[0], text, err)
+			return t, nil, fmt.Errorf("%s printed a line that is no call: %.300s: %w", h.Program[0], text, err)
 		}
 		contract, action, _ := strings.Cut(line.Call, ".")
 		if err := t.May(contract, action); err != nil {

@@ -144,7 +144,7 @@ func (a *app) serveOnce(dir string, s *serving) (err error) {
 		key := s.key()
 		door, err := s.door(r, key)
 		follows := &following{repo: r, key: key, own: s.pin(), log: s.log}
-		return one{r, placeOf(dir), s.curl(placeOf(dir)), key, follows, door, hooksOf(r, key, machine, follows)}, err
+		return one{r, placeOf(dir), s.curl(placeOf(dir)), key, follows, door, hooksOf(r, key, machine, follows.connected, s.log)}, err
 	})
 }
 
@@ -399,7 +399,7 @@ func (o one) serveSQL(ctx context.Context, s *serving) (err error) {
 }
 
 func (o one) run(ctx context.Context, s *serving, l *server.Link, signals <-chan os.Signal) int {
-	return runFar(ctx, far{repo: o.Repository, curl: o.curl, sql: s.sqlAddress(), follows: o.follows, hooks: o.hooks, copies: s.copies}, l, signals)
+	return runFar(ctx, far{repo: o.Repository, curl: o.curl, sql: s.sqlAddress(), follows: o.follows, hooks: o.hooks.Look, copies: s.copies}, l, signals)
 }
 
 // run answers commands and other machines until an interrupt. Then it ends the running commands.

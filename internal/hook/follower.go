@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"os"
 	"slices"
 	"time"
 )
@@ -18,19 +19,30 @@ type follower struct {
 	log    *slog.Logger
 	state  State
 	saved  time.Time
+
+	failed  failedEvents
+	retries []retry   // of the failed events that do not rest
+	due     time.Time // of the next turn of retries
+	newest  int       // number of the last failed event
+}
+
+// retry says when a failed event is tried again.
+type retry struct {
+	number int
+	at     time.Time
 }
 
 // newFollower resumes from the hook's stored state. Failed messages are retried at once, because either the user has asked for
 // that or the server has restarted.
 func newFollower(s *Runner, h Hook) *follower {
-	f := &follower{Runner: s, hook: h, follow: s.Ledger.Follow, log: s.Log.With("hook", h.Name), state: StateOf(s.Dir, h), saved: time.Now()}
+	f := &follower{Runner: s, hook: h, follow: s.Ledger.Follow, log: s.Log.With("hook", h.Name), state: stored(s.Dir, h), saved: time.Now(), failed: failedOf(s.Dir, h), newest: h.Dropped}
 	if t, err := ParseTimes(h.On); err == nil {
 		f.follow = t.follow
 	}
 	f.state.begin(h)
-	for i := range f.state.Failed {
-		f.state.Failed[i].Next = time.Time{}
-		f.state.Failed[i].begin(h)
+	f.failed.drop()
+	for _, n := range f.failed.numbers() {
+		f.retries, f.newest = append(f.retries, retry{n, time.Now()}), n
 	}
 	return f
 }
@@ -53,7 +65,7 @@ func (t *Trial) fail(h Hook, err error) time.Time {
 		since = h.Set
 	}
 	lasts := now.Sub(since)
-	t.Error, t.Resting = fmt.Sprint(err), lasts >= patience
+	t.Error, t.Resting = fmt.Sprintf("%.*s", mostWords, fmt.Sprint(err)), lasts >= patience
 	return now.Add(min(max(lasts, shortest), longest))
 }
 
@@ -129,16 +141,22 @@ func (f *follower) next(ctx context.Context, m Message) error {
 		}
 		return nil
 	}
-	err := f.give(ctx, m, &s.Trial)
+	err := f.give(ctx, m, &s.Trial, f.save)
 	if err != nil {
 		s.Message = m.ID
-		if ctx.Err() != nil || f.hook.On == Block || len(s.Failed) == mostFailed {
+		if ctx.Err() != nil || f.hook.On == Block {
 			return err
 		}
 		aside := Failed{After: s.Last, Trial: s.Trial}
 		aside.Next = aside.fail(f.hook, err)
-		s.Failed = append(s.Failed, aside)
-		f.log.Warn("an event failed, and later ones go on", "event", m.ID, "again", aside.Next, "error", err)
+		if e := f.failed.put(f.newest+1, aside); e != nil { // the hook waits, or the event would be lost
+			return errors.Join(err, e)
+		}
+		f.newest++
+		if f.retries = append(f.retries, retry{f.newest, aside.Next}); len(f.retries) == 1 || aside.Next.Before(f.due) {
+			f.due = aside.Next
+		}
+		f.log.Warn("an event failed, and later ones go on", "event", m.ID, "again", aside.Next, "error", aside.Error)
 		err = errAside
 	} else {
 		s.Ran = time.Now().UTC()
@@ -148,41 +166,68 @@ func (f *follower) next(ctx context.Context, m Message) error {
 	return err
 }
 
-// retry delivers the failed messages that are due. It returns when the next one is due, or zero. It stops after one turn, so
-// that new messages do not wait behind many hanging retries.
+// retry delivers the failed events that are due, the longest due first. It returns when to retry the next ones, or zero. It
+// stops after one turn or mostRetries failures, so that new messages do not wait behind many retries.
 func (f *follower) retry(ctx context.Context) (due time.Time) {
-	var left []Failed
-	tried, end := false, time.Now().Add(turn)
-	for i := range f.state.Failed {
-		x := &f.state.Failed[i]
-		if !x.Resting && !time.Now().Before(x.Next) && time.Now().Before(end) && ctx.Err() == nil {
-			tried = true
-			err := f.again(ctx, x)
-			if err == nil {
-				f.state.Ran = time.Now().UTC()
-				continue
-			}
-			if ctx.Err() == nil {
-				x.Next = x.fail(f.hook, err)
-				f.log.Warn("an event failed again", "event", x.Message, "again", x.Next, "for good", x.Resting, "error", err)
+	byTime := func(a, b retry) int { return a.at.Compare(b.at) }
+	if now := time.Now(); len(f.retries) > 0 && !now.Before(f.due) {
+		slices.SortStableFunc(f.retries, byTime)
+		for failures, n := 0, len(f.retries); n > 0 && failures < mostRetries && !f.retries[0].at.After(now) && time.Since(now) < turn && ctx.Err() == nil; n-- {
+			number := f.retries[0].number
+			f.retries = f.retries[1:]
+			if next := f.retryOne(ctx, number); !next.IsZero() {
+				f.retries, failures = append(f.retries, retry{number, next}), failures+1
 			}
 		}
-		left = append(left, *x)
-		if !x.Resting && (due.IsZero() || x.Next.Before(due)) {
-			due = x.Next
+		if f.due = time.Now().Add(turn); len(f.retries) > 0 {
+			if first := slices.MinFunc(f.retries, byTime).at; first.After(f.due) {
+				f.due = first
+			}
 		}
-	}
-	if f.state.Failed = left; tried {
 		f.save()
 	}
-	if next := time.Now().Add(turn); tried && !due.IsZero() && due.Before(next) {
-		return next
+	if len(f.retries) == 0 {
+		return time.Time{}
 	}
-	return due
+	return f.due
+}
+
+// retryOne delivers a failed event. It returns when to try again, or zero if the event is delivered or rests.
+func (f *follower) retryOne(ctx context.Context, number int) (next time.Time) {
+	var x Failed
+	if err := read(f.failed.file(number), &x); err != nil {
+		if errors.Is(err, fs.ErrNotExist) { // the hook is gone
+			return time.Time{}
+		}
+		f.log.Error("a failed event cannot be read", "error", err)
+		return time.Now().Add(longest)
+	}
+	x.begin(f.hook)
+	keep := func() {
+		if err := f.failed.put(number, x); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			f.log.Error("a failed event is not stored", "error", err)
+		}
+	}
+	err := f.again(ctx, &x, keep)
+	switch {
+	case err == nil:
+		f.state.Ran = time.Now().UTC()
+		_ = os.Remove(f.failed.file(number)) // otherwise the event comes twice
+		return time.Time{}
+	case ctx.Err() != nil:
+		return time.Time{}
+	}
+	x.Next = x.fail(f.hook, err)
+	keep()
+	f.log.Warn("an event failed again", "event", x.Message, "again", x.Next, "for good", x.Resting, "error", x.Error)
+	if x.Resting {
+		return time.Time{}
+	}
+	return x.Next
 }
 
 // again gives a failed message to the hook. The message is made anew, because the hook may have lost its rights.
-func (f *follower) again(ctx context.Context, x *Failed) error {
+func (f *follower) again(ctx context.Context, x *Failed, keep func()) error {
 	var m Message
 	found := errors.New("found")
 	err := f.follow(ctx, f.hook, x.After, func(next Message) error { m = next; return found })
@@ -192,13 +237,13 @@ func (f *follower) again(ctx context.Context, x *Failed) error {
 	if m.ID != x.Message { // an undo has removed its block, or the scheduled run is older than mostMissed allows
 		return nil
 	}
-	return f.give(ctx, m, &x.Trial)
+	return f.give(ctx, m, &x.Trial, keep)
 }
 
-// give gives a message to the hook, and makes the calls that its program prints.
-func (f *follower) give(ctx context.Context, m Message, t *Trial) error {
+// give gives a message to the hook, and makes the calls that its program prints. keep stores t.
+func (f *follower) give(ctx context.Context, m Message, t *Trial, keep func()) error {
 	h := f.hook
-	if slices.Contains(h.Skip, m.ID) {
+	if m.ID == h.Skip {
 		return nil
 	}
 	if h.URL != "" {
@@ -215,7 +260,7 @@ func (f *follower) give(ctx context.Context, m Message, t *Trial) error {
 			return err
 		}
 		t.Message, t.Calls, t.Printed = m.ID, calls, time.Now().UTC()
-		f.save()
+		keep()
 	}
 	refused, err := f.Ledger.Make(ctx, h, m.ID, t.Calls)
 	if refused != "" {

@@ -22,11 +22,12 @@ type Hook struct {
 	Name    string    `json:"name"`
 	On      string    `json:"on"` // [Block], CONTRACT.EVENT, or times as cron writes them
 	Branch  string    `json:"branch"`
-	Account string    `json:"account"`        // the hook reads with this account's rights
-	Rows    bool      `json:"rows,omitempty"` // messages of blocks also have the rows that changed
-	After   string    `json:"after"`          // the hook starts after this block or time
-	Set     time.Time `json:"set"`            // when the hook was set; earlier failures are reset
-	Skip    []string  `json:"skip,omitempty"` // ids of messages to skip
+	Account string    `json:"account"`           // the hook reads with this account's rights
+	Rows    bool      `json:"rows,omitempty"`    // messages of blocks also have the rows that changed
+	After   string    `json:"after"`             // the hook starts after this block or time
+	Set     time.Time `json:"set"`               // when the hook was set; earlier failures are reset
+	Skip    string    `json:"skip,omitempty"`    // id of a message to skip
+	Dropped int       `json:"dropped,omitempty"` // failed events up to this number are skipped
 
 	ID  string `json:"id"` // the endpoint id of Standard Webhooks: the receiver needs it to check signatures
 	URL string `json:"url,omitempty"`
@@ -35,6 +36,7 @@ type Hook struct {
 	Folder  string   `json:"folder,omitempty"`  // in which the program runs
 	Seconds int      `json:"seconds,omitempty"` // how long it may run
 	Signs   bool     `json:"signs,omitempty"`   // it may call, with the key of the token that has the hook's name
+	Fetch   []string `json:"fetch,omitempty"`   // hosts that a WebAssembly module may ask
 }
 
 // Block is the value of Hook.On for each new block.
@@ -48,13 +50,27 @@ func (h Hook) Target() string {
 	return strings.Join(h.Program, " ")
 }
 
+// Sandboxed tells whether the program is a WebAssembly module. Such a file never runs as a program of this machine.
+func (h Hook) Sandboxed() bool { return len(h.Program) > 0 && strings.HasSuffix(h.Program[0], ".wasm") }
+
+// Module returns the file of a WebAssembly module.
+func (h Hook) Module() string {
+	if filepath.IsAbs(h.Program[0]) {
+		return h.Program[0]
+	}
+	return filepath.Join(h.Folder, h.Program[0])
+}
+
 // State is the progress of a hook.
 type State struct {
-	Hook   string    `json:"hook"`         // its ID
-	Last   string    `json:"last"`         // the position at which to resume, see Message.At
-	Ran    time.Time `json:"ran,omitzero"` // time of the last delivery
-	Trial            // of the next message
-	Failed []Failed  `json:"failed,omitempty"` // messages that wait for a retry while later ones are delivered
+	Hook  string    `json:"hook"`         // its ID
+	Last  string    `json:"last"`         // the position at which to resume, see Message.At
+	Ran   time.Time `json:"ran,omitzero"` // time of the last delivery
+	Trial           // of the next message
+
+	// These fields are not in the file of the state. Each failed event has a file of its own.
+	Failures int      `json:"failures,omitempty"` // events that wait for a retry while later ones are delivered
+	Failed   []Failed `json:"failed,omitempty"`   // the oldest of them, at most mostListed
 }
 
 // Trial is the delivery state of a message that is not delivered yet.
@@ -67,13 +83,6 @@ type Trial struct {
 
 	Calls   []json.RawMessage `json:"calls,omitempty"` // calls that the program has printed for Message
 	Printed time.Time         `json:"printed,omitzero"`
-}
-
-// Failed is a message that is tried again later.
-type Failed struct {
-	After string    `json:"after"`         // the position before the message
-	Next  time.Time `json:"next,omitzero"` // when it is tried again
-	Trial
 }
 
 const (
@@ -106,6 +115,15 @@ func List(dir string) ([]Hook, error) {
 	return list, nil
 }
 
+// Below returns the folders OWNER/NAME/.aergo below root that have hooks, once for each hook.
+func Below(root string) (dirs []string) {
+	files, _ := fs.Glob(os.DirFS(root), "*/*/.aergo/"+folder+"/*/"+hookFile) // the pattern is valid
+	for _, f := range files {
+		dirs = append(dirs, filepath.Join(root, f, "..", "..", ".."))
+	}
+	return dirs
+}
+
 // Get returns the hook with a name.
 func Get(dir, name string) (Hook, error) {
 	list, err := List(dir)
@@ -119,15 +137,33 @@ func Get(dir, name string) (Hook, error) {
 	return list[i], nil
 }
 
-// StateOf returns the progress of a hook. If the state file was lost in a power failure, the hook starts over: a duplicate
-// message is better than a lost one.
+// StateOf returns the progress of a hook, with its failed events.
 func StateOf(dir string, h Hook) State {
+	s, failed := stored(dir, h), failedOf(dir, h)
+	numbers := failed.numbers()
+	s.Failures = len(numbers)
+	for _, n := range numbers[:min(len(numbers), mostListed)] {
+		var x Failed
+		if read(failed.file(n), &x) == nil { // otherwise the event has just been delivered
+			x.Calls = nil
+			s.Failed = append(s.Failed, x)
+		}
+	}
+	return s
+}
+
+// stored returns the position of a hook. If the state file was lost in a power failure, the hook starts over: a duplicate
+// message is better than a lost one.
+func stored(dir string, h Hook) State {
 	var s State
 	if err := read(stateOf(dir, h), &s); err != nil || s.Hook != h.ID { // another ID: an earlier hook with this name
 		return State{Last: h.After}
 	}
 	return s
 }
+
+// Folder returns the folder of a hook. It is deleted with the hook.
+func Folder(dir, name string) string { return filepath.Join(dir, folder, name) }
 
 func stateOf(dir string, h Hook) string { return filepath.Join(dir, folder, h.Name, stateFile) }
 
@@ -155,12 +191,14 @@ func Set(dir string, h Hook) (Hook, error) {
 	case i < 0:
 		h.ID = fmt.Sprintf("wh_%011x%s", h.Set.UnixMilli(), strings.ToLower(rand.Text()[:16]))
 		if t, err := ParseTimes(h.On); err == nil {
-			h.After = t.before(h.Set)
+			if _, err := t.after(h.After); err != nil { // otherwise the hook comes from another host, with its first time
+				h.After = t.before(h.Set)
+			}
 		}
 	case list[i].On != h.On || list[i].Branch != h.Branch || list[i].Target() != h.Target():
 		return h, fault.New("AG0103", fmt.Sprintf("Give the new one a name with --name, or remove the old one: aergo on remove %s", h.Name), "there is a hook %s already: on %s of %s, %s", h.Name, list[i].On, list[i].Branch, list[i].Target())
 	default:
-		h.ID, h.After = list[i].ID, list[i].After
+		h.ID, h.After, h.Dropped = list[i].ID, list[i].After, list[i].Dropped
 	}
 	at := filepath.Join(dir, folder, h.Name)
 	if err := os.MkdirAll(at, 0o700); err != nil {
@@ -177,15 +215,11 @@ func Again(dir, name string, skip bool) (Hook, error) {
 	}
 	h.Set = time.Now().UTC()
 	if skip {
-		s := StateOf(dir, h)
-		h.Skip = nil
-		if s.Message != "" {
-			h.Skip = append(h.Skip, s.Message)
+		numbers := failedOf(dir, h).numbers()
+		if len(numbers) > 0 {
+			h.Dropped = numbers[len(numbers)-1]
 		}
-		for _, x := range s.Failed {
-			h.Skip = append(h.Skip, x.Message)
-		}
-		if h.Skip == nil {
+		if h.Skip = stored(dir, h).Message; h.Skip == "" && len(numbers) == 0 {
 			return h, fault.New("AG0229", "aergo on", "hook %s has no failed event", name)
 		}
 	}

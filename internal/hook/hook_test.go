@@ -92,13 +92,14 @@ func (c *count) Make(_ context.Context, _ Hook, id string, calls []json.RawMessa
 	return "", nil
 }
 
+var testKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+
 // play runs the hooks for some time, as one life of a server.
 func play(t *testing.T, dir string, ledger Ledger, to receiver, life time.Duration) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), life)
 	defer cancel()
-	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	s := Runner{Dir: dir, Key: key, Ledger: ledger, Transport: to, Log: slog.New(slog.DiscardHandler)}
+	s := Runner{Dir: dir, Key: testKey, Ledger: ledger, Transport: to, Log: slog.New(slog.DiscardHandler)}
 	s.Run(ctx)
 }
 
@@ -236,7 +237,7 @@ func TestLaterEventsGoOn(t *testing.T) {
 	})
 }
 
-// If everything fails, the hook does not run through all events in vain. When the receiver is back, each event comes.
+// If everything fails, the receiver gets few requests in a second. When it is back, each event comes.
 func TestNothingIsLostInAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -245,20 +246,27 @@ func TestNothingIsLostInAnOutage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		taken := map[string]int{}
+		taken, tried := map[string]int{}, map[time.Time]int{}
 		to := func(id string) (int, error) {
 			if !up.Load() {
+				tried[time.Now()]++
 				return 503, nil
 			}
 			taken[id]++
 			return 200, nil
 		}
-		const most = 3 * mostFailed
-		play(t, dir, &count{most: most}, to, 3*time.Hour)
-		if s := StateOf(dir, h); len(s.Failed) != mostFailed || s.Message != fmt.Sprint(mostFailed+1) {
-			t.Errorf("%d failed, and it waits at %s", len(s.Failed), s.Message)
+		const most = 5 * mostRetries
+		began := time.Now()
+		play(t, dir, &count{most: most}, to, time.Minute)
+		if s := StateOf(dir, h); s.Failures != most || tried[began] != most {
+			t.Errorf("%d failed, after %d attempts", s.Failures, tried[began])
 		}
-		time.AfterFunc(time.Hour, func() { up.Store(true) })
+		for at, n := range tried {
+			if at != began && n > mostRetries {
+				t.Errorf("%d retries after %s", n, at.Sub(began))
+			}
+		}
+		time.AfterFunc(time.Minute, func() { up.Store(true) })
 		play(t, dir, &count{most: most}, to, 4*time.Hour)
 		if s := StateOf(dir, h); len(taken) != most || s.Last != fmt.Sprint(most) || len(s.Failed) != 0 {
 			t.Errorf("%d events have come: %+v", len(taken), s)
@@ -267,6 +275,42 @@ func TestNothingIsLostInAnOutage(t *testing.T) {
 			if n != 1 {
 				t.Errorf("event %s came %d times", id, n)
 			}
+		}
+	})
+}
+
+// Whoever can cause events that fail cannot hold up those of other people.
+func TestManyFailuresHoldUpNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		h, err := Set(dir, Hook{Name: "a", On: "shop.sold", URL: "https://example.org/a", Branch: "main"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		const wrong = 3 * mostListed
+		var taken []string
+		flaky := true
+		to := func(id string) (int, error) {
+			switch {
+			case id == fmt.Sprint(wrong+1) && flaky:
+				flaky = false
+				return 503, nil
+			case id != fmt.Sprint(wrong+1) && id != fmt.Sprint(wrong+2):
+				return 400, nil
+			}
+			taken = append(taken, id)
+			return 200, nil
+		}
+		play(t, dir, &count{most: wrong + 2}, to, time.Minute)
+		if s := StateOf(dir, h); !slices.Equal(taken, []string{"302", "301"}) || s.Failures != wrong || len(s.Failed) != mostListed {
+			t.Errorf("%v came, %d failed, %d are listed", taken, s.Failures, len(s.Failed))
+		}
+		if h, err = Again(dir, "a", true); err != nil {
+			t.Fatal(err)
+		}
+		play(t, dir, &count{most: wrong + 3}, to, time.Minute)
+		if s := StateOf(dir, h); s.Failures != 1 || s.Failed[0].Message != "303" {
+			t.Errorf("after the skip: %+v", s)
 		}
 	})
 }
@@ -297,7 +341,7 @@ func TestHangingEventsTakeTurns(t *testing.T) {
 func TestHooksComeAndGo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, attempts := t.TempDir(), 0
-		s := Runner{Dir: dir, Key: ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), Ledger: &count{most: 1}, Log: slog.New(slog.DiscardHandler),
+		s := Runner{Dir: dir, Key: testKey, Ledger: &count{most: 1}, Log: slog.New(slog.DiscardHandler),
 			Transport: receiver(func(string) (int, error) { attempts++; return 503, nil })}
 		ctx, end := context.WithTimeout(t.Context(), 5*time.Minute)
 		defer end()

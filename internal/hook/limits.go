@@ -24,13 +24,28 @@ const (
 	// patience is how long a message is tried again. Then the hook rests until somebody sets it again, or until the
 	// server starts again.
 	patience = 24 * time.Hour
-	// mostFailed is how many events can wait for a retry while later ones are delivered. If more fail, the hook itself is
-	// probably broken, so delivery pauses.
-	mostFailed = 100
+	// mostListed is how many failed events StateOf describes. Any number can wait.
+	mostListed = 100
+	// mostRetries is how many retries may fail in one turn. So a receiver that is down gets few requests, however many
+	// events wait.
+	mostRetries = 10
 	// turn is the time slice in which retries and new messages alternate.
 	turn = time.Second
 	// mostMissed is how many missed scheduled runs are made up after downtime. Older runs are dropped.
 	mostMissed = 100
 	// noteEvery is how often a hook without events saves its position.
 	noteEvery = time.Minute
+
+	// MostModule is the largest size of a WebAssembly module in bytes. A program in Go has 3 to 5 MB.
+	MostModule = 16 << 20
+	// mostMemory is how much memory a module may use. mostProcess is for its whole process, with the compiler, tables
+	// and the stack.
+	mostMemory  = 128 << 20
+	mostProcess = 1 << 30
+	// mostSandboxes is how many modules run at the same time on a machine, and mostOwn how many of them belong to one
+	// ledger.
+	mostSandboxes = 8
+	mostOwn       = 2
+	// mostFetches is how many requests a module may send for one message.
+	mostFetches = 10
 )

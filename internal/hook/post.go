@@ -31,6 +31,9 @@ func (s *Runner) post(ctx context.Context, h Hook, m Message) error {
 		"Webhook-Id": {m.ID}, "Webhook-Timestamp": {at}, "Webhook-Signature": {signature},
 	}
 	client := http.Client{Transport: s.Transport, Timeout: answerWait, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	if s.Strangers {
+		client.Transport = public
+	}
 	answer, err := client.Do(r)
 	if err != nil {
 		if u := (*url.Error)(nil); errors.As(err, &u) {

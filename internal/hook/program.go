@@ -18,11 +18,22 @@ import (
 // run runs the program of a hook for one message. It returns the calls that the program has printed, and the end of its text
 // output. If the exit status is not 0, the calls are discarded.
 func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMessage, said string, err error) {
-	select {
-	case s.places <- struct{}{}:
-		defer func() { <-s.places }()
-	case <-ctx.Done():
-		return nil, "", ctx.Err()
+	line, places := h.Program, []chan struct{}{s.places}
+	if h.Sandboxed() {
+		if line, err = sandboxLine(s.Dir, h); err != nil {
+			return nil, "", err
+		}
+		places = []chan struct{}{s.modules, sandboxes}
+	} else if s.Strangers {
+		return nil, "", fmt.Errorf("%s does not run, because a host of many ledgers runs only WebAssembly modules", h.Program[0])
+	}
+	for _, p := range places {
+		select {
+		case p <- struct{}{}:
+			defer func() { <-p }()
+		case <-ctx.Done():
+			return nil, "", ctx.Err()
+		}
 	}
 	running, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stop(nil)
@@ -35,7 +46,7 @@ func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMe
 		time.AfterFunc(endWait, func() { stop(ctx.Err()) })
 	})()
 
-	c := exec.CommandContext(running, h.Program[0], h.Program[1:]...)
+	c := exec.CommandContext(running, line[0], line[1:]...)
 	out := &output{flood: func(what string) {
 		stop(fmt.Errorf("%s was stopped, because it printed more than %s", h.Program[0], what))
 	}}
@@ -70,6 +81,8 @@ func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMe
 	switch {
 	case context.Cause(running) != nil:
 		err = context.Cause(running)
+	case errors.As(err, &status) && h.Sandboxed():
+		said, err = stopped(h, status.ExitCode(), said)
 	case errors.As(err, &status):
 		err = fmt.Errorf("%s ended with %s", h.Program[0], status)
 	case printed.err != nil: // perhaps not all calls have come

@@ -25,7 +25,7 @@ func TestPrograms(t *testing.T) {
 		{`yes '{}'`, "sh was stopped, because it printed more than 1000 calls", ""},
 		{`yes >&2`, "sh was stopped, because it ran longer than 1s", "y"},
 		{`(sleep 100; touch late) & echo '{"call": "a.b"}'`, "1 calls", ""},
-		{`setsid sleep 7 & sleep 0.5; echo '{"call": "a.b"}'`, "sh has left a program that keeps its output open", ""},
+		{`setsid sh -c 'touch up; while test -e up; do sleep 1; done' & until test -e up; do sleep 0.1; done; echo '{"call": "a.b"}'`, "sh has left a program that keeps its output open", ""},
 		{`kill -9 $$`, "sh ended with signal: killed", ""},
 	} {
 		t.Run(c.script, func(t *testing.T) {
@@ -36,7 +36,6 @@ func TestPrograms(t *testing.T) {
 			}
 			r := Runner{Log: slog.New(slog.DiscardHandler)}
 			r.begin()
-			began := time.Now()
 			calls, said, err := r.run(t.Context(), h, Message{ID: "1", Text: []byte("{}")})
 			got := fmt.Sprintf("%d calls", len(calls))
 			if err != nil {
@@ -45,11 +44,8 @@ func TestPrograms(t *testing.T) {
 			if got != c.want || !strings.HasPrefix(said, c.said) || len(said) > mostWords {
 				t.Errorf("%s: %q", got, said)
 			}
-			if time.Since(began) > 20*time.Second {
-				t.Errorf("it took %s", time.Since(began))
-			}
-			if left := runningIn(h.Folder); len(left) > 0 && !strings.Contains(c.script, "setsid") { // which asks for it
-				t.Errorf("something is left: %s", left)
+			if !strings.Contains(c.script, "setsid") { // which asks to stay
+				await(t, "all processes end", func() bool { return len(runningIn(h.Folder)) == 0 })
 			}
 		})
 	}
@@ -57,7 +53,6 @@ func TestPrograms(t *testing.T) {
 
 // runningIn returns the processes that work in a folder, on Linux.
 func runningIn(folder string) (list []string) {
-	time.Sleep(50 * time.Millisecond) // a killed process ends soon
 	all, _ := filepath.Glob("/proc/[0-9]*/cwd")
 	for _, p := range all {
 		if at, err := os.Readlink(p); err == nil && at == folder {
@@ -65,6 +60,37 @@ func runningIn(folder string) (list []string) {
 		}
 	}
 	return list
+}
+
+func await(t *testing.T, what string, is func() bool) {
+	t.Helper()
+	for end := time.Now().Add(time.Minute); !is(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatalf("waiting in vain until %s", what)
+		}
+	}
+}
+
+// drained is a ledger that ends the server after its last message.
+type drained struct {
+	*count
+	end context.CancelFunc
+}
+
+func (d drained) Follow(ctx context.Context, h Hook, after string, send func(Message) error) error {
+	return d.count.Follow(ctx, h, after, func(m Message) error {
+		if m.ID == fmt.Sprint(d.most) {
+			defer d.end()
+		}
+		return send(m)
+	})
+}
+
+// playAll runs the hooks until they have had all messages, as one life of a server.
+func playAll(t *testing.T, dir string, ledger *count) {
+	ctx, end := context.WithTimeout(t.Context(), time.Minute)
+	defer end()
+	(&Runner{Dir: dir, Ledger: drained{ledger, end}, Log: slog.New(slog.DiscardHandler)}).Run(ctx)
 }
 
 // dying is a ledger whose server dies before it makes a call.
@@ -87,9 +113,9 @@ func TestCallsAfterADeath(t *testing.T) {
 	func() {
 		defer func() { _ = recover() }()
 		f := newFollower(&r, h)
-		_ = f.give(t.Context(), Message{ID: "1", Text: []byte("{}")}, &f.state.Trial)
+		_ = f.give(t.Context(), Message{ID: "1", Text: []byte("{}")}, &f.state.Trial, f.save)
 	}()
-	play(t, dir, ledger, nil, time.Second)
+	playAll(t, dir, ledger)
 	runs, err := os.ReadFile(filepath.Join(folder, "runs"))
 	if strings.Count(string(runs), "ran") != 3 || len(ledger.made) != 3 || err != nil {
 		t.Errorf("%d calls, and the program ran for %q: %v", len(ledger.made), runs, err)
@@ -111,7 +137,7 @@ func TestHookOnAFullDisk(t *testing.T) {
 	}
 	ledger := &count{most: 3}
 	for range 2 {
-		play(t, dir, ledger, nil, time.Second)
+		playAll(t, dir, ledger)
 	}
 	runs, err := os.ReadFile(filepath.Join(folder, "runs"))
 	if strings.Count(string(runs), "ran") != 3 || len(ledger.made) != 3 || err != nil {

@@ -36,14 +36,19 @@ type Runner struct {
 	Key       crypto.Signer     // ed25519; receivers know it, see [PublicKey]
 	Transport http.RoundTripper // nil: that of net/http
 	Log       *slog.Logger
+	// Strangers is set if the hooks are not the user's own. Then only WebAssembly modules run, and URLs must be public.
+	Strangers bool
 
-	once   sync.Once
-	look   chan struct{}
-	places chan struct{} // of the programs that run
+	once    sync.Once
+	look    chan struct{}
+	places  chan struct{} // of the programs that run
+	modules chan struct{} // of the modules that run
 }
 
 func (s *Runner) begin() {
-	s.once.Do(func() { s.look, s.places = make(chan struct{}, 1), make(chan struct{}, together) })
+	s.once.Do(func() {
+		s.look, s.places, s.modules = make(chan struct{}, 1), make(chan struct{}, together), make(chan struct{}, mostOwn)
+	})
 }
 
 // Look tells the Runner that a hook was set or removed.

@@ -1,0 +1,114 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// Hold keeps the repository at a place open for background work. begin returns that work, which has to run until its context
+// ends. end stops the work, waits for it, and releases the repository.
+func (h *Host) Hold(ctx context.Context, place string, begin func(*repo.Repository) (work func(context.Context), err error)) (end func(), err error) {
+	r, done, err := h.Use(place)
+	if err != nil {
+		return nil, err
+	}
+	work, err := begin(r)
+	if err != nil {
+		done()
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var working sync.WaitGroup
+	working.Go(func() { work(ctx) })
+	working.Go(func() { // the end of a use tells the index and the watching clients what the work has written
+		for ctx.Err() == nil {
+			moved := r.Node(nil).Moved()
+			if _, done, err := h.Use(place); err == nil {
+				done()
+			}
+			select {
+			case <-moved:
+				time.Sleep(50 * time.Millisecond) // many blocks are noted together
+			case <-ctx.Done():
+			}
+		}
+	})
+	return func() { cancel(); working.Wait(); done() }, nil
+}
+
+// Clone copies a ledger to an empty place, or continues a copy that was interrupted. It fails with AG0103 if the place has a
+// whole ledger.
+func (h *Host) Clone(ctx context.Context, place string, ledger objectstore.Hash, from repo.Source) error {
+	done, err := h.claim(place)
+	if err != nil {
+		return err
+	}
+	defer done()
+	r, _, err := repo.Clone(ctx, h.dir(place), ledger, from, repo.FetchOptions{}, repo.Options{})
+	if err != nil {
+		return err
+	}
+	if err := r.Close(); err != nil {
+		return err
+	}
+	return h.read(place, stampOf(h.dir(place)))
+}
+
+// Remove deletes the ledger at a place. It fails if somebody uses the ledger.
+func (h *Host) Remove(place string) error {
+	h.scans.Lock()
+	defer h.scans.Unlock()
+	done, err := h.claim(place)
+	if err != nil {
+		return err
+	}
+	defer done()
+	if err := os.RemoveAll(h.dir(place)); err != nil {
+		return err
+	}
+	if _, known, err := h.index.get(place); err != nil || !known {
+		return err
+	}
+	return h.forget(place)
+}
+
+// claim closes the repository at a place, and keeps others from opening it until done is called.
+func (h *Host) claim(place string) (done func(), err error) {
+	if _, _, ok := split(place); !ok {
+		return nil, fmt.Errorf("%q cannot be the place of a ledger", place)
+	}
+	for {
+		h.mu.Lock()
+		is := h.open[place]
+		switch {
+		case is == nil:
+			is = &opened{place: place, closed: make(chan struct{})} // take waits, as for a repository that is being closed
+			h.open[place] = is
+			h.mu.Unlock()
+			return func() {
+				h.mu.Lock()
+				defer h.mu.Unlock()
+				delete(h.open, place)
+				close(is.closed)
+			}, nil
+		case is.users > 0:
+			h.mu.Unlock()
+			return nil, fault.New("AG0804", "Try again later.", "the ledger at %s is in use", place)
+		case is.closed == nil:
+			is.closed = make(chan struct{})
+			go h.shut(is)
+		}
+		h.mu.Unlock()
+		<-is.closed
+	}
+}
+
+// Size returns the bytes in the folder of a place.
+func (h *Host) Size(place string) int64 { return sizeOf(h.dir(place)) }
