@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/aergo-git/aergo-git/internal/hook/wasmtest"
 )
 
 func TestMain(m *testing.M) {
@@ -39,7 +41,7 @@ func scripts() testscript.Params {
 			return nil
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
-			"exits": exits, "only": only, "plain": plain, "capture": capture, "flip": flip,
+			"exits": exits, "only": only, "plain": plain, "capture": capture, "flip": flip, "module": module,
 		},
 	}
 }
@@ -116,4 +118,11 @@ func flip(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 	b[len(b)/2] ^= 1
 	ts.Check(os.WriteFile(p, b, 0o644))
+}
+
+// module writes a WebAssembly module: module FILE print TEXT | fetch URL | loop | grow.
+func module(ts *testscript.TestScript, _ bool, args []string) {
+	last := args[len(args)-1]
+	all := map[string][]byte{"print": wasmtest.Print(last), "fetch": wasmtest.Fetch(last, ""), "loop": wasmtest.Loop(), "grow": wasmtest.Grow()}
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), all[args[1]], 0o644))
 }

@@ -31,6 +31,7 @@ type far struct {
 	repo    *repo.Repository
 	failed  error        // why it is not open, or nil
 	curl    string       // see serving.curl
+	address string       // for aergo clone; empty on a host, or if the server does not listen
 	sql     string       // see serving.sqlAddress
 	follows *following   // nil on a host of many ledgers
 	hooks   func()       // tells the server that a hook has changed; nil on a node

@@ -61,7 +61,7 @@ func (a *app) serveMany(root string) error {
 		return usage("AG0113", "aergo serve --root DIR", "--root needs a folder that is not in a ledger, and %s is one", at)
 	}
 	file := inRepository(root, configFile)
-	if err := makeHostConfig(file); err != nil {
+	if err := makeHostConfig(file, hostConfig); err != nil {
 		return err
 	}
 	set, err := readHost(file)
@@ -82,12 +82,12 @@ func (a *app) serveMany(root string) error {
 }
 
 // makeHostConfig writes the file of a new host.
-func makeHostConfig(file string) error {
+func makeHostConfig(file, text string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return fault.New("AG0220", "", "the folder of the host cannot be made: %w", err)
 	}
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
-		if err := os.WriteFile(file, []byte(hostConfig), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			return fault.New("AG0220", "", "the configuration cannot be written: %w", err)
 		}
 	}
@@ -125,6 +125,7 @@ func (m many) handler(s *serving) http.Handler {
 			owner, rest, _ := strings.Cut(path, "/")
 			name, rest, _ := strings.Cut(rest, "/")
 			l.Repository, l.Room, l.Done, err = m.Read(owner+"/"+name, key)
+			l.Producer = m.Key
 			return l, "/" + rest, err
 		},
 		Client: func(r *http.Request) (c api.Client, err error) {

@@ -31,7 +31,7 @@ import (
 // one.
 var alone = [...]string{
 	"aergo init", "aergo clone", "aergo db create", "aergo login", "aergo bundle verify", "aergo git verify", "aergo git import", "aergo demo", "aergo serve", "aergo config", "aergo test", "aergo explain", "aergo completion", "aergo version", "aergo help",
-	"aergo key new", "aergo contract new", "aergo contract get", "aergo contract fmt", "aergo store check", "aergo store attach", "aergo store take", "aergo store detach",
+	"aergo node join", "aergo node leave", "aergo key new", "aergo contract new", "aergo contract get", "aergo contract fmt", "aergo store check", "aergo store attach", "aergo store take", "aergo store detach",
 }
 
 // texts has the commands that sign a text, with the namespace of their signatures: a report, and the tags of heads.
@@ -379,9 +379,9 @@ func (n *answerer) sign(name string, what []byte) (server.Message, error) {
 	if n.ledger == [32]byte{} && purpose != sign.PurposeSession {
 		n.ledger = ledger
 	}
-	other := n.ledger != ledger && n.verb != "aergo give" // aergo give also signs for the origin
-	if purpose == sign.PurposeSession {                   // a session signature belongs to no ledger
-		other = !slices.Contains([]string{"aergo get", "aergo cat", "aergo fetch", "aergo pull", "aergo push", "aergo sync", "aergo sync status"}, n.verb)
+	other := n.ledger != ledger && n.verb != "aergo give" && n.verb != "aergo node use" // these also sign for the origin or the hub
+	if purpose == sign.PurposeSession {                                                 // a session signature belongs to no ledger
+		other = !slices.Contains([]string{"aergo get", "aergo cat", "aergo fetch", "aergo pull", "aergo push", "aergo sync", "aergo sync status", "aergo node use", "aergo node list"}, n.verb)
 	}
 	n.mu.Unlock()
 	if key == nil || other || !purpose.Known() {

@@ -52,7 +52,7 @@ func (m many) runHooks(ctx context.Context, log *slog.Logger) {
 			end, err := m.Hold(ctx, place, func(r *repo.Repository) (func(context.Context), error) {
 				machine, err := repo.MachineKey(r.Dir())
 				runner = hooksOf(r, nil, machine, func() bool { return false }, log.With("place", place))
-				runner.Strangers = true
+				runner.Strangers, runner.Compiled = true, inRepository(m.root, "compiled")
 				return runner.Run, err
 			})
 			if err != nil {

@@ -399,7 +399,11 @@ func (o one) serveSQL(ctx context.Context, s *serving) (err error) {
 }
 
 func (o one) run(ctx context.Context, s *serving, l *server.Link, signals <-chan os.Signal) int {
-	return runFar(ctx, far{repo: o.Repository, curl: o.curl, sql: s.sqlAddress(), follows: o.follows, hooks: o.hooks.Look, copies: s.copies}, l, signals)
+	f := far{repo: o.Repository, curl: o.curl, sql: s.sqlAddress(), follows: o.follows, hooks: o.hooks.Look, copies: s.copies}
+	if s.web != nil {
+		f.address = s.address(o.place, o.Ledger().ID())
+	}
+	return runFar(ctx, f, l, signals)
 }
 
 // run answers commands and other machines until an interrupt. Then it ends the running commands.

@@ -107,6 +107,9 @@ func List(dir string) ([]Hook, error) {
 		if errors.Is(err, fs.ErrNotExist) { // it is just being set or removed
 			continue
 		}
+		if err == nil && (h.Name != e.Name() || h.URL == "" && len(h.Program) == 0) {
+			err = fmt.Errorf("the file of hook %s is damaged: delete the folder %s", e.Name(), Folder(dir, e.Name()))
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -2,6 +2,7 @@ package hook
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"sync"
@@ -20,7 +22,7 @@ import (
 func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMessage, said string, err error) {
 	line, places := h.Program, []chan struct{}{s.places}
 	if h.Sandboxed() {
-		if line, err = sandboxLine(s.Dir, h); err != nil {
+		if line, err = sandboxLine(cmp.Or(s.Compiled, filepath.Join(Folder(s.Dir, h.Name), "compiled")), h); err != nil {
 			return nil, "", err
 		}
 		places = []chan struct{}{s.modules, sandboxes}

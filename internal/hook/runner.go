@@ -38,6 +38,8 @@ type Runner struct {
 	Log       *slog.Logger
 	// Strangers is set if the hooks are not the user's own. Then only WebAssembly modules run, and URLs must be public.
 	Strangers bool
+	// Compiled is the folder for the machine code of modules; empty: the folder of each hook. Its files are trusted.
+	Compiled string
 
 	once    sync.Once
 	look    chan struct{}

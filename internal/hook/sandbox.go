@@ -37,12 +37,12 @@ const (
 var sandboxes = make(chan struct{}, mostSandboxes)
 
 // sandboxLine returns the command line that runs the module of a hook.
-func sandboxLine(dir string, h Hook) ([]string, error) {
+func sandboxLine(compiled string, h Hook) ([]string, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
-	cache, err := filepath.Abs(filepath.Join(dir, folder, h.Name, "compiled"))
+	cache, err := filepath.Abs(compiled)
 	return append([]string{self, SandboxVerb, cache, strings.Join(h.Fetch, ",")}, h.Program...), err
 }
 

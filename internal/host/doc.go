@@ -5,5 +5,6 @@
 // the same reads for a ledger that is hidden as for one that does not exist. Some repositories are open at a
 // time; the others need no memory and no files.
 //
-// The host has no key of any ledger: it can withhold blocks, and cannot make any.
+// The host has no key of any ledger: it can withhold blocks, and cannot make any. Only a node has a key of its own, which a ledger
+// can name as its stand-by.
 package host

@@ -111,4 +111,4 @@ func (h *Host) claim(place string) (done func(), err error) {
 }
 
 // Size returns the bytes in the folder of a place.
-func (h *Host) Size(place string) int64 { return sizeOf(h.dir(place)) }
+func (h *Host) Size(place string) int64 { return SizeOf(h.dir(place)) }

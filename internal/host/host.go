@@ -1,6 +1,7 @@
 package host
 
 import (
+	"crypto"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -62,6 +63,9 @@ func (s Settings) Check() error {
 
 // Host has the ledgers of a folder.
 type Host struct {
+	// Key makes the blocks of ledgers that have appointed it. It is nil unless the host is a node. Set it before Serve.
+	Key crypto.Signer
+
 	log   *slog.Logger
 	root  string
 	index index
@@ -333,7 +337,7 @@ func (h *Host) enter(place string, r *repo.Repository, stamp string) error {
 	} else if fault.Of(err) == nil {
 		return err
 	} // otherwise the clone is incomplete: nobody can read it, but its bytes count against the quota
-	e.Stamp, e.Bytes = stamp, sizeOf(h.dir(place))
+	e.Stamp, e.Bytes = stamp, SizeOf(h.dir(place))
 	if err := h.index.put(place, &e); err != nil {
 		return err
 	}
@@ -385,7 +389,8 @@ func (h *Host) changed(place string) <-chan struct{} {
 	return h.waits[place]
 }
 
-func sizeOf(dir string) (total int64) {
+// SizeOf returns the bytes of the files below a folder.
+func SizeOf(dir string) (total int64) {
 	_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error { // files may disappear meanwhile
 		if err == nil && !e.IsDir() {
 			if info, err := e.Info(); err == nil {

@@ -46,7 +46,7 @@ func (l *lease) Readable(key []byte) (answers.Readable, error) {
 	if err != nil {
 		return answers.Readable{}, err
 	}
-	return r.Node(nil).Readable(key) // the machine is nobody's producer
+	return r.Node(l.h.Key).Readable(key)
 }
 
 // Judge implements sync.Repository.
@@ -58,7 +58,7 @@ func (l *lease) Judge(key []byte) (answers.Judge, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.Node(nil).Judge(key)
+	return r.Node(l.h.Key).Judge(key)
 }
 
 // Take implements sync.Repository.

@@ -127,6 +127,14 @@ func Make(dir, name string) (Token, error) {
 	})
 }
 
+// Put stores a token that was made on another server, in place of any token with its name.
+func Put(dir string, t Token) error {
+	_, err := change(dir, t.Name, func(list []Token, _ int) ([]Token, error) {
+		return append(slices.DeleteFunc(list, func(old Token) bool { return old.Name == t.Name }), t), nil
+	})
+	return err
+}
+
 // Issue returns a new secret for a token. The previous secret becomes invalid.
 func Issue(dir, name string) (secret string, err error) {
 	secret = rand.Text()

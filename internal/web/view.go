@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/horde"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -49,7 +50,7 @@ func (v *visit) take(values ...[]any) error {
 var templates = sync.OnceValue(func() map[string]*template.Template {
 	base := template.Must(template.New("base").Funcs(template.FuncMap{
 		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "draw": draw, "changes": changes, "charts": charts, "schema": schemaOf, "plural": plural, "title": title, "qr": drawCode,
-		"style": checkStyle, "script": checkScript,
+		"disk": horde.Size, "style": checkStyle, "script": checkScript,
 		"list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b }, "sub": func(a, b int) int { return a - b },
 		"right": right, "rows": func(r record.Row) []record.Row { return []record.Row{r} }, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
 	}).ParseFS(files, "pages/base.html"))
@@ -113,7 +114,11 @@ func (v *visit) To(path ...string) string {
 
 // Menu lists the pages of the navigation menu.
 func (v *visit) Menu() []string {
-	return []string{"history", "tables", "files", "contracts", "sql", "requests", "activity", "people", "trust"}
+	menu := []string{"history", "tables", "files", "contracts", "sql", "requests", "activity", "people", "trust"}
+	if _, _, err := v.Contract("main", horde.Contract); err == nil {
+		menu = append(menu, "nodes")
+	}
+	return menu
 }
 
 // Asked returns a URL parameter of the page.

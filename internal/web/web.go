@@ -91,6 +91,7 @@ var pages = map[string]func(v *visit) (page, error){
 	"GET /people":                        peoplePage,
 	"GET /people/{who}":                  personPage,
 	"GET /activity":                      activityPage,
+	"GET /nodes":                         nodesPage,
 	"GET /check":                         checkPage,
 	"GET /trust":                         trustPage,
 	"POST /trust":                        trustPage, // with a proof to check

@@ -1,0 +1,293 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	gosync "sync"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/hook"
+	"github.com/aergo-git/aergo-git/internal/horde"
+	"github.com/aergo-git/aergo-git/internal/host"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+func (a *app) nodeCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "node", Usage: "let machines of several owners keep ledgers for each other", Category: "trust",
+		Subcommands: []*ucli.Command{
+			{
+				Name: "join", Usage: "let this machine take its share of a hub's ledgers", ArgsUsage: "URL", Action: a.nodeJoin,
+				Flags: []ucli.Flag{
+					&ucli.StringFlag{Name: "store", Usage: "offer `SIZE` of the disk, such as 200GB"},
+					&ucli.StringFlag{Name: "listen", Usage: "answer other machines at `ADDR`, such as :7070 (default)"},
+					&ucli.StringFlag{Name: "address", Usage: "others reach this server at `ADDR`: HOST:PORT, or https://HOST of a proxy"},
+				},
+			},
+			{Name: "leave", Usage: "give the jobs of this machine to other nodes", ArgsUsage: "URL", Action: a.nodeLeave},
+			{
+				Name: "admit", Usage: "let a machine join this hub", ArgsUsage: "NAME ACCOUNT", Action: a.inRepo(a.nodeAdmit),
+				Flags: []ucli.Flag{&ucli.StringFlag{Name: "owner", Usage: "the machine belongs to `WHO`, as other nodes do (default: NAME)"}},
+			},
+			{
+				Name: "use", Usage: "let the nodes of a hub keep this ledger", ArgsUsage: "URL", Action: a.inRepo(a.nodeUse),
+				Flags: []ucli.Flag{
+					&ucli.IntFlag{Name: "copies", Value: 3, Usage: "keep `N` copies; 0 ends the job"},
+					&ucli.StringFlag{Name: "nodes", Usage: "trust only the nodes `A,B,…`, and let them read"},
+					&ucli.BoolFlag{Name: "failover", Usage: "let a node take over main when this ledger's server is gone"},
+					&ucli.BoolFlag{Name: "hooks", Usage: "let two nodes run the hooks that are WebAssembly modules and make calls"},
+					&ucli.StringFlag{Name: "reserve", Usage: "reserve `SIZE` on each node (default: 250MB, or four times the ledger)"},
+				},
+			},
+			{Name: "list", Usage: "list the nodes of a hub with their health", ArgsUsage: "[URL]", Action: a.nodeList},
+		},
+	}
+}
+
+var sizeForm = regexp.MustCompile(`^([1-9]\d{0,5}) ?([MGT])B?$`)
+
+// parseSize reads a flag with a size such as 200GB.
+func parseSize(c *ucli.Context, flag string) (int64, error) {
+	text := c.String(flag)
+	m := sizeForm.FindStringSubmatch(strings.ToUpper(text))
+	if m == nil {
+		return 0, usage("AG0112", "--"+flag+" 200GB", "--%s takes a size in MB, GB or TB, not %q", flag, text)
+	}
+	n, err := strconv.ParseInt(m[1], 10, 64)
+	return n * map[string]int64{"M": 1e6, "G": 1e9, "T": 1e12}[m[2]], err
+}
+
+// nodeConfig is the file of a new node. Its quota is for what others push there.
+const nodeConfig = `[quota] # what all ledgers of this node may use together; 0: no limit
+bytes = %d
+requests = 6000 # in a minute
+cpu = 60 # seconds in a minute
+
+[serve]
+# listen = ":7070"
+# address = "node.example.org:7070"
+`
+
+// nodeJoin serves the current folder as a node until an interrupt.
+func (a *app) nodeJoin(c *ucli.Context) error {
+	store, err := parseSize(c, "store")
+	if err != nil {
+		return err
+	}
+	at, err := sync.ParseAddress(c.Args().First())
+	if err != nil {
+		return err
+	}
+	root, err := filepath.Abs(a.path("."))
+	if err != nil {
+		return err
+	}
+	if _, err := os.Stat(inRepository(root, "machine")); err != nil {
+		if entries, _ := os.ReadDir(root); len(entries) > 0 {
+			return usage("AG0113", "mkdir node && cd node", "a node needs an empty folder, because it makes and deletes ledgers there")
+		}
+	} else if dir, err := repo.Find(root); err == nil {
+		return usage("AG0113", "mkdir node && cd node", "a node needs a folder that is not in a ledger, and %s is one", dir)
+	}
+	file := inRepository(root, configFile)
+	if err := makeHostConfig(file, fmt.Sprintf(nodeConfig, store)); err != nil {
+		return err
+	}
+	key, err := repo.MachineKey(root)
+	if err != nil {
+		return err
+	}
+	set, err := readHost(file)
+	if err != nil {
+		return err
+	}
+	s := a.serving(root, set.settings)
+	if s.set.Serve.Listen == "off" {
+		return usage("AG0113", "aergo node join URL --listen :7070", "a node has to answer other machines")
+	}
+	return s.start(func() (served, error) {
+		hub, err := horde.OpenHub(a.ctx, inRepository(root, "hub"), &sync.Client{Address: at, Key: key}, repo.Options{})
+		if fault.Is(err, "AG0501") {
+			err = horde.NotAdmitted(keys.Account(key))
+		}
+		if err != nil {
+			return nil, err
+		}
+		h, err := host.Open(root, set.Settings, s.log)
+		if err != nil {
+			return nil, errors.Join(err, hub.Close())
+		}
+		h.Key = key
+		n := node{many: many{Host: h, root: root, set: set.Settings}, Node: &horde.Node{
+			Host: h, Dir: root, Key: key, Hub: hub, Address: s.address(horde.Folder, objectstore.Hash{}), Store: store, Log: s.log,
+			Hooks: func(r *repo.Repository, carried func() bool) *hook.Runner {
+				return hooksOf(r, key, key, carried, s.log.With("ledger", r.Ledger().ID().Short()))
+			},
+		}}
+		if n.is, err = n.Join(a.ctx); err != nil {
+			return nil, errors.Join(err, n.close(a))
+		}
+		return n, nil
+	})
+}
+
+// node is a host that takes its ledgers from a hub.
+type node struct {
+	many
+	*horde.Node
+	is horde.Member // when it started
+}
+
+func (n node) handler(s *serving) http.Handler {
+	mux := http.NewServeMux()
+	mux.Handle("/", n.many.handler(s))
+	mux.HandleFunc("POST "+horde.QuestionPath, func(w http.ResponseWriter, r *http.Request) {
+		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(time.Minute))
+		key, _ := s.copies.Key(r) // nil if the session has expired
+		n.Answer(w, r, key)
+	})
+	return mux
+}
+
+func (n node) work(ctx context.Context, s *serving) {
+	var settings gosync.WaitGroup
+	defer settings.Wait()
+	settings.Go(func() { n.reload(ctx, s) })
+	n.Run(ctx)
+}
+
+func (n node) tell(s *serving) error {
+	if n.is.State == horde.Out {
+		s.a.note("Other nodes have put this node out, because it missed their questions. It joins again at %s.", s.a.date(n.is.Until))
+	}
+	what := fmt.Sprintf("%s, with %s", clean(n.is.Name), horde.Size(n.Store))
+	return s.tell("", what, "This machine is the node %s. To end: Ctrl-C", horde.Folder+"/LEDGERID", objectstore.Hash{})
+}
+
+func (n node) close(a *app) error { return errors.Join(n.many.close(a), n.Hub.Close()) }
+
+// atHub calls fn with a temporary copy of the hub whose address is the command's argument.
+func (a *app) atHub(key crypto.Signer, fn func(horde.Hub, horde.Tables) error) error {
+	at, err := sync.ParseAddress(a.cmd.Args().First())
+	if err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "aergo-hub")
+	if err != nil {
+		return fault.Here(err)
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	hub, err := horde.OpenHub(a.ctx, dir, &sync.Client{Address: at, Key: key}, repo.Options{})
+	if err != nil {
+		return a.stranger(key, dd.Writer, err)
+	}
+	t, err := horde.Read(a.ctx, hub.Repository)
+	if err == nil {
+		err = fn(hub, t)
+	}
+	return errors.Join(err, hub.Close())
+}
+
+func (a *app) nodeLeave(*ucli.Context) error {
+	if _, err := os.Stat(inRepository(a.path("."), "lockbox")); err != nil {
+		return fault.New("AG0743", "Run the command in the folder where aergo node join runs.", "this folder is not that of a node")
+	}
+	key, err := repo.MachineKey(a.path("."))
+	if err != nil {
+		return err
+	}
+	return a.atHub(key, func(hub horde.Hub, t horde.Tables) error {
+		me := t.Member(keys.Account(key))
+		if me.Name == "" {
+			return horde.NotAdmitted(keys.Account(key))
+		}
+		if err := hub.Call(a.ctx, "leave", nil); err != nil {
+			return err
+		}
+		a.done("Node %s has left, and other nodes take its jobs. Let it run for a while, so that they can fetch from it.", clean(me.Name))
+		return a.document(map[string]string{"left": me.Name})
+	})
+}
+
+func (a *app) nodeAdmit(c *ucli.Context, r *repo.Repository) error {
+	name := c.Args().First()
+	if name == "" || unnamed.MatchString(name) {
+		return usage("AG0102", "aergo node admit acme-1 ACCOUNT", "%q cannot be the name of a node: use a-z 0-9 . _ -", name)
+	}
+	account, err := a.accountOf(c.Args().Get(1))
+	if err != nil {
+		return err
+	}
+	t, err := horde.Read(a.ctx, r)
+	if err != nil {
+		return err
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	owner := cmp.Or(c.String("owner"), t.Member(account).Owner, name)
+	call := repo.Call{Contract: horde.Contract, Action: "admit", Branch: "main", Args: map[string]any{"name": name, "account": string(account), "owner": owner}}
+	if _, err := r.Call(a.ctx, key, call); err != nil {
+		return err
+	}
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	if dd.Decide(state, dd.Question{Account: account, Right: dd.RightWrite, Name: "main"}) != nil {
+		if done, err := a.change(r, dd.Grant{Role: dd.Writer, Pattern: "main", Account: account}); done || err != nil {
+			return err
+		}
+	}
+	a.done("Node %s of %s may join.", name, clean(owner))
+	return a.document(call.Args)
+}
+
+func (a *app) nodeList(c *ucli.Context) error {
+	if c.NArg() > 0 {
+		key, err := a.reader()
+		if err != nil {
+			return err
+		}
+		return a.atHub(key, func(_ horde.Hub, t horde.Tables) error { return a.sayNodes(t) })
+	}
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	t, err := horde.Read(a.ctx, r)
+	if err != nil {
+		return err
+	}
+	return a.sayNodes(t)
+}
+
+func (a *app) sayNodes(t horde.Tables) error {
+	list := t.Status()
+	lines := [][]string{{"node", "owner", "copies", "stand-bys", "hooks", "blocks", "lag", "reserved", "health"}}
+	for _, s := range list {
+		lines = append(lines, []string{
+			clean(s.Name), clean(s.Owner), fmt.Sprint(s.Copies), fmt.Sprint(s.Standbys), fmt.Sprint(s.Hooks), fmt.Sprint(s.Blocks), fmt.Sprint(s.Lag),
+			horde.Size(s.Reserved) + " of " + horde.Size(s.Store), clean(s.Health()),
+		})
+	}
+	a.columns(lines)
+	return a.document(list)
+}

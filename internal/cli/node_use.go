@@ -1,0 +1,285 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/files"
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/hook"
+	"github.com/aergo-git/aergo-git/internal/horde"
+	"github.com/aergo-git/aergo-git/internal/host"
+	"github.com/aergo-git/aergo-git/internal/token"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/change"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// leastReserved is the smallest default of the bytes that a job reserves. A busy ledger has logs of some 100 MB.
+const leastReserved = 250e6
+
+type usedJSON struct {
+	Nodes   []string `json:"nodes"` // the addresses for aergo clone
+	Standby string   `json:"standby,omitempty"`
+	Hooks   []string `json:"hooks,omitempty"`
+}
+
+// nodeUse gives the named nodes their rights in this ledger, takes them from the hub's other nodes, and offers the job.
+func (a *app) nodeUse(c *ucli.Context, r *repo.Repository) error {
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	id, copies := r.Ledger().ID(), c.Int("copies")
+	if copies < 0 || copies > horde.MostCopies || c.Bool("failover") && copies < 2 {
+		return usage("AG0112", "--copies 3", "--copies must be from 0 to %d, and at least 2 with --failover", horde.MostCopies)
+	}
+	return a.atHub(key, func(hub horde.Hub, t horde.Tables) error {
+		if copies == 0 {
+			if err := hub.Call(a.ctx, "withdraw", map[string]any{"ledger": id.String()}); err != nil {
+				return err
+			}
+			if done, err := a.trustNodes(r, t, nil, false); done || err != nil {
+				return err
+			}
+			a.done("The nodes do not keep this ledger any more, and delete it in a day.")
+			return a.document(usedJSON{Nodes: []string{}})
+		}
+		named, err := namedNodes(c, r, t)
+		if err != nil {
+			return err
+		}
+		if err := a.isClient(hub); err != nil { // before any node gets a role
+			return err
+		}
+		args, handed, err := a.job(c, r, named)
+		if err != nil {
+			return err
+		}
+		if done, err := a.trustNodes(r, t, named, c.Bool("failover")); done || err != nil {
+			return err
+		}
+		if err := hub.Call(a.ctx, "offer", args); err != nil {
+			return err
+		}
+		if t, err = horde.Read(a.ctx, hub.Repository); err != nil {
+			return err
+		}
+		return a.sayPlaced(t, id, handed)
+	})
+}
+
+// isClient fails unless the user may offer jobs to a hub.
+func (a *app) isClient(hub horde.Hub) error {
+	account, err := hub.Ledger().AccountFor(hub.Client.Key)
+	if err != nil {
+		return err
+	}
+	_, contract, err := hub.Ledger().Contract("main", horde.Contract)
+	if err != nil || contract.Owner == account {
+		return err
+	}
+	if is, err := a.holdsRole(hub.Repository, "main", horde.Contract, "client", account); is || err != nil {
+		return err
+	}
+	return fault.New("AG0741", "Send these commands to the owner of the hub:\naergo grant writer --to "+string(account)+" --branch main\naergo grant client --contract horde --to "+string(account), "you are not a client of this hub")
+}
+
+// namedNodes returns the nodes of --nodes.
+func namedNodes(c *ucli.Context, r *repo.Repository, t horde.Tables) (list []horde.Member, err error) {
+	joined := slices.DeleteFunc(slices.Clone(t.Members), func(m horde.Member) bool { return m.Address == "" })
+	names := each(joined, func(m horde.Member) string { return clean(m.Name) })
+	if !c.IsSet("nodes") {
+		d, err := r.Ledger().DirectoryHead()
+		if err == nil && (!d.Public || c.Bool("failover") || c.Bool("hooks")) {
+			err = fault.New("AG0742", "Name those that you trust: --nodes "+strings.Join(names, ","), "a private ledger, a stand-by and hooks go only to nodes that you name")
+		}
+		return nil, err
+	}
+	for _, name := range slices.Compact(slices.Sorted(strings.SplitSeq(c.String("nodes"), ","))) {
+		i := slices.Index(names, name)
+		if i < 0 {
+			return nil, fault.New("AG0742", "Its nodes: "+strings.Join(names, ", "), "no node %q has joined this hub", name)
+		}
+		list = append(list, joined[i])
+	}
+	if c.Bool("failover") && len(list) > dd.MaxStandbys {
+		return nil, fault.New("AG0742", "Name fewer nodes.", "a branch has at most %d stand-bys", dd.MaxStandbys)
+	}
+	return list, nil
+}
+
+func accountsOfNodes(list []horde.Member) []objectstore.Account {
+	return append([]objectstore.Account{}, each(list, func(m horde.Member) objectstore.Account { return m.Account })...)
+}
+
+// job returns the arguments of horde.offer.
+func (a *app) job(c *ucli.Context, r *repo.Repository, named []horde.Member) (args map[string]any, handed []horde.Handed, err error) {
+	address := ""
+	if a.far != nil {
+		address = a.far.address
+	}
+	if address == "" && c.Bool("failover") {
+		return nil, nil, fault.New("AG0742", "Start aergo serve here, and run the command again.", "a stand-by watches the server that makes the blocks, and none runs in this folder")
+	}
+	if address == "" {
+		if address, _ = a.remoteOr(""); !strings.Contains(address, "://") { // a missing remote gets this message, too
+			return nil, nil, fault.New("AG0742", "Start aergo serve here, or push the ledger to a host.", "the nodes have no address from which they could fetch this ledger")
+		}
+	}
+	bytes := max(leastReserved, 4*host.SizeOf(inRepository(r.Dir(), "")))
+	if c.IsSet("reserve") {
+		if bytes, err = parseSize(c, "reserve"); err != nil {
+			return nil, nil, err
+		}
+	}
+	if c.Bool("hooks") {
+		if handed, err = handedHooks(r); err != nil {
+			return nil, nil, err
+		}
+	}
+	hooks, err := horde.Lock(handed, named)
+	nodes, e := json.Marshal(accountsOfNodes(named))
+	return map[string]any{
+		"ledger": r.Ledger().ID().String(), "address": address, "bytes": bytes, "copies": c.Int("copies"), "nodes": string(nodes), "standby": ledger.Rank(c.Bool("failover")), "hooks": hooks,
+	}, handed, errors.Join(err, e)
+}
+
+// handedHooks returns the hooks that a node can run. A hook without calls would do its work once on each node.
+func handedHooks(r *repo.Repository) (list []horde.Handed, err error) {
+	dir := inRepository(r.Dir(), "")
+	all, err := hook.List(dir)
+	if err != nil {
+		return nil, err
+	}
+	for _, h := range all {
+		if !h.Sandboxed() || !h.Signs {
+			continue
+		}
+		t, err := token.Get(dir, h.Name)
+		if err != nil {
+			return nil, err
+		}
+		in, err := os.Open(h.Module())
+		if err != nil {
+			return nil, fault.New("AG0220", "", "the module of hook %s cannot be read: %w", h.Name, err)
+		}
+		module, err := files.NameOf(in)
+		if err = errors.Join(err, in.Close()); err != nil {
+			return nil, err
+		}
+		if ok, err := r.As(objectstore.Account(h.Account)).Node(nil).Names(module.Name); err != nil {
+			return nil, err
+		} else if !ok {
+			return nil, fault.New("AG0742", "aergo put "+shellWord(h.Program[0])+" /hooks/", "the nodes get the module of hook %s from the ledger, and the ledger does not have this file", h.Name)
+		}
+		if s := hook.StateOf(dir, h); s.Failures == 0 { // the nodes need not look at what is done
+			h.After = s.Last
+		}
+		h.Folder, h.Program[0] = "", ""
+		list = append(list, horde.Handed{Hook: h, Module: module.Name.String(), Calls: t.Calls, Seed: t.Key.Seed()})
+	}
+	if len(list) == 0 {
+		return nil, fault.New("AG0742", "aergo on EVENT --call CONTRACT.ACTION -- FILE.wasm", "this ledger has no hook that is a WebAssembly module and makes calls")
+	}
+	return list, nil
+}
+
+// trustNodes changes the directory, so that of the hub's nodes exactly the named ones read, and perhaps stand by. A node that has
+// taken over keeps its role. If others must sign first, it returns done.
+func (a *app) trustNodes(r *repo.Repository, t horde.Tables, named []horde.Member, standby bool) (done bool, err error) {
+	l, trusted := r.Ledger(), accountsOfNodes(named)
+	state, err := l.DD().Head()
+	if err != nil {
+		return false, err
+	}
+	main, err := l.Branch("main")
+	if err != nil {
+		return false, err
+	}
+	registered, _, err := state.Branch(main.ID)
+	if err != nil {
+		return false, err
+	}
+	var grants, revokes []dd.Change
+	for _, m := range t.Members {
+		switch is, err := state.IsMachine(m.Account); {
+		case err != nil:
+			return false, err
+		case !is && slices.Contains(trusted, m.Account):
+			grants = append(grants, dd.Grant{Role: dd.Machine, Pattern: "*", Account: m.Account})
+		case is && m.Address != "" && !slices.Contains(trusted, m.Account) && m.Account != registered.Producer && m.Account != state.Producer():
+			revokes = append(revokes, dd.Revoke{Role: dd.Machine, Pattern: "*", Account: m.Account})
+		}
+	}
+	if done, err := a.changes(r, grants); done || err != nil {
+		return done, err
+	}
+	wanted := func(now []objectstore.Account, producer objectstore.Account) (list []objectstore.Account, same bool) {
+		list = slices.DeleteFunc(slices.Clone(now), func(s objectstore.Account) bool { return t.Member(s).Address != "" })
+		if standby {
+			list = slices.DeleteFunc(append(list, trusted...), func(s objectstore.Account) bool { return s == producer })
+		}
+		return list, slices.Equal(slices.Sorted(slices.Values(list)), slices.Sorted(slices.Values(now)))
+	}
+	var p ledger.Protection
+	if main.Protection != nil {
+		p = *main.Protection
+	}
+	var same bool
+	if p.Standbys, same = wanted(p.Standbys, registered.Producer); !same {
+		p.Producer, p.Policy = "", ""
+		protect, err := change.Protection(l, "main", p)
+		if err != nil {
+			return false, err
+		}
+		if done, err := a.change(r, protect); done || err != nil {
+			return done, err
+		}
+	}
+	now, err := state.Standbys()
+	if err != nil {
+		return false, err
+	}
+	if list, same := wanted(now, state.Producer()); !same {
+		direct, err := change.DirectoryProducer(l, state.Producer(), list, "")
+		if err != nil {
+			return false, err
+		}
+		revokes = slices.Insert(revokes, 0, dd.Change(direct))
+	}
+	return a.changes(r, revokes)
+}
+
+// sayPlaced prints where a ledger goes.
+func (a *app) sayPlaced(t horde.Tables, id objectstore.Hash, handed []horde.Handed) error {
+	j := usedJSON{Nodes: []string{}, Hooks: each(handed, func(h horde.Handed) string { return h.Hook.Name })}
+	var lines [][]string
+	for rank, account := range horde.Place(t.Members, t.Jobs)[id] {
+		m, does := t.Member(account), "copy"
+		at, err := m.At(id)
+		if err != nil {
+			continue // other nodes put it out
+		}
+		if rank == 0 && a.cmd.Bool("failover") {
+			j.Standby, does = m.Name, does+", stand-by"
+		}
+		if rank < horde.HookCopies && len(handed) > 0 {
+			does += ", hooks " + strings.Join(j.Hooks, " ")
+		}
+		j.Nodes, lines = append(j.Nodes, at.String()), append(lines, []string{"  " + clean(m.Name), does, "aergo clone " + at.String()})
+	}
+	if len(lines) < a.cmd.Int("copies") {
+		a.note("Only %d of %d copies have a node with room. The others are made when one joins.", len(lines), a.cmd.Int("copies"))
+	}
+	a.done("%s will keep this ledger.", plural(len(lines), "node"))
+	a.columns(lines)
+	return a.document(j)
+}
