@@ -1,7 +1,7 @@
 # The longer jobs. A newcomer needs only: go test ./...
 export CGO_ENABLED ?= 0
 
-.PHONY: build test race served judges fuzz soak chaos corpus cross bench ci
+.PHONY: build test race served judges fuzz soak services chaos corpus cross bench ci
 
 build: ## both names of the command in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -19,8 +19,8 @@ race: ## the tests of what runs at once, with the race detector
 served: ## all stories of the command once more, with a daemon in each repository
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestScriptsServed' ./internal/cli
 
-judges: ## PostgreSQL's tools, rclone and Firefox read and write a ledger, and OpenLDAP lets people in; says which program is missing
-	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox' -v ./internal/cli
+judges: ## PostgreSQL's tools, rclone and Firefox read and write a ledger, OpenLDAP lets people in, Varnish caches and Mosquitto carries messages; says which program is missing
+	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestDocs/use-a-cache' -v ./internal/cli
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/postgres ./internal/login ./internal/dav
 
 # Go shrinks each new input for a minute unless told otherwise, and that minute
@@ -38,6 +38,9 @@ soak: ## kill -9, lost power, damage, and random histories and contracts, for SO
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomContracts' ./sqlcontract
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Damaged|PowerCuts' ./objectstore
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Killed' ./internal/api
+
+services: ## 20 hooks on two hosts that fail, for SOAK (1h has the end of summer time); ten nodes with 1,000 ledgers
+	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'TestHookOnTwoHosts|TestHorde' -v ./internal/cli ./internal/horde
 
 chaos: ## a ledger on seven machines that fail, for SOAK
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Chaos' ./internal/cli

@@ -51,6 +51,7 @@ var parts = []part{
 	{"fetching", fetching},
 	{"start", commands},
 	{"hosting", hosting},
+	{"services", services},
 	{"pages", pages},
 	{"asking", asking},
 	{"git", gitClones},

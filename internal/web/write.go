@@ -72,7 +72,11 @@ func (v *visit) write(w http.ResponseWriter, p page, err error) {
 		return
 	}
 	if p.forever {
-		h.Set("Cache-Control", "private, "+forever)
+		keeper := "private, "
+		if v.Account == "" && v.r.Header.Get("Cookie") == "" { // everybody gets this page
+			keeper = "public, "
+		}
+		h.Set("Cache-Control", keeper+forever)
 	}
 	sum := sha256.Sum256(text.Bytes())
 	h.Set("ETag", fmt.Sprintf(`"%x"`, sum[:16]))
