@@ -25,6 +25,7 @@ func (a *app) dbCommand() *ucli.Command {
 				Name: "create", Usage: "make a ledger on a host of many", ArgsUsage: "NAME", Action: a.dbCreate,
 				Flags: []ucli.Flag{&ucli.StringFlag{Name: "on", Usage: "the host, with the name that it lists for you: `https://HOST:7070/OWNER`"}},
 			},
+			{Name: "password", Usage: "give this ledger a new password for psql on its host", Action: a.inRepo(a.dbPassword)},
 			{Name: "preview", Usage: "make a database for a pull request, with the rows of main", ArgsUsage: "NAME", Action: a.inRepo(a.dbPreview)},
 		},
 	}

@@ -20,6 +20,7 @@ type createdJSON struct {
 	Dir    string `json:"dir"`
 	Clone  string `json:"clone"` // the address for aergo clone
 	API    string `json:"api"`
+	SQL    string `json:"sql,omitempty"` // for psql, if the host has a port for it
 }
 
 // dbCreate makes a ledger and stores it on a host of many, or makes nothing.
@@ -69,11 +70,17 @@ func (a *app) dbCreate(c *ucli.Context) error {
 		u.Path = "/api/v1" + u.Path
 		j.API = u.String()
 	}
+	psql := "aergo serve --sql localhost:5432, in the folder " + name
+	if j.SQL, err = newPassword(a.ctx, at, key); err == nil {
+		psql = j.SQL + "  (it only reads; the password is shown only now)"
+	} else if !fault.Is(err, "AG0745") {
+		a.note("The ledger has no password for psql yet: %s. To try again: aergo db password", err)
+	}
 	if a.json {
 		return a.emit(j)
 	}
 	a.done("Ledger %s is on the host, and in the folder %[1]s.", name)
-	a.say("  aergo clone %s\n  API   %s\n  psql  aergo serve --sql localhost:5432, in the folder %s", j.Clone, j.API, name)
+	a.say("  aergo clone %s\n  API   %s\n  psql  %s", j.Clone, j.API, psql)
 	a.next("cd %s && aergo deploy FILE.sql && aergo push", shellWord(name))
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/host"
+	"github.com/aergo-git/aergo-git/internal/postgres"
 	"github.com/aergo-git/aergo-git/internal/server"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -45,6 +46,7 @@ cpu = 60 # seconds in a minute
 # address = "ledger.example.org:7070"
 # tls-cert = ""
 # tls-key = ""
+# sql = ":5432"
 # metrics = "localhost:7072"
 # gossip-key = ""
 # join = ""
@@ -69,9 +71,6 @@ func (a *app) serveMany(root string) error {
 		return err
 	}
 	s := a.serving(root, set.settings)
-	if s.set.Serve.SQL != "" {
-		return usage("AG0113", "aergo serve --sql ADDR, in the folder of that ledger", "--sql is for one ledger, and --root serves many")
-	}
 	if a.cmd.Bool("systemd") {
 		return a.unit("--root", root, s.set)
 	}
@@ -120,7 +119,11 @@ type many struct {
 func (m many) handler(s *serving) http.Handler {
 	answers := m.Serve(s.options())
 	copies := sync.Handler(answers)
-	return s.doors(copies, nil, nil, answers.Failed, api.Options{
+	mux := http.NewServeMux()
+	if s.sql != nil {
+		mux.HandleFunc("POST "+passwordPath, func(w http.ResponseWriter, r *http.Request) { m.setPassword(s, w, r) })
+	}
+	mux.Handle("/", s.doors(copies, nil, nil, answers.Failed, api.Options{
 		Find: func(path string, key []byte) (l api.Ledger, rest string, err error) {
 			owner, rest, _ := strings.Cut(path, "/")
 			name, rest, _ := strings.Cut(rest, "/")
@@ -132,15 +135,24 @@ func (m many) handler(s *serving) http.Handler {
 			c.Key, err = copies.Key(r)
 			return c, err
 		},
-	})
+	}))
+	return mux
 }
 
 func (m many) healthy() error { return m.Healthy() }
 
 func (m many) work(ctx context.Context, s *serving) {
-	var hooks gosync.WaitGroup
-	defer hooks.Wait()
-	hooks.Go(func() { m.runHooks(ctx, s.log) })
+	var beside gosync.WaitGroup
+	defer beside.Wait()
+	beside.Go(func() { m.runHooks(ctx, s.log) })
+	if s.sql != nil {
+		beside.Go(func() {
+			find := func(place string) postgres.Hosted { return &hosted{many: m, place: place} }
+			if err := s.serveSQL(ctx, postgres.Options{Host: find, Log: s.log}); err != nil {
+				s.log.Error("tools for PostgreSQL get no answers", "error", err)
+			}
+		})
+	}
 	m.reload(ctx, s)
 }
 

@@ -381,7 +381,7 @@ func (n *answerer) sign(name string, what []byte) (server.Message, error) {
 	}
 	other := n.ledger != ledger && n.verb != "aergo give" && n.verb != "aergo node use" // these also sign for the origin or the hub
 	if purpose == sign.PurposeSession {                                                 // a session signature belongs to no ledger
-		other = !slices.Contains([]string{"aergo get", "aergo cat", "aergo fetch", "aergo pull", "aergo push", "aergo sync", "aergo sync status", "aergo node use", "aergo node list"}, n.verb)
+		other = !slices.Contains([]string{"aergo get", "aergo cat", "aergo fetch", "aergo pull", "aergo push", "aergo sync", "aergo sync status", "aergo node use", "aergo node list", "aergo db password"}, n.verb)
 	}
 	n.mu.Unlock()
 	if key == nil || other || !purpose.Known() {

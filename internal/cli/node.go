@@ -118,8 +118,8 @@ func (a *app) nodeJoin(c *ucli.Context) error {
 		return err
 	}
 	s := a.serving(root, set.settings)
-	if s.set.Serve.Listen == "off" {
-		return usage("AG0113", "aergo node join URL --listen :7070", "a node has to answer other machines")
+	if s.set.Serve.Listen == "off" || s.set.Serve.SQL != "" {
+		return usage("AG0113", "aergo node join URL --listen :7070", "a node has to answer other machines, and has no port for SQL")
 	}
 	return s.start(func() (served, error) {
 		hub, err := horde.OpenHub(a.ctx, inRepository(root, "hub"), &sync.Client{Address: at, Key: key}, repo.Options{})

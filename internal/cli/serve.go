@@ -124,13 +124,7 @@ func (a *app) serve(c *ucli.Context) error {
 	return a.serveOne(dir, s)
 }
 
-func (a *app) serveOnce(dir string, s *serving) (err error) {
-	if at := s.set.Serve.SQL; at != "" {
-		if s.sql, err = net.Listen("tcp", at); err != nil {
-			return fault.New("AG0907", "aergo serve --sql localhost:5433", "the address %s cannot be used: %w", at, err)
-		}
-		defer func() { _ = s.sql.Close() }()
-	}
+func (a *app) serveOnce(dir string, s *serving) error {
 	return s.start(func() (served, error) {
 		// The repository opens the machine's key if there is one. The machine may be appointed, or take over, later.
 		machine, err := repo.MachineKey(dir)
@@ -169,7 +163,13 @@ func (a *app) serving(dir string, set settings) *serving {
 }
 
 // start opens the ports, then calls open, and serves until an interrupt.
-func (s *serving) start(open func() (served, error)) error {
+func (s *serving) start(open func() (served, error)) (err error) {
+	if at := s.set.Serve.SQL; at != "" {
+		if s.sql, err = net.Listen("tcp", at); err != nil {
+			return fault.New("AG0907", "aergo serve --sql localhost:5433", "the address %s cannot be used: %w", at, err)
+		}
+		defer func() { _ = s.sql.Close() }()
+	}
 	if err := s.listen(); err != nil {
 		return err
 	}
@@ -373,7 +373,7 @@ func (o one) work(ctx context.Context, s *serving) {
 }
 
 // serveSQL answers tools for PostgreSQL until ctx ends.
-func (o one) serveSQL(ctx context.Context, s *serving) (err error) {
+func (o one) serveSQL(ctx context.Context, s *serving) error {
 	opts := postgres.Options{Repository: o.Repository, Producer: o.key, Name: o.place, Log: s.log, User: func(name string) (u postgres.User, ok bool, err error) {
 		list, err := token.List(inRepository(o.Dir(), ""))
 		i := slices.IndexFunc(list, func(t token.Token) bool { return t.Name == name && t.Hash != nil && t.Sender == "" })
@@ -382,6 +382,10 @@ func (o one) serveSQL(ctx context.Context, s *serving) (err error) {
 		}
 		return postgres.User{Login: list[i].Login, Key: list[i].Key, May: list[i].May}, true, nil
 	}}
+	return s.serveSQL(ctx, opts)
+}
+
+func (s *serving) serveSQL(ctx context.Context, opts postgres.Options) error {
 	if !s.sql.Addr().(*net.TCPAddr).IP.IsLoopback() {
 		if s.web != nil && s.web.TLS != nil {
 			opts.TLS = s.web.TLS

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	answers "github.com/aergo-git/aergo-git/sync"
 )
 
 // Hold keeps the repository at a place open for background work. begin returns that work, which has to run until its context
@@ -41,6 +43,26 @@ func (h *Host) Hold(ctx context.Context, place string, begin func(*repo.Reposito
 		}
 	})
 	return func() { cancel(); working.Wait(); done() }, nil
+}
+
+// Stay is Read for a session with many requests. Call again before each later one: it counts the request and the CPU time so
+// far, and fails if the quota is used up or the key may not read any more. The goroutine keeps its thread until done, because an
+// open query may have a coroutine, which cannot change threads.
+func (h *Host) Stay(place string, key []byte) (r *repo.Repository, again func() error, done func(), err error) {
+	l := &lease{h: h, place: place}
+	r, err = l.open(key)
+	return r, func() error {
+		now := threadTime()
+		h.used(place, l.who, now-l.began)
+		l.began = now
+		if he, all, err := h.index.readers(place, key); err != nil || !he && !all {
+			return cmp.Or(err, answers.Denied())
+		}
+		if busy := h.charge(place, l.who); busy != nil {
+			return busy
+		}
+		return nil
+	}, l.end, err
 }
 
 // Clone copies a ledger to an empty place, or continues a copy that was interrupted. It fails with AG0103 if the place has a

@@ -43,9 +43,20 @@ type Options struct {
 	Name       string        // of the ledger: the database of its main branch
 	// User finds a user. The client is not told whether the name or the password was wrong.
 	User func(name string) (User, bool, error)
+	// Host is set if the server has many ledgers. Then it replaces the fields above for the database that a client names.
+	Host func(database string) Hosted
 	// TLS is nil if a server answers this machine alone.
 	TLS *tls.Config
 	Log *slog.Logger
+}
+
+// Hosted is one session's use of a ledger on a host, which need not exist. One goroutine calls its methods.
+type Hosted interface {
+	Name() string
+	User(name string) (User, bool, error)
+	Open() (*repo.Repository, error) // after the login
+	Again() error                    // before each statement
+	Close()
 }
 
 const (
@@ -137,7 +148,7 @@ func (s *Server) answer(ctx context.Context, conn net.Conn) (err error) {
 	}()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	_ = conn.SetDeadline(time.Now().Add(loginTime))
-	c := &session{Server: s, conn: conn, prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*answer{}}
+	c := &session{Server: s, Options: s.Options, conn: conn, prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*answer{}}
 	c.Backend = pgproto3.NewBackend(conn, conn)
 	c.SetMaxBodyLen(maxLogin)
 	leave, ok := s.enter(fair.Client(conn.RemoteAddr().String()))
@@ -149,12 +160,17 @@ func (s *Server) answer(ctx context.Context, conn net.Conn) (err error) {
 	if start == nil || err != nil {
 		return err
 	}
-	user := start.Parameters["user"]
+	user, database := start.Parameters["user"], start.Parameters["database"]
+	if s.Host != nil {
+		c.hosted = s.Host(database)
+		defer c.hosted.Close()
+		c.Name, c.User, database = c.hosted.Name(), c.hosted.User, c.hosted.Name()
+	}
 	if err := c.login(user); err != nil {
 		return err
 	}
 	c.SetMaxBodyLen(maxMessage)
-	if err := c.open(start.Parameters["database"], user); err != nil {
+	if err := c.open(database, user); err != nil {
 		c.fail(err)
 		return errors.Join(err, c.Flush())
 	}
@@ -278,11 +294,22 @@ func (c *session) admit() error {
 		return c.refuse("28000", "the token "+c.name+" is no longer valid", "aergo token new NAME")
 	}
 	c.user = user
+	if c.hosted != nil {
+		if err := c.hosted.Again(); err != nil {
+			c.fail(err)
+			return errors.Join(err, c.Flush())
+		}
+	}
 	return nil
 }
 
 // open finds the revision that a database name stands for.
-func (c *session) open(database, user string) error {
+func (c *session) open(database, user string) (err error) {
+	if c.hosted != nil {
+		if c.Repository, err = c.hosted.Open(); err != nil {
+			return err
+		}
+	}
 	public, err := keys.PublicKey(c.user.Key)
 	if err != nil {
 		return err

@@ -20,6 +20,8 @@ import (
 // session is one connection of a client.
 type session struct {
 	*Server
+	Options // of the server, or of its ledger on a host
+	hosted  Hosted
 	*pgproto3.Backend
 	conn    net.Conn
 	name    string // of the user
