@@ -63,6 +63,7 @@ var unguarded = map[string]string{
 	"they take what proves itself, or forget a local copy: repo.TestMethodsMatrix":                 `dd_import request_drop branch_restore gc`,
 	"what it signs is judged where it is submitted: repo.TestGive":                                 `give`,
 	"they show what this folder or a clone has, to its reader, or publish what everybody may read": `git_export git_push git_verify git_import git_allowed-signers`,
+	"they sign with the machine's key, which the hub judges: testdata/script/nodes.txtar":          `node_join node_leave`,
 	"the company says who logs in: login.TestStolenLogin and TestForgedLogins":                     `login`,
 	"they say what this folder's server answers and sends; the directory judges the rights of its tokens": `token token_list token_new token_edit token_revoke db_preview
 		on on_list on_again on_skip on_remove`,

@@ -182,8 +182,8 @@ func (n node) tell(s *serving) error {
 
 func (n node) close(a *app) error { return errors.Join(n.many.close(a), n.Hub.Close()) }
 
-// atHub calls fn with a temporary copy of the hub whose address is the command's argument.
-func (a *app) atHub(key crypto.Signer, fn func(horde.Hub, horde.Tables) error) error {
+// atHub calls fn with a temporary copy of the hub whose address is the command's argument. role is what the command needs there.
+func (a *app) atHub(key crypto.Signer, role dd.Role, fn func(horde.Hub, horde.Tables) error) error {
 	at, err := sync.ParseAddress(a.cmd.Args().First())
 	if err != nil {
 		return err
@@ -195,7 +195,7 @@ func (a *app) atHub(key crypto.Signer, fn func(horde.Hub, horde.Tables) error) e
 	defer func() { _ = os.RemoveAll(dir) }()
 	hub, err := horde.OpenHub(a.ctx, dir, &sync.Client{Address: at, Key: key}, repo.Options{})
 	if err != nil {
-		return a.stranger(key, dd.Writer, err)
+		return a.stranger(key, role, err)
 	}
 	t, err := horde.Read(a.ctx, hub.Repository)
 	if err == nil {
@@ -212,7 +212,7 @@ func (a *app) nodeLeave(*ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	return a.atHub(key, func(hub horde.Hub, t horde.Tables) error {
+	return a.atHub(key, dd.Writer, func(hub horde.Hub, t horde.Tables) error {
 		me := t.Member(keys.Account(key))
 		if me.Name == "" {
 			return horde.NotAdmitted(keys.Account(key))
@@ -266,7 +266,7 @@ func (a *app) nodeList(c *ucli.Context) error {
 		if err != nil {
 			return err
 		}
-		return a.atHub(key, func(_ horde.Hub, t horde.Tables) error { return a.sayNodes(t) })
+		return a.atHub(key, dd.Reader, func(_ horde.Hub, t horde.Tables) error { return a.sayNodes(t) })
 	}
 	r, err := a.open()
 	if err != nil {

@@ -41,7 +41,7 @@ func (a *app) nodeUse(c *ucli.Context, r *repo.Repository) error {
 	if copies < 0 || copies > horde.MostCopies || c.Bool("failover") && copies < 2 {
 		return usage("AG0112", "--copies 3", "--copies must be from 0 to %d, and at least 2 with --failover", horde.MostCopies)
 	}
-	return a.atHub(key, func(hub horde.Hub, t horde.Tables) error {
+	return a.atHub(key, dd.Writer, func(hub horde.Hub, t horde.Tables) error {
 		if copies == 0 {
 			if err := hub.Call(a.ctx, "withdraw", map[string]any{"ledger": id.String()}); err != nil {
 				return err

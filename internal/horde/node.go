@@ -206,13 +206,16 @@ func (n *Node) release(id objectstore.Hash, h *holding) error {
 		return nil
 	}
 	h.released, h.job, h.fetched = true, Job{}, time.Time{}
-	if r, done, err := n.Host.Use(placeOf(id)); err == nil { // otherwise nothing has arrived
+	if r, done, err := n.Host.Use(placeOf(id)); err == nil {
 		producer, err := producerOf(r)
 		err = errors.Join(err, install(r, nil))
 		if done(); err != nil || producer == n.account { // nobody else may have its newest blocks
 			h.wanted = n.now()
 			return err
 		}
+	} else if !fault.Is(err, "AG0501") && !fault.Is(err, "AG0204") { // with these codes, nothing has arrived
+		h.wanted = n.now()
+		return err
 	}
 	if !old {
 		return nil

@@ -3,9 +3,11 @@ package horde
 import (
 	"crypto"
 	"crypto/ed25519"
+	"crypto/sha256"
 	"fmt"
 	"log/slog"
 	"maps"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -113,7 +115,8 @@ func (w *world) join(store int64) *Node {
 func (w *world) offer(name string, bytes int64, fill func(*repo.Repository)) objectstore.Hash {
 	dir := filepath.Join(w.home, "acme", name)
 	check(os.MkdirAll(dir, 0o700))
-	check(must(repo.Init(dir, w.boss, repo.Options{})).Close())
+	same := repo.Options{Random: rand.NewChaCha8(sha256.Sum256([]byte(name))), Now: func() time.Time { return time.Unix(1.7e9, 0) }} // the same id in each run
+	check(must(repo.Init(dir, w.boss, same)).Close())
 	id := w.write(name, func(r *repo.Repository) {
 		check(r.Change(w.Context(), w.boss, dd.SetVisibility{Public: true}))
 		if fill != nil {
