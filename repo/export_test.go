@@ -41,6 +41,9 @@ func SetRoundTime(t *testing.T, round time.Duration) { set(t, &roundTime, round)
 // SetFinalWait changes how long callers wait for the producers of a branch, until the test ends.
 func SetFinalWait(t *testing.T, wait time.Duration) { set(t, &finalWait, wait) }
 
+// SetStretch changes how long blocks follow each other without a pause, until the test ends.
+func SetStretch(t *testing.T, most time.Duration) { set(t, &mostStretch, most) }
+
 func set(t *testing.T, what *time.Duration, now time.Duration) {
 	was := *what
 	*what = now

@@ -15,8 +15,8 @@ const maxWaiting = 20_000
 // much is the number of queued calls at which the next block starts while its parent is still being synced.
 const much = 32
 
-// mostStretch is how long a stretch of calls can delay merges and changes of the directory.
-const mostStretch = 50 * time.Millisecond
+// mostStretch is how long a stretch of calls can delay merges and changes of the directory. Tests change it.
+var mostStretch = 50 * time.Millisecond
 
 // defaultWait is how long Open waits for another process.
 const defaultWait = 10 * time.Second

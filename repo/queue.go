@@ -130,17 +130,22 @@ func (r *Repository) work(l *line) {
 // more returns the next entries when the earlier blocks are stored, or sooner if many entries wait or a caller
 // wants a promise. Waiting pays, because signatures that are verified together take a third of the time.
 func (l *line) more(stored <-chan struct{}) []queued {
-	for l.waiting.Len() < much && !l.eager.Load() {
+	take := func() []queued {
+		runtime.Gosched() // let runnable callers queue first: a block costs about the same whatever its size
+		return l.waiting.Take(DefaultBlockSize)
+	}
+	for {
+		if l.eager.Swap(false) || l.waiting.Len() >= much {
+			if list := take(); len(list) > 0 { // empty if the eager caller is in an earlier block
+				return list
+			}
+		}
 		select {
 		case <-l.arrived:
-			continue
 		case <-stored:
+			return take()
 		}
-		break
 	}
-	l.eager.Store(false)
-	runtime.Gosched() // let runnable callers queue first: a block costs about the same whatever its size
-	return l.waiting.Take(DefaultBlockSize)
 }
 
 // back puts entries back into the queue, in front of the other entries of their accounts.

@@ -18,6 +18,7 @@ import (
 // TestBlocksFallTogether holds the sync of a block. The next block runs meanwhile, and nobody gets an answer or sees
 // a row. Then the sync fails: both calls fail, and neither the ledger nor the working tree has their rows.
 func TestBlocksFallTogether(t *testing.T) {
+	repo.SetStretch(t, time.Hour) // a slow machine must not end the stretch after the first block
 	mem := vfs.NewCrashableMem()
 	var holds atomic.Bool
 	held, fail := make(chan struct{}), make(chan struct{})
