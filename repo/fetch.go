@@ -398,6 +398,9 @@ func (r *Repository) moveOr(in *arriving, h sync.Head, is *FetchedBranch) error 
 	is.Refused = nil
 	back := in.db.Mark()
 	e := r.move(in, h, is)
+	if e == nil && is.Refused == nil {
+		return in.takeGitTag(h)
+	}
 	if e == nil || fault.Trouble(e) {
 		return e
 	}

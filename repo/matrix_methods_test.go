@@ -162,7 +162,7 @@ var harmless = map[string]string{
 	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push`,
 	"it changes what only this repository has: names, an open merge, what is kept of files": `AbortMerge Collect DeleteBranch Drop
 		RenameBranch Switch Unsettle`,
-	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep NoteFile TakeDirectory`,
+	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile TakeDirectory`,
 	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable Take Unpublished WriteBundle`,
 	"it puts a head back to where this package had it":                                                                `RestoreHead`,
 	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `TakeStore MendStore`,

@@ -177,7 +177,8 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 		return h, err
 	}
 	h.Block, h.Begin, h.Seal = st.Block, st.Begin, seal
-	return h, nil
+	h.GitTag, err = gitTag(l, rec.ID)
+	return h, err
 }
 
 // pushedExecute is how many transactions of pushed blocks a server executes again, which takes a

@@ -100,6 +100,8 @@ type Head struct {
 	Blocks     uint64           `cbor:"9,keyasint,omitempty"` // number of blocks that follow
 	// Certificate shows that a quorum of several producers has signed Block (ledger.Council).
 	Certificate []byte `cbor:"10,keyasint,omitempty"`
+	// GitTag is the newest tag that the producer has signed for Git, of Block or of a block below it.
+	GitTag []byte `cbor:"11,keyasint,omitempty"`
 }
 
 // Block is a block without its lists.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -8,9 +9,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/gitgate"
 	"github.com/aergo-git/aergo-git/internal/record"
@@ -211,4 +214,18 @@ func (a *app) gitSigners(_ *ucli.Context, r *repo.Repository) error {
 		_, err = a.out.WriteString(text)
 	}
 	return err
+}
+
+// signTags keeps the signed tags of heads fresh for other copies, until ctx ends.
+func (o one) signTags(ctx context.Context, s *serving) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(time.Minute):
+		}
+		if err := s.git.Sign(ctx, api.Ledger{Repository: o.Repository, Producer: o.key}); err != nil && ctx.Err() == nil {
+			s.log.Warn("the heads get no signed tags for Git", "error", err)
+		}
+	}
 }

@@ -353,6 +353,9 @@ func (o one) work(ctx context.Context, s *serving) {
 			}
 		})
 	}
+	if s.git != nil {
+		follows.Go(func() { o.signTags(ctx, s) })
+	}
 	follows.Go(func() { o.watchDisk(ctx, s) })
 	follows.Go(func() { o.sweep(s, ctx.Done()) })
 	follows.Go(func() {

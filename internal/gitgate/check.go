@@ -68,7 +68,7 @@ func (c *Clone) Check(ctx context.Context, r *repo.Repository, dir string) error
 		}
 		text, err := c.sound(ID(f.Hash()))
 		if err == nil {
-			err = c.tag(ctx, g, ledgerName(strings.TrimPrefix(f.Name().String(), "refs/tags/")), text)
+			err = g.checkTag(ctx, ledgerName(strings.TrimPrefix(f.Name().String(), "refs/tags/")), text)
 		}
 		if err != nil {
 			return err
@@ -95,9 +95,9 @@ func (c *Clone) sound(id ID) ([]byte, error) {
 	return data, nil
 }
 
-// tag checks an annotated tag. It must be a tag of the directory, or contain the head statement of a branch. An SSH signature,
+// checkTag checks an annotated tag. It must be a tag of the directory, or contain the head statement of a branch. An SSH signature,
 // if present, must be the producer's.
-func (c *Clone) tag(ctx context.Context, g *Gate, name string, text []byte) error {
+func (g *Gate) checkTag(ctx context.Context, name string, text []byte) error {
 	bad := func(err error) error {
 		if fault.Trouble(err) {
 			return err
@@ -152,15 +152,7 @@ func (c *Clone) tag(ctx context.Context, g *Gate, name string, text []byte) erro
 	if len(signature) == 0 {
 		return nil
 	}
-	seal, err := sign.ParseSeal(w.seal)
-	if err != nil {
-		return bad(err)
-	}
-	var keys [][]byte
-	for _, s := range seal.Signatures {
-		keys = append(keys, s.Key)
-	}
-	if err := sign.CheckText(signature, sign.GitNamespace, text[:len(text)-len(signature)], keys); err != nil {
+	if err := sign.CheckText(signature, sign.GitNamespace, text[:len(text)-len(signature)], w.seal); err != nil {
 		return bad(err)
 	}
 	return nil

@@ -67,7 +67,7 @@ func (g *Gate) mirror(ctx context.Context, r *repo.Repository, key crypto.Signer
 			heads = append(heads, h)
 		}
 	}
-	if m.refs, err = g.refs(ctx, heads, key); err != nil {
+	if m.refs, err = g.refs(ctx, r, heads, key); err != nil {
 		return m, err
 	}
 	q := request{second: true, thin: thin}

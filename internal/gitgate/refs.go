@@ -13,8 +13,10 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -29,7 +31,7 @@ type ref struct {
 
 // refs returns the refs for a reader: HEAD first, then branches and tags. heads has the branches that the reader may read. key
 // signs heads, or is nil.
-func (g *Gate) refs(ctx context.Context, heads []sync.Head, key crypto.Signer) ([]ref, error) {
+func (g *Gate) refs(ctx context.Context, r *repo.Repository, heads []sync.Head, key crypto.Signer) ([]ref, error) {
 	var list []ref
 	add := func(name string, block objectstore.Hash) (*ref, error) {
 		commit, err := g.Commit(ctx, block)
@@ -43,18 +45,24 @@ func (g *Gate) refs(ctx context.Context, heads []sync.Head, key crypto.Signer) (
 		if len(h.Statement) == 0 {
 			continue
 		}
-		tag, err := g.headTag(ctx, h, key)
+		signed, err := g.signedTag(ctx, h)
 		if err != nil {
 			return nil, err
 		}
-		if tag.Name == "" { // there is none yet
-			continue
-		}
-		f, err := add("refs/tags/"+tag.Name, tag.Block)
+		own, err := g.headTag(ctx, r, h, key)
 		if err != nil {
 			return nil, err
 		}
-		f.id = tag.ID
+		for _, tag := range []headTag{signed, own} { // of two with one name, the first stays
+			if tag.Name == "" { // there is none yet
+				continue
+			}
+			f, err := add("refs/tags/"+tag.Name, tag.Block)
+			if err != nil {
+				return nil, err
+			}
+			f.id = tag.ID
+		}
 	}
 	tags, err := g.tags(heads)
 	if err != nil {
@@ -68,7 +76,7 @@ func (g *Gate) refs(ctx context.Context, heads []sync.Head, key crypto.Signer) (
 		}
 		f, err := add("refs/tags/"+t.Name, t.Block)
 		if err == nil {
-			f.id, err = g.tag(textOfTag(f.commit, t), nil)
+			f.id, err = g.tag(textOfTag(f.commit, t))
 		}
 		if err != nil {
 			return nil, err
@@ -170,15 +178,8 @@ func nameOfHead(branch string, number uint64) string {
 	return fmt.Sprintf("head/%s/%d", branch, number)
 }
 
-// tag stores an annotated tag. key signs it, or is nil.
-func (g *Gate) tag(text []byte, key crypto.Signer) (ID, error) {
-	if key != nil {
-		signature, err := sign.SignText(key, sign.GitNamespace, text)
-		if err != nil {
-			return ID{}, err
-		}
-		text = append(text, signature...)
-	}
+// tag stores an annotated tag.
+func (g *Gate) tag(text []byte) (ID, error) {
 	id, _, err := g.objects.put(kindTag, text, ID{})
 	return id, err
 }
@@ -195,8 +196,8 @@ type headTag struct {
 }
 
 // headTag returns an annotated tag that vouches for a head and all its ancestors, such as head/main/1204. The tag has the head
-// statement and, if key is the producer's key, a signature.
-func (g *Gate) headTag(ctx context.Context, h sync.Head, key crypto.Signer) (t headTag, err error) {
+// statement and, if key is the producer's key, a signature. r passes a signed tag on to other copies.
+func (g *Gate) headTag(ctx context.Context, r *repo.Repository, h sync.Head, key crypto.Signer) (t headTag, err error) {
 	branch := objectstore.Sum(objectstore.KindBranch, h.Descriptor)
 	data, err := g.objects.get('h', branch[:])
 	if err == nil && data != nil {
@@ -232,13 +233,44 @@ func (g *Gate) headTag(ctx context.Context, h sync.Head, key crypto.Signer) (t h
 		}
 	}
 	t = headTag{Name: nameOfHead(h.Name, st.Number), Block: st.Block, Time: now}
-	if t.ID, err = g.tag(textOfHead(commit, h.Name, word{st, h.Statement, h.Seal}), key); err != nil {
+	text := textOfHead(commit, h.Name, word{st, h.Statement, h.Seal})
+	if key != nil {
+		signature, err := sign.SignText(key, sign.GitNamespace, text)
+		if err != nil {
+			return t, err
+		}
+		text = append(text, signature...)
+		if err := r.Node(nil).KeepGitTag(branch, text); err != nil {
+			return t, err
+		}
+	}
+	if t.ID, err = g.tag(text); err != nil {
 		return t, err
 	}
 	if data, err = json.Marshal(t); err != nil {
 		return t, err
 	}
 	return t, g.objects.set('h', branch[:], data)
+}
+
+// signedTag returns the tag that the producer has signed, if one came with the head and fits the commits of this copy. It does
+// not fit after an erasure, for example.
+func (g *Gate) signedTag(ctx context.Context, h sync.Head) (t headTag, err error) {
+	w, err := wordIn(string(h.GitTag))
+	if err != nil || w.Branch != objectstore.Sum(objectstore.KindBranch, h.Descriptor) {
+		return t, nil
+	}
+	if ok, err := g.reached(w.Block, []sync.Head{h}); err != nil || !ok {
+		return t, err
+	}
+	name := nameOfHead(h.Name, w.Number)
+	if err := g.checkTag(ctx, name, h.GitTag); fault.Trouble(err) {
+		return t, err
+	} else if err != nil {
+		return t, nil
+	}
+	id, err := g.tag(h.GitTag)
+	return headTag{ID: id, Name: name, Block: w.Block}, err
 }
 
 // proves tells whether the commit of a head contains the directory block that authorizes the producer. If the directory has

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fair"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -91,6 +93,31 @@ func (s *Server) keep(l api.Ledger) error {
 	return err
 }
 
+// Sign signs the tags of a ledger's heads, at most once a minute for each branch, so that other copies get them although no Git
+// client asks here. It does nothing until Git has been used with this copy, because a tag needs the commits of all blocks.
+func (s *Server) Sign(ctx context.Context, l api.Ledger) (err error) {
+	if _, err := os.Stat(l.Node(nil).GitDir()); err != nil || l.Producer == nil {
+		return nil
+	}
+	key, err := keys.PublicKey(l.Producer)
+	if err != nil {
+		return err
+	}
+	what, err := l.Node(l.Producer).Readable(key)
+	if err != nil {
+		return err
+	}
+	if err := s.keep(l); err != nil {
+		return err
+	}
+	g, done, err := Use(l.Repository)
+	if err != nil {
+		return err
+	}
+	_, err = g.refs(ctx, l.Repository, what.Heads, l.Producer)
+	return errors.Join(err, done())
+}
+
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	place, service, _ := placeOf(r.URL.EscapedPath())
@@ -159,7 +186,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, ke
 	if err := s.keep(l); err != nil {
 		return err
 	}
-	refs, err := g.refs(r.Context(), what.Heads, l.Producer)
+	refs, err := g.refs(r.Context(), l.Repository, what.Heads, l.Producer)
 	if err != nil {
 		return err
 	}

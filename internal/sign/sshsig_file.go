@@ -71,8 +71,12 @@ func sshsigFile(key ssh.PublicKey, namespace string, signature []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: sshsigPEM, Bytes: data})
 }
 
-// CheckText checks the result of SignText. One of the keys must have signed.
-func CheckText(file []byte, namespace string, text []byte, keys [][]byte) error {
+// CheckText checks the result of SignText. It must be by one of the keys that have signed in a seal.
+func CheckText(file []byte, namespace string, text, seal []byte) error {
+	by, err := ParseSeal(seal)
+	if err != nil {
+		return err
+	}
 	block, _ := pem.Decode(file)
 	if block == nil || block.Type != sshsigPEM {
 		return errors.New("it is no SSH signature")
@@ -83,8 +87,8 @@ func CheckText(file []byte, namespace string, text []byte, keys [][]byte) error 
 	if !ok || ssh.Unmarshal(data, &w) != nil || ssh.Unmarshal(w.Signature, &sig) != nil || w.Version != 1 || w.Namespace != namespace || w.Hash != sshsigHash {
 		return errors.New("it is no SSH signature of this kind")
 	}
-	for _, key := range keys {
-		if public, err := sshKey(key); err == nil && bytes.Equal(public.Marshal(), w.Key) {
+	for _, s := range by.Signatures {
+		if public, err := sshKey(s.Key); err == nil && bytes.Equal(public.Marshal(), w.Key) {
 			return public.Verify(sshsigData(namespace, text), &ssh.Signature{Format: sig.Name, Blob: sig.Blob, Rest: sig.Tail})
 		}
 	}
