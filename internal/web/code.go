@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"html/template"
+	"net/http"
 	"net/url"
 	"strings"
 	"sync"
@@ -106,9 +107,22 @@ type Code struct {
 	Row    []any    `json:"row"`
 }
 
+// prove makes a proof. A proof needs a published head, and a published block cannot be undone. So only a POST has the server
+// publish its head. A GET, which any link or crawler can cause, gets the proof only if the head is published already.
+func (v *visit) prove(with func(by crypto.Signer) ([]byte, error)) ([]byte, error) {
+	if v.r.Method == http.MethodPost {
+		return v.served.Prove(with)
+	}
+	file, err := with(nil)
+	if fault.Is(err, "AG0502") && v.served.Producer != nil {
+		err = fault.New("AG0502", "Press the button on the page, or POST to "+posts+v.As(v.format), "the newest blocks are not published yet, and a proof would publish them")
+	}
+	return file, err
+}
+
 // code makes a proof of a row for a QR code.
 func (v *visit) code(prove func(by crypto.Signer) ([]byte, error)) (*Code, error) {
-	file, err := v.served.Prove(prove)
+	file, err := v.prove(prove)
 	if err != nil {
 		return nil, err
 	}

@@ -70,7 +70,7 @@ CREATE ACTION put(:a INTEGER, :b TEXT, :c BLOB, :n INTEGER, :note TEXT DEFAULT N
 		t.Helper()
 		q := url.Values{"key": {fmt.Sprint(row[1]), fmt.Sprint(row[0]), fmt.Sprintf("0x%x", row[2])}, "code": {"yes"}}
 		var l struct{ Code *Code }
-		_, text := s.get("", "/shop/rows/many/thing.json?"+q.Encode())
+		_, text := s.get("", posts+"/shop/rows/many/thing.json?"+q.Encode())
 		if err := json.Unmarshal([]byte(text), &l); err != nil || l.Code == nil {
 			t.Fatal(row, err, text)
 		}
@@ -163,7 +163,7 @@ func TestCodeOfOwnBranch(t *testing.T) {
 	}
 	s.call("own", "add_item", map[string]any{"sku": "gold", "stock": 1000})
 	var row struct{ Code *Code }
-	_, text := s.get("", "/shop/rows/shop/item.json?key=gold&at=own&code=yes")
+	_, text := s.get("", posts+"/shop/rows/shop/item.json?key=gold&at=own&code=yes")
 	if err := json.Unmarshal([]byte(text), &row); err != nil || row.Code == nil || !strings.HasSuffix(row.Code.Page, "/check?at=own") {
 		t.Fatal(err, text)
 	}
@@ -189,7 +189,7 @@ func TestCodeTooLarge(t *testing.T) {
 	s := open(t)
 	s.change(dd.SetVisibility{Public: true})
 	s.call("", "add_item", map[string]any{"sku": "tea", "name": strings.Repeat("tea ", 700), "stock": 1})
-	if status, text := s.get("", "/shop/rows/shop/item?key=tea&code=yes"); status == 200 || !strings.Contains(text, "the row is too long") || !strings.Contains(text, "Download the proof file instead.") || !strings.Contains(text, "item.proof?") {
+	if status, text := s.get("", posts+"/shop/rows/shop/item?key=tea&code=yes"); status == 200 || !strings.Contains(text, "the row is too long") || !strings.Contains(text, "Download the proof file instead.") || !strings.Contains(text, "item.proof?") {
 		t.Error(status, text)
 	}
 }

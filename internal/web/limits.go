@@ -36,8 +36,8 @@ const (
 	mostLogin = 16 << 10
 	guess     = 2 * time.Second
 
-	// checks is the prefix, before a ledger's path, of the URL to which a browser posts a proof file.
-	checks = "/-/check"
+	// posts is the prefix, before a ledger's path, of the URL at which a browser has a proof made or checked.
+	posts = "/-/post"
 
 	// forever is the cache lifetime of pages that are addressed by a block id. It is finite, because values can be erased.
 	forever = "max-age=86400, immutable"

@@ -94,6 +94,8 @@ var pages = map[string]func(v *visit) (page, error){
 	"GET /check":                         checkPage,
 	"GET /trust":                         trustPage,
 	"POST /trust":                        trustPage, // with a proof to check
+	"POST /rows/{contract}/{table}":      rowPage,   // for a proof, see prove
+	"POST /transactions/{transaction}":   transactionPage,
 	"GET /search":                        searchPage,
 	"GET /{other...}":                    noPage,
 }
@@ -155,8 +157,8 @@ func New(o Options) *Pages {
 		inside.ServeHTTP(w, r)
 	})
 	mux.Handle("GET /", show)
-	mux.Handle("POST "+checks+"/", http.StripPrefix(checks, show)) // other handlers take POSTs to a ledger's own path
-	p.Handler = http.NewCrossOriginProtection().Handler(mux)       // otherwise another site could begin a session for its own key
+	mux.Handle("POST "+posts+"/", http.StripPrefix(posts, show)) // other handlers take POSTs to a ledger's own path
+	p.Handler = http.NewCrossOriginProtection().Handler(mux)     // otherwise another site could begin a session for its own key
 	return p
 }
 

@@ -97,6 +97,9 @@ func (s *shop) change(c dd.Change) {
 func (s *shop) get(who, path string) (status int, text string) {
 	s.Helper()
 	r := httptest.NewRequest("GET", path, nil)
+	if strings.HasPrefix(path, posts) {
+		r.Method = "POST"
+	}
 	if who != "" {
 		invited := httptest.NewRecorder()
 		s.pages.ServeHTTP(invited, httptest.NewRequest("GET", s.pages.Invite(must(keys.PublicKey(keyOf(who))), "shop"), nil))
@@ -380,7 +383,7 @@ func TestSlowUpload(t *testing.T) {
 	s := open(t)
 	s.change(dd.SetVisibility{Public: true})
 	w := &timed{ResponseRecorder: httptest.NewRecorder()}
-	s.pages.ServeHTTP(w, httptest.NewRequest("POST", "/-/check/shop/trust", nil))
+	s.pages.ServeHTTP(w, httptest.NewRequest("POST", "/-/post/shop/trust", nil))
 	if wait := time.Until(w.until); wait <= 0 || wait > patience {
 		t.Errorf("the server reads for %v", wait)
 	}
@@ -413,13 +416,19 @@ func TestProofs(t *testing.T) {
 			_, _ = part.Write([]byte(file))
 		}
 		_ = m.Close()
-		w, r := httptest.NewRecorder(), httptest.NewRequest("POST", "/-/check/shop/trust", &form)
+		w, r := httptest.NewRecorder(), httptest.NewRequest("POST", "/-/post/shop/trust", &form)
 		r.Header.Set("Content-Type", m.FormDataContentType())
 		s.pages.ServeHTTP(w, r)
 		return w.Body.String()
 	}
-	_, row := s.get("", "/shop/rows/shop/item.proof?key="+url.QueryEscape("찻잔"))
-	_, call := s.get("", "/shop/transactions/"+added.Transaction.String()+".proof")
+	ofRow, ofCall := "/shop/rows/shop/item.proof?key="+url.QueryEscape("찻잔"), "/shop/transactions/"+added.Transaction.String()+".proof"
+	for _, path := range []string{ofRow, ofCall, "/shop/rows/shop/item?code=yes&key=" + url.QueryEscape("찻잔"), ofRow} {
+		if status, text := s.get("", path); status != http.StatusForbidden || !strings.Contains(text, "POST to /-/post/shop/") {
+			t.Errorf("a GET of %s has published the head: %d %s", path, status, text)
+		}
+	}
+	_, row := s.get("", posts+ofRow)
+	_, call := s.get("", ofCall) // now the head is published
 	for file, says := range map[string]string{row: "12,345", call: "This call ran", "": "the proof file is missing", row[:len(row)-1]: "alert", strings.Repeat("a", mostProof+1): "did not arrive"} {
 		if text := check(file); !strings.Contains(text, says) || !strings.Contains(text, "Check a proof") {
 			t.Errorf("it does not say %q: %s", says, text)
@@ -460,8 +469,12 @@ func TestNobodySeesMore(t *testing.T) {
 	} {
 		asked[strings.FieldsFunc(path+"/home", func(r rune) bool { return r == '/' || r == '?' })[0]] = true
 		for _, who := range []string{"erin", ""} {
-			for _, format := range []string{"", ".json", ".csv", ".proof"} {
+			for _, format := range []string{"", ".json", ".csv", ".proof", "POST .proof"} {
 				page, query, _ := strings.Cut("/shop"+path, "?")
+				format, post := strings.CutPrefix(format, "POST ")
+				if post {
+					page = posts + page
+				}
 				at := page + format + "?" + query
 				status, secret := s.get(who, strings.NewReplacer(hide...).Replace(at))
 				other, void := s.get(who, strings.NewReplacer(none...).Replace(at))

@@ -50,7 +50,9 @@ func (v *visit) write(w http.ResponseWriter, p page, err error) {
 	case v.format == ".proof" && p.proof != nil:
 		var data []byte
 		kind = "application/octet-stream"
-		data, err = v.served.Prove(p.proof)
+		if data, err = v.prove(p.proof); err == nil {
+			w.Header().Set("Content-Disposition", `attachment; filename="`+p.name+`.proof"`)
+		}
 		text.Write(data)
 	default:
 		err = templates()[p.name].ExecuteTemplate(&text, "page", shown{visit: v, page: p})
@@ -112,7 +114,7 @@ func (v *visit) problem(text *bytes.Buffer, kind *string, p page, err error) int
 func placeIn(path string) string {
 	place := strings.Trim(path, "/")
 	for pattern := range pages {
-		if name, _, _ := strings.Cut(strings.TrimPrefix(pattern, "GET /"), "/"); !strings.HasPrefix(name, "{") {
+		if name, _, _ := strings.Cut(pattern[strings.Index(pattern, "/")+1:], "/"); !strings.HasPrefix(name, "{") {
 			before, _, _ := strings.Cut(place+"/", "/"+name+"/")
 			place = strings.Trim(before, "/")
 		}
