@@ -23,6 +23,8 @@ type Joined struct {
 	Ours     string // source of that version
 	Source   string // source with both changes; where they conflict, both forms are between markers as in Git
 	Open     int    // number of conflicts
+	// Additions has the change of the source as statements for Exec, if it has only added columns and objects. Outdated leaves it nil.
+	Additions []string
 }
 
 // join merges the sources of contracts whose deploys were excluded because another version is in
@@ -60,7 +62,7 @@ func (d *draft) join(outcomes []merge.Outcome) ([]Joined, error) {
 		if err != nil {
 			return nil, err
 		}
-		j := Joined{Contract: name, Version: version, Ours: ours.Source}
+		j := Joined{Contract: name, Version: version, Ours: ours.Source, Additions: sqlcontract.Additions(name, base, theirs.Source)}
 		j.Source, j.Open = joinLines(base, ours.Source, theirs.Source, string(d.record.Name), "deployed in "+last[name].Short())
 		if j.Source != j.Ours { // otherwise the target already has the other change
 			list = append(list, j)

@@ -20,8 +20,6 @@ type ledger struct {
 	wire
 	dir    string
 	server *exec.Cmd
-	schema map[string][]string // what changed the schema on a branch since it began
-	again  int                 // how often a branch had to begin again
 }
 
 func newLedger(command, dir string) (*ledger, error) {
@@ -38,7 +36,7 @@ func newLedger(command, dir string) (*ledger, error) {
 			return nil, fmt.Errorf("aergo %s: %w\n%s", line, err, out)
 		}
 	}
-	l := &ledger{dir: dir, server: aergo("serve --listen localhost:0 --sql localhost:0"), schema: map[string][]string{}}
+	l := &ledger{dir: dir, server: aergo("serve --listen localhost:0 --sql localhost:0")}
 	out, err := l.server.StdoutPipe()
 	if err != nil {
 		return nil, err
@@ -61,13 +59,11 @@ func newLedger(command, dir string) (*ledger, error) {
 	return l, nil
 }
 
-// call runs a verb on a branch. It fails if a merge or rebase has excluded a commit, for another reason than except.
-func (l *ledger) call(on, verb, argument string, except ...string) error {
+// call runs a verb on a branch. It fails if a merge or rebase has excluded a commit.
+func (l *ledger) call(on, verb, argument string) error {
 	excluded, err := l.run(on, fmt.Sprintf("CALL aergo_branch.%s('%s')", verb, argument))
-	for line := range strings.Lines(excluded) {
-		if except == nil || !strings.Contains(line, except[0]) {
-			err = errors.Join(err, fmt.Errorf("%s has left out %s", on, line))
-		}
+	if excluded != "" {
+		return fmt.Errorf("%s has left out %s", on, excluded)
 	}
 	return err
 }
@@ -82,9 +78,6 @@ func (l *ledger) Branch(name, from string) error {
 func (l *ledger) Commit(branch string, sql ...string) (string, error) {
 	if _, err := l.run(branch, sql...); err != nil {
 		return "", err
-	}
-	if strings.HasPrefix(sql[0], "CREATE") || strings.HasPrefix(sql[0], "ALTER") {
-		l.schema[branch] = append(l.schema[branch], sql...)
 	}
 	return l.run(branch, "SELECT block FROM log() LIMIT 1")
 }
@@ -107,59 +100,22 @@ func (l *ledger) Merge(into, source string) error { return l.call(into, "merge",
 
 func (l *ledger) Revert(branch, commit string) error { return l.call(branch, "revert", commit) }
 
-// Rebase is the ledger's own, if that removes no block that another branch has, and the branch has kept its schema. Otherwise a new branch
-// takes over the commits by a merge. If both sides have deployed a contract, a merge keeps the version of the target. So the branch's
-// changes of the schema come first.
-func (l *ledger) Rebase(branch, onto string) error {
-	if l.schema[branch] == nil {
-		if err := l.call(branch, "rebase", onto); !shared(err) {
-			return err
-		}
-	}
-	next := branch + ".next"
-	err := l.Branch(next, onto)
-	if err == nil && l.schema[branch] != nil {
-		_, err = l.run(next, l.schema[branch]...)
-	}
-	if err == nil {
-		err = l.call(next, "merge", branch, "AG0729") // a schema that was changed on both sides
-	}
-	if err == nil {
-		err = l.begin(branch, next)
-	}
-	return errors.Join(err, l.Delete(next))
-}
+func (l *ledger) Rebase(branch, onto string) error { return l.call(branch, "rebase", onto) }
 
-// Reset is the ledger's undo, if that removes no block that another branch has.
-func (l *ledger) Reset(branch, commit string) error {
-	if err := l.call(branch, "undo", commit); !shared(err) {
-		return err
-	}
-	return l.begin(branch, commit)
-}
-
-// shared tells whether the ledger has refused to remove blocks, because they are not those of one branch alone.
-func shared(err error) bool {
-	return err != nil && (strings.Contains(err.Error(), "AG0725") || strings.Contains(err.Error(), "AG0726"))
-}
-
-// begin lets a new branch at a revision take the name of an old one.
-func (l *ledger) begin(branch, at string) error {
-	l.again++
-	keep := branch + ".keep" // nobody can read a block that no branch has
-	return errors.Join(l.Branch(keep, at), l.call(trunk, "delete", branch), l.Branch(branch, keep), l.Delete(keep))
-}
+func (l *ledger) Reset(branch, commit string) error { return l.call(branch, "reset", commit) }
 
 func (l *ledger) Delete(branch string) error {
 	l.hangUp(branch)
-	delete(l.schema, branch)
 	return l.call(trunk, "delete", branch)
 }
 
 func (l *ledger) Query(revision, sql string) (string, error) { return l.run(revision, sql) }
 
-func (l *ledger) Disk() (size int64, err error) {
-	err = filepath.WalkDir(l.dir, func(_ string, e fs.DirEntry, err error) error {
+func (l *ledger) Disk() (int64, error) { return sizeOf(l.dir) }
+
+// sizeOf returns the bytes of all files in a folder.
+func sizeOf(dir string) (size int64, err error) {
+	err = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err
 		}

@@ -59,7 +59,6 @@ func run(command, postgres string, rows, agents int) error {
 	if err := play("aergo-git", ledger, rows, agents); err != nil {
 		return err
 	}
-	fmt.Printf("%d resets and rebases took several verbs\n", ledger.again)
 	if postgres == "" {
 		return nil
 	}

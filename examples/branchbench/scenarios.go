@@ -267,6 +267,11 @@ func (w *work) developing() {
 		} else {
 			w.rebase(dev, "production")
 			whole(dev, "tier")
+			if i == 0 { // and once more
+				w.commit("production", "CREATE TABLE coupon (id INTEGER PRIMARY KEY)")
+				w.rebase(dev, "production")
+				whole(dev, "tier")
+			}
 		}
 		w.check("S4.2b now it is", dev, sentinel, "1")
 		w.check("S4.3b, S4.4 with production's column", dev, fmt.Sprintf(hasColumn, "item", column), "1")

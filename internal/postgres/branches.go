@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/preview"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -47,11 +48,10 @@ func (c *session) branches(w wordList, args []any) (*answer, error) {
 	if err = cmp.Or(c.owns(c.branch), err); err != nil {
 		return nil, err
 	}
-	var merged repo.MergeResult
+	var verdicts []ledger.Verdict
 	switch verb {
-	case "undo":
-		_, err := r.Undo(c.life, key, c.branch, 0, id.String())
-		return said("CALL"), err
+	case "reset":
+		return said("CALL"), preview.Reset(c.life, r, key, c.branch, id.String())
 	case "revert":
 		res, err := r.Revert(c.life, key, id.String(), repo.RevertOptions{Into: c.branch})
 		if err == nil && len(res.Conflicts) > 0 {
@@ -59,16 +59,16 @@ func (c *session) branches(w wordList, args []any) (*answer, error) {
 		}
 		return said("CALL"), err
 	case "merge":
+		var merged repo.MergeResult
 		merged, err = r.Merge(c.life, key, id.String(), repo.MergeOptions{Into: c.branch, Automatic: true})
+		verdicts = merged.Verdicts
 	case "rebase":
-		var res repo.RebaseResult
-		res, err = r.Rebase(c.life, key, id.String(), c.branch, false)
-		merged = res.MergeResult
+		verdicts, err = preview.Rebase(c.life, r, key, c.branch, id.String())
 	default:
-		err = &sqlError{"42883", "aergo_branch has no " + verb, "It has create, delete, merge, rebase, revert and undo."}
+		err = &sqlError{"42883", "aergo_branch has no " + verb, "It has create, delete, merge, rebase, reset and revert."}
 	}
 	var rows [][]any
-	for _, v := range merged.Verdicts {
+	for _, v := range verdicts {
 		if !v.Included {
 			rows = append(rows, []any{v.Text, v.Code, v.Reason})
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger/audit"
 )
 
 // TestFence has a reader of main try to learn of the branch secret, and to leave the catalog.
@@ -241,5 +242,37 @@ func TestBranchesOfATool(t *testing.T) {
 	m.is(one(main, "CALL aergo_branch.delete('agent/a')"), "42501")
 	if after, err := m.Ledger().Resolve("agent/a"); err != nil || after != before {
 		t.Errorf("a refused statement has changed the branch: %v", err)
+	}
+}
+
+// TestResetAndRebase drops blocks that another branch has. examples/branchbench changes tables on both sides.
+func TestResetAndRebase(t *testing.T) {
+	m := open(t)
+	m.change(dd.Grant{Role: dd.Reader, Pattern: "main", Account: keys.Account(keyOf("agent"))})
+	m.change(dd.Grant{Role: dd.Writer, Pattern: "agent/*", Account: keys.Account(keyOf("agent"))})
+	do := func(c *pgx.Conn, list ...string) {
+		t.Helper()
+		for _, sql := range list {
+			if _, err := c.Exec(ctx, sql); err != nil {
+				t.Fatalf("%s: %v", sql, err)
+			}
+		}
+	}
+	do(m.user("agent", "market"), "CALL aergo_branch.create('agent/a')")
+	a := m.user("agent", "agent/a")
+	do(a, "CALL shop.sell('tea', 1)", "CALL shop.sell('tea', 2)", "CALL aergo_branch.create('agent/b')", "CALL aergo_branch.reset('agent/a~1')")
+	b := m.user("agent", "agent/b")
+	const stock = "SELECT stock FROM shop.item WHERE sku = 'tea'"
+	m.is(one(a, stock), "9")
+	m.is(one(b, stock), "7")
+	m.is(one(a, "CALL shop.sell('tea', 4)"), "5")
+	do(a, "CALL aergo_branch.create('agent/c')")
+	m.is(one(a, "CALL aergo_branch.rebase('agent/b')"), "")
+	m.is(one(a, stock), "3")
+	if _, err := m.Verify(ctx, audit.Options{Full: true}); err != nil {
+		t.Error(err)
+	}
+	if list, err := m.Ledger().Branches(); err != nil || len(list) != 5 {
+		t.Errorf("the branches are %+v: %v", list, err)
 	}
 }
