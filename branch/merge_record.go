@@ -81,7 +81,7 @@ type MergeRecord struct {
 	// requested block; Source is on its first-parent chain.
 	Asked objectstore.Hash `cbor:"10,keyasint,omitzero"`
 	// Request is set if a machine makes the block. It is the request.Merging that a person's account
-	// signed. RequestSeal has the signatures.
+	// signed, or for a merge by cell the header of the patch that has it. RequestSeal has the signatures.
 	Request     []byte `cbor:"11,keyasint,omitempty"`
 	RequestSeal []byte `cbor:"12,keyasint,omitempty"`
 }

@@ -216,8 +216,12 @@ func CheckApproval(s State, p Approval) error {
 	return Decide(s, Question{Account: p.Account, Right: RightApprove, Branch: p.Branch})
 }
 
-// CheckMergeRequest verifies that an account signed a request for a merge with its present keys.
-func (s State) CheckMergeRequest(a objectstore.Account, seal []byte, id objectstore.Hash) error {
+// CheckMergeRequest verifies that an account signed a request for a merge with its present keys. A request for a merge by cell
+// is signed as a transaction, because it is the patch of that merge.
+func (s State) CheckMergeRequest(a objectstore.Account, seal []byte, id objectstore.Hash, byCell bool) error {
+	if byCell {
+		return s.checkSeal(seal, a, sign.PurposeTransaction, id)
+	}
 	return s.checkSeal(seal, a, sign.PurposeMerge, id)
 }
 

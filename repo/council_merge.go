@@ -232,7 +232,7 @@ func (r *Repository) mergeAsked(ctx context.Context, by signer, st request.Statu
 	if err := mayMergeTogether(state, st.Account, by.record, m.ByCell); err != nil {
 		return objectstore.Hash{}, err
 	}
-	by.choose, by.asked = []objectstore.Account{st.Account}, &branch.MergeRecord{Request: st.Request.Data, RequestSeal: st.Seal()}
+	by.choose, by.asked = []objectstore.Account{st.Account}, &st
 	if len(m.Picks) > 0 {
 		res, err := r.pickAsked(ctx, by, m, r.ledger.Now())
 		return res.Block, err

@@ -321,7 +321,7 @@ func (in *arriving) signed(id branch.ID, b branch.Block) (list []request.Request
 		if len(record.Request) == 0 { // its producer made it without a request
 			return nil, 1, nil
 		}
-		q, err := request.OfMerging(record.Request, record.RequestSeal)
+		q, err := in.requestOf(b, record)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -364,4 +364,16 @@ func (in *arriving) signed(id branch.ID, b branch.Block) (list []request.Request
 		}
 	}
 	return list, lost, nil
+}
+
+// requestOf returns the request in the record of a merge. That of a merge by cell is the patch, with its arguments.
+func (in *arriving) requestOf(b branch.Block, record branch.MergeRecord) (request.Request, error) {
+	if record.Kind != branch.Consistent {
+		return request.OfMerging(record.Request, record.RequestSeal)
+	}
+	txs, _, err := in.ledger.Bodies(b)
+	if err != nil {
+		return request.Request{}, err
+	}
+	return request.Of(txs[len(txs)-1].Raw)
 }

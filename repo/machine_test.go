@@ -3,6 +3,7 @@ package repo_test
 import (
 	"crypto"
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -117,6 +118,73 @@ func TestMachine(t *testing.T) {
 	}
 	asks("carol")
 	s.verify()
+}
+
+// TestMachineMergesByCell has a machine make a merge by cell while everybody is away. It can make only the choices that were
+// signed with the request.
+func TestMachineMergesByCell(t *testing.T) {
+	s := begin(t, fixed(103))
+	s.deploy("", "bank", bank)
+	s.call("", "bank", "open", args{"id": "a", "balance": int64(100)})
+	s.branch("eu")
+	s.call("eu", "bank", "credit", args{"id": "a", "n": int64(20)})
+	s.deploy("eu", "shop", shop)
+	s.call("", "bank", "credit", args{"id": "a", "n": int64(30)})
+	machine := s.machine()
+	ask := func(credit int64) request.Status {
+		st, err := s.Ask(ctx, s.key, repo.Merge{Source: "eu", MergeOptions: repo.MergeOptions{Consistent: true},
+			Choices: []request.Choice{{Contract: "bank", Table: "account", Column: "credit", Take: merge.Value, Value: credit}}}, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return st
+	}
+	send := func(q request.Request) repo.Answer {
+		answers, err := s.Node(machine).Accept(ctx, "", []request.Request{q})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return answers[0]
+	}
+	wanted, other := ask(25), ask(26)
+	mixed := wanted.Request
+	mixed.Blind, mixed.Arguments = other.Request.Blind, other.Request.Arguments
+	if a := send(mixed); code(a.Err) != "AG0523" {
+		t.Errorf("with the choices of another request: %+v", a)
+	}
+	if a := send(wanted.Request); a.Err != nil || a.Merge == nil {
+		t.Fatalf("%+v", a)
+	}
+	if got := s.query("", "SELECT credit FROM bank.account"); got != "25\n" {
+		t.Errorf("the credit is %s", got)
+	}
+	if e, err := s.Ledger().Block("main"); err != nil || e.Producer != accountOf("machine") || e.Calls[1].Account != accountOf("alice") || e.Calls[1].Transaction != wanted.ID {
+		t.Errorf("%+v %v", e, err)
+	}
+	if st, err := request.Look(s.Ledger(), wanted.Request); err != nil || !st.Ran() {
+		t.Errorf("the request could run again: %v %v", st.Problem, err)
+	}
+	s.verify()
+
+	// A thief of the machine puts another patch of alice beside her request.
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	c := newForger(t, s.dir).takeApart(branch.Main)
+	c.swap(other.Transaction())
+	id := c.put(machine)
+	c.must(errors.Join(c.batch.Commit(), c.batch.Close(), c.db.Close()))
+	o := fixed(104)
+	o.Moved = true
+	r, err := repo.Open(s.dir, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	indexes(r, id)
+	if _, err := r.Verify(ctx, audit.Options{}); err == nil || !strings.Contains(err.Error(), "is not the request in the merge record") {
+		t.Errorf("verify: %v", err)
+	}
 }
 
 // lastMerge gives the newest block of main, its merge record, and the state of the directory.

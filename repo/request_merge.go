@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/prolly"
@@ -81,10 +80,14 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 		ByCell: o.Consistent, Strict: o.Strict, NoFF: o.NoFF, Disclose: len(shown) > 0,
 	}
 	if len(choices) > 0 {
-		what.Target = res.Target
-		if what.Choices, err = merge.EncodeChoices(choices); err != nil {
+		what.Target, what.Choices = res.Target, choices
+	}
+	if what.ByCell {
+		q, err := what.Patch()
+		if err != nil {
 			return request.Request{}, err
 		}
+		return r.askTransaction(s, as, string(by.record.Name), q)
 	}
 	data, err := wire.Marshal(what)
 	return request.New(request.Merge, data), err
@@ -132,12 +135,7 @@ func (r *Repository) runMerge(ctx context.Context, producer crypto.Signer, st re
 	}
 	m := st.Merging()
 	o := MergeOptions{Consistent: m.ByCell, Automatic: !m.ByCell, Strict: m.Strict, NoFF: m.NoFF, Disclose: m.Disclose, requested: true}
-	if len(m.Choices) > 0 {
-		o.seen = m.Target
-		if o.choices, err = merge.DecodeChoices(m.Choices); err != nil {
-			return err
-		}
-	}
+	o.seen, o.choices = m.Target, m.Choices
 	res, err := r.mergeBlock(ctx, by, m.Source, "", o)
 	if err != nil {
 		return err
@@ -180,13 +178,10 @@ func (r *Repository) dropMerged() error {
 }
 
 // mergesAlone tells whether a server may make a requested merge without review by a person. The requesting account must have the
-// right to merge, and other accounts must have approved. A machine never merges by cell, because a person must sign the patch.
+// right to merge, and other accounts must have approved.
 func (r *Repository) mergesAlone(by signer, st request.Status) (bool, error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
-		return false, err
-	}
-	if machine, err := state.IsMachine(by.sealer.account); err != nil || machine && st.Merging().ByCell {
 		return false, err
 	}
 	err = dd.Decide(state, ledger.Question(dd.RightMerge, st.Account, by.record))
@@ -205,13 +200,13 @@ func (r *Repository) mergesAlone(by signer, st request.Status) (bool, error) {
 
 // answers returns the request for the merge record, if a machine makes the merge and the account
 // that asks has the right to merge. Otherwise the account that runs the request decides about the
-// merge. This is always so for a merge by cell, because a person must sign its patch.
-func (r *Repository) answers(by signer, st request.Status) (*branch.MergeRecord, error) {
+// merge.
+func (r *Repository) answers(by signer, st request.Status) (*request.Status, error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return nil, err
 	}
-	if machine, err := state.IsMachine(by.sealer.account); !machine || err != nil || st.Merging().ByCell {
+	if machine, err := state.IsMachine(by.sealer.account); !machine || err != nil {
 		return nil, err
 	}
 	if err := dd.Decide(state, ledger.Question(dd.RightMerge, st.Account, by.record)); err != nil {
@@ -220,7 +215,7 @@ func (r *Repository) answers(by signer, st request.Status) (*branch.MergeRecord,
 		}
 		return nil, err
 	}
-	return &branch.MergeRecord{Request: st.Request.Data, RequestSeal: st.Seal()}, nil
+	return &st, nil
 }
 
 // changedSince returns the choices for cells that have changed on the target since block seen. The

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // TestRequestMerge: bob may write on main and does not make its blocks. He settles a merge
@@ -113,18 +114,22 @@ func TestRequestMerge(t *testing.T) {
 		"no such column":    {eu, main, merge.Choice{Key: row, Column: "none", Take: merge.Theirs}, "AG0734"},
 		"a system contract": {eu, main, merge.Choice{Key: system, Take: merge.Theirs}, "AG0734"},
 	} {
-		choices, err := merge.EncodeChoices([]merge.Choice{c.choice})
+		patch, err := request.Merging{
+			Version: 1, Ledger: s.Ledger().ID(), Branch: idOf(s, "main"), Source: c.source, Target: c.target, Account: accountOf("bob"), Created: s.o.Now().UnixMilli(), ByCell: true, Choices: []merge.Choice{c.choice},
+		}.Patch()
 		if err != nil {
 			t.Fatal(err)
 		}
-		data, err := wire.Marshal(request.Merging{
-			Version: 1, Ledger: s.Ledger().ID(), Branch: idOf(s, "main"), Source: c.source, Target: c.target, Account: accountOf("bob"), Created: s.o.Now().UnixMilli(), ByCell: true, Choices: choices,
-		})
+		patch.Ledger, patch.Branch, patch.Account, patch.Created = s.Ledger().ID(), idOf(s, "main"), accountOf("bob"), s.o.Now()
+		tx, err := sqlcontract.Unsigned(patch, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		q := request.New(request.Merge, data)
-		answers, err := s.Repository.Run(ctx, s.key, signedBy(q, signature(t, "bob", accountOf("bob"), sign.PurposeMerge, s.Ledger().ID(), q.ID())))
+		q, err := request.Of(tx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		answers, err := s.Repository.Run(ctx, s.key, signedBy(q, signature(t, "bob", accountOf("bob"), sign.PurposeTransaction, s.Ledger().ID(), q.ID())))
 		if err != nil || code(answers[0].Err) != c.want {
 			t.Errorf("%s: %+v, %v, want %s", what, answers, err, c.want)
 		}

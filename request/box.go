@@ -94,7 +94,7 @@ func (r Request) sender() (by objectstore.Account, on objectstore.Hash, expires 
 		err := wire.UnmarshalLimit(r.Data, &a, dd.MaxApproval)
 		return a.Account, a.Branch, a.Created + dd.MaxOperationLife, err
 	case Merge:
-		m, _, err := decodeMerging(r.Data)
+		m, err := decodeMerging(r.Data)
 		return m.Account, m.Branch, m.Created + dd.MaxOperationLife, err
 	}
 	op, _, err := dd.DecodeOperation(r.Data)

@@ -1,6 +1,7 @@
 package request
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -13,9 +14,11 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Merging is a merge that an account requests from the producer of a branch.
+// Merging is a merge that an account requests from the producer of a branch. A merge by cell ends with a patch, a transaction
+// that only a person may sign. So the request for such a merge is that patch, and the Merging stands in its header.
 type Merging struct {
 	Version uint64              `cbor:"1,keyasint"` // 1
 	Ledger  objectstore.Hash    `cbor:"2,keyasint"`
@@ -24,48 +27,77 @@ type Merging struct {
 	Account objectstore.Account `cbor:"5,keyasint"` // who asks
 	Created int64               `cbor:"6,keyasint"` // ms since 1970
 
-	ByCell   bool   `cbor:"7,keyasint,omitempty"`  // else the transactions run again
-	Strict   bool   `cbor:"8,keyasint,omitempty"`  // as in a merge record
-	NoFF     bool   `cbor:"9,keyasint,omitempty"`  // a merge block even if a fast-forward is possible
-	Disclose bool   `cbor:"10,keyasint,omitempty"` // accounts that cannot read the source may read it afterwards
-	Choices  []byte `cbor:"11,keyasint,omitempty"` // choices for the conflicts of a merge by cell
+	ByCell   bool `cbor:"7,keyasint,omitempty"`  // else the transactions run again
+	Strict   bool `cbor:"8,keyasint,omitempty"`  // as in a merge record
+	NoFF     bool `cbor:"9,keyasint,omitempty"`  // a merge block even if a fast-forward is possible
+	Disclose bool `cbor:"10,keyasint,omitempty"` // accounts that cannot read the source may read it afterwards
 	// Target is the block of the branch for which the choices were made.
 	Target objectstore.Hash `cbor:"12,keyasint,omitzero"`
 	// Picks has the transactions of a cherry-pick in order. Then Source is empty, and the new block
 	// must follow Target.
 	Picks []objectstore.Hash `cbor:"13,keyasint,omitempty"`
+	// Choices settle the conflicts of a merge by cell. They are the arguments of the patch, so they can be erased.
+	Choices []merge.Choice `cbor:"-"`
+}
+
+// Patch returns the patch of a merge by cell, for Engine.Complete. It has the choices. If m has an account, the patch also asks
+// for the merge.
+func (m Merging) Patch() (q sqlcontract.Request, err error) {
+	q = sqlcontract.Request{Kind: sqlcontract.KindPatch, Contract: ledger.PatchContract}
+	if len(m.Choices) > 0 {
+		data, err := merge.EncodeChoices(m.Choices)
+		if err != nil {
+			return q, err
+		}
+		q.Args = map[string]any{merge.PatchArgument: data}
+	}
+	if m.Account != "" {
+		q.Expiry = time.UnixMilli(m.Created + dd.MaxOperationLife)
+		q.Merge, err = wire.Marshal(m)
+	}
+	return q, err
+}
+
+// patchIn returns the header in the data of a request, if it is the header of the patch of a merge.
+func patchIn(data []byte) (h sqlcontract.Header, ok bool) {
+	if KindOf(data) != Kind(sqlcontract.KindPatch) { // a header begins like a request: version, kind
+		return h, false
+	}
+	h, err := sqlcontract.DecodeHeader(data)
+	return h, err == nil && h.OfMerge()
 }
 
 // decodeMerging reads the data of a request of kind Merge and checks its form.
-func decodeMerging(data []byte) (m Merging, chosen []ledger.Chosen, err error) {
+func decodeMerging(data []byte) (m Merging, err error) {
+	patch, byCell := patchIn(data)
+	if byCell {
+		data = patch.Merge
+	}
 	if err := wire.UnmarshalLimit(data, &m, maxSize); err != nil {
-		return m, nil, err
+		return m, err
 	}
 	switch {
 	case m.Version != 1:
-		return m, nil, fmt.Errorf("version %d of a merge request is not known", m.Version)
+		return m, fmt.Errorf("version %d of a merge request is not known", m.Version)
 	case m.Created < 0 || m.Created > dd.MaxTime:
-		return m, nil, fmt.Errorf("created %d is not a valid time", m.Created)
-	case m.ByCell && m.Strict || !m.ByCell && len(m.Choices) > 0:
-		return m, nil, errors.New("only a merge by cell can have choices, and only an automatic merge can be strict")
+		return m, fmt.Errorf("created %d is not a valid time", m.Created)
+	case m.ByCell != byCell || m.ByCell && m.Strict:
+		return m, errors.New("a merge by cell must have a patch and cannot be strict, and no other merge can have a patch")
+	case byCell && (patch.Ledger != m.Ledger || !bytes.Equal(patch.Branch, m.Branch[:]) || patch.Account != m.Account || patch.Expiry != m.Created+dd.MaxOperationLife):
+		return m, errors.New("its patch has another ledger, branch, account or expiry")
 	case len(m.Picks) > 0 && (m.ByCell || m.Strict || m.NoFF || !m.Source.IsZero()):
-		return m, nil, errors.New("a cherry-pick cannot have a source or options")
-	case m.Target.IsZero() != (len(m.Choices)+len(m.Picks) == 0):
-		return m, nil, errors.New("a merge with choices must name the block of the target for which they were made")
+		return m, errors.New("a cherry-pick cannot have a source or options")
+	case !byCell && m.Target.IsZero() != (len(m.Picks) == 0):
+		return m, errors.New("a cherry-pick must name a block of the target, and an automatic merge must not")
 	}
-	if _, _, err := sign.ParseAccount(string(m.Account)); err != nil {
-		return m, nil, err
-	}
-	if len(m.Choices) > 0 {
-		chosen, err = ledger.ChosenIn(map[string]any{merge.PatchArgument: m.Choices})
-	}
-	return m, chosen, err
+	_, _, err = sign.ParseAccount(string(m.Account))
+	return m, err
 }
 
 // VerifyMerging reads the request in a merge record (branch.MergeRecord.Request). By a state of the
 // directory, it checks that the account signed the request and has the right to merge.
 func VerifyMerging(s dd.State, data, seal []byte) (Merging, error) {
-	m, _, err := decodeMerging(data)
+	m, err := decodeMerging(data)
 	if err == nil && m.Ledger != s.Ledger() {
 		err = fmt.Errorf("it is for another ledger, %s", m.Ledger.Short())
 	}
@@ -73,7 +105,7 @@ func VerifyMerging(s dd.State, data, seal []byte) (Merging, error) {
 		err = dd.Decide(s, dd.Question{Account: m.Account, Right: dd.RightMerge, Branch: m.Branch})
 	}
 	if err == nil {
-		err = s.CheckMergeRequest(m.Account, seal, New(Merge, data).ID())
+		err = s.CheckMergeRequest(m.Account, seal, New(Merge, data).ID(), m.ByCell)
 	}
 	if err != nil {
 		return m, fmt.Errorf("the request in the merge record: %w", err)
@@ -87,7 +119,7 @@ func WantsSource(l *ledger.Ledger, source objectstore.Hash) (wants bool, err err
 		r, err := Parse(data)
 		if err == nil && r.Kind == Merge {
 			var m Merging
-			m, _, err = decodeMerging(r.Data)
+			m, err = decodeMerging(r.Data)
 			wants = wants || m.Source == source
 		}
 		return err
@@ -106,7 +138,7 @@ func Merges(l *ledger.Ledger, branch objectstore.Hash) (list []Status, err error
 		if err != nil {
 			return err
 		}
-		if m, _, err := decodeMerging(r.Data); err != nil || m.Branch != branch {
+		if m, err := decodeMerging(r.Data); err != nil || m.Branch != branch {
 			return err
 		}
 		st, err := Look(l, r)
@@ -120,7 +152,10 @@ func Merges(l *ledger.Ledger, branch objectstore.Hash) (list []Status, err error
 }
 
 func (s *Status) readMerge(l *ledger.Ledger, state dd.State) (err error) {
-	if s.merging, s.Chosen, err = decodeMerging(s.Request.Data); err != nil {
+	if s.merging, err = decodeMerging(s.Request.Data); err == nil && s.merging.ByCell {
+		err = s.readPatch(l)
+	}
+	if err != nil {
 		return err
 	}
 	m := s.merging
@@ -155,6 +190,22 @@ func (s *Status) readMerge(l *ledger.Ledger, state dd.State) (err error) {
 		{Name: "strict", Value: m.Strict}, {Name: "no_ff", Value: m.NoFF}, {Name: "disclose", Value: m.Disclose},
 	}
 	return nil
+}
+
+// readPatch reads the choices of a merge by cell.
+func (s *Status) readPatch(l *ledger.Ledger) (err error) {
+	var args map[string]any
+	if s.header, args, err = s.Request.unsigned(l); err != nil {
+		return err
+	}
+	if s.merging.Choices, err = merge.ChoicesOf(args); err != nil {
+		return err
+	}
+	if s.merging.Target.IsZero() != (len(args) == 0) {
+		return errors.New("a merge with choices must name the block of the target for which they were made")
+	}
+	s.Chosen, err = ledger.ChosenIn(args)
+	return err
 }
 
 // mayMerge returns the reason if the merge cannot run here: a block is missing, the account cannot

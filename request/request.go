@@ -29,10 +29,10 @@ const word = "aergo-request-v1 "
 type Kind uint64
 
 const (
-	Transaction Kind = 1 // the header of a call, a deploy or a patch
+	Transaction Kind = 1 // the header of a call, a deploy or a revert
 	Approval    Kind = 2 // a dd.Approval
 	Change      Kind = 3 // an operation of the directory
-	Merge       Kind = 4 // a Merging
+	Merge       Kind = 4 // a Merging; for a merge by cell, the header of its patch
 )
 
 // Request is an operation on a ledger with its signatures so far. Trust nothing in a request from
@@ -42,7 +42,7 @@ type Request struct {
 	Kind       Kind           `cbor:"2,keyasint"`
 	Data       []byte         `cbor:"3,keyasint"` // the signed bytes
 	Blind      []byte         `cbor:"4,keyasint,omitempty"`
-	Arguments  []byte         `cbor:"5,keyasint,omitempty"` // with Blind: of a transaction
+	Arguments  []byte         `cbor:"5,keyasint,omitempty"` // with Blind: of a transaction or a patch
 	Signatures []dd.Signature `cbor:"6,keyasint"`           // by account and key
 	Refused    *Refusal       `cbor:"7,keyasint,omitempty"` // set if the producer did not admit the request
 }
@@ -52,10 +52,13 @@ func New(kind Kind, data []byte) Request {
 	return Request{Version: 1, Kind: kind, Data: data, Signatures: []dd.Signature{}}
 }
 
-// Of returns the request for a signed transaction, with its signatures.
+// Of returns the request for a transaction, with its signatures. If the transaction is a patch that asks for a merge, the
+// request has the kind Merge.
 func Of(t sqlcontract.Transaction) (Request, error) {
 	r := New(Transaction, t.Data)
-	r.Blind, r.Arguments = t.Blind, t.Arguments
+	if r.Blind, r.Arguments = t.Blind, t.Arguments; r.hasPatch() {
+		r.Kind = Merge
+	}
 	if t.Seal == nil {
 		return r, nil
 	}
@@ -66,9 +69,9 @@ func Of(t sqlcontract.Transaction) (Request, error) {
 	return r.sealed(h.Account, t.Seal)
 }
 
-// OfMerging returns the request for a merge that a merge record has, with its signatures.
+// OfMerging returns the request for an automatic merge or a cherry-pick that a merge record has, with its signatures.
 func OfMerging(data, seal []byte) (Request, error) {
-	m, _, err := decodeMerging(data)
+	m, err := decodeMerging(data)
 	if err != nil {
 		return Request{}, err
 	}
@@ -113,9 +116,18 @@ func (r Request) ID() objectstore.Hash {
 	case Approval:
 		return objectstore.Sum(objectstore.KindApproval, r.Data)
 	case Merge:
+		if r.hasPatch() {
+			return r.transaction().ID()
+		}
 		return objectstore.Sum(objectstore.KindMergeRequest, r.Data)
 	}
 	return dd.SignedOperation{Data: r.Data}.ID()
+}
+
+// hasPatch tells whether the data are the header of a patch that asks for a merge.
+func (r Request) hasPatch() bool {
+	h, ok := patchIn(r.Data)
+	return ok && len(h.Merge) > 0
 }
 
 func (r Request) transaction() sqlcontract.Transaction {
@@ -142,7 +154,9 @@ func Parse(data []byte) (Request, error) {
 		return r, fmt.Errorf("version %d is not known", r.Version)
 	case r.Kind < Transaction || r.Kind > Merge:
 		return r, fmt.Errorf("kind %d is not known", r.Kind)
-	case r.Kind != Transaction && len(r.Blind)+len(r.Arguments) > 0:
+	case r.Kind != Merge && r.hasPatch(): // it would have the id of the merge, and its refusal would count for the merge
+		return r, errors.New("a patch that asks for a merge must have the kind merge")
+	case r.Kind != Transaction && len(r.Blind)+len(r.Arguments) > 0 && !r.hasPatch():
 		return r, errors.New("only a transaction has arguments")
 	case r.Signatures == nil || len(r.Signatures) > maxSignatures:
 		return r, fmt.Errorf("%d signatures, at most %d are allowed", len(r.Signatures), maxSignatures)

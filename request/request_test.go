@@ -5,14 +5,15 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // account is any well-formed one.
@@ -60,6 +61,9 @@ func TestDecode(t *testing.T) {
 // merging is the line of a request to merge.
 func merging(t testing.TB, m request.Merging) string {
 	t.Helper()
+	if m.ByCell {
+		return patch(t, request.Merge, m, func(*sqlcontract.Request) {})
+	}
 	data, err := wire.Marshal(m)
 	if err != nil {
 		t.Fatal(err)
@@ -67,34 +71,61 @@ func merging(t testing.TB, m request.Merging) string {
 	return line(t, request.Merge, string(data), "a")
 }
 
-// TestDecodeMerging: only a merge by cell can have choices, and only an automatic merge can be strict.
+// patch is the line of a patch that asks for a merge.
+func patch(t testing.TB, kind request.Kind, m request.Merging, change func(*sqlcontract.Request)) string {
+	t.Helper()
+	m.Branch = objectstore.Hash{2}
+	q, err := m.Patch()
+	if err != nil {
+		t.Fatal(err)
+	}
+	q.Branch, q.Account, q.Created = m.Branch, m.Account, time.UnixMilli(m.Created)
+	change(&q)
+	tx, err := sqlcontract.Unsigned(q, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return line(t, kind, string(tx.Data), "a")
+}
+
+// TestDecodeMerging: a merge by cell comes in a patch that agrees with it, and only an automatic merge can be strict.
 func TestDecodeMerging(t *testing.T) {
-	row, err := wire.AppendKey(nil, "shop", "item", "tea")
+	plain := request.Merging{Version: 1, Account: account, Branch: objectstore.Hash{2}}
+	with := func(change func(*request.Merging)) request.Merging { m := plain; change(&m); return m }
+	byCell := with(func(m *request.Merging) { m.ByCell = true })
+	bare, err := wire.Marshal(byCell)
 	if err != nil {
 		t.Fatal(err)
 	}
-	choices, err := merge.EncodeChoices([]merge.Choice{{Key: row, Column: "price", Take: merge.Theirs}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	some := objectstore.Hash{1}
-	for _, c := range []struct {
-		m    request.Merging
-		good bool
-	}{
-		{request.Merging{Version: 1, Account: account}, true}, {request.Merging{Version: 1, Account: account, Strict: true}, true},
-		{request.Merging{Version: 1, Account: account, ByCell: true, Choices: choices, Target: some}, true}, {request.Merging{Version: 1, Account: account, ByCell: true, Choices: choices}, false},
-		{request.Merging{Version: 2, Account: account}, false}, {request.Merging{Version: 1}, false}, {request.Merging{Version: 1, Account: account, Created: -1}, false},
-		{request.Merging{Version: 1, Account: account, Choices: choices, Target: some}, false}, {request.Merging{Version: 1, Account: account, ByCell: true, Strict: true}, false},
-		{request.Merging{Version: 1, Account: account, ByCell: true, Choices: choices[1:], Target: some}, false},
-		{request.Merging{Version: 1, Account: account, ByCell: true, Choices: []byte{0x80}, Target: some}, false}, // none, written as an empty list
-	} {
-		list, err := request.Decode([]byte(merging(t, c.m)))
-		if err != nil || len(list) != 1 {
-			t.Fatal(err)
+	decode := func(text string) (request.Merging, error) {
+		list, err := request.Decode([]byte(text))
+		if err != nil {
+			return request.Merging{}, err
 		}
-		if m, _, err := request.DecodeMerging(list[0].Data); (err == nil) != c.good || c.good && !reflect.DeepEqual(m, c.m) {
-			t.Errorf("%+v: %+v, %v", c.m, m, err)
+		return request.DecodeMerging(list[0].Data)
+	}
+	for _, want := range []request.Merging{plain, byCell, with(func(m *request.Merging) { m.Strict = true })} {
+		if m, err := decode(merging(t, want)); err != nil || !reflect.DeepEqual(m, want) {
+			t.Errorf("%+v: %+v, %v", want, m, err)
+		}
+	}
+	for what, text := range map[string]string{
+		"another version":            merging(t, with(func(m *request.Merging) { m.Version = 2 })),
+		"no account":                 merging(t, request.Merging{Version: 1}),
+		"a time before 1970":         merging(t, with(func(m *request.Merging) { m.Created = -1 })),
+		"automatic, with a target":   merging(t, with(func(m *request.Merging) { m.Target = objectstore.Hash{1} })),
+		"by cell and strict":         merging(t, with(func(m *request.Merging) { m.ByCell, m.Strict = true, true })),
+		"by cell without a patch":    line(t, request.Merge, string(bare), "a"),
+		"automatic in a patch":       patch(t, request.Merge, plain, func(*sqlcontract.Request) {}),
+		"the patch as a transaction": patch(t, request.Transaction, byCell, func(*sqlcontract.Request) {}),
+		"a patch of another account": patch(t, request.Merge, byCell, func(q *sqlcontract.Request) { q.Account = keys.Account(ledgertest.Key("bob")) }),
+		"a patch for another branch": patch(t, request.Merge, byCell, func(q *sqlcontract.Request) { q.Branch = objectstore.Hash{3} }),
+		"a patch for another ledger": patch(t, request.Merge, byCell, func(q *sqlcontract.Request) { q.Ledger = objectstore.Hash{3} }),
+		"a patch that lives longer":  patch(t, request.Merge, byCell, func(q *sqlcontract.Request) { q.Expiry = q.Expiry.Add(time.Hour) }),
+		"a patch that asks for none": patch(t, request.Merge, byCell, func(q *sqlcontract.Request) { q.Merge = nil }),
+	} {
+		if m, err := decode(text); err == nil {
+			t.Errorf("%s: %+v", what, m)
 		}
 	}
 }
@@ -105,7 +136,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add("# nothing\n\n" + line(f, request.Change, "data") + line(f, request.Approval, "data"))
 	f.Add(line(f, request.Approval, "data")[:20])
 	f.Add(merging(f, request.Merging{Version: 1, Account: account, ByCell: true, Disclose: true}))
-	f.Add(merging(f, request.Merging{Version: 1, Account: account, Strict: true, NoFF: true, Choices: []byte{0x80}}))
+	f.Add(merging(f, request.Merging{Version: 1, Account: account, Strict: true, NoFF: true}))
 	f.Fuzz(func(t *testing.T, file string) {
 		for text := range strings.Lines(file) {
 			text = strings.TrimRight(text, "\r\n")
@@ -119,7 +150,7 @@ func FuzzDecode(f *testing.F) {
 			if list[0].Kind != request.Merge {
 				continue
 			}
-			if m, _, err := request.DecodeMerging(list[0].Data); err == nil {
+			if m, err := request.DecodeMerging(list[0].Data); err == nil && !m.ByCell {
 				if again, err := wire.Marshal(m); err != nil || !bytes.Equal(again, list[0].Data) {
 					t.Errorf("the merge %x came back as %x, %v", list[0].Data, again, err)
 				}

@@ -145,19 +145,24 @@ func (s *Status) settle(signed bool) {
 	s.Ready = s.Ready && s.Problem == nil
 }
 
-func (s *Status) readTransaction(l *ledger.Ledger) error {
-	t := s.Request.transaction()
-	if t.Erased() {
-		return errors.New("its arguments are erased")
-	}
+// unsigned reads the transaction of a request, without its signatures.
+func (r Request) unsigned(l *ledger.Ledger) (sqlcontract.Header, map[string]any, error) {
+	t := r.transaction()
 	h, err := sqlcontract.DecodeHeader(t.Data)
+	if err == nil && t.Erased() {
+		err = errors.New("its arguments are erased")
+	}
 	if err == nil {
 		err = isOf(l, h.Ledger)
 	}
 	if err != nil {
-		return err
+		return h, nil, err
 	}
-	_, args, err := sqlcontract.ReadUnsigned(l.ID(), t)
+	return sqlcontract.ReadUnsigned(l.ID(), t)
+}
+
+func (s *Status) readTransaction(l *ledger.Ledger) error {
+	h, args, err := s.Request.unsigned(l)
 	if err != nil {
 		return err
 	}
@@ -290,7 +295,9 @@ func (s Status) Purpose() string {
 	case Approval:
 		return string(sign.PurposeApproval)
 	case Merge:
-		return string(sign.PurposeMerge)
+		if !s.merging.ByCell {
+			return string(sign.PurposeMerge)
+		}
 	case Change:
 		return string(sign.PurposeDirectory)
 	}
@@ -322,6 +329,13 @@ func (s *Status) mayRun(l *ledger.Ledger, state dd.State, keys []byte) (problem,
 	if err := l.MayRun(state, s.Account, keys, rec); err != nil {
 		return err, nil
 	}
+	if s.Request.Kind == Transaction || s.merging.ByCell {
+		if by, err := state.By(s.Account); err != nil {
+			return nil, err
+		} else if by != s.header.By {
+			return fault.New("AG0506", "Make a new request.", "the keys of %s were changed after the request was made", l.Called(s.Account)), nil
+		}
+	}
 	if s.Request.Kind == Merge {
 		// Nobody decides about it for several producers. So it could never run, and would take the place of one that can.
 		if into, _, err := state.Branch(on); err != nil {
@@ -332,11 +346,6 @@ func (s *Status) mayRun(l *ledger.Ledger, state dd.State, keys []byte) (problem,
 			}
 		}
 		return s.mayMerge(l)
-	}
-	if by, err := state.By(s.Account); err != nil {
-		return nil, err
-	} else if by != s.header.By {
-		return fault.New("AG0506", "Make a new request.", "the keys of %s were changed after the request was made", l.Called(s.Account)), nil
 	}
 	return nil, nil
 }
@@ -369,7 +378,7 @@ func (s Status) Ran() bool { return fault.Is(s.Problem, "AG0705") }
 // Seal returns the signatures of a complete request. A change of the directory has none here.
 func (s Status) Seal() []byte { return s.seal }
 
-// Transaction returns the transaction of a complete request.
+// Transaction returns the transaction of a complete request; for a merge by cell, its patch.
 func (s Status) Transaction() sqlcontract.Transaction {
 	t := s.Request.transaction()
 	t.Seal = s.seal

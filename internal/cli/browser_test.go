@@ -268,10 +268,10 @@ func sold(block string) string {
 }
 
 // TestMergeInBrowser has a manager ask for merges into a protected branch, and two people approve them. One merge leaves out a
-// call, and the other one has a conflict.
+// call, and the other one has a conflict. The server has no key of a person.
 func TestMergeInBrowser(t *testing.T) {
 	cora, anna, ben := newBrowser(t), newBrowser(t), newBrowser(t)
-	aergo, invited, _ := shopInBrowsers(t, func(aergo func(args ...string) string, dir string) {
+	aergo, invited, _ := shopServed(t, []string{"--appoint", "--yes"}, func(aergo func(args ...string) string, dir string) {
 		notes := "DIALECT 1; CREATE TABLE note (sku TEXT PRIMARY KEY, note TEXT); MERGE RULE ON note (note) BY MANUAL RESOLVE ROLE (editor);"
 		if err := os.WriteFile(filepath.Join(dir, "notes.sql"), []byte(notes), 0o600); err != nil {
 			t.Fatal(err)
@@ -332,7 +332,7 @@ func TestCodeOnPaper(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	owner.does("the owner looks at the tea", chromedp.Navigate(host+"/shop/rows/shop/item?key=tea"), chromedp.Click(`a[href*="code=yes"]`), sees("figcaption", "price 400"))
+	owner.does("the owner looks at the tea", chromedp.Navigate(host+"/shop/rows/shop/item?key=tea"), chromedp.Click(`form[action*="code=yes"] button`), sees("figcaption", "price 400"))
 	picture, err := chromedp.Run(owner.ctx, chromedp.Screenshot(".code svg"))
 	paper := filepath.Join(t.TempDir(), "paper.png")
 	if err == nil {

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -85,8 +86,8 @@ func (v *run) mergeAgain(part *ledger.Part, s *sqlcontract.Session, b branch.Blo
 }
 
 // patches checks the patch and the reverts of a block without computing a merge again. Only a merge
-// by cell may have a patch, as its last transaction. The producer must have signed the patch for
-// this branch, and must have the right to make its choices.
+// by cell may have a patch, as its last transaction. The account that decides about the merge must
+// have signed the patch for this branch, and must have the right to make its choices.
 func (v *run) patches(b branch.Block, parent branch.Header, state dd.State, m *merged, txs []ledger.Body, receipts []sqlcontract.Receipt) error {
 	byCells, by := m != nil && m.Kind == branch.Consistent, b.Producer
 	if byCells {
@@ -111,6 +112,8 @@ func (v *run) patches(b branch.Block, parent branch.Header, state dd.State, m *m
 			return fmt.Errorf("the patch of the merge is not signed by %s, who decides about the merge", by)
 		case is && last && string(t.Header.Branch) != string(b.Branch[:]):
 			return errors.New("the patch of the merge was signed for another branch") // other transactions of a merge may be signed for another branch
+		case is && last && (len(m.Request) > 0 || len(t.Header.Merge) > 0) && !bytes.Equal(t.Raw.Data, m.Request):
+			return errors.New("the patch of the merge is not the request in the merge record")
 		case last && !is:
 			return errors.New("its last transaction is not the patch of the merge")
 		case is && !last && (m == nil || m.Kind != branch.Automatic || m.Verdicts[i].Code != branch.Excluded):
