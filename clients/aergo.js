@@ -203,10 +203,21 @@ class Ledger {
     const made = await post('prepare/' + purpose, { ...what, source, key: base64(this.key.public) })
     const data = byteString(bytes(atob(made.request.split(' ')[1])).slice(6)) // after version and kind
     const about = hex(cbor(new Map([[1, 1], [2, unhex(this.id)], [3, unhex(this.branchID)], [4, unhex(source)], [5, this.account]]))).slice(2) + '06'
-    const [, flags = ''] = hex(data).slice(2 + about.length).match(/^1b.{16}((?:0[789a]f5)*)/) ?? [] // after the time
-    if (!hex(data).slice(2).startsWith(about) || flags.includes('0af5') && !what.disclose) throw new Refused('AG0601', 'the server has made a request for something else', 'Nothing was signed. Do not trust this server.')
-    const [,, signature] = await this.key.sign(purpose, unhex(this.id), await digest(purpose === 'merge' ? 0x25 : 0x24, data))
+    const inPatch = purpose === 'merge' && what.kind !== 'automatic' && this.#mergeIn(data)
+    const asks = hex(inPatch || data).slice(2)
+    const [, flags = ''] = asks.slice(about.length).match(/^1b.{16}((?:0[789a]f5)*)/) ?? [] // after the time
+    if (!asks.startsWith(about) || flags.includes('0af5') && !what.disclose) throw new Refused('AG0601', 'the server has made a request for something else', 'Nothing was signed. Do not trust this server.')
+    const [as, kind] = inPatch ? ['transaction', 0x32] : [purpose, purpose === 'merge' ? 0x25 : 0x24]
+    const [,, signature] = await this.key.sign(as, unhex(this.id), await digest(kind, data))
     return accepted(await post('prepared', { ...made, signature: base64(signature) }))
+  }
+
+  /** Returns the merge that the header of a patch asks for, as in docs/formats/request.md. For other data the result is null. */
+  #mergeIn (data) {
+    const begins = hex(cbor(new Map([[1, 1], [2, 3], [3, unhex(this.id)], [4, unhex(this.branchID)], [5, 'aergo_merge'], [6, '']]))).slice(2)
+    const by = this.by ? '13' + hex(cbor(this.by)) : ''
+    const found = hex(data).match(`^..${begins}075820.{64}08${hex(cbor(this.account))}095820.{64}0a1b.{16}0b1b.{16}0d1a.{8}(?:10f5)?${by}1818(.*)`)
+    return found && byteString(unhex(found[1]))
   }
 
   /** Signs a call without sending it. The result is a line of text, good for 90 days and for one run. */

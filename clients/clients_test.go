@@ -313,7 +313,7 @@ func TestLiar(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = "approve true AG0601\napprove false ok\nmerge true AG0601\nmerge false waiting\n"
+	const want = "approve true AG0601\napprove false ok\nmerge true AG0601\nmerge false waiting\nby cell true AG0601\nby cell false waiting\n"
 	if got := play(t, "node", "liar", serve(t, r, alice, false), file, sources[0], sources[1]); got != want {
 		t.Errorf("%s, not %s", got, want)
 	}

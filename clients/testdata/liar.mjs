@@ -9,3 +9,4 @@ const shop = await connect(address, await Key.load(file))
 for (const ask of ['approve', 'merge']) {
   for (lies of [true, false]) console.log(ask, lies, await shop[ask](good).then(r => r.status, e => e.code ?? e.stack))
 }
+for (lies of [true, false]) console.log('by cell', lies, await shop.merge(good, { kind: 'consistent' }).then(r => r.status, e => e.code ?? e.stack))
