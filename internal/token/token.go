@@ -13,6 +13,7 @@
 package token
 
 import (
+	"bytes"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/sha256"
@@ -26,6 +27,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/xdg-go/scram"
 
@@ -83,11 +85,22 @@ func (t Token) May(contract, action string) error {
 	return fault.New("AG0501", "Ask the person who runs the server: aergo token edit "+t.Name+" --call "+strings.Join(append(slices.Clone(t.Calls), name), " --call "), "the token may not call %s", name)
 }
 
-// List returns the tokens in a folder .aergo.
+// parsed is the file that List has parsed last. A server asks for each statement, and parsing takes longer than a small query.
+var parsed atomic.Pointer[tokens]
+
+type tokens struct {
+	data []byte
+	list []Token
+}
+
+// List returns the tokens in a folder .aergo. Callers share the list, so none may change it.
 func List(dir string) (list []Token, err error) {
 	data, err := os.ReadFile(filepath.Join(dir, file))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
+	}
+	if last := parsed.Load(); err == nil && last != nil && bytes.Equal(last.data, data) {
+		return last.list, nil
 	}
 	if err == nil {
 		err = json.Unmarshal(data, &list)
@@ -95,6 +108,7 @@ func List(dir string) (list []Token, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the tokens: %w", err)
 	}
+	parsed.Store(&tokens{data, list})
 	return list, nil
 }
 
@@ -195,6 +209,7 @@ func change(dir, name string, fn func(list []Token, i int) ([]Token, error)) (t 
 	named := func(t Token) bool { return t.Name == name }
 	list, err := List(dir)
 	if err == nil {
+		list = slices.Clone(list)
 		list, err = fn(list, slices.IndexFunc(list, named))
 	}
 	if err != nil {
