@@ -149,7 +149,7 @@ func TestMachineMergesByCell(t *testing.T) {
 	wanted, other := ask(25), ask(26)
 	mixed := wanted.Request
 	mixed.Blind, mixed.Arguments = other.Request.Blind, other.Request.Arguments
-	if a := send(mixed); code(a.Err) != "AG0523" {
+	if a := send(mixed); code(a.Err) != "AG0602" {
 		t.Errorf("with the choices of another request: %+v", a)
 	}
 	if a := send(wanted.Request); a.Err != nil || a.Merge == nil {
