@@ -131,6 +131,7 @@ print(len(pandas.read_sql_query("SELECT * FROM orders", sqlalchemy.create_engine
 // agents runs examples/branchbench beside PostgreSQL.
 func agents(b *bench) {
 	cmd := exec.Command("go", "run", "github.com/aergo-git/aergo-git/examples/branchbench", "-aergo", build(b), "-agents", strconv.Itoa(cmp.Or(b.count, 8)))
+	cmd.Args = append(cmd.Args, "-dolt", os.Getenv("DOLT"))
 	if pg := startPostgres(); pg != nil {
 		defer pg.stop()
 		cmd.Args = append(cmd.Args, "-postgres", pg.url("%s"))

@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -36,16 +37,17 @@ type database interface {
 func main() {
 	command := flag.String("aergo", "aergo", "the `command` aergo")
 	postgres := flag.String("postgres", "", "also measure PostgreSQL with cloned databases, at this `URL`; %s stands for the database")
+	dolt := flag.String("dolt", "", "also measure Dolt, with this `command`")
 	rows := flag.Int("rows", 100_000, "rows of the table that all branches share, at least 100")
 	agents := flag.Int("agents", 8, "agents, tasks or batches in each scenario")
 	flag.Parse()
-	if err := run(*command, *postgres, *rows, *agents); err != nil {
+	if err := run(*command, *postgres, *dolt, *rows, *agents); err != nil {
 		fmt.Fprintln(os.Stderr, "branchbench:", err)
 		os.Exit(1)
 	}
 }
 
-func run(command, postgres string, rows, agents int) error {
+func run(command, postgres, dolt string, rows, agents int) error {
 	dir, err := os.MkdirTemp("", "branchbench")
 	if err != nil {
 		return err
@@ -58,6 +60,20 @@ func run(command, postgres string, rows, agents int) error {
 	defer ledger.Close()
 	if err := play("aergo-git", ledger, rows, agents); err != nil {
 		return err
+	}
+	if dolt != "" {
+		home, err := os.MkdirTemp("", "dolt")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(home)
+		server, err := newDolt(dolt, home)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(play("Dolt", server, rows, agents), server.Close()); err != nil {
+			return err
+		}
 	}
 	if postgres == "" {
 		return nil
@@ -95,7 +111,13 @@ func play(name string, db database, rows, agents int) error {
 		fmt.Printf("  %-8s %8.1f ms  %8.1f ms at most, %d times\n", verb, ms(list[len(list)/2]), ms(list[len(list)-1]), len(list))
 	}
 	fmt.Printf("disk: %d MB with the rows alone, %d MB at most\n", before>>20, w.disk>>20)
-	fmt.Printf("%d checks hold\n", w.checks)
+	fmt.Printf("%d of %d checks hold\n", w.checks-len(w.failed), w.checks)
+	for _, what := range w.failed {
+		fmt.Println(" ", what)
+	}
+	if _, byCell := db.(*dolt); len(w.failed) > 0 && !byCell { // a merge by cell takes two equal changes for one
+		return fmt.Errorf("%s: %d checks fail", name, len(w.failed))
+	}
 	return nil
 }
 

@@ -22,7 +22,7 @@ func TestScenarios(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("BRANCHBENCH_AERGO", "1")
-	if err := run(self, "", 100, 2); err != nil {
+	if err := run(self, "", os.Getenv("DOLT"), 100, 2); err != nil {
 		t.Error(err)
 	}
 }

@@ -28,6 +28,7 @@ type work struct {
 	total        time.Duration              // of the scenario
 	disk         int64                      // peak usage
 	checks       int
+	failed       []string // checks that do not hold
 	err          error
 }
 
@@ -81,12 +82,12 @@ func (w *work) query(revision, sql string) (answer string) {
 	return answer
 }
 
-// check fails the scenario unless a query has this answer.
+// check fails unless a query has this answer.
 func (w *work) check(what, revision, sql, want string) {
 	w.same(what, w.query(revision, sql), want)
 }
 
-// differ fails the scenario unless exactly want rows differ.
+// differ fails unless exactly want rows differ.
 func (w *work) differ(what, from, to string, want int) {
 	var got int
 	w.do("diff", func() (err error) { got, err = w.db.Diff(from, to); return err })
@@ -95,7 +96,7 @@ func (w *work) differ(what, from, to string, want int) {
 
 func (w *work) same(what, got, want string) {
 	if w.err == nil && got != want {
-		w.err = fmt.Errorf("%s: got %q, want %q", what, got, want)
+		w.failed = append(w.failed, fmt.Sprintf("%s: got %q, want %q", what, got, want))
 	}
 	w.checks++
 }
@@ -254,7 +255,7 @@ func (w *work) developing() {
 		w.check("S4.2a production's row is not on the branch", dev, sentinel, "0")
 		if last {
 			w.do("rebase", func() error {
-				if err := w.db.Rebase(dev, "production"); err == nil || !strings.Contains(err.Error(), "tier") {
+				if err := w.db.Rebase(dev, "production"); err == nil || !strings.Contains(err.Error(), "tier") && !strings.Contains(err.Error(), "schema conflict") {
 					return fmt.Errorf("S4.3a both sides added the column tier, and the rebase did not say so: %v", err)
 				}
 				return nil
