@@ -19,7 +19,7 @@ import (
 var templates embed.FS
 
 // templateNames lists the templates, each a contract with its test.
-var templateNames = [...]string{"shop", "bank", "token", "vote", "supply", "registry", "partners", "feed"}
+var templateNames = [...]string{"shop", "bank", "coin", "vote", "supply", "registry", "partners", "feed"}
 
 type newContractJSON struct {
 	Contract string   `json:"contract"`
