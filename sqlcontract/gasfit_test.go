@@ -79,7 +79,7 @@ var fitCalls = []struct{ function, call string }{
 	{"lower", strings.Repeat("lower(upper(", 20) + "a.x" + strings.Repeat("))", 20)},
 	{"substr", "substr(a.x, i % 2, 59000)"}, {"substr", "substr(u.x, -1, 1)"}, {"substr", "substr(u.x, -1)"}, {"substring", "substring(a.x, 2)"}, {"substring", "substring(u.x, 1000, 1)"}, {"zeroblob", "zeroblob(octet_length(a.x))"},
 	{"concat", "concat(b.x, i)"}, {"concat_ws", "concat_ws('', b.x, i)"}, {"||", "b.x || i"},
-	{"hex", "hex(b.x)"}, {"file_size", "file_size(a.x)"}, {"file_type", "file_type(a.x)"}, {"unhex", "unhex(a.x)"}, {"unhex", "unhex(b.x, a.x)"}, {"unhex", "unhex(u.x, u.x)"},
+	{"hex", "hex(b.x)"}, {"file_size", "file_size(a.x)"}, {"file_type", "file_type(a.x)"}, {"sha256", "sha256(a.x)"}, {"unhex", "unhex(a.x)"}, {"unhex", "unhex(b.x, a.x)"}, {"unhex", "unhex(u.x, u.x)"},
 	{"trim", "trim(a.x, b.x)"}, {"ltrim", "ltrim(a.x, b.x)"}, {"rtrim", "rtrim(u.x, u.x)"}, {"trim", "trim(a.x)"}, {"ltrim", "ltrim(a.x)"}, {"rtrim", "rtrim(a.x)"},
 	{"instr", "instr(a.x, b.x)"}, {"instr", "instr(u.x, 'b')"}, {"replace", "replace(a.x, 'a', 'b')"}, {"replace", "replace(a.x, b.x, 'x')"},
 	{"like", "a.x LIKE '%' || l.x || '%'"}, {"like", "u.x LIKE '%_a_%'"}, {"like", "a.x LIKE '" + strings.Repeat("%a", 120) + "b'"}, {"like", "a.x LIKE '%" + strings.Repeat("_", 120) + "b'"},

@@ -1,6 +1,8 @@
 package sqlfunc
 
 import (
+	"crypto/sha256"
+	"errors"
 	"strconv"
 	"strings"
 
@@ -20,21 +22,25 @@ func ParseFile(text string) (size int64, hash, kind string, ok bool) {
 	return size, hash, kind, true
 }
 
-// Files registers the SQL functions file_size and file_type. They return NULL for a value that is not a FILE.
+// Files registers the SQL functions that SQLite lacks. file_size and file_type return NULL for a value that is not a FILE.
+// sha256 returns the 32 bytes of the hash of a blob or text; an integer counts as its text.
 func Files(c *sqlite.Conn) error {
-	err := c.CreateFunction("file_size", 1, true, texts(func(x []string, _ []any) (any, error) {
-		if size, _, _, ok := ParseFile(x[0]); ok {
-			return size, nil
-		}
-		return nil, nil
-	}))
-	if err != nil {
-		return err
-	}
-	return c.CreateFunction("file_type", 1, true, texts(func(x []string, _ []any) (any, error) {
-		if _, _, kind, ok := ParseFile(x[0]); ok {
-			return kind, nil
-		}
-		return nil, nil
-	}))
+	return errors.Join(
+		c.CreateFunction("file_size", 1, true, texts(func(x []string, _ []any) (any, error) {
+			if size, _, _, ok := ParseFile(x[0]); ok {
+				return size, nil
+			}
+			return nil, nil
+		})),
+		c.CreateFunction("file_type", 1, true, texts(func(x []string, _ []any) (any, error) {
+			if _, _, kind, ok := ParseFile(x[0]); ok {
+				return kind, nil
+			}
+			return nil, nil
+		})),
+		c.CreateFunction("sha256", 1, true, texts(func(x []string, _ []any) (any, error) {
+			sum := sha256.Sum256([]byte(x[0]))
+			return sum[:], nil
+		})),
+	)
 }

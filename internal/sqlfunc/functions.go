@@ -25,6 +25,7 @@ var functions = map[string]Weight{
 	// compare each byte with a set or pattern
 	"trim": search, "ltrim": search, "rtrim": search, "unhex": search,
 	"instr": search, "replace": search, "like": search, "glob": search,
+	"sha256": search, // as slow on a processor without instructions for it
 
 	// parse, copy and print JSON
 	"json": jsonPass, "json_array": jsonPass, "json_array_length": jsonPass, "json_extract": jsonPass,

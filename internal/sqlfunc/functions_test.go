@@ -272,7 +272,7 @@ func engineNames(t *testing.T, sql string) []string {
 // TestFunctionsExist: the engine has every function of the allow list, and every other function
 // of the engine is refused with a reason.
 func TestFunctionsExist(t *testing.T) {
-	known := map[string]bool{"json_each": true, "json_tree": true, "file_size": true, "file_type": true} // the last two are ours
+	known := map[string]bool{"json_each": true, "json_tree": true, "file_size": true, "file_type": true, "sha256": true} // the last two are ours
 	for _, n := range engineNames(t, "SELECT DISTINCT name FROM pragma_function_list") {
 		known[n] = true
 		if functions[n] == (Weight{}) {
