@@ -13,9 +13,12 @@ type Conduct struct {
 	Seats []byte `cbor:"3,keyasint,omitempty"`
 	Late  []byte `cbor:"4,keyasint,omitempty"` // recently missed turns of each producer; empty if all are 0
 	Liars []byte `cbor:"5,keyasint,omitempty"` // producers who lose their seats when the epoch ends
+
+	// Ranking lists the producers that have stake in the parent's state, the highest stake first.
+	Ranking []byte `cbor:"6,keyasint,omitempty"`
 }
 
 // Empty reports whether no field is set.
 func (c *Conduct) Empty() bool {
-	return c.Missed == 0 && len(c.Lie)+len(c.Seats)+len(c.Late)+len(c.Liars) == 0
+	return c.Missed == 0 && len(c.Lie)+len(c.Seats)+len(c.Late)+len(c.Liars)+len(c.Ranking) == 0
 }

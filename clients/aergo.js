@@ -40,7 +40,7 @@ export async function connect (address, key, branch = 'main') {
   if (id && id !== is.ledger) throw new Refused('AG0601', `the server has another ledger at this address, ${is.ledger}`)
   const on = is.branches.find(b => b.name === branch)
   if (!on) throw new Refused('AG0202', `there is no branch ${branch}`)
-  return Object.assign(ledger, { id: is.ledger, account: is.account, by: is.by, branchID: on.id })
+  return Object.assign(ledger, { id: is.ledger, account: is.account, by: is.by, branchID: on.id, price: on.offer }) // the most that calls pay for a million gas
 }
 
 /** Lets this browser read the pages of the server from which it has the page that calls this. server is the part of an address after the dot. */
@@ -235,6 +235,7 @@ class Ledger {
       [10, now],
       [11, now + 90 * 86_400_000],
       [13, gasLimit],
+      [14, this.price || undefined],
       [19, this.by],
       [20, keyed || undefined],
       [21, owner === this.account ? undefined : [owner]]

@@ -110,10 +110,11 @@ class Ledger:
         self.id = bytes.fromhex(status["ledger"])
         self.account = status.get("account")  # for which the key signs: its own, unless that has got new keys
         self._by = status.get("by")
-        ids = {b["name"]: b["id"] for b in status["branches"]}
-        if branch not in ids:
+        branches = {b["name"]: b for b in status["branches"]}
+        if branch not in branches:
             raise Refused("AG0202", f"there is no branch {branch}")
-        self._branch = bytes.fromhex(ids[branch])
+        self._branch = bytes.fromhex(branches[branch]["id"])
+        self.price = branches[branch].get("offer")  # the most that calls pay for a million gas, in billionths of a coin
 
     def call(self, action, args={}, idempotency_key=None):
         """Runs an action, "contract.action", and returns its receipt when the block is on the disk of the server.
@@ -152,6 +153,7 @@ class Ledger:
             10: now,
             11: now + 90 * 86_400_000,
             13: gas_limit,
+            14: self.price or None,
             19: self._by,
             20: idempotency_key is not None or None,
             21: [owner] if owner != self.account else None,

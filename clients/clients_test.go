@@ -283,6 +283,36 @@ func TestStory(t *testing.T) {
 	}
 }
 
+// TestPrice: the clients sign the price that the branch has when they connect.
+func TestPrice(t *testing.T) {
+	for program := range languages {
+		t.Run(program, func(t *testing.T) {
+			t.Parallel()
+			must := func(_ any, err error) {
+				if err != nil {
+					t.Helper()
+					t.Fatal(err)
+				}
+			}
+			alice, file := ledgertest.Key("alice"), filepath.Join(t.TempDir(), "alice")
+			r, err := repo.InMemory(alice, repo.Options{})
+			must(nil, err)
+			t.Cleanup(func() { _ = r.Close() })
+			coin, err := os.ReadFile("../internal/cli/templates/coin.sql")
+			must(nil, err)
+			must(r.Deploy(t.Context(), alice, "", "coin", string(coin)))
+			must(r.Deploy(t.Context(), alice, "", "shop", shop))
+			main, err := r.Ledger().Branch("main")
+			must(nil, err)
+			must(nil, r.Change(t.Context(), alice, dd.SetPrice{ID: main.ID, PerMillion: 2e9, Coin: "coin", Owner: keys.Account(alice)}))
+			must(nil, keys.Save(file, alice, "", nil))
+			if got := play(t, program, "price", serve(t, r, alice, false), file); got != "2000000000 2000\nAG0590\n" {
+				t.Error(got)
+			}
+		})
+	}
+}
+
 // TestLiar: a server has bob sign that he wants another block than he has asked for.
 func TestLiar(t *testing.T) {
 	alice, bob := ledgertest.Key("alice"), ledgertest.Key("bob")

@@ -37,6 +37,7 @@ const (
 	KindErase      OperationKind = 18
 
 	KindTakeDirectory OperationKind = 19
+	KindPrice         OperationKind = 20
 )
 
 // kinds has the name of each kind as the log shows it, and the decoder of its change.
@@ -64,6 +65,7 @@ var kinds = map[OperationKind]struct {
 	KindErase:      {"erase", decodeAs[Erase]},
 
 	KindTakeDirectory: {"take over directory", decodeAs[TakeDirectory]},
+	KindPrice:         {"price", decodeAs[SetPrice]},
 }
 
 func (k OperationKind) String() string {
@@ -106,7 +108,7 @@ func (o SignedOperation) ID() objectstore.Hash {
 // Change is the content of an operation: RegisterBranch, UpdateBranch, ProtectBranch,
 // AddTag, Grant, Revoke, AddIdentity, SetVisibility, SetKeys, SetThreshold, SetEngine,
 // RevokeKey, AnchorBranch, SetProducer, BeginEpoch, SetPeer, DeleteBranch,
-// Erase or TakeDirectory.
+// Erase, TakeDirectory or SetPrice.
 type Change interface {
 	// records checks the change and the rights of its author in state s, and returns the
 	// records to write.

@@ -27,6 +27,8 @@ type Branch struct {
 	Protection *Protection `cbor:"10,keyasint,omitempty"`
 	// Anchor is the last anchor, or nil.
 	Anchor *Anchor `cbor:"11,keyasint,omitempty"`
+	// Price is nil if transactions are free.
+	Price *Price `cbor:"12,keyasint,omitempty"`
 }
 
 // Fixed reports whether the branch can never be moved to start at another block. This
@@ -76,6 +78,9 @@ type ledgerRecord struct {
 	Term      uint64 `cbor:"10,keyasint,omitempty"`
 	Appointed uint64 `cbor:"11,keyasint,omitempty"`
 	Taken     uint64 `cbor:"12,keyasint,omitempty"`
+	// Coin and CoinOwner name the contract in which fees are paid.
+	Coin      string              `cbor:"13,keyasint,omitempty"`
+	CoinOwner objectstore.Account `cbor:"14,keyasint,omitempty"`
 }
 
 // record is an entry of the state map before it is encoded. A nil value deletes the key.

@@ -133,6 +133,15 @@ func (o Entry) Text(who func(objectstore.Account) string) string {
 		return fmt.Sprintf("delete branch %s, %s", c.Name, c.ID.Short())
 	case Erase:
 		return eraseText(c)
+	case SetPrice:
+		if c.PerMillion == 0 {
+			return "end the price of branch " + c.ID.Short()
+		}
+		s := fmt.Sprintf("a million gas on branch %s costs %d billionths of %s", c.ID.Short(), c.PerMillion, c.Coin)
+		if c.Stake {
+			s += ", stake elects the producers"
+		}
+		return s
 	}
 	return o.Kind
 }
@@ -293,6 +302,8 @@ func (o Entry) Fields() []Field {
 		add("branch", c.ID.String(), "name", c.Name)
 	case Erase:
 		add("reason", c.Reason.String(), "transactions", hashesText(c.Transactions), "values", hashesText(c.Values), "files", hashesText(c.Files))
+	case SetPrice:
+		add("branch", c.ID.String(), "price", c.PerMillion, "coin", c.Coin, "owner", string(c.Owner), "stake", c.Stake)
 	}
 	return list
 }

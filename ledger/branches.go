@@ -137,7 +137,12 @@ func (r *Ledger) Describe(state dd.State, rec branch.Record, current branch.Name
 	} else if _, deleted, err = state.Deleted(rec.ID); err != nil {
 		return Branch{}, err
 	}
+	offer, err := state.Offer(rec.ID)
+	if err != nil {
+		return Branch{}, err
+	}
 	return Branch{
+		Price: known.Price, Offer: offer,
 		Name: string(rec.Name), ID: rec.ID, Head: head, From: rec.From, Number: uint64(b.Number), Time: time.UnixMilli(b.Time).UTC(),
 		Creator: rec.Creator, Current: rec.Name == current, Registered: registered, Deleted: deleted, Scratch: rec.Scratch, Policy: policy, Protection: ProtectionOf(known),
 	}, nil

@@ -3,6 +3,7 @@ package ledger
 import (
 	"time"
 
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -23,6 +24,8 @@ type Branch struct {
 	Scratch    bool        // calls on this branch can never be merged or published
 	Protection *Protection // nil if the branch is not protected
 	Policy     string      // kind of merge: "automatic", "consistent", or "" if each merge chooses
+	Price      *dd.Price   // nil if transactions are free
+	Offer      uint64      // the price to which a signer on this branch agrees, see dd.State.Offer
 }
 
 // Tag is a signed, immutable name for a block, kept in the directory.

@@ -151,6 +151,7 @@ type Plan struct {
 	choices []Choice
 	table   func(key []byte) (*layout, error)
 	seen    []sqlcontract.SeenRow // of the source
+	fees    [][]byte              // keys of fees: the rows stay as they are, but the merged coins must still cover them
 }
 
 // Consistent computes a consistent merge. s is a session for a merge block on the target's
@@ -235,6 +236,7 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 		p.Open += len(r.Conflicts)
 		return nil
 	})
+	p.fees = m.fees
 	return p, err
 }
 
@@ -279,7 +281,7 @@ func (p *Plan) Write(in Input, s *sqlcontract.Session, patch sqlcontract.Verifie
 	if p.Nothing = len(rows)+len(p.Outcomes)+len(p.choices) == 0; p.Nothing {
 		return nil, nil
 	}
-	return s.Patch(patch, rows, touched)
+	return s.Patch(patch, rows, append(touched, p.fees...))
 }
 
 // System keeps the candidates on system contracts, deploys among them. A consistent merge

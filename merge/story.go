@@ -288,7 +288,7 @@ func (p *Past) choices(b branch.Block) ([]Choice, error) {
 func (p *Past) tables(state objectstore.Hash) func(key []byte) (*layout, error) {
 	return func(key []byte) (*layout, error) {
 		contract, table, _, err := sqlcontract.RowKey(key)
-		if err != nil || sqlcontract.IsSystem(contract) {
+		if err != nil || sqlcontract.IsSystem(contract) || sqlcontract.IsFeeTable(table) {
 			return nil, err
 		}
 		in, err := p.Engine.ContractAt(state, contract)

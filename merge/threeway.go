@@ -33,6 +33,7 @@ type threeWay struct {
 	Choices []Choice // for conflicts
 
 	layouts map[string]*layout // cache of table
+	fees    [][]byte           // keys of the fees that a side has changed, set by each
 }
 
 // Cells is a set of cells by state key and column. The column is an index into the value cells,
@@ -68,7 +69,7 @@ type Row struct {
 }
 
 // each computes the merge and calls fn for each touched row, in key order. It skips system
-// contracts, since their transactions are replayed. It gives the choices that match no
+// contracts, since their transactions are replayed, and fees, which stay on their line. It gives the choices that match no
 // conflict.
 func (m *threeWay) each(ctx context.Context, fn func(Row) error) (unused []Choice, err error) {
 	joined, err := (&joiner{erased: m.Erased, state: m.State, bases: m.BasesOf, table: m.table}).join(m.Bases)
@@ -82,6 +83,9 @@ func (m *threeWay) each(ctx context.Context, fn func(Row) error) (unused []Choic
 		}
 		l, err := m.table(key)
 		if l == nil || err != nil {
+			if sqlcontract.IsFeeRow(key) {
+				m.fees = append(m.fees, bytes.Clone(key))
+			}
 			return err
 		}
 		r, err := m.row(l, joined, key, base, ours, theirs)
@@ -147,7 +151,7 @@ func (r Row) Change() (c sqlcontract.RowChange, ok bool, err error) {
 // table gives the layout of a key's table, or nil if the table is not merged by cell.
 func (m *threeWay) table(key []byte) (*layout, error) {
 	contract, table, _, err := sqlcontract.RowKey(key)
-	if err != nil || sqlcontract.IsSystem(contract) {
+	if err != nil || sqlcontract.IsSystem(contract) || sqlcontract.IsFeeTable(table) {
 		return nil, err
 	}
 	name := contract + "." + table

@@ -157,6 +157,10 @@ var permissions = []permission{
 		ask: func(*office) dd.Change {
 			return dd.Erase{Reason: dd.ReasonPerson, Transactions: []objectstore.Hash{hashOf("call")}}
 		}},
+	{kind: dd.KindPrice, right: dd.RightAdmin, by: "alice", not: []string{"bob"}, code: "AG0501",
+		ask: func(o *office) dd.Change {
+			return dd.SetPrice{ID: o.euY, PerMillion: 1, Coin: "coin", Owner: accountOf("alice")}
+		}},
 	{kind: dd.KindKeys, right: dd.RightSign, by: "erin", not: []string{"bob"}, code: "AG0501",
 		ask: func(*office) dd.Change { return newKeys("erin", "erin 3") }},
 	{kind: dd.KindProtect, right: dd.RightAdmin, by: "bob", not: []string{"carol", "erin"}, code: "AG0501",

@@ -90,6 +90,9 @@ func (r *Repository) askTransaction(s dd.State, as objectstore.Account, on strin
 	if by.keys, err = s.Described(as); err != nil {
 		return request.Request{}, err
 	}
+	if by.offer, err = s.Offer(rec.ID); err != nil {
+		return request.Request{}, err
+	}
 	if by.state, err = r.ledger.HeadState(rec.ID); err != nil {
 		return request.Request{}, err
 	}

@@ -205,6 +205,7 @@ func (s *seat) propose(ctx context.Context, now council.Council, p consensus.Pro
 		return id, nil, err
 	}
 	maker := signer{r: r, party: by, sealer: by, record: s.rec, turn: &turn{epoch: now.Epoch, round: p.Round, onto: onto, conduct: conduct}}
+	maker.turn.seats = &audit.Seats{Leader: by.account, Named: next.Named(), Liars: next.Liars}
 	if len(waiting) == 0 || skipped == 0 && parent.MergeRecord.IsZero() { // merges and calls take turns
 		if id, err = s.proposeMerge(ctx, maker, merges, skipped); err != nil {
 			return id, nil, err
@@ -277,7 +278,8 @@ type turn struct {
 	epoch, round uint64
 	onto         objectstore.Hash
 	conduct      *branch.Conduct
-	most         int // transactions that a merge should bring at once; 0: as many as fit
+	seats        *audit.Seats // nil in a preview
+	most         int          // transactions that a merge should bring at once; 0: as many as fit
 }
 
 // check verifies a proposed block, executes it and stores it.

@@ -122,9 +122,13 @@ func giveOne(l *ledger.Ledger, key crypto.Signer, there dd.State, keys []byte, f
 	if err != nil {
 		return sqlcontract.Transaction{}, err
 	}
+	price, err := there.Offer(to)
+	if err != nil {
+		return sqlcontract.Transaction{}, err
+	}
 	t, err := sqlcontract.NewVerifier(origin).Had(there.Had).Sign(sqlcontract.Request{
 		Kind: f.Header.Kind, Ledger: origin, Branch: to, Contract: f.Header.Contract, Action: f.Header.Action, Args: f.Args,
-		Account: f.Header.Account, Keys: keys, Salt: salt, Keyed: true, Created: l.Now(), GasLimit: f.Header.GasLimit, Provenance: f.Id,
+		Account: f.Header.Account, Keys: keys, Salt: salt, Keyed: true, Created: l.Now(), GasLimit: f.Header.GasLimit, Price: price, Provenance: f.Id,
 		Owners: f.Header.Owners, Replaces: f.Header.Replaces, // no name changed its owner since the private branch began
 	}, key, rand.Reader)
 	return t.Raw(), err

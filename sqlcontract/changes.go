@@ -21,9 +21,9 @@ type RowChange struct {
 }
 
 // Derived tells whether the changed row belongs to the engine, which computes it from other rows and
-// transactions: a total of an INVARIANT, or a transaction that was seen.
+// transactions: a total of an INVARIANT, a transaction that was seen, or a fee.
 func (r RowChange) Derived() bool {
-	return bytes.HasPrefix(r.Key, derived[0]) || bytes.HasPrefix(r.Key, derived[1])
+	return bytes.HasPrefix(r.Key, derived[0]) || bytes.HasPrefix(r.Key, derived[1]) || IsFeeRow(r.Key)
 }
 
 var derived = [2][]byte{contractPrefix(systemSeen), contractPrefix(systemTotal)}

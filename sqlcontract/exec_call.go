@@ -134,6 +134,9 @@ func (r *run) target(k *Call) (activation, error) {
 		return inner, fail("AG0405", r.contract.contract.Name+"."+k.Action)
 	}
 	if u := k.Use; u != nil {
+		if r.forFees {
+			return inner, fail("AG0402", "the coin calls no other contract for fees")
+		}
 		for _, f := range r.outer {
 			if f.contract.contract.Name == u.Contract {
 				return inner, fail("AG0404", u.Contract)

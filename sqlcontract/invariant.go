@@ -35,7 +35,7 @@ func (r *run) checkPlace() error {
 	if len(c.Invariants) == 0 {
 		return nil
 	}
-	rows := r.s.capture.rows[:len(r.s.capture.rows):len(r.s.capture.rows)] // limit the capacity, because new totals are appended and must not change the original
+	rows := r.s.capture.rows[r.checked:len(r.s.capture.rows):len(r.s.capture.rows)] // limit the capacity, because new totals are appended and must not change the original
 	changed := map[*layout][]RowChange{}
 	for _, row := range rows {
 		if bytes.Equal(row.Old, row.New) && (row.Old == nil) == (row.New == nil) {

@@ -233,7 +233,7 @@ func (p *parser) schemaName(kind string) (string, error) {
 	switch {
 	case strings.HasPrefix(name, "sqlite_"):
 		return "", p.Fail(codeSchema, at, "choose another name", "names that begin with sqlite_ belong to SQLite")
-	case kind == "table" && isFeeTable(name): // a coin declares these tables for the engine
+	case kind == "table" && IsFeeTable(name): // a coin declares these tables for the engine
 	case strings.HasPrefix(name, "aergo_") && (!p.system || name == "aergo_meta"):
 		return "", p.Fail(codeSchema, at, "choose another name", "names that begin with aergo_ belong to the system")
 	case strings.HasPrefix(name, "json_") || strings.HasPrefix(name, "pragma_"):

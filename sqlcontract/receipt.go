@@ -44,7 +44,9 @@ type Receipt struct {
 	Code        string           `cbor:"3,keyasint,omitempty"` // "AG0410"
 	SaidHash    []byte           `cbor:"4,keyasint,omitempty"` // hash of Said; empty: no answer
 	Gas         uint64           `cbor:"5,keyasint"`
-	Changed     uint64           `cbor:"6,keyasint"` // net changed rows, system rows included
+	Changed     uint64           `cbor:"6,keyasint"`           // net changed rows, system rows included
+	Fee         uint64           `cbor:"7,keyasint,omitempty"` // billionths of a coin
+	Payer       string           `cbor:"8,keyasint,omitempty"` // who paid Fee: the signer, or a sponsor
 	Said        `cbor:"-"`
 
 	beside []byte // encoded Said
@@ -211,6 +213,10 @@ var reasons = map[string]string{
 	"AG0509":       "the key of its signer was revoked",
 	"AG0554":       "the branch protects its INVARIANTs, and this one would be removed or changed: %s",
 	"AG0555":       "the branch requires an INVARIANT, but this contract has none: %s",
+	codeUnderbid:   "the price on this branch is higher than its signer agreed to",
+	codePoor:       "neither its signer nor a sponsor has the coins for its gas limit",
+	codeNoCoin:     "the coin of this branch cannot take fees",
+	codeSpent:      "it would leave too few coins for its own fee",
 	"AG0728":       "on this branch the contract %s belongs to another owner",
 	"AG0729":       "it was made for an older version than the one in force, %s",
 	"AG0442":       "the stored rows break the new contract: %s",

@@ -123,7 +123,7 @@ func (p revert) changes(rows []PatchRow) ([]RowChange, error) {
 		if err != nil {
 			return nil, err
 		}
-		if d == nil || d.contract.Table(table) == nil {
+		if d == nil || d.contract.Table(table) == nil || IsFeeTable(table) {
 			return nil, fail("AG0401", contract+"."+table)
 		}
 		l := newLayout(contract, d.contract.Table(table))

@@ -108,7 +108,6 @@ func TestForgedTransactions(t *testing.T) {
 		"before all time":        {change(func(h *Header) { mallory(h); h.Created = -1; h.Expiry = 1 }), "AG0602"},
 		"no gas":                 {change(func(h *Header) { mallory(h); h.GasLimit = 0 }), "AG0602"},
 		"too much gas":           {change(func(h *Header) { mallory(h); h.GasLimit = MaxGas + 1 }), "AG0602"},
-		"a fee":                  {change(func(h *Header) { mallory(h); h.Fee = 1 }), "AG0602"},
 		"a payer":                {change(func(h *Header) { mallory(h); h.Payer = h.Account }), "AG0602"},
 		"no contract":            {change(func(h *Header) { mallory(h); h.Contract = "" }), "AG0602"},
 		"a long name":            {change(func(h *Header) { mallory(h); h.Contract = strings.Repeat("x", 64) }), "AG0602"},

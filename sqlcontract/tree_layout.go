@@ -18,10 +18,11 @@ type layout struct {
 	*Table
 	contract string
 	prefix   []byte // prefix of every key: (contract, table)
+	fees     bool   // see IsFeeTable
 }
 
 func newLayout(contract string, t *Table) *layout {
-	return &layout{Table: t, contract: contract, prefix: tablePrefix(contract, t.Name)}
+	return &layout{Table: t, contract: contract, prefix: tablePrefix(contract, t.Name), fees: IsFeeTable(t.Name)}
 }
 
 // tablePrefix gives the prefix of a table's keys. It cannot fail, because names have at most 63 bytes.

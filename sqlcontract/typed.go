@@ -279,7 +279,7 @@ func (s *Session) Try(q Request, more bool) (Receipt, Answer, error) {
 	if err := s.usable(); err != nil {
 		return Receipt{}, answer, err
 	}
-	s.tried, s.more = &answer, more
+	s.tried, s.more, s.payer = &answer, more, ""
 	done, _, err := s.execute(tx, nil)
 	s.broken = err
 	return done.receipt, answer, err

@@ -126,6 +126,9 @@ func (a *app) listBranches(c *ucli.Context, r *repo.Repository) error {
 		} else if b.Policy != "" {
 			kind = strings.TrimSpace(kind + " merges " + b.Policy)
 		}
+		if b.Price != nil {
+			below[len(lines)] = strings.TrimPrefix(below[len(lines)]+"; "+a.priceText(b.Price), "; ")
+		}
 		lines = append(lines, []string{mark + " " + b.Name, b.Head.Short(), "#" + strconv.FormatUint(b.Number, 10), a.date(b.Time), a.who(b.Creator), kind})
 	}
 	a.columnsAnd(lines, below)

@@ -145,7 +145,7 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 	if format != "table" {
 		tell = a.note // standard output is for rows
 	}
-	tell("%s %s  %s%s  %s  gas %d%s", a.paint("32", "✓"), name, ranIn(res), a.onBranch(res.Branch), changed(res.Changes), res.Receipt.Gas, repeated)
+	tell("%s %s  %s%s  %s  gas %d%s", a.paint("32", "✓"), name, ranIn(res), a.onBranch(res.Branch), changed(res.Changes), res.Receipt.Gas, feeText(res.Receipt)+repeated)
 	for _, e := range res.Receipt.Events {
 		tell("  %s", eventText(e))
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // say prints a line for people; with --json it is silent.
@@ -201,6 +202,9 @@ func changed(rows []ledger.RowDiff) string {
 	counts := map[string]*count{}
 	var order []string
 	for _, r := range rows {
+		if sqlcontract.IsFeeTable(r.Table) {
+			continue
+		}
 		c := counts[r.Table]
 		if c == nil {
 			c = &count{}

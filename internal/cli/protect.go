@@ -34,6 +34,7 @@ func (a *app) protectCommands() []*ucli.Command {
 		{
 			Name: "unprotect", Usage: "remove the protection of a branch", ArgsUsage: "[NAME]", Action: a.inRepo(a.unprotect),
 		},
+		a.priceCommand(),
 		{
 			Name: "takeover", Usage: "take over a branch as its stand-by producer", ArgsUsage: "[NAME]", Action: a.inRepo(a.takeOver),
 		},

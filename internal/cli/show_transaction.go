@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -69,6 +70,9 @@ func (a *app) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.Tran
 	}
 	lines = append(lines, []string{"status", clean(status)},
 		[]string{"gas", strconv.FormatUint(rc.Gas, 10) + " of " + strconv.FormatUint(t.GasLimit, 10)})
+	if rc.Fee > 0 {
+		lines = append(lines, []string{"fee", sqlcontract.Coins(rc.Fee) + ", paid by " + clean(a.whoFull(objectstore.Account(rc.Payer)))})
+	}
 	a.columns(lines)
 	if t.Args == nil {
 		a.say("arguments erased")

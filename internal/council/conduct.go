@@ -67,6 +67,7 @@ func (c *Council) elect() {
 			line, late[p] = append(slices.Delete(line, worst, worst+1), p), 0
 		}
 	}
+	c.promote(line)
 	if bytes.Equal(line, c.asNamed()) {
 		line = nil
 	}

@@ -385,7 +385,7 @@ func (c Council) CheckTurn(b, parent branch.Header) (liar objectstore.Account, e
 	if err != nil {
 		return "", err
 	}
-	if !reflect.DeepEqual(is, b.Conduct) {
+	if !reflect.DeepEqual(Ranked(is, says.Ranking), b.Conduct) { // whoever executes the block checks the ranking
 		return "", errWrong
 	}
 	if len(says.Lie) > 0 {

@@ -1,8 +1,10 @@
 package record
 
 import (
+	"cmp"
 	"encoding/json"
 
+	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -95,10 +97,15 @@ type Branch struct {
 	// Protection is null if the branch is not protected. On a protected branch, merges must use the
 	// policy.
 	Protection *Protection `json:"protection"`
+	Price      uint64      `json:"price,omitempty" doc:"of a million gas, in billionths of the ledger's coin"`
+	Offer      uint64      `json:"offer,omitempty" doc:"the price to sign in a transaction: the higher one of this branch and main"`
+	Stake      bool        `json:"stake,omitempty" doc:"stake elects the producers"`
 }
 
 func BranchOf(b ledger.Branch) Branch {
-	return Branch{b.Name, ID(b.ID), ID(b.Head), b.Number, Time(b.Time), string(b.Creator), b.Current, b.Registered, b.Deleted, b.Scratch, b.Policy, ProtectionOf(b.Protection)}
+	price := cmp.Or(b.Price, &dd.Price{})
+	return Branch{b.Name, ID(b.ID), ID(b.Head), b.Number, Time(b.Time), string(b.Creator), b.Current, b.Registered, b.Deleted, b.Scratch, b.Policy, ProtectionOf(b.Protection),
+		price.PerMillion, b.Offer, price.Stake}
 }
 
 // Contract is a version of a contract.

@@ -41,6 +41,8 @@ type Result struct {
 	Repeated    bool             `json:"repeated,omitempty" doc:"it ran before, and this is its first receipt"`
 	Waiting     bool             `json:"waiting,omitempty" doc:"it waits for the producer of the branch"`
 	Gas         uint64           `json:"gas" doc:"work that it took"`
+	Fee         uint64           `json:"fee,omitempty" doc:"in billionths of the ledger's coin"`
+	Payer       string           `json:"payer,omitempty" doc:"who paid the fee"`
 	Columns     []string         `json:"columns,omitempty" doc:"of the returned rows"`
 	Rows        []map[string]any `json:"rows,omitzero" doc:"what the action returned"`
 	Events      []Event          `json:"events,omitempty"`
@@ -56,7 +58,7 @@ func ResultOf(res repo.Result) Result {
 	}
 	return Result{
 		Status: r.Status.String(), Code: r.Code, Reason: ReasonOf(r), Transaction: ID(res.Transaction),
-		Block: ID(res.Block), Stage: stage, Branch: res.Branch, Repeated: res.Repeated, Gas: r.Gas, Columns: r.Columns,
+		Block: ID(res.Block), Stage: stage, Branch: res.Branch, Repeated: res.Repeated, Gas: r.Gas, Fee: r.Fee, Payer: r.Payer, Columns: r.Columns,
 		Rows: Objects(r.Columns, r.Rows), Events: Events(r.Events), Changes: Rows(res.Changes),
 	}
 }
@@ -125,6 +127,8 @@ type Transaction struct {
 	Reason      string           `json:"reason,omitempty" doc:"the same in words"`
 	Why         *Refusal         `json:"why,omitempty"`
 	Gas         uint64           `json:"gas" doc:"work that it took"`
+	Fee         uint64           `json:"fee,omitempty" doc:"in billionths of the ledger's coin"`
+	Payer       string           `json:"payer,omitempty" doc:"who paid the fee"`
 	Columns     []string         `json:"columns,omitempty" doc:"of the returned rows"`
 	Rows        []map[string]any `json:"rows,omitzero" doc:"what the action returned"`
 	Events      []Event          `json:"events,omitempty"`
@@ -219,7 +223,7 @@ func TransactionOf(t ledger.TransactionInfo, trace *sqlcontract.Report) Transact
 		Transaction: ID(t.ID), Call: t.Text, Kind: t.Kind, Contract: t.Contract, Action: t.Action, Args: Cells(t.Args),
 		Account: string(t.Account), Created: Time(t.Created), Expiry: Time(t.Expiry), GasLimit: t.GasLimit, Provenance: ID(t.Provenance), Origin: ID(t.Origin),
 		Blocks: IDs(t.Blocks), Branches: append([]string{}, t.Branches...), Block: ID(t.Block), Number: t.Number, Position: t.Position,
-		Status: rc.Status.String(), Code: rc.Code, Reason: ReasonOf(rc), Gas: rc.Gas, Columns: rc.Columns,
+		Status: rc.Status.String(), Code: rc.Code, Reason: ReasonOf(rc), Gas: rc.Gas, Fee: rc.Fee, Payer: rc.Payer, Columns: rc.Columns,
 		Rows: Objects(rc.Columns, rc.Rows), Events: Events(rc.Events), Changes: Rows(t.Changes), Trace: TraceOf(trace),
 	}
 	if trace != nil {

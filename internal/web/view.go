@@ -49,7 +49,7 @@ func (v *visit) take(values ...[]any) error {
 var templates = sync.OnceValue(func() map[string]*template.Template {
 	base := template.Must(template.New("base").Funcs(template.FuncMap{
 		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "draw": draw, "changes": changes, "charts": charts, "schema": schemaOf, "plural": plural, "title": title, "qr": drawCode,
-		"style": checkStyle, "script": checkScript,
+		"coins": sqlcontract.Coins, "style": checkStyle, "script": checkScript,
 		"list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b }, "sub": func(a, b int) int { return a - b },
 		"right": right, "rows": func(r record.Row) []record.Row { return []record.Row{r} }, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
 	}).ParseFS(files, "pages/base.html"))

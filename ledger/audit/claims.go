@@ -84,6 +84,8 @@ func (in Claims) Allowed(state dd.State, may func(dd.State, dd.Right, objectstor
 	}
 	if known, _, err := state.Branch(in.branch.ID); err != nil {
 		return err
+	} else if known.Price != nil {
+		return fault.New("AG0552", "", "calls on branch %s pay a fee, so it takes blocks of other branches only by a merge", in.branch.Name)
 	} else if machine, err := state.IsMachine(known.Producer); err != nil {
 		return err
 	} else if machine {

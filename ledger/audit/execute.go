@@ -40,15 +40,20 @@ func (v *run) execute(b branch.Block, parent branch.Header, state dd.State, m *m
 	if err != nil {
 		return err
 	}
+	price, err := priceIn(v.history, part, state, b)
+	if err != nil {
+		return err
+	}
 	s, err := tree.Begin(sqlcontract.Block{
-		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Merge: m != nil, Cells: m != nil && m.Kind == branch.Consistent, Again: m != nil && m.Kind == branch.Picked, Invariants: keep,
+		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Merge: m != nil, Cells: m != nil && m.Kind == branch.Consistent, Again: m != nil && m.Kind == branch.Picked, Invariants: keep, Price: price,
 		May: func(account objectstore.Account, keys []byte) error { return ledger.Runs(state, account, keys, rec) },
 	})
 	if err != nil {
 		return err
 	}
 	var sealed *sqlcontract.Sealed
-	switch {
+	switch err = ranked(s, b); {
+	case err != nil:
 	case m != nil && m.Kind == branch.Consistent:
 		sealed, err = v.mergeAgain(part, s, b, parent, state, m, txs)
 	case m != nil && m.Kind == branch.Picked:

@@ -113,8 +113,12 @@ func (p *replay) run() (_ *sqlcontract.Report, err error) {
 	if err != nil {
 		return nil, err
 	}
+	price, err := priceIn(r.History(), p.part, state, b)
+	if err != nil {
+		return nil, err
+	}
 	s, err := tree.Begin(sqlcontract.Block{
-		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Merge: p.merging(), Cells: p.byCells(), Again: p.record.Kind == branch.Picked, Invariants: keep,
+		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Merge: p.merging(), Cells: p.byCells(), Again: p.record.Kind == branch.Picked, Invariants: keep, Price: price,
 		May: func(account objectstore.Account, keys []byte) error { return ledger.Runs(state, account, keys, rec) },
 	})
 	if err != nil {

@@ -70,7 +70,7 @@ func (v *run) admitted(b branch.Block, state dd.State, txs []ledger.Body, verifi
 			return fmt.Errorf("transaction %s is not allowed in this block: %w", t.Id.Short(), err)
 		}
 	}
-	return nil
+	return paid(b, state, txs, receipts)
 }
 
 // published checks the records about branches that are not in blocks: the descriptor of each

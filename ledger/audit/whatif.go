@@ -114,8 +114,9 @@ type whatIf struct {
 	run    *sqlcontract.Rehearsal
 	groups map[[2]string]*OtherAnswers
 
-	last       branch.Block // the last block that ran
-	invariants bool         // whether deploys at that block had to keep the INVARIANTs
+	last       branch.Block       // the last block that ran
+	invariants bool               // whether deploys at that block had to keep the INVARIANTs
+	price      *sqlcontract.Price // at that block
 }
 
 // begin deploys the replacement source in the name of the contract's owner, if the contract exists at the start.
@@ -147,7 +148,7 @@ func (w *whatIf) deployed(b ranBlock, tx sqlcontract.VerifiedTransaction) error 
 	if _, _, _, err := w.run.Contract(h.Contract); !fault.Is(err, "AG0401") {
 		return err
 	}
-	return w.deploy(sqlcontract.Request{Ledger: w.r.ID(), Kind: sqlcontract.KindDeploy, Contract: h.Contract, Account: h.Account, Owners: h.Owners,
+	return w.deploy(sqlcontract.Request{Ledger: w.r.ID(), Kind: sqlcontract.KindDeploy, Price: h.Price, Contract: h.Contract, Account: h.Account, Owners: h.Owners,
 		Args: tx.Arguments(), Created: time.UnixMilli(b.Time)})
 }
 
@@ -244,7 +245,7 @@ func (w *whatIf) read(number branch.Number) (blocks []ranBlock, err error) {
 
 // block runs the transactions of a block again.
 func (w *whatIf) block(b ranBlock) error {
-	if b.Directory != w.last.Directory || b.Branch != w.last.Branch {
+	if b.Directory != w.last.Directory || b.Branch != w.last.Branch || w.price != nil { // each leader of a council gets its own fees
 		part, err := w.r.PartOf(b.Ledger)
 		if err != nil {
 			return err
@@ -256,10 +257,13 @@ func (w *whatIf) block(b ranBlock) error {
 		if w.invariants, err = KeepsInvariants(state, b.Branch); err != nil {
 			return err
 		}
+		if w.price, err = priceIn(w.r.History(), part, state, b.Block); err != nil {
+			return err
+		}
 	}
 	w.last = b.Block
 	w.run.Next(sqlcontract.Block{
-		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Merge: b.kind != 0, Cells: b.kind == branch.Consistent, Again: b.kind == branch.Picked, Invariants: w.invariants,
+		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Merge: b.kind != 0, Cells: b.kind == branch.Consistent, Again: b.kind == branch.Picked, Invariants: w.invariants, Price: w.price,
 		May: func(objectstore.Account, []byte) error { return nil }, // the recorded block passed this check
 	})
 	var changes map[int][]sqlcontract.RowChange

@@ -1,0 +1,94 @@
+package dd
+
+import (
+	"regexp"
+
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// MaxPrice is a million coins, in billionths. So every fee fits 63 bits, and every price a number of JavaScript.
+const MaxPrice = 1_000_000_000_000_000
+
+// Price is what the transactions on a branch pay.
+type Price struct {
+	PerMillion uint64              `cbor:"1,keyasint"` // billionths of a coin for a million gas, above 0
+	Payee      objectstore.Account `cbor:"2,keyasint"` // the admin who has set the price, and gets the fees
+	// Stake means that stake elects the producers, if the branch has several. Then their backers get the fees.
+	Stake bool `cbor:"3,keyasint,omitempty"`
+}
+
+// SetPrice sets the price of a registered branch; 0 ends it. It needs the right Admin on everything. The first price names the
+// ledger's coin for ever, because a signer agrees to a number, and the number must not come to mean another coin.
+type SetPrice struct {
+	ID         objectstore.Hash    `cbor:"1,keyasint"`
+	PerMillion uint64              `cbor:"2,keyasint,omitempty"`
+	Coin       string              `cbor:"3,keyasint,omitempty"` // name of the contract
+	Owner      objectstore.Account `cbor:"4,keyasint,omitempty"` // of the contract
+	Stake      bool                `cbor:"5,keyasint,omitempty"`
+}
+
+func (SetPrice) kind() OperationKind { return KindPrice }
+
+var contractName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}$`)
+
+func (c SetPrice) records(s State, op Operation) ([]record, error) {
+	if err := Decide(s, Question{Account: op.Account, Right: RightAdmin, Name: "*"}); err != nil {
+		return nil, err
+	}
+	b, ok, err := s.Branch(c.ID)
+	if err != nil {
+		return nil, err
+	}
+	l := s.ledger
+	switch {
+	case !ok:
+		return nil, fault.New("AG0202", "Register the branch first: aergo branch --register NAME", "branch %s is not registered", c.ID.Short())
+	case c == SetPrice{ID: c.ID} && b.Price == nil:
+		return nil, fault.New("AG0707", "", "branch %s has no price", b.Name)
+	case c == SetPrice{ID: c.ID}:
+		b.Price = nil
+		return []record{{keyBranch(b.ID), b}}, nil
+	case c.PerMillion == 0 || c.PerMillion > MaxPrice || !contractName.MatchString(c.Coin) || checkAccount("owner", c.Owner) != nil:
+		return nil, fault.New("AG0102", "", "a price is above 0 and at most a million coins, and names a contract and its owner")
+	case l.Coin != "" && (l.Coin != c.Coin || l.CoinOwner != c.Owner):
+		return nil, fault.New("AG0594", "Leave out --coin, and merge the coin into the branch if it is missing there.",
+			"the coin of this ledger is the contract %s of %s, for ever", l.Coin, s.who(l.CoinOwner))
+	case c.Stake && !b.Together():
+		return nil, fault.New("AG0102", "Name the candidates first: aergo branch protect --producers A,B,C,D --standby E", "one producer makes the blocks of %s, so stake has nobody to elect", b.Name)
+	}
+	l.Coin, l.CoinOwner = c.Coin, c.Owner
+	b.Price = &Price{PerMillion: c.PerMillion, Payee: op.Account, Stake: c.Stake}
+	return []record{{keyBranch(b.ID), b}, {keyLedger(), l}}, nil
+}
+
+// Coin returns the name and the owner of the contract in which fees are paid. Both are empty until a branch gets a price.
+func (s State) Coin() (string, objectstore.Account) { return s.ledger.Coin, s.ledger.CoinOwner }
+
+// Price returns the price of a branch, or nil.
+func (s State) Price(branch objectstore.Hash) (*Price, error) {
+	if s.ledger.Coin == "" {
+		return nil, nil
+	}
+	b, _, err := s.Branch(branch)
+	return b.Price, err
+}
+
+// Offer returns the price to which a signer on a branch agrees: the higher one of its own and that of main, where a merge may run
+// the transaction again. It is in billionths of a coin for a million gas.
+func (s State) Offer(branch objectstore.Hash) (offer uint64, err error) {
+	if s.ledger.Coin == "" {
+		return 0, nil
+	}
+	main, _, err := s.BranchNamed(mainBranch)
+	if err != nil {
+		return 0, err
+	}
+	own, err := s.Price(branch)
+	for _, p := range []*Price{own, main.Price} {
+		if p != nil {
+			offer = max(offer, p.PerMillion)
+		}
+	}
+	return offer, err
+}
