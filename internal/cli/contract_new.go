@@ -19,7 +19,7 @@ import (
 var templates embed.FS
 
 // templateNames lists the templates, each a contract with its test.
-var templateNames = [...]string{"shop", "bank", "coin", "vote", "supply", "registry", "partners", "feed"}
+var templateNames = [...]string{"shop", "bank", "coin", "vote", "supply", "registry", "partners", "feed", "swap", "names", "market"}
 
 type newContractJSON struct {
 	Contract string   `json:"contract"`
@@ -32,6 +32,8 @@ func (a *app) contractNewCommand() *ucli.Command {
 		Name: "new", Usage: "write a contract and its test from a template", ArgsUsage: "NAME",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "template", Usage: "use template `T` (default: the template called NAME, or else shop)"},
+			&ucli.StringFlag{Name: "supply", Usage: "of a coin: there are `N` coins (default: 1000000)"},
+			&ucli.StringFlag{Name: "split", Usage: "of a coin: the CSV `FILE` says who gets them"},
 		},
 		Action: a.contractNew,
 	}
@@ -61,11 +63,24 @@ func (a *app) contractNew(c *ucli.Context) error {
 			return fmt.Errorf("reading template %s: %w", template, err)
 		}
 	}
-	files, err := a.writeContract(name, texts[0], texts[1])
+	// A test names its own contract where the contract holds coins.
+	source, tests := string(texts[0]), strings.NewReplacer("'"+template+"'", "'"+name+"'", "'"+template+"/", "'"+name+"/").Replace(string(texts[1]))
+	if template == "coin" {
+		var err error
+		if source, tests, err = a.shapeCoin(c, source, tests); err != nil {
+			return err
+		}
+	} else if c.IsSet("supply") || c.IsSet("split") {
+		return usage("AG0113", "aergo contract new "+name+" --template coin", "--supply and --split are for a coin, and this is the template %s", template)
+	}
+	files, err := a.writeContract(name, []byte(source), []byte(tests))
 	if err != nil {
 		return err
 	}
 	a.done("%s and %s, from template %s.", files[0], files[1], template)
+	if _, err := a.disk.Lstat(a.path("coin.sql")); err != nil && strings.Contains(source, "\nUSE coin ") {
+		a.say("  It pays with the contract coin, which its tests need in this folder: aergo contract new coin")
+	}
 	a.next("aergo test · aergo deploy %s", files[0])
 	return a.document(newContractJSON{name, template, files})
 }

@@ -5,6 +5,8 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -20,12 +22,16 @@ func TestTemplates(t *testing.T) {
 	}
 	for _, name := range templateNames {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			dir := t.TempDir()
 			if code, out := run(dir, "contract", "new", "mine", "--template", name); code != 0 {
 				t.Fatal(out)
 			}
-			code, out := run(dir, "test", "-v")
-			if code != 0 || strings.Contains(out, "no test calls") || !strings.Contains(out, "3 passed, 0 failed") {
+			if code, out := run(dir, "contract", "new", "coin"); code != 0 { // some templates pay with it
+				t.Fatal(out)
+			}
+			code, out := run(dir, "test", "-v", "mine_test.sql")
+			if code != 0 || strings.Contains(out, "no test calls") || strings.Contains(out, "WARN") || !regexp.MustCompile(`([3-9]|\d\d) passed, 0 failed`).MatchString(out) {
 				t.Fatalf("status %d\n%s", code, out)
 			}
 			if code, out := run(dir, "contract", "new", "mine"); code != 2 || !strings.Contains(out, "AG0117") {
@@ -36,17 +42,16 @@ func TestTemplates(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			lines := strings.SplitAfter(string(source), "\n")
-			for i, line := range lines {
-				if !strings.Contains(line, "REQUIRE ") {
+			for _, line := range regexp.MustCompile(`REQUIRE [^;]*;`).FindAllIndex(source, -1) {
+				lost := source[line[0]:line[1]]
+				if bytes.Contains(lost, []byte("aergo_lie")) { // only a council can lie: repo.TestStakeElects
 					continue
 				}
-				without := strings.Join(lines[:i], "") + strings.Join(lines[i+1:], "")
-				if err := os.WriteFile(file, []byte(without), 0o644); err != nil {
+				if err := os.WriteFile(file, slices.Concat(source[:line[0]], source[line[1]:]), 0o644); err != nil {
 					t.Fatal(err)
 				}
-				if code, out := run(dir, "test"); code != 1 {
-					t.Errorf("no test notices the loss of %s: status %d\n%s", strings.TrimSpace(line), code, out)
+				if code, out := run(dir, "test", "mine_test.sql"); code != 1 {
+					t.Errorf("no test notices the loss of %s: status %d\n%s", lost, code, out)
 				}
 			}
 		})

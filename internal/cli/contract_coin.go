@@ -1,0 +1,132 @@
+package cli
+
+import (
+	"encoding/csv"
+	"fmt"
+	"math/big"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+const (
+	// templateSupply is the supply in the template coin and in its tests, in billionths.
+	templateSupply = "1000000000000000"
+	// testCoins is what the owner needs to run the template's tests.
+	testCoins = 10 * oneCoin
+	// maxParts keeps the CONSTRUCTOR below the size of a statement.
+	maxParts = 400
+)
+
+// part is a line of the file that splits a coin's supply.
+type part struct {
+	account       string
+	amount, until int64 // billionths; ms since 1970, 0 if the coins do not rest
+}
+
+// shapeCoin puts --supply and --split into the template coin and its tests. The CONSTRUCTOR hands out the parts, so everybody can
+// read them in the source, and the owner never has them.
+func (a *app) shapeCoin(c *ucli.Context, source, tests string) (string, string, error) {
+	supply, _ := strconv.ParseInt(templateSupply, 10, 64)
+	if c.IsSet("supply") {
+		var ok bool
+		if supply, ok = billionths(c.String("supply")); !ok || supply == 0 {
+			return "", "", usage("AG0112", "--supply 500000000", "--supply is a number of coins, above 0 and at most 9 billion")
+		}
+	}
+	var parts []part
+	if file := c.String("split"); file != "" {
+		text, err := a.readText(file, maxSource)
+		if err != nil {
+			return "", "", err
+		}
+		if parts, err = readParts(text, supply); err != nil {
+			return "", "", usage("AG0112", "Write the line account,coins,until, and below it lines such as ag1…,20%,2030-01-01 or ag1…,5000,", "%s: %w", file, err)
+		}
+	}
+	total, left := strconv.FormatInt(supply, 10), supply
+	var calls, checks strings.Builder
+	for _, p := range parts {
+		left -= p.amount
+		if p.until == 0 {
+			fmt.Fprintf(&calls, "  CALL transfer('%s', %d);\n", p.account, p.amount)
+			fmt.Fprintf(&checks, "  EXPECT SELECT amount FROM balances WHERE holder = '%s' = %d;\n", p.account, p.amount)
+		} else {
+			fmt.Fprintf(&calls, "  CALL transfer_later('%s', %d, %d); -- %s\n", p.account, p.amount, p.until, time.UnixMilli(p.until).UTC().Format(time.DateOnly))
+			fmt.Fprintf(&checks, "  EXPECT SELECT amount FROM resting WHERE holder = '%s' AND until = %d = %d;\n", p.account, p.until, p.amount)
+		}
+	}
+	mint := "  INSERT INTO holding VALUES (@caller, " + total + ");\n"
+	source = strings.Replace(strings.ReplaceAll(source, templateSupply, total), mint, mint+calls.String(), 1)
+	tests = strings.ReplaceAll(tests, templateSupply, total)
+	if left < testCoins {
+		tests = "-- The other tests of the template need an owner who keeps " + sqlcontract.Coins(testCoins) + ".\n"
+	} else if len(parts) == 0 {
+		return source, tests, nil
+	}
+	return source, fmt.Sprintf("%s\nTEST 'the supply is split' AS\n%s  CALL balance(@owner) RETURNS (%d);\nEND;\n", tests, checks.String(), left), nil
+}
+
+// readParts reads the file of --split.
+func readParts(text string, supply int64) (parts []part, err error) {
+	in := csv.NewReader(strings.NewReader(strings.TrimPrefix(text, "\ufeff")))
+	in.FieldsPerRecord, in.TrimLeadingSpace = -1, true
+	lines, err := in.ReadAll()
+	if err != nil {
+		return nil, err
+	}
+	if len(lines) == 0 || !strings.HasPrefix("account,coins,until,", strings.ToLower(strings.Join(lines[0], ","))+",") {
+		return nil, fmt.Errorf("the first line does not name the columns")
+	}
+	if len(lines) > maxParts+1 {
+		return nil, fmt.Errorf("it has more than %d parts; hand out the others with aergo call coin.transfer --csv", maxParts)
+	}
+	left := supply
+	for i, line := range lines[1:] {
+		p, err := readPart(line, supply)
+		switch {
+		case err != nil:
+		case slices.ContainsFunc(parts, func(q part) bool { return q.account == p.account && q.until == p.until }):
+			err = fmt.Errorf("an earlier line has the same account and date")
+		case p.amount > left:
+			err = fmt.Errorf("only %s of the supply remain", sqlcontract.Coins(uint64(left)))
+		}
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", i+2, err)
+		}
+		parts, left = append(parts, p), left-p.amount
+	}
+	return parts, nil
+}
+
+func readPart(line []string, supply int64) (p part, err error) {
+	if len(line) < 2 || len(line) > 3 {
+		return p, fmt.Errorf("it has %d fields, not 2 or 3", len(line))
+	}
+	p.account = strings.TrimSpace(line[0])
+	if _, _, err := sign.ParseAccount(p.account); err != nil {
+		return p, err
+	}
+	number, percent := strings.CutSuffix(strings.TrimSpace(line[1]), "%")
+	amount, ok := billionths(number)
+	if ok = ok && (!percent || amount <= 100*oneCoin); ok && percent {
+		share := new(big.Int).Mul(big.NewInt(supply), big.NewInt(amount))
+		amount = share.Div(share, big.NewInt(100*oneCoin)).Int64()
+	}
+	if p.amount = amount; !ok || amount == 0 {
+		return p, fmt.Errorf("%q is neither a number of coins above 0 nor a percentage", line[1])
+	}
+	if len(line) == 3 && strings.TrimSpace(line[2]) != "" {
+		until, err := time.Parse(time.DateOnly, strings.TrimSpace(line[2]))
+		if p.until = until.UnixMilli(); err != nil || p.until <= 0 {
+			return p, fmt.Errorf("%q is not a date such as 2030-01-01", line[2])
+		}
+	}
+	return p, nil
+}
