@@ -226,6 +226,11 @@ func (s State) CheckVote(a objectstore.Account, seal []byte, id objectstore.Hash
 	return s.checkSeal(seal, a, sign.PurposeVote, id)
 }
 
+// CheckAnswer verifies that an account signed the hash of a challenge about a licence with its present keys.
+func (s State) CheckAnswer(a objectstore.Account, seal []byte, challenge objectstore.Hash) error {
+	return s.checkSeal(seal, a, sign.PurposeLicence, challenge)
+}
+
 // CheckRefusal verifies that an account signed the refusal of a request with its present keys.
 func (s State) CheckRefusal(a objectstore.Account, seal []byte, id objectstore.Hash) error {
 	return s.checkSeal(seal, a, sign.PurposeRefusal, id)

@@ -52,6 +52,10 @@ func (st Statement) Encode() ([]byte, error) { return wire.Marshal(st) }
 // Expired reports whether the statement has expired at a time (ms since 1970).
 func (st Statement) Expired(now int64) bool { return now > st.Expiry }
 
+// Due reports whether half the life of the statement has passed. Then its producer signs the head again, so that a proof can be
+// renewed before it expires.
+func (st Statement) Due(now int64) bool { return now-st.Time > (st.Expiry-st.Time)/2 }
+
 // DecodeStatement reads a head statement from foreign bytes and checks its form.
 func DecodeStatement(data []byte) (Statement, error) {
 	var st Statement
@@ -269,7 +273,7 @@ type Head struct {
 
 // MakeStatement publishes a block as the head of a branch, from now (ms since 1970) for
 // life ms, and adds the statement to a batch. If the newest statement already says the
-// same, has not expired and still binds, MakeStatement returns that one and adds nothing. It fails if
+// same, is not Due and still binds, MakeStatement returns that one and adds nothing. It fails if
 // the branch is contested (CheckContested). For an unregistered branch, local has Name,
 // Creator and Salt.
 func (d *Directory) MakeStatement(b objectstore.Batch, h Head, now, life int64, local Question, descriptor []byte, signers ...crypto.Signer) (Statement, []byte, error) {
@@ -300,7 +304,7 @@ func (d *Directory) MakeStatement(b objectstore.Batch, h Head, now, life int64, 
 		binds, err = s.Binds(last)
 	}
 	switch {
-	case binds && last.Epoch == st.Epoch && last.Block == h.Block && last.Begin == h.Begin && last.Producer == account && !last.Expired(now):
+	case binds && last.Epoch == st.Epoch && last.Block == h.Block && last.Begin == h.Begin && last.Producer == account && !last.Due(now):
 		return last, lastSeal, nil
 	case err != nil && !errors.Is(err, objectstore.ErrNotFound):
 		return fail(err)

@@ -159,7 +159,7 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 	if err != nil {
 		return h, err
 	}
-	if s.key != nil && (!known || st.Block != now.ID || st.Epoch != in.Epoch || st.Expired(l.Now().UnixMilli())) {
+	if s.key != nil && (!known || st.Block != now.ID || st.Epoch != in.Epoch || st.Due(l.Now().UnixMilli())) {
 		done := s.alone()
 		newer, its, err := s.publishHead(s.key, rec)
 		done()

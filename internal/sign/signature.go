@@ -50,12 +50,13 @@ const (
 	PurposeRefusal     Purpose = "refusal"     // the refusal of a request
 	PurposeStore       Purpose = "store"       // an object in a bucket, or the turn of a machine to write there
 	PurposeVote        Purpose = "vote"        // a vote about a block of a branch with several producers
+	PurposeLicence     Purpose = "licence"     // the answer to the challenge of a vendor's program
 )
 
 // Known reports whether this version of the program has the purpose.
 func (p Purpose) Known() bool {
 	switch p {
-	case PurposeTransaction, PurposeBlock, PurposeDirectory, PurposeConsent, PurposeHead, PurposeBranch, PurposeApproval, PurposeMerge, PurposeSession, PurposePromise, PurposeRefusal, PurposeVote, PurposeStore:
+	case PurposeTransaction, PurposeBlock, PurposeDirectory, PurposeConsent, PurposeHead, PurposeBranch, PurposeApproval, PurposeMerge, PurposeSession, PurposePromise, PurposeRefusal, PurposeVote, PurposeStore, PurposeLicence:
 		return true
 	}
 	return false

@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"encoding/hex"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/ledger/proof"
+)
+
+func (a *app) licenceCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "licence", Usage: "check a licence of a market without a network", Category: "trust",
+		Subcommands: []*ucli.Command{
+			{Name: "answer", Usage: "sign a challenge as the holder of a licence", ArgsUsage: "FILE CHALLENGE", Action: a.licenceAnswer},
+			{
+				Name: "check", Usage: "check a licence file, and its holder's answer", ArgsUsage: "FILE CHALLENGE ANSWER", Action: a.licenceCheck,
+				Flags: []ucli.Flag{
+					&ucli.StringFlag{Name: "ledger", Usage: "the licence must belong to ledger `ID`"},
+					&ucli.StringFlag{Name: "offer", Usage: "the licence must be for offer `ID`"},
+					&ucli.StringFlag{Name: "contract", Usage: "the market is contract `NAME` (default: market)"},
+					&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "the market is on branch `B` (default: main)"},
+				},
+			},
+		},
+	}
+}
+
+func (a *app) licenceAnswer(c *ucli.Context) error {
+	file, err := a.readText(c.Args().First(), maxProof)
+	if err != nil {
+		return err
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	answer, err := proof.AnswerChallenge([]byte(file), []byte(c.Args().Get(1)), key)
+	if err != nil {
+		return err
+	}
+	a.say("%x", answer)
+	return a.document(map[string]any{"answer": hex.EncodeToString(answer)})
+}
+
+func (a *app) licenceCheck(c *ucli.Context) error {
+	ledger, err := givenLedger(c)
+	if err != nil {
+		return err
+	}
+	if ledger.IsZero() || c.String("offer") == "" {
+		return usage("AG0113", "aergo licence check FILE CHALLENGE ANSWER --ledger ID --offer ID", "--ledger and --offer are needed, because anybody can write licences into a ledger or for an offer of his own")
+	}
+	file, err := a.readText(c.Args().First(), maxProof)
+	if err != nil {
+		return err
+	}
+	answer, err := hex.DecodeString(c.Args().Get(2))
+	if err != nil {
+		return usage("AG0112", "aergo licence answer FILE CHALLENGE prints the answer.", "the answer is not in hex digits")
+	}
+	terms := proof.Terms{Ledger: ledger, Offer: c.String("offer"), Contract: c.String("contract"), Branch: c.String("branch")}
+	l, err := proof.CheckLicence([]byte(file), []byte(c.Args().Get(1)), answer, terms, time.Now())
+	if err != nil {
+		return err
+	}
+	a.done("Licence %s for %s: %s of %s, until %s. This file counts until %s.", clean(l.ID), clean(l.Offer), plural(int(l.Seats), "seat"), shortAccount(l.Holder), a.date(l.Until), a.date(l.Renew))
+	return a.document(map[string]any{"licence": l.ID, "offer": l.Offer, "holder": l.Holder, "seats": l.Seats, "until": record.Time(l.Until), "renew": record.Time(l.Renew)})
+}

@@ -1,0 +1,136 @@
+package proof
+
+import (
+	"cmp"
+	"crypto"
+	"crypto/sha256"
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// LicenceLife is how long a licence file counts after the time at which it is known to have been true. A file does not know of
+// a later refund.
+const LicenceLife = 30 * 24 * time.Hour
+
+// minChallenge is the least number of bytes of a challenge. With fewer, a holder could sign all challenges in advance.
+const minChallenge = 16
+
+// Terms say which licences a vendor's program accepts.
+type Terms struct {
+	Ledger   objectstore.Hash
+	Offer    string // id of the vendor's offer
+	Contract string // made from the template market; empty: market
+	Branch   string // a registered branch; empty: main
+}
+
+// Licence is a row of the table licence of a market. Its proof, from aergo proof row, is a licence file.
+type Licence struct {
+	ID, Offer string
+	Holder    objectstore.Account
+	Seats     int64
+	Until     time.Time // when the licence ends
+	Renew     time.Time // when this file stops counting, and the holder needs a new one
+}
+
+// CheckLicence checks a licence file without a network. challenge is at least 16 random bytes, which the vendor's program has made
+// for this check, and answer is what AnswerChallenge returns for them. So a copied file is worth nothing without the holder's key.
+//
+// The error is AG0604 if the file proves nothing on this ledger, AG0620 if it is no licence under these terms, AG0621 if the
+// licence has ended or the file is too old at now, and AG0622 if the holder did not answer this challenge. CheckLicence is safe
+// for concurrent use.
+func CheckLicence(file, challenge, answer []byte, t Terms, now time.Time) (Licence, error) {
+	rep, p, err := verifyProof(file, &t.Ledger)
+	if err != nil {
+		return Licence{}, notGood(err)
+	}
+	if rep, err = p.judged(rep, p.state, nil, now); err != nil {
+		return Licence{}, err
+	}
+	l, err := licenceIn(rep)
+	if err != nil {
+		return Licence{}, err
+	}
+	contract, name := cmp.Or(t.Contract, "market"), cmp.Or(t.Branch, "main")
+	known, registered, err := p.state.BranchNamed(name)
+	if err != nil {
+		return Licence{}, err
+	}
+	const day = "2006-01-02"
+	again := "Ask for a new file: aergo proof row " + contract + ".licence ID -o FILE"
+	switch {
+	case !registered || known.ID != rep.BranchID:
+		err = fault.New("AG0620", "Use a licence of branch "+name+".", "the licence stands on branch %s, where anybody may have written it", rep.Branch)
+	case rep.Contract != contract || l.Offer != t.Offer:
+		err = fault.New("AG0620", "Use a licence for this product.", "the licence is for offer %q of %s, not for %q of %s", l.Offer, rep.Contract, t.Offer, contract)
+	case !now.Before(l.Until):
+		err = fault.New("AG0621", "Buy a new licence.", "the licence ended on %s", l.Until.Format(day))
+	case !now.Before(l.Renew):
+		err = fault.New("AG0621", again, "the licence file stopped counting on %s, because it cannot know of a later refund", l.Renew.Format(day))
+	case now.Add(24 * time.Hour).Before(l.Renew.Add(-LicenceLife)):
+		err = fault.New("AG0621", "Correct the clock.", "this machine's clock says %s, but the licence file is newer", now.Format(day))
+	case len(challenge) < minChallenge:
+		err = fault.New("AG0622", "Make a new random challenge for each check.", "a challenge has at least %d bytes", minChallenge)
+	case p.state.CheckAnswer(l.Holder, answer, sha256.Sum256(challenge)) != nil:
+		err = fault.New("AG0622", "Answer with the key of the holder.", "the licence belongs to %s, who has not signed this challenge", l.Holder)
+	}
+	if err != nil {
+		return Licence{}, err
+	}
+	return l, nil
+}
+
+// AnswerChallenge signs a challenge for the holder of a licence file. The signature counts for nothing else. The error is AG0622
+// if the key cannot sign alone for the holder.
+func AnswerChallenge(file, challenge []byte, key crypto.Signer) ([]byte, error) {
+	rep, p, err := verifyProof(file, nil)
+	if err != nil {
+		return nil, notGood(err)
+	}
+	l, err := licenceIn(rep)
+	if err != nil {
+		return nil, err
+	}
+	var seal []byte
+	account, _, err := p.state.Signer(nil, key)
+	if err == nil && account == l.Holder {
+		sig, err := p.state.SignFor(l.Holder, string(sign.PurposeLicence), sha256.Sum256(challenge), key)
+		if err == nil {
+			seal, err = p.state.SealOf(sig)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	if seal == nil {
+		return nil, fault.New("AG0622", "Answer with the key of the holder.", "the licence belongs to %s, and this key does not sign for that account alone", l.Holder)
+	}
+	return seal, nil
+}
+
+// licenceIn reads the licence that a proof shows.
+func licenceIn(rep Report) (Licence, error) {
+	cell := func(column string) any {
+		if i := slices.Index(rep.Columns, column); i >= 0 && i < len(rep.Row) {
+			return rep.Row[i]
+		}
+		return nil
+	}
+	id, ok1 := cell("id").(string)
+	offer, ok2 := cell("offer").(string)
+	holder, ok3 := cell("holder").(string)
+	seats, ok4 := cell("seats").(int64)
+	until, ok5 := cell("until").(int64)
+	if rep.Table != "licence" || !(ok1 && ok2 && ok3 && ok4 && ok5) {
+		return Licence{}, fault.New("AG0620", "Look at the file: aergo proof verify FILE", "the file proves no licence: the sale was refunded, not delivered yet, or the file is about something else")
+	}
+	// A fresh head statement says nothing about an older block: a later one may have the refund.
+	seen := rep.Time
+	if rep.Block == rep.Published && rep.Signed.After(seen) {
+		seen = rep.Signed
+	}
+	return Licence{id, offer, objectstore.Account(holder), seats, time.UnixMilli(until).UTC(), seen.Add(LicenceLife)}, nil
+}
