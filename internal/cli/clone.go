@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"crypto"
+	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -133,20 +135,29 @@ func (a *app) clone(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	from, address, ledger, err := a.source(c.Args().First(), key)
+	id, err := givenLedger(c)
+	if err != nil {
+		return err
+	}
+	source, given, remember := c.Args().First(), c.Args().Get(1), func() error { return nil }
+	if a.isName(source) {
+		var at sync.Address
+		if at, remember, err = a.named(source, id); err != nil {
+			return err
+		}
+		source, given = at.String(), cmp.Or(given, path.Base(source))
+	}
+	from, address, ledger, err := a.source(source, key)
 	if err != nil {
 		return a.stranger(key, dd.Reader, err)
 	}
 	defer from.Close()
-	if id, err := givenLedger(c); err != nil {
-		return err
-	} else if !id.IsZero() {
+	if !id.IsZero() {
 		if !ledger.IsZero() && ledger != id {
 			return fault.New("AG0603", "Compare the ledger id with one that you got in another way.", "this is the address of ledger %s, not %s", ledger, id)
 		}
 		ledger = id
 	}
-	given := c.Args().Get(1)
 	if given == "" {
 		at, _, _ := strings.Cut(address, "#")
 		if given = strings.TrimSuffix(path.Base(filepath.ToSlash(at)), ".bundle"); a.path(given) == at || given == "." || given == "/" {
@@ -169,7 +180,7 @@ func (a *app) clone(c *ucli.Context) error {
 		return a.stranger(key, dd.Reader, err)
 	}
 	a.repo = r
-	if err := a.setRemotes([]remote{{Name: usualRemote, Address: address}}); err != nil {
+	if err := errors.Join(a.setRemotes([]remote{{Name: usualRemote, Address: address}}), remember()); err != nil {
 		return err
 	}
 	if key != nil {

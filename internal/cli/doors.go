@@ -33,6 +33,7 @@ func (s *serving) doors(copies *sync.Server, follows *following, door *login.Doo
 	mux.Handle("/v1/session", api.AnyOrigin(copies))
 	mux.Handle("/api/v1/", api.Handler(o))
 	mux.Handle("/-/", s.pages)
+	mux.Handle(sync.NamesPath, s.names(o))
 	seen := o
 	seen.Client = s.pages.Visitor // so pages can show files
 	mux.Handle(dav.Prefix, dav.NewServer(seen))

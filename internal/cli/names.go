@@ -1,0 +1,96 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/api"
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// knownNames is a file beside the keys. It has a line "NAME LEDGERID" for each name that was cloned; the last line of a name counts.
+const knownNames = ".names"
+
+// isName tells whether the source of a clone is DOMAIN/NAME. A folder or file of that name comes first.
+func (a *app) isName(given string) bool {
+	_, err := a.disk.Stat(a.path(given))
+	return sync.IsName(given) && errors.Is(err, fs.ErrNotExist)
+}
+
+// named returns the address of the ledger DOMAIN/NAME, and a function that remembers its id. It fails if the name had another id
+// before, unless accepted is the new one.
+func (a *app) named(name string, accepted objectstore.Hash) (at sync.Address, remember func() error, err error) {
+	domain, rest, _ := strings.Cut(name, "/")
+	name = strings.ToLower(domain) + "/" + rest
+	if at, err = sync.Resolve(a.ctx, name); err != nil {
+		return at, nil, err
+	}
+	dir, err := a.keyFolder()
+	if err != nil {
+		return at, nil, err
+	}
+	file := filepath.Join(dir, knownNames)
+	text, err := os.ReadFile(file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return at, nil, fault.New("AG0220", "", "the ids of the ledgers that you have cloned cannot be read: %w", err)
+	}
+	was := ""
+	for line := range strings.Lines(string(text)) {
+		if id, ok := strings.CutPrefix(strings.TrimSpace(line), name+" "); ok {
+			was = id
+		}
+	}
+	now := at.Ledger.String()
+	if was != "" && was != now && accepted != at.Ledger {
+		return at, nil, fault.New("AG0623", "Ask the company in another way, for example by telephone. If it confirms the new id: aergo clone "+name+" --ledger ID",
+			"%s IS ANOTHER LEDGER NOW. Somebody may have taken over the domain, or replaced the history. Nothing was cloned.\n  before  %s\n  now     %s", name, was, now)
+	}
+	return at, func() error {
+		if was == now {
+			return nil
+		}
+		return appendLine(file, name+" "+now)
+	}, nil
+}
+
+func appendLine(file, line string) error {
+	err := os.MkdirAll(filepath.Dir(file), 0o700)
+	var f *os.File
+	if err == nil {
+		f, err = os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	}
+	if err == nil {
+		_, err = f.WriteString(line + "\n")
+		err = errors.Join(err, f.Close())
+	}
+	if err != nil {
+		return fault.New("AG0220", "", "%s cannot be written: %w", file, err)
+	}
+	return nil
+}
+
+// names answers sync.NamesPath with the ledger that is asked for, if it is public. A private ledger looks like none.
+func (s *serving) names(o api.Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		name, names := r.URL.Query().Get("name"), sync.Names{Ledgers: map[string]string{}}
+		l, rest, err := o.Find(name+"/", nil)
+		if l.Done != nil {
+			defer l.Done()
+		}
+		if err == nil && rest == "/" {
+			if state, err := l.Repository.Ledger().DD().Head(); err == nil && state.Public() {
+				names.Ledgers[name] = s.address(name, state.Ledger())
+			}
+		}
+		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Cache-Control", "no-cache")
+		_ = json.NewEncoder(w).Encode(names) // fails only if the client has disconnected
+	}
+}
