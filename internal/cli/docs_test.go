@@ -57,7 +57,7 @@ var changing = []struct {
 	{regexp.MustCompile(`directory block #\d+`), "directory block"},                 // servers add their keys in any order
 	{regexp.MustCompile(`[A-Z][a-z]{2} [A-Z][a-z]{2} \d+ [\d:]{8} 20\d\d`), "date"}, // of Git
 	{regexp.MustCompile(`20\d\d-\d\d-\d\d( \d\d:\d\d|T[\d:.]+Z)`), "date"},
-	{regexp.MustCompile(`\bgas +\d+`), "gas"},
+	{regexp.MustCompile(`\bgas +\d+(  fee [\d.]+)?`), "gas"},
 	{regexp.MustCompile(` *\b\d+\.\d( |$)`), " units "},
 	{regexp.MustCompile(`\d+ (bytes|KB|MB)`), "bytes"},
 	{regexp.MustCompile(`\b1[78]\d{11}\b`), "time"}, // milliseconds
