@@ -33,6 +33,8 @@ const (
 	turn = time.Second
 	// mostMissed is how many missed scheduled runs are made up after downtime. Older runs are dropped.
 	mostMissed = 100
+	// oldestMissed ends the search for missed runs.
+	oldestMissed = 10 * 365 * 24 * time.Hour
 	// noteEvery is how often a hook without events saves its position.
 	noteEvery = time.Minute
 

@@ -142,22 +142,18 @@ func (t Times) follow(ctx context.Context, _ Hook, after string, send func(Messa
 	if err != nil {
 		return err
 	}
-	for {
+	for ctx.Err() == nil {
 		// A machine may sleep, and its clock may be set, so it looks at the clock every minute.
 		for wait := time.Until(next.at); wait > 0; wait = time.Until(next.at) {
 			if !sleep(ctx, min(wait, time.Minute)) {
 				return ctx.Err()
 			}
 		}
-		missed := []aTime{next}
-		for now := time.Now(); ; missed = append(missed, next) {
-			if next, err = t.after(next.name); err != nil || next.at.After(now) {
-				break
-			}
-			if len(missed) == mostMissed {
-				missed = missed[1:]
-			}
+		if next.at.IsZero() {
+			return errNever
 		}
+		var missed []aTime
+		missed, next = t.due(next, time.Now())
 		for _, m := range missed {
 			text, err := json.Marshal(map[string]string{"time": m.at.In(t.zone).Format(time.RFC3339)})
 			if err != nil {
@@ -166,6 +162,26 @@ func (t Times) follow(ctx context.Context, _ Hook, after string, send func(Messa
 			if err := send(Message{ID: m.name, At: m.name, Text: text}); err != nil {
 				return err
 			}
+		}
+	}
+	return ctx.Err()
+}
+
+// due returns the last mostMissed times from first until now, and the time after them. A stranger may choose first, so the work
+// must not grow with its age: due looks back from now, twice as far each time.
+func (t Times) due(first aTime, now time.Time) (list []aTime, next aTime) {
+	for back := time.Hour; ; back *= 2 {
+		next = t.first(now.Add(-back))
+		all := !next.at.IsZero() && !next.at.After(first.at)
+		if all {
+			next = first
+		}
+		for list = nil; !next.at.IsZero() && !next.at.After(now); {
+			list = append(list, next)
+			next, _ = t.after(next.name) // it was written in this form
+		}
+		if all || len(list) >= mostMissed || back > oldestMissed {
+			return list[max(0, len(list)-mostMissed):], next
 		}
 	}
 }

@@ -175,3 +175,22 @@ func TestAgainAtTheFirstTime(t *testing.T) {
 		}
 	})
 }
+
+// A position in the year 1 costs no more than one of yesterday. A walk from there would take a billion steps.
+func TestAncientPosition(t *testing.T) {
+	now := time.Date(2000, 6, 1, 12, 0, 30, 0, time.UTC)
+	for text, want := range map[string]string{
+		"* * * * *":  "100 from 2000-06-01T10:21Z, then 2000-06-01T12:01Z",
+		"* * * 1 *":  "100 from 2000-01-31T22:20Z, then 2001-01-01T00:00Z",
+		"0 0 29 2 *": "4 from 1988-02-29T00:00, then 2004-02-29T00:00",
+	} {
+		times, err := ParseTimes("CRON_TZ=UTC " + text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		list, next := times.due(times.next(time.Time{}), now)
+		if got := fmt.Sprintf("%d from %s, then %s", len(list), list[0].name, next.name); got != want {
+			t.Errorf("%s: %s", text, got)
+		}
+	}
+}
