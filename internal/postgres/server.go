@@ -161,12 +161,14 @@ func (s *Server) answer(ctx context.Context, conn net.Conn) (err error) {
 		return err
 	}
 	user, database := start.Parameters["user"], start.Parameters["database"]
+	place := "" // one ledger has the same users in all its databases
 	if s.Host != nil {
+		place = database
 		c.hosted = s.Host(database)
 		defer c.hosted.Close()
 		c.Name, c.User, database = c.hosted.Name(), c.hosted.User, c.hosted.Name()
 	}
-	if err := c.login(user); err != nil {
+	if err := c.login(place, user); err != nil {
 		return err
 	}
 	c.SetMaxBodyLen(maxMessage)
@@ -225,13 +227,13 @@ func (c *session) refuse(state, what, next string) error {
 }
 
 // login asks for the password by SCRAM-SHA-256 (RFC 7677), so that it never crosses the network.
-func (c *session) login(name string) error {
+func (c *session) login(place, name string) error {
 	user, known, err := c.User(name)
 	if err != nil {
 		return err
 	}
 	if !known {
-		user.Login = c.nobody(name)
+		user.Login = c.nobody(place + "\x00" + name) // real users of two ledgers have different salts, too
 	}
 	server, err := scram.SHA256.NewServer(func(string) (scram.StoredCredentials, error) { return user.Login, nil })
 	if err != nil {
