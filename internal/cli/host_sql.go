@@ -50,7 +50,7 @@ func (m many) setPassword(s *serving, w http.ResponseWriter, q *http.Request) {
 		http.NotFound(w, q)
 		return
 	}
-	r, _, done, err := m.Read(strings.TrimPrefix(q.URL.Path, passwordPath), p.Key)
+	r, _, done, err := m.Stay(strings.TrimPrefix(q.URL.Path, passwordPath), p.Key) // it refuses a key that the owner has replaced
 	defer done()
 	if err != nil || !ownedBy(r, p.Key) {
 		http.NotFound(w, q)

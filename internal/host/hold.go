@@ -48,14 +48,19 @@ func (h *Host) Hold(ctx context.Context, place string, begin func(*repo.Reposito
 // Stay is Read for a session with many requests. Call again before each later one: it counts the request and the CPU time so
 // far, and fails if the quota is used up or the key may not read any more. The goroutine keeps its thread until done, because an
 // open query may have a coroutine, which cannot change threads.
+//
+// A session has the rights of its key's account. So the key must be a present key of a member, also in a public ledger.
 func (h *Host) Stay(place string, key []byte) (r *repo.Repository, again func() error, done func(), err error) {
 	l := &lease{h: h, place: place}
 	r, err = l.open(key)
+	if err == nil && l.who == "" {
+		r, err = nil, answers.Denied()
+	}
 	return r, func() error {
 		now := threadTime()
 		h.used(place, l.who, now-l.began)
 		l.began = now
-		if he, all, err := h.index.readers(place, key); err != nil || !he && !all {
+		if he, _, err := h.index.readers(place, key); err != nil || !he || Bars(h.dir(place), key) {
 			return cmp.Or(err, answers.Denied())
 		}
 		if busy := h.charge(place, l.who); busy != nil {

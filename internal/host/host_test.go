@@ -18,6 +18,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -269,4 +270,43 @@ func TestWatching(t *testing.T) {
 	if n := <-heard; n.Directory == first.Directory {
 		t.Errorf("%+v", n)
 	}
+}
+
+// A key that is banned or replaced loses its session, and gets no new one, although everybody may read the ledger.
+func TestStayInAPublicLedger(t *testing.T) {
+	const place = "acme/books"
+	h, _ := hosted(t, Quota{})
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	change := func(c dd.Change) {
+		r, done, err := h.Use(place)
+		check(err)
+		defer done()
+		check(r.Change(t.Context(), keyOf("acme"), c))
+	}
+	loses := func(name string, by func()) {
+		key, err := keys.PublicKey(keyOf(name))
+		check(err)
+		_, again, done, err := h.Stay(place, key)
+		defer done()
+		check(err)
+		check(again())
+		by()
+		_, _, end, anew := h.Stay(place, key)
+		defer end()
+		if err := again(); !fault.Is(err, "AG0501") || !fault.Is(anew, "AG0501") {
+			t.Errorf("%s: the old session: %v, a new one: %v", name, err, anew)
+		}
+	}
+	change(dd.SetVisibility{Public: true})
+	loses("bob", func() { check(Ban(h.dir(place), []objectstore.Account{keys.Account(keyOf("bob"))})) })
+	next, err := sign.KeyOf(keyOf("next"))
+	check(err)
+	d, err := sign.KeyDescriptor(next)
+	check(err)
+	loses("acme", func() { change(dd.SetKeys{Account: keys.Account(keyOf("acme")), Descriptor: d.Bytes()}) })
 }
