@@ -73,7 +73,7 @@ var allowed = map[string]string{
 	"clients":                "",
 	"internal/dav":           "aergofs files internal/api internal/fair internal/record repo sync request ledger sqlcontract keys objectstore",
 	"internal/host":          "repo sync keys dd branch objectstore objectstore/bucket internal/fair internal/sign internal/wire",
-	"internal/horde":         "internal/host internal/hook internal/token repo sync ledger/change ledger sqlcontract keys dd branch objectstore",
+	"internal/horde":         "internal/host internal/hook internal/token internal/sign repo sync ledger/change ledger sqlcontract keys dd branch objectstore",
 	"internal/cli":           "*",
 	"cmd/aergo-git":          "internal/cli",
 	"cmd/aergo":              "internal/cli",

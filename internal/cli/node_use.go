@@ -59,6 +59,9 @@ func (a *app) nodeUse(c *ucli.Context, r *repo.Repository) error {
 		if err := a.isClient(hub); err != nil { // before any node gets a role
 			return err
 		}
+		if err := hub.MayOffer(a.ctx, r); err != nil {
+			return err
+		}
 		args, handed, err := a.job(c, r, named)
 		if err != nil {
 			return err

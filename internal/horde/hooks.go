@@ -17,6 +17,7 @@ import (
 	"golang.org/x/crypto/nacl/box"
 
 	"github.com/aergo-git/aergo-git/internal/hook"
+	"github.com/aergo-git/aergo-git/internal/host"
 	"github.com/aergo-git/aergo-git/internal/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -98,9 +99,10 @@ func (b lockbox) open(text string, account objectstore.Account) (hooks []Handed,
 }
 
 // install makes these hooks the hooks of a copy. A hook that stays keeps its position. No hook may run meanwhile.
+// Each hook gets a copy of its module, which counts against the reserved bytes.
 //
 // Anybody can encrypt for a node. So a hook reads with the rights of its key, whatever else it claims.
-func install(r *repo.Repository, hooks []Handed) error {
+func install(r *repo.Repository, hooks []Handed, reserved int64) error {
 	dir := filepath.Join(r.Dir(), ".aergo")
 	old, err := hook.List(dir)
 	if err != nil {
@@ -115,11 +117,18 @@ func install(r *repo.Repository, hooks []Handed) error {
 			}
 		}
 	}
+	room := reserved - host.SizeOf(r.Dir())
 	for _, x := range hooks {
 		key, name := ed25519.NewKeyFromSeed(x.Seed), x.Hook.Name
 		module, err := moduleOf(r, x.Module, keys.Account(key))
 		if err != nil {
 			return fmt.Errorf("hook %.100s: %w", name, err)
+		}
+		if had, err := os.Stat(filepath.Join(hook.Folder(dir, name), name+".wasm")); err == nil {
+			room += had.Size()
+		}
+		if room -= int64(len(module)); room < 0 {
+			return tooLarge(reserved)
 		}
 		h, err := hook.Set(dir, hook.Hook{
 			Name: name, On: x.Hook.On, Branch: x.Hook.Branch, After: x.Hook.After, Fetch: x.Hook.Fetch, Seconds: min(x.Hook.Seconds, hookSeconds),

@@ -57,7 +57,7 @@ func (n *Node) keep(ctx context.Context, j Job, rank int, h *holding, online boo
 		h.rest()
 	default:
 	}
-	changed := j.Address != h.job.Address || j.Bytes != h.job.Bytes || hooks != h.hooks
+	changed := j.Client != h.job.Client || j.Address != h.job.Address || j.Bytes != h.job.Bytes || hooks != h.hooks
 	if changed || !live {
 		h.rest()
 	}
@@ -83,6 +83,11 @@ func (n *Node) keep(ctx context.Context, j Job, rank int, h *holding, online boo
 		return errors.Join(behind, err)
 	}
 	defer done()
+	if err := j.allowed(r); err != nil {
+		h.rest()
+		h.number, h.settled = 0, 0 // so this node blames no other for the ledger
+		return errors.Join(err, install(r, nil, 0))
+	}
 	main, err := r.Ledger().Branch("main")
 	if err != nil {
 		return errors.Join(behind, err)
@@ -91,7 +96,7 @@ func (n *Node) keep(ctx context.Context, j Job, rank int, h *holding, online boo
 	if h.end == nil && h.bytes <= j.Bytes {
 		handed, err := n.lockbox.open(hooks, n.account)
 		if err == nil {
-			err = install(r, handed)
+			err = install(r, handed, j.Bytes)
 		}
 		if behind = errors.Join(behind, err); err == nil && live {
 			behind = errors.Join(behind, n.follow(ctx, j, h, origin))
@@ -103,13 +108,17 @@ func (n *Node) keep(ctx context.Context, j Job, rank int, h *holding, online boo
 	return behind
 }
 
+func tooLarge(reserved int64) error {
+	return fault.New("AG0744", "Its owner can reserve more: aergo node use URL --reserve SIZE", "the ledger needs more than the %d bytes that are reserved for it", reserved)
+}
+
 // bounded returns a context that ends when the folder of a ledger is larger than its reserved bytes.
 func (n *Node) bounded(ctx context.Context, j Job) (context.Context, func()) {
 	ctx, end := context.WithCancelCause(ctx)
 	var measure func()
 	measure = func() {
 		if size := n.Host.Size(placeOf(j.Ledger)); size > j.Bytes {
-			end(fault.New("AG0744", "Its owner can reserve more: aergo node use URL --reserve SIZE", "the ledger needs more than the %d bytes that are reserved for it", j.Bytes))
+			end(tooLarge(j.Bytes))
 		} else if ctx.Err() == nil {
 			time.AfterFunc(measureEvery, measure)
 		}
@@ -128,7 +137,7 @@ func (n *Node) fetch(ctx context.Context, j Job, h *holding, origin sync.Address
 			return err
 		}
 		began := time.Now()
-		err := n.exchange(ctx, j.Ledger, h, n.client(at), push)
+		err := n.exchange(ctx, j, h, n.client(at), push)
 		if fault.Is(err, "AG0801") && time.Since(began) > hangsAfter { // the server may have hundreds of jobs
 			n.hanging[serverOf(at)] = err
 		}
@@ -151,20 +160,23 @@ func (n *Node) fetch(ctx context.Context, j Job, h *holding, origin sync.Address
 }
 
 // exchange is fetch for one server.
-func (n *Node) exchange(ctx context.Context, id objectstore.Hash, h *holding, with *sync.Client, push bool) error {
+func (n *Node) exchange(ctx context.Context, j Job, h *holding, with *sync.Client, push bool) error {
 	ctx, end := context.WithTimeout(ctx, fetchWait)
 	defer end()
 	if !h.cloned {
-		err := n.Host.Clone(ctx, placeOf(id), id, with)
+		err := n.Host.Clone(ctx, placeOf(j.Ledger), j.Ledger, with)
 		if h.cloned = err == nil || fault.Is(err, "AG0103"); err == nil || !h.cloned {
 			return err
 		}
 	}
-	r, done, err := n.Host.Use(placeOf(id))
+	r, done, err := n.Host.Use(placeOf(j.Ledger))
 	if err != nil {
 		return err
 	}
 	defer done()
+	if err := j.allowed(r); err != nil {
+		return err
+	}
 	if push {
 		_, err = r.Push(ctx, n.Key, with, nil, repo.FetchOptions{})
 	} else {

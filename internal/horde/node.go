@@ -208,7 +208,7 @@ func (n *Node) release(id objectstore.Hash, h *holding) error {
 	h.released, h.job, h.fetched = true, Job{}, time.Time{}
 	if r, done, err := n.Host.Use(placeOf(id)); err == nil {
 		producer, err := producerOf(r)
-		err = errors.Join(err, install(r, nil))
+		err = errors.Join(err, install(r, nil, 0))
 		if done(); err != nil || producer == n.account { // nobody else may have its newest blocks
 			h.wanted = n.now()
 			return err

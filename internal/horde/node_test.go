@@ -20,6 +20,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/hook"
 	"github.com/aergo-git/aergo-git/internal/host"
 	"github.com/aergo-git/aergo-git/internal/ledgertest"
 	"github.com/aergo-git/aergo-git/keys"
@@ -357,4 +358,51 @@ func TestTakeOverNeedsAWitness(t *testing.T) {
 	if w.work(first, second); !first.has(id) || second.has(id) {
 		t.Errorf("after the job, the producer has the ledger: %v, the other node: %v", first.has(id), second.has(id))
 	}
+}
+
+// A node neither sends a ledger to the address of a client who is not its admin, nor follows that address.
+func TestJobOfAStranger(t *testing.T) {
+	w := newWorld(t, 1)
+	n, id := w.nodes[0], w.offer("shop", 250e6, nil)
+	w.work(n)
+	var asked atomic.Int64
+	j := n.held[id].job
+	j.Client, j.Standby = keys.Account(ledgertest.Key("mallory")), true
+	j.Address = w.serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked.Add(1) })).URL + "/shop"
+	for _, h := range []*holding{n.held[id], {}} { // the second as after a restart
+		if err := n.keep(t.Context(), j, 0, h, true); !fault.Is(err, "AG0502") || asked.Load() > 0 || h.end != nil || h.silent {
+			t.Errorf("%v after %d requests: %+v", err, asked.Load(), h)
+		}
+	}
+	w.write("shop", func(r *repo.Repository) {
+		laptop, phone := ledgertest.Key("laptop"), ledgertest.Key("phone")
+		d, _, err := keys.Joint(1, []string{keys.PublicLine(laptop, ""), keys.PublicLine(phone, "")})
+		check(err)
+		check(r.Change(t.Context(), w.boss, dd.SetKeys{Account: keys.Account(w.boss), Descriptor: d}))
+		old, present := Job{Client: keys.Account(w.boss)}.allowed(r), Job{Client: keys.Account(phone)}.allowed(r)
+		if old == nil || present != nil {
+			t.Errorf("the owner's old key: %v, a present key: %v", old, present)
+		}
+	})
+}
+
+// Many hooks with one module do not get more room than the job reserves.
+func TestModulesCount(t *testing.T) {
+	w := newWorld(t, 0)
+	w.offer("shop", 250e6, func(r *repo.Repository) {
+		const size = 1 << 20
+		files := r.Files().NewWriter()
+		module := must(files.Write(strings.NewReader(strings.Repeat("m", size))))
+		check(files.Flush())
+		w.note(r, 1, fmt.Sprint(module.Size, "-", module.Name))
+		var hooks []Handed
+		for i := range 5 {
+			hooks = append(hooks, Handed{Hook: hook.Hook{Name: fmt.Sprint("h", i), On: hook.Block, Program: []string{""}}, Module: module.Name.String(), Seed: make([]byte, ed25519.SeedSize)})
+		}
+		reserved := host.SizeOf(r.Dir()) + 5*size/2
+		if err := install(r, hooks, reserved); !fault.Is(err, "AG0744") || host.SizeOf(r.Dir()) > reserved {
+			t.Errorf("%v, with %d of %d bytes", err, host.SizeOf(r.Dir()), reserved)
+		}
+		check(install(r, hooks[:2], reserved)) // a module that is there does not count twice
+	})
 }

@@ -50,9 +50,11 @@ func (m Member) At(ledger objectstore.Hash) (sync.Address, error) {
 // Job is a row of the table job.
 type Job struct {
 	Ledger  objectstore.Hash
-	Since   int64  // older jobs are placed first
-	Address string // from which nodes fetch
-	Bytes   int64  // reserved on each node
+	Client  objectstore.Account // of the hub; it has offered the job
+	By      objectstore.Account // of the client's present keys, see dd.State.By
+	Since   int64               // older jobs are placed first
+	Address string              // from which nodes fetch
+	Bytes   int64               // reserved on each node
 	Copies  int
 	Nodes   []objectstore.Account // that may have it; empty: all
 	Standby bool                  // the first node takes over if Address does not answer
@@ -93,6 +95,10 @@ func Read(ctx context.Context, r *repo.Repository) (t Tables, err error) {
 	if _, _, err := r.Ledger().Contract(head.String(), Contract); err != nil {
 		return t, fault.New("AG0740", "On the hub: aergo contract new horde && aergo deploy horde.sql", "this ledger is not a hub of nodes: %w", err)
 	}
+	directory, err := r.Ledger().DD().Head()
+	if err != nil {
+		return t, err
+	}
 	each := func(sql string, scan func(*sqlcontract.Rows) error, args ...any) {
 		if err != nil {
 			return
@@ -121,11 +127,15 @@ func Read(ctx context.Context, r *repo.Repository) (t Tables, err error) {
 		t.Members = append(t.Members, m)
 		return err
 	}, mostNodes)
-	each("SELECT ledger, since, address, bytes, copies, nodes, standby <> 0, hooks FROM horde.job LIMIT ?1", func(rows *sqlcontract.Rows) (err error) {
+	each("SELECT ledger, client, since, address, bytes, copies, nodes, standby <> 0, hooks FROM horde.job LIMIT ?1", func(rows *sqlcontract.Rows) (err error) {
 		var j Job
-		var ledger, nodes string
+		var ledger, client, nodes string
 		var standby int
-		if err := rows.Scan(&ledger, &j.Since, &j.Address, &j.Bytes, &j.Copies, &nodes, &standby, &j.Hooks); err != nil {
+		if err := rows.Scan(&ledger, &client, &j.Since, &j.Address, &j.Bytes, &j.Copies, &nodes, &standby, &j.Hooks); err != nil {
+			return err
+		}
+		j.Client = objectstore.Account(client)
+		if j.By, err = directory.By(j.Client); err != nil {
 			return err
 		}
 		j.Ledger, err = objectstore.ParseHash(ledger)

@@ -92,6 +92,12 @@ BEGIN
   DELETE FROM job WHERE ledger = :ledger;
 END;
 
+-- Nodes do a job only if its client is an admin of the ledger. This frees an id that somebody else has taken.
+CREATE ACTION dismiss(:ledger TEXT) OWNER AS
+BEGIN
+  DELETE FROM job WHERE ledger = :ledger;
+END;
+
 -- :seen is a JSON list of {node, asked, missed, lag, why}. A node is put out when three
 -- other owners have each seen it miss for two rounds; two are enough if no third has asked it.
 -- A new node has 12 rounds to fill its disk. The pause is 24 rounds, and doubles each time.
