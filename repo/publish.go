@@ -22,7 +22,7 @@ func (r *Repository) ProveRow(_ context.Context, key crypto.Signer, rev, contrac
 	if err != nil {
 		return nil, err
 	}
-	word, err := r.publishFor(key, at)
+	word, err := r.publishFor(key, at, rev)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func (r *Repository) ProveTransaction(_ context.Context, key crypto.Signer, id s
 	if err := r.mayShow(key, info.Block); err != nil {
 		return nil, err
 	}
-	word, err := r.publishFor(key, info.Block)
+	word, err := r.publishFor(key, info.Block, "")
 	if err != nil {
 		return nil, err
 	}
@@ -65,8 +65,8 @@ func (r *Repository) toShow(key crypto.Signer, rev string) (objectstore.Hash, er
 }
 
 // publishFor publishes the head of a branch under which a block can be proven. key must belong to
-// the producer of the branch.
-func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash) (proof.HeadWord, error) {
+// the producer of the branch. If rev names a registered branch, that is the branch, although others may have the block, too.
+func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev string) (proof.HeadWord, error) {
 	var word proof.HeadWord
 	if b, err := r.ledger.History().Read(at); err != nil {
 		return word, err
@@ -74,7 +74,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash) (proof.H
 		return word, ofTheOrigin("block "+at.Short(), b.Ledger)
 	}
 	defer r.alone()()
-	rec, head, err := r.ledger.PublishedBy(at, ledger.OnLine)
+	rec, head, err := r.publisher(at, rev)
 	if err != nil {
 		return word, err
 	}
@@ -98,6 +98,17 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash) (proof.H
 		word.Statement, word.Seal, err = r.publishHead(key, rec)
 	}
 	return word, err
+}
+
+// publisher returns the branch under whose head a block is proven, and that head.
+func (r *Repository) publisher(at objectstore.Hash, rev string) (branch.Record, objectstore.Hash, error) {
+	if named, err := r.ledger.Branch(rev); err == nil && named.Registered {
+		if has, err := ledger.OnLine(r.ledger.History(), at, named.Head); has && err == nil {
+			rec, err := r.ledger.Record(rev)
+			return rec, named.Head, err
+		}
+	}
+	return r.ledger.PublishedBy(at, ledger.OnLine)
 }
 
 // published gives the newest published head of a branch, if it has a block.
