@@ -1,6 +1,7 @@
 package dd
 
 import (
+	"encoding/binary"
 	"fmt"
 	"slices"
 
@@ -219,6 +220,16 @@ func CheckApproval(s State, p Approval) error {
 // CheckMergeRequest verifies that an account signed a request for a merge with its present keys.
 func (s State) CheckMergeRequest(a objectstore.Account, seal []byte, id objectstore.Hash) error {
 	return s.checkSeal(seal, a, sign.PurposeMerge, id)
+}
+
+// BallotID returns the hash that one of several producers signs. It names the branch, so a ballot counts nowhere else. since is
+// the number of the directory block that has appointed the producers.
+func BallotID(branch objectstore.Hash, kind byte, since, epoch, round uint64, block objectstore.Hash) objectstore.Hash {
+	text := append(branch[:], kind)
+	for _, n := range []uint64{since, epoch, round} {
+		text = binary.BigEndian.AppendUint64(text, n)
+	}
+	return objectstore.Sum(objectstore.KindVote, text, block[:])
 }
 
 // CheckVote verifies that an account signed a vote with its present keys.

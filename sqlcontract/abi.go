@@ -39,6 +39,7 @@ type ABIParam struct {
 	Name    string `json:"name"`
 	Type    string `json:"type"`
 	Default string `json:"default,omitempty"`
+	Proves  string `json:"proves,omitempty"` // of a BLOB that proves a row of another ledger: "ROW OF home.coin.sent"
 }
 
 // ABITable is one table.
@@ -121,6 +122,9 @@ func abiParams(list []Param) []ABIParam {
 		p := ABIParam{Name: x.Name, Type: x.Type}
 		if x.HasDefault {
 			p.Default = sqlLiteral(x.Default)
+		}
+		if x.Of != nil {
+			p.Proves = x.Of.String()
 		}
 		out = append(out, p)
 	}

@@ -21,12 +21,12 @@ type RowChange struct {
 }
 
 // Derived tells whether the changed row belongs to the engine, which computes it from other rows and
-// transactions: a total of an INVARIANT, a transaction that was seen, or a fee.
+// transactions: a total of an INVARIANT, a transaction that was seen, a fee, or what was taken from another ledger.
 func (r RowChange) Derived() bool {
-	return bytes.HasPrefix(r.Key, derived[0]) || bytes.HasPrefix(r.Key, derived[1]) || IsFeeRow(r.Key)
+	return bytes.HasPrefix(r.Key, derived[0]) || bytes.HasPrefix(r.Key, derived[1]) || bytes.HasPrefix(r.Key, derived[2]) || IsFeeRow(r.Key)
 }
 
-var derived = [2][]byte{contractPrefix(systemSeen), contractPrefix(systemTotal)}
+var derived = [3][]byte{contractPrefix(systemSeen), contractPrefix(systemTotal), contractPrefix(systemTaken)}
 
 // WithoutDerived returns the changes without those of derived rows.
 func WithoutDerived(rows []RowChange) []RowChange {

@@ -301,7 +301,7 @@ func (c *compiler) rule(r *MergeRule, t *Table, col *Column, at int) error {
 		return c.Fail(codeSchema, at, want, "the action %s does not have the form that a merge rule needs", a.Name)
 	}
 	for k, n := range []string{"base", "ours", "theirs"} {
-		if a.Params[k].Name != n || a.Params[k].Type != col.Type {
+		if a.Params[k].Name != n || a.Params[k].Declared() != col.Type {
 			return c.Fail(codeSchema, at, want, "the parameters of action %s do not fit the column %s.%s", a.Name, t.Name, col.Name)
 		}
 	}

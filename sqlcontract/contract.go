@@ -18,6 +18,7 @@ type Contract struct {
 	Tables     []*Table // in source order
 	Schema     []Object // in the order of creation: tables, indexes, views, triggers, each by name
 	Uses       []Use    // contracts that actions may CALL, in source order
+	Links      []string // names after USE LEDGER, in source order
 	Actions    []*Action
 	Rules      []MergeRule
 	Invariants []*Invariant
@@ -105,7 +106,8 @@ type Param struct {
 	Name       string
 	Type       string // INTEGER, TEXT, BLOB
 	HasDefault bool
-	Default    any // nil, int64, string or []byte
+	Default    any    // nil, int64, string or []byte
+	Of         *RowOf // of ROW OF and NO ROW OF, whose Type is BLOB; else nil
 }
 
 // Statement is one statement of an action's body. Exactly one of the pointers is set.

@@ -53,6 +53,8 @@
 //	AG0415 INVARIANT (text: its name)        AG0554 drops an INVARIANT that the branch keeps
 //	                                         AG0555 no INVARIANT where the branch requires one
 //
+// link.go has the codes AG0470 to AG0476, for rows of other ledgers.
+//
 // Codes of transactions that are not admitted: AG0431 expired or from the future, AG0432 seen
 // before, AG0433 bound to another branch, AG0434 salt used by another transaction, AG0435 arguments
 // erased, AG0436 patch, AG0444 typed statements return other rows, and the errors of Block.May.

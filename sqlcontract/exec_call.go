@@ -94,6 +94,9 @@ func (r *run) nest(k *Call) error {
 	if err := r.take(k, values); err != nil {
 		return err
 	}
+	if err := r.prove(inner.running); err != nil {
+		return err
+	}
 	if _, err := r.statements(inner.running, inner.running.Body); err != nil {
 		return err
 	}

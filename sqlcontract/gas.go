@@ -34,6 +34,10 @@ const (
 	gasObject      = 20 * gasUnit // a table, index, view or trigger of the contract for which typed statements are compiled
 	gasRowBuilt    = 5 * gasUnit  // a stored row that an upgrade copies, besides its bytes and the steps for writing it
 
+	gasByteOfHead = 1 * gasUnit  // a byte of the proof of another ledger's block: most are signatures and keys
+	gasProvenRow  = 20 * gasUnit // an argument ROW OF or NO ROW OF
+	gasByteOfPath = 2            // a byte of such an argument
+
 	gasPrepared   = 20     // an instruction of a statement, when it first runs in a transaction
 	manyRegisters = 10_000 // the price of a register rises by its base price per this many registers
 

@@ -63,12 +63,13 @@ type segment struct{ sql, src, n int }
 // scope has the names visible in one action.
 type scope struct {
 	vars []string    // parameters and LET variables so far
-	rows []*rowScope // rows of the surrounding FORs
+	rows []*rowScope // parameters ROW OF, then the rows of the surrounding FORs
 }
 
 type rowScope struct {
 	name    string
 	columns []string
+	of      *RowOf // of a parameter; nil for a FOR
 }
 
 type rowRef struct {
@@ -114,6 +115,9 @@ func (p *parser) statement() error {
 	case "DIALECT":
 		return p.Fail(codeSyntax, p.off(), "", "DIALECT is allowed only once, at the beginning")
 	case "USE":
+		if p.is("USE", "LEDGER") && p.Op(p.i+3, ";") { // a contract may be called ledger
+			return p.useLedger()
+		}
 		return p.use()
 	case "MIGRATION":
 		return p.migration()

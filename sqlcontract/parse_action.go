@@ -30,7 +30,11 @@ func (p *parser) action(start int) error {
 	}
 	p.scope = &scope{}
 	for _, x := range a.Params {
-		p.scope.vars = append(p.scope.vars, x.Name)
+		if x.Of != nil {
+			p.scope.rows = append(p.scope.rows, &rowScope{name: x.Name, of: x.Of})
+		} else {
+			p.scope.vars = append(p.scope.vars, x.Name)
+		}
 	}
 	p.contract.Actions = append(p.contract.Actions, a)
 	p.current, p.count, p.depth = a, 0, 0
@@ -71,7 +75,13 @@ func (p *parser) params(sigil bool) ([]Param, error) {
 				return nil, p.Fail(codeSchema, at, "choose another name", "the name %s is used twice", x.Name)
 			}
 		}
-		if x.Type, err = p.typeName(); err != nil {
+		if sigil && (p.is("ROW") || p.is("NO", "ROW")) {
+			x.Type = "BLOB"
+			x.Of, err = p.rowOf()
+		} else {
+			x.Type, err = p.typeName()
+		}
+		if err != nil {
 			return nil, err
 		}
 		if sigil && p.take("DEFAULT") {

@@ -101,14 +101,16 @@ func (p *parser) let(s *Statement) error {
 	p.i++
 	at := p.off()
 	if p.rowColumn(p.i) {
-		return p.Fail(codeSchema, at, "use another variable: LET :x = …", "the row of a FOR cannot be changed")
+		return p.Fail(codeSchema, at, "use another variable: LET :x = …", "the row of a FOR or of another ledger cannot be changed")
 	}
 	name, err := p.variableName("a variable, as in LET :x = …")
 	if err != nil {
 		return err
 	}
 	for _, r := range p.scope.rows {
-		if r.name == name {
+		if r.name == name && r.of != nil {
+			return p.Fail(codeSchema, at, "choose another name", ":%s is a row of another ledger", name)
+		} else if r.name == name {
 			return p.Fail(codeSchema, at, "choose another name", "%s is the row variable of a FOR", name)
 		}
 	}
@@ -174,7 +176,9 @@ func (p *parser) forRow() (*For, error) {
 		return nil, err
 	}
 	for _, r := range p.scope.rows {
-		if r.name == name {
+		if r.name == name && r.of != nil {
+			return nil, p.Fail(codeSchema, at, "choose another name", ":%s is a row of another ledger", name)
+		} else if r.name == name {
 			return nil, p.Fail(codeSchema, at, "choose another name", "an outer FOR uses the row variable %s", name)
 		}
 	}
@@ -367,7 +371,7 @@ func (p *parser) addQuery(use queryUse, cuts [][2]int) (*Query, error) {
 				sql.WriteString(p.Text[at:p.Tokens[i].Start] + "1")
 				at = p.Tokens[i].End
 			}
-			if p.Tokens[i].Kind != aergosql.Variable {
+			if p.Tokens[i].Kind != aergosql.Variable || p.Tokens[i].Start < at { // the @time of :row.@time is done
 				continue
 			}
 			name, end, err := p.variable(pend, i)
@@ -429,6 +433,9 @@ func (p *parser) variable(pend *pending, i int) (name string, end int, err error
 	for _, r := range p.scope.rows {
 		if r.name != x[1:] {
 			continue
+		}
+		if r.of != nil {
+			return p.provenColumn(r.of, i)
 		}
 		if !p.rowColumn(i) {
 			return "", 0, p.Fail(codeSyntax, t.Start, "write "+x+".column without blanks", "%s is the row variable of a FOR", x)

@@ -275,8 +275,8 @@ func breaks(old, new *Action) string {
 			return "parameter :" + x.Name + " was removed or moved"
 		}
 		n := new.Params[i]
-		if n.Type != x.Type {
-			return "parameter :" + x.Name + " is " + n.Type
+		if n.Declared() != x.Declared() {
+			return "parameter :" + x.Name + " is " + n.Declared()
 		}
 		if x.HasDefault && !n.HasDefault {
 			return "parameter :" + x.Name + " no longer has a default"

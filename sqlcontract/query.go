@@ -434,6 +434,9 @@ func owner(on queried, table string) (string, error) {
 	}
 	var found []string
 	for _, name := range names {
+		if name == LinkContract || name == systemTaken { // their tables have names that contracts use, too
+			continue
+		}
 		ok, err := on.has(name, strings.ToLower(table))
 		if err != nil {
 			return "", err

@@ -220,6 +220,14 @@ var reasons = map[string]string{
 	"AG0728":       "on this branch the contract %s belongs to another owner",
 	"AG0729":       "it was made for an older version than the one in force, %s",
 	"AG0442":       "the stored rows break the new contract: %s",
+
+	codeNoLink:       "no link lets this count: %s",
+	codeFrozen:       "the link is frozen: %s",
+	codeNotPublished: "the link does not accept the block: %s",
+	codeNoHead:       "nobody has brought the block %s yet",
+	codeNotProven:    "the argument is not proven: %s",
+	codeOtherVersion: "the contract %s has another version than the link has pinned",
+	codeDayLimit:     "the row is over the link's limit a day: %s",
 }
 
 // Explain says why a transaction was refused. Receipts have only codes and the contract's own text;

@@ -339,7 +339,7 @@ func (f *Refusal) argument(r *run, a *Action) {
 		case !given:
 			f.Notes = append(f.Notes, "the argument "+p.Name+" is missing")
 		default:
-			f.Notes = append(f.Notes, "the argument "+p.Name+" is "+show(v)+", which is not "+p.Type)
+			f.Notes = append(f.Notes, "the argument "+p.Name+" is "+show(v)+", which is not "+p.Declared())
 		}
 		return
 	}
@@ -350,7 +350,7 @@ func (f *Refusal) argument(r *run, a *Action) {
 func (a *Action) signature() string {
 	parts := make([]string, len(a.Params))
 	for i, p := range a.Params {
-		parts[i] = ":" + p.Name + " " + p.Type
+		parts[i] = ":" + p.Name + " " + p.Declared()
 		if p.HasDefault {
 			parts[i] += " DEFAULT " + show(p.Default)
 		}

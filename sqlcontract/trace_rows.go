@@ -89,7 +89,7 @@ func (l looker) values(q *Query) []NamedValue {
 		if len(p) < 2 {
 			continue
 		}
-		name := strings.ReplaceAll(p, "$", ".")
+		name := strings.ReplaceAll(strings.Replace(p, "$$", ".@", 1), "$", ".")
 		if !slices.ContainsFunc(list, func(v NamedValue) bool { return v.Name == name }) {
 			list = append(list, NamedValue{name, l.run.value(p)})
 		}

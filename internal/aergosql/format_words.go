@@ -57,6 +57,12 @@ func (f *formatter) keyword(i int, p *lexeme, head string, returns bool) bool {
 		return p.kind == Variable || x.table && x.paren == 1 && named(*p) || returns && x.paren == 1
 	case "PUBLIC", "OWNER", "PRIVATE", "ROLE", "READONLY", "CONSTRUCTOR", "RETURNS":
 		return head == "CREATE ACTION" && x.paren == 0
+	case "LEDGER":
+		return p.start && p.upper == "USE" && n >= 0 && f.list[n].kind == Word && f.list[n].upper != "AS"
+	case "NO", "ROW", "OF":
+		if head == "CREATE ACTION" && x.paren == 1 && (p.kind == Variable || p.word) {
+			return true
+		}
 	case "EACH":
 		return p.upper == "FOR"
 	case "FOR":

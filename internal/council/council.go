@@ -5,7 +5,6 @@ package council
 import (
 	"bytes"
 	"crypto"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"reflect"
@@ -291,13 +290,9 @@ func (c Council) Later(l *ledger.Ledger, b consensus.Ballot) (Council, error) {
 // Place returns the place of an account in the council, or -1.
 func (c Council) Place(a objectstore.Account) int { return slices.Index(c.Members, a) }
 
-// id returns the hash that a producer signs. It names the branch, so a ballot counts nowhere else.
+// id returns the hash that a producer signs.
 func (c Council) id(b consensus.Ballot) objectstore.Hash {
-	text := append(c.branch[:len(c.branch):len(c.branch)], byte(b.Kind))
-	text = binary.BigEndian.AppendUint64(text, c.since)
-	text = binary.BigEndian.AppendUint64(text, b.Epoch)
-	text = binary.BigEndian.AppendUint64(text, b.Round)
-	return objectstore.Sum(objectstore.KindVote, text, b.Block[:])
+	return dd.BallotID(c.branch, byte(b.Kind), c.since, b.Epoch, b.Round, objectstore.Hash(b.Block))
 }
 
 // Sign signs a ballot for a member with one of its keys.

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -77,6 +78,11 @@ type Proven struct {
 	Statement dd.Statement
 	headers   []branch.Block  // from the published head backwards
 	council   council.Council // the council whose quorum signed the published head; empty for a single producer
+
+	// of a row
+	engine   *sqlcontract.Engine // compiles the contract; nil: a new one
+	contract *sqlcontract.Contract
+	paths    []*prolly.Proof // of the row, of the contract in force, and of its source
 }
 
 // judged checks that the proof still counts at the newest directory. r is nil if only the directory

@@ -2,6 +2,7 @@ package proof
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -270,7 +271,7 @@ func (in *Proven) read(data []byte, ledgerID *objectstore.Hash, rep *Report) err
 		}
 		return p.Transaction.verify(in.state, at, b, rep)
 	case p.Transaction == nil && len(p.Rows) > 0:
-		return p.verifyRow(b, rep)
+		return in.verifyRow(b, rep)
 	}
 	return fmt.Errorf("it proves neither a row nor a transaction")
 }
@@ -346,8 +347,8 @@ func (in *Proven) Line() error {
 }
 
 // verifyRow checks the row, and the contract that names its columns.
-func (p *ProofFile) verifyRow(b branch.Block, rep *Report) error {
-	used := 0
+func (in *Proven) verifyRow(b branch.Block, rep *Report) error {
+	p, used := in.File, 0
 	get := func(key []byte) ([]byte, bool, error) {
 		for i, s := range p.Rows {
 			if !bytes.Equal(s.Key, key) {
@@ -358,6 +359,7 @@ func (p *ProofFile) verifyRow(b branch.Block, rep *Report) error {
 			if err != nil {
 				return nil, false, err
 			}
+			in.paths = append(in.paths, proof)
 			return proof.Verify(b.State, key)
 		}
 		return nil, false, fmt.Errorf("a part that is needed to read the row is not proven")
@@ -371,11 +373,11 @@ func (p *ProofFile) verifyRow(b branch.Block, rep *Report) error {
 		return err
 	}
 	rep.Kind = "absent"
-	c, err := sqlcontract.NewEngine(nil).ContractIn(get, rep.Contract)
+	c, err := cmp.Or(in.engine, sqlcontract.NewEngine(nil)).ContractIn(get, rep.Contract)
 	if err != nil {
 		return err
 	}
-	if used != len(p.Rows) {
+	if in.contract = c; used != len(p.Rows) {
 		return fmt.Errorf("it has parts that are not needed to read the row")
 	}
 	t := c.Table(rep.Table)

@@ -1,0 +1,134 @@
+package proof
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/foreign"
+	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Parts are the parts of a proof of a row that another ledger checks apart: the block once, and then each row under it. They
+// have nothing of the directory and no source, so the other ledger's readers learn no names.
+type Parts struct {
+	Report
+	Head     map[string]any // the arguments of aergo_link.head
+	Argument []byte         // for a parameter ROW OF or, if Kind is "absent", NO ROW OF
+
+	Signers []objectstore.Account // the producer, or all producers and stand-bys
+	Needed  int                   // how many of several Signers make a block final; 0 with one producer
+	InForce *sqlcontract.Contract // the contract of the row
+	Version int                   // of InForce
+	Owner   objectstore.Account   // of InForce
+
+	terms foreign.Terms
+	fixed bool // see dd.Branch.Fixed
+}
+
+// compiled keeps the contracts of recent proofs, because compiling takes most of the time of Split.
+var compiled = sqlcontract.NewEngine(nil)
+
+// Split verifies the proof of a row like Verify, and splits it. It fails with AG0604 if the proof is not valid, or is not
+// about a row of a deployed contract. It is safe for concurrent use.
+func Split(data []byte, ledger *objectstore.Hash) (Parts, error) {
+	var rep Report
+	in := Proven{File: &ProofFile{}, engine: compiled}
+	if err := in.read(data, ledger, &rep); err != nil {
+		return Parts{}, notGood(err)
+	}
+	rep, err := in.judged(rep, in.state, nil, time.Time{})
+	if err != nil {
+		return Parts{}, err
+	}
+	if rep.Kind == "transaction" || sqlcontract.IsSystem(rep.Contract) || rep.FromOrigin || len(in.headers) > foreign.MaxHeaders {
+		return Parts{}, fault.New("AG0604", "Make one at the head of the branch: aergo proof row CONTRACT.TABLE KEY -o FILE",
+			"another ledger takes only the proof of a row of a deployed contract, in one of the newest %d blocks", foreign.MaxHeaders)
+	}
+	p := Parts{Report: rep, terms: foreign.Terms{Ledger: rep.Ledger, Branch: rep.BranchID}}
+	if err := p.head(in); err != nil {
+		return Parts{}, err
+	}
+	return p, p.row(in)
+}
+
+// head fills in the block and its signers.
+func (p *Parts) head(in Proven) error {
+	known, _, err := in.state.Branch(p.BranchID)
+	if err != nil {
+		return err
+	}
+	p.fixed = known.Fixed()
+	h := foreign.Head{Headers: in.File.Headers}
+	if f := in.File.Final; f != nil {
+		h.Epoch, h.Round, h.Seals = f.Certificate.Epoch, f.Certificate.Round, f.Certificate.Sigs
+		p.Signers, p.Needed = slices.Concat(in.council.Members, in.council.Waiting), int(in.council.Quorum())
+		p.terms.Quorum, p.terms.Epoch = int64(p.Needed), int64(f.Since)
+	} else {
+		h.Statement, h.Seals = in.File.Statement, [][]byte{in.File.Seal}
+		p.Signers, p.terms.Epoch = []objectstore.Account{in.Statement.Producer}, int64(in.Statement.Epoch)
+	}
+	for _, a := range p.Signers {
+		keys, err := presentKeys(in.state, a)
+		if err != nil {
+			return err
+		}
+		p.terms.Signers = append(p.terms.Signers, keys)
+	}
+	data, err := wire.Marshal(h)
+	b := in.headers[len(in.headers)-1]
+	p.Head = map[string]any{"ledger": p.Ledger.String(), "number": int64(b.Number), "block": b.ID[:], "state": b.State[:], "time": b.Time, "proof": data}
+	return err
+}
+
+// presentKeys returns the account that the present keys of an account would make.
+func presentKeys(state dd.State, a objectstore.Account) (string, error) {
+	data, err := state.Described(a)
+	if data == nil || err != nil {
+		return string(a), err
+	}
+	d, err := sign.ParseDescriptor(data)
+	return sign.AccountOf(d), err
+}
+
+// row fills in the row and its contract. The paths of the file are verified already.
+func (p *Parts) row(in Proven) error {
+	row, current := in.paths[0], in.paths[1]
+	cells, err := wire.DecodeRow(current.Value)
+	if err != nil {
+		return err
+	}
+	p.InForce, p.Version, p.Owner = in.contract, int(cells[0].(int64)), objectstore.Account(cells[1].(string))
+	p.Argument, err = foreign.EncodeRow(p.Ledger, p.Number, in.File.Rows[0].Key, row, current)
+	return err
+}
+
+// Link returns the arguments of aergo_link.add for a link that trusts the signers of the proof, from its block on. term is 1 for
+// a new link, and else 1 more than the present term. The error is AG0102 if the branch can be rebased.
+func (p Parts) Link(name string, term int64, pins []sqlcontract.Pin) (map[string]any, error) {
+	if !p.fixed {
+		return nil, fault.New("AG0102", "Link to main, or let its owner protect the branch: aergo branch protect "+p.Branch,
+			"branch %s is not protected, so its producer could rebase it and drop rows that he has proven", p.Branch)
+	}
+	list, err := sqlcontract.PinsArgument(pins)
+	return map[string]any{"name": name, "ledger": p.Ledger.String(), "branch": p.BranchID.String(), "term": term, "signers": strings.Join(p.terms.Signers, ","),
+		"quorum": p.terms.Quorum, "epoch": p.terms.Epoch, "since": int64(p.Number), "pins": list}, err
+}
+
+// Argument returns what Parts.Argument is for another row of a block, without the work for a proof file. The block's head must
+// reach the other ledger before the argument.
+func Argument(l *ledger.Ledger, block objectstore.Hash, contract, table string, pk []any) ([]byte, error) {
+	b, err := l.History().Read(block)
+	if err != nil {
+		return nil, fmt.Errorf("proving a row of %s.%s: %w", contract, table, err)
+	}
+	return sqlcontract.ProveRow(prolly.Load(l.Nodes(), b.State), l.ID(), uint64(b.Number), contract, table, pk)
+}

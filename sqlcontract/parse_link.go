@@ -1,0 +1,114 @@
+package sqlcontract
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/aergosql"
+)
+
+// AnyLink is the link of a parameter that takes rows of every linked ledger.
+const AnyLink = "*"
+
+// RowOf says which rows a parameter ROW OF or NO ROW OF takes. The argument is a BLOB that proves the row or its absence; see
+// package ledger/proof.
+type RowOf struct {
+	Link, Contract, Table string
+	Absent                bool // NO ROW OF
+
+	reads []string // the columns that the action uses
+}
+
+// String gives the type as in the source.
+func (o *RowOf) String() string {
+	s := "ROW OF " + o.Link + "." + o.Contract + "." + o.Table
+	if o.Absent {
+		s = "NO " + s
+	}
+	return s
+}
+
+// Declared gives the type of the parameter as in the source.
+func (p Param) Declared() string {
+	if p.Of != nil {
+		return p.Of.String()
+	}
+	return p.Type
+}
+
+// rowContexts are the values of the proven block, as in :row.@time.
+var rowContexts = []string{"@height", "@ledger", "@time"}
+
+// useLedger reads USE LEDGER link;
+func (p *parser) useLedger() error {
+	p.i += 2
+	at := p.off()
+	name, err := p.ownName("the link")
+	if err != nil {
+		return err
+	}
+	if slices.Contains(p.contract.Links, name) {
+		return p.Fail(codeSchema, at, "remove one of them", "USE LEDGER %s stands twice", name)
+	}
+	if p.contract.Links = append(p.contract.Links, name); len(p.contract.Links) > maxUses {
+		return p.Fail(codeLimit, at, "write ROW OF *.contract.table, which takes rows of every link", "more than %d USE LEDGERs", maxUses)
+	}
+	return p.expect(";")
+}
+
+// rowOf reads [NO] ROW OF link.contract.table. The link may be *, and the contract @contract.
+func (p *parser) rowOf() (o *RowOf, err error) {
+	o = &RowOf{Link: AnyLink, Contract: p.contract.Name, Absent: p.take("NO")}
+	if err := p.expect("ROW", "OF"); err != nil {
+		return nil, err
+	}
+	if at := p.off(); !p.takeOp(AnyLink) {
+		if o.Link, err = p.ownName("the link, as in ROW OF home.coin.sent"); err != nil {
+			return nil, err
+		}
+		if !slices.Contains(p.contract.Links, o.Link) {
+			return nil, p.Fail(codeUnknown, at, "write this before the action: USE LEDGER "+o.Link+";", "there is no USE LEDGER %s%s", o.Link, aergosql.DidYouMean(o.Link, p.contract.Links))
+		}
+	}
+	if err := p.expect("."); err != nil {
+		return nil, err
+	}
+	if p.i < len(p.Tokens) && aergosql.Fold(p.Val(p.i)) == "@contract" {
+		p.i++
+	} else if o.Contract, err = p.ownName("the contract, as in ROW OF home.coin.sent"); err != nil {
+		return nil, err
+	}
+	if err := p.expect("."); err != nil {
+		return nil, err
+	}
+	if o.Table, err = p.name("the table, as in ROW OF home.coin.sent"); err != nil {
+		return nil, err
+	}
+	if p.is("DEFAULT") {
+		return nil, p.Fail(codeSchema, p.off(), "leave DEFAULT out", "a row of another ledger has no default, because it must be proven")
+	}
+	return o, nil
+}
+
+// provenColumn resolves :row.column or :row.@time at token i, like variable. The columns are those of the link, so they are
+// checked when the action runs.
+func (p *parser) provenColumn(o *RowOf, i int) (name string, end int, err error) {
+	x := aergosql.Fold(p.Val(i))
+	if p.rowColumn(i) {
+		col := aergosql.NameOf(p.Val(i + 2))
+		if _, ok := aergosql.PlainName(col); !ok {
+			return "", 0, p.Fail(codeSchema, p.Tokens[i+2].Start, "use a-z, 0-9 and _, at most 63 characters", "%s is not a valid name", p.Val(i+2))
+		}
+		if !slices.Contains(o.reads, col) {
+			o.reads = append(o.reads, col)
+		}
+		return x + "$" + col + strings.Repeat(" ", len(p.Val(i+2))-len(col)), p.Tokens[i+2].End, nil
+	}
+	if i+2 < len(p.Tokens) {
+		end = p.Tokens[i+2].End
+		if context, ok := strings.CutPrefix(aergosql.Fold(p.Text[p.Tokens[i].End:end]), "."); ok && slices.Contains(rowContexts, context) {
+			return x + "$$" + context[1:], end, nil
+		}
+	}
+	return "", 0, p.Fail(codeSyntax, p.Tokens[i].Start, "write "+x+".column, "+x+".@ledger, "+x+".@height or "+x+".@time without blanks", "%s is a row of another ledger", x)
+}
