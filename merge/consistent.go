@@ -191,7 +191,11 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 		return base, in.sameMeaning(base, ours, theirs)
 	}
 	for _, id := range p.Bases { // check the contracts before anything runs
-		if _, err := baseState(id); err != nil {
+		base, err := baseState(id)
+		if err == nil {
+			err = sameTaken(base, theirs)
+		}
+		if err != nil {
 			return p, err
 		}
 	}
@@ -237,6 +241,9 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 		return nil
 	})
 	p.fees = m.fees
+	if err == nil {
+		err = in.keepsPromises(s, p, theirs)
+	}
 	return p, err
 }
 

@@ -1,0 +1,77 @@
+package merge
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A merge by cell brings rows without running the calls that wrote them. This file refuses such a merge where other ledgers rely
+// on these calls; see docs/decisions/0067.
+
+func runAgain(why string, args ...any) error {
+	return fault.New("AG0713", "Merge automatically, which runs the calls again: aergo merge SRC --automatic", why, args...)
+}
+
+// sameTaken refuses a source that has taken other rows of other ledgers than the merge base. Such a call was judged by the time,
+// the links and the limits of its branch. A payment that arrived on the source in time may have gone back to its sender since,
+// because the target lacked it.
+func sameTaken(base, theirs *prolly.Map) error {
+	same, err := sqlcontract.SameTaken(base, theirs)
+	if err == nil && !same {
+		err = runAgain("calls on the source took rows of other ledgers, and what they wrote counts only on their own branch")
+	}
+	return err
+}
+
+// touch is what a merge does to the rows of one contract.
+type touch struct {
+	brings  bool // it changes a row of the target
+	appends bool // a side has changed an APPEND ONLY table
+	decides bool // it has a conflict or a choice
+}
+
+// keepsPromises protects the contracts that say OWNER MAY NOT (WRITE) and have APPEND ONLY tables. Another ledger takes such a row
+// for the word of the version in force that a whole action has run, for example that coins were paid.
+func (in Input) keepsPromises(s *sqlcontract.Session, p Plan, theirs *prolly.Map) error {
+	touched := map[string]touch{}
+	for _, r := range p.Rows {
+		t := touched[r.Contract]
+		touched[r.Contract] = touch{t.brings || !equalRow(r.Ours, r.Merged), t.appends || r.Table.AppendOnly, t.decides || len(r.Conflicts) > 0}
+	}
+	for _, c := range p.choices {
+		if name, _, _, err := sqlcontract.RowKey(c.Key); err == nil && touched[name].appends {
+			touched[name] = touch{true, true, true}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(touched)) {
+		merged, _, version, err := s.Contract(name)
+		if err != nil {
+			return err
+		}
+		if merged.OwnerMay("WRITE") || !slices.ContainsFunc(merged.Tables, func(t *sqlcontract.Table) bool { return t.AppendOnly }) {
+			continue
+		}
+		t := touched[name]
+		if t.appends && t.decides { // a choice could keep the sent row and drop the payment
+			return runAgain("contract %s says OWNER MAY NOT (WRITE) and has new APPEND ONLY rows, so nobody may choose in its conflicts", name)
+		}
+		if !t.brings {
+			continue
+		}
+		// On a branch, the owner could write rows with an earlier version, or with one whose deploy the merge excludes.
+		there, err1 := in.Engine.Contracts(theirs.Root())
+		source, err2 := in.Engine.ContractIn(theirs.Get, name)
+		if err := errors.Join(err1, err2); err != nil {
+			return err
+		}
+		if version != 1 || there[name].Version != 1 || source.Code != merged.Code {
+			return runAgain("contract %s says OWNER MAY NOT (WRITE) and has had several versions, so only the version in force may write its rows", name)
+		}
+	}
+	return nil
+}
