@@ -242,7 +242,12 @@ func (p *parser) args() ([]argument, error) {
 			p.at += 2
 		}
 		var err error
-		if a.value, err = p.value(); err != nil {
+		if p.peekWord("ROW") || p.peekWord("NO") {
+			a.value, err = p.foreignRow()
+		} else {
+			a.value, err = p.value()
+		}
+		if err != nil {
 			return nil, err
 		}
 		list = append(list, a)

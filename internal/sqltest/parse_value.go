@@ -91,6 +91,9 @@ func (p *parser) literal() (any, error) {
 			return int64(1), nil
 		case "FALSE":
 			return int64(0), nil
+		case "LEDGER":
+			link, err := p.name("the name of a link")
+			return ledgerOf(link).String(), err
 		}
 	case aergosql.Variable:
 		if text[0] == '@' {

@@ -78,6 +78,9 @@ func (c call) run(w *world) error {
 	if request.Args, err = c.bind(w, action); err != nil {
 		return err
 	}
+	if err := w.prove(action, request.Args); err != nil {
+		return err
+	}
 	var count *Action
 	if w.cover != nil {
 		count = w.cover.action(c.contract, c.action)
