@@ -62,6 +62,7 @@ var parts = []part{
 	{"agents", agents},
 	{"papers", papers},
 	{"film", film},
+	{"links", links},
 }
 
 func main() {

@@ -121,6 +121,89 @@ BEGIN
   EMIT transferred(from => :from, to => :to, amount => :amount);
 END;
 
+-- Other ledgers. Coins that are sent there rest in the pocket /ledger/ID, so no ledger can
+-- send back more than it got. They arrive before their deadline, or come back after it.
+-- A coin that never leaves needs no link, and does not need this part.
+
+CREATE TABLE home (
+  ledger TEXT PRIMARY KEY -- whose coin this is; no row: this ledger's own
+);
+CREATE TABLE sent (
+  id       TEXT PRIMARY KEY CHECK (octet_length(id) <= 200),
+  home     TEXT NOT NULL,
+  ledger   TEXT NOT NULL,
+  sender   TEXT NOT NULL,
+  receiver TEXT NOT NULL,
+  amount   INTEGER NOT NULL,
+  deadline INTEGER NOT NULL -- ms since 1970, by the blocks of the other ledger
+) APPEND ONLY;
+CREATE TABLE received (
+  ledger TEXT NOT NULL,
+  id     TEXT NOT NULL,
+  PRIMARY KEY (ledger, id)
+) APPEND ONLY;
+CREATE TABLE settled (
+  id    TEXT PRIMARY KEY,
+  state TEXT NOT NULL -- 'arrived' or 'came back'
+) APPEND ONLY;
+CREATE VIEW transfers AS
+  SELECT id, ledger, sender, receiver, amount, deadline, ifnull(state, 'sent') AS state
+  FROM sent LEFT JOIN settled USING (id);
+
+-- Makes this contract hold the coin of another ledger. All its coins are there at first.
+CREATE ACTION guest_of(:home TEXT) OWNER AS
+BEGIN
+  REQUIRE length(:home) = 64 AND :home <> @ledger ELSE 'name another ledger by its id';
+  REQUIRE NOT EXISTS (SELECT 1 FROM sent) AND NOT EXISTS (SELECT 1 FROM home) ELSE 'this coin is in use already';
+  LET :all = CALL supply();
+  CALL move(@caller, '/ledger/' || :home, :all);
+  INSERT INTO home VALUES (:home);
+END;
+
+-- A reference counts once for each caller, so a repeated call sends nothing.
+CREATE ACTION send(:ledger TEXT, :to TEXT, :amount INTEGER, :seconds INTEGER DEFAULT 3600, :reference TEXT DEFAULT NULL) PUBLIC RETURNS (id TEXT) AS
+BEGIN
+  REQUIRE length(:ledger) = 64 AND :ledger <> @ledger ELSE 'name another ledger by its id';
+  REQUIRE :seconds BETWEEN 1 AND 90 * 86400 ELSE 'the deadline is between 1 second and 90 days away';
+  LET :id = ifnull(@caller || ':' || :reference, @txid);
+  CALL move(@caller, '/ledger/' || :ledger, :amount);
+  INSERT INTO sent VALUES (:id, ifnull((SELECT ledger FROM home), @ledger), :ledger, @caller, :to, :amount, @time + :seconds * 1000);
+  EMIT sent(id => :id, ledger => :ledger);
+  RETURN :id;
+END;
+
+-- Anybody may call the next three actions, because their arguments are proven.
+CREATE ACTION receive(:sent ROW OF *.@contract.sent) PUBLIC AS
+BEGIN
+  REQUIRE :sent.ledger = @ledger ELSE 'sent to another ledger';
+  REQUIRE :sent.home = ifnull((SELECT ledger FROM home), @ledger) ELSE 'this is the coin of another ledger';
+  REQUIRE @time <= :sent.deadline ELSE 'too late: the sender can take it back';
+  INSERT INTO received VALUES (:sent.@ledger, :sent.id); -- the key lets it in once
+  CALL can_hold(:sent.receiver);
+  CALL move('/ledger/' || :sent.@ledger, :sent.receiver, :sent.amount);
+END;
+
+CREATE ACTION confirm(:received ROW OF *.@contract.received) PUBLIC AS
+BEGIN
+  CALL settle(:received.ledger, :received.id, :received.@ledger, 'arrived');
+END;
+
+CREATE ACTION refund(:absent NO ROW OF *.@contract.received) PUBLIC AS
+BEGIN
+  CALL settle(:absent.ledger, :absent.id, :absent.@ledger, 'came back');
+  FOR s IN (SELECT ledger, sender, amount, deadline FROM sent WHERE id = :absent.id) DO
+    REQUIRE :absent.@time > :s.deadline ELSE 'too early: it can still arrive';
+    CALL move('/ledger/' || :s.ledger, :s.sender, :s.amount);
+  END FOR;
+END;
+
+CREATE ACTION settle(:from TEXT, :id TEXT, :to TEXT, :state TEXT) PRIVATE AS
+BEGIN
+  REQUIRE :from = @ledger AND EXISTS (SELECT 1 FROM sent WHERE id = :id AND ledger = :to) ELSE 'this ledger has sent no such coins there';
+  INSERT INTO settled VALUES (:id, :state); -- the key settles it once
+  EMIT settled(id => :id, state => :state);
+END;
+
 -- Fees. On a branch with a price the engine calls payer before each transaction, and
 -- charge after it. A coin that pays no fees does not need the rest of this file.
 

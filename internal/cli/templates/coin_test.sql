@@ -128,3 +128,37 @@ TEST 'stake is free 21 days after it was taken back' AS
   AS bob: CALL withdraw(@joe) RETURNS (2000000000);
   CALL balance(@bob) RETURNS (4000000000);
 END;
+
+-- ROW OF shop (…) stands for a proven row of a linked ledger, and LEDGER shop for its id.
+-- Every test begins at 1767225600000.
+
+TEST 'sent coins come back only if they are absent there after the deadline' AS
+  CALL transfer(@bob, 100);
+  AS bob: CALL send('shop', @eve, 60) FAILS 'name another ledger by its id';
+  AS bob: CALL send(LEDGER shop, @eve, 60, 0) FAILS 'the deadline is between 1 second and 90 days away';
+  AS bob: CALL send(LEDGER shop, @eve, 60, 1, 'a') RETURNS (@bob || ':a');
+  AS bob: CALL send(LEDGER shop, @eve, 40, 1, 'a') FAILS 'AG0412';
+  AS bob: CALL send(LEDGER shop, @eve, 40, 1, 'b');
+  CALL refund(NO ROW OF shop (ledger => @ledger, id => @bob || ':a', @time => 1767225601000)) FAILS 'too early: it can still arrive';
+  CALL refund(NO ROW OF mall (ledger => @ledger, id => @bob || ':a', @time => 1767225601001)) FAILS 'this ledger has sent no such coins there';
+  CALL refund(NO ROW OF shop (ledger => LEDGER mall, id => @bob || ':a', @time => 1767225601001)) FAILS 'this ledger has sent no such coins there';
+  CALL refund(NO ROW OF shop (ledger => @ledger, id => @bob || ':a', @time => 1767225601001));
+  CALL refund(NO ROW OF shop (ledger => @ledger, id => @bob || ':a', @time => 1767225601001)) FAILS 'AG0412';
+  CALL confirm(ROW OF shop (ledger => @ledger, id => @bob || ':b'));
+  CALL balance(@bob) RETURNS (60);
+  EXPECT SELECT amount, state FROM transfers ORDER BY amount = (40, 'arrived'), (60, 'came back');
+  CALL guest_of(LEDGER shop) FAILS 'this coin is in use already';
+END;
+
+TEST 'a guest receives once and in time, and only the coin of its home' AS
+  CALL guest_of('bank') FAILS 'name another ledger by its id';
+  CALL guest_of(LEDGER bank);
+  CALL balance(@owner) RETURNS (0);
+  CALL receive(ROW OF bank (id => 'a', home => LEDGER bank, ledger => LEDGER mall, receiver => @bob, amount => 5, deadline => 1767225600000)) FAILS 'sent to another ledger';
+  CALL receive(ROW OF bank (id => 'a', home => LEDGER mall, ledger => @ledger, receiver => @bob, amount => 5, deadline => 1767225600000)) FAILS 'this is the coin of another ledger';
+  CALL receive(ROW OF bank (id => 'a', home => LEDGER bank, ledger => @ledger, receiver => @bob, amount => 5, deadline => 1767225599999)) FAILS 'too late: the sender can take it back';
+  CALL receive(ROW OF mall (id => 'a', home => LEDGER bank, ledger => @ledger, receiver => @bob, amount => 5, deadline => 1767225600000)) FAILS '/ledger/' || LEDGER mall || ' holds 0';
+  CALL receive(ROW OF bank (id => 'a', home => LEDGER bank, ledger => @ledger, receiver => @bob, amount => 5, deadline => 1767225600000));
+  CALL receive(ROW OF bank (id => 'a', home => LEDGER bank, ledger => @ledger, receiver => @bob, amount => 5, deadline => 1767225600000)) FAILS 'AG0412';
+  CALL balance(@bob) RETURNS (5);
+END;
