@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"crypto"
 	"strings"
 	"unicode/utf8"
@@ -26,6 +27,7 @@ func (a *app) callCommand() *ucli.Command {
 			&ucli.BoolFlag{Name: "scratch", Usage: "with -c: make a scratch branch, whose calls can never be merged or published"},
 			&ucli.StringFlag{Name: "args", Usage: "arguments as a `JSON` object, the only way to pass NULL"},
 			&ucli.StringSliceFlag{Name: "who", Usage: "for `ARG=WHO`, set argument ARG to the account of WHO, a key or a name in the directory; may be repeated"},
+			&ucli.StringSliceFlag{Name: "row", Usage: "for `ARG=KEY`, prove the row of a linked ledger with this key; ARG=@FILE takes a proof file; may be repeated"},
 			&ucli.Uint64Flag{Name: "gas", Usage: "let the call use at most `N` gas"},
 			&ucli.StringFlag{Name: "idempotency-key", Usage: "name the call `KEY`, so that a repetition changes nothing; in a batch: the field that holds this name"},
 			&ucli.BoolFlag{Name: "final", Usage: "return when several producers have agreed on the block, and nothing replaces it any more"},
@@ -237,7 +239,7 @@ func (a *app) callFailed(name string, res repo.Result, err error) error {
 	if f == nil || res.Transaction.IsZero() {
 		return err
 	}
-	next := f.Next
+	next := cmp.Or(f.Next, linkAdvice[f.ID])
 	if next == "" && !res.Block.IsZero() {
 		next = "No row changed. The ledger records the attempt: aergo show " + res.Transaction.Short()
 	}
@@ -324,6 +326,13 @@ func (a *app) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontract.
 		}
 		given = append(given, name+"="+string(account))
 	}
+	for _, w := range c.StringSlice("row") {
+		proven, err := a.rowArgument(r, action, w)
+		if err != nil {
+			return nil, err
+		}
+		given = append(given, proven)
+	}
 	if c.IsSet("args") {
 		if len(given) > 0 {
 			return nil, usage("AG0113", "Write all arguments as name=value, or all in --args.", "--args cannot be combined with %s", given[0])
@@ -376,6 +385,9 @@ func form(action *sqlcontract.Action) string {
 	parts := make([]string, len(action.Params))
 	for i, p := range action.Params {
 		parts[i] = p.Name + "=" + p.Type
+		if p.Of != nil {
+			parts[i] = "--row " + p.Name + "=KEY"
+		}
 		if p.HasDefault {
 			parts[i] = "[" + parts[i] + "]"
 		}

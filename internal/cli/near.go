@@ -254,6 +254,9 @@ func (n *answerer) named(path string, changes bool) bool {
 		if _, file, ok := strings.Cut(w, "="); ok && n.verb == "aergo whatif" { // --contract NAME=FILE
 			w = file
 		}
+		if _, file, ok := strings.Cut(w, "=@"); ok && n.linked() { // --row ARG=@FILE
+			w = file
+		}
 		w = n.a.path(w)
 		switch {
 		case path == w, path == w+".refused", path == w+".sig":
@@ -379,9 +382,9 @@ func (n *answerer) sign(name string, what []byte) (server.Message, error) {
 	if n.ledger == [32]byte{} && purpose != sign.PurposeSession {
 		n.ledger = ledger
 	}
-	other := n.ledger != ledger && n.verb != "aergo give" // aergo give also signs for the origin
-	if purpose == sign.PurposeSession {                   // a session signature belongs to no ledger
-		other = !slices.Contains([]string{"aergo get", "aergo cat", "aergo fetch", "aergo pull", "aergo push", "aergo sync", "aergo sync status"}, n.verb)
+	other := n.ledger != ledger && n.verb != "aergo give" && !n.linked() // aergo give also signs for the origin
+	if purpose == sign.PurposeSession {                                  // a session signature belongs to no ledger
+		other = !n.linked() && !slices.Contains([]string{"aergo get", "aergo cat", "aergo fetch", "aergo pull", "aergo push", "aergo sync", "aergo sync status"}, n.verb)
 	}
 	n.mu.Unlock()
 	if key == nil || other || !purpose.Known() {
@@ -389,6 +392,11 @@ func (n *answerer) sign(name string, what []byte) (server.Message, error) {
 	}
 	s, err := sign.Sign(key, purpose, ledger, hash)
 	return server.Message{Data: s.Bytes}, err
+}
+
+// linked tells whether the command also works on a linked ledger.
+func (n *answerer) linked() bool {
+	return slices.Contains([]string{"aergo link add", "aergo link relay", "aergo send"}, n.verb) || n.a.cmd != nil && len(n.a.cmd.StringSlice("row")) > 0
 }
 
 // edit reads lines for the SQL shell.

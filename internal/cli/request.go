@@ -21,7 +21,7 @@ import (
 // requested are the commands that can follow aergo request.
 var requested = strings.Fields(`call sql deploy merge approve grant revoke visibility erase tag branch branch_protect branch_unprotect branch_takeover
 	branch_producer identity_add identity_add-key identity_rotate identity_revoke peers_add peers_remove dd_threshold dd_engine
-	dd_producer dd_anchor dd_resolve`)
+	dd_producer dd_anchor dd_resolve link_add`)
 
 func (a *app) requestCommand() *ucli.Command {
 	as := &ucli.StringFlag{Name: "as", Usage: "sign for the joint account `WHO`, which has your key among its keys"}

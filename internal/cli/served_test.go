@@ -87,6 +87,7 @@ func endServing(list string) {
 // notServed are the scripts that a daemon changes, and why.
 var notServed = map[string]string{
 	"serve":          "it starts its own daemons",
+	"link":           "a link reaches a served ledger by its address, not by its folder",
 	"in_use":         "with a daemon nobody waits for another command",
 	"moved_folder":   "the daemon has the tables open, and need not make them anew",
 	"report":         "a daemon writes, so --read-only is refused",

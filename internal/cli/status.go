@@ -28,10 +28,14 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	}
 	account := a.account()
 	next := nextSteps(s, account != "")
+	links, transfers, err := a.linkStatus(r, s, account)
+	if err != nil {
+		return err
+	}
 	if a.json {
 		j := record.StatusOf(s)
 		j.Key, j.Account, j.Next = a.chosenKey(), string(account), next
-		return a.emit(j)
+		return a.emit(statusJSON{j, transfers})
 	}
 	dir := s.Dir
 	if filepath.Base(dir) == ".aergo" {
@@ -68,6 +72,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	if len(own) > 0 {
 		lines = append(lines, []string{"  requests", plural(len(own), "request") + " for you to run: aergo submit"})
 	}
+	lines = append(lines, a.linkLines(links, transfers)...)
 	behind, err := a.behindText(r, s.Branch)
 	if err != nil {
 		return err
