@@ -193,7 +193,7 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 	for _, id := range p.Bases { // check the contracts before anything runs
 		base, err := baseState(id)
 		if err == nil {
-			err = sameTaken(base, theirs)
+			err = in.sameTaken(base, theirs)
 		}
 		if err != nil {
 			return p, err

@@ -20,8 +20,8 @@ func runAgain(why string, args ...any) error {
 // sameTaken refuses a source that has taken other rows of other ledgers than the merge base. Such a call was judged by the time,
 // the links and the limits of its branch. A payment that arrived on the source in time may have gone back to its sender since,
 // because the target lacked it.
-func sameTaken(base, theirs *prolly.Map) error {
-	same, err := sqlcontract.SameTaken(base, theirs)
+func (in Input) sameTaken(base, theirs *prolly.Map) error {
+	same, err := in.Engine.SameTaken(base.Root(), theirs.Root())
 	if err == nil && !same {
 		err = runAgain("calls on the source took rows of other ledgers, and what they wrote counts only on their own branch")
 	}

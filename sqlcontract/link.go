@@ -88,16 +88,6 @@ func PinsArgument(list []Pin) (string, error) {
 	return string(data), err
 }
 
-// ProveRow gives the argument for a parameter ROW OF, or for NO ROW OF if the state lacks the row. number is that of the block.
-func ProveRow(state *prolly.Map, ledger objectstore.Hash, number uint64, contract, table string, pk []any) ([]byte, error) {
-	key, err1 := wire.AppendKey(tablePrefix(contract, table), pk...)
-	current, err2 := currentKey(contract)
-	if err := errors.Join(err1, err2); err != nil {
-		return nil, fmt.Errorf("the key of a row of %s.%s: %w", contract, table, err)
-	}
-	return foreign.ProveRow(state, ledger, number, key, current)
-}
-
 // link is a row of aergo_link.link.
 type link struct {
 	ledger, name, branch, signers string
@@ -395,10 +385,10 @@ func (r *run) countTaken(key []byte, name string, weight, limit int64) error {
 }
 
 // SameTaken tells whether the same transactions have taken rows of other ledgers in two states.
-func SameTaken(a, b *prolly.Map) (bool, error) {
+func (e *Engine) SameTaken(a, b objectstore.Hash) (bool, error) {
 	differs := errors.New("the trails differ")
 	prefix := contractPrefix(systemTaken)
-	err := prolly.Diff(a, b, prefix, wire.KeyPrefixEnd(prefix), func(_, old, new []byte) error {
+	err := prolly.Diff(prolly.Load(e.nodes, a), prolly.Load(e.nodes, b), prefix, wire.KeyPrefixEnd(prefix), func(_, old, new []byte) error {
 		if len(old) < sha256.Size || !bytes.HasSuffix(new, old[len(old)-sha256.Size:]) { // a row ends with its trail
 			return differs
 		}

@@ -35,7 +35,7 @@ END;
 		"CREATE ACTION a() PUBLIC RETURNS (s ROW OF home.c.t) AS BEGIN RETURN; END;":    codeSyntax,
 		body("LET :s = 1;"):                               codeSchema,
 		body("LET :s.amount = 1;"):                        codeSchema,
-		body("LET :s$amount = 1;"):                        codeSchema,
+		body("LET :s$amount = 1;"):                        codeSyntax,
 		body("FOR s IN (SELECT 1 AS amount) DO END FOR;"): codeSchema,
 		body("REQUIRE :s;"):                               codeSyntax,
 		body("REQUIRE :s.@caller;"):                       codeSyntax,

@@ -211,7 +211,7 @@ func (c *company) forge(key crypto.Signer, to *company, id string, amount any, n
 	return proof.Parts{
 		Report:   proof.Report{Ledger: h.Ledger, Number: number, Block: b.ID},
 		Head:     args{"ledger": c.id, "number": int64(number), "block": b.ID[:], "state": h.State[:], "time": h.Time, "proof": sure(wire.Marshal(head))},
-		Argument: sure(sqlcontract.ProveRow(state, h.Ledger, number, "coin", "sent", []any{id})),
+		Argument: sure(foreign.ProveRow(state, h.Ledger, number, "coin", "sent", []any{id})),
 	}
 }
 

@@ -8,6 +8,7 @@ package foreign
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -150,18 +151,19 @@ func DecodeRow(data []byte) (*Row, error) {
 	return r, nil
 }
 
-// ProveRow returns the encoded [Row] for a key in the state of a block. current is the key of the contract's row in
-// aergo_contract.current.
-func ProveRow(state *prolly.Map, ledger objectstore.Hash, number uint64, key, current []byte) ([]byte, error) {
-	row, err := state.Prove(key)
-	if err != nil {
+// ProveRow returns the encoded [Row] for a row of the state of a block, or for its absence.
+func ProveRow(state *prolly.Map, ledger objectstore.Hash, number uint64, contract, table string, pk []any) ([]byte, error) {
+	key, err1 := wire.AppendKey(nil, append([]any{contract, table}, pk...)...)
+	current, err2 := wire.AppendKey(nil, "aergo_contract", "current", contract)
+	if err := errors.Join(err1, err2); err != nil {
+		return nil, fmt.Errorf("the key of a row of %s.%s: %w", contract, table, err)
+	}
+	row, err1 := state.Prove(key)
+	inForce, err2 := state.Prove(current)
+	if err := errors.Join(err1, err2); err != nil {
 		return nil, err
 	}
-	contract, err := state.Prove(current)
-	if err != nil {
-		return nil, err
-	}
-	return EncodeRow(ledger, number, key, row, contract)
+	return EncodeRow(ledger, number, key, row, inForce)
 }
 
 // EncodeRow returns the encoded [Row] with two proofs.

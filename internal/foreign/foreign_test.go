@@ -83,7 +83,7 @@ func FuzzRow(f *testing.F) {
 	rows := map[string]string{"a": "1", "c": "2"}
 	state := sure(prolly.Empty(nil).Apply([]prolly.Edit{{Key: []byte("a"), Value: []byte("1")}, {Key: []byte("c"), Value: []byte("2")}}))
 	for _, key := range []string{"a", "b"} {
-		f.Add(sure(ProveRow(state, objectstore.Hash{1}, 5, []byte(key), []byte("c"))))
+		f.Add(sure(EncodeRow(objectstore.Hash{1}, 5, []byte(key), sure(state.Prove([]byte(key))), sure(state.Prove([]byte("c"))))))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if r, err := DecodeRow(data); err == nil {

@@ -160,7 +160,7 @@ func (w *world) publish(link string, b *madeUp, args map[string]any) error {
 	for name, key := range b.args {
 		contract, table, pk, err := sqlcontract.RowKey(key)
 		if err == nil {
-			args[name], err = sqlcontract.ProveRow(state, id, 0, contract, table, pk)
+			args[name], err = foreign.ProveRow(state, id, 0, contract, table, pk)
 		}
 		if err != nil {
 			return err
