@@ -63,6 +63,7 @@ var parts = []part{
 	{"agents", agents},
 	{"papers", papers},
 	{"film", film},
+	{"links", links},
 }
 
 func main() {
