@@ -90,8 +90,8 @@ func PinsArgument(list []Pin) (string, error) {
 
 // link is a row of aergo_link.link.
 type link struct {
-	ledger, name, branch, signers string
-	term, quorum, epoch, since    int64
+	ledger, name, branch, signers, began string
+	term, quorum, epoch, since           int64
 }
 
 // systemRow reads a row of a system table into pointers to int64, string, []byte or any. It leaves NULL cells as they are.
@@ -136,7 +136,7 @@ func systemKey(contract, table string, pk ...any) []byte {
 func (r *run) link(ledger objectstore.Hash) (link, error) {
 	l := link{ledger: ledger.String()}
 	var frozen any
-	found, err := r.systemRow(systemKey(LinkContract, "link", l.ledger), &l.name, &l.branch, &l.term, &l.signers, &l.quorum, &l.epoch, &l.since, &frozen)
+	found, err := r.systemRow(systemKey(LinkContract, "link", l.ledger), &l.name, &l.branch, &l.term, &l.signers, &l.quorum, &l.epoch, &l.since, &l.began, &frozen)
 	switch {
 	case err != nil:
 	case !found:
@@ -192,7 +192,7 @@ func (r *run) guardHead() error {
 	if r.meter.add(uint64(len(proof)) * gasByteOfHead); r.meter.over() {
 		return fail("AG0420", "")
 	}
-	b, err := foreign.Terms{Ledger: ledger, Branch: branch, Signers: strings.Split(l.signers, ","), Quorum: l.quorum, Epoch: l.epoch}.Check(proof)
+	b, err := foreign.Terms{Ledger: ledger, Branch: branch, Signers: strings.Split(l.signers, ","), Quorum: l.quorum, Epoch: l.epoch, Began: l.began}.Check(proof)
 	switch {
 	case err != nil:
 		return fail(codeNotPublished, err.Error())

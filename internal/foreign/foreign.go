@@ -38,6 +38,16 @@ type Terms struct {
 	Quorum int64
 	// Epoch is the epoch of the single producer, or the number of the directory block that has appointed the producers.
 	Epoch int64
+	// Began is the result of [Began] for the statements of the single producer. A rebase changes it, and may drop published rows.
+	Began string
+}
+
+// Began returns the block at which a branch began according to a head statement, in hex. It is empty for main.
+func Began(st dd.Statement) string {
+	if st.Begin.IsZero() {
+		return ""
+	}
+	return st.Begin.String()
 }
 
 // Head proves that a block was published: by a head statement, or by the final ballots of a quorum. The seal of a block is
@@ -134,6 +144,8 @@ func (t Terms) message(h Head, b branch.Block) (sign.Purpose, objectstore.Hash, 
 		err = errForm
 	case st.Ledger != t.Ledger || st.Branch != t.Branch:
 		err = errors.New("it was published for another branch")
+	case Began(st) != t.Began:
+		err = errors.New("the branch was rebased between that block and the link")
 	case st.Epoch != uint64(t.Epoch):
 		err = errors.New("other producers have published it")
 	case st.Block != b.ID || st.Number != uint64(b.Number):

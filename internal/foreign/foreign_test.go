@@ -93,3 +93,17 @@ func FuzzRow(f *testing.F) {
 		}
 	})
 }
+
+// TestRebased: a statement from before a rebase proves nothing to a link that was made after it.
+func TestRebased(t *testing.T) {
+	terms, b, _ := four()
+	terms.Quorum = 0
+	st := dd.Statement{Version: 1, Ledger: terms.Ledger, Branch: terms.Branch, Epoch: 7, Sequence: 1, Block: b.ID, Number: uint64(b.Number), Time: 1, Expiry: 2,
+		Directory: objectstore.Hash{4}, Producer: objectstore.Account(terms.Signers[0]), Begin: objectstore.Hash{5}}
+	for began, good := range map[string]bool{Began(st): true, "": false, objectstore.Hash{6}.String(): false} {
+		terms.Began = began
+		if _, _, err := terms.message(Head{Statement: sure(st.Encode())}, b); (err == nil) != good {
+			t.Errorf("the link began at %q: %v", began, err)
+		}
+	}
+}

@@ -75,6 +75,7 @@ func (p *Parts) head(in Proven) error {
 	} else {
 		h.Statement, h.Seals = in.File.Statement, [][]byte{in.File.Seal}
 		p.Signers, p.terms.Epoch = []objectstore.Account{in.Statement.Producer}, int64(in.Statement.Epoch)
+		p.terms.Began = foreign.Began(in.Statement)
 	}
 	for _, a := range p.Signers {
 		keys, err := presentKeys(in.state, a)
@@ -120,7 +121,7 @@ func (p Parts) Link(name string, term int64, pins []sqlcontract.Pin) (map[string
 	}
 	list, err := sqlcontract.PinsArgument(pins)
 	return map[string]any{"name": name, "ledger": p.Ledger.String(), "branch": p.BranchID.String(), "term": term, "signers": strings.Join(p.terms.Signers, ","),
-		"quorum": p.terms.Quorum, "epoch": p.terms.Epoch, "since": int64(p.Number), "pins": list}, err
+		"quorum": p.terms.Quorum, "epoch": p.terms.Epoch, "since": int64(p.Number), "began": p.terms.Began, "pins": list}, err
 }
 
 // Argument returns what Parts.Argument is for another row of a block, without the work for a proof file. The block's head must

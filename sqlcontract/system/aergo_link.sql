@@ -10,6 +10,7 @@ CREATE TABLE link (
   quorum  INTEGER NOT NULL CHECK (quorum >= 0), -- 0: one producer
   epoch   INTEGER NOT NULL CHECK (epoch >= 0),  -- of the producer; of several: the directory block that appointed them
   since   INTEGER NOT NULL,          -- blocks with a lower number do not count
+  began   TEXT NOT NULL,             -- the block at which the branch began, in head statements; '': they name none
   frozen  TEXT                       -- why nothing counts any more
 );
 -- The APPEND ONLY tables whose rows count, as one version of their contract lays them out.
@@ -38,7 +39,7 @@ CREATE TABLE head (
 
 -- Makes a link, or begins its next term. The call names the term, so that a merge
 -- cannot bring back terms that the owner has replaced or frozen since.
-CREATE ACTION "add"(:name TEXT, :ledger TEXT, :branch TEXT, :term INTEGER, :signers TEXT, :quorum INTEGER, :epoch INTEGER, :since INTEGER, :pins TEXT) OWNER AS
+CREATE ACTION "add"(:name TEXT, :ledger TEXT, :branch TEXT, :term INTEGER, :signers TEXT, :quorum INTEGER, :epoch INTEGER, :since INTEGER, :pins TEXT, :began TEXT DEFAULT '') OWNER AS
 BEGIN
   REQUIRE :ledger <> @ledger ELSE 'a ledger needs no link to itself';
   REQUIRE NOT EXISTS (SELECT 1 FROM link WHERE name = :name AND ledger <> :ledger) ELSE 'the link ' || :name || ' leads to another ledger, for ever';
@@ -47,7 +48,7 @@ BEGIN
     REQUIRE :old.branch = :branch ELSE 'the link ' || :name || ' leads to another branch, for ever';
   END FOR;
   REQUIRE :term = 1 + ifnull((SELECT term FROM link WHERE ledger = :ledger), 0) ELSE 'the link has changed since this call was signed';
-  REPLACE INTO link VALUES (:ledger, :name, :branch, :term, :signers, :quorum, :epoch, :since, NULL);
+  REPLACE INTO link VALUES (:ledger, :name, :branch, :term, :signers, :quorum, :epoch, :since, :began, NULL);
   DELETE FROM pin WHERE ledger = :ledger;
   INSERT INTO pin
     SELECT :ledger, value ->> 'contract', value ->> 'table', value ->> 'version', value ->> 'code', value ->> 'columns',

@@ -164,6 +164,8 @@ END;
 CREATE ACTION send(:ledger TEXT, :to TEXT, :amount INTEGER, :seconds INTEGER DEFAULT 3600, :reference TEXT DEFAULT NULL) PUBLIC RETURNS (id TEXT) AS
 BEGIN
   REQUIRE length(:ledger) = 64 AND :ledger <> @ledger ELSE 'name another ledger by its id';
+  REQUIRE :amount > 0 ELSE 'send more than 0';
+  REQUIRE substr(:to, 1, 3) = 'ag1' AND length(:to) = length(@signer) ELSE 'name the receiver by an account';
   REQUIRE :seconds BETWEEN 1 AND 90 * 86400 ELSE 'the deadline is between 1 second and 90 days away';
   LET :id = ifnull(@caller || ':' || :reference, @txid);
   CALL move(@caller, '/ledger/' || :ledger, :amount);
