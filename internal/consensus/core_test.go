@@ -60,6 +60,27 @@ func TestLast(t *testing.T) {
 	t.Error("no next round")
 }
 
+// TestAbsent lets a leader miss its round. Nobody waits for its next one, unless it has voted meanwhile.
+func TestAbsent(t *testing.T) {
+	for _, back := range []bool{false, true} {
+		c := four(0)
+		learn := func(kind Kind, round uint64, block ID) Output {
+			x := Certificate{Ballot{Kind: kind, Round: round, Block: block}, [2]uint64{0b1011}, make([][]byte, 3)}
+			return c.Step(Input{Now: 1, Work: true, Message: &Message{From: 1, Certs: []Certificate{x}}})
+		}
+		c.cast(Skip, 10, ID{})
+		learn(Skip, 10, ID{}) // node 2 leads the rounds 10 and 14
+		if back {
+			c.Step(Input{Now: 1, Work: true, Message: &Message{From: 2, Votes: []Signed{{Ballot{Vote, 0, 11, ID{2}}, 2, []byte{1}}}}})
+		}
+		c.cast(Final, 13, ID{3})
+		learn(Final, 13, ID{3})
+		if c.Round() != 14 || c.mine(14).Skip == back || c.Absent(2) == back {
+			t.Errorf("back: %v. In round %d the node has signed %+v", back, c.Round(), c.mine(14))
+		}
+	}
+}
+
 // TestCast asks a node for every ballot that a rule forbids. Not all of these moments come up in the worlds: who signs Final
 // has left the round, so only a State without its certificates could bring him back to skip it.
 func TestCast(t *testing.T) {

@@ -35,6 +35,9 @@ type Certificate struct {
 	Sigs [][]byte  `cbor:"6,keyasint,omitzero"` // in that order
 }
 
+// By tells whether the producer at a place, from 0 to 127, has signed.
+func (x Certificate) By(place int) bool { return x.Who[place/64]&(1<<(place%64)) != 0 }
+
 // Set is the producers of an epoch, in the order of their accounts: 1 to 128.
 type Set struct {
 	Weight []uint64 // stake, or 1 each; the sum stays under 2^62

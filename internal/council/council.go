@@ -263,7 +263,7 @@ func (c Council) Since() uint64 { return c.since }
 // Signers returns the members who have signed a certificate, in the order of the signatures.
 func (c Council) Signers(x consensus.Certificate) (list []objectstore.Account) {
 	for i, a := range c.Members {
-		if x.Who[i/64]&(1<<(i%64)) != 0 {
+		if x.By(i) {
 			list = append(list, a)
 		}
 	}
