@@ -76,7 +76,7 @@ func (r *Repository) sit(ctx context.Context, sitting *sync.WaitGroup, key crypt
 			continue
 		}
 		s := &seat{r: r, key: key, rec: rec, account: by.account, send: send, log: log, bell: make(chan struct{}, 1), done: make(chan worked, 2), stores: make(chan struct{}, maxStores), brought: make(chan broughtCall), ended: make(chan struct{}), told: map[objectstore.Hash]bool{}, ahead: map[objectstore.Account]claim{},
-			last: map[objectstore.Account]time.Time{}, mutes: map[objectstore.Account]bool{}, load: map[objectstore.Account]int{}, giving: map[objectstore.Account]bool{}, asks: map[asked]bool{}, wants: map[objectstore.Account]wanted{}}
+			last: map[objectstore.Account]time.Time{}, mutes: map[objectstore.Account]bool{}, absent: map[objectstore.Account]bool{}, load: map[objectstore.Account]int{}, giving: map[objectstore.Account]bool{}, asks: map[asked]bool{}, wants: map[objectstore.Account]wanted{}}
 		if r.seats.on == nil {
 			r.seats.on = map[branch.ID]*seat{}
 		}
@@ -284,11 +284,13 @@ type Together struct {
 	Liars   []objectstore.Account // proven to have lied; they have no seat, or lose it when the epoch ends
 	Signed  []objectstore.Account // signers of the head's certificate; nil: the council has made no block yet
 	Seats   int                   // number of producers that the owner has asked for
-	Silent  []objectstore.Account // members not heard from for a while; nil if this repository has no seat
+	Quorum  int                   // number of members that must sign a block
+	Missed  []int                 // for each member, how many more turns it has missed than kept lately; at 3 a stand-by can replace it
+	Silent  []objectstore.Account // members that do not answer or miss their turns; nil if this repository has no seat
 	Until   time.Time             // when the next council takes over if this one has made no block; zero: never
 	Listens bool                  // this node does not vote in this epoch, because its folder may be an old copy
 	Mute    []objectstore.Account // all members known not to vote for that reason
-	Stopped bool                  // too few members vote: nothing is final until a member in Mute votes again
+	Stopped bool                  // too few members vote: nothing is final until a member in Silent or Mute votes again
 }
 
 // Together returns nil if one producer makes the blocks of a branch alone.
@@ -311,10 +313,13 @@ func (s Node) Together(id branch.ID) (*Together, error) {
 	}
 	t := &Together{Members: list, Seats: len(list)}
 	if ok {
-		t = &Together{Members: now.Members, Waiting: now.Waiting, Liars: now.Liars, Seats: len(now.Members) + int(now.Vacant)}
+		t = &Together{Members: now.Members, Waiting: now.Waiting, Liars: now.Liars, Seats: len(now.Members) + int(now.Vacant), Quorum: int(now.Quorum())}
 		if now.Until > 0 {
 			t.Until = time.UnixMilli(now.Until)
 		}
+	}
+	for _, account := range t.Members {
+		t.Missed = append(t.Missed, now.Missed(account))
 	}
 	lies, err := council.Lies(s.ledger, id)
 	if err != nil {
@@ -335,13 +340,14 @@ func (s Node) Together(id branch.ID) (*Together, error) {
 	if on := s.seats.on[id]; on != nil {
 		t.Listens = on.listening.Load()
 		for _, account := range t.Members {
-			if account != on.account && time.Since(on.last[account]) > 10*roundTime && time.Since(on.spoke) < 10*roundTime {
-				t.Silent = append(t.Silent, account)
-			} else if on.mutes[account] || account == on.account && t.Listens {
+			gone := account != on.account && on.unanswered(account)
+			if !gone && on.mutes[account] || account == on.account && t.Listens {
 				t.Mute = append(t.Mute, account)
+			} else if gone || on.absent[account] {
+				t.Silent = append(t.Silent, account)
 			}
 		}
-		t.Stopped = ok && len(t.Mute) > 0 && len(t.Members)-len(t.Silent)-len(t.Mute) < int(now.Quorum())
+		t.Stopped = len(t.Members)-len(t.Silent)-len(t.Mute) < t.Quorum
 	}
 	return t, err
 }

@@ -76,7 +76,9 @@ type seat struct {
 	heard  []heard                           // messages that wait; see maxLoad
 	last   map[objectstore.Account]time.Time // when each member was last heard from
 	mutes  map[objectstore.Account]bool      // the member's last message said that it does not vote
-	spoke  time.Time                         // when this seat last sent a message
+	absent map[objectstore.Account]bool      // see consensus.Core.Absent
+	spoke  time.Time                         // when this seat last sent a ballot or asked for some
+	woke   time.Time                         // when it began to do so after a pause
 	load   map[objectstore.Account]int       // size of the waiting messages, by sender; see maxLoad
 	giving map[objectstore.Account]bool      // members to which blocks are being sent
 	asks   map[asked]bool                    // unanswered requests of this seat for blocks
@@ -102,6 +104,8 @@ const (
 	maxNever = 10_000
 	// maxTold is how many requests go in one message.
 	maxTold = 1000
+	// silentRounds is after how many times roundTime a member that does not answer counts as silent.
+	silentRounds = 5
 )
 
 var ( // tests shorten these
@@ -347,6 +351,9 @@ func (s *seat) begin(ctx context.Context, head branch.Block) error {
 		if begins && uint64(head.Time) > was.Lost {
 			state.Lost = 0
 		}
+		if was.Epoch > next.Epoch { // the clock or the head has gone back, and the ballots of this epoch are forgotten
+			state.Lost = s.lostNow()
+		}
 	}
 	s.council, s.want, s.lost, s.early = next, nil, state.Lost, 0
 	s.listening.Store(s.lost > 0)
@@ -413,6 +420,7 @@ func (s *seat) step(ctx context.Context, in consensus.Input) {
 			return
 		}
 	}
+	s.note(len(out.Send) > 0)
 	for _, m := range out.Send {
 		s.tell(m.To, spoken{Message: &m})
 	}
@@ -452,6 +460,26 @@ func (s *seat) step(ctx context.Context, in consensus.Input) {
 			s.wake = at
 		}
 	}
+}
+
+// note records for Node.Together which members are absent, and whether the seat speaks now.
+func (s *seat) note(speaks bool) {
+	s.r.seats.Lock()
+	defer s.r.seats.Unlock()
+	for place, account := range s.council.Members {
+		s.absent[account] = s.core.Absent(place)
+	}
+	if speaks {
+		if time.Since(s.spoke) > silentRounds*roundTime {
+			s.woke = time.Now()
+		}
+		s.spoke = time.Now()
+	}
+}
+
+// unanswered tells whether the seat has spoken for long without a word from a member. The caller locks Repository.seats.
+func (s *seat) unanswered(account objectstore.Account) bool {
+	return min(s.spoke.Sub(s.last[account]), s.spoke.Sub(s.woke)) > silentRounds*roundTime
 }
 
 // answer runs a Build or a Check in the background, and passes the result to the core.

@@ -24,7 +24,8 @@ type memory struct {
 const refVote = "vote/"
 
 // remembers loads the seat's consensus state. If the folder is an old copy, or has no state although the
-// council has made blocks, Lost is set: the seat does not vote until a later epoch begins.
+// account was among the producers of the head, Lost is set: the seat does not vote until a later epoch begins.
+// A newcomer votes at once. If it only seems to be one, the others tell it what it has signed (consensus.Message.Life).
 func (s *seat) remembers(head branch.Block) (consensus.State, error) {
 	lost := consensus.State{Lost: s.lostNow()}
 	data, err := s.r.ledger.Store().Ref(refVote + s.rec.ID.String())
@@ -32,7 +33,10 @@ func (s *seat) remembers(head branch.Block) (consensus.State, error) {
 		if !head.Together(s.rec.ID) {
 			return consensus.State{}, nil
 		}
-		return lost, nil
+		if by, err := council.For(s.r.ledger, head); err != nil || by.Place(s.account) >= 0 {
+			return lost, err
+		}
+		return consensus.State{}, nil
 	}
 	if err != nil {
 		return lost, err

@@ -217,7 +217,15 @@ func (s *seat) lookAtMerges(ctx context.Context) (tell []request.Request, err er
 	if err != nil {
 		return nil, err
 	}
-	if s.merging = max(len(ready), s.merges.picks()); len(lacks) > 0 {
+	s.merging = s.merges.picks()
+	for _, st := range ready {
+		if s.spread(s.council, st.Merging().Source) {
+			s.merging++
+		} else { // no work yet: empty rounds would take the time that the others need to check the source
+			s.again()
+		}
+	}
+	if len(lacks) > 0 {
 		s.again()
 		if time.Since(s.sought) > roundTime/2 {
 			s.sought = time.Now()

@@ -44,9 +44,6 @@ func (s *seat) say(members []objectstore.Account, to int, m spoken) {
 		s.log(err)
 		return
 	}
-	s.r.seats.Lock()
-	s.spoke = time.Now()
-	s.r.seats.Unlock()
 	for i, account := range members {
 		if account != s.account && (to < 0 || to == i) {
 			s.send(account, data)
@@ -107,6 +104,9 @@ func (s *seat) hear(ctx context.Context, h heard) error {
 			s.wants[h.from] = wanted{h.Want, time.Now(), h.Want == h.Has}
 		}
 		s.r.seats.Unlock()
+		if h.Want.IsZero() { // a quorum may have the source of a merge now
+			s.came.send()
+		}
 	}
 	if !h.Want.IsZero() && h.Want != h.Has {
 		s.give(ctx, h.from, h.Want, h.Has)

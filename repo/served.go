@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"bytes"
 	"context"
 	"crypto"
 	"errors"
@@ -130,11 +131,8 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 	if rec.Name != branch.Main {
 		h.Begin = rec.From
 	}
-	if h.Certificate, err = council.Certificate(l, rec.ID); err != nil {
-		return h, err
-	}
-	now, err := l.Remains(state, rec)
-	if err == nil {
+	var now branch.Block
+	if now, h.Certificate, err = certified(l, state, rec); err == nil {
 		err = l.MayContinue(state, rec, now)
 	}
 	if fault.Is(err, "AG0512") { // show the head, so that a copy with the missing blocks sends them
@@ -178,6 +176,20 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 	}
 	h.Block, h.Begin, h.Seal = st.Block, st.Begin, seal
 	return h, nil
+}
+
+// certified returns the head of a branch with the certificate for that head, although the producers may move both meanwhile.
+func certified(l *ledger.Ledger, state dd.State, rec branch.Record) (head branch.Block, certificate []byte, err error) {
+	for read := false; ; read = true {
+		newest, err := council.Certificate(l, rec.ID)
+		if err != nil || read && bytes.Equal(newest, certificate) {
+			return head, newest, err
+		}
+		if head, err = l.Remains(state, rec); err != nil {
+			return head, newest, err
+		}
+		certificate = newest
+	}
 }
 
 // pushedExecute is how many transactions of pushed blocks a server executes again, which takes a

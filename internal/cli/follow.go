@@ -170,13 +170,35 @@ func (f *following) run(ctx context.Context) {
 	f.mu.Lock()
 	f.ctx, f.links = ctx, map[string]*following1{}
 	f.mu.Unlock()
+	appointed := make(chan struct{}, 1)
+	f.ended.Go(func() { f.watchDirectory(ctx, appointed) })
 	for {
 		f.refresh()
 		select {
-		case <-time.After(time.Minute): // the directory may have other peers
+		case <-time.After(time.Minute):
+		case <-appointed: // new producers get their blocks and the directory through these links
 		case <-f.near.Changed():
 		case <-ctx.Done():
 			f.ended.Wait()
+			return
+		}
+	}
+}
+
+// watchDirectory signals each new directory block, until ctx ends.
+func (f *following) watchDirectory(ctx context.Context, changed chan<- struct{}) {
+	for last := (objectstore.Hash{}); ; {
+		moved := f.repo.Node(nil).Moved()
+		if state, err := f.repo.Ledger().DD().Head(); err == nil && state.Block().ID != last {
+			last = state.Block().ID
+			select {
+			case changed <- struct{}{}:
+			default:
+			}
+		}
+		select {
+		case <-moved:
+		case <-ctx.Done():
 			return
 		}
 	}

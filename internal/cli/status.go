@@ -141,7 +141,9 @@ func (a *app) conductLines(t *repo.Together) (lines [][]string) {
 	if empty := t.Seats - len(t.Members); empty > 0 {
 		lines = append(lines, []string{"  producers", fmt.Sprintf("%d of %d seats empty: aergo branch protect --producers A,B,…", empty, t.Seats)})
 	}
-	if t.Stopped {
+	if t.Stopped && len(t.Members)-len(t.Silent) < t.Quorum {
+		lines = append(lines, []string{"  producers", fmt.Sprintf("no new block becomes final until %d of them answer. Calls wait, and no block is lost", t.Quorum)})
+	} else if t.Stopped {
 		lines = append(lines, []string{"  producers", "nothing is final any more: " + a.whoAll(t.Mute) + " may have old copies, and do not vote. On the one that has lost less, stop the server, and run: aergo branch restore"})
 	} else if t.Listens {
 		lines = append(lines, []string{"  producers", "this one does not vote before the next hour, because its folder may be an old copy. If it was only moved, stop the server, and run: aergo branch restore"})

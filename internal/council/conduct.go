@@ -140,6 +140,14 @@ func (c *Council) liars() (list []objectstore.Account) {
 	return list
 }
 
+// Missed returns how many more turns a producer has missed than kept lately, up to 6.
+func (c Council) Missed(a objectstore.Account) int {
+	if p := slices.Index(c.named, a); p >= 0 && p < len(c.conduct.Late) {
+		return int(c.conduct.Late[p])
+	}
+	return 0
+}
+
 // Conduct returns the conduct for the header of a round's block. missed is the number of rounds without
 // a proposal just before this round; lie is a proof, or empty.
 func (c Council) Conduct(parent branch.Header, round, missed uint64, lie []byte) (*branch.Conduct, error) {

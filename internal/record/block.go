@@ -315,6 +315,7 @@ type Final struct {
 	Signed    int      `json:"signed"`  // number of producers that signed the head as final
 	Silent    []string `json:"silent"`  // not heard for a while by this server
 	Listens   bool     `json:"listens"` // this server does not vote before the next hour, because its folder may be an old copy
+	Stopped   bool     `json:"stopped"` // too few producers vote, so no new block becomes final
 }
 
 func StatusOf(s repo.Status) Status {
@@ -327,7 +328,7 @@ func StatusOf(s repo.Status) Status {
 		j.Shallow = &is
 	}
 	if t := s.Together; t != nil {
-		j.Final = &Final{Accounts(t.Members), Accounts(t.Waiting), Accounts(t.Liars), len(t.Signed), Accounts(t.Silent), t.Listens}
+		j.Final = &Final{Accounts(t.Members), Accounts(t.Waiting), Accounts(t.Liars), len(t.Signed), Accounts(t.Silent), t.Listens, t.Stopped}
 	}
 	if e := s.Elsewhere; e != nil {
 		j.Store = &Store{Address: e.Address, Writes: e.Refused == nil, Behind: e.Waiting}

@@ -24,6 +24,7 @@ type Producer struct {
 	Account string `json:"account"`
 	Signed  bool   `json:"signed"`           // has signed the newest block as final
 	Silent  bool   `json:"silent"`           // see Producers
+	Missed  int    `json:"missed"`           // how many more turns it has missed than kept lately
 	Number  uint64 `json:"number,omitempty"` // of this producer's newest block, if it is among the last lookBack blocks
 	Time    string `json:"time,omitempty"`
 }
@@ -38,8 +39,8 @@ func (v *visit) producers(b ledger.Branch) (*Producers, error) {
 		return nil, err
 	}
 	p := &Producers{Branch: b.Name, Number: b.Number, Signed: len(t.Signed), Silent: record.Accounts(t.Silent)}
-	for _, a := range t.Members {
-		p.Each = append(p.Each, Producer{Account: string(a), Signed: slices.Contains(t.Signed, a), Silent: slices.Contains(t.Silent, a)})
+	for i, a := range t.Members {
+		p.Each = append(p.Each, Producer{Account: string(a), Signed: slices.Contains(t.Signed, a), Silent: slices.Contains(t.Silent, a), Missed: t.Missed[i]})
 	}
 	looked := 0
 	for made, err := range v.History().Walk(true, b.Head) {
