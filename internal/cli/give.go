@@ -15,6 +15,7 @@ import (
 // initPrivate makes a private branch of the ledger that --origin names.
 func (a *app) initPrivate(c *ucli.Context, dir string, key crypto.Signer, threshold uint64) (r *repo.Repository, taken *repo.Copied, err error) {
 	from := repo.ParseFrom(a.path(c.String("origin")))
+	from.Final = c.Bool("final")
 	if h, err := givenLedger(c); err != nil {
 		return nil, nil, err
 	} else if !h.IsZero() {

@@ -37,6 +37,7 @@ func (a *app) initCommand() *ucli.Command {
 			&ucli.Uint64Flag{Name: "threshold", Usage: "once there are `N` admins, let root matters need the signatures of N", Value: 1},
 			&ucli.StringFlag{Name: "store", Usage: "keep it in `ADDRESS`, too: s3://BUCKET/NAME, or a folder"},
 			&ucli.StringFlag{Name: "ledger", Usage: "with --origin: check that the origin is ledger `ID`"},
+			&ucli.BoolFlag{Name: "final", Usage: "with --origin: a quorum of several producers must have signed the block"},
 		},
 		Action: a.init,
 	}
@@ -46,6 +47,9 @@ func (a *app) init(c *ucli.Context) error {
 	threshold := c.Uint64("threshold")
 	if threshold == 0 || threshold > dd.MaxThreshold {
 		return usage("AG0112", "aergo init NAME --threshold 2", "--threshold is %d, but it must be from 1 to %d", threshold, dd.MaxThreshold)
+	}
+	if c.Bool("final") && !c.IsSet("origin") {
+		return usage("AG0113", "aergo init NAME --origin PATH --final", "--final needs --origin")
 	}
 	given := cmp.Or(c.Args().First(), ".")
 	dir, err := filepath.Abs(a.path(given))

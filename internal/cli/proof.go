@@ -39,6 +39,7 @@ func (a *app) proofCommand() *ucli.Command {
 				Flags: []ucli.Flag{
 					&ucli.StringFlag{Name: "ledger", Usage: "the proof must belong to ledger `ID` (default: the ledger of this folder)"},
 					&ucli.StringFlag{Name: "directory", Usage: "use the newer directory in `FILE`, written by aergo dd export"},
+					&ucli.BoolFlag{Name: "final", Usage: "a quorum of several producers must have signed the block"},
 					&ucli.StringFlag{Name: "file", Usage: "the proof must be about the file `F`"},
 					&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the proven part of a file to `FILE`"},
 				},
@@ -165,6 +166,10 @@ func (a *app) proofVerify(c *ucli.Context) error {
 	p, err := a.judge(c, []byte(data), ledger)
 	if err != nil {
 		return err
+	}
+	if c.Bool("final") && len(p.Quorum) == 0 {
+		return fault.New("AG0736", "Ask for a proof from a branch of several producers. To trust this one producer, leave --final out.",
+			"the proof is valid, but block %s is not final: one producer has signed it, who could sign another history", p.Block.Short())
 	}
 	if err := a.judgeFile(c, p, part.Part, isPart); err != nil {
 		return err

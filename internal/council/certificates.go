@@ -109,6 +109,24 @@ func Final(l *ledger.Ledger, id branch.ID, block objectstore.Hash) (bool, error)
 	return ledger.OnLine(l.History(), block, objectstore.Hash(x.Block))
 }
 
+// Certified is Final for a ledger that nobody has verified: it checks the certificate, too. Any error means no.
+func Certified(l *ledger.Ledger, id branch.ID, block objectstore.Hash) bool {
+	data, _ := Certificate(l, id)
+	x, err := Decode(data)
+	if err != nil {
+		return false
+	}
+	b, err := l.History().Read(objectstore.Hash(x.Block))
+	if err != nil || !b.Together(id) {
+		return false
+	}
+	if _, err := Signed(l, b); err != nil {
+		return false
+	}
+	final, err := Final(l, id, block)
+	return final && err == nil
+}
+
 // CheckFinal returns AG0736 if several producers have made a block, and it can still be replaced.
 func CheckFinal(l *ledger.Ledger, b branch.Block) error {
 	if b.Round == 0 || b.Ledger != l.ID() {
