@@ -35,12 +35,14 @@ fuzz: ## every decoder, FUZZTIME each
 SOAK ?= 2m
 soak: ## kill -9, lost power, damage, and random histories and contracts, for SOAK each
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Killed|Power|Damaged|FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TimesThatJump|TakenBackLater' ./repo
+	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Storm' ./repo
+	AERGO_SOAK=$(SOAK) AERGO_WORLDS=100000 go test -count=1 -timeout 6h -run 'Worlds|Planted' ./internal/consensus
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomContracts' ./sqlcontract
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Damaged|PowerCuts' ./objectstore
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Killed' ./internal/api
 
-chaos: ## a ledger on seven machines that fail, for SOAK
-	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Chaos' ./internal/cli
+chaos: ## a ledger on seven machines that fail, then four producers that fail, for SOAK each
+	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 0 -run 'Chaos' ./internal/cli
 
 corpus: ## every record of SQLite's own test corpus: some minutes; SLT_DIR=… for another
 	AERGO_SOAK=1s go test -count=1 -timeout 6h -run 'SQLLogic' -v ./sqlcontract

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
 // cable carries the connections of one machine to another one, and can be cut.
@@ -13,6 +14,7 @@ type cable struct {
 	to     func() string // the present address of the other machine
 	gate   [2]sync.RWMutex
 	broken atomic.Int32 // how it is cut, as in cuts; 0: it is whole
+	delay  atomic.Int64 // of each piece that it carries, in nanoseconds
 
 	mu    sync.Mutex
 	conns map[net.Conn]bool
@@ -61,6 +63,7 @@ func (w *cable) carry(from net.Conn) {
 			defer ends[0].Close()
 			for buf := make([]byte, 32<<10); ; {
 				n, err := ends[0].Read(buf)
+				time.Sleep(time.Duration(w.delay.Load()))
 				w.gate[way].RLock()
 				//lint:ignore SA2001 it only waits until the cable is whole
 				w.gate[way].RUnlock()

@@ -31,6 +31,7 @@ type chaos struct {
 	*rand.Rand
 	dir      string
 	program  string // as skewed builds it
+	listen   string // the address at which servers listen
 	began    time.Time
 	machines []*machine
 	mirrors  int
@@ -47,6 +48,7 @@ type chaos struct {
 type machine struct {
 	*chaos
 	name  string // of its folder, its key and its identity
+	env   []string
 	first string // the address of the ledger there, with the port of the first start
 
 	mu    sync.Mutex
@@ -69,6 +71,7 @@ func (m *machine) command(ctx context.Context, args ...string) *exec.Cmd {
 	defer m.mu.Unlock()
 	cmd := exec.CommandContext(ctx, m.program, append([]string{"-C", filepath.Join(m.dir, m.name)}, args...)...)
 	cmd.Env = append(os.Environ(), "AERGO_KEYS="+filepath.Join(m.dir, "keys"), "AERGO_KEY=", clockAhead+"="+strconv.Itoa(m.ahead))
+	cmd.Env = append(cmd.Env, m.env...)
 	return cmd
 }
 
@@ -118,7 +121,7 @@ func (m *machine) start() {
 	if m.serve != nil {
 		return
 	}
-	cmd := m.command(context.Background(), "serve", "--listen", "localhost:0", "--json")
+	cmd := m.command(context.Background(), "serve", "--listen", m.listen, "--json")
 	log, err := os.OpenFile(filepath.Join(m.dir, m.name+".log"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		m.Fatal(err)
@@ -137,7 +140,7 @@ func (m *machine) start() {
 	if err := errors.Join(err, json.Unmarshal(line, &told)); err != nil {
 		m.Fatalf("%s does not start: %v", m.name, err)
 	}
-	host, _, _ := strings.Cut(strings.TrimPrefix(told.Clone, "http://"), "/")
+	host := strings.Split(told.Clone, "/")[2]
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.serve, m.first, m.host = cmd, told.Clone, host
@@ -425,6 +428,31 @@ func (c *chaos) end(patience time.Duration) {
 	}
 }
 
+// prepare makes the first folder. When the test ends, it stops the servers and tells what has happened.
+func (c *chaos) prepare(seed uint64) {
+	source, err := os.ReadFile("templates/shop.sql")
+	if err == nil {
+		err = errors.Join(os.WriteFile(filepath.Join(c.dir, "shop.sql"), source, 0o600), os.Mkdir(filepath.Join(c.dir, "m0"), 0o700))
+	}
+	if err != nil {
+		c.Fatal(err)
+	}
+	c.Cleanup(func() {
+		for _, m := range c.machines {
+			m.stop(syscall.SIGKILL)
+		}
+		if !c.Failed() && !testing.Verbose() {
+			return
+		}
+		c.Logf("AERGO_SEED=%d\n%s", seed, strings.Join(c.plan, "\n"))
+		for _, m := range c.machines {
+			log, _ := os.ReadFile(filepath.Join(c.dir, m.name+".log"))
+			lines := strings.Split(string(log), "\n")
+			c.Logf("%s:\n%s", m.name, strings.Join(lines[max(0, len(lines)-40):], "\n"))
+		}
+	})
+}
+
 // TestChaos plays a ledger on several machines with real processes: calls, merges, revocations, cut cables, killed
 // servers, restored backups, wrong
 // clocks and stand-bys that take over. Afterwards all copies agree, no call is lost, and no promise is broken. AERGO_SOAK=1m plays
@@ -440,28 +468,8 @@ func TestChaos(t *testing.T) {
 	for l := range ledgers {
 		t.Run(fmt.Sprint("ledger", l), func(t *testing.T) {
 			t.Parallel()
-			c := &chaos{T: t, Rand: rand.New(rand.NewPCG(seed, uint64(l))), dir: t.TempDir(), program: program, began: time.Now()}
-			source, err := os.ReadFile("templates/shop.sql")
-			if err == nil {
-				err = errors.Join(os.WriteFile(filepath.Join(c.dir, "shop.sql"), source, 0o600), os.Mkdir(filepath.Join(c.dir, "m0"), 0o700))
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Cleanup(func() {
-				for _, m := range c.machines {
-					m.stop(syscall.SIGKILL)
-				}
-				if !t.Failed() && !testing.Verbose() {
-					return
-				}
-				t.Logf("AERGO_SEED=%d\n%s", seed, strings.Join(c.plan, "\n"))
-				for _, m := range c.machines {
-					log, _ := os.ReadFile(filepath.Join(c.dir, m.name+".log"))
-					lines := strings.Split(string(log), "\n")
-					t.Logf("%s:\n%s", m.name, strings.Join(lines[max(0, len(lines)-40):], "\n"))
-				}
-			})
+			c := &chaos{T: t, Rand: rand.New(rand.NewPCG(seed, uint64(l))), dir: t.TempDir(), program: program, listen: "localhost:0", began: time.Now()}
+			c.prepare(seed)
 			c.begin(machines, mirrors)
 			c.tell("begin")
 			for n, end := 0, time.Now().Add(soak); time.Now().Before(end); n++ {

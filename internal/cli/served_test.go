@@ -31,6 +31,7 @@ func mainServed() {
 			os.Exit(99)
 		}
 	}
+	joinChaos()
 	Main()
 }
 
