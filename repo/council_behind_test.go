@@ -14,69 +14,71 @@ import (
 // TestNobodyIsKeptBehind: dock was off for an hour, and gets no proposals. Whenever it asks for a block, acme is the first to answer,
 // with rubbish, and names a head that does not exist. It still comes after the others, because each of them has a word.
 func TestNobodyIsKeptBehind(t *testing.T) {
-	var hours, rubbish atomic.Int64
-	_, c, machines := gather(t, repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(hours.Load()) * time.Hour) }}, "acme", "bolt", "cargo", "dock")
-	acme, dock := accountsOf("acme")[0], accountsOf("dock")[0]
-	nameOf := map[objectstore.Account]string{}
-	for name := range machines {
-		nameOf[accountsOf(name)[0]] = name
-	}
-	sells := func() {
-		t.Helper()
-		if _, err := machines["bolt"].Call(ctx, keyOf("bolt"), sells(1)); err != nil {
-			t.Fatal(err)
+	virtually(t, func(t *testing.T) {
+		var hours, rubbish atomic.Int64
+		_, c, machines := gather(t, repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(hours.Load()) * time.Hour) }}, "acme", "bolt", "cargo", "dock")
+		acme, dock := accountsOf("acme")[0], accountsOf("dock")[0]
+		nameOf := map[objectstore.Account]string{}
+		for name := range machines {
+			nameOf[accountsOf(name)[0]] = name
 		}
-	}
-	sells()
-	c.stands(machines, "99")
-	c.stops["dock"]()
-	hours.Add(1)
-	sells()
-	sells()
-	lies := func(m said) {
-		rubbish.Add(1)
-		_ = machines["dock"].hears("acme", m)
-	}
-	c.mu.Lock()
-	c.speak = func(from, to objectstore.Account, message []byte) {
-		var m said
-		if err := wire.Unmarshal(message, &m); err != nil {
-			t.Error(err)
-		}
-		switch {
-		case from == dock && to == acme && !m.Want.IsZero():
-			lies(said{Branch: m.Branch, Has: m.Want, Blocks: []byte("rubbish")})
-			return
-		case to == dock && from == acme:
-			return
-		case to == dock && len(m.Blocks) > 0:
-			time.Sleep(100 * time.Millisecond) // acme is faster
-		case to == dock && len(m.Final) > 0:
-			defer func() {
-				x := consensus.Certificate{Ballot: consensus.Ballot{Kind: consensus.Final, Epoch: 9, Round: 9, Block: consensus.ID{byte(rubbish.Load()), 1}}}
-				data, err := wire.Marshal(x)
-				if err != nil {
-					t.Error(err)
-				}
-				lies(said{Branch: m.Branch, Final: data})
-			}()
-		case to == dock && m.Message != nil && m.Message.Proposal != nil:
-			m.Message.Proposal = nil
-			var err error
-			if message, err = wire.Marshal(m); err != nil {
-				t.Error(err)
+		sells := func() {
+			t.Helper()
+			if _, err := machines["bolt"].Call(ctx, keyOf("bolt"), sells(1)); err != nil {
+				t.Fatal(err)
 			}
 		}
-		_ = machines[nameOf[to]].gets(nameOf[from], message)
-	}
-	c.mu.Unlock()
-	c.sit("dock", machines["dock"])
-	sells()
-	c.stands(machines, "96")
-	if rubbish.Load() < 2 {
-		t.Error("nobody has lied")
-	}
-	c.mu.Lock()
-	c.speak = nil
-	c.mu.Unlock()
+		sells()
+		c.stands(machines, "99")
+		c.stops["dock"]()
+		hours.Add(1)
+		sells()
+		sells()
+		lies := func(m said) {
+			rubbish.Add(1)
+			_ = machines["dock"].hears("acme", m)
+		}
+		c.mu.Lock()
+		c.speak = func(from, to objectstore.Account, message []byte) {
+			var m said
+			if err := wire.Unmarshal(message, &m); err != nil {
+				t.Error(err)
+			}
+			switch {
+			case from == dock && to == acme && !m.Want.IsZero():
+				lies(said{Branch: m.Branch, Has: m.Want, Blocks: []byte("rubbish")})
+				return
+			case to == dock && from == acme:
+				return
+			case to == dock && len(m.Blocks) > 0:
+				time.Sleep(100 * time.Millisecond) // acme is faster
+			case to == dock && len(m.Final) > 0:
+				defer func() {
+					x := consensus.Certificate{Ballot: consensus.Ballot{Kind: consensus.Final, Epoch: 9, Round: 9, Block: consensus.ID{byte(rubbish.Load()), 1}}}
+					data, err := wire.Marshal(x)
+					if err != nil {
+						t.Error(err)
+					}
+					lies(said{Branch: m.Branch, Final: data})
+				}()
+			case to == dock && m.Message != nil && m.Message.Proposal != nil:
+				m.Message.Proposal = nil
+				var err error
+				if message, err = wire.Marshal(m); err != nil {
+					t.Error(err)
+				}
+			}
+			_ = machines[nameOf[to]].gets(nameOf[from], message)
+		}
+		c.mu.Unlock()
+		c.sit("dock", machines["dock"])
+		sells()
+		c.stands(machines, "96")
+		if rubbish.Load() < 2 {
+			t.Error("nobody has lied")
+		}
+		c.mu.Lock()
+		c.speak = nil
+		c.mu.Unlock()
+	})
 }

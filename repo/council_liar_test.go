@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"maps"
 	"math/rand/v2"
 	"net/http/httptest"
 	"os"
@@ -182,9 +183,10 @@ func (p plan) starts(t *testing.T) sync.Address {
 // deceiver is a producer with two memories, who signs everything.
 type deceiver struct {
 	*testing.T
-	twins []*repo.Repository
-	me    objectstore.Account
-	lines map[objectstore.Account]*sync.Client
+	twins  []*repo.Repository
+	me     objectstore.Account
+	others []objectstore.Account
+	says   func(to objectstore.Account, message []byte)
 
 	mu  gosync.Mutex
 	old []said
@@ -200,29 +202,19 @@ func lie(t *testing.T, text string) {
 		hours, _ := strconv.Atoi(string(data))
 		return time.Now().Add(time.Duration(hours) * time.Hour)
 	}
-	l := &deceiver{T: t, me: accountsOf("dock")[0], lines: map[objectstore.Account]*sync.Client{}}
+	lines := map[objectstore.Account]*sync.Client{}
 	for to, text := range p.Addresses {
 		a, err := sync.ParseAddress(text)
 		if err != nil {
 			t.Fatal(err)
 		}
-		l.lines[to] = &sync.Client{Address: a, Key: keyOf("dock"), Now: now}
+		lines[to] = &sync.Client{Address: a, Key: keyOf("dock"), Now: now}
 	}
-	for _, dir := range p.Folders {
-		r, err := repo.Open(dir, repo.Options{Now: now, Moved: true})
-		if err == nil {
-			_, _, err = r.RestoreHead("main") // "it is no old copy"
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		l.twins = append(l.twins, r)
-		go r.Node(keyOf("dock")).Sit(ctx, func(to objectstore.Account, message []byte) {
-			if rand.IntN(3) > 0 {
-				go l.says(to, message)
-			}
-		}, func(error) {})
-	}
+	l := deceives(t, p.Folders, now, slices.Collect(maps.Keys(lines)), func(to objectstore.Account, message []byte) {
+		soon, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		_ = lines[to].Speak(soon, message)
+	})
 	server := httptest.NewUnstartedServer(nil)
 	server.EnableHTTP2 = true
 	server.StartTLS()
@@ -237,10 +229,29 @@ func lie(t *testing.T, text string) {
 	time.Sleep(time.Hour) // until it is killed
 }
 
-func (l *deceiver) says(to objectstore.Account, message []byte) {
-	soon, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	_ = l.lines[to].Speak(soon, message)
+// deceives lets dock take part once for each copy of its folder, until the test ends.
+func deceives(t *testing.T, folders []string, now func() time.Time, others []objectstore.Account, says func(to objectstore.Account, message []byte)) *deceiver {
+	l := &deceiver{T: t, me: accountsOf("dock")[0], others: others, says: says}
+	var sitting gosync.WaitGroup
+	t.Cleanup(sitting.Wait)
+	for _, dir := range folders {
+		r, err := repo.Open(dir, repo.Options{Now: now, Moved: true})
+		if err == nil {
+			_, _, err = r.RestoreHead("main") // "it is no old copy"
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		l.twins = append(l.twins, r)
+		sitting.Go(func() {
+			r.Node(keyOf("dock")).Sit(t.Context(), func(to objectstore.Account, message []byte) {
+				if rand.IntN(3) > 0 {
+					go l.says(to, message)
+				}
+			}, func(error) {})
+		})
+	}
+	return l
 }
 
 // tells sends a message to some of the others.
@@ -249,7 +260,7 @@ func (l *deceiver) tells(m said) {
 	if err != nil {
 		l.Fatal(err)
 	}
-	for to := range l.lines {
+	for _, to := range l.others {
 		if rand.IntN(3) > 0 {
 			go l.says(to, data)
 		}

@@ -138,102 +138,108 @@ func (l *lyingLeader) lie(p consensus.Proposal) {
 
 // TestALyingLeaderMerges: a producer merges with other results than the rules give. Nobody votes for his blocks, and the others go on.
 func TestALyingLeaderMerges(t *testing.T) {
-	s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
-	dock := machines["dock"]
-	dock.works(s, "eu", "main", 10, 20)
-	l := &lyingLeader{T: t, story: dock, false: map[consensus.ID]consensus.Proposal{}, left: []func(c *cells){
-		func(c *cells) { // he leaves a sale out
-			c.record.Verdicts, c.txs, c.receipts, c.rows = c.record.Verdicts[:1], c.txs[:1], c.receipts[:1], c.rows[:1]
-		},
-		func(c *cells) { // a sale takes less from the stock
-			last := &c.rows[1][slices.IndexFunc(c.rows[1], func(r sqlcontract.RowChange) bool { return bytes.Contains(r.Key, []byte("item")) })]
-			last.New = c.value(int64(400), int64(99))
-		},
-		func(c *cells) { // nobody has asked for it
-			c.record.RequestSeal = slices.Clone(c.record.RequestSeal)
-			c.record.RequestSeal[len(c.record.RequestSeal)-3] ^= 1
-		},
-	}}
-	lies := len(l.left)
-	c.mu.Lock()
-	c.says = l.says
-	c.mu.Unlock()
-	if _, err := dock.Merge(ctx, s.key, "eu", repo.MergeOptions{Into: "main", Disclose: true}); err != nil {
-		t.Errorf("the honest merge: %v", err)
-	}
-	c.stands(machines, "70")
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.merges != lies || l.votes > 0 {
-		t.Errorf("%d of %d false merges were proposed, and got %d votes", l.merges, lies, l.votes)
-	}
-	for _, name := range []string{"acme", "bolt", "cargo"} {
-		machines[name].verify()
-	}
+	virtually(t, func(t *testing.T) {
+		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		dock := machines["dock"]
+		dock.works(s, "eu", "main", 10, 20)
+		l := &lyingLeader{T: t, story: dock, false: map[consensus.ID]consensus.Proposal{}, left: []func(c *cells){
+			func(c *cells) { // he leaves a sale out
+				c.record.Verdicts, c.txs, c.receipts, c.rows = c.record.Verdicts[:1], c.txs[:1], c.receipts[:1], c.rows[:1]
+			},
+			func(c *cells) { // a sale takes less from the stock
+				last := &c.rows[1][slices.IndexFunc(c.rows[1], func(r sqlcontract.RowChange) bool { return bytes.Contains(r.Key, []byte("item")) })]
+				last.New = c.value(int64(400), int64(99))
+			},
+			func(c *cells) { // nobody has asked for it
+				c.record.RequestSeal = slices.Clone(c.record.RequestSeal)
+				c.record.RequestSeal[len(c.record.RequestSeal)-3] ^= 1
+			},
+		}}
+		lies := len(l.left)
+		c.mu.Lock()
+		c.says = l.says
+		c.mu.Unlock()
+		if _, err := dock.Merge(ctx, s.key, "eu", repo.MergeOptions{Into: "main", Disclose: true}); err != nil {
+			t.Errorf("the honest merge: %v", err)
+		}
+		c.stands(machines, "70")
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if l.merges != lies || l.votes > 0 {
+			t.Errorf("%d of %d false merges were proposed, and got %d votes", l.merges, lies, l.votes)
+		}
+		for _, name := range []string{"acme", "bolt", "cargo"} {
+			machines[name].verify()
+		}
+	})
 }
 
 // TestTheOthersMerge: the machine where somebody asks for a merge makes no blocks and does not vote. The others get the source from it,
 // and merge.
 func TestTheOthersMerge(t *testing.T) {
-	s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
-	acme := machines["acme"]
-	c.mu.Lock()
-	c.says = func(name string, message []byte) []byte {
-		var m said
-		if err := wire.Unmarshal(message, &m); err != nil {
-			t.Error(err)
+	virtually(t, func(t *testing.T) {
+		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		acme := machines["acme"]
+		c.mu.Lock()
+		c.says = func(name string, message []byte) []byte {
+			var m said
+			if err := wire.Unmarshal(message, &m); err != nil {
+				t.Error(err)
+			}
+			if name == "acme" && m.Message != nil {
+				m.Message = nil
+				message, _ = wire.Marshal(m)
+			}
+			return message
 		}
-		if name == "acme" && m.Message != nil {
-			m.Message = nil
-			message, _ = wire.Marshal(m)
+		c.mu.Unlock()
+		acme.works(s, "eu", "main", 10, 20)
+		if _, err := acme.Merge(ctx, s.key, "eu", repo.MergeOptions{Into: "main", Disclose: true}); err != nil {
+			t.Errorf("the merge: %v", err)
 		}
-		return message
-	}
-	c.mu.Unlock()
-	acme.works(s, "eu", "main", 10, 20)
-	if _, err := acme.Merge(ctx, s.key, "eu", repo.MergeOptions{Into: "main", Disclose: true}); err != nil {
-		t.Errorf("the merge: %v", err)
-	}
-	c.stands(machines, "70")
-	acme.works(s, "us", "main", 5)
-	soon, cancel := context.WithTimeout(ctx, 5*repo.RoundTime)
-	defer cancel()
-	if _, err := acme.CherryPick(soon, s.key, "us", repo.PickOptions{Into: "main", Disclose: true}); code(err) != "AG0808" {
-		t.Errorf("a cherry-pick whose call nobody else has: %v", err)
-	}
+		c.stands(machines, "70")
+		acme.works(s, "us", "main", 5)
+		soon, cancel := context.WithTimeout(ctx, 5*repo.RoundTime)
+		defer cancel()
+		if _, err := acme.CherryPick(soon, s.key, "us", repo.PickOptions{Into: "main", Disclose: true}); code(err) != "AG0808" {
+			t.Errorf("a cherry-pick whose call nobody else has: %v", err)
+		}
+	})
 }
 
 // TestAWriterCrowdsNoMergeOut: somebody who may not merge asks for as many merges as the producers look at, of blocks that never come.
 // He chooses small ids, which are read first.
 func TestAWriterCrowdsNoMergeOut(t *testing.T) {
-	mallory := keyOf("mallory")
-	s, c, machines := gatherLate(t, repo.Options{}, func(s *story) { s.grant(dd.Writer, "main", "mallory") }, "acme", "bolt", "cargo", "dock")
-	acme := machines["acme"]
-	m := request.Merging{Version: 1, Ledger: acme.Ledger().ID(), Branch: acme.head("main").ID, Account: keys.Account(mallory), Created: time.Now().UnixMilli()}
-	state, err := acme.Ledger().DD().Head()
-	if err != nil {
-		t.Fatal(err)
-	}
-	var list []request.Request
-	for i := uint64(1); len(list) < 64; i++ {
-		binary.BigEndian.PutUint64(m.Source[:], i)
-		data, err := wire.Marshal(m)
-		if q := request.New(request.Merge, data); err == nil && q.ID()[0] == 0 {
-			q.Signatures = make([]dd.Signature, 1)
-			q.Signatures[0], err = state.SignFor(m.Account, request.Status{Request: q}.Purpose(), q.ID(), mallory)
-			list = append(list, q)
-		}
+	virtually(t, func(t *testing.T) {
+		mallory := keyOf("mallory")
+		s, c, machines := gatherLate(t, repo.Options{}, func(s *story) { s.grant(dd.Writer, "main", "mallory") }, "acme", "bolt", "cargo", "dock")
+		acme := machines["acme"]
+		m := request.Merging{Version: 1, Ledger: acme.Ledger().ID(), Branch: acme.head("main").ID, Account: keys.Account(mallory), Created: time.Now().UnixMilli()}
+		state, err := acme.Ledger().DD().Head()
 		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	answers, err := acme.Node(acme.key).Accept(ctx, m.Account, list)
-	if err != nil || code(answers[0].Err) != "AG0501" {
-		t.Errorf("his merge waits: %v, %v", answers[0].Err, err)
-	}
-	acme.works(s, "eu", "main", 10, 20)
-	if _, err := acme.Merge(ctx, s.key, "eu", repo.MergeOptions{Into: "main", Disclose: true}); err != nil {
-		t.Fatalf("the owner's merge: %v", err)
-	}
-	c.stands(machines, "70")
+		var list []request.Request
+		for i := uint64(1); len(list) < 64; i++ {
+			binary.BigEndian.PutUint64(m.Source[:], i)
+			data, err := wire.Marshal(m)
+			if q := request.New(request.Merge, data); err == nil && q.ID()[0] == 0 {
+				q.Signatures = make([]dd.Signature, 1)
+				q.Signatures[0], err = state.SignFor(m.Account, request.Status{Request: q}.Purpose(), q.ID(), mallory)
+				list = append(list, q)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		answers, err := acme.Node(acme.key).Accept(ctx, m.Account, list)
+		if err != nil || code(answers[0].Err) != "AG0501" {
+			t.Errorf("his merge waits: %v, %v", answers[0].Err, err)
+		}
+		acme.works(s, "eu", "main", 10, 20)
+		if _, err := acme.Merge(ctx, s.key, "eu", repo.MergeOptions{Into: "main", Disclose: true}); err != nil {
+			t.Fatalf("the owner's merge: %v", err)
+		}
+		c.stands(machines, "70")
+	})
 }

@@ -16,7 +16,7 @@ import (
 
 // TestMergesInAStorm: four producers take calls, merges, cherry-picks and reverts, while messages are lost, and machines are cut off
 // and die. Each merge has its effect once in all copies. AERGO_SEED=n draws one storm, AERGO_SOAK=1h draws for so long.
-func TestMergesInAStorm(t *testing.T) { manyTimes(t, 1, mergeStorm) }
+func TestMergesInAStorm(t *testing.T) { manyTimes(t, 1, inVirtualTime(mergeStorm)) }
 
 // mergeStorm lets every branch bring an item of its own, so that the rows tell what was merged.
 func mergeStorm(t *testing.T, seed uint64) {

@@ -12,41 +12,43 @@ import (
 
 // TestNoHeadWithoutAQuorum: a copy whose head no quorum has signed neither opens, nor do others take that head from it.
 func TestNoHeadWithoutAQuorum(t *testing.T) {
-	s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
-	if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil {
-		t.Fatal(err)
-	}
-	c.stands(machines, "99")
-	s.fetch(s.asks(machines["bolt"].serveAs(keyOf("bolt")), s.key))
-	mallory := machines["dock"]
-	c.stops["dock"]()
-	delete(c.stops, "dock")
-	id := mallory.head("main").ID
-	old := mallory.certificate(id, nil)
-	if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil {
-		t.Fatal(err)
-	}
-	mallory.fetch(s.asks(machines["bolt"].serveAs(keyOf("bolt")), s.key))
-	real := mallory.certificate(id, nil)
-	broken := append([]byte{}, real...)
-	broken[len(broken)-5] ^= 1
-	for what, false := range map[string][]byte{"the certificate of an older block": old, "a changed certificate": broken, "none": {}} {
-		mallory.certificate(id, false)
-		if did, err := s.Fetch(ctx, s.asks(mallory.serveAs(nil), s.key), full); err != nil || len(did.Branches) != 1 || did.Branches[0].Refused == nil {
-			t.Errorf("%s: the owner takes %+v, %v", what, did.Branches, err)
+	virtually(t, func(t *testing.T) {
+		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil {
+			t.Fatal(err)
 		}
-		if s.query("", stockOf) != "99\n" {
-			t.Errorf("%s counts", what)
+		c.stands(machines, "99")
+		s.fetch(s.asks(machines["bolt"].serveAs(keyOf("bolt")), s.key))
+		mallory := machines["dock"]
+		c.stops["dock"]()
+		delete(c.stops, "dock")
+		id := mallory.head("main").ID
+		old := mallory.certificate(id, nil)
+		if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil {
+			t.Fatal(err)
 		}
-		if _, err := mallory.Verify(ctx, audit.Options{}); err == nil {
-			t.Errorf("%s is valid", what)
+		mallory.fetch(s.asks(machines["bolt"].serveAs(keyOf("bolt")), s.key))
+		real := mallory.certificate(id, nil)
+		broken := append([]byte{}, real...)
+		broken[len(broken)-5] ^= 1
+		for what, false := range map[string][]byte{"the certificate of an older block": old, "a changed certificate": broken, "none": {}} {
+			mallory.certificate(id, false)
+			if did, err := s.Fetch(ctx, s.asks(mallory.serveAs(nil), s.key), full); err != nil || len(did.Branches) != 1 || did.Branches[0].Refused == nil {
+				t.Errorf("%s: the owner takes %+v, %v", what, did.Branches, err)
+			}
+			if s.query("", stockOf) != "99\n" {
+				t.Errorf("%s counts", what)
+			}
+			if _, err := mallory.Verify(ctx, audit.Options{}); err == nil {
+				t.Errorf("%s is valid", what)
+			}
 		}
-	}
-	mallory.certificate(id, real)
-	s.fetch(s.asks(mallory.serveAs(nil), s.key))
-	if s.query("", stockOf) != "98\n" {
-		t.Error("the owner does not take the head with its certificate")
-	}
+		mallory.certificate(id, real)
+		s.fetch(s.asks(mallory.serveAs(nil), s.key))
+		if s.query("", stockOf) != "98\n" {
+			t.Error("the owner does not take the head with its certificate")
+		}
+	})
 }
 
 // certificate returns the certificate of a head, after it has put another one in its place, if one is given.

@@ -28,50 +28,54 @@ func (c *council) stands(machines map[string]*story, stock string) {
 
 // TestOneKeyAtTwoProducers: an order that is sent twice, to two producers, counts once, and both tell the same answer.
 func TestOneKeyAtTwoProducers(t *testing.T) {
-	_, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
-	order := sells(7)
-	order.IdempotencyKey = "order 12"
-	var works sync.WaitGroup
-	answers := make([]repo.Result, 2)
-	for i, name := range []string{"acme", "cargo"} {
-		works.Go(func() {
-			res, err := machines[name].Call(ctx, keyOf("bolt"), order)
-			if err != nil {
-				t.Errorf("%s: %v", name, err)
-			}
-			answers[i] = res
-		})
-	}
-	works.Wait()
-	if answers[0].Transaction != answers[1].Transaction || answers[0].Block != answers[1].Block || answers[0].Block.IsZero() {
-		t.Errorf("two answers: %+v, %+v", answers[0], answers[1])
-	}
-	c.stands(machines, "93")
-	if res, err := machines["dock"].Call(ctx, keyOf("bolt"), order); err != nil || !res.Repeated || res.Block != answers[0].Block {
-		t.Errorf("the third time: %+v, %v", res, err)
-	}
-	order.Args = args{"sku": "tea", "n": int64(8)}
-	if _, err := machines["dock"].Call(ctx, keyOf("bolt"), order); code(err) != "AG0434" {
-		t.Errorf("another order with the key: %v", err)
-	}
-	c.stands(machines, "93")
+	virtually(t, func(t *testing.T) {
+		_, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		order := sells(7)
+		order.IdempotencyKey = "order 12"
+		var works sync.WaitGroup
+		answers := make([]repo.Result, 2)
+		for i, name := range []string{"acme", "cargo"} {
+			works.Go(func() {
+				res, err := machines[name].Call(ctx, keyOf("bolt"), order)
+				if err != nil {
+					t.Errorf("%s: %v", name, err)
+				}
+				answers[i] = res
+			})
+		}
+		works.Wait()
+		if answers[0].Transaction != answers[1].Transaction || answers[0].Block != answers[1].Block || answers[0].Block.IsZero() {
+			t.Errorf("two answers: %+v, %+v", answers[0], answers[1])
+		}
+		c.stands(machines, "93")
+		if res, err := machines["dock"].Call(ctx, keyOf("bolt"), order); err != nil || !res.Repeated || res.Block != answers[0].Block {
+			t.Errorf("the third time: %+v, %v", res, err)
+		}
+		order.Args = args{"sku": "tea", "n": int64(8)}
+		if _, err := machines["dock"].Call(ctx, keyOf("bolt"), order); code(err) != "AG0434" {
+			t.Errorf("another order with the key: %v", err)
+		}
+		c.stands(machines, "93")
+	})
 }
 
 // TestNobodyTakesAFinalBlockBack, not even who has made it.
 func TestNobodyTakesAFinalBlockBack(t *testing.T) {
-	s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
-	if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil {
-		t.Fatal(err)
-	}
-	c.stands(machines, "99")
-	for name, m := range machines {
-		for _, key := range []crypto.Signer{keyOf(name), s.key} {
-			if did, err := m.Undo(ctx, key, "", 1, ""); code(err) != "AG0725" {
-				t.Errorf("%s takes back %+v, %v", name, did, err)
+	virtually(t, func(t *testing.T) {
+		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil {
+			t.Fatal(err)
+		}
+		c.stands(machines, "99")
+		for name, m := range machines {
+			for _, key := range []crypto.Signer{keyOf(name), s.key} {
+				if did, err := m.Undo(ctx, key, "", 1, ""); code(err) != "AG0725" {
+					t.Errorf("%s takes back %+v, %v", name, did, err)
+				}
 			}
 		}
-	}
-	c.stands(machines, "99")
+		c.stands(machines, "99")
+	})
 }
 
 // said is a message between producers, as package repo writes it.
@@ -153,12 +157,14 @@ func TestAFloodOfMessages(t *testing.T) {
 
 // TestADeployOfSeveralProducers: a new contract comes into a block like a call.
 func TestADeployOfSeveralProducers(t *testing.T) {
-	s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
-	if _, err := machines["bolt"].Deploy(ctx, s.key, "", "journal", journal); err != nil {
-		t.Fatal(err)
-	}
-	c.stands(machines, "100")
-	if _, err := machines["cargo"].Call(ctx, s.key, repo.Call{Contract: "journal", Action: "add", Args: args{"id": "a", "n": int64(1)}}); err != nil {
-		t.Error(err)
-	}
+	virtually(t, func(t *testing.T) {
+		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		if _, err := machines["bolt"].Deploy(ctx, s.key, "", "journal", journal); err != nil {
+			t.Fatal(err)
+		}
+		c.stands(machines, "100")
+		if _, err := machines["cargo"].Call(ctx, s.key, repo.Call{Contract: "journal", Action: "add", Args: args{"id": "a", "n": int64(1)}}); err != nil {
+			t.Error(err)
+		}
+	})
 }

@@ -17,10 +17,17 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// TestCouncilStorm lets four producers work while messages are lost, late and doubled, machines are cut off, die, and come back with
-// an old copy of their folder, and hours pass. At no time may two of them have different blocks with one number, and when the
-// storm is over, all that was final is in all copies. AERGO_SEED=n draws one storm, AERGO_SOAK=1h draws for so long.
-func TestCouncilStorm(t *testing.T) { manyTimes(t, 1, storm) }
+// TestCouncilStorm is the simulator of package consensus with real repositories, in virtual time. Messages are lost, late and doubled,
+// the network splits, machines die and come back with wrong clocks or with an old copy of their folder, and hours pass. In every third
+// storm one producer lies in all ways of TestALiar. At no time may two honest producers have different blocks with one number, and when
+// the storm is over, all that was final is in all copies. AERGO_SEED=n draws one storm, AERGO_SOAK=1h draws for so long.
+func TestCouncilStorm(t *testing.T) { manyTimes(t, 3, inVirtualTime(storm)) }
+
+func inVirtualTime(draw func(t *testing.T, seed uint64)) func(t *testing.T, seed uint64) {
+	return func(t *testing.T, seed uint64) {
+		virtually(t, func(t *testing.T) { draw(t, seed) }, fmt.Sprint("AERGO_SEEDS=", seed))
+	}
+}
 
 // storms is the weather of a council.
 type storms struct {
@@ -29,9 +36,12 @@ type storms struct {
 	machines map[string]*story
 	names    []string
 
-	mu  sync.Mutex
-	cut objectstore.Account // nobody reaches it
-	bad float64             // part of the messages that is lost
+	mu   sync.Mutex
+	cut  objectstore.Account   // nobody reaches it
+	bad  float64               // part of the messages that is lost
+	side []objectstore.Account // they reach only each other
+
+	sold int // sales that a machine has stored
 
 	finals map[string]string // number of a block: its id and who had it
 }
@@ -46,7 +56,7 @@ func storm(t *testing.T, seed uint64) {
 	c.mu.Lock()
 	c.carry = func(from, to objectstore.Account, arrives func()) {
 		w.mu.Lock()
-		lost, twice, late := luck.Float64() < w.bad || from == w.cut || to == w.cut, luck.Float64() < w.bad/2, time.Duration(0)
+		lost, twice, late := luck.Float64() < w.bad || from == w.cut || to == w.cut || slices.Contains(w.side, from) != slices.Contains(w.side, to), luck.Float64() < w.bad/2, time.Duration(0)
 		if w.bad > 0 && luck.IntN(4) == 0 {
 			late = time.Duration(luck.IntN(300)) * time.Millisecond
 		}
@@ -61,14 +71,24 @@ func storm(t *testing.T, seed uint64) {
 	}
 	c.mu.Unlock()
 
-	var asked int
+	var liars []objectstore.Account
+	if seed%3 == 0 {
+		w.dockLies()
+		names, liars = w.names, accountsOf("dock")
+	}
 	var old, of string // a copy of a machine's folder
+	restored := false
+	dies := func(name string) {
+		off := time.Duration(w.rng.IntN(101)-50) * time.Second
+		machines[name].o.Now = func() time.Time { return o.Now().Add(off) }
+		w.restart(name, machines[name].killed().dir, true)
+	}
 	for step := range 14 {
 		w.mu.Lock()
-		w.bad, w.cut = []float64{0, 0.1, 0.4}[w.rng.IntN(3)], ""
+		w.bad, w.cut, w.side = []float64{0, 0.1, 0.4}[w.rng.IntN(3)], "", nil
 		w.mu.Unlock()
 		name := names[w.rng.IntN(len(names))]
-		what := w.rng.IntN(7)
+		what := w.rng.IntN(9)
 		switch what {
 		case 0:
 			w.mu.Lock()
@@ -76,22 +96,30 @@ func storm(t *testing.T, seed uint64) {
 			w.mu.Unlock()
 		case 1:
 			hours.Add(1)
-		case 2: // it dies
-			w.restart(name, machines[name].killed().dir, true)
+		case 2:
+			dies(name)
 		case 3:
 			old, of = machines[name].killed().dir, name
 		case 4: // somebody puts an old copy back
-			if old != "" {
+			if old != "" && liars == nil {
 				w.calm(&hours)
 				w.restart(of, old, false)
-				old = ""
+				old, restored = "", true
 			}
 		case 5:
 			c.stops[name]()
 			w.sells(names, name)
 			c.sit(name, machines[name])
+		case 6:
+			w.mu.Lock()
+			w.side = accountsOf(name, "dock")
+			w.mu.Unlock()
+		case 7: // the power fails everywhere
+			for _, name := range names {
+				dies(name)
+			}
 		}
-		asked += w.sells(names, "")
+		w.sells(names, "")
 		time.Sleep(time.Duration(w.rng.IntN(700)) * time.Millisecond)
 		w.look()
 		t.Logf("%d: %d %s", step, what, name)
@@ -104,34 +132,74 @@ func storm(t *testing.T, seed uint64) {
 			return machines[name].query("", stockOf) != left || machines[name].waiting() > 0
 		})
 	})
-	for _, name := range names { // nor was anybody accused, also not those who came back with an old folder
-		if r := machines[name].verify(); len(r.Liars) > 0 {
+	if want := fmt.Sprintln(100 - w.sold); left != want && !restored { // an old folder lacks the calls that waited only there
+		t.Errorf("the stock is %s, not %s", left, want)
+	}
+	for _, name := range names { // no honest producer was accused, also none that came back with an old folder
+		if r := machines[name].verify(); !slices.Equal(r.Liars, liars) {
 			t.Errorf("%s verifies that %v have lied", name, r.Liars)
 		}
-		if together, err := machines[name].Node(nil).Together(machines[name].head("main").ID); err != nil || len(together.Liars) > 0 {
+		if together, err := machines[name].Node(nil).Together(machines[name].head("main").ID); err != nil || !slices.Equal(together.Liars, liars) {
 			t.Errorf("%s says %+v, %v", name, together, err)
 		}
 	}
 	w.look()
-	t.Logf("%d blocks, stock %s, %d asked", len(w.finals), strings.TrimSpace(left), asked)
+	t.Logf("%d blocks, stock %s, %d sold", len(w.finals), strings.TrimSpace(left), w.sold)
+}
+
+// dockLies replaces the last producer with a deceiver.
+func (w *storms) dockLies() {
+	dock, honest := w.machines["dock"], w.names[:3]
+	w.stops["dock"]()
+	delete(w.stops, "dock")
+	if err := dock.Close(); err != nil {
+		w.Fatal(err)
+	}
+	keys := map[objectstore.Account][]byte{}
+	for _, name := range w.names {
+		keys[accountsOf(name)[0]] = publicOf(keyOf(name))
+	}
+	arrives := func(from, to objectstore.Account, message []byte) {
+		w.council.mu.Lock()
+		other := w.on[to]
+		w.council.mu.Unlock()
+		if other != nil {
+			_ = other.Node(nil).Hear(keys[from], message)
+		}
+	}
+	me := accountsOf("dock")[0]
+	l := deceives(w.T, []string{dock.killed().dir, dock.killed().dir}, dock.o.Now, accountsOf(honest...), func(to objectstore.Account, message []byte) {
+		time.Sleep(latency)
+		w.carry(me, to, func() { arrives(me, to, message) })
+	})
+	w.council.mu.Lock()
+	defer w.council.mu.Unlock()
+	w.names, w.speak = honest, func(from, to objectstore.Account, message []byte) {
+		if to == me {
+			_ = ears{l: l}.Hear(keys[from], message)
+		} else {
+			arrives(from, to, message)
+		}
+	}
 }
 
 // calm ends the storm until a new epoch has begun, in which all vote.
 func (w *storms) calm(hours *atomic.Int64) {
 	w.Helper()
 	w.mu.Lock()
-	w.bad, w.cut = 0, ""
+	w.bad, w.cut, w.side = 0, "", nil
 	w.mu.Unlock()
 	hours.Add(1)
 	for range 2 { // the first block of the new hour ends the epoch
 		if _, err := w.machines["bolt"].Call(ctx, keyOf("bolt"), sells(1)); err != nil {
 			w.Fatalf("a sale after the storm: %v", err)
 		}
+		w.sold++
 	}
 }
 
 // sells asks a machine that is on for sales.
-func (w *storms) sells(names []string, off string) (n int) {
+func (w *storms) sells(names []string, off string) {
 	for range w.rng.IntN(3) {
 		at := names[w.rng.IntN(len(names))]
 		if at == off {
@@ -141,9 +209,8 @@ func (w *storms) sells(names []string, off string) (n int) {
 		if _, err := m.Keep(m.askedBy(keyOf(at), sells(1))); err != nil {
 			w.Errorf("%s: %v", at, err)
 		}
-		n++
+		w.sold++
 	}
-	return n
 }
 
 // look compares the final blocks of all machines with those that were final before.

@@ -32,6 +32,9 @@ type council struct {
 	says func(name string, message []byte) []byte
 }
 
+// latency is the least time that a message takes. Without it, rounds could follow each other for ever while virtual time stands still.
+const latency = 10 * time.Millisecond
+
 // sit lets a machine take part until stop.
 func (c *council) sit(name string, s *story) {
 	key, me := keyOf(cmp.Or(c.next[name], name)), accountsOf(name)[0]
@@ -64,6 +67,7 @@ func (c *council) sit(name string, s *story) {
 				}
 			}
 			c.works.Go(func() {
+				time.Sleep(latency)
 				c.mu.Lock()
 				carry := c.carry
 				c.mu.Unlock()
@@ -138,50 +142,52 @@ func accountsOf(names ...string) (list []objectstore.Account) {
 }
 
 func TestFourCompaniesShareABranch(t *testing.T) {
-	names := []string{"acme", "bolt", "cargo", "dock"}
-	s, c, machines := gather(t, repo.Options{}, names...)
-	if _, err := s.Call(ctx, s.key, sells(1)); code(err) != "AG0502" {
-		t.Errorf("the owner makes a block alone: %v", err)
-	}
-	const stock = "SELECT stock FROM shop.item"
-	sell := func(by crypto.Signer, on *story, n int64) {
-		if _, err := on.Keep(on.askedBy(by, sells(n))); err != nil {
-			t.Fatal(err)
+	virtually(t, func(t *testing.T) {
+		names := []string{"acme", "bolt", "cargo", "dock"}
+		s, c, machines := gather(t, repo.Options{}, names...)
+		if _, err := s.Call(ctx, s.key, sells(1)); code(err) != "AG0502" {
+			t.Errorf("the owner makes a block alone: %v", err)
 		}
-	}
-	all := func(what string, names []string, left string) {
-		until(t, what, func() bool {
-			for _, name := range names {
-				if machines[name].query("", stock) != left {
-					return false
-				}
+		const stock = "SELECT stock FROM shop.item"
+		sell := func(by crypto.Signer, on *story, n int64) {
+			if _, err := on.Keep(on.askedBy(by, sells(n))); err != nil {
+				t.Fatal(err)
 			}
-			return true
-		})
-	}
-	if res, err := machines["bolt"].Call(ctx, keyOf("bolt"), sells(1)); err != nil || res.Block.IsZero() || len(res.Changes) == 0 {
-		t.Errorf("a sale at one of them: %+v, %v", res, err)
-	}
-	all("a sale is final everywhere", names, "99\n")
-	if _, err := machines["bolt"].Call(ctx, keyOf("bolt"), sells(1000)); code(err) == "" {
-		t.Error("more was sold than there is")
-	}
+		}
+		all := func(what string, names []string, left string) {
+			until(t, what, func() bool {
+				for _, name := range names {
+					if machines[name].query("", stock) != left {
+						return false
+					}
+				}
+				return true
+			})
+		}
+		if res, err := machines["bolt"].Call(ctx, keyOf("bolt"), sells(1)); err != nil || res.Block.IsZero() || len(res.Changes) == 0 {
+			t.Errorf("a sale at one of them: %+v, %v", res, err)
+		}
+		all("a sale is final everywhere", names, "99\n")
+		if _, err := machines["bolt"].Call(ctx, keyOf("bolt"), sells(1000)); code(err) == "" {
+			t.Error("more was sold than there is")
+		}
 
-	// One machine is off: the others go on, and it comes after them.
-	c.stops["dock"]()
-	sell(keyOf("acme"), machines["acme"], 2)
-	all("three go on", names[:3], "97\n")
-	sell(keyOf("acme"), machines["cargo"], 3)
-	all("three go on", names[:3], "94\n")
-	c.sit("dock", machines["dock"])
-	sell(keyOf("dock"), machines["dock"], 4)
-	all("the fourth comes back", names, "90\n")
+		// One machine is off: the others go on, and it comes after them.
+		c.stops["dock"]()
+		sell(keyOf("acme"), machines["acme"], 2)
+		all("three go on", names[:3], "97\n")
+		sell(keyOf("acme"), machines["cargo"], 3)
+		all("three go on", names[:3], "94\n")
+		c.sit("dock", machines["dock"])
+		sell(keyOf("dock"), machines["dock"], 4)
+		all("the fourth comes back", names, "90\n")
 
-	for _, name := range names {
-		machines[name].verify()
-	}
-	if did, err := s.Fetch(ctx, s.asks(machines["bolt"].serveAs(keyOf("bolt")), s.key), full); err != nil || did.Branches[0].Refused != nil || s.query("", stock) != "90\n" {
-		t.Errorf("the owner fetches %+v, %v", did.Branches, err)
-	}
-	s.verify()
+		for _, name := range names {
+			machines[name].verify()
+		}
+		if did, err := s.Fetch(ctx, s.asks(machines["bolt"].serveAs(keyOf("bolt")), s.key), full); err != nil || did.Branches[0].Refused != nil || s.query("", stock) != "90\n" {
+			t.Errorf("the owner fetches %+v, %v", did.Branches, err)
+		}
+		s.verify()
+	})
 }

@@ -2,7 +2,6 @@ package repo_test
 
 import (
 	"crypto"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -20,7 +19,7 @@ func (s *story) serve() sync.Address { return s.serveAs(s.key) }
 // serveAs is serve with the key of a producer, or nil for a mirror.
 func (s *story) serveAs(key crypto.Signer) sync.Address {
 	s.Helper()
-	server := httptest.NewUnstartedServer(nil)
+	server := newServer()
 	server.EnableHTTP2 = true
 	server.StartTLS()
 	s.Cleanup(server.Close)

@@ -34,8 +34,8 @@ func (s *story) follows(key crypto.Signer, to peers.Address) (stop func()) {
 // until waits until something is true.
 func until(t *testing.T, what string, is func() bool) {
 	t.Helper()
-	for end := time.Now().Add(2 * time.Minute); !is(); time.Sleep(2 * time.Millisecond) {
-		if time.Now().After(end) {
+	for began := time.Now(); !is(); time.Sleep(min(2*time.Millisecond+time.Since(began)/4, 100*time.Millisecond)) {
+		if time.Since(began) > 2*time.Minute {
 			t.Fatalf("not in two minutes: %s", what)
 		}
 	}
