@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"fmt"
@@ -20,15 +21,34 @@ import (
 // council measures branches whose blocks one producer makes, or four or seven together. All of them run on this machine, and each
 // executes every call. Their messages take some time.
 func council(b *bench) {
-	for _, c := range []struct {
-		members int
-		delay   time.Duration
-	}{{1, 0}, {4, time.Millisecond}, {7, time.Millisecond}, {4, 50 * time.Millisecond}} {
-		agree(b, c.members, c.delay)
+	agree(b, 1, 0, 0)
+	for _, delay := range []time.Duration{time.Millisecond, 50 * time.Millisecond} {
+		agree(b, 4, 0, delay)
+		agree(b, 7, 0, delay)
 	}
+	agree(b, 4, 1, time.Millisecond)
 }
 
-func agree(b *bench, members int, delay time.Duration) {
+// councilMerge measures the merge of a branch that only one of four producers has.
+func councilMerge(b *bench) {
+	ctx := context.Background()
+	r, owner := b.ledger()
+	defer func() { _ = r.Close() }()
+	must(r.Deploy(ctx, owner, "", "shop", stockContract))
+	must(r.Call(ctx, owner, repo.Call{Contract: "shop", Action: "add", Args: map[string]any{"n": 5000}}))
+	all, stop := appoint(ctx, b, r, owner, 4, 0, time.Millisecond)
+	defer stop()
+	on, calls := all[0], cmp.Or(b.count, 3000)
+	must(on.CreateBranch("eu", "main", on.key, false))
+	for i := range calls {
+		must(on.Call(ctx, on.key, repo.Call{Branch: "eu", Contract: "shop", Action: "sell", Args: map[string]any{"sku": i % 5000, "n": 1}}))
+	}
+	began := time.Now()
+	res := must(on.Merge(ctx, on.key, "eu", repo.MergeOptions{Into: "main", Disclose: true}))
+	figure(fmt.Sprintf("4 producers merge %d blocks of one call", calls), time.Since(began).Round(time.Millisecond), fmt.Sprintf("%d included in %d blocks", res.Included, res.Blocks))
+}
+
+func agree(b *bench, members, dead int, delay time.Duration) {
 	ctx, end := context.WithCancel(context.Background())
 	defer end()
 	r, owner := b.ledger()
@@ -37,35 +57,38 @@ func agree(b *bench, members int, delay time.Duration) {
 	must(r.Call(ctx, owner, repo.Call{Contract: "shop", Action: "add", Args: map[string]any{"n": 5000}}))
 	on, key := r, owner
 	if members > 1 {
-		all, stop := appoint(ctx, b, r, owner, members, delay)
+		all, stop := appoint(ctx, b, r, owner, members, dead, delay)
 		defer stop()
 		on, key = all[0].Repository, all[0].key
 	}
 	call := func(i int) {
 		must(on.Call(ctx, key, repo.Call{Contract: "shop", Action: "sell", Args: map[string]any{"sku": i * 7919 % 5000, "n": 1}}))
 	}
+	call(0) // the producers meet
 	var took []time.Duration
-	for i := range 200 {
-		began := time.Now()
-		call(i)
-		took = append(took, time.Since(began))
+	for began := time.Now(); time.Since(began) < 3*time.Second; {
+		timed(&took, func() { call(len(took)) })
 	}
 	slices.Sort(took)
 	name := fmt.Sprintf("%d producers, messages take %v", members, delay)
 	if members == 1 {
 		name = "1 producer"
 	}
-	figure(name+": a call is final after", took[100].Round(100*time.Microsecond), fmt.Sprintf("p99 %v", took[198].Round(100*time.Microsecond)))
+	if dead > 0 {
+		name += fmt.Sprintf(", %d dead", dead)
+	}
+	figure(name+": a call is final after", median(took).Round(100*time.Microsecond), fmt.Sprintf("p99 %v of %d", took[len(took)*99/100].Round(100*time.Microsecond), len(took)))
 
 	var done atomic.Int64
-	began := time.Now()
+	began, first := time.Now(), must(on.Ledger().Branch("main")).Number
 	sideBySide(256, func(c int) {
-		for i := c; time.Since(began) < 5*time.Second; i += 256 {
+		for i := c; time.Since(began) < 2*time.Second; i += 256 {
 			call(i)
 			done.Add(1)
 		}
 	})
-	figure(name+": calls a second by 256 callers", fmt.Sprintf("%.0f", float64(done.Load())/time.Since(began).Seconds()), "")
+	blocks := int(must(on.Ledger().Branch("main")).Number - first)
+	figure(name+": calls of 256 callers", perSecond(int(done.Load()), time.Since(began)), fmt.Sprintf("blocks: %s; with one caller %s", perSecond(blocks, time.Since(began)), perSecond(1, median(took))))
 }
 
 type member struct {
@@ -73,8 +96,8 @@ type member struct {
 	key crypto.Signer
 }
 
-// appoint creates n copies and makes them the producers of main.
-func appoint(ctx context.Context, b *bench, r *repo.Repository, owner crypto.Signer, n int, delay time.Duration) (all []member, stop func()) {
+// appoint creates n copies and makes them the producers of main. The last dead ones take no part.
+func appoint(ctx context.Context, b *bench, r *repo.Repository, owner crypto.Signer, n, dead int, delay time.Duration) (all []member, stop func()) {
 	var accounts []objectstore.Account
 	for range n {
 		key := must(keys.New(nil))
@@ -94,7 +117,7 @@ func appoint(ctx context.Context, b *bench, r *repo.Repository, owner crypto.Sig
 	}
 	ctx, end := context.WithCancel(ctx)
 	var sitting sync.WaitGroup
-	for _, m := range all {
+	for _, m := range all[:n-dead] {
 		from := must(keys.PublicKey(m.key))
 		lines := map[objectstore.Account]chan func(){}
 		for _, a := range accounts { // messages arrive in order
@@ -127,6 +150,9 @@ func appoint(ctx context.Context, b *bench, r *repo.Repository, owner crypto.Sig
 				}
 			})
 		})
+	}
+	for all[0].Node(nil).Hear(must(keys.PublicKey(all[1].key)), nil) != nil { // until the first one has its seat
+		time.Sleep(time.Millisecond)
 	}
 	return all, func() {
 		end()

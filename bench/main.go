@@ -55,6 +55,7 @@ var parts = []part{
 	{"asking", asking},
 	{"git", gitClones},
 	{"council", council},
+	{"council-merge", councilMerge},
 	{"storing", storing},
 	{"paying", paying},
 	{"sql", overSQL},
