@@ -150,6 +150,11 @@ func TestALyingLeaderMerges(t *testing.T) {
 				last := &c.rows[1][slices.IndexFunc(c.rows[1], func(r sqlcontract.RowChange) bool { return bytes.Contains(r.Key, []byte("item")) })]
 				last.New = c.value(int64(400), int64(99))
 			},
+			func(c *cells) { // he merges the first block of the source as a part, without its sale: no transaction is left to execute
+				c.record.Asked, c.record.Source = c.record.Source, sure(dock.Ledger().Resolve("eu~1"))
+				c.h.Parents, c.h.Generation = []objectstore.Hash{c.h.Parents[0], c.record.Source}, c.h.Generation-1
+				c.record.Verdicts, c.txs, c.receipts, c.rows = c.record.Verdicts[:0], nil, nil, nil
+			},
 			func(c *cells) { // nobody has asked for it
 				c.record.RequestSeal = slices.Clone(c.record.RequestSeal)
 				c.record.RequestSeal[len(c.record.RequestSeal)-3] ^= 1
