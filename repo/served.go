@@ -175,7 +175,8 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 		return h, err
 	}
 	h.Block, h.Begin, h.Seal = st.Block, st.Begin, seal
-	return h, nil
+	h.GitTag, err = gitTag(l, rec.ID)
+	return h, err
 }
 
 // certified returns the head of a branch with the certificate for that head, although the producers may move both meanwhile.
