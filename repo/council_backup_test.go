@@ -104,6 +104,29 @@ func TestAnOldFolderSignsNothingAgain(t *testing.T) {
 	}
 }
 
+// TestAnOldFolderVotesInTheNextHour, also if it has heard nothing since its start, and gets the block that ends its epoch
+// together with later ones.
+func TestAnOldFolderVotesInTheNextHour(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		names := []string{"acme", "bolt", "cargo", "dock"}
+		s, c, machines := gather(t, repo.Options{}, names...)
+		w := &storms{council: c, machines: machines, names: names}
+		sell := func() { sure(machines["acme"].Call(ctx, keyOf("acme"), sells(1))) }
+		sell()
+		c.stands(machines, "99")
+		w.restart("dock", machines["dock"].killed().dir, false)
+		until(t, "dock only listens", func() bool { return sure(machines["dock"].Node(nil).Together(s.head("main").ID)).Listens })
+		c.stops["dock"]()
+		time.Sleep(time.Hour)
+		sell()
+		sell()
+		c.sit("dock", machines["dock"])
+		c.stands(machines, "97")
+		c.stops["cargo"]()
+		sell()
+	})
+}
+
 // TestTwoOldFolders: two of four producers are restored in one hour. Nothing is final any more, and each of the four can tell who does
 // not vote. The owner of one says that his folder is no old copy, and all go on.
 func TestTwoOldFolders(t *testing.T) {

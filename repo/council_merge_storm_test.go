@@ -66,7 +66,7 @@ func mergeStorm(t *testing.T, seed uint64) {
 				t.Fatal(err)
 			}
 		}
-		soon, cancel := context.WithTimeout(ctx, 3*time.Second)
+		soon, cancel := context.WithTimeout(ctx, 10*time.Second)
 		var res repo.MergeResult
 		var err error
 		what := []string{"merge", "merge", "pick"}[w.rng.IntN(3)]

@@ -27,6 +27,7 @@ func TestNoHeadWithoutAQuorum(t *testing.T) {
 		if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil {
 			t.Fatal(err)
 		}
+		c.stands(map[string]*story{"bolt": machines["bolt"]}, "98")
 		mallory.fetch(s.asks(machines["bolt"].serveAs(keyOf("bolt")), s.key))
 		real := mallory.certificate(id, nil)
 		broken := append([]byte{}, real...)

@@ -27,28 +27,24 @@ const refVote = "vote/"
 // account was among the producers of the head, Lost is set: the seat does not vote until a later epoch begins.
 // A newcomer votes at once. If it only seems to be one, the others tell it what it has signed (consensus.Message.Life).
 func (s *seat) remembers(head branch.Block) (consensus.State, error) {
-	lost := consensus.State{Lost: s.lostNow()}
+	var m memory
 	data, err := s.r.ledger.Store().Ref(refVote + s.rec.ID.String())
 	if errors.Is(err, objectstore.ErrNotFound) {
 		if !head.Together(s.rec.ID) {
 			return consensus.State{}, nil
 		}
-		if by, err := council.For(s.r.ledger, head); err != nil || by.Place(s.account) >= 0 {
-			return lost, err
+		if by, err := council.For(s.r.ledger, head); err != nil || by.Place(s.account) < 0 {
+			return m.State, err
 		}
-		return consensus.State{}, nil
+	} else if err != nil {
+		return m.State, err
+	} else if err := wire.UnmarshalLimit(data, &m, objectstore.MaxRef); err != nil {
+		return m.State, fmt.Errorf("what this producer has signed: %w", err)
+	} else if here, err := s.r.votesHere(); err != nil || here == m.Place {
+		return m.State, err
 	}
-	if err != nil {
-		return lost, err
-	}
-	var m memory
-	if err := wire.UnmarshalLimit(data, &m, objectstore.MaxRef); err != nil {
-		return lost, fmt.Errorf("what this producer has signed: %w", err)
-	}
-	if here, err := s.r.votesHere(); err != nil || here != m.Place {
-		return lost, err
-	}
-	return m.State, nil
+	m.State.Lost = s.lostNow()
+	return m.State, s.save(m.State) // at once, or the time of the loss would move on with each later epoch
 }
 
 // listens saves an initial state for a producer without a seat, so that it can vote as soon as it gets one.

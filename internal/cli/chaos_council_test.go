@@ -280,7 +280,7 @@ func TestChaosOfProducers(t *testing.T) {
 	p.begin(4)
 	ctx, stop := signal.NotifyContext(t.Context(), syscall.SIGTERM)
 	defer stop()
-	for began := time.Now(); time.Since(began) < soak && ctx.Err() == nil; {
+	for began := time.Now(); time.Since(began) < soak && ctx.Err() == nil && !t.Failed(); {
 		p.episode()
 		t.Logf("%v: %d final blocks and calls noted, %v", time.Since(began).Round(time.Second), len(p.final), p.seen)
 	}
