@@ -177,6 +177,9 @@ func (a *app) runCall(r *repo.Repository, key crypto.Signer, call repo.Call) (re
 	if a.json && !res.Transaction.IsZero() {
 		j := record.ResultOf(res)
 		j.Call, j.Waiting = ledger.ActionName(call.Contract, call.Action), err == nil && res.Block.IsZero()
+		if fault.Is(err, "AG0808") { // the call is stored, and has no receipt yet
+			j.Waiting, j.Status = true, "waiting"
+		}
 		if e := a.emit(j); e != nil {
 			return res, false, e
 		}
