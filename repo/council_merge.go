@@ -1,8 +1,10 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"crypto"
+	"errors"
 	"slices"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -36,12 +39,28 @@ func (r *Repository) mergeTogether(ctx context.Context, key crypto.Signer, by si
 		}
 		return r.merge(ctx, by, source, o)
 	}
-	if err := mayMergeTogether(state, by.account, by.record, o.Consistent); err != nil {
+	if err = mayMergeTogether(state, by.account, by.record); err == nil {
+		err = r.nothingOpen(by.record)
+	}
+	if err != nil {
 		return MergeResult{}, err
 	}
-	st, err := r.Ask(ctx, key, Merge{Source: source, MergeOptions: o}, by.account)
-	if fault.Is(err, "AG0705") {
+	res, err := r.askMerge(ctx, key, by, Merge{Source: source, MergeOptions: o})
+	switch {
+	case fault.Is(err, "AG0705"):
 		return r.hasMerged(source, by.record)
+	case fault.Is(err, "AG0710"): // Ask has opened the merge
+		res, err = r.Conflicts(ctx, key, o.Into)
+	}
+	res.Policy = policy
+	return res, err
+}
+
+// askMerge signs the request for a merge, and waits for the producers' answer.
+func (r *Repository) askMerge(ctx context.Context, key crypto.Signer, by signer, m Merge) (MergeResult, error) {
+	st, err := r.Ask(ctx, key, m, by.account)
+	if f := fault.Of(err); f != nil && f.ID == "AG0735" { // no confirmation helps here
+		err = fault.New("AG0550", f.Next, "several producers never take calls back: %s", f)
 	}
 	if err == nil {
 		err = st.Whole(r.ledger)
@@ -52,17 +71,27 @@ func (r *Repository) mergeTogether(ctx context.Context, key crypto.Signer, by si
 	if err != nil {
 		return MergeResult{}, err
 	}
-	res, err := r.askTogether(ctx, st)
-	res.Policy = policy
-	return res, err
+	return r.askTogether(ctx, st)
+}
+
+// settleTogether is Settle on a branch that several producers make together. The merge stays open if they refuse it.
+func (r *Repository) settleTogether(ctx context.Context, key crypto.Signer, by signer, choices []request.Choice) (MergeResult, error) {
+	into := string(by.record.Name)
+	res, err := r.goOn(ctx, key, into, choices, len(choices) > 0)
+	if err != nil || len(res.Conflicts) > 0 || len(choices) > 0 && res.Kind == upToDate {
+		return res, err
+	}
+	if res.Kind != upToDate {
+		res, err = r.askMerge(ctx, key, by, Merge{MergeOptions: MergeOptions{Into: into}})
+	}
+	if err != nil && !fault.Is(err, "AG0808") {
+		return res, err
+	}
+	return res, errors.Join(err, r.update(func(b objectstore.Batch) error { return r.dropMerge(b, by.record.ID) }))
 }
 
 // mayMergeTogether checks that the requesting account has the right to merge, because no producer decides about the merge.
-func mayMergeTogether(state dd.State, account objectstore.Account, rec branch.Record, byCell bool) error {
-	if byCell {
-		return fault.New("AG0550", "Run the transactions again: aergo merge SRC --automatic. If the branch allows only merges by cell, an admin changes that: aergo branch protect "+string(rec.Name)+" --merge automatic",
-			"several producers make the blocks of %s, and they cannot merge by cell", rec.Name)
-	}
+func mayMergeTogether(state dd.State, account objectstore.Account, rec branch.Record) error {
 	err := dd.Decide(state, ledger.Question(dd.RightMerge, account, rec))
 	if ledger.IsDenial(err) {
 		err = fault.New("AG0501", "Ask an account with the role producer or admin there to merge.", "%s may write on %s, but may not merge there", nameOf(state, account), rec.Name)
@@ -94,7 +123,11 @@ func (r *Repository) isApproved(by signer, st request.Status) error {
 		return err
 	}
 	defer d.abandon()
-	_, _, err = d.mayBring(branch.Automatic, st.Merging().Source)
+	kind := branch.Automatic
+	if st.Merging().ByCell {
+		kind = branch.Consistent
+	}
+	_, _, err = d.mayBring(kind, st.Merging().Source)
 	return err
 }
 
@@ -157,7 +190,10 @@ func (r *Repository) merged(ctx context.Context, st request.Status, since object
 		r.seats.Lock()
 		why := r.seats.never[st.ID]
 		r.seats.Unlock()
-		if why != nil {
+		if fault.Is(why, "AG0705") && len(m.Picks) == 0 { // the rest of the source changes nothing
+			res.Source, res.Part = m.Source, objectstore.Hash{}
+			return res, true, nil
+		} else if why != nil {
 			return res, true, why
 		}
 		if len(blocks) > 0 || r.spreads(st) {
@@ -204,12 +240,14 @@ func (r *Repository) mergedIn(ctx context.Context, st request.Status, b branch.B
 	if err != nil {
 		return res, err
 	}
-	by.choose, by.turn = []objectstore.Account{st.Account}, &turn{onto: b.Parents[0]}
+	by.choose, by.asked, by.turn = []objectstore.Account{st.Account}, &st, &turn{onto: b.Parents[0]}
 	m, at := st.Merging(), time.UnixMilli(b.Time)
 	if len(m.Picks) > 0 {
 		res, err = r.pickAsked(ctx, by, m, at)
 	} else {
-		res, err = r.mergePart(ctx, by, info.Merge.Source, "", at, MergeOptions{Strict: m.Strict, NoFF: true, DryRun: true})
+		o := optionsOf(m)
+		o.NoFF, o.DryRun = true, true
+		res, err = r.mergePart(ctx, by, info.Merge.Source, "", at, o)
 	}
 	if fault.Trouble(err) {
 		return res, err
@@ -221,15 +259,15 @@ func (r *Repository) mergedIn(ctx context.Context, st request.Status, b branch.B
 	return res, nil
 }
 
-// mergeAsked makes the next block of a requested merge or cherry-pick, in the signer's turn. It returns
-// zero if the branch has the source already.
+// mergeAsked makes the next block of a requested merge or cherry-pick, in the signer's turn. It fails with
+// AG0705 if the merge changes nothing.
 func (r *Repository) mergeAsked(ctx context.Context, by signer, st request.Status) (objectstore.Hash, error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return objectstore.Hash{}, err
 	}
 	m := st.Merging()
-	if err := mayMergeTogether(state, st.Account, by.record, m.ByCell); err != nil {
+	if err := mayMergeTogether(state, st.Account, by.record); err != nil {
 		return objectstore.Hash{}, err
 	}
 	by.choose, by.asked = []objectstore.Account{st.Account}, &st
@@ -238,8 +276,49 @@ func (r *Repository) mergeAsked(ctx context.Context, by signer, st request.Statu
 		return res.Block, err
 	}
 	// The copy that accepted the request has checked who may read the source: only that copy knows its branch names.
-	res, err := r.mergePart(ctx, by, m.Source, "", r.ledger.Now(), MergeOptions{Strict: m.Strict, NoFF: true, Disclose: true, requested: true})
+	o := optionsOf(m)
+	o.NoFF, o.Disclose = true, true
+	res, err := r.mergePart(ctx, by, m.Source, "", r.ledger.Now(), o)
+	if err == nil {
+		err = outdated(res, st)
+	}
+	if err == nil && res.Block.IsZero() {
+		err = fault.New("AG0705", "", "branch %s already has all that block %s would bring", st.Branch, m.Source.Short())
+	}
 	return res.Block, err
+}
+
+// overwritesNothing checks what only the requester could allow in a proposed merge by cell, and did not: that a choice replaces a
+// value which the requester has not seen, or that the merge takes back a call.
+func (r *Repository) overwritesNothing(state dd.State, b branch.Block, rec branch.MergeRecord) error {
+	m, err := request.VerifyMerging(state, rec.Request, rec.RequestSeal)
+	if err != nil {
+		return err
+	}
+	txs, _, err := r.ledger.Bodies(b)
+	if err != nil || len(txs) == 0 {
+		return cmp.Or(err, errors.New("it has no patch"))
+	}
+	choices, err := merge.ChoicesOf(txs[len(txs)-1].Args)
+	if err != nil {
+		return err
+	}
+	parent, err := r.ledger.History().Read(b.Parents[0])
+	if err != nil {
+		return err
+	}
+	if changed, err := r.staleChoices(m.Target, parent.State, choices); err != nil || len(changed) > 0 {
+		return cmp.Or(err, errors.New("a cell has changed since the requester made a choice for it"))
+	}
+	tree, err := r.ledger.TreeOf(parent.State)
+	if err != nil {
+		return err
+	}
+	defer tree.Close()
+	if lost, err := r.ledger.TakenBack(tree, rec.Source, parent.ID); err != nil || len(lost) > 0 {
+		return cmp.Or(err, errors.New("it takes back calls of the branch"))
+	}
+	return nil
 }
 
 // pickTogether is CherryPick on a branch that several producers make together.
@@ -264,7 +343,7 @@ func (r *Repository) pickTogether(ctx context.Context, key crypto.Signer, by sig
 		m.Picks, chosen = append(m.Picks, v.Transaction), append(chosen, chosenTx{block: v.From})
 	}
 	if _, err = r.shown(chosen, by.record, o.Disclose); err == nil {
-		err = mayMergeTogether(state, by.account, by.record, false)
+		err = mayMergeTogether(state, by.account, by.record)
 	}
 	switch {
 	case err != nil:

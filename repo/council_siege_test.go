@@ -155,6 +155,24 @@ func TestAFloodOfMessages(t *testing.T) {
 	}
 }
 
+// TestAProposalHasOneBlock: a leader cannot keep the others busy with a long line of blocks. Who has asked for such a line gets it.
+func TestAProposalHasOneBlock(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		_, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		acme, dock := machines["acme"], machines["dock"]
+		c.stops["dock"]()
+		for range 2 {
+			sure(acme.Call(ctx, keyOf("acme"), sells(1)))
+		}
+		for _, proposed := range []bool{true, false} {
+			err := dock.TakeFrom(acme.Repository, proposed)
+			if stored := sure(dock.Ledger().History().Whole(acme.head("main").Head)); stored == proposed || (err != nil) != proposed {
+				t.Errorf("two blocks, proposed: %v. Stored: %v, %v", proposed, stored, err)
+			}
+		}
+	})
+}
+
 // TestADeployOfSeveralProducers: a new contract comes into a block like a call.
 func TestADeployOfSeveralProducers(t *testing.T) {
 	virtually(t, func(t *testing.T) {

@@ -134,13 +134,25 @@ func (r *Repository) runMerge(ctx context.Context, producer crypto.Signer, st re
 		by.choose = []objectstore.Account{st.Account}
 	}
 	m := st.Merging()
-	o := MergeOptions{Consistent: m.ByCell, Automatic: !m.ByCell, Strict: m.Strict, NoFF: m.NoFF, Disclose: m.Disclose, requested: true}
-	o.seen, o.choices = m.Target, m.Choices
-	res, err := r.mergeBlock(ctx, by, m.Source, "", o)
+	res, err := r.mergeBlock(ctx, by, m.Source, "", optionsOf(m))
+	if err == nil {
+		err = outdated(res, st)
+	}
 	if err != nil {
 		return err
 	}
-	again := fmt.Sprintf("Nothing was merged. Ask for the merge again: aergo request merge %s --into %s --consistent", m.Source.Short(), st.Branch)
+	a.Merge, a.Block, a.Branch = &res, res.Block, st.Branch
+	return r.Drop(st.ID)
+}
+
+// optionsOf returns the options of a requested merge.
+func optionsOf(m request.Merging) MergeOptions {
+	return MergeOptions{Consistent: m.ByCell, Automatic: !m.ByCell, Strict: m.Strict, NoFF: m.NoFF, Disclose: m.Disclose, requested: true, seen: m.Target, choices: m.Choices}
+}
+
+// outdated returns AG0734 if the choices of a request are not exactly those that its merge needs now.
+func outdated(res MergeResult, st request.Status) (err error) {
+	again := fmt.Sprintf("Nothing was merged. Ask for the merge again: aergo request merge %s --into %s --consistent", st.Merging().Source.Short(), st.Branch)
 	if len(res.unused) > 0 {
 		gone := make([]Conflict, len(res.unused))
 		for i, c := range res.unused {
@@ -154,8 +166,7 @@ func (r *Repository) runMerge(ctx context.Context, producer crypto.Signer, st re
 	if len(res.Conflicts) > 0 {
 		return fault.New("AG0734", again, "branch %s has changed since the request was made: the merge has %s", st.Branch, openConflicts(res.Conflicts))
 	}
-	a.Merge, a.Block, a.Branch = &res, res.Block, st.Branch
-	return r.Drop(st.ID)
+	return nil
 }
 
 // dropMerged deletes the stored requests for merges whose branch has the source by now.
@@ -218,22 +229,22 @@ func (r *Repository) answers(by signer, st request.Status) (*request.Status, err
 	return &st, nil
 }
 
-// changedSince returns the choices for cells that have changed on the target since block seen. The
+// staleChoices returns the choices for cells that differ between block seen and the target's state now. The
 // account that chose then did not see the new value, so the merge must not overwrite it.
-func (d *draft) changedSince(seen objectstore.Hash, choices []merge.Choice) (changed []merge.Choice, err error) {
+func (r *Repository) staleChoices(seen, now objectstore.Hash, choices []merge.Choice) (changed []merge.Choice, err error) {
 	if len(choices) == 0 {
 		return nil, nil
 	}
-	then, err := d.r.ledger.History().Read(seen)
+	then, err := r.ledger.History().Read(seen)
 	if err != nil {
 		return nil, err
 	}
 	for _, c := range choices {
-		was, err := d.r.cellsOf(then.State, c)
+		was, err := r.cellsOf(then.State, c)
 		if err != nil {
 			return nil, err
 		}
-		is, err := d.r.cellsOf(d.parent.State, c)
+		is, err := r.cellsOf(now, c)
 		if err != nil {
 			return nil, err
 		}

@@ -64,13 +64,13 @@ type seat struct {
 	judged    time.Time                     // when judge ran last
 	told      map[objectstore.Hash]bool     // requests that were sent to the other producers
 	works     sync.WaitGroup
-	stores    chan struct{} // has an element for each running call of store
-	slow      atomic.Int64  // number of consecutive merges that took too long
-	preparing atomic.Bool   // sources of merges are being executed
-	taking    sync.Mutex    // held while blocks are checked
-	bringing  sync.Mutex    // held while the source of a merge is checked, so that the blocks of the branch need not wait
-	came      signal        // sent after blocks or merges have come
-	early     uint64        // last round whose block was stored before the core asked for it
+	slow      atomic.Int64 // number of consecutive merges that took too long
+	preparing atomic.Bool  // sources of merges are being executed
+	taking    sync.Mutex   // held while a proposed block is checked
+	catching  sync.Mutex   // held while blocks are stored that this seat has missed
+	bringing  sync.Mutex   // held while the source of a merge is checked, so that the blocks of the branch need not wait
+	came      signal       // sent after blocks or merges have come
+	early     uint64       // last round whose block was stored before the core asked for it
 
 	// Guarded by Repository.seats:
 	heard  []heard                           // messages that wait; see maxLoad
@@ -80,6 +80,7 @@ type seat struct {
 	spoke  time.Time                         // when this seat last sent a ballot or asked for some
 	woke   time.Time                         // when it began to do so after a pause
 	load   map[objectstore.Account]int       // size of the waiting messages, by sender; see maxLoad
+	stores map[objectstore.Account]int       // running calls of store, by sender
 	giving map[objectstore.Account]bool      // members to which blocks are being sent
 	asks   map[asked]bool                    // unanswered requests of this seat for blocks
 	wants  map[objectstore.Account]wanted    // the block that each member last asked for and still lacks
@@ -92,8 +93,8 @@ type worked struct {
 }
 
 const (
-	// maxStores is how many calls of store may run or wait in the background.
-	maxStores = 4
+	// maxStores is how many calls of store may run or wait in the background for each member.
+	maxStores = 2
 	// maxLoad limits the bytes of waiting messages from one member; each message counts messageLoad extra. Further
 	// messages are dropped, which the protocol tolerates. So no member can fill the memory or crowd out the others.
 	maxLoad     = syncing.MaxSpoken + messageLoad
@@ -348,7 +349,11 @@ func (s *seat) begin(ctx context.Context, head branch.Block) error {
 	state := was
 	if was.Epoch != next.Epoch {
 		state = consensus.State{Epoch: next.Epoch, Final: final, Lost: was.Lost}
-		if begins && uint64(head.Time) > was.Lost {
+		began := head.Time
+		if !begins { // the seat has missed the block that began the epoch, which was made in the same hour
+			began = time.UnixMilli(began).Truncate(time.Hour).UnixMilli()
+		}
+		if uint64(began) > was.Lost {
 			state.Lost = 0
 		}
 		if was.Epoch > next.Epoch { // the clock or the head has gone back, and the ballots of this epoch are forgotten

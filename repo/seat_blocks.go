@@ -289,10 +289,10 @@ func (s *seat) check(ctx context.Context, now council.Council, p consensus.Propo
 	if err := s.await(ctx, now, parent); err != nil || id == parent { // a voter needs a repeated block, too
 		return err
 	}
-	err := s.take(ctx, id, p.Body)
+	err := s.take(ctx, id, p.Body, true)
 	if lacks := (*lacking)(nil); errors.As(err, &lacks) {
 		if err = s.await(ctx, now, lacks.source); err == nil {
-			err = s.take(ctx, id, p.Body)
+			err = s.take(ctx, id, p.Body, true)
 		}
 	}
 	if err != nil {
@@ -321,11 +321,16 @@ func said(b branch.Block) uint64 {
 	return b.Conduct.Missed
 }
 
-// take verifies, executes and stores the blocks in body, up to last. It moves no head.
-func (s *seat) take(ctx context.Context, last objectstore.Hash, body []byte) error {
-	one := &s.taking
-	if _, source := s.sources.Load(last); source {
-		one = &s.bringing
+// take verifies and stores the blocks in body, up to last. It moves no head. It executes a proposed block and the source of a merge.
+//
+// A member can sign any number of costly blocks, so it must not make the next proposal wait for them. Therefore a proposal has one
+// block, and other blocks have locks of their own. These need no execution here: they count only if a quorum has executed them.
+func (s *seat) take(ctx context.Context, last objectstore.Hash, body []byte, proposed bool) error {
+	one, execute := &s.catching, proposed
+	if proposed {
+		one = &s.taking
+	} else if _, source := s.sources.Load(last); source {
+		one, execute = &s.bringing, true
 		if s.sources.CompareAndSwap(last, lacked, checking) {
 			defer s.came.send()
 			defer s.sources.CompareAndSwap(last, checking, lacked) // the next look decides whether the source is usable
@@ -334,7 +339,13 @@ func (s *seat) take(ctx context.Context, last objectstore.Hash, body []byte) err
 	one.Lock()
 	defer one.Unlock()
 	for {
-		err := s.takeOnce(ctx, last, body)
+		blocks, err := s.takeOnce(ctx, last, body, proposed)
+		if err == nil && execute {
+			err = s.execute(ctx, blocks)
+		}
+		if err == nil {
+			s.came.send()
+		}
 		var other *objectstore.ConflictError // a fetch stored blocks at the same time
 		if !errors.As(err, &other) || ctx.Err() != nil {
 			return err
@@ -342,15 +353,15 @@ func (s *seat) take(ctx context.Context, last objectstore.Hash, body []byte) err
 	}
 }
 
-func (s *seat) takeOnce(ctx context.Context, last objectstore.Hash, body []byte) error {
+func (s *seat) takeOnce(ctx context.Context, last objectstore.Hash, body []byte, single bool) ([]objectstore.Hash, error) {
 	r := s.r
 	if here, err := r.ledger.History().Whole(last); err != nil {
-		return err
+		return nil, err
 	} else if here {
-		return s.execute(ctx, []objectstore.Hash{last})
+		return []objectstore.Hash{last}, nil
 	}
 	if err := r.ledger.States().Save(); err != nil { // or the states before the blocks would have to be computed again
-		return err
+		return nil, err
 	}
 	from := syncing.NewReader(bytes.NewReader(body))
 	list, next, err := chains(from)
@@ -361,11 +372,11 @@ func (s *seat) takeOnce(ctx context.Context, last objectstore.Hash, body []byte)
 		err = s.takeDirectory(list[0])
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	in, err := r.arriving(ctx, 0, (*ledger.Ledger).Load)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer in.close()
 	in.toward = s.rec.ID
@@ -374,18 +385,23 @@ func (s *seat) takeOnce(ctx context.Context, last objectstore.Hash, body []byte)
 		if next, err = from.Next(); err == io.EOF && n > 0 {
 			break
 		} else if err != nil {
-			return err
+			return nil, err
 		}
 		b, ok := next.(syncing.Block)
 		if !ok {
-			return errors.New("it has a second branch")
+			return nil, errors.New("it has a second branch")
+		}
+		if single && b.Part.InHistory() && b.Is.ID != last {
+			return nil, fmt.Errorf("it has a second block, %s", b.Is.ID.Short())
 		}
 		if len(b.Is.Parents) == 2 && b.Part.InHistory() {
 			if err := s.hasSource(in, b); err != nil {
-				return err
+				return nil, err
 			}
-			if err := s.few(in.ledger.History(), b.Is); err != nil {
-				return err
+			if b.Is.Branch == s.rec.ID {
+				if err := few(in.ledger.History(), b.Is.Parents[1], b.Is.Parents[0]); err != nil {
+					return nil, err
+				}
 			}
 		}
 		if err = in.block(b, from); b.Part.InHistory() {
@@ -393,24 +409,16 @@ func (s *seat) takeOnce(ctx context.Context, last objectstore.Hash, body []byte)
 		}
 	}
 	if err != io.EOF {
-		return err
+		return nil, err
 	}
 	if here, err := in.whole(last); err != nil || !here {
-		return errors.Join(err, fmt.Errorf("it lacks block %s", last.Short()))
+		return nil, errors.Join(err, fmt.Errorf("it lacks block %s", last.Short()))
 	}
 	if err := in.ledger.States().Save(); err != nil {
-		return err
+		return nil, err
 	}
-	done := r.alone()
-	err = in.db.Save()
-	done()
-	if err == nil {
-		err = s.execute(ctx, blocks)
-	}
-	if err == nil {
-		s.came.send()
-	}
-	return err
+	defer r.alone()()
+	return blocks, in.db.Save()
 }
 
 // takeDirectory takes the directory blocks that came with a block, if they are new.

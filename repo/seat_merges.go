@@ -296,6 +296,15 @@ func (s *seat) proposeMerge(ctx context.Context, by signer, merges []request.Sta
 	never := map[objectstore.Hash]error{}
 	for _, st := range merges {
 		by.turn.most = max(1, mostMerged>>s.slow.Load())
+		if m := st.Merging(); m.ByCell { // it has no parts
+			by.turn.most = 0
+			if err := few(s.r.ledger.History(), m.Source, by.turn.onto); fault.Trouble(err) {
+				return made, err
+			} else if err != nil {
+				never[st.ID] = err
+				continue
+			}
+		}
 		// The other members need as long to check the block, and both must fit a round. Their timeout
 		// doubles with each skipped round.
 		soon, cancel := context.WithTimeout(ctx, roundTime/2<<min(skipped, 4))
@@ -303,12 +312,15 @@ func (s *seat) proposeMerge(ctx context.Context, by signer, merges []request.Sta
 		late := soon.Err() != nil && ctx.Err() == nil
 		cancel()
 		switch {
-		case err == nil && !made.IsZero():
+		case err == nil:
 			s.slow.Store(max(0, s.slow.Load()-1))
 			return made, nil
-		case err == nil, fault.Is(err, "AG0551"), fault.Is(err, "AG0736"): // merged already, or not ready yet
+		case fault.Is(err, "AG0551"), fault.Is(err, "AG0736"): // not ready yet
 		case late && s.slow.Add(1) < maxSlow: // no time to try another merge
 			return objectstore.Hash{}, nil
+		case late && st.Merging().ByCell:
+			s.slow.Store(0)
+			never[st.ID] = fault.New("AG0701", mergeLess, "the producers cannot compute this merge by cell within their time limit for a block")
 		case late:
 			s.slow.Store(0)
 			never[st.ID] = fault.New("AG0701", "Run its calls again here, or split them: aergo cherry-pick --tx ID", "the producers cannot merge one block of the source within their time limit for a block")
@@ -396,6 +408,11 @@ func (s *seat) mayBring(ctx context.Context, b branch.Block) error {
 	if err != nil || len(b.Parents) < 2 {
 		return err
 	}
+	if rec.Kind == branch.Consistent {
+		if err := s.r.overwritesNothing(state, b, rec); err != nil {
+			return err
+		}
+	}
 	source, target := b.Parents[1], b.Parents[0]
 	if err := s.r.ledger.MayMerge(source); err != nil {
 		return err
@@ -409,12 +426,11 @@ func (s *seat) mayBring(ctx context.Context, b branch.Block) error {
 	return s.prepare(ctx, source, target)
 }
 
+const mergeLess = "Merge an earlier block of the source first. Or run the calls again, in as many blocks as needed: aergo merge SRC --automatic"
+
 // few refuses a merge of so many blocks that checking it would stop the branch.
-func (s *seat) few(h *branch.History, b branch.Block) error {
-	if b.Branch != s.rec.ID {
-		return nil
-	}
-	head, err := h.Read(b.Parents[1])
+func few(h *branch.History, source, target objectstore.Hash) error {
+	head, err := h.Read(source)
 	if err != nil || head.Number < maxSteps {
 		return err
 	}
@@ -422,10 +438,10 @@ func (s *seat) few(h *branch.History, b branch.Block) error {
 	if err != nil {
 		return err
 	}
-	if has, err := h.IsAncestor(id, b.Parents[0]); has || err != nil {
+	if has, err := h.IsAncestor(id, target); has || err != nil {
 		return err
 	}
-	return fmt.Errorf("it merges more than %d blocks at once", maxSteps)
+	return fault.New("AG0701", mergeLess, "several producers merge at most %d blocks at once", maxSteps)
 }
 
 // hasSource returns a lacking error if the source of a merge block that arrives is not here.
@@ -493,7 +509,10 @@ func (s *seat) settleMerge(b objectstore.Batch, block branch.Block) error {
 	id := request.New(request.Merge, rec.Request).ID()
 	s.merges.remove(id)
 	s.sources.Delete(rec.Source)
-	if err := request.Drop(l, b, id); err != nil || rec.Kind == branch.Picked {
+	if rec.Kind != branch.Consistent { // else the request is a transaction of the block, and was deleted as such
+		err = request.Drop(l, b, id)
+	}
+	if err != nil || rec.Kind == branch.Picked {
 		return err
 	}
 	return l.Store().Refs(request.ApprovalRef(s.rec.ID, rec.Source, ""), func(name string, data []byte) error { return b.SetRef(name, data, nil) })

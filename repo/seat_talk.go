@@ -92,9 +92,9 @@ func (s *seat) hear(ctx context.Context, h heard) error {
 		}
 		m.From = from
 		s.step(ctx, consensus.Input{Message: m})
-		if p := m.Proposal; p != nil && p.Block != p.Parent && s.core != nil && p.Round > s.early && p.Round <= s.core.Round()+1 {
+		if p := m.Proposal; p != nil && p.Block != p.Parent && s.core != nil && from == s.council.Leader(p.Round) && p.Round > s.early && p.Round <= s.core.Round()+1 {
 			s.early = p.Round // the others may accept the block before the core asks for a check
-			s.store(ctx, objectstore.Hash(p.Block), p.Body)
+			s.store(ctx, h.from, objectstore.Hash(p.Block), p.Body, true)
 		}
 	}
 	if len(h.Blocks) == 0 && !h.Has.IsZero() {
@@ -113,7 +113,7 @@ func (s *seat) hear(ctx context.Context, h heard) error {
 		return nil
 	}
 	if len(h.Blocks) > 0 && s.answers(h.Has, h.from) {
-		s.store(ctx, h.Has, h.Blocks)
+		s.store(ctx, h.from, h.Has, h.Blocks, false)
 	}
 	if len(h.Final) > 0 {
 		x, err := council.Decode(h.Final)
@@ -133,16 +133,21 @@ func (s *seat) hear(ctx context.Context, h heard) error {
 	return nil
 }
 
-// store checks and stores blocks in the background. It drops them if maxStores calls are pending.
-func (s *seat) store(ctx context.Context, last objectstore.Hash, body []byte) {
-	select {
-	case s.stores <- struct{}{}:
-	default:
+// store checks and stores blocks in the background. It drops them if maxStores calls for their sender are pending.
+func (s *seat) store(ctx context.Context, from objectstore.Account, last objectstore.Hash, body []byte, proposed bool) {
+	s.r.seats.Lock()
+	defer s.r.seats.Unlock()
+	if s.stores[from] == maxStores {
 		return
 	}
+	s.stores[from]++
 	s.works.Go(func() {
-		defer func() { <-s.stores }()
-		_ = s.take(ctx, last, body) // if the block is needed, await asks for it again and reports the error
+		defer func() {
+			s.r.seats.Lock()
+			defer s.r.seats.Unlock()
+			s.stores[from]--
+		}()
+		_ = s.take(ctx, last, body, proposed) // if the block is needed, await asks for it again and reports the error
 	})
 }
 

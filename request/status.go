@@ -344,6 +344,11 @@ func (s *Status) mayRun(l *ledger.Ledger, state dd.State, keys []byte) (problem,
 			if err := dd.Decide(state, ledger.Question(dd.RightMerge, s.Account, rec)); err != nil {
 				return err, nil
 			}
+			if data, err := s.Request.Bytes(); err != nil {
+				return nil, err
+			} else if len(data) > MaxMerge {
+				return fault.New("AG0701", "Merge an earlier block of the source first, which has fewer conflicts.", "the request has %d bytes, and several producers take a merge of at most %d", len(data), MaxMerge), nil
+			}
 		}
 		return s.mayMerge(l)
 	}

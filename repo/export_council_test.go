@@ -1,0 +1,54 @@
+package repo
+
+import (
+	"context"
+	"crypto"
+	"errors"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// MergeCarelessly stores the block of a requested merge by cell, as a leader would that applies choices whatever has changed since.
+func (r *Repository) MergeCarelessly(key crypto.Signer, q request.Request) (objectstore.Hash, error) {
+	st, err := request.Look(r.ledger, q)
+	if err != nil {
+		return objectstore.Hash{}, err
+	}
+	by, err := r.signer(key, st.Branch)
+	if err != nil {
+		return objectstore.Hash{}, err
+	}
+	o := optionsOf(st.Merging())
+	if o.seen, err = branch.Head(r.ledger.Store(), by.record.ID); err != nil {
+		return objectstore.Hash{}, err
+	}
+	by.choose, by.asked, by.turn, o.Disclose = []objectstore.Account{st.Account}, &st, &turn{epoch: 1, round: 1000, onto: o.seen}, true
+	res, err := r.mergePart(context.Background(), by, st.Merging().Source, "", r.ledger.Now(), o)
+	return res.Block, err
+}
+
+// TakeFrom gives a seat of r the blocks of main that it lacks, up to the head at another producer: as one proposal, or as an answer.
+func (r *Repository) TakeFrom(other *Repository, proposed bool) error {
+	rec, err := r.ledger.Record("main")
+	if err != nil {
+		return err
+	}
+	has, err1 := branch.Head(r.ledger.Store(), rec.ID)
+	last, err2 := branch.Head(other.ledger.Store(), rec.ID)
+	body, err := (&seat{r: other, rec: rec}).stream(context.Background(), last, has)
+	if err := errors.Join(err, err1, err2); err != nil {
+		return err
+	}
+	return (&seat{r: r, rec: rec}).take(context.Background(), last, body, proposed)
+}
+
+// MayBring is what a voter checks of a stored merge block, beyond what every verifier checks.
+func (r *Repository) MayBring(id objectstore.Hash) error {
+	b, err := r.ledger.History().Read(id)
+	if err != nil {
+		return err
+	}
+	return (&seat{r: r}).mayBring(context.Background(), b)
+}
