@@ -217,7 +217,7 @@ func (a *arriving) take(b sync.Block, from *sync.Reader) error {
 		return err
 	}
 	executed, err := a.audit.Block(b.Is.ID)
-	if err == nil && !executed && (b.Is.Transactions.Count > 0 || !b.Is.MergeRecord.IsZero()) { // only execution shows that a merge has left out calls
+	if err == nil && !executed && (b.Is.Transactions.Count > 0 || !b.Is.MergeRecord.IsZero() || b.Is.Round > 0) { // only execution shows what a block has left out
 		err = a.write(func(batch objectstore.Batch) error { return batch.SetIndex(unexecutedIndex(b.Is.ID), []byte{}) })
 	}
 	if err != nil || b.Part != sync.WithState {
