@@ -56,6 +56,7 @@ var parts = []part{
 	{"asking", asking},
 	{"git", gitClones},
 	{"council", council},
+	{"council-merge", councilMerge},
 	{"storing", storing},
 	{"paying", paying},
 	{"fees", fees},

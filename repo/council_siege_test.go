@@ -28,50 +28,54 @@ func (c *council) stands(machines map[string]*story, stock string) {
 
 // TestOneKeyAtTwoProducers: an order that is sent twice, to two producers, counts once, and both tell the same answer.
 func TestOneKeyAtTwoProducers(t *testing.T) {
-	_, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
-	order := sells(7)
-	order.IdempotencyKey = "order 12"
-	var works sync.WaitGroup
-	answers := make([]repo.Result, 2)
-	for i, name := range []string{"acme", "cargo"} {
-		works.Go(func() {
-			res, err := machines[name].Call(ctx, keyOf("bolt"), order)
-			if err != nil {
-				t.Errorf("%s: %v", name, err)
-			}
-			answers[i] = res
-		})
-	}
-	works.Wait()
-	if answers[0].Transaction != answers[1].Transaction || answers[0].Block != answers[1].Block || answers[0].Block.IsZero() {
-		t.Errorf("two answers: %+v, %+v", answers[0], answers[1])
-	}
-	c.stands(machines, "93")
-	if res, err := machines["dock"].Call(ctx, keyOf("bolt"), order); err != nil || !res.Repeated || res.Block != answers[0].Block {
-		t.Errorf("the third time: %+v, %v", res, err)
-	}
-	order.Args = args{"sku": "tea", "n": int64(8)}
-	if _, err := machines["dock"].Call(ctx, keyOf("bolt"), order); code(err) != "AG0434" {
-		t.Errorf("another order with the key: %v", err)
-	}
-	c.stands(machines, "93")
+	virtually(t, func(t *testing.T) {
+		_, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		order := sells(7)
+		order.IdempotencyKey = "order 12"
+		var works sync.WaitGroup
+		answers := make([]repo.Result, 2)
+		for i, name := range []string{"acme", "cargo"} {
+			works.Go(func() {
+				res, err := machines[name].Call(ctx, keyOf("bolt"), order)
+				if err != nil {
+					t.Errorf("%s: %v", name, err)
+				}
+				answers[i] = res
+			})
+		}
+		works.Wait()
+		if answers[0].Transaction != answers[1].Transaction || answers[0].Block != answers[1].Block || answers[0].Block.IsZero() {
+			t.Errorf("two answers: %+v, %+v", answers[0], answers[1])
+		}
+		c.stands(machines, "93")
+		if res, err := machines["dock"].Call(ctx, keyOf("bolt"), order); err != nil || !res.Repeated || res.Block != answers[0].Block {
+			t.Errorf("the third time: %+v, %v", res, err)
+		}
+		order.Args = args{"sku": "tea", "n": int64(8)}
+		if _, err := machines["dock"].Call(ctx, keyOf("bolt"), order); code(err) != "AG0434" {
+			t.Errorf("another order with the key: %v", err)
+		}
+		c.stands(machines, "93")
+	})
 }
 
 // TestNobodyTakesAFinalBlockBack, not even who has made it.
 func TestNobodyTakesAFinalBlockBack(t *testing.T) {
-	s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
-	if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil {
-		t.Fatal(err)
-	}
-	c.stands(machines, "99")
-	for name, m := range machines {
-		for _, key := range []crypto.Signer{keyOf(name), s.key} {
-			if did, err := m.Undo(ctx, key, "", 1, ""); code(err) != "AG0725" {
-				t.Errorf("%s takes back %+v, %v", name, did, err)
+	virtually(t, func(t *testing.T) {
+		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil {
+			t.Fatal(err)
+		}
+		c.stands(machines, "99")
+		for name, m := range machines {
+			for _, key := range []crypto.Signer{keyOf(name), s.key} {
+				if did, err := m.Undo(ctx, key, "", 1, ""); code(err) != "AG0725" {
+					t.Errorf("%s takes back %+v, %v", name, did, err)
+				}
 			}
 		}
-	}
-	c.stands(machines, "99")
+		c.stands(machines, "99")
+	})
 }
 
 // said is a message between producers, as package repo writes it.
@@ -135,7 +139,7 @@ func TestAFloodOfMessages(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if took := time.Since(begun); took > 15*time.Second { // 4 seconds; 19 when the flood takes the place of the others
+	if took := time.Since(begun); took > 15*time.Second && soak() > 0 { // on a quiet machine 4 seconds; 19 when the flood takes the place of the others
 		t.Errorf("five sales took %v", took)
 	}
 	over.Store(true)
@@ -151,14 +155,34 @@ func TestAFloodOfMessages(t *testing.T) {
 	}
 }
 
+// TestAProposalHasOneBlock: a leader cannot keep the others busy with a long line of blocks. Who has asked for such a line gets it.
+func TestAProposalHasOneBlock(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		_, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		acme, dock := machines["acme"], machines["dock"]
+		c.stops["dock"]()
+		for range 2 {
+			sure(acme.Call(ctx, keyOf("acme"), sells(1)))
+		}
+		for _, proposed := range []bool{true, false} {
+			err := dock.TakeFrom(acme.Repository, proposed)
+			if stored := sure(dock.Ledger().History().Whole(acme.head("main").Head)); stored == proposed || (err != nil) != proposed {
+				t.Errorf("two blocks, proposed: %v. Stored: %v, %v", proposed, stored, err)
+			}
+		}
+	})
+}
+
 // TestADeployOfSeveralProducers: a new contract comes into a block like a call.
 func TestADeployOfSeveralProducers(t *testing.T) {
-	s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
-	if _, err := machines["bolt"].Deploy(ctx, s.key, "", "journal", journal); err != nil {
-		t.Fatal(err)
-	}
-	c.stands(machines, "100")
-	if _, err := machines["cargo"].Call(ctx, s.key, repo.Call{Contract: "journal", Action: "add", Args: args{"id": "a", "n": int64(1)}}); err != nil {
-		t.Error(err)
-	}
+	virtually(t, func(t *testing.T) {
+		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		if _, err := machines["bolt"].Deploy(ctx, s.key, "", "journal", journal); err != nil {
+			t.Fatal(err)
+		}
+		c.stands(machines, "100")
+		if _, err := machines["cargo"].Call(ctx, s.key, repo.Call{Contract: "journal", Action: "add", Args: args{"id": "a", "n": int64(1)}}); err != nil {
+			t.Error(err)
+		}
+	})
 }
