@@ -45,8 +45,8 @@ func (c *Council) asNamed() []byte {
 	return all
 }
 
-// elect decides who makes the blocks of the next epoch.
-func (c *Council) elect() {
+// elect decides who makes the blocks of the next epoch. rounds is the round of the last block of the epoch that ends.
+func (c *Council) elect(rounds uint64) {
 	line, late := c.line(), slices.Clone(c.conduct.Late)
 	var stay []byte
 	for _, liar := range c.conduct.Liars {
@@ -67,7 +67,7 @@ func (c *Council) elect() {
 			line, late[p] = append(slices.Delete(line, worst, worst+1), p), 0
 		}
 	}
-	c.promote(line)
+	c.promote(line, rounds)
 	if bytes.Equal(line, c.asNamed()) {
 		line = nil
 	}

@@ -37,7 +37,7 @@ func (l *line) next(from branch.Conduct, ends bool) {
 	}
 	if ends {
 		c.Epoch++
-		c.elect()
+		c.elect(l.last.Round)
 	}
 	c.sit()
 	l.c = c
@@ -139,7 +139,7 @@ func TestAnotherProtectionForgivesNobody(t *testing.T) {
 		if err := c.follow(was, l.said()); err != nil {
 			t.Fatal(err)
 		}
-		c.elect()
+		c.elect(l.last.Round)
 		c.sit()
 		l.c, l.last = c, branch.Header{Epoch: c.Epoch, Conduct: &c.conduct}
 		if got := fmt.Sprint(c.Members, c.Waiting, c.Liars); got != want {
@@ -175,7 +175,7 @@ func TestFalseConduct(t *testing.T) {
 		if c.goOn(from) != nil {
 			continue
 		}
-		c.elect()
+		c.elect(l.last.Round)
 		c.sit()
 		if len(c.Members) < 3 {
 			t.Errorf("%+v leaves %v", from, c.Members)

@@ -162,7 +162,7 @@ func After(read func(objectstore.Hash) (branch.Block, error), id branch.ID, pare
 	}
 	if ends {
 		c.Epoch++
-		c.elect()
+		c.elect(parent.Round)
 	}
 	c.sit()
 	return c, true, nil

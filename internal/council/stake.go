@@ -23,10 +23,11 @@ func Ranked(conduct *branch.Conduct, ranking []byte) *branch.Conduct {
 }
 
 // promote gives the seat of the member with the least stake to the stand-by with the most, if the stand-by ranks higher. Stake says
-// nothing about whether a server runs. So one seat changes in an epoch, and only if no member has lied or missed a turn.
-func (c *Council) promote(line []byte) {
+// nothing about whether a server runs. So one seat changes in an epoch, and only if every member has had a turn in the epoch's rounds,
+// and no member has lied or missed a turn.
+func (c *Council) promote(line []byte, rounds uint64) {
 	n, ranking, late := c.seats(), c.conduct.Ranking, c.conduct.Late
-	if len(line) <= n || len(c.conduct.Liars) > 0 {
+	if len(line) <= n || rounds < uint64(n) || len(c.conduct.Liars) > 0 {
 		return
 	}
 	before := c.line()

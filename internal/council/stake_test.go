@@ -2,6 +2,7 @@ package council
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -25,9 +26,26 @@ func TestStakeChangesOneSeatInAnEpoch(t *testing.T) {
 		{"a ranking of nobody", branch.Conduct{Ranking: []byte{200, 200}}, "[a b c d] [e f]"},
 	} {
 		l := appointed(t, "a b c d", "e f")
+		l.makes(4)
 		l.next(c.says, true)
 		if got := fmt.Sprint(l.c.Members, l.c.Waiting); got != c.want {
 			t.Errorf("%s: %s, want %s", c.what, got, c.want)
+		}
+	}
+}
+
+// Somebody stakes on two stand-bys whose servers are off. However few blocks an epoch has, they never sit together.
+func TestStakeLeavesAQuorum(t *testing.T) {
+	for blocks := 1; blocks <= 5; blocks++ {
+		l := appointed(t, "a b c d", "e f")
+		for hour := range 24 {
+			l.makes(blocks, "e", "f")
+			says := l.said()
+			says.Ranking = []byte{4, 5}
+			l.next(says, true)
+			if slices.Contains(l.c.Members, "e") && slices.Contains(l.c.Members, "f") {
+				t.Fatalf("%d blocks in an epoch: after hour %d, %v have the seats", blocks, hour, l.c.Members)
+			}
 		}
 	}
 }
