@@ -172,6 +172,9 @@ func (r *run) charge(refused *failure) error {
 	if err == nil {
 		err = c.check()
 	}
+	if err == nil && s.capture.full() { // the totals of the coin's INVARIANTs count, too
+		return refused
+	}
 	if f := (*failure)(nil); errors.As(err, &f) && !fault.Trouble(err) {
 		return refused
 	}
