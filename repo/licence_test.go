@@ -73,11 +73,24 @@ func TestLicences(t *testing.T) {
 	_, err = proof.CheckLicence(file, challenge, answer, terms, now.Add(-2*day))
 	s.wants("AG0621", err)
 
+	// The vendor of another product passes this challenge on to bob, who answers for his licence of that product.
+	relayed := func(other []byte) {
+		t.Helper()
+		answer, err := proof.AnswerChallenge(other, challenge, keyOf("bob"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = proof.CheckLicence(file, challenge, answer, terms, now)
+		s.wants("AG0622", err)
+	}
+	relayed(prove("", "licence", "lite-1"))
+
 	check("another offer", "AG0620", prove("", "licence", "lite-1"))
 	check("another table", "AG0620", prove("", "sale", "pro-1"))
 	s.branch("mine")
 	buys("mine", "pro-3", "pro")
 	check("another branch", "AG0620", prove("mine", "licence", "pro-3"))
+	relayed(prove("mine", "licence", "pro-3"))
 	terms.Branch = "mine"
 	check("a branch whose name nobody has signed", "AG0620", prove("mine", "licence", "pro-3"))
 	terms.Branch = ""

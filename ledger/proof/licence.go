@@ -74,7 +74,7 @@ func CheckLicence(file, challenge, answer []byte, t Terms, now time.Time) (Licen
 		err = fault.New("AG0621", "Correct the clock.", "this machine's clock says %s, but the licence file is newer", now.Format(day))
 	case len(challenge) < minChallenge:
 		err = fault.New("AG0622", "Make a new random challenge for each check.", "a challenge has at least %d bytes", minChallenge)
-	case p.state.CheckAnswer(l.Holder, answer, sha256.Sum256(challenge)) != nil:
+	case p.state.CheckAnswer(l.Holder, answer, asked(rep, l, challenge)) != nil:
 		err = fault.New("AG0622", "Answer with the key of the holder.", "the licence belongs to %s, who has not signed this challenge", l.Holder)
 	}
 	if err != nil {
@@ -83,8 +83,8 @@ func CheckLicence(file, challenge, answer []byte, t Terms, now time.Time) (Licen
 	return l, nil
 }
 
-// AnswerChallenge signs a challenge for the holder of a licence file. The signature counts for nothing else. The error is AG0622
-// if the key cannot sign alone for the holder.
+// AnswerChallenge signs a challenge for the holder of a licence file. The signature counts only for the file's ledger, branch,
+// market and offer. The error is AG0622 if the key cannot sign alone for the holder.
 func AnswerChallenge(file, challenge []byte, key crypto.Signer) ([]byte, error) {
 	rep, p, err := verifyProof(file, nil)
 	if err != nil {
@@ -97,7 +97,7 @@ func AnswerChallenge(file, challenge []byte, key crypto.Signer) ([]byte, error) 
 	var seal []byte
 	account, _, err := p.state.Signer(nil, key)
 	if err == nil && account == l.Holder {
-		sig, err := p.state.SignFor(l.Holder, string(sign.PurposeLicence), sha256.Sum256(challenge), key)
+		sig, err := p.state.SignFor(l.Holder, string(sign.PurposeLicence), asked(rep, l, challenge), key)
 		if err == nil {
 			seal, err = p.state.SealOf(sig)
 		}
@@ -109,6 +109,13 @@ func AnswerChallenge(file, challenge []byte, key crypto.Signer) ([]byte, error) 
 		return nil, fault.New("AG0622", "Answer with the key of the holder.", "the licence belongs to %s, and this key does not sign for that account alone", l.Holder)
 	}
 	return seal, nil
+}
+
+// asked returns the hash that a holder signs. It names the product, so that a vendor cannot pass on the challenge of another
+// vendor's program and use the answer there. The signature itself names the ledger.
+func asked(rep Report, l Licence, challenge []byte) objectstore.Hash {
+	contract, offer := sha256.Sum256([]byte(rep.Contract)), sha256.Sum256([]byte(l.Offer))
+	return sha256.Sum256(slices.Concat(rep.BranchID[:], contract[:], offer[:], challenge))
 }
 
 // licenceIn reads the licence that a proof shows.
