@@ -230,10 +230,16 @@ BEGIN
   RETURN :amount;
 END;
 
--- Pays the caller's share of the fees that a producer has earned.
+-- Pays the caller's share of the fees that a producer has earned. What it has earned
+-- while nobody backed it goes to the producer itself.
 CREATE ACTION collect(:producer TEXT) PUBLIC RETURNS (amount INTEGER) AS
 BEGIN
   LET :earned = ifnull((SELECT amount FROM aergo_fee WHERE holder = '/fees/' || :producer), 0);
+  LET :unbacked = ifnull((SELECT iif(coins = 0, :earned - shared, 0) FROM producer WHERE account = :producer), :earned);
+  IF :unbacked > 0 THEN
+    INSERT INTO producer VALUES (:producer, 0, :earned, 0) ON CONFLICT DO UPDATE SET shared = :earned;
+    CALL move('/fees/' || :producer, :producer, :unbacked);
+  END IF;
   UPDATE producer SET per_coin = per_coin + (:earned - shared) / coins, shared = :earned - (:earned - shared) % coins WHERE account = :producer AND coins > 0;
   LET :now = (SELECT per_coin FROM producer WHERE account = :producer);
   LET :amount = ifnull((SELECT coins * (:now - per_coin) FROM stake WHERE holder = @caller AND producer = :producer), 0);
