@@ -1,7 +1,7 @@
 # The longer jobs. A newcomer needs only: go test ./...
 export CGO_ENABLED ?= 0
 
-.PHONY: build test race served judges fuzz soak chaos corpus cross bench ci
+.PHONY: build test race served judges engines kills fuzz soak chaos corpus cross bench ci
 
 build: ## both names of the command in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -19,9 +19,20 @@ race: ## the tests of what runs at once, with the race detector
 served: ## all stories of the command once more, with a daemon in each repository
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestScriptsServed' ./internal/cli
 
-judges: ## PostgreSQL's tools, rclone and Firefox read and write a ledger, and OpenLDAP lets people in; says which program is missing
+judges: engines ## PostgreSQL's tools, rclone and Firefox read and write a ledger, and OpenLDAP lets people in; says which program is missing
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox' -v ./internal/cli
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/postgres ./internal/login ./internal/dav
+
+# The programs of SeaweedFS and Ceph. ENGINES=versitygw or minio tries those.
+ENGINES ?= weed radosgw
+engines: ## ledgers on other S3 engines, behind a proxy that spoils requests
+	for e in $(ENGINES); do \
+	  AERGO_ENGINE=$$e go test -count=1 -p 1 -timeout 1h -run '(S3|NoVersionIsLeft|TestRemote|ShareAStore)$$/s3' ./objectstore/... ./repo ./internal/host || exit 1; \
+	done
+
+KILLS ?= 1000
+kills: ## the machine that writes to an S3 engine is killed and replaced, KILLS times
+	AERGO_KILLS=$(KILLS) go test -count=1 -timeout 6h -run 'TestKilledMachinesAreReplaced' -v ./repo
 
 # Go shrinks each new input for a minute unless told otherwise, and that minute
 # counts as fuzzing.

@@ -10,6 +10,7 @@ package bucket
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -39,49 +40,53 @@ const (
 	rounds  = 10
 )
 
-// Check lets many writers race to create the same object, several times. It fails unless each race has exactly one winner and
-// the object has the winner's bytes.
-func Check(ctx context.Context, b objectstore.Bucket) (err error) {
-	var names []string
-	defer func() { err = errors.Join(err, b.Delete(context.WithoutCancel(ctx), names...)) }()
-	run := rand.Text()
+// Check lets many writers race to create the same object, for several objects at once. It fails unless each race has exactly one
+// winner and the object has the winner's bytes. A loser may get any error: some engines answer a race with a failure of their own.
+func Check(ctx context.Context, b objectstore.Bucket) error {
+	run, names, errs := rand.Text(), make([]string, rounds), make([]error, rounds)
+	var wait sync.WaitGroup
 	for round := range rounds {
-		name := fmt.Sprintf("check/%s-%d", run, round)
-		names = append(names, name)
-		var mu sync.Mutex
-		var won []string
-		var failed error
-		var wait sync.WaitGroup
-		start := make(chan struct{})
-		for i := range writers {
-			wait.Go(func() {
-				<-start
-				data := fmt.Sprint("writer ", i)
-				err := b.Create(ctx, name, []byte(data))
-				mu.Lock()
-				defer mu.Unlock()
-				if err == nil {
-					won = append(won, data)
-				} else if !errors.Is(err, objectstore.ErrExists) {
-					failed = err
-				}
-			})
-		}
-		close(start)
-		wait.Wait()
-		got, err := b.Get(ctx, name)
-		switch {
-		case len(won) > 1:
-			return fault.New("AG0913", "Use another storage server, or a newer version of this one. It must support If-None-Match on PUT.",
-				"%d of %d writers were told that they created the same object. Two machines could both write the ledger, and lose blocks", len(won), writers)
-		case failed != nil:
-			return fmt.Errorf("creating an object: %w", failed)
-		case err != nil:
-			return fmt.Errorf("reading an object that was just created: %w", err)
-		case len(won) == 0 || !bytes.Equal(got, []byte(won[0])):
-			return fault.New("AG0913", "Use another storage server, or a newer version of this one. It must support If-None-Match on PUT.",
-				"the store confirmed one writer's object, but kept other bytes")
-		}
+		names[round] = fmt.Sprintf("check/%s-%d", run, round)
+		wait.Go(func() { errs[round] = race(ctx, b, names[round]) })
+	}
+	wait.Wait()
+	deleted := b.Delete(context.WithoutCancel(ctx), names...)
+	return cmp.Or(cmp.Or(errs...), deleted)
+}
+
+func race(ctx context.Context, b objectstore.Bucket, name string) error {
+	var mu sync.Mutex
+	var won []string
+	var failed error
+	var wait sync.WaitGroup
+	start := make(chan struct{})
+	for i := range writers {
+		wait.Go(func() {
+			<-start
+			data := fmt.Sprint("writer ", i)
+			err := b.Create(ctx, name, []byte(data))
+			mu.Lock()
+			defer mu.Unlock()
+			if err == nil {
+				won = append(won, data)
+			} else if !errors.Is(err, objectstore.ErrExists) {
+				failed = err
+			}
+		})
+	}
+	close(start)
+	wait.Wait()
+	const next = "Use another storage server, or a newer version of this one. It must support If-None-Match on PUT."
+	got, err := b.Get(ctx, name)
+	switch {
+	case len(won) > 1:
+		return fault.New("AG0913", next, "%d of %d writers were told that they created the same object. Two machines could both write the ledger, and lose blocks", len(won), writers)
+	case len(won) == 0 && failed != nil:
+		return fmt.Errorf("creating an object: %w", failed)
+	case err != nil:
+		return fmt.Errorf("reading an object that was just created: %w", err)
+	case len(won) == 0 || !bytes.Equal(got, []byte(won[0])):
+		return fault.New("AG0913", next, "the store confirmed one writer's object, but kept other bytes")
 	}
 	return nil
 }

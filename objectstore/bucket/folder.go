@@ -84,7 +84,7 @@ func (f Folder) List(_ context.Context, prefix, after string) (names []string, e
 	if _, err := os.Stat(string(f)); err != nil {
 		return nil, err
 	}
-	top, _, _ := strings.Cut(prefix, "/")
+	top := prefix[:strings.LastIndex(prefix, "/")+1]
 	err = filepath.WalkDir(f.path(top), func(path string, e fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) || err == nil && (e.IsDir() || strings.HasPrefix(e.Name(), unfinished)) {
 			return nil

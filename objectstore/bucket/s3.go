@@ -80,6 +80,7 @@ func configured(name string) string {
 // Create implements objectstore.Bucket.
 func (s s3) Create(ctx context.Context, name string, data []byte) error {
 	o := minio.PutObjectOptions{DisableMultipart: true, ContentType: "application/octet-stream"}
+	o.DisableContentSha256 = len(data) == 0 // Ceph refuses the signature of a stream without bytes
 	o.SetMatchETagExcept("*")
 	cut := 0 // requests without an answer: some engines close the connection of a writer that loses a race
 	for pause := 5 * time.Millisecond; ; pause *= 2 {
@@ -168,11 +169,27 @@ func (s s3) List(ctx context.Context, prefix, after string) (names []string, err
 
 // Delete implements objectstore.Bucket. In a bucket with versions, deleting a name alone would keep the bytes.
 func (s s3) Delete(ctx context.Context, names ...string) error {
+	if len(names) == 0 {
+		return nil
+	}
 	versions, err := s.client.GetBucketVersioning(ctx, s.bucket)
-	versioned := err == nil && versions.Status != ""
-	gone := map[string]bool{}
+	switch minio.ToErrorResponse(err).StatusCode {
+	case http.StatusNotImplemented, http.StatusMethodNotAllowed: // the engine has no versions
+	case http.StatusForbidden:
+		return fault.New("AG0501", "Allow s3:GetBucketVersioning. For a bucket with versions, also allow s3:ListBucketVersions and s3:DeleteObjectVersion.",
+			"%s does not say whether the bucket %s keeps old versions, so erased values could stay there: %w", s.client.EndpointURL().Host, s.bucket, err)
+	default:
+		if err != nil {
+			return s.told(err)
+		}
+	}
+	versioned := versions.Status != ""
+	gone, common := map[string]bool{}, names[0]
 	for _, name := range names {
 		gone[s.prefix+name] = true
+		for !strings.HasPrefix(name, common) {
+			common = common[:len(common)-1]
+		}
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -191,7 +208,7 @@ func (s s3) Delete(ctx context.Context, names ...string) error {
 			}
 			return
 		}
-		for i := range s.client.ListObjects(ctx, s.bucket, minio.ListObjectsOptions{Prefix: s.prefix, Recursive: true, WithVersions: true}) {
+		for i := range s.client.ListObjects(ctx, s.bucket, minio.ListObjectsOptions{Prefix: s.prefix + common, Recursive: true, WithVersions: true}) {
 			if listed = errors.Join(listed, i.Err); i.Err == nil && gone[i.Key] {
 				send(minio.ObjectInfo{Key: i.Key, VersionID: i.VersionID})
 			}

@@ -1,7 +1,9 @@
 package storetest
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -13,42 +15,134 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// Engine starts an S3 engine on an empty folder: minio, or versitygw. It returns the address of a new bucket there, and
-// sets the environment of the test as a user would. Without an engine the test is skipped.
-func Engine(t *testing.T) (address string) {
+const id, secret = "test", "test-secret"
+
+// engines start an S3 engine that keeps its data in dir and answers at an address. The names are those of their programs.
+var engines = map[string]func(t *testing.T, dir, at string){
+	"versitygw": func(t *testing.T, dir, at string) {
+		start(t, "versitygw", "--quiet", "--access", id, "--secret", secret, "--port", at, "posix", "--versioning-dir", t.TempDir(), dir)
+	},
+	"minio":   func(t *testing.T, dir, at string) { start(t, "minio", "server", "--quiet", "--address", at, dir) },
+	"weed":    seaweed,
+	"radosgw": ceph,
+}
+
+// start runs a program until the test ends. If the test fails, it logs the end of what the program printed.
+func start(t *testing.T, name string, args ...string) {
 	t.Helper()
-	path, err := exec.LookPath("minio")
+	out, err := os.Create(filepath.Join(t.TempDir(), "output"))
 	if err != nil {
-		path, err = exec.LookPath("versitygw")
+		t.Fatal(err)
 	}
-	if err != nil {
-		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
-			t.Fatal("there is no S3 engine: minio or versitygw")
+	c := exec.Command(name, args...)
+	c.Env = append(os.Environ(), "MINIO_ROOT_USER="+id, "MINIO_ROOT_PASSWORD="+secret, "MINIO_UPDATE=off", "MINIO_CALLHOME_ENABLE=off",
+		"AWS_ACCESS_KEY_ID="+id, "AWS_SECRET_ACCESS_KEY="+secret)
+	c.Stdout, c.Stderr = out, out
+	if err := c.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_, _, _ = c.Process.Kill(), c.Wait(), out.Close() // it was killed
+		if said, _ := os.ReadFile(out.Name()); t.Failed() {
+			t.Logf("%s said: %s", name, said[max(0, len(said)-2000):])
 		}
-		t.Skip("this test needs an S3 engine on the PATH: minio (conda-forge has it as minio-server) or versitygw")
-	}
+	})
+}
+
+// freePort returns a port of this machine that was free a moment ago.
+func freePort(t *testing.T) string {
+	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := l.Addr().String()
-	if err := l.Close(); err != nil {
+	defer l.Close()
+	return fmt.Sprint(l.Addr().(*net.TCPAddr).Port)
+}
+
+// seaweed starts SeaweedFS. Its master would report statistics to its makers.
+func seaweed(t *testing.T, dir, at string) {
+	_, port, _ := net.SplitHostPort(at)
+	args := []string{"server", "-dir=" + dir, "-ip=127.0.0.1", "-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=100", "-s3", "-s3.port=" + port, "-s3.port.grpc=" + freePort(t)}
+	for _, part := range []string{"master", "volume", "filer"} {
+		args = append(args, "-"+part+".port="+freePort(t), "-"+part+".port.grpc="+freePort(t))
+	}
+	start(t, "weed", args...)
+}
+
+// ceph starts a cluster of one monitor, one disk in memory and one gateway.
+func ceph(t *testing.T, dir, at string) {
+	const fsid = "292d4c08-e577-49d8-8e44-8fb7b04fd97e"
+	config, monitor := filepath.Join(dir, "ceph.conf"), "v1:127.0.0.1:"+freePort(t)
+	text := fmt.Sprintf(`[global]
+fsid = %[1]s
+mon_host = %[2]s
+public_addr = 127.0.0.1
+ms_bind_msgr2 = false
+auth_cluster_required = none
+auth_service_required = none
+auth_client_required = none
+osd_pool_default_size = 1
+osd_pool_default_pg_num = 1
+osd_pool_default_pgp_num = 1
+osd_pool_default_pg_autoscale_mode = off
+rgw_rados_pool_pg_num_min = 1
+osd_crush_chooseleaf_type = 0
+osd_objectstore = memstore
+mon_data_avail_crit = 0
+run_dir = %[3]s
+admin_socket =
+log_file = /dev/null
+mon_cluster_log_file = /dev/null
+mon_data = %[3]s/mon
+osd_data = %[3]s/osd
+rgw_data = %[3]s
+rgw_frontends = beast endpoint=%[4]s tcp_nodelay=1
+`, fsid, monitor, dir, at)
+	if err := cmp.Or(os.WriteFile(config, []byte(text), 0o600), os.Mkdir(filepath.Join(dir, "osd"), 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	const id, secret = "test", "test-secret"
-	engine := exec.Command(path, "server", "--quiet", "--address", at, t.TempDir())
-	if filepath.Base(path) == "versitygw" {
-		engine = exec.Command(path, "--access", id, "--secret", secret, "--port", at, "posix", t.TempDir())
+	t.Setenv("CEPH_CONF", config)
+	run := func(name string, args ...string) {
+		ctx, cancel := context.WithTimeout(t.Context(), startWait)
+		defer cancel()
+		if out, err := exec.CommandContext(ctx, name, args...).CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v\n%s", name, err, out)
+		}
 	}
-	engine.Env = append(os.Environ(), "MINIO_ROOT_USER="+id, "MINIO_ROOT_PASSWORD="+secret, "MINIO_UPDATE=off", "MINIO_CALLHOME_ENABLE=off")
-	engine.Stderr = os.Stderr
-	if err := engine.Start(); err != nil {
-		t.Fatal(err)
+	monitors := filepath.Join(dir, "monmap")
+	run("monmaptool", "--create", "--fsid", fsid, "--addv", "a", "["+monitor+"]", monitors)
+	run("ceph-mon", "--mkfs", "-i", "a", "--monmap", monitors)
+	start(t, "ceph-mon", "-f", "-i", "a")
+	run("ceph", "osd", "create")
+	run("ceph-osd", "--mkfs", "-i", "0")
+	start(t, "ceph-osd", "-f", "-i", "0")
+	run("radosgw-admin", "user", "create", "--uid", id, "--display-name", id, "--access-key", id, "--secret", secret)
+	start(t, "radosgw", "-f", "-n", "client.rgw.a")
+}
+
+// startWait is how long an engine may take to start.
+const startWait = 5 * time.Minute
+
+// Engine starts an S3 engine on an empty folder. AERGO_ENGINE names its program: versitygw, minio, weed (SeaweedFS) or radosgw
+// (Ceph). Without the variable it is minio or versitygw, and without both the test is skipped. Engine returns the address of a new
+// bucket, and sets the environment of the test as a user would.
+func Engine(t *testing.T) (address string) {
+	t.Helper()
+	name := os.Getenv("AERGO_ENGINE")
+	for _, usual := range []string{"minio", "versitygw"} {
+		if _, err := exec.LookPath(usual); name == "" && err == nil {
+			name = usual
+		}
 	}
-	t.Cleanup(func() {
-		_ = engine.Process.Kill()
-		_ = engine.Wait() // it was killed
-	})
+	if name == "" && os.Getenv("AERGO_REQUIRE_JUDGES") == "" {
+		t.Skip("this test needs an S3 engine on the PATH: versitygw, or minio (conda-forge has it as minio-server)")
+	}
+	if _, err := exec.LookPath(name); err != nil || engines[name] == nil {
+		t.Fatalf("there is no S3 engine %q. Install versitygw, minio, weed (conda-forge: seaweedfs) or radosgw (Debian: radosgw ceph-mon ceph-osd)", name)
+	}
+	at := "127.0.0.1:" + freePort(t)
+	engines[name](t, t.TempDir(), at)
 	client, err := minio.New(at, &minio.Options{Creds: credentials.NewStaticV4(id, secret, ""), Region: "us-east-1", MaxRetries: 1})
 	if err != nil {
 		t.Fatal(err)
@@ -57,7 +151,10 @@ func Engine(t *testing.T) (address string) {
 		if err = client.MakeBucket(context.Background(), "ledgers", minio.MakeBucketOptions{}); err == nil {
 			break
 		}
-		if time.Since(began) > time.Minute {
+		if there, _ := client.BucketExists(context.Background(), "ledgers"); there { // the answer was lost
+			break
+		}
+		if time.Since(began) > startWait {
 			t.Fatalf("the S3 engine does not answer: %v", err)
 		}
 	}

@@ -66,26 +66,34 @@ func Bucket(t *testing.T, b objectstore.Bucket) {
 	list("log/", "", "log/2")
 	must(b.Create(ctx, "log/1", []byte("again")))
 
+	var races sync.WaitGroup
+	defer races.Wait()
 	for round := range 10 { // one of many writers wins
-		name := fmt.Sprint("race/", round)
-		var wins atomic.Int64
-		var winner atomic.Value
-		var wait sync.WaitGroup
-		for i := range 20 {
-			wait.Go(func() {
-				data := fmt.Sprint("writer ", i)
-				if err := b.Create(ctx, name, []byte(data)); err == nil {
-					wins.Add(1)
-					winner.Store(data)
-				} else if !errors.Is(err, objectstore.ErrExists) {
-					t.Error(err)
-				}
-			})
-		}
-		wait.Wait()
-		if got, err := b.Get(ctx, name); wins.Load() != 1 || err != nil || string(got) != winner.Load() {
-			t.Errorf("%d writers won; %q is there: %v", wins.Load(), got, err)
-		}
+		races.Go(func() {
+			name := fmt.Sprint("race/", round)
+			var wins atomic.Int64
+			var winner atomic.Value
+			var wait sync.WaitGroup
+			for i := range 20 {
+				wait.Go(func() {
+					data := fmt.Sprint("writer ", i)
+					err := b.Create(ctx, name, []byte(data))
+					for try := 0; try < 5 && err != nil && !errors.Is(err, objectstore.ErrExists); try++ { // as the store does
+						err = b.Create(ctx, name, []byte(data))
+					}
+					if err == nil {
+						wins.Add(1)
+						winner.Store(data)
+					} else if !errors.Is(err, objectstore.ErrExists) {
+						t.Error(err)
+					}
+				})
+			}
+			wait.Wait()
+			if got, err := b.Get(ctx, name); wins.Load() != 1 || err != nil || string(got) != winner.Load() {
+				t.Errorf("%d writers won; %q is there: %v", wins.Load(), got, err)
+			}
+		})
 	}
 }
 
