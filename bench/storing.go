@@ -50,6 +50,19 @@ func storing(b *bench) {
 		sellOne(r, key)
 		figure(fmt.Sprintf("empty machine, %d rows: opened, first write", rows), opened.Round(time.Millisecond), time.Since(began).Round(time.Millisecond).String())
 		check(r.Close())
+		r = must(repo.SetCache(context.Background(), r.Dir(), 1, repo.Options{Bucket: bucket.Open})) // it makes a base
+		check(r.Close())
+
+		// The same with a disk that keeps nothing. The first write reads the whole state.
+		bill := &storetest.Bill{Bucket: must(bucket.Open(at.Address))}
+		at.Cache, began = 1, time.Now()
+		r = must(repo.Restore(b.fresh(), at, objectstore.Hash{}, repo.Options{Bucket: func(string) (objectstore.Bucket, error) { return bill, nil }}))
+		check(r.Node(key).TakeStore())
+		opened = time.Since(began)
+		sellOne(r, key)
+		figure("  with all large files left in the store", opened.Round(time.Millisecond),
+			fmt.Sprintf("%v; %d requests, %d MB read", time.Since(began).Round(time.Millisecond), bill.Requests(), bill.Received.Load()>>20))
+		check(r.Close())
 	}
 }
 

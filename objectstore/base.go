@@ -3,27 +3,24 @@ package objectstore
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
-	"iter"
-
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/wire"
 )
 
 // base is the header of a snapshot: all files of the store as they were after an entry. A machine that lacks the earlier entries
-// starts from it. Small files are concatenated in the payload. Each large file is a separate object, which later bases of the
-// same machine reuse.
+// starts from it. Small files are concatenated in the payload. Each large file is a separate object, which later bases
+// reuse.
 type base struct {
 	Version uint64     `cbor:"1,keyasint"`
 	Entry   uint64     `cbor:"2,keyasint"`
@@ -36,7 +33,7 @@ type baseFile struct {
 	Name   string `cbor:"1,keyasint"`
 	Size   uint64 `cbor:"2,keyasint"`
 	Object string `cbor:"3,keyasint,omitempty"` // empty: it is in the payload
-	Hash   Hash   `cbor:"4,keyasint"`
+	Hash   Hash   `cbor:"4,keyasint"`           // see hashPieces
 }
 
 const (
@@ -47,10 +44,15 @@ const (
 	keptBases = 2 // the newest ones; one may be damaged
 )
 
-// mayBase makes a base in the background if many entries were written since the last base.
+// mayBase makes a base in the background if many entries were written since the last base, or if files have to leave the disk.
 func (r *remote) mayBase() {
+	if !r.basing.TryLock() {
+		return
+	}
 	first := r.at.Base == 0 && len(r.at.Turns) == 1 && !r.New // the process that began the log ended before it made a base
-	if !first && r.at.Entry-r.at.Base < entriesForBase && r.at.Since < bytesForBase || !r.basing.TryLock() {
+	crowded := r.at.Base > 0 && r.cold.grown.Swap(false) && r.cold.crowded()
+	if !first && !crowded && r.at.Entry-r.at.Base < entriesForBase && r.at.Since < bytesForBase {
+		r.basing.Unlock()
 		return
 	}
 	if r.ctx.Err() != nil { // the store is being closed
@@ -59,11 +61,11 @@ func (r *remote) mayBase() {
 	}
 	r.beside.Go(func() {
 		defer r.basing.Unlock()
-		_ = r.makeBase(r.ctx, keptBases) // the next entry tries again
+		_ = r.makeBase(r.ctx, keptBases, false) // the next entry tries again
 	})
 }
 
-// Rebase makes a base now. All objects of the bucket that it does not need are deleted, with every older version.
+// Rebase makes a base now, and sends all its files anew. All other objects of the log are deleted, with every older version.
 func (db *DB) Rebase(ctx context.Context) (err error) {
 	defer guard(&err)
 	if err := db.Writable(); err != nil || db.remote == nil {
@@ -71,7 +73,27 @@ func (db *DB) Rebase(ctx context.Context) (err error) {
 	}
 	db.remote.basing.Lock()
 	defer db.remote.basing.Unlock()
-	return db.remote.makeBase(ctx, 1)
+	return db.remote.makeBase(ctx, 1, true)
+}
+
+// Trim drops files from this disk until the rest is within Remote.Cache. The machine that has the turn makes a base first. Any
+// other machine can drop only files that the newest base has.
+func (db *DB) Trim(ctx context.Context) (err error) {
+	defer guard(&err)
+	r := db.remote
+	if r == nil {
+		return db.Writable()
+	}
+	r.basing.Lock()
+	defer r.basing.Unlock()
+	if r.writable() == nil {
+		return r.makeBase(ctx, keptBases, false)
+	}
+	_, stored, err := r.newestBase(ctx)
+	if err != nil {
+		return err
+	}
+	return r.shed(stored)
 }
 
 // compacted is called after compaction has removed deleted bytes from the local files. It tells other machines to compact too,
@@ -91,99 +113,210 @@ func (r *remote) compacted(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.db.Rebase(ctx)
+	r.basing.Lock()
+	defer r.basing.Unlock()
+	return r.makeBase(ctx, 1, false)
 }
 
-// makeBase writes a base, and deletes the objects that it replaces. The caller holds basing.
-func (r *remote) makeBase(ctx context.Context, keep int) error {
-	fs, dir := r.db.witness.fs, r.db.witness.dir+".base"
-	defer func() { _ = fs.RemoveAll(dir) }() // the next base removes it
-	at, err := r.checkpoint(ctx, dir)
+// makeBase writes a base, drops files from the disk, and deletes the objects that the base replaces. keep is how many bases
+// stay. With anew, the base uses no object that is there already. The caller holds basing.
+func (r *remote) makeBase(ctx context.Context, keep int, anew bool) error {
+	newest, stored, err := r.newestBase(ctx)
 	if err != nil {
 		return err
+	}
+	if anew {
+		clear(stored)
+	}
+	at, err := r.sendBase(ctx, newest, stored)
+	if errors.Is(err, errTaken) { // the base of a killed process has arrived late
+		return r.makeBase(ctx, keep, anew)
+	}
+	if err != nil {
+		return err
+	}
+	r.sending.Lock()
+	r.at.Base, r.at.Since = at.Entry, r.at.Since-at.Since
+	err = r.notePlace()
+	turns := r.at.Turns
+	r.sending.Unlock()
+	if err == nil {
+		err = r.shed(stored) // before the sweep, which deletes the old objects of files that were sent anew
+	}
+	if err != nil {
+		return err
+	}
+	return r.sweep(ctx, baseName(at.Entry), keep, turns)
+}
+
+// notePlace stores the place after a change that no entry has made. The caller holds sending.
+func (r *remote) notePlace() error {
+	at := r.at
+	r.shown.Store(&at)
+	data, err := wire.Marshal(at)
+	if err != nil {
+		return err
+	}
+	r.db.noted.Store(true)
+	return r.db.p.Set([]byte{spacePlace}, data, pebble.NoSync)
+}
+
+// newestBase returns the name of the newest base up to this machine's last entry, and its files that have an object, by their
+// hashes. A new base may use only these objects again. A machine that had the turn before may still be deleting any other one.
+func (r *remote) newestBase(ctx context.Context) (name string, stored map[Hash]baseFile, err error) {
+	stored = map[Hash]baseFile{}
+	names, err := r.list(ctx, basePrefix, "")
+	last := baseName(r.shown.Load().Entry)
+	if names = slices.DeleteFunc(names, func(name string) bool { return name > last }); err != nil || len(names) == 0 {
+		return "", stored, err
+	}
+	name = names[len(names)-1]
+	b, _, err := r.readBase(ctx, name)
+	if fault.Is(err, "AG0912") {
+		return name, stored, nil
+	}
+	if err != nil {
+		return "", nil, err
+	}
+	there, err := r.objects(ctx)
+	for _, f := range b.Files {
+		if there[f.Object] {
+			stored[f.Hash] = f
+		}
+	}
+	return name, stored, err
+}
+
+// objects returns the names of the objects that have files.
+func (r *remote) objects(ctx context.Context) (map[string]bool, error) {
+	names, err := r.list(ctx, filePrefix, "")
+	there := map[string]bool{}
+	for _, name := range names {
+		there[name] = true
+	}
+	return there, err
+}
+
+// sendBase sends the large files that stored lacks and adds them there. Then it sends the base, which comes after the base newest.
+func (r *remote) sendBase(ctx context.Context, newest string, stored map[Hash]baseFile) (at place, err error) {
+	fs, dir := r.cold.FS, r.cold.dir+".base"
+	defer func() { _ = fs.RemoveAll(dir) }() // the next base removes it
+	if at, err = r.checkpoint(ctx, dir, newest); err != nil {
+		return at, err
 	}
 	names, err := fs.List(dir)
 	if err != nil {
-		return fault.Here(err)
+		return at, fault.Here(err)
 	}
 	slices.Sort(names)
 	b := base{Version: 1, Entry: at.Entry, Host: r.Host}
-	owner := Hash(sha256.Sum256(r.Host))
-	prefix := filePrefix + owner.String()[:16] + "/"
-	stored := map[string]bool{}
-	if keep == 1 { // reuse no stored file
-		r.files = nil
-	} else {
-		objects, err := r.list(ctx, prefix, "")
-		if err != nil {
-			return err
-		}
-		for _, name := range objects {
-			stored[name] = true
-		}
-	}
-	files := map[string]baseFile{}
+	hashes := map[string]Hash{}
 	var payload []byte
-	for _, name := range names {
-		if isLog(name) { // the checkpoint has everything in tables
-			continue
-		}
-		if f, known := r.files[name]; known {
-			files[name], b.Files = f, append(b.Files, f)
-			continue
-		}
-		data, err := readFile(fs, fs.PathJoin(dir, name))
+	for _, name := range slices.DeleteFunc(names, isLog) { // the checkpoint has everything in tables
+		path := fs.PathJoin(dir, name)
+		stub, err := r.cold.stub(path)
 		if err != nil {
-			return fault.Here(err)
+			return at, damage(Hash{}, err)
 		}
-		f := baseFile{Name: name, Size: uint64(len(data)), Hash: sha256.Sum256(data)}
-		if len(data) < inBase {
-			payload = append(payload, data...)
-		} else {
-			f.Object = prefix + f.Hash.String()
-			err := error(nil)
-			if !stored[f.Object] {
-				err = r.insist(ctx, f.Object, data)
-			}
-			if errors.Is(err, errTaken) { // it is damaged
-				err = cmp.Or(r.Bucket.Delete(ctx, f.Object), r.insist(ctx, f.Object, data))
+		f, known := stored[r.hashes[name]]
+		if stub != nil {
+			f, known = stored[stub.Hash]
+		}
+		if !known {
+			var data []byte
+			if stub != nil {
+				data, err = r.cold.whole(ctx, *stub)
+			} else {
+				data, err = readFile(fs, path)
 			}
 			if err != nil {
-				return err
+				return at, fault.Here(err)
 			}
-			if isBlob(name) || strings.HasSuffix(name, ".sst") {
-				files[name] = f
+			if f, err = r.sendFile(ctx, data, stored); err != nil {
+				return at, err
 			}
+			if f.Object == "" {
+				payload = append(payload, data...)
+			}
+		}
+		if f.Name = name; isTable(name) {
+			hashes[name] = f.Hash
 		}
 		b.Files = append(b.Files, f)
 	}
-	b.Payload = sha256.Sum256(payload)
+	r.hashes, b.Payload = hashes, sha256.Sum256(payload)
 	data, _, err := r.seal(b, payload)
 	if err != nil {
-		return err
+		return at, err
 	}
-	if err := r.insist(ctx, baseName(at.Entry), data); err != nil && !errors.Is(err, errTaken) { // an existing base will do
-		return err
+	return at, r.insist(ctx, baseName(at.Entry), data)
+}
+
+// sendFile describes a file, and gives it an object if it is large. The name of the object is random, so no deletion that is
+// still on its way can hit it.
+func (r *remote) sendFile(ctx context.Context, data []byte, stored map[Hash]baseFile) (baseFile, error) {
+	list, sum := hashPieces(data)
+	f, known := stored[sum]
+	if known {
+		return f, nil
 	}
-	r.files = files
-	r.sending.Lock()
-	r.at.Base, r.at.Since = at.Entry, r.at.Since-at.Since
-	place, err := wire.Marshal(r.at)
-	if err == nil {
-		err = r.db.p.Set([]byte{spacePlace}, place, pebble.NoSync)
+	if f = (baseFile{Size: uint64(len(data)), Hash: sum}); len(data) < inBase {
+		return f, nil
 	}
-	turns := r.at.Turns
-	r.sending.Unlock()
-	if err != nil {
-		return err
+	var name [16]byte
+	_, _ = rand.Read(name[:]) // it never fails
+	f.Object = fmt.Sprintf("%s%x", filePrefix, name)
+	if err := r.insist(ctx, f.Object, append(data, list...)); errors.Is(err, errTaken) {
+		return f, r.damaged(f.Object, errOtherBytes)
+	} else if err != nil {
+		return f, err
 	}
-	return r.sweep(ctx, keep, turns)
+	stored[sum] = f
+	return f, nil
+}
+
+// shed lets each stub name the object that stored has for it. If the disk is crowded, it also drops files that stored has, until
+// a quarter of the room is free. The caller holds basing.
+func (r *remote) shed(stored map[Hash]baseFile) error {
+	c := r.cold
+	c.grown.Store(false)
+	cold, warm := c.tables()
+	for _, f := range cold {
+		if now, ok := stored[f.Hash]; ok && now.Object != f.Object {
+			if err := c.drop(f.Name, now); err != nil {
+				return err
+			}
+		}
+	}
+	here := bytesOf(warm)
+	room := c.room(here)
+	if here <= room {
+		return nil
+	}
+	for _, f := range warm {
+		if here <= room-room/4 {
+			break
+		}
+		sum, known := r.hashes[f.Name]
+		if !known && r.writable() != nil {
+			data, _ := readFile(c.FS, c.PathJoin(c.dir, f.Name)) // a file that cannot be read stays
+			_, sum = hashPieces(data)
+		}
+		if object, ok := stored[sum]; ok {
+			if err := c.drop(f.Name, object); err != nil {
+				return err
+			}
+			here -= int64(f.Size)
+		}
+	}
+	return nil
 }
 
 func baseName(entry uint64) string { return fmt.Sprintf("%s%016x", basePrefix, entry) }
 
-// checkpoint links the files of the store as they are after the last entry.
-func (r *remote) checkpoint(ctx context.Context, dir string) (at place, err error) {
+// checkpoint links the files of the store as they are after the last entry. If the base newest is of that entry, checkpoint
+// writes an empty entry first.
+func (r *remote) checkpoint(ctx context.Context, dir, newest string) (at place, err error) {
 	db := r.db
 	db.commit.Lock()
 	defer db.commit.Unlock()
@@ -194,6 +327,11 @@ func (r *remote) checkpoint(ctx context.Context, dir string) (at place, err erro
 	}
 	if err := cmp.Or(err, r.writable(), db.healthy(), db.witness.fs.RemoveAll(dir)); err != nil {
 		return at, err
+	}
+	if baseName(r.at.Entry) == newest {
+		if err := r.put(entry{}, nil); err != nil && !errors.Is(err, errLate) {
+			return at, err
+		}
 	}
 	flushed, err := db.p.AsyncFlush()
 	if err == nil {
@@ -212,16 +350,19 @@ func (r *remote) checkpoint(ctx context.Context, dir string) (at place, err erro
 
 // sweep deletes old bases, the entries before the remaining bases, and files that no remaining base uses. An entry that began a
 // turn is kept: it blocks the machine that had the previous turn, however late that machine writes again.
-func (r *remote) sweep(ctx context.Context, keep int, turns []uint64) error {
+// own is the base that this machine has just made.
+func (r *remote) sweep(ctx context.Context, own string, keep int, turns []uint64) error {
 	bases, err := r.list(ctx, basePrefix, "")
 	if err != nil {
 		return err
 	}
-	if len(bases) == 0 {
-		return nil
+	// A later base is that of a machine that has taken the turn, which the check below finds. Or it has no entry, and is forged.
+	end := slices.Index(bases, own) + 1
+	if end == 0 {
+		return r.other()
 	}
-	gone := bases[:max(0, len(bases)-keep)]
-	bases = bases[len(gone):]
+	gone := slices.Concat(bases[:max(0, end-keep)], bases[end:])
+	bases = bases[max(0, end-keep):end]
 	used := map[string]bool{}
 	for data, err := range r.get(ctx, bases, 1) {
 		var b base
@@ -266,108 +407,4 @@ func (r *remote) sweep(ctx context.Context, keep int, turns []uint64) error {
 		return r.silent(err)
 	}
 	return nil
-}
-
-// oldDir is the suffix of the folder that keeps the replaced files during a restore, until the new store is open.
-const oldDir = ".old"
-
-// restore replaces the contents of a folder with the newest complete base.
-func (r *remote) restore(fs vfs.FS, dir string) error {
-	names, err := r.list(r.ctx, basePrefix, "")
-	if err != nil {
-		return err
-	}
-	err = fault.New("AG0204", "To keep a ledger there: aergo store attach "+r.Name, "there is no ledger in %s", r.Name)
-	for _, name := range slices.Backward(names) {
-		if err = r.download(name, fs, dir+".new"); err == nil {
-			break
-		}
-	}
-	if newer, _ := r.list(r.ctx, basePrefix, ""); err != nil && len(newer) > 0 && !slices.Equal(newer, names) { // base was replaced
-		return r.restore(fs, dir)
-	}
-	if err != nil {
-		return errors.Join(err, fs.RemoveAll(dir+".new"))
-	}
-	err = fs.RemoveAll(dir + oldDir)
-	if _, missing := fs.Stat(dir); err == nil && missing == nil {
-		err = fs.Rename(dir, dir+oldDir)
-	}
-	return fault.Here(errors.Join(err, fs.Rename(dir+".new", dir), syncDir(fs, fs.PathDir(dir))))
-}
-
-// download writes the files of a base to a folder.
-func (r *remote) download(name string, fs vfs.FS, dir string) error {
-	data, err := r.object(r.ctx, name)
-	if err != nil {
-		return r.silent(err)
-	}
-	var b base
-	signature, payload, id, err := unseal(data, &b)
-	if err == nil {
-		err = r.Check(b.Host, signature, id)
-	}
-	if err == nil && (baseName(b.Entry) != name || b.Payload != sha256.Sum256(payload)) {
-		err = errors.New("it is another base than its name says")
-	}
-	if err != nil {
-		return r.damaged(name, err)
-	}
-	if err := errors.Join(fs.RemoveAll(dir), fs.MkdirAll(dir, 0o700)); err != nil {
-		return fault.Here(err)
-	}
-	var large []string
-	for _, f := range b.Files {
-		if f.Object != "" {
-			large = append(large, f.Object)
-		}
-	}
-	objects, stop := iter.Pull2(r.get(r.ctx, large, 4))
-	defer stop()
-	for _, f := range b.Files {
-		if f.Name != fs.PathBase(f.Name) || isLog(f.Name) || f.Object == "" && f.Size > uint64(len(payload)) {
-			return r.damaged(name, fmt.Errorf("a file has the name %q", f.Name))
-		}
-		var data []byte
-		if f.Object == "" {
-			data, payload = payload[:f.Size], payload[f.Size:]
-		} else if data, err, _ = objects(); errors.Is(err, ErrNotFound) {
-			return r.damaged(name, fmt.Errorf("%s: %w", f.Object, err))
-		} else if err != nil {
-			return r.silent(err)
-		}
-		if sha256.Sum256(data) != f.Hash {
-			return r.damaged(name, fmt.Errorf("the file %s has other bytes", f.Name))
-		}
-		if err := writeFile(fs, fs.PathJoin(dir, f.Name), data); err != nil {
-			return fault.Here(err)
-		}
-	}
-	return fault.Here(syncDir(fs, dir))
-}
-
-func readFile(fs vfs.FS, path string) ([]byte, error) {
-	f, err := fs.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	data, err := io.ReadAll(f)
-	return data, errors.Join(err, f.Close())
-}
-
-func writeFile(fs vfs.FS, path string, data []byte) error {
-	f, err := fs.Create(path, vfs.WriteCategoryUnspecified)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	return errors.Join(err, f.Sync(), f.Close())
-}
-
-func syncDir(fs vfs.FS, dir string) error {
-	d, err := fs.OpenDir(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }

@@ -1,6 +1,7 @@
 package objectstore
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -84,5 +85,53 @@ func TestCompact(t *testing.T) {
 	}
 	if after := size(); after > before/5 {
 		t.Errorf("%d bytes are left of %d", after, before)
+	}
+}
+
+// TestCompactReachesAllTables erases the last object of a store with several tables. The other tables have values in the same blob
+// file, and must not keep this file.
+func TestCompactReachesAllTables(t *testing.T) {
+	if testing.Short() {
+		t.Skip("-short leaves this out: it writes 80 MB")
+	}
+	t.Parallel()
+	dir := t.TempDir()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	db, err := Open(dir, Options{})
+	check(err)
+	var last Hash
+	var secret []byte
+	for range 10 {
+		b := db.NewBatch()
+		for range 100 {
+			data := make([]byte, 80_000)
+			rand.Read(data)
+			id, err := b.Put(KindValue, data)
+			check(err)
+			if bytes.Compare(id[:], last[:]) > 0 {
+				last, secret = id, data[1000:1032]
+			}
+		}
+		check(errors.Join(b.Commit(), b.Close(), db.p.Flush()))
+	}
+	check(db.p.Compact(t.Context(), []byte{0}, []byte{0xff}, false)) // as in the background: the values stay where they are
+	if n := db.p.Metrics().Total().TablesCount; n < 2 {
+		t.Fatalf("%d tables: the test is too tame", n)
+	}
+	b := db.NewBatch()
+	check(errors.Join(b.Erase(last), b.Commit(), b.Close(), db.Compact(t.Context()), db.Close()))
+	files, err := os.ReadDir(dir)
+	check(err)
+	for _, f := range files {
+		data, err := os.ReadFile(filepath.Join(dir, f.Name()))
+		check(err)
+		if bytes.Contains(data, secret) {
+			t.Errorf("%s has the erased bytes", f.Name())
+		}
 	}
 }

@@ -215,6 +215,7 @@ func TestDamagedFiles(t *testing.T) {
 // confirmed batches must be there, and the store must not report damage. Half of the cuts
 // happen while a log is written.
 func TestPowerCuts(t *testing.T) {
+	t.Parallel()
 	seed := seed.New(t)
 	r := rand.New(rand.NewPCG(seed, 1))
 	torn := 0
@@ -272,7 +273,8 @@ func TestPowerCuts(t *testing.T) {
 	}
 }
 
-// readAll reads everything and returns the first error. Wrong bytes fail the test.
+// readAll reads the objects up to the first error, in random order, and then all keys. It returns the first error.
+// Wrong bytes fail the test.
 func readAll(t *testing.T, fs vfs.FS, held map[objectstore.Hash][]byte) error {
 	db, err := open(fs)
 	if err != nil {
@@ -290,7 +292,9 @@ func readAll(t *testing.T, fs vfs.FS, held map[objectstore.Hash][]byte) error {
 		if err == nil && !bytes.Equal(got, want) {
 			t.Errorf("object %s has other bytes", h)
 		}
-		note(err)
+		if note(err); err != nil && soak() == 0 {
+			break // at each read of a damaged block, Pebble tries all its bits to find one that has flipped
+		}
 	}
 	_, err = db.Prefix("", 1<<20)
 	note(err)

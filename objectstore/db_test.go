@@ -17,7 +17,10 @@ func open(fs vfs.FS) (store, error) {
 	return db, nil
 }
 
-func TestDB(t *testing.T) { runSuite(t, open) }
+func TestDB(t *testing.T) {
+	t.Parallel()
+	runSuite(t, open)
+}
 
 func TestOpenTwiceIsLocked(t *testing.T) {
 	dir := t.TempDir()

@@ -43,7 +43,7 @@
 // # Beyond one machine
 //
 // With Options.Remote each commit is also an object in a [Bucket], before it is on this disk. Another machine can open
-// the same bucket, and go on there with DB.Take.
+// the same bucket, and go on there with DB.Take. Files that do not fit on the disk are read from the bucket (Remote.Cache).
 //
 // # Format
 //

@@ -37,9 +37,11 @@ type Options struct {
 	ReadOnly bool
 	// Lost opens a store even if confirmed batches are missing. DB.Lost names them.
 	Lost bool
-	// Remote keeps each commit in a bucket, too. Nil means that this machine alone has the store.
+	// Remote keeps each commit in a bucket, too. Nil means that this machine alone has the store. With ReadOnly, only
+	// cold files are read from the bucket; then only Bucket and Name count, and without a Bucket such a read fails.
 	Remote *Remote
 
+	cold    *coldFS      // see DB.cold
 	crowded bool         // too little free disk space to rewrite tables
 	copying *atomic.Bool // see DB.Compact
 	share   int          // see DB.Share
@@ -81,6 +83,9 @@ var caches = sync.OnceValues(func() (*pebble.Cache, *pebble.FileCache) {
 	return pebble.NewCache(cacheBytes), pebble.NewFileCache(runtime.GOMAXPROCS(0), openFiles)
 })
 
+// compression is that of all files. Tests replace it.
+var compression = block.ZstdCompression
+
 // writing is how many stores are open for writing.
 var writing atomic.Int64
 
@@ -106,6 +111,9 @@ func pebbleOptions(o Options, fs vfs.FS, health *health) *pebble.Options {
 		ReadOnly:                    o.ReadOnly,
 		CompactionConcurrencyRange:  func() (int, int) { return 1, max(1, runtime.GOMAXPROCS(0)/2) },
 	}
+	if o.cold != nil && o.cold.some.Load() {
+		p.DisableTableStats = true // each Open would read from all tables
+	}
 	if o.crowded {
 		// A compaction that fills the disk stops all other work. Without compactions, the
 		// number of new tables must not stop writes.
@@ -115,12 +123,15 @@ func pebbleOptions(o Options, fs vfs.FS, health *health) *pebble.Options {
 		p.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 		// Zstandard over many records at once: a tenth less disk than MinLZ over 4 KB, and no more
 		// CPU time. What remains is mostly hashes and signatures.
-		p.Levels[i].Compression = func() *sstable.CompressionProfile { return block.ZstdCompression }
+		p.Levels[i].Compression = func() *sstable.CompressionProfile { return compression }
 		p.Levels[i].BlockSize = blockBytes
 		p.TargetFileSizes[i] = targetFileBytes
 	}
 	p.Experimental.ValueSeparationPolicy = func() pebble.ValueSeparationPolicy {
 		depth := 10
+		if o.cold != nil && o.cold.some.Load() {
+			depth = 100 // a compaction that copies values reads them from the bucket, and the next base sends them again
+		}
 		if o.copying.Load() {
 			depth = 0 // a compaction copies all values to new files
 		}

@@ -40,6 +40,9 @@ type Remote struct {
 	// Behind lets Commit return as soon as the batch is on the local disk, and uploads it later. If the machine is lost before
 	// the upload, the batch is lost too.
 	Behind bool
+	// Cache is how many bytes of the store's large files stay on this disk. The others are cold: they are read from the bucket,
+	// by ranges. Zero means as many as leave some of the disk free. The newest writes come on top, until the next base.
+	Cache int64
 	// New begins a log in a bucket that has none. Then call Take.
 	New bool
 	// Patience is how long a commit waits for a bucket that does not answer; zero means 15 seconds.
@@ -75,8 +78,9 @@ type place struct {
 
 type remote struct {
 	Remote
-	db  *DB
-	run []byte
+	db   *DB
+	cold *coldFS
+	run  []byte
 
 	why atomic.Pointer[error] // why this machine may not write; nil: it has the turn
 
@@ -96,8 +100,8 @@ type remote struct {
 	stop   func()
 	beside sync.WaitGroup
 	wake   chan struct{}
-	basing sync.Mutex          // held while a base is made; locked before db.commit, and guards files
-	files  map[string]baseFile // tables and blob files of the last base, by name; Pebble never changes them
+	basing sync.Mutex      // held while a base is made; locked before db.commit, and guards hashes
+	hashes map[string]Hash // of tables and blob files, by name; Pebble never changes them
 }
 
 // waiting is a batch in Commit.
@@ -125,15 +129,19 @@ func openRemote(dir string, o Options) (*DB, error) {
 	r.ctx, r.stop = context.WithCancel(context.Background())
 	lost := o.Lost
 	o.Remote, o.Lost = nil, true // the log may have batches that this disk has lost
-	_, size := sizes(o.FS, dir)
-	restored := size == 0 && !r.New
+	disk := o.FS
+	_, size := sizes(disk, dir)
+	r.cold = newColdFS(disk, dir, &r.Remote)
+	o.FS, o.cold = r.cold, r.cold
+	_, noMark := disk.Stat(disk.PathJoin(dir, restoredName))
+	restored := (size == 0 || noMark == nil) && !r.New
 	if restored {
-		if err := r.restore(o.FS, dir); err != nil {
+		if err := r.restore(disk, dir); err != nil {
 			return nil, err
 		}
 	}
 	for try := 1; ; try++ {
-		db, err := Open(dir, o)
+		db, err := openHere(dir, o)
 		if err == nil {
 			err = r.join(db, restored)
 			if err == nil {
@@ -155,7 +163,7 @@ func openRemote(dir string, o Options) (*DB, error) {
 		if restored && !again || r.New || !errors.Is(err, ErrReplaced) && (r.Behind || !errors.As(err, &damaged)) {
 			return nil, err
 		}
-		if e := r.restore(o.FS, dir); e != nil {
+		if e := r.restore(disk, dir); e != nil {
 			return nil, fmt.Errorf("%w. Restoring it from %s: %w", err, r.Name, e)
 		}
 		restored = true
@@ -175,16 +183,14 @@ func (r *remote) join(db *DB, restored bool) error {
 	if err != nil && !errors.Is(err, pebble.ErrNotFound) {
 		return damage(Hash{}, err)
 	}
-	if restored {
-		if err := r.Admit(db, r.at.Host, r.at.Grant); err != nil {
-			return r.damaged("the newest base", err)
-		}
-		r.at.Base, r.at.Since = r.at.Entry, 0
+	fresh, err := r.admitBase()
+	if err != nil {
+		return err
 	}
 	if r.at.Entry == 0 && !r.New {
-		return fault.New("AG0914", "Run aergo store detach. Then attach the ledger under another name in the store.", "the ledger here is not the one that %s has", r.Name)
+		return fault.New("AG0914", "If aergo store attach was cut off, run it again. Otherwise run aergo store detach, and attach the ledger under another name.", "the ledger here is not the one that %s has", r.Name)
 	}
-	r.replaced = restored
+	r.replaced = fresh
 	at := r.at
 	r.shown.Store(&at)
 	ctx, cancel := context.WithTimeout(r.ctx, r.Patience)
@@ -198,6 +204,9 @@ func (r *remote) join(db *DB, restored bool) error {
 		}
 	}
 	err = r.read(ctx)
+	if err == nil && !restored && r.outdated(ctx, r.at) {
+		err = ErrReplaced
+	}
 	if errors.Is(err, ErrReplaced) { // restoring a base would lose the queued batches
 		if n, failed := r.behind(); n > 0 || failed != nil {
 			err = cmp.Or(failed, r.parted(n))
@@ -262,7 +271,9 @@ func (r *remote) store(b *batch, e entry, id Hash, size int, number uint64) erro
 	if err == nil {
 		err = b.p.Set([]byte{spacePlace}, data, nil)
 	}
-	if err == nil && number > 0 {
+	if err == nil && number > 0 && at.Base == 0 {
+		err = r.db.write(b, number, pebble.Sync) // a log without a base may be deleted, see vacant
+	} else if err == nil && number > 0 {
 		err = r.db.write(b, number, pebble.NoSync) // the bucket has it
 	} else if err == nil {
 		err = b.p.Commit(pebble.NoSync)
@@ -420,7 +431,7 @@ func (r *remote) taken() error {
 // insist creates an object, and retries until it knows the outcome: a response may be lost after the write, and a request may
 // arrive twice.
 func (r *remote) insist(ctx context.Context, name string, data []byte) error {
-	size := time.Duration(len(data)>>20) * time.Second // at least 1 MB/s
+	size := timeFor(int64(len(data)))
 	ctx, cancel := context.WithTimeout(ctx, r.Patience+size)
 	defer cancel()
 	for pause := 5 * time.Millisecond; ; pause = min(2*pause, time.Second) {
@@ -443,6 +454,9 @@ func (r *remote) insist(ctx context.Context, name string, data []byte) error {
 		}
 	}
 }
+
+// timeFor returns how much longer a request with so many bytes may take: at least 1 MB moves in a second.
+func timeFor(bytes int64) time.Duration { return time.Duration(bytes>>20) * time.Second }
 
 // look checks that the entry before the new one is still there. After a longer pause, another copy of this folder,
 // which has the same key, may have written entries and replaced them by a base. Then the number of the new entry was

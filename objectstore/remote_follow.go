@@ -8,7 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
-// followed is the progress of DB.Follow. Only Follow uses it.
+// followed is the progress of DB.Follow. Only Follow and Refresh use it.
 type followed struct {
 	at    *place
 	there time.Time // when the entry at was last seen in the bucket
@@ -23,13 +23,27 @@ func (db *DB) Follow(ctx context.Context) (err error) {
 	if r == nil || fault.Is(r.writable(), "AG0915") {
 		return nil
 	}
-	at := r.shown.Load()
-	if at != r.followed.at && r.writable() == nil { // so nobody else has written
+	if at := r.shown.Load(); at != r.followed.at && r.writable() == nil && !r.cold.missed.Load() { // so nobody else has written
 		r.followed = followed{at, time.Now()}
 		return nil
 	}
+	return db.Refresh(ctx)
+}
+
+// Refresh is Follow for a caller who needs all that any machine had written when the call began. It always asks the bucket. Only
+// one goroutine at a time may call Follow or Refresh.
+func (db *DB) Refresh(ctx context.Context) (err error) {
+	defer guard(&err)
+	r := db.remote
+	if r == nil {
+		return db.Writable() // the disk may have been too full to read the log
+	}
+	at := r.shown.Load()
 	ctx, cancel := context.WithTimeout(ctx, r.Patience)
 	defer cancel()
+	if (r.cold.missed.Swap(false) || r.writable() != nil && r.cold.grown.Swap(false)) && r.outdated(ctx, *at) {
+		return ErrReplaced
+	}
 	data, err := r.object(ctx, entryName(at.Entry+1))
 	if errors.Is(err, ErrNotFound) {
 		return r.quiet(ctx, at)

@@ -101,7 +101,7 @@ func TestReplacedWhileItTidies(t *testing.T) {
 	}
 	names, err := b.List(t.Context(), "log/", "")
 	must(t, err)
-	if !slices.Contains(names, "log/0000000000000002") {
+	if !slices.Contains(names, "log/0000000000000003") {
 		t.Errorf("the entry that began the turn is gone: %s", strings.Join(names, " "))
 	}
 	if err := write(t, one, func(b objectstore.Batch) error { return b.SetRef("x", nil, []byte("1")) }); !fault.Is(err, "AG0910") {

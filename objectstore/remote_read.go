@@ -140,6 +140,8 @@ func (r *remote) apply(data []byte) error {
 		err = errors.New("its machine did not have the turn")
 	case e.Compact && db.remote != nil && !bytes.Equal(e.Host, r.Host):
 		return ErrReplaced // data derived from the erased bytes is still in use
+	case e.Compact && !bytes.Equal(e.Host, r.Host) && r.cold.some.Load() && r.newerBase(r.ctx, r.at.Entry):
+		return ErrReplaced // a compaction here would read all cold files
 	}
 	if err != nil {
 		return r.damaged(name, err)
@@ -167,5 +169,5 @@ func (r *remote) apply(data []byte) error {
 		return err
 	}
 	r.replaced = true
-	return db.compact(r.ctx)
+	return db.compact(r.ctx, held{}, 0, nil)
 }

@@ -60,7 +60,7 @@ func TestRemote(t *testing.T) {
 	suite := func(t *testing.T, fresh func() objectstore.Bucket, behind bool) {
 		runCommon(t, func(fs vfs.FS) (store, error) {
 			r := machine("one", fresh())
-			r.Behind = behind
+			r.Behind, r.Patience = behind, time.Minute
 			db, err := attach(fs, r)
 			if err != nil {
 				return nil, err
@@ -77,6 +77,7 @@ func TestRemote(t *testing.T) {
 	t.Run("folder", func(t *testing.T) { suite(t, func() objectstore.Bucket { return bucket.Folder(t.TempDir()) }, false) })
 	t.Run("s3", func(t *testing.T) {
 		address, n := storetest.Engine(t), 0
+		storetest.Proxy(t, 1, 5)
 		suite(t, func() objectstore.Bucket {
 			n++
 			b, err := bucket.Open(fmt.Sprint(address, "/", n))

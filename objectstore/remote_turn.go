@@ -19,7 +19,7 @@ func (db *DB) Take(grant []byte) (err error) {
 	if err := r.take(grant); err != nil {
 		return err
 	}
-	if r.at.Base == 0 && r.New {
+	if r.New && r.shown.Load().Base == 0 {
 		return db.Rebase(r.ctx)
 	}
 	return nil
@@ -69,7 +69,8 @@ type Far struct {
 	Grant   []byte // of the machine that has the turn
 	Refused error  // why this machine does not write, or nil
 	Behind  bool
-	Waiting int // commits that are only on this disk
+	Waiting int   // commits that are only on this disk
+	Cold    int64 // bytes that are only in the bucket
 }
 
 // Far returns nil for a store without a bucket.
@@ -79,7 +80,8 @@ func (db *DB) Far() (*Far, error) {
 		return nil, nil
 	}
 	n, err := r.behind()
-	return &Far{Name: r.Name, Grant: r.shown.Load().Grant, Refused: r.writable(), Behind: r.Behind, Waiting: n}, err
+	cold, _ := r.cold.tables()
+	return &Far{Cold: bytesOf(cold), Name: r.Name, Grant: r.shown.Load().Grant, Refused: r.writable(), Behind: r.Behind, Waiting: n}, err
 }
 
 // Bucket returns the bucket in which the store is kept, or nil. The name of an object there must not begin with log/, base/ or file/.
@@ -115,7 +117,7 @@ func (r *remote) silent(err error) error {
 }
 
 func (r *remote) damaged(what string, err error) error {
-	next := "On the machine that writes, or another one that has these blocks: aergo store mend"
+	next := "On the machine that writes: aergo store mend. On another one that has these blocks: aergo store take, then aergo store mend"
 	if strings.HasPrefix(what, "log/") {
 		next += ". If no such machine is left: delete this object and all later ones of log/ in the store. Their blocks are lost, and the rest can be read again."
 	}

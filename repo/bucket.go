@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto"
 	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -24,6 +26,10 @@ type Kept struct {
 	Address string `json:"address"`          // s3://BUCKET/PREFIX, or a folder
 	Ledger  string `json:"ledger,omitempty"` // ledger id
 	Behind  bool   `json:"behind,omitempty"` // see objectstore.Remote
+	Cache   int64  `json:"cache,omitempty"`  // see objectstore.Remote
+	// Hosts is the public key, in hex, that the hosts of many ledgers share. If it is set, this key lets machines write, and the
+	// directory does not: a host has no key of the ledger.
+	Hosts string `json:"hosts,omitempty"`
 }
 
 // keptName is the name of the file that holds a Kept.
@@ -64,8 +70,15 @@ func (r *Repository) remote(o Options) (_ *objectstore.Remote, kept bool, err er
 		return nil, false, nil
 	}
 	at, kept, err := keptIn(r.dir)
-	if err != nil || !kept || o.ReadOnly {
+	if err != nil || !kept {
 		return nil, kept, err
+	}
+	if o.ReadOnly {
+		cold := &objectstore.Remote{Name: at.Address}
+		if o.Bucket != nil {
+			cold.Bucket, _ = o.Bucket(at.Address) // without it, what is on this disk can still be read
+		}
+		return cold, true, nil
 	}
 	if o.Bucket == nil {
 		return nil, true, fault.New("AG0113", "Set Options.Bucket to bucket.Open, or Options.ReadOnly.", "the ledger in %s is kept in %s, and this program cannot write there", r.dir, at.Address)
@@ -80,7 +93,7 @@ func (r *Repository) remote(o Options) (_ *objectstore.Remote, kept bool, err er
 	}
 	host, err := sign.KeyOf(key)
 	return &objectstore.Remote{
-		Bucket: b, Name: at.Address, Behind: at.Behind, New: o.attaching, Host: host, Admit: at.admit,
+		Bucket: b, Name: at.Address, Behind: at.Behind, Cache: at.Cache, New: o.attaching, Host: host, Admit: at.admit,
 		Sign: func(id objectstore.Hash) ([]byte, error) {
 			s, err := sign.Sign(key, sign.PurposeStore, objectstore.Hash{}, id)
 			return s.Bytes, err
@@ -116,6 +129,13 @@ func (at Kept) admit(db *objectstore.DB, host, data []byte) error {
 	if id := head.Ledger(); at.Ledger != "" && at.Ledger != id.String() {
 		return fmt.Errorf("it belongs to ledger %s, not to %s", id, at.Ledger)
 	}
+	if at.Hosts != "" {
+		key, err := hex.DecodeString(at.Hosts)
+		if err != nil {
+			return err
+		}
+		return sign.Verify(sign.Signature{Scheme: sign.SchemeEd25519, Key: key, Bytes: g.Seal}, sign.PurposeStore, head.Ledger(), sha256.Sum256(host))
+	}
 	state, err := dd.VerifyChain(db, head.Ledger(), head.Block().ID)
 	if err != nil {
 		return err
@@ -124,42 +144,15 @@ func (at Kept) admit(db *objectstore.DB, host, data []byte) error {
 }
 
 // TakeStore makes this machine the only writer of the bucket, authorised by the node's key. Writes of
-// other machines are refused from then on. Call TakeStore before any other method.
+// other machines are refused from then on. Call TakeStore before any other method. Only with Kept.Hosts may other goroutines
+// read meanwhile.
 func (s Node) TakeStore() error {
-	state, err := s.ledger.DD().Head()
+	at, _, err := keptIn(s.dir)
 	if err != nil {
 		return err
 	}
-	by, err := partyOf(state, s.key)
+	g, err := s.grant(at)
 	if err != nil {
-		return err
-	}
-	machine, err := MachineKey(s.dir)
-	if err != nil {
-		return err
-	}
-	host, err := sign.KeyOf(machine)
-	if err != nil {
-		return err
-	}
-	id := objectstore.Hash(sha256.Sum256(host))
-	signature, err := sign.Sign(s.key, sign.PurposeStore, s.ledger.ID(), id)
-	if err != nil {
-		return err
-	}
-	keys, err := sign.ParseDescriptor(by.keys)
-	if err != nil {
-		return err
-	}
-	seal, err := sign.MakeSeal(keys, signature)
-	if err != nil {
-		return err
-	}
-	g := grant{Account: by.account}
-	if g.Seal, err = seal.Bytes(); err != nil {
-		return err
-	}
-	if err := state.CheckHost(g.Account, g.Seal, id); err != nil {
 		return err
 	}
 	data, err := wire.Marshal(g)
@@ -169,10 +162,57 @@ func (s Node) TakeStore() error {
 	if err := s.ledger.Store().Take(data); err != nil {
 		return err
 	}
+	if at.Hosts != "" { // a host fetches no files, and sends each one when it arrives
+		return nil
+	}
 	if err := s.ledger.Load(); err != nil {
 		return err
 	}
 	return errors.Join(s.wantFiles(), s.files.Send(context.Background(), false))
+}
+
+// grant signs with the node's key that this machine may write to the bucket.
+func (s Node) grant(at Kept) (g grant, err error) {
+	machine, err := MachineKey(s.dir)
+	if err != nil {
+		return g, err
+	}
+	host, err := sign.KeyOf(machine)
+	if err != nil {
+		return g, err
+	}
+	id := objectstore.Hash(sha256.Sum256(host))
+	signature, err := sign.Sign(s.key, sign.PurposeStore, s.ledger.ID(), id)
+	if err != nil {
+		return g, err
+	}
+	if at.Hosts != "" {
+		if hex.EncodeToString(signature.Key) != at.Hosts {
+			return g, fault.New("AG0501", "Run the command while aergo serve --root runs.", "this ledger belongs to a host of many, and only the key of the hosts lets a machine write")
+		}
+		return grant{Account: keys.Account(s.key), Seal: signature.Bytes}, nil
+	}
+	state, err := s.ledger.DD().Head()
+	if err != nil {
+		return g, err
+	}
+	by, err := partyOf(state, s.key)
+	if err != nil {
+		return g, err
+	}
+	descriptor, err := sign.ParseDescriptor(by.keys)
+	if err != nil {
+		return g, err
+	}
+	seal, err := sign.MakeSeal(descriptor, signature)
+	if err != nil {
+		return g, err
+	}
+	g.Account = by.account
+	if g.Seal, err = seal.Bytes(); err != nil {
+		return g, err
+	}
+	return g, state.CheckHost(g.Account, g.Seal, id)
 }
 
 // Attach stores the ledger in dir in a bucket, too, from now on. The ledger must not be open. If an
@@ -185,8 +225,14 @@ func Attach(dir string, at Kept, key crypto.Signer, o Options) (_ *Repository, e
 	if err != nil {
 		return nil, err
 	}
+	if kept && at.Hosts != "" && was.Hosts == at.Hosts { // a host tries again under a new address
+		if err := forgetBucket(dir, o); err != nil {
+			return nil, err
+		}
+		kept = false
+	}
 	already := fault.New("AG0914", "aergo status shows the state of the store.", "the ledger is kept in %s already", was.Address)
-	if at.Ledger = was.Ledger; kept && was != at {
+	if at.Ledger, at.Cache = was.Ledger, cmp.Or(at.Cache, was.Cache); kept && was != at {
 		return nil, already
 	}
 	var r *Repository
@@ -204,13 +250,16 @@ func Attach(dir string, at Kept, key crypto.Signer, o Options) (_ *Repository, e
 	}
 	o.attaching = true
 	if r, err = openOn(nil, dir, o); err == nil {
-		if err = r.Node(key).TakeStore(); err == nil {
+		if err = r.Node(key).TakeStore(); err == nil && at.Hosts != "" {
+			err = r.files.Send(context.Background(), false)
+		}
+		if err == nil {
 			return r, nil
 		}
 		err = errors.Join(err, r.Close())
 	}
 	if !kept {
-		return nil, errors.Join(err, os.Remove(filepath.Join(dir, metaDir, keptName)))
+		return nil, errors.Join(err, forgetBucket(dir, o))
 	}
 	if fault.Is(err, "AG0914") { // the bucket holds more than an interrupted Attach
 		err = already
@@ -223,21 +272,61 @@ func (s Node) MendStore(ctx context.Context) error {
 	return errors.Join(s.ledger.Store().Rebase(ctx), s.files.Send(ctx, true))
 }
 
-// Detach turns an attached ledger into an ordinary copy and leaves the bucket unchanged. away is the
-// number of files that are complete only in the bucket. The ledger must not be open.
-func Detach(dir string) (away int, err error) {
+// forgetBucket reads the cold parts of a ledger back to this disk, and then removes the address of the bucket.
+func forgetBucket(dir string, o Options) error {
+	r, err := openOn(nil, dir, Options{ReadOnly: true, Bucket: o.Bucket, Wait: o.Wait})
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(r.ledger.Store().Recall(context.Background()), r.Close()); err != nil {
+		return err
+	}
+	return os.Remove(filepath.Join(dir, metaDir, keptName))
+}
+
+func noBucket() error {
+	return fault.New("AG0914", "aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
+}
+
+// SetCache sets Kept.Cache of the ledger in dir, and drops what is beyond that from this disk. With zero, it reads all cold parts
+// back. It returns the open ledger. The ledger must not be open before.
+func SetCache(ctx context.Context, dir string, bytes int64, o Options) (_ *Repository, err error) {
+	if dir, err = Find(dir); err != nil {
+		return nil, err
+	}
+	at, kept, err := keptIn(dir)
+	if err != nil || !kept {
+		return nil, cmp.Or(err, noBucket())
+	}
+	at.Cache = bytes
+	if err := at.note(dir); err != nil {
+		return nil, err
+	}
+	r, err := openOn(nil, dir, o)
+	if err != nil {
+		return nil, err
+	}
+	if bytes == 0 {
+		err = r.ledger.Store().Recall(ctx)
+	} else {
+		err = r.ledger.Store().Trim(ctx)
+	}
+	if err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	return r, nil
+}
+
+// Detach turns an attached ledger into an ordinary copy and leaves the bucket unchanged. It needs Options.Bucket only to read cold
+// parts back. away is the number of files that are complete only in the bucket. The ledger must not be open.
+func Detach(dir string, o Options) (away int, err error) {
 	if dir, err = Find(dir); err != nil {
 		return 0, err
 	}
-	r, err := openOn(nil, dir, Options{ReadOnly: true})
-	if err == nil {
-		err = r.Close()
-	}
-	if err == nil {
-		err = os.Remove(filepath.Join(dir, metaDir, keptName))
-	}
+	var r *Repository
+	err = forgetBucket(dir, o)
 	if errors.Is(err, fs.ErrNotExist) {
-		return 0, fault.New("AG0914", "aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
+		return 0, noBucket()
 	}
 	if err == nil {
 		r, err = openOn(nil, dir, Options{})
@@ -291,7 +380,8 @@ type Elsewhere struct {
 	Writer  objectstore.Account // account that authorised the present writer
 	Refused error               // why this machine does not write, or nil
 	Behind  bool
-	Waiting int // commits that are only on this disk
+	Waiting int   // commits that are only on this disk
+	Cold    int64 // bytes of blocks and states that are only in the bucket
 }
 
 // Elsewhere returns nil if only this machine has the ledger.
@@ -304,5 +394,5 @@ func (s Node) Elsewhere() (*Elsewhere, error) {
 	if err := wire.Unmarshal(far.Grant, &g); err != nil {
 		return nil, err
 	}
-	return &Elsewhere{Address: far.Name, Writer: g.Account, Refused: far.Refused, Behind: far.Behind, Waiting: far.Waiting}, nil
+	return &Elsewhere{Address: far.Name, Writer: g.Account, Refused: far.Refused, Behind: far.Behind, Waiting: far.Waiting, Cold: far.Cold}, nil
 }

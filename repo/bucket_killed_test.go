@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -17,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
+	"github.com/aergo-git/aergo-git/objectstore/storetest"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -101,13 +104,18 @@ func TestKilledInAttach(t *testing.T) {
 }
 
 // takeOver is a process of TestKilledMachinesAreReplaced: a machine that takes the ledger from the store, and writes until it
-// is killed or replaced.
+// is killed or replaced. Its time runs from its first acknowledged call; if its name begins with "early", from its start.
 func takeOver(t *testing.T, dir, name string) {
-	fmt.Println("GO")
+	if strings.HasPrefix(name, "early") {
+		fmt.Println("GO")
+	}
 	o := repo.Options{Bucket: bucket.Open, Wait: time.Minute}
 	r, err := repo.Open(dir, o)
 	if fault.Is(err, "AG0204") { // an empty machine
-		r, err = repo.Restore(dir, repo.Kept{Address: os.Getenv(crashFrom)}, objectstore.Hash{}, o)
+		r, err = repo.Restore(dir, repo.Kept{Address: os.Getenv(crashFrom), Cache: rand.Int64N(2)}, objectstore.Hash{}, o)
+	}
+	if lostRace(err) {
+		return
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -116,13 +124,17 @@ func takeOver(t *testing.T, dir, name string) {
 	if err = r.Node(key).TakeStore(); err == nil {
 		fmt.Println("ACK taken")
 	}
+	var working sync.Once
 	var callers sync.WaitGroup
+	if err == nil && rand.IntN(5) == 0 { // the kill may hit a base, the dropping of files, or the deletion of old objects
+		callers.Go(func() { _ = r.Ledger().Store().Trim(ctx) })
+	}
 	for c := range 3 {
 		callers.Go(func() {
 			for i := 0; err == nil; i++ {
 				id := fmt.Sprintf("%s.%d.%d", name, c, i)
 				_, err := r.Call(ctx, key, entry("", id, 1))
-				if fault.Is(err, "AG0910") {
+				if lostRace(err) {
 					return
 				}
 				if err != nil {
@@ -130,25 +142,37 @@ func takeOver(t *testing.T, dir, name string) {
 					return
 				}
 				fmt.Println("ACK", id)
+				working.Do(func() { fmt.Println("GO") })
+				time.Sleep(time.Duration(rand.IntN(40)) * time.Millisecond)
 			}
 		})
 	}
 	callers.Wait()
-	if err != nil && !fault.Is(err, "AG0910") {
+	if err != nil && !lostRace(err) {
 		t.Errorf("machine %s takes over: %v", name, err)
 	}
-	if err := r.Close(); err != nil {
+	if err := r.Close(); err != nil && !lostRace(err) {
 		t.Error(err)
 	}
+}
+
+// lostRace tells whether a machine has failed because of the network, or because another machine has gone on meanwhile.
+func lostRace(err error) bool {
+	f := fault.Shown(err)
+	return errors.Is(err, objectstore.ErrReplaced) || f != nil && slices.Contains([]string{"AG0910", "AG0911", "AG0920"}, f.ID)
 }
 
 // TestKilledMachinesAreReplaced kills the machine that writes a ledger, under load, and another one takes over from the
 // store. Often the first one is still alive then and does not know. Some machines come back with what they had on their
 // disk. No acknowledged call is lost, and there is one line.
+//
+// AERGO_KILLS is how many machines are killed under load. Then the store is an S3 engine behind a bad network.
 func TestKilledMachinesAreReplaced(t *testing.T) {
-	address := t.TempDir() // AERGO_STORE may be the address of an S3 bucket
-	if s3 := os.Getenv("AERGO_STORE"); s3 != "" {
-		address = fmt.Sprint(s3, "/", time.Now().UnixNano())
+	address, kills := t.TempDir(), 4
+	spoil := func() {}
+	if n, err := strconv.Atoi(os.Getenv("AERGO_KILLS")); err == nil {
+		address, kills = storetest.Engine(t)+"/books", n
+		spoil = func() { storetest.Proxy(t, seed.New(t), 2) }
 	}
 	rng := rand.New(rand.NewPCG(seed.New(t), 3))
 	s := begin(t, repo.Options{})
@@ -166,13 +190,20 @@ func TestKilledMachinesAreReplaced(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	const disks = 4
+	direct, err := bucket.Open(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.Bucket = func(string) (objectstore.Bucket, error) { return direct, nil }
+	spoil()
+
+	const disks = 3
 	free := make(chan string, disks)
 	for i := range disks {
 		free <- filepath.Join(t.TempDir(), fmt.Sprint("disk", i))
 	}
-	acknowledged, took := map[string]bool{}, 0
-	var mu sync.Mutex // guards both
+	acknowledged, took, killed, early := map[string]bool{}, 0, 0, 0
+	var mu sync.Mutex // guards them
 	var running sync.WaitGroup
 	// look waits until all machines are dead, and reads what the store has from an empty one.
 	look := func(round int, full bool) {
@@ -196,10 +227,15 @@ func TestKilledMachinesAreReplaced(t *testing.T) {
 		if err := errors.Join(err, last.Close(), os.RemoveAll(last.dir)); err != nil {
 			t.Fatalf("round %d: %v", round, err)
 		}
-		t.Logf("%d machines started, %d of them took over, %d calls acknowledged, %d there", round, took, len(acknowledged), len(there))
+		t.Logf("%d machines started, %d took over, %d killed under load and %d before; %d calls acknowledged, %d there", round, took, killed, early, len(acknowledged), len(there))
 	}
 	round := 0
-	for until := time.Now().Add(soak()); round < 6 || time.Now().Before(until) && !t.Failed(); round++ {
+	more := func() bool {
+		mu.Lock()
+		defer mu.Unlock()
+		return killed < kills && round < 50*kills
+	}
+	for until := time.Now().Add(soak()); (more() || time.Now().Before(until)) && !t.Failed(); round++ {
 		if round%100 == 99 {
 			look(round, false)
 		}
@@ -209,12 +245,22 @@ func TestKilledMachinesAreReplaced(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		name, after := fmt.Sprint("m", round), time.Duration(200+rng.IntN(800))*time.Millisecond
+		name, after := fmt.Sprint("m", round), time.Duration(rng.IntN(150))*time.Millisecond
+		if rng.IntN(8) == 0 { // it dies while it reads the store, or takes the turn
+			name = fmt.Sprint("early", round)
+		}
+		dead := make(chan struct{})
 		running.Go(func() {
 			defer func() { free <- dir }()
-			acked, _ := kill(t, after, crashMode+"=take", crashDir+"="+dir, crashFrom+"="+address, crashSeed+"="+name)
+			defer close(dead)
+			acked, ended := kill(t, after, crashMode+"=take", crashDir+"="+dir, crashFrom+"="+address, crashSeed+"="+name)
 			mu.Lock()
 			defer mu.Unlock()
+			if !ended && len(acked) > 1 {
+				killed++
+			} else if !ended {
+				early++
+			}
 			for _, id := range acked {
 				if id == "taken" {
 					took++
@@ -223,10 +269,12 @@ func TestKilledMachinesAreReplaced(t *testing.T) {
 				}
 			}
 		})
-		time.Sleep(time.Duration(rng.IntN(1000)) * time.Millisecond)
+		if rng.IntN(4) > 0 { // otherwise the next machine races with this one
+			<-dead
+		}
 	}
 	look(round, true)
-	if took < 2 || len(acknowledged) < took {
+	if killed < kills || took < 2 || len(acknowledged) < took {
 		t.Errorf("%d machines took over: the test is too tame", took)
 	}
 }

@@ -29,13 +29,27 @@ func TestMachinesReplaceEachOther(t *testing.T) {
 	replaceMachines(t, seed, 12, func(round int) objectstore.Bucket { return storetest.NewFaulty(memory, seed+uint64(round), 8) })
 }
 
-// TestMachinesReplaceEachOtherOnS3 is the same story with a real engine, and a sound network.
+// TestMachinesReplaceEachOtherOnS3 is the same story with a real engine. A proxy spoils the requests.
 func TestMachinesReplaceEachOtherOnS3(t *testing.T) {
-	b, err := bucket.Open(storetest.Engine(t) + "/books")
+	address, seed := storetest.Engine(t)+"/books", seed.New(t)
+	sound, err := bucket.Open(address)
 	if err != nil {
 		t.Fatal(err)
 	}
-	replaceMachines(t, rand.Uint64(), 3, func(int) objectstore.Bucket { return b })
+	spoiled := storetest.Proxy(t, seed, 5)
+	b, err := bucket.Open(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	replaceMachines(t, seed, 3, func(round int) objectstore.Bucket {
+		if round == 0 {
+			return sound
+		}
+		return b
+	})
+	if spoiled() == 0 {
+		t.Error("the proxy has spoiled no request")
+	}
 }
 
 func replaceMachines(t *testing.T, seed uint64, rounds int, reach func(round int) objectstore.Bucket) {

@@ -80,7 +80,7 @@ func TestFilesMoveToAnotherBucket(t *testing.T) {
 		must(err)
 		must(s.Close())
 		if name == "old" {
-			away, err := repo.Detach(s.dir)
+			away, err := repo.Detach(s.dir, repo.Options{})
 			if err != nil || away != 0 {
 				t.Fatalf("%d files are only in the old bucket, %v", away, err)
 			}
@@ -113,7 +113,7 @@ func TestFilesMoveToAnotherBucket(t *testing.T) {
 	r, err := repo.Restore(dir, repo.Kept{Address: "new"}, objectstore.Hash{}, o)
 	must(err)
 	must(r.Close())
-	if away, err := repo.Detach(dir); err != nil || away != 1 {
+	if away, err := repo.Detach(dir, repo.Options{}); err != nil || away != 1 {
 		t.Errorf("%d files are only in the bucket, want 1; %v", away, err)
 	}
 	// It gets them from another copy, which reads them in the bucket.

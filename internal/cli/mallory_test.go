@@ -59,7 +59,7 @@ var unguarded = map[string]string{
 	"they note where other copies are, and with whom this one exchanges": `remote remote_list remote_add remote_remove
 		follow sync sync_status ban`,
 	"they are about keys and ledgers of one's own":                                                 `key_new key_list key_show demo serve config db_create`,
-	"they use the credentials for a store that whoever runs them has, and change no ledger":        `store_check store_detach store_mend`,
+	"they use the credentials for a store that whoever runs them has, and change no ledger":        `store_cache store_check store_detach store_mend`,
 	"they take what proves itself, or forget a local copy: repo.TestMethodsMatrix":                 `dd_import request_drop branch_restore gc`,
 	"what it signs is judged where it is submitted: repo.TestGive":                                 `give`,
 	"they show what this folder or a clone has, to its reader, or publish what everybody may read": `git_export git_push git_verify git_import git_allowed-signers`,

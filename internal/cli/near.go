@@ -31,7 +31,7 @@ import (
 // one.
 var alone = [...]string{
 	"aergo init", "aergo clone", "aergo db create", "aergo login", "aergo bundle verify", "aergo git verify", "aergo git import", "aergo demo", "aergo serve", "aergo config", "aergo test", "aergo explain", "aergo completion", "aergo version", "aergo help",
-	"aergo key new", "aergo contract new", "aergo contract get", "aergo contract fmt", "aergo store check", "aergo store attach", "aergo store take", "aergo store detach",
+	"aergo key new", "aergo contract new", "aergo contract get", "aergo contract fmt", "aergo store check", "aergo store attach", "aergo store take", "aergo store cache", "aergo store detach",
 }
 
 // texts has the commands that sign a text, with the namespace of their signatures: a report, and the tags of heads.

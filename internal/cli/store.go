@@ -7,6 +7,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
@@ -32,6 +33,7 @@ func (a *app) storeCommand() *ucli.Command {
 			},
 			{Name: "standby", Usage: "let another machine go on if this one is lost", ArgsUsage: "KEY", Action: a.inRepo(a.storeStandby)},
 			{Name: "take", Usage: "write the ledger on this machine from now on", Action: a.storeTake},
+			{Name: "cache", Usage: "limit how much of the ledger is on this disk", ArgsUsage: "SIZE", Action: a.storeCache},
 			{Name: "detach", Usage: "keep this ledger on this machine alone again", Action: a.storeDetach},
 			{Name: "mend", Usage: "replace all that is in the store by what is here", Action: a.inRepo(a.storeMend)},
 		},
@@ -245,12 +247,49 @@ func (a *app) storeTake(c *ucli.Context) error {
 	return a.document(map[string]any{"address": at.Address, "account": as})
 }
 
+func (a *app) storeCache(c *ucli.Context) error {
+	dir := a.repoDir()
+	bytes, ok := cacheSize(c.Args().First())
+	if !ok {
+		return usage("AG0113", "aergo store cache 50GB", "%q is not a size: write a number with MB, GB or TB, or all", c.Args().First())
+	}
+	if isServed(dir) {
+		return servedAlready()
+	}
+	r, err := repo.SetCache(a.ctx, dir, bytes, repo.Options{Bucket: bucket.Open})
+	if err != nil {
+		return err
+	}
+	a.repo = r
+	at, err := r.Node(nil).Elsewhere()
+	if err != nil {
+		return err
+	}
+	if bytes == 0 {
+		a.done("This disk keeps all blocks and states, as long as it has room.")
+	} else {
+		a.done("This disk keeps about %s of blocks and states. The rest is read from %s.", c.Args().First(), at.Address)
+	}
+	return a.document(map[string]any{"cache": bytes, "cold": at.Cold})
+}
+
+// cacheSize reads the argument of aergo store cache. It returns zero for all.
+func cacheSize(text string) (bytes int64, ok bool) {
+	for unit, shift := range map[string]int{"MB": 20, "GB": 30, "TB": 40} {
+		if number, ok := strings.CutSuffix(strings.ToUpper(text), unit); ok {
+			n, err := strconv.ParseUint(strings.TrimSpace(number), 10, 22)
+			return int64(n) << shift, err == nil && n > 0
+		}
+	}
+	return 0, text == "all"
+}
+
 func (a *app) storeDetach(c *ucli.Context) error {
 	dir := a.repoDir()
 	if isServed(dir) {
 		return servedAlready()
 	}
-	away, err := repo.Detach(dir)
+	away, err := repo.Detach(dir, repo.Options{Bucket: bucket.Open})
 	if err != nil {
 		return err
 	}
@@ -326,15 +365,19 @@ func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
 
 // storeText describes the state of the ledger's store for aergo status.
 func storeText(at *repo.Elsewhere) string {
+	address := at.Address
+	if at.Cold > 0 {
+		address += " (" + size(at.Cold) + " only there)"
+	}
 	switch {
 	case fault.Is(at.Refused, "AG0912"), fault.Is(at.Refused, "AG0915"):
-		return at.Address + ": " + clean(at.Refused.Error())
+		return address + ": " + clean(at.Refused.Error())
 	case at.Refused != nil:
-		return at.Address + ", which another machine writes; this copy follows. To write here: aergo store take"
+		return address + ", which another machine writes; this copy follows. To write here: aergo store take"
 	case at.Waiting > 0:
-		return at.Address + ", " + plural(at.Waiting, "write") + " behind"
+		return address + ", " + plural(at.Waiting, "write") + " behind"
 	}
-	return at.Address + ", up to date"
+	return address + ", up to date"
 }
 
 // addStandby makes a machine a stand-by of a branch, if the same producer makes the directory. A branch with several

@@ -158,6 +158,7 @@ type Store struct {
 	Address string `json:"address"`
 	Writes  bool   `json:"writes"` // false: this copy follows another machine, or Problem says why not
 	Behind  int    `json:"behind"` // writes that are only on this disk
+	Cold    int64  `json:"cold"`   // bytes that are only in the store
 	Problem string `json:"problem,omitempty"`
 }
 
@@ -330,7 +331,7 @@ func StatusOf(s repo.Status) Status {
 		j.Final = &Final{Accounts(t.Members), Accounts(t.Waiting), Accounts(t.Liars), len(t.Signed), Accounts(t.Silent), t.Listens}
 	}
 	if e := s.Elsewhere; e != nil {
-		j.Store = &Store{Address: e.Address, Writes: e.Refused == nil, Behind: e.Waiting}
+		j.Store = &Store{Address: e.Address, Writes: e.Refused == nil, Behind: e.Waiting, Cold: e.Cold}
 		if f := fault.Of(e.Refused); f != nil && f.ID != "AG0910" {
 			j.Store.Problem = f.ID
 		}

@@ -1,0 +1,102 @@
+package objectstore
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/cockroachdb/pebble/v2"
+)
+
+// Compact returns the space of erased objects to the file system, and removes their bytes from the bucket. It takes as long as
+// writing the whole store again.
+func (db *DB) Compact(ctx context.Context) (err error) {
+	defer guard(&err)
+	if err := errors.Join(db.Writable(), db.health.broken()); err != nil {
+		return err
+	}
+	r := db.remote
+	if r == nil {
+		return db.compact(ctx, &db.commit, 0, nil)
+	}
+	// The rewritten files may not fit on the disk. So rewrite some at a time, and drop them in between.
+	_, warm := r.cold.tables()
+	step := max(1, r.cold.room(bytesOf(warm))/4/targetFileBytes)
+	err = db.compact(ctx, writers{r}, int(min(step, 1<<30)), func() error {
+		if !r.cold.crowded() {
+			return nil
+		}
+		return db.Trim(ctx)
+	})
+	if err != nil {
+		return err
+	}
+	return r.compacted(ctx)
+}
+
+// writers locks out commits, and the goroutine that sends queued ones.
+type writers struct{ r *remote }
+
+func (w writers) Lock()   { w.r.db.commit.Lock(); w.r.sending.Lock() }
+func (w writers) Unlock() { w.r.sending.Unlock(); w.r.db.commit.Unlock() }
+
+// held is a lock that the caller has already.
+type held struct{}
+
+func (held) Lock()   {}
+func (held) Unlock() {}
+
+// compact rewrites all tables and blob files. With a step, it calls between each time that it has rewritten about so many tables.
+// commit is a lock that keeps all writers out.
+func (db *DB) compact(ctx context.Context, commit sync.Locker, step int, between func() error) error {
+	db.copying.Store(true)
+	defer db.copying.Store(false)
+	levels, err := db.p.SSTables()
+	if err != nil {
+		return damage(Hash{}, err)
+	}
+	var firsts [][]byte
+	for _, t := range slices.Concat(levels...) {
+		firsts = append(firsts, bytes.Clone(t.Smallest.UserKey))
+	}
+	slices.SortFunc(firsts, bytes.Compare)
+	firsts = slices.CompactFunc(firsts, bytes.Equal)
+	for from := []byte{0}; ; {
+		some, to := firsts, []byte{0xff}
+		if step > 0 && len(firsts) > step {
+			some, to = firsts[:step], firsts[step]
+		}
+		commit.Lock()
+		err := db.touch(some)
+		commit.Unlock()
+		if err == nil {
+			err = db.p.Compact(ctx, from, to, true)
+		}
+		if firsts, from = firsts[len(some):], to; err != nil || len(firsts) == 0 {
+			return damage(Hash{}, err)
+		}
+		if err := between(); err != nil {
+			return err
+		}
+	}
+}
+
+// touch writes some keys again, as they are. Pebble rewrites a table of the lowest level only if a newer key falls into its
+// range. A table that stayed would keep its blob files, with the erased values of other tables in them.
+func (db *DB) touch(keys [][]byte) error {
+	for _, key := range keys {
+		value, err := db.get(key)
+		if errors.Is(err, pebble.ErrNotFound) {
+			err = db.p.Delete(key, pebble.NoSync)
+		} else if err == nil {
+			err = db.p.Set(key, value, pebble.NoSync)
+		}
+		if err != nil {
+			return err
+		}
+		db.wrote = true
+	}
+	return nil
+}

@@ -1,0 +1,50 @@
+package objectstore
+
+import (
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/aergo-git/aergo-git/internal/wire"
+)
+
+// FuzzBucketObjects gives foreign bytes to all that reads an object of a bucket, or a stub.
+func FuzzBucketObjects(f *testing.F) {
+	db, err := Open("d", Options{FS: vfs.NewMem()})
+	if err != nil {
+		f.Fatal(err)
+	}
+	defer db.Close()
+	b := db.NewBatch().(*batch)
+	defer b.Close()
+	if err := b.SetRef("a", nil, []byte("1")); err != nil {
+		f.Fatal(err)
+	}
+	r := Remote{Sign: func(Hash) ([]byte, error) { return []byte("signature"), nil }}
+	file := baseFile{Name: "1.sst", Size: 3, Object: filePrefix + zeros[:32]}
+	for _, header := range []any{entry{Version: 1, Host: []byte("host"), Run: []byte("run")}, base{Version: 1, Host: []byte("host"), Files: []baseFile{file}}} {
+		data, _, err := r.seal(header, pack(b.p))
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(data)
+	}
+	stub, err := wire.Marshal(file)
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(stub)
+	f.Add(b.p.Repr())
+	f.Fuzz(func(t *testing.T, data []byte) {
+		b := db.NewBatch().(*batch)
+		defer b.Close()
+		_ = b.add(data)
+		_, _, _, _ = unseal(data, &entry{})
+		_, _, _, _ = unseal(data, &base{})
+		if file, err := decodeStub(data); err == nil {
+			if _, err := file.within(data); err == nil {
+				t.Error("a stub has its own hash")
+			}
+		}
+	})
+}
