@@ -35,7 +35,7 @@ func hosting(b *bench) {
 	bin := build(b)
 	root := b.fresh()
 	readers := hosted(b, root, n)
-	h := startHost(b, bin, root)
+	h := startHost(b, bin, root, "") // no quotas
 	defer h.end()
 	began := time.Now()
 	for { // until the index has the last ledger
@@ -127,10 +127,10 @@ type running struct {
 	url string
 }
 
-func startHost(b *bench, bin, root string) *running {
+func startHost(b *bench, bin, root, config string) *running {
 	check(os.MkdirAll(filepath.Join(root, ".aergo"), 0o700))
-	check(os.WriteFile(filepath.Join(root, ".aergo", "config.toml"), nil, 0o600)) // no quotas
-	log := must(os.Create(filepath.Join(b.dir, "log")))
+	check(os.WriteFile(filepath.Join(root, ".aergo", "config.toml"), []byte(config), 0o600))
+	log := must(os.Create(root + ".log"))
 	h := &running{cmd: exec.Command(bin, "serve", "--root", root, "--listen", "localhost:0")}
 	h.cmd.Stderr = log
 	out := must(h.cmd.StdoutPipe())

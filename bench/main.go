@@ -57,6 +57,7 @@ var parts = []part{
 	{"council", council},
 	{"storing", storing},
 	{"paying", paying},
+	{"spreading", spreading},
 	{"sql", overSQL},
 	{"agents", agents},
 	{"papers", papers},

@@ -153,8 +153,11 @@ func (c *Client) greet(ctx context.Context) (string, error) {
 		}
 		return "", err
 	}
-	token := make([]byte, 32)
-	if _, err := io.ReadFull(a.from, token); err != nil {
+	token, err := io.ReadAll(io.LimitReader(a.from, maxGreeting))
+	if err == nil && len(token) < 32 {
+		err = io.ErrUnexpectedEOF
+	}
+	if err != nil {
 		return "", c.cut(ctx, err)
 	}
 	c.mu.Lock()

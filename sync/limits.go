@@ -73,6 +73,8 @@ const (
 
 	// tokenLife is how long a token is valid after its last use.
 	tokenLife = 15 * time.Minute
+	// sealedLife is how long a token is valid that several servers accept. None of them knows its last use.
+	sealedLife = time.Hour
 
 	// maxTokens limits the memory for tokens and greetings, about 100 bytes each. If there are
 	// more, the oldest become invalid.

@@ -51,6 +51,8 @@ type Options struct {
 	Server Pin
 	Now    func() time.Time // nil: the machine's clock
 	Random io.Reader        // nil: crypto/rand
+	// Secret seals the tokens, so that all servers with the same secret accept them. nil: only this server knows its tokens.
+	Secret []byte
 	// Ending ends when the server stops, so that clients who watch a ledger can go. nil: never.
 	Ending context.Context
 	// Failed is called if an answer was cut off by an error of this machine or of the connection.
@@ -84,7 +86,7 @@ func Handler(o Options) *Server {
 	if o.Failed == nil {
 		o.Failed = func(string, error) {}
 	}
-	return &Server{Options: o, sessions: sessions{server: o.Server, random: o.Random}, answers: crowd{most: maxAnswers}, watchers: crowd{most: maxWatchers}, room: fair.Places{Limit: maxHeld}}
+	return &Server{Options: o, sessions: sessions{server: o.Server, random: o.Random, secret: o.Secret}, answers: crowd{most: maxAnswers}, watchers: crowd{most: maxWatchers}, room: fair.Places{Limit: maxHeld}}
 }
 
 // Server is the handler that [Handler] returns.

@@ -3,6 +3,9 @@ package sync
 import (
 	"bytes"
 	"crypto"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -52,6 +55,7 @@ func greet(key crypto.Signer, host string, server Pin, now time.Time, random io.
 type sessions struct {
 	server Pin
 	random io.Reader
+	secret []byte // see Options.Secret
 
 	mu      sync.Mutex
 	tokens  generations[session]
@@ -94,14 +98,31 @@ func (s *sessions) token(body []byte, host string, now time.Time) ([]byte, error
 		return nil, lie("the greeting was used before")
 	}
 	s.greeted.set(string(id[:]), struct{}{}, now, 2*clockAhead)
+	if s.secret != nil {
+		return s.sealed(append(binary.BigEndian.AppendUint64(nil, uint64(now.Add(sealedLife).Unix())), signed.Signature.Key...)), nil
+	}
 	s.tokens.set(string(token), session{bytes.Clone(signed.Signature.Key), now}, now, tokenLife)
 	return token, nil
+}
+
+// sealed returns a token that every server with the secret accepts. text is the end of its life, and then the key.
+func (s *sessions) sealed(text []byte) []byte {
+	mac := hmac.New(sha256.New, s.secret)
+	mac.Write(text)
+	return mac.Sum(bytes.Clone(text))
 }
 
 func (s *sessions) key(token string, now time.Time) ([]byte, bool) {
 	raw, err := hex.DecodeString(token)
 	if err != nil {
 		return nil, false
+	}
+	if s.secret != nil {
+		n := len(raw) - sha256.Size
+		if n <= 8 || !hmac.Equal(raw, s.sealed(raw[:n])) || int64(binary.BigEndian.Uint64(raw)) < now.Unix() {
+			return nil, false
+		}
+		return raw[8:n], true
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

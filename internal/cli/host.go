@@ -39,6 +39,9 @@ ledgers = 100
 requests = 600 # in a minute
 cpu = 60 # seconds in a minute
 
+[store] # several hosts that have the same store serve the same ledgers; it counts when the server starts again
+# address = "s3://bucket/ledgers"
+
 [serve]
 # listen = ":7070"
 # address = "ledger.example.org:7070"
@@ -74,10 +77,19 @@ func (a *app) serveMany(root string) error {
 	if a.cmd.Bool("systemd") {
 		return a.unit("--root", root, s.set)
 	}
-	return s.start(func() (served, error) {
-		h, err := host.Open(root, set.Settings, s.log)
-		return many{h, root, set.Settings}, err
-	})
+	for {
+		err := s.start(func() (served, error) {
+			h, err := host.Open(root, set.Settings, s.log)
+			return many{h, root, set.Settings}, err
+		})
+		if !errors.Is(err, errStuck) {
+			return err
+		}
+		s.log.Warn("opening the index again", "error", err)
+		if now, err := readHost(file); err == nil {
+			set = now
+		}
+	}
 }
 
 // makeHostConfig writes the file of a new host.
@@ -135,7 +147,7 @@ func (m many) handler(s *serving) http.Handler {
 func (m many) healthy() error { return m.Healthy() }
 
 // work reloads the settings, so that the host can accept a new owner without a restart. It keeps the old settings while the file
-// is invalid.
+// is invalid. It ends the run with errStuck after a failed write to the index.
 func (m many) work(ctx context.Context, s *serving) {
 	again := time.NewTicker(time.Second)
 	defer again.Stop()
@@ -144,6 +156,10 @@ func (m many) work(ctx context.Context, s *serving) {
 		case <-ctx.Done():
 			return
 		case <-again.C:
+		}
+		if m.Stuck() {
+			s.failed <- errStuck
+			return
 		}
 		set, err := readHost(inRepository(m.root, configFile))
 		switch {
@@ -169,6 +185,9 @@ func (m many) tell(s *serving) error {
 	if waiting, _ := filepath.Glob(filepath.Join(m.root, "*", "*", ".aergo", "hooks", "*", "hook.json")); len(waiting) > 0 { // the pattern is valid
 		dir := filepath.Dir(filepath.Dir(filepath.Dir(filepath.Dir(waiting[0]))))
 		s.a.note("A host of many ledgers runs no hooks, and %s has some. Clone the ledger, and there: aergo on …, then aergo follow", dir)
+	}
+	if at := m.set.Store.Address; at != "" {
+		s.a.note("The ledgers are kept in %s. Another host needs a copy of config.toml and store.key from %s", at, inRepository(m.root, ""))
 	}
 	return s.tell("", m.root, "Serving the ledgers in %s. Other commands work there as before. To end: Ctrl-C", "OWNER/NAME", objectstore.Hash{})
 }

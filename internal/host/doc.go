@@ -5,5 +5,8 @@
 // the same reads for a ledger that is hidden as for one that does not exist. Some repositories are open at a
 // time; the others need no memory and no files.
 //
+// With a store, several hosts answer for the same ledgers, and their folders are caches. A host reads the log of a ledger before
+// each answer, and takes the turn when a client writes.
+//
 // The host has no key of any ledger: it can withhold blocks, and cannot make any.
 package host

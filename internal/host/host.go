@@ -1,9 +1,9 @@
 package host
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -38,6 +38,8 @@ const (
 	idle = time.Minute
 	// scanning is how often the host looks for ledgers that were made or changed in its folder.
 	scanning = 30 * time.Second
+	// reopening is how long a request waits for others to leave a repository that has to be opened again.
+	reopening = 10 * time.Second
 )
 
 // Settings are the owners and quotas of a host.
@@ -45,6 +47,11 @@ type Settings struct {
 	Quota Quota `toml:"quota"`
 	// Accounts has the owners by the names of their folders. Nobody else may store new ledgers.
 	Accounts map[string]objectstore.Account `toml:"accounts"`
+	// Store counts only when the host is opened.
+	Store struct {
+		// Address is that of the store which this host shares with others. Empty: only this disk has the ledgers.
+		Address string `toml:"address"`
+	} `toml:"store"`
 }
 
 // Check fails if an owner has no valid name or account.
@@ -65,6 +72,7 @@ type Host struct {
 	log   *slog.Logger
 	root  string
 	index index
+	store *store // nil: only this disk has the ledgers
 
 	scans sync.Mutex // held by scan
 
@@ -78,6 +86,8 @@ type Host struct {
 	places map[string]string        // by the ids of the ledgers
 	end    chan struct{}
 	ended  sync.WaitGroup
+
+	closing sync.WaitGroup // repositories that are closed in the background
 }
 
 // opened is an open repository, or one that is being opened.
@@ -87,11 +97,16 @@ type opened struct {
 	r     *repo.Repository
 	err   error
 
-	noting sync.Mutex // held while the index is written
+	noting    sync.Mutex       // held while the index is written; guards published
+	published objectstore.Hash // the directory block whose readers the store knows
 
-	users  int // guarded by Host.mu, as the fields below
-	used   time.Time
-	closed chan struct{} // set when it is being closed
+	turn  sync.Mutex // held while the log is read or the turn is taken; guards fresh
+	fresh time.Time  // the repository has all that was written before this time
+
+	users   int // guarded by Host.mu, as the fields below
+	used    time.Time
+	retired bool          // its last user closes it
+	closed  chan struct{} // set when it is retired, or is being closed
 }
 
 // Open opens the host in a folder.
@@ -99,17 +114,24 @@ func Open(root string, set Settings, log *slog.Logger) (*Host, error) {
 	if err := os.MkdirAll(filepath.Join(root, indexFolder), 0o700); err != nil {
 		return nil, fmt.Errorf("opening the host's folder: %w", err)
 	}
+	var shared *store
+	if set.Store.Address != "" {
+		var err error
+		if shared, err = openStore(root, set.Store.Address); err != nil {
+			return nil, err
+		}
+	}
 	db, err := objectstore.Open(filepath.Join(root, indexFolder), objectstore.Options{})
 	if err != nil {
 		return nil, fmt.Errorf("opening the host's index: %w", err)
 	}
-	h := &Host{log: log, set: set, root: root, index: index{db}, open: map[string]*opened{}, making: map[string]bool{}, stamps: map[string]string{}, uses: map[string]*use{}, waits: map[string]chan struct{}{}, places: map[string]string{}, end: make(chan struct{})}
+	h := &Host{log: log, set: set, root: root, index: index{db}, store: shared, open: map[string]*opened{}, making: map[string]bool{}, stamps: map[string]string{}, uses: map[string]*use{}, waits: map[string]chan struct{}{}, places: map[string]string{}, end: make(chan struct{})}
 	if err := h.index.each(func(place string, e entry) { h.counted(place, entry{}, e) }); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 	h.ended.Go(func() {
 		for tick := time.NewTicker(scanning); ; {
-			h.scan()
+			h.scan(time.Now().Add(-cached))
 			h.rest(time.Now().Add(-idle))
 			select {
 			case <-tick.C:
@@ -134,11 +156,21 @@ func (h *Host) Close() error {
 	close(h.end)
 	h.ended.Wait()
 	h.rest(time.Now().Add(time.Hour))
+	h.closing.Wait()
 	return h.index.db.Close()
 }
 
 // Healthy returns an error if the host cannot write.
-func (h *Host) Healthy() error { return h.index.db.Writable() }
+func (h *Host) Healthy() error {
+	err := h.index.db.Writable()
+	if err == nil && h.store != nil {
+		_, err = h.store.get(hostsName)
+	}
+	return err
+}
+
+// Stuck reports whether the host has to be opened again, because a write to its index has failed.
+func (h *Host) Stuck() bool { return h.index.db.Stuck() }
 
 // part matches each of the two parts of a place. It allows only lower case, so that names mean the same on all file systems.
 var part = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,99}$`)
@@ -166,26 +198,73 @@ func (h *Host) dir(place string) string { return filepath.Join(h.root, filepath.
 // stampOf changes whenever something is written to a repository. It is empty if there is none.
 func stampOf(dir string) string {
 	info, err := os.Stat(filepath.Join(dir, ".aergo", "db", "CONFIRMED"))
+	if err != nil && hasDatabase(dir) { // a copy from the store, to which nothing was written yet
+		info, err = os.Stat(cacheFile(dir))
+	}
 	if err != nil {
 		return ""
 	}
 	return fmt.Sprint(info.Size(), " ", info.ModTime().UnixNano())
 }
 
-// Use gives the repository at a place, which stays open until done is called.
+// Use gives the repository at a place for reading and writing. It stays open until done is called.
 func (h *Host) Use(place string) (r *repo.Repository, done func(), err error) {
-	is := h.take(place)
-	is.load()
-	done = sync.OnceFunc(func() { h.leave(is) })
-	if is.err != nil {
-		done()
-		return nil, nil, is.err
+	is, err := h.use(place)
+	if err != nil {
+		return nil, nil, err
 	}
-	return is.r, done, nil
+	if err := h.takeTurn(is); err != nil {
+		h.leave(is)
+		return nil, nil, err
+	}
+	return is.r, sync.OnceFunc(func() { h.leave(is) }), nil
+}
+
+// use opens the repository at a place, with all that any host has written to it. The caller calls leave, unless use fails.
+func (h *Host) use(place string) (*opened, error) {
+	came := time.Now()
+	for again := false; ; again = true {
+		is, err := h.take(place)
+		if err != nil {
+			return nil, err
+		}
+		is.load()
+		if err = is.err; err != nil {
+			h.leave(is)
+			return nil, ours(err)
+		}
+		stuck := is.r.Ledger().Store().Stuck()
+		if !stuck && h.store != nil {
+			if err = h.refresh(is, came); err == nil {
+				err = h.note(is)
+			}
+		}
+		if !stuck && err == nil {
+			return is, nil
+		}
+		// A new opening reads the store anew: a write has failed, or the log was replaced or deleted.
+		anew := stuck || errors.Is(err, objectstore.ErrReplaced) || fault.Is(err, "AG0912")
+		if anew {
+			h.retire(is)
+		}
+		h.leave(is)
+		if !anew || again {
+			return nil, ours(cmp.Or(err, fault.Here(objectstore.ErrStateUnknown)))
+		}
+	}
+}
+
+// retire lets the last user of a repository close it. The caller is a user.
+func (h *Host) retire(is *opened) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if !is.retired {
+		is.retired, is.closed = true, make(chan struct{})
+	}
 }
 
 // take increments the use count of a repository, which need not be open yet.
-func (h *Host) take(place string) *opened {
+func (h *Host) take(place string) (*opened, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for {
@@ -194,26 +273,39 @@ func (h *Host) take(place string) *opened {
 		switch {
 		case is != nil && is.closed == nil:
 			is.users++
-			return is
+			return is, nil
 		case is != nil: // it is being closed
 		case len(h.open) < mostOpen || h.leastUsed() == nil:
 			is = &opened{place: place, users: 1}
 			is.load = sync.OnceFunc(func() { is.r, is.err = h.openAt(place) })
 			h.open[place] = is
-			return is
+			return is, nil
 		default:
 			old = h.leastUsed()
 			old.closed = make(chan struct{})
-			go h.shut(old)
+			h.closing.Go(func() { h.shut(old) })
+		}
+		var late <-chan time.Time
+		if old.users > 0 {
+			late = time.After(reopening)
 		}
 		h.mu.Unlock()
-		<-old.closed
-		h.mu.Lock()
+		select {
+		case <-old.closed:
+			h.mu.Lock()
+		case <-late:
+			h.mu.Lock()
+			return nil, fault.Mark(fmt.Errorf("the ledger %s has to be opened again, and is still in use", place), "AG0901", "Try again when the other commands are finished.")
+		}
 	}
 }
 
 func (h *Host) openAt(place string) (*repo.Repository, error) {
-	if _, _, ok := split(place); !ok || stampOf(h.dir(place)) == "" {
+	_, _, ok := split(place)
+	if ok && h.store != nil {
+		return h.openShared(place)
+	}
+	if !ok || stampOf(h.dir(place)) == "" {
 		return nil, answers.Denied()
 	}
 	return repo.Open(h.dir(place), repo.Options{Bucket: bucket.Open})
@@ -231,7 +323,10 @@ func (h *Host) leastUsed() (found *opened) {
 
 // leave ends a use of a repository.
 func (h *Host) leave(is *opened) {
-	if is.err == nil {
+	h.mu.Lock()
+	retired := is.retired
+	h.mu.Unlock()
+	if is.err == nil && !retired {
 		if err := h.note(is); err != nil {
 			h.log.Error("writing the host's index", "place", is.place, "error", err)
 		}
@@ -242,6 +337,9 @@ func (h *Host) leave(is *opened) {
 	is.used = time.Now()
 	if is.err != nil && h.open[is.place] == is {
 		delete(h.open, is.place)
+	}
+	if is.retired && is.users == 0 {
+		h.closing.Go(func() { h.shut(is) })
 	}
 }
 
@@ -263,17 +361,22 @@ func (h *Host) rest(since time.Time) {
 
 // shut closes a repository that nobody uses. closed has been set.
 func (h *Host) shut(is *opened) {
-	defer close(is.closed)
+	defer h.release(is)
 	err := is.r.Close()
-	if err == nil {
+	if err == nil && !is.retired {
 		err = h.restamp(is.place)
 	}
 	if err != nil {
 		h.log.Error("closing a ledger", "place", is.place, "error", err)
 	}
+}
+
+// release lets others open the repository at the place of a closed one.
+func (h *Host) release(is *opened) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.open, is.place)
+	close(is.closed)
 }
 
 // restamp updates the stamp of a repository after it was closed. Closing writes states, but nothing that the index records.
@@ -302,6 +405,9 @@ func (h *Host) restamp(place string) error {
 func (h *Host) note(is *opened) error {
 	is.noting.Lock()
 	defer is.noting.Unlock()
+	if err := h.publish(is); err != nil {
+		return err
+	}
 	stamp := stampOf(h.dir(is.place))
 	h.mu.Lock()
 	known := h.stamps[is.place] == stamp
@@ -373,113 +479,16 @@ func (h *Host) placeOf(name string) string {
 }
 
 // changed returns a channel that is closed when the ledger at a place has changed. It is nil if there is no ledger.
+// With a store, each scan closes the channel, too: another host may have written the ledger.
 func (h *Host) changed(place string) <-chan struct{} {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if _, known := h.stamps[place]; !known {
+	_, _, valid := split(place)
+	if _, known := h.stamps[place]; !known && (h.store == nil || !valid) {
 		return nil
 	}
 	if h.waits[place] == nil {
 		h.waits[place] = make(chan struct{})
 	}
 	return h.waits[place]
-}
-
-func sizeOf(dir string) (total int64) {
-	_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error { // files may disappear meanwhile
-		if err == nil && !e.IsDir() {
-			if info, err := e.Info(); err == nil {
-				total += info.Size()
-			}
-		}
-		return nil
-	})
-	return total
-}
-
-// scan finds ledgers that were created, changed or removed while the host did not have them open.
-func (h *Host) scan() {
-	h.scans.Lock()
-	defer h.scans.Unlock()
-	there := map[string]bool{}
-	owners, err := os.ReadDir(h.root)
-	for _, owner := range owners {
-		if !owner.IsDir() {
-			continue
-		}
-		list, e := os.ReadDir(filepath.Join(h.root, owner.Name()))
-		err = errors.Join(err, e)
-		for _, name := range list {
-			place := owner.Name() + "/" + name.Name()
-			if _, _, ok := split(place); !ok || !name.IsDir() {
-				continue
-			}
-			select {
-			case <-h.end:
-				return
-			default:
-			}
-			there[place] = h.look(place)
-		}
-	}
-	if err != nil { // perhaps too many files are open
-		h.log.Warn("looking for ledgers", "error", err)
-		return
-	}
-	var gone []string
-	h.mu.Lock()
-	for place := range h.stamps {
-		if !there[place] && h.open[place] == nil {
-			gone = append(gone, place)
-		}
-	}
-	h.mu.Unlock()
-	for _, place := range gone {
-		if err := h.forget(place); err != nil {
-			h.log.Error("writing the host's index", "place", place, "error", err)
-		}
-	}
-}
-
-// look reads a repository if it has changed, and brings the index up to date. It returns false if there is
-// none.
-func (h *Host) look(place string) bool {
-	stamp := stampOf(h.dir(place))
-	h.mu.Lock()
-	same := h.stamps[place] == stamp || h.open[place] != nil || h.making[place]
-	h.mu.Unlock()
-	if same || stamp == "" {
-		return stamp != ""
-	}
-	if err := h.read(place, stamp); err != nil {
-		h.log.Warn("a ledger cannot be served", "place", place, "error", err)
-	}
-	return true
-}
-
-// read writes the entry of a ledger that is not open.
-func (h *Host) read(place, stamp string) error {
-	r, err := repo.Open(h.dir(place), repo.Options{ReadOnly: true})
-	if err != nil {
-		return err
-	}
-	return errors.Join(h.enter(place, r, stamp), r.Close())
-}
-
-func (h *Host) forget(place string) error {
-	e, _, err := h.index.get(place)
-	if err != nil {
-		return err
-	}
-	if err := h.index.put(place, nil); err != nil {
-		return err
-	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	u := h.useOf(place)
-	u.bytes -= e.Bytes
-	u.ledgers--
-	delete(h.stamps, place)
-	delete(h.places, e.Ledger.String())
-	return nil
 }

@@ -53,7 +53,7 @@ func hosted(t *testing.T, q Quota) (*Host, string) {
 	})
 	server := httptest.NewServer(sync.Handler(h.Serve(sync.Options{Failed: func(place string, err error) { t.Logf("%s: %v", place, err) }})))
 	t.Cleanup(server.Close)
-	h.scan() // the first one may still run
+	h.scan(time.Time{}) // the first one may still run
 	return h, server.URL + "/"
 }
 

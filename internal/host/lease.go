@@ -1,8 +1,10 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"os"
 	"runtime"
 	"time"
 
@@ -17,12 +19,15 @@ func (h *Host) Serve(o answers.Options) answers.Options {
 	o.Find = func(place string, _ []byte) (answers.Repository, bool) {
 		return &lease{h: h, place: h.placeOf(place)}, true
 	}
+	if h.store != nil {
+		o.Secret = h.store.secret
+	}
 	o.Done = func(r answers.Repository) { r.(*lease).end() }
 	return o
 }
 
 // Read opens the repository at a place if the holder of key may read it. room counts uploaded bytes, and fails if they exceed
-// the quota. Call done in the same goroutine, also after an error.
+// the quota; call it before each write. Call done in the same goroutine, also after an error.
 func (h *Host) Read(place string, key []byte) (r *repo.Repository, room func(bytes int) error, done func(), err error) {
 	l := &lease{h: h, place: place}
 	r, err = l.open(key)
@@ -36,7 +41,10 @@ type lease struct {
 	place string
 	who   objectstore.Account // the client; empty if the ledger does not know the key
 	came  int64               // bytes received
-	done  func()              // releases the repository; nil if it was not opened
+	is    *opened             // nil: the repository was not opened
+	wrote bool                // this host has taken the turn for the request
+
+	begun bool // the request is counted
 	began time.Duration
 }
 
@@ -52,13 +60,14 @@ func (l *lease) Readable(key []byte) (answers.Readable, error) {
 // Judge implements sync.Repository.
 func (l *lease) Judge(key []byte) (answers.Judge, error) {
 	r, err := l.open(key)
-	if err == nil {
-		err = l.fill(0)
-	}
 	if err != nil {
 		return nil, err
 	}
-	return r.Node(nil).Judge(key)
+	judge, err := r.Node(nil).Judge(key)
+	if err == nil {
+		err = l.fill(0)
+	}
+	return judge, err
 }
 
 // Take implements sync.Repository.
@@ -77,7 +86,11 @@ func (l *lease) Take(key []byte) (answers.Take, error) {
 	}
 	return func(ctx context.Context, from *answers.Reader) ([]answers.Verdict, error) {
 		from.Limit(l.fill)
-		return take(ctx, from)
+		verdicts, err := take(ctx, from)
+		if err == nil && l.h.store != nil { // all hosts know a new reader before the client gets the answer
+			err = l.h.note(l.is)
+		}
+		return verdicts, err
 	}, err
 }
 
@@ -87,13 +100,13 @@ func (l *lease) Hear([]byte, []byte) error { return answers.Denied() }
 // Files implements sync.Repository.
 func (l *lease) Files(key []byte, writes bool) (answers.Files, error) {
 	r, err := l.open(key)
-	if err == nil && writes {
-		err = l.fill(0)
-	}
 	if err != nil {
 		return nil, err
 	}
 	files, err := r.Node(nil).Files(key, writes)
+	if err == nil && writes {
+		err = l.fill(0)
+	}
 	return counted{files, l}, err
 }
 
@@ -113,18 +126,26 @@ func (c counted) Write(kind objectstore.Kind, data []byte) error {
 // Moved implements sync.Repository. It does not open the ledger.
 func (l *lease) Moved() <-chan struct{} { return l.h.changed(l.place) }
 
-// fill counts received bytes against the quota.
+// fill comes before each write. It counts received bytes against the quota, and takes the turn from another host.
 func (l *lease) fill(n int) error {
-	err := l.h.fill(l.place, l.who, int64(n))
-	if err == nil {
-		l.came += int64(n)
+	if err := l.h.fill(l.place, l.who, int64(n)); err != nil {
+		return err
 	}
-	return err
+	l.came += int64(n)
+	if l.is == nil || l.wrote {
+		return nil
+	}
+	l.wrote = true
+	return l.h.takeTurn(l.is)
 }
 
 // open opens the repository if the holder of key may read it.
 func (l *lease) open(key []byte) (*repo.Repository, error) {
-	he, all, err := l.h.index.readers(l.place, key)
+	h := l.h
+	he, all, err := h.index.readers(l.place, key)
+	if _, _, valid := split(l.place); err == nil && !he && !all && valid && h.store != nil {
+		he, all, err = h.store.readers(l.place, key)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -137,31 +158,43 @@ func (l *lease) open(key []byte) (*repo.Repository, error) {
 	if err := l.begin(); err != nil {
 		return nil, err
 	}
-	r, done, err := l.h.Use(l.place)
+	is, err := h.use(l.place)
 	if err != nil {
 		return nil, err
 	}
-	l.done = done
-	return r, nil
+	if l.is != nil { // the request has asked before
+		h.leave(l.is)
+	}
+	if l.is = is; h.store != nil { // only now does the index know what other hosts have written
+		if he, all, err = h.index.readers(l.place, key); err != nil || !he && !all {
+			return nil, cmp.Or(err, answers.Denied())
+		}
+	}
+	return is.r, nil
 }
 
 // begin counts the request and its CPU time.
 func (l *lease) begin() error {
+	if l.begun {
+		return nil
+	}
 	if busy := l.h.charge(l.place, l.who); busy != nil {
 		return busy
 	}
 	runtime.LockOSThread()
-	l.done, l.began = func() {}, threadTime()
+	l.begun, l.began = true, threadTime()
 	return nil
 }
 
 func (l *lease) end() {
-	if l.done == nil {
+	if !l.begun {
 		return
 	}
 	l.h.used(l.place, l.who, threadTime()-l.began)
 	runtime.UnlockOSThread()
-	l.done()
+	if l.is != nil {
+		l.h.leave(l.is)
+	}
 	l.h.filled(l.place, l.came)
 }
 
@@ -175,6 +208,16 @@ func (h *Host) empty(place string, key []byte) bool {
 	h.mu.Unlock()
 	if !own {
 		return false
+	}
+	if h.store != nil {
+		if log, err := h.store.logOf(place); log != "" || err != nil {
+			return false
+		}
+		if _, err := os.Stat(cacheFile(h.dir(place))); err == nil { // the ledger was deleted in the store, which use notices
+			if is, err := h.use(place); err == nil {
+				h.leave(is)
+			}
+		}
 	}
 	e, _, err := h.index.get(place)
 	h.mu.Lock()
@@ -204,6 +247,17 @@ func (l *lease) make(ctx context.Context, from *answers.Reader) ([]answers.Verdi
 	verdicts, err := repo.Take(ctx, h.dir(l.place), from)
 	if stamp := stampOf(h.dir(l.place)); stamp != "" { // the bytes of an interrupted push count too
 		err = errors.Join(err, h.read(l.place, stamp))
+	}
+	if err != nil || h.store == nil {
+		return verdicts, err
+	}
+	if l.is, err = h.use(l.place); err != nil { // the store has the ledger before the client gets the answer
+		return nil, err
+	}
+	for _, v := range verdicts {
+		if has, err := l.is.r.Ledger().Store().Has(v.Block); v.Word == answers.Included && !has {
+			return nil, cmp.Or(err, errBeaten(l.place))
+		}
 	}
 	return verdicts, err
 }

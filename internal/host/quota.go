@@ -92,12 +92,19 @@ func (h *Host) used(place string, who objectstore.Account, cpu time.Duration) {
 
 // oneMore fails if the owner of a place has reached the maximum number of ledgers.
 func (h *Host) oneMore(place string) error {
+	var stored []string
+	if owner, _, _ := split(place); h.store != nil {
+		var err error
+		if stored, err = h.store.list(placesPrefix + owner + "/"); err != nil {
+			return err
+		}
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if _, known := h.stamps[place]; known { // an earlier push was cut
 		return nil
 	}
-	if most := h.set.Quota.Ledgers; most > 0 && h.useOf(place).ledgers >= most {
+	if most := h.set.Quota.Ledgers; most > 0 && max(h.useOf(place).ledgers, len(stored)) >= most {
 		return full("%d ledgers", most)
 	}
 	return nil

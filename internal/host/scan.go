@@ -1,0 +1,136 @@
+package host
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/aergo-git/aergo-git/objectstore/bucket"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func sizeOf(dir string) (total int64) {
+	_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error { // files may disappear meanwhile
+		if err == nil && !e.IsDir() {
+			if info, err := e.Info(); err == nil {
+				total += info.Size()
+			}
+		}
+		return nil
+	})
+	return total
+}
+
+// scan finds ledgers that were created, changed or removed while the host did not have them open. With a store, it
+// deletes the folders of ledgers that were not used since the given time.
+func (h *Host) scan(since time.Time) {
+	h.scans.Lock()
+	defer h.scans.Unlock()
+	if h.store != nil {
+		h.mu.Lock()
+		for _, wait := range h.waits {
+			close(wait)
+		}
+		clear(h.waits)
+		h.mu.Unlock()
+	}
+	there := map[string]bool{}
+	owners, err := os.ReadDir(h.root)
+	for _, owner := range owners {
+		if !owner.IsDir() {
+			continue
+		}
+		list, e := os.ReadDir(filepath.Join(h.root, owner.Name()))
+		err = errors.Join(err, e)
+		for _, name := range list {
+			place := owner.Name() + "/" + name.Name()
+			if _, _, ok := split(place); !ok || !name.IsDir() {
+				continue
+			}
+			select {
+			case <-h.end:
+				return
+			default:
+			}
+			there[place] = h.look(place, since)
+		}
+	}
+	if err != nil { // perhaps too many files are open
+		h.log.Warn("looking for ledgers", "error", err)
+		return
+	}
+	var gone []string
+	h.mu.Lock()
+	for place := range h.stamps {
+		if !there[place] && h.open[place] == nil && stampOf(h.dir(place)) == "" {
+			gone = append(gone, place)
+		}
+	}
+	h.mu.Unlock()
+	for _, place := range gone {
+		if err := h.forget(place); err != nil {
+			h.log.Error("writing the host's index", "place", place, "error", err)
+		}
+	}
+}
+
+// look reads a repository if it has changed, and brings the index up to date. It returns false if there is
+// none.
+func (h *Host) look(place string, since time.Time) bool {
+	h.mu.Lock()
+	busy := h.open[place] != nil || h.making[place]
+	h.mu.Unlock()
+	if h.store != nil && !busy {
+		there, err := h.tend(place, since)
+		if err != nil {
+			h.log.Warn("a ledger cannot be served", "place", place, "error", err)
+		}
+		if !there || err != nil {
+			return there
+		}
+	}
+	stamp := stampOf(h.dir(place))
+	h.mu.Lock()
+	same := h.stamps[place] == stamp || h.open[place] != nil || h.making[place]
+	h.mu.Unlock()
+	if same || stamp == "" {
+		return stamp != ""
+	}
+	if err := h.read(place, stamp); err != nil {
+		h.log.Warn("a ledger cannot be served", "place", place, "error", err)
+	}
+	return true
+}
+
+// read writes the entry of a ledger that is not open.
+func (h *Host) read(place, stamp string) error {
+	open := bucket.Open
+	if h.store != nil {
+		open = h.store.open
+	}
+	r, err := repo.Open(h.dir(place), repo.Options{ReadOnly: true, Bucket: open})
+	if err != nil {
+		return err
+	}
+	return errors.Join(h.enter(place, r, stamp), r.Close())
+}
+
+func (h *Host) forget(place string) error {
+	e, known, err := h.index.get(place)
+	if err != nil || !known {
+		return err
+	}
+	if err := h.index.put(place, nil); err != nil {
+		return err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	u := h.useOf(place)
+	u.bytes -= e.Bytes
+	u.ledgers--
+	delete(h.stamps, place)
+	delete(h.places, e.Ledger.String())
+	return nil
+}
