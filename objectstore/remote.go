@@ -203,10 +203,7 @@ func (r *remote) join(db *DB, restored bool) error {
 			return damage(Hash{}, err)
 		}
 	}
-	err = r.read(ctx)
-	if err == nil && !restored && r.outdated(ctx, r.at) {
-		err = ErrReplaced
-	}
+	err = r.catchUp(restored)
 	if errors.Is(err, ErrReplaced) { // restoring a base would lose the queued batches
 		if n, failed := r.behind(); n > 0 || failed != nil {
 			err = cmp.Or(failed, r.parted(n))
@@ -221,6 +218,22 @@ func (r *remote) join(db *DB, restored bool) error {
 		r.beside.Go(r.ship)
 	}
 	return nil
+}
+
+// catchUp reads the log while the store is opened. A long log may take longer than Patience, as long as entries arrive.
+func (r *remote) catchUp(restored bool) error {
+	for {
+		before := r.at.Entry
+		ctx, cancel := context.WithTimeout(r.ctx, r.Patience)
+		err := r.read(ctx)
+		if err == nil && !restored && r.outdated(ctx, r.at) {
+			err = ErrReplaced
+		}
+		cancel()
+		if !fault.Is(err, "AG0911") || r.at.Entry == before {
+			return err
+		}
+	}
 }
 
 // stand decides whether this machine may write after it has read the log. The caller holds sending.

@@ -3,6 +3,7 @@ package objectstore_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -158,4 +159,33 @@ func (b noBase) Create(ctx context.Context, name string, data []byte) error {
 		return errSilent
 	}
 	return b.Bucket.Create(ctx, name, data)
+}
+
+// TestLongLog reads a log that takes longer than the patience of its reader. The reader must not take a part of it for all.
+func TestLongLog(t *testing.T) {
+	b := &storetest.Memory{}
+	one, err := attach(vfs.NewMem(), machine("one", b))
+	must(t, err)
+	for i := range 100 {
+		must(t, write(t, one, func(b objectstore.Batch) error { return b.SetRef(fmt.Sprint(i), nil, []byte("1")) }))
+	}
+	far := machine("two", lateEntry{b})
+	far.Patience = 50 * time.Millisecond
+	two, err := openFar(vfs.NewMem(), far)
+	if !fault.Is(err, "AG0911") { // on a starved machine, no entry may arrive in time
+		must(t, err)
+		_, err = two.Ref("99")
+		must(t, errors.Join(err, two.Close()))
+	}
+	must(t, one.Close())
+}
+
+// lateEntry is a bucket that sends one entry only when the reader's time is over.
+type lateEntry struct{ objectstore.Bucket }
+
+func (l lateEntry) Get(ctx context.Context, name string) ([]byte, error) {
+	if name == "log/0000000000000005" {
+		<-ctx.Done()
+	}
+	return l.Bucket.Get(ctx, name)
 }

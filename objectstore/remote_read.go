@@ -114,7 +114,12 @@ func (r *remote) get(ctx context.Context, names []string, ahead int) iter.Seq2[[
 				}()
 			}
 		}()
-		for c := range next {
+		for range names {
+			c, more := <-next
+			if !more { // the caller must not take some objects for all
+				yield(nil, ctx.Err())
+				return
+			}
 			if a := <-c; !yield(a.data, a.err) {
 				return
 			}
