@@ -31,6 +31,9 @@ func TestDocs(t *testing.T) {
 			}
 			played++
 			t.Run(filepath.Base(path), func(t *testing.T) {
+				if strings.Contains(string(text), "`make judges` runs it") && os.Getenv("AERGO_REQUIRE_ALL_JUDGES") == "" {
+					t.Skip("it needs other servers, and fixed ports: make judges")
+				}
 				t.Parallel()
 				playDocument(t, path)
 			})
@@ -57,7 +60,7 @@ var changing = []struct {
 	{regexp.MustCompile(`directory block #\d+`), "directory block"},                 // servers add their keys in any order
 	{regexp.MustCompile(`[A-Z][a-z]{2} [A-Z][a-z]{2} \d+ [\d:]{8} 20\d\d`), "date"}, // of Git
 	{regexp.MustCompile(`20\d\d-\d\d-\d\d( \d\d:\d\d|T[\d:.]+Z)`), "date"},
-	{regexp.MustCompile(`\bgas +\d+`), "gas"},
+	{regexp.MustCompile(`\bgas +\d+(  fee [\d.]+)?`), "gas"},
 	{regexp.MustCompile(` *\b\d+\.\d( |$)`), " units "},
 	{regexp.MustCompile(`\d+ (bytes|KB|MB)`), "bytes"},
 	{regexp.MustCompile(`\b1[78]\d{11}\b`), "time"}, // milliseconds

@@ -10,11 +10,13 @@ import (
 	"path/filepath"
 	"reflect"
 	"strings"
+	gosync "sync"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/host"
+	"github.com/aergo-git/aergo-git/internal/postgres"
 	"github.com/aergo-git/aergo-git/internal/server"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -47,6 +49,7 @@ cpu = 60 # seconds in a minute
 # address = "ledger.example.org:7070"
 # tls-cert = ""
 # tls-key = ""
+# sql = ":5432"
 # metrics = "localhost:7072"
 # gossip-key = ""
 # join = ""
@@ -63,7 +66,7 @@ func (a *app) serveMany(root string) error {
 		return usage("AG0113", "aergo serve --root DIR", "--root needs a folder that is not in a ledger, and %s is one", at)
 	}
 	file := inRepository(root, configFile)
-	if err := makeHostConfig(file); err != nil {
+	if err := makeHostConfig(file, hostConfig); err != nil {
 		return err
 	}
 	set, err := readHost(file)
@@ -71,16 +74,13 @@ func (a *app) serveMany(root string) error {
 		return err
 	}
 	s := a.serving(root, set.settings)
-	if s.set.Serve.SQL != "" {
-		return usage("AG0113", "aergo serve --sql ADDR, in the folder of that ledger", "--sql is for one ledger, and --root serves many")
-	}
 	if a.cmd.Bool("systemd") {
 		return a.unit("--root", root, s.set)
 	}
 	for {
 		err := s.start(func() (served, error) {
 			h, err := host.Open(root, set.Settings, s.log)
-			return many{h, root, set.Settings}, err
+			return many{h, root, set.Settings, make(chan struct{}, 1)}, err
 		})
 		if !errors.Is(err, errStuck) {
 			return err
@@ -93,12 +93,12 @@ func (a *app) serveMany(root string) error {
 }
 
 // makeHostConfig writes the file of a new host.
-func makeHostConfig(file string) error {
+func makeHostConfig(file, text string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return fault.New("AG0220", "", "the folder of the host cannot be made: %w", err)
 	}
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
-		if err := os.WriteFile(file, []byte(hostConfig), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			return fault.New("AG0220", "", "the configuration cannot be written: %w", err)
 		}
 	}
@@ -125,30 +125,52 @@ type many struct {
 	*host.Host
 	root string
 	set  host.Settings // when the server started
+	look chan struct{} // a hook has changed; nil on a node
 }
 
 func (m many) handler(s *serving) http.Handler {
 	answers := m.Serve(s.options())
 	copies := sync.Handler(answers)
-	return s.doors(copies, nil, nil, answers.Failed, api.Options{
+	mux := http.NewServeMux()
+	if s.sql != nil {
+		mux.HandleFunc("POST "+passwordPath, func(w http.ResponseWriter, r *http.Request) { m.setPassword(s, w, r) })
+	}
+	mux.Handle("/", s.doors(copies, nil, nil, answers.Failed, api.Options{
 		Find: func(path string, key []byte) (l api.Ledger, rest string, err error) {
 			owner, rest, _ := strings.Cut(path, "/")
 			name, rest, _ := strings.Cut(rest, "/")
 			l.Repository, l.Room, l.Done, err = m.Read(owner+"/"+name, key)
+			l.Producer = m.Key
 			return l, "/" + rest, err
 		},
 		Client: func(r *http.Request) (c api.Client, err error) {
 			c.Key, err = copies.Key(r)
 			return c, err
 		},
-	})
+	}))
+	return mux
 }
 
 func (m many) healthy() error { return m.Healthy() }
 
-// work reloads the settings, so that the host can accept a new owner without a restart. It keeps the old settings while the file
-// is invalid. It ends the run with errStuck after a failed write to the index.
 func (m many) work(ctx context.Context, s *serving) {
+	var beside gosync.WaitGroup
+	defer beside.Wait()
+	beside.Go(func() { m.runHooks(ctx, s.log) })
+	if s.sql != nil {
+		beside.Go(func() {
+			find := func(place string) postgres.Hosted { return &hosted{many: m, place: place} }
+			if err := s.serveSQL(ctx, postgres.Options{Host: find, Log: s.log}); err != nil {
+				s.log.Error("tools for PostgreSQL get no answers", "error", err)
+			}
+		})
+	}
+	m.reload(ctx, s)
+}
+
+// reload reads the settings again and again, so that the host can accept a new owner without a restart. It keeps the old settings while the file
+// is invalid.
+func (m many) reload(ctx context.Context, s *serving) {
 	again := time.NewTicker(time.Second)
 	defer again.Stop()
 	for told := ""; ; {
@@ -182,10 +204,6 @@ func (m many) tell(s *serving) error {
 	if len(m.set.Accounts) == 0 {
 		s.a.note("Nobody can store new ledgers here yet. Add who may to [accounts] in %s", inRepository(m.root, configFile))
 	}
-	if waiting, _ := filepath.Glob(filepath.Join(m.root, "*", "*", ".aergo", "hooks", "*", "hook.json")); len(waiting) > 0 { // the pattern is valid
-		dir := filepath.Dir(filepath.Dir(filepath.Dir(filepath.Dir(waiting[0]))))
-		s.a.note("A host of many ledgers runs no hooks, and %s has some. Clone the ledger, and there: aergo on …, then aergo follow", dir)
-	}
 	if at := m.set.Store.Address; at != "" {
 		s.a.note("The ledgers are kept in %s. Another host needs a copy of config.toml and store.key from %s", at, inRepository(m.root, ""))
 	}
@@ -199,5 +217,9 @@ func (m many) run(ctx context.Context, s *serving, l *server.Link, signals <-cha
 	if err == nil {
 		defer done()
 	}
-	return runFar(ctx, far{repo: r, failed: err, copies: s.copies}, l, signals)
+	f := far{repo: r, failed: err, copies: s.copies}
+	if m.look != nil {
+		f.hooks = m.hooksChanged
+	}
+	return runFar(ctx, f, l, signals)
 }

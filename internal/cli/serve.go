@@ -124,13 +124,7 @@ func (a *app) serve(c *ucli.Context) error {
 	return a.serveOne(dir, s)
 }
 
-func (a *app) serveOnce(dir string, s *serving) (err error) {
-	if at := s.set.Serve.SQL; at != "" {
-		if s.sql, err = net.Listen("tcp", at); err != nil {
-			return fault.New("AG0907", "aergo serve --sql localhost:5433", "the address %s cannot be used: %w", at, err)
-		}
-		defer func() { _ = s.sql.Close() }()
-	}
+func (a *app) serveOnce(dir string, s *serving) error {
 	return s.start(func() (served, error) {
 		// The repository opens the machine's key if there is one. The machine may be appointed, or take over, later.
 		machine, err := repo.MachineKey(dir)
@@ -144,7 +138,7 @@ func (a *app) serveOnce(dir string, s *serving) (err error) {
 		key := s.key()
 		door, err := s.door(r, key)
 		follows := &following{repo: r, key: key, own: s.pin(), log: s.log}
-		return one{r, placeOf(dir), s.curl(placeOf(dir)), key, follows, door, hooksOf(r, key, machine, follows)}, err
+		return one{r, placeOf(dir), s.curl(placeOf(dir)), key, follows, door, hooksOf(r, key, machine, follows.connected, s.log)}, err
 	})
 }
 
@@ -169,7 +163,13 @@ func (a *app) serving(dir string, set settings) *serving {
 }
 
 // start opens the ports, then calls open, and serves until an interrupt.
-func (s *serving) start(open func() (served, error)) error {
+func (s *serving) start(open func() (served, error)) (err error) {
+	if at := s.set.Serve.SQL; at != "" {
+		if s.sql, err = net.Listen("tcp", at); err != nil {
+			return fault.New("AG0907", "aergo serve --sql localhost:5433", "the address %s cannot be used: %w", at, err)
+		}
+		defer func() { _ = s.sql.Close() }()
+	}
 	if err := s.listen(); err != nil {
 		return err
 	}
@@ -353,6 +353,9 @@ func (o one) work(ctx context.Context, s *serving) {
 			}
 		})
 	}
+	if s.git != nil {
+		follows.Go(func() { o.signTags(ctx, s) })
+	}
 	follows.Go(func() { o.watchDisk(ctx, s) })
 	follows.Go(func() { o.sweep(s, ctx.Done()) })
 	follows.Go(func() {
@@ -373,7 +376,7 @@ func (o one) work(ctx context.Context, s *serving) {
 }
 
 // serveSQL answers tools for PostgreSQL until ctx ends.
-func (o one) serveSQL(ctx context.Context, s *serving) (err error) {
+func (o one) serveSQL(ctx context.Context, s *serving) error {
 	opts := postgres.Options{Repository: o.Repository, Producer: o.key, Name: o.place, Log: s.log, User: func(name string) (u postgres.User, ok bool, err error) {
 		list, err := token.List(inRepository(o.Dir(), ""))
 		i := slices.IndexFunc(list, func(t token.Token) bool { return t.Name == name && t.Hash != nil && t.Sender == "" })
@@ -382,6 +385,10 @@ func (o one) serveSQL(ctx context.Context, s *serving) (err error) {
 		}
 		return postgres.User{Login: list[i].Login, Key: list[i].Key, May: list[i].May}, true, nil
 	}}
+	return s.serveSQL(ctx, opts)
+}
+
+func (s *serving) serveSQL(ctx context.Context, opts postgres.Options) error {
 	if !s.sql.Addr().(*net.TCPAddr).IP.IsLoopback() {
 		if s.web != nil && s.web.TLS != nil {
 			opts.TLS = s.web.TLS
@@ -399,7 +406,11 @@ func (o one) serveSQL(ctx context.Context, s *serving) (err error) {
 }
 
 func (o one) run(ctx context.Context, s *serving, l *server.Link, signals <-chan os.Signal) int {
-	return runFar(ctx, far{repo: o.Repository, curl: o.curl, sql: s.sqlAddress(), follows: o.follows, hooks: o.hooks, copies: s.copies}, l, signals)
+	f := far{repo: o.Repository, curl: o.curl, sql: s.sqlAddress(), follows: o.follows, hooks: o.hooks.Look, copies: s.copies}
+	if s.web != nil {
+		f.address = s.address(o.place, o.Ledger().ID())
+	}
+	return runFar(ctx, f, l, signals)
 }
 
 // run answers commands and other machines until an interrupt. Then it ends the running commands.

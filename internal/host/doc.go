@@ -8,5 +8,6 @@
 // With a store, several hosts answer for the same ledgers, and their folders are caches. A host reads the log of a ledger before
 // each answer, and takes the turn when a client writes.
 //
-// The host has no key of any ledger: it can withhold blocks, and cannot make any.
+// The host has no key of any ledger: it can withhold blocks, and cannot make any. Only a node has a key of its own, which a ledger
+// can name as its stand-by.
 package host

@@ -2,6 +2,7 @@ package host
 
 import (
 	"cmp"
+	"crypto"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -69,6 +70,9 @@ func (s Settings) Check() error {
 
 // Host has the ledgers of a folder.
 type Host struct {
+	// Key makes the blocks of ledgers that have appointed it. It is nil unless the host is a node. Set it before Serve.
+	Key crypto.Signer
+
 	log   *slog.Logger
 	root  string
 	index index
@@ -439,7 +443,7 @@ func (h *Host) enter(place string, r *repo.Repository, stamp string) error {
 	} else if fault.Of(err) == nil {
 		return err
 	} // otherwise the clone is incomplete: nobody can read it, but its bytes count against the quota
-	e.Stamp, e.Bytes = stamp, sizeOf(h.dir(place))
+	e.Stamp, e.Bytes = stamp, SizeOf(h.dir(place))
 	if err := h.index.put(place, &e); err != nil {
 		return err
 	}

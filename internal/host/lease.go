@@ -54,7 +54,7 @@ func (l *lease) Readable(key []byte) (answers.Readable, error) {
 	if err != nil {
 		return answers.Readable{}, err
 	}
-	return r.Node(nil).Readable(key) // the machine is nobody's producer
+	return r.Node(l.h.Key).Readable(key)
 }
 
 // Judge implements sync.Repository.
@@ -63,7 +63,7 @@ func (l *lease) Judge(key []byte) (answers.Judge, error) {
 	if err != nil {
 		return nil, err
 	}
-	judge, err := r.Node(nil).Judge(key)
+	judge, err := r.Node(l.h.Key).Judge(key)
 	if err == nil {
 		err = l.fill(0)
 	}

@@ -11,7 +11,8 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-func sizeOf(dir string) (total int64) {
+// SizeOf returns the bytes of the files below a folder.
+func SizeOf(dir string) (total int64) {
 	_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error { // files may disappear meanwhile
 		if err == nil && !e.IsDir() {
 			if info, err := e.Info(); err == nil {

@@ -97,6 +97,9 @@ func (s *shop) change(c dd.Change) {
 func (s *shop) get(who, path string) (status int, text string) {
 	s.Helper()
 	r := httptest.NewRequest("GET", path, nil)
+	if strings.HasPrefix(path, posts) {
+		r.Method = "POST"
+	}
 	if who != "" {
 		invited := httptest.NewRecorder()
 		s.pages.ServeHTTP(invited, httptest.NewRequest("GET", s.pages.Invite(must(keys.PublicKey(keyOf(who))), "shop"), nil))
@@ -380,7 +383,7 @@ func TestSlowUpload(t *testing.T) {
 	s := open(t)
 	s.change(dd.SetVisibility{Public: true})
 	w := &timed{ResponseRecorder: httptest.NewRecorder()}
-	s.pages.ServeHTTP(w, httptest.NewRequest("POST", "/-/check/shop/trust", nil))
+	s.pages.ServeHTTP(w, httptest.NewRequest("POST", "/-/post/shop/trust", nil))
 	if wait := time.Until(w.until); wait <= 0 || wait > patience {
 		t.Errorf("the server reads for %v", wait)
 	}
@@ -413,13 +416,19 @@ func TestProofs(t *testing.T) {
 			_, _ = part.Write([]byte(file))
 		}
 		_ = m.Close()
-		w, r := httptest.NewRecorder(), httptest.NewRequest("POST", "/-/check/shop/trust", &form)
+		w, r := httptest.NewRecorder(), httptest.NewRequest("POST", "/-/post/shop/trust", &form)
 		r.Header.Set("Content-Type", m.FormDataContentType())
 		s.pages.ServeHTTP(w, r)
 		return w.Body.String()
 	}
-	_, row := s.get("", "/shop/rows/shop/item.proof?key="+url.QueryEscape("찻잔"))
-	_, call := s.get("", "/shop/transactions/"+added.Transaction.String()+".proof")
+	ofRow, ofCall := "/shop/rows/shop/item.proof?key="+url.QueryEscape("찻잔"), "/shop/transactions/"+added.Transaction.String()+".proof"
+	for _, path := range []string{ofRow, ofCall, "/shop/rows/shop/item?code=yes&key=" + url.QueryEscape("찻잔"), ofRow} {
+		if status, text := s.get("", path); status != http.StatusForbidden || !strings.Contains(text, "POST to /-/post/shop/") {
+			t.Errorf("a GET of %s has published the head: %d %s", path, status, text)
+		}
+	}
+	_, row := s.get("", posts+ofRow)
+	_, call := s.get("", ofCall) // now the head is published
 	for file, says := range map[string]string{row: "12,345", call: "This call ran", "": "the proof file is missing", row[:len(row)-1]: "alert", strings.Repeat("a", mostProof+1): "did not arrive"} {
 		if text := check(file); !strings.Contains(text, says) || !strings.Contains(text, "Check a proof") {
 			t.Errorf("it does not say %q: %s", says, text)
@@ -456,12 +465,16 @@ func TestNobodySeesMore(t *testing.T) {
 	for _, path := range []string{
 		"/", "/history", "/history/BRANCH", "/history?from=BLOCK", "/history?from=BLOCK+BLOCK", "/blocks/BLOCK", "/blocks/BRANCH", "/transactions/CALL", "/tables?at=BRANCH", "/files", "/files?path=/ROW", "/files?at=BRANCH", "/files?path=/ROW&at=BRANCH",
 		"/tables/shop/item", "/tables/shop/item?at=BLOCK", "/rows/shop/item?key=ROW", "/rows/shop/item?key=ROW&at=BRANCH", "/compare/main...BRANCH", "/compare/BRANCH...main", "/compare/main...BLOCK?kind=consistent", "/requests",
-		"/contracts?at=BRANCH", "/contracts/shop?at=BLOCK", "/contracts/shop/left?arg.sku=ROW&at=BRANCH", "/sql?q=SELECT+*+FROM+log('BRANCH')", "/sql?q=SELECT+*+FROM+shop.item&at=BRANCH", "/people", "/people/BRANCH", "/trust", "/check", "/check?at=BRANCH", "/rows/shop/item?key=ROW&code=yes", "/activity", "/activity?at=BRANCH", "/search?q=BRANCH", "/search?q=BLOCK", "/search?q=CALL",
+		"/contracts?at=BRANCH", "/contracts/shop?at=BLOCK", "/contracts/shop/left?arg.sku=ROW&at=BRANCH", "/sql?q=SELECT+*+FROM+log('BRANCH')", "/sql?q=SELECT+*+FROM+shop.item&at=BRANCH", "/people", "/people/BRANCH", "/nodes", "/trust", "/check", "/check?at=BRANCH", "/rows/shop/item?key=ROW&code=yes", "/activity", "/activity?at=BRANCH", "/search?q=BRANCH", "/search?q=BLOCK", "/search?q=CALL",
 	} {
 		asked[strings.FieldsFunc(path+"/home", func(r rune) bool { return r == '/' || r == '?' })[0]] = true
 		for _, who := range []string{"erin", ""} {
-			for _, format := range []string{"", ".json", ".csv", ".proof"} {
+			for _, format := range []string{"", ".json", ".csv", ".proof", "POST .proof"} {
 				page, query, _ := strings.Cut("/shop"+path, "?")
+				format, post := strings.CutPrefix(format, "POST ")
+				if post {
+					page = posts + page
+				}
 				at := page + format + "?" + query
 				status, secret := s.get(who, strings.NewReplacer(hide...).Replace(at))
 				other, void := s.get(who, strings.NewReplacer(none...).Replace(at))
