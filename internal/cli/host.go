@@ -74,6 +74,9 @@ func (a *app) serveMany(root string) error {
 		return err
 	}
 	s := a.serving(root, set.settings)
+	if s.set.Serve.SQL != "" && set.Store.Address != "" {
+		return usage("AG0113", "Clone the ledger, and there: aergo serve --sql ADDR", "--sql does not work with [store]: a new password would not end the old one on the other hosts")
+	}
 	if a.cmd.Bool("systemd") {
 		return a.unit("--root", root, s.set)
 	}
@@ -169,7 +172,7 @@ func (m many) work(ctx context.Context, s *serving) {
 }
 
 // reload reads the settings again and again, so that the host can accept a new owner without a restart. It keeps the old settings while the file
-// is invalid.
+// is invalid. It ends the run with errStuck after a failed write to the index.
 func (m many) reload(ctx context.Context, s *serving) {
 	again := time.NewTicker(time.Second)
 	defer again.Stop()

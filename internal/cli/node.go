@@ -117,6 +117,9 @@ func (a *app) nodeJoin(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
+	if set.Store.Address != "" {
+		return usage("AG0113", "Remove [store] from "+file, "a node keeps its ledgers on its own disk, and cannot share a store")
+	}
 	s := a.serving(root, set.settings)
 	if s.set.Serve.Listen == "off" || s.set.Serve.SQL != "" {
 		return usage("AG0113", "aergo node join URL --listen :7070", "a node has to answer other machines, and has no port for SQL")

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"log/slog"
 	"path/filepath"
 	"time"
@@ -20,12 +21,30 @@ func (m many) hooksChanged() {
 	}
 }
 
+// hostedHooks takes the turn from another host before a hook makes its calls.
+type hostedHooks struct {
+	hook.Ledger
+	host  many
+	place string
+}
+
+// Make implements hook.Ledger.
+func (l hostedHooks) Make(ctx context.Context, h hook.Hook, id string, calls []json.RawMessage) (refused string, err error) {
+	_, done, err := l.host.Use(l.place)
+	if err != nil {
+		return "", err
+	}
+	defer done()
+	return l.Ledger.Make(ctx, h, id, calls)
+}
+
 // runHooks runs the hooks of a host's ledgers until ctx ends. A ledger stays open while it has hooks. A folder may come from a
 // stranger, so its hooks are not trusted.
 func (m many) runHooks(ctx context.Context, log *slog.Logger) {
 	type started struct {
 		*hook.Runner
-		end func()
+		end  func()
+		over context.Context // ends when the runner has stopped
 	}
 	running := map[string]started{}
 	for {
@@ -36,7 +55,7 @@ func (m many) runHooks(ctx context.Context, log *slog.Logger) {
 			}
 		}
 		for place, s := range running {
-			if s.Look(); !wanted[place] {
+			if s.Look(); !wanted[place] || s.over.Err() != nil {
 				s.end()
 				delete(running, place)
 			}
@@ -49,17 +68,20 @@ func (m many) runHooks(ctx context.Context, log *slog.Logger) {
 				continue
 			}
 			var runner *hook.Runner
+			over, stopped := context.WithCancel(ctx)
 			end, err := m.Hold(ctx, place, func(r *repo.Repository) (func(context.Context), error) {
 				machine, err := repo.MachineKey(r.Dir())
 				runner = hooksOf(r, nil, machine, func() bool { return false }, log.With("place", place))
 				runner.Strangers, runner.Compiled = true, inRepository(m.root, "compiled")
-				return runner.Run, err
+				runner.Ledger = hostedHooks{runner.Ledger, m, place}
+				return func(ctx context.Context) { runner.Run(ctx); stopped(); m.hooksChanged() }, err
 			})
 			if err != nil {
+				stopped()
 				log.Warn("the hooks of a ledger do not run", "place", place, "error", err)
 				continue
 			}
-			running[place] = started{runner, end}
+			running[place] = started{runner, end, over}
 		}
 		select {
 		case <-m.look:

@@ -15,34 +15,62 @@ import (
 )
 
 // Hold keeps the repository at a place open for background work. begin returns that work, which has to run until its context
-// ends. end stops the work, waits for it, and releases the repository.
+// ends. The context also ends when the repository has to be opened again; then call end, and Hold once more. end stops the work,
+// waits for it, and releases the repository. With a store, the work has to call Use around each write.
 func (h *Host) Hold(ctx context.Context, place string, begin func(*repo.Repository) (work func(context.Context), err error)) (end func(), err error) {
-	r, done, err := h.Use(place)
+	is, err := h.use(place)
 	if err != nil {
 		return nil, err
 	}
-	work, err := begin(r)
+	work, err := begin(is.r)
 	if err != nil {
-		done()
+		h.leave(is)
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var working sync.WaitGroup
 	working.Go(func() { work(ctx) })
-	working.Go(func() { // the end of a use tells the index and the watching clients what the work has written
+	working.Go(func() { // tell the index and the watching clients what the work has written, and the work what other hosts have written
 		for ctx.Err() == nil {
-			moved := r.Node(nil).Moved()
-			if _, done, err := h.Use(place); err == nil {
-				done()
+			moved, changed := is.r.Node(nil).Moved(), h.changed(place)
+			if err := h.catchUp(is, time.Now()); err != nil {
+				h.log.Warn("a ledger is not up to date", "place", place, "error", err)
 			}
 			select {
 			case <-moved:
-				time.Sleep(50 * time.Millisecond) // many blocks are noted together
+			case <-changed:
 			case <-ctx.Done():
+				return
 			}
+			time.Sleep(50 * time.Millisecond) // many blocks are noted together
 		}
 	})
-	return func() { cancel(); working.Wait(); done() }, nil
+	go func() {
+		select {
+		case <-is.retiring:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return sync.OnceFunc(func() { cancel(); working.Wait(); h.leave(is) }), nil
+}
+
+// catchUp brings a repository that somebody keeps open, and its entry in the index, up to date.
+func (h *Host) catchUp(is *opened, came time.Time) (err error) {
+	if is.r.Ledger().Store().Stuck() {
+		h.retire(is)
+		return fault.Here(objectstore.ErrStateUnknown)
+	}
+	if h.store != nil {
+		err = h.refresh(is, came)
+	}
+	if replaced(err) {
+		h.retire(is)
+	}
+	if err != nil {
+		return err
+	}
+	return h.note(is)
 }
 
 // Stay is Read for a session with many requests. Call again before each later one: it counts the request and the CPU time so
@@ -119,18 +147,13 @@ func (h *Host) claim(place string) (done func(), err error) {
 			is = &opened{place: place, closed: make(chan struct{})} // take waits, as for a repository that is being closed
 			h.open[place] = is
 			h.mu.Unlock()
-			return func() {
-				h.mu.Lock()
-				defer h.mu.Unlock()
-				delete(h.open, place)
-				close(is.closed)
-			}, nil
+			return func() { h.release(is) }, nil
 		case is.users > 0:
 			h.mu.Unlock()
 			return nil, fault.New("AG0804", "Try again later.", "the ledger at %s is in use", place)
 		case is.closed == nil:
 			is.closed = make(chan struct{})
-			go h.shut(is)
+			h.closing.Go(func() { h.shut(is) })
 		}
 		h.mu.Unlock()
 		<-is.closed

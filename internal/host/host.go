@@ -101,6 +101,8 @@ type opened struct {
 	r     *repo.Repository
 	err   error
 
+	retiring chan struct{} // closed when it is retired, so that users who stay can leave
+
 	noting    sync.Mutex       // held while the index is written; guards published
 	published objectstore.Hash // the directory block whose readers the store knows
 
@@ -247,7 +249,7 @@ func (h *Host) use(place string) (*opened, error) {
 			return is, nil
 		}
 		// A new opening reads the store anew: a write has failed, or the log was replaced or deleted.
-		anew := stuck || errors.Is(err, objectstore.ErrReplaced) || fault.Is(err, "AG0912")
+		anew := stuck || replaced(err)
 		if anew {
 			h.retire(is)
 		}
@@ -258,12 +260,18 @@ func (h *Host) use(place string) (*opened, error) {
 	}
 }
 
+// replaced reports whether an error says that the log of a ledger was replaced or deleted.
+func replaced(err error) bool {
+	return errors.Is(err, objectstore.ErrReplaced) || fault.Is(err, "AG0912")
+}
+
 // retire lets the last user of a repository close it. The caller is a user.
 func (h *Host) retire(is *opened) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if !is.retired {
 		is.retired, is.closed = true, make(chan struct{})
+		close(is.retiring)
 	}
 }
 
@@ -280,7 +288,7 @@ func (h *Host) take(place string) (*opened, error) {
 			return is, nil
 		case is != nil: // it is being closed
 		case len(h.open) < mostOpen || h.leastUsed() == nil:
-			is = &opened{place: place, users: 1}
+			is = &opened{place: place, users: 1, retiring: make(chan struct{})}
 			is.load = sync.OnceFunc(func() { is.r, is.err = h.openAt(place) })
 			h.open[place] = is
 			return is, nil

@@ -62,15 +62,19 @@ func (h *Host) scan(since time.Time) {
 		h.log.Warn("looking for ledgers", "error", err)
 		return
 	}
-	var gone []string
+	gone := map[string]string{}
 	h.mu.Lock()
-	for place := range h.stamps {
+	for place, stamp := range h.stamps {
 		if !there[place] && h.open[place] == nil && stampOf(h.dir(place)) == "" {
-			gone = append(gone, place)
+			gone[place] = stamp
 		}
 	}
 	h.mu.Unlock()
-	for _, place := range gone {
+	stored := h.stored()
+	for place, stamp := range gone {
+		if stamp == "" && stored(place) || stampOf(h.dir(place)) != "" { // see evicted; or a push has come meanwhile
+			continue
+		}
 		if err := h.forget(place); err != nil {
 			h.log.Error("writing the host's index", "place", place, "error", err)
 		}

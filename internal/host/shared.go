@@ -2,12 +2,15 @@ package host
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
@@ -36,6 +39,44 @@ func hasDatabase(dir string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
+// foreign reports whether the folder of a place has something else than a cache of the given log: another ledger, or a copy that
+// somebody has detached or attached elsewhere. Writes to such a copy would not reach the store.
+func (h *Host) foreign(place, log string) (bool, error) {
+	dir := h.dir(place)
+	own, err := os.ReadFile(cacheFile(dir))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, err
+	}
+	if string(own) != log {
+		return len(own) > 0 || hasDatabase(dir), nil
+	}
+	if log == "" || !hasDatabase(dir) {
+		return false, nil
+	}
+	var at repo.Kept
+	data, err := os.ReadFile(filepath.Join(dir, ".aergo", "store"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return true, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(data, &at)
+	}
+	return err == nil && at.Address != h.store.addressOf(place, log), err
+}
+
+// onlyCache reports whether the store has all that is in the folder of a ledger. It has no bans, hooks, tokens or passwords, and no
+// files of the operator.
+func onlyCache(dir string) bool {
+	for _, name := range []string{"hooks", "tokens.json", "password.json"} {
+		if _, err := os.Lstat(filepath.Join(dir, ".aergo", name)); !errors.Is(err, fs.ErrNotExist) {
+			return false
+		}
+	}
+	banned, err := Banned(dir)
+	list, e := os.ReadDir(dir)
+	return err == nil && e == nil && len(banned) == 0 && len(list) == 1
+}
+
 // openShared opens the ledger that the store has at a place. If the store has none and this disk has one, it sends this ledger to
 // the store.
 func (h *Host) openShared(place string) (*repo.Repository, error) {
@@ -44,11 +85,9 @@ func (h *Host) openShared(place string) (*repo.Repository, error) {
 	if err != nil {
 		return nil, err
 	}
-	own, err := os.ReadFile(cacheFile(dir))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if foreign, err := h.foreign(place, log); err != nil {
 		return nil, err
-	}
-	if string(own) != log && (len(own) > 0 || hasDatabase(dir)) {
+	} else if foreign {
 		if err := h.setAside(place); err != nil {
 			return nil, err
 		}
@@ -111,14 +150,14 @@ func errBeaten(place string) error {
 	return fault.New("AG0804", "Push again.", "another push has made the ledger %s at the same time", place)
 }
 
-// setAside moves the folder of a place out of the way, because the store has another ledger there, or none any more. It deletes
+// setAside moves the folder of a place out of the way, because it is no cache of what the store has there. It deletes
 // nothing: the store may be the one that is wrong.
 func (h *Host) setAside(place string) error {
 	to := filepath.Join(h.root, ".aergo", "aside", fmt.Sprint(strings.ReplaceAll(place, "/", "+"), "+", time.Now().UnixNano()))
 	if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o700), os.Rename(h.dir(place), to)); err != nil {
 		return err
 	}
-	h.log.Warn("the store has another ledger at this place, or none. Delete the old folder if you do not need it", "place", place, "folder", to)
+	h.log.Warn("the folder was detached, or the store has another ledger at this place, or none. Delete the old folder if you do not need it", "place", place, "folder", to)
 	return h.forget(place)
 }
 
@@ -197,7 +236,7 @@ func (h *Host) tend(place string, since time.Time) (there bool, err error) {
 		}
 		return true, err
 	}
-	if banned, _ := Banned(dir); err != nil || info.ModTime().After(since) || len(banned) > 0 { // only this folder has the bans
+	if err != nil || info.ModTime().After(since) || !onlyCache(dir) {
 		return true, err
 	}
 	gone := &opened{place: place, closed: make(chan struct{})}
@@ -211,17 +250,49 @@ func (h *Host) tend(place string, since time.Time) (there bool, err error) {
 		return true, nil
 	}
 	defer h.release(gone)
-	own, err := os.ReadFile(cacheFile(dir))
-	if err != nil {
-		return true, err
-	}
 	log, err := h.store.logOf(place)
 	if err != nil {
 		return true, err
 	}
-	if log != string(own) {
+	if foreign, err := h.foreign(place, log); err != nil {
+		return true, err
+	} else if foreign {
 		return false, h.setAside(place)
 	}
 	trash := filepath.Join(h.root, ".aergo", "trash") // so that no half of a folder stays at the place
-	return false, errors.Join(os.RemoveAll(trash), os.Rename(dir, trash), os.RemoveAll(trash), h.forget(place))
+	if err := errors.Join(os.RemoveAll(trash), os.Rename(dir, trash)); err != nil {
+		return true, err
+	}
+	return false, errors.Join(h.evicted(place), os.RemoveAll(trash))
+}
+
+// evicted leaves only the bytes in the entry of a ledger whose cache was deleted. The store still has them, so they count against
+// the quota.
+func (h *Host) evicted(place string) error {
+	old, _, err := h.index.get(place)
+	if err != nil {
+		return err
+	}
+	e := entry{Bytes: old.Bytes}
+	if err := h.index.put(place, &e); err != nil {
+		return err
+	}
+	h.counted(place, old, e)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	delete(h.places, old.Ledger.String())
+	return nil
+}
+
+// stored returns a function that reports whether the store may have a ledger at a place. It lists the places once, at the first call.
+func (h *Host) stored() func(place string) bool {
+	list := sync.OnceValues(func() ([]string, error) { return h.store.list(placesPrefix) })
+	return func(place string) bool {
+		if h.store == nil {
+			return false
+		}
+		places, err := list()
+		_, found := slices.BinarySearch(places, place)
+		return found || err != nil
+	}
 }

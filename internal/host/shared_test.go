@@ -283,12 +283,7 @@ func TestFolderAndStore(t *testing.T) {
 		f.must(os.RemoveAll(filepath.Join(address, prefix, "acme", "books")))
 	}
 	for _, h := range f.hosts {
-		for open := 1; open > 0; { // an answer may be just ending
-			h.rest(time.Now().Add(time.Hour))
-			h.mu.Lock()
-			open = len(h.open)
-			h.mu.Unlock()
-		}
+		closeAll(h)
 	}
 	f.denied("a deleted ledger", reads(t, f.at(1), keyOf("bob")))
 	if aside, _ := filepath.Glob(filepath.Join(second.root, ".aergo", "aside", "*", ".aergo", "db")); len(aside) != 1 {
@@ -320,4 +315,96 @@ func TestOpenedAgainAfterAFailedWrite(t *testing.T) {
 	if err := reads(t, url+"acme/books", keyOf("bob")); err != nil {
 		t.Error(err)
 	}
+}
+
+// closeAll closes the repositories of a host.
+func closeAll(h *Host) {
+	for open := 1; open > 0; { // an answer may be just ending
+		h.rest(time.Now().Add(time.Hour))
+		h.mu.Lock()
+		open = len(h.open)
+		h.mu.Unlock()
+	}
+}
+
+// TestDetachedFolder: a host neither serves nor deletes a folder that somebody has detached from the store.
+func TestDetachedFolder(t *testing.T) {
+	f, r := newFleet(t, t.TempDir(), 2), ledger(t)
+	h := f.hosts[0]
+	f.must(pushes(t, r, f.at(0)))
+	for i, next := range []func(){
+		func() { f.must(pushes(t, r, f.at(0), grant("bob"))) },
+		func() { h.scan(time.Now().Add(time.Hour)) },
+	} {
+		h.scans.Lock()
+		closeAll(h)
+		_, err := repo.Detach(h.dir("acme/books"), repo.Options{Bucket: h.store.open})
+		h.scans.Unlock()
+		f.must(err)
+		next()
+		f.must(reads(t, f.at(1), keyOf("bob")))
+		if aside, _ := filepath.Glob(filepath.Join(h.root, ".aergo", "aside", "*", ".aergo", "db")); len(aside) != i+1 {
+			t.Errorf("the detached folders are %v", aside)
+		}
+	}
+}
+
+// TestEviction: a host deletes only what the store has, and the bytes count until the store has them no more.
+func TestEviction(t *testing.T) {
+	address := t.TempDir()
+	f := newFleet(t, address, 1)
+	h, later := f.hosts[0], time.Now().Add(time.Hour)
+	f.must(pushes(t, ledger(t), f.at(0)))
+	closeAll(h)
+	dir := h.dir("acme/books")
+	for _, name := range []string{"notes.txt", ".aergo/hooks", ".aergo/tokens.json", ".aergo/password.json"} {
+		f.must(os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+		h.scan(later)
+		f.must(os.Remove(filepath.Join(dir, name)))
+	}
+	used := func() int64 {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		return h.useOf("acme/books").bytes
+	}
+	before := used()
+	h.scan(later)
+	h.scan(later)
+	if hasDatabase(dir) || before == 0 || used() != before {
+		t.Errorf("the folder stays: %v; %d of %d bytes count", hasDatabase(dir), used(), before)
+	}
+	f.must(os.Remove(filepath.Join(address, placesPrefix, "acme", "books")))
+	if h.scan(later); used() != 0 {
+		t.Errorf("%d bytes of a deleted ledger count", used())
+	}
+}
+
+// TestHoldWithAStore: background work sees what another host has written, leaves the turn there, and ends for a new opening.
+func TestHoldWithAStore(t *testing.T) {
+	f, r := newFleet(t, t.TempDir(), 2), ledger(t)
+	f.must(pushes(t, r, f.at(0)))
+	h, over := f.hosts[1], make(chan struct{})
+	end, err := h.Hold(t.Context(), "acme/books", func(*repo.Repository) (func(context.Context), error) {
+		return func(ctx context.Context) { <-ctx.Done(); close(over) }, nil
+	})
+	f.must(err)
+	defer end()
+	f.must(pushes(t, r, f.at(0), grant("bob")))
+	for he, late := false, time.Now().Add(time.Minute); !he; time.Sleep(10 * time.Millisecond) {
+		h.scan(time.Time{})
+		he, _, err = h.index.readers("acme/books", keyOf("bob").Public().(ed25519.PublicKey))
+		if f.must(err); time.Now().After(late) {
+			t.Fatal("the work does not see the other host's write")
+		}
+	}
+	is, err := h.use("acme/books")
+	f.must(err)
+	if is.r.Ledger().Store().Writable() == nil {
+		t.Error("the work has taken the turn")
+	}
+	h.retire(is)
+	h.leave(is)
+	<-over
+	end()
+	f.must(reads(t, f.at(1), keyOf("bob")))
 }
