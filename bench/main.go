@@ -60,6 +60,7 @@ var parts = []part{
 	{"storing", storing},
 	{"paying", paying},
 	{"fees", fees},
+	{"spreading", spreading},
 	{"sql", overSQL},
 	{"agents", agents},
 	{"papers", papers},

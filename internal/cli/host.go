@@ -41,6 +41,9 @@ ledgers = 100
 requests = 600 # in a minute
 cpu = 60 # seconds in a minute
 
+[store] # several hosts that have the same store serve the same ledgers; it counts when the server starts again
+# address = "s3://bucket/ledgers"
+
 [serve]
 # listen = ":7070"
 # address = "ledger.example.org:7070"
@@ -71,13 +74,25 @@ func (a *app) serveMany(root string) error {
 		return err
 	}
 	s := a.serving(root, set.settings)
+	if s.set.Serve.SQL != "" && set.Store.Address != "" {
+		return usage("AG0113", "Clone the ledger, and there: aergo serve --sql ADDR", "--sql does not work with [store]: a new password would not end the old one on the other hosts")
+	}
 	if a.cmd.Bool("systemd") {
 		return a.unit("--root", root, s.set)
 	}
-	return s.start(func() (served, error) {
-		h, err := host.Open(root, set.Settings, s.log)
-		return many{h, root, set.Settings, make(chan struct{}, 1)}, err
-	})
+	for {
+		err := s.start(func() (served, error) {
+			h, err := host.Open(root, set.Settings, s.log)
+			return many{h, root, set.Settings, make(chan struct{}, 1)}, err
+		})
+		if !errors.Is(err, errStuck) {
+			return err
+		}
+		s.log.Warn("opening the index again", "error", err)
+		if now, err := readHost(file); err == nil {
+			set = now
+		}
+	}
 }
 
 // makeHostConfig writes the file of a new host.
@@ -157,7 +172,7 @@ func (m many) work(ctx context.Context, s *serving) {
 }
 
 // reload reads the settings again and again, so that the host can accept a new owner without a restart. It keeps the old settings while the file
-// is invalid.
+// is invalid. It ends the run with errStuck after a failed write to the index.
 func (m many) reload(ctx context.Context, s *serving) {
 	again := time.NewTicker(time.Second)
 	defer again.Stop()
@@ -166,6 +181,10 @@ func (m many) reload(ctx context.Context, s *serving) {
 		case <-ctx.Done():
 			return
 		case <-again.C:
+		}
+		if m.Stuck() {
+			s.failed <- errStuck
+			return
 		}
 		set, err := readHost(inRepository(m.root, configFile))
 		switch {
@@ -187,6 +206,9 @@ func (m many) reload(ctx context.Context, s *serving) {
 func (m many) tell(s *serving) error {
 	if len(m.set.Accounts) == 0 {
 		s.a.note("Nobody can store new ledgers here yet. Add who may to [accounts] in %s", inRepository(m.root, configFile))
+	}
+	if at := m.set.Store.Address; at != "" {
+		s.a.note("The ledgers are kept in %s. Another host needs a copy of config.toml and store.key from %s", at, inRepository(m.root, ""))
 	}
 	return s.tell("", m.root, "Serving the ledgers in %s. Other commands work there as before. To end: Ctrl-C", "OWNER/NAME", objectstore.Hash{})
 }
