@@ -6,6 +6,10 @@ const (
 	// patience is how long the making of a page may take.
 	patience = 30 * time.Second
 
+	// beat is the unit of the time that a page takes. A page about a hidden branch costs up to 0.2 ms more than one about
+	// nothing, so each answer waits for the next beat.
+	beat = 5 * time.Millisecond
+
 	// mostTurns is how many pages of one address are made at the same time. The others wait.
 	mostTurns = 8
 

@@ -49,6 +49,7 @@ type visit struct {
 	repo           *repo.Repository
 	served         api.Ledger
 	r              *http.Request
+	began          time.Time           // see beat
 	Place          string              // address of the ledger, without a slash at its end
 	Path           string              // of the page, below Place and without format
 	format         string              // .json, .csv, .proof or empty
@@ -116,7 +117,7 @@ func New(o Options) *Pages {
 	for pattern, show := range pages {
 		inside.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			v := r.Context().Value(visitKey{}).(*visit)
-			v.r = r
+			v.r, v.began = r, time.Now()
 			p, err := show(v)
 			v.write(w, p, err)
 		})

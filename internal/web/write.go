@@ -61,6 +61,7 @@ func (v *visit) write(w http.ResponseWriter, p page, err error) {
 		text.Reset()
 		status = v.problem(&text, &kind, p, err)
 	}
+	time.Sleep(beat - time.Since(v.began)%beat)
 	h := w.Header()
 	h.Set("Content-Type", kind)
 	h.Set("Vary", "Cookie")
