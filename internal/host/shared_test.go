@@ -384,7 +384,9 @@ func TestHoldWithAStore(t *testing.T) {
 	f, r := newFleet(t, t.TempDir(), 2), ledger(t)
 	f.must(pushes(t, r, f.at(0)))
 	h, over := f.hosts[1], make(chan struct{})
-	end, err := h.Hold(t.Context(), "acme/books", func(*repo.Repository) (func(context.Context), error) {
+	var moved <-chan struct{}
+	end, err := h.Hold(t.Context(), "acme/books", func(r *repo.Repository) (func(context.Context), error) {
+		moved = r.Node(nil).Moved()
 		return func(ctx context.Context) { <-ctx.Done(); close(over) }, nil
 	})
 	f.must(err)
@@ -396,6 +398,11 @@ func TestHoldWithAStore(t *testing.T) {
 		if f.must(err); time.Now().After(late) {
 			t.Fatal("the work does not see the other host's write")
 		}
+	}
+	select {
+	case <-moved:
+	case <-time.After(time.Minute):
+		t.Error("the work is not woken")
 	}
 	is, err := h.use("acme/books")
 	f.must(err)
