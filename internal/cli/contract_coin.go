@@ -70,6 +70,7 @@ func (a *app) shapeCoin(c *ucli.Context, source, tests string) (string, string, 
 	} else if len(parts) == 0 {
 		return source, tests, nil
 	}
+	tests, _, _ = strings.Cut(tests, "\nTEST 'a guest receives") // the last test; a coin that is split cannot be a guest
 	return source, fmt.Sprintf("%s\nTEST 'the supply is split' AS\n%s  CALL balance(@owner) RETURNS (%d);\nEND;\n", tests, checks.String(), left), nil
 }
 

@@ -135,6 +135,8 @@ END;
 TEST 'sent coins come back only if they are absent there after the deadline' AS
   CALL transfer(@bob, 100);
   AS bob: CALL send('shop', @eve, 60) FAILS 'name another ledger by its id';
+  AS bob: CALL send(LEDGER shop, @eve, 0) FAILS 'send more than 0';
+  AS bob: CALL send(LEDGER shop, 'eve', 60) FAILS 'name the receiver by an account';
   AS bob: CALL send(LEDGER shop, @eve, 60, 0) FAILS 'the deadline is between 1 second and 90 days away';
   AS bob: CALL send(LEDGER shop, @eve, 60, 1, 'a') RETURNS (@bob || ':a');
   AS bob: CALL send(LEDGER shop, @eve, 40, 1, 'a') FAILS 'AG0412';
