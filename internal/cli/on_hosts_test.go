@@ -59,7 +59,7 @@ var schedules = map[string]string{"passing": "CRON_TZ=" + halfHour + " * * * * *
 func TestHookOnTwoHosts(t *testing.T) {
 	t.Parallel()
 	seed := seed.New(t)
-	c := &chaos{T: t, Rand: rand.New(rand.NewPCG(seed, 0)), dir: t.TempDir(), program: "aergo", began: time.Now()}
+	c := &chaos{T: t, Rand: rand.New(rand.NewPCG(seed, 0)), dir: t.TempDir(), program: "aergo", listen: "localhost:0", began: time.Now()}
 	hooks, lasts, pace, ahead := 1, 3*time.Second, time.Millisecond, 0
 	soak, _ := time.ParseDuration(os.Getenv("AERGO_SOAK"))
 	zone, err := time.LoadLocation(halfHour)

@@ -2,16 +2,16 @@
 -- Anybody may bring a block that those signers have published.
 DIALECT 1;
 CREATE TABLE link (
-  ledger  TEXT NOT NULL PRIMARY KEY, -- its id; with one link for a ledger, only one of its branches counts
+  ledger  TEXT NOT NULL PRIMARY KEY,            -- its id; with one link for a ledger, only one of its branches counts
   name    TEXT NOT NULL UNIQUE,
-  branch  TEXT NOT NULL,             -- its id
-  term    INTEGER NOT NULL,          -- from 1; each add and each freeze ends a term
-  signers TEXT NOT NULL,             -- accounts, separated by commas
+  branch  TEXT NOT NULL,                        -- its id
+  term    INTEGER NOT NULL,                     -- from 1; each add and each freeze ends a term
+  signers TEXT NOT NULL,                        -- accounts, separated by commas
   quorum  INTEGER NOT NULL CHECK (quorum >= 0), -- 0: one producer
   epoch   INTEGER NOT NULL CHECK (epoch >= 0),  -- of the producer; of several: the directory block that appointed them
-  since   INTEGER NOT NULL,          -- blocks with a lower number do not count
-  began   TEXT NOT NULL,             -- the block at which the branch began, in head statements; '': they name none
-  frozen  TEXT                       -- why nothing counts any more
+  since   INTEGER NOT NULL,                     -- blocks with a lower number do not count
+  began   TEXT NOT NULL,                        -- the block at which the branch began, in head statements; '': they name none
+  frozen  TEXT                                  -- why nothing counts any more
 );
 -- The APPEND ONLY tables whose rows count, as one version of their contract lays them out.
 CREATE TABLE pin (
@@ -19,11 +19,11 @@ CREATE TABLE pin (
   contract   TEXT NOT NULL,
   table_name TEXT NOT NULL,
   version    INTEGER NOT NULL,
-  code       TEXT NOT NULL,          -- hash of the source of that version
-  columns    TEXT NOT NULL,          -- 'id TEXT,amount INTEGER': the key first
+  code       TEXT NOT NULL,              -- hash of the source of that version
+  columns    TEXT NOT NULL,              -- 'id TEXT,amount INTEGER': the key first
   keys       INTEGER NOT NULL CHECK (keys > 0),
-  defaults   BLOB NOT NULL,          -- a row with the defaults of the other columns
-  counts     TEXT NOT NULL,          -- the column that a_day sums up; '': it counts rows
+  defaults   BLOB NOT NULL,              -- a row with the defaults of the other columns
+  counts     TEXT NOT NULL,              -- the column that a_day sums up; '': it counts rows
   a_day      INTEGER CHECK (a_day >= 0), -- NULL: no limit
   PRIMARY KEY (ledger, contract, table_name)
 );

@@ -8,8 +8,9 @@ CREATE TABLE node (
   owner   TEXT NOT NULL,                       -- nodes that fail or lie together have the same owner
   state   TEXT NOT NULL DEFAULT 'admitted' CHECK (state IN ('admitted', 'in', 'left', 'out')),
   address TEXT NOT NULL DEFAULT '' CHECK (length(address) <= 300),
-  lockbox TEXT NOT NULL DEFAULT '' CHECK (length(lockbox) <= 64),  -- the key for which clients encrypt hooks
-  store   INTEGER NOT NULL DEFAULT 0 CHECK (store >= 0),           -- bytes that it offers
+  -- the key for which clients encrypt hooks, and the bytes that the node offers
+  lockbox TEXT NOT NULL DEFAULT '' CHECK (length(lockbox) <= 64),
+  store   INTEGER NOT NULL DEFAULT 0 CHECK (store >= 0),
   joined  INTEGER NOT NULL DEFAULT 0,          -- all times are ms since 1970
   until   INTEGER NOT NULL DEFAULT 0,          -- it may not join before this time
   strikes INTEGER NOT NULL DEFAULT 0,          -- how often it was put out

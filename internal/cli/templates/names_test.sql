@@ -44,4 +44,7 @@ TEST 'a name is free 30 days after its rent has ended' AS
   CALL renew('tea') FAILS 'nobody holds this name';
   AS bob: CALL open('tea', 'pepper', 'there');
   EXPECT SELECT holder FROM name = @bob;
+  AS bob: CALL coin.approve('names', 1000000000);
+  CALL coin.transfer(@bob, 1000000000);
+  AS bob: CALL renew('tea');
 END;
