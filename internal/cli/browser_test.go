@@ -26,8 +26,6 @@ type browser struct {
 	ctx context.Context
 }
 
-type step = chromedp.Action[chromedp.Void]
-
 func newBrowser(t *testing.T) browser {
 	t.Helper()
 	program, err := exec.LookPath("chromium")
@@ -42,7 +40,7 @@ func newBrowser(t *testing.T) browser {
 		}
 		t.Skip(said)
 	}
-	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.UserDataDir(t.TempDir()), chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true))
+	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.WSURLReadTimeout(2*time.Minute), chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true))
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox)
 	}
@@ -60,28 +58,6 @@ func (b browser) does(what string, steps ...step) {
 		text, _ := chromedp.Run(b.ctx, chromedp.Evaluate[string]("document.body?.innerText")) // Text would wait for ever for a page that has not come
 		b.Fatalf("%s: %v\n%s", what, err, text)
 	}
-}
-
-// sees waits until an element has a text. The page may change meanwhile.
-func sees(selector, text string) step {
-	return until(fmt.Sprintf("[...document.querySelectorAll(%q)].some(e => e.innerText.includes(%q))", selector, text))
-}
-
-// shows waits until a picture has arrived.
-func shows(selector string) step {
-	return until(fmt.Sprintf("document.querySelector(%q)?.naturalWidth > 0", selector))
-}
-
-func until(condition string) step {
-	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
-		is := chromedp.Evaluate[bool](condition)
-		for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-			if ok, err := is(ctx, t); ok && err == nil {
-				return nil
-			}
-		}
-		return fmt.Errorf("this does not become true: %s", condition)
-	})
 }
 
 // reads looks at a page in light and dark colours for what keeps people from reading it, and for words that need scripts.
@@ -188,13 +164,13 @@ func shopServed(t *testing.T, flags []string, before ...func(aergo func(args ...
 func (b browser) enters(aergo func(args ...string) string, ledger, name, role, on string) {
 	b.Helper()
 	b.does(name+" does not get in", chromedp.Navigate(ledger), sees("h1", "no ledger here that you can read"), sees("pre[data-key]", "ssh-ed25519"))
-	key, err := chromedp.Run(b.ctx, chromedp.Text("pre[data-key]"))
+	key, err := chromedp.Run(b.ctx, textOf("pre[data-key]"))
 	if err != nil {
 		b.Fatal(err)
 	}
 	aergo("identity", "add", name, strings.TrimSpace(key))
 	aergo("grant", role, "--to", name, "--branch", on)
-	b.does(name+" gets in", chromedp.Click("#again"), sees(".log", "shop."))
+	b.does(name+" gets in", clicks("#again"), sees(".log", "shop."))
 }
 
 // TestBrowser has the owner of a shop look at it, and a clerk who has only a browser sell tea. The server has a key of its own.
@@ -207,30 +183,30 @@ func TestBrowser(t *testing.T) {
 
 	owner.does("a wrong address does not end his session", chromedp.Navigate(host), sees("pre[data-key]", "ssh-ed25519"), chromedp.Sleep(300*time.Millisecond), chromedp.Navigate(host+"/shop/"), sees("h1", "shop"))
 	const form = `form[data-action="shop.sell"]`
-	owner.does("the owner's browser has no right to write", chromedp.Navigate(host+"/shop/contracts/shop"), chromedp.SendKeys(form+` input[name=sku]`, "tea"), chromedp.SendKeys(form+` input[name=n]`, "1"), chromedp.Click(form+" button:enabled"), sees(form+" output", "does not know the key of your browser"), sees("[data-device]", "aergo identity add-key owner"))
-	key, err := chromedp.Run(owner.ctx, chromedp.Text("[data-device] [data-key]"))
+	owner.does("the owner's browser has no right to write", chromedp.Navigate(host+"/shop/contracts/shop"), types(form+` input[name=sku]`, "tea"), types(form+` input[name=n]`, "1"), clicks(form+" button:enabled"), sees(form+" output", "does not know the key of your browser"), sees("[data-device]", "aergo identity add-key owner"))
+	key, err := chromedp.Run(owner.ctx, textOf("[data-device] [data-key]"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	aergo("identity", "add-key", "owner", key)
-	owner.does("the owner sells", chromedp.Click(form+" button:enabled"), sees(form+" output", "✓ Done"))
-	owner.does("his browser needs no more rights", chromedp.Reload(), chromedp.WaitReady("[data-device][hidden]"))
+	owner.does("the owner sells", clicks(form+" button:enabled"), sees(form+" output", "✓ Done"))
+	owner.does("his browser needs no more rights", chromedp.Reload(), finds("[data-device][hidden]"))
 	if log := aergo("log", "-n", "1"); !strings.Contains(log, "shop.sell(sku=tea, n=1)") {
 		t.Error(log)
 	}
 
 	clerk.does("the clerk does not get in", chromedp.Navigate(host+"/shop/"), sees("pre[data-key]", "ssh-ed25519"))
-	if key, err = chromedp.Run(clerk.ctx, chromedp.Text("pre[data-key]")); err != nil {
+	if key, err = chromedp.Run(clerk.ctx, textOf("pre[data-key]")); err != nil {
 		t.Fatal(err)
 	}
 	const admit = "form[data-admit]"
-	owner.does("the owner lets her in", chromedp.Navigate(host+"/shop/people"), chromedp.SendKeys(admit+" [name=person]", "anna"), chromedp.SendKeys(admit+" [name=key]", key), chromedp.Click(admit+" button:enabled"), sees(admit+" output", "✓ anna is in"))
-	clerk.does("the clerk gets in", chromedp.Click("#again"), sees(".log", "shop.add_item"))
-	clerk.does("the clerk finds out how to sell", chromedp.Click(`a[href$="#sell"]`), sees(form+" button:enabled", "Sign"))
-	clerk.does("the clerk sells", chromedp.SendKeys(form+` input[name=sku]`, "tea"), chromedp.SendKeys(form+` input[name=n]`, "3"), chromedp.Click(form+" button:enabled"), sees(form+" output", "✓ Done"))
-	clerk.does("the clerk sells too much", chromedp.SendKeys(form+` input[name=sku]`, "tea"), chromedp.SendKeys(form+` input[name=n]`, "8"), chromedp.Click(form+" button:enabled"), sees(form+" output", "✗"))
+	owner.does("the owner lets her in", chromedp.Navigate(host+"/shop/people"), types(admit+" [name=person]", "anna"), types(admit+" [name=key]", key), clicks(admit+" button:enabled"), sees(admit+" output", "✓ anna is in"))
+	clerk.does("the clerk gets in", clicks("#again"), sees(".log", "shop.add_item"))
+	clerk.does("the clerk finds out how to sell", clicks(`a[href$="#sell"]`), sees(form+" button:enabled", "Sign"))
+	clerk.does("the clerk sells", types(form+` input[name=sku]`, "tea"), types(form+` input[name=n]`, "3"), clicks(form+" button:enabled"), sees(form+" output", "✓ Done"))
+	clerk.does("the clerk sells too much", types(form+` input[name=sku]`, "tea"), types(form+` input[name=n]`, "8"), clicks(form+" button:enabled"), sees(form+" output", "✗"))
 	const price = `form[data-action="shop.set_price"]`
-	clerk.does("the clerk learns how to get a role", chromedp.SendKeys(price+` input[name=sku]`, "tea"), chromedp.SendKeys(price+` input[name=price]`, "1"), chromedp.Click(price+" button:enabled"), sees(price+" output", "aergo grant manager --contract shop"))
+	clerk.does("the clerk learns how to get a role", types(price+` input[name=sku]`, "tea"), types(price+` input[name=price]`, "1"), clicks(price+" button:enabled"), sees(price+" output", "aergo grant manager --contract shop"))
 
 	if log := aergo("log", "-n", "3"); !strings.Contains(log, "shop.sell(sku=tea, n=3) by anna") {
 		t.Error(log)
@@ -240,13 +216,13 @@ func TestBrowser(t *testing.T) {
 
 	proof := filepath.Join(t.TempDir(), "tea.proof")
 	aergo("proof", "row", "shop.item", "tea", "-o", proof)
-	owner.does("the owner checks a proof", chromedp.Navigate(host+"/shop/trust"), chromedp.SetUploadFiles("input[name=proof]", []string{proof}), chromedp.Click("form[method=post] button"), sees(".good", "The proof is good"))
+	owner.does("the owner checks a proof", chromedp.Navigate(host+"/shop/trust"), chooses("input[name=proof]", proof), clicks("form[method=post] button"), sees(".good", "The proof is good"))
 	picture, err := filepath.Abs("../web/static/icon.svg")
 	if err != nil {
 		t.Fatal(err)
 	}
 	aergo("put", picture, "/2026/tea.svg")
-	owner.does("the owner looks at a picture", chromedp.Navigate(host+"/shop/files?path=/2026"), chromedp.Click(`main td a`), sees("h2", "Versions"), shows("img.preview"))
+	owner.does("the owner looks at a picture", chromedp.Navigate(host+"/shop/files?path=/2026"), clicks(`main td a`), sees("h2", "Versions"), shows("img.preview"))
 	aergo("branch", "new", "eu/west")
 	aergo("verify", "--full")
 	for _, path := range []string{
@@ -300,16 +276,16 @@ func TestMergeInBrowser(t *testing.T) {
 	approved := func(what string) {
 		t.Helper()
 		anna.does("anna sees what waits for "+what, chromedp.Navigate(ledger+"requests"), sees("td", "2 approvals are missing"))
-		anna.does("anna approves "+what, chromedp.Navigate(ledger+"requests"), sees("td", "2 approvals are missing"), chromedp.Click("td a"), chromedp.Click(approve), sees("main", "✓ You have approved it"), sees("main", "1 approval is missing"))
-		ben.does("ben approves "+what, chromedp.Navigate(ledger+"requests"), chromedp.Click("td a"), sees("main", "Approved by anna"), chromedp.Click(approve), sees("main", "✓ Nothing is left to merge"))
+		anna.does("anna approves "+what, chromedp.Navigate(ledger+"requests"), sees("td", "2 approvals are missing"), clicks("td a"), clicks(approve), sees("main", "✓ You have approved it"), sees("main", "1 approval is missing"))
+		ben.does("ben approves "+what, chromedp.Navigate(ledger+"requests"), clicks("td a"), sees("main", "Approved by anna"), clicks(approve), sees("main", "✓ Nothing is left to merge"))
 		cora.does("cora sees that it has happened", chromedp.Navigate(ledger+"requests"), sees("main", "Nothing waits"))
 	}
 	cora.does("cora sees which sale falls out", chromedp.Navigate(ledger+"compare/main...eu"), sees("td", "CHECK would break: stock >= 0"))
-	cora.does("cora asks for the merge", chromedp.Click(ask), sees("main", "✓ You have asked for this merge"), sees("main li", "cora"))
+	cora.does("cora asks for the merge", clicks(ask), sees("main", "✓ You have asked for this merge"), sees("main li", "cora"))
 	approved("the sales")
-	cora.does("cora sees a conflict", chromedp.Navigate(ledger+"compare/main...prices"), chromedp.Click(`a[href*="kind=consistent"]`), sees("legend", "shop.item[tea].price"), sees(ask, "Ask")) // only then nothing moves any more
-	cora.does("cora takes the new price, and no note", chromedp.Click(`input[name$=price][value=theirs]`), chromedp.Click(`input[value=null]`), chromedp.Click(ask), sees("main", "✓ You have asked for this merge"),
-		chromedp.WaitReady(`input[name$=note][value=null]:checked`), chromedp.Navigate(ledger+"requests"), sees("td", "gets no value"))
+	cora.does("cora sees a conflict", chromedp.Navigate(ledger+"compare/main...prices"), clicks(`a[href*="kind=consistent"]`), sees("legend", "shop.item[tea].price"), sees(ask, "Ask")) // only then nothing moves any more
+	cora.does("cora takes the new price, and no note", clicks(`input[name$=price][value=theirs]`), clicks(`input[value=null]`), clicks(ask), sees("main", "✓ You have asked for this merge"),
+		finds(`input[name$=note][value=null]:checked`), chromedp.Navigate(ledger+"requests"), sees("td", "gets no value"))
 	approved("the price")
 
 	if rows := aergo("query", "SELECT price, stock, note IS NULL FROM shop.item, notes.note", "--format", "csv"); !strings.Contains(rows, "450,4,1") {
@@ -332,8 +308,8 @@ func TestCodeOnPaper(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	owner.does("the owner looks at the tea", chromedp.Navigate(host+"/shop/rows/shop/item?key=tea"), chromedp.Click(`form[action*="code=yes"] button`), sees("figcaption", "price 400"))
-	picture, err := chromedp.Run(owner.ctx, chromedp.Screenshot(".code svg"))
+	owner.does("the owner looks at the tea", chromedp.Navigate(host+"/shop/rows/shop/item?key=tea"), clicks(`form[action*="code=yes"] button`), sees("figcaption", "price 400"))
+	picture, err := chromedp.Run(owner.ctx, photograph(".code svg"))
 	paper := filepath.Join(t.TempDir(), "paper.png")
 	if err == nil {
 		err = os.WriteFile(paper, picture, 0o600)
@@ -345,7 +321,7 @@ func TestCodeOnPaper(t *testing.T) {
 
 	const is = "shop.item"
 	began := time.Now()
-	inspector.does("he takes a picture of the code", chromedp.SetUploadFiles("#picture", []string{paper}), sees(".good", is))
+	inspector.does("he takes a picture of the code", chooses("#picture", paper), sees(".good", is))
 	t.Log("from the picture to the answer:", time.Since(began))
 	inspector.does("he reads the answer", sees(".good td", "400"), sees(".good", "the branch main of shop"), sees(".good", "block 2,"), sees(".good", "owner"))
 	inspector.does("another picture has no code", chromedp.Evaluate[chromedp.Void]("show('https://elsewhere')"), sees(".problem", "another kind of code"))

@@ -60,20 +60,20 @@ func TestLoginInBrowser(t *testing.T) {
 	chris := company.Here
 
 	company.Here = nil
-	laptop.does("Chris says no at the company", chromedp.Navigate(host+"/shop/contracts/shop"), chromedp.Click("[data-login] p button:enabled"), sees("#refused", "The company did not let you in"))
+	laptop.does("Chris says no at the company", chromedp.Navigate(host+"/shop/contracts/shop"), clicks("[data-login] p button:enabled"), sees("#refused", "The company did not let you in"))
 	company.Here = chris
-	laptop.does("Chris logs in, and is back where he wanted to be", chromedp.Click("#to"), chromedp.Click("[data-login] p button:enabled"), chromedp.WaitNotPresent("[data-login] p button"), sees("h2", "Actions"))
+	laptop.does("Chris logs in, and is back where he wanted to be", clicks("#to"), clicks("[data-login] p button:enabled"), sees(`form[data-action="shop.sell"] button:enabled`, "Sign"))
 	const form = `form[data-action="shop.sell"]`
-	laptop.does("Chris sells", chromedp.SendKeys(form+` input[name=sku]`, "tea"), chromedp.SendKeys(form+` input[name=n]`, "3"), chromedp.Click(form+" button:enabled"), sees(form+" output", "✓ Done"))
+	laptop.does("Chris sells", types(form+` input[name=sku]`, "tea"), types(form+` input[name=n]`, "3"), clicks(form+" button:enabled"), sees(form+" output", "✓ Done"))
 	if log := aergo("log", "-n", "1"); !strings.Contains(log, "shop.sell(sku=tea, n=3) by chris") {
 		t.Error(log)
 	}
-	phone.does("Chris logs in with a second device", chromedp.Navigate(host+"/shop/"), chromedp.Click("[data-login] p button:enabled"), sees("#refused", "you are chris in this ledger already, on another device"))
+	phone.does("Chris logs in with a second device", chromedp.Navigate(host+"/shop/"), clicks("[data-login] p button:enabled"), sees("#refused", "you are chris in this ledger already, on another device"))
 	key, err := chromedp.Run(phone.ctx, chromedp.Evaluate[string](`document.querySelector("#refused").textContent.match(/ssh-ed25519 [^" ]+/)[0]`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	laptop.does("the first one accepts it", chromedp.Navigate(host+"/shop/people/chris"), chromedp.SendKeys("form[data-accept] input", key), chromedp.Click("form[data-accept] button:enabled"), sees("form[data-accept] output", "✓"))
+	laptop.does("the first one accepts it", chromedp.Navigate(host+"/shop/people/chris"), types("form[data-accept] input", key), clicks("form[data-accept] button:enabled"), sees("form[data-accept] output", "✓"))
 	phone.does("Chris is Chris there, too", chromedp.Navigate(host+"/shop/people/chris"), sees("h2", "Your next device"))
 	laptop.reads(host + "/shop/people/chris")
 	newBrowser(t).reads(host + "/elsewhere/")
