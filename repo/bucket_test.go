@@ -126,7 +126,8 @@ func replaceMachines(t *testing.T, seed uint64, rounds int, reach func(round int
 		}
 		slowest = max(slowest, time.Since(began))
 		dirs = append(dirs, dir)
-		busy.Go(func() { work(r, round) })
+		own := round
+		busy.Go(func() { work(r, own) })
 	}
 	busy.Wait()
 	last := &story{T: t, key: s.key, dir: filepath.Join(t.TempDir(), "last")}
