@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	gosync "sync"
 	"sync/atomic"
@@ -301,8 +302,11 @@ func TestOpenedAgainAfterAFailedWrite(t *testing.T) {
 		t.Fatal(err)
 	}
 	db, dir := r.Ledger().Store(), filepath.Join(r.Dir(), ".aergo", "db")
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows does not move open files")
+	}
 	if err := os.Rename(dir, dir+".away"); err != nil {
-		t.Skip("this system does not move open files:", err)
+		t.Fatal(err)
 	}
 	for i := 0; !db.Stuck() && i < 1000; i++ { // until Pebble needs a new file
 		b := db.NewBatch()
