@@ -32,7 +32,7 @@ func keyOf(name string) crypto.Signer { return ledgertest.Key(name) }
 
 // shop is a ledger with pages.
 type shop struct {
-	*testing.T
+	testing.TB
 	*repo.Repository
 	pages *Pages
 }
@@ -47,14 +47,14 @@ CREATE ACTION sell(:sku TEXT, :day INTEGER, :n INTEGER) PUBLIC AS BEGIN
   INSERT INTO sale VALUES (:sku, :day, :n);
 END;`
 
-func open(t *testing.T) *shop {
+func open(t testing.TB) *shop {
 	t.Helper()
 	r, err := repo.InMemory(keyOf("alice"), repo.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = r.Close() })
-	s := &shop{T: t, Repository: r}
+	s := &shop{TB: t, Repository: r}
 	s.pages = New(Options{
 		Options: api.Options{
 			Find: func(path string, key []byte) (api.Ledger, string, error) {

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"runtime"
 	"strings"
 	"time"
 
@@ -61,7 +62,7 @@ func (v *visit) write(w http.ResponseWriter, p page, err error) {
 		text.Reset()
 		status = v.problem(&text, &kind, p, err)
 	}
-	time.Sleep(beat - time.Since(v.began)%beat)
+	awaitBeat(v.began)
 	h := w.Header()
 	h.Set("Content-Type", kind)
 	h.Set("Vary", "Cookie")
@@ -84,6 +85,16 @@ func (v *visit) write(w http.ResponseWriter, p page, err error) {
 	sum := sha256.Sum256(text.Bytes())
 	h.Set("ETag", fmt.Sprintf(`"%x"`, sum[:16]))
 	http.ServeContent(w, v.r, "", time.Time{}, bytes.NewReader(text.Bytes()))
+}
+
+// awaitBeat returns a whole number of beats after began. Go sleeps for whole milliseconds, so a sleep alone would end as much
+// later as it began, and hide nothing.
+func awaitBeat(began time.Time) {
+	end := began.Add(time.Since(began).Truncate(beat) + beat)
+	time.Sleep(time.Until(end) - 1300*time.Microsecond)
+	for time.Now().Before(end) {
+		runtime.Gosched()
+	}
 }
 
 // problem writes an error into the answer, and returns its status. The visitor gets no details of an internal error.
