@@ -72,7 +72,7 @@ func services(b *bench) {
 		s.run("on", "remove", "mail")
 	}
 	latency("a program", 300, "echo", call)
-	latency("a module", 100, "mail.wasm")
+	latency("a module", 300, "mail.wasm")
 
 	const hooks, sales = 20, 50
 	for i := range hooks {

@@ -155,8 +155,9 @@ func (s *sandbox) Reallocate(size uint64) []byte {
 	if size > mostMemory {
 		s.stop("it asked for more than %d MB of memory", mostMemory>>20)
 	}
-	if s.memory == nil {
-		s.memory = make([]byte, mostMemory) // the system provides a page when the module first touches it
+	if s.memory == nil || size > uint64(len(s.memory)) { // not all at once: clearing that much can take a tenth of a second
+		s.memory = append(make([]byte, 0, min(2*size, mostMemory)), s.memory...)
+		s.memory = s.memory[:cap(s.memory)]
 	}
 	return s.memory[:size:size]
 }
