@@ -270,13 +270,15 @@ func (r *Ledger) FindOn(head, id objectstore.Hash, status sqlcontract.Status) (F
 	return Found{}, fault.New("AG0731", "Use a copy with the full history.", "transaction %s was %s in a block that this copy does not have", id.Short(), status)
 }
 
-// recent caches the transactions of the last block that was read, because a reader of one
+// recent caches the transactions and the changes of the last block that was read, because a reader of one
 // transaction often reads its neighbours.
 type recent struct {
 	mu       sync.Mutex // guards the following fields
 	block    objectstore.Hash
 	txs      []Body
 	receipts []sqlcontract.Receipt
+	changed  objectstore.Hash // the block of changes
+	changes  map[int][]sqlcontract.RowChange
 }
 
 // Forget clears the cache. Call it after an erasure.
@@ -285,6 +287,22 @@ func (r *Ledger) Forget() {
 	r.recent.mu.Lock()
 	defer r.recent.mu.Unlock()
 	r.recent.block, r.recent.txs, r.recent.receipts = objectstore.Hash{}, nil, nil
+	r.recent.changed, r.recent.changes = objectstore.Hash{}, nil
+}
+
+// RecentChanges is Changes with a cache for the last block. Callers share the result, and must not change it.
+func (r *Ledger) RecentChanges(b branch.Block) (map[int][]sqlcontract.RowChange, error) {
+	c := r.recent
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.changed != b.ID {
+		changes, err := r.Changes(b)
+		if err != nil {
+			return nil, err
+		}
+		c.changed, c.changes = b.ID, changes
+	}
+	return c.changes, nil
 }
 
 // RecentBodies is Bodies with a cache for the last block.

@@ -169,7 +169,7 @@ func asks(sql string) func(l *ledger.Ledger, x asked) (any, error) {
 // unasked are the other methods, by the reason why they do not ask who reads.
 var unasked = map[string]string{
 	"they are the tools of the packages that judge and write a ledger": `FileBlocks Files FilesIn FilesOf WantedFiles Store States Now Nodes History DD Engine Verifier Parts PartOf PastOf Load LoadAt Forget Index DistrustIndex`,
-	"they take what the caller has read": `Bodies RecentBodies Changes ContractStates Entry Describe BranchByID DiffTable DiffWith HeadState ContractState TreeOf TreeIn Nearest Judged Ran Since Partial MergeInput Overwritten OverwrittenAgain OverwrittenIn OverwrittenByCell TakenBack Held PastFor
+	"they take what the caller has read": `Bodies RecentBodies Changes RecentChanges ContractStates Entry Describe BranchByID DiffTable DiffWith HeadState ContractState TreeOf TreeIn Nearest Judged Ran Since Partial MergeInput Overwritten OverwrittenAgain OverwrittenIn OverwrittenByCell TakenBack Held PastFor
 		Pins Speaker Remains Counts MayContinue MayMerge Within Stands Later Behind DirectoryBranches StateFor OtherLine`,
 	"they tell what an account may do, which they are given": `MayProduce MayWrite MayRun CheckRead ExportDirectory AccountFor KeysOf`,
 	"they tell nothing that the ledger id and main do not":   `ID Owner ErasedIDs ErasedFile Origins Current CurrentName Shallow Period Free Called For`,

@@ -403,7 +403,7 @@ type effects struct {
 func (e *effects) of(f ledger.Found) (rows []ledger.RowDiff, err error) {
 	if f.Block.ID != e.block {
 		e.close()
-		if e.groups, err = e.l.Changes(f.Block); err != nil {
+		if e.groups, err = e.l.RecentChanges(f.Block); err != nil {
 			return nil, err
 		}
 		if e.tree, err = e.l.TreeOf(f.Block.State); err != nil {
