@@ -61,7 +61,7 @@ chaos: ## a ledger on seven machines that fail, then four producers that fail, f
 corpus: ## every record of SQLite's own test corpus: some minutes; SLT_DIR=… for another
 	AERGO_SOAK=1s go test -count=1 -timeout 6h -run 'SQLLogic' -v ./sqlcontract
 
-CROSS = -count=1 -run 'Vectors|Golden' ./internal/wire ./internal/prolly ./internal/sign ./dd ./sqlcontract ./repo ./internal/gitgate
+CROSS = -count=1 -run 'Vectors|Golden' ./internal/wire ./internal/prolly ./internal/sign ./dd ./sqlcontract ./repo ./internal/gitgate ./internal/bridge
 cross: ## golden vectors on other processors, a big-endian one too; needs qemu-user, takes some minutes
 	GOOS=linux GOARCH=s390x go test -exec qemu-s390x $(CROSS)
 	GOOS=linux GOARCH=arm64 go test -exec qemu-aarch64 $(CROSS)

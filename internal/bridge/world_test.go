@@ -31,8 +31,11 @@ type args = map[string]any
 
 var ctx = context.Background()
 
-// coin is the template that users get, without fees and stake, which would double the time of these tests.
-var coin, _, _ = strings.Cut(string(sure(os.ReadFile("../cli/templates/coin.sql"))), "\n-- Fees.")
+// template is the coin that users get. coin lacks its fees and stake, which would double the time of these tests.
+var (
+	template   = string(sure(os.ReadFile("../cli/templates/coin.sql")))
+	coin, _, _ = strings.Cut(template, "\n-- Fees.")
+)
 
 func sure[T any](v T, err error) T {
 	if err != nil {
@@ -56,7 +59,7 @@ type company struct {
 
 func newCompany(t *testing.T, name string, now *time.Time, source string) *company {
 	key := keyOf(name)
-	r := sure(repo.InMemory(key, repo.Options{Now: func() time.Time { return *now }, Random: rand.NewChaCha8(sha256.Sum256([]byte(name)))}))
+	r := sure(repo.InMemory(key, repo.Options{Sealer: key, Now: func() time.Time { return *now }, Random: rand.NewChaCha8(sha256.Sum256([]byte(name)))}))
 	t.Cleanup(func() { _ = r.Close() })
 	c := &company{t, bridge.Side{Repository: r, Key: key, Branch: "main"}, name, r.Ledger().ID().String(), string(keys.Account(key)), now}
 	c.deploy("main", "coin", source)
