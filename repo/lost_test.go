@@ -3,6 +3,7 @@ package repo_test
 import (
 	"crypto/rand"
 	"encoding/hex"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,14 +14,33 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// killed copies the folder of an open ledger, as a process that dies leaves it.
+// killed copies the folder of an open ledger, as a process that dies leaves it. That is the state of one moment, so a copy counts only
+// if no file has changed while it was made.
 func (s *story) killed() *story {
 	s.Helper()
-	c := &story{T: s.T, key: s.key, dir: s.TempDir(), o: s.o}
-	if err := os.CopyFS(c.dir, os.DirFS(s.dir)); err != nil {
-		s.Fatal(err)
+	for {
+		c := &story{T: s.T, key: s.key, dir: s.TempDir(), o: s.o}
+		before := listing(s.dir)
+		err := os.CopyFS(c.dir, os.DirFS(s.dir))
+		if listing(s.dir) != before {
+			continue
+		}
+		if err != nil {
+			s.Fatal(err)
+		}
+		return c
 	}
-	return c
+}
+
+// listing has the size and the time of each file and folder.
+func listing(dir string) (text string) {
+	_ = filepath.Walk(dir, func(path string, info os.FileInfo, err error) error {
+		if err == nil { // otherwise it is just gone
+			text += fmt.Sprintln(path, info.Size(), info.ModTime().UnixNano())
+		}
+		return nil
+	})
+	return text
 }
 
 func (s *story) opens(o repo.Options) error {
