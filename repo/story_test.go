@@ -11,6 +11,7 @@ import (
 	"os"
 	"reflect"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -58,14 +59,34 @@ func keyOf(name string) crypto.Signer {
 // fixed are options under which the same actions give the same bytes. One in eight reads of a
 // stored node finds nothing: the ledger makes the state again.
 func fixed(seed uint64) repo.Options {
-	now := time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
-	src := rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8)})
+	w := &sameEachTime{now: time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC), src: rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8)})}
 	var reads atomic.Uint64
 	return repo.Options{
-		Now:       func() time.Time { now = now.Add(time.Second); return now },
-		Random:    src,
+		Now:       w.tick,
+		Random:    w,
 		LoseNodes: func() bool { return rand.NewPCG(seed, reads.Add(1)).Uint64()%8 == 0 },
 	}
+}
+
+// sameEachTime is the clock and the random bytes of fixed. It has its own lock, because all copies and servers of a story share it,
+// and a repository locks out only its own goroutines.
+type sameEachTime struct {
+	mu  sync.Mutex
+	now time.Time
+	src *rand.ChaCha8
+}
+
+func (w *sameEachTime) tick() time.Time {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.now = w.now.Add(time.Second)
+	return w.now
+}
+
+func (w *sameEachTime) Read(p []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.src.Read(p)
 }
 
 type story struct {
