@@ -62,16 +62,22 @@ CREATE ACTION add(:i INTEGER) PUBLIC AS BEGIN INSERT INTO n VALUES (:i); END;`)
 		list = append(list, s.signedBy(bob, repo.Call{Branch: "main", Contract: "slow", Action: "count", GasLimit: sqlcontract.MaxGas}))
 	}
 	var ran atomic.Int64
-	added := make(chan int64, 1)
+	var before atomic.Int64 // steps of the slow calls before the producer's call
+	s.Observe(func(sqlcontract.Step) { before.Store(ran.Load()) })
+	added := make(chan struct{})
 	view := s.With(repo.Options{Patience: 10 * time.Millisecond})
 	view.Observe(func(sqlcontract.Step) {
 		if ran.Add(1) == 1 {
+			waiting := s.Queued("")
 			go func() {
+				defer close(added)
 				if _, err := s.Call(context.Background(), s.key, repo.Call{Contract: "slow", Action: "add", Args: args{"i": int64(1)}}); err != nil {
 					t.Error(err)
 				}
-				added <- ran.Load()
 			}()
+			for s.Queued("") == waiting && !t.Failed() {
+				time.Sleep(time.Millisecond)
+			}
 		}
 	})
 	judged(t, view.Node(s.key), bob, list, func(verdicts []sync.Verdict) error {
@@ -82,8 +88,8 @@ CREATE ACTION add(:i INTEGER) PUBLIC AS BEGIN INSERT INTO n VALUES (:i); END;`)
 		}
 		return nil
 	})
-	all := ran.Load()
-	if before := <-added; before >= all {
+	<-added
+	if all := ran.Load(); before.Load() == 0 || before.Load() >= all {
 		t.Errorf("the producer's call waited for all %d steps of the slow ones", all)
 	}
 }

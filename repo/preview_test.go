@@ -1,11 +1,13 @@
 package repo_test
 
 import (
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -31,38 +33,61 @@ BEGIN
 END;
 `
 
-// A preview computes the kind of merge that is asked for, and names the guards that a merge by cell
-// does not run. It needs no key, no right and no writable store.
-// TestCallsDoNotWaitForPreviews calls while others look at what a long merge would do.
+// pausing is a context that calls a function when it is asked for the nth time.
+type pausing struct {
+	context.Context
+	n     atomic.Int64
+	pause func()
+}
+
+func (c *pausing) Err() error {
+	if c.n.Add(-1) == 0 {
+		c.pause()
+	}
+	return c.Context.Err()
+}
+
+// TestCallsDoNotWaitForPreviews calls while a preview stands still in the middle of its merge, and others want to look too.
 func TestCallsDoNotWaitForPreviews(t *testing.T) {
+	const calls = 100
 	s := begin(t, fixed(74))
 	s.deploy("", "box", box)
 	s.branch("eu")
-	for i := range 800 {
+	for i := range calls {
 		s.call("eu", "box", "put", args{"id": fmt.Sprint(i), "n": int64(1)})
 	}
 	s.call("", "box", "put", args{"id": "a", "n": int64(1)})
-	began := time.Now()
-	look := func() {
-		if p, err := s.Preview(ctx, "eu", repo.MergeOptions{Automatic: true}); err != nil || p.Included != 800 {
+	look := func(ctx context.Context) {
+		if p, err := s.Preview(ctx, "eu", repo.MergeOptions{Automatic: true}); err != nil || p.Included != calls {
 			t.Errorf("%d calls fit: %v", p.Included, err)
 		}
 	}
-	look()
-	one := time.Since(began)
 	var others sync.WaitGroup
-	for range 6 {
-		others.Go(look)
-	}
-	time.Sleep(one / 4)
-	began = time.Now()
-	s.call("", "box", "put", args{"id": "b", "n": int64(1)})
-	if waited := time.Since(began); waited > 2*one {
-		t.Errorf("a call has waited for %v, while a preview takes %v", waited, one)
-	}
+	called := make(chan struct{})
+	slow := &pausing{Context: ctx, pause: func() {
+		for range 5 {
+			others.Go(func() { look(ctx) })
+		}
+		others.Go(func() {
+			defer close(called)
+			s.call("", "box", "put", args{"id": "b", "n": int64(1)})
+		})
+		select {
+		case <-called:
+		case <-time.After(time.Minute):
+			t.Error("a call waits for a preview")
+		}
+	}}
+	slow.n.Store(calls / 2) // a merge asks before each call
+	look(slow)
 	others.Wait()
+	if slow.n.Load() > 0 {
+		t.Error("the preview has not paused")
+	}
 }
 
+// A preview computes the kind of merge that is asked for, and names the guards that a merge by cell
+// does not run. It needs no key, no right and no writable store.
 func TestPreviewWritesNothing(t *testing.T) {
 	s := begin(t, fixed(73))
 	s.deploy("", "bank", guarded)
