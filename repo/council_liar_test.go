@@ -38,7 +38,8 @@ func TestALiar(t *testing.T) {
 		return
 	}
 	var hours atomic.Int64
-	o := repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(hours.Load()) * time.Hour) }}
+	back := time.Since(time.Now().Truncate(time.Hour)) // the clocks begin with an hour, so no epoch ends before the test says so
+	o := repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(hours.Load())*time.Hour - back) }}
 	honest := []string{"acme", "bolt", "cargo"}
 	s, c, machines := gather(t, o, append(honest, "dock")...)
 	s.grant(dd.Writer, "main", "echo")
@@ -68,7 +69,7 @@ func TestALiar(t *testing.T) {
 	if err := machines["dock"].Close(); err != nil {
 		t.Fatal(err)
 	}
-	plan := plan{Folders: []string{machines["dock"].killed().dir, machines["dock"].killed().dir}, Addresses: map[objectstore.Account]string{}, Hours: filepath.Join(t.TempDir(), "hours")}
+	plan := plan{Folders: []string{machines["dock"].killed().dir, machines["dock"].killed().dir}, Addresses: map[objectstore.Account]string{}, Hours: filepath.Join(t.TempDir(), "hours"), Back: back}
 	delete(machines, "dock")
 	addresses := map[objectstore.Account]sync.Address{}
 	for name, m := range machines {
@@ -106,6 +107,9 @@ func TestALiar(t *testing.T) {
 	for _, name := range honest {
 		until(t, name+" has the proof", func() bool {
 			lies, err := rules.Lies(machines[name].Ledger(), id)
+			if err == nil && len(lies) == 0 && left > 10 { // the liar may have slept, and lies only about what it hears
+				sells(honest[left%3])
+			}
 			return err == nil && len(lies) == 1 && lies[0].By == accountsOf("dock")[0]
 		})
 	}
@@ -139,7 +143,8 @@ func TestALiar(t *testing.T) {
 type plan struct {
 	Folders   []string
 	Addresses map[objectstore.Account]string
-	Hours     string // a file with the hours that the clocks are ahead
+	Hours     string        // a file with the hours that the clocks are ahead
+	Back      time.Duration // how far the clocks are behind without those
 }
 
 // starts begins the process of the liar, and returns its address.
@@ -200,7 +205,7 @@ func lie(t *testing.T, text string) {
 	now := func() time.Time {
 		data, _ := os.ReadFile(p.Hours)
 		hours, _ := strconv.Atoi(string(data))
-		return time.Now().Add(time.Duration(hours) * time.Hour)
+		return time.Now().Add(time.Duration(hours)*time.Hour - p.Back)
 	}
 	lines := map[objectstore.Account]*sync.Client{}
 	for to, text := range p.Addresses {

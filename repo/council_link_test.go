@@ -8,7 +8,9 @@ import (
 )
 
 // TestALinkTakesWhatSeveralProducersHaveSigned lets a row count in another ledger by the certificate of a real council.
-func TestALinkTakesWhatSeveralProducersHaveSigned(t *testing.T) {
+func TestALinkTakesWhatSeveralProducersHaveSigned(t *testing.T) { virtually(t, linksToCouncil) }
+
+func linksToCouncil(t *testing.T) {
 	var alone proof.Parts
 	_, _, machines := gatherLate(t, repo.Options{}, func(s *story) {
 		alone = sure(proof.Split(sure(s.ProveRow(ctx, s.key, "", "shop", "item", []any{"tea"})), nil))

@@ -403,7 +403,9 @@ func (s *story) feesAreThoseOfTheReceipts(branch string) {
 }
 
 // TestStakeElects lets a stand-by win a seat, pays the backers of a producer, and takes 5 % from those of a liar.
-func TestStakeElects(t *testing.T) {
+func TestStakeElects(t *testing.T) { virtually(t, stakeElects) }
+
+func stakeElects(t *testing.T) {
 	var hours atomic.Int64
 	o := repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(hours.Load()) * time.Hour) }}
 	names := []string{"acme", "bolt", "cargo", "dock", "echo"}
@@ -450,7 +452,7 @@ func TestStakeElects(t *testing.T) {
 	for name, coins := range map[string]int{"acme": 40, "bolt": 30, "cargo": 20, "dock": 1, "echo": 100} {
 		call(coinCall("stake", args{"producer": holder(name), "coins": coins}))
 	}
-	until(t, "echo has the seat of dock", func() bool { // on a busy machine a missed turn delays it
+	until(t, "echo has the seat of dock", func() bool { // a missed turn delays it
 		for range 4 {
 			call(sells(1))
 		}
