@@ -73,9 +73,7 @@ func TestALiarGetsNoPrivateBranch(t *testing.T) {
 			sent = append(sent, h.Name)
 		}
 	}}
-	run, stop := context.WithCancel(ctx)
-	defer stop()
-	go s.Node(s.key).Follow(peer, nil).Run(run)
+	s.followsPeer(s.key, peer)
 	s.call("", "shop", "sell", args{"sku": "tea", "n": int64(1)})
 	until(t, "main arrives", func() bool { return mirror.head("main").Head == s.head("main").Head })
 	mu.Lock()
@@ -189,9 +187,7 @@ func TestALiarRefusesNothing(t *testing.T) {
 	other, _ := s.clone(keyOf("carol"), s.asks(s.serve(), keyOf("carol")), full)
 	at := mirror.serveAs(nil)
 	bob, _ := s.clone(keyOf("bob"), s.asks(s.serve(), keyOf("bob")), full)
-	run, stop := context.WithCancel(ctx)
-	defer stop()
-	go mirror.Node(mirror.key).Follow(refuser{mirror.asks(other.serveAs(nil), mirror.key)}, nil).Run(run)
+	mirror.followsPeer(mirror.key, refuser{mirror.asks(other.serveAs(nil), mirror.key)})
 	bob.follows(bob.key, at)
 	bob.keeps(sells(5))
 	until(t, "the call waits at the mirror", func() bool { return mirror.waiting() == 1 })

@@ -74,6 +74,18 @@ func reads(t *testing.T, url string, key crypto.Signer) error {
 	return err
 }
 
+// answered waits until no request uses a repository. A client can have all of its answer before that.
+func answered(h *Host) {
+	for users := 1; users > 0; time.Sleep(time.Millisecond) {
+		users = 0
+		h.mu.Lock()
+		for _, is := range h.open {
+			users += is.users
+		}
+		h.mu.Unlock()
+	}
+}
+
 // TestOneDenial asks each endpoint for a ledger that is hidden and for places without one. The answers have the same
 // bytes and cost the same reads, and no repository is opened.
 func TestOneDenial(t *testing.T) {
@@ -81,6 +93,7 @@ func TestOneDenial(t *testing.T) {
 	if err := reads(t, url+"acme/books", keyOf("bob")); err != nil {
 		t.Fatal(err)
 	}
+	answered(h)
 	h.rest(time.Now().Add(time.Hour))
 	token := greeted(t, url, keyOf("mallory"))
 	for _, what := range []string{"fetch", "push", "blocks", "council", "files", "lacks", "upload", "watch", "nothing", ""} {
@@ -214,6 +227,7 @@ func TestSleeping(t *testing.T) {
 		if err := reads(t, url+"acme/books", keyOf("bob")); err != nil {
 			t.Fatal(err)
 		}
+		answered(h)
 		h.rest(time.Now().Add(time.Hour))
 		if len(h.open) > 0 {
 			t.Error("it is still open")
