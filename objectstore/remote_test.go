@@ -24,7 +24,7 @@ import (
 func machine(name string, b objectstore.Bucket) *objectstore.Remote {
 	key := ed25519.NewKeyFromSeed([]byte(fmt.Sprintf("%-32s", name)))
 	return &objectstore.Remote{
-		Bucket: b, Name: "the test's bucket", Host: key.Public().(ed25519.PublicKey), Patience: 2 * time.Second,
+		Bucket: b, Name: "the test's bucket", Host: key.Public().(ed25519.PublicKey), Patience: time.Minute,
 		Sign: func(id objectstore.Hash) ([]byte, error) { return ed25519.Sign(key, id[:]), nil },
 		Check: func(host, signature []byte, id objectstore.Hash) error {
 			if !ed25519.Verify(host, id[:], signature) {
@@ -60,7 +60,7 @@ func TestRemote(t *testing.T) {
 	suite := func(t *testing.T, fresh func() objectstore.Bucket, behind bool) {
 		runCommon(t, func(fs vfs.FS) (store, error) {
 			r := machine("one", fresh())
-			r.Behind, r.Patience = behind, time.Minute
+			r.Behind = behind
 			db, err := attach(fs, r)
 			if err != nil {
 				return nil, err
@@ -262,7 +262,11 @@ func TestMachinesComeAndGo(t *testing.T) {
 		}
 	}
 	rounds := rounds(20)
-	for round := range rounds {
+	tame := func() bool { // on a slow machine, few writes fit into a round
+		busy.Wait()
+		return len(acknowledged) < rounds
+	}
+	for round := 0; round < rounds || tame() && round < rounds+100; round++ {
 		n := r.IntN(len(disks))
 		fs := vfs.NewCrashableMem()
 		if disks[n] != nil && r.IntN(3) > 0 { // the machine comes back, else it is a new one

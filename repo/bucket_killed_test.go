@@ -230,12 +230,18 @@ func TestKilledMachinesAreReplaced(t *testing.T) {
 		t.Logf("%d machines started, %d took over, %d killed under load and %d before; %d calls acknowledged, %d there", round, took, killed, early, len(acknowledged), len(there))
 	}
 	round := 0
-	more := func() bool {
+	tame := func() bool {
 		mu.Lock()
 		defer mu.Unlock()
-		return killed < kills && round < 50*kills
+		return killed < kills || took < 2 || len(acknowledged) < took
 	}
-	for until := time.Now().Add(soak()); (more() || time.Now().Before(until)) && !t.Failed(); round++ {
+	more := func() bool {
+		if !tame() {
+			running.Wait() // the machines that still run count too
+		}
+		return tame() && round < 50*kills
+	}
+	for until := time.Now().Add(soak()); (time.Now().Before(until) || more()) && !t.Failed(); round++ {
 		if round%100 == 99 {
 			look(round, false)
 		}
@@ -274,7 +280,7 @@ func TestKilledMachinesAreReplaced(t *testing.T) {
 		}
 	}
 	look(round, true)
-	if killed < kills || took < 2 || len(acknowledged) < took {
+	if tame() {
 		t.Errorf("%d machines took over: the test is too tame", took)
 	}
 }

@@ -237,7 +237,7 @@ func TestKilled(t *testing.T) {
 	}
 	until, total := time.Now().Add(soak()), 0
 	entries := map[string]map[string]bool{"main": {}, "eu": {}}
-	for round := 0; round < 5 || time.Now().Before(until); round++ {
+	for round := 0; round < 5 || total == 0 && round < 100 || time.Now().Before(until); round++ {
 		after := time.Duration(rng.IntN(400)) * time.Millisecond
 		acked, _ := kill(t, after, crashMode+"=write", crashDir+"="+s.dir, fmt.Sprint(crashSeed, "=", seed+uint64(round)))
 		total += len(acked)
