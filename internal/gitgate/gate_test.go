@@ -710,22 +710,24 @@ func TestPagesStayPages(t *testing.T) {
 	}
 }
 
-// impatient cuts an answer soon after its first part, and a request soon after its beginning, as the server of aergo does it
-// after minutes.
+// impatient is a connection so slow that each part of an answer uses up the time limit for writing.
 type impatient struct {
 	http.ResponseWriter
-	parts int
+	late bool
 }
 
 func (w *impatient) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
+func (w *impatient) SetWriteDeadline(time.Time) error {
+	w.late = false
+	return nil
+}
+
 func (w *impatient) Write(p []byte) (int, error) {
-	switch w.parts++; w.parts {
-	case 1:
-		_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(50 * time.Millisecond))
-	case 2:
-		time.Sleep(100 * time.Millisecond)
+	if w.late {
+		return 0, os.ErrDeadlineExceeded
 	}
+	w.late = true
 	return w.ResponseWriter.Write(p)
 }
 
@@ -734,8 +736,8 @@ func TestSlowClones(t *testing.T) {
 	w := newWorld(t)
 	w.call("", "add", map[string]any{"from": 0, "to": 15_000})
 	s := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
-		if r.ContentLength != 0 {
-			_ = http.NewResponseController(out).SetReadDeadline(time.Now().Add(50 * time.Millisecond))
+		if r.ContentLength != 0 { // the time limit for the request is over, too
+			_ = http.NewResponseController(out).SetReadDeadline(time.Now())
 		}
 		w.git.ServeHTTP(&impatient{ResponseWriter: out}, r)
 	}))
