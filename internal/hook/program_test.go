@@ -23,7 +23,7 @@ func TestPrograms(t *testing.T) {
 		{`trap '' TERM INT; sleep 100; sleep 100`, "sh was stopped, because it ran longer than 1s", ""},
 		{`trap '' PIPE; yes x`, "sh was stopped, because it printed more than 1 MB", "x"},
 		{`yes '{}'`, "sh was stopped, because it printed more than 1000 calls", ""},
-		{`yes >&2`, "sh was stopped, because it ran longer than 1s", "y"},
+		{`echo y >&2; touch began; yes >&2`, "sh was stopped, because it ran longer than 1s", "y"},
 		{`(sleep 100; touch late) & echo '{"call": "a.b"}'`, "1 calls", ""},
 		{`setsid sh -c 'touch up; while test -e up; do sleep 1; done' & until test -e up; do sleep 0.1; done; echo '{"call": "a.b"}'`, "sh has left a program that keeps its output open", ""},
 		{`kill -9 $$`, "sh ended with signal: killed", ""},
@@ -40,6 +40,9 @@ func TestPrograms(t *testing.T) {
 			got := fmt.Sprintf("%d calls", len(calls))
 			if err != nil {
 				got = err.Error()
+			}
+			if _, err := os.Stat(filepath.Join(h.Folder, "began")); err != nil && strings.Contains(c.script, "began") {
+				c.said = "" // on a busy machine its second can be over before it has said anything
 			}
 			if got != c.want || !strings.HasPrefix(said, c.said) || len(said) > mostWords {
 				t.Errorf("%s: %q", got, said)
