@@ -145,7 +145,8 @@ func TestListenersLearnNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, word := range [][]byte{[]byte("ag1"), []byte("https"), []byte("7070"), []byte("v1.2"), []byte("secret"), secret[:8], []byte(hex.EncodeToString(secret)), []byte(base64.StdEncoding.EncodeToString(secret)[:8])} {
+		// Encrypted bytes are random, and would have a shorter word by chance.
+		for _, word := range [][]byte{[]byte(first.o.Account[:6]), []byte(second.o.Account[:6]), []byte("https"), []byte(":7070"), []byte("v1.2.3"), []byte("secret"), secret[:8], []byte(hex.EncodeToString(secret)), []byte(base64.StdEncoding.EncodeToString(secret)[:8])} {
 			if bytes.Contains(heard, word) {
 				t.Errorf("a listener reads %q", word)
 			}
