@@ -90,6 +90,16 @@ func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit i
 		if err != nil {
 			return err
 		}
+		if len(waiting) > 0 { // a follower gets blocks meanwhile, so both parts of the log use one head
+			head, err := r.Ledger().Resolve("")
+			if err != nil {
+				return err
+			}
+			if waiting, err = waitingAfter(r.Ledger(), head, waiting); err != nil {
+				return err
+			}
+			rev = head.String()
+		}
 		for _, w := range slices.Backward(waiting) {
 			a.say("%s  %s", a.paint("33", "waiting"), a.waitingLine(w))
 		}
@@ -110,6 +120,24 @@ func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit i
 		}
 	}
 	return err
+}
+
+// waitingAfter returns the calls that are neither in the block head nor in one of its ancestors.
+func waitingAfter(l *ledger.Ledger, head objectstore.Hash, calls []repo.Answer) (waiting []repo.Answer, err error) {
+	for _, c := range calls {
+		places, err := l.Appearances(c.Summary.Transaction)
+		ran := false
+		for i := 0; i < len(places) && !ran && err == nil; i++ {
+			ran, err = ledger.Before(l.History(), places[i].Block, head)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if !ran {
+			waiting = append(waiting, c)
+		}
+	}
+	return waiting, nil
 }
 
 // blockLog prints the blocks of a log.
