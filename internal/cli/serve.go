@@ -124,24 +124,6 @@ func (a *app) serve(c *ucli.Context) error {
 	return a.serveOne(dir, s)
 }
 
-func (a *app) serveOnce(dir string, s *serving) error {
-	return s.start(func() (served, error) {
-		// The repository opens the machine's key if there is one. The machine may be appointed, or take over, later.
-		machine, err := repo.MachineKey(dir)
-		if err != nil {
-			return nil, err
-		}
-		r, err := a.open()
-		if err != nil {
-			return nil, err
-		}
-		key := s.key()
-		door, err := s.door(r, key)
-		follows := &following{repo: r, key: key, own: s.pin(), log: s.log}
-		return one{r, placeOf(dir), s.curl(placeOf(dir)), key, follows, door, hooksOf(r, key, machine, follows.connected, s.log)}, err
-	})
-}
-
 // key returns the key that makes blocks unattended, or nil.
 func (s *serving) key() crypto.Signer {
 	key, err := s.a.reader()
@@ -170,6 +152,11 @@ func (s *serving) start(open func() (served, error)) (err error) {
 		}
 		defer func() { _ = s.sql.Close() }()
 	}
+	defer func() { // if another command has the ledger open, the server starts again and needs the port
+		if s.at != nil {
+			_ = s.at.Close()
+		}
+	}()
 	if err := s.listen(); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // errStuck ends a server so that it opens its ledger again.
@@ -19,10 +20,30 @@ func (a *app) serveOne(dir string, s *serving) error {
 			s.log.Info("the store has replaced older blocks, or erased values: reading it again")
 		case errors.Is(err, errStuck):
 			s.log.Warn("opening the ledger again", "error", err)
+		case errors.Is(err, context.Canceled) && a.ctx.Err() != nil:
+			return nil // an interrupt is the usual end of a server, also while it opens the ledger
 		default:
 			return err
 		}
 	}
+}
+
+func (a *app) serveOnce(dir string, s *serving) error {
+	return s.start(func() (served, error) {
+		// The repository opens the machine's key if there is one. The machine may be appointed, or take over, later.
+		machine, err := repo.MachineKey(dir)
+		if err != nil {
+			return nil, err
+		}
+		r, err := a.open()
+		if err != nil {
+			return nil, err
+		}
+		key := s.key()
+		door, err := s.door(r, key)
+		follows := &following{repo: r, key: key, own: s.pin(), log: s.log}
+		return one{r, placeOf(dir), s.curl(placeOf(dir)), key, follows, door, hooksOf(r, key, machine, follows.connected, s.log)}, err
+	})
 }
 
 // watchDisk ends the server with errStuck when the ledger has to be opened again.
