@@ -1,11 +1,15 @@
 package cli
 
 import (
+	"math/rand/v2"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -41,7 +45,7 @@ func scripts() testscript.Params {
 			return nil
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
-			"exits": exits, "only": only, "plain": plain, "capture": capture, "flip": flip, "module": module,
+			"exits": exits, "only": only, "plain": plain, "capture": capture, "flip": flip, "module": module, "port": port,
 		},
 	}
 }
@@ -106,6 +110,29 @@ func capture(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("nothing fits %s", args[1])
 	}
 	ts.Setenv(args[0], m[1])
+}
+
+// The ports of the scripts follow each other from a random one, because other runs of the tests may share the machine.
+var (
+	firstPort = 20000 + rand.IntN(10000)
+	portsUsed atomic.Int32
+)
+
+// port sets a variable to a free port for a server that starts more than once: port NAME. The port is below those
+// that the system chooses itself, so no other socket gets it while the server is down.
+func port(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: port NAME")
+	}
+	for {
+		p := strconv.Itoa(firstPort + int(portsUsed.Add(1)))
+		c, err := net.Dial("tcp", "127.0.0.1:"+p) // a listener would stay open in a process that another script forks now
+		if err != nil {
+			ts.Setenv(args[0], p)
+			return
+		}
+		ts.Check(c.Close())
+	}
 }
 
 // flip changes one bit in the middle of a file.

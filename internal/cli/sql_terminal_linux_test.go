@@ -121,11 +121,21 @@ func shellOnATerminal(t *testing.T) {
 	x.await("shop main> ")
 	x.typed("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n) SELECT max(i) FROM n;\r")
 	x.await("FROM n;\r\n")
-	time.Sleep(100 * time.Millisecond) // typed too early the terminal keeps it for the editor; both must work
+	file := filepath.Join(home, ".local/state/aergo-git/sql_history")
+	for end := time.Now().Add(30 * time.Second); ; time.Sleep(5 * time.Millisecond) { // until then, Ctrl-C goes to the editor
+		if history, _ := os.ReadFile(file); bytes.Contains(history, []byte("RECURSIVE")) {
+			break
+		}
+		if time.Now().After(end) {
+			t.Fatal("the history never got the statement")
+		}
+	}
 	x.typed("\x03")
 	x.await("interrupted")
 	x.await("shop main> ")
-	x.typed("half a statement\x03")
+	x.typed("half a statement")
+	x.await("half a statement") // the editor prints its prompt before it takes Ctrl-C
+	x.typed("\x03")
 	x.await("shop main> ")
 	if out, err := aergo(t, home, "-C", dir, "call", "shop.sell", "sku=tea", "n=1").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -146,7 +156,6 @@ func shellOnATerminal(t *testing.T) {
 	if status := x.ends(); status != 0 {
 		t.Errorf("status %d", status)
 	}
-	file := filepath.Join(home, ".local/state/aergo-git/sql_history")
 	info, err := os.Stat(file)
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Fatalf("%v %v", info, err)

@@ -56,7 +56,7 @@ func TestWatch(t *testing.T) {
 	}
 	const table = "DIALECT 1;\nCREATE TABLE t (id INTEGER PRIMARY KEY, n INTEGER NOT NULL);\n"
 	const action = "CREATE ACTION put(:id INTEGER) PUBLIC AS BEGIN INSERT INTO t VALUES (:id, 1); END;\n"
-	write("new.sql", table+strings.Replace(action, "INTO t ", "INTO u ", 1))
+	write("new.sql", table+strings.Replace(action, "INTO t ", "INTO other ", 1)) // another size: file times are coarse
 	write("new_test.sql", "TEST 'puts' AS\n  AS bob: CALL put(1);\n  EXPECT SELECT n FROM t = 2;\nEND;\n")
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
