@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 )
@@ -74,13 +75,40 @@ func (db *DB) compact(ctx context.Context, commit sync.Locker, step int, between
 		if err == nil {
 			err = db.p.Compact(ctx, from, to, true)
 		}
-		if firsts, from = firsts[len(some):], to; err != nil || len(firsts) == 0 {
+		if err != nil {
 			return damage(Hash{}, err)
+		}
+		if firsts, from = firsts[len(some):], to; len(firsts) == 0 {
+			return damage(Hash{}, db.renewLogs(ctx))
 		}
 		if err := between(); err != nil {
 			return err
 		}
 	}
+}
+
+// renewLogs deletes the logs that may have erased bytes. While the store is open, Pebble keeps up to memTables+1 old logs, to
+// write over them later. Each flush takes the oldest of them, which haltFS deletes during a compaction.
+func (db *DB) renewLogs(ctx context.Context) error {
+	for range memTables + 2 { // and the present log
+		flushed, err := db.p.AsyncFlush()
+		if err != nil {
+			return err
+		}
+		for waits := true; waits; {
+			select {
+			case <-flushed:
+				waits = false
+			case <-ctx.Done():
+				return ctx.Err()
+			case <-time.After(retryPause): // Pebble tries a failed flush again and again
+				if err := db.health.broken(); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
 }
 
 // touch writes some keys again, as they are. Pebble rewrites a table of the lowest level only if a newer key falls into its

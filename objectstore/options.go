@@ -57,6 +57,8 @@ const (
 	// smaller.
 	separateFrom = 512
 
+	// memTables is how many memtables may wait for a flush before writes stop.
+	memTables = 4
 	// newTables is twice the number of flushed tables that may overlap before Pebble compacts them. Each command that writes
 	// flushes one table, and a compaction rewrites a small store completely. With Pebble's default of 4, every second command
 	// caused one. Filters keep reads from searching every table.
@@ -105,7 +107,7 @@ func pebbleOptions(o Options, fs vfs.FS, health *health) *pebble.Options {
 		Logger:                      health,
 		EventListener:               health.listener(),
 		MemTableSize:                uint64(min(o.share, memTableBytes)),
-		MemTableStopWritesThreshold: 4,
+		MemTableStopWritesThreshold: memTables,
 		L0CompactionThreshold:       newTables,
 		L0StopWritesThreshold:       4 * newTables,
 		ReadOnly:                    o.ReadOnly,
