@@ -38,6 +38,29 @@ func TestBucketLosesEntries(t *testing.T) {
 	must(t, one.Close())
 }
 
+// hasty is a bucket whose lists lack the last entry but one, as a folder's can while a machine writes.
+type hasty struct{ objectstore.Bucket }
+
+func (h hasty) List(ctx context.Context, prefix, after string) ([]string, error) {
+	names, err := h.Bucket.List(ctx, prefix, after)
+	if prefix == "log/" && len(names) > 2 {
+		names = slices.Delete(names, len(names)-2, len(names)-1)
+	}
+	return names, err
+}
+
+func TestListLacksAnEntry(t *testing.T) {
+	b, st := &storetest.Memory{}, story{1}
+	one, err := attach(vfs.NewMem(), machine("one", b))
+	must(t, err)
+	for i := range 5 {
+		must(t, st.commit(one, i))
+	}
+	two, err := openFar(vfs.NewMem(), machine("two", hasty{b}))
+	must(t, err)
+	must(t, errors.Join(st.check(two, 5, 5), one.Close(), two.Close()))
+}
+
 // TestBehindComesBack replaces a machine that sends its writes later. When it comes back, the entries that it lacks are
 // gone. It follows; but if it has writes that nobody else has, it keeps them.
 func TestBehindComesBack(t *testing.T) {

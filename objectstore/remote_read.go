@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"iter"
+	"slices"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
@@ -28,10 +29,18 @@ func (r *remote) read(ctx context.Context) error {
 		}
 		names = names[1:]
 	}
-	for i, name := range names {
-		if n := r.at.Entry + 1 + uint64(i); name != entryName(n) {
-			return r.gap(ctx, n)
+	for i := 0; i < len(names); i++ {
+		n := r.at.Entry + 1 + uint64(i)
+		if names[i] == entryName(n) {
+			continue
 		}
+		// A list is no snapshot: it can lack an entry that was written meanwhile, and have the next one.
+		if _, err := r.object(ctx, entryName(n)); errors.Is(err, ErrNotFound) {
+			return r.gap(ctx, n)
+		} else if err != nil {
+			return r.silent(err)
+		}
+		names = slices.Insert(names, i, entryName(n))
 	}
 	for data, err := range r.get(ctx, names, readAhead) {
 		if err == nil {
