@@ -309,17 +309,27 @@ func TestDatabases(t *testing.T) {
 }
 
 // TestCancel ends a query that would run for ever.
+// interrupt cancels an endless query. The time limit of a statement has the same SQLSTATE, but other words.
+func interrupt(t testing.TB, c *pgx.Conn, sql string) {
+	t.Helper()
+	ended := make(chan error)
+	go func() { _, err := c.Exec(ctx, sql); ended <- err }()
+	for {
+		select {
+		case <-time.After(100 * time.Millisecond): // again, because the query may not have begun
+			_ = c.PgConn().CancelRequest(ctx)
+		case err := <-ended:
+			if state(err) != "57014" || !strings.Contains(err.Error(), "was cancelled") {
+				t.Error(err)
+			}
+			return
+		}
+	}
+}
+
 func TestCancel(t *testing.T) {
 	c := open(t).user("view", "market")
-	soon, stop := context.WithTimeout(ctx, 300*time.Millisecond)
-	defer stop()
-	go func() {
-		<-soon.Done()
-		_ = c.PgConn().CancelRequest(ctx)
-	}()
-	if got := one(c, "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT count(*) FROM n"); got != "57014" {
-		t.Error(got)
-	}
+	interrupt(t, c, "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT count(*) FROM n")
 	if got := one(c, "SELECT 'still here'"); got != "still here" {
 		t.Error(got)
 	}
