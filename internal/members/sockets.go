@@ -44,7 +44,9 @@ func open(listen string, join []string, chatter *log.Logger) (memberlist.NodeAwa
 			bind = s.named.String()
 		}
 	}
-	s.NetTransport, err = memberlist.NewNetTransport(&memberlist.NetTransportConfig{BindAddrs: []string{bind}, BindPort: int(port), Logger: chatter})
+	for try := 0; try == 0 || err != nil && port == 0 && try < 10; try++ { // the system chooses a port for TCP, which may be taken for UDP
+		s.NetTransport, err = memberlist.NewNetTransport(&memberlist.NetTransportConfig{BindAddrs: []string{bind}, BindPort: int(port), Logger: chatter})
+	}
 	if err != nil {
 		return nil, fault.New("AG0907", "Choose another port: aergo serve --gossip :7947", "the address %s cannot be used: %w", listen, err)
 	}
