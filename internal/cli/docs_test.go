@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"context"
 	"io"
 	"io/fs"
 	"os"
@@ -145,7 +146,9 @@ func playDocument(t *testing.T, file string) {
 	running := awaitProcesses(t)
 	run := func(command string, refused bool) string {
 		where := filepath.Join(home, ".at")
-		c := exec.Command("sh", "-c", command+"\ns=$?; pwd > "+where+"; exit $s")
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute) // an until that never ends names its command
+		defer cancel()
+		c := exec.CommandContext(ctx, "sh", "-c", command+"\ns=$?; pwd > "+where+"; exit $s")
 		c.Dir = at
 		c.ExtraFiles = []*os.File{running}
 		c.Env = append(os.Environ(), "AERGO_KEYS="+filepath.Join(home, "keys"), "AERGO_KEY=", "TZ=UTC")
