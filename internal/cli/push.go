@@ -254,7 +254,7 @@ func (a *app) ahead(r *repo.Repository, rev string) *repo.Repository {
 // onTheWay says how the calls that wait here reach their producer, or returns "" if the user has to push them.
 func (a *app) onTheWay(r *repo.Repository, waiting []repo.Answer) (string, error) {
 	if a.sends() {
-		return "They are sent to the producer by themselves.", nil
+		return "The server sends such calls to the producer.", nil
 	}
 	for _, w := range waiting {
 		if sent, err := request.Sent(r.Ledger(), w.Summary.Transaction); !sent || err != nil {
