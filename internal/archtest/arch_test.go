@@ -34,6 +34,7 @@ var allowed = map[string]string{
 	"objectstore/storetest":  "objectstore",
 	"internal/prolly":        "objectstore internal/wire",
 	"internal/sqlite":        "",
+	"internal/wasm":          "",
 	"internal/aergosql":      "",
 	"internal/sqlfunc":       "internal/sqlite",
 	"internal/ledgertest":    "internal/sign",
