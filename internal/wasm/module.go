@@ -66,8 +66,15 @@ func Compile(code []byte, o Options) (*Module, error) {
 	return m, m.offer(host)
 }
 
-// Work estimates the microseconds that compiling the module takes. It is the same on every machine.
-func (m *Module) Work() int64 { return m.work }
+// Work estimates the microseconds that Compile would take, from counts that are the same on every machine. It takes a small part
+// of that time. The error is a [*Verdict]; Compile may find more.
+func Work(code []byte, o Options) (int64, error) {
+	r, err := rewrite(code, o)
+	if err != nil {
+		return 0, err
+	}
+	return r.work, nil
+}
 
 // Type returns the type of an exported function in the form of Func.Type, or "" if the module exports no such function.
 func (m *Module) Type(name string) string {
