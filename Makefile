@@ -1,7 +1,7 @@
 # The longer jobs. A newcomer needs only: go test -timeout 30m ./...
 export CGO_ENABLED ?= 0
 
-.PHONY: build test race served judges engines kills fuzz soak services chaos corpus cross bench ci
+.PHONY: build test race served judges languages starlark modules engines kills fuzz soak services chaos corpus cross bench ci
 
 build: ## both names of the command in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -19,9 +19,26 @@ race: ## the tests of what runs at once, with the race detector
 served: ## all stories of the command once more, with a daemon in each repository
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestScriptsServed' ./internal/cli
 
-judges: engines ## PostgreSQL's tools, rclone and Firefox read and write a ledger, OpenLDAP lets people in, Varnish caches and Mosquitto carries messages; says which program is missing
+judges: engines languages ## PostgreSQL's tools, rclone and Firefox read and write a ledger, OpenLDAP lets people in, Varnish caches and Mosquitto carries messages; says which program is missing
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestDocs/use-a-cache' -v ./internal/cli
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/postgres ./internal/login ./internal/dav
+
+languages: starlark modules ## the pages on functions, with Go, npm, clang and rustc; the whole WebAssembly test suite
+	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestDocs/write-a-function' -v ./internal/cli
+	AERGO_SOAK=1s go test -count=1 -run 'TestSpecification' -v ./internal/wasm
+
+# Every byte of this module decides gas, so the version of Go is fixed. UPDATE=1 embeds another module: that makes a new engine.
+starlark: ## builds the interpreter of scripts from its source, and compares it with the embedded one
+	cd internal/function/starlark && GOTOOLCHAIN=go1.26.8 GOOS=wasip1 GOARCH=wasm GOWASM= GOEXPERIMENT= GOFLAGS=-mod=readonly \
+	  go build -buildmode=c-shared -trimpath -buildvcs=false -ldflags='-s -w -buildid=' -o $(CURDIR)/bin/starlark.wasm
+	$(if $(UPDATE),gzip -9n < bin/starlark.wasm > internal/function/starlark.wasm.gz)
+	gzip -dc internal/function/starlark.wasm.gz | cmp - bin/starlark.wasm
+	grep "$$(sha256sum < bin/starlark.wasm | cut -c1-64)" internal/function/script.go
+
+modules: ## assembles the modules of the tests with wabt, and compares them; UPDATE=1 writes them
+	for f in internal/wasm/testdata/hostile internal/function/testdata/sample; do \
+	  wat2wasm $$f.wat -o $(if $(UPDATE),$$f.wasm,/dev/stdout | cmp - $$f.wasm) || exit 1; \
+	done
 
 # The programs of SeaweedFS and Ceph. ENGINES=versitygw or minio tries those.
 ENGINES ?= weed radosgw
@@ -49,6 +66,7 @@ soak: ## kill -9, lost power, damage, and random histories and contracts, for SO
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Storm' ./repo
 	AERGO_SOAK=$(SOAK) AERGO_WORLDS=100000 go test -count=1 -timeout 6h -run 'Worlds|Planted' ./internal/consensus
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomContracts' ./sqlcontract
+	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomModules' ./internal/wasm
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Damaged|PowerCuts' ./objectstore
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Killed' ./internal/api
 
@@ -61,7 +79,7 @@ chaos: ## a ledger on seven machines that fail, then four producers that fail, f
 corpus: ## every record of SQLite's own test corpus: some minutes; SLT_DIR=… for another
 	AERGO_SOAK=1s go test -count=1 -timeout 6h -run 'SQLLogic' -v ./sqlcontract
 
-CROSS = -count=1 -run 'Vectors|Golden' ./internal/wire ./internal/prolly ./internal/sign ./dd ./sqlcontract ./repo ./internal/gitgate
+CROSS = -count=1 -run 'Vectors|Golden' ./internal/wire ./internal/prolly ./internal/sign ./internal/wasm ./internal/function ./dd ./sqlcontract ./repo ./internal/gitgate
 cross: ## golden vectors on other processors, a big-endian one too; needs qemu-user, takes some minutes
 	GOOS=linux GOARCH=s390x go test -exec qemu-s390x $(CROSS)
 	GOOS=linux GOARCH=arm64 go test -exec qemu-aarch64 $(CROSS)

@@ -66,6 +66,7 @@ var parts = []part{
 	{"papers", papers},
 	{"film", film},
 	{"links", links},
+	{"functions", functions},
 }
 
 func main() {

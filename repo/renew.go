@@ -176,7 +176,8 @@ func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Bod
 		return Result{}, fault.New("AG0546", "", "its arguments are erased")
 	case h.Kind == sqlcontract.KindDeploy:
 		source, _ := t.Args["source"].(string)
-		return r.Deploy(ctx, key, "", h.Contract, source)
+		_, modules := sqlcontract.SplitModules(t.Args)
+		return r.Deploy(ctx, key, "", h.Contract, source, With{Modules: modules})
 	case h.Kind == sqlcontract.KindCall:
 		return r.Call(ctx, key, Call{Contract: h.Contract, Action: h.Action, Args: t.Args, GasLimit: h.GasLimit})
 	}

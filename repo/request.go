@@ -22,7 +22,10 @@ type Matter interface {
 
 // Deploy requests that the source of a contract is put in force on a branch (empty: the current
 // one).
-type Deploy struct{ Branch, Contract, Source, Origin string }
+type Deploy struct {
+	Branch, Contract, Source string
+	With
+}
 
 // Approve states that Source, a revision, may be merged into a branch (empty: the current one).
 type Approve struct{ Source, Into string }
@@ -75,10 +78,11 @@ func (c Call) ask(_ context.Context, r *Repository, s dd.State, as objectstore.A
 }
 
 func (d Deploy) ask(_ context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
-	if _, err := sqlcontract.Compile(d.Contract, d.Source); err != nil {
+	q, err := r.deployRequest(d.Branch, d.Contract, d.Source, d.With)
+	if err != nil {
 		return request.Request{}, err
 	}
-	return r.askTransaction(s, as, d.Branch, deployRequest(d.Contract, d.Source, d.Origin))
+	return r.askTransaction(s, as, d.Branch, q)
 }
 
 func (r *Repository) askTransaction(s dd.State, as objectstore.Account, on string, q sqlcontract.Request) (request.Request, error) {

@@ -1,5 +1,7 @@
 package request
 
+import "github.com/aergo-git/aergo-git/sqlcontract"
+
 const (
 	// MaxRequests is the largest number of requests in a file. A block can hold as many
 	// transactions.
@@ -18,7 +20,7 @@ const (
 	// maxSignatures is enough for the admins of a ledger, even if some have several keys.
 	maxSignatures = 128
 
-	// maxSize is the largest size of a request: a transaction of 1 MiB, and maxSignatures
+	// maxSize is the largest size of a request: a transaction of 1 MiB, the modules of a deploy, and maxSignatures
 	// signatures of about 170 bytes.
-	maxSize = 1<<20 + 64<<10
+	maxSize = 1<<20 + sqlcontract.MaxModules + 64<<10
 )

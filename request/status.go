@@ -183,6 +183,7 @@ func (s *Status) readTransaction(l *ledger.Ledger) error {
 		where = "branch " + cmp.Or(s.Branch, objectstore.Hash(h.Branch).Short())
 	}
 	s.where = " on " + where
+	args = h.Shown(args)
 	s.fields = []dd.Field{{Name: "contract", Value: h.Contract}, {Name: "action", Value: h.Action}, {Name: "branch", Value: where}, {Name: "arguments", Value: args}}
 	return nil
 }

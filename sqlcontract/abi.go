@@ -14,6 +14,7 @@ type ABI struct {
 	Dialect     int            `json:"dialect"`
 	Code        string         `json:"code"` // hex
 	Actions     []ABIAction    `json:"actions"`
+	Functions   []ABIFunction  `json:"functions,omitempty"`
 	Tables      []ABITable     `json:"tables"`
 	Views       []string       `json:"views"`
 	Invariants  []ABIInvariant `json:"invariants"`
@@ -31,6 +32,16 @@ type ABIAction struct {
 	ReadOnly    bool       `json:"readonly,omitempty"`
 	Constructor bool       `json:"constructor"` // never omitted: every JavaScript object has a property of this name
 	Returns     []ABIParam `json:"returns,omitempty"`
+}
+
+// ABIFunction is one function. Only the contract's actions can call it.
+type ABIFunction struct {
+	Name     string     `json:"name"`
+	Params   []ABIParam `json:"params"`
+	Returns  string     `json:"returns"`
+	Language string     `json:"language"`         // WASM or SCRIPT
+	Path     string     `json:"path,omitempty"`   // of the module, as the source says
+	SHA256   string     `json:"sha256,omitempty"` // of the module, hex
 }
 
 // ABIParam is a parameter or returned column. Default is a literal: 0, 'text', x'00ff' or NULL;
@@ -87,6 +98,13 @@ func (c *Contract) ABI() ABI {
 			ReadOnly: a.ReadOnly, Constructor: a.Constructor, Returns: abiParams(a.Returns),
 		}
 		abi.Actions = append(abi.Actions, x)
+	}
+	for _, f := range c.Functions {
+		x := ABIFunction{Name: f.Name, Params: abiParams(f.Params), Returns: f.Returns, Language: f.Language(), Path: f.Path}
+		if !f.Module.IsZero() {
+			x.SHA256 = f.Module.String()
+		}
+		abi.Functions = append(abi.Functions, x)
 	}
 	for _, t := range c.Tables {
 		x := ABITable{Name: t.Name, Key: t.keyNames(), AppendOnly: t.AppendOnly}

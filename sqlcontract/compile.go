@@ -55,7 +55,7 @@ func compile(name, source string, system bool) (done *Contract, err error) {
 	c := &compiler{parser: p, fence: &fence{schema: true}}
 	defer c.close()
 	defer func() { err = c.worked(done, err) }()
-	for _, step := range []func() error{c.schema, c.checkDML, c.readable, c.queries, c.rules, c.limits, c.ownCalls} {
+	for _, step := range []func() error{c.schema, c.checkDML, c.readable, c.functions, c.queries, c.rules, c.limits, c.ownCalls} {
 		if err := step(); err != nil {
 			return nil, err
 		}
@@ -235,10 +235,13 @@ func (c *compiler) explainMessage(msg, word string, off int) error {
 	case has("unknown database"):
 		return c.Fail(codeFence, off, "leave it out", noPrefix)
 	case has("no such function: "):
+		if c.contract.Function(word) != nil {
+			return c.Fail(codeFence, off, storeTheResult, "%s", onlyInActions+word)
+		}
 		if why, next := sqlfunc.Refusal(word); why != sqlfunc.NotListed {
 			return c.Fail(codeFence, off, next, "the function %s is not allowed: %s", word, why)
 		}
-		return c.Fail(codeUnknown, off, sqlfunc.ListPage, "%s%s", msg, aergosql.DidYouMean(word, sqlfunc.Names()))
+		return c.Fail(codeUnknown, off, sqlfunc.ListPage, "%s%s", msg, aergosql.DidYouMean(word, append(sqlfunc.Names(), c.contract.functionNames()...)))
 	case has("table sqlite_"):
 		return c.Fail(codeFence, off, "only CREATE statements can define the schema", "%s", msg)
 	case has("syntax error", "incomplete input", "unrecognized token"):

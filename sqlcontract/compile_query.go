@@ -44,6 +44,7 @@ func (c *compiler) query(p *pending) error {
 	}
 	from, to := c.tokens(p)
 	c.steps += uint64(len(p.q.SQL)) * uint64(len(p.q.SQL)) / workLength
+	c.fence.plain = p.use == useCheck // a new version could change a function behind a protected INVARIANT
 	st, err := c.prepare(p.q.SQL)
 	if err != nil {
 		return c.explain(err, p.place, from, to)

@@ -19,6 +19,7 @@ type Contract struct {
 	Schema     []Object // in the order of creation: tables, indexes, views, triggers, each by name
 	Uses       []Use    // contracts that actions may CALL, in source order
 	Links      []string // names after USE LEDGER, in source order
+	Functions  []*Function
 	Actions    []*Action
 	Rules      []MergeRule
 	Invariants []*Invariant

@@ -67,6 +67,7 @@ func (d *deploy) do() error {
 		}
 		delete(d.args, OriginArg)
 	}
+	modules := d.takeModules()
 	if d.old != nil && d.old.contract.Source == source {
 		return nil
 	}
@@ -106,6 +107,9 @@ func (d *deploy) do() error {
 		return err
 	} else if len(broken) > 0 {
 		return fail("AG0443", broken[0].which())
+	}
+	if err := d.functions(c, modules); err != nil {
+		return err
 	}
 	if err := d.build(c); err != nil {
 		return err

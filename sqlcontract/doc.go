@@ -53,7 +53,7 @@
 //	AG0415 INVARIANT (text: its name)        AG0554 drops an INVARIANT that the branch keeps
 //	                                         AG0555 no INVARIANT where the branch requires one
 //
-// link.go has the codes AG0470 to AG0476, for rows of other ledgers.
+// link.go has the codes AG0470 to AG0476, for rows of other ledgers, and function.go has AG0425 and AG0426.
 //
 // Codes of transactions that are not admitted: AG0431 expired or from the future, AG0432 seen
 // before, AG0433 bound to another branch, AG0434 salt used by another transaction, AG0435 arguments

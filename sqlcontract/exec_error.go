@@ -46,7 +46,10 @@ func failureOf(err error) error {
 	if fault.Trouble(err) {
 		return fmt.Errorf("the working tree failed: %w", err)
 	}
+	var f *failure
 	switch { // errors of our own functions
+	case errors.As(err, &f):
+		return f
 	case errors.Is(err, sqlfunc.ErrTooBig):
 		return tooLong
 	case errors.Is(err, sqlfunc.ErrReal):

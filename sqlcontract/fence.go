@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
@@ -15,6 +16,8 @@ type fence struct {
 	tables map[string]bool // tables and views of the contract
 	schema bool            // the schema is being created
 	append map[string]bool // APPEND ONLY tables
+	calls  []string        // functions of the contract
+	plain  bool            // the statement may not call them
 
 	old          map[string]bool // tables of the previous version, which a MIGRATION may read; else nil
 	read, filled map[string]bool // for a MIGRATION: old tables that it reads, new tables that it fills
@@ -30,7 +33,7 @@ type fence struct {
 
 // newFence allows the tables and views of c.
 func newFence(c *Contract) *fence {
-	f := &fence{tables: map[string]bool{}, append: map[string]bool{}}
+	f := &fence{tables: map[string]bool{}, append: map[string]bool{}, calls: c.functionNames()}
 	for _, t := range c.Tables {
 		f.append[t.Name] = t.AppendOnly
 	}
@@ -51,7 +54,11 @@ func (f *fence) authorize(action sqlite.Action, arg1, arg2, db, _ string) sqlite
 	case sqlite.ActionSelect, sqlite.ActionRecursive:
 		return sqlite.Allow
 	case sqlite.ActionFunction:
-		if sqlfunc.Allowed(aergosql.Fold(arg2)) {
+		own := slices.Contains(f.calls, aergosql.Fold(arg2))
+		if own && f.plain {
+			return f.deny(arg2, onlyInActions+arg2, storeTheResult)
+		}
+		if own || sqlfunc.Allowed(aergosql.Fold(arg2)) {
 			return sqlite.Allow
 		}
 		why, next := sqlfunc.Refusal(aergosql.Fold(arg2))

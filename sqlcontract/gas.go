@@ -31,6 +31,7 @@ const (
 	gasRowWritten  = 20 * gasUnit // each change of a row, also an undone one
 	gasByteWritten = 2            // a byte of key and value, old and new
 	gasSource      = 16           // a byte of a deployed source
+	gasModule      = 4            // a byte of a deployed module, besides the work of compiling it
 	gasObject      = 20 * gasUnit // a table, index, view or trigger of the contract for which typed statements are compiled
 	gasRowBuilt    = 5 * gasUnit  // a stored row that an upgrade copies, besides its bytes and the steps for writing it
 

@@ -66,6 +66,7 @@ const (
 	maxInvariants = 64        // checked after every transaction that changes their table
 	maxRules      = 256       // a merge looks them up for each cell
 	maxParams     = 64        // of one action; also the columns of a result and the names of an event
+	maxFunctions  = 64        // each may be a module of its own
 	maxUses       = 16        // looked up at every deploy; one transaction can open all of these contracts
 	maxRoles      = 16        // in one ROLE (…)
 	maxNesting    = 16        // nested IFs and FORs: bounds the executor's stack
@@ -73,6 +74,16 @@ const (
 	maxMigrations = 256       // parsed at every compile, prepared once
 	maxVersion    = 1_000_000 // largest version that a MIGRATION or USE can name
 	maxProgram    = 25_000    // VM instructions of a statement; SQLite's memory doubles, so the actual limit is 21,504
+)
+
+// Limits on functions. They belong to engine 1; package wasm has those on one module.
+const (
+	// MaxModules bounds the bytes of all WebAssembly modules of one version of a contract.
+	MaxModules = 8 << 20
+
+	maxFunctionParams = 32
+	maxModulePath     = 200
+	modulePart        = 32 << 10 // bytes in a row of aergo_contract.module, so that a query can read the row
 )
 
 // The work of compiling is estimated in microseconds, from counts that are equal on every node: an instruction

@@ -84,6 +84,9 @@ func (c *compiler) openMigration() error {
 			}
 		}
 	}
+	if err := c.declare(); err != nil {
+		return err
+	}
 	names := tableNames(c.old)
 	if err := attachOld(c.conn, c.old, names); err != nil {
 		return err

@@ -169,6 +169,9 @@ func (p *parser) create() error {
 	case "ACTION":
 		p.i++
 		return p.action(start)
+	case "FUNCTION":
+		p.i++
+		return p.function(start)
 	case "TABLE", "INDEX", "VIEW", "TRIGGER":
 		kind = strings.ToLower(w)
 	case "UNIQUE":
@@ -184,7 +187,7 @@ func (p *parser) create() error {
 	case "ERASABLE", "LANGUAGE":
 		return p.later(w)
 	default:
-		return p.unexpected("expected TABLE, INDEX, VIEW, TRIGGER or ACTION")
+		return p.unexpected("expected TABLE, INDEX, VIEW, TRIGGER, FUNCTION or ACTION")
 	}
 	p.i++
 	if p.is("IF", "NOT", "EXISTS") {

@@ -51,7 +51,7 @@ func (e PlanEntry) String() string {
 }
 
 // Plan lists the changes of a deploy in this order: migration, tables and columns, other schema
-// objects, USEs, actions, invariants, merge rules.
+// objects, USEs, functions, actions, invariants, merge rules.
 type Plan struct {
 	Contract  string
 	New       bool // first version of the contract
@@ -83,6 +83,7 @@ func PlanDeploy(old, new *Contract, from int) (Plan, error) {
 	p.appendOnly(old, new)
 	p.objects(old, new)
 	p.differ("use", textsOf(old.Uses), textsOf(new.Uses))
+	p.functions(old, new)
 	p.actions(old, new)
 	p.invariants(old, new)
 	p.differ("rule", textsOf(old.Rules), textsOf(new.Rules))
@@ -175,7 +176,7 @@ func (p Plan) Summary() string {
 }
 
 // nouns has the words for counting entries of a kind.
-var nouns = map[string]string{"action": "action", "index": "indexe", "view": "view", "trigger": "trigger", "invariant": "invariant", "rule": "merge rule", "use": "use"}
+var nouns = map[string]string{"action": "action", "function": "function", "index": "indexe", "view": "view", "trigger": "trigger", "invariant": "invariant", "rule": "merge rule", "use": "use"}
 
 func (p *Plan) add(class PlanClass, sign, what, why string, args ...any) {
 	p.Entries = append(p.Entries, PlanEntry{Class: class, Sign: sign, What: what, Why: fmt.Sprintf(why, args...)})

@@ -196,6 +196,8 @@ var reasons = map[string]string{
 	"AG0422":       "it changes more rows than one block can hold: only %s of them fit",
 	"AG0423":       "the merge block was full",
 	"AG0424":       "a text is not valid JSON, or a JSON path is not valid",
+	"AG0425":       "a function failed: %s",
+	"AG0426":       "the code of a function cannot be loaded: %s",
 	"AG0429":       "SQLite refused a statement",
 	"AG0430":       "a precondition is false",
 	"AG0431":       "it has expired",

@@ -113,7 +113,7 @@ func (db *database) exists(st *sqlite.Stmt, args ...any) (bool, error) {
 
 // watch makes a meter watch the next statement and sets the limit for its values. nil ends that.
 func (db *database) watch(m *meter, st *sqlite.Stmt) {
-	db.meter, db.running = m, st
+	db.meter, db.running, db.rows = m, st, nil
 	if m == nil {
 		db.conn.SetProgress(0, nil)
 		db.conn.Limit(sqlite.LimitLength, db.longest)

@@ -122,7 +122,7 @@ func (c *compiler) openSchema() error {
 		}
 	}
 	c.conn.SetAuthorizer(c.fence.authorize)
-	return nil
+	return c.declare()
 }
 
 // parametersOf gives the names of the parameters, in the order of their first use. They are the

@@ -35,12 +35,14 @@ func (f *formatter) keyword(i int, p *lexeme, head string, returns bool) bool {
 	switch {
 	case p != nil && p.text == ".", n >= 0 && f.arrow(n): // a name: :row.from, from => @caller
 		return false
-	case p != nil && (p.upper == "EMIT" || p.upper == "CALL" || p.upper == "ACTION" || p.upper == "INVARIANT"):
+	case p != nil && (p.upper == "EMIT" || p.upper == "CALL" || p.upper == "ACTION" || p.upper == "FUNCTION" && head == "CREATE FUNCTION" || p.upper == "INVARIANT"):
 		return false
 	case returns && x.paren == 1 && (p.text == "(" || p.text == ","): // a name in RETURNS (…)
 		return false
 	case x.start:
 		return statementWord(x.upper)
+	case head == "CREATE FUNCTION" && x.paren == 0: // only keywords stand here
+		return true
 	case x.opens || x.shuts || ReservedWord(x.upper):
 		return true
 	case p.start && p.upper == "END" && (x.upper == "IF" || x.upper == "FOR"):

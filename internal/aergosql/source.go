@@ -128,6 +128,8 @@ func badToken(x string) string {
 	switch {
 	case x[0] == '\'' || x[0] == '"' || x[0] == '`' || x[0] == '[':
 		return "a quote is not closed"
+	case strings.HasPrefix(x, "$$"):
+		return "a script is not closed by $$"
 	case strings.HasPrefix(x, "/*"):
 		return "a comment is not closed"
 	case strings.HasPrefix(x, "x'") || strings.HasPrefix(x, "X'"):

@@ -23,6 +23,7 @@ const (
 	Variable             // :x @x $x #x ?1
 	Op                   // operators and punctuation, longest match
 	Bad                  // invalid, also for SQLite
+	Script               // $$x$$ after SCRIPT AS. SQLite has no such token, but refuses every $ after AS
 )
 
 // Token is one token. The tokens of Lex, blanks and comments included, concatenate to the
@@ -48,8 +49,15 @@ func isWord(c byte) bool {
 // that SQLite would skip.
 func Lex(src string) []Token {
 	toks := make([]Token, 0, len(src)/4+1)
+	var before, last string // tokens, without blanks
 	for at := 0; at < len(src); {
 		k, n := Next(src[at:])
+		if k == Variable && strings.HasPrefix(src[at:], "$$") && strings.EqualFold(before, "SCRIPT") && strings.EqualFold(last, "AS") {
+			k, n = script(src[at:])
+		}
+		if k != Space {
+			before, last = last, src[at:at+n]
+		}
 		toks = append(toks, Token{k, at, at + n})
 		at += n
 	}
@@ -129,6 +137,14 @@ func quoted(s string, k Kind) (Kind, int) {
 			continue
 		}
 		return k, i + 1
+	}
+	return Bad, len(s)
+}
+
+// script reads from $$ to the next $$.
+func script(s string) (Kind, int) {
+	if i := strings.Index(s[2:], "$$"); i >= 0 {
+		return Script, i + 4
 	}
 	return Bad, len(s)
 }

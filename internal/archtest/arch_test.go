@@ -35,13 +35,14 @@ var allowed = map[string]string{
 	"internal/prolly":        "objectstore internal/wire",
 	"internal/sqlite":        "",
 	"internal/wasm":          "",
+	"internal/function":      "internal/wasm",
 	"internal/aergosql":      "",
 	"internal/sqlfunc":       "internal/sqlite",
 	"internal/ledgertest":    "internal/sign",
 	"branch":                 "objectstore internal/sign internal/wire",
 	"dd":                     "internal/prolly objectstore internal/sign internal/wire",
 	"internal/foreign":       "internal/consensus dd branch internal/prolly objectstore internal/sign internal/wire",
-	"sqlcontract":            "internal/foreign internal/prolly objectstore internal/sign internal/sqlfunc internal/aergosql internal/sqlite internal/wire",
+	"sqlcontract":            "internal/function internal/wasm internal/foreign internal/prolly objectstore internal/sign internal/sqlfunc internal/aergosql internal/sqlite internal/wire",
 	"merge":                  "sqlcontract branch internal/prolly objectstore internal/wire",
 	"states":                 "sqlcontract branch internal/prolly objectstore",
 	"keys":                   "objectstore internal/sign",
@@ -101,6 +102,9 @@ func files(t *testing.T) map[string][]*ast.File {
 		rel, _ := filepath.Rel(root, path)
 		if d.IsDir() {
 			if name := d.Name(); rel != "." && (strings.HasPrefix(name, ".") || name == "testdata") || rel == "examples" {
+				return filepath.SkipDir
+			}
+			if _, err := os.Stat(filepath.Join(path, "go.mod")); err == nil && rel != "." { // a module of its own
 				return filepath.SkipDir
 			}
 			return nil

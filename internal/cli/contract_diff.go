@@ -70,7 +70,7 @@ func isSourceFile(arg string) bool {
 // contractSide reads a version of a contract, or a file as a version of it.
 func (a *app) contractSide(r *repo.Repository, at, arg string) (side, error) {
 	if isSourceFile(arg) {
-		source, err := a.readText(arg, maxSource)
+		source, _, err := a.readContract(arg, arg)
 		return side{title: arg, source: source}, err
 	}
 	k, err := a.contract(r, at, arg)

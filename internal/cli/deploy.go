@@ -43,7 +43,7 @@ func (a *app) deploy(c *ucli.Context) error {
 			return usage("AG0113", "aergo deploy "+shellWord(file)+" --name NAME; for a CSV file or an SQLite database: aergo import "+shellWord(file), "%s does not end in .sql, so the contract cannot be named after the file", file)
 		}
 	}
-	source, err := a.readText(file, maxSource)
+	source, modules, err := a.readContract(name, file)
 	if err != nil {
 		return err
 	}
@@ -52,12 +52,13 @@ func (a *app) deploy(c *ucli.Context) error {
 		return err
 	}
 	branch := c.String("branch")
-	return a.putInForce(r, name, branch, source, func() error { return a.outdated(c, r, file, name, source) }, "aergo deploy "+file+" --yes")
+	return a.putInForce(r, name, branch, source, modules, func() error { return a.outdated(c, r, file, name, source) }, "aergo deploy "+file+" --yes")
 }
 
 // putInForce shows the plan of a deploy and runs it. outdated fails if the source was made from an older version. command is the
 // command line that confirms the deploy; "" means that no confirmation is needed.
-func (a *app) putInForce(r *repo.Repository, name, branch, source string, outdated func() error, command string) error {
+func (a *app) putInForce(r *repo.Repository, name, branch, source string, modules sqlcontract.Modules, outdated func() error, command string) error {
+	with := repo.With{Origin: a.cmd.String("origin"), Modules: modules}
 	plan, err := r.Plan(a.ctx, branch, name, source)
 	if err != nil {
 		return err
@@ -78,7 +79,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, outdat
 	var report sqlcontract.Report
 	r.Observe(report.Observe)
 	if a.cmd.Bool("dry-run") {
-		if err := r.TryDeploy(a.ctx, branch, name, source); err != nil {
+		if err := r.TryDeploy(a.ctx, branch, name, source, with); err != nil {
 			return a.explained(err, report.Refusal, a.account())
 		}
 		a.done("Dry run: the deploy would succeed, and all stored rows fit the contract. Nothing was changed.")
@@ -90,15 +91,15 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, outdat
 		}
 	}
 	if a.asking != nil {
-		return a.ask(r, repo.Deploy{Branch: branch, Contract: name, Source: source, Origin: a.cmd.String("origin")})
+		return a.ask(r, repo.Deploy{Branch: branch, Contract: name, Source: source, With: with})
 	}
 	key, err := a.key()
 	if err != nil {
 		return err
 	}
-	res, err := r.Deploy(a.ctx, key, branch, name, source, a.cmd.String("origin"))
+	res, err := r.Deploy(a.ctx, key, branch, name, source, with)
 	if a.waits(err) {
-		st, _, err := r.CallAhead(a.ctx, key, repo.Deploy{Branch: branch, Contract: name, Source: source, Origin: a.cmd.String("origin")})
+		st, _, err := r.CallAhead(a.ctx, key, repo.Deploy{Branch: branch, Contract: name, Source: source, With: with})
 		if err != nil {
 			return a.explained(err, report.Refusal, keys.Account(key))
 		}
@@ -183,6 +184,18 @@ func (a *app) await(f func() error, late func()) error {
 		}()
 		return a.ctx.Err()
 	}
+}
+
+// readContract reads the source of a contract, with the modules that it names. Their paths begin in the folder of the file.
+func (a *app) readContract(name, file string) (string, sqlcontract.Modules, error) {
+	source, err := a.readText(file, maxSource)
+	if err != nil {
+		return "", nil, err
+	}
+	return sqlcontract.PinModules(name, source, func(path string) ([]byte, error) {
+		code, err := a.readText(filepath.Join(filepath.Dir(file), filepath.FromSlash(path)), sqlcontract.MaxModules)
+		return []byte(code), err
+	})
 }
 
 // readText reads a text file of the command line, or standard input for "-".

@@ -32,7 +32,7 @@ func TestDocs(t *testing.T) {
 			played++
 			t.Run(filepath.Base(path), func(t *testing.T) {
 				if strings.Contains(string(text), "`make judges` runs it") && os.Getenv("AERGO_REQUIRE_ALL_JUDGES") == "" {
-					t.Skip("it needs other servers, and fixed ports: make judges")
+					t.Skip("it needs other programs, or fixed ports: make judges")
 				}
 				t.Parallel()
 				playDocument(t, path)

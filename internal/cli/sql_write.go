@@ -144,7 +144,7 @@ func (s *sqlShell) shape(st statement) error {
 		s.a.note("Nothing to do.")
 		return nil
 	}
-	return s.a.putInForce(r, contract, s.branch, source, func() error { return nil }, "")
+	return s.a.putInForce(r, contract, s.branch, source, nil, func() error { return nil }, "")
 }
 
 // call runs a CALL statement: a READONLY action at the shell's revision, any other as a signed transaction on the shell's

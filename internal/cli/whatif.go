@@ -35,11 +35,11 @@ func (a *app) whatIf(c *ucli.Context) error {
 		if !ok {
 			name, file = strings.TrimSuffix(filepath.Base(given), ".sql"), given
 		}
-		source, err := a.readText(file, maxSource)
+		source, modules, err := a.readContract(name, file)
 		if err != nil {
 			return err
 		}
-		with.Contract, with.Source = name, source
+		with.Contract, with.Source, with.Modules = name, source, modules
 	}
 	const next = "aergo whatif --contract shop=new.sql --since yesterday · aergo whatif --without TX"
 	if with.Contract == "" && c.String("without") == "" || since == "" && with.Contract != "" || c.NArg() > 0 {

@@ -333,11 +333,16 @@ func (w *world) deploy(name string) error {
 	if _, err := sqlcontract.Check(name, source); err != nil {
 		return err
 	}
-	w.choosy = w.choosy || choosy(source)
-	if _, err := w.repo.Deploy(w.ctx, w.owner, w.real(w.branch), name, source); err != nil {
+	source, modules, err := sqlcontract.PinModules(name, source, func(path string) ([]byte, error) {
+		code, err := read(w.dir, path, sqlcontract.MaxModules)
+		return []byte(code), err
+	})
+	if err != nil {
 		return err
 	}
-	return nil
+	w.choosy = w.choosy || choosy(source)
+	_, err = w.repo.Deploy(w.ctx, w.owner, w.real(w.branch), name, source, repo.With{Modules: modules})
+	return err
 }
 
 // failed gives the error of a failed expectation at off.

@@ -63,12 +63,14 @@ const (
 	maxTable     = 1 << 17 // entries of the table, and of all element segments together
 	maxSegments  = 100_000 // Go's linker writes up to this many
 	maxLocals    = 4096    // with the parameters
+
+	maxNestedLoops = 64 // 4,000 take the compiler 12 seconds
 )
 
 // Limits on the work of compiling a module that is not trusted (see function.work). A unit is about a microsecond.
 const (
-	maxFunctionWork = 2_000_000
-	maxWork         = 40_000_000
+	maxFunctionWork = 500_000 // the largest function of Starlark has a third of it
+	maxWork         = 20_000_000
 )
 
 // Limits of this machine. They change no result.

@@ -111,7 +111,7 @@ type measures struct {
 	instructions    int
 	calls           int
 	edges           int // between basic blocks
-	loops           int
+	loops, nested   int // all, and those that are open
 	sets            int // of locals
 	joined          int // values that may meet where branches join
 	height, highest int // of the operand stack
@@ -138,7 +138,7 @@ func (f *function) weight() int64 {
 // each block, and reads all mutable globals again after each call.
 func (f *function) work() int64 {
 	variables, edges := int64(f.locals+f.highest), int64(f.edges)
-	return 32 + int64(f.locals) + int64(f.instructions) + 4*edges + variables*edges/4 + edges*edges/1024 +
+	return 32 + int64(f.locals) + int64(f.instructions) + 4*edges + variables*edges/2 + edges*edges/512 +
 		int64(f.calls+f.loops)*int64(len(f.mutable))/4
 }
 
@@ -357,6 +357,9 @@ func (f *function) open(op byte, r *reader, from []byte) {
 		f.begin(true)
 		f.edges += 3
 		f.loops++
+		if f.nested++; f.nested > maxNestedLoops {
+			refuse("it has more than %d loops inside one another", maxNestedLoops)
+		}
 	case opIf:
 		f.pay(1)
 		f.push(-1)
@@ -386,6 +389,9 @@ func (f *function) close(op byte) {
 		f.push(b.params)
 		b.op, b.arm = opElse, f.current
 		return
+	}
+	if b.op == opLoop {
+		f.nested--
 	}
 	if b.op == opLoop || b.op == opBlock && b.target {
 		f.begin(false)

@@ -19,8 +19,9 @@ import (
 
 // If describes the change that WhatIf simulates.
 type If struct {
-	Contract, Source string           // a contract, and the replacement source that is in force from the start
-	Without          objectstore.Hash // a transaction that does not run
+	Contract, Source string              // a contract, and the replacement source that is in force from the start
+	Modules          sqlcontract.Modules // that the source names
+	Without          objectstore.Hash    // a transaction that does not run
 }
 
 // WhatIfResult reports how the results would differ after the simulated change.
@@ -153,10 +154,10 @@ func (w *whatIf) deployed(b ranBlock, tx sqlcontract.VerifiedTransaction) error 
 }
 
 func (w *whatIf) deploy(q sqlcontract.Request) error {
-	q.Args, q.GasLimit = maps.Clone(q.Args), sqlcontract.MaxGas
-	if q.Args == nil {
-		q.Args = map[string]any{}
-	}
+	others, _ := sqlcontract.SplitModules(q.Args)
+	q.Args, q.GasLimit = map[string]any{}, sqlcontract.MaxGas
+	maps.Copy(q.Args, others)
+	w.Modules.AddTo(q.Args)
 	q.Args["source"] = w.Source
 	receipt, err := w.run.Deploy(q)
 	if err == nil && receipt.Status != sqlcontract.StatusOK {

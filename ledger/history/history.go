@@ -318,7 +318,7 @@ func (b *bodies) arguments(position int) (map[string]any, error) {
 		return nil, fmt.Errorf("block %s, transaction %d: %w", b.ID.Short(), position, err)
 	}
 	b.header = &t.Header
-	return t.Args, nil
+	return t.Header.Shown(t.Args), nil
 }
 
 func (b *bodies) answer(position int) (*sqlcontract.Receipt, error) {

@@ -15,3 +15,10 @@ CREATE TABLE current (
   version INTEGER NOT NULL,
   owner   TEXT NOT NULL
 );
+CREATE TABLE module (                -- the WebAssembly modules of all versions
+  contract TEXT NOT NULL,
+  sha256   BLOB NOT NULL,
+  part     INTEGER NOT NULL,         -- from 0
+  bytes    BLOB NOT NULL,
+  PRIMARY KEY (contract, sha256, part)
+);

@@ -1,0 +1,278 @@
+package sqlcontract
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/function"
+	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/wasm"
+	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// A module arrives as an argument of a deploy, and stays in the rows of aergo_contract.module. So every copy that has a state
+// has the code to go on from it (docs/decisions/0071).
+
+// moduleArgs begins the name of each argument that has a module.
+const moduleArgs = "@module:"
+
+func moduleArgument(hash objectstore.Hash) string { return moduleArgs + hash.String() }
+
+// AddTo adds the modules to the arguments of a deploy.
+func (m Modules) AddTo(args map[string]any) {
+	for _, code := range m {
+		args[moduleArgument(sha256.Sum256(code))] = code
+	}
+}
+
+// SplitModules separates the modules from the other arguments of a deploy. It does not change args.
+func SplitModules(args map[string]any) (others map[string]any, modules Modules) {
+	others = args
+	for _, name := range slices.Sorted(maps.Keys(args)) {
+		if code, ok := args[name].([]byte); ok && strings.HasPrefix(name, moduleArgs) {
+			if modules == nil {
+				others = maps.Clone(args)
+			}
+			modules = append(modules, code)
+			delete(others, name)
+		}
+	}
+	return others, modules
+}
+
+// Shown returns the arguments of a transaction for people and queries: those of a deploy without its modules. The source has
+// their hashes.
+func (h Header) Shown(args map[string]any) map[string]any {
+	if h.Kind == KindDeploy {
+		args, _ = SplitModules(args)
+	}
+	return args
+}
+
+// Without returns the modules that a version of the contract does not use. version may be nil.
+func (m Modules) Without(version *Contract) Modules {
+	return slices.DeleteFunc(slices.Clone(m), func(code []byte) bool { return version != nil && version.uses(sha256.Sum256(code)) })
+}
+
+func (c *Contract) uses(module objectstore.Hash) bool {
+	return slices.ContainsFunc(c.Functions, func(f *Function) bool { return f.Path != "" && f.Module == module })
+}
+
+func moduleKey(contract string, hash objectstore.Hash, part int) []byte {
+	return systemKey(systemContract, "module", contract, hash[:], int64(part))
+}
+
+// errNoModule is the error of readModule for a module that no version of the contract has had.
+var errNoModule = errors.New("the state does not have the module")
+
+// readModule joins the parts of a module.
+func readModule(from get, contract string, hash objectstore.Hash) (code []byte, err error) {
+	for part := 0; ; part++ {
+		value, ok, err := from(moduleKey(contract, hash, part))
+		if err != nil {
+			return nil, err
+		}
+		if !ok && part == 0 {
+			return nil, errNoModule
+		}
+		if !ok {
+			break
+		}
+		cells, err := wire.DecodeRow(value)
+		if err != nil || len(cells) != 1 {
+			return nil, errors.Join(err, errors.New("reading a row of aergo_contract.module: its cells are not (bytes)"))
+		}
+		bytes, _ := cells[0].([]byte)
+		code = append(code, bytes...)
+	}
+	if sha256.Sum256(code) != hash {
+		return nil, fmt.Errorf("the module %s of contract %s has another hash in the state", hash.Short(), contract)
+	}
+	return code, nil
+}
+
+// loader loads the functions of a new version.
+type loader struct {
+	contract *Contract
+	given    map[string]any // the arguments of the deploy
+	rows     get
+	meter    *meter // nil: nobody pays
+}
+
+// notLoaded is the verdict on a function whose code does not fit.
+type notLoaded struct {
+	*Function
+	why error
+}
+
+func (n *notLoaded) Error() string { return n.why.Error() }
+
+// load loads and checks all functions. It returns the modules that the state lacks, by their hashes.
+func (l loader) load() (fresh map[objectstore.Hash][]byte, err error) {
+	fresh = map[objectstore.Hash][]byte{}
+	libraries, size := map[objectstore.Hash]*function.Library{}, 0 // the scripts are under the zero hash
+	for _, f := range l.contract.Functions {
+		if f.Path != "" && f.Module.IsZero() {
+			return nil, &notLoaded{f, errors.New("the source has no SHA256 for it")}
+		}
+		if libraries[f.Module] == nil {
+			var code []byte
+			if f.Path != "" {
+				if code, err = readModule(l.rows, l.contract.Name, f.Module); err == errNoModule {
+					code, _ = l.given[moduleArgument(f.Module)].([]byte)
+					fresh[f.Module] = code
+				} else if err != nil {
+					return nil, err
+				}
+				if sha256.Sum256(code) != f.Module {
+					return nil, &notLoaded{f, errors.New("neither the deploy nor an earlier version has this module")}
+				}
+				if size += len(code); size > MaxModules {
+					return nil, &notLoaded{f, fmt.Errorf("the modules of a contract can have %d MiB together", MaxModules>>20)}
+				}
+			}
+			libraries[f.Module], err = l.start(f, code)
+		}
+		if err == nil {
+			err = libraries[f.Module].Check(f.signature)
+		}
+		if function.Judged(err) {
+			var mistake *function.Mistake
+			if errors.As(err, &mistake) && f.Path == "" {
+				f = l.contract.scriptFunctions()[mistake.Script]
+			}
+			return nil, &notLoaded{f, err}
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return fresh, nil
+}
+
+// start compiles and starts a module, or the scripts if code is nil. The gas is checked before the work is done.
+func (l loader) start(f *Function, code []byte) (*function.Library, error) {
+	const mostStart = wasm.StartSteps / stepsPerCost
+	m := l.meter
+	if m == nil {
+		free := newMeter(1 << 40)
+		m = &free
+	}
+	if f.Path != "" {
+		if m.add(uint64(len(code)) * gasModule); m.over() {
+			return nil, fail("AG0420", "")
+		}
+		work, err := function.Work(code)
+		if err != nil {
+			return nil, err
+		}
+		m.add(uint64(work) * gasUnit)
+	}
+	if m.add(mostStart); m.over() {
+		return nil, fail("AG0420", "")
+	}
+	var library *function.Library
+	var err error
+	if !m.await(func() { library, err = l.contract.library(f, func() ([]byte, error) { return code, nil }) }) {
+		return nil, fail("AG0420", "")
+	}
+	if err == nil {
+		m.used -= mostStart - library.Steps()/stepsPerCost
+	} else if !function.Judged(err) {
+		err = fault.Here(fmt.Errorf("loading the function %s: %w", f.Name, err))
+	}
+	return library, err
+}
+
+// awaited has a place for each piece of work that await has begun.
+var awaited = make(chan struct{}, 2)
+
+// await runs work that cannot be interrupted, such as compiling. It returns false if the producer's deadline passes first. The work
+// then goes on, so the same deploy finds its code compiled when it is sent again.
+func (m *meter) await(work func()) bool {
+	if m.until.IsZero() {
+		work()
+		return true
+	}
+	deadline, done := time.After(time.Until(m.until)), make(chan struct{})
+	select {
+	case awaited <- struct{}{}:
+		go func() {
+			work()
+			<-awaited
+			close(done)
+		}()
+		select {
+		case <-done:
+			return true
+		case <-deadline:
+		}
+	case <-deadline:
+	}
+	m.late = true
+	return false
+}
+
+// functions loads the functions of the new version, and stores its new modules. given has the arguments with modules.
+func (d *deploy) functions(c *Contract, given map[string]any) error {
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		code, ok := given[name].([]byte)
+		if sum := sha256.Sum256(code); !ok || name != moduleArgument(sum) || !c.uses(sum) {
+			return fail("AG0403", name)
+		}
+	}
+	fresh, err := loader{c, given, d.s.get, &d.meter}.load()
+	if wrong := (*notLoaded)(nil); errors.As(err, &wrong) {
+		return fail(codeNotLoaded, wrong.Name)
+	}
+	for _, f := range c.Functions {
+		code, part := fresh[f.Module], 0
+		delete(fresh, f.Module)
+		for bytes := range slices.Chunk(code, modulePart) {
+			key := moduleKey(c.Name, f.Module, part)
+			value, e := wire.AppendRow(nil, []any{bytes})
+			d.meter.add(gasRowWritten + uint64(len(key)+len(value))*gasByteWritten)
+			err = errors.Join(err, e, d.s.put(key, value))
+			part++
+		}
+	}
+	return err
+}
+
+// takeModules moves the modules out of the arguments.
+func (d *deploy) takeModules() map[string]any {
+	given := map[string]any{}
+	for name, v := range d.args {
+		if strings.HasPrefix(name, moduleArgs) {
+			given[name] = v
+			delete(d.args, name)
+		}
+	}
+	return given
+}
+
+// CheckFunctions loads the functions of a contract as its deploy on a state would, and explains a failure in full: AG0309 shows
+// the place. That takes some seconds for a large module that this machine has not compiled before.
+func (e *Engine) CheckFunctions(state objectstore.Hash, c *Contract, modules Modules) error {
+	l := loader{contract: c, given: map[string]any{}, rows: prolly.Load(e.nodes, state).Get}
+	modules.AddTo(l.given)
+	_, err := l.load()
+	var wrong *notLoaded
+	if !errors.As(err, &wrong) {
+		return err
+	}
+	s := aergosql.PlainText(c.Name, c.Source)
+	var mistake *function.Mistake
+	if errors.As(wrong.why, &mistake) && wrong.Path == "" {
+		return s.Fail(codeFunction, c.placeOf(wrong.Function, mistake), "", "the script of %s is wrong: %v", wrong.Name, mistake)
+	}
+	return s.Fail(codeFunction, wrong.offset, "docs/reference/functions.md says what a module must have", "%s cannot be used: %v", wrong.Path, wrong.why)
+}
