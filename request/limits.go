@@ -1,6 +1,9 @@
 package request
 
-import "github.com/aergo-git/aergo-git/sqlcontract"
+import (
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
 
 const (
 	// MaxRequests is the largest number of requests in a file. A block can hold as many
@@ -24,3 +27,6 @@ const (
 	// signatures of about 170 bytes.
 	maxSize = 1<<20 + sqlcontract.MaxModules + 64<<10
 )
+
+// A request fits a ref.
+const _ = uint(objectstore.MaxRef - maxSize)

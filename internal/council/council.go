@@ -355,9 +355,12 @@ func SetCertificate(l *ledger.Ledger, b objectstore.Batch, id branch.ID, data []
 	return b.SetRef(refFinal+id.String(), was, data)
 }
 
+// maxCertificate bounds the bytes of a certificate: a seal, and what it signs.
+const maxCertificate = objectstore.MaxSeal + 64<<10
+
 // Decode reads a certificate. It checks no signature.
 func Decode(data []byte) (c consensus.Certificate, err error) {
-	if err = wire.UnmarshalLimit(data, &c, objectstore.MaxRef); err != nil {
+	if err = wire.UnmarshalLimit(data, &c, maxCertificate); err != nil {
 		err = fmt.Errorf("the certificate of a final block: %w", err)
 	}
 	return c, err

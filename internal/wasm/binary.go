@@ -100,17 +100,19 @@ func (r *reader) valueType() byte {
 	return t
 }
 
-// limits reads the smallest and the largest size of a table or a memory, and returns the smallest.
-func (r *reader) limits(most int, what string) int {
+// limits reads the smallest and the largest size of a table or a memory. limit is -1 if there is no largest.
+func (r *reader) limits(most int, what string) (least int, limit int64) {
 	flags := r.byte()
 	if flags > 1 {
 		refuse("it has a shared or 64-bit memory; threads are not allowed")
 	}
-	least := r.count(most, what)
-	if flags == 1 {
-		r.unsigned()
+	if least = r.count(most, what); flags == 0 {
+		return least, -1
 	}
-	return least
+	if limit = int64(r.unsigned()); limit < int64(least) {
+		refuse("it has more %s than its own maximum", what)
+	}
+	return least, limit
 }
 
 // constant reads a constant expression, and returns its value if that is an integer.

@@ -169,13 +169,17 @@ func (c *Call) Output() string { return string(c.output) }
 // linearMemory lets wazero use the memory of an instance.
 type linearMemory struct{ *Call }
 
-// Reallocate implements experimental.LinearMemory. It never lets memory.grow fail, since a module would go on with that answer.
+// Reallocate implements experimental.LinearMemory. memory.grow fails only beyond the module's own maximum. Beyond ours the
+// run ends, since few modules say clearly that they got no memory.
 func (l linearMemory) Reallocate(size uint64) []byte {
 	c := l.Call
 	if c.resizing {
 		return c.memory.bytes
 	}
 	if c.running {
+		if own := c.module.maxPages; own >= 0 && size/Page > uint64(own) {
+			return nil
+		}
 		if size > uint64(c.module.memory) {
 			c.unwind(verdict(OutOfMemory, "it needs more than %d MiB of memory", c.module.memory>>20))
 		}
@@ -191,7 +195,7 @@ func (l linearMemory) Reallocate(size uint64) []byte {
 func (linearMemory) Free() {}
 
 // resize tells wazero that the memory has another size, also a smaller one. wazero has no call for that, but it takes whatever
-// Reallocate returns when the memory grows. If the memory has the module's own maximum, resize fails.
+// Reallocate returns when the memory grows.
 func (c *Call) resize(size int) error {
 	if !c.hasMemory {
 		return nil

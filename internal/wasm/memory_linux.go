@@ -94,9 +94,9 @@ func (m *memory) free() {
 	*m = memory{}
 }
 
-// wipe shortens the memory. The kernel gets large parts back.
+// wipe shortens the memory. A kernel that has passed the test of pagemap gets large parts back; an emulator may ignore that advice.
 func (m *memory) wipe(size int) {
-	if rest := m.bytes[size:]; len(rest) <= smallGrowth || unix.Madvise(rest, unix.MADV_DONTNEED) != nil {
+	if rest := m.bytes[size:]; len(rest) <= smallGrowth || m.of == nil || unix.Madvise(rest, unix.MADV_DONTNEED) != nil {
 		clear(rest)
 	}
 	m.bytes = m.bytes[:size]

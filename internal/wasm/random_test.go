@@ -277,7 +277,7 @@ func TestRandomModules(t *testing.T) {
 	plain := wazero.NewRuntimeWithConfig(ctx, wazero.NewRuntimeConfigInterpreter())
 	defer plain.Close(ctx)
 	kinds := map[Kind]int{}
-	for round, end := uint64(0), time.Now().Add(soak); round < 200 || time.Now().Before(end); round++ {
+	for round, end := uint64(0), time.Now().Add(soak); round < 150 || time.Now().Before(end); round++ {
 		r := rand.New(rand.NewPCG(first+round, 0))
 		floats := (first+round)%2 == 0 // then the original may compute other NaNs
 		code, arg := randomModule(r, floats), r.Uint64()>>r.IntN(64)

@@ -54,6 +54,7 @@ type rewritten struct {
 	imports  []imported
 	exports  map[string]signature // of functions
 	mutable  []int                // the module's own globals that can change
+	maxPages int64                // of its memory, as it says itself; -1 if it does not
 	hasStart bool
 	work     int64 // of compiling
 }
@@ -113,14 +114,11 @@ func rewrite(code []byte, o Options) (_ *rewritten, err error) {
 				if r.byte() != 0x70 {
 					refuse("it has a table of something else than functions")
 				}
-				m.table = r.limits(maxTable, "entries in its table")
+				m.table, _ = r.limits(maxTable, "entries in its table")
 			}
 			w = whole
 		case sectionMemory:
-			if r.count(1, "memories") == 1 {
-				m.memory = r.limits(o.memory()/Page, "pages of memory") * Page
-			}
-			w = whole
+			m.readMemory(r, &w)
 		case sectionGlobal:
 			m.readGlobals(r, &w)
 		case sectionExport:
@@ -209,6 +207,20 @@ func (m *rewriter) readImports(r *reader, w *writer) {
 	w.sized([]byte(importPause))
 	w.op(0, len(m.types))
 	w.bytes(r.since(from)...)
+}
+
+// readMemory removes the module's own maximum. The host keeps it instead, see Call.resize.
+func (m *rewriter) readMemory(r *reader, w *writer) {
+	if r.count(1, "memories") == 0 {
+		return
+	}
+	var pages int
+	if pages, m.maxPages = r.limits(m.options.memory()/Page, "pages of memory"); m.maxPages > 1<<32/Page {
+		refuse("its memory may grow beyond 4 GiB")
+	}
+	m.memory = pages * Page
+	w.bytes(1, 0)
+	w.unsigned(pages)
 }
 
 // The rewriting adds two globals after those of the module.

@@ -152,13 +152,12 @@ func TestEveryRunBeginsWithTheImage(t *testing.T) {
 	}
 }
 
-// TestMemoryAtItsOwnMaximum covers the one case in which an instance cannot shrink.
 func TestMemoryAtItsOwnMaximum(t *testing.T) {
 	code := assemble(module{memory: []byte{1, 1, 2}, functions: []testFunction{{code: []byte{opI32Const, 1, opMemoryGrow, 0, opI64Extend}}}})
 	im := start(t, code, Options{})
 	for range 3 {
-		if o := call(im, Budget{Steps: 1 << 20}, "f0", 0); o.err != nil || o.result != 1 {
-			t.Fatal(o)
+		if o := call(im, Budget{Steps: 1 << 20}, "f0", 0); o.err != nil || o.result != 1 || len(im.idle) != 1 {
+			t.Fatal(o, "or the instance was not kept")
 		}
 	}
 }
@@ -342,6 +341,7 @@ func TestRefusedModules(t *testing.T) {
 		"the type 1":                      one(opI32Const, 0, opCallIndirect, 1, 0),
 		"the label 1":                     one(opBr, 1),
 		"too large to compile":            one(blocks...),
+		"loops inside one another":        one(slices.Repeat([]byte{opLoop, noValues}, maxNestedLoops+1)...),
 		"not valid WebAssembly":           one(0x7c),
 		"there is no such function":       assemble(module{imports: [][2]string{{"env", "Date.now"}}}),
 		`"pause" from "meter:"`:           assemble(module{imports: [][2]string{{ours, importPause}}}),

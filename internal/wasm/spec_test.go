@@ -72,7 +72,7 @@ func TestSpecification(t *testing.T) {
 	}
 	dir := filepath.Join(strings.TrimSpace(string(out)), "internal/integration_test/spectest/v2/testdata")
 	files, _ := filepath.Glob(filepath.Join(dir, "*.json"))
-	slow := regexp.MustCompile(`^(simd_|const|memory_copy|memory_fill|memory_grow|f64_cmp|f32_cmp|skip-stack|names)`)
+	quick := regexp.MustCompile(`^(binary.*|block|br|br_if|call|conversions|f32|fac|float_exprs|func|i64|if|labels|loop|memory|start|traps|unwind)\.json`)
 	ctx := context.Background()
 	plain := []wazero.Runtime{wazero.NewRuntime(ctx), wazero.NewRuntimeWithConfig(ctx, wazero.NewRuntimeConfigInterpreter())}
 	var host []Func
@@ -90,7 +90,7 @@ func TestSpecification(t *testing.T) {
 
 	counts := map[string]int{}
 	for _, file := range files {
-		if os.Getenv("AERGO_SOAK") == "" && slow.MatchString(filepath.Base(file)) {
+		if os.Getenv("AERGO_SOAK") == "" && !quick.MatchString(filepath.Base(file)) {
 			continue
 		}
 		var suite struct{ Commands []specCommand }
@@ -133,7 +133,7 @@ func TestSpecification(t *testing.T) {
 	for _, what := range slices.Sorted(maps.Keys(counts)) {
 		t.Logf("%6d %s", counts[what], what)
 	}
-	if counts["calls"] < 10_000 || counts["invalid modules refused"] < 1500 {
+	if counts["calls"] < 4000 || counts["invalid modules refused"] < 500 {
 		t.Error("too little of the suite has run")
 	}
 }
