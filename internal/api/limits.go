@@ -35,8 +35,8 @@ const (
 	// mostRequests is how many requests a client may send together.
 	mostRequests = 1000
 
-	// mostJSON and mostText limit the size of a body in bytes. The largest request fits in mostText. A member of the ledger may
-	// send mostOfMember bytes of text, which is room for many requests.
+	// mostJSON and mostText limit the size of a body in bytes. The largest call fits in mostText. A member of the ledger may
+	// send mostOfMember bytes of text, which is room for many requests, or for a deploy with its modules.
 	mostJSON     = 1 << 20
 	mostText     = 2 << 20
 	mostOfMember = 32 << 20

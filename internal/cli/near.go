@@ -271,6 +271,10 @@ func (n *answerer) named(path string, changes bool) bool {
 			return true
 		case !changes && strings.HasSuffix(w, ".sql") && (strings.HasSuffix(base, ".sql") && dir == filepath.Dir(w) || filepath.Clean(path) == filepath.Dir(w)):
 			return true // the tests of a contract, and the contracts that it uses
+		case !changes && strings.HasSuffix(base, ".wasm") && (strings.HasSuffix(w, ".sql") || n.verb == "aergo deploy"):
+			if below, err := filepath.Rel(filepath.Dir(w), path); err == nil && filepath.IsLocal(below) {
+				return true // the modules of a contract
+			}
 		}
 	}
 	return false

@@ -95,6 +95,7 @@ var notServed = map[string]string{
 	"members":        "it starts its own daemons",
 	"push":           "it starts its own daemon",
 	"follow":         "the same",
+	"functions":      "the same",
 	"cluster":        "the same",
 	"host":           "the same",
 	"host-sql":       "the same",
