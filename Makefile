@@ -25,7 +25,7 @@ judges: engines languages ## PostgreSQL's tools, rclone and Firefox read and wri
 
 languages: starlark modules ## the pages on functions, with Go, npm, clang and rustc; the whole WebAssembly test suite
 	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestDocs/write-a-function' -v ./internal/cli
-	AERGO_SOAK=1s go test -count=1 -run 'TestSpecification' -v ./internal/wasm
+	AERGO_SOAK=1s go test -count=1 -run 'TestSpecification|TestGolden' -v ./internal/wasm ./internal/function
 
 # Every byte of this module decides gas, so the version of Go is fixed. UPDATE=1 embeds another module: that makes a new engine.
 starlark: ## builds the interpreter of scripts from its source, and compares it with the embedded one
@@ -83,6 +83,7 @@ CROSS = -count=1 -run 'Vectors|Golden' ./internal/wire ./internal/prolly ./inter
 cross: ## golden vectors on other processors, a big-endian one too; needs qemu-user, takes some minutes
 	GOOS=linux GOARCH=s390x go test -exec qemu-s390x $(CROSS)
 	GOOS=linux GOARCH=arm64 go test -exec qemu-aarch64 $(CROSS)
+	GOOS=linux GOARCH=arm64 AERGO_SOAK=1s go test -exec qemu-aarch64 -count=1 -timeout 1h -run 'Golden|Specification' ./internal/function ./internal/wasm
 
 bench: ## figures, with ratios against named alternatives of the same run
 	go run ./bench

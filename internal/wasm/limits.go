@@ -69,7 +69,7 @@ const (
 
 // Limits on the work of compiling a module that is not trusted (see function.work). A unit is about a microsecond.
 const (
-	maxFunctionWork = 500_000 // the largest function of Starlark has a third of it
+	maxFunctionWork = 500_000 // over twice the largest function of Starlark
 	maxWork         = 20_000_000
 )
 
