@@ -45,7 +45,7 @@ func functions(b *bench) {
 		}
 	}
 	gas := func() string { return fmt.Sprintf("%d gas", (steps+wasm.StepsPerGas-1)/wasm.StepsPerGas) }
-	small := must(function.Module(sha256.Sum256(code), func() ([]byte, error) { return code, nil }))
+	small := must(function.Module(sha256.Sum256(code), func() ([]byte, error) { return code, nil }, time.Time{}))
 	figure("a call of a small module, with fresh memory", repeat(20_000, call(small, 12)), gas()+"; aim 30µs")
 
 	ctx := context.Background()
@@ -71,7 +71,7 @@ func functions(b *bench) {
 	figure("transactions that call it", perSecond(1, with.wall), "the same in SQL: "+perSecond(1, without.wall))
 
 	const rounds = 20_000
-	script := must(function.Scripts([]function.Script{{Signature: fare, Source: fareScript}}))
+	script := must(function.Scripts([]function.Script{{Signature: fare, Source: fareScript}}, time.Time{}))
 	figure("a call of a script with 12 rounds of a loop", repeat(2000, call(script, 12)), gas())
 	plain := plainScript(rounds)
 	var metered, unmetered []time.Duration

@@ -69,7 +69,7 @@ func (d *deploy) do() error {
 	}
 	modules := d.takeModules()
 	if d.old != nil && d.old.contract.Source == source {
-		return nil
+		return d.old.contract.checkModules(modules)
 	}
 	c, err := s.tree.engine.contract(d.name, source, false)
 	if err := d.compiled(c, err); err != nil {

@@ -104,7 +104,7 @@ type loader struct {
 	contract *Contract
 	given    map[string]any // the arguments of the deploy
 	rows     get
-	meter    *meter // nil: nobody pays
+	meter    *meter
 }
 
 // notLoaded is the verdict on a function whose code does not fit.
@@ -118,12 +118,13 @@ func (n *notLoaded) Error() string { return n.why.Error() }
 // load loads and checks all functions. It returns the modules that the state lacks, by their hashes.
 func (l loader) load() (fresh map[objectstore.Hash][]byte, err error) {
 	fresh = map[objectstore.Hash][]byte{}
-	libraries, size := map[objectstore.Hash]*function.Library{}, 0 // the scripts are under the zero hash
+	libraries, size, images := map[objectstore.Hash]*function.Library{}, 0, 0 // the scripts are under the zero hash
 	for _, f := range l.contract.Functions {
 		if f.Path != "" && f.Module.IsZero() {
 			return nil, &notLoaded{f, errors.New("the source has no SHA256 for it")}
 		}
-		if libraries[f.Module] == nil {
+		library := libraries[f.Module]
+		if library == nil {
 			var code []byte
 			if f.Path != "" {
 				if code, err = readModule(l.rows, l.contract.Name, f.Module); err == errNoModule {
@@ -139,10 +140,15 @@ func (l loader) load() (fresh map[objectstore.Hash][]byte, err error) {
 					return nil, &notLoaded{f, fmt.Errorf("the modules of a contract can have %d MiB together", MaxModules>>20)}
 				}
 			}
-			libraries[f.Module], err = l.start(f, code)
+			if library, err = l.start(f, code); err == nil {
+				if images += library.Memory(); images > maxImages {
+					return nil, &notLoaded{f, fmt.Errorf("the modules and scripts of a contract can begin with %d MiB of memory together", maxImages>>20)}
+				}
+				libraries[f.Module], err = library, l.meter.libraries.hold(l.contract, f, library)
+			}
 		}
 		if err == nil {
-			err = libraries[f.Module].Check(f.signature)
+			err = library.Check(f.signature)
 		}
 		if function.Judged(err) {
 			var mistake *function.Mistake
@@ -162,10 +168,6 @@ func (l loader) load() (fresh map[objectstore.Hash][]byte, err error) {
 func (l loader) start(f *Function, code []byte) (*function.Library, error) {
 	const mostStart = wasm.StartSteps / stepsPerCost
 	m := l.meter
-	if m == nil {
-		free := newMeter(1 << 40)
-		m = &free
-	}
 	if f.Path != "" {
 		if m.add(uint64(len(code)) * gasModule); m.over() {
 			return nil, fail("AG0420", "")
@@ -179,9 +181,9 @@ func (l loader) start(f *Function, code []byte) (*function.Library, error) {
 	if m.add(mostStart); m.over() {
 		return nil, fail("AG0420", "")
 	}
-	var library *function.Library
-	var err error
-	if !m.await(func() { library, err = l.contract.library(f, func() ([]byte, error) { return code, nil }) }) {
+	library, err := l.contract.library(f, func() ([]byte, error) { return code, nil }, m.until)
+	if err == function.ErrLate {
+		m.late = true
 		return nil, fail("AG0420", "")
 	}
 	if err == nil {
@@ -192,42 +194,21 @@ func (l loader) start(f *Function, code []byte) (*function.Library, error) {
 	return library, err
 }
 
-// awaited has a place for each piece of work that await has begun.
-var awaited = make(chan struct{}, 2)
-
-// await runs work that cannot be interrupted, such as compiling. It returns false if the producer's deadline passes first. The work
-// then goes on, so the same deploy finds its code compiled when it is sent again.
-func (m *meter) await(work func()) bool {
-	if m.until.IsZero() {
-		work()
-		return true
-	}
-	deadline, done := time.After(time.Until(m.until)), make(chan struct{})
-	select {
-	case awaited <- struct{}{}:
-		go func() {
-			work()
-			<-awaited
-			close(done)
-		}()
-		select {
-		case <-done:
-			return true
-		case <-deadline:
-		}
-	case <-deadline:
-	}
-	m.late = true
-	return false
-}
-
-// functions loads the functions of the new version, and stores its new modules. given has the arguments with modules.
-func (d *deploy) functions(c *Contract, given map[string]any) error {
+// checkModules fails unless each of the arguments is a module of the contract, under its hash.
+func (c *Contract) checkModules(given map[string]any) error {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		code, ok := given[name].([]byte)
 		if sum := sha256.Sum256(code); !ok || name != moduleArgument(sum) || !c.uses(sum) {
 			return fail("AG0403", name)
 		}
+	}
+	return nil
+}
+
+// functions loads the functions of the new version, and stores its new modules. given has the arguments with modules.
+func (d *deploy) functions(c *Contract, given map[string]any) error {
+	if err := c.checkModules(given); err != nil {
+		return err
 	}
 	fresh, err := loader{c, given, d.s.get, &d.meter}.load()
 	if wrong := (*notLoaded)(nil); errors.As(err, &wrong) {
@@ -261,12 +242,23 @@ func (d *deploy) takeModules() map[string]any {
 
 // CheckFunctions loads the functions of a contract as its deploy on a state would, and explains a failure in full: AG0309 shows
 // the place. That takes some seconds for a large module that this machine has not compiled before.
-func (e *Engine) CheckFunctions(state objectstore.Hash, c *Contract, modules Modules) error {
-	l := loader{contract: c, given: map[string]any{}, rows: prolly.Load(e.nodes, state).Get}
+// It does no more than MaxGas pays for, and fails with AG0439 after patience, unless that is zero.
+func (e *Engine) CheckFunctions(state objectstore.Hash, c *Contract, modules Modules, patience time.Duration) error {
+	m := newMeter(MaxGas)
+	if patience > 0 {
+		m.until = time.Now().Add(patience)
+	}
+	l := loader{c, map[string]any{}, prolly.Load(e.nodes, state).Get, &m}
 	modules.AddTo(l.given)
 	_, err := l.load()
 	var wrong *notLoaded
-	if !errors.As(err, &wrong) {
+	switch {
+	case m.late:
+		return fault.New("AG0439", "Deploy again: the producer keeps what it has compiled.", "loading the functions of %s took longer than %s, which is the limit of this producer", c.Name, patience)
+	case errors.As(err, &wrong):
+	case m.used > m.limit && !fault.Trouble(err):
+		return fault.New("AG0420", "Split the contract, or do less at the start of its modules.", "loading the functions of %s needs more than %d gas", c.Name, MaxGas)
+	default:
 		return err
 	}
 	s := aergosql.PlainText(c.Name, c.Source)

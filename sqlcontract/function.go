@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"strings"
 	"time"
-	"weak"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/function"
 	"github.com/aergo-git/aergo-git/internal/wasm"
+	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // Error codes about functions.
@@ -22,12 +22,46 @@ const (
 // stepsPerCost converts between the steps of a module and the meter's 1/64 units.
 const stepsPerCost = wasm.StepsPerGas / gasUnit
 
-// libraries has the code of the functions that a database has called.
-type libraries map[*Function]weak.Pointer[function.Library]
+// maxExcused is the most time for loading libraries that a producer adds to the deadline of a transaction. It decides no result.
+const maxExcused = 30 * time.Second
+
+// libraries holds the code that a transaction has called until the transaction ends, so none is loaded twice.
+type libraries struct {
+	held    map[libraryKey]*function.Library
+	size    int
+	work    uint64
+	excused time.Duration
+}
+
+// libraryKey names a module, or the source of a contract for its scripts.
+type libraryKey struct{ module, source objectstore.Hash }
+
+func (c *Contract) libraryKey(f *Function) libraryKey {
+	if f.Path != "" {
+		return libraryKey{module: f.Module}
+	}
+	return libraryKey{source: c.Code}
+}
+
+// hold keeps the library of a function. It fails if the transaction then has too many. Whether this machine had to load a library
+// does not matter.
+func (l *libraries) hold(c *Contract, f *Function, library *function.Library) error {
+	if l.held[c.libraryKey(f)] != nil { // a deploy runs again at a higher tier
+		return nil
+	}
+	l.size, l.work = l.size+library.Size(), l.work+library.Work()
+	if l.size > maxLoadedSize || l.work > maxLoadedWork {
+		return fail(codeFunctionFailed, f.Name+": the transaction calls too many modules and scripts; split it")
+	}
+	if l.held == nil {
+		l.held = map[libraryKey]*function.Library{}
+	}
+	l.held[c.libraryKey(f)] = library
+	return nil
+}
 
 // defineFunctions makes the contract's functions callable in its database. Their code is loaded at the first call.
 func (db *database) defineFunctions() error {
-	db.libraries = libraries{}
 	for _, f := range db.contract.Functions {
 		if err := db.conn.CreateFunction(f.Name, len(f.Params), true, func(args []any) (any, error) { return db.callFunction(f, args) }); err != nil {
 			return err
@@ -83,24 +117,30 @@ func (db *database) callFunction(f *Function, args []any) (any, error) {
 	return v, nil
 }
 
-// library returns the code of a function. The database refers to it weakly, so the process's cache alone bounds the memory.
+// library returns the code of a function for the running transaction.
 func (db *database) library(f *Function) (*function.Library, error) {
-	if library := db.libraries[f].Value(); library != nil {
+	m := db.meter
+	if library := m.libraries.held[db.contract.libraryKey(f)]; library != nil {
 		return library, nil
 	}
 	began := time.Now()
-	library, err := db.contract.library(f, func() ([]byte, error) { return readModule(db.rows, db.contract.Name, f.Module) })
+	library, err := db.contract.library(f, func() ([]byte, error) { return readModule(db.rows, db.contract.Name, f.Module) }, time.Time{})
 	if function.Judged(err) {
 		err = fmt.Errorf("%v, although its deploy could load it", err) // so this is no verdict on the call
 	}
 	if err != nil {
 		return nil, fault.Here(fmt.Errorf("loading the function %s of contract %s: %w", f.Name, db.contract.Name, err))
 	}
-	if m := db.meter; !m.until.IsZero() {
-		m.until = m.until.Add(time.Since(began)) // loading is not the caller's fault
+	m.excuse(time.Since(began))
+	return library, m.libraries.hold(db.contract, f, library)
+}
+
+// excuse moves the deadline, because loading is seldom the caller's fault. If the transaction is late all the same, it finds its
+// libraries loaded when it is sent again.
+func (m *meter) excuse(loading time.Duration) {
+	if loading = min(loading, maxExcused-m.libraries.excused); !m.until.IsZero() {
+		m.until, m.libraries.excused = m.until.Add(loading), m.libraries.excused+loading
 	}
-	db.libraries[f] = weak.Make(library)
-	return library, nil
 }
 
 func (m *meter) stopIfLate() error {
@@ -110,12 +150,12 @@ func (m *meter) stopIfLate() error {
 	return nil
 }
 
-// library loads the code of a function. read returns its module.
-func (c *Contract) library(f *Function, read func() ([]byte, error)) (*function.Library, error) {
+// library loads the code of a function. read returns its module. until is as for [function.Module].
+func (c *Contract) library(f *Function, read func() ([]byte, error), until time.Time) (*function.Library, error) {
 	if f.Path != "" {
-		return function.Module(f.Module, read)
+		return function.Module(f.Module, read, until)
 	}
-	return function.Scripts(each(c.scriptFunctions(), func(f *Function) function.Script { return function.Script{Signature: f.signature, Source: f.Script} }))
+	return function.Scripts(each(c.scriptFunctions(), func(f *Function) function.Script { return function.Script{Signature: f.signature, Source: f.Script} }), until)
 }
 
 // scriptFunctions returns the functions of LANGUAGE SCRIPT.

@@ -108,7 +108,7 @@ func TestGasOfFunctions(t *testing.T) {
 		return w.block(w.sign("bob", q))[0]
 	}
 	short, long := work(100_000, 0), work(100_000+1024*100, 0)
-	if long.Gas-short.Gas != 700 { // a round of the loop has 7 instructions
+	if long.Gas-short.Gas != 800 { // a round of the loop has 7 instructions and a join
 		t.Errorf("%d and %d gas", short.Gas, long.Gas)
 	}
 	if exact, less := work(100_000, short.Gas), work(100_000, short.Gas-1); exact.Status != StatusOK || less.Code != "AG0420" || less.Gas != short.Gas-1 {
@@ -158,6 +158,12 @@ func TestDeploysOfModules(t *testing.T) {
 	}
 	w.bad(w.deployTx("mallory", "copy", source, nil), "AG0426", "fare")
 
+	// The same source changes nothing, but it is no way to store other bytes.
+	w.good(w.deployTx("owner", "post", source, modules))
+	for name := range other {
+		w.bad(w.deployTx("owner", "post", source, other), "AG0403", name)
+	}
+
 	// A new version need not carry the module again. The next one has another module, which its MIGRATION calls.
 	if r := w.good(w.deployTx("owner", "post", source+"-- version 2\n", nil)); r.Changed != 2 {
 		t.Errorf("%d rows changed", r.Changed)
@@ -173,17 +179,84 @@ func TestDeploysOfModules(t *testing.T) {
 	if code, err := readModule(prolly.Load(w.engine.nodes, w.tree.Root()).Get, "post", sha256.Sum256(sampleModule(t, 2))); err != nil {
 		t.Errorf("after the migration the state has %d bytes: %v", len(code), err)
 	}
+	w.good(w.deployTx("owner", "post", source, nil)) // back to the first version, whose module the state still has
 	w.replay("", func(int) bool { return true })
 }
 
-func TestPatienceEndsTheWaitForACompiler(t *testing.T) {
-	m, compiled := meter{until: time.Now().Add(10 * time.Millisecond)}, make(chan struct{})
-	defer close(compiled)
-	if m.await(func() { <-compiled }) || !m.late {
-		t.Error("the transaction is not late")
+// tinyModules returns a source with a function f0, f1… for each size, and their modules, which begin with so many pages.
+func tinyModules(t *testing.T, pages ...int) (string, Modules) {
+	source, files := "DIALECT 1;\n", map[string][]byte{}
+	for i, n := range pages {
+		source += fmt.Sprintf("CREATE FUNCTION f%d() RETURNS INTEGER LANGUAGE WASM AS '%[1]d.wasm';\n", i)
+		files[fmt.Sprint(i, ".wasm")] = fmt.Appendf(nil, "\x00asm\x01\x00\x00\x00\x01\x05\x01\x60\x00\x01\x7e\x03\x02\x01\x00\x05\x04\x01\x00%s"+
+			"\x07\x06\x01\x02f%d\x00\x00\x0a\x06\x01\x04\x00\x42\x07\x0b", []byte{byte(n) | 0x80, byte(n >> 7)}, i)
 	}
-	if m = (meter{until: time.Now().Add(time.Hour)}); !m.await(func() {}) || m.late {
-		t.Error("the next transaction had to wait")
+	source, modules, err := PinModules("c", source, func(path string) ([]byte, error) { return files[path], nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	return source, modules
+}
+
+func TestMemoryOfAVersion(t *testing.T) {
+	w, given := newWorld(t, ""), args{}
+	source, modules := tinyModules(t, 1, 1023, 1)
+	modules.AddTo(given)
+	w.bad(w.deployTx("owner", "c", source, given), "AG0426", "f2")
+}
+
+func TestADeployAtAHigherTierStoresItsModule(t *testing.T) {
+	w, given := newWorld(t, ""), args{}
+	source, modules := tinyModules(t, 3)
+	modules.AddTo(given)
+	w.good(w.deployTx("owner", "c", source+"CREATE ACTION start() CONSTRUCTOR PRIVATE AS BEGIN REQUIRE length(hex(zeroblob(9000))) > f0() ELSE 'no'; END;", given))
+	if _, err := readModule(prolly.Load(w.engine.nodes, w.tree.Root()).Get, "c", sha256.Sum256(modules[0])); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestCheckFunctionsHasPatience(t *testing.T) {
+	w := newWorld(t, "")
+	source, modules := tinyModules(t, 2)
+	c, err := Compile("c", source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := w.engine.CheckFunctions(w.tree.Root(), c, modules, time.Nanosecond); !fault.Is(err, "AG0439") {
+		t.Errorf("without time: %v", err)
+	}
+	if err := w.engine.CheckFunctions(w.tree.Root(), c, modules, time.Hour); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestLibrariesOfATransaction(t *testing.T) {
+	source, modules := tinyModules(t, 0)
+	c, err := Compile("c", source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f, began := c.Functions[0], time.Now()
+	library, err := c.library(f, func() ([]byte, error) { return modules[0], nil }, time.Time{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, l := range []libraries{{size: maxLoadedSize - library.Size()}, {work: maxLoadedWork - library.Work()}} {
+		if last, more := l.hold(c, f, library), l.hold(c, &Function{}, library); last != nil || more == nil {
+			t.Errorf("the last that fits: %v; one more: %v", last, more)
+		}
+	}
+
+	m := meter{until: began}
+	db := &database{contract: c, meter: &m}
+	for range 300 {
+		if again, err := db.library(f); again != library || err != nil || m.libraries.size != library.Size() {
+			t.Fatalf("the library was not held, or counts %d bytes: %v", m.libraries.size, err)
+		}
+		m.excuse(time.Second)
+	}
+	if got := m.until.Sub(began); got != maxExcused {
+		t.Errorf("the deadline has moved by %s", got)
 	}
 }
 
@@ -204,7 +277,8 @@ func TestPinModules(t *testing.T) {
 		t.Errorf("pinned again: %s, %q, %v", twice, modules, err)
 	}
 	files["a/f.wasm"] = []byte("built again")
-	if _, _, err := PinModules("c", once, read); !fault.Is(err, "AG0309") {
+	var hint *fault.Error
+	if _, _, err := PinModules("c", once, read); !fault.Is(err, "AG0309") || !errors.As(err, &hint) || !strings.Contains(hint.Next, "earlier version, move a/f.wasm away") {
 		t.Errorf("another file: %v", err)
 	}
 	clear(files)

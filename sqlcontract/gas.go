@@ -105,6 +105,8 @@ type meter struct {
 
 	until time.Time // the producer's deadline; zero for no limit
 	late  bool      // the deadline has passed, so the transaction stops and is refused
+
+	libraries libraries
 }
 
 func newMeter(limit uint64) meter { return meter{limit: limit * gasUnit} }

@@ -81,6 +81,12 @@ const (
 	// MaxModules bounds the bytes of all WebAssembly modules of one version of a contract.
 	MaxModules = 8 << 20
 
+	maxImages = 64 << 20 // bytes of memory with which the modules and scripts of one version begin
+
+	// The libraries that one transaction calls, of all contracts. Those of one version always fit.
+	maxLoadedSize = 1 << 30 // see function.Library.Size
+	maxLoadedWork = MaxGas  // see function.Library.Work
+
 	maxFunctionParams = 32
 	maxModulePath     = 200
 	modulePart        = 32 << 10 // bytes in a row of aergo_contract.module, so that a query can read the row

@@ -199,7 +199,7 @@ func PinModules(name, source string, read func(path string) ([]byte, error)) (pi
 			end := s.Tokens[p.i-1].End
 			pinned, done = pinned+source[done:end]+" SHA256 '"+sum.String()+"'", end
 		case f.Module != sum:
-			return "", nil, s.Fail(codeFunction, f.offset, "to deploy this file, remove SHA256 and its digits from the source", "%s has another SHA-256 than the source says", f.Path)
+			return "", nil, s.Fail(codeFunction, f.offset, "to return to the module of an earlier version, move "+f.Path+" away: the ledger has that module. To deploy this file, remove SHA256 and its digits from the source", "%s has another SHA-256 than the source says", f.Path)
 		}
 		if !slices.ContainsFunc(modules, func(other []byte) bool { return string(other) == string(code) }) {
 			modules = append(modules, code)

@@ -1,7 +1,7 @@
 // Package function calls the functions of contracts: exports of WebAssembly modules, and scripts. It turns SQL values into
 // arguments and back, and keeps loaded code for the whole process.
 //
-//	library, err := function.Module(hash, read)        // or function.Scripts(list)
+//	library, err := function.Module(hash, read, until) // or function.Scripts(list, until)
 //	err = library.Check(signature)
 //	value, steps, err := library.Call(signature, args, wasm.Budget{Steps: 1_000_000})
 //
@@ -15,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf16"
 
@@ -71,18 +72,34 @@ type Library struct {
 	module  *wasm.Module
 	image   *wasm.Image
 	scripts map[string]int // their indexes by name; nil for a module
-	size    int            // bytes of this process's memory, roughly
+	code    int            // bytes of a module
 }
 
 // Steps returns the steps of the library's start.
 func (l *Library) Steps() uint64 { return l.image.Steps() }
 
+// Memory returns the bytes of memory with which a call begins.
+func (l *Library) Memory() int { return l.image.Size() }
+
+// Size estimates the bytes that the library takes of this process. It decides verdicts, and is the same on every machine.
+func (l *Library) Size() int { return max(leastSize, 16*l.code+3*l.Memory()) }
+
+// Work estimates the microseconds for loading the library. It decides verdicts, and is the same on every machine.
+func (l *Library) Work() uint64 {
+	work := l.Steps() / wasm.StepsPerGas
+	if l.scripts == nil {
+		work += uint64(l.module.Work())
+	}
+	return work
+}
+
 // Work checks a module as far as that is fast, and estimates the microseconds for compiling it.
 func Work(code []byte) (int64, error) { return wasm.Work(code, wasm.Options{}) }
 
-// Module loads a module. It calls read only if this process does not have the module with this SHA-256.
-func Module(hash [32]byte, read func() ([]byte, error)) (*Library, error) {
-	return loaded.get(key{hash: hash}, func() (*Library, error) {
+// Module loads a module. It calls read only if this process does not have the module with this SHA-256. Unless until is
+// zero, the error is [ErrLate] after that time, and read runs in another goroutine, which may outlast the call.
+func Module(hash [32]byte, read func() ([]byte, error), until time.Time) (*Library, error) {
+	return loaded.get(key{hash: hash}, until, func(stop func() error) (*Library, error) {
 		code, err := read()
 		if err != nil {
 			return nil, err
@@ -91,11 +108,11 @@ func Module(hash [32]byte, read func() ([]byte, error)) (*Library, error) {
 		if err != nil {
 			return nil, err
 		}
-		image, err := m.Start(nil)
+		image, err := m.StartOrStop(nil, stop)
 		if err != nil {
 			return nil, err
 		}
-		return &Library{module: m, image: image, size: 16*len(code) + 3*image.Size()}, nil
+		return &Library{module: m, image: image, code: len(code)}, nil
 	})
 }
 

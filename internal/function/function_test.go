@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/aergo-git/aergo-git/internal/wasm"
 )
@@ -74,7 +75,7 @@ func TestGoldenVectors(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		l, err := startScripts(m, list)
+		l, err := startScripts(m, list, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -116,7 +117,7 @@ func TestMistakesInScripts(t *testing.T) {
 		"load('a', 'b')\ndef f(x): pass":  "1:1:1 load not implemented by this application",
 		"fail('never')\ndef f(x): return": "1:1:1 its top level failed: never",
 	} {
-		_, err := startScripts(m, []Script{scripts[1].Script, {signature("f", integer, integer), source}})
+		_, err := startScripts(m, []Script{scripts[1].Script, {signature("f", integer, integer), source}}, nil)
 		if m := (*Mistake)(nil); !errors.As(err, &m) || fmt.Sprintf("%d:%d:%d %s", m.Script, m.Line, m.Column, m.Text) != want {
 			t.Errorf("%q: %#v", source, err)
 		}
@@ -129,14 +130,14 @@ func TestModule(t *testing.T) {
 		t.Fatal(err)
 	}
 	hash, gone := sha256.Sum256(append(code, t.TempDir()...)), errors.New("the disk is gone")
-	if _, err := Module(hash, func() ([]byte, error) { return nil, gone }); err != gone || Judged(err) {
+	if _, err := Module(hash, func() ([]byte, error) { return nil, gone }, time.Time{}); err != gone || Judged(err) {
 		t.Fatalf("without the code: %v", err)
 	}
-	l, err := Module(hash, func() ([]byte, error) { return code, nil })
+	l, err := Module(hash, func() ([]byte, error) { return code, nil }, time.Time{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again, err := Module(hash, nil); again != l || err != nil {
+	if again, err := Module(hash, nil, time.Time{}); again != l || err != nil {
 		t.Errorf("it was loaded again: %v", err)
 	}
 	for want, s := range map[string]Signature{
@@ -160,13 +161,82 @@ func TestModule(t *testing.T) {
 func TestCacheDropsTheOldest(t *testing.T) {
 	c, loads := cache{room: 2 * leastSize, entries: map[key]*entry{}}, ""
 	for _, name := range []byte("abacab") {
-		_, _ = c.get(key{hash: [32]byte{name}}, func() (*Library, error) {
+		_, _ = c.get(key{hash: [32]byte{name}}, time.Time{}, func(func() error) (*Library, error) {
 			loads += string(name)
 			return &Library{}, nil
 		})
 	}
 	if loads != "abcb" {
 		t.Errorf("loaded %s", loads)
+	}
+}
+
+// TestCacheCountsIdleInstances lets calls overlap, so that a library keeps three instances.
+func TestCacheCountsIdleInstances(t *testing.T) {
+	c := cache{room: 3 * leastSize, entries: map[key]*entry{}}
+	get := func(name byte) *Library {
+		l, err := c.get(key{hash: [32]byte{name}}, time.Time{}, func(func() error) (*Library, error) {
+			m, err := wasm.Compile([]byte("\x00asm\x01\x00\x00\x00"), wasm.Options{})
+			if err != nil {
+				return nil, err
+			}
+			image, err := m.Start(nil)
+			return &Library{image: image}, err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return l
+	}
+	busy := get('a')
+	get('b')
+	var overlap func(int)
+	overlap = func(n int) {
+		if n > 0 {
+			_, _ = busy.image.Run(plenty, func(*wasm.Call) error { overlap(n - 1); return nil })
+		}
+	}
+	overlap(3)
+	if get('b'); len(c.entries) != 1 {
+		t.Errorf("%d entries", len(c.entries))
+	}
+}
+
+func TestDeadlines(t *testing.T) {
+	c := cache{room: 1 << 30, entries: map[key]*entry{}}
+	get := func(name byte, patience time.Duration, load loader) error {
+		_, err := c.get(key{hash: [32]byte{name}}, time.Now().Add(patience), load)
+		return err
+	}
+	quick := func(func() error) (*Library, error) { return &Library{}, nil }
+	if err := get('a', time.Hour, quick); err != nil {
+		t.Fatal(err)
+	}
+	compiled := make(chan struct{})
+	for name := byte('b'); len(slots) < cap(slots); name++ {
+		if err := get(name, 10*time.Millisecond, func(func() error) (*Library, error) { <-compiled; return &Library{}, nil }); err != ErrLate {
+			t.Fatalf("while compiling: %v", err)
+		}
+	}
+	if err := get('a', time.Minute, nil); err != nil {
+		t.Errorf("a loaded library waited for a slot: %v", err)
+	}
+	close(compiled)
+
+	// The start of this module is an endless loop. The deadline passes while it is read.
+	const endless = "\x00asm\x01\x00\x00\x00\x01\x04\x01\x60\x00\x00\x03\x02\x01\x00\x08\x01\x00\x0a\x09\x01\x07\x00\x03\x40\x0c\x00\x0b\x0b"
+	hash, late, reading := sha256.Sum256([]byte(t.TempDir())), make(chan struct{}), make(chan struct{}, 1)
+	for patience := 10 * time.Millisecond; len(reading) == 0; patience *= 2 {
+		read := func() ([]byte, error) { reading <- struct{}{}; <-late; return []byte(endless), nil }
+		if _, err := Module(hash, read, time.Now().Add(patience)); err != ErrLate {
+			t.Fatal(err)
+		}
+	}
+	close(late)
+	<-reading
+	again := errors.New("it is read again")
+	if _, err := Module(hash, func() ([]byte, error) { return nil, again }, time.Time{}); err != again {
+		t.Errorf("the start was not stopped: %v", err)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/aergo-git/aergo-git/internal/wasm"
 )
@@ -76,26 +77,27 @@ type Script struct {
 	Source string
 }
 
-// Scripts loads the scripts of a contract. The top level of each runs once. An error of a script is a *Mistake.
-func Scripts(list []Script) (*Library, error) {
+// Scripts loads the scripts of a contract. The top level of each runs once. An error of a script is a *Mistake. until is as
+// for [Module].
+func Scripts(list []Script, until time.Time) (*Library, error) {
 	sum := sha256.New()
 	for _, s := range list {
 		fmt.Fprintf(sum, "%s %d %d %s", s.Name, len(s.Params), len(s.Source), s.Source)
 	}
-	return loaded.get(key{hash: [32]byte(sum.Sum(nil)), scripts: true}, func() (*Library, error) {
+	return loaded.get(key{hash: [32]byte(sum.Sum(nil)), scripts: true}, until, func(stop func() error) (*Library, error) {
 		m, err := sharedInterpreter()
 		if err != nil {
 			return nil, err
 		}
-		return startScripts(m, list)
+		return startScripts(m, list, stop)
 	})
 }
 
-func startScripts(m *wasm.Module, list []Script) (*Library, error) {
+func startScripts(m *wasm.Module, list []Script, stop func() error) (*Library, error) {
 	l := &Library{module: m, scripts: map[string]int{}}
 	at := 0
 	var err error
-	l.image, err = m.Start(func(c *wasm.Call) error {
+	l.image, err = m.StartOrStop(func(c *wasm.Call) error {
 		for i, s := range list {
 			at, l.scripts[s.Name] = i, i
 			stack, err := pass(c, nil, []byte(s.Name))
@@ -111,7 +113,7 @@ func startScripts(m *wasm.Module, list []Script) (*Library, error) {
 		}
 		_, err := c.Invoke("settle")
 		return err
-	})
+	}, stop)
 	if Judged(err) {
 		wrong, ok := err.(*Mistake)
 		if !ok {
@@ -123,7 +125,6 @@ func startScripts(m *wasm.Module, list []Script) (*Library, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.size = 3 * l.image.Size()
 	return l, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"reflect"
 
 	"github.com/tetratelabs/wazero/api"
 )
@@ -136,13 +137,19 @@ func (c *Call) invoke(name string, args []uint64) ([]uint64, error) {
 	c.depth.Set(depth - hostDepth)
 	results, err := f.Call(c.ctx, args...)
 	c.depth.Set(depth)
-	if err == nil && len(c.functions) < maxFunctionsKept {
+	if err == nil && len(c.functions) < maxFunctionsKept && hasSmallStack(f) {
 		c.functions[name] = f
 	}
 	if err := c.fail(judge(err)); err != nil {
 		return nil, err
 	}
 	return results, nil
+}
+
+// hasSmallStack tells whether a function is worth keeping. Its stack never shrinks, and wazero has no call that tells the size.
+func hasSmallStack(f api.Function) bool {
+	stack := reflect.Indirect(reflect.ValueOf(f)).FieldByName("stack")
+	return stack.Kind() == reflect.Slice && stack.Cap()*int(stack.Type().Elem().Size()) <= smallStack
 }
 
 // judge returns a verdict for an error of wazero that is a trap.

@@ -21,12 +21,15 @@ type Image struct {
 
 // Start runs the module's start function, its export _initialize if it has one, and then prepare unless that is nil. Together
 // they have StartSteps. Host functions see a Call whose Env is nil. The error is as that of [Image.Run].
-func (m *Module) Start(prepare func(*Call) error) (*Image, error) {
+func (m *Module) Start(prepare func(*Call) error) (*Image, error) { return m.StartOrStop(prepare, nil) }
+
+// StartOrStop is Start with a [Budget.Stop].
+func (m *Module) StartOrStop(prepare func(*Call) error, stop func() error) (*Image, error) {
 	c, err := m.instantiate()
 	if err != nil {
 		return nil, err
 	}
-	steps, err := c.run(Budget{Steps: StartSteps}, 0, func(c *Call) (err error) {
+	steps, err := c.run(Budget{Steps: StartSteps, Stop: stop}, m.startPrice, func(c *Call) (err error) {
 		if m.hasStart {
 			_, err = c.invoke(exportStart, nil)
 		}
@@ -61,6 +64,9 @@ func (im *Image) Steps() uint64 { return im.steps }
 // Size returns the bytes of memory with which a run begins.
 func (im *Image) Size() int { return len(im.memory.bytes) }
 
+// Idle returns the number of instances that wait for a run. Each holds about Size bytes, and a few megabytes more at most.
+func (im *Image) Idle() int { return len(im.idle) }
+
 // Budget is what one run may use.
 type Budget struct {
 	Steps uint64
@@ -91,9 +97,10 @@ func (im *Image) Run(b Budget, do func(*Call) error) (steps uint64, err error) {
 	return c.run(b, stepsRun+uint64(im.Size()/Page)*stepsRestore, do)
 }
 
-// release keeps an instance for the next run, if it can.
+// release keeps an instance for the next run, if it can. Only a mapped memory can give back what it has grown by.
 func (im *Image) release(c *Call) {
-	if im.restore(c) == nil {
+	grown := im.memory.file == nil && len(c.memory.bytes) > im.Size()+max(im.Size()/4, smallGrowth)
+	if !grown && im.restore(c) == nil {
 		select {
 		case im.idle <- c:
 			return

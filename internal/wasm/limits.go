@@ -3,7 +3,8 @@ package wasm
 // StepsPerGas is the number of steps that take about a microsecond, with room for slow instructions.
 const StepsPerGas = 1024
 
-// Prices in steps. An instruction that is not listed costs one step; nop, block, loop, else and end are free.
+// Prices in steps. An instruction that is not listed costs one step; nop, block, loop, else and end are free,
+// but see function.join.
 const (
 	stepsAccess   = 3  // a load or a store, which may miss the processor's caches
 	stepsFloat    = 4  // an instruction that can give a NaN, or converts between integers and floats
@@ -16,10 +17,11 @@ const (
 	stepsInvoke   = 512
 	stepsRun      = 2 << 10
 	stepsRestore  = 2 << 10  // for each run, a page of the image
-	stepsGrow     = 32 << 10 // a new page of memory
+	stepsGrow     = 32 << 10 // a new page of memory, also of the first memory
 
 	bytesPerStep  = 8 // copied or filled, also by the host
 	localsPerStep = 8 // cleared when a function begins
+	valuesPerStep = 4 // copied where paths join
 
 	// An arm of an if with at most this many steps is paid together with the code around it.
 	smallArm = 8
@@ -75,7 +77,9 @@ const (
 
 // Limits of this machine. They change no result.
 const (
-	smallModule = 16 << 10 // bytes: such a module compiles faster than a file is synced
-	maxCache    = 1 << 30  // bytes of machine code on the disk
-	maxIdle     = 8        // instances that an image keeps
+	smallModule = 16 << 10  // bytes: such a module compiles faster than a file is synced
+	maxCache    = 1 << 30   // bytes of machine code on the disk
+	maxIdle     = 8         // instances that an image keeps
+	smallGrowth = 16 * Page // bytes beyond its image that an idle instance may always keep
+	smallStack  = 256 << 10 // bytes: a larger stack is not kept
 )

@@ -18,8 +18,7 @@ import (
 
 const (
 	smallImage   = 4 * Page // is copied faster than the kernel answers
-	smallGrowth  = 16 * Page
-	restoresKept = 256 // then the copies go back to the kernel, so that one large run does not slow down all later ones
+	restoresKept = 256      // then the copies go back to the kernel, so that one large run does not slow down all later ones
 )
 
 // sharedFile is a file in memory.

@@ -18,8 +18,8 @@ type Options struct {
 	Host   []Func // what the module may import besides WASI
 	Memory int    // the most memory in bytes, a multiple of Page; 0 means DefaultMemory
 
-	// Trusted lifts the limits on the size of the module and on the work of compiling it, and compiles on all cores. It is
-	// only for modules whose hash this program knows.
+	// Trusted lifts the limits on the size of the module and on the work of compiling it, and compiles on all cores. The
+	// module pays neither for its first memory nor where its paths join. It is only for modules whose hash this program knows.
 	Trusted bool
 	// Cache is a folder for machine code, or "". Whoever can write there can run code in this process.
 	Cache string
@@ -75,6 +75,9 @@ func Work(code []byte, o Options) (int64, error) {
 	}
 	return r.work, nil
 }
+
+// Work returns what the function Work does for the module's code.
+func (m *Module) Work() int64 { return m.work }
 
 // Type returns the type of an exported function in the form of Func.Type, or "" if the module exports no such function.
 func (m *Module) Type(name string) string {

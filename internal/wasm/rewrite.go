@@ -50,13 +50,14 @@ type imported struct {
 
 // rewritten is a module that meters itself, and what is known about it.
 type rewritten struct {
-	code     []byte
-	imports  []imported
-	exports  map[string]signature // of functions
-	mutable  []int                // the module's own globals that can change
-	maxPages int64                // of its memory, as it says itself; -1 if it does not
-	hasStart bool
-	work     int64 // of compiling
+	code       []byte
+	imports    []imported
+	exports    map[string]signature // of functions
+	mutable    []int                // the module's own globals that can change
+	maxPages   int64                // of its memory, as it says itself; -1 if it does not
+	hasStart   bool
+	startPrice uint64 // steps for its first memory
+	work       int64  // of compiling
 }
 
 // rewriter has what the sections so far have declared.
@@ -218,7 +219,9 @@ func (m *rewriter) readMemory(r *reader, w *writer) {
 	if pages, m.maxPages = r.limits(m.options.memory()/Page, "pages of memory"); m.maxPages > 1<<32/Page {
 		refuse("its memory may grow beyond 4 GiB")
 	}
-	m.memory = pages * Page
+	if m.memory = pages * Page; !m.options.Trusted {
+		m.startPrice = uint64(pages) * stepsGrow
+	}
 	w.bytes(1, 0)
 	w.unsigned(pages)
 }

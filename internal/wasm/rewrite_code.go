@@ -88,9 +88,9 @@ type piece struct {
 // block is an open block, loop or if.
 type block struct {
 	op              byte
-	outer, arm      int  // of an if: the pieces around it and at the start of its arm
-	target          bool // a branch names it
-	height, results int  // operands below it, and those that it leaves
+	outer, arm      int // of an if: the pieces around it and at the start of its arm
+	branches        int // that name it
+	height, results int // operands below it, and those that it leaves
 	params          int
 	sets            int // function.sets when it began
 }
@@ -110,11 +110,12 @@ type function struct {
 type measures struct {
 	instructions    int
 	calls           int
-	edges           int // between basic blocks
-	loops, nested   int // all, and those that are open
-	sets            int // of locals
-	joined          int // values that may meet where branches join
-	height, highest int // of the operand stack
+	edges           int  // between basic blocks
+	loops, nested   int  // all, and those that are open
+	sets            int  // of locals
+	joined          int  // values that may meet where branches join
+	last            byte // the instruction before this one
+	height, highest int  // of the operand stack
 }
 
 // The locals that the rewriting adds.
@@ -159,7 +160,9 @@ func (f *function) rewrite(r *reader, t signature) []byte {
 	f.begin(false)
 	f.pay(1 + f.locals/localsPerStep)
 	for f.blocks = append(f.blocks[:0], block{op: opBlock}); len(f.blocks) > 0; f.instructions++ {
+		from := r.rest
 		f.instruction(r)
+		f.last = from[0]
 	}
 	if len(r.rest) > 0 {
 		refuse("it has code after the end of a function")
@@ -393,18 +396,35 @@ func (f *function) close(op byte) {
 	if b.op == opLoop {
 		f.nested--
 	}
-	if b.op == opLoop || b.op == opBlock && b.target {
+	if b.op == opLoop || b.op == opBlock && b.branches > 0 {
 		f.begin(false)
 	}
-	if b.op != opBlock || b.target {
-		f.joined += b.params + b.results + min(f.locals, f.sets-b.sets)
+	if b.op != opBlock || b.branches > 0 {
+		f.join(b)
 	}
 	f.push(b.results)
 	f.blocks = f.blocks[:len(f.blocks)-1]
 }
 
+// join counts the values that meet at the head of a loop, or at the end of another block. Machine code copies them on every
+// path to that place, also if only a path that is never taken sets them.
+func (f *function) join(b *block) {
+	values := b.params + b.results + min(f.locals, f.sets-b.sets)
+	f.joined += values
+	switch leaves := f.last == opBr || f.last == opBrTable || f.last == opReturn || f.last == opUnreachable; {
+	case f.options.Trusted, len(f.blocks) == 1:
+	case b.op == opLoop:
+		f.joined += b.branches * values // each branch back copies through places of its own on the stack
+		f.pieces[b.arm].steps += int64(1 + values/valuesPerStep)
+	case b.op != opBlock:
+		f.pay(values / valuesPerStep)
+	case b.branches > 1 || !leaves: // otherwise only one path leads here, as to a case of a switch
+		f.pay(1 + values/valuesPerStep)
+	}
+}
+
 func (f *function) branch(r *reader) {
-	f.blocks[len(f.blocks)-1-r.index(len(f.blocks), "label")].target = true
+	f.blocks[len(f.blocks)-1-r.index(len(f.blocks), "label")].branches++
 	f.edges++
 }
 
