@@ -67,8 +67,9 @@ func (d *deploy) do() error {
 		}
 		delete(d.args, OriginArg)
 	}
+	modules := d.takeModules()
 	if d.old != nil && d.old.contract.Source == source {
-		return nil
+		return d.old.contract.checkModules(modules)
 	}
 	c, err := s.tree.engine.contract(d.name, source, false)
 	if err := d.compiled(c, err); err != nil {
@@ -106,6 +107,9 @@ func (d *deploy) do() error {
 		return err
 	} else if len(broken) > 0 {
 		return fail("AG0443", broken[0].which())
+	}
+	if err := d.functions(c, modules); err != nil {
+		return err
 	}
 	if err := d.build(c); err != nil {
 		return err

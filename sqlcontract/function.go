@@ -1,0 +1,191 @@
+package sqlcontract
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/function"
+	"github.com/aergo-git/aergo-git/internal/wasm"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// Error codes about functions.
+const (
+	codeFunction       = "AG0309" // for the author: a module or script cannot be loaded
+	codeFunctionFailed = "AG0425" // text: the function, and why
+	codeNotLoaded      = "AG0426" // of a deploy; text: the function
+)
+
+// stepsPerCost converts between the steps of a module and the meter's 1/64 units.
+const stepsPerCost = wasm.StepsPerGas / gasUnit
+
+// maxExcused is the most time for loading libraries that a producer adds to the deadline of a transaction. It decides no result.
+const maxExcused = 30 * time.Second
+
+// libraries holds the code that a transaction has called until the transaction ends, so none is loaded twice.
+type libraries struct {
+	held    map[libraryKey]*function.Library
+	size    int
+	work    uint64
+	excused time.Duration
+}
+
+// libraryKey names a module, or the source of a contract for its scripts.
+type libraryKey struct{ module, source objectstore.Hash }
+
+func (c *Contract) libraryKey(f *Function) libraryKey {
+	if f.Path != "" {
+		return libraryKey{module: f.Module}
+	}
+	return libraryKey{source: c.Code}
+}
+
+// hold keeps the library of a function. It fails if the transaction then has too many. Whether this machine had to load a library
+// does not matter.
+func (l *libraries) hold(c *Contract, f *Function, library *function.Library) error {
+	if l.held[c.libraryKey(f)] != nil { // a deploy runs again at a higher tier
+		return nil
+	}
+	l.size, l.work = l.size+library.Size(), l.work+library.Work()
+	if l.size > maxLoadedSize || l.work > maxLoadedWork {
+		return fail(codeFunctionFailed, f.Name+": the transaction calls too many modules and scripts; split it")
+	}
+	if l.held == nil {
+		l.held = map[libraryKey]*function.Library{}
+	}
+	l.held[c.libraryKey(f)] = library
+	return nil
+}
+
+// defineFunctions makes the contract's functions callable in its database. Their code is loaded at the first call.
+func (db *database) defineFunctions() error {
+	for _, f := range db.contract.Functions {
+		if err := db.conn.CreateFunction(f.Name, len(f.Params), true, func(args []any) (any, error) { return db.callFunction(f, args) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// callFunction calls a function for the running statement.
+func (db *database) callFunction(f *Function, args []any) (any, error) {
+	m := db.meter
+	if m == nil || db.rows == nil {
+		return nil, fmt.Errorf("the function %s was called outside a transaction", f.Name)
+	}
+	null := false
+	for i, v := range args {
+		if null = null || v == nil; v != nil && !fits(v, f.Params[i].Type) {
+			return nil, fail("AG0416", f.Name+"(:"+f.Params[i].Name+")")
+		}
+	}
+	if null {
+		return nil, nil
+	}
+	if m.over() {
+		return nil, fail("AG0420", "")
+	}
+	library, err := db.library(f)
+	if err != nil {
+		return nil, err
+	}
+
+	// One step more than the gas pays for, so that a function that runs out leaves the meter over its limit.
+	v, steps, err := library.Call(f.signature, args, wasm.Budget{Steps: (m.limit-m.used)*stepsPerCost + 1, Stop: m.stopIfLate})
+	if err != nil && !function.Judged(err) && !m.late {
+		return nil, fault.Here(fmt.Errorf("running the function %s of contract %s: %w", f.Name, db.contract.Name, err))
+	}
+	m.add((steps + stepsPerCost - 1) / stepsPerCost)
+	var refusal function.Refusal
+	var mistake *function.Mistake
+	switch {
+	case m.over():
+		return nil, fail("AG0420", "")
+	case errors.As(err, &refusal):
+		return nil, fail("AG0410", string(refusal))
+	case errors.As(err, &mistake) && mistake.Line > 0:
+		line := 1 + strings.Count(db.contract.Source[:db.contract.placeOf(f, mistake)], "\n")
+		return nil, fail(codeFunctionFailed, fmt.Sprintf("%s, line %d: %v", f.Name, line, err))
+	case err != nil:
+		return nil, fail(codeFunctionFailed, f.Name+": "+err.Error())
+	case v != nil && !fits(v, f.Returns):
+		return nil, fail("AG0416", f.Name+"()")
+	}
+	return v, nil
+}
+
+// library returns the code of a function for the running transaction.
+func (db *database) library(f *Function) (*function.Library, error) {
+	m := db.meter
+	if library := m.libraries.held[db.contract.libraryKey(f)]; library != nil {
+		return library, nil
+	}
+	began := time.Now()
+	library, err := db.contract.library(f, func() ([]byte, error) { return readModule(db.rows, db.contract.Name, f.Module) }, time.Time{})
+	if function.Judged(err) {
+		err = fmt.Errorf("%v, although its deploy could load it", err) // so this is no verdict on the call
+	}
+	if err != nil {
+		return nil, fault.Here(fmt.Errorf("loading the function %s of contract %s: %w", f.Name, db.contract.Name, err))
+	}
+	m.excuse(time.Since(began))
+	return library, m.libraries.hold(db.contract, f, library)
+}
+
+// excuse moves the deadline, because loading is seldom the caller's fault. If the transaction is late all the same, it finds its
+// libraries loaded when it is sent again.
+func (m *meter) excuse(loading time.Duration) {
+	if loading = min(loading, maxExcused-m.libraries.excused); !m.until.IsZero() {
+		m.until, m.libraries.excused = m.until.Add(loading), m.libraries.excused+loading
+	}
+}
+
+func (m *meter) stopIfLate() error {
+	if m.look() {
+		return late
+	}
+	return nil
+}
+
+// library loads the code of a function. read returns its module. until is as for [function.Module].
+func (c *Contract) library(f *Function, read func() ([]byte, error), until time.Time) (*function.Library, error) {
+	if f.Path != "" {
+		return function.Module(f.Module, read, until)
+	}
+	return function.Scripts(each(c.scriptFunctions(), func(f *Function) function.Script { return function.Script{Signature: f.signature, Source: f.Script} }), until)
+}
+
+// scriptFunctions returns the functions of LANGUAGE SCRIPT.
+func (c *Contract) scriptFunctions() (list []*Function) {
+	for _, f := range c.Functions {
+		if f.Path == "" {
+			list = append(list, f)
+		}
+	}
+	return list
+}
+
+// placeOf returns the offset in the source of a mistake in a script.
+func (c *Contract) placeOf(f *Function, m *function.Mistake) int {
+	line, column := 1, 1
+	for i, r := range f.Script {
+		if line > m.Line || line == m.Line && (column >= m.Column || r == '\n') {
+			return f.offset + i
+		}
+		if column++; r == '\n' {
+			line, column = line+1, 1
+		}
+	}
+	return f.offset + len(f.Script)
+}
+
+// rowsOf returns the reader of the state in which a run takes place.
+func (r *run) rowsOf() get {
+	if r.s != nil {
+		return r.s.get
+	}
+	return r.tree.state.Get
+}
