@@ -11,7 +11,7 @@ import (
 )
 
 // A merge by cell brings rows without running the calls that wrote them. This file refuses such a merge where other ledgers rely
-// on these calls; see docs/decisions/0067.
+// on these calls (docs/decisions/0067), and where it would mix the storage of a Solidity contract (docs/decisions/0072).
 
 func runAgain(why string, args ...any) error {
 	return fault.New("AG0713", "Merge automatically, which runs the calls again: aergo merge SRC --automatic", why, args...)
@@ -33,19 +33,25 @@ type touch struct {
 	brings  bool // it changes a row of the target
 	appends bool // a side has changed an APPEND ONLY table
 	decides bool // it has a conflict or a choice
+
+	ours, theirs bool // this side has changed a row
 }
 
 // keepsPromises protects the contracts that say OWNER MAY NOT (WRITE) and have APPEND ONLY tables. Another ledger takes such a row
-// for the word of the version in force that a whole action has run, for example that coins were paid.
+// for the word of the version in force that a whole action has run, for example that coins were paid. It protects Solidity
+// contracts, too.
 func (in Input) keepsPromises(s *sqlcontract.Session, p Plan, theirs *prolly.Map) error {
 	touched := map[string]touch{}
 	for _, r := range p.Rows {
 		t := touched[r.Contract]
-		touched[r.Contract] = touch{t.brings || !equalRow(r.Ours, r.Merged), t.appends || r.Table.AppendOnly, t.decides || len(r.Conflicts) > 0}
+		touched[r.Contract] = touch{t.brings || !equalRow(r.Ours, r.Merged), t.appends || r.Table.AppendOnly, t.decides || len(r.Conflicts) > 0,
+			t.ours || r.Unknown != nil || !equalRow(r.Base, r.Ours), t.theirs || r.Unknown != nil || !equalRow(r.Base, r.Theirs)}
 	}
 	for _, c := range p.choices {
-		if name, _, _, err := sqlcontract.RowKey(c.Key); err == nil && touched[name].appends {
-			touched[name] = touch{true, true, true}
+		if name, _, _, err := sqlcontract.RowKey(c.Key); err == nil && touched[name] != (touch{}) {
+			t := touched[name]
+			t.brings, t.decides = t.brings || t.appends, true
+			touched[name] = t
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(touched)) {
@@ -53,10 +59,14 @@ func (in Input) keepsPromises(s *sqlcontract.Session, p Plan, theirs *prolly.Map
 		if err != nil {
 			return err
 		}
-		if merged.OwnerMay("WRITE") || !slices.ContainsFunc(merged.Tables, func(t *sqlcontract.Table) bool { return t.AppendOnly }) {
+		t := touched[name]
+		// Two transfers of the same 60 tokens leave the same balance on both sides, so the slots would merge without a conflict.
+		if merged.EVM != nil && (t.ours && t.theirs || t.decides) {
+			return runAgain("both branches changed the Solidity contract %s, and only its code knows which slots of its storage belong together", name)
+		}
+		if merged.OwnerMay("WRITE") || merged.EVM == nil && !slices.ContainsFunc(merged.Tables, func(t *sqlcontract.Table) bool { return t.AppendOnly }) {
 			continue
 		}
-		t := touched[name]
 		if t.appends && t.decides { // a choice could keep the sent row and drop the payment
 			return runAgain("contract %s says OWNER MAY NOT (WRITE) and has new APPEND ONLY rows, so nobody may choose in its conflicts", name)
 		}

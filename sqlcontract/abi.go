@@ -272,6 +272,8 @@ func writeBody(b *strings.Builder, body []Statement) {
 			b.WriteString("END FOR\n")
 		case s.Call != nil:
 			query("CALL "+s.Call.String(), s.Call.Values)
+		case s.EVM != nil:
+			query("EVM", s.EVM.Values)
 		case s.Return != nil:
 			query("RETURN", s.Return.Value)
 		case s.Emit != nil:

@@ -20,6 +20,7 @@ type Contract struct {
 	Uses       []Use    // contracts that actions may CALL, in source order
 	Links      []string // names after USE LEDGER, in source order
 	Functions  []*Function
+	EVM        *EVM // nil without LANGUAGE EVM
 	Actions    []*Action
 	Rules      []MergeRule
 	Invariants []*Invariant
@@ -121,8 +122,9 @@ type Statement struct {
 	Return  *Return
 	Emit    *Emit
 	Call    *Call
-	Line    int // line in Source, from 1
-	Offset  int // byte offset of the statement in Source
+	EVM     *Call // EVM (expr, …): only Args, Values and Offset are set
+	Line    int   // line in Source, from 1
+	Offset  int   // byte offset of the statement in Source
 }
 
 // Query is a piece of SQL that SQLite prepares. An expression is wrapped as SELECT (expr). Params
@@ -197,6 +199,9 @@ type Call struct {
 	Args   []CallArg // positional arguments come first
 	Values *Query    // a SELECT with a column for each argument; nil without arguments
 	Offset int       // offset of the word CALL in Source
+
+	ofEVM     bool // the EVM module calls, see Param.narrowed
+	onlyReads bool // the action must be READONLY
 }
 
 // CallArg is the compiler's information about an argument.

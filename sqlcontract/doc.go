@@ -57,7 +57,8 @@
 //
 // Codes of transactions that are not admitted: AG0431 expired or from the future, AG0432 seen
 // before, AG0433 bound to another branch, AG0434 salt used by another transaction, AG0435 arguments
-// erased, AG0436 patch, AG0444 typed statements return other rows, and the errors of Block.May.
+// erased, AG0436 patch, AG0444 typed statements return other rows, AG0446 this machine lacks an EVM
+// module, and the errors of Block.May.
 //
 // # Invariants
 //

@@ -76,9 +76,20 @@ func (r *run) nest(k *Call) error {
 	if err != nil {
 		return err
 	}
+	first, err := r.invoke(k, values)
+	if err == nil && k.Into != "" {
+		if r.vars[k.Into] = nil; first != nil {
+			r.vars[k.Into] = first[0]
+		}
+	}
+	return err
+}
+
+// invoke runs the action of a CALL with the values of its arguments, and gives its first row.
+func (r *run) invoke(k *Call, values []any) (first []any, err error) {
 	inner, err := r.target(k)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	r.outer = append(r.outer, r.activation)
 	r.activation = inner
@@ -88,26 +99,17 @@ func (r *run) nest(k *Call) error {
 	}()
 	if own := k.Use == nil && inner.running.Visibility == Private; !own || inner.running.Constructor {
 		if err := r.permit(inner.running); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if err := r.take(k, values); err != nil {
-		return err
+		return nil, err
 	}
 	if err := r.prove(inner.running); err != nil {
-		return err
+		return nil, err
 	}
-	if _, err := r.statements(inner.running, inner.running.Body); err != nil {
-		return err
-	}
-	if k.Into != "" {
-		var v any
-		if r.first != nil {
-			v = r.first[0]
-		}
-		r.outer[len(r.outer)-1].vars[k.Into] = v
-	}
-	return nil
+	_, err = r.statements(inner.running, inner.running.Body)
+	return r.first, err
 }
 
 // callValues evaluates the arguments of a CALL.
@@ -165,7 +167,7 @@ func (r *run) target(k *Call) (activation, error) {
 	switch a := inner.running; {
 	case a == nil:
 		return inner, fail("AG0401", name)
-	case r.running.ReadOnly && !a.ReadOnly:
+	case (r.running.ReadOnly || k.onlyReads) && !a.ReadOnly:
 		return inner, fail("AG0402", "readonly")
 	case k.Into != "" && len(a.Returns) != 1:
 		return inner, fail("AG0403", name+" RETURNS")
@@ -184,6 +186,9 @@ func (f *activation) take(k *Call, values []any) error {
 	for i, p := range f.running.Params {
 		f.vars[p.Name] = p.Default
 		if x := args[i]; x >= 0 {
+			if k.ofEVM {
+				values[x] = p.narrowed(values[x])
+			}
 			if !p.takes(values[x]) {
 				return fail("AG0403", p.Name)
 			}

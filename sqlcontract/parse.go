@@ -126,6 +126,9 @@ func (p *parser) statement() error {
 	case "ROLE":
 		return p.roleMayWrite()
 	case "LANGUAGE", "UNION", "REPLAY", "ERASABLE":
+		if p.is("LANGUAGE", "EVM") {
+			return p.languageEVM()
+		}
 		return p.later(w)
 	case "CALL", "SELECT", "INSERT", "UPDATE", "DELETE", "REPLACE", "WITH", "VALUES", "REQUIRE", "LET", "IF", "FOR", "EMIT", "RETURN":
 		return p.Fail(codeSyntax, p.off(), "write it between BEGIN and END of a CREATE ACTION, or of a CONSTRUCTOR, which runs once at the deploy", "%s is allowed only in an action", w)

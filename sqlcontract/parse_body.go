@@ -64,6 +64,8 @@ func (p *parser) bodyStatement(s *Statement) (err error) {
 		s.Emit, err = p.emit()
 	case "CALL":
 		s.Call, err = p.call("")
+	case "EVM":
+		s.EVM, err = p.evmStep()
 	case "USE":
 		err = p.Fail(codeSyntax, p.off(), "write it before the action, after DIALECT 1;", "USE is not allowed in an action")
 	case "MIGRATION":

@@ -74,30 +74,35 @@ func (p *parser) call(into string) (*Call, error) {
 		}
 	}
 	k.Action = name
+	return k, p.callArgs(k)
+}
+
+// callArgs parses (expr, …, name => expr, …);
+func (p *parser) callArgs(k *Call) (err error) {
 	if err := p.expect("("); err != nil {
-		return nil, err
+		return err
 	}
 	if p.takeOp(")") {
-		return k, p.expect(";")
+		return p.expect(";")
 	}
 	var cuts [][2]int
 	for {
 		cut, err := p.callArg(k)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		cuts = append(cuts, cut)
 		if p.takeOp(")") {
 			break
 		}
 		if err := p.expect(","); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if k.Values, err = p.addQuery(useExpression, cuts); err != nil {
-		return nil, err
+		return err
 	}
-	return k, p.expect(";")
+	return p.expect(";")
 }
 
 func (p *parser) callArg(k *Call) (cut [2]int, err error) {

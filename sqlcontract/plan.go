@@ -87,6 +87,7 @@ func PlanDeploy(old, new *Contract, from int) (Plan, error) {
 	p.actions(old, new)
 	p.invariants(old, new)
 	p.differ("rule", textsOf(old.Rules), textsOf(new.Rules))
+	p.evm(old, new)
 	p.owner(old, new)
 	return p, nil
 }

@@ -79,7 +79,7 @@ func (f *formatter) keyword(i int, p *lexeme, head string, returns bool) bool {
 func statementWord(w string) bool {
 	switch w {
 	case "DIALECT", "CREATE", "MERGE", "INVARIANT", "USE", "MIGRATION", "OWNER", "TEST", "SELECT", "INSERT", "UPDATE", "DELETE", "REPLACE", "WITH", "VALUES",
-		"REQUIRE", "LET", "IF", "FOR", "CALL", "EMIT", "RETURN", "END", "ELSE", "ELSEIF":
+		"REQUIRE", "LET", "IF", "FOR", "CALL", "EMIT", "EVM", "LANGUAGE", "RETURN", "END", "ELSE", "ELSEIF":
 		return true
 	}
 	return false

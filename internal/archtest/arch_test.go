@@ -41,14 +41,16 @@ var allowed = map[string]string{
 	"internal/ledgertest":    "internal/sign",
 	"branch":                 "objectstore internal/sign internal/wire",
 	"dd":                     "internal/prolly objectstore internal/sign internal/wire",
+	"internal/evm":           "internal/wasm internal/wire",
+	"internal/evm/evmtest":   "internal/wire",
 	"internal/foreign":       "internal/consensus dd branch internal/prolly objectstore internal/sign internal/wire",
-	"sqlcontract":            "internal/function internal/wasm internal/foreign internal/prolly objectstore internal/sign internal/sqlfunc internal/aergosql internal/sqlite internal/wire",
+	"sqlcontract":            "internal/evm internal/function internal/wasm internal/foreign internal/prolly objectstore internal/sign internal/sqlfunc internal/aergosql internal/sqlite internal/wire",
 	"merge":                  "sqlcontract branch internal/prolly objectstore internal/wire",
 	"states":                 "sqlcontract branch internal/prolly objectstore",
 	"keys":                   "objectstore internal/sign",
 	"ledger":                 "states merge sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
 	"internal/council":       "internal/consensus ledger dd branch objectstore internal/sign internal/wire",
-	"ledger/audit":           "internal/council request ledger merge sqlcontract dd branch internal/prolly objectstore internal/wire",
+	"ledger/audit":           "internal/evm internal/council request ledger merge sqlcontract dd branch internal/prolly objectstore internal/wire",
 	"ledger/proof":           "internal/foreign files internal/council internal/consensus ledger sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
 	"ledger/history":         "ledger sqlcontract dd branch internal/prolly objectstore internal/wire",
 	"ledger/change":          "ledger sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
@@ -158,6 +160,14 @@ func TestImportDirection(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// go-ethereum has another licence, so only the folder evm may need it.
+func TestTheBinaryHasNoEthereum(t *testing.T) {
+	data, err := os.ReadFile("../../go.mod")
+	if err != nil || strings.Contains(string(data), "ethereum") || strings.Contains(string(data), module+"evm") {
+		t.Errorf("go.mod requires the EVM, or cannot be read: %v", err)
 	}
 }
 

@@ -44,6 +44,7 @@ func (a *Arrival) Report() Report { return a.run.report }
 func (a *Arrival) Block(id objectstore.Hash) (executed bool, err error) {
 	v := a.run
 	v.full = v.work < a.most
+	skipped := v.report.WithoutEVM
 	if err := errors.Join(v.ctx.Err(), v.block(id)); err != nil {
 		if v.full { // its receipts may understate its gas, so charge a full block
 			v.work += sqlcontract.BlockGas / callGas
@@ -51,7 +52,7 @@ func (a *Arrival) Block(id objectstore.Hash) (executed bool, err error) {
 		return false, err
 	}
 	v.checked[id] = true
-	return v.full, nil
+	return v.full && v.report.WithoutEVM == skipped, nil
 }
 
 // Execute re-executes blocks that were not executed on arrival, parents first. No session may be using tree. Execute leaves the

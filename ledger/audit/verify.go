@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/council"
+	"github.com/aergo-git/aergo-git/internal/evm"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -51,6 +52,7 @@ type Report struct {
 	Renewed      int // SQLite files that were deleted, so that they are made again from the verified state
 	Unchecked    int // SQLite files that were kept because the repository must not be modified; they were not verified
 	Unexecuted   int // blocks that Options.Full could not execute, because arguments were erased
+	WithoutEVM   int // blocks that Options.Full could not execute, because this machine lacks their EVM module
 	Unjudged     int // merges and cherry-picks whose record was not checked: only the headers of their sources are here
 	DirBlocks    int
 	Liars        []objectstore.Account // producers whom a block proves to have lied
@@ -335,6 +337,13 @@ func (v *run) executed(b branch.Block, parent branch.Header, state dd.State, txs
 		return nil
 	}
 	err := v.execute(b, parent, state, m, txs, receipts)
+	if errors.Is(err, evm.ErrMissing) {
+		if v.late { // a merge or a vote relies on the execution
+			return evm.Stopped(err)
+		}
+		v.report.WithoutEVM++
+		return nil
+	}
 	if errors.Is(err, prolly.ErrErased) || fault.Is(err, branch.ShallowCode) { // needs an erased row or a shallow block
 		v.report.Unexecuted++
 		return nil

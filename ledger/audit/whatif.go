@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/evm"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -290,7 +291,7 @@ func (w *whatIf) block(b ranBlock) error {
 		}
 		w.Calls++
 		now, err := w.run.Run(tx, changes[i])
-		if f := fault.Of(err); f != nil && sqlcontract.NotAdmitted(err) {
+		if f := fault.Of(err); f != nil && sqlcontract.NotAdmitted(err) && f.ID != evm.CodeMissing {
 			now, err = sqlcontract.Receipt{Status: sqlcontract.StatusFailed, Code: f.ID}, nil
 			now.Text = f.What
 		}
