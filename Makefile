@@ -1,7 +1,7 @@
 # The longer jobs. A newcomer needs only: go test -timeout 30m ./...
 export CGO_ENABLED ?= 0
 
-.PHONY: build test race served judges languages starlark modules engines kills fuzz soak services chaos corpus cross bench ci
+.PHONY: build test race served judges evm languages starlark modules engines kills fuzz soak services chaos corpus cross bench ci
 
 build: ## both names of the command in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -19,7 +19,7 @@ race: ## the tests of what runs at once, with the race detector
 served: ## all stories of the command once more, with a daemon in each repository
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestScriptsServed' ./internal/cli
 
-judges: engines languages ## PostgreSQL's tools, rclone and Firefox read and write a ledger, OpenLDAP lets people in, Varnish caches and Mosquitto carries messages; says which program is missing
+judges: engines languages evm ## PostgreSQL's tools, rclone and Firefox read and write a ledger, OpenLDAP lets people in, Varnish caches and Mosquitto carries messages; says which program is missing
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestDocs/use-a-cache' -v ./internal/cli
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/postgres ./internal/login ./internal/dav
 
@@ -39,6 +39,14 @@ modules: ## assembles the modules of the tests with wabt, and compares them; UPD
 	for f in internal/wasm/testdata/hostile internal/function/testdata/sample; do \
 	  wat2wasm $$f.wat -o $(if $(UPDATE),$$f.wasm,/dev/stdout | cmp - $$f.wasm) || exit 1; \
 	done
+
+# ETHEREUM_TESTS names the folder GeneralStateTests of github.com/ethereum/tests. Without it those tests are skipped.
+evm: ## installs the EVM module, and runs OpenZeppelin's tokens, hostile contracts and Ethereum's state tests on it; needs npm
+	go -C evm run ./install
+	go -C evm test ./...
+	cd evm/solidity && npm install --silent --no-package-lock && npx solcjs --standard-json --base-path . --include-path node_modules <input.json >output.json
+	AERGO_SOLIDITY=$(CURDIR)/evm/solidity/output.json go test -count=1 -p 1 -timeout 1h -run 'TestSolidity|TestDocs/run-solidity' ./internal/evm ./internal/cli
+	ETHEREUM_TESTS=$(abspath $(ETHEREUM_TESTS)) go -C evm/statetest test -count=1 -timeout 2h -v
 
 # The programs of SeaweedFS and Ceph. ENGINES=versitygw or minio tries those.
 ENGINES ?= weed radosgw

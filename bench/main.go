@@ -60,6 +60,7 @@ var parts = []part{
 	{"storing", storing},
 	{"paying", paying},
 	{"fees", fees},
+	{"evm", solidity},
 	{"spreading", spreading},
 	{"sql", overSQL},
 	{"agents", agents},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/aergo-git/aergo-git/internal/evm/evmtest"
 	"github.com/aergo-git/aergo-git/internal/hook/wasmtest"
 )
 
@@ -41,9 +42,16 @@ func scripts() testscript.Params {
 			return nil
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
-			"exits": exits, "only": only, "plain": plain, "capture": capture, "flip": flip, "module": module,
+			"exits": exits, "only": only, "plain": plain, "capture": capture, "flip": flip, "module": module, "evmstandin": evmStandIn,
 		},
 	}
+}
+
+// evmStandIn installs the stand-in for the EVM module: evmstandin FOLDER
+func evmStandIn(ts *testscript.TestScript, _ bool, args []string) {
+	ts.Check(os.MkdirAll(args[0], 0o700))
+	_, err := evmtest.Install(args[0])
+	ts.Check(err)
 }
 
 // exits runs a command that must end with exactly this status: exits 7 aergo call …

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/evm"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/keys"
@@ -20,12 +22,13 @@ import (
 
 func (a *app) deployCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "deploy", Usage: "put a contract in force", ArgsUsage: "FILE.sql", Category: "work",
+		Name: "deploy", Usage: "put a contract in force", ArgsUsage: "FILE.sql | Solidity.json [name=value…]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "name", Usage: "name the contract `N` (default: the name of the file)"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "deploy on branch `B`, not the current one"},
 			&ucli.IntFlag{Name: "replaces", Usage: "replace version `V`, the one in force, even if the file was edited from an older version"},
 			&ucli.StringFlag{Name: "origin", Usage: "the source stands at `URL`, such as the address of a commit"},
+			&ucli.StringSliceFlag{Name: "use", Usage: "a Solidity contract calls a contract of the ledger through an interface: `CONTRACT=INTERFACE`"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "try the deploy on the stored rows, and change nothing"},
 		},
 		Action: a.deploy,
@@ -34,6 +37,12 @@ func (a *app) deployCommand() *ucli.Command {
 
 func (a *app) deploy(c *ucli.Context) error {
 	file, name := c.Args().First(), c.String("name")
+	if isSolidity(file) {
+		return a.deploySolidity(c, file, cmp.Or(name, evm.Name(solidityName(file))))
+	}
+	if c.NArg() > 1 || c.IsSet("use") {
+		return usage("AG0113", "aergo deploy FILE.sql", "only the JSON of a Solidity contract takes further arguments and --use")
+	}
 	if name == "" {
 		if file == "-" {
 			return usage("AG0113", "aergo deploy - --name N", "a contract from standard input needs --name")

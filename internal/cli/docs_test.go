@@ -34,6 +34,9 @@ func TestDocs(t *testing.T) {
 				if strings.Contains(string(text), "`make judges` runs it") && os.Getenv("AERGO_REQUIRE_ALL_JUDGES") == "" {
 					t.Skip("it needs other programs, or fixed ports: make judges")
 				}
+				if strings.Contains(string(text), "`make evm` plays this page") && os.Getenv("AERGO_SOLIDITY") == "" {
+					t.Skip("it needs the EVM module and solc: make evm")
+				}
 				t.Parallel()
 				playDocument(t, path)
 			})
@@ -316,6 +319,7 @@ output with its ` + "`status`" + `, and the error.
 |---|---|
 | ` + "`AERGO_KEYS`" + ` | the folder of keys; otherwise aergo-git/keys in the user's configuration folder |
 | ` + "`AERGO_KEY`" + ` | the key to sign with where --key does not say, a name or a file; otherwise what ` + "`init`" + ` recorded in .aergo/key, otherwise your only key, otherwise ` + "`default`" + ` |
+| ` + "`AERGO_EVM`" + ` | the folder of EVM modules; otherwise aergo-git/evm in the user's configuration folder |
 | ` + "`NO_COLOR`" + ` | set: no colours |
 | ` + "`TERM`" + ` | ` + "`dumb`" + `: no colours and no line editing |
 | ` + "`XDG_STATE_HOME`" + ` | the folder in which ` + "`sql`" + ` keeps its history, aergo-git/sql_history, for its owner alone; otherwise ~/.local/state |

@@ -91,7 +91,7 @@ func skipped(report audit.Report) (lines []string) {
 	for _, n := range []struct {
 		n    int
 		what string
-	}{{report.Shallow, "blocks of which only the headers are here; their signatures and rights are valid. To get the rest: aergo fetch --unshallow"}, {report.Unjudged, "merges whose choice of calls was not checked, because their sources are not here; their changes and signatures are valid"}, {report.Erased, "transactions whose arguments were erased"}, {report.Unexecuted, "blocks not executed again, because arguments were erased; their changes and signatures are valid"}, {report.OtherEngine, "blocks not executed again, because this program does not have their engine; their changes and signatures are valid"}} {
+	}{{report.Shallow, "blocks of which only the headers are here; their signatures and rights are valid. To get the rest: aergo fetch --unshallow"}, {report.Unjudged, "merges whose choice of calls was not checked, because their sources are not here; their changes and signatures are valid"}, {report.Erased, "transactions whose arguments were erased"}, {report.Unexecuted, "blocks not executed again, because arguments were erased; their changes and signatures are valid"}, {report.WithoutEVM, "blocks not executed again, because this machine lacks the EVM module of their Solidity contracts; their changes and signatures are valid. See: aergo explain AG0446"}, {report.OtherEngine, "blocks not executed again, because this program does not have their engine; their changes and signatures are valid"}} {
 		if n.n > 0 {
 			lines = append(lines, fmt.Sprintf("%d %s", n.n, n.what))
 		}

@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"path/filepath"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/evm"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// maxArtifact bounds the JSON of a Solidity compiler, which may have the syntax trees of all sources.
+const maxArtifact = 64 << 20
+
+func isSolidity(file string) bool { return strings.HasSuffix(file, ".json") }
+
+// solidityName returns the name of the Solidity contract that a file is named after.
+func solidityName(file string) string { return strings.TrimSuffix(filepath.Base(file), ".json") }
+
+func (a *app) deploySolidity(c *ucli.Context, file, name string) error {
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	source, err := a.soliditySource(c, r, file, name)
+	if err != nil {
+		return err
+	}
+	again := each(c.Args().Slice(), shellWord)
+	for _, use := range c.StringSlice("use") {
+		again = append(again, "--use", shellWord(use))
+	}
+	return a.putInForce(r, name, c.String("branch"), source, nil, func() error { return a.outdated(c, r, name+".sql", name, source) }, "aergo deploy "+strings.Join(again, " ")+" --yes")
+}
+
+// soliditySource writes the source of a contract for the JSON of a Solidity compiler, and for the arguments of aergo deploy.
+func (a *app) soliditySource(c *ucli.Context, r *repo.Repository, file, name string) (string, error) {
+	read := func(file, contract string) (*evm.Artifact, error) {
+		text, err := a.readText(file, maxArtifact)
+		if err != nil {
+			return nil, err
+		}
+		return evm.ReadArtifact([]byte(text), contract)
+	}
+	artifact, err := read(file, solidityName(file))
+	if err != nil {
+		return "", err
+	}
+	args, uses := map[string]string{}, map[string]*evm.Artifact{}
+	for _, arg := range c.Args().Tail() {
+		key, value, ok := strings.Cut(arg, "=")
+		if !ok {
+			return "", usage("AG0113", "aergo deploy "+shellWord(file)+" name=value…", "an argument of the constructor is written name=value, not %q", arg)
+		}
+		args[key] = value
+	}
+	for _, use := range c.StringSlice("use") {
+		switch contract, face, ok := strings.Cut(use, "="); {
+		case !ok:
+			err = usage("AG0113", "--use bank=IBank, or --use bank=IBank.json", "--use needs a contract and its Solidity interface, not %q", use)
+		case isSolidity(face):
+			uses[contract], err = read(face, solidityName(face))
+		default:
+			uses[contract], err = read(file, face)
+		}
+		if err != nil {
+			return "", err
+		}
+	}
+	module, err := evm.Newest()
+	if inForce, _, none := r.Ledger().Contract(c.String("branch"), name); none == nil && inForce.EVM != nil {
+		module, err = inForce.EVM.Module, nil
+	}
+	if err != nil {
+		return "", err
+	}
+	return evm.Source(artifact, module, args, uses)
+}
