@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -74,21 +75,23 @@ func solidity(b *bench) {
 	}
 	plain := withoutGas(ctx, filepath.Join(evm.Dir(), hash+".wasm"), answer)
 	var with, without []time.Duration
-	for range 15 {
+	for range 7 {
 		with = append(with, costOf(1, func() {
 			must(module.Run("run", wasm.Budget{Steps: 1 << 50}, func(_ *wasm.Call, q []any) ([]any, error) { return answer(q), nil }))
 		}).cpu)
-		without = append(without, costOf(1, plain).cpu)
+		without = append(without, plain())
 	}
 	metered, free := slices.Min(with), slices.Min(without)
 	figure("2000 transfers inside the EVM, with gas", metered.Round(10*time.Microsecond),
 		fmt.Sprintf("without gas: %v, so gas costs %.0f %%", free.Round(10*time.Microsecond), 100*(metered.Seconds()/free.Seconds()-1)))
 }
 
-// withoutGas returns a function that runs the EVM module as it was built, in plain wazero.
-func withoutGas(ctx context.Context, file string, answer func([]any) []any) func() {
+// withoutGas returns a function that measures the CPU time of the EVM module as it was built, in plain wazero. Each run begins with a
+// fresh instance, as on a ledger.
+func withoutGas(ctx context.Context, file string, answer func([]any) []any) func() time.Duration {
 	cache := must(wazero.NewCompilationCacheWithDir(filepath.Join(must(os.UserCacheDir()), "aergo-bench")))
-	runtime := wazero.NewRuntimeWithConfig(ctx, wazero.NewRuntimeConfig().WithCompilationCache(cache))
+	runtime := wazero.NewRuntimeWithConfig(ctx, wazero.NewRuntimeConfig().WithCompilationCache(cache).
+		WithMemoryLimitPages(wasm.DefaultMemory/wasm.Page).WithMemoryCapacityFromMax(true))
 	wasi_snapshot_preview1.MustInstantiate(ctx, runtime)
 	var last []byte
 	must(runtime.NewHostModuleBuilder("aergo").
@@ -100,6 +103,11 @@ func withoutGas(ctx context.Context, file string, answer func([]any) []any) func
 		NewFunctionBuilder().WithGoModuleFunction(api.GoModuleFunc(func(_ context.Context, m api.Module, stack []uint64) {
 		m.Memory().Write(uint32(stack[0]), last)
 	}), []byte{api.ValueTypeI32}, nil).Export("answer").Instantiate(ctx))
-	run := must(runtime.InstantiateWithConfig(ctx, must(os.ReadFile(file)), wazero.NewModuleConfig().WithStartFunctions("_initialize"))).ExportedFunction("run")
-	return func() { must(run.Call(ctx)) }
+	compiled := must(runtime.CompileModule(ctx, must(os.ReadFile(file))))
+	return func() time.Duration {
+		instance := must(runtime.InstantiateModule(ctx, compiled, wazero.NewModuleConfig().WithStartFunctions("_initialize")))
+		defer instance.Close(ctx)
+		debug.FreeOSMemory() // or the garbage collector would run during the measurement
+		return costOf(1, func() { must(instance.ExportedFunction("run").Call(ctx)) }).cpu
+	}
 }
