@@ -39,7 +39,7 @@ func solidity(b *bench) {
 	r, owner := b.ledger()
 	defer r.Close()
 	must(r.Deploy(ctx, owner, "", "coin", string(must(os.ReadFile("internal/cli/templates/coin.sql")))))
-	must(r.Deploy(ctx, owner, "", "token", must(evm.Source(must(evm.ReadArtifact(compiled, "Token")), hash, map[string]string{"supply": "1e24"}, nil))))
+	must(r.Deploy(ctx, owner, "", "token", must(evm.Source(must(evm.ReadArtifact(compiled, "Token")), hash, map[string]string{"supply": "1000000000000000000000000"}, nil))))
 	var holders []string
 	for range 100 {
 		holders = append(holders, string(keys.Account(must(keys.New(nil)))))

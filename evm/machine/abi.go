@@ -200,9 +200,9 @@ func (c *call) encodeRow(fields []field, values []any) []byte {
 func (t *abiType) form() string {
 	switch t.kind {
 	case "uint", "int":
-		return "a whole number in its range, such as 1500 or 15e18"
+		return "a whole number in its range, in plain digits such as 1500"
 	case "address":
-		return "an account (ag1…), the name of a contract, or 0x and 40 hexadecimal digits"
+		return "an account (ag1…), the name of a contract, or 0x and 40 hexadecimal digits in small letters"
 	case "bool":
 		return "0 or 1"
 	case "bytes":
@@ -264,7 +264,7 @@ func (c *call) encode(t *abiType, v any) (data []byte, ok bool) {
 	return append(data, c.encodeRow(t.parts(len(list)), list)...), true
 }
 
-// number reads a whole number. A text may have an exponent, as in 1.5e18.
+// number reads a whole number. It takes only one spelling, because SQL reads others differently: CAST('1e18' AS INTEGER) is 1.
 func number(v any) (*big.Int, bool) {
 	var text string
 	switch v := v.(type) {
@@ -275,18 +275,11 @@ func number(v any) (*big.Int, bool) {
 	case json.Number:
 		text = string(v)
 	}
-	if digits, power, ok := strings.Cut(text, "e"); ok {
-		whole, fraction, _ := strings.Cut(digits, ".")
-		zeros, err := strconv.ParseUint(power, 10, 7)
-		if err != nil || int(zeros) < len(fraction) || strings.Trim(whole, "+-") == "" {
-			return nil, false
-		}
-		text = whole + fraction + strings.Repeat("0", int(zeros)-len(fraction))
-	}
 	if len(text) > 256 {
 		return nil, false
 	}
-	return new(big.Int).SetString(text, 10)
+	n, ok := new(big.Int).SetString(text, 10)
+	return n, ok && n.String() == text
 }
 
 // decodeRow decodes data into SQL values. Arrays and tuples become JSON. ok is false if the data does not fit the types.

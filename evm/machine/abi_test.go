@@ -78,23 +78,20 @@ func TestABI(t *testing.T) {
 
 func TestValuesThatDoNotFit(t *testing.T) {
 	for typ, values := range map[string][]any{
-		"uint256":  {"-1", "2e77", "1.5", "1.25e1", "", "e5", "0x10", "1_000", nil, []byte{1}},
+		"uint256":  {"-1", "2" + strings.Repeat("0", 77), "1.5", "1e18", "1.5e18", "+1", "01", "-0", " 1", "", "e5", "0x10", "1_000", nil, []byte{1}},
 		"uint8":    {int64(256), int64(-1)},
 		"int8":     {int64(128), int64(-129)},
 		"bool":     {int64(2), "true", nil, []byte{}},
-		"address":  {"0x12", "nobody", "", int64(1)},
+		"address":  {"0x12", "0x00000000000000000000000000000000000000AB", "nobody", "", int64(1)},
 		"bytes4":   {[]byte{1}, "text"},
 		"string":   {int64(1), nil},
-		"uint8[2]": {"[1]", "[1,256]", "null", "[1,2] x", `{"a":1}`},
+		"uint8[2]": {"[1]", "[1,1e1]", `[1,"1e1"]`, "[1,256]", "null", "[1,2] x", `{"a":1}`},
 	} {
 		for _, v := range values {
 			if refused(func() { lonely().encodeRow(parseSignature("f("+typ+")").inputs, []any{v}) }) == "" {
 				t.Errorf("%s takes %#v", typ, v)
 			}
 		}
-	}
-	if n, _ := number("1.5e18"); n.String() != "1500000000000000000" {
-		t.Errorf("1.5e18 is %v", n)
 	}
 }
 

@@ -141,7 +141,7 @@ func (c *call) mention(name string) common.Address {
 // address reads an argument of the type address. It refuses a name that the ledger does not know, since what is sent there is lost.
 func (c *call) address(text string) (common.Address, bool) {
 	if strings.HasPrefix(text, "0x") {
-		return common.HexToAddress(text), common.IsHexAddress(text)
+		return common.HexToAddress(text), common.IsHexAddress(text) && text == strings.ToLower(text) // one spelling, since SQL compares texts
 	}
 	return c.mention(text), c.host.ask("knows", text)[0] == int64(1)
 }

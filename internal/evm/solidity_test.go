@@ -47,18 +47,19 @@ func (b *book) merged(source string, included, excluded int) {
 
 func TestSolidityERC20(t *testing.T) {
 	b, bob, cid := newBook(t), somebody(), somebody()
-	b.solidity("Token", map[string]string{"supply": "100e18"})
+	b.solidity("Token", map[string]string{"supply": "100000000000000000000"})
 	b.read("token.symbol", nil, "[GLD]")
 	b.read("token.decimals", nil, "[18]")
 	b.call("token.transfer", args{"to": "bbo", "value": "1"}, "AG0410 address to must be an account…")
 	b.call("token.transfer", args{"to": bob, "value": "-1"}, "AG0410 uint256 value must be a whole number…")
+	b.call("token.transfer", args{"to": bob, "value": "1e18"}, "AG0410 uint256 value must be a whole number…")
 	b.call("token.transfer", args{"to": zero, "value": "1"}, "AG0410 ERC20InvalidReceiver(receiver: "+zero+")")
 
 	eu := b.fork("eu")
-	eu.call("token.transfer", args{"to": bob, "value": "60e18"}, "[1] token.transfer[ME "+bob+" 60000000000000000000]")
+	eu.call("token.transfer", args{"to": bob, "value": "60000000000000000000"}, "[1] token.transfer[ME "+bob+" 60000000000000000000]")
 	eu.call("token.transfer", args{"to": bob, "value": "5"}, "[1]…")
-	b.call("token.transfer", args{"to": cid, "value": "60e18"}, "[1]…")
-	b.call("token.transfer", args{"to": cid, "value": "60e18"}, "AG0410 ERC20InsufficientBalance(sender: ME, balance: 40000000000000000000, needed: 60000000000000000000)")
+	b.call("token.transfer", args{"to": cid, "value": "60000000000000000000"}, "[1]…")
+	b.call("token.transfer", args{"to": cid, "value": "60000000000000000000"}, "AG0410 ERC20InsufficientBalance(sender: ME, balance: 40000000000000000000, needed: 60000000000000000000)")
 	_, err := b.Merge(t.Context(), b.key, "eu", repo.MergeOptions{Consistent: true})
 	b.refused(err, "AG0713")
 	b.merged("eu", 1, 1)
@@ -187,7 +188,7 @@ func TestSolidityHostile(t *testing.T) {
 		{"fill", nil, "AG0410 the EVM stopped: out of gas"},
 		{"shout", nil, "AG0410 the EVM stopped: out of gas"},
 		{"grow", args{"size": "3000000"}, ""},
-		{"grow", args{"size": "1e9"}, "AG0410 the EVM stopped: out of gas"},
+		{"grow", args{"size": "1000000000"}, "AG0410 the EVM stopped: out of gas"},
 		{"dive", args{"depth": 200, "size": 0}, "[200]"},
 		{"dive", args{"depth": 2000, "size": 0}, "AG0410 the…"},
 		{"dive", args{"depth": 1000, "size": 300_000}, "AG0410 the…"},
