@@ -30,7 +30,8 @@ type Source interface {
 type FetchOptions struct {
 	Branches []string // names, or patterns such as eu/*; empty means all branches of the source
 	// Execute is the largest number of transactions that are executed again; heavy transactions count as several.
-	// For the rest, Fetch verifies signatures and rights, and that the changes lead to the state of the block.
+	// For the rest, Fetch verifies signatures and rights, and that the changes lead to the state of the block. So it does
+	// for a block whose EVM module is not installed (Fetched.WithoutEVM). With math.MaxInt, it fails at such a block (AG0930).
 	Execute  int
 	Progress func(branch string, done, total int) // blocks of a branch
 
@@ -266,6 +267,7 @@ func (r *Repository) heads(ctx context.Context, did *Fetched, next any, from *sy
 		in.batch = o.batch
 	}
 	in.contract, in.headers = o.Contract, o.Headers
+	in.audit.NeedsEVM = o.by != ""                        // else one Solidity call in a push would hide a forged receipt
 	if in.partial, err = r.ledger.Partial(); err != nil { // a whole copy stays whole
 		in.close()
 		return err

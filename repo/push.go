@@ -351,6 +351,7 @@ func (f *Fetched) and(more Fetched) {
 	f.Blocks += more.Blocks
 	f.Transactions += more.Transactions
 	f.Executed += more.Executed
+	f.WithoutEVM += more.WithoutEVM
 }
 
 // believe returns the answer to a pushed request. If the server says that the request ran, this copy must have

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/council"
+	"github.com/aergo-git/aergo-git/internal/evm"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -316,6 +317,8 @@ func (s *seat) proposeMerge(ctx context.Context, by signer, merges []request.Sta
 			s.slow.Store(max(0, s.slow.Load()-1))
 			return made, nil
 		case fault.Is(err, "AG0551"), fault.Is(err, "AG0736"): // not ready yet
+		case errors.Is(err, evm.ErrMissing): // another leader may have the module
+			never[st.ID] = evm.Refused(err)
 		case late && s.slow.Add(1) < maxSlow: // no time to try another merge
 			return objectstore.Hash{}, nil
 		case late && st.Merging().ByCell:

@@ -100,7 +100,8 @@ func (r *Repository) renewWork() (files int, err error) {
 // then every block that a branch or tag reaches, parents first, and checks
 // signatures, permissions, links, lists, every node of the state map, and that
 // each block's change set leads from its parent's state to its own. With Full
-// it also executes every transaction again and compares every root.
+// it also executes every transaction again and compares every root; if a block needs an EVM module
+// that is not installed, it checks the rest and fails with AG0930.
 //
 // If the ledger is valid, Verify removes the working trees, so that later reads use only verified data.
 func (r *Repository) Verify(ctx context.Context, o audit.Options) (audit.Report, error) {

@@ -108,6 +108,11 @@ func (d *deploy) do() error {
 	} else if len(broken) > 0 {
 		return fail("AG0443", broken[0].which())
 	}
+	if c.EVM != nil {
+		if _, err := d.loadEVM(c); err != nil {
+			return err
+		}
+	}
 	if err := d.functions(c, modules); err != nil {
 		return err
 	}

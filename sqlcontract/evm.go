@@ -37,11 +37,14 @@ func (p *parser) languageEVM() error {
 		return v.(string), true
 	}
 	at, e, ok := p.off(), &EVM{}, false
-	if e.Module, _ = text(); evm.IsHash(e.Module) && p.take("AS") {
+	if e.Module, _ = text(); p.take("AS") {
 		e.Declarations, ok = text()
 	}
 	if !ok {
 		return p.Fail(codeSyntax, at, "aergo deploy Token.json writes this statement", "expected the hash of the module as a text, then AS and a text")
+	}
+	if !slices.Contains(evm.Known, e.Module) { // else nobody could verify a block that calls it
+		return p.Fail(codeSyntax, at, "aergo deploy Token.json writes this statement", "this program knows no EVM module with this hash")
 	}
 	p.contract.EVM = e
 	return p.expect(";")
@@ -60,6 +63,20 @@ func (p *parser) evmStep() (*Call, error) {
 	return k, p.callArgs(k)
 }
 
+// loadEVM returns the module of a contract. A deploy loads it, too: if a producer lacked the module of a contract in force,
+// anybody could make him work for free, with calls that are refused at their last step.
+func (r *run) loadEVM(c *Contract) (*evm.Module, error) {
+	began := time.Now()
+	module, err := evm.Load(c.EVM.Module)
+	if err != nil && r.block.Merge { // a merge would exclude a transaction that is refused
+		return nil, evm.Stopped(err)
+	}
+	if m := &r.meter; !m.until.IsZero() { // compiling the module is not the transaction's work
+		m.until = m.until.Add(time.Since(began))
+	}
+	return module, err
+}
+
 // evm runs a step EVM. The module and the actions that it calls draw on the same gas.
 func (r *run) evm(k *Call) error {
 	if r.forFees {
@@ -69,16 +86,11 @@ func (r *run) evm(k *Call) error {
 	if err != nil {
 		return err
 	}
-	m, began := &r.meter, time.Now()
-	module, err := evm.Load(r.contract.contract.EVM.Module)
-	if err != nil && r.block.Merge { // a merge would exclude a transaction that is refused
-		return evm.Stopped(err)
-	} else if err != nil {
+	module, err := r.loadEVM(r.contract.contract)
+	if err != nil {
 		return err
 	}
-	if !m.until.IsZero() { // compiling the module is not the transaction's work
-		m.until = m.until.Add(time.Since(began))
-	}
+	m := &r.meter
 	base, budget := m.used, (m.limit-min(m.used, m.limit))*stepsPerCost
 	count := func(steps uint64) { m.used = max(m.used, base+(steps+stepsPerCost-1)/stepsPerCost) }
 	steps, err := module.Run("run", wasm.Budget{Steps: budget, Stop: func() error {
@@ -175,18 +187,22 @@ func (p Param) narrowed(v any) any {
 // evm forbids a version that would show another Solidity contract than the one that runs.
 func (p *Plan) evm(old, new *Contract) {
 	constructor := func(c *Contract) (text string) {
-		if i := slices.IndexFunc(c.Actions, func(a *Action) bool { return a.Constructor }); i >= 0 && c.EVM != nil {
+		if i := slices.IndexFunc(c.Actions, func(a *Action) bool { return a.Constructor }); i >= 0 {
 			text = c.Actions[i].text()
 		}
 		return text
 	}
 	switch {
-	case p.New:
-	case new.EVM != nil && constructor(old) != constructor(new):
+	case p.New && new.EVM != nil:
+		p.add(PlanSafe, "+", "EVM module "+new.EVM.Module, "")
+	case p.New, old.EVM == nil && new.EVM == nil:
+	case old.EVM == nil || new.EVM == nil: // a merge by cell asks for it
+		p.promised("LANGUAGE EVM", "a contract has it in all its versions, or in none")
+	case constructor(old) != constructor(new):
 		p.promised("the bytecode, or the arguments of its constructor", "they stay as they were at the first deploy")
-	case old.EVM != nil && new.EVM != nil && old.EVM.Module != new.EVM.Module:
+	case old.EVM.Module != new.EVM.Module:
 		p.add(PlanBreaks, "~", "EVM module", "every machine that runs calls needs %.7s", new.EVM.Module)
-	case old.EVM != nil && new.EVM != nil && old.EVM.Declarations != new.EVM.Declarations:
+	case old.EVM.Declarations != new.EVM.Declarations:
 		p.add(PlanSafe, "~", "declarations of LANGUAGE EVM", "")
 	}
 }

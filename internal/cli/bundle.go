@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 
@@ -92,7 +93,7 @@ func (a *app) bundleVerify(c *ucli.Context) error {
 	}
 	defer os.RemoveAll(dir)
 	bar := a.progress("blocks", -1)
-	r, did, err := repo.Clone(a.ctx, filepath.Join(dir, "clone"), ledger, from, repo.FetchOptions{Execute: 1 << 40, Progress: func(_ string, done, total int) { bar.set(done, total) }}, repo.Options{})
+	r, did, err := repo.Clone(a.ctx, filepath.Join(dir, "clone"), ledger, from, repo.FetchOptions{Execute: math.MaxInt, Progress: func(_ string, done, total int) { bar.set(done, total) }}, repo.Options{})
 	bar.end()
 	if err != nil {
 		return err

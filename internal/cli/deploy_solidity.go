@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/evm"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // maxArtifact bounds the JSON of a Solidity compiler, which may have the syntax trees of all sources.
@@ -68,7 +69,12 @@ func (a *app) soliditySource(c *ucli.Context, r *repo.Repository, file, name str
 			return "", err
 		}
 	}
-	module, err := evm.Newest()
+	for name, face := range uses {
+		if used, _, none := r.Ledger().Contract(c.String("branch"), name); none == nil && used.EVM != nil { // else the deploy says what is wrong
+			face.Of(solidityFunctions(used))
+		}
+	}
+	module, err := evm.Default()
 	if inForce, _, none := r.Ledger().Contract(c.String("branch"), name); none == nil && inForce.EVM != nil {
 		module, err = inForce.EVM.Module, nil
 	}
@@ -76,4 +82,28 @@ func (a *app) soliditySource(c *ucli.Context, r *repo.Repository, file, name str
 		return "", err
 	}
 	return evm.Source(artifact, module, args, uses)
+}
+
+// solidityFunctions returns the actions of a Solidity contract, by the signature that each passes to the EVM.
+func solidityFunctions(c *sqlcontract.Contract) map[string]string {
+	actions := map[string]string{}
+	for _, action := range c.Actions {
+		for _, step := range action.Body {
+			if step.EVM == nil || len(step.EVM.Args) == 0 {
+				continue
+			}
+			if signature, ok := step.EVM.Args[0].Value.(string); ok && actions[signature] == "" {
+				actions[signature] = action.Name
+			}
+		}
+	}
+	return actions
+}
+
+// withoutEVM warns that blocks have arrived which should have been executed again, and were not.
+func (a *app) withoutEVM(blocks int) {
+	if blocks > 0 {
+		a.note("  %s not executed again, because this machine lacks the EVM module. The results of all calls in them may be false.", plural(blocks, "block"))
+		a.note("  Install it (aergo explain AG0446), then run: aergo verify --full")
+	}
 }

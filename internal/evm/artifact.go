@@ -21,7 +21,18 @@ import (
 type Artifact struct {
 	name     string
 	abi      []entry
-	bytecode string // as it was written
+	bytecode string            // as it was written
+	target   map[string]string // see Of; nil for an interface of a contract in AERGOSQL
+}
+
+// Of makes a an interface of a deployed Solidity contract, whose actions are given by the signatures of their EVM steps. Names
+// cannot tell which action is meant: an interface may have only one of several overloaded functions.
+func (a *Artifact) Of(actions map[string]string) {
+	a.target = map[string]string{}
+	for _, signature := range slices.Sorted(maps.Keys(actions)) {
+		bare, _, _ := strings.Cut(signature, " returns ")
+		a.target[strings.ReplaceAll(paramName.ReplaceAllString(bare, "$1"), " ", "")] = actions[signature]
+	}
 }
 
 // entry is a function, constructor, event or error of an ABI.
@@ -94,6 +105,7 @@ func ReadArtifact(data []byte, name string) (*Artifact, error) {
 var (
 	identifier = regexp.MustCompile(`^[A-Za-z_$][A-Za-z0-9_$]*$`).MatchString
 	typeName   = regexp.MustCompile(`^(u?int[0-9]+|bytes[0-9]*|address|bool|string|tuple)(\[[0-9]*\])*$`).MatchString
+	paramName  = regexp.MustCompile(`([\w\])]) [\w$]+`)
 	wordStart  = regexp.MustCompile(`([a-z0-9])([A-Z])|([A-Z])([A-Z][a-z])`)
 )
 
@@ -239,7 +251,12 @@ func Source(a *Artifact, module string, args map[string]string, uses map[string]
 		fmt.Fprintf(&top, "USE %s AS %[1]s;\n", contract)
 		functions, actions := uses[contract].entries("function", "", names{})
 		for i, e := range functions {
-			declarations.WriteString(e.declaration(contract + "." + actions[i]))
+			if target := uses[contract].target; target != nil {
+				actions[i] = target[e.Name+list(e.Inputs, false)]
+			}
+			if actions[i] != "" { // the module refuses a call of a function that is not declared
+				declarations.WriteString(e.declaration(contract + "." + actions[i]))
+			}
 		}
 	}
 	taken := names{"evm_load": true, "evm_store": true, "evm_construct": true, "emit_evm_log": true}

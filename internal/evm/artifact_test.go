@@ -53,6 +53,20 @@ func TestSourceOfEachCompiler(t *testing.T) {
 	}
 }
 
+func TestAnInterfaceFindsActionsBySelector(t *testing.T) {
+	a := must(evm.ReadArtifact([]byte(`{"bin": "00", "abi": `+awkwardABI+`}`), "Token"))
+	a.Of(map[string]string{
+		"safeTransferFrom(address a, uint256 b) view returns (bool)": "safe_transfer_from_2",
+		"safeTransferFrom(address a)":                                "safe_transfer_from",
+		"evmStore((bool a)[] $b, uint8[2])":                          "keep",
+	})
+	source := must(evm.Source(a, evmtest.Hash(), awkwardArgs, map[string]*evm.Artifact{"other": a}))
+	if strings.Count(source, " other.") != 2 || !strings.Contains(source, " other.keep evmStore(") ||
+		!strings.Contains(source, " other.safe_transfer_from_2 safeTransferFrom(address from, uint256 tokenID)\n") {
+		t.Error(source)
+	}
+}
+
 func TestWhereTheStepMayStand(t *testing.T) {
 	language := "LANGUAGE EVM '" + evmtest.Hash() + "' AS '';"
 	for source, code := range map[string]string{

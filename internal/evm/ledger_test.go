@@ -113,8 +113,10 @@ func (b *book) compare(what, got, want string) {
 
 func (b *book) verify(skipped int) {
 	b.Helper()
-	if report, err := b.Verify(b.Context(), audit.Options{Full: true}); err != nil || report.WithoutEVM != skipped {
+	if report, err := b.Verify(b.Context(), audit.Options{Full: true}); (err != nil) != (skipped > 0) || report.WithoutEVM != skipped {
 		b.Fatalf("%d blocks skipped, not %d: %v", report.WithoutEVM, skipped, err)
+	} else if f := fault.Shown(err); err != nil && (f == nil || f.ID != "AG0930" || !strings.Contains(f.Next, evmtest.Hash())) {
+		b.Fatalf("the error does not name the module: %#v", f)
 	}
 }
 
@@ -275,6 +277,32 @@ func TestBytecodeStays(t *testing.T) {
 	}
 }
 
+func TestLanguageEVMStays(t *testing.T) {
+	b := withPuppet(t)
+	for name, changed := range map[string]string{
+		"puppet": "DIALECT 1; CREATE TABLE storage (key TEXT PRIMARY KEY, value BLOB NOT NULL);",
+		"bank":   strings.Replace(bank, "\n", "\nLANGUAGE EVM '"+evmtest.Hash()+"' AS '';\n", 1),
+	} {
+		b.refused(must(b.Plan(t.Context(), "", name, changed)).Forbidden(), "AG0308")
+		if _, err := b.Deploy(t.Context(), b.key, "", name, changed); err == nil {
+			t.Errorf("%s has changed its language", name)
+		}
+	}
+}
+
+func TestOnlyKnownModulesCount(t *testing.T) {
+	if built := strings.TrimSpace(string(must(os.ReadFile("../../evm/SHA256")))); built != evm.Known[0] {
+		t.Errorf("evm.Known must begin with %s", built)
+	}
+	b, other := withPuppet(t), strings.Repeat("0", 64)
+	if err := os.WriteFile(filepath.Join(evm.Dir(), other+".wasm"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	b.compare("the default", must(evm.Default()), evmtest.Hash())
+	_, err := b.Deploy(t.Context(), b.key, "", "second", puppet(other))
+	b.refused(err, "AG0301")
+}
+
 // The owner gives up his rights, and tries to use them on a branch from before.
 func TestTheOwnerCanGiveUpTheStorage(t *testing.T) {
 	const forge = "INSERT INTO puppet.storage VALUES ('a', x'01')"
@@ -301,8 +329,10 @@ func TestAMissingModuleIsNoVerdict(t *testing.T) {
 	head := must(b.Ledger().Branch("main")).Head
 	_, err := b.try("puppet.act", do())
 	b.refused(err, "AG0446")
-	_, err = b.Deploy(t.Context(), b.key, "", "second", puppet(strings.Repeat("0", 64)))
-	b.refused(err, "AG0446")
+	for _, source := range []string{puppet(evmtest.Hash()), "DIALECT 1; LANGUAGE EVM '" + evmtest.Hash() + "' AS ''; CREATE ACTION a() PUBLIC AS BEGIN EVM (x'00'); END;"} {
+		_, err = b.Deploy(t.Context(), b.key, "", "second", source)
+		b.refused(err, "AG0446")
+	}
 	_, err = b.Merge(t.Context(), b.key, "eu", repo.MergeOptions{})
 	b.refused(err, "AG0930")
 	_, err = b.CherryPick(t.Context(), b.key, "eu", repo.PickOptions{})
@@ -316,14 +346,15 @@ func TestAMissingModuleIsNoVerdict(t *testing.T) {
 	defer tree.Close()
 	b.refused(audit.Execute(t.Context(), b.Ledger(), tree, []objectstore.Hash{must(b.Ledger().Branch("eu")).Head}), "AG0930")
 
-	// A call that is refused halfway leaves nothing, and the other calls of its block go on.
+	// A call that is refused halfway leaves nothing, and the other calls go on. It has cost work, so it ends the turn of its signer.
 	b.deploy("shop", "DIALECT 1; USE bank AS b; USE puppet AS p; CREATE ACTION buy() PUBLIC AS BEGIN CALL b.pay(100); CALL p.act(x'00'); END;")
 	var codes []string
+	var blocks []objectstore.Hash
 	w := must(b.NewWriter(b.key, "", 10, func(_ int, res repo.Result, err error) {
 		if f := fault.Shown(err); f != nil {
 			res.Receipt.Code = f.ID
 		}
-		codes = append(codes, said(res.Receipt))
+		codes, blocks = append(codes, said(res.Receipt)), append(blocks, res.Block)
 	}))
 	for i, c := range []repo.Call{{Contract: "bank", Action: "pay", Args: args{"n": 1}}, {Contract: "shop", Action: "buy"}, {Contract: "bank", Action: "pay", Args: args{"n": 1}}} {
 		if err := w.Add(t.Context(), i, c); err != nil {
@@ -333,7 +364,10 @@ func TestAMissingModuleIsNoVerdict(t *testing.T) {
 	if err := w.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	b.compare("one block", strings.Join(codes, ", "), "[2] bank.paid[ME], AG0446, [3] bank.paid[ME]")
+	b.compare("three calls", strings.Join(codes, ", "), "[2] bank.paid[ME], AG0446, [3] bank.paid[ME]")
+	if blocks[0] == blocks[2] {
+		t.Error("the block went on after the refused call")
+	}
 
 	// A file with the right name and other bytes does not count.
 	path := filepath.Join(evm.Dir(), evmtest.Hash()+".wasm")

@@ -4,8 +4,8 @@
 // [Source] writes the AERGOSQL contract for the output of a Solidity compiler. [Load] finds the module that such a contract names
 // by its hash, and [Module.Run] runs it. docs/formats/evm.md has what module and ledger tell each other.
 //
-// A module is never part of a ledger. Only a module that somebody has installed on this machine is compiled, so no stranger can
-// make a server compile modules of that size.
+// A module is never part of a ledger. A contract can name only a module of [Known], so no stranger can make a server compile
+// modules of that size, or make a block that nobody can execute.
 package evm
 
 import (
@@ -15,10 +15,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strings"
 	"sync"
-	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/wasm"
@@ -33,10 +30,15 @@ const CodeMissing = "AG0446"
 
 const install = "Install it, in a clone of aergo-git: go -C evm run ./install"
 
-// Stopped marks an error of Load as trouble of this machine, for work that cannot go on without the module.
-func Stopped(err error) error {
-	return fault.Mark(err, "AG0930", install+". Or copy the file from somebody who has it.")
-}
+// Known has the hashes of the modules that a contract may name, the newest first. The first is the one in evm/SHA256. The list
+// decides whether a source compiles, so it belongs to the engine.
+var Known = []string{"b19809401aa8276451f970ff2b9382df3aa97b060c33166512c28a9fe55932e7"}
+
+// Stopped marks an error that has ErrMissing as trouble of this machine, for work that cannot go on without the module.
+func Stopped(err error) error { return fault.Mark(err, "AG0930", fault.Shown(err).Next) }
+
+// Refused is the opposite of Stopped: it refuses one request, and the machine goes on with others.
+func Refused(err error) error { return fault.New(CodeMissing, fault.Shown(err).Next, "%v", err) }
 
 // Dir returns the folder of the installed modules: AERGO_EVM, or aergo-git/evm among the user's settings. It is "" if the user
 // has none. A module's file is named by its SHA-256.
@@ -51,23 +53,14 @@ func Dir() string {
 	return filepath.Join(dir, "aergo-git", "evm")
 }
 
-// IsHash tells whether a text can name a module.
-var IsHash = regexp.MustCompile(`^[0-9a-f]{64}$`).MatchString
-
-// Newest returns the hash of the module that was installed last.
-func Newest() (hash string, err error) {
-	entries, _ := os.ReadDir(Dir())
-	var newest time.Time
-	for _, e := range entries {
-		name, _ := strings.CutSuffix(e.Name(), ".wasm")
-		if info, err := e.Info(); err == nil && IsHash(name) && (hash == "" || info.ModTime().After(newest)) {
-			hash, newest = name, info.ModTime()
+// Default returns the hash for a new contract: that of the newest known module that is installed.
+func Default() (hash string, err error) {
+	for _, hash := range Known {
+		if _, err := os.Stat(filepath.Join(Dir(), hash+".wasm")); err == nil {
+			return hash, nil
 		}
 	}
-	if hash == "" {
-		return "", fault.New(CodeMissing, install, "%w, which a Solidity contract needs", ErrMissing)
-	}
-	return hash, nil
+	return "", fault.New(CodeMissing, install, "%w, which a Solidity contract needs", ErrMissing)
 }
 
 // Module is a started module. It is safe for concurrent use.
@@ -76,7 +69,7 @@ type Module struct{ image *wasm.Image }
 // loaded has a function that returns the Module for each file that this process has read.
 var loaded sync.Map
 
-// Load returns the module with a hash, which must pass IsHash. The first Load on a machine compiles it, which takes about ten
+// Load returns the module with a hash of Known. The first Load on a machine compiles it, which takes about ten
 // seconds; the first Load of later processes takes half a second. Every error has the code CodeMissing.
 func Load(hash string) (*Module, error) {
 	dir := Dir()

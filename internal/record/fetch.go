@@ -11,7 +11,8 @@ type Fetched struct {
 	Branches     []FetchedBranch `json:"branches"`
 	Blocks       int             `json:"blocks"`
 	Transactions int             `json:"transactions"`
-	Executed     int             `json:"executed"` // transactions that were executed again
+	Executed     int             `json:"executed"`              // transactions that were executed again
+	WithoutEVM   int             `json:"without_evm,omitempty"` // blocks that were not, because this machine lacks their EVM module
 }
 
 // FetchedBranch is a branch that the other copy has.
@@ -38,7 +39,7 @@ type Left struct {
 
 // FetchedOf makes a Fetched.
 func FetchedOf(ledger objectstore.Hash, did repo.Fetched) Fetched {
-	j := Fetched{ID(ledger), []FetchedBranch{}, did.Blocks, did.Transactions, did.Executed}
+	j := Fetched{ID(ledger), []FetchedBranch{}, did.Blocks, did.Transactions, did.Executed, did.WithoutEVM}
 	for _, b := range did.Branches {
 		is := FetchedBranch{Name: b.Name, New: b.New, Head: ID(b.Head), Blocks: b.Blocks, Refused: Problem(b.Refused)}
 		if !b.Before.IsZero() {

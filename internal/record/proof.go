@@ -81,7 +81,6 @@ type Verification struct {
 	Transactions int      `json:"transactions"`
 	Executed     int      `json:"executed"`
 	OtherEngine  int      `json:"other_engine"`
-	WithoutEVM   int      `json:"without_evm,omitempty"` // blocks that were not executed, because this machine lacks their EVM module
 	Rows         uint64   `json:"rows"`
 	Erased       int      `json:"erased"`
 	DirBlocks    int      `json:"directory_blocks"`
@@ -94,7 +93,7 @@ type Verification struct {
 func VerificationOf(ledger objectstore.Hash, r audit.Report, full bool) Verification {
 	return Verification{
 		OK: true, Full: full, Ledger: ID(ledger), Blocks: r.Blocks, Signatures: r.Signatures, Transactions: r.Transactions,
-		Executed: r.Executed, OtherEngine: r.OtherEngine, WithoutEVM: r.WithoutEVM, Rows: r.Rows, Erased: r.Erased,
+		Executed: r.Executed, OtherEngine: r.OtherEngine, Rows: r.Rows, Erased: r.Erased,
 		DirBlocks: r.DirBlocks, Liars: Accounts(r.Liars), Unchecked: r.Unchecked, Notices: Notices(r.Notices),
 	}
 }

@@ -3,8 +3,10 @@ package audit
 import (
 	"context"
 	"errors"
+	"math"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/evm"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -15,6 +17,9 @@ import (
 // its lists to the store of the ledger. Use a store from objectstore.DB.Over, which can drop an
 // invalid block. Older blocks and the directories must have been verified before.
 type Arrival struct {
+	// NeedsEVM makes Block refuse (AG0446) a block that it should execute, if this machine lacks the EVM module for that.
+	NeedsEVM bool
+
 	run  *run
 	most int
 }
@@ -23,14 +28,15 @@ type Arrival struct {
 const callGas = 1000
 
 // Arriving starts to verify received blocks. It executes at most the given number of transactions
-// again, or fewer if they need much gas; it checks the states of all blocks by their changes.
+// again, or fewer if they need much gas; it checks the states of all blocks by their changes. math.MaxInt means all:
+// then Block fails (AG0930) if this machine lacks an EVM module.
 func Arriving(ctx context.Context, r *ledger.Ledger, execute int) (*Arrival, error) {
 	v, err := standing(ctx, r)
 	if err != nil {
 		return nil, err
 	}
 	v.arriving, v.unsure = true, map[objectstore.Hash]bool{}
-	return &Arrival{v, execute}, nil
+	return &Arrival{run: v, most: execute}, nil
 }
 
 // Close frees the working trees.
@@ -50,6 +56,14 @@ func (a *Arrival) Block(id objectstore.Hash) (executed bool, err error) {
 			v.work += sqlcontract.BlockGas / callGas
 		}
 		return false, err
+	}
+	switch {
+	case v.report.WithoutEVM == skipped:
+	case a.most == math.MaxInt:
+		return false, evm.Stopped(v.missing)
+	case a.NeedsEVM:
+		v.report.WithoutEVM = skipped
+		return false, evm.Refused(v.missing)
 	}
 	v.checked[id] = true
 	return v.full && v.report.WithoutEVM == skipped, nil

@@ -1,11 +1,13 @@
 package audit
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/evm"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -99,7 +101,7 @@ func (v *run) again(part *ledger.Part, s *sqlcontract.Session, parent objectstor
 			return nil, prolly.ErrErased
 		}
 		receipt, err := s.Run(t)
-		if fault.Trouble(err) {
+		if fault.Trouble(err) || errors.Is(err, evm.ErrMissing) {
 			return nil, err
 		}
 		if err != nil {
@@ -111,4 +113,25 @@ func (v *run) again(part *ledger.Part, s *sqlcontract.Session, parent objectstor
 		}
 	}
 	return s.Seal()
+}
+
+// withoutEVM notes that a block could not be executed, because this machine lacks its EVM module.
+func (v *run) withoutEVM(b branch.Block, err error) error {
+	if v.late { // a merge or a vote relies on the execution
+		return evm.Stopped(err)
+	}
+	if v.report.WithoutEVM++; v.missing == nil || v.arriving {
+		v.missing = fmt.Errorf("block %s: %w", b.ID.Short(), err)
+	}
+	v.work += sqlcontract.BlockGas / callGas // its receipts may understate its gas
+	return nil
+}
+
+// incomplete fails if withoutEVM has noted a block. One Solidity call keeps all calls of its block from running, so that is no success.
+func (v *run) incomplete() error {
+	if v.missing == nil {
+		return nil
+	}
+	return evm.Stopped(fmt.Errorf("the verification is not complete: %d of %d blocks could not be executed again, so their results may be false. Their signatures and changes are valid, and so are the other blocks. The first is %w",
+		v.report.WithoutEVM, v.report.Blocks, v.missing))
 }

@@ -52,7 +52,7 @@ type Report struct {
 	Renewed      int // SQLite files that were deleted, so that they are made again from the verified state
 	Unchecked    int // SQLite files that were kept because the repository must not be modified; they were not verified
 	Unexecuted   int // blocks that Options.Full could not execute, because arguments were erased
-	WithoutEVM   int // blocks that Options.Full could not execute, because this machine lacks their EVM module
+	WithoutEVM   int // blocks that Options.Full could not execute, because this machine lacks their EVM module; then Verify fails
 	Unjudged     int // merges and cherry-picks whose record was not checked: only the headers of their sources are here
 	DirBlocks    int
 	Liars        []objectstore.Account // producers whom a block proves to have lied
@@ -100,7 +100,10 @@ func (v *run) all(o Options) error {
 	if err := v.published(); err != nil {
 		return err
 	}
-	return v.contested()
+	if err := v.contested(); err != nil {
+		return err
+	}
+	return v.incomplete()
 }
 
 func verification(ctx context.Context, r *ledger.Ledger, o Options) *run {
@@ -170,6 +173,7 @@ type run struct {
 	unsure    map[objectstore.Hash]bool // blocks whose revocation names a last accepted block that has not arrived yet
 	history   *branch.History
 	report    Report
+	missing   error                                   // why a block was counted in Report.WithoutEVM
 	work      int                                     // executed work, in units of callGas
 	activity  *recorder                               // nil unless Options.Activity is set
 	directory dd.State                                // the verified chain's end
@@ -338,11 +342,7 @@ func (v *run) executed(b branch.Block, parent branch.Header, state dd.State, txs
 	}
 	err := v.execute(b, parent, state, m, txs, receipts)
 	if errors.Is(err, evm.ErrMissing) {
-		if v.late { // a merge or a vote relies on the execution
-			return evm.Stopped(err)
-		}
-		v.report.WithoutEVM++
-		return nil
+		return v.withoutEVM(b, err)
 	}
 	if errors.Is(err, prolly.ErrErased) || fault.Is(err, branch.ShallowCode) { // needs an erased row or a shallow block
 		v.report.Unexecuted++

@@ -1,5 +1,5 @@
 // Package evmtest has a stand-in for the EVM module, so that tests of the ledger's side need no go-ethereum. The stand-in takes the
-// last value of an EVM step as a script, and asks the questions in it.
+// last value of an EVM step as a script, and asks the questions in it. A program that imports this package knows the stand-in.
 package evmtest
 
 import (
@@ -10,8 +10,11 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/evm"
 	"github.com/aergo-git/aergo-git/internal/wire"
 )
+
+func init() { evm.Known = append(evm.Known, Hash()) }
 
 // Order is a step of a script that is no question.
 type Order byte
