@@ -112,6 +112,7 @@ func (s *Store) replay(b branch.Block, id objectstore.Hash) (object, error) {
 		}
 		var found object
 		s.mu.Lock()
+		s.long = s.long || len(line) >= longReplay // hold counts only the steps
 		ok, err := s.whole(from)
 		for _, step := range steps {
 			if !ok || err != nil {

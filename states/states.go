@@ -32,6 +32,10 @@ const (
 	transactionBytes = 300
 )
 
+// longReplay is the number of blocks from which a replay makes Close store the heads' states. Each command and each arriving push
+// begins with a replay, in which a small block takes a quarter of a millisecond.
+const longReplay = 16
+
 // mostTold is the largest number of entries in Store.told.
 const mostTold = 100
 
@@ -54,6 +58,7 @@ type Store struct {
 	size  int                                   // bytes in held
 	limit int                                   // bytes in held above which trim saves the heads' states and drops old nodes
 	open  int                                   // transactions since the last save, larger ones counted as several
+	long  bool                                  // a replay since the last save was long
 	most  int                                   // size of held at which trim starts to work
 	tips  map[objectstore.Hash]objectstore.Hash // roots of states in memory that have no later state in memory, with their blocks
 	last  objectstore.Hash                      // root of the state that was held last
@@ -219,9 +224,9 @@ func (s *Store) Close() error {
 	s.saving.Lock()
 	defer s.saving.Unlock()
 	s.mu.RLock()
-	open := s.open
+	due := s.long || s.open > mostAfterClose
 	s.mu.RUnlock()
-	if open <= mostAfterClose {
+	if !due {
 		return nil
 	}
 	return s.save(false, true)
@@ -279,7 +284,7 @@ func (s *Store) save(all, must bool) error {
 		s.held, s.size = newest, left
 		s.most = max(s.limit, left+s.limit/2)
 		if must = must || left > s.limit; must {
-			s.open = 0
+			s.open, s.long = 0, false
 		}
 	}
 	s.mu.Unlock()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
 )
 
 const notes = `
@@ -182,3 +183,60 @@ func TestCallsDoNotWaitForTheWriteOfStates(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// Each command and each fetch begins with a replay from the last stored state. That state must stay near, however small the blocks are.
+func TestAStoredStateStaysNear(t *testing.T) {
+	ctx := t.Context()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	key, dir := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), t.TempDir()
+	r, err := repo.Init(dir, key, repo.Options{})
+	must(err)
+	_, err = r.Deploy(ctx, key, "", "notes", notes)
+	must(err)
+	clone, _, err := repo.Clone(ctx, t.TempDir(), r.Ledger().ID(), served{r.Node(key), key}, repo.FetchOptions{}, repo.Options{})
+	must(err)
+	for i := range 24 {
+		_, err = r.Call(ctx, key, repo.Call{Contract: "notes", Action: "one", Args: map[string]any{"n": int64(i)}})
+		must(err)
+		_, err = clone.Fetch(ctx, served{r.Node(key), key}, repo.FetchOptions{})
+		must(errors.Join(err, r.Close()))
+		r, err = repo.Open(dir, repo.Options{})
+		must(err)
+	}
+	for name, r := range map[string]*repo.Repository{"commands": r, "fetches": clone} {
+		stored := false
+		for back := range 18 {
+			id, err := r.Ledger().Resolve(fmt.Sprint("main~", back))
+			must(err)
+			b, err := r.Ledger().History().Read(id)
+			must(err)
+			has, err := r.Ledger().Store().Has(b.State)
+			must(err)
+			stored = stored || has
+		}
+		if must(r.Close()); !stored {
+			t.Errorf("after 24 %s, none of the last 18 states is stored", name)
+		}
+	}
+}
+
+// served is a repo.Source in this process.
+type served struct {
+	repo.Node
+	key ed25519.PrivateKey
+}
+
+func (s served) Fetch(ctx context.Context, q sync.Request) (sync.Answer, error) {
+	what, err := s.Readable(s.key.Public().(ed25519.PublicKey))
+	if err != nil {
+		return sync.Answer{}, err
+	}
+	return sync.Local(ctx, what, q), nil
+}
+
+func (served) Close() {}
