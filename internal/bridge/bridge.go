@@ -197,6 +197,12 @@ func (s Side) Do(ctx context.Context, calls ...repo.Call) (refusals []error, err
 	if s.Copy {
 		return refusals, s.push(ctx, calls, refusals)
 	}
+	if len(calls) > 1 && s.oneProducer() {
+		if err := s.inOneBlock(ctx, calls, refusals); !fault.Is(err, "AG0502") || s.Server == nil {
+			return refusals, err
+		}
+		return refusals, s.push(ctx, calls, refusals)
+	}
 	for i, c := range calls {
 		c.Branch = s.Branch
 		res, err := s.Call(ctx, s.Key, c)
@@ -209,6 +215,34 @@ func (s Side) Do(ctx context.Context, calls ...repo.Call) (refusals []error, err
 		refusals[i] = err
 	}
 	return refusals, nil
+}
+
+// oneProducer reports whether the branch has a single producer. Several producers put calls into blocks by themselves.
+func (s Side) oneProducer() bool {
+	b, err := s.Ledger().Branch(s.Branch)
+	if err != nil {
+		return false
+	}
+	several, err := s.Node(nil).Together(b.ID)
+	return err == nil && several == nil
+}
+
+// inOneBlock makes calls that share a block. A block costs several times as much as a claim, here and in each copy.
+func (s Side) inOneBlock(ctx context.Context, calls []repo.Call, refusals []error) error {
+	var unsigned error
+	w, err := s.NewWriter(s.Key, s.Branch, len(calls), func(i int, res repo.Result, err error) {
+		if refusals[i] = err; res.Transaction.IsZero() {
+			unsigned = cmp.Or(unsigned, err)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	for i := 0; i < len(calls) && err == nil; i++ {
+		err = w.Add(ctx, i, calls[i])
+	}
+	closed := w.Close(ctx)
+	return cmp.Or(err, closed, unsigned)
 }
 
 // push sends calls to the server, and fetches their blocks. It stores no call, because the next relay sees what is left to do.
