@@ -32,13 +32,13 @@ func Is(root string) bool {
 }
 
 const (
-	// mostOpen is how many repositories stay open, each with tens of files. The limit is exceeded only while all are in use;
+	// MostOpen is how many repositories stay open, each with tens of files. The limit is exceeded only while all are in use;
 	// package sync limits that number.
-	mostOpen = 64
-	// idle is how long an unused repository stays open.
-	idle = time.Minute
-	// scanning is how often the host looks for ledgers that were made or changed in its folder.
-	scanning = 30 * time.Second
+	MostOpen = 64
+	// Idle is how long an unused repository stays open.
+	Idle = time.Minute
+	// Scanning is how often the host looks for ledgers that were made or changed in its folder.
+	Scanning = 30 * time.Second
 	// reopening is how long a request waits for others to leave a repository that has to be opened again.
 	reopening = 10 * time.Second
 )
@@ -88,6 +88,7 @@ type Host struct {
 	uses   map[string]*use          // by the owner's folder
 	waits  map[string]chan struct{} // closed when the ledger at a place has changed
 	places map[string]string        // by the ids of the ledgers
+	told   map[string]told          // by place
 	end    chan struct{}
 	ended  sync.WaitGroup
 
@@ -103,8 +104,7 @@ type opened struct {
 
 	retiring chan struct{} // closed when it is retired, so that users who stay can leave
 
-	noting    sync.Mutex       // held while the index is written; guards published
-	published objectstore.Hash // the directory block whose readers the store knows
+	noting sync.Mutex // held while the index is written, and the readers in the store
 
 	turn  sync.Mutex // held while the log is read or the turn is taken; guards fresh
 	fresh time.Time  // the repository has all that was written before this time
@@ -131,14 +131,14 @@ func Open(root string, set Settings, log *slog.Logger) (*Host, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening the host's index: %w", err)
 	}
-	h := &Host{log: log, set: set, root: root, index: index{db}, store: shared, open: map[string]*opened{}, making: map[string]bool{}, stamps: map[string]string{}, uses: map[string]*use{}, waits: map[string]chan struct{}{}, places: map[string]string{}, end: make(chan struct{})}
+	h := &Host{log: log, set: set, root: root, index: index{db}, store: shared, open: map[string]*opened{}, making: map[string]bool{}, stamps: map[string]string{}, uses: map[string]*use{}, waits: map[string]chan struct{}{}, places: map[string]string{}, told: map[string]told{}, end: make(chan struct{})}
 	if err := h.index.each(func(place string, e entry) { h.counted(place, entry{}, e) }); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 	h.ended.Go(func() {
-		for tick := time.NewTicker(scanning); ; {
-			h.scan(time.Now().Add(-cached))
-			h.rest(time.Now().Add(-idle))
+		for tick := time.NewTicker(Scanning); ; {
+			h.scan(time.Now().Add(-Cached))
+			h.rest(time.Now().Add(-Idle))
 			select {
 			case <-tick.C:
 			case <-h.end:
@@ -287,7 +287,7 @@ func (h *Host) take(place string) (*opened, error) {
 			is.users++
 			return is, nil
 		case is != nil: // it is being closed
-		case len(h.open) < mostOpen || h.leastUsed() == nil:
+		case len(h.open) < MostOpen || h.leastUsed() == nil:
 			is = &opened{place: place, users: 1, retiring: make(chan struct{})}
 			is.load = sync.OnceFunc(func() { is.r, is.err = h.openAt(place) })
 			h.open[place] = is

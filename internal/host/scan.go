@@ -24,6 +24,10 @@ func SizeOf(dir string) (total int64) {
 	return total
 }
 
+// mostAsked is how many ledgers without a folder a scan looks up in the store, to notice that they were deleted. A list of all
+// places would take longer with each ledger of any host.
+const mostAsked = 10
+
 // scan finds ledgers that were created, changed or removed while the host did not have them open. With a store, it
 // deletes the folders of ledgers that were not used since the given time.
 func (h *Host) scan(since time.Time) {
@@ -70,9 +74,20 @@ func (h *Host) scan(since time.Time) {
 		}
 	}
 	h.mu.Unlock()
-	stored := h.stored()
-	for place, stamp := range gone {
-		if stamp == "" && stored(place) || stampOf(h.dir(place)) != "" { // see evicted; or a push has come meanwhile
+	asked := 0
+	for place, stamp := range gone { // in another order each time
+		if stamp == "" && h.store != nil { // see evicted
+			if asked++; asked > mostAsked {
+				continue
+			}
+			if log, err := h.store.logOf(place); log != "" {
+				continue
+			} else if err != nil {
+				asked = mostAsked
+				continue
+			}
+		}
+		if stampOf(h.dir(place)) != "" { // a push has come meanwhile
 			continue
 		}
 		if err := h.forget(place); err != nil {
@@ -136,6 +151,7 @@ func (h *Host) forget(place string) error {
 	u.bytes -= e.Bytes
 	u.ledgers--
 	delete(h.stamps, place)
+	delete(h.told, place)
 	delete(h.places, e.Ledger.String())
 	return nil
 }

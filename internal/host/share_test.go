@@ -17,7 +17,7 @@ import (
 func TestSlowReadersOfOthers(t *testing.T) {
 	h, url := hosted(t, Quota{})
 	h.mu.Lock()
-	for n := range mostOpen {
+	for n := range MostOpen {
 		place := fmt.Sprint("mallory/", n)
 		h.open[place] = &opened{place: place, users: 1}
 	}
@@ -27,7 +27,7 @@ func TestSlowReadersOfOthers(t *testing.T) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for n := range mostOpen {
+	for n := range MostOpen {
 		delete(h.open, fmt.Sprint("mallory/", n))
 	}
 }

@@ -8,9 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
@@ -19,8 +17,8 @@ import (
 	answers "github.com/aergo-git/aergo-git/sync"
 )
 
-// cached is how long the folder of a ledger of the store stays after the host last opened it.
-const cached = 24 * time.Hour
+// Cached is how long the folder of a ledger of the store stays after the host last opened it.
+const Cached = 24 * time.Hour
 
 // cacheFile names the log of which the folder of a ledger is a cache. Without this file, the folder may be the only copy. Each
 // opening writes the file anew.
@@ -194,14 +192,23 @@ func (h *Host) takeTurn(is *opened) error {
 	return ours(err)
 }
 
-// publish tells the other hosts who may read a ledger. It does so once after each opening, too, because the host that changed the
-// directory may have died before it could. The caller holds noting.
+// told says when the store last got the readers of a ledger from this host, and of which directory block.
+type told struct {
+	directory objectstore.Hash
+	at        time.Time
+}
+
+// publish tells the other hosts who may read a ledger. Each host does so for each directory that is new to it, because the host
+// that changed the directory may have died before it could. It looks again after a day. The caller holds noting.
 func (h *Host) publish(is *opened) error {
 	if h.store == nil {
 		return nil
 	}
 	state, err := is.r.Ledger().DD().Head()
-	if err != nil || state.Block().ID == is.published {
+	h.mu.Lock()
+	last := h.told[is.place]
+	h.mu.Unlock()
+	if err != nil || state.Block().ID == last.directory && time.Since(last.at) < Cached {
 		return err
 	}
 	readers, err := readersOf(state)
@@ -209,7 +216,9 @@ func (h *Host) publish(is *opened) error {
 		err = h.store.publish(is.place, readers, is.r.Ledger().Store().Writable() == nil)
 	}
 	if err == nil {
-		is.published = state.Block().ID
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.told[is.place] = told{state.Block().ID, time.Now()}
 	}
 	return err
 }
@@ -282,17 +291,4 @@ func (h *Host) evicted(place string) error {
 	defer h.mu.Unlock()
 	delete(h.places, old.Ledger.String())
 	return nil
-}
-
-// stored returns a function that reports whether the store may have a ledger at a place. It lists the places once, at the first call.
-func (h *Host) stored() func(place string) bool {
-	list := sync.OnceValues(func() ([]string, error) { return h.store.list(placesPrefix) })
-	return func(place string) bool {
-		if h.store == nil {
-			return false
-		}
-		places, err := list()
-		_, found := slices.BinarySearch(places, place)
-		return found || err != nil
-	}
 }

@@ -415,3 +415,38 @@ func TestHoldWithAStore(t *testing.T) {
 	end()
 	f.must(reads(t, f.at(1), keyOf("bob")))
 }
+
+// TestRequestsOfSleepingLedgers: a ledger that wakes costs one list, that of its log. A scan costs few requests, however many
+// ledgers only the store has.
+func TestRequestsOfSleepingLedgers(t *testing.T) {
+	f := newFleet(t, t.TempDir(), 1)
+	h := f.hosts[0]
+	bill := &storetest.Bill{Bucket: h.store.bucket}
+	h.scans.Lock()
+	h.store.bucket = bill
+	h.scans.Unlock()
+	f.must(pushes(t, ledger(t), f.at(0)))
+	closeAll(h)
+	before := bill.Writes.Load()
+	f.must(reads(t, f.at(0), keyOf("acme")))
+	if n := bill.Writes.Load() - before; n != 1 {
+		t.Errorf("a waking cost %d lists", n)
+	}
+
+	const scans = 5
+	h.scans.Lock()
+	for i := range scans * mostAsked { // they were evicted, and then deleted in the store
+		f.must(h.evicted(fmt.Sprint("acme/", i)))
+	}
+	h.scans.Unlock()
+	before = bill.Writes.Load()
+	for i := range scans {
+		h.scan(time.Time{})
+		h.mu.Lock()
+		n := len(h.stamps)
+		h.mu.Unlock()
+		if lists := bill.Writes.Load() - before; lists != 0 || i == 0 && n == 1 || i == scans-1 && n != 1 {
+			t.Errorf("after %d scans with %d lists, the host counts %d ledgers", i+1, lists, n)
+		}
+	}
+}
