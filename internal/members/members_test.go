@@ -163,3 +163,43 @@ func read(t *testing.T, file string) string {
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	return lines[len(lines)-1] + "\n"
 }
+
+// TestManyMachines: all machines find each other, and miss a dead one within two minutes. The benchmark costs reads the figures.
+func TestManyMachines(t *testing.T) {
+	sizes := []int{3, 30}
+	if os.Getenv("AERGO_SOAK") != "" {
+		sizes = append(sizes, 100)
+	}
+	for _, n := range sizes {
+		play(t, func(t *testing.T, c *cables) {
+			file, all := key(t), []*machine{}
+			for i := range n {
+				all = append(all, c.start(t, i+1, file, "10.0.0.1"))
+			}
+			// until returns the seconds until each of these machines sees only the others.
+			until := func(living []*machine, most int) (seconds int) {
+				for ; slices.ContainsFunc(living, func(m *machine) bool { return len(m.Living()) != len(living)-1 }); seconds++ {
+					if seconds == most {
+						t.Fatalf("%d machines do not agree after %d s", len(living), most)
+					}
+					time.Sleep(time.Second)
+				}
+				return seconds
+			}
+			heard := func(wait time.Duration) int {
+				time.Sleep(wait)
+				c.mu.Lock()
+				defer c.mu.Unlock()
+				defer c.heard.Reset()
+				return c.heard.Len()
+			}
+			until(all, 600)
+			heard(2 * time.Minute) // the news of the joins dies down
+			sent := heard(4*time.Minute) / 4 / n
+			c.mu.Lock()
+			c.cut = func(from, to string) bool { return from == all[n-1].at || to == all[n-1].at }
+			c.mu.Unlock()
+			t.Logf("%d machines: %d bytes a minute, missed after %d s", n, sent, until(all[:n-1], 120))
+		})
+	}
+}
