@@ -1,9 +1,9 @@
 # The longer jobs. A newcomer needs only: go test -timeout 30m ./...
 export CGO_ENABLED ?= 0
 
-.PHONY: build test race served judges engines kills fuzz soak services chaos corpus cross bench ci
+.PHONY: build test race served judges engines kills fuzz soak services chaos corpus cross bench scale ci
 
-build: ## both names of the command in bin/
+build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
 
 test:
@@ -68,6 +68,9 @@ cross: ## golden vectors on other processors, a big-endian one too; needs qemu-u
 
 bench: ## figures, with ratios against named alternatives of the same run
 	go run ./bench
+
+scale: ## new cost tables for aergo-sim, and the real run that checks them; Linux, some minutes
+	AERGO_TABLES=internal/sim/tables.json go run ./bench costs scale 10000
 
 ci:
 	bash .ci/run

@@ -53,7 +53,7 @@ func hosting(b *bench) {
 	for what, at := range map[string]string{"denial: a ledger that is hidden": place(0), "denial: a ledger that is not there": "nobody/nothing"} {
 		c := h.client(at, stranger)
 		took := repeat(201, func() {
-			if err := ask(c); !fault.Is(err, "AG0501") {
+			if err := ask(c, sync.Request{}); !fault.Is(err, "AG0501") {
 				check(fmt.Errorf("a stranger was not denied: %w", err))
 			}
 		})
@@ -127,12 +127,12 @@ type running struct {
 	url string
 }
 
-func startHost(b *bench, bin, root, config string) *running {
+func startHost(b *bench, bin, root, config string, env ...string) *running {
 	check(os.MkdirAll(filepath.Join(root, ".aergo"), 0o700))
 	check(os.WriteFile(filepath.Join(root, ".aergo", "config.toml"), []byte(config), 0o600))
 	log := must(os.Create(root + ".log"))
 	h := &running{cmd: exec.Command(bin, "serve", "--root", root, "--listen", "localhost:0")}
-	h.cmd.Stderr = log
+	h.cmd.Stderr, h.cmd.Env = log, append(os.Environ(), env...)
 	out := must(h.cmd.StdoutPipe())
 	check(h.cmd.Start())
 	for lines := bufio.NewScanner(out); lines.Scan(); {
@@ -159,11 +159,11 @@ func (h *running) client(place string, key crypto.Signer) *sync.Client {
 func (h *running) fetch(place string, key crypto.Signer) error {
 	c := h.client(place, key)
 	defer c.Close()
-	return ask(c)
+	return ask(c, sync.Request{})
 }
 
-func ask(c *sync.Client) error {
-	answer, err := c.Fetch(context.Background(), sync.Request{})
+func ask(c *sync.Client, q sync.Request) error {
+	answer, err := c.Fetch(context.Background(), q)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@
 //	go run ./bench                   all
 //	go run ./bench transfers start   some
 //	go run ./bench hosting 10000     with so many ledgers
+//	go run ./bench scale 10000       the real run that checks aergo-sim
 //	go run ./bench load 10           for so many minutes
 //	go run ./bench papers 100000     with so many files
 //
@@ -66,6 +67,8 @@ var parts = []part{
 	{"papers", papers},
 	{"film", film},
 	{"links", links},
+	{"costs", costs},
+	{"scale", scale},
 }
 
 func main() {

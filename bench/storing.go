@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/sim"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/objectstore/storetest"
@@ -66,13 +67,6 @@ func storing(b *bench) {
 	}
 }
 
-// Prices of Amazon's S3 Standard in us-east-1, in dollars. Sending to it and deleting there are free.
-const (
-	priceWrite = 0.005 / 1000  // PUT and LIST
-	priceRead  = 0.0004 / 1000 // GET
-	priceMonth = 0.023         // a GB for a month
-)
-
 // paying counts the requests to a store, and says what a million transactions would cost.
 func paying(b *bench) {
 	for _, how := range []struct {
@@ -97,14 +91,14 @@ func paying(b *bench) {
 		check(r.Close()) // it waits for the copy
 		million := 1e6 / float64(how.together*how.blocks)
 		writes, reads, sent = bill.Writes.Load()-writes, bill.Reads.Load()-reads, bill.Sent.Load()-sent
-		dollars := million * (float64(writes)*priceWrite + float64(reads)*priceRead)
+		dollars := million * (float64(writes)*sim.PriceWrite + float64(reads)*sim.PriceRead)
 		figure("a million calls, "+how.what, fmt.Sprintf("$%.2f", dollars),
 			fmt.Sprintf("%.0f writes, %.0f reads, %.2f GB sent", million*float64(writes), million*float64(reads), million*float64(sent)/1e9))
 		kept := million * float64(size(address)) / 1e9
-		figure("  and what stays, for a month", fmt.Sprintf("$%.3f", kept*priceMonth), fmt.Sprintf("%.2f GB", kept))
+		figure("  and what stays, for a month", fmt.Sprintf("$%.3f", kept*sim.PriceMonth), fmt.Sprintf("%.2f GB", kept))
 	}
 	month := 30 * 24 * 3600.0
-	figure("a server that follows, for a month", fmt.Sprintf("$%.2f", month*(1+0.1)*priceRead), "a read each second, and one more each 10 seconds")
+	figure("a server that follows, for a month", fmt.Sprintf("$%.2f", month*(1+0.1)*sim.PriceRead), "a read each second, and one more each 10 seconds")
 }
 
 const storedContract = `DIALECT 1;

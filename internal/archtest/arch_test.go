@@ -77,6 +77,9 @@ var allowed = map[string]string{
 	"internal/host":          "repo sync keys dd branch objectstore objectstore/bucket internal/fair internal/sign internal/wire",
 	"internal/horde":         "internal/host internal/hook internal/token internal/sign repo sync ledger/change ledger sqlcontract keys dd branch objectstore",
 	"internal/cli":           "*",
+	"internal/cli/templates": "",
+	"internal/sim":           "internal/horde internal/host internal/bridge internal/cli/templates repo sync keys objectstore",
+	"cmd/aergo-sim":          "internal/sim",
 	"cmd/aergo-git":          "internal/cli",
 	"cmd/aergo":              "internal/cli",
 	"bench":                  "*",
@@ -147,6 +150,9 @@ func TestImportDirection(t *testing.T) {
 				}
 				if path == "C" {
 					t.Errorf("%s imports C: the binary is free of cgo", pkg)
+				}
+				if path == module+"internal/sim" && pkg != "cmd/aergo-sim" && pkg != "bench" {
+					t.Errorf("%s imports the simulator, which the command must not link", pkg)
 				}
 				if rest, ours := strings.CutPrefix(path, module); ours && !may["*"] && !may[rest] {
 					t.Errorf("%s imports %s, which the house does not allow", pkg, rest)

@@ -3,9 +3,9 @@ package horde
 import "time"
 
 const (
-	// mostNodes, mostJobs and MostCopies are the limits of the template. They bound the work of Place.
-	mostNodes  = 250
-	mostJobs   = 10_000
+	// MostNodes, MostJobs and MostCopies are the limits of the template. They bound the work of Place.
+	MostNodes  = 250
+	MostJobs   = 10_000
 	MostCopies = 8
 	// HookCopies is how many nodes run the hooks of a ledger. One can die, and the calls count once.
 	HookCopies = 2

@@ -126,7 +126,7 @@ func Read(ctx context.Context, r *repo.Repository) (t Tables, err error) {
 		}
 		t.Members = append(t.Members, m)
 		return err
-	}, mostNodes)
+	}, MostNodes)
 	each("SELECT ledger, client, since, address, bytes, copies, nodes, standby <> 0, hooks FROM horde.job LIMIT ?1", func(rows *sqlcontract.Rows) (err error) {
 		var j Job
 		var ledger, client, nodes string
@@ -139,11 +139,11 @@ func Read(ctx context.Context, r *repo.Repository) (t Tables, err error) {
 			return err
 		}
 		j.Ledger, err = objectstore.ParseHash(ledger)
-		if j.Standby = standby != 0; err == nil && j.Ledger.String() == ledger && json.Unmarshal([]byte(nodes), &j.Nodes) == nil && len(j.Nodes) <= mostNodes {
+		if j.Standby = standby != 0; err == nil && j.Ledger.String() == ledger && json.Unmarshal([]byte(nodes), &j.Nodes) == nil && len(j.Nodes) <= MostNodes {
 			t.Jobs = append(t.Jobs, j)
 		}
 		return nil
-	}, mostJobs)
+	}, MostJobs)
 	each("SELECT node, asked, missed, lag, why FROM horde.report WHERE at > ?1 LIMIT ?2", func(rows *sqlcontract.Rows) error {
 		var s Seen
 		var node string
@@ -151,7 +151,7 @@ func Read(ctx context.Context, r *repo.Repository) (t Tables, err error) {
 		s.Node = objectstore.Account(node)
 		t.Reports = append(t.Reports, s)
 		return err
-	}, r.Ledger().Now().Add(-freshRounds*t.Round).UnixMilli(), mostNodes*mostNodes)
+	}, r.Ledger().Now().Add(-freshRounds*t.Round).UnixMilli(), MostNodes*MostNodes)
 	return t, err
 }
 
