@@ -28,7 +28,8 @@ func TestNoVersionIsLeft(t *testing.T) {
 	must(err)
 	must(b.Create(t.Context(), "log/1", []byte("secret")))
 	must(client.RemoveObject(t.Context(), "ledgers", "books/log/1", minio.RemoveObjectOptions{})) // somebody else: the version stays
-	must(b.Create(t.Context(), "log/1", []byte("secret, too")))
+	_, err = client.PutObject(t.Context(), "ledgers", "books/log/1", strings.NewReader("secret, too"), 11, minio.PutObjectOptions{}) // versitygw refuses Create there
+	must(err)
 	versions := func() (n int) {
 		for i := range client.ListObjects(t.Context(), "ledgers", minio.ListObjectsOptions{Recursive: true, WithVersions: true}) {
 			must(i.Err)
