@@ -27,7 +27,7 @@ func TestNoVersionIsLeft(t *testing.T) {
 	b, err := bucket.Open(address + "/books")
 	must(err)
 	must(b.Create(t.Context(), "log/1", []byte("secret")))
-	must(client.RemoveObject(t.Context(), "ledgers", "books/log/1", minio.RemoveObjectOptions{})) // somebody else: the version stays
+	must(client.RemoveObject(t.Context(), "ledgers", "books/log/1", minio.RemoveObjectOptions{}))                                    // somebody else: the version stays
 	_, err = client.PutObject(t.Context(), "ledgers", "books/log/1", strings.NewReader("secret, too"), 11, minio.PutObjectOptions{}) // versitygw refuses Create there
 	must(err)
 	versions := func() (n int) {
