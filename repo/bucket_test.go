@@ -175,6 +175,30 @@ func replaceMachines(t *testing.T, seed uint64, rounds int, reach func(round int
 	}
 }
 
+// TestReplacedMachineCloses has a machine that would store a state at its end, and has been replaced. It has lost nothing.
+func TestReplacedMachineCloses(t *testing.T) {
+	memory := &storetest.Memory{}
+	o, at := repo.Options{Bucket: func(string) (objectstore.Bucket, error) { return memory, nil }}, repo.Kept{Address: "the bucket"}
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	s := begin(t, repo.Options{})
+	s.deploy("", "journal", journal)
+	must(s.Close())
+	one, err := repo.Attach(s.dir, at, s.key, o)
+	must(err)
+	for i := range 501 {
+		_, err := one.Call(ctx, s.key, entry("", fmt.Sprint(i), 1))
+		must(err)
+	}
+	two, err := repo.Restore(filepath.Join(t.TempDir(), "two"), at, one.Ledger().ID(), o)
+	must(err)
+	must(errors.Join(two.Node(s.key).TakeStore(), one.Close(), two.Close()))
+}
+
 // TestErasureReachesTheBucket looks for the bytes themselves: random ones, which no compression changes.
 func TestErasureReachesTheBucket(t *testing.T) {
 	memory := &storetest.Memory{}

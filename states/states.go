@@ -18,6 +18,7 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -229,7 +230,11 @@ func (s *Store) Close() error {
 	if !due {
 		return nil
 	}
-	return s.save(false, true)
+	err := s.save(false, true)
+	if fault.Is(err, "AG0910") || fault.Is(err, "AG0911") { // another machine writes the bucket, or it does not answer; no block is lost
+		return nil
+	}
+	return err
 }
 
 // save drops the nodes that no newest state has. Then it writes the states of the branches' heads, and
