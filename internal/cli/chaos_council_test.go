@@ -219,7 +219,7 @@ func (p *producers) episode() {
 		}
 		hit.start()
 		survive()
-		p.skipHours(1) // a restored producer votes again after the first block of the next hour
+		p.skipHours(2) // a restored producer votes again in the next hour; in the one after it, if this hour ends within minutes
 		p.goesOn(well)
 	}
 	for _, w := range wires {
