@@ -16,6 +16,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
@@ -43,16 +44,23 @@ const (
 // Check lets many writers race to create the same object, for several objects at once. It fails unless each race has exactly one
 // winner and the object has the winner's bytes. A loser may get any error: some engines answer a race with a failure of their own.
 func Check(ctx context.Context, b objectstore.Bucket) error {
-	run, names, errs := rand.Text(), make([]string, rounds), make([]error, rounds)
+	run, names, errs := rand.Text(), make([][]string, rounds), make([]error, rounds)
 	var wait sync.WaitGroup
 	for round := range rounds {
-		names[round] = fmt.Sprintf("check/%s-%d", run, round)
-		wait.Go(func() { errs[round] = race(ctx, b, names[round]) })
+		wait.Go(func() {
+			for try := 0; try == 0 || errors.Is(errs[round], errNoWinner) && try < 3; try++ { // such a race proves nothing
+				names[round] = append(names[round], fmt.Sprintf("check/%s-%d-%d", run, round, try))
+				errs[round] = race(ctx, b, names[round][try])
+			}
+		})
 	}
 	wait.Wait()
-	deleted := b.Delete(context.WithoutCancel(ctx), names...)
+	deleted := b.Delete(context.WithoutCancel(ctx), slices.Concat(names...)...)
 	return cmp.Or(cmp.Or(errs...), deleted)
 }
+
+// errNoWinner means that all writers of a race got an error.
+var errNoWinner = errors.New("creating an object")
 
 func race(ctx context.Context, b objectstore.Bucket, name string) error {
 	var mu sync.Mutex
@@ -82,7 +90,7 @@ func race(ctx context.Context, b objectstore.Bucket, name string) error {
 	case len(won) > 1:
 		return fault.New("AG0913", next, "%d of %d writers were told that they created the same object. Two machines could both write the ledger, and lose blocks", len(won), writers)
 	case len(won) == 0 && failed != nil:
-		return fmt.Errorf("creating an object: %w", failed)
+		return fmt.Errorf("%w: %w", errNoWinner, failed)
 	case err != nil:
 		return fmt.Errorf("reading an object that was just created: %w", err)
 	case len(won) == 0 || !bytes.Equal(got, []byte(won[0])):
