@@ -184,7 +184,7 @@ func TestSettingsAtOpen(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "a.db")
 	c := openAt(t, path, Options{WAL: true, ForeignKeys: true, CacheKiB: 512})
 	for pragma, value := range map[string]string{"journal_mode": "wal", "synchronous": "1", "foreign_keys": "1", "cache_size": "-512",
-		"temp_store": "2", "mmap_size": "0", "trusted_schema": "0", "busy_timeout": "0"} {
+		"temp_store": "2", "mmap_size": "0", "trusted_schema": "0", "busy_timeout": "2000"} {
 		want(t, c, "PRAGMA "+pragma, value)
 	}
 	check(t, c.SetForeignKeys(false))
