@@ -13,7 +13,7 @@ import (
 func temporaryFiles() (sum uint64) {
 	open, _ := filepath.Glob("/proc/self/fd/*")
 	for _, fd := range open {
-		if to, err := os.Readlink(fd); err == nil && strings.HasSuffix(to, "(deleted)") {
+		if to, err := os.Readlink(fd); err == nil && strings.HasSuffix(to, "(deleted)") && !strings.HasPrefix(to, "/memfd:") { // those are of modules
 			if at, err := os.Stat(fd); err == nil {
 				sum += uint64(at.Size())
 			}
@@ -55,7 +55,7 @@ func TestTemporaryBytesCost(t *testing.T) {
 			db := w.tree.open["disk"]
 			look := db.look
 			db.look = func() bool {
-				kept, files = max(kept, db.running.Temporary()), max(files, temporaryFiles()-before)
+				kept, files = max(kept, db.running.Temporary()), max(files, max(temporaryFiles(), before)-before)
 				return look()
 			}
 			answer := w.block(tx)[0]
