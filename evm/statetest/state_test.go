@@ -66,7 +66,7 @@ func TestModule(t *testing.T) {
 func runAll(t *testing.T, run func(*world) error) {
 	root := os.Getenv("ETHEREUM_TESTS")
 	if root == "" {
-		t.Skip("ETHEREUM_TESTS names no folder")
+		t.Skip("ETHEREUM_TESTS names no folder with the state tests; make evm runs them")
 	}
 	const passed, invalid = "passed", "not run, because the case is about an invalid Ethereum transaction"
 	outcomes, all, stopped := map[string]map[string]int{}, 0, 0

@@ -24,6 +24,8 @@ type Call struct {
 	memory     memory
 	hasMemory  bool
 	resizing   bool // see resize
+	starting   bool // the image is not made yet
+	hasClock   bool // see wasiClock
 
 	// About the run:
 	running bool

@@ -19,7 +19,7 @@
 // WebAssembly 1.0 with multiple results, sign extension, saturating conversions, memory.copy and memory.fill. Compilers for C,
 // C++, Rust, Go and AssemblyScript write this by default. Threads, SIMD, exceptions, references as values, passive segments and
 // instructions that change a table are refused. A module may import only functions: those of [Options.Host], and those of
-// WASI preview 1, which here has no files, constant clocks and constant random bytes (wasi.go).
+// WASI preview 1, which here has no files, no running clock and constant random bytes (wasi.go).
 //
 // # Verdicts and other errors
 //

@@ -12,11 +12,12 @@ import (
 // Image is the memory and the globals of a module after its start. It is safe for concurrent use: each run has an instance of
 // the module for itself. The garbage collector frees the instances with the image.
 type Image struct {
-	module  *Module
-	memory  *snapshot
-	globals []uint64
-	steps   uint64
-	idle    chan *Call
+	module   *Module
+	memory   *snapshot
+	globals  []uint64
+	steps    uint64
+	hasClock bool
+	idle     chan *Call
 }
 
 // Start runs the module's start function, its export _initialize if it has one, and then prepare unless that is nil. Together
@@ -29,6 +30,7 @@ func (m *Module) StartOrStop(prepare func(*Call) error, stop func() error) (*Ima
 	if err != nil {
 		return nil, err
 	}
+	c.starting = true
 	steps, err := c.run(Budget{Steps: StartSteps, Stop: stop}, m.startPrice, func(c *Call) (err error) {
 		if m.hasStart {
 			_, err = c.invoke(exportStart, nil)
@@ -45,7 +47,7 @@ func (m *Module) StartOrStop(prepare func(*Call) error, stop func() error) (*Ima
 		c.close()
 		return nil, err
 	}
-	im := &Image{module: m, memory: newSnapshot(c.memory.bytes), steps: steps, idle: make(chan *Call, maxIdle)}
+	im := &Image{module: m, memory: newSnapshot(c.memory.bytes), steps: steps, hasClock: c.hasClock, idle: make(chan *Call, maxIdle)}
 	for _, g := range c.globals {
 		im.globals = append(im.globals, g.Get())
 	}
@@ -112,6 +114,7 @@ func (im *Image) release(c *Call) {
 
 // restore gives an instance the state of the image. Tables and segments never change, so memory and globals are all its state.
 func (im *Image) restore(c *Call) error {
+	c.starting, c.hasClock = false, im.hasClock
 	for i, g := range c.globals {
 		g.Set(im.globals[i])
 	}

@@ -95,7 +95,7 @@ func TestGoldenVectors(t *testing.T) {
 		{"grow", 1, plenty, OutOfMemory}, {"grow", 1, 1_000_000, OutOfGas}, {"grow", 60_000, plenty, OutOfMemory},
 		{"grow", 0, 100_000, OutOfGas}, {"grow", -1, 100_000, OutOfGas},
 		{"fill", 1 << 20, plenty, OutOfGas}, {"copy", 1 << 20, plenty, OutOfGas}, {"fill", 2 << 20, plenty, Trap}, {"copy", -1, plenty, OutOfGas},
-		{"now", 0, plenty, 0}, {"now", 1, plenty, 0}, {"wait", 0, 200_000, OutOfGas}, {"random", 0, plenty, 0}, {"open", 0, plenty, 0}, {"exit", 0, plenty, Trap},
+		{"now", 0, plenty, Trap}, {"now", 1, plenty, Trap}, {"wait", 0, 200_000, Trap}, {"random", 0, plenty, 0}, {"open", 0, plenty, 0}, {"exit", 0, plenty, Trap},
 		{"nan", 0, plenty, 0}, {"nan-sign", -1, plenty, 0}, {"nan-payload", -0x12345678, plenty, 0},
 		{"divide", 0, plenty, Trap}, {"divide", -1, plenty, Trap}, {"load", 17*Page - 8, plenty, 0}, {"load", 17*Page - 7, plenty, Trap},
 		{"pointer", 0, plenty, Trap}, {"pointer", 1, plenty, Trap}, {"pointer", 2, plenty, Trap},
@@ -118,6 +118,25 @@ func TestGoldenVectors(t *testing.T) {
 		}
 		if want, err := os.ReadFile(file); err != nil || got != string(want) {
 			t.Errorf("interpret=%v differs from %s (%v):\n%s", interpret, file, err, got)
+		}
+	}
+}
+
+// A module that reads the clock while it starts keeps a clock, in every instance. The clock stands still.
+func TestClockOfARuntime(t *testing.T) {
+	for _, interpret := range engines {
+		im, err := hostile(t, interpret).module.Start(func(c *Call) error { _, err := c.Invoke("now", 1); return err })
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range 2 {
+			if o := call(im, Budget{Steps: 200_000}, "now", 0); o.err != nil || o.result != wasiTime {
+				t.Errorf("now: %v", o)
+			}
+			if o := call(im, Budget{Steps: 200_000}, "wait", 0); kindOf(o.err) != OutOfGas {
+				t.Errorf("wait: %v", o)
+			}
+			(<-im.idle).close()
 		}
 	}
 }

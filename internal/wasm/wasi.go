@@ -25,9 +25,7 @@ var wasi = map[string]Func{
 	"fd_prestat_get":    {Type: "i32 i32 -> i32", Do: wasiAnswer(wasiBadFile)}, // ends the search for folders
 	"fd_write":          {Type: "i32 i32 i32 i32 -> i32", Do: wasiWrite},
 	"random_get":        {Type: "i32 i32 -> i32", Do: wasiRandom},
-	"clock_time_get": {Type: "i32 i64 i32 -> i32", Do: func(c *Call, stack []uint64) error {
-		return wasiPut(c, stack, stack[2], binary.LittleEndian.AppendUint64(nil, wasiTime))
-	}},
+	"clock_time_get":    {Type: "i32 i64 i32 -> i32", Do: wasiClock},
 	// Nothing ever happens, so a module that waits uses up its gas.
 	"poll_oneoff": {Type: "i32 i32 i32 i32 -> i32", Do: func(c *Call, stack []uint64) error {
 		return wasiPut(c, stack, stack[3], make([]byte, 4))
@@ -68,6 +66,15 @@ func wasiNone(c *Call, stack []uint64) error {
 		return err
 	}
 	return wasiPut(c, stack, stack[1], make([]byte, 4))
+}
+
+// wasiClock stops a module that asks for the time, because any answer would be wrong. But a module that has asked while it started has a
+// runtime that cannot live without a clock, as Go's. Its clock stands still.
+func wasiClock(c *Call, stack []uint64) error {
+	if c.hasClock = c.hasClock || c.starting; !c.hasClock {
+		return verdict(Trap, "it asked for the time, and a function has no clock; pass @time as an argument")
+	}
+	return wasiPut(c, stack, stack[2], binary.LittleEndian.AppendUint64(nil, wasiTime))
 }
 
 func wasiRandom(c *Call, stack []uint64) error {
