@@ -65,6 +65,7 @@ var parts = []part{
 	{"spreading", spreading},
 	{"sql", overSQL},
 	{"agents", agents},
+	{"rivals", rivals},
 	{"papers", papers},
 	{"film", film},
 	{"links", links},

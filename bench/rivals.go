@@ -1,0 +1,219 @@
+package main
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	_ "github.com/go-sql-driver/mysql"
+	_ "github.com/jackc/pgx/v5/stdlib"
+)
+
+const rivalRows, rivalBalance = 100_000, 1000
+
+// rival is a server with the empty table account. It syncs each commit, and keeps the history if it can.
+type rival struct {
+	name  string
+	db    *sql.DB
+	data  string      // its folder
+	call  bool        // it has the procedure transfer
+	merge func(n int) // nil, or: changes 100 rows on a new branch and one on main, and merges
+	stop  func()
+}
+
+// rivals gives the same work to aergo-git, Dolt, immudb and PostgreSQL, each a process with its usual settings, and prints one table.
+// DOLT and IMMUDB name the programs. Rows are measured in turns, so that a change of the machine's speed hits all.
+func rivals(b *bench) {
+	var all []rival
+	for _, start := range []func(*bench) *rival{ourServer, doltServer, immudbServer, postgresServer} {
+		if r := start(b); r != nil {
+			defer r.stop()
+			all = append(all, *r)
+		}
+	}
+	row := func(what string, measure func(r rival) any) {
+		fmt.Print("| ", what)
+		for _, r := range all {
+			fmt.Print(" | ", measure(r))
+		}
+		fmt.Println(" |")
+	}
+	row("", func(r rival) any { return r.name })
+	row("---", func(rival) any { return "---" })
+	row("load 100,000 rows, 500 in each INSERT", func(r rival) any { return repeat(1, r.load).Round(10 * time.Millisecond) })
+	for _, clients := range []int{1, 8} {
+		row(fmt.Sprint("BEGIN, two UPDATEs, COMMIT; clients: ", clients), func(r rival) any { return r.busy(clients, typedTransfer) })
+		row(fmt.Sprint("the same by CALL; clients: ", clients), func(r rival) any {
+			if !r.call {
+				return "has none"
+			}
+			return r.busy(clients, func(c *sql.Conn, from, to int) error {
+				return send(c, fmt.Sprintf("CALL transfer(%d, %d, 1)", from, to))
+			})
+		})
+		row(fmt.Sprint("a row by its key; clients: ", clients), func(r rival) any {
+			return r.busy(clients, func(c *sql.Conn, id, _ int) error {
+				return c.QueryRowContext(context.Background(), fmt.Sprint("SELECT balance FROM account WHERE id = ", id)).Scan(&id)
+			})
+		})
+	}
+	row("sum of all rows", func(r rival) any { return repeat(5, func() { r.sum() }).Round(100 * time.Microsecond) })
+	row("money made or lost by the transfers", func(r rival) any { return r.sum() - rivalRows*rivalBalance })
+	row("branch, change both sides, merge", func(r rival) any {
+		if n := 0; r.merge != nil {
+			return repeat(5, func() { n++; r.merge(n) }).Round(time.Millisecond)
+		}
+		return "has none"
+	})
+	row("disk afterwards; the faster wrote more", func(r rival) any { return fmt.Sprint(size(r.data)>>20, " MB") })
+}
+
+func (r rival) load() {
+	for from := 0; from < rivalRows; from += 500 {
+		var rows []string
+		for i := range 500 {
+			rows = append(rows, fmt.Sprintf("(%d, %d)", from+i, rivalBalance))
+		}
+		must(r.db.Exec("INSERT INTO account (id, balance) VALUES " + strings.Join(rows, ", ")))
+	}
+}
+
+func (r rival) sum() (sum int64) {
+	var f float64 // Dolt adds in floating point
+	check(r.db.QueryRow("SELECT sum(balance) FROM account").Scan(&f))
+	return int64(f)
+}
+
+// busy has clients work for five seconds, on two different accounts of the first thousand each time.
+func (r rival) busy(clients int, work func(c *sql.Conn, from, to int) error) string {
+	var done, refused atomic.Int64
+	began := time.Now()
+	sideBySide(clients, func(int) {
+		c := must(r.db.Conn(context.Background()))
+		defer c.Close()
+		for time.Since(began) < 5*time.Second {
+			from := rand.IntN(1000)
+			if err := work(c, from, (from+1+rand.IntN(999))%1000); err == nil {
+				done.Add(1)
+			} else if refused.Add(1); clients == 1 {
+				check(fmt.Errorf("%s: %w", r.name, err))
+			}
+		}
+	})
+	return strings.TrimSuffix(fmt.Sprintf("%s, %d refused", perSecond(int(done.Load()), time.Since(began)), refused.Load()), ", 0 refused")
+}
+
+func typedTransfer(c *sql.Conn, from, to int) error {
+	return send(c, "BEGIN", fmt.Sprint("UPDATE account SET balance = balance - 1 WHERE id = ", from), fmt.Sprint("UPDATE account SET balance = balance + 1 WHERE id = ", to), "COMMIT")
+}
+
+// send runs statements one by one, and rolls back after an error.
+func send(c *sql.Conn, statements ...string) error {
+	for _, s := range statements {
+		if _, err := c.ExecContext(context.Background(), s); err != nil {
+			_, _ = c.ExecContext(context.Background(), "ROLLBACK")
+			return err
+		}
+	}
+	return nil
+}
+
+// launch starts a server, and waits until it answers. PORT in url and in the arguments becomes a free port.
+func launch(name string, s shell, driver, url, args string) *rival {
+	free := must(net.Listen("tcp", "localhost:0"))
+	check(free.Close())
+	port := strings.NewReplacer("PORT", fmt.Sprint(free.Addr().(*net.TCPAddr).Port))
+	cmd := exec.Command(s.bin, strings.Fields(port.Replace(args))...)
+	cmd.Dir, cmd.Env = s.dir, s.env
+	check(cmd.Start())
+	r := &rival{name: name, db: must(sql.Open(driver, port.Replace(url))), data: s.dir, stop: func() { _ = cmd.Process.Kill(); _ = cmd.Wait() }}
+	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
+		if _, err := r.db.Exec("SELECT 1"); err == nil {
+			return r
+		} else if time.Since(began) > time.Minute {
+			r.stop()
+			check(fmt.Errorf("%s does not answer: %w", name, err))
+		}
+	}
+}
+
+const (
+	plainSQL    = "?sslmode=disable&default_query_exec_mode=simple_protocol"
+	plainTable  = "CREATE TABLE account (id INTEGER PRIMARY KEY, balance INTEGER NOT NULL CHECK (balance >= 0))"
+	twoUpdates  = "UPDATE account SET balance = balance - n WHERE id = a; UPDATE account SET balance = balance + n WHERE id = b;"
+	onTheBranch = "UPDATE account SET balance = balance + 1 WHERE id >= 5000 AND id < 5100"
+	onMain      = "UPDATE account SET balance = balance - 100 WHERE id = 6000"
+)
+
+func ourServer(b *bench) *rival {
+	s := newShell(b, build(b))
+	check(os.WriteFile(filepath.Join(s.dir, "money.sql"), []byte(transferSource+"ROLE (clerk) MAY WRITE;"), 0o600))
+	steps(s, "init .", "deploy money.sql --yes")
+	secret := regexp.MustCompile(`only now: (\w+)`).FindStringSubmatch(s.run("token", "new", "tool", "--call", "money.transfer", "--call", "money.*"))
+	steps(s, "grant clerk --contract money --to tool")
+	r := launch("aergo-git", s, "pgx", "postgres://tool:"+secret[1]+"@localhost:PORT/main"+plainSQL, "serve --listen localhost:0 --sql localhost:PORT")
+	r.call, r.merge = true, func(n int) { // four processes, because SQL has no merge here
+		s.run("branch", fmt.Sprint("b", n))
+		s.run("sql", "--branch", fmt.Sprint("b", n), onTheBranch)
+		s.run("sql", onMain)
+		s.run("merge", "--disclose", fmt.Sprint("b", n))
+	}
+	return r
+}
+
+// other returns a shell for the program that a variable names.
+func other(b *bench, variable string) (s shell, ok bool) {
+	if os.Getenv(variable) == "" {
+		fmt.Printf("A rival is left out: %s names no program.\n", variable)
+		return s, false
+	}
+	return newShell(b, os.Getenv(variable)), true
+}
+
+func doltServer(b *bench) *rival {
+	s, ok := other(b, "DOLT")
+	if !ok {
+		return nil
+	}
+	steps(s, "config --global --add user.name bench", "config --global --add user.email bench@example.org", "config --global --add metrics.disabled true")
+	s.run("sql", "-q", "CREATE DATABASE db")
+	r := launch("Dolt", s, "mysql", "root@tcp(localhost:PORT)/db?dolt_transaction_commit=1", "sql-server --host localhost --port PORT --loglevel error")
+	must(r.db.Exec(plainTable))
+	// Dolt 2.3 does not find a parameter behind SET, but it finds a variable.
+	must(r.db.Exec("CREATE PROCEDURE transfer(a INT, b INT, n INT) BEGIN SET @n = n; START TRANSACTION; " + strings.ReplaceAll(twoUpdates, " n ", " @n ") + " COMMIT; END"))
+	r.call, r.merge = true, func(n int) {
+		c := must(r.db.Conn(context.Background()))
+		defer c.Close()
+		check(send(c, fmt.Sprintf("CALL dolt_checkout('-b', 'b%d')", n), onTheBranch, "CALL dolt_checkout('main')", onMain, fmt.Sprintf("CALL dolt_merge('b%d')", n)))
+	}
+	return r
+}
+
+func immudbServer(b *bench) *rival {
+	s, ok := other(b, "IMMUDB")
+	if !ok {
+		return nil
+	}
+	r := launch("immudb", s, "pgx", "postgres://immudb:immudb@localhost:PORT/defaultdb"+plainSQL, "--address 127.0.0.1 --port 0 --pgsql-server-port PORT --web-server=false --metrics-server=false")
+	must(r.db.Exec(plainTable))
+	return r
+}
+
+func postgresServer(*bench) *rival {
+	pg := startPostgres()
+	if pg == nil {
+		return nil
+	}
+	r := &rival{name: "PostgreSQL", db: must(sql.Open("pgx", pg.url("postgres")+plainSQL)), data: pg.dir, call: true, stop: pg.stop}
+	must(r.db.Exec(plainTable + "; CREATE PROCEDURE transfer(a INT, b INT, n INT) LANGUAGE plpgsql AS 'BEGIN " + twoUpdates + " END'"))
+	return r
+}
