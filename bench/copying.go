@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"fmt"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -48,12 +47,8 @@ func copying(b *bench) {
 	check(r.Close())
 	r = must(repo.Open(r.Dir(), repo.Options{}))
 	served := r.Node(key)
-	server := httptest.NewUnstartedServer(nil)
-	server.EnableHTTP2 = true
-	server.StartTLS()
-	defer server.Close()
-	at := sync.Address{URL: server.URL + "/bench", Server: sync.PinOf(server.Certificate())}
-	server.Config.Handler = sync.Handler(sync.Options{Find: func(string, []byte) (sync.Repository, bool) { return served, true }, Server: at.Server})
+	server := serveCopy(served)
+	defer server.stop()
 
 	file := filepath.Join(b.fresh(), "state")
 	bytes := writeState(served, file)
@@ -61,7 +56,7 @@ func copying(b *bench) {
 	for range 3 {
 		to := b.fresh()
 		client := exec.Command(os.Args[0])
-		client.Env = append(os.Environ(), copyFrom+"="+at.String(), copyTo+"="+filepath.Join(to, "clone"))
+		client.Env = append(os.Environ(), copyFrom+"="+server.at.String(), copyTo+"="+filepath.Join(to, "clone"))
 		before := processTime()
 		out := must(client.Output())
 		word, memory, _ := strings.Cut(strings.TrimSpace(string(out)), " ")

@@ -6,7 +6,7 @@ import (
 	"crypto"
 	"fmt"
 	"slices"
-	"sync"
+	gosync "sync"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
 )
 
 // council measures branches whose blocks one producer makes, or four or seven together. All of them run on this machine, and each
@@ -108,15 +109,19 @@ func appoint(ctx context.Context, b *bench, r *repo.Repository, owner crypto.Sig
 		all, accounts = append(all, member{key: key}), append(accounts, account)
 	}
 	check(r.Change(ctx, owner, must(change.Protection(r.Ledger(), "main", ledger.Protection{Council: accounts}))))
-	source := serveCopy(r, r.Node(owner))
+	source := serveCopy(r.Node(owner))
 	defer source.stop()
 	byAccount := map[objectstore.Account]member{}
 	for i := range all {
-		all[i].Repository = source.cloneFor(ctx, b, all[i].key)
+		from := &sync.Client{Address: source.at, Key: all[i].key}
+		var err error
+		all[i].Repository, _, err = repo.Clone(ctx, b.fresh(), r.Ledger().ID(), from, repo.FetchOptions{}, repo.Options{})
+		from.Close()
+		check(err)
 		byAccount[accounts[i]] = all[i]
 	}
 	ctx, end := context.WithCancel(ctx)
-	var sitting sync.WaitGroup
+	var sitting gosync.WaitGroup
 	for _, m := range all[:n-dead] {
 		from := must(keys.PublicKey(m.key))
 		lines := map[objectstore.Account]chan func(){}
@@ -162,3 +167,15 @@ func appoint(ctx context.Context, b *bench, r *repo.Repository, owner crypto.Sig
 		}
 	}
 }
+
+const stockContract = `DIALECT 1;
+CREATE TABLE item (sku INTEGER PRIMARY KEY, stock INTEGER NOT NULL);
+CREATE ACTION add(:n INTEGER) PUBLIC AS
+BEGIN
+  WITH RECURSIVE i(sku) AS (SELECT 0 UNION ALL SELECT sku + 1 FROM i WHERE sku + 1 < :n) INSERT INTO item SELECT sku, 1000000 FROM i;
+END;
+CREATE ACTION sell(:sku INTEGER, :n INTEGER) PUBLIC AS
+BEGIN
+  UPDATE item SET stock = stock - :n WHERE sku = :sku;
+END;
+`

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,10 +21,26 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// wire counts the bytes that a server writes to its connections.
+// wire is a server of a ledger over HTTPS. It counts its requests, and the bytes that it writes to its connections.
 type wire struct {
 	net.Listener
-	bytes atomic.Int64
+	at           sync.Address
+	asked, bytes atomic.Int64
+	stop         func()
+}
+
+func serveCopy(served sync.Repository) *wire {
+	server := httptest.NewUnstartedServer(nil)
+	w := &wire{Listener: server.Listener, stop: server.Close}
+	server.Listener, server.EnableHTTP2 = w, true
+	server.StartTLS()
+	w.at = sync.Address{URL: server.URL + "/bench", Server: sync.PinOf(server.Certificate())}
+	handler := sync.Handler(sync.Options{Find: func(string, []byte) (sync.Repository, bool) { return served, true }, Server: w.at.Server})
+	server.Config.Handler = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		w.asked.Add(1)
+		handler.ServeHTTP(out, r)
+	})
+	return w
 }
 
 func (w *wire) Accept() (net.Conn, error) {
@@ -45,25 +62,15 @@ func (w wired) Write(p []byte) (int, error) {
 // fetching measures a full clone over HTTPS on this machine, a local verification of the same ledger for comparison, and then a
 // fetch of 100 changed rows.
 func fetching(b *bench) {
-	ctx, transfers := context.Background(), 100_000
-	if b.count > 0 {
-		transfers = b.count
-	}
+	ctx, transfers := context.Background(), cmp.Or(b.count, 100_000)
 	r, key := b.ledger()
 	defer func() { _ = r.Close() }()
 	must(r.Deploy(ctx, key, "", "money", transferSource))
 	must(r.Call(ctx, key, repo.Call{Contract: "money", Action: "fill", GasLimit: sqlcontract.MaxGas, Args: map[string]any{"from": 0, "n": 10_000, "balance": 1_000_000}}))
 	check(r.Change(ctx, key, dd.SetVisibility{Public: true}))
-	served, asked := r.Node(key), 0
-	server := httptest.NewUnstartedServer(nil)
-	out := &wire{Listener: server.Listener}
-	server.Listener, server.EnableHTTP2 = out, true
-	server.StartTLS()
-	defer server.Close()
-	at := sync.Address{URL: server.URL + "/bench", Server: sync.PinOf(server.Certificate())}
-	handler := sync.Handler(sync.Options{Find: func(string, []byte) (sync.Repository, bool) { return served, true }, Server: at.Server})
-	server.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { asked++; handler.ServeHTTP(w, r) })
-	client := &sync.Client{Address: at}
+	out := serveCopy(r.Node(key))
+	defer out.stop()
+	client := &sync.Client{Address: out.at}
 	defer client.Close()
 	clone := func() (*repo.Repository, time.Duration, int64) {
 		before, began := out.bytes.Load(), time.Now()
@@ -89,8 +96,9 @@ func fetching(b *bench) {
 	var all []time.Duration
 	for range 9 {
 		loadTransfers(r, key, "", 10_000, 50)
-		bytes, asked = out.bytes.Load(), 0
+		bytes = out.bytes.Load()
+		out.asked.Store(0)
 		timed(&all, func() { must(c.Fetch(ctx, client, repo.FetchOptions{})) })
 	}
-	figure("fetch of 50 transfers, which change 100 rows", median(all).Round(100*time.Microsecond), fmt.Sprintf("%d bytes, round trips: %d", out.bytes.Load()-bytes, asked))
+	figure("fetch of 50 transfers, which change 100 rows", median(all).Round(100*time.Microsecond), fmt.Sprintf("%d bytes, round trips: %d", out.bytes.Load()-bytes, out.asked.Load()))
 }

@@ -3,7 +3,7 @@
 //
 //	go run ./bench                   all
 //	go run ./bench transfers start   some
-//	go run ./bench hosting 10000     with so many ledgers
+//	go run ./bench spreading 10000   with so many ledgers
 //	go run ./bench scale 10000       the real run that checks aergo-sim
 //	go run ./bench load 10           for so many minutes
 //	go run ./bench papers 100000     with so many files
@@ -12,8 +12,7 @@
 //
 //	strace -f --seccomp-bpf -o /dev/null -e trace=fsync,fdatasync -e inject=fsync,fdatasync:delay_exit=5000 go run ./bench pool
 //
-// Figures are medians of several runs, for people to compare; nothing here is a test. AERGO_TESTDATA
-// names the folder with the real bank data. Without it, the command skips that part and says so.
+// Figures are medians of several runs, for people to compare; nothing here is a test.
 package main
 
 import (
@@ -28,6 +27,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/host"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -43,18 +43,13 @@ var parts = []part{
 	{"together", together},
 	{"pool", pool},
 	{"load", load},
-	{"following", following},
-	{"gossip", gossip},
-	{"berka", berka},
 	{"import", importing},
 	{"merge", merging},
 	{"copying", copying},
 	{"fetching", fetching},
 	{"start", commands},
-	{"hosting", hosting},
 	{"services", services},
 	{"pages", pages},
-	{"asking", asking},
 	{"git", gitClones},
 	{"council", council},
 	{"council-merge", councilMerge},
@@ -194,14 +189,4 @@ func perSecond(n int, d time.Duration) string {
 }
 
 // size gives the total size of the files below dir.
-func size(dir string) (total int64) {
-	_ = filepath.WalkDir(dir, func(path string, d os.DirEntry, err error) error {
-		if err == nil && d.Type().IsRegular() {
-			if info, err := d.Info(); err == nil {
-				total += info.Size()
-			}
-		}
-		return nil
-	})
-	return total
-}
+func size(dir string) int64 { return host.SizeOf(dir) }

@@ -4,12 +4,8 @@ import (
 	"context"
 	"crypto"
 	"fmt"
-	"os/exec"
-	"path/filepath"
-	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
@@ -34,22 +30,18 @@ END;
 
 const mergeRows = 1_000_000
 
-// book is a repository with a large table, and a shell for the command in it.
+// book is a repository with a large table.
 type book struct {
 	*repo.Repository
-	shell shell
 	key   crypto.Signer
 	ctx   context.Context
 	rows  int
 	price int64
 }
 
-func newBook(b *bench, bin string, rows int) *book {
-	s := newShell(b, bin)
-	steps(s, "init .")
-	key := must(keys.Load(filepath.Join(s.dir, "keys", "default"), nil))
-	l := &book{shell: s, key: key, ctx: context.Background(), rows: rows, price: 5000}
-	l.Repository = must(repo.Open(s.dir, repo.Options{}))
+func newBook(b *bench, rows int) *book {
+	r, key := b.ledger()
+	l := &book{Repository: r, key: key, ctx: context.Background(), rows: rows, price: 5000}
 	const chunk = 10_000
 	must(l.Deploy(l.ctx, key, "", "shop", editSource))
 	for at := 0; at < rows; at += chunk {
@@ -68,15 +60,13 @@ func (l *book) edit(branch string, from, n int) {
 	l.call(branch, "edit", map[string]any{"from": int64(from), "step": int64(l.rows / n), "n": int64(n), "price": l.price})
 }
 
-// merging measures merges, diffs and branches of a table with a million rows, in this process and
-// as commands. Plain SQLite does the same edits for comparison.
+// merging measures merges, diffs and branches of a table with a million rows.
+// Plain SQLite does the same edits for comparison.
 func merging(b *bench) {
-	bin := build(b)
-	l := newBook(b, bin, mergeRows)
+	l := newBook(b, mergeRows)
 	l.merges(b)
 	check(l.Close())
-	l.commands()
-	replays(b, bin)
+	replays(b)
 }
 
 // merges measures with an open repository.
@@ -145,47 +135,10 @@ func sqliteEdits(b *bench, runs int) time.Duration {
 	})
 }
 
-// commands measures whole commands on the same ledger.
-func (l *book) commands() {
-	s := l.shell
-	const runs = 5
-	preview := repeat(runs, func() {
-		cmd := exec.Command(s.bin, "merge", "side", "--consistent", "--dry-run")
-		cmd.Dir, cmd.Env = s.dir, s.env
-		out, err := cmd.Output() // exits with 1 because of the conflicts
-		if !strings.Contains(string(out), "100 conflicts") {
-			check(fmt.Errorf("merge preview did not report its conflicts: %w", err))
-		}
-	})
-	var branches, merges, after, switches []time.Duration
-	for i := range runs {
-		name, from := fmt.Sprint("c", i), 200+2*i
-		edit := func(from int, branch string) {
-			l.price++
-			steps(s, fmt.Sprintf("call shop.edit from=%d step=1000 n=1000 price=%d --gas %d --branch %s", from, l.price, sqlcontract.MaxGas, branch))
-		}
-		timed(&branches, func() { steps(s, "branch "+name) })
-		edit(from, name)
-		edit(from+1, "main")
-		timed(&merges, func() { steps(s, "merge "+name+" --consistent") })
-		timed(&after, func() { edit(from+100, "main") })
-		timed(&switches, func() { steps(s, "switch "+name) })
-		steps(s, "switch main")
-	}
-	diff := repeat(runs, func() { steps(s, "diff main~1 main") })
-	ms := func(d time.Duration) time.Duration { return d.Round(time.Millisecond) }
-	figure("as a process: new branch", ms(median(branches)), "")
-	figure("as a process: consistent merge of 1000 + 1000", ms(median(merges)), "")
-	figure("as a process: call after the merge, 1000 rows", ms(median(after)), "")
-	figure("as a process: switch", ms(median(switches)), "")
-	figure("as a process: preview of 100 conflicts", ms(preview), "")
-	figure("as a process: diff of 1000 rows", ms(diff), "")
-}
-
 // replays measures automatic merges of many transactions, and plain execution of the same ones.
-func replays(b *bench, bin string) {
+func replays(b *bench) {
 	const rows, n = 10_000, 10_000
-	l := newBook(b, bin, rows)
+	l := newBook(b, rows)
 	defer l.Close()
 	must(l.CreateBranch("eu", "", l.key, false))
 	l.call("", "fill", map[string]any{"from": int64(rows), "n": int64(1)}) // main needs a first block to merge into

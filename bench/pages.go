@@ -20,10 +20,7 @@ import (
 // pages measures the pages for browsers, of a ledger with a table of a million rows and 10,000 blocks, or as many as the
 // command line says. The branch of the compare begins 10,000 blocks before the end.
 func pages(b *bench) {
-	blocks := b.count
-	if blocks == 0 {
-		blocks = 10_000
-	}
+	blocks := cmp.Or(b.count, 10_000)
 	r, key := b.ledger()
 	defer func() { _ = r.Close() }()
 	l := &book{Repository: r, key: key, ctx: context.Background(), rows: mergeRows}

@@ -88,15 +88,12 @@ func services(b *bench) {
 	n := 0
 	figure("db preview as a process", repeat(9, func() { n++; s.run("db", "preview", fmt.Sprint("pr-", n)) }).Round(time.Millisecond), "aim 200ms")
 
-	memory := func() (megabytes float64) {
+	memory := func() float64 {
 		stop()
 		var pid int
 		_, pid, stop = s.serve()
 		time.Sleep(2 * time.Second)
-		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // only Linux has it
-		_, rest, _ := strings.Cut(string(status), "RssAnon:")
-		_, _ = fmt.Sscan(rest, &megabytes)
-		return megabytes / 1000
+		return float64(kilobytes(pid, "RssAnon")) / 1000
 	}
 	for i := range hooks {
 		s.run("on", "remove", fmt.Sprint("mail", i))

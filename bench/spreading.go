@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/sha256"
@@ -24,10 +25,7 @@ import (
 // spreading puts many ledgers on three hosts that share a store, kills one host, and adds another: go run ./bench spreading
 // 10000. AERGO_STORE is the address of the store; without it, a folder is the store.
 func spreading(b *bench) {
-	n, ctx := b.count, context.Background()
-	if n == 0 {
-		n = 150
-	}
+	n, ctx := cmp.Or(b.count, 150), context.Background()
 	address := b.fresh()
 	if at := os.Getenv("AERGO_STORE"); at != "" {
 		address = fmt.Sprint(at, "/", time.Now().UnixNano())

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"fmt"
@@ -18,10 +19,7 @@ import (
 // storing compares a ledger that has a store with a ledger that has none. AERGO_STORE is the address of the store, for example
 // s3://bench; without it, a folder is the store.
 func storing(b *bench) {
-	address := os.Getenv("AERGO_STORE")
-	if address == "" {
-		address = filepath.Join(b.dir, "store")
-	}
+	address := cmp.Or(os.Getenv("AERGO_STORE"), filepath.Join(b.dir, "store"))
 	rows := max(b.count, 100_000)
 	var alone [2]time.Duration
 	for _, how := range []string{"alone", "store", "behind"} {
