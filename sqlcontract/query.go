@@ -282,11 +282,6 @@ func (o *opening) prepare() error {
 		case !st.ReadOnly() || st.ColumnCount() == 0:
 			return errNotRead()
 		}
-		if old, ok := o.on.(*oldState); ok && old.engine.reverse {
-			if st, _, err = o.read(breakTies(o.sql, st.ColumnCount())); err != nil {
-				return queryError(o.typed, err)
-			}
-		}
 		o.st = st
 		return nil
 	}
@@ -481,9 +476,6 @@ type headState struct {
 }
 
 func (h *headState) prepare(conn *sqlite.Conn) error {
-	if err := h.engine.orderOf(conn); err != nil {
-		return err
-	}
 	return conn.Exec("BEGIN")
 }
 

@@ -140,7 +140,7 @@ func (o *opening) openOld(e *Engine, t oldTable, name string) error {
 	if err != nil {
 		return err
 	}
-	if table := c.Table(t.name); table != nil && !newLayout(c.Name, table).generates() && !e.reverse {
+	if table := c.Table(t.name); table != nil && !newLayout(c.Name, table).generates() {
 		return o.conn.CreateModule(name, &oneTable{state, t})
 	}
 	rows, err := e.Snapshot(t.root).Query(o.ctx, Past{}, "SELECT * FROM "+aergosql.Name(t.contract)+"."+aergosql.Name(t.name))

@@ -31,7 +31,7 @@ func TestTemplates(t *testing.T) {
 				t.Fatal(out)
 			}
 			code, out := run(dir, "test", "-v", "mine_test.sql")
-			if code != 0 || strings.Contains(out, "no test calls") || strings.Contains(out, "WARN") || !regexp.MustCompile(`([3-9]|\d\d) passed, 0 failed`).MatchString(out) {
+			if code != 0 || strings.Contains(out, "no test calls") || !regexp.MustCompile(`([3-9]|\d\d) passed, 0 failed`).MatchString(out) {
 				t.Fatalf("status %d\n%s", code, out)
 			}
 			if code, out := run(dir, "contract", "new", "mine"); code != 2 || !strings.Contains(out, "AG0117") {

@@ -61,11 +61,10 @@ type testFileJSON struct {
 }
 
 type testJSON struct {
-	Name    string `json:"name"`
-	Line    int    `json:"line"`
-	OK      bool   `json:"ok"`
-	Error   string `json:"error,omitempty"`
-	Warning string `json:"warning,omitempty"`
+	Name  string `json:"name"`
+	Line  int    `json:"line"`
+	OK    bool   `json:"ok"`
+	Error string `json:"error,omitempty"`
 }
 
 type testActionJSON struct {
@@ -252,9 +251,6 @@ func (a *app) reportTests(reports []sqltest.File, verbose, cover bool) error {
 			case verbose:
 				a.say("%s   %s  %s", a.paint("32", "ok"), f.Name, clean(t.Name))
 			}
-			if t.Warning != "" {
-				a.say("%s %s  %s\n  %s", a.paint("33", "WARN"), f.Name, clean(t.Name), strings.ReplaceAll(cleanLines(t.Warning), "\n", "\n  "))
-			}
 		}
 		if f.Err != nil {
 			a.say("%s %s  could not be run", a.paint("31", "FAIL"), f.Name)
@@ -339,7 +335,7 @@ func testFileOf(f sqltest.File) testFileJSON {
 		}
 	}
 	for _, t := range f.Tests {
-		x := testJSON{Name: t.Name, Line: t.Line, OK: t.Err == nil, Warning: t.Warning}
+		x := testJSON{Name: t.Name, Line: t.Line, OK: t.Err == nil}
 		if t.Err != nil {
 			x.Error = t.Err.Error()
 		}

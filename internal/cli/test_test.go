@@ -34,9 +34,6 @@ func TestContracts(t *testing.T) {
 				if x.Err != nil {
 					t.Error(x.Err)
 				}
-				if x.Warning != "" {
-					t.Error(x.Warning)
-				}
 			}
 			for _, x := range f.Actions {
 				if x.Called == x.Refused {

@@ -71,27 +71,3 @@ func TestConditions(t *testing.T) {
 		t.Error(show(f), f.Actions)
 	}
 }
-
-// TestOrder: a test that passes and would show something else if rows came in
-// another order says so, with its line; one that asks for an order does not.
-func TestOrder(t *testing.T) {
-	const rows = "CALL put(1, 20); CALL put(2, 10); CALL put(3, 10);"
-	for _, c := range []struct{ steps, want string }{
-		{rows + " EXPECT SELECT k FROM t = (1), (2), (3);", "gate_test.sql:2:1"},
-		{rows + " EXPECT SELECT k FROM t ORDER BY v = (2), (3), (1);", "gate_test.sql:2:1"},
-		{rows + " EXPECT SELECT k FROM t ORDER BY v, k = (2), (3), (1);", ""},
-		{rows + " EXPECT SELECT group_concat(k, '') FROM t = '123';", "gate_test.sql:2:1"},
-		{rows + " EXPECT SELECT group_concat(k, '' ORDER BY k) FROM t = '123';", ""},
-		{rows + " CALL each();", "several rows come from gate.sql:16"},
-		{rows + " CALL first() RETURNS (1);", "gate_test.sql:2:1"},
-		{"CALL put(1, 1); CALL each(); CALL first() RETURNS (1);", ""},
-		{rows + " EXPECT SELECT count(*) FROM t = 3;", ""},
-	} {
-		f := gates(t, "TEST 'rows' AS\n"+strings.ReplaceAll(c.steps, "; ", ";\n")+" END;")
-		at := strings.Count(c.steps, "; ") + 2
-		want := strings.Replace(c.want, ":2:", fmt.Sprintf(":%d:", at), 1)
-		if got := f.Tests[0].Warning; !strings.Contains(got, want) || (want == "") != (got == "") {
-			t.Errorf("%s\n%q", c.steps, got)
-		}
-	}
-}

@@ -41,10 +41,6 @@ func (w *world) query(q query) (columns []string, list [][]any, err error) {
 	if err := r.Err(); err != nil {
 		return nil, nil, w.wrongQuery(q, err)
 	}
-	w.mark(list)
-	if len(list) > 1 {
-		w.several = append(w.several, several{off: w.step.off})
-	}
 	return r.Columns(), list, nil
 }
 

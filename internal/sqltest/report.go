@@ -33,10 +33,6 @@ type Test struct {
 	Line int
 	Err  error // nil: passed
 	Took time.Duration
-
-	// Warning says at which line a passed test depends on an order of rows that no ORDER BY
-	// decides. It may be empty.
-	Warning string
 }
 
 // Passed counts the passed tests of a file.
@@ -112,7 +108,6 @@ type (
 		Time    string        `xml:"time,attr"`
 		Failure *junitMessage `xml:"failure"`
 		Error   *junitMessage `xml:"error"`
-		Out     string        `xml:"system-out,omitempty"`
 	}
 	junitMessage struct {
 		Message string `xml:"message,attr"`
@@ -128,7 +123,7 @@ func WriteJUnit(w io.Writer, files []File) error {
 		s := junitSuite{Name: f.Name, Tests: len(f.Tests)}
 		var total time.Duration
 		for _, t := range f.Tests {
-			c := junitCase{Class: f.Contract, Name: t.Name, File: f.Name, Line: t.Line, Time: seconds(t.Took), Out: t.Warning}
+			c := junitCase{Class: f.Contract, Name: t.Name, File: f.Name, Line: t.Line, Time: seconds(t.Took)}
 			if t.Err != nil {
 				c.Failure = message(t.Err)
 				s.Failures++

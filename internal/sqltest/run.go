@@ -61,11 +61,11 @@ func (f *File) run(ctx context.Context, dir fs.FS, o Options) (err error) {
 	var all group
 	for range workers(len(chosen)) {
 		all.Go(func() error {
-			w, err := newWorld(ctx, dir, s, false)
+			w, err := newWorld(ctx, dir, s)
 			if err != nil {
 				return err
 			}
-			defer w.close()
+			defer w.repo.Close()
 			for i := next.Add(1) - 1; i < int64(len(chosen)) && ctx.Err() == nil; i = next.Add(1) - 1 {
 				f.Tests[i] = w.test(chosen[i])
 			}
@@ -159,11 +159,7 @@ type world struct {
 	why    string   // why the last CALL was refused, or ""
 	step   step     // running statement
 
-	cover   *cover    // nil in a mirror
-	mirror  *world    // an equal ledger with reversed scans; nil until a test needs it
-	choosy  bool      // the order of rows may matter in every test
-	several []several // of the running test
-	marks   []mark    // of the running test
+	cover *cover // nil until the contract is deployed
 }
 
 // receipt is the result of the last successful call.
@@ -172,17 +168,15 @@ type receipt struct {
 	events []sqlcontract.Event
 }
 
-// newWorld creates a ledger, deploys the contract and makes the personas writers. In a mirror,
-// scans are reversed.
-func newWorld(ctx context.Context, dir fs.FS, s *script, mirror bool) (*world, error) {
-	w := &world{ctx: ctx, dir: dir, script: s, owner: keyOf(owner), now: start, branch: "main", choosy: choosy(s.text)}
+// newWorld creates a ledger, deploys the contract and makes the personas writers.
+func newWorld(ctx context.Context, dir fs.FS, s *script) (*world, error) {
+	w := &world{ctx: ctx, dir: dir, script: s, owner: keyOf(owner), now: start, branch: "main"}
 	w.seed("")
 	var err error
 	w.repo, err = repo.InMemory(w.owner, repo.Options{
-		Now:          func() time.Time { return w.now },
-		Random:       readerFunc(func(p []byte) (int, error) { return w.random.Read(p) }),
-		ReverseScans: mirror,
-		Sealer:       w.owner,
+		Now:    func() time.Time { return w.now },
+		Random: readerFunc(func(p []byte) (int, error) { return w.random.Read(p) }),
+		Sealer: w.owner,
 	})
 	if err != nil {
 		return nil, err
@@ -192,9 +186,6 @@ func newWorld(ctx context.Context, dir fs.FS, s *script, mirror bool) (*world, e
 		_ = w.repo.Close() // return the first error, not this one
 		return nil, err
 	}
-	if mirror {
-		return w, nil
-	}
 	c, _, err := w.repo.Ledger().Contract("main", s.contract)
 	if err != nil {
 		return nil, errors.Join(err, w.repo.Close())
@@ -203,12 +194,14 @@ func newWorld(ctx context.Context, dir fs.FS, s *script, mirror bool) (*world, e
 	return w, nil
 }
 
-// close closes the ledger and its mirror.
-func (w *world) close() {
-	if w.mirror != nil {
-		w.mirror.close()
+// observe is called for each statement of a contract.
+func (w *world) observe(s sqlcontract.Step) {
+	if s.Code != "" && w.why == "" {
+		w.why = s.Refusal().String()
 	}
-	_ = w.repo.Close()
+	if w.cover != nil && s.Statement != nil && s.Contract != nil && s.Contract.Name == w.script.contract {
+		w.cover.see(s)
+	}
 }
 
 // begin creates the state in which every test begins.
@@ -293,23 +286,16 @@ func (w *world) test(i int) Test {
 	t := w.script.tests[i]
 	began := time.Now()
 	err := w.play(i, t)
-	took := time.Since(began)
-	var warning string
-	if err == nil {
-		warning, err = w.ordered(i, t)
-	}
-	names := w.script.names()
 	if f := fault.Of(err); f != nil {
-		f.What = names.Replace(f.What)
+		f.What = w.script.names().Replace(f.What)
 	}
-	return Test{Name: t.name, Line: t.line, Err: err, Took: took, Warning: names.Replace(warning)}
+	return Test{Name: t.name, Line: t.line, Err: err, Took: time.Since(began)}
 }
 
 // play runs one test on its own branches.
 func (w *world) play(i int, t test) error {
 	w.seed(t.name)
 	w.now, w.prefix, w.branch, w.last = start, fmt.Sprintf("t%d-", i+1), "main", nil
-	w.marks, w.several = nil, nil
 	if _, err := w.repo.CreateBranch(w.real("main"), "main", w.owner, false); err != nil {
 		return err
 	}
@@ -340,7 +326,6 @@ func (w *world) deploy(name string) error {
 	if err != nil {
 		return err
 	}
-	w.choosy = w.choosy || choosy(source)
 	_, err = w.repo.Deploy(w.ctx, w.owner, w.real(w.branch), name, source, repo.With{Modules: modules})
 	return err
 }

@@ -92,7 +92,6 @@ func (c call) run(w *world) error {
 	if err != nil {
 		return err
 	}
-	w.mark(answer.Status, answer.Code, answer.Text, answer.Rows, answer.Events)
 	if refusal != nil {
 		if count != nil {
 			count.Refused++
@@ -129,7 +128,6 @@ func (w *world) call(action *sqlcontract.Action, key crypto.Signer, c repo.Call)
 // submit signs a call with a persona's key; @owner puts the call into a block.
 func (w *world) submit(key crypto.Signer, c repo.Call) (sqlcontract.Receipt, error) {
 	res, err := w.repo.Call(w.ctx, key, c)
-	w.mark(res.Changes)
 	return res.Receipt, err
 }
 
@@ -230,7 +228,6 @@ func (m merge) run(w *world) error {
 	if err != nil {
 		return w.trouble(err)
 	}
-	w.mark(res.Included, res.Excluded)
 	if m.included < 0 || m.included == res.Included {
 		if m.excluded < 0 || m.excluded == res.Excluded {
 			return nil
