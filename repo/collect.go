@@ -21,8 +21,8 @@ import (
 	"github.com/aergo-git/aergo-git/states"
 )
 
-// KeepUndone is how long Collect keeps unreachable blocks.
-const KeepUndone = 14 * 24 * time.Hour
+// keepUndone is how long Collect keeps unreachable blocks.
+const keepUndone = 14 * 24 * time.Hour
 
 // undoneKey is the prefix of index keys that tell since when no ref leads to a block. After the
 // prefix comes the block id. The value is the time in ms, 8 bytes big-endian.
@@ -43,7 +43,7 @@ type Garbage struct {
 }
 
 // Collect deletes unneeded data. It keeps blocks that a branch, a tag, a published head, an open
-// merge or the directory needs. It deletes other blocks KeepUndone after it found them first, or at
+// merge or the directory needs. It deletes other blocks 14 days after it found them first, or at
 // once with now. Of the stored states, it keeps those that (*states.Store).Thin names. With dry, it
 // only returns what it would delete.
 func (r *Repository) Collect(ctx context.Context, now, dry bool) (Garbage, error) {
@@ -205,7 +205,7 @@ func (r *Repository) tidyBeside(now int64) {
 	}
 }
 
-// tidy runs Collect if the last run was more than KeepUndone ago, by the time of main's head. It
+// tidy runs Collect if the last run was more than keepUndone ago, by the time of main's head. It
 // ignores an error, because a later run can do the work.
 func (r *Repository) tidy() {
 	db := r.ledger.Store()
@@ -225,19 +225,19 @@ func (r *Repository) tidy() {
 		last = int64(binary.BigEndian.Uint64(data))
 	}
 	head, err := r.ledger.History().Read(id)
-	if err == nil && head.Time-last >= KeepUndone.Milliseconds() {
+	if err == nil && head.Time-last >= keepUndone.Milliseconds() {
 		_, _ = r.collect(context.Background(), head.Time, false, false)
 	}
 }
 
-// due tells whether a block has been unneeded for KeepUndone. If the block is found for the first
+// due tells whether a block has been unneeded for keepUndone. If the block is found for the first
 // time, due notes the time.
 func (r *Repository) due(batch objectstore.Batch, id objectstore.Hash, now int64) (bool, error) {
 	since, err := r.ledger.Store().Index(undoneIndex(id))
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return false, batch.SetIndex(undoneIndex(id), binary.BigEndian.AppendUint64(nil, uint64(now)))
 	}
-	return len(since) == 8 && now-int64(binary.BigEndian.Uint64(since)) >= KeepUndone.Milliseconds(), err
+	return len(since) == 8 && now-int64(binary.BigEndian.Uint64(since)) >= keepUndone.Milliseconds(), err
 }
 
 func undoneIndex(id objectstore.Hash) []byte { return append([]byte(undoneKey), id[:]...) }

@@ -277,3 +277,13 @@ func (r *Repository) Tag(ctx context.Context, key crypto.Signer, name, rev, mess
 	}
 	return r.ledger.Tag(name)
 }
+
+const KeepUndone = keepUndone
+
+// Losing returns the options with a function that drops nodes of states, see states.Store.Lose.
+func (o Options) Losing(lose func() bool) Options {
+	o.loseNodes = lose
+	return o
+}
+
+func (o Options) Loses() func() bool { return o.loseNodes }

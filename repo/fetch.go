@@ -42,7 +42,9 @@ type FetchOptions struct {
 	Headers   bool   // only headers, and no state
 	Unshallow bool   // also the transactions that an earlier Fetch left out
 
-	FileOptions
+	// NoFiles leaves out the bytes of files, also in later fetches. AllFiles ends that and fetches the missing bytes.
+	NoFiles, AllFiles bool
+	FileProgress      func(bytes int) // called with the size of each received part
 
 	batch   int                                        // number of bytes that are saved together; 0 means arrivedBatch
 	may     func(h sync.Head) error                    // decides whether a branch is fetched; nil means all branches

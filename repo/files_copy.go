@@ -34,13 +34,6 @@ type fileTarget interface {
 // refNoFiles is a ref of a copy that leaves out the bytes of files.
 const refNoFiles = "no-files"
 
-// FileOptions say which files a fetch brings.
-type FileOptions struct {
-	// NoFiles leaves out the bytes of files, also in later fetches. AllFiles ends that and fetches the missing bytes.
-	NoFiles, AllFiles bool
-	FileProgress      func(bytes int) // called with the size of each received part
-}
-
 // fetchFiles gets the files that the received blocks name, unless the blocks came with an error.
 func (r *Repository) fetchFiles(ctx context.Context, from Source, o FetchOptions, did *Fetched, err error) error {
 	src, ok := from.(fileSource)

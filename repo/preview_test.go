@@ -58,7 +58,7 @@ func TestCallsDoNotWaitForPreviews(t *testing.T) {
 	}
 	s.call("", "box", "put", args{"id": "a", "n": int64(1)})
 	look := func(ctx context.Context) {
-		if p, err := s.Preview(ctx, "eu", repo.MergeOptions{Automatic: true}); err != nil || p.Included != calls {
+		if p, err := s.Merge(ctx, nil, "eu", repo.MergeOptions{DryRun: true, Automatic: true}); err != nil || p.Included != calls {
 			t.Errorf("%d calls fit: %v", p.Included, err)
 		}
 	}
@@ -119,16 +119,16 @@ func TestPreviewWritesNothing(t *testing.T) {
 	writable := s.o
 	s.o.ReadOnly = true
 	s.reopen(func(dir string) { before = store(dir) })
-	for _, o := range []repo.MergeOptions{{}, {Consistent: true}} {
-		p, err := s.Preview(ctx, "eu", o)
+	for _, o := range []repo.MergeOptions{{DryRun: true}, {DryRun: true, Consistent: true}} {
+		p, err := s.Merge(ctx, nil, "eu", o)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if !o.Consistent && (p.Kind != "automatic" || p.Excluded != 1 || len(p.Verdicts) != 1 || p.Verdicts[0].Code != "AG0410") {
-			t.Errorf("automatic: %+v", p.MergeResult)
+			t.Errorf("automatic: %+v", p)
 		}
 		if o.Consistent && (p.Kind != "consistent" || len(p.Conflicts) != 1 || p.Conflicts[0].Column != "balance") {
-			t.Errorf("by cell: %+v", p.MergeResult)
+			t.Errorf("by cell: %+v", p)
 		}
 		got := ""
 		for _, g := range p.Guards {
@@ -153,10 +153,10 @@ func TestPreviewWritesNothing(t *testing.T) {
 			t.Error("looking changed the store")
 		}
 	})
-	if p, err := s.Preview(ctx, "main", repo.MergeOptions{Into: "main"}); err != nil || p.Kind != "up to date" {
+	if p, err := s.Merge(ctx, nil, "main", repo.MergeOptions{DryRun: true, Into: "main"}); err != nil || p.Kind != "up to date" {
 		t.Errorf("%+v %v", p, err)
 	}
-	if p, err := s.Preview(ctx, "main", repo.MergeOptions{Into: "eu", Strict: true}); err != nil || p.Kind != "automatic" {
+	if p, err := s.Merge(ctx, nil, "main", repo.MergeOptions{DryRun: true, Into: "eu", Strict: true}); err != nil || p.Kind != "automatic" {
 		t.Errorf("strict: %+v %v", p, err)
 	}
 	if m, err := s.Merge(ctx, s.key, "eu", repo.MergeOptions{}); err != nil || m.Excluded != 1 {

@@ -17,12 +17,6 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Renewed reports how a private branch began again.
-type Renewed struct {
-	Copied
-	Answers []Answer // to the calls and deploys that ran again, in order
-}
-
 // beforeDir is the folder beside db with the store that Renew replaced last.
 const beforeDir = "before"
 
@@ -31,7 +25,7 @@ const beforeDir = "before"
 // with an id of its own. The old store stays in .aergo/before until the next Renew.
 //
 // It refuses (AG0541) a private branch that has other branches, or changes of its directory: these would be lost.
-func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Options) (_ *Repository, did Renewed, err error) {
+func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Options) (_ *Repository, did Copied, err error) {
 	r, err := Open(dir, o)
 	if err != nil {
 		return nil, did, err
@@ -53,11 +47,10 @@ func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Opti
 		return nil, did, fmt.Errorf("removing what an earlier attempt left: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(next) }()
-	n, copied, err := InitPrivate(ctx, next, key, from, o)
+	n, did, err := InitPrivate(ctx, next, key, from, o)
 	if err != nil {
 		return nil, did, err
 	}
-	did.Copied = copied
 	if did.Answers, err = r.runAgain(ctx, key, n); err != nil {
 		return nil, did, errors.Join(err, n.Close())
 	}

@@ -78,6 +78,9 @@ func (c Call) ask(_ context.Context, r *Repository, s dd.State, as objectstore.A
 }
 
 func (d Deploy) ask(_ context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
+	if d.DryRun {
+		return request.Request{}, fault.New("AG0105", "Call Deploy with DryRun.", "a dry run cannot be requested")
+	}
 	q, err := r.deployRequest(d.Branch, d.Contract, d.Source, d.With)
 	if err != nil {
 		return request.Request{}, err

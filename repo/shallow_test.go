@@ -19,7 +19,7 @@ import (
 // steady are options for a copy that cannot make all its states again.
 func steady(s *story) *story {
 	same := *s
-	same.o.LoseNodes = nil
+	same.o = same.o.Losing(nil)
 	return &same
 }
 

@@ -128,7 +128,7 @@ func TestOldBlocksWithoutTheirStates(t *testing.T) {
 	sold := 0
 	err = errors.Join(err, l.Diff(ctx, "eu~21", "eu~20", func(ledger.RowDiff) error { sold++; return nil }))
 	err = errors.Join(err, history.RowLog(ctx, l, "eu", "shop.item", []any{"tea"}, func(history.RowEntry) error { sold++; return nil }))
-	_, failed := s.Preview(ctx, "eu", repo.MergeOptions{Automatic: true})
+	_, failed := s.Merge(ctx, nil, "eu", repo.MergeOptions{DryRun: true, Automatic: true})
 	if err = errors.Join(err, failed); err != nil || sold != 32 {
 		t.Errorf("%d changes, %v", sold, err)
 	}

@@ -61,11 +61,7 @@ func keyOf(name string) crypto.Signer {
 func fixed(seed uint64) repo.Options {
 	w := &sameEachTime{now: time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC), src: rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8)})}
 	var reads atomic.Uint64
-	return repo.Options{
-		Now:       w.tick,
-		Random:    w,
-		LoseNodes: func() bool { return rand.NewPCG(seed, reads.Add(1)).Uint64()%8 == 0 },
-	}
+	return repo.Options{Now: w.tick, Random: w}.Losing(func() bool { return rand.NewPCG(seed, reads.Add(1)).Uint64()%8 == 0 })
 }
 
 // sameEachTime is the clock and the random bytes of fixed. It has its own lock, because all copies and servers of a story share it,

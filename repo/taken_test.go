@@ -51,7 +51,7 @@ func TestMergeByCellTellsWhatItTakesBack(t *testing.T) {
 			}
 			o := repo.MergeOptions{Consistent: true, Keep: true, NoFF: true}
 			before := s.query("", "SELECT balance FROM bank.account WHERE id = 'a'")
-			p, err := s.Preview(ctx, from, repo.MergeOptions{Consistent: true, NoFF: true})
+			p, err := s.Merge(ctx, nil, from, repo.MergeOptions{DryRun: true, Consistent: true, NoFF: true})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -89,7 +89,7 @@ func TestBranchesDoNotWaitForOneAnother(t *testing.T) {
 // TestManyAtOnce has goroutines write on several branches, merge, read old and new states, change names and
 // the directory, write states and remove garbage. All that was answered is there, and the ledger is sound.
 func TestManyAtOnce(t *testing.T) {
-	s := begin(t, repo.Options{LoseNodes: fixed(1).LoseNodes})
+	s := begin(t, repo.Options{}.Losing(fixed(1).Loses()))
 	s.deploy("", "people", people)
 	branches := []string{"main", "a", "b"}
 	s.branch("a")

@@ -22,13 +22,13 @@ func TestNobodyWaitsForTheStateOfAnotherBranch(t *testing.T) {
 	s.call("slow", "shop", "sell", args{"sku": "tea", "n": int64(1)})
 	var reads atomic.Int64
 	reached, release := make(chan struct{}), make(chan struct{})
-	s.o.LoseNodes = func() bool {
+	s.o = s.o.Losing(func() bool {
 		if reads.Add(1) == 1 {
 			close(reached)
 			<-release
 		}
 		return false
-	}
+	})
 	s.reopen(func(string) {})
 	slow := make(chan string)
 	go func() { slow <- fmt.Sprint(s.lines("slow", "SELECT stock FROM shop.item")) }()

@@ -88,7 +88,8 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, module
 	var report sqlcontract.Report
 	r.Observe(report.Observe)
 	if a.cmd.Bool("dry-run") {
-		if err := r.TryDeploy(a.ctx, branch, name, source, with); err != nil {
+		with.DryRun = true
+		if _, err := r.Deploy(a.ctx, nil, branch, name, source, with); err != nil {
 			return a.explained(err, report.Refusal, a.account())
 		}
 		a.done("Dry run: the deploy would succeed, and all stored rows fit the contract. Nothing was changed.")

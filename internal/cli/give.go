@@ -2,7 +2,9 @@ package cli
 
 import (
 	"crypto"
+	"os"
 	"path/filepath"
+	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -14,7 +16,7 @@ import (
 
 // initPrivate makes a private branch of the ledger that --origin names.
 func (a *app) initPrivate(c *ucli.Context, dir string, key crypto.Signer, threshold uint64) (r *repo.Repository, taken *repo.Copied, err error) {
-	from := repo.ParseFrom(a.path(c.String("origin")))
+	from := parseFrom(a.path(c.String("origin")))
 	from.Final = c.Bool("final")
 	if h, err := givenLedger(c); err != nil {
 		return nil, nil, err
@@ -69,9 +71,9 @@ func (a *app) pullOrigin(c *ucli.Context) error {
 	if err := a.close(); err != nil {
 		return err
 	}
-	from := repo.ParseFrom(given)
+	from := parseFrom(given)
 	from.Ledger = &was
-	var did repo.Renewed
+	var did repo.Copied
 	err = a.fromOrigin(from, key, func(from repo.From) (err error) {
 		a.repo, did, err = repo.Renew(a.ctx, dir, key, from, repo.Options{})
 		return err
@@ -82,10 +84,8 @@ func (a *app) pullOrigin(c *ucli.Context) error {
 	if err := a.answered(did.Answers, false); err != nil && !fault.Is(err, "AG0490") {
 		return err
 	}
-	if !a.json {
-		a.done("The private branch begins at block %s (number %d) of its origin now.  id %s", did.Block.Short(), did.Number, record.ID(a.repo.Ledger().ID()))
-		a.say("  The old one is in .aergo/before until the next aergo pull.")
-	}
+	a.done("The private branch begins at block %s (number %d) of its origin now.  id %s", did.Block.Short(), did.Number, record.ID(a.repo.Ledger().ID()))
+	a.say("  The old one is in .aergo/before until the next aergo pull.")
 	return nil
 }
 
@@ -171,4 +171,14 @@ func (a *app) give(c *ucli.Context) error {
 	a.done("%s signed for the origin and added to %s, not run yet.", plural(len(txs), "call"), sum.File)
 	a.next("the origin's producer must run: aergo submit %s", shellWord(sum.File))
 	return a.document(sum)
+}
+
+// parseFrom parses PATH[:REV]. Both parts may contain colons, so PATH is the longest beginning that is a folder.
+func parseFrom(text string) repo.From {
+	for end := len(text); end > 0; end = strings.LastIndexByte(text[:end], ':') {
+		if info, err := os.Stat(text[:end]); err == nil && info.IsDir() {
+			return repo.From{Path: text[:end], Revision: strings.TrimPrefix(text[end:], ":")}
+		}
+	}
+	return repo.From{Path: text}
 }

@@ -380,7 +380,7 @@ func (a *app) copyOf(dir string, ledger objectstore.Hash, from repo.Source, bran
 	if at, err := repo.Find(dir); err == nil && at == dir {
 		return repo.Open(dir, repo.Options{})
 	}
-	r, _, err := repo.Clone(a.ctx, dir, ledger, from, repo.FetchOptions{Branches: []string{branch}, Depth: repo.StateOnly, FileOptions: repo.FileOptions{NoFiles: true}}, repo.Options{})
+	r, _, err := repo.Clone(a.ctx, dir, ledger, from, repo.FetchOptions{Branches: []string{branch}, Depth: repo.StateOnly, NoFiles: true}, repo.Options{})
 	if err != nil {
 		_ = os.RemoveAll(dir) // so that the next attempt does not open half a copy
 	}

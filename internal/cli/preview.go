@@ -12,7 +12,8 @@ import (
 
 // preview is merge --preview: it shows what the merge would do, and writes nothing.
 func (a *app) preview(r *repo.Repository, source string, o repo.MergeOptions) error {
-	p, err := r.Preview(a.ctx, source, o)
+	o.DryRun = true
+	p, err := r.Merge(a.ctx, nil, source, o)
 	if err != nil {
 		return a.branchError(r, source, err)
 	}
@@ -21,12 +22,12 @@ func (a *app) preview(r *repo.Repository, source string, o repo.MergeOptions) er
 	}
 	if a.json {
 		j := record.PreviewOf(p)
-		if j.Overwritten, err = a.overwrittenRecords(p.MergeResult); err != nil {
+		if j.Overwritten, err = a.overwrittenRecords(p); err != nil {
 			return err
 		}
 		return a.emit(j)
 	}
-	a.mergeNotes(p.MergeResult, source, true)
+	a.mergeNotes(p, source, true)
 	switch p.Kind {
 	case "up to date":
 		a.say("%s already has all blocks of %s.", o.Into, source)
@@ -36,20 +37,20 @@ func (a *app) preview(r *repo.Repository, source string, o repo.MergeOptions) er
 		a.callCounts(p.Calls)
 		return nil
 	case "consistent":
-		a.takenBack(p.MergeResult, o.Into)
-		a.shortVerdicts(p.MergeResult)
+		a.takenBack(p, o.Into)
+		a.shortVerdicts(p)
 		a.diffLines(p.Changes)
 		a.conflictLines(p.Conflicts)
 	default:
-		a.shortVerdicts(p.MergeResult)
+		a.shortVerdicts(p)
 	}
-	if err := a.overwritten(p.MergeResult, "This merge would overwrite", o.Into, "aergo merge "+shellWord(source)+" --preview --json"); err != nil {
+	if err := a.overwritten(p, "This merge would overwrite", o.Into, "aergo merge "+shellWord(source)+" --preview --json"); err != nil {
 		return err
 	}
 	if !o.Strict && len(p.Overwritten) > 0 && p.Kind != "consistent" {
 		a.say("  To exclude calls that have another effect here, add --strict.")
 	}
-	a.say("Dry run, this would happen: %s.", wouldBe(p.MergeResult))
+	a.say("Dry run, this would happen: %s.", wouldBe(p))
 	if !p.Part.IsZero() {
 		a.say("This merge needs several blocks. The first one brings the transactions of %s up to block %s, and the others follow automatically.", source, p.Part.Short())
 	}

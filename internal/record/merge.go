@@ -140,8 +140,8 @@ type Guard struct {
 	Calls    int    `json:"calls"`
 }
 
-func PreviewOf(p repo.Preview) Merge {
-	j := MergeOf(p.MergeResult)
+func PreviewOf(p repo.MergeResult) Merge {
+	j := MergeOf(p)
 	if p.Kind == "up to date" {
 		return j
 	}

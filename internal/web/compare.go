@@ -33,7 +33,7 @@ func comparePage(v *visit) (page, error) {
 	}
 	c := Compare{Into: into, Source: source, Rows: []record.Row{}}
 	kind := v.Asked("kind")
-	p, err := v.repo.Preview(v, source, repo.MergeOptions{Into: into, Automatic: kind == "automatic", Consistent: kind == "consistent"})
+	p, err := v.repo.Merge(v, nil, source, repo.MergeOptions{DryRun: true, Into: into, Automatic: kind == "automatic", Consistent: kind == "consistent"})
 	if err != nil {
 		return page{}, err
 	}
