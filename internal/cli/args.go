@@ -2,6 +2,7 @@ package cli
 
 import (
 	"math"
+	"slices"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
@@ -177,10 +178,8 @@ func arity(global []ucli.Flag, verbs []*ucli.Command) map[string]bool {
 // find gives the first name of the flag that has the given name, or "".
 func find(flags []ucli.Flag, name string) string {
 	for _, f := range flags {
-		for _, n := range f.Names() {
-			if n == name {
-				return f.Names()[0]
-			}
+		if slices.Contains(f.Names(), name) {
+			return f.Names()[0]
 		}
 	}
 	return ""
@@ -194,22 +193,14 @@ func unknownFlag(verb, text, name string, flags []ucli.Flag) error {
 	for _, f := range flags {
 		names = append(names, f.Names()...)
 	}
-	where := "aergo"
-	if verb != "" {
-		where += " " + verb
-	}
 	hint := "aergo help " + verb
 	if best := closest(name, names); best != "" {
-		dashes := "--"
-		if len(best) == 1 {
-			dashes = "-"
-		}
-		hint = "Did you mean " + dashes + best + "?  " + hint
+		hint = "Did you mean " + dashed(best) + "?  " + hint
 	}
 	if verb == "call" {
 		hint = "Arguments of an action have no dashes: " + name + "=VALUE.  " + hint
 	}
-	return usage("AG0111", strings.TrimSpace(hint), "%s has no flag %s", where, text)
+	return usage("AG0111", strings.TrimSpace(hint), "%s has no flag %s", strings.TrimSpace("aergo "+verb), text)
 }
 
 // checkArguments compares the number of arguments with the command's usage line.
@@ -251,3 +242,6 @@ func argumentsIn(c *ucli.Command) (least, most int) {
 	}
 	return least, most
 }
+
+// dashed returns the name of a flag as users type it.
+func dashed(name string) string { return "--"[:min(len(name), 2)] + name }

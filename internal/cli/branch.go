@@ -288,16 +288,16 @@ func (a *app) createBranch(r *repo.Repository, c *ucli.Context, args []string) (
 
 // branchError adds a "did you mean" hint if the branch does not exist.
 func (a *app) branchError(r *repo.Repository, name string, err error) error {
-	f := fault.Of(err)
-	if f == nil || exitStatus(err) != 3 {
+	if fault.Of(err) == nil || exitStatus(err) != 3 {
 		return err
 	}
-	list, e := r.Ledger().Branches()
-	if e != nil {
-		return err
-	}
-	names := each(list, func(b ledger.Branch) string { return b.Name })
-	if hint := didYouMean(name, names); hint != "" {
+	list, _ := r.Ledger().Branches() // without them there is no hint
+	return suggest(err, name, each(list, func(b ledger.Branch) string { return b.Name }))
+}
+
+// suggest adds to a fault the name that the user probably meant.
+func suggest(err error, typed string, names []string) error {
+	if f, hint := fault.Of(err), didYouMean(typed, names); hint != "" {
 		return fault.New(f.ID, joinHints(hint, f.Next), "%w", err)
 	}
 	return err
@@ -352,18 +352,10 @@ func (a *app) switchTo(c *ucli.Context) error {
 			return fault.Here(err)
 		}
 	}
-	list, err := r.Ledger().Branches()
+	b, err := r.Ledger().Branch("")
 	if err != nil {
 		return err
 	}
-	for _, b := range list {
-		if !b.Current {
-			continue
-		}
-		if a.json {
-			return a.emit(record.BranchOf(b))
-		}
-		a.done("%s %s, block %s (number %d)%s.", how, b.Name, b.Head.Short(), b.Number, branchNote(b))
-	}
-	return nil
+	a.done("%s %s, block %s (number %d)%s.", how, b.Name, b.Head.Short(), b.Number, branchNote(b))
+	return a.document(record.BranchOf(b))
 }

@@ -309,9 +309,7 @@ func (a *app) fetched(c *ucli.Context) (did repo.Fetched, err error) {
 	defer filesEnd()
 	did, err = r.Fetch(a.ctx, from, o)
 	bar.end()
-	if !a.json {
-		a.sayFetched(did)
-	}
+	a.sayFetched(did)
 	for _, b := range did.Branches {
 		if b.Refused != nil {
 			a.status = exitStatus(b.Refused)

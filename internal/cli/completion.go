@@ -5,7 +5,6 @@ import (
 	"embed"
 	"fmt"
 	"slices"
-	"sort"
 	"strings"
 	"time"
 
@@ -186,10 +185,7 @@ func (a *app) candidates(global []ucli.Flag, verbs []*ucli.Command, t typed) (li
 		if len(t.args) > 0 {
 			return nil, ""
 		}
-		for _, c := range level {
-			list = append(list, candidate{c.Name, c.Usage})
-		}
-		return list, ""
+		return verbWords(level), ""
 	}
 	return a.arguments(t, verb, verbs)
 }
@@ -211,10 +207,7 @@ func (a *app) arguments(t typed, verb string, verbs []*ucli.Command) (list []can
 			}
 			level = c.Subcommands
 		}
-		for _, c := range level {
-			list = append(list, candidate{c.Name, c.Usage})
-		}
-		return list, ""
+		return verbWords(level), ""
 	case "completion":
 		if n == 0 {
 			return plainWords(shells[:]), ""
@@ -236,10 +229,7 @@ func (a *app) arguments(t typed, verb string, verbs []*ucli.Command) (list []can
 	case "call":
 		w := a.ledgerWords(t)
 		if n == 0 {
-			for _, x := range w.Actions {
-				list = append(list, candidate{x.Name, x.Form})
-			}
-			return list, ""
+			return each(w.Actions, func(x actionWord) candidate { return candidate{x.Name, x.Form} }), ""
 		}
 		for _, arg := range w.arguments(t.args[0], "=") {
 			if !slices.ContainsFunc(t.args[1:], func(s string) bool { return strings.HasPrefix(s, arg) }) {
@@ -271,24 +261,20 @@ func (a *app) arguments(t typed, verb string, verbs []*ucli.Command) (list []can
 }
 
 func plainWords(words []string) []candidate {
-	list := make([]candidate, len(words))
-	for i, w := range words {
-		list[i].word = w
-	}
-	return list
+	return each(words, func(w string) candidate { return candidate{word: w} })
+}
+
+func verbWords(verbs []*ucli.Command) []candidate {
+	return each(verbs, func(c *ucli.Command) candidate { return candidate{c.Name, c.Usage} })
 }
 
 func branchWords(w words) []candidate {
-	list := plainWords(w.Branches)
-	for i := range list {
-		list[i].what = "branch"
-	}
-	return list
+	return each(w.Branches, func(name string) candidate { return candidate{name, "branch"} })
 }
 
 func (a *app) keyNames() []candidate {
 	list := each(a.keys(), func(k publicKey) candidate { return candidate{k.Name, shortAccount(k.Account)} })
-	sort.Slice(list, func(i, j int) bool { return list[i].word < list[j].word })
+	slices.SortFunc(list, func(x, y candidate) int { return cmp.Compare(x.word, y.word) })
 	return list
 }
 
@@ -329,11 +315,7 @@ func (a *app) ledgerWords(t typed) words {
 			}
 			defer func() { _ = r.Close() }()
 		}
-		rev := t.flags["at"]
-		if b := t.flags["branch"]; b != "" {
-			rev = b
-		}
-		id, err := r.Ledger().Resolve(rev)
+		id, err := r.Ledger().Resolve(cmp.Or(t.flags["branch"], t.flags["at"]))
 		if err != nil {
 			if id, err = r.Ledger().Resolve(""); err != nil {
 				return

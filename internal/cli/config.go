@@ -92,9 +92,7 @@ func (a *app) given(s *settings) {
 			a.put(x, cmp.Or(strings.Join(a.cmd.StringSlice(x.name), ","), a.cmd.String(x.name)))
 		}
 	}
-	if s.Serve.Listen == "" {
-		s.Serve.Listen = ":7070"
-	}
+	s.Serve.Listen = cmp.Or(s.Serve.Listen, ":7070")
 }
 
 // put changes a setting. File names are made absolute, so that they work from any folder.

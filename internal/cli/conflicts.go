@@ -204,7 +204,6 @@ func (a *app) resolveCommand() *ucli.Command {
 			&ucli.StringSliceFlag{Name: "set", Usage: "set a cell to another value, `PATH=VALUE`"},
 			&ucli.StringSliceFlag{Name: "set-null", Usage: "set the cell `PATH` to NULL"},
 			&ucli.StringSliceFlag{Name: "undo", Usage: "reopen the conflicts of `PATH`"},
-			&ucli.BoolFlag{Name: "reset", Usage: "reopen all conflicts"},
 			&ucli.StringFlag{Name: "into", Usage: "for the merge into branch `B`, not the current one"},
 		},
 		Action: a.inRepo(a.resolve),
@@ -212,7 +211,7 @@ func (a *app) resolveCommand() *ucli.Command {
 }
 
 func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
-	if c.IsSet("undo") || c.Bool("reset") {
+	if c.IsSet("undo") {
 		return a.unsettle(c, r)
 	}
 	key, err := a.key()

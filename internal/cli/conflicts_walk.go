@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/record"
@@ -20,12 +21,7 @@ func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflic
 	if !a.inTerminal || a.json {
 		return nil, usage("AG0114", "aergo resolve --theirs", "this command asks about each conflict, but there is no terminal")
 	}
-	var open []repo.Conflict
-	for _, c := range list {
-		if c.Open() {
-			open = append(open, c)
-		}
-	}
+	open := slices.DeleteFunc(slices.Clone(list), func(c repo.Conflict) bool { return !c.Open() })
 	chosen := make([]*request.Choice, len(open))
 	in := bufio.NewReader(a.stdin)
 	for i := 0; i < len(open); {

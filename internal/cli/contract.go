@@ -49,16 +49,12 @@ func (a *app) contractList(c *ucli.Context, r *repo.Repository) error {
 		list = append(list, record.ContractOf(k))
 		lines = append(lines, []string{nameVersion(k), a.date(k.Created), "owner " + a.who(k.Owner), k.Code.Short()})
 	}
-	if a.json {
-		return a.emit(list)
-	}
 	if len(lines) == 0 {
 		a.say("No contract is deployed yet.")
 		a.next("aergo contract new NAME · aergo deploy FILE.sql")
-		return nil
 	}
 	a.columns(lines)
-	return nil
+	return a.document(list)
 }
 
 // versions lists every version of the given contracts, newest first.

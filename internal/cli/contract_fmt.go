@@ -8,6 +8,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/token"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -81,25 +82,13 @@ func replaceFile(path, text string) error {
 		path = real
 	}
 	info, err := os.Stat(path)
-	if err != nil {
-		return fault.New("AG0220", "", "%s cannot be written: %w", path, err)
-	}
-	temp, err := os.CreateTemp(filepath.Dir(path), ".fmt-*")
-	if err != nil {
-		return fault.New("AG0220", "", "%s cannot be written: %w", path, err)
-	}
-	_, err = temp.WriteString(text)
-	if e := temp.Close(); err == nil {
-		err = e
+	if err == nil {
+		err = token.Replace(path, []byte(text))
 	}
 	if err == nil {
-		err = os.Chmod(temp.Name(), info.Mode().Perm())
-	}
-	if err == nil {
-		err = os.Rename(temp.Name(), path)
+		err = os.Chmod(path, info.Mode().Perm())
 	}
 	if err != nil {
-		_ = os.Remove(temp.Name())
 		return fault.New("AG0220", "", "%s cannot be written: %w", path, err)
 	}
 	return nil

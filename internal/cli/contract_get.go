@@ -65,13 +65,10 @@ func (a *app) contractGet(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	if a.json {
-		if err := a.emit(gotContractJSON{name, code, origin, files}); err != nil {
-			return err
-		}
-	} else {
-		a.done("%s and %s.", files[0], files[1])
-		a.say("  To get exactly this source again: aergo contract get %s", shellWord(origin))
+	a.done("%s and %s.", files[0], files[1])
+	a.say("  To get exactly this source again: aergo contract get %s", shellWord(origin))
+	if err := a.document(gotContractJSON{name, code, origin, files}); err != nil {
+		return err
 	}
 	list, err := a.testFiles(files[1:])
 	if err != nil {

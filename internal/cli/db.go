@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net"
 	"os"
@@ -70,9 +71,6 @@ func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 	if a.far.sql != "" {
 		j.SQL = fmt.Sprintf("postgres://%s@%s/%s", user, a.far.sql, b.Name)
 	}
-	if a.json {
-		return a.emit(j)
-	}
 	a.done("Database %s has the rows of main at block %s. It is deleted on %s.", b.Name, b.Head.Short(), a.date(j.Ends))
 	if j.SQL != "" {
 		a.say("  psql %s", j.SQL)
@@ -87,7 +85,7 @@ func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 		a.say("  The secret was shown when the first preview was made. For a new one: aergo token edit %s --new-secret", t.Name)
 	}
 	a.say("  To delete it now: aergo branch -D %s · To keep it: aergo branch -m %[1]s NAME", b.Name)
-	return nil
+	return a.document(j)
 }
 
 // previewToken returns the token for previews, and makes it the first time. The token has no name if others must sign first.
@@ -119,16 +117,12 @@ func (s *serving) sqlAddress() string {
 const sweepEvery = time.Hour
 
 // sweep deletes old previews until the server ends.
-func (o one) sweep(s *serving, ending <-chan struct{}) {
-	again := time.NewTicker(sweepEvery)
-	defer again.Stop()
+func (o one) sweep(ctx context.Context, s *serving) {
 	for {
 		if err := preview.Sweep(o.Repository); err != nil {
 			s.log.Warn("an old preview was not deleted", "error", err)
 		}
-		select {
-		case <-again.C:
-		case <-ending:
+		if !sleep(ctx, sweepEvery) {
 			return
 		}
 	}

@@ -76,11 +76,8 @@ func (a *app) dbCreate(c *ucli.Context) error {
 	} else if !fault.Is(err, "AG0745") {
 		a.note("The ledger has no password for psql yet: %s. To try again: aergo db password", err)
 	}
-	if a.json {
-		return a.emit(j)
-	}
 	a.done("Ledger %s is on the host, and in the folder %[1]s.", name)
 	a.say("  aergo clone %s\n  API   %s\n  psql  %s", j.Clone, j.API, psql)
 	a.next("cd %s && aergo deploy FILE.sql && aergo push", shellWord(name))
-	return nil
+	return a.document(j)
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
@@ -118,7 +117,7 @@ func (a *app) diffCalls(r *repo.Repository, base, head objectstore.Hash) error {
 		}
 		return nil
 	})
-	if err != nil && !errors.Is(err, errEnough) {
+	if enough(err) != nil {
 		return err
 	}
 	if by := sortedNames(authors); all && len(by) > 0 {
@@ -135,15 +134,9 @@ func (a *app) diffTable(format string, rows []ledger.RowDiff) error {
 	if err != nil {
 		return err
 	}
-	at := func(row []any, i int) any {
-		if i < len(row) {
-			return row[i]
-		}
-		return nil
-	}
 	for _, r := range rows {
 		for i := len(r.Key); i < len(r.Columns); i++ {
-			before, after := at(r.Old, i), at(r.New, i)
+			before, after := cellAt(r.Old, i), cellAt(r.New, i)
 			if r.Old != nil && r.New != nil && sameCell(r.Old, r.New, i) {
 				continue
 			}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"strconv"
 
 	ucli "github.com/urfave/cli/v2"
@@ -34,10 +33,7 @@ func (a *app) directoryLog(c *ucli.Context) error {
 		}
 		return a.showOperation(o)
 	})
-	if errors.Is(err, errEnough) {
-		return nil
-	}
-	return err
+	return enough(err)
 }
 
 func (a *app) showOperation(o dd.Entry) error {

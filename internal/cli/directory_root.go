@@ -2,7 +2,6 @@ package cli
 
 import (
 	"crypto"
-	"errors"
 	"strconv"
 
 	ucli "github.com/urfave/cli/v2"
@@ -53,7 +52,7 @@ func (a *app) changeAndTellBy(r *repo.Repository, key crypto.Signer, as objectst
 		last = o
 		return errEnough
 	})
-	if err != nil && !errors.Is(err, errEnough) {
+	if enough(err) != nil {
 		return err
 	}
 	a.names = nil

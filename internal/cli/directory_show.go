@@ -56,23 +56,22 @@ func (a *app) directoryShow(c *ucli.Context, r *repo.Repository) error {
 		{"rules", access + "; " + rule(d.Threshold)},
 	})
 	all := c.Bool("all") || len(d.Identities)+len(d.Grants)+len(d.Branches)+len(d.Tags)+len(d.Peers) <= fitting
-	show := section{a, all, "SELECT * FROM dd."}
-	show.list("identities", foremost(d.Identities, all, func(i dd.Identity) []int64 { return []int64{-i.Added} }), len(d.Identities), func(n int) ([]string, string) {
+	a.section("identities", foremost(d.Identities, all, func(i dd.Identity) []int64 { return []int64{-i.Added} }), len(d.Identities), func(n int) ([]string, string) {
 		i := d.Identities[n]
 		return []string{clean(i.Name), string(i.Account)}, ""
 	})
-	show.list("grants", foremost(d.Grants, all, rankGrant), len(d.Grants), func(n int) ([]string, string) {
+	a.section("grants", foremost(d.Grants, all, rankGrant), len(d.Grants), func(n int) ([]string, string) {
 		g := d.Grants[n]
 		return []string{a.who(g.Account), string(g.Role), clean(g.Pattern), "by " + a.who(g.By), a.date(time.UnixMilli(g.Since))}, ""
 	})
-	show.list("branches", foremost(d.Branches, all, rankBranch), len(d.Branches), func(n int) ([]string, string) {
+	a.section("branches", foremost(d.Branches, all, rankBranch), len(d.Branches), func(n int) ([]string, string) {
 		return a.directoryBranch(d.Branches[n])
 	})
-	show.list("tags", foremost(d.Tags, all, func(t ledger.Tag) []int64 { return []int64{-t.Time.UnixMilli()} }), len(d.Tags), func(n int) ([]string, string) {
+	a.section("tags", foremost(d.Tags, all, func(t ledger.Tag) []int64 { return []int64{-t.Time.UnixMilli()} }), len(d.Tags), func(n int) ([]string, string) {
 		t := d.Tags[n]
 		return []string{clean(t.Name), t.Block.Short(), a.who(t.Tagger), a.date(t.Time), clean(t.Message)}, ""
 	})
-	show.list("peers", foremost(d.Peers, all, func(p dd.Peer) []int64 { return []int64{-p.Since} }), len(d.Peers), func(n int) ([]string, string) {
+	a.section("peers", foremost(d.Peers, all, func(p dd.Peer) []int64 { return []int64{-p.Since} }), len(d.Peers), func(n int) ([]string, string) {
 		return a.peerLine(d.Peers[n]), ""
 	})
 	a.unusual(d.Notices, c.Bool("all"))
@@ -116,37 +115,25 @@ func rankBranch(b ledger.DirectoryBranch) []int64 {
 	if b.Statement != nil {
 		last = max(last, b.Statement.Time)
 	}
-	no := func(is bool) int64 {
-		if is {
-			return 0
-		}
-		return 1
-	}
+	no := func(is bool) int64 { return int64(ledger.Rank(!is)) }
 	return []int64{no(b.Name == "main"), no(b.Protection != nil), no(b.Local != ""), no(b.Statement != nil), -last}
 }
 
-// section prints lists under headings.
-type section struct {
-	*app
-	all   bool
-	query string // SQL that prints a whole list, without the list's name
-}
-
-// list prints the lines with the given indices from a list of n entries, and counts the other entries. Each line can have more
+// section prints under a heading the lines with the given indices from a list of n entries, and counts the other entries. Each line can have more
 // lines below it.
-func (s section) list(title string, places []int, n int, line func(i int) (cells []string, below string)) {
+func (a *app) section(title string, places []int, n int, line func(i int) (cells []string, below string)) {
 	if n == 0 {
 		return
 	}
-	s.say("%s", title)
+	a.say("%s", title)
 	lines, below := make([][]string, len(places)), map[int]string{}
 	for i, place := range places {
 		lines[i], below[i] = line(place)
 		lines[i][0] = "  " + lines[i][0]
 	}
-	s.columnsAnd(lines, below)
+	a.columnsAnd(lines, below)
 	if left := n - len(places); left > 0 {
-		s.say("  … and %s more: aergo query \"%s%s\"", grouped(left), s.query, title)
+		a.say("  … and %s more: aergo query \"SELECT * FROM dd.%s\"", grouped(left), title)
 	}
 }
 
@@ -177,11 +164,7 @@ func (a *app) unusual(list []ledger.Notice, all bool) {
 		list = list[:screenful-1]
 	}
 	for _, n := range list {
-		code := ""
-		if n.Code != "" {
-			code = n.Code + " "
-		}
-		a.say("  %s %s%s", a.paint("33", "!"), code, clean(n.Text))
+		a.say("  %s %s", a.paint("33", "!"), strings.TrimPrefix(n.Code+" "+clean(n.Text), " "))
 		if n.Next != "" {
 			a.say("    %s", clean(n.Next))
 		}

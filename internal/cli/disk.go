@@ -38,7 +38,7 @@ func (d disk) OpenFile(name string, flag int, mode fs.FileMode) (file, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &farFile{d.link, name, m.N}, nil
+	return &farFile{d.link, m.N}, nil
 }
 
 func (d disk) Open(name string) (file, error) { return d.OpenFile(name, os.O_RDONLY, 0) }
@@ -173,19 +173,7 @@ func (d disk) Borrow(name string) (path string, done func(), err error) {
 	if err = importer.Readable(name, info, err); err != nil {
 		return "", nil, err
 	}
-	return d.beside(name, func(path string) error {
-		from, err := d.Open(name)
-		if err != nil {
-			return err
-		}
-		defer func() { _ = from.Close() }()
-		to, err := os.Create(path)
-		if err != nil {
-			return err
-		}
-		_, err = io.Copy(to, from)
-		return errors.Join(err, to.Close())
-	})
+	return d.beside(name, func(path string) error { return copyFile(d, name, disk{}, path) })
 }
 
 // Make lets other packages write a new file, and then moves the file to its place.
@@ -198,17 +186,22 @@ func (d disk) Make(name string, write func(path string) error) error {
 		return err
 	}
 	defer done()
-	from, err := os.Open(path)
+	return copyFile(disk{}, path, d, name)
+}
+
+// copyFile copies a file to a new one.
+func copyFile(from disk, source string, to disk, target string) error {
+	in, err := from.Open(source)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = from.Close() }()
-	to, err := d.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	defer func() { _ = in.Close() }()
+	out, err := to.OpenFile(target, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(to, from)
-	return errors.Join(err, to.Close())
+	_, err = io.Copy(out, in)
+	return errors.Join(err, out.Close())
 }
 
 // beside lets a function write a file of the same name in a temporary folder.
@@ -229,7 +222,6 @@ func (d disk) beside(name string, write func(path string) error) (path string, d
 // farFile is an open file on the command's side. Numbers 0, 1 and 2 are its standard streams.
 type farFile struct {
 	link *server.Link
-	name string
 	n    int64
 }
 

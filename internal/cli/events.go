@@ -81,10 +81,8 @@ const followEvery = 500 * time.Millisecond
 
 // sleep waits; it returns false after an interrupt.
 func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
 	select {
-	case <-t.C:
+	case <-time.After(d):
 		return true
 	case <-ctx.Done():
 		return false

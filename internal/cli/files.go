@@ -424,10 +424,7 @@ func (a *app) lsJSON(r *repo.Repository, rev, folder string) error {
 	if err != nil {
 		return err
 	}
-	all := make([]fileJSON, len(list))
-	for i, f := range list {
-		all[i] = fileOf(f)
-	}
+	all := each(list, fileOf)
 	return a.emit(all)
 }
 

@@ -169,8 +169,7 @@ func (a *app) writeFile(r *repo.Repository, f aergofs.File, to string, wrote fun
 	}))
 	if err = errors.Join(err, out.Close()); err != nil {
 		_ = a.disk.RemoveAll(to) // return the first error, not this one
-		var here *fs.PathError
-		if errors.As(err, &here) {
+		if _, ok := errors.AsType[*fs.PathError](err); ok {
 			err = fault.New("AG0220", "", "%s cannot be written: %w", to, err)
 		}
 	}

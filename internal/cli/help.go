@@ -170,14 +170,7 @@ func helpText(name string, c *ucli.Command) string {
 	}
 	if len(c.Flags) > 0 {
 		b.WriteString("\n")
-		lines := flagLines(c.Flags)
-		width := 0
-		for _, l := range lines {
-			width = max(width, len(l[0]))
-		}
-		for _, l := range lines {
-			fmt.Fprintf(&b, "%-*s  %s\n", width, l[0], l[1])
-		}
+		b.WriteString(strings.Join(aligned(flagLines(c.Flags)), "\n") + "\n")
 	}
 	b.WriteString("\nFlags of every command: aergo help -a\n")
 	return b.String()
@@ -212,14 +205,7 @@ func flagLines(flags []ucli.Flag) [][]string {
 // describeFlag reads a flag's value name from the back quotes of its usage, as
 // package flag does.
 func describeFlag(f ucli.Flag) flagJSON {
-	j := flagJSON{}
-	for _, n := range f.Names() {
-		dashes := "--"
-		if len(n) == 1 {
-			dashes = "-"
-		}
-		j.Names = append(j.Names, dashes+n)
-	}
+	j := flagJSON{Names: each(f.Names(), dashed)}
 	if d, ok := f.(ucli.DocGenerationFlag); ok {
 		j.Usage = d.GetUsage()
 		if d.TakesValue() {
@@ -233,11 +219,7 @@ func describeFlag(f ucli.Flag) flagJSON {
 }
 
 func describe(name, family string, c *ucli.Command) commandJSON {
-	j := commandJSON{strings.TrimPrefix(name, "aergo "), formsOf(name, c, " · "), c.Usage, c.Description, family, []flagJSON{}}
-	for _, f := range c.Flags {
-		j.Flags = append(j.Flags, describeFlag(f))
-	}
-	return j
+	return commandJSON{strings.TrimPrefix(name, "aergo "), formsOf(name, c, " · "), c.Usage, c.Description, family, each(c.Flags, describeFlag)}
 }
 
 // describeAll lists every command that can be run.

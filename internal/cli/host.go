@@ -174,14 +174,7 @@ func (m many) work(ctx context.Context, s *serving) {
 // reload reads the settings again and again, so that the host can accept a new owner without a restart. It keeps the old settings while the file
 // is invalid. It ends the run with errStuck after a failed write to the index.
 func (m many) reload(ctx context.Context, s *serving) {
-	again := time.NewTicker(time.Second)
-	defer again.Stop()
-	for told := ""; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-again.C:
-		}
+	for told := ""; sleep(ctx, time.Second); {
 		if m.Stuck() {
 			s.failed <- errStuck
 			return

@@ -25,9 +25,6 @@ func (a *app) joined(m repo.MergeResult, into string) ([]record.Joined, error) {
 			return list, err
 		}
 		list = append(list, record.Joined{Contract: j.Contract, File: file, Open: j.Open})
-		if a.json {
-			continue
-		}
 		a.say("Both branches have deployed a new version of %s. %s keeps its own version, %s@%d. To apply the other change as well, these lines would differ:", j.Contract, into, j.Contract, j.Version)
 		a.lines(fmt.Sprintf("%s@%d", j.Contract, j.Version), j.Ours, file, j.Source)
 		a.next("%s", how)
@@ -90,9 +87,7 @@ func (a *app) outdated(c *ucli.Context, r *repo.Repository, file, name, source s
 		}
 		next = "To keep both changes: " + how + "\n" + next
 	}
-	if !a.json {
-		a.say("%s lacks these changes, made after %s@%d:", file, name, j.From)
-		a.lines(file, source, fmt.Sprintf("%s@%d", name, j.Version), j.Source)
-	}
+	a.say("%s lacks these changes, made after %s@%d:", file, name, j.From)
+	a.lines(file, source, fmt.Sprintf("%s@%d", name, j.Version), j.Source)
 	return fault.New("AG0729", next, "%s was edited from %s@%d, but %s@%d is in force, so the deploy would undo newer changes", file, name, j.From, name, j.Version)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 type keyJSON struct {
@@ -17,6 +18,11 @@ type keyJSON struct {
 	Path    string `json:"path"`
 	Used    bool   `json:"used"`            // the default key of this folder
 	Agent   bool   `json:"agent,omitempty"` // the key is in ssh-agent
+}
+
+// record returns the JSON of a key. used is the account of this folder's default key.
+func (k publicKey) record(used objectstore.Account) keyJSON {
+	return keyJSON{k.Name, string(k.Account), k.Line, k.Path, k.Account == used, k.Path == ""}
 }
 
 func (a *app) keyCommand() *ucli.Command {
@@ -62,7 +68,7 @@ func (a *app) keyNew(c *ucli.Context) error {
 		how = "encrypted with its passphrase"
 	}
 	a.say("  %s, %s. Keep a copy in a safe place: without this file you cannot sign, and anybody who has it can sign as you.", k.Path, how)
-	return a.document(keyJSON{k.Name, string(k.Account), k.Line, k.Path, false, false})
+	return a.document(k.record(""))
 }
 
 // newPassphrase returns the passphrase for a new key, or nil for a key without one.
@@ -97,16 +103,10 @@ func (a *app) keyList(c *ucli.Context) error {
 	a.openQuietly()
 	own := a.account()
 	keys := append(a.keys(), a.agentKeys()...)
-	if a.json {
-		list := each(keys, func(k publicKey) keyJSON {
-			return keyJSON{k.Name, string(k.Account), k.Line, k.Path, k.Account == own, k.Path == ""}
-		})
-		return a.emit(list)
-	}
+	list := each(keys, func(k publicKey) keyJSON { return k.record(own) })
 	if len(keys) == 0 {
 		a.say("There are no keys yet.")
 		a.next("aergo key new NAME")
-		return nil
 	}
 	var rows [][]string
 	for _, k := range keys {
@@ -117,7 +117,7 @@ func (a *app) keyList(c *ucli.Context) error {
 		rows = append(rows, []string{mark, k.Name, string(k.Account)})
 	}
 	a.columns(rows)
-	return nil
+	return a.document(list)
 }
 
 // openQuietly opens the repository, if there is one, to find the name of its default key.
@@ -137,7 +137,7 @@ func (a *app) keyShow(c *ucli.Context) error {
 	}
 	switch {
 	case a.json:
-		return a.emit(keyJSON{k.Name, string(k.Account), k.Line, k.Path, k.Account == a.account(), k.Path == ""})
+		return a.emit(k.record(a.account()))
 	case c.Bool("public"):
 		a.say("%s", k.Line)
 	case c.Bool("account"):

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"sort"
 	"strings"
 
 	"golang.org/x/term"
@@ -229,7 +228,6 @@ func (a *app) keys() []publicKey {
 		return nil
 	}
 	files, _ := filepath.Glob(filepath.Join(dir, "*.pub"))
-	sort.Strings(files)
 	var list []publicKey
 	for _, f := range files {
 		if k, err := readPublic(strings.TrimSuffix(f, ".pub")); err == nil {
@@ -245,15 +243,12 @@ func readPublic(path string) (publicKey, error) {
 	if err != nil {
 		return publicKey{}, err
 	}
-	pub, _, err := sign.ParsePublicKey(strings.TrimSpace(string(b)))
+	line := strings.TrimSpace(string(b))
+	_, account, err := keys.Descriptor(line)
 	if err != nil {
 		return publicKey{}, err
 	}
-	d, err := sign.KeyDescriptor(pub)
-	if err != nil {
-		return publicKey{}, err
-	}
-	return publicKey{filepath.Base(path), path, objectstore.Account(sign.AccountOf(d)), strings.TrimSpace(string(b))}, nil
+	return publicKey{filepath.Base(path), path, account, line}, nil
 }
 
 // ownKey reads the public part of a key that is given by name or path; it is empty if there is no

@@ -104,14 +104,11 @@ func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit i
 			a.say("%s  %s", a.paint("33", "waiting"), a.waitingLine(w))
 		}
 	}
-	err = r.Ledger().Log(a.ctx, rev, l.firstParent, 0, l.block)
-	if errors.Is(err, errEnough) {
-		err = nil
-	}
+	err = enough(r.Ledger().Log(a.ctx, rev, l.firstParent, 0, l.block))
 	if l.shallow {
 		a.note("This copy has only the headers of older blocks. To get their transactions: aergo fetch --unshallow")
 	}
-	if err == nil && l.shown == 0 && !a.json {
+	if err == nil && l.shown == 0 {
 		a.note("No block fits.")
 	}
 	if fault.Is(err, "AG0201") {
@@ -258,6 +255,14 @@ func (f *logFilter) shows(e ledger.Entry) (bool, error) {
 
 // errEnough stops an iteration early without an error.
 var errEnough = errors.New("enough")
+
+// enough returns the error of an iteration, or nil if errEnough has ended it.
+func enough(err error) error {
+	if errors.Is(err, errEnough) {
+		return nil
+	}
+	return err
+}
 
 // logEntry prints a block and, below it, the graph's lines and its calls.
 func (a *app) logEntry(e ledger.Entry, node, margin string, below []string, full bool) {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"strconv"
 	"strings"
 
@@ -72,10 +71,7 @@ func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit 
 		}
 		return nil
 	})
-	if errors.Is(err, errEnough) {
-		return nil
-	}
-	if err == nil && shown == 0 && !a.json {
+	if err = enough(err); err == nil && shown == 0 {
 		a.say("There is no change of %s in this history.", strings.Join(args, " "))
 		if len(args) > 1 {
 			a.next("to list all rows, also those with a key of an earlier version: aergo log %s", args[0])

@@ -71,9 +71,7 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	o.Keep = true
 	m, err := r.Merge(a.ctx, key, source, o)
 	if fault.Is(err, "AG0735") {
-		if !a.json {
-			a.takenBack(m, into)
-		}
+		a.takenBack(m, into)
 		question := fmt.Sprintf("%s of %s will no longer count. Continue?", plural(len(m.TakenBack), "call"), into)
 		if err := a.confirm(question, "aergo merge "+shellWord(source)+" --into "+shellWord(into)+" --consistent --yes"); err != nil {
 			return err
@@ -84,9 +82,7 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	if err != nil {
 		return a.branchError(r, source, a.askProducer(err, "merge "+shellWord(source)))
 	}
-	if !a.json {
-		a.mergeNotes(m, source, false)
-	}
+	a.mergeNotes(m, source, false)
 	if m.Kind == "consistent" {
 		return a.byCells(m, into)
 	}
@@ -103,18 +99,23 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	case m.Kind == "fast-forward":
 		a.done("%s moved to block %s of %s (fast-forward).", into, m.Source.Short(), source)
 	default:
-		tail := ""
-		if m.Excluded > 0 {
-			tail = " Excluded transactions changed nothing here."
-		}
 		what := "Merge block " + m.Block.Short()
 		if m.Blocks > 1 {
 			what = fmt.Sprintf("%d merge blocks, the last one %s,", m.Blocks, m.Block.Short())
 		}
-		a.done("%s on %s: %d included, %d excluded.%s", what, into, m.Included, m.Excluded, tail)
+		a.doneVerdicts(what, into, m)
 	}
 	_, err = a.joined(m, into)
 	return err
+}
+
+// doneVerdicts prints how many transactions the block of a merge or cherry-pick has included.
+func (a *app) doneVerdicts(block, into string, m repo.MergeResult) {
+	tail := ""
+	if m.Excluded > 0 {
+		tail = " Excluded transactions changed nothing here."
+	}
+	a.done("%s on %s: %d included, %d excluded.%s", block, into, m.Included, m.Excluded, tail)
 }
 
 // emitMerge prints a completed merge as JSON.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"crypto"
 	"encoding/json"
 	"errors"
@@ -105,15 +106,7 @@ func (a *app) hand(c net.Conn, name, repository string) (status int, err error) 
 		signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 		defer signal.Stop(signals)
 	} else {
-		done := make(chan struct{})
-		defer close(done)
-		go func() {
-			select {
-			case <-a.ctx.Done():
-				signals <- os.Interrupt
-			case <-done:
-			}
-		}()
+		defer context.AfterFunc(a.ctx, func() { signals <- os.Interrupt })()
 	}
 	n := &answerer{a: a, verb: name, files: map[int64]file{}, last: 2, keys: map[string]crypto.Signer{}}
 	defer n.close()
@@ -284,12 +277,9 @@ func (n *answerer) named(path string, changes bool) bool {
 // or the base name of that word.
 func (n *answerer) got(word, path string) bool {
 	name, _, _ := strings.Cut(filepath.Base(word), "@")
-	for _, to := range []string{word, n.a.path(name), n.a.path(filepath.Base(word))} {
-		if path == to || strings.HasPrefix(path, to+string(filepath.Separator)) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc([]string{word, n.a.path(name), n.a.path(filepath.Base(word))}, func(to string) bool {
+		return path == to || strings.HasPrefix(path, to+string(filepath.Separator))
+	})
 }
 
 // stream reads or writes an open file.

@@ -115,14 +115,8 @@ func (a *app) peersRemove(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	if done, err := a.change(r, dd.SetPeer{Name: name, Off: true}); done || err != nil {
 		if fault.Is(err, "AG0203") {
-			list, e := r.Ledger().Peers()
-			if e != nil {
-				return err
-			}
-			names := each(list, func(p dd.Peer) string { return p.Name })
-			if hint := didYouMean(name, names); hint != "" {
-				return fault.New("AG0203", joinHints(hint, fault.Of(err).Next), "%w", err)
-			}
+			list, _ := r.Ledger().Peers() // without them there is no hint
+			return suggest(err, name, each(list, func(p dd.Peer) string { return p.Name }))
 		}
 		return err
 	}

@@ -77,11 +77,7 @@ func (a *app) pickedLines(m repo.MergeResult, into string, dry bool) error {
 	case m.Block.IsZero():
 		a.say("All transactions were excluded, so no block was made.")
 	default:
-		tail := ""
-		if m.Excluded > 0 {
-			tail = " Excluded transactions changed nothing here."
-		}
-		a.done("Block %s on %s: %d included, %d excluded.%s", m.Block.Short(), into, m.Included, m.Excluded, tail)
+		a.doneVerdicts("Block "+m.Block.Short(), into, m)
 	}
 	_, err := a.joined(m, into)
 	return err

@@ -129,11 +129,7 @@ func withoutPasswords(text string) string { return password.ReplaceAllString(tex
 
 // cleanLines is like clean, but keeps line ends and tabs.
 func cleanLines(s string) string {
-	lines := strings.Split(strings.ReplaceAll(s, "\t", "    "), "\n")
-	for i, l := range lines {
-		lines[i] = clean(l)
-	}
-	return strings.Join(lines, "\n")
+	return strings.Join(each(strings.Split(strings.ReplaceAll(s, "\t", "    "), "\n"), clean), "\n")
 }
 
 // who returns the name of an account for this user (see nameOf), or its first characters.
@@ -265,13 +261,10 @@ func (a *app) rowText(r ledger.RowDiff) string {
 func (a *app) rowValues(r ledger.RowDiff) (mark, values string) {
 	var parts []string
 	value := func(row []any, i int) string {
-		if i < len(row) {
-			if text, ok := a.known(r.Columns[i], row[i]); ok {
-				return text
-			}
-			return shortCell(row[i])
+		if text, ok := a.known(r.Columns[i], cellAt(row, i)); ok {
+			return text
 		}
-		return "NULL"
+		return shortCell(cellAt(row, i))
 	}
 	for i := len(r.Key); i < len(r.Columns); i++ {
 		if wasErased(r, r.Old) || wasErased(r, r.New) {
@@ -319,15 +312,14 @@ func wasErased(r ledger.RowDiff, side []any) bool {
 }
 
 // sameCell compares one cell of two rows. A missing cell counts as NULL.
-func sameCell(a, b []any, i int) bool {
-	var x, y any
-	if i < len(a) {
-		x = a[i]
+func sameCell(a, b []any, i int) bool { return sideCell(cellAt(a, i)) == sideCell(cellAt(b, i)) }
+
+// cellAt returns a cell of a row, or NULL if the row is shorter.
+func cellAt(row []any, i int) any {
+	if i < len(row) {
+		return row[i]
 	}
-	if i < len(b) {
-		y = b[i]
-	}
-	return sideCell(x) == sideCell(y)
+	return nil
 }
 
 // mostCell is the longest cell, in characters, that is printed in full in a line with other cells.

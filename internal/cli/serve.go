@@ -344,7 +344,7 @@ func (o one) work(ctx context.Context, s *serving) {
 		follows.Go(func() { o.signTags(ctx, s) })
 	}
 	follows.Go(func() { o.watchDisk(ctx, s) })
-	follows.Go(func() { o.sweep(s, ctx.Done()) })
+	follows.Go(func() { o.sweep(ctx, s) })
 	follows.Go(func() {
 		key := o.key
 		if s.web == nil { // nobody can fetch here, so the user can still undo blocks

@@ -49,9 +49,7 @@ func (a *app) serveOnce(dir string, s *serving) error {
 // watchDisk ends the server with errStuck when the ledger has to be opened again.
 func (o one) watchDisk(ctx context.Context, s *serving) {
 	for !o.Ledger().Store().Stuck() {
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
+		if !sleep(ctx, time.Second) {
 			return
 		}
 	}

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -118,18 +119,13 @@ func (a *app) gasTable(t *sqlcontract.Report) {
 	if len(t.Lines) == 0 {
 		return
 	}
-	several := false
-	for _, l := range t.Lines {
-		several = several || l.Action != t.Lines[0].Action || l.Contract != t.Lines[0].Contract
-	}
+	several := slices.ContainsFunc(t.Lines, func(l sqlcontract.Line) bool {
+		return l.Action != t.Lines[0].Action || l.Contract != t.Lines[0].Contract
+	})
 	rows := [][]string{{"line", "runs", "rows", "changes", "gas", "statement"}}
 	sum := t.Rest
 	for _, l := range t.Lines {
 		sum += l.Gas
-		text := []rune(clean(l.Text))
-		if len(text) > 60 {
-			text = append(text[:59], '…')
-		}
 		place := strconv.Itoa(l.Line)
 		if several {
 			place = strings.Repeat("  ", l.Depth) + l.Contract + "." + l.Action + ":" + place
@@ -143,7 +139,7 @@ func (a *app) gasTable(t *sqlcontract.Report) {
 		case l.False > 0:
 			truth = "false: "
 		}
-		rows = append(rows, []string{place, strconv.Itoa(l.Runs), strconv.Itoa(l.Rows), strconv.Itoa(l.Changes), units(l.Gas), truth + string(text)})
+		rows = append(rows, []string{place, strconv.Itoa(l.Runs), strconv.Itoa(l.Rows), strconv.Itoa(l.Changes), units(l.Gas), truth + cut(clean(l.Text), 60)})
 	}
 	rows = append(rows, []string{"", "", "", "", units(t.Rest), "signature, arguments and final checks"}, []string{"", "", "", "", units(sum), "together"})
 	for _, column := range []int{1, 2, 3, 4} { // align numbers to the right

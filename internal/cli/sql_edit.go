@@ -11,11 +11,11 @@ import (
 	"strings"
 	"syscall"
 	"unicode"
-	"unicode/utf8"
 
 	"github.com/peterh/liner"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -259,14 +259,10 @@ type actionWord struct{ Name, Form string } // shop.sell, sku=TEXT [n=INTEGER]
 func wordsOf(r *repo.Repository, rev string) words {
 	w := words{Columns: map[string][]string{}}
 	if list, err := r.Ledger().Branches(); err == nil {
-		for _, b := range list {
-			w.Branches = append(w.Branches, b.Name)
-		}
+		w.Branches = each(list, func(b ledger.Branch) string { return b.Name })
 	}
 	if list, err := r.Ledger().Tags(); err == nil {
-		for _, t := range list {
-			w.Tags = append(w.Tags, t.Name)
-		}
+		w.Tags = each(list, func(t ledger.Tag) string { return t.Name })
 	}
 	infos, err := r.Ledger().Contracts(rev)
 	if err != nil {
@@ -314,23 +310,14 @@ func (w words) complete(line string, pos int) (head string, found []string, tail
 	part := func(r rune) bool {
 		return r == '_' || r == '.' || r == '"' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || dot && (r == '/' || r == '-')
 	}
-	start := len(before)
-	for start > 0 {
-		r, n := utf8.DecodeLastRuneInString(before[:start])
-		if !part(r) {
-			break
-		}
-		start -= n
-	}
-	head, word := before[:start], before[start:]
+	head = strings.TrimRightFunc(before, part)
+	word := before[len(head):]
 	var candidates []string
 	switch {
 	case dot:
 		candidates = w.dotCandidates(strings.Fields(head))
 	case strings.EqualFold(strings.TrimSpace(head), "call"):
-		for _, x := range w.Actions {
-			candidates = append(candidates, inSQL(x.Name)[0]+"(")
-		}
+		candidates = each(w.Actions, func(x actionWord) string { return inSQL(x.Name)[0] + "(" })
 	default:
 		candidates = w.sqlCandidates(head, word)
 	}
@@ -397,15 +384,7 @@ func (w words) sqlCandidates(head, word string) []string {
 
 // inSQL writes names such as shop.order in SQL: shop."order".
 func inSQL(names ...string) []string {
-	list := make([]string, len(names))
-	for i, name := range names {
-		parts := strings.Split(name, ".")
-		for k := range parts {
-			parts[k] = aergosql.Name(parts[k])
-		}
-		list[i] = strings.Join(parts, ".")
-	}
-	return list
+	return each(names, func(name string) string { return strings.Join(each(strings.Split(name, "."), aergosql.Name), ".") })
 }
 
 func cutLast(s, sep string) (before, after string, ok bool) {

@@ -53,19 +53,13 @@ func (a *app) rows(format string, columns []string) (*rowWriter, error) {
 		names := each(columns, func(c string) any { return c })
 		return w, w.csvRow(names)
 	case "md":
-		names, rule := make([]string, len(columns)), make([]string, len(columns))
-		for i, c := range columns {
-			names[i], rule[i] = markdown(c), "---"
-		}
+		names, rule := each(columns, markdown), slices.Repeat([]string{"---"}, len(columns))
 		fmt.Fprintf(a.out, "| %s |\n| %s |\n", strings.Join(names, " | "), strings.Join(rule, " | "))
 	case "json":
 		w.columns = distinct(columns)
 		fmt.Fprint(a.out, "[")
 	case "table":
-		w.right = make([]bool, len(columns))
-		for i := range w.right {
-			w.right[i] = true
-		}
+		w.right = slices.Repeat([]bool{true}, len(columns))
 	}
 	return w, nil
 }
@@ -135,11 +129,10 @@ func (w *rowWriter) readable(i int, v any) (text string, number bool) {
 
 func (w *rowWriter) jsonRow(values []any) error {
 	var b strings.Builder
-	b.WriteString("\n  {")
 	if w.n > 1 {
-		b.Reset()
-		b.WriteString(",\n  {")
+		b.WriteString(",")
 	}
+	b.WriteString("\n  {")
 	for i, v := range values {
 		if i > 0 {
 			b.WriteString(", ")
@@ -188,9 +181,7 @@ func markdown(s string) string {
 func (w *rowWriter) begin() {
 	w.widths = make([]int, len(w.columns))
 	if len(w.sample) == 0 {
-		for i := range w.right {
-			w.right[i] = false
-		}
+		clear(w.right)
 	}
 	for i, c := range w.columns {
 		w.widths[i] = runewidth.StringWidth(clean(c))
@@ -200,14 +191,8 @@ func (w *rowWriter) begin() {
 			w.widths[i] = max(w.widths[i], runewidth.StringWidth(c))
 		}
 	}
-	names := make([]string, len(w.columns))
-	rule := make([]string, len(w.columns))
-	for i, c := range w.columns {
-		names[i] = clean(c)
-		rule[i] = strings.Repeat("─", w.widths[i])
-	}
-	w.line(names)
-	w.line(rule)
+	w.line(each(w.columns, clean))
+	w.line(each(w.widths, func(width int) string { return strings.Repeat("─", width) }))
 	for _, r := range w.sample {
 		w.line(r)
 	}
@@ -220,11 +205,10 @@ func (w *rowWriter) line(cells []string) {
 		if i > 0 {
 			b.WriteString("  ")
 		}
-		gap := strings.Repeat(" ", max(0, w.widths[i]-runewidth.StringWidth(c)))
 		if w.right[i] {
-			b.WriteString(gap + c)
+			b.WriteString(runewidth.FillLeft(c, w.widths[i]))
 		} else {
-			b.WriteString(c + gap)
+			b.WriteString(runewidth.FillRight(c, w.widths[i]))
 		}
 	}
 	fmt.Fprintln(w.a.out, strings.TrimRight(b.String(), " "))
@@ -280,8 +264,7 @@ func aligned(rows [][]string) []string {
 	for n, r := range rows {
 		var b strings.Builder
 		for i, c := range r {
-			b.WriteString(c)
-			b.WriteString(strings.Repeat(" ", widths[i]-runewidth.StringWidth(c)+2))
+			b.WriteString(runewidth.FillRight(c, widths[i]+2))
 		}
 		lines[n] = strings.TrimRight(b.String(), " ")
 	}

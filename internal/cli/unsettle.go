@@ -7,26 +7,16 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// unsettle is resolve --undo and --reset: it removes choices.
+// unsettle is resolve --undo: it removes choices.
 func (a *app) unsettle(c *ucli.Context, r *repo.Repository) error {
-	paths := c.StringSlice("undo")
-	if c.Bool("reset") {
-		if len(paths) > 0 {
-			return usage("AG0105", "aergo resolve --reset", "--reset and --undo cannot be used together")
-		}
-		paths = []string{""} // any
-	}
 	if c.NArg() > 0 || c.Bool("ours") || c.Bool("theirs") || c.IsSet("set") || c.IsSet("set-null") {
-		return usage("AG0105", "aergo resolve --undo shop.item[tea].price", "--undo and --reset cannot be combined with new choices")
+		return usage("AG0105", "aergo resolve --undo shop.item[tea].price", "--undo cannot be combined with new choices")
 	}
 	total := 0
-	for _, p := range paths {
-		var about request.Choice
-		if !c.Bool("reset") {
-			var err error
-			if about, err = request.ParsePath(p); err != nil {
-				return err
-			}
+	for _, p := range c.StringSlice("undo") {
+		about, err := request.ParsePath(p)
+		if err != nil {
+			return err
 		}
 		n, err := r.Unsettle(c.String("into"), about)
 		if err != nil {
@@ -42,8 +32,6 @@ func (a *app) unsettle(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if !a.json {
-		a.done("%s undone.", plural(total, "choice"))
-	}
+	a.done("%s undone.", plural(total, "choice"))
 	return a.openState(m)
 }
