@@ -86,8 +86,7 @@ func (v *signatures) first(err error) error {
 	if bad == nil {
 		return err
 	}
-	var list *sign.BatchError
-	if errors.As(bad, &list) {
+	if list, ok := errors.AsType[*sign.BatchError](bad); ok {
 		if one := alone[list.Bad[0]](); one != nil {
 			return one
 		}

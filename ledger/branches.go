@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -222,9 +223,7 @@ func Lost(db *objectstore.DB) error {
 			break
 		}
 		of := names[c.Name]
-		if of == "" {
-			of = "a new branch"
-		}
+		of = cmp.Or(of, "a new branch")
 		gone = append(gone, fmt.Sprintf("block #%d %s of %s", c.Number, c.Value.Short(), of))
 	}
 	err = lost

@@ -114,11 +114,7 @@ func (r *Ledger) Pins(s dd.State, id branch.ID) ([]Pin, error) {
 // Speaker returns the head of a branch, if this copy may show the head to others. An outdated copy
 // may not publish, anchor, protect or tag a block.
 func (r *Ledger) Speaker(s dd.State, rec branch.Record) (branch.Block, error) {
-	id, err := branch.Head(r.db, rec.ID)
-	if err != nil {
-		return branch.Block{}, err
-	}
-	head, err := r.history.Read(id)
+	head, err := r.history.ReadHead(r.db, rec.ID)
 	if err != nil {
 		return branch.Block{}, err
 	}

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -156,9 +157,7 @@ func (r *Ledger) entry(b branch.Block, state objectstore.Hash, names Names, n in
 		ID: b.ID, Parents: b.Parents, Number: uint64(b.Number), Time: time.UnixMilli(b.Time).UTC(), Producer: b.Producer,
 		Branch: names.Branches[b.Branch], Refs: names.blocks[b.ID], Transactions: int(b.Transactions.Count),
 	}
-	if e.Branch == "" {
-		e.Branch = b.Branch.Short()
-	}
+	e.Branch = cmp.Or(e.Branch, b.Branch.Short())
 	if b.Ledger != r.ledger {
 		e.Origin = b.Ledger
 	}

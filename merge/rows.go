@@ -1,6 +1,9 @@
 package merge
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // A baseRow is a row of the merge base. With several merge bases (criss-cross) a part of it
 // may be unknown.
@@ -88,9 +91,7 @@ func mergeRow(base baseRow, ours, theirs []any, rules rowRules, special func(col
 		switch {
 		case c.BaseAbsent:
 		case !base.known(i):
-			if s == "" {
-				s = KindCrissCross
-			}
+			s = cmp.Or(s, KindCrissCross)
 		default:
 			c.Base = base.cells[i]
 		}

@@ -299,11 +299,7 @@ func (s Node) Together(id branch.ID) (*Together, error) {
 	if err != nil || len(list) == 0 {
 		return nil, err
 	}
-	head, err := branch.Head(s.ledger.Store(), id)
-	if err != nil {
-		return nil, err
-	}
-	b, err := s.ledger.History().Read(head)
+	b, err := s.ledger.History().ReadHead(s.ledger.Store(), id)
 	if err != nil {
 		return nil, err
 	}

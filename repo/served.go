@@ -216,8 +216,7 @@ func (s Node) Take(key []byte) (sync.Take, error) {
 		if err == nil && moved { // the blocks have the requests that waited here for their producer
 			err = s.update(func(b objectstore.Batch) error { return request.Settle(s.ledger, b) })
 		}
-		var other *objectstore.ConflictError
-		if errors.As(err, &other) {
+		if _, ok := errors.AsType[*objectstore.ConflictError](err); ok {
 			err = fault.New("AG0801", "Push again.", "somebody else pushed the same branch at the same time")
 		}
 		return did.verdicts(), err

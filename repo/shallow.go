@@ -249,11 +249,7 @@ func (a *arriving) release(before objectstore.Hash) error {
 		return err
 	}
 	for _, rec := range records {
-		head, err := branch.Head(a.db, rec.ID)
-		if err != nil {
-			return err
-		}
-		b, err := a.ledger.History().Read(head)
+		b, err := a.ledger.History().ReadHead(a.db, rec.ID)
 		if err != nil {
 			return err
 		}

@@ -162,8 +162,7 @@ func (d *deploy) keepInvariants(c *Contract) error {
 
 // compiled charges for compiling, also for a source that does not compile.
 func (r *run) compiled(c *Contract, err error) error {
-	var no *refused
-	if errors.As(err, &no) {
+	if no, ok := errors.AsType[*refused](err); ok {
 		r.meter.add(no.work * gasUnit)
 	} else if err == nil {
 		r.meter.add(c.work * gasUnit)

@@ -151,8 +151,7 @@ func (l loader) load() (fresh map[objectstore.Hash][]byte, err error) {
 			err = library.Check(f.signature)
 		}
 		if function.Judged(err) {
-			var mistake *function.Mistake
-			if errors.As(err, &mistake) && f.Path == "" {
+			if mistake, ok := errors.AsType[*function.Mistake](err); ok && f.Path == "" {
 				f = l.contract.scriptFunctions()[mistake.Script]
 			}
 			return nil, &notLoaded{f, err}
@@ -262,8 +261,7 @@ func (e *Engine) CheckFunctions(state objectstore.Hash, c *Contract, modules Mod
 		return err
 	}
 	s := aergosql.PlainText(c.Name, c.Source)
-	var mistake *function.Mistake
-	if errors.As(wrong.why, &mistake) && wrong.Path == "" {
+	if mistake, ok := errors.AsType[*function.Mistake](wrong.why); ok && wrong.Path == "" {
 		return s.Fail(codeFunction, c.placeOf(wrong.Function, mistake), "", "the script of %s is wrong: %v", wrong.Name, mistake)
 	}
 	return s.Fail(codeFunction, wrong.offset, "docs/reference/functions.md says what a module must have", "%s cannot be used: %v", wrong.Path, wrong.why)

@@ -178,8 +178,7 @@ func (r *run) target(k *Call) (activation, error) {
 // take converts the values of a CALL to parameters. Their number and types must match.
 func (f *activation) take(k *Call, values []any) error {
 	args, err := k.match(f.running)
-	var wrong *argumentError
-	if errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*argumentError](err); ok {
 		return fail("AG0403", wrong.name)
 	}
 	f.vars = map[string]any{}

@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -556,9 +557,7 @@ func (t *Tree) CallReadOnly(c ReadCall) (Receipt, error) {
 		return Receipt{}, err
 	}
 	c.Args = q.Args
-	if c.GasLimit == 0 {
-		c.GasLimit = DefaultGas
-	}
+	c.GasLimit = cmp.Or(c.GasLimit, DefaultGas)
 	m, trace := newMeter(min(c.GasLimit, MaxGas)), newTrace(c.Observe)
 	var r *run
 	var f *failure

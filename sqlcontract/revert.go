@@ -27,8 +27,7 @@ func (e *Engine) RevertRows(get func(key []byte) (value []byte, ok bool, err err
 	if err == nil {
 		changes, err = p.changes(rows)
 	}
-	var f *failure
-	if errors.As(err, &f) {
+	if f, ok := errors.AsType[*failure](err); ok {
 		return nil, fault.New(f.code, "", "%s", Explain(Receipt{Status: StatusFailed, Code: f.code, Said: Said{Text: f.text}}))
 	}
 	return changes, err

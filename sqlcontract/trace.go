@@ -207,8 +207,7 @@ func (t *trace) close(r *run, err error) {
 }
 
 func (t *trace) report(r *run, s Step, err error) {
-	var f *failure
-	if errors.As(err, &f) {
+	if f, ok := errors.AsType[*failure](err); ok {
 		if f != tooLong || r.meter.last() {
 			s.Code, s.Text = f.code, f.text
 		}

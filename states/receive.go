@@ -1,6 +1,7 @@
 package states
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -17,9 +18,7 @@ const allRows = "*"
 // Received notes in a batch that the state of a shallow block is stored; bytes is the size of its nodes.
 // If contract is not empty, the state has only the rows of that contract and of the system contracts.
 func (s *Store) Received(b objectstore.Batch, block branch.Block, contract string, bytes int64) error {
-	if contract == "" {
-		contract = allRows
-	}
+	contract = cmp.Or(contract, allRows)
 	was, err := s.db.Ref(refReceived + block.ID.String())
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 		return err

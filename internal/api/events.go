@@ -41,9 +41,7 @@ func events(api huma.API) {
 		}
 		var after objectstore.Hash
 		if since != "0" {
-			if since == "" {
-				since = in.Branch
-			}
+			since = cmp.Or(since, in.Branch)
 			var err error
 			if after, err = c.sees.Ledger().Resolve(since); err != nil {
 				return nil, c.problem(err)

@@ -208,11 +208,7 @@ func Producers(l *ledger.Ledger, id branch.ID) (list []objectstore.Account, err 
 	if err != nil {
 		return nil, err
 	}
-	head, err := branch.Head(l.Store(), id)
-	if err != nil {
-		return nil, err
-	}
-	b, err := l.History().Read(head)
+	b, err := l.History().ReadHead(l.Store(), id)
 	if err != nil {
 		return nil, err
 	}

@@ -33,11 +33,7 @@ func Finalizes(l *ledger.Ledger, name string) error {
 
 // Shared tells whether several producers make the next block of a branch.
 func Shared(l *ledger.Ledger, id branch.ID) (bool, error) {
-	head, err := branch.Head(l.Store(), id)
-	if err != nil {
-		return false, err
-	}
-	b, err := l.History().Read(head)
+	b, err := l.History().ReadHead(l.Store(), id)
 	if err != nil {
 		return false, err
 	}

@@ -1,6 +1,7 @@
 package login
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/rand"
@@ -98,9 +99,7 @@ func (i *issuer) begin(ctx context.Context, key []byte, terminal bool) (Step, er
 	waits.Proof = i.prove(key, waits.Code, "device")
 	state, err := json.Marshal(waits)
 	step := Step{URL: device.VerificationURIComplete, Code: device.UserCode, State: string(state)}
-	if step.URL == "" {
-		step.URL = device.VerificationURI
-	}
+	step.URL = cmp.Or(step.URL, device.VerificationURI)
 	return step, err
 }
 
@@ -190,9 +189,7 @@ func (i *issuer) read(ctx context.Context, provider *oidc.Provider, config oauth
 		if err := is.Claims(&says); err != nil {
 			return nil, err
 		}
-		if p.Subject == "" {
-			p.Subject = is.Subject
-		}
+		p.Subject = cmp.Or(p.Subject, is.Subject)
 		if is.Subject != p.Subject || p.Subject == "" {
 			return nil, errors.New("the ID token is about somebody else")
 		}

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -448,9 +449,7 @@ func (c *session) fail(err error) {
 		if e.Code = states[f.ID]; e.Code == "" {
 			e.Code = states[f.ID[:4]]
 		}
-		if e.Code == "" {
-			e.Code = "XX000"
-		}
+		e.Code = cmp.Or(e.Code, "XX000")
 	} else if errors.As(err, &known) {
 		e.Code, e.Message, e.Hint = known.state, known.what, known.next
 	} else {

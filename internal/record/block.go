@@ -32,11 +32,7 @@ func (r Row) MarshalJSON() ([]byte, error) {
 
 // Rows gives changed rows as records.
 func Rows(rows []ledger.RowDiff) []Row {
-	list := make([]Row, len(rows))
-	for i, r := range rows {
-		list[i] = Row(r)
-	}
-	return list
+	return each(rows, func(r ledger.RowDiff) Row { return Row(r) })
 }
 
 // Call is a transaction in a list.
@@ -71,14 +67,10 @@ type Entry struct {
 }
 
 func EntryOf(e ledger.Entry) Entry {
-	j := Entry{
+	return Entry{
 		Block: ID(e.ID), Number: e.Number, Parents: IDs(e.Parents), Time: Time(e.Time), Producer: string(e.Producer),
-		Branch: e.Branch, Origin: ID(e.Origin), Refs: append([]string{}, e.Refs...), Transactions: e.Transactions, Calls: []Call{}, Shallow: e.Shallow,
+		Branch: e.Branch, Origin: ID(e.Origin), Refs: append([]string{}, e.Refs...), Transactions: e.Transactions, Calls: each(e.Calls, CallOf), Shallow: e.Shallow,
 	}
-	for _, c := range e.Calls {
-		j.Calls = append(j.Calls, CallOf(c))
-	}
-	return j
 }
 
 // Branch is a branch with its head.
@@ -191,11 +183,7 @@ type Undo struct {
 }
 
 func UndoOf(u repo.UndoResult) Undo {
-	j := Undo{u.Branch, ID(u.From), ID(u.To), []Entry{}}
-	for _, e := range u.Undone {
-		j.Undone = append(j.Undone, EntryOf(e))
-	}
-	return j
+	return Undo{u.Branch, ID(u.From), ID(u.To), each(u.Undone, EntryOf)}
 }
 
 // RowChange is a line of log for a table.
@@ -329,11 +317,10 @@ type Final struct {
 func StatusOf(s repo.Status) Status {
 	j := Status{
 		Dir: s.Dir, Ledger: ID(s.Ledger), Owner: string(s.Owner), Branch: BranchOf(s.Branch), Branches: s.Branches,
-		Contracts: []Contract{}, Engine: s.Engine, Origin: OriginOf(s.Origin), Merging: ID(s.Merging), Size: Size(s.Size),
+		Contracts: each(s.Contracts, ContractOf), Erasing: each(s.Erasing, ledger.HeldRow.Text), Engine: s.Engine, Origin: OriginOf(s.Origin), Merging: ID(s.Merging), Size: Size(s.Size),
 	}
 	if s.Shallow != nil {
-		is := Shallow(*s.Shallow)
-		j.Shallow = &is
+		j.Shallow = new(Shallow(*s.Shallow))
 	}
 	if t := s.Together; t != nil {
 		j.Final = &Final{Accounts(t.Members), Accounts(t.Waiting), Accounts(t.Liars), len(t.Signed), Accounts(t.Silent), t.Listens, t.Stopped}
@@ -344,14 +331,8 @@ func StatusOf(s repo.Status) Status {
 			j.Store.Problem = f.ID
 		}
 	}
-	for _, row := range s.Erasing {
-		j.Erasing = append(j.Erasing, row.Text())
-	}
 	for _, err := range s.Unusual {
 		j.Unusual = append(j.Unusual, fault.Of(err).ID)
-	}
-	for _, k := range s.Contracts {
-		j.Contracts = append(j.Contracts, ContractOf(k))
 	}
 	return j
 }

@@ -78,10 +78,7 @@ func DirectoryOf(d ledger.DirectoryInfo) Directory {
 	j := Directory{
 		Ledger: ID(d.Ledger), Owner: string(d.Owner), Producer: string(d.Producer), Standbys: Accounts(d.Standbys), Threshold: d.Threshold, Public: d.Public,
 		Engine: d.Engine, Created: Time(d.Created), Block: ID(d.Block), Number: d.Number, Time: Time(d.Time),
-		Identities: IdentitiesOf(d.Identities), Grants: []Grant{}, Branches: []DirectoryBranch{}, Tags: []Tag{}, Peers: PeersOf(d.Peers), Notices: []Notice{},
-	}
-	for _, g := range d.Grants {
-		j.Grants = append(j.Grants, GrantOf(g))
+		Identities: IdentitiesOf(d.Identities), Grants: each(d.Grants, GrantOf), Branches: []DirectoryBranch{}, Tags: each(d.Tags, TagOf), Peers: PeersOf(d.Peers), Notices: Notices(d.Notices),
 	}
 	for _, b := range d.Branches {
 		n := DirectoryBranch{
@@ -93,10 +90,6 @@ func DirectoryOf(d ledger.DirectoryInfo) Directory {
 		}
 		j.Branches = append(j.Branches, n)
 	}
-	for _, t := range d.Tags {
-		j.Tags = append(j.Tags, TagOf(t))
-	}
-	j.Notices = append(j.Notices, Notices(d.Notices)...)
 	return j
 }
 
@@ -183,13 +176,7 @@ func IdentityOf(i dd.Identity) Identity {
 	return Identity{i.Name, string(i.Account), "0x" + hex.EncodeToString(i.Descriptor), Time(time.UnixMilli(i.Added))}
 }
 
-func IdentitiesOf(list []dd.Identity) []Identity {
-	all := make([]Identity, len(list))
-	for i := range list {
-		all[i] = IdentityOf(list[i])
-	}
-	return all
-}
+func IdentitiesOf(list []dd.Identity) []Identity { return each(list, IdentityOf) }
 
 // IdentityDetails is an identity with its keys and roles.
 type IdentityDetails struct {
@@ -220,11 +207,7 @@ func PeersOf(list []dd.Peer) []Peer {
 
 // Notices returns the warnings about a directory as records; nil for none.
 func Notices(list []ledger.Notice) []Notice {
-	var all []Notice
-	for _, n := range list {
-		all = append(all, Notice(n))
-	}
-	return all
+	return each(list, func(n ledger.Notice) Notice { return Notice(n) })
 }
 
 func DirectoryReportOf(r dd.Report, known bool) DirectoryReport {

@@ -41,10 +41,7 @@ type Left struct {
 func FetchedOf(ledger objectstore.Hash, did repo.Fetched) Fetched {
 	j := Fetched{ID(ledger), []FetchedBranch{}, did.Blocks, did.Transactions, did.Executed, did.WithoutEVM}
 	for _, b := range did.Branches {
-		is := FetchedBranch{Name: b.Name, New: b.New, Head: ID(b.Head), Blocks: b.Blocks, Refused: Problem(b.Refused)}
-		if !b.Before.IsZero() {
-			is.Before = ID(b.Before)
-		}
+		is := FetchedBranch{Name: b.Name, New: b.New, Before: ID(b.Before), Head: ID(b.Head), Blocks: b.Blocks, Refused: Problem(b.Refused)}
 		if l := b.Left; l != nil {
 			is.Left = &Left{l.From, l.To, ID(l.Head), string(l.Producer), l.Calls, l.Lost, l.Unread}
 		}

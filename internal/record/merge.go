@@ -74,22 +74,10 @@ func MergeOf(m repo.MergeResult) Merge {
 	j := Merge{
 		Kind: m.Kind, Block: ID(m.Block), Source: ID(m.Source), Target: ID(m.Target), Bases: IDs(m.Bases), Included: m.Included, Excluded: m.Excluded,
 		Verdicts: []Verdict{}, Part: ID(m.Part), Left: m.Left, Policy: m.Policy, Rows: m.Rows, Conflicts: Conflicts(m.Conflicts), Patch: ID(m.Patch),
+		Approved: Accounts(m.Approved), Missing: m.Missing, ShownTo: Accounts(m.Shown), Chosen: each(m.Chosen, ChoiceOf), Changes: Rows(m.Changes),
 	}
 	if m.Blocks > 1 {
 		j.Blocks = m.Blocks
-	}
-	if len(m.Approved) > 0 {
-		j.Approved = Accounts(m.Approved)
-	}
-	j.Missing = m.Missing
-	for _, account := range m.Shown {
-		j.ShownTo = append(j.ShownTo, string(account))
-	}
-	for _, c := range m.Chosen {
-		j.Chosen = append(j.Chosen, ChoiceOf(c))
-	}
-	if len(m.Changes) > 0 {
-		j.Changes = Rows(m.Changes)
 	}
 	for _, v := range m.Verdicts {
 		j.Verdicts = append(j.Verdicts, Verdict{CallOf(v.CallSummary), VerdictWord(v), Rows(v.Changes)})
@@ -145,14 +133,10 @@ func PreviewOf(p repo.MergeResult) Merge {
 	if p.Kind == "up to date" {
 		return j
 	}
-	x := Preview{Calls: []CallCount{}, Guards: []Guard{}}
-	for _, c := range p.Calls {
-		x.Calls = append(x.Calls, CallCount{c.What, string(c.Account), c.Count})
+	j.Preview = &Preview{
+		Calls:  each(p.Calls, func(c repo.CallCount) CallCount { return CallCount{c.What, string(c.Account), c.Count} }),
+		Guards: each(p.Guards, func(g repo.Guard) Guard { return Guard{g.Contract, g.Action, g.Line, g.Condition, g.Calls} }),
 	}
-	for _, g := range p.Guards {
-		x.Guards = append(x.Guards, Guard{g.Contract, g.Action, g.Line, g.Condition, g.Calls})
-	}
-	j.Preview = &x
 	return j
 }
 
@@ -187,13 +171,7 @@ func Conflicts(list []repo.Conflict) []Conflict {
 		}
 		j := Conflict{Kind: c.Kind, Path: ConflictPath(c), Contract: c.Contract, Table: c.Table, Key: Object(c.KeyNames, c.Key), Column: c.Column,
 			Base: side(c.InBase && !c.BaseUnknown, c.Base), Ours: side(c.InOurs, c.Ours), Theirs: side(c.InTheirs, c.Theirs), Merged: side(c.Merged != nil, c.Merged),
-			Rule: c.Rule, Code: c.Code, Text: c.Text, OursBy: []Call{}, TheirsBy: []Call{}}
-		for _, by := range c.OursBy {
-			j.OursBy = append(j.OursBy, CallOf(by))
-		}
-		for _, by := range c.TheirsBy {
-			j.TheirsBy = append(j.TheirsBy, CallOf(by))
-		}
+			Rule: c.Rule, Code: c.Code, Text: c.Text, OursBy: each(c.OursBy, CallOf), TheirsBy: each(c.TheirsBy, CallOf)}
 		out = append(out, j)
 	}
 	return out

@@ -45,7 +45,7 @@ func ProofOf(p proof.Report, known bool) Proof {
 	j := Proof{
 		Kind: p.Kind, Ledger: ID(p.Ledger), LedgerKnown: known, Branch: p.Branch, BranchID: ID(p.BranchID), Block: ID(p.Block),
 		Number: p.Number, Time: Time(p.Time), Producer: string(p.Producer), Statement: p.Statement, Published: ID(p.Published), Origin: ID(p.Origin),
-		Expired: p.Expired, Notices: []Notice{},
+		Expired: p.Expired, Notices: Notices(p.Notices), Key: each(p.Key, Cell),
 		Directory: ID(p.Directory), DirectoryNumber: p.DirectoryNumber, DirectoryTime: Time(p.DirectoryTime),
 		Contract: p.Contract, Table: p.Table, Transaction: ID(p.Transaction), Call: p.Call,
 	}
@@ -54,16 +54,10 @@ func ProofOf(p proof.Report, known bool) Proof {
 	} else {
 		j.Expires = Time(p.Expires)
 	}
-	j.Notices = append(j.Notices, Notices(p.Notices)...)
-	for _, v := range p.Key {
-		j.Key = append(j.Key, Cell(v))
-	}
 	if len(p.Columns) == len(p.Row) {
 		j.Row = Object(p.Columns, p.Row)
 	} else {
-		for _, v := range p.Row {
-			j.Values = append(j.Values, Cell(v))
-		}
+		j.Values = each(p.Row, Cell)
 	}
 	if p.Receipt != nil {
 		j.Status, j.Code, j.Reason = p.Receipt.Status.String(), p.Receipt.Code, ReasonOf(*p.Receipt)

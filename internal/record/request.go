@@ -113,11 +113,7 @@ func RequestOf(p request.Status, who func(objectstore.Account) string) Request {
 		}
 	}
 	if len(p.Chosen) > 0 {
-		choices := make([]Choice, len(p.Chosen))
-		for i, c := range p.Chosen {
-			choices[i] = ChoiceOf(c)
-		}
-		j.Change["choices"] = choices
+		j.Change["choices"] = each(p.Chosen, ChoiceOf)
 	}
 	if p.Problem != nil {
 		j.Problem = p.Problem.Error()

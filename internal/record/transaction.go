@@ -17,11 +17,7 @@ type Event struct {
 
 // Events gives events as records.
 func Events(events []sqlcontract.Event) []Event {
-	list := make([]Event, len(events))
-	for i, e := range events {
-		list[i] = Event{e.Contract, e.Name, Object(e.Fields, e.Values)}
-	}
-	return list
+	return each(events, func(e sqlcontract.Event) Event { return Event{e.Contract, e.Name, Object(e.Fields, e.Values)} })
 }
 
 // Result answers call and deploy.

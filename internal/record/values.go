@@ -47,11 +47,7 @@ func Objects(columns []string, rows [][]any) []map[string]any {
 	if len(columns) == 0 {
 		return nil
 	}
-	list := make([]map[string]any, len(rows))
-	for i, row := range rows {
-		list[i] = Object(columns, row)
-	}
-	return list
+	return each(rows, func(row []any) map[string]any { return Object(columns, row) })
 }
 
 // Object converts one row; nil stays nil.
@@ -112,21 +108,20 @@ func ID(h objectstore.Hash) string {
 }
 
 // IDs does the same with a list.
-func IDs(hs []objectstore.Hash) []string {
-	list := make([]string, len(hs))
-	for i, h := range hs {
-		list[i] = ID(h)
-	}
-	return list
-}
+func IDs(hs []objectstore.Hash) []string { return each(hs, ID) }
 
 // Accounts converts a list of accounts; the result is never null.
 func Accounts(accounts []objectstore.Account) []string {
-	list := []string{}
-	for _, account := range accounts {
-		list = append(list, string(account))
+	return each(accounts, func(a objectstore.Account) string { return string(a) })
+}
+
+// each maps fn over a list. The result is never nil, so an empty one is [] in JSON.
+func each[T, U any](list []T, fn func(T) U) []U {
+	made := make([]U, len(list))
+	for i, v := range list {
+		made[i] = fn(v)
 	}
-	return list
+	return made
 }
 
 // Write writes a record as an indented JSON document, completely or not at all.

@@ -35,8 +35,7 @@ func ParsePrivateKey(file, passphrase []byte) (ed25519.PrivateKey, error) {
 		return nil, fmt.Errorf("key file has %d bytes, at most %d are allowed", len(file), MaxKeyFile)
 	}
 	raw, err := ssh.ParseRawPrivateKey(file)
-	var missing *ssh.PassphraseMissingError
-	if errors.As(err, &missing) {
+	if _, ok := errors.AsType[*ssh.PassphraseMissingError](err); ok {
 		if len(passphrase) == 0 {
 			return nil, &PassphraseError{}
 		}

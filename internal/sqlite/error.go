@@ -34,8 +34,7 @@ func (e *Error) Primary() Code { return e.Code.Primary() }
 // ErrorCode returns the extended code of the [Error] in err's chain, or CodeOK
 // if there is none.
 func ErrorCode(err error) Code {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Code
 	}
 	return CodeOK

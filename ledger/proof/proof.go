@@ -304,9 +304,7 @@ func (in *Proven) published(states map[objectstore.Hash]dd.State, rep *Report) (
 		return fail(err)
 	}
 	b := in.headers[len(in.headers)-1]
-	if rep.Producer == "" {
-		rep.Producer = b.Producer
-	}
+	rep.Producer = cmp.Or(rep.Producer, b.Producer)
 	return b, nil
 }
 
