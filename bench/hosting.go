@@ -79,12 +79,10 @@ func (h *running) memory() string { return peakOf(h.cmd.Process.Pid) }
 // peak returns the peak memory of this process.
 func peak() string { return peakOf(os.Getpid()) }
 
-func peakOf(pid int) string { return fmt.Sprintf("%d MB", kilobytes(pid, "VmHWM")>>10) }
-
-// kilobytes reads a figure of a process from Linux. Elsewhere it is 0.
-func kilobytes(pid int, name string) (kb int) {
+func peakOf(pid int) string {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	_, after, _ := strings.Cut(string(text), name+":")
-	_, _ = fmt.Sscan(after, &kb)
-	return kb
+	_, after, _ := strings.Cut(string(text), "VmHWM:")
+	var kb int
+	_, _ = fmt.Sscan(after, &kb) // other systems than Linux give 0
+	return fmt.Sprintf("%d MB", kb>>10)
 }

@@ -3,7 +3,6 @@
 //
 //	go run ./bench                   all
 //	go run ./bench transfers start   some
-//	go run ./bench spreading 10000   with so many ledgers
 //	go run ./bench scale 10000       the real run that checks aergo-sim
 //	go run ./bench load 10           for so many minutes
 //	go run ./bench papers 100000     with so many files
@@ -48,21 +47,16 @@ var parts = []part{
 	{"copying", copying},
 	{"fetching", fetching},
 	{"start", commands},
-	{"services", services},
 	{"pages", pages},
 	{"git", gitClones},
 	{"council", council},
 	{"council-merge", councilMerge},
-	{"storing", storing},
 	{"paying", paying},
-	{"fees", fees},
 	{"evm", solidity},
-	{"spreading", spreading},
 	{"sql", overSQL},
 	{"agents", agents},
 	{"papers", papers},
 	{"film", film},
-	{"links", links},
 	{"functions", functions},
 	{"costs", costs},
 	{"scale", scale},
