@@ -66,15 +66,8 @@ func (a *app) blame(c *ucli.Context, r *repo.Repository) error {
 // tableNamed returns CONTRACT.TABLE for the name of a table, or for the name of a contract with
 // tables; otherwise "".
 func tableNamed(r *repo.Repository, rev, name string) string {
-	infos, err := r.Ledger().Contracts(rev)
-	if err != nil {
-		return ""
-	}
-	for _, info := range infos {
-		c, _, err := r.Ledger().Contract(rev, info.Name)
-		if err != nil {
-			continue
-		}
+	list, _ := inForce(r, rev) // after an error the hint may be missing
+	for _, c := range list {
 		for _, t := range c.Tables {
 			if full := c.Name + "." + t.Name; t.Name == name || c.Name == name || full == name {
 				return full
@@ -109,7 +102,7 @@ func (l *lister) run(rev, sql string, args ...any) (err error) {
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
 	if l.rows == nil && (format == "csv" || format == "md") {
-		if l.rows, err = a.rows(format, rows.Columns()); err != nil {
+		if l.rows, err = a.rows(rows.Columns()); err != nil {
 			return err
 		}
 	}

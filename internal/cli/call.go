@@ -151,7 +151,7 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 	for _, e := range res.Receipt.Events {
 		tell("  %s", eventText(e))
 	}
-	if res.Block.IsZero() && !a.json {
+	if res.Block.IsZero() {
 		defer a.nextPush()
 	}
 	if len(res.Receipt.Columns) > 0 && !a.json {
@@ -255,9 +255,9 @@ func (a *app) findAction(r *repo.Repository, rev, full string) (string, *sqlcont
 	name, action, ok := strings.Cut(full, ".")
 	if !ok || name == "" || action == "" {
 		next := "aergo call CONTRACT.ACTION name=value…"
-		infos, _ := r.Ledger().Contracts(rev) // on an error the advice shows the general form
-		for _, info := range infos {
-			if k, _, err := r.Ledger().Contract(rev, info.Name); err == nil && k.Action(full) != nil {
+		list, _ := inForce(r, rev) // on an error the advice shows the general form
+		for _, k := range list {
+			if k.Action(full) != nil {
 				next = strings.Join(append([]string{"aergo call " + k.Name + "." + full}, each(a.cmd.Args().Tail(), shellWord)...), " ")
 			}
 		}
@@ -415,11 +415,7 @@ func (a *app) callReadOnly(r *repo.Repository, rev string, call repo.Call) error
 }
 
 func (a *app) printRows(columns []string, rows [][]any) error {
-	format, err := a.format()
-	if err != nil {
-		return err
-	}
-	w, err := a.rows(format, columns)
+	w, err := a.rows(columns)
 	if err != nil {
 		return err
 	}

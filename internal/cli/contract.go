@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -57,10 +58,23 @@ func (a *app) contractList(c *ucli.Context, r *repo.Repository) error {
 	return a.document(list)
 }
 
+// inForce returns the contracts at a revision. With an error it returns those that can be read.
+func inForce(r *repo.Repository, rev string) (list []*sqlcontract.Contract, err error) {
+	infos, err := r.Ledger().Contracts(rev)
+	for _, info := range infos {
+		if c, _, e := r.Ledger().Contract(rev, info.Name); e == nil {
+			list = append(list, c)
+		} else {
+			err = cmp.Or(err, e)
+		}
+	}
+	return list, err
+}
+
 // versions lists every version of the given contracts, newest first.
-func versions(r *repo.Repository, rev string, inForce []ledger.ContractInfo) ([]ledger.ContractInfo, error) {
+func versions(r *repo.Repository, rev string, newest []ledger.ContractInfo) ([]ledger.ContractInfo, error) {
 	var list []ledger.ContractInfo
-	for _, k := range inForce {
+	for _, k := range newest {
 		list = append(list, k)
 		for v := k.Version - 1; v > 0; v-- {
 			_, info, err := r.Ledger().Contract(rev, fmt.Sprintf("%s@%d", k.Name, v))

@@ -59,9 +59,6 @@ func (a *app) csvLines(c *ucli.Context, r *repo.Repository, in io.Reader) (lines
 	}
 	return func() (int, []byte, error) {
 		record, err := records.Read()
-		if err == io.EOF {
-			return 0, nil, err
-		}
 		if err != nil {
 			return 0, nil, err
 		}

@@ -72,8 +72,8 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, module
 	if err != nil {
 		return err
 	}
-	if inForce, info, err := r.Ledger().Contract(branch, name); err == nil {
-		if inForce.Source == source {
+	if now, info, err := r.Ledger().Contract(branch, name); err == nil {
+		if now.Source == source {
 			a.done("Nothing to deploy: %s@%d has the same source and is in force.", name, info.Version)
 			return a.document(record.Result{Contract: name, Version: info.Version, Status: "unchanged", Plan: []string{}, Changes: []record.Row{}})
 		}

@@ -73,7 +73,7 @@ func (a *app) diff(c *ucli.Context) error {
 	case a.json:
 		return a.emit(record.Diff{From: record.ID(x), To: record.ID(y), Changes: record.Rows(rows)})
 	case format != "table":
-		return a.diffTable(format, rows)
+		return a.diffTable(rows)
 	case len(rows) == 0 && c.Bool("files"):
 		a.say("No files differ.")
 	case len(rows) == 0:
@@ -129,8 +129,8 @@ func (a *app) diffCalls(r *repo.Repository, base, head objectstore.Hash) error {
 }
 
 // diffTable prints one line for each cell that differs, for spreadsheets.
-func (a *app) diffTable(format string, rows []ledger.RowDiff) error {
-	w, err := a.rows(format, []string{"contract", "table", "key", "column", "old", "new"})
+func (a *app) diffTable(rows []ledger.RowDiff) error {
+	w, err := a.rows([]string{"contract", "table", "key", "column", "old", "new"})
 	if err != nil {
 		return err
 	}

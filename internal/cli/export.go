@@ -112,21 +112,10 @@ func (a *app) exported(r *repo.Repository, at, only string) (list []*sqlcontract
 		c, err := a.contract(r, at, only)
 		return []*sqlcontract.Contract{c}, err
 	}
-	infos, err := r.Ledger().Contracts(at)
-	if err != nil {
-		return nil, err
-	}
-	for _, info := range infos {
-		c, _, err := r.Ledger().Contract(at, info.Name)
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, c)
-	}
-	if len(list) == 0 {
+	if list, err = inForce(r, at); err == nil && len(list) == 0 {
 		return nil, fault.New("AG0224", "aergo log", "there are no tables to export, because no contract is deployed")
 	}
-	return list, nil
+	return list, err
 }
 
 // exportCSV writes a file for each table into a new folder. A CSV file has no comments that name units, so a column

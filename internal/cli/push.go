@@ -54,13 +54,11 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 	if fault.Is(err, "AG0801") && len(keptIn(r)) > 0 {
 		err = fault.New("AG0801", "Your requests wait in this copy: push again later. To send them without a network: aergo request -o FILE", "%w", err)
 	}
-	if !a.json {
-		a.sayFetched(did.Fetched)
-	}
+	a.sayFetched(did.Fetched)
 	for _, b := range did.Sent {
 		if b.Err != nil {
 			err = errors.Join(err, fmt.Errorf("branch %s was not pushed: %w", b.Name, b.Err))
-		} else if !a.json {
+		} else {
 			a.done("Branch %s pushed up to block %s.", b.Name, b.Head.Short())
 		}
 	}
@@ -68,7 +66,7 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	a.sayStuck(keptIn(r))
-	if did.Rights && !a.json {
+	if did.Rights {
 		a.done("The changes of the directory are pushed: aergo dd log")
 	}
 	if len(did.Answers)+len(did.Sent) == 0 && !a.json {

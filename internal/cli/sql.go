@@ -4,17 +4,18 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"crypto"
 	"errors"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -45,7 +46,6 @@ type sqlShell struct {
 
 	open *repo.Transaction // after BEGIN, until COMMIT or ROLLBACK
 
-	key     crypto.Signer
 	words   words            // names for Tab, read after each statement
 	signals <-chan os.Signal // interrupts for the interactive shell; otherwise nil
 	again   context.Context  // the shell's context, which an interrupt does not end
@@ -213,10 +213,7 @@ func (s *sqlShell) one(st statement) error {
 
 // rev returns the revision for queries.
 func (s *sqlShell) rev() string {
-	if s.block != "" {
-		return s.block
-	}
-	return s.branch
+	return cmp.Or(s.block, s.branch)
 }
 
 func (s *sqlShell) query(sql string, args ...any) (err error) {
@@ -228,12 +225,6 @@ func (s *sqlShell) query(sql string, args ...any) (err error) {
 	if err != nil {
 		return err
 	}
-	return s.print(rows)
-}
-
-// print prints the rows of a query and closes them.
-func (s *sqlShell) print(rows *sqlcontract.Rows) (err error) {
-	defer func() { err = errors.Join(err, rows.Close()) }()
 	return s.a.printAll(rows)
 }
 
@@ -258,13 +249,10 @@ func (s *sqlShell) setBranch(r *repo.Repository, name string) error {
 	if err != nil {
 		return err
 	}
-	var names []string
-	for _, b := range list {
-		if b.Name == name {
-			s.branch, s.at, s.block = name, "", ""
-			return nil
-		}
-		names = append(names, b.Name)
+	names := each(list, func(b ledger.Branch) string { return b.Name })
+	if slices.Contains(names, name) {
+		s.branch, s.at, s.block = name, "", ""
+		return nil
 	}
 	return fault.New("AG0202", joinHints(didYouMean(name, names), "To list the branches: .branch"), "there is no branch %s", name)
 }
@@ -428,7 +416,6 @@ func (a *app) query(c *ucli.Context) (err error) {
 	if err != nil {
 		return advised(sql, err)
 	}
-	defer func() { err = errors.Join(err, rows.Close()) }()
 	return a.printAll(rows)
 }
 
@@ -446,13 +433,10 @@ func (a *app) noteBlock(r *repo.Repository, rev string) {
 	}
 }
 
-// printAll prints the rows of a query as they come.
-func (a *app) printAll(rows *sqlcontract.Rows) error {
-	format, err := a.format()
-	if err != nil {
-		return err
-	}
-	w, err := a.rows(format, rows.Columns())
+// printAll prints the rows of a query as they come, and closes them.
+func (a *app) printAll(rows *sqlcontract.Rows) (err error) {
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	w, err := a.rows(rows.Columns())
 	if err != nil {
 		return err
 	}

@@ -105,26 +105,12 @@ func (s *sqlShell) dotHelp([]string) error {
 	return nil
 }
 
-func (s *sqlShell) contracts() ([]*sqlcontract.Contract, error) {
+func (s *sqlShell) dotTables(args []string) error {
 	r, err := s.a.open()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	infos, err := r.Ledger().Contracts(s.rev())
-	if err != nil {
-		return nil, err
-	}
-	list := make([]*sqlcontract.Contract, len(infos))
-	for i, info := range infos {
-		if list[i], _, err = r.Ledger().Contract(s.rev(), info.Name); err != nil {
-			return nil, err
-		}
-	}
-	return list, nil
-}
-
-func (s *sqlShell) dotTables(args []string) error {
-	list, err := s.contracts()
+	list, err := inForce(r, s.rev())
 	if err != nil {
 		return err
 	}
@@ -155,9 +141,7 @@ func (s *sqlShell) dotTables(args []string) error {
 			}
 			var columns []string
 			if t := c.Table(o.Name); t != nil {
-				for _, col := range t.Columns {
-					columns = append(columns, col.Name)
-				}
+				columns = each(t.Columns, func(c sqlcontract.Column) string { return c.Name })
 			}
 			rows = append(rows, []any{c.Name + "." + o.Name, o.Type, strings.Join(columns, ", ")})
 		}

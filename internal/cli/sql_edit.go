@@ -264,15 +264,8 @@ func wordsOf(r *repo.Repository, rev string) words {
 	if list, err := r.Ledger().Tags(); err == nil {
 		w.Tags = each(list, func(t ledger.Tag) string { return t.Name })
 	}
-	infos, err := r.Ledger().Contracts(rev)
-	if err != nil {
-		return w
-	}
-	for _, info := range infos {
-		c, _, err := r.Ledger().Contract(rev, info.Name)
-		if err != nil {
-			continue
-		}
+	contracts, _ := inForce(r, rev)
+	for _, c := range contracts {
 		w.Contracts = append(w.Contracts, c.Name)
 		for _, o := range c.Schema {
 			if o.Type == "table" || o.Type == "view" {

@@ -45,7 +45,7 @@ func (s *sqlShell) writing(st statement) (bool, error) {
 		s.a.note("%s written, not yet committed", plural(rows.Changed(), "row"))
 		return true, rows.Close()
 	}
-	return true, s.print(rows)
+	return true, s.a.printAll(rows)
 }
 
 // verb gives the word that tells what a statement does: its first one, or the one after WITH x AS (…).
@@ -84,12 +84,11 @@ func (s *sqlShell) submit(r *repo.Repository, call repo.Call) (err error) {
 	if s.a.asking != nil {
 		return s.a.ask(r, call)
 	}
-	if s.key == nil {
-		if s.key, err = s.a.key(); err != nil {
-			return err
-		}
+	key, err := s.a.key()
+	if err != nil {
+		return err
 	}
-	return s.a.submitCall(r, s.key, call)
+	return s.a.submitCall(r, key, call)
 }
 
 // transaction begins or ends a transaction.

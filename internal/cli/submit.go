@@ -98,10 +98,8 @@ func (a *app) answered(answers []repo.Answer, dry bool) error {
 			blocks++
 		}
 	}
-	if a.json {
-		if err := a.emit(sum); err != nil {
-			return err
-		}
+	if err := a.document(sum); err != nil {
+		return err
 	}
 	n, refused := len(answers), sum.Failed+sum.NotAdmitted
 	switch {

@@ -46,7 +46,11 @@ func (a *app) format() (string, error) {
 	return "", usage("AG0116", joinHints(didYouMean(f, []string{"table", "csv", "json"}), "--format table, csv, md or json"), "%q is not a format", f)
 }
 
-func (a *app) rows(format string, columns []string) (*rowWriter, error) {
+func (a *app) rows(columns []string) (*rowWriter, error) {
+	format, err := a.format()
+	if err != nil {
+		return nil, err
+	}
 	w := &rowWriter{a: a, format: format, columns: columns}
 	switch format {
 	case "csv":

@@ -71,7 +71,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 	case a.json:
 		return a.emit(record.WhatIfOf(w))
 	case format != "table":
-		return a.diffTable(format, w.Rows)
+		return a.diffTable(w.Rows)
 	}
 	a.say("%s after block #%d ran again. Nothing was stored.", plural(w.Calls, "call"), w.Since.Number)
 	for _, g := range w.Answers {
