@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -98,4 +99,18 @@ func served(s shell, run func()) string {
 	check(err)
 	first, next := repeat(1, run), repeat(15, run)
 	return fmt.Sprintf("%v (%v)", first.Round(time.Millisecond), next.Round(time.Millisecond))
+}
+
+// writeOrders writes a CSV file whose rows are the same in every run.
+func writeOrders(path string, rows int) {
+	f := must(os.Create(path))
+	w := bufio.NewWriter(f)
+	fmt.Fprintln(w, "id,customer,day,amount")
+	seed := uint64(1)
+	for i := range rows {
+		seed = seed*6364136223846793005 + 1442695040888963407
+		x := seed >> 20
+		fmt.Fprintf(w, "%d,customer %05d,2026-%02d-%02d,%d.%02d\n", i+1, x%50000, x%12+1, x%28+1, x%100000, x%100)
+	}
+	check(errors.Join(w.Flush(), f.Close()))
 }

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -47,8 +48,8 @@ func copying(b *bench) {
 	check(r.Close())
 	r = must(repo.Open(r.Dir(), repo.Options{}))
 	served := r.Node(key)
-	server := serveCopy(served)
-	defer server.stop()
+	at, stop := serveCopy(served)
+	defer stop()
 
 	file := filepath.Join(b.fresh(), "state")
 	bytes := writeState(served, file)
@@ -56,7 +57,7 @@ func copying(b *bench) {
 	for range 3 {
 		to := b.fresh()
 		client := exec.Command(os.Args[0])
-		client.Env = append(os.Environ(), copyFrom+"="+server.at.String(), copyTo+"="+filepath.Join(to, "clone"))
+		client.Env = append(os.Environ(), copyFrom+"="+at.String(), copyTo+"="+filepath.Join(to, "clone"))
 		before := processTime()
 		out := must(client.Output())
 		word, memory, _ := strings.Cut(strings.TrimSpace(string(out)), " ")
@@ -106,4 +107,14 @@ func copyClient(from, to string) {
 	check(err)
 	fmt.Println(time.Since(began), peak())
 	check(r.Close())
+}
+
+// serveCopy serves a ledger over HTTPS.
+func serveCopy(served sync.Repository) (at sync.Address, stop func()) {
+	server := httptest.NewUnstartedServer(nil)
+	server.EnableHTTP2 = true
+	server.StartTLS()
+	at = sync.Address{URL: server.URL + "/bench", Server: sync.PinOf(server.Certificate())}
+	server.Config.Handler = sync.Handler(sync.Options{Find: func(string, []byte) (sync.Repository, bool) { return served, true }, Server: at.Server})
+	return at, server.Close
 }

@@ -109,11 +109,11 @@ func appoint(ctx context.Context, b *bench, r *repo.Repository, owner crypto.Sig
 		all, accounts = append(all, member{key: key}), append(accounts, account)
 	}
 	check(r.Change(ctx, owner, must(change.Protection(r.Ledger(), "main", ledger.Protection{Council: accounts}))))
-	source := serveCopy(r.Node(owner))
-	defer source.stop()
+	source, done := serveCopy(r.Node(owner))
+	defer done()
 	byAccount := map[objectstore.Account]member{}
 	for i := range all {
-		from := &sync.Client{Address: source.at, Key: all[i].key}
+		from := &sync.Client{Address: source, Key: all[i].key}
 		var err error
 		all[i].Repository, _, err = repo.Clone(ctx, b.fresh(), r.Ledger().ID(), from, repo.FetchOptions{}, repo.Options{})
 		from.Close()

@@ -5,7 +5,6 @@
 //	go run ./bench transfers start   some
 //	go run ./bench scale 10000       the real run that checks aergo-sim
 //	go run ./bench load 10           for so many minutes
-//	go run ./bench papers 100000     with so many files
 //
 // On Linux, strace makes a disk that needs 5 ms for a sync, as plain cloud disks do:
 //
@@ -42,21 +41,16 @@ var parts = []part{
 	{"together", together},
 	{"pool", pool},
 	{"load", load},
-	{"import", importing},
 	{"merge", merging},
 	{"copying", copying},
-	{"fetching", fetching},
 	{"start", commands},
 	{"pages", pages},
-	{"git", gitClones},
 	{"council", council},
 	{"council-merge", councilMerge},
 	{"paying", paying},
 	{"evm", solidity},
 	{"sql", overSQL},
 	{"agents", agents},
-	{"papers", papers},
-	{"film", film},
 	{"functions", functions},
 	{"costs", costs},
 	{"scale", scale},
