@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"time"
@@ -51,14 +52,8 @@ func (a *app) directoryImport(c *ucli.Context) error {
 			"%s published two heads of one branch with the same number %d: %s and %s. Both are stored as evidence, and the branch takes no more blocks",
 			a.who(t.Statement.Producer), t.Statement.Sequence, other.Short(), t.Statement.Block.Short())
 	}
-	if a.json {
-		if err := a.emit(j); err != nil {
-			return err
-		}
-		return contested
-	}
 	a.told(t)
-	return contested
+	return cmp.Or(a.document(j), contested)
 }
 
 // told prints the result of an import.

@@ -424,8 +424,7 @@ func (a *app) lsJSON(r *repo.Repository, rev, folder string) error {
 	if err != nil {
 		return err
 	}
-	all := each(list, fileOf)
-	return a.emit(all)
+	return a.emit(each(list, fileOf))
 }
 
 func (a *app) rm(c *ucli.Context) error {

@@ -223,15 +223,12 @@ func (a *app) visibility(c *ucli.Context, r *repo.Repository) error {
 		}
 		d.Public = want == "public"
 	}
-	if a.json {
-		return a.emit(map[string]any{"ledger": record.ID(d.Ledger), "visibility": words[d.Public]})
-	}
 	if want == "" {
 		a.say("The ledger is %s.", words[d.Public])
-		return nil
+	} else {
+		a.done("The ledger is %s.", words[d.Public])
 	}
-	a.done("The ledger is %s.", words[d.Public])
-	return nil
+	return a.document(map[string]any{"ledger": record.ID(d.Ledger), "visibility": words[d.Public]})
 }
 
 // nameOf returns the name of an account for this user: "you", or its name in the directory, or the

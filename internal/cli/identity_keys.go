@@ -31,11 +31,9 @@ func (a *app) change(r *repo.Repository, change dd.Change) (done bool, err error
 func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Account, change dd.Change) (done bool, err error) {
 	st, err := r.Ask(a.ctx, key, repo.Change{Change: change}, as)
 	switch f := fault.Of(err); {
-	case f != nil && f.ID == "AG0707" && a.json:
-		return true, a.emit(map[string]any{"unchanged": f.What})
 	case f != nil && f.ID == "AG0707":
 		a.done("Nothing to do: %s.", clean(f.What))
-		return true, nil
+		return true, a.document(map[string]any{"unchanged": f.What})
 	case err != nil:
 		return false, err
 	case a.asking != nil:
@@ -142,11 +140,11 @@ func keysInWords(threshold, n int) string {
 func (a *app) useKey(r *repo.Repository, name string) error {
 	file := recordedKey(r.Dir())
 	old, err := os.ReadFile(file)
-	if err != nil || filepath.Base(name) != name || a.cmd.IsSet("key") || a.env("AERGO_KEY") != "" {
-		a.next("sign with the new key from now on: --key K, or set AERGO_KEY")
-		return nil
+	usual := err == nil && filepath.Base(name) == name && !a.cmd.IsSet("key") && a.env("AERGO_KEY") == ""
+	if usual {
+		_, err = a.findKey(name)
 	}
-	if _, err := a.findKey(name); err != nil {
+	if !usual || err != nil {
 		a.next("sign with the new key from now on: --key K, or set AERGO_KEY")
 		return nil
 	}

@@ -121,14 +121,17 @@ func (a *app) unprotect(c *ucli.Context, r *repo.Repository) error {
 	if done, err := a.change(r, dd.ProtectBranch{ID: b.ID, Off: true}); done || err != nil {
 		return err
 	}
-	if a.json {
-		if b, err = a.branchNamed(r, b.Name); err != nil {
-			return err
-		}
-		return a.emit(record.BranchOf(b))
-	}
 	a.done("Branch %s is no longer protected.", b.Name)
-	return nil
+	return a.branchDocument(r, b.Name)
+}
+
+// branchDocument prints the record of a branch with --json.
+func (a *app) branchDocument(r *repo.Repository, name string) error {
+	b, err := a.branchNamed(r, name)
+	if err != nil {
+		return err
+	}
+	return a.document(record.BranchOf(b))
 }
 
 func (a *app) appoint(c *ucli.Context, r *repo.Repository) error {
@@ -218,13 +221,12 @@ func (a *app) protection(b ledger.Branch) string {
 }
 
 func (a *app) whoAll(accounts []objectstore.Account) string {
-	names := each(accounts, a.who)
-	return strings.Join(names, ", ")
+	return strings.Join(each(accounts, a.who), ", ")
 }
 
 // approvers lists the names of accounts in alphabetical order.
 func (a *app) approvers(accounts []objectstore.Account) string {
-	names := strings.Split(a.whoAll(accounts), ", ")
+	names := each(accounts, a.who)
 	slices.Sort(names)
 	return strings.Join(names, ", ")
 }

@@ -9,7 +9,6 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -46,7 +45,7 @@ func (a *app) takeOverBranch(r *repo.Repository, b ledger.Branch, key crypto.Sig
 		if done, err := a.changeBy(r, key, as, change); done || err != nil {
 			return err
 		}
-		if _, ok := change.(dd.TakeDirectory); ok && !a.json {
+		if _, ok := change.(dd.TakeDirectory); ok {
 			a.done("The producer of the directory is now %s.", a.who(as))
 		}
 	}
@@ -85,15 +84,8 @@ func (a *app) sayLost(lost string, epoch dd.BeginEpoch) {
 
 // sayEpoch prints who makes the blocks of a branch now.
 func (a *app) sayEpoch(r *repo.Repository, name string, epoch dd.BeginEpoch) error {
-	if a.json {
-		b, err := a.branchNamed(r, name)
-		if err != nil {
-			return err
-		}
-		return a.emit(record.BranchOf(b))
-	}
 	a.done("The producer of %s is now %s, after block #%d %s.", name, a.who(epoch.Producer), epoch.Number, epoch.Block.Short())
-	return nil
+	return a.branchDocument(r, name)
 }
 
 // directoryProducer appoints the producer of the directory. A stand-by can appoint himself.

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -91,10 +90,8 @@ func (a *app) test(c *ucli.Context) error {
 		}
 		a.status = 0
 		for last := seen; ; {
-			select {
-			case <-a.ctx.Done():
+			if !sleep(a.ctx, watchPoll) {
 				return nil
-			case <-time.After(watchPoll):
 			}
 			now := a.sqlFiles(c.Args().Slice())
 			if now != seen && now == last {
