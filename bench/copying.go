@@ -48,12 +48,8 @@ func copying(b *bench) {
 	check(r.Close())
 	r = must(repo.Open(r.Dir(), repo.Options{}))
 	served := r.Node(key)
-	server := httptest.NewUnstartedServer(nil)
-	server.EnableHTTP2 = true
-	server.StartTLS()
-	defer server.Close()
-	at := sync.Address{URL: server.URL + "/bench", Server: sync.PinOf(server.Certificate())}
-	server.Config.Handler = sync.Handler(sync.Options{Find: func(string, []byte) (sync.Repository, bool) { return served, true }, Server: at.Server})
+	at, stop := serveCopy(served)
+	defer stop()
 
 	file := filepath.Join(b.fresh(), "state")
 	bytes := writeState(served, file)
@@ -111,4 +107,14 @@ func copyClient(from, to string) {
 	check(err)
 	fmt.Println(time.Since(began), peak())
 	check(r.Close())
+}
+
+// serveCopy serves a ledger over HTTPS.
+func serveCopy(served sync.Repository) (at sync.Address, stop func()) {
+	server := httptest.NewUnstartedServer(nil)
+	server.EnableHTTP2 = true
+	server.StartTLS()
+	at = sync.Address{URL: server.URL + "/bench", Server: sync.PinOf(server.Certificate())}
+	server.Config.Handler = sync.Handler(sync.Options{Find: func(string, []byte) (sync.Repository, bool) { return served, true }, Server: at.Server})
+	return at, server.Close
 }

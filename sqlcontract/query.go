@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -282,11 +283,6 @@ func (o *opening) prepare() error {
 		case !st.ReadOnly() || st.ColumnCount() == 0:
 			return errNotRead()
 		}
-		if old, ok := o.on.(*oldState); ok && old.engine.reverse {
-			if st, _, err = o.read(breakTies(o.sql, st.ColumnCount())); err != nil {
-				return queryError(o.typed, err)
-			}
-		}
 		o.st = st
 		return nil
 	}
@@ -481,9 +477,6 @@ type headState struct {
 }
 
 func (h *headState) prepare(conn *sqlite.Conn) error {
-	if err := h.engine.orderOf(conn); err != nil {
-		return err
-	}
 	return conn.Exec("BEGIN")
 }
 
@@ -564,9 +557,7 @@ func (t *Tree) CallReadOnly(c ReadCall) (Receipt, error) {
 		return Receipt{}, err
 	}
 	c.Args = q.Args
-	if c.GasLimit == 0 {
-		c.GasLimit = DefaultGas
-	}
+	c.GasLimit = cmp.Or(c.GasLimit, DefaultGas)
 	m, trace := newMeter(min(c.GasLimit, MaxGas)), newTrace(c.Observe)
 	var r *run
 	var f *failure

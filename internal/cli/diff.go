@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
@@ -74,7 +73,7 @@ func (a *app) diff(c *ucli.Context) error {
 	case a.json:
 		return a.emit(record.Diff{From: record.ID(x), To: record.ID(y), Changes: record.Rows(rows)})
 	case format != "table":
-		return a.diffTable(format, rows)
+		return a.diffTable(rows)
 	case len(rows) == 0 && c.Bool("files"):
 		a.say("No files differ.")
 	case len(rows) == 0:
@@ -118,7 +117,7 @@ func (a *app) diffCalls(r *repo.Repository, base, head objectstore.Hash) error {
 		}
 		return nil
 	})
-	if err != nil && !errors.Is(err, errEnough) {
+	if enough(err) != nil {
 		return err
 	}
 	if by := sortedNames(authors); all && len(by) > 0 {
@@ -130,20 +129,14 @@ func (a *app) diffCalls(r *repo.Repository, base, head objectstore.Hash) error {
 }
 
 // diffTable prints one line for each cell that differs, for spreadsheets.
-func (a *app) diffTable(format string, rows []ledger.RowDiff) error {
-	w, err := a.rows(format, []string{"contract", "table", "key", "column", "old", "new"})
+func (a *app) diffTable(rows []ledger.RowDiff) error {
+	w, err := a.rows([]string{"contract", "table", "key", "column", "old", "new"})
 	if err != nil {
 		return err
 	}
-	at := func(row []any, i int) any {
-		if i < len(row) {
-			return row[i]
-		}
-		return nil
-	}
 	for _, r := range rows {
 		for i := len(r.Key); i < len(r.Columns); i++ {
-			before, after := at(r.Old, i), at(r.New, i)
+			before, after := cellAt(r.Old, i), cellAt(r.New, i)
 			if r.Old != nil && r.New != nil && sameCell(r.Old, r.New, i) {
 				continue
 			}

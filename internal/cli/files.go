@@ -424,11 +424,7 @@ func (a *app) lsJSON(r *repo.Repository, rev, folder string) error {
 	if err != nil {
 		return err
 	}
-	all := make([]fileJSON, len(list))
-	for i, f := range list {
-		all[i] = fileOf(f)
-	}
-	return a.emit(all)
+	return a.emit(each(list, fileOf))
 }
 
 func (a *app) rm(c *ucli.Context) error {
