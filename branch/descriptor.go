@@ -45,7 +45,7 @@ func (d Descriptor) Encode() ([]byte, error) {
 // DecodeDescriptor reads a branch descriptor from foreign bytes.
 func DecodeDescriptor(data []byte) (Descriptor, error) {
 	var d Descriptor
-	if err := wire.UnmarshalLimit(data, &d, MaxDescriptor); err != nil {
+	if err := wire.UnmarshalVersion1(data, &d, MaxDescriptor); err != nil {
 		return Descriptor{}, fmt.Errorf("branch descriptor: %w", err)
 	}
 	return d, d.check()

@@ -90,7 +90,7 @@ func (h Header) ID() (objectstore.Hash, error) {
 // DecodeHeader reads a header from foreign bytes and calls Check.
 func DecodeHeader(data []byte) (Header, error) {
 	var h Header
-	if err := wire.UnmarshalLimit(data, &h, MaxHeader); err != nil {
+	if err := wire.UnmarshalVersion1(data, &h, MaxHeader); err != nil {
 		return Header{}, fmt.Errorf("block header: %w", err)
 	}
 	if err := h.Check(); err != nil {

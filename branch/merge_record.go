@@ -115,7 +115,7 @@ func (m MergeRecord) Encode() ([]byte, error) {
 // DecodeMergeRecord reads a merge record from foreign bytes.
 func DecodeMergeRecord(data []byte) (MergeRecord, error) {
 	var m MergeRecord
-	if err := wire.UnmarshalLimit(data, &m, MaxMergeRecord); err != nil {
+	if err := wire.UnmarshalVersion1(data, &m, MaxMergeRecord); err != nil {
 		return MergeRecord{}, fmt.Errorf("merge record: %w", err)
 	}
 	if err := m.Check(); err != nil {

@@ -55,7 +55,7 @@ type seals struct {
 // DecodeBlock reads a directory block from foreign bytes and checks its form.
 func DecodeBlock(data []byte) (Block, error) {
 	var h Header
-	if err := wire.UnmarshalLimit(data, &h, MaxBlock); err != nil {
+	if err := wire.UnmarshalVersion1(data, &h, MaxBlock); err != nil {
 		return Block{}, fmt.Errorf("directory block: %w", err)
 	}
 	bad := func(what string, args ...any) (Block, error) {

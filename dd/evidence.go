@@ -55,7 +55,7 @@ func (e Evidence) Encode() ([]byte, error) { return wire.Marshal(e) }
 // signatures.
 func DecodeEvidence(data []byte) (Evidence, error) {
 	var e Evidence
-	if err := wire.UnmarshalLimit(data, &e, MaxEvidence); err != nil {
+	if err := wire.UnmarshalVersion1(data, &e, MaxEvidence); err != nil {
 		return Evidence{}, fmt.Errorf("evidence: %w", err)
 	}
 	return e, e.check()

@@ -56,10 +56,7 @@ func VerifyFile(data []byte, ledger *objectstore.Hash) (Report, error) {
 }
 
 func DecodeDirectoryFile(data []byte) (f File, err error) {
-	if len(data) > MaxDirectory {
-		return f, fmt.Errorf("it has %d bytes, at most %d are allowed", len(data), MaxDirectory)
-	}
-	if err := wire.Unmarshal(data, &f); err != nil {
+	if err := wire.UnmarshalVersion1(data, &f, MaxDirectory); err != nil {
 		return f, err
 	}
 	if f.Version != 1 || len(f.Directory) == 0 {

@@ -5,6 +5,8 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -51,7 +53,7 @@ func (g Genesis) Encode() ([]byte, error) {
 // DecodeGenesis reads a genesis from foreign bytes and returns it with the ledger id.
 func DecodeGenesis(data []byte) (Genesis, objectstore.Hash, error) {
 	var g Genesis
-	if err := wire.UnmarshalLimit(data, &g, MaxGenesis); err != nil {
+	if err := wire.UnmarshalVersion1(data, &g, MaxGenesis); err != nil {
 		return Genesis{}, objectstore.Hash{}, fmt.Errorf("genesis: %w", err)
 	}
 	if _, err := g.check(); err != nil {
@@ -80,6 +82,8 @@ func (g Genesis) check() (owner objectstore.Account, err error) {
 		return bad("producer: %w", producerErr)
 	case g.Engine == 0 || g.StateFormat == 0 || g.Engine > MaxTime || g.StateFormat > MaxTime:
 		return bad("engine %d, state format %d: both must be at least 1", g.Engine, g.StateFormat)
+	case g.StateFormat != prolly.StateFormat:
+		return "", fault.Unknown("state format", g.StateFormat)
 	case g.Salt.IsZero():
 		return bad("the salt is zero, but must be 32 random bytes")
 	case g.Created < 0 || g.Created > MaxTime:

@@ -152,7 +152,7 @@ func (s State) operation(c Change, account objectstore.Account, created int64, s
 // DecodeOperation reads an operation and its change from foreign bytes.
 func DecodeOperation(data []byte) (Operation, Change, error) {
 	var o Operation
-	if err := wire.UnmarshalLimit(data, &o, MaxOperation); err != nil {
+	if err := wire.UnmarshalVersion1(data, &o, MaxOperation); err != nil {
 		return Operation{}, nil, fmt.Errorf("directory operation: %w", err)
 	}
 	bad := func(what string, args ...any) (Operation, Change, error) {
@@ -183,7 +183,7 @@ func decodeChange(kind OperationKind, body []byte) (Change, error) {
 	if known, ok := kinds[kind]; ok {
 		return known.decode(body)
 	}
-	return nil, fault.New("AG0603", "Upgrade to a newer version.", "this version of the program does not know this kind of change")
+	return nil, fault.Unknown("the kind", uint64(kind))
 }
 
 func decodeAs[C Change](body []byte) (Change, error) {

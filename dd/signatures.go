@@ -150,6 +150,9 @@ func CheckSignatures(list []Signature) error {
 		if len(sig.Key) > sign.MaxKeyBytes || len(sig.Bytes) > sign.MaxSignatureBytes {
 			return fmt.Errorf("signature %d is too long", i)
 		}
+		if err := (sign.Signature{Scheme: sig.Scheme, Key: sig.Key, Bytes: sig.Bytes}).Newer(); err != nil {
+			return err
+		}
 		if i > 0 && compareSignatures(list[i-1], sig) >= 0 {
 			return errors.New("the signatures are not sorted by account and key, each once")
 		}

@@ -59,7 +59,7 @@ func (st Statement) Due(now int64) bool { return now-st.Time > (st.Expiry-st.Tim
 // DecodeStatement reads a head statement from foreign bytes and checks its form.
 func DecodeStatement(data []byte) (Statement, error) {
 	var st Statement
-	if err := wire.UnmarshalLimit(data, &st, MaxStatement); err != nil {
+	if err := wire.UnmarshalVersion1(data, &st, MaxStatement); err != nil {
 		return Statement{}, fmt.Errorf("head statement: %w", err)
 	}
 	bad := func(what string, args ...any) (Statement, error) {

@@ -66,7 +66,7 @@ func unseal(data []byte, header any) (signature, payload []byte, id Hash, err er
 		n := 4 + int(binary.BigEndian.Uint32(data))
 		parts[i], data = data[4:n], data[n:]
 	}
-	return parts[0], data, sha256.Sum256(parts[1]), wire.Unmarshal(parts[1], header)
+	return parts[0], data, sha256.Sum256(parts[1]), wire.UnmarshalVersion1(parts[1], header, maxHeader)
 }
 
 // packer makes and reads payloads.

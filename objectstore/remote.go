@@ -239,7 +239,7 @@ func (r *remote) catchUp(restored bool) error {
 // stand decides whether this machine may write after it has read the log. The caller holds sending.
 func (r *remote) stand(err error) {
 	switch own := bytes.Equal(r.at.Host, r.Host); {
-	case fault.Is(err, "AG0912"), fault.Is(err, "AG0915"):
+	case fault.Is(err, "AG0912"), fault.Is(err, "AG0915"), fault.Is(err, fault.Newer):
 		r.refuse(err)
 	case !own:
 		r.refuse(r.other())

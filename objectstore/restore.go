@@ -29,7 +29,7 @@ func (r *remote) restore(fs vfs.FS, dir string) error {
 	}
 	err = fault.New("AG0204", "To keep a ledger there: aergo store attach "+r.Name, "there is no ledger in %s", r.Name)
 	for _, name := range slices.Backward(names) {
-		if err = r.download(name, fs, dir+".new"); err == nil {
+		if err = r.download(name, fs, dir+".new"); err == nil || fault.Is(err, fault.Newer) {
 			break
 		}
 	}

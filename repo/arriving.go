@@ -342,12 +342,8 @@ func (c chain) begins() bool {
 // the first one becomes the directory of the store's ledger.
 func adopt(batch objectstore.Batch, list []chain, own bool) error {
 	for i, c := range list {
-		g, _, err := dd.DecodeGenesis(c.genesis)
-		if err != nil {
+		if _, _, err := dd.DecodeGenesis(c.genesis); err != nil {
 			return err
-		}
-		if g.StateFormat != prolly.StateFormat {
-			return fault.New("AG0603", "Update the program.", "ledger %s has state format %d, but this program knows only %d", c.ledger.Short(), g.StateFormat, prolly.StateFormat)
 		}
 		if !c.begins() {
 			return fault.New("AG0805", "A bundle of --since has only what is new. Run this in a copy that has the earlier blocks: aergo fetch FILE", "the beginning of the ledger is missing")

@@ -36,10 +36,10 @@ func (s Node) Judge(key []byte) (sync.Judge, error) {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			requests := make([]request.Request, len(part))
+			requests, unread := make([]request.Request, len(part)), make([]error, len(part))
 			for i, data := range part {
-				if q, err := request.Parse(data); err == nil {
-					requests[i] = q
+				if requests[i], unread[i] = request.Parse(data); unread[i] != nil {
+					requests[i] = request.Request{}
 				}
 			}
 			// If the client has gone, it gets the same answers when it pushes the requests again.
@@ -50,6 +50,9 @@ func (s Node) Judge(key []byte) (sync.Judge, error) {
 			}
 			verdicts := make([]sync.Verdict, len(answers))
 			for i, a := range answers {
+				if fault.Is(unread[i], fault.Newer) {
+					a.Err = unread[i]
+				}
 				verdicts[i] = verdictOf(a)
 				if a.Err != nil && err == nil {
 					verdicts[i].Refusal, err = j.refusal(requests[i], a.Err)

@@ -73,7 +73,7 @@ func decodeMerging(data []byte) (m Merging, err error) {
 	if byCell {
 		data = patch.Merge
 	}
-	if err := wire.UnmarshalLimit(data, &m, maxSize); err != nil {
+	if err := wire.UnmarshalVersion1(data, &m, maxSize); err != nil {
 		return m, err
 	}
 	switch {

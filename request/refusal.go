@@ -93,10 +93,10 @@ func (f *Refusal) check() error {
 func (f *Refusal) Fault() error { return fault.New(f.Code, f.Next, "%s", f.Text) }
 
 // RefusalOf returns the refusal for an error, or nil if the request may still run: the error has no code
-// (a problem of this machine), or the branch or the source of a merge has not arrived yet.
+// (a problem of this machine), the branch or the source of a merge has not arrived yet, or this program is too old.
 func RefusalOf(err error) *Refusal {
 	why := fault.Of(err)
-	if why == nil || why.ID == "AG0202" {
+	if why == nil || why.ID == "AG0202" || why.ID == fault.Newer {
 		return nil
 	}
 	plain := func(s string) string {

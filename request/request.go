@@ -146,7 +146,7 @@ func (r Request) Bytes() ([]byte, error) { return wire.Marshal(r) }
 // Parse reads the bytes of one request and checks their form.
 func Parse(data []byte) (Request, error) {
 	var r Request
-	if err := wire.UnmarshalLimit(data, &r, maxSize); err != nil {
+	if err := wire.UnmarshalVersion1(data, &r, maxSize); err != nil {
 		return r, err
 	}
 	switch {

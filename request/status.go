@@ -190,7 +190,7 @@ func (s *Status) readTransaction(l *ledger.Ledger) error {
 
 func (s *Status) readApproval(l *ledger.Ledger, state dd.State) error {
 	a := &s.approval
-	if err := wire.UnmarshalLimit(s.Request.Data, a, dd.MaxApproval); err != nil {
+	if err := wire.UnmarshalVersion1(s.Request.Data, a, dd.MaxApproval); err != nil {
 		return err
 	}
 	if _, _, err := sign.ParseAccount(string(a.Account)); err != nil {

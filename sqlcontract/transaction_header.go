@@ -38,7 +38,7 @@ func DecodeHeader(data []byte) (Header, error) {
 
 func decodeHeader(data []byte) (Header, error) {
 	var h Header
-	if err := wire.UnmarshalLimit(data, &h, maxTransaction+MaxPatch); err != nil {
+	if err := wire.UnmarshalVersion1(data, &h, maxTransaction+MaxPatch); err != nil {
 		return Header{}, fmt.Errorf("decoding a transaction: %w", err)
 	}
 	if len(data) > maxTransaction && !h.IsRevert() {

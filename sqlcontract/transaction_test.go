@@ -98,7 +98,7 @@ func TestForgedTransactions(t *testing.T) {
 		"by another key":         {change(func(h *Header) {}), "AG0601"},
 		"other action":           {change(func(h *Header) { h.Action = "steal" }), "AG0601"},
 		"other ledger":           {change(func(h *Header) { mallory(h); h.Ledger = hashOf("x") }), "AG0602"},
-		"version":                {change(func(h *Header) { mallory(h); h.Version = 2 }), "AG0602"},
+		"version":                {change(func(h *Header) { mallory(h); h.Version = 2 }), fault.Newer},
 		"kind":                   {change(func(h *Header) { mallory(h); h.Kind = 9 }), "AG0602"},
 		"branch":                 {change(func(h *Header) { mallory(h); h.Branch = []byte("some") }), "AG0602"},
 		"a call without action":  {change(func(h *Header) { mallory(h); h.Action = "" }), "AG0602"},
@@ -121,7 +121,7 @@ func TestForgedTransactions(t *testing.T) {
 			mallory(h)
 			h.Kind, h.Action, h.Reverts = KindPatch, "", make([]byte, MaxPatch+maxTransaction)
 		}), "AG0602"},
-		"extension":               {change(func(h *Header) { mallory(h); h.Extensions = wire.Extensions{2: {1}} }), "AG0602"},
+		"extension":               {change(func(h *Header) { mallory(h); h.Extensions = wire.Extensions{2: {1}} }), fault.Newer},
 		"unknown precondition":    {change(func(h *Header) { mallory(h); h.Preconditions = []Precondition{{Kind: 9}} }), "AG0602"},
 		"the answer of an action": {change(func(h *Header) { mallory(h); h.Preconditions = []Precondition{{Kind: 4, Hash: h.Salt[:]}} }), "AG0602"},
 		"malformed precondition":  {change(func(h *Header) { mallory(h); h.Preconditions = []Precondition{{Kind: RowIs, Key: []byte{1}}} }), "AG0602"},

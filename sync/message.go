@@ -54,7 +54,7 @@ func (q Request) encode() ([]byte, error) {
 
 func decodeRequest(data []byte) (Request, error) {
 	var q Request
-	if err := wire.UnmarshalLimit(data, &q, maxRequest); err != nil {
+	if err := wire.UnmarshalVersion1(data, &q, maxRequest); err != nil {
 		return q, err
 	}
 	if s := q.Shallow; s != nil && len(s.States) > MaxKnown {

@@ -333,7 +333,11 @@ func WriteBundle(ctx context.Context, to io.Writer, what Readable, q Request) er
 // ReadBundle reads the output of WriteBundle. It fails with AG0604 for another file.
 func ReadBundle(from io.Reader) (*Reader, error) {
 	head := make([]byte, len(bundleHead))
-	if _, err := io.ReadFull(from, head); err != nil || string(head) != bundleHead {
+	_, err := io.ReadFull(from, head)
+	if n := len(head) - 2; string(head[:n]) == bundleHead[:n] && head[n] >= '2' && head[n] <= '9' {
+		return nil, fault.Unknown("bundle version", head[n]-'0')
+	}
+	if err != nil || string(head) != bundleHead {
 		return nil, fault.New("AG0604", "To create a bundle: aergo bundle create FILE", "the file is not a bundle")
 	}
 	return NewReader(from), nil

@@ -192,7 +192,7 @@ func (h *Server) Greeted(w http.ResponseWriter, r *http.Request) ([]byte, error)
 	if err == nil {
 		body, err = h.sessions.token(body, r.Host, h.Now())
 	}
-	if err != nil && !fault.Is(err, "AG0803") { // keep the more specific error about different clocks
+	if err != nil && !fault.Is(err, "AG0803") && !fault.Is(err, fault.Newer) { // keep the more specific errors
 		err = fault.New("AG0803", "Use the address that aergo serve prints.", "your key signed a greeting that is not valid for this server")
 	}
 	return body, err
@@ -342,6 +342,10 @@ func (h *Server) fetch(w http.ResponseWriter, a *asked) {
 		return
 	}
 	q, bad := decodeRequest(body)
+	if fault.Is(bad, fault.Newer) { // the client can ask again in version 1
+		h.fails(w, a, bad)
+		return
+	}
 	if bad != nil || !q.Ledger.IsZero() && q.Ledger != what.Directories[0].Ledger() {
 		h.refuse(w, http.StatusNotFound, denied)
 		return

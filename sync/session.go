@@ -74,7 +74,7 @@ func (s *sessions) token(body []byte, host string, now time.Time) ([]byte, error
 		return nil, err
 	}
 	var g greeting
-	if err := wire.Unmarshal(signed.Greeting, &g); err != nil {
+	if err := wire.UnmarshalVersion1(signed.Greeting, &g, maxGreeting); err != nil {
 		return nil, err
 	}
 	off := now.Sub(time.UnixMilli(g.Time))

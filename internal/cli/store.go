@@ -370,7 +370,7 @@ func storeText(at *repo.Elsewhere) string {
 		address += " (" + size(at.Cold) + " only there)"
 	}
 	switch {
-	case fault.Is(at.Refused, "AG0912"), fault.Is(at.Refused, "AG0915"):
+	case fault.Is(at.Refused, "AG0912"), fault.Is(at.Refused, "AG0915"), fault.Is(at.Refused, fault.Newer):
 		return address + ": " + clean(at.Refused.Error())
 	case at.Refused != nil:
 		return address + ", which another machine writes; this copy follows. To write here: aergo store take"

@@ -157,6 +157,8 @@ func (a *app) answer(s repo.Answer, dry bool) record.Answer {
 	what := "a request whose signature is not valid"
 	if j.Account != "" {
 		what = clean(j.Call) + " by " + a.who(s.Summary.Account)
+	} else if j.Code == fault.Newer {
+		what = "a request"
 	}
 	if s.Ahead != nil {
 		j.Differs = record.DiffersOf(*s.Ahead, s.Receipt.Said)

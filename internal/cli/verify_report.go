@@ -92,6 +92,8 @@ func verdict(failed error, full bool) string {
 	switch {
 	case exitStatus(failed) != 6:
 		what = "THE VERIFICATION COULD NOT BE COMPLETED, because of trouble on this machine."
+	case fault.Is(failed, fault.Newer):
+		what = "THE LEDGER WAS NOT VERIFIED, because this program is too old for it."
 	case fault.Trouble(failed):
 		what = "THIS COPY OF THE LEDGER IS DAMAGED."
 	}

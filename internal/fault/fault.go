@@ -32,13 +32,26 @@ type Error struct {
 
 // New makes an error from a code, what to do next (may be empty), and what happened. what
 // is a format; %w keeps a cause reachable. If an argument is trouble of this machine, the
-// error takes the code and the next step of that trouble.
+// error takes the code and the next step of that trouble. If an argument is an error of
+// Unknown, New returns that error, so that no caller calls newer data invalid.
 func New(id, next, what string, args ...any) *Error {
 	e := fmt.Errorf(what, args...)
 	if t := troubleIn(e); t != nil {
 		id, next = t.id, t.next
+	} else if Is(e, Newer) {
+		return Of(e)
 	}
 	return &Error{ID: id, What: e.Error(), Next: next, Err: e}
+}
+
+// Newer is the code for data of a later version of a format. Anybody can claim such a version, so the data
+// is refused like invalid data. But the error accuses nobody.
+const Newer = "AG0611"
+
+// Unknown returns the error for a number that the formats keep for later versions, such as ("signature scheme", 3).
+func Unknown(what string, number any) error {
+	return New(Newer, "Upgrade the program that gave this error. If it is the newest version already, do not trust the data.",
+		"this was made by a newer version of aergo, and was not taken: %s %v is unknown here", what, number)
 }
 
 func (e *Error) Error() string { return e.What }

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -24,6 +26,8 @@ func parseNode(kind objectstore.Kind, data []byte) (*node, error) {
 		count: int(binary.BigEndian.Uint16(data[2:])),
 	}
 	switch {
+	case wire.Later(data[0], StateFormat):
+		return nil, fault.Unknown("state format", data[0])
 	case data[0] != StateFormat:
 		return nil, fmt.Errorf("state format %d is not known, only %d", data[0], StateFormat)
 	case n.level > MaxLevel:

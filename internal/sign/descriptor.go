@@ -11,6 +11,7 @@ import (
 
 	"github.com/btcsuite/btcd/btcutil/bech32"
 
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/wire"
 )
 
@@ -168,7 +169,14 @@ func parseDescriptor(data []byte) (Descriptor, error) {
 		}
 		return ContractDescriptor(f.Ledger, f.Contract)
 	}
-	return Descriptor{}, fmt.Errorf("this version does not know its kind %d", data[1])
+	return Descriptor{}, unknownKind(data[1])
+}
+
+func unknownKind(kind byte) error {
+	if wire.Later(kind, KindContract) {
+		return fault.Unknown("account kind", kind)
+	}
+	return fmt.Errorf("no account has the kind %d", kind)
 }
 
 // String shows the keys for people: how many must sign, and the first digits of each.
@@ -282,7 +290,7 @@ func parseAccount(account string) (kind byte, hash [32]byte, err error) {
 		return 0, hash, fmt.Errorf("it contains %d bytes, not %d", len(payload), 1+len(hash))
 	}
 	if payload[0] < KindKey || payload[0] > KindContract {
-		return 0, hash, fmt.Errorf("this version does not know its kind %d", payload[0])
+		return 0, hash, unknownKind(payload[0])
 	}
 	return payload[0], [32]byte(payload[1:]), nil
 }

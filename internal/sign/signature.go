@@ -1,6 +1,7 @@
 package sign
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -9,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/oasisprotocol/curve25519-voi/curve"
 	voi "github.com/oasisprotocol/curve25519-voi/primitives/ed25519"
 	"github.com/oasisprotocol/curve25519-voi/primitives/ed25519/extra/cache"
@@ -90,6 +92,9 @@ var errBadSignature = errors.New("the signature is not valid: it was made with a
 // small order, for which anybody can make signatures, and an invalid form of a
 // HardwareKey.
 func CheckKey(key []byte) error {
+	if len(key) == ed25519.PublicKeySize+1 { // kept for compressed points of P-256
+		return fault.Unknown("a key of the length", len(key))
+	}
 	if len(key) != ed25519.PublicKeySize {
 		if _, err := ParseHardwareKey(key); err != nil {
 			return err
@@ -189,13 +194,22 @@ func badAnswer(what string, args ...any) error {
 	return fault.New("AG0518", "The answer was ignored. Restart ssh-agent and add the key again: ssh-add FILE. If this happens again, another program answers in place of ssh-agent.", what, args...)
 }
 
+// Newer returns an error with the code fault.Newer if the signature has a later scheme, and otherwise nil. No later
+// scheme has the lengths of scheme 1: no hash covers a seal, and a damaged scheme must be called damage.
+func (s Signature) Newer() error {
+	if wire.Later(s.Scheme, SchemeSSHSIG) && (len(s.Key) != ed25519.PublicKeySize || len(s.Bytes) != ed25519.SignatureSize) {
+		return fault.Unknown("signature scheme", s.Scheme)
+	}
+	return nil
+}
+
 // check checks the form of a signature, without verifying it.
 func (s Signature) check() error {
 	switch {
 	case s.Scheme == SchemeSSHSIG:
 		return s.checkSSHSIG()
 	case s.Scheme != SchemeEd25519:
-		return fmt.Errorf("this version does not know signature scheme %d", s.Scheme)
+		return cmp.Or(s.Newer(), fmt.Errorf("there is no such signature of scheme %d", s.Scheme))
 	case len(s.Key) != ed25519.PublicKeySize || len(s.Bytes) != ed25519.SignatureSize:
 		return fmt.Errorf("an ed25519 signature needs a key of 32 bytes and 64 bytes of signature, not %d and %d", len(s.Key), len(s.Bytes))
 	}

@@ -8,6 +8,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/fxamacker/cbor/v2"
+
+	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
 // Raw is the canonical CBOR of one value that is not decoded yet.
@@ -93,6 +95,20 @@ func UnmarshalLimit(data []byte, v any, max int) error {
 	}
 	return Unmarshal(data, v)
 }
+
+// UnmarshalVersion1 is UnmarshalLimit for a map whose key 1 is its version. It fails with fault.Newer for the
+// versions 2 to 23, whatever follows: a later version may have other fields and limits.
+func UnmarshalVersion1(data []byte, v any, max int) error {
+	major, _, at, err := readHead(data, 0)
+	if err == nil && major == majorMap && len(data) > at+1 && data[at] == 1 && Later(data[at+1], 1) {
+		return fault.Unknown("format version", data[at+1])
+	}
+	return UnmarshalLimit(data, v, max)
+}
+
+// Later reports whether a version, kind or scheme is kept for later versions: it is above the last known one, and
+// CBOR writes it in one byte. Other numbers are invalid, so most damage is still called damage.
+func Later(number, known byte) bool { return number > known && number < 24 }
 
 // Check checks that data is exactly one item of canonical CBOR as defined by this
 // package. It does not allocate.

@@ -3,6 +3,8 @@ package wire
 import (
 	"fmt"
 	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
 // Extensions are fields that a later version of a format may add: a key and the canonical
@@ -22,7 +24,7 @@ func (e Extensions) Check(known func(key uint64) bool) error {
 	slices.Sort(keys)
 	for _, key := range keys {
 		if key%2 == 0 && (known == nil || !known(key)) {
-			return fmt.Errorf("this version does not know extension %d, which is required. Upgrade to read this", key)
+			return fault.Unknown("the required extension", key)
 		}
 		if err := Check(e[key]); err != nil {
 			return fmt.Errorf("extension %d: %w", key, err)

@@ -227,11 +227,8 @@ func verifyProof(data []byte, ledger *objectstore.Hash) (Report, Proven, error) 
 
 // read verifies a proof with nothing but the proof file.
 func (in *Proven) read(data []byte, ledgerID *objectstore.Hash, rep *Report) error {
-	if len(data) > MaxProof {
-		return fmt.Errorf("it has %d bytes, %d are allowed", len(data), MaxProof)
-	}
 	p := in.File
-	if err := wire.Unmarshal(data, p); err != nil {
+	if err := wire.UnmarshalVersion1(data, p, MaxProof); err != nil {
 		return err
 	}
 	if p.Version != 1 || len(p.Headers) == 0 || len(p.Headers) > maxChain || len(p.Directory) == 0 {
@@ -374,7 +371,9 @@ func (in *Proven) verifyRow(b branch.Block, rep *Report) error {
 	}
 	rep.Kind = "absent"
 	c, err := cmp.Or(in.engine, sqlcontract.NewEngine(nil)).ContractIn(get, rep.Contract)
-	if err != nil {
+	if err != nil && b.Engine > sqlcontract.EngineNumber { // its contracts may have a later dialect
+		return fault.Unknown("engine", b.Engine)
+	} else if err != nil {
 		return err
 	}
 	if in.contract = c; used != len(p.Rows) {
