@@ -1,7 +1,7 @@
 # The longer jobs. A newcomer needs only: go test -timeout 30m ./...
 export CGO_ENABLED ?= 0
 
-.PHONY: build test race served judges evm languages starlark modules engines kills fuzz soak services chaos corpus cross bench scale ci
+.PHONY: build test race served judges evm languages starlark modules engines freeze kills fuzz soak services chaos corpus cross bench scale ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -45,7 +45,7 @@ evm: ## installs the EVM module, and runs OpenZeppelin's tokens, hostile contrac
 	go -C evm run ./install
 	go -C evm test ./...
 	cd evm/solidity && npm install --silent --no-package-lock && npx solcjs --standard-json --base-path . --include-path node_modules <input.json >output.json
-	AERGO_SOLIDITY=$(CURDIR)/evm/solidity/output.json go test -count=1 -p 1 -timeout 1h -run 'TestSolidity|TestDocs/run-solidity' ./internal/evm ./internal/cli
+	AERGO_SOLIDITY=$(CURDIR)/evm/solidity/output.json go test -count=1 -p 1 -timeout 1h -run 'TestSolidity|TestDocs/run-solidity' ./internal/evm ./internal/cli ./internal/frozen
 	ETHEREUM_TESTS=$(abspath $(ETHEREUM_TESTS)) go -C evm/statetest test -count=1 -timeout 2h -v
 
 # The programs of Versity, SeaweedFS and Ceph. The usual tests take MinIO.
@@ -54,6 +54,13 @@ engines: ## ledgers on other S3 engines, behind a proxy that spoils requests
 	for e in $(ENGINES); do \
 	  AERGO_ENGINE=$$e go test -count=1 -p 1 -timeout 1h -run '(S3|NoVersionIsLeft|TestRemote|ShareAStore)$$/s3' ./objectstore/... ./repo ./internal/host || exit 1; \
 	done
+
+# Only until release 1.0. After it, add the line of a new vector to testdata/SHA256SUMS by hand.
+freeze: ## writes the ledgers of release 1.0 again, and pins them with all golden vectors
+	@! git tag --list 'v[1-9]*' | grep -v -e - || { echo 'This is released, so nothing that is frozen may change.'; exit 1; }
+	AERGO_FREEZE=1 go test -count=1 -run 'TestMakeLedgers|Vectors' ./internal/frozen
+	sha256sum testdata/*.zip testdata/vectors/* internal/*/testdata/vectors.txt internal/function/starlark.wasm.gz > testdata/SHA256SUMS
+	go test -count=1 ./internal/frozen ./internal/archtest
 
 KILLS ?= 1000
 kills: ## the machine that writes to an S3 engine is killed and replaced, KILLS times
