@@ -3,6 +3,7 @@ package sqlcontract
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"time"
 
@@ -30,6 +31,7 @@ type libraries struct {
 	held    map[libraryKey]*function.Library
 	size    int
 	work    uint64
+	loaded  uint64 // the part of work that this machine really did; it decides no result
 	excused time.Duration
 }
 
@@ -50,6 +52,9 @@ func (l *libraries) hold(c *Contract, f *Function, library *function.Library) er
 		return nil
 	}
 	l.size, l.work = l.size+library.Size(), l.work+library.Work()
+	if library.FirstUse() {
+		l.loaded += library.Work()
+	}
 	if l.size > maxLoadedSize || l.work > maxLoadedWork {
 		return fail(codeFunctionFailed, f.Name+": the transaction calls too many modules and scripts; split it")
 	}
@@ -58,6 +63,31 @@ func (l *libraries) hold(c *Contract, f *Function, library *function.Library) er
 	}
 	l.held[c.libraryKey(f)] = library
 	return nil
+}
+
+// with returns the libraries of a block after one more transaction. A block may have no more than one transaction may, or cheap
+// calls could make each verifier load other modules thousands of times.
+func (l libraries) with(more libraries) (all libraries, fits bool) {
+	all = l
+	for key, library := range more.held {
+		if l.held[key] != nil {
+			continue
+		}
+		if len(all.held) == len(l.held) {
+			all.held = make(map[libraryKey]*function.Library)
+			maps.Copy(all.held, l.held)
+		}
+		all.held[key], all.size, all.work = library, all.size+library.Size(), all.work+library.Work()
+	}
+	return all, all.size <= maxLoadedSize && all.work <= maxLoadedWork
+}
+
+// Loaded estimates the microseconds that this machine has spent on loading modules and scripts for the block. The gas of a call
+// does not pay for that.
+func (s *Session) Loaded() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.libraries.loaded
 }
 
 // defineFunctions makes the contract's functions callable in its database. Their code is loaded at the first call.

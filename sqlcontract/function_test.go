@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -258,6 +259,35 @@ func TestLibrariesOfATransaction(t *testing.T) {
 	if got := m.until.Sub(began); got != maxExcused {
 		t.Errorf("the deadline has moved by %s", got)
 	}
+}
+
+// No gas pays for loading, so a block has no more libraries than one transaction may have.
+func TestLibrariesOfABlock(t *testing.T) {
+	w := newWorld(t, "")
+	call := func(c int) VerifiedTransaction {
+		return w.tx("owner", fmt.Sprint("c", c, ".SELECT f0(), f1(), f2(), f3(), f4(), f5(), f6(), f7(), f8(), f9();"), nil)
+	}
+	const contracts = 26 // each with ten modules of its own, which count at least 4 MiB
+	for c := range contracts {
+		source, modules := tinyModules(t, slices.Repeat([]int{c}, 10)...)
+		given := args{}
+		modules.AddTo(given)
+		w.good(w.deployTx("owner", fmt.Sprint("c", c), source, given))
+	}
+	s := w.begin(w.tree)
+	for c := range contracts - 1 {
+		if r, err := s.Run(call(c)); err != nil || r.Status != StatusOK {
+			t.Fatal(c, r, err)
+		}
+	}
+	if _, err := s.Run(call(contracts - 1)); err != ErrFull {
+		t.Errorf("ten more modules: %v", err)
+	}
+	if r, err := s.Run(call(0)); err != nil || r.Status != StatusOK {
+		t.Errorf("modules that the block has: %+v, %v", r, err)
+	}
+	w.commit(s)
+	w.good(call(contracts - 1))
 }
 
 func TestPinModules(t *testing.T) {

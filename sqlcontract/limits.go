@@ -83,7 +83,7 @@ const (
 
 	maxImages = 64 << 20 // bytes of memory with which the modules and scripts of one version begin
 
-	// The libraries that one transaction calls, of all contracts. Those of one version always fit.
+	// The libraries that one transaction calls, of all contracts, and those of one block. Those of one version always fit.
 	maxLoadedSize = 1 << 30 // see function.Library.Size
 	maxLoadedWork = MaxGas  // see function.Library.Work
 

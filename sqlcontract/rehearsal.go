@@ -26,7 +26,7 @@ func (t *Tree) Rehearse(b Block) (*Rehearsal, error) {
 func (r *Rehearsal) Next(b Block) {
 	r.s.mu.Lock()
 	defer r.s.mu.Unlock()
-	r.s.block, r.s.done = b, nil
+	r.s.block, r.s.done, r.s.libraries = b, nil, libraries{}
 	r.s.tally = tally{gas: math.MaxUint64, bytes: math.MaxUint64}
 }
 

@@ -15,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode"
 	"unicode/utf16"
@@ -73,7 +74,11 @@ type Library struct {
 	image   *wasm.Image
 	scripts map[string]int // their indexes by name; nil for a module
 	code    int            // bytes of a module
+	used    atomic.Bool
 }
+
+// FirstUse is true once after the library was loaded.
+func (l *Library) FirstUse() bool { return !l.used.Swap(true) }
 
 // Steps returns the steps of the library's start.
 func (l *Library) Steps() uint64 { return l.image.Steps() }
