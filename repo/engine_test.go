@@ -118,7 +118,7 @@ func TestAnEngineThatThisProgramLacks(t *testing.T) {
 			defer r.Close()
 			for _, full := range []bool{false, true} {
 				rep, err := r.Verify(ctx, audit.Options{Full: full})
-				if c.refused && (code(err) != "AG0603" || !strings.Contains(err.Error(), "engine")) || !c.refused && (err != nil || rep.OtherEngine != 1) {
+				if c.refused && (code(err) != "AG0603" || !strings.Contains(err.Error(), "engine")) || !c.refused && (full && code(err) != audit.IncompleteCode || !full && err != nil || rep.OtherEngine != 1) {
 					t.Errorf("full %v: %d of other engines, %v", full, rep.OtherEngine, err)
 				}
 			}

@@ -125,7 +125,7 @@ func TestEraseAPerson(t *testing.T) {
 	}
 	for _, full := range []bool{false, true} {
 		report, err := s.Verify(ctx, audit.Options{Full: full})
-		if err != nil {
+		if !valid(report, err) {
 			t.Fatal(err)
 		}
 		if report.Erased != 2 || full && (report.Unexecuted == 0 || report.Executed == 0) {

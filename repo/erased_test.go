@@ -95,7 +95,7 @@ func TestVerifyMergesOfErasedCalls(t *testing.T) {
 			t.Helper()
 			for _, full := range []bool{false, true} {
 				report, err := s.Verify(ctx, audit.Options{Full: full})
-				if err != nil {
+				if !valid(report, err) {
 					t.Fatalf("%s, %s, full %v: %v", kind, what, full, err)
 				}
 				if full && (report.Executed != executed || report.Unexecuted != unexecuted) {
@@ -108,7 +108,7 @@ func TestVerifyMergesOfErasedCalls(t *testing.T) {
 		if kind == branch.Consistent {
 			check("a call erased", 6, 1)
 		} else {
-			check("a call erased", 4, 2)
+			check("a call erased", 5, 2)
 		}
 		s.erase("eu")
 		check("the grant erased", 3, 3)

@@ -358,12 +358,11 @@ func TestForgedPicks(t *testing.T) {
 			c.txs[0].Seal = c.tx(c.read("eu", 0), 1).Seal
 			return c.put(alice)
 		}),
-		both("erased later", "", func(c *cells) objectstore.Hash {
+		both("arguments withheld", "the directory did not erase them", func(c *cells) objectstore.Hash {
 			c.txs[0].Blind, c.txs[0].Arguments = nil, nil
 			return c.put(alice)
 		}),
 		both("excluded as erased, which the directory does not say", "contradict each other about whether", func(c *cells) objectstore.Hash {
-			c.txs[1].Blind, c.txs[1].Arguments = nil, nil
 			c.receipts[1].Code, c.receipts[1].Text, c.receipts[1].Gas = "AG0435", "", 0
 			c.record.Verdicts[1].Reason = 435
 			c.rows[0] = nil

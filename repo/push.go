@@ -352,6 +352,7 @@ func (f *Fetched) and(more Fetched) {
 	f.Transactions += more.Transactions
 	f.Executed += more.Executed
 	f.WithoutEVM += more.WithoutEVM
+	f.Unexecuted += more.Unexecuted
 }
 
 // believe returns the answer to a pushed request. If the server says that the request ran, this copy must have

@@ -343,7 +343,9 @@ func (s *seat) take(ctx context.Context, last objectstore.Hash, body []byte, pro
 	for {
 		blocks, err := s.takeOnce(ctx, last, body, proposed)
 		if err == nil && execute {
-			err = s.execute(ctx, blocks)
+			if blocks, err = s.execute(ctx, blocks); proposed && len(blocks) > 0 { // its leader may have put false rows beside an erased call
+				err = errors.New("it cannot be executed in full, because something that it needs was erased or is not in this copy")
+			}
 		}
 		if err == nil {
 			s.came.send()
@@ -440,26 +442,29 @@ func (s *seat) takeDirectory(c chain) error {
 
 // execute runs the transactions of the blocks that never ran here. Blocks of other branches use a
 // separate working tree, so that they do not delay the blocks of this branch.
-func (s *seat) execute(ctx context.Context, blocks []objectstore.Hash) error {
+// It returns the blocks that it could not execute in full.
+func (s *seat) execute(ctx context.Context, blocks []objectstore.Hash) ([]objectstore.Hash, error) {
 	var own, others []objectstore.Hash
 	for _, id := range blocks {
 		if b, err := s.r.ledger.History().Read(id); err != nil {
-			return err
+			return nil, err
 		} else if b.Branch == s.rec.ID {
 			own = append(own, id)
 		} else {
 			others = append(others, id)
 		}
 	}
-	if err := s.executeIn(ctx, s.r.branch(sources), others); err != nil {
-		return err
+	others, err := s.executeIn(ctx, s.r.branch(sources), others)
+	if err != nil {
+		return nil, err
 	}
-	return s.executeIn(ctx, s.r.branch(s.rec.ID), own)
+	own, err = s.executeIn(ctx, s.r.branch(s.rec.ID), own)
+	return append(others, own...), err
 }
 
-func (s *seat) executeIn(ctx context.Context, on *openBranch, blocks []objectstore.Hash) error {
+func (s *seat) executeIn(ctx context.Context, on *openBranch, blocks []objectstore.Hash) (skipped []objectstore.Hash, err error) {
 	if len(blocks) == 0 {
-		return nil
+		return nil, nil
 	}
 	r := s.r
 	defer r.take(on)()
@@ -468,22 +473,22 @@ func (s *seat) executeIn(ctx context.Context, on *openBranch, blocks []objectsto
 		return errors.Is(err, objectstore.ErrNotFound)
 	})
 	if len(blocks) == 0 {
-		return nil
+		return nil, nil
 	}
 	head, err := branch.Head(r.ledger.Store(), s.rec.ID)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	tree, err := r.lend(on, head)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	err = audit.Execute(ctx, r.ledger, tree, blocks)
+	skipped, err = audit.Execute(ctx, r.ledger, tree, blocks)
 	r.giveBack(on, err != nil)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return r.executed(blocks)
+	return skipped, r.executed(blocks, skipped)
 }
 
 // finish moves the head of the branch to the newest final block, if it has come.

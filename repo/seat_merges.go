@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -250,7 +251,7 @@ func (s *seat) lookAtMerges(ctx context.Context) (tell []request.Request, err er
 			defer s.preparing.Store(false)
 			for _, st := range ready {
 				if id := st.Merging().Source; !id.IsZero() {
-					if err := s.prepare(ctx, id, head); err != nil && ctx.Err() == nil {
+					if err := s.prepare(ctx, id, head, st.Merging().ByCell); err != nil && ctx.Err() == nil {
 						s.log(fmt.Errorf("the source of a merge: %w", err))
 					}
 				}
@@ -276,15 +277,13 @@ func (s *seat) lookAtMerges(ctx context.Context) (tell []request.Request, err er
 }
 
 // prepare executes the unexecuted blocks of a merge's source in advance, so that the merge can be checked in one round.
-func (s *seat) prepare(ctx context.Context, source, target objectstore.Hash) error {
-	if some, err := s.r.anyUnexecuted(); err != nil || !some {
-		return err
-	}
-	blocks, err := s.r.ledger.History().Only(source, target)
+func (s *seat) prepare(ctx context.Context, source, target objectstore.Hash, byCell bool) error {
+	blocks, relied, err := s.r.unexecuted(source, target, byCell)
 	if err != nil {
 		return err
 	}
-	return s.execute(ctx, blocks)
+	skipped, err := s.execute(ctx, blocks)
+	return cmp.Or(err, mayRely(skipped, relied))
 }
 
 // proposeMerge makes a block for the first merge that can run, or returns zero. skipped is the number of
@@ -426,7 +425,7 @@ func (s *seat) mayBring(ctx context.Context, b branch.Block) error {
 	if err := audit.Unrevoked(s.r.ledger, source, target); err != nil {
 		return err
 	}
-	return s.prepare(ctx, source, target)
+	return s.prepare(ctx, source, target, rec.Kind == branch.Consistent)
 }
 
 const mergeLess = "Merge an earlier block of the source first. Or run the calls again, in as many blocks as needed: aergo merge SRC --automatic"

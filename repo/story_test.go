@@ -186,7 +186,7 @@ func (s *story) approve(who, source, into string) (request.KeptApproval, error) 
 func (s *story) verify() audit.Report {
 	s.Helper()
 	report, err := s.Verify(ctx, audit.Options{Full: true})
-	if err != nil {
+	if !valid(report, err) {
 		s.Fatal(err)
 	}
 	s.again()
@@ -194,6 +194,14 @@ func (s *story) verify() audit.Report {
 		s.cloned()
 	}
 	return report
+}
+
+// valid tells whether a full verification has found nothing false, and has said so if it skipped a block.
+func valid(r audit.Report, err error) bool {
+	if r.Unexecuted+r.Shallow+r.Unjudged+r.OtherEngine > 0 {
+		return code(err) == audit.IncompleteCode
+	}
+	return err == nil
 }
 
 // again runs all calls of each branch again with nothing changed: the answers and rows must be the same.
@@ -238,7 +246,7 @@ func (s *story) cloned() {
 			s.Errorf("cloning %s: %v", b.Name, b.Refused)
 		}
 	}
-	if _, err := r.Verify(ctx, audit.Options{Full: true}); err != nil {
+	if report, err := r.Verify(ctx, audit.Options{Full: true}); !valid(report, err) {
 		s.Errorf("the clone: %v", err)
 	}
 }

@@ -1,9 +1,12 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -15,37 +18,76 @@ import (
 // merge by cell would bring these rows, and after an automatic merge the target could not be verified
 // in full. Therefore a merge executes such blocks first, unless their producer makes the blocks of the
 // target, too.
+//
+// A block that needs something erased cannot be executed in full, and any writer can make such a block once the directory has erased
+// a row. An automatic merge takes no rows from it. A merge by cell refuses it.
 
 // unexecutedKey, with the id of a block, is in the index while its transactions did not run here.
 const unexecutedKey = "unexecuted/"
 
 func unexecutedIndex(id objectstore.Hash) []byte { return append([]byte(unexecutedKey), id[:]...) }
 
-// execute executes the blocks that a merge of source brings and that never ran here.
-func (d *draft) execute(ctx context.Context, source objectstore.Hash) error {
-	blocks, err := d.unexecuted(source)
-	if err != nil || len(blocks) == 0 {
+// execute executes the blocks that a merge of source needs and that never ran here. inCouncil tells whether other producers will
+// check the merge.
+func (d *draft) execute(ctx context.Context, source objectstore.Hash, byCell, inCouncil bool) error {
+	all, relied, err := d.r.unexecuted(source, d.parent.ID, byCell)
+	if err != nil || len(all) == 0 {
 		return err
+	}
+	state, err := d.r.ledger.DD().At(d.directory)
+	if err != nil {
+		return err
+	}
+	var blocks []objectstore.Hash
+	for _, id := range all {
+		b, err := d.r.ledger.History().Read(id)
+		if err != nil {
+			return err
+		}
+		if b.Ledger != d.r.ledger.ID() {
+			continue
+		}
+		if err := d.r.ledger.MayProduce(state, b.Producer, d.record); ledger.IsDenial(err) || err == nil && inCouncil && relied[id] {
+			blocks = append(blocks, id)
+		} else if err != nil {
+			return err
+		}
+	}
+	if len(blocks) == 0 {
+		return nil
 	}
 	if err := d.session.Rollback(); err != nil {
 		return err
 	}
-	err = audit.Execute(ctx, d.r.ledger, d.tree, blocks)
+	skipped, err := audit.Execute(ctx, d.r.ledger, d.tree, blocks)
 	if err := errors.Join(err, d.open()); err != nil {
 		return fault.New("AG0603", "Merge only the blocks before it, and do not trust the account that made it.", "the source is not merged: %w", err)
 	}
-	if d.nobody || d.r.ledger.Store().Writable() != nil {
-		return nil
+	if !d.nobody && d.r.ledger.Store().Writable() == nil {
+		err = d.r.executed(blocks, skipped)
 	}
-	return d.r.executed(blocks)
+	return cmp.Or(err, mayRely(skipped, relied))
 }
 
-// executed notes that the transactions of blocks ran here.
-func (r *Repository) executed(blocks []objectstore.Hash) error {
+// mayRely refuses a merge by cell that relies on a block that could not be executed.
+func mayRely(skipped []objectstore.Hash, relied map[objectstore.Hash]bool) error {
+	for _, id := range skipped {
+		if relied[id] {
+			return fault.New("AG0713", "Run the calls again: aergo merge SRC --automatic. After a rebase of the source, merges by cell work again.",
+				"the rows of block %s may be false: it cannot be executed again, because something that it needs was erased or is not in this copy", id.Short())
+		}
+	}
+	return nil
+}
+
+// executed notes that the transactions of blocks ran here, except those of the skipped blocks.
+func (r *Repository) executed(blocks, skipped []objectstore.Hash) error {
 	batch := r.ledger.Store().NewBatch()
 	defer batch.Close()
 	for _, id := range blocks {
-		if err := batch.SetIndex(unexecutedIndex(id), nil); err != nil {
+		if len(skipped) > 0 && skipped[0] == id { // both have the same order
+			skipped = skipped[1:]
+		} else if err := batch.SetIndex(unexecutedIndex(id), nil); err != nil {
 			return err
 		}
 	}
@@ -61,37 +103,63 @@ func (r *Repository) anyUnexecuted() (bool, error) {
 	return false, err
 }
 
-func (d *draft) unexecuted(source objectstore.Hash) (list []objectstore.Hash, err error) {
-	store := d.r.ledger.Store()
-	if some, err := d.r.anyUnexecuted(); err != nil || !some {
-		return nil, err
+// unexecuted returns the blocks that never ran here, of those that a merge brings or relies on. Only a merge by cell relies on blocks.
+func (r *Repository) unexecuted(source, target objectstore.Hash, byCell bool) (list []objectstore.Hash, relied map[objectstore.Hash]bool, err error) {
+	if some, err := r.anyUnexecuted(); err != nil || !some {
+		return nil, nil, err
 	}
-	state, err := d.r.ledger.DD().At(d.directory)
+	var blocks []objectstore.Hash
+	if byCell {
+		blocks, err = r.reliedOn(source, target)
+	}
+	brought, err2 := r.ledger.History().Only(source, target)
+	if err := errors.Join(err, err2); err != nil {
+		return nil, nil, err
+	}
+	relied = map[objectstore.Hash]bool{}
+	for i, id := range slices.Concat(blocks, brought) {
+		if _, err := r.ledger.Store().Index(unexecutedIndex(id)); err == nil && !relied[id] {
+			list, relied[id] = append(list, id), i < len(blocks)
+		} else if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+			return nil, nil, err
+		}
+	}
+	return list, relied, nil
+}
+
+// reliedOn returns the blocks from whose results the states of the source and the merge bases follow, the older ones first. The target
+// may have such a block already, by an automatic merge. Blocks on the lines of the target and of main are left out: the target's rows come from those.
+func (r *Repository) reliedOn(source, target objectstore.Hash) (list []objectstore.Hash, err error) {
+	history, seen := r.ledger.History(), map[objectstore.Hash]bool{}
+	main := target // a copy may lack main
+	if b, err := r.ledger.Branch(string(branch.Main)); err == nil {
+		main = b.Head
+	}
+	todo, err := history.MergeBases(source, target)
 	if err != nil {
 		return nil, err
 	}
-	blocks, err := d.r.ledger.History().Only(source, d.parent.ID)
-	if err != nil {
-		return nil, err
-	}
-	for _, id := range blocks {
-		if _, err := store.Index(unexecutedIndex(id)); errors.Is(err, objectstore.ErrNotFound) {
-			continue
-		} else if err != nil {
+	for todo = append(todo, source); len(todo) > 0; todo = todo[1:] {
+		b, err1 := history.Read(todo[0])
+		own, err2 := history.OnLine(todo[0], target)
+		ofMain, err3 := history.OnLine(todo[0], main)
+		if err := errors.Join(err1, err2, err3); err != nil {
 			return nil, err
 		}
-		b, err := d.r.ledger.History().Read(id)
-		if err != nil {
-			return nil, err
-		}
-		if b.Ledger != d.r.ledger.ID() {
+		if own || ofMain || seen[b.ID] || len(b.Parents) == 0 {
 			continue
 		}
-		if err := d.r.ledger.MayProduce(state, b.Producer, d.record); ledger.IsDenial(err) {
-			list = append(list, id)
-		} else if err != nil {
-			return nil, err
+		seen[b.ID], list, todo = true, append(list, b.ID), append(todo, b.Parents[0])
+		if len(b.Parents) == 2 {
+			rec, err := branch.ReadMergeRecord(r.ledger.Store(), b.MergeRecord)
+			if err != nil {
+				return nil, err
+			}
+			if rec.Kind == branch.Consistent {
+				todo = append(append(todo, rec.Bases...), rec.Source)
+			}
 		}
 	}
+	slices.Reverse(list)
 	return list, nil
 }

@@ -1,11 +1,13 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 )
 
@@ -101,25 +103,27 @@ func (r *Repository) renewWork() (files int, err error) {
 // signatures, permissions, links, lists, every node of the state map, and that
 // each block's change set leads from its parent's state to its own. With Full
 // it also executes every transaction again and compares every root; if a block needs an EVM module
-// that is not installed, it checks the rest and fails with AG0930.
+// that is not installed, it checks the rest and fails with AG0930. If it cannot check a block in full for another
+// reason, such as an erasure, it checks the rest and fails with audit.IncompleteCode; the Report says what is left.
 //
-// If the ledger is valid, Verify removes the working trees, so that later reads use only verified data.
+// If it finds nothing false, Verify removes the working trees, so that later reads use only verified data.
 func (r *Repository) Verify(ctx context.Context, o audit.Options) (audit.Report, error) {
 	report, err := audit.Verify(ctx, r.ledger, o)
 	if stopped := ctx.Err(); err != nil && stopped != nil {
 		return report, stopped // an interruption says nothing about the ledger
 	}
-	if err != nil || r.dir == "" {
+	if err != nil && !fault.Is(err, audit.IncompleteCode) || r.dir == "" {
 		return report, err
 	}
 	if r.untouched {
-		left, err := filepath.Glob(filepath.Join(r.dir, metaDir, "work", "*", "*.db"))
+		left, other := filepath.Glob(filepath.Join(r.dir, metaDir, "work", "*", "*.db"))
 		report.Unchecked = len(left)
-		return report, err
+		return report, cmp.Or(other, err)
 	}
 	defer r.alone()()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	report.Renewed, err = r.renewWork()
-	return report, err
+	renewed, other := r.renewWork()
+	report.Renewed = renewed
+	return report, cmp.Or(other, err)
 }

@@ -3,6 +3,8 @@ package sqlcontract
 import (
 	"bytes"
 	"errors"
+
+	"github.com/aergo-git/aergo-git/internal/prolly"
 )
 
 // Commit makes the sealed state the tree's state. Call it after the store has written the block;
@@ -56,11 +58,19 @@ func (s *Session) rollback() error {
 	if s.ended {
 		return nil
 	}
+	s.tree.mu.Lock()
+	defer s.tree.mu.Unlock()
+	s.undo()
+	s.tree.state = s.base // Assume may have changed it
+	s.end()
+	return nil
+}
+
+// undo takes the changes of the block out of the databases. The caller holds the tree's lock.
+func (s *Session) undo() {
 	t := s.tree
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	for _, db := range s.began {
-		if db.conn == nil {
+		if db.lent = false; db.conn == nil {
 			continue
 		}
 		if t.open[db.contract.Name] != db {
@@ -77,7 +87,47 @@ func (s *Session) rollback() error {
 			delete(t.open, db.contract.Name)
 		}
 	}
-	s.end()
+}
+
+// Assume records a transaction with the receipt and the rows that its block has, without running it. So a verifier can
+// run the transactions after one that needs something erased, also after Run has failed for that reason. End the session with
+// Rollback. Use only a tree in memory that nobody else reads, because its databases take the unverified rows.
+func (s *Session) Assume(tx VerifiedTransaction, receipt Receipt, rows []RowChange) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if errors.Is(s.broken, prolly.ErrErased) {
+		s.broken = nil
+	}
+	if err := s.usable(); err != nil {
+		return err
+	}
+	done, _, err := s.count(tx, receipt, rows)
+	if err == nil {
+		s.capture.reset()
+		err = s.record(done)
+	}
+	if err != nil {
+		return err
+	}
+	var edits []prolly.Edit
+	listed := map[string]bool{}
+	for _, done := range s.done[s.applied:] {
+		for _, r := range done.rows {
+			if key := string(r.Key); !listed[key] {
+				listed[key], edits = true, append(edits, prolly.Edit{Key: r.Key, Value: s.overlay[key].New})
+			}
+		}
+	}
+	s.tree.mu.Lock()
+	defer s.tree.mu.Unlock()
+	state, err := s.tree.state.Apply(edits)
+	if err != nil {
+		return err
+	}
+	s.undo() // each database gets the rows of state when it is used next
+	s.tree.state, s.applied, s.began = state, len(s.done), nil
+	clear(s.touched)
+	clear(s.contracts)
 	return nil
 }
 

@@ -1,12 +1,15 @@
 package sqlcontract
 
 import (
+	"bytes"
 	"crypto/ed25519"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -223,11 +226,35 @@ func (w *world) replay(dir string, lose func(block int) bool) {
 				w.t.Fatalf("replaying block %d: %v", i+1, err)
 			}
 		}
+		done := s.done
 		d := w.commit(s)
+		if dir == "" && len(done) > 1 && len(done) < 30 {
+			w.assume(tree, Block{Parent: root, Branch: w.branch, Number: uint64(i + 1), Time: w.times[i]}, done)
+		}
 		if want := w.seals[i]; d.State != want.State || d.Receipts != want.Receipts || d.Changes != want.Changes || d.Transactions != want.Transactions {
 			w.t.Fatalf("replaying block %d: state %s and receipts %s, not %s and %s", i+1, d.State.Short(), d.Receipts.Short(), want.State.Short(), want.Receipts.Short())
 		}
 		root = d.State
+	}
+}
+
+// assume runs every second transaction of a block again, assumes the others, and wants the same results.
+func (w *world) assume(tree *Tree, b Block, done []recorded) {
+	w.t.Helper()
+	root := tree.Root()
+	s, err := tree.Begin(b)
+	for i := 0; err == nil && i < len(done); i++ {
+		if was := done[i]; (i+int(b.Number))%2 == 0 {
+			err = s.Assume(was.tx, was.receipt, was.rows)
+		} else if _, err = s.Run(was.tx); err == nil && (!bytes.Equal(s.done[i].answer.Data, was.answer.Data) || !slices.EqualFunc(s.done[i].rows, was.rows, RowChange.Same)) {
+			err = fmt.Errorf("transaction %d gives %+v, not %+v", i, s.done[i].receipt, was.receipt)
+		}
+	}
+	if err != nil {
+		w.t.Fatalf("block %d with assumed transactions: %v", b.Number, err)
+	}
+	if err := errors.Join(s.Rollback(), tree.MoveTo(root)); err != nil {
+		w.t.Fatal(err)
 	}
 }
 

@@ -246,8 +246,9 @@ func (c *company) branch(name string) string {
 // verify runs all transactions and merges again.
 func (c *company) verify() {
 	c.Helper()
-	_, err := c.Verify(ctx, audit.Options{Full: true})
-	c.ok(err)
+	if report, err := c.Verify(ctx, audit.Options{Full: true}); report.Erased == 0 || !fault.Is(err, audit.IncompleteCode) {
+		c.ok(err)
+	}
 }
 
 func (c *company) head(on string) objectstore.Hash { return sure(c.Ledger().Branch(on)).Head }

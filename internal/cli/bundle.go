@@ -108,6 +108,9 @@ func (a *app) bundleVerify(c *ucli.Context) error {
 			return fault.New("AG0603", "Ask for another copy.", "the bundle is not valid as a whole")
 		}
 	}
+	if err := did.Incomplete(); err != nil {
+		return err
+	}
 	a.done("The bundle has ledger %s: %s, %s re-executed.  id %s", r.Ledger().ID().Short(), plural(did.Blocks, "block"), plural(did.Executed, "transaction"), record.ID(r.Ledger().ID()))
 	return nil
 }

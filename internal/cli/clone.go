@@ -435,7 +435,7 @@ func (a *app) sayFetched(did repo.Fetched) {
 		}
 	}
 	a.columns(lines)
-	a.withoutEVM(did.WithoutEVM)
+	a.notExecuted(did.Report)
 	if did.Files > 0 {
 		a.say("  %s", plural(did.Files, "file"))
 	}

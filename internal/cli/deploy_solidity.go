@@ -99,11 +99,3 @@ func solidityFunctions(c *sqlcontract.Contract) map[string]string {
 	}
 	return actions
 }
-
-// withoutEVM warns that blocks have arrived which should have been executed again, and were not.
-func (a *app) withoutEVM(blocks int) {
-	if blocks > 0 {
-		a.note("  %s not executed again, because this machine lacks the EVM module. The results of all calls in them may be false.", plural(blocks, "block"))
-		a.note("  Install it (aergo explain AG0446), then run: aergo verify --full")
-	}
-}

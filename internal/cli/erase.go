@@ -88,7 +88,9 @@ func (a *app) erasure(r *repo.Repository, reason dd.Reason, args []string) (chan
 // tellErasure prints what will be erased, what stays, and which checks become impossible.
 func (a *app) tellErasure(e change.Erasure) {
 	a.say("Arguments and answers of %s, and %s of rows.", plural(e.Transactions, "transaction"), plural(e.Values, "value"))
-	a.say("aergo verify --full will check only the changes of %s, without running the calls again.", plural(e.Unexecuted, "block"))
+	if e.Unexecuted > 0 {
+		a.say("aergo verify --full will execute %s only in part, and end with the status 1.", plural(e.Unexecuted, "block"))
+	}
 	for _, text := range heldTexts(e.Staying) {
 		a.say("%s stays as it is until a call changes or deletes the row on each branch.", text)
 	}

@@ -101,7 +101,7 @@ func (a *app) sayTaken(t repo.Copied, name string, known bool) {
 	if !t.Public {
 		a.say("  The origin is private. You can read it because your key has a role there; think before you pass it on.")
 	}
-	if a.withoutEVM(v.WithoutEVM); !t.Executed && v.WithoutEVM == 0 {
+	if a.notExecuted(v); !t.Executed && v.Incomplete() == nil {
 		a.say("  The origin is long, so only its states and signatures were verified. To execute all transactions again: aergo verify --full")
 	}
 	if !known {

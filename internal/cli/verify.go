@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -48,7 +50,7 @@ func (a *app) verify(c *ucli.Context) error {
 	if out != nil && a.ctx.Err() == nil {
 		err = out.write(a.reportText(r.Ledger(), report, failed, out, c.Bool("full"), c.String("ledger") != ""))
 	}
-	if failed != nil {
+	if failed != nil && !fault.Is(failed, audit.IncompleteCode) {
 		a.reported(out, err)
 		return failed
 	}
@@ -58,13 +60,17 @@ func (a *app) verify(c *ucli.Context) error {
 	if a.json {
 		j := record.VerificationOf(r.Ledger().ID(), report, c.Bool("full"))
 		j.Report = c.String("report")
-		return a.emit(j)
+		return cmp.Or(a.emit(j), failed)
 	}
 	executed := plural(report.Transactions, "transaction")
 	if c.Bool("full") {
 		executed = plural(report.Executed, "transaction") + " re-executed"
 	}
-	a.done("%s, %s, %s, %s of change, %s.", plural(report.Blocks, "block"), plural(report.Signatures, "signature"),
+	say := a.done
+	if failed != nil {
+		say = a.say
+	}
+	say("%s, %s, %s, %s of change, %s.", plural(report.Blocks, "block"), plural(report.Signatures, "signature"),
 		executed, plural(int(report.Rows), "row"), plural(report.DirBlocks, "directory block"))
 	for _, line := range skipped(report) {
 		a.say("  %s", line)
@@ -83,7 +89,7 @@ func (a *app) verify(c *ucli.Context) error {
 	if !c.Bool("full") {
 		a.next("to execute every transaction again: aergo verify --full")
 	}
-	return nil
+	return failed
 }
 
 // skipped lists what a verification could not check.
@@ -91,14 +97,28 @@ func skipped(report audit.Report) (lines []string) {
 	for _, n := range []struct {
 		n    int
 		what string
-	}{{report.Shallow, "blocks of which only the headers are here; their signatures and rights are valid. To get the rest: aergo fetch --unshallow"}, {report.Unjudged, "merges whose choice of calls was not checked, because their sources are not here; their changes and signatures are valid"}, {report.Erased, "transactions whose arguments were erased"}, {report.Unexecuted, "blocks not executed again, because arguments were erased; their changes and signatures are valid"}, {report.WithoutEVM, "blocks not executed again, because this machine lacks the EVM module of their Solidity contracts; their changes and signatures are valid. See: aergo explain AG0446"}, {report.OtherEngine, "blocks not executed again, because this program does not have their engine; their changes and signatures are valid"}} {
+	}{{report.Shallow, "blocks of which only the headers are here; their signatures and rights are valid. To get the rest: aergo fetch --unshallow"}, {report.Unjudged, "merges whose choice of calls was not checked, because their sources are not here; their signatures are valid, and their results may be false"}, {report.Erased, "transactions whose arguments were erased"}, {report.Unexecuted, "blocks executed again only in part, because arguments or rows were erased; the results of the other calls may be false"}, {report.WithoutEVM, "blocks not executed again, because this machine lacks the EVM module of their Solidity contracts; their signatures are valid, and their results may be false. See: aergo explain AG0446"}, {report.OtherEngine, "blocks not executed again, because this program does not have their engine; their signatures are valid, and their results may be false"}} {
 		if n.n > 0 {
 			lines = append(lines, fmt.Sprintf("%d %s", n.n, n.what))
 		}
+	}
+	if len(report.Unproven) > 0 {
+		lines = append(lines, "Calls that were not executed again have changed rows of: "+clean(strings.Join(report.Unproven, ", ")))
 	}
 	return lines
 }
 
 func otherLedger(r *repo.Repository, expected fmt.Stringer) error {
 	return fault.New("AG0601", "aergo status shows the ledger of this folder.", "this folder holds ledger %s, not %s", r.Ledger().ID(), expected)
+}
+
+// notExecuted warns that blocks have arrived which should have been executed again, and were not.
+func (a *app) notExecuted(r audit.Report) {
+	if r.Unexecuted > 0 {
+		a.note("  %s executed again only in part, because arguments or rows were erased. The results of the other calls may be false.", plural(r.Unexecuted, "block"))
+	}
+	if r.WithoutEVM > 0 {
+		a.note("  %s not executed again, because this machine lacks the EVM module. The results of all calls in them may be false.", plural(r.WithoutEVM, "block"))
+		a.note("  Install it (aergo explain AG0446), then run: aergo verify --full")
+	}
 }

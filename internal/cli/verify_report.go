@@ -87,6 +87,8 @@ func verdict(failed error, full bool) string {
 		return "Every signature, right and state is valid. The transactions were executed again.\n"
 	case failed == nil:
 		return "Every signature, right and state is valid.\n"
+	case fault.Is(failed, audit.IncompleteCode):
+		return "THE VERIFICATION IS NOT COMPLETE. Nothing false was found, but some blocks could not be checked in full: see NOT PROVEN.\n"
 	}
 	what := "THE LEDGER IS NOT VALID."
 	switch {
@@ -111,7 +113,7 @@ func (a *app) reportText(r *ledger.Ledger, found audit.Report, failed error, out
 	origin, err2 := r.Origin()
 	account, err3 := r.AccountFor(out.key)
 	branches, err4 := r.Branches()
-	if err := errors.Join(err1, err2, err3, err4); err != nil && failed == nil {
+	if err := errors.Join(err1, err2, err3, err4); err != nil && (failed == nil || fault.Is(failed, audit.IncompleteCode)) {
 		return "", err
 	}
 	key, err := sign.KeyOf(out.key)
@@ -127,6 +129,9 @@ func (a *app) reportText(r *ledger.Ledger, found audit.Report, failed error, out
 	t.say("Verification of ledger %s", record.ID(r.ID()))
 	t.say("All times are in UTC.\n")
 	t.WriteString(verdict(failed, full))
+	if fault.Is(failed, audit.IncompleteCode) { // it went through all blocks
+		failed = nil
+	}
 	if failed != nil {
 		t.say("This report is about what was verified before the error.\n")
 	}

@@ -344,7 +344,8 @@ func TestAMissingModuleIsNoVerdict(t *testing.T) {
 	// So do producers check a block before they vote for it.
 	tree := must(b.Ledger().TreeIn(b.Ledger().Parts()[0], sqlcontract.EmptyState()))
 	defer tree.Close()
-	b.refused(audit.Execute(t.Context(), b.Ledger(), tree, []objectstore.Hash{must(b.Ledger().Branch("eu")).Head}), "AG0930")
+	_, stopped := audit.Execute(t.Context(), b.Ledger(), tree, []objectstore.Hash{must(b.Ledger().Branch("eu")).Head})
+	b.refused(stopped, "AG0930")
 
 	// A call that is refused halfway leaves nothing, and the other calls go on. It has cost work, so it ends the turn of its signer.
 	b.deploy("shop", "DIALECT 1; USE bank AS b; USE puppet AS p; CREATE ACTION buy() PUBLIC AS BEGIN CALL b.pay(100); CALL p.act(x'00'); END;")

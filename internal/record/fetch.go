@@ -13,6 +13,7 @@ type Fetched struct {
 	Transactions int             `json:"transactions"`
 	Executed     int             `json:"executed"`              // transactions that were executed again
 	WithoutEVM   int             `json:"without_evm,omitempty"` // blocks that were not, because this machine lacks their EVM module
+	Unexecuted   int             `json:"unexecuted,omitempty"`  // blocks that were only in part, because of an erasure
 }
 
 // FetchedBranch is a branch that the other copy has.
@@ -39,7 +40,7 @@ type Left struct {
 
 // FetchedOf makes a Fetched.
 func FetchedOf(ledger objectstore.Hash, did repo.Fetched) Fetched {
-	j := Fetched{ID(ledger), []FetchedBranch{}, did.Blocks, did.Transactions, did.Executed, did.WithoutEVM}
+	j := Fetched{ID(ledger), []FetchedBranch{}, did.Blocks, did.Transactions, did.Executed, did.WithoutEVM, did.Unexecuted}
 	for _, b := range did.Branches {
 		is := FetchedBranch{Name: b.Name, New: b.New, Head: ID(b.Head), Blocks: b.Blocks, Refused: Problem(b.Refused)}
 		if !b.Before.IsZero() {

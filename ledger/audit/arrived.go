@@ -46,11 +46,11 @@ func (a *Arrival) Close() { a.run.close() }
 func (a *Arrival) Report() Report { return a.run.report }
 
 // Block verifies a block and writes its state. Its parents have to be verified before. executed tells
-// whether its transactions ran again.
+// whether all its transactions ran again.
 func (a *Arrival) Block(id objectstore.Hash) (executed bool, err error) {
 	v := a.run
 	v.full = v.work < a.most
-	skipped := v.report.WithoutEVM
+	skipped, before := v.report.WithoutEVM, v.report.skipped()
 	if err := errors.Join(v.ctx.Err(), v.block(id)); err != nil {
 		if v.full { // its receipts may understate its gas, so charge a full block
 			v.work += sqlcontract.BlockGas / callGas
@@ -66,28 +66,37 @@ func (a *Arrival) Block(id objectstore.Hash) (executed bool, err error) {
 		return false, evm.Refused(v.missing)
 	}
 	v.checked[id] = true
-	return v.full && v.report.WithoutEVM == skipped, nil
+	return v.full && v.report.skipped() == before, nil
 }
 
 // Execute re-executes blocks that were not executed on arrival, parents first. No session may be using tree. Execute leaves the
-// tree at another state.
-func Execute(ctx context.Context, r *ledger.Ledger, tree *sqlcontract.Tree, blocks []objectstore.Hash) error {
+// tree at another state. It returns the blocks that it could not execute in full, mostly because of an erasure. Their results may be false.
+func Execute(ctx context.Context, r *ledger.Ledger, tree *sqlcontract.Tree, blocks []objectstore.Hash) (skipped []objectstore.Hash, err error) {
 	v, err := standing(ctx, r)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	v.full, v.late, v.trees[r.ID()] = true, true, tree
+	defer func() {
+		delete(v.trees, r.ID())
+		v.close()
+	}()
 	for _, id := range blocks {
-		if err := errors.Join(ctx.Err(), v.later(id)); err != nil {
-			return ledger.Failed("block "+id.Short(), err)
+		before := v.report.skipped()
+		err := errors.Join(ctx.Err(), v.later(id))
+		if fault.Is(err, branch.ShallowCode) || err == nil && v.report.skipped() > before {
+			skipped = append(skipped, id)
+		} else if err != nil {
+			return nil, ledger.Failed("block "+id.Short(), err)
 		}
 	}
-	return nil
+	return skipped, nil
 }
 
 // later executes a block. All other checks were done when the block arrived.
 func (v *run) later(id objectstore.Hash) error {
 	if shallow, err := v.history.Shallow(id); err != nil || shallow {
+		v.report.Shallow++
 		return err
 	}
 	b, err := v.r.History().Read(id)
@@ -114,9 +123,7 @@ func (v *run) later(id objectstore.Hash) error {
 	if err != nil {
 		return err
 	}
-	if err := v.r.States().Need(parent); fault.Is(err, branch.ShallowCode) {
-		return nil // a value was erased from the base state of this shallow copy
-	} else if err != nil {
+	if err := v.r.States().Need(parent); err != nil {
 		return err
 	}
 	return v.executed(b, parent.Header, state, verified, txs, receipts)

@@ -1,6 +1,8 @@
 package audit
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -16,40 +18,44 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// execute runs a block's transactions again on its parent's state and compares
-// every root.
-func (v *run) execute(b branch.Block, parent branch.Header, state dd.State, m *merged, txs []sqlcontract.VerifiedTransaction, receipts []sqlcontract.Receipt) error {
-	r := v.r
+// IncompleteCode is the code of a full verification that has found nothing false, but could not check all blocks in full.
+const IncompleteCode = "AG0746"
+
+// spare is the key in run.trees of a tree in memory, for a run that was given the tree of a branch.
+var spare objectstore.Hash
+
+// begin opens a session for a block on its parent's state. tree is a key of run.trees.
+func (v *run) begin(part *ledger.Part, tree objectstore.Hash, b branch.Block, parent branch.Header, state dd.State, m *merged) (*sqlcontract.Session, error) {
 	rec, err := v.branch(b.Branch)
 	if err != nil {
-		return err
-	}
-	part, err := r.PartOf(b.Ledger)
-	if err != nil {
-		return err
-	}
-	tree := v.trees[part.Ledger]
-	if tree == nil {
-		if tree, err = r.TreeIn(part, sqlcontract.EmptyState()); err != nil {
-			return err
-		}
-		v.trees[part.Ledger] = tree
-	}
-	if err := tree.MoveTo(parent.State); err != nil {
-		return err
+		return nil, err
 	}
 	keep, err := KeepsInvariants(state, b.Branch)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	price, err := priceIn(v.history, part, state, b)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	s, err := tree.Begin(sqlcontract.Block{
-		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Merge: m != nil, Cells: m != nil && m.Kind == branch.Consistent, Again: m != nil && m.Kind == branch.Picked, Invariants: keep, Price: price,
+	if v.trees[tree] == nil {
+		fresh, err := v.r.TreeIn(part, parent.State)
+		if err != nil {
+			return nil, err
+		}
+		v.trees[tree] = fresh
+	}
+	return v.trees[tree].Begin(sqlcontract.Block{
+		Parent: parent.State, Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Invariants: keep, Price: price,
+		Merge: m != nil, Cells: m != nil && m.Kind == branch.Consistent, Again: m != nil && m.Kind == branch.Picked,
 		May: func(account objectstore.Account, keys []byte) error { return ledger.Runs(state, account, keys, rec) },
 	})
+}
+
+// execute runs a block's transactions again on its parent's state and compares
+// every root.
+func (v *run) execute(part *ledger.Part, b branch.Block, parent branch.Header, state dd.State, m *merged, txs []sqlcontract.VerifiedTransaction, receipts []sqlcontract.Receipt) error {
+	s, err := v.begin(part, b.Ledger, b, parent, state, m)
 	if err != nil {
 		return err
 	}
@@ -78,6 +84,7 @@ func (v *run) execute(b branch.Block, parent branch.Header, state dd.State, m *m
 		}
 	}
 	v.report.Executed += len(txs)
+	v.work += int(s.Loaded() / callGas)
 	for _, receipt := range receipts {
 		v.work += 1 + int(receipt.Gas/callGas)
 	}
@@ -115,6 +122,75 @@ func (v *run) again(part *ledger.Part, s *sqlcontract.Session, parent objectstor
 	return s.Seal()
 }
 
+// partly executes those transactions of a block that need nothing erased, and compares their receipts and rows. For the others
+// it believes the block, and notes the contracts whose rows they change. It does not compute a merge again.
+func (v *run) partly(part *ledger.Part, b branch.Block, parent branch.Header, state dd.State, m *merged, txs []sqlcontract.VerifiedTransaction, receipts []sqlcontract.Receipt) error {
+	if !v.erases {
+		if ids, err := v.r.ErasedIDs(); err != nil || len(ids) == 0 {
+			return cmp.Or(err, errors.New("it needs a value that is missing, but the directory did not erase anything"))
+		}
+		v.erases = true
+	}
+	changes, err := v.r.Changes(b)
+	if err != nil {
+		return err
+	}
+	tree := b.Ledger
+	if v.late {
+		tree = spare
+	}
+	s, err := v.begin(part, tree, b, parent, state, m)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = s.Rollback() }() // the tree is in memory
+	stuck := map[string]bool{}          // contracts whose calls have met an erased value; each further try could read all their rows
+	for i, t := range txs {
+		if err := v.ctx.Err(); err != nil {
+			return err
+		}
+		if h := t.Header(); t.Arguments() != nil && !h.OfMerge() && receipts[i].Status != sqlcontract.StatusExcluded && !stuck[h.Contract] {
+			err := runs(s, t, receipts[i], changes[i])
+			if err == nil {
+				v.report.Executed++
+				continue
+			}
+			if stuck[h.Contract] = errors.Is(err, prolly.ErrErased); !stuck[h.Contract] {
+				return err
+			}
+		}
+		for _, row := range changes[i] {
+			contract, _, _, err := sqlcontract.RowKey(row.Key)
+			if err != nil {
+				return err
+			}
+			if at, known := slices.BinarySearch(v.report.Unproven, contract); !known {
+				v.report.Unproven = slices.Insert(v.report.Unproven, at, contract)
+			}
+		}
+		if err := s.Assume(t, receipts[i], changes[i]); err != nil {
+			return err
+		}
+	}
+	v.report.Unexecuted++
+	v.work += sqlcontract.BlockGas / callGas // its receipts may understate its gas
+	return nil
+}
+
+// runs executes a transaction, and compares its receipt and rows with those of its block.
+func runs(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, receipt sqlcontract.Receipt, rows []sqlcontract.RowChange) error {
+	if _, err := s.Run(t); err != nil {
+		return fmt.Errorf("executing transaction %s again: %w", t.ID().Short(), err)
+	}
+	again, changed := s.Last()
+	is, err1 := receipt.Encode()
+	would, err2 := again.Encode()
+	if err := errors.Join(err1, err2); err != nil || bytes.Equal(is, would) && slices.EqualFunc(rows, changed, sqlcontract.RowChange.Same) {
+		return err
+	}
+	return fmt.Errorf("executing transaction %s again gives other results than the block has", t.ID().Short())
+}
+
 // withoutEVM notes that a block could not be executed, because this machine lacks its EVM module.
 func (v *run) withoutEVM(b branch.Block, err error) error {
 	if v.late { // a merge or a vote relies on the execution
@@ -127,10 +203,27 @@ func (v *run) withoutEVM(b branch.Block, err error) error {
 	return nil
 }
 
-// incomplete fails if withoutEVM has noted a block. One Solidity call keeps all calls of its block from running, so that is no success.
-func (v *run) incomplete() error {
-	if v.missing == nil {
+// skipped returns the number of blocks that were not checked as far as asked.
+func (r Report) skipped() int {
+	return r.Shallow + r.OtherEngine + r.Unexecuted + r.WithoutEVM + r.Unjudged
+}
+
+// Incomplete returns an error with IncompleteCode if blocks were skipped, wholly or in part.
+func (r Report) Incomplete() error {
+	if r.skipped() == 0 {
 		return nil
+	}
+	return fault.New(IncompleteCode, "Nothing false was found. For the results that were not checked, you rely on the producers.",
+		"the verification is not complete: it could not check %d of the blocks in full", r.skipped())
+}
+
+// incomplete fails if a full verification has skipped a block, because a producer could hide false results there.
+func (v *run) incomplete() error {
+	if !v.full {
+		return nil
+	}
+	if v.missing == nil {
+		return v.report.Incomplete()
 	}
 	return evm.Stopped(fmt.Errorf("the verification is not complete: %d of %d blocks could not be executed again, so their results may be false. Their signatures and changes are valid, and so are the other blocks. The first is %w",
 		v.report.WithoutEVM, v.report.Blocks, v.missing))

@@ -118,11 +118,7 @@ func (v *run) patches(b branch.Block, parent branch.Header, state dd.State, m *m
 			return errors.New("its last transaction is not the patch of the merge")
 		case is && !last && (m == nil || m.Kind != branch.Automatic || m.Verdicts[i].Code != branch.Excluded):
 			return fmt.Errorf("transaction %s is a patch, which is allowed only as the last transaction of its own merge", t.Id.Short())
-		case last && t.Args == nil:
-			if err := v.mayLack(b, t.Id); err != nil {
-				return fmt.Errorf("the patch of the merge: %w", err)
-			}
-		case last:
+		case last && t.Args != nil:
 			choices, err := merge.ChoicesOf(t.Args)
 			if err != nil {
 				return err
@@ -153,3 +149,69 @@ func judgedAlike(state dd.State, verdicts []branch.Verdict) error {
 // erasedReason is the reason AG0435 in a verdict: the transaction was excluded because it was
 // erased.
 const erasedReason = 435
+
+// merged is a verified merge record with the candidates of the merge.
+type merged struct {
+	branch.MergeRecord
+	candidates []merge.Candidate
+}
+
+// record checks the merge record of a block without executing anything: the source, the merge
+// bases, and that each verdict is for a candidate of the source and agrees with a receipt, in the
+// same order.
+func (v *run) record(b branch.Block, txs []ledger.Body, receipts []sqlcontract.Receipt) (*merged, error) {
+	rec, err := branch.ReadMergeRecord(v.r.Store(), b.MergeRecord)
+	if err != nil {
+		return nil, err
+	}
+	if err := rec.CheckHeader(b.Header); err != nil {
+		return nil, err
+	}
+	patches := 0
+	switch rec.Kind {
+	case branch.Picked:
+		return &merged{MergeRecord: rec}, v.picked(b, rec, txs, receipts)
+	case branch.Automatic:
+	case branch.Consistent:
+		patches = 1
+	default:
+		return nil, fmt.Errorf("engine %[2]d does not have merges of the kind %[1]s", rec.Kind, b.Engine)
+	}
+	bases, err := v.history.MergeBases(b.Parents[0], b.Parents[1])
+	if err != nil {
+		return nil, err
+	}
+	if !slices.Equal(bases, rec.Bases) {
+		return nil, fmt.Errorf("its merge record names other merge bases than the history has")
+	}
+	if len(rec.Verdicts)+patches != len(receipts) {
+		return nil, fmt.Errorf("its merge record has %d verdicts for %d transactions", len(rec.Verdicts), len(receipts))
+	}
+	if len(receipts) == 0 && rec.Asked.IsZero() { // a part of a merge may be empty if the next part continues it
+		return nil, errors.New("it is a merge without changes")
+	}
+	m := &merged{MergeRecord: rec}
+	if m.candidates, err = merge.Candidates(v.history, rec.Source, b.Parents[0]); err != nil {
+		return nil, err
+	}
+	if rec.Kind == branch.Consistent {
+		m.candidates = merge.System(m.candidates)
+	}
+	if err := v.parted(b, rec); err != nil {
+		return nil, err
+	}
+	next := 0
+	for i, verdict := range rec.Verdicts {
+		if !agrees(verdict, receipts[i]) {
+			return nil, fmt.Errorf("verdict %d of the merge record contradicts receipt %d", i, i)
+		}
+		for next < len(m.candidates) && m.candidates[next].Transaction.ID() != verdict.Transaction {
+			next++ // skip candidates that the target already had
+		}
+		if next == len(m.candidates) || m.candidates[next].Block != verdict.Block {
+			return nil, fmt.Errorf("its merge record has a verdict about transaction %s, which the source does not have in this place", verdict.Transaction.Short())
+		}
+		next++
+	}
+	return m, nil
+}

@@ -20,7 +20,7 @@ import (
 // from the change list.
 func (v *run) reverted(b branch.Block, parent branch.Header, position int, t ledger.Body) error {
 	if t.Args == nil {
-		return v.mayLack(b, t.Id)
+		return nil // it was erased
 	}
 	rows, err := sqlcontract.PatchOf(t.Args)
 	if err != nil {
@@ -55,14 +55,19 @@ func (v *run) reverted(b branch.Block, parent branch.Header, position int, t led
 	return nil
 }
 
-// mayLack refuses a patch without arguments, unless the directory has erased them. Without the
-// arguments nobody can check whether the signer had the right to change the rows.
-func (v *run) mayLack(b branch.Block, tx objectstore.Hash) error {
-	erased, err := v.verified[b.Ledger].Erased(tx)
-	if err == nil && !erased {
-		err = errors.New("its arguments are missing, but the directory did not erase them")
+// mayLack refuses a transaction without arguments, unless a directory has erased them. Otherwise a producer could withhold the
+// arguments of a transaction whose results are false.
+func (v *run) mayLack(tx objectstore.Hash) error {
+	for _, p := range v.r.Parts() {
+		state, err := p.Directory.Head() // it may have erased more since the verification began
+		if err != nil {
+			return err
+		}
+		if erased, err := state.Erased(tx); erased || err != nil {
+			return err
+		}
 	}
-	return err
+	return fmt.Errorf("the arguments of transaction %s are missing, but the directory did not erase them", tx.Short())
 }
 
 // counts checks a block and its transactions against the revocations in the newest directory. A

@@ -51,10 +51,11 @@ type Report struct {
 	Erased       int // transactions without arguments
 	Renewed      int // SQLite files that were deleted, so that they are made again from the verified state
 	Unchecked    int // SQLite files that were kept because the repository must not be modified; they were not verified
-	Unexecuted   int // blocks that Options.Full could not execute, because arguments were erased
+	Unexecuted   int // blocks that Options.Full could execute only in part, because arguments or rows were erased
 	WithoutEVM   int // blocks that Options.Full could not execute, because this machine lacks their EVM module; then Verify fails
 	Unjudged     int // merges and cherry-picks whose record was not checked: only the headers of their sources are here
 	DirBlocks    int
+	Unproven     []string              // contracts whose rows were changed by those transactions of Unexecuted that did not run; ascending
 	Liars        []objectstore.Account // producers whom a block proves to have lied
 	Activity     *Activity             // nil unless Options.Activity is set; after a failure, covers the blocks up to the error
 	// Notices has the problems that the newest directories of the origins show with the origins'
@@ -167,6 +168,7 @@ type run struct {
 	full      bool
 	arriving  bool // see Arrival
 	late      bool // see Execute
+	erases    bool // a directory is known to have erased something
 	branches  map[branch.ID]branch.Record
 	maker     objectstore.Hash          // the block whose seal was verified last
 	ahead     time.Duration             // how far the latest block is ahead of this machine's clock
@@ -340,12 +342,18 @@ func (v *run) executed(b branch.Block, parent branch.Header, state dd.State, txs
 	if !v.full {
 		return nil
 	}
-	err := v.execute(b, parent, state, m, txs, receipts)
+	part, err := v.r.PartOf(b.Ledger)
+	if err == nil {
+		err = v.execute(part, b, parent, state, m, txs, receipts)
+	}
+	if errors.Is(err, prolly.ErrErased) {
+		err = v.partly(part, b, parent, state, m, txs, receipts)
+	}
 	if errors.Is(err, evm.ErrMissing) {
 		return v.withoutEVM(b, err)
 	}
-	if errors.Is(err, prolly.ErrErased) || fault.Is(err, branch.ShallowCode) { // needs an erased row or a shallow block
-		v.report.Unexecuted++
+	if fault.Is(err, branch.ShallowCode) {
+		v.report.Unjudged++
 		return nil
 	}
 	return err
@@ -517,6 +525,9 @@ func (v *run) transactions(part *ledger.Part, txs []ledger.Body, receipts []sqlc
 			return nil, fmt.Errorf("receipt %d is for transaction %s, not for %s", i, receipts[i].Transaction.Short(), t.Id.Short())
 		}
 		if t.Args == nil {
+			if err := v.mayLack(t.Id); err != nil {
+				return nil, err
+			}
 			v.report.Erased++
 		}
 	}
@@ -529,70 +540,4 @@ func (v *run) transactions(part *ledger.Part, txs []ledger.Body, receipts []sqlc
 	v.report.Signatures += len(raw)
 	v.report.Transactions += len(raw)
 	return verified, nil
-}
-
-// merged is a verified merge record with the candidates of the merge.
-type merged struct {
-	branch.MergeRecord
-	candidates []merge.Candidate
-}
-
-// record checks the merge record of a block without executing anything: the source, the merge
-// bases, and that each verdict is for a candidate of the source and agrees with a receipt, in the
-// same order.
-func (v *run) record(b branch.Block, txs []ledger.Body, receipts []sqlcontract.Receipt) (*merged, error) {
-	rec, err := branch.ReadMergeRecord(v.r.Store(), b.MergeRecord)
-	if err != nil {
-		return nil, err
-	}
-	if err := rec.CheckHeader(b.Header); err != nil {
-		return nil, err
-	}
-	patches := 0
-	switch rec.Kind {
-	case branch.Picked:
-		return &merged{MergeRecord: rec}, v.picked(b, rec, txs, receipts)
-	case branch.Automatic:
-	case branch.Consistent:
-		patches = 1
-	default:
-		return nil, fmt.Errorf("engine %[2]d does not have merges of the kind %[1]s", rec.Kind, b.Engine)
-	}
-	bases, err := v.history.MergeBases(b.Parents[0], b.Parents[1])
-	if err != nil {
-		return nil, err
-	}
-	if !slices.Equal(bases, rec.Bases) {
-		return nil, fmt.Errorf("its merge record names other merge bases than the history has")
-	}
-	if len(rec.Verdicts)+patches != len(receipts) {
-		return nil, fmt.Errorf("its merge record has %d verdicts for %d transactions", len(rec.Verdicts), len(receipts))
-	}
-	if len(receipts) == 0 && rec.Asked.IsZero() { // a part of a merge may be empty if the next part continues it
-		return nil, errors.New("it is a merge without changes")
-	}
-	m := &merged{MergeRecord: rec}
-	if m.candidates, err = merge.Candidates(v.history, rec.Source, b.Parents[0]); err != nil {
-		return nil, err
-	}
-	if rec.Kind == branch.Consistent {
-		m.candidates = merge.System(m.candidates)
-	}
-	if err := v.parted(b, rec); err != nil {
-		return nil, err
-	}
-	next := 0
-	for i, verdict := range rec.Verdicts {
-		if !agrees(verdict, receipts[i]) {
-			return nil, fmt.Errorf("verdict %d of the merge record contradicts receipt %d", i, i)
-		}
-		for next < len(m.candidates) && m.candidates[next].Transaction.ID() != verdict.Transaction {
-			next++ // skip candidates that the target already had
-		}
-		if next == len(m.candidates) || m.candidates[next].Block != verdict.Block {
-			return nil, fmt.Errorf("its merge record has a verdict about transaction %s, which the source does not have in this place", verdict.Transaction.Short())
-		}
-		next++
-	}
-	return m, nil
 }
