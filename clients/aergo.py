@@ -271,6 +271,8 @@ def answered(e):
 
 def pinned(url, pin):
     """Accepts only the certificate whose key has this pin, as the part of an address after the dot says."""
+    if url.scheme != "https":
+        raise Refused("AG0802", "the server's key can be checked only with https")
     pem = ssl.get_server_certificate((url.hostname, url.port or 443))
     key = x509.load_pem_x509_certificate(pem.encode()).public_key()
     der = key.public_bytes(serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo)

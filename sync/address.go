@@ -67,7 +67,7 @@ func ParseAddress(text string) (Address, error) {
 	case u.Scheme != "http" && u.Scheme != "https":
 		return bad("it must begin with https://")
 	case u.Scheme == "http":
-		if h := u.Hostname(); h != "localhost" && h != "127.0.0.1" && h != "::1" {
+		if !isLocal(u.Hostname()) {
 			return bad("http is not safe between machines; use https")
 		}
 	case u.Port() == "":
@@ -82,6 +82,9 @@ func ParseAddress(text string) (Address, error) {
 			return bad("the ledger id after # must have 64 hex digits")
 		}
 	}
+	if key != "" && u.Scheme == "http" {
+		return bad("the server's key can be checked only with https")
+	}
 	if key != "" {
 		raw, err := hex.DecodeString(key)
 		if err != nil || len(raw) != len(Pin{}) {
@@ -91,6 +94,8 @@ func ParseAddress(text string) (Address, error) {
 	}
 	return a, nil
 }
+
+func isLocal(host string) bool { return host == "localhost" || host == "127.0.0.1" || host == "::1" }
 
 // String returns the form that ParseAddress reads.
 func (a Address) String() string {

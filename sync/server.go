@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"sync"
@@ -49,6 +50,11 @@ type Options struct {
 	// Server is the pin of the server's certificate. It is zero if a proxy has the certificate, or
 	// if a known authority has signed it.
 	Server Pin
+
+	// Named tells whether a host name is this server's own. Without a pin, only the name keeps another server from passing a
+	// client's greeting on to this one. nil: the server has the names of localhost.
+	Named func(host string) bool
+
 	Now    func() time.Time // nil: the machine's clock
 	Random io.Reader        // nil: crypto/rand
 	// Secret seals the tokens, so that all servers with the same secret accept them. nil: only this server knows its tokens.
@@ -79,6 +85,9 @@ func Handler(o Options) *Server {
 	}
 	if o.Random == nil {
 		o.Random = rand.Reader
+	}
+	if o.Named == nil {
+		o.Named = isLocal
 	}
 	if o.Done == nil {
 		o.Done = func(Repository) {}
@@ -188,6 +197,9 @@ func (h *Server) session(w http.ResponseWriter, r *http.Request) {
 // Greeted reads a client's signed greeting, and returns a new token for its key. It fails with AG0803 if
 // the greeting is invalid.
 func (h *Server) Greeted(w http.ResponseWriter, r *http.Request) ([]byte, error) {
+	if host := (&url.URL{Host: r.Host}).Hostname(); h.Server == (Pin{}) && !h.Named(host) { // the sender writes this header
+		return nil, fault.New("AG0803", "Use the address that aergo serve prints. Behind a proxy, the server needs: aergo serve --address https://HOST", "this server does not have the name %q", host)
+	}
 	body, err := readBody(w, r, http.NewResponseController(w), maxGreeting)
 	if err == nil {
 		body, err = h.sessions.token(body, r.Host, h.Now())

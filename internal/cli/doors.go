@@ -2,6 +2,8 @@ package cli
 
 import (
 	"net/http"
+	"net/url"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/dav"
@@ -49,4 +51,19 @@ func (s *serving) doors(copies *sync.Server, follows *following, door *login.Doo
 		copies.ServeHTTP(w, r)
 	})
 	return mux
+}
+
+// named returns sync.Options.Named. The server has the name that it prints or, without --address, the names of its certificate.
+func (s *serving) named() func(host string) bool {
+	at, err := url.Parse(s.url())
+	switch {
+	case err != nil || at.Scheme == "http":
+		return nil
+	case s.set.Serve.Certificate != "" && s.set.Serve.Address == "":
+		return func(host string) bool {
+			c, err := s.web.TLS.GetCertificate(nil)
+			return err == nil && c.Leaf.VerifyHostname(host) == nil
+		}
+	}
+	return func(host string) bool { return strings.EqualFold(host, at.Hostname()) }
 }

@@ -276,6 +276,7 @@ func (s *serving) pin() sync.Pin {
 func (s *serving) options() sync.Options {
 	return sync.Options{
 		Server: s.pin(),
+		Named:  s.named(),
 		Ending: s.ending,
 		Failed: func(place string, err error) { s.log.Error("an answer was cut", "place", place, "error", err) },
 	}
@@ -376,17 +377,18 @@ func (o one) serveSQL(ctx context.Context, s *serving) error {
 }
 
 func (s *serving) serveSQL(ctx context.Context, opts postgres.Options) error {
+	key, err := repo.MachineKey(s.dir)
+	if err == nil { // ed25519 gives the same signature each time
+		opts.Secret, err = key.Sign(nil, []byte("aergo-git logins of unknown users"), crypto.Hash(0))
+	}
+	if err != nil {
+		return err
+	}
 	if !s.sql.Addr().(*net.TCPAddr).IP.IsLoopback() {
 		if s.web != nil && s.web.TLS != nil {
 			opts.TLS = s.web.TLS
-		} else {
-			key, err := repo.MachineKey(s.dir)
-			if err != nil {
-				return err
-			}
-			if _, opts.TLS, err = server.OwnCertificate(key); err != nil {
-				return err
-			}
+		} else if _, opts.TLS, err = server.OwnCertificate(key); err != nil {
+			return err
 		}
 	}
 	return postgres.New(opts).Serve(ctx, s.sql)
