@@ -10,8 +10,11 @@ import (
 func (c *session) cursor(w wordList, verb string, args []any) (*answer, error) {
 	if verb == "DECLARE" {
 		at := slices.IndexFunc(w, func(x word) bool { return x.is("FOR") })
-		if at < 2 {
+		if at < 2 || !slices.Contains([]string{"SELECT", "WITH", "VALUES"}, w[at+1:].verb()) {
 			return nil, &sqlError{"42601", "DECLARE needs a query", "DECLARE c CURSOR FOR SELECT …"}
+		}
+		if c.cursors[w[1].name()] != nil {
+			return nil, &sqlError{"42P03", "there is a cursor " + w[1].name() + " already", "CLOSE it first."}
 		}
 		a, err := c.execute(w[at+1:].String(), args)
 		if err != nil {

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"bufio"
 	"context"
 	"crypto/ed25519"
 	"io"
@@ -43,7 +44,7 @@ func FuzzStatement(f *testing.F) {
 	f.Fuzz(func(t *testing.T, sql string) {
 		conn, other := net.Pipe()
 		defer func() { _, _ = conn.Close(), other.Close() }()
-		c := &session{Server: s, Options: s.Options, conn: conn, Backend: pgproto3.NewBackend(conn, io.Discard), prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*answer{}}
+		c := &session{Server: s, Options: s.Options, conn: conn, Backend: pgproto3.NewBackend(conn, io.Discard), out: bufio.NewWriter(io.Discard), prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*answer{}}
 		c.user = User{Key: key, May: func(string, string) error { return nil }}
 		if err := c.open("ledger", "x"); err != nil {
 			t.Fatal(err)

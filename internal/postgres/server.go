@@ -45,6 +45,9 @@ type Options struct {
 	User func(name string) (User, bool, error)
 	// Host is set if the server has many ledgers. Then it replaces the fields above for the database that a client names.
 	Host func(database string) Hosted
+	// Secret is the seed of the fake logins for unknown users. It must be the same after a restart, as the real logins are.
+	Secret []byte
+
 	// TLS is nil if a server answers this machine alone.
 	TLS *tls.Config
 	Log *slog.Logger
@@ -74,7 +77,6 @@ const (
 // Server answers clients. Its methods may be called by several goroutines.
 type Server struct {
 	Options
-	secret string // seed of the fake logins for unknown users
 
 	mu       sync.Mutex
 	sessions map[uint32]*session // by process id, which is what cancels a query
@@ -88,7 +90,7 @@ func New(o Options) *Server {
 		o.TLS = o.TLS.Clone()
 		o.TLS.NextProtos = []string{"postgresql"}
 	}
-	return &Server{Options: o, secret: rand.Text(), sessions: map[uint32]*session{}, from: map[string]int{}}
+	return &Server{Options: o, sessions: map[uint32]*session{}, from: map[string]int{}}
 }
 
 // Serve answers the clients of a listener until ctx ends.
@@ -148,9 +150,8 @@ func (s *Server) answer(ctx context.Context, conn net.Conn) (err error) {
 	}()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	_ = conn.SetDeadline(time.Now().Add(loginTime))
-	c := &session{Server: s, Options: s.Options, conn: conn, prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*answer{}}
-	c.Backend = pgproto3.NewBackend(conn, conn)
-	c.SetMaxBodyLen(maxLogin)
+	c := &session{Server: s, Options: s.Options, prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*answer{}}
+	c.speak(conn)
 	leave, ok := s.enter(fair.Client(conn.RemoteAddr().String()))
 	if !ok {
 		return c.refuse("53300", "too many connections", "Close some, or try again later.")
@@ -200,9 +201,8 @@ func (c *session) begin() (*pgproto3.StartupMessage, error) {
 			if _, err = c.conn.Write([]byte("S")); err != nil {
 				return nil, err
 			}
-			c.conn, secure = tls.Server(c.conn, c.TLS), true
-			c.Backend = pgproto3.NewBackend(c.conn, c.conn)
-			c.SetMaxBodyLen(maxLogin)
+			c.speak(tls.Server(c.conn, c.TLS))
+			secure = true
 		case *pgproto3.GSSEncRequest:
 			_, err = c.conn.Write([]byte("N"))
 		case *pgproto3.CancelRequest:
@@ -278,7 +278,7 @@ func (c *session) login(place, name string) error {
 // nobody returns a fake login for an unknown user. It is the same each time, like a real one.
 func (s *Server) nobody(name string) token.Login {
 	of := func(what string) []byte {
-		sum := hmac.New(sha256.New, []byte(s.secret))
+		sum := hmac.New(sha256.New, s.Secret)
 		_, _ = io.WriteString(sum, what+name)
 		return sum.Sum(nil)
 	}

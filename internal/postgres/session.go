@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,7 @@ type session struct {
 	hosted  Hosted
 	*pgproto3.Backend
 	conn    net.Conn
+	out     *bufio.Writer
 	name    string // of the user
 	user    User
 	account objectstore.Account
@@ -74,6 +76,7 @@ type portal struct {
 
 var (
 	errCancelled = &sqlError{"57014", "the statement was cancelled", ""}
+	errOpen      = &sqlError{"53200", fmt.Sprintf("%d queries have unread rows", mostOpen), "Close some of them."}
 	errSlow      = &sqlError{"57014", "no row came for " + statementTime.String(), "Ask for less, or by a key or an index."}
 )
 
@@ -103,11 +106,31 @@ func (c *session) during(ctx context.Context, fn func() error) error {
 	return err
 }
 
-// Flush sends the buffered messages. It fails if the client does not read them in time.
-func (c *session) Flush() error {
-	_ = c.conn.SetWriteDeadline(time.Now().Add(statementTime))
-	return c.Backend.Flush()
+// speak begins the protocol on a connection.
+func (c *session) speak(conn net.Conn) {
+	c.conn, c.out = conn, bufio.NewWriterSize(patient{conn}, 128<<10)
+	c.Backend = pgproto3.NewBackend(conn, c.out)
+	c.SetMaxBodyLen(maxLogin)
 }
+
+// patient is a connection whose writes fail if the client does not read in time.
+type patient struct{ net.Conn }
+
+func (p patient) Write(data []byte) (int, error) {
+	_ = p.SetWriteDeadline(time.Now().Add(statementTime))
+	return p.Conn.Write(data)
+}
+
+// Send writes a message into a buffer of fixed size. The buffer of the Backend would grow until the client asks for it.
+func (c *session) Send(m pgproto3.BackendMessage) {
+	c.Backend.Send(m)
+	if c.Backend.Flush() != nil {
+		_ = c.conn.Close() // so the next read or Flush fails
+	}
+}
+
+// Flush sends the buffered messages.
+func (c *session) Flush() error { return c.out.Flush() }
 
 // push flushes the rows when enough are buffered, and renews the statement's timeout. size counts the buffered bytes.
 func (c *session) push(size *int, row [][]byte) error {
@@ -166,7 +189,7 @@ func (c *session) run(ctx context.Context) error {
 	if err := c.ready(); err != nil {
 		return err
 	}
-	skip, admitted := false, false // skip: after an error, until Sync; admitted: since the last Sync
+	skip, bound := false, false // skip: after an error, until Sync; bound: an admitted Bind waits for its Execute
 	for {
 		until := time.Time{}
 		if len(c.portals)+len(c.cursors) > 0 {
@@ -183,11 +206,21 @@ func (c *session) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if !admitted {
+		works := true // each message that makes work needs the user's rights, and counts against the quota
+		switch m := m.(type) {
+		case *pgproto3.Bind:
+			bound = true
+		case *pgproto3.Execute:
+			works, bound = !bound, false
+		case *pgproto3.Describe:
+			works = m.ObjectType != 'P'
+		case *pgproto3.Sync, *pgproto3.Flush, *pgproto3.Close, *pgproto3.Terminate:
+			works = false
+		}
+		if works {
 			if err := c.admit(); err != nil {
 				return err
 			}
-			admitted = true
 		}
 		switch m := m.(type) {
 		case *pgproto3.Terminate:
@@ -196,12 +229,12 @@ func (c *session) run(ctx context.Context) error {
 			if err := c.during(ctx, func() error { return c.simple(m.String) }); err != nil {
 				c.fail(err)
 			}
-			skip, admitted = false, false
+			skip, bound = false, false
 			if err := c.ready(); err != nil {
 				return err
 			}
 		case *pgproto3.Sync:
-			skip, admitted = false, false
+			skip, bound = false, false
 			if err := c.ready(); err != nil {
 				return err
 			}
@@ -268,7 +301,7 @@ func (c *session) extended(m pgproto3.FrontendMessage) error {
 		}
 		size := len(m.Name) + len(m.Query)
 		for name, st := range c.prepared {
-			size += len(name) + len(st.text)
+			size += len(name) + len(st.text) + 4*len(st.params)
 		}
 		if size > maxPrepared {
 			return &sqlError{"53200", "the session has too many prepared statements", "DEALLOCATE ALL;"}
@@ -302,6 +335,9 @@ func (c *session) extended(m pgproto3.FrontendMessage) error {
 		if old := c.portals[m.DestinationPortal]; old != nil {
 			old.close()
 			delete(c.portals, m.DestinationPortal)
+		}
+		if len(c.portals) > mostOpen { // one more than execute allows, for the statement that closes the others
+			return errOpen
 		}
 		a, err := c.execute(st.text, args)
 		if err != nil {

@@ -124,7 +124,7 @@ func (c *session) execute(sql string, args []any) (*answer, error) {
 		return nil, &sqlError{"42601", "a statement cannot begin with " + w[0].text, ""}
 	}
 	if len(c.portals)+len(c.cursors) >= mostOpen {
-		return nil, &sqlError{"53200", fmt.Sprintf("%d queries have unread rows", mostOpen), "Close some of them."}
+		return nil, errOpen
 	}
 	if w.aboutBranches() {
 		return c.branches(w, args)
