@@ -196,12 +196,14 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 		}
 		return t.send(w, r, f)
 	}
-	if r.Method == http.MethodPost {
-		if r.Header.Get("Authorization") == "" { // the cookie of a browser only reads
-			return fault.New("AG0501", "Upload the file with the form of an action, or send a token with the request.", "a cookie is not enough to store a file")
-		}
+	if client.Key != nil && !slices.Contains([]string{http.MethodGet, http.MethodHead, "OPTIONS", "PROPFIND"}, r.Method) {
 		if reads, err := state.OnlyReads(t.account); err != nil || reads {
 			return cmp.Or[error](err, fault.New("AG0501", "Ask the owner for the role writer.", "you may not write here"))
+		}
+	}
+	if r.Method == http.MethodPost {
+		if client.Key == nil || r.Header.Get("Authorization") == "" { // the cookie of a browser only reads
+			return fault.New("AG0501", "Upload the file with the form of an action, or send a token with the request.", "a cookie is not enough to store a file")
 		}
 		r.Body = body{r.Body, http.NewResponseController(w)}
 		return t.store(w, r)
@@ -227,6 +229,9 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 	default:
 		if client.Signer == nil {
 			return fault.New("AG0501", "Ask the person who runs the server for a token: aergo token new NAME --call aergofs.put --call aergofs.remove", "only a token can write files here")
+		}
+		if err := t.may("put"); err != nil && t.may("remove") != nil { // a lock makes no call, but keeps the writers out
+			return err
 		}
 		if to, err := url.Parse(r.Header.Get("Destination")); err == nil && to.Path != "" { // COPY and MOVE delete what is there first
 			if a, b := clean(r.URL.Path)+"/", clean(to.Path)+"/"; strings.HasPrefix(a, b) || strings.HasPrefix(b, a) {

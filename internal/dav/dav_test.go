@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/api"
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -55,7 +56,7 @@ func serve(t *testing.T) deals {
 	t.Cleanup(func() { _ = r.Close() })
 	d.must(aergofs.Start(ctx, r, alice, ""))
 	d.must(r.Change(ctx, alice, dd.Grant{Role: dd.Writer, Pattern: "main", Account: keys.Account(tool)}))
-	refused := errors.New("the token may not call this")
+	refused := fault.New("AG0501", "", "the token may not call this")
 	s := NewServer(api.Options{
 		Find: func(path string, _ []byte) (api.Ledger, string, error) {
 			rest, ok := strings.CutPrefix(path, "deals")
@@ -71,6 +72,10 @@ func serve(t *testing.T) deals {
 			}
 			if r.Header.Get("Authorization") == "viewer" {
 				c.Key, err = keys.PublicKey(keyOf("viewer"))
+			}
+			if name := r.Header.Get("Token"); name != "" { // till may call something else, former has lost its role
+				c.Signer, c.May = keyOf(name), func(string, string) error { return map[string]error{"till": refused}[name] }
+				c.Key, err = keys.PublicKey(c.Signer)
 			}
 			if name, _, ok := r.BasicAuth(); ok && name == "tool" {
 				c.Signer, c.May = tool, func(_, action string) error {
@@ -340,3 +345,17 @@ rclone move :webdav:in/deep :webdav:moved`)
 type failing struct{}
 
 func (failing) Read([]byte) (int, error) { return 0, fmt.Errorf("the client has left") }
+
+// A token that may not write files cannot keep others from writing by a lock.
+func TestReadersLockNothing(t *testing.T) {
+	d := serve(t)
+	const lock = `<lockinfo xmlns="DAV:"><lockscope><exclusive/></lockscope><locktype><write/></locktype></lockinfo>`
+	d.must(d.Change(ctx, alice, dd.Grant{Role: dd.Writer, Pattern: "main", Account: keys.Account(keyOf("till"))}))
+	d.must(d.Change(ctx, alice, dd.Grant{Role: dd.Reader, Pattern: "main", Account: keys.Account(keyOf("former"))}))
+	for _, who := range []string{"till", "former"} {
+		if status, text, _ := d.do("LOCK", "deals/", strings.NewReader(lock), "Stranger", "1", "Token", who); status != http.StatusForbidden {
+			t.Errorf("%s: %d %s", who, status, text)
+		}
+	}
+	d.wants(http.StatusCreated, "PUT", "a", "one")
+}
