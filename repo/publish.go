@@ -81,6 +81,17 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 	if rec.Scratch { // a server signs its blocks, but whoever tests there chooses contracts and rows
 		return word, fault.New("AG0438", "Make the proof on another branch.", "%s is a scratch branch, so nobody vouches for its rows", rec.Name)
 	}
+	if r.reader != nil { // a reader publishes no more than by a fetch: a published block of a draft cannot be undone
+		state, err := r.ledger.DD().Head()
+		if err != nil {
+			return word, err
+		}
+		if gets, err := shares(state, *r.reader, rec); err != nil {
+			return word, err
+		} else if !gets {
+			key = nil
+		}
+	}
 	word.Branch = rec
 	if b, err := r.ledger.History().Read(head); err != nil {
 		return word, err

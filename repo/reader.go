@@ -7,6 +7,6 @@ import "github.com/aergo-git/aergo-git/objectstore"
 // [ledger.Ledger.For] does. The view is for reading only.
 func (r *Repository) As(account objectstore.Account) *Repository {
 	v := r.view()
-	v.ledger = r.ledger.For(account)
+	v.ledger, v.reader = r.ledger.For(account), &account
 	return v
 }

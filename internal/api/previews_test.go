@@ -66,3 +66,26 @@ END;`)
 		t.Errorf("%d %s", w.Code, w.Body)
 	}
 }
+
+// A proof publishes only what a fetch of the same reader would publish. So a reader cannot fix the blocks of another's draft.
+func TestProofsPublishNoDrafts(t *testing.T) {
+	m := open(t)
+	m.change(dd.Grant{Role: dd.Reader, Pattern: "*", Account: accountOf("erin")})
+	if _, err := m.CreateBranch("draft", "", keyOf("alice"), false); err != nil {
+		t.Fatal(err)
+	}
+	m.call("draft", "sell", map[string]any{"sku": "tea", "n": 1})
+	const prove = "GET /proofs/rows/shop.item?key=tea&at=draft"
+	if w := m.ask("erin", prove); w.Code != 403 {
+		t.Errorf("a reader: %d", w.Code)
+	}
+	if _, err := m.Undo(ctx, keyOf("alice"), "draft", 1, ""); err != nil {
+		t.Error(err)
+	}
+	m.call("draft", "sell", map[string]any{"sku": "tea", "n": 2})
+	for _, who := range []string{"alice", "erin"} {
+		if w := m.ask(who, prove); w.Code != 200 {
+			t.Errorf("%s: %d %s", who, w.Code, w.Body)
+		}
+	}
+}
