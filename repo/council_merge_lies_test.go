@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"slices"
 	"sync"
 	"testing"
@@ -246,5 +247,37 @@ func TestAWriterCrowdsNoMergeOut(t *testing.T) {
 			t.Fatalf("the owner's merge: %v", err)
 		}
 		c.stands(machines, "70")
+	})
+}
+
+// A producer of main forwards a call that waits for another branch, as if it were for main. The others neither refuse nor delete it.
+func TestAProducerDropsNoCallOfAnotherBranch(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		acme, call := machines["acme"], sells(1)
+		call.Branch = "eu"
+		if _, err := acme.CreateBranch(call.Branch, "", s.key, false); err != nil {
+			t.Fatal(err)
+		}
+		q := acme.askedBy(s.key, call)
+		_, err := acme.Keep(q)
+		data, err2 := q.Bytes()
+		message, err3 := wire.Marshal(map[int]any{1: acme.head("main").ID, 3: [][]byte{data}})
+		liar, err4 := keys.PublicKey(keyOf("dock"))
+		if err := errors.Join(err, err2, err3, err4); err != nil {
+			t.Fatal(err)
+		}
+		for range 8 { // so that acme leads a round
+			if err := acme.Node(keyOf("acme")).Hear(liar, message); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := machines["bolt"].Call(ctx, keyOf("bolt"), sells(1)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c.stands(machines, "92")
+		if _, err := request.Stored(acme.Ledger(), q.ID()); err != nil {
+			t.Errorf("the call is gone: %v", err)
+		}
 	})
 }

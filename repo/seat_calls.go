@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fair"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -36,7 +38,7 @@ const maxHeardCalls = 16 << 20
 
 // add keeps a forwarded transaction if it has all signatures, was not refused here, and there is room. It calls verify
 // only if a different copy of the same transaction is known, because the first forwarder may have damaged the signature.
-func (c *heardCalls) add(from objectstore.Account, state dd.State, data []byte, refused func(objectstore.Hash) bool, verify func(sqlcontract.Transaction) (sqlcontract.VerifiedTransaction, error)) error {
+func (c *heardCalls) add(from objectstore.Account, on branch.ID, state dd.State, data []byte, refused func(objectstore.Hash) bool, verify func(sqlcontract.Transaction) (sqlcontract.VerifiedTransaction, error)) error {
 	q, err := request.Parse(data)
 	if err != nil || q.Kind != request.Transaction {
 		return errors.Join(err, errors.New("a request that waits is no transaction"))
@@ -46,7 +48,7 @@ func (c *heardCalls) add(from objectstore.Account, state dd.State, data []byte, 
 		return err
 	}
 	h, err := sqlcontract.DecodeHeader(t.Data)
-	if err != nil {
+	if err != nil || !bytes.Equal(h.Branch, on[:]) { // refusing it here would delete it for its own branch
 		return err
 	}
 	c.mu.Lock()

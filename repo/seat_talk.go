@@ -62,7 +62,7 @@ func (s *seat) hear(ctx context.Context, h heard) error {
 			if request.KindOf(data) != request.Transaction {
 				err = s.hearMerge(h.from, data)
 			} else {
-				err = s.calls.add(h.from, state, data, s.r.neverRan, s.r.ledger.Verifier().Verify)
+				err = s.calls.add(h.from, s.rec.ID, state, data, s.r.neverRan, s.r.ledger.Verifier().Verify)
 			}
 			wrong = cmp.Or(wrong, err)
 		}
