@@ -477,6 +477,17 @@ func (s *Store) Size() (total int64, err error) {
 	return total, err
 }
 
+// Away returns about how many bytes only the bucket has. It reads the index entry of each needle there.
+func (s *Store) Away() (total int64, err error) {
+	here, err := s.Size()
+	err = errors.Join(err, s.db.ScanIndex([]byte(blobKey), func(_, value []byte) error {
+		p, err := decodeFar(value)
+		total += int64(p.length)
+		return err
+	}))
+	return max(total-here, 0), err
+}
+
 // missing reports whether an error says that a volume is not there.
 func missing(err error) bool { return errors.Is(err, fs.ErrNotExist) }
 

@@ -451,7 +451,15 @@ func (h *Host) enter(place string, r *repo.Repository, stamp string) error {
 	} else if fault.Of(err) == nil {
 		return err
 	} // otherwise the clone is incomplete: nobody can read it, but its bytes count against the quota
-	e.Stamp, e.Bytes = stamp, SizeOf(h.dir(place))
+	away, err := r.Files().Away()
+	far, failed := r.Ledger().Store().Far()
+	if err = errors.Join(err, failed); err != nil {
+		return err
+	}
+	if far != nil {
+		away += far.Cold
+	}
+	e.Stamp, e.Bytes = stamp, SizeOf(h.dir(place))+away
 	if err := h.index.put(place, &e); err != nil {
 		return err
 	}

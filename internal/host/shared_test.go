@@ -3,8 +3,10 @@ package host
 import (
 	"context"
 	"crypto/ed25519"
+	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -452,5 +454,28 @@ func TestRequestsOfSleepingLedgers(t *testing.T) {
 		if lists := bill.Writes.Load() - before; lists != 0 || i == 0 && n == 1 || i == scans-1 && n != 1 {
 			t.Errorf("after %d scans with %d lists, the host counts %d ledgers", i+1, lists, n)
 		}
+	}
+}
+
+// Files that only the store has count against the quota.
+func TestFilesInTheStoreCount(t *testing.T) {
+	f := newFleet(t, t.TempDir(), 2)
+	f.must(pushes(t, ledger(t), f.at(0)))
+	const size = 4 << 20
+	r, done, err := f.hosts[0].Use("acme/books")
+	f.must(err)
+	w := r.Files().NewWriter()
+	_, err = w.Write(io.LimitReader(rand.Reader, size))
+	f.must(errors.Join(err, w.Flush()))
+	done()
+	for i, h := range f.hosts {
+		_, done, err := h.Use("acme/books")
+		f.must(err)
+		done()
+		h.mu.Lock()
+		if used := h.useOf("acme/books").bytes; used < size || used >= SizeOf(h.dir("acme/books"))+int64(2*i+1)*size/2 {
+			t.Errorf("host %d counts %d bytes", i, used)
+		}
+		h.mu.Unlock()
 	}
 }
