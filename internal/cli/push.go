@@ -67,7 +67,7 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 	if err != nil && len(did.Answers) == 0 {
 		return err
 	}
-	a.sayStuck(keptIn(r))
+	stuck := a.sayStuck(keptIn(r))
 	if did.Rights && !a.json {
 		a.done("The changes of the directory are pushed: aergo dd log")
 	}
@@ -75,13 +75,13 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 		if !did.Rights {
 			a.nothingToPush(r)
 		}
-		return errors.Join(err, a.unsent(r, cmp.Or(c.Args().First(), usualRemote), did.Fetched))
+		return cmp.Or(err, a.unsent(r, cmp.Or(c.Args().First(), usualRemote), did.Fetched), stuck)
 	}
 	refused := a.answered(did.Answers, false)
 	if err != nil {
 		return err
 	}
-	return errors.Join(a.rememberOrigin(address), refused)
+	return errors.Join(a.rememberOrigin(address), cmp.Or(refused, stuck))
 }
 
 // target opens the server that takes a push.

@@ -201,20 +201,25 @@ func (a *app) requestList(c *ucli.Context) error {
 	if !c.IsSet("output") {
 		return a.printRequests(list)
 	}
-	a.sayStuck(list)
+	_ = a.sayStuck(list) // the file is written for the others
 	if list = slices.DeleteFunc(list, func(st request.Status) bool { return !st.Ready }); len(list) == 0 {
 		return noCommand
 	}
 	return a.leave(r, c.String("output"), list...)
 }
 
-// sayStuck names the user's requests that are not sent because they cannot run, such as those that have expired.
-func (a *app) sayStuck(kept []request.Status) {
+// sayStuck names the user's requests that are not sent because they cannot run, such as those that have expired. It
+// returns an error if there are any.
+func (a *app) sayStuck(kept []request.Status) (err error) {
+	n := 0
 	for _, st := range kept {
 		if st.Problem != nil && !st.Ran() && st.Account == a.account() {
 			a.note("  ✗ %s  not sent: %s. To delete it: aergo request drop %s", clean(st.Text(a.who)), clean(st.Problem.Error()), st.ID.Short())
+			n++
+			err = fault.New("AG0490", "The lines above give the reason for each, and the remedy.", "%s cannot run, and %s not sent", plural(n, "request"), were(n))
 		}
 	}
+	return err
 }
 
 func (a *app) requestShow(c *ucli.Context, r *repo.Repository) error {
