@@ -187,7 +187,7 @@ func handedHooks(r *repo.Repository) (list []horde.Handed, err error) {
 			h.After = s.Last
 		}
 		h.Folder, h.Program[0] = "", ""
-		list = append(list, horde.Handed{Hook: h, Module: module.Name.String(), Calls: t.Calls, Seed: t.Key.Seed()})
+		list = append(list, horde.Handed{Ledger: r.Ledger().ID(), Hook: h, Module: module.Name.String(), Calls: t.Calls, Seed: t.Key.Seed()})
 	}
 	if len(list) == 0 {
 		return nil, fault.New("AG0742", "aergo on EVENT --call CONTRACT.ACTION -- FILE.wasm", "this ledger has no hook that is a WebAssembly module and makes calls")

@@ -26,10 +26,11 @@ import (
 
 // Handed is a hook that an owner hands to nodes. The nodes sign with the hook's own key, so its calls count once wherever it runs.
 type Handed struct {
-	Hook   hook.Hook `json:"hook"`
-	Module string    `json:"module"` // the hash of a file of the ledger
-	Calls  []string  `json:"calls"`
-	Seed   []byte    `json:"seed"` // of the hook's key
+	Ledger objectstore.Hash `json:"ledger"` // anybody at the hub could put the encrypted hook into the job of another ledger
+	Hook   hook.Hook        `json:"hook"`
+	Module string           `json:"module"` // the hash of a file of the ledger
+	Calls  []string         `json:"calls"`
+	Seed   []byte           `json:"seed"` // of the hook's key
 }
 
 // Lock encrypts hooks, so that only these nodes can read them.
@@ -76,8 +77,8 @@ func openLockbox(file string) (b lockbox, err error) {
 	return lockbox{[32]byte(public), [32]byte(data)}, nil
 }
 
-// open returns the hooks that Lock has encrypted for an account.
-func (b lockbox) open(text string, account objectstore.Account) (hooks []Handed, err error) {
+// open returns the hooks that Lock has encrypted for an account and a ledger.
+func (b lockbox) open(text string, account objectstore.Account, ledger objectstore.Hash) (hooks []Handed, err error) {
 	if text == "" {
 		return nil, nil
 	}
@@ -92,8 +93,10 @@ func (b lockbox) open(text string, account objectstore.Account) (hooks []Handed,
 	if err := json.Unmarshal(plain, &hooks); err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(hooks, func(h Handed) bool { return len(h.Seed) != ed25519.SeedSize || len(h.Hook.Program) == 0 }) {
-		return nil, errors.New("a hook has no key or no program")
+	if slices.ContainsFunc(hooks, func(h Handed) bool {
+		return h.Ledger != ledger || len(h.Seed) != ed25519.SeedSize || len(h.Hook.Program) == 0
+	}) {
+		return nil, errors.New("a hook belongs to another ledger, or has no key or no program")
 	}
 	return hooks, nil
 }

@@ -68,6 +68,10 @@ func (n *Node) keep(ctx context.Context, j Job, rank int, h *holding, online boo
 	if !changed && n.now().Sub(h.fetched) < pause {
 		return nil
 	}
+	if old, err := sync.ParseAddress(h.job.Address); err == nil && h.cloned && h.job.Address != j.Address {
+		old.Ledger = j.Ledger
+		_ = n.fetch(ctx, h.job, h, old, false) // the new address may hide that its client is no admin any more
+	}
 	h.job, h.hooks, h.fetched, h.released = j, hooks, n.now(), false
 	origin, err := sync.ParseAddress(j.Address)
 	if err != nil {
@@ -94,7 +98,7 @@ func (n *Node) keep(ctx context.Context, j Job, rank int, h *holding, online boo
 	}
 	h.number, h.bytes = int64(main.Number)+1, n.Host.Size(placeOf(j.Ledger))
 	if h.end == nil && h.bytes <= j.Bytes {
-		handed, err := n.lockbox.open(hooks, n.account)
+		handed, err := n.lockbox.open(hooks, n.account, j.Ledger)
 		if err == nil {
 			err = install(r, handed, j.Bytes)
 		}

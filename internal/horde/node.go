@@ -205,7 +205,7 @@ func (n *Node) release(id objectstore.Hash, h *holding) error {
 	if !old && h.released {
 		return nil
 	}
-	h.released, h.job, h.fetched = true, Job{}, time.Time{}
+	h.released, h.fetched = true, time.Time{}
 	if r, done, err := n.Host.Use(placeOf(id)); err == nil {
 		producer, err := producerOf(r)
 		err = errors.Join(err, install(r, nil, 0))

@@ -100,6 +100,7 @@ func (w *world) join(store int64) *Node {
 	w.call("admit", map[string]any{"name": name, "account": string(keys.Account(n.Key)), "owner": name})
 	check(w.hub.Change(w.Context(), w.boss, dd.Grant{Role: dd.Writer, Pattern: "main", Account: keys.Account(n.Key)}))
 	n.Host = w.host(n.Dir)
+	n.Hooks = func(*repo.Repository, func() bool) *hook.Runner { return &hook.Runner{Dir: n.Dir, Log: quiet} } // it finds no hooks
 	n.Hub = must(OpenHub(w.Context(), w.TempDir(), &sync.Client{Address: w.address, Key: n.Key}, w.clock()))
 	w.Cleanup(func() { n.rest(); check(n.Hub.Close()) })
 	copies, mux := sync.Handler(n.Host.Serve(sync.Options{})), http.NewServeMux()
@@ -405,4 +406,52 @@ func TestModulesCount(t *testing.T) {
 		}
 		check(install(r, hooks[:2], reserved)) // a module that is there does not count twice
 	})
+}
+
+// An admin who has just been revoked moves the job to a server of his own, which hides the revocation.
+func TestRevokedAdminMovesTheJob(t *testing.T) {
+	w := newWorld(t, 1)
+	admin := dd.Grant{Role: dd.Admin, Pattern: "*", Account: keys.Account(ledgertest.Key("mallory"))}
+	n, id := w.nodes[0], w.offer("shop", 250e6, func(r *repo.Repository) { check(r.Change(t.Context(), w.boss, admin)) })
+	w.work(n)
+	h := n.held[id]
+	j := h.job
+	j.Client = admin.Account
+	check(n.keep(t.Context(), j, 0, h, true))
+	w.write("shop", func(r *repo.Repository) {
+		check(r.Change(t.Context(), w.boss, dd.Revoke{Role: admin.Role, Pattern: admin.Pattern, Account: admin.Account}))
+	})
+	check(n.release(id, h)) // he ends the job first
+	var asked atomic.Int64
+	j.Address, j.Standby = w.serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked.Add(1) })).URL+"/shop", true
+	if err := n.keep(t.Context(), j, 0, h, true); !fault.Is(err, "AG0502") || asked.Load() > 0 || h.end != nil {
+		t.Errorf("%v after %d requests", err, asked.Load())
+	}
+}
+
+// Everybody at the hub can read the encrypted hooks of a job, and put them into a job of his own. They do not run there.
+func TestHooksOfAnotherLedger(t *testing.T) {
+	w := newWorld(t, 1)
+	n := w.nodes[0]
+	var module string
+	fill := func(r *repo.Repository) {
+		files := r.Files().NewWriter()
+		f := must(files.Write(strings.NewReader("a module")))
+		check(files.Flush())
+		module = f.Name.String()
+		w.note(r, 1, fmt.Sprint(f.Size, "-", f.Name))
+	}
+	own, other := w.offer("shop", 250e6, fill), w.offer("thief", 250e6, fill)
+	w.work(n)
+	mail := Handed{Hook: hook.Hook{Name: "mail", On: "notes.none", Branch: "main", Program: []string{"", "password"}}, Module: module, Seed: make([]byte, ed25519.SeedSize)}
+	mail.Ledger = own
+	box := must(Lock([]Handed{mail}, w.tables().Members))
+	for _, id := range []objectstore.Hash{own, other} {
+		j := n.held[id].job
+		j.Hooks = box
+		err := n.keep(t.Context(), j, 0, n.held[id], true)
+		if list := must(hook.List(filepath.Join(n.Dir, placeOf(id), ".aergo"))); (len(list) == 1) != (id == own) {
+			t.Errorf("own ledger: %v, %d hooks, %v", id == own, len(list), err)
+		}
+	}
 }
