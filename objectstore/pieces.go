@@ -123,7 +123,7 @@ func (f *farFile) piece(i, last int64) ([]byte, error) {
 		}
 		f.list.Store(&list)
 	}
-	if piece := pieces.get(pieceName{f.Hash, i}); piece != nil {
+	if piece := pieces.get(pieceName{f.Object, f.Hash, i}); piece != nil {
 		return piece, nil
 	}
 	if i > 0 && i == f.next.Load() {
@@ -138,7 +138,7 @@ func (f *farFile) piece(i, last int64) ([]byte, error) {
 	list, n := *f.list.Load(), i
 	for piece := range slices.Chunk(data, pieceBytes) {
 		if sha256.Sum256(piece) == Hash(list[n*HashSize:]) {
-			pieces.put(pieceName{f.Hash, n}, bytes.Clone(piece))
+			pieces.put(pieceName{f.Object, f.Hash, n}, bytes.Clone(piece))
 		} else if n == i { // damage further on concerns only those who read there
 			return nil, errOtherBytes
 		}
@@ -147,8 +147,9 @@ func (f *farFile) piece(i, last int64) ([]byte, error) {
 	return data[:min(len(data), pieceBytes)], nil
 }
 
-// pieceName names a piece for all stores by the hash of its file. A forged base could take the name of another store's object.
+// pieceName names a piece for all stores. It has the hash of the file, because a forged base can take the name of any object.
 type pieceName struct {
+	object string
 	file   Hash
 	number int64
 }
