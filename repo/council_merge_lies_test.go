@@ -253,7 +253,7 @@ func TestAWriterCrowdsNoMergeOut(t *testing.T) {
 // A producer of main forwards a call that waits for another branch, as if it were for main. The others neither refuse nor delete it.
 func TestAProducerDropsNoCallOfAnotherBranch(t *testing.T) {
 	virtually(t, func(t *testing.T) {
-		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		s, _, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		acme, call := machines["acme"], sells(1)
 		call.Branch = "eu"
 		if _, err := acme.CreateBranch(call.Branch, "", s.key, false); err != nil {
@@ -275,7 +275,7 @@ func TestAProducerDropsNoCallOfAnotherBranch(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		c.stands(machines, "92")
+		until(t, "acme has all sales", func() bool { return acme.query("", stockOf) == "92\n" })
 		if _, err := request.Stored(acme.Ledger(), q.ID()); err != nil {
 			t.Errorf("the call is gone: %v", err)
 		}

@@ -163,7 +163,7 @@ func TestCodeOfOwnBranch(t *testing.T) {
 	}
 	s.call("own", "add_item", map[string]any{"sku": "gold", "stock": 1000})
 	var row struct{ Code *Code }
-	_, text := s.get("", posts+"/shop/rows/shop/item.json?key=gold&at=own&code=yes")
+	_, text := s.get("alice", posts+"/shop/rows/shop/item.json?key=gold&at=own&code=yes")
 	if err := json.Unmarshal([]byte(text), &row); err != nil || row.Code == nil || !strings.HasSuffix(row.Code.Page, "/check?at=own") {
 		t.Fatal(err, text)
 	}
