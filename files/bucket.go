@@ -9,8 +9,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
@@ -346,5 +346,6 @@ func (s *Store) sweepFar(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	return s.bucket.Delete(ctx, slices.DeleteFunc(names, func(name string) bool { return known[name] || !strings.HasPrefix(name, "blob/") })...)
+	// What lies deeper belongs to another ledger, which is kept below this one.
+	return s.bucket.Delete(ctx, slices.DeleteFunc(names, func(name string) bool { return known[name] || path.Dir(name) != "blob" })...)
 }

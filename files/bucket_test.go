@@ -211,10 +211,15 @@ func TestABucketKeepsWhatTheDiskLoses(t *testing.T) {
 	blobs, err := bucket.List(t.Context(), "blob/", "")
 	must(t, err)
 	must(t, bucket.Delete(t.Context(), blobs...))
+	const neighbour = "blob/log/0000000000000001" // of another ledger, which is kept in the folder blob
+	must(t, bucket.Create(t.Context(), neighbour, []byte("entry")))
 	second.now = m.now.Add(2 * Unnamed)
 	_, err = second.Collect(t.Context(), func() (_, _ []objectstore.Hash, _ error) { return []objectstore.Hash{small.Name}, nil, nil }, false)
 	must(t, err)
 	if has, err := second.Has(small.Name); has || err != nil {
 		t.Errorf("the next fetch does not bring what the bucket has lost: %v", err)
+	}
+	if _, err := bucket.Get(t.Context(), neighbour); err != nil {
+		t.Errorf("gc has deleted an object of another ledger: %v", err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"iter"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
@@ -91,7 +92,8 @@ func (r *remote) list(ctx context.Context, prefix, after string) ([]string, erro
 	if err != nil {
 		err = r.silent(err)
 	}
-	return names, err
+	// What lies deeper belongs to another ledger, which is kept below this one.
+	return slices.DeleteFunc(names, func(name string) bool { return strings.Count(name, "/") > 1 }), err
 }
 
 func (r *remote) object(ctx context.Context, name string) ([]byte, error) {
