@@ -10,11 +10,13 @@ import (
 	"maps"
 	"math"
 	"reflect"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/sign"
 )
 
 // ParseArgs converts text arguments to the types of the action's parameters: INTEGER in decimal,
@@ -124,10 +126,19 @@ func (a *Action) param(name string) (Param, error) {
 	return Param{}, fault.New("AG0403", "", "%s has no argument %q; its arguments: %s", a.Name, name, cmp.Or(strings.Join(names, ", "), "none"))
 }
 
-// complete finds errors that the executor would find later, and reports them in full.
+// likeAccount matches an account, also with a few characters too many or too few.
+var likeAccount = regexp.MustCompile(`^ag1[0-9A-Za-z]{56,62}$`)
+
+// complete finds errors that the executor would find later, and reports them in full. It also refuses a mistyped account:
+// a contract cannot compute the checksum, and what it gave to such an account would be lost.
 func (a *Action) complete(args map[string]any) error {
 	var missing []string
 	for _, p := range a.Params {
+		if text, _ := args[p.Name].(string); likeAccount.MatchString(text) {
+			if _, _, err := sign.ParseAccount(text); err != nil {
+				return fault.New("AG0403", "Copy the account again from its source.", "argument %s of %s looks like an account, but it is mistyped: %s", p.Name, a.Name, text)
+			}
+		}
 		if _, ok := args[p.Name]; !ok && !p.HasDefault {
 			missing = append(missing, p.Name+"=…")
 		}
