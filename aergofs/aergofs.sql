@@ -17,6 +17,17 @@ CREATE ACTION put(:path TEXT, :version FILE, :was FILE DEFAULT NULL) PUBLIC AS
 BEGIN
   LET :now = (SELECT version FROM file WHERE path = :path);
   REQUIRE :now IS :was OR :now = :version ELSE 'there is another version of ' || :path;
+  -- A file system cannot show a file and a folder with one name. The character 0 comes after /.
+  IF :now IS NULL THEN
+    REQUIRE NOT EXISTS (SELECT 1 FROM file WHERE path > :path || '/' AND path < :path || '0') ELSE :path || ' is a folder';
+    LET :above = (
+      WITH RECURSIVE up (path) AS (
+        SELECT :path UNION ALL SELECT rtrim(rtrim(path, replace(path, '/', '')), '/') FROM up WHERE path GLOB '/*/*'
+      )
+      SELECT path FROM file WHERE path IN up
+    );
+    REQUIRE :above IS NULL ELSE :above || ' is a file, not a folder';
+  END IF;
   INSERT INTO file (path, version) VALUES (:path, :version) ON CONFLICT DO UPDATE SET version = excluded.version;
 END;
 

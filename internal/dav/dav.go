@@ -233,6 +233,12 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 				return fault.New("AG0113", "Choose another name.", "%s cannot go to itself, into itself, or in place of its folder", name)
 			}
 		}
+		if status, err := t.admit(r, clean(name)); err != nil {
+			return err
+		} else if status != 0 {
+			http.Error(w, http.StatusText(status), status)
+			return nil
+		}
 		r.Header.Set("Timeout", lockTime)
 	}
 	if r.Method == http.MethodPut {
@@ -250,6 +256,35 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 	}}
 	h.ServeHTTP(w, r)
 	return nil
+}
+
+// admit makes the checks before a write that package webdav leaves out. It returns the status of a refusal, or 0.
+func (t *tree) admit(r *http.Request, name string) (int, error) {
+	is, err := t.Stat(r.Context(), name)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return 0, err
+	}
+	there, file := err == nil, is.(info)
+	names := func(header string) bool {
+		list := strings.Join(r.Header.Values(header), ",")
+		return there && (list == "*" || strings.Contains(list, `"`+file.File.Name.String()+`"`))
+	}
+	switch {
+	case r.Header.Get("Content-Range") != "": // the part would replace the whole file
+		return http.StatusBadRequest, nil
+	case r.Header.Get("If-Match") != "" && !names("If-Match"), names("If-None-Match"):
+		return http.StatusPreconditionFailed, nil
+	case r.Header.Get("If-Match")+r.Header.Get("If-None-Match") != "":
+		t.seen = file.File
+	}
+	if r.Method != "MOVE" && r.Method != "COPY" {
+		return 0, nil
+	}
+	if !there {
+		return http.StatusNotFound, nil
+	}
+	t.replaces = !file.folder
+	return 0, t.may("put") // before the destination is deleted
 }
 
 // store stores an uploaded file, and answers with the argument value that passes the file to a call.

@@ -35,7 +35,8 @@ func keyOf(name string) crypto.Signer {
 type deals struct {
 	*testing.T
 	*repo.Repository
-	url string
+	url    string
+	server *Server
 }
 
 var ctx, alice = context.Background(), keyOf("alice")
@@ -87,7 +88,7 @@ func serve(t *testing.T) deals {
 	})
 	server := httptest.NewServer(s)
 	t.Cleanup(server.Close)
-	d.url = server.URL + Prefix
+	d.url, d.server = server.URL+Prefix, s
 	return d
 }
 
@@ -340,3 +341,59 @@ rclone move :webdav:in/deep :webdav:moved`)
 type failing struct{}
 
 func (failing) Read([]byte) (int, error) { return 0, fmt.Errorf("the client has left") }
+
+// TestNoFileIsLost holds that a request which cannot be honoured in full changes nothing.
+func TestNoFileIsLost(t *testing.T) {
+	d := serve(t)
+	d.wants(http.StatusCreated, "PUT", "a", "foobar", "If-None-Match", "*")
+	d.wants(http.StatusCreated, "PUT", "d/b", "old")
+	_, _, head := d.do("HEAD", "deals/a", nil)
+	seen := head.Get("ETag")
+	d.wants(http.StatusBadRequest, "PUT", "a", "bar", "Content-Range", "bytes 3-5/6")
+	d.wants(http.StatusPreconditionFailed, "PUT", "a", "x", "If-Match", `"other"`)
+	d.wants(http.StatusPreconditionFailed, "PUT", "a", "x", "If-None-Match", "*")
+	d.wants(http.StatusPreconditionFailed, "PUT", "new", "x", "If-Match", "*")
+	d.wants(http.StatusPreconditionFailed, "DELETE", "a", "", "If-Match", `"other"`)
+	d.wants(http.StatusNotFound, "MOVE", "missing", "", "Destination", d.url+"deals/d", "Overwrite", "T")
+	d.wants(http.StatusMethodNotAllowed, "PUT", "d", "a file in place of a folder")
+	d.wants(http.StatusMethodNotAllowed, "PUT", "a/x/y", "a folder in place of a file")
+	d.has("/a=foobar /d/b=old")
+
+	// Somebody else writes while the bytes of a conditional PUT are on their way.
+	between := &meanwhile{Reader: strings.NewReader("late"), do: func() {
+		list, err := aergofs.Below(ctx, d.Repository, "", "/")
+		d.must(err)
+		call, err := aergofs.Put(d.Repository, "", aergofs.File{Path: "/a", Info: list[1].Info}, list[0])
+		d.must(err)
+		_, err = d.Call(ctx, alice, *call)
+		d.must(err)
+	}}
+	q := httptest.NewRequest("PUT", d.url+"deals/a", between)
+	q.Header.Set("If-Match", seen)
+	q.SetBasicAuth("tool", "secret")
+	d.server.ServeHTTP(httptest.NewRecorder(), q)
+	d.has("/a=old /d/b=old")
+	_, _, head = d.do("HEAD", "deals/a", nil)
+	d.wants(http.StatusCreated, "PUT", "a", "first", "If-Match", `"other", `+head.Get("ETag"))
+
+	c, _, err := d.Ledger().Contract("", "aergofs")
+	d.must(err)
+	_, err = d.Deploy(ctx, alice, "", "aergofs", strings.Replace(c.Source, "  LET :now", "REQUIRE :path <> '/d/b' ELSE 'closed'; LET :now", 1))
+	d.must(err)
+	d.wants(http.StatusForbidden, "MOVE", "a", "", "Destination", d.url+"deals/d/b", "Overwrite", "T")
+	d.has("/a=first /d/b=old")
+}
+
+// meanwhile is a body that does something before its first byte.
+type meanwhile struct {
+	io.Reader
+	do func()
+}
+
+func (m *meanwhile) Read(p []byte) (int, error) {
+	if do := m.do; do != nil {
+		m.do = nil
+		do()
+	}
+	return m.Reader.Read(p)
+}

@@ -34,6 +34,9 @@ type tree struct {
 	sees    *repo.Repository // what he may read
 	desk    *desk
 	at      string // revision
+
+	seen     aergofs.File // the version for which the conditions of the request were true
+	replaces bool         // the request copies or moves one file
 }
 
 // info describes a file, or a folder, whose hash is zero.
@@ -112,9 +115,21 @@ func (t *tree) may(action string) error {
 	return t.client.May(ledger.FilesContract, action)
 }
 
+// find returns the version that a call replaces. If the request has conditions, that is the one for which they were true, so
+// the contract refuses the call if somebody else has written since.
+func (t *tree) find(ctx context.Context, name string) (aergofs.File, error) {
+	switch {
+	case name != t.seen.Path:
+		return aergofs.Find(ctx, t.sees, t.at, name)
+	case t.seen.Name.IsZero():
+		return aergofs.File{}, fault.New("AG0227", "", "there is no file %s", name)
+	}
+	return t.seen, nil
+}
+
 // below returns a file, or all files in a folder.
 func (t *tree) below(ctx context.Context, name string) ([]aergofs.File, error) {
-	f, err := aergofs.Find(ctx, t.sees, t.at, clean(name))
+	f, err := t.find(ctx, clean(name))
 	if fault.Is(err, "AG0227") {
 		return aergofs.Below(ctx, t.sees, t.at, clean(name))
 	}
@@ -123,6 +138,9 @@ func (t *tree) below(ctx context.Context, name string) ([]aergofs.File, error) {
 
 // RemoveAll implements webdav.FileSystem.
 func (t *tree) RemoveAll(ctx context.Context, name string) error {
+	if _, err := t.find(ctx, clean(name)); err == nil && t.replaces {
+		return nil // put replaces the file in one call, so the file stays if that call is refused
+	}
 	return t.move(ctx, name, "")
 }
 
@@ -163,7 +181,7 @@ func (t *tree) move(ctx context.Context, from, to string) error {
 
 // put points a path to file contents that are already stored.
 func (t *tree) put(ctx context.Context, f aergofs.File) error {
-	was, err := aergofs.Find(ctx, t.sees, "", f.Path)
+	was, err := t.find(ctx, f.Path)
 	if err != nil && !fault.Is(err, "AG0227") {
 		return err
 	}
