@@ -98,6 +98,11 @@ func sqlHabit(text string) error {
 	if words[0] == "rollback" && slices.Contains(words, "to") {
 		words[0] = "savepoint"
 	}
+	for _, clause := range []string{"read only", "and chain", "prepared"} {
+		if slices.Contains([]string{"begin", "start", "commit", "end", "rollback"}, words[0]) && strings.Contains(strings.Join(words, " "), clause) {
+			return usage("AG0110", "Write BEGIN, COMMIT and ROLLBACK without it. For a shell that cannot write: aergo sql --read-only", "the shell has no %s", strings.ToUpper(clause))
+		}
+	}
 	for _, h := range sqlHabits {
 		if h.answers(words[0]) {
 			return usage("AG0110", h.next, "the shell has no %s: %s", strings.ToUpper(words[0]), h.why)

@@ -29,7 +29,10 @@ var settings = []struct {
 	{"statement_timeout", "30s", false}, {"extra_float_digits", "1", false}, {"application_name", "", false}, {"default_transaction_read_only", "off", false}, {"transaction_read_only", "off", false},
 }
 
-func setting(name string) (string, bool) {
+func (c *session) setting(name string) (string, bool) {
+	if on, is := map[string]bool{readOnly: c.reader, "TRANSACTION_READ_ONLY": c.reads}[strings.ToUpper(name)]; is {
+		return map[bool]string{true: "on", false: "off"}[on], true
+	}
 	for _, s := range settings {
 		if strings.EqualFold(s.name, name) {
 			return s.value, true
@@ -38,9 +41,9 @@ func setting(name string) (string, bool) {
 	return "", false
 }
 
-func show(w wordList) (*answer, error) {
+func (c *session) show(w wordList) (*answer, error) {
 	name := w[1:].String()
-	value, ok := setting(name)
+	value, ok := c.setting(name)
 	if !ok {
 		return nil, &sqlError{"42704", "there is no setting " + name, ""}
 	}

@@ -175,7 +175,13 @@ func (k *catalog) functions(c *session) {
 			return fmt.Sprint(x)
 		})
 	})
-	fn("set_config", func(a []any) any { return a[min(1, len(a)-1)] }) // as SET, which changes nothing
+	fn("set_config", func(a []any) any {
+		value := a[min(1, len(a)-1)]
+		if err := c.set(words(fmt.Sprint("SET ", a[0], " TO '", value, "'"))); err != nil {
+			return err
+		}
+		return value
+	})
 	fn("pg_get_expr", func(a []any) any { return a[0] })
 	fn("quote_ident", func(a []any) any {
 		if a[0] == nil {
@@ -204,7 +210,7 @@ func (k *catalog) functions(c *session) {
 		})
 	}
 	fn("current_setting", func(a []any) any {
-		if v, ok := setting(fmt.Sprint(a[0])); ok {
+		if v, ok := c.setting(fmt.Sprint(a[0])); ok {
 			return v
 		}
 		if len(a) > 1 { // missing_ok

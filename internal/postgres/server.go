@@ -15,6 +15,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"regexp"
 	"runtime/debug"
 	"sync"
 	"time"
@@ -138,6 +139,8 @@ func (s *Server) enter(from string) (leave func(), ok bool) {
 	}, true
 }
 
+var asksReadOnly = regexp.MustCompile(`(?i)default[-_]transaction[-_]read[-_]only[:=](\w+)`)
+
 // answer serves one client. A panic ends only this session.
 func (s *Server) answer(ctx context.Context, conn net.Conn) (err error) {
 	defer func() {
@@ -175,6 +178,11 @@ func (s *Server) answer(ctx context.Context, conn net.Conn) (err error) {
 	if err := c.open(database, user); err != nil {
 		c.fail(err)
 		return errors.Join(err, c.Flush())
+	}
+	if m := asksReadOnly.FindStringSubmatch(fmt.Sprintln(start.Parameters)); m != nil { // a parameter of its own, or in "options"
+		on, known := truth(m[1])
+		c.began = on || !known
+		c.reader = c.began
 	}
 	s.join(c)
 	defer s.leave(c)

@@ -36,6 +36,7 @@ type session struct {
 	failed   bool              // the transaction has had an error, and waits for ROLLBACK
 	reads    bool              // the client has said READ ONLY for this transaction
 	reader   bool              // READ ONLY is the default for the session
+	began    bool              // the client has asked for this default when it connected
 	saved    []savepoint       // of the transaction
 
 	prepared map[string]*statement
@@ -147,7 +148,7 @@ func (c *session) ready() error {
 	if c.failed {
 		status = 'E'
 	} else if c.in == nil {
-		status = 'I'
+		status, c.reads = 'I', c.reader
 		c.closeRows()
 	}
 	c.Send(&pgproto3.ReadyForQuery{TxStatus: status})
@@ -228,20 +229,25 @@ func (c *session) simple(text string) (err error) {
 	if len(list) == 0 {
 		c.Send(&pgproto3.EmptyQueryResponse{})
 	}
-	verbs := map[string]bool{}
-	for _, sql := range list {
-		verbs[words(sql).verb()] = true
-	}
-	if len(list) > 1 && c.in == nil && !verbs["BEGIN"] && !verbs["START"] && (verbs["INSERT"] || verbs["UPDATE"] || verbs["DELETE"] || verbs["CALL"]) {
-		if _, err := c.execute("BEGIN", nil); err != nil {
-			return err
-		}
-		defer func() {
+	implicit := false // the server has begun a transaction, and ends it with the message
+	defer func() {
+		if implicit {
 			_, e := c.finish(err == nil)
 			err = errors.Join(err, e)
-		}()
-	}
-	for _, sql := range list {
+		}
+	}()
+	for i, sql := range list {
+		switch words(sql).verb() {
+		case "BEGIN", "START":
+			implicit = false
+		case "INSERT", "UPDATE", "DELETE", "CALL":
+			if c.in == nil && i+1 < len(list) {
+				if _, err := c.execute("BEGIN", nil); err != nil {
+					return err
+				}
+				implicit = true
+			}
+		}
 		a, err := c.execute(sql, nil)
 		if err != nil {
 			return err

@@ -80,35 +80,43 @@ func (c *session) execute(sql string, args []any) (*answer, error) {
 	if c.failed && !slices.Contains([]string{"ROLLBACK", "ABORT", "COMMIT", "END"}, verb) {
 		return nil, &sqlError{"25P02", "the transaction has failed, and waits for its end", "ROLLBACK;"}
 	}
-	switch verb {
-	case "":
+	if len(w) == 0 {
 		return said(""), nil
+	}
+	switch verb {
 	case "BEGIN", "START":
 		if c.in == nil {
 			in, err := c.sees.Begin(c.branch, c.account)
 			if err != nil {
 				return nil, err
 			}
-			c.in, c.reads = in, c.reader || w.has("READ", "ONLY")
+			c.in = in
 		}
-		return said("BEGIN"), nil
+		return said("BEGIN"), c.set(w)
 	case "COMMIT", "END", "ROLLBACK", "ABORT":
+		if w.has("AND", "CHAIN") || w.has("PREPARED") {
+			return nil, &sqlError{"0A000", "a ledger has no " + w.String(), verb + "; BEGIN;"}
+		}
 		return c.finish(verb == "COMMIT" || verb == "END")
 	case "LISTEN", "NOTIFY", "LOCK", "PREPARE", "EXECUTE", "GRANT", "REVOKE", "TRUNCATE", "DO", "EXPLAIN":
 		return nil, &sqlError{"0A000", "a ledger has no " + verb, ""}
 	case "SET":
 		return said(verb), c.set(w)
-	case "DEALLOCATE", "DISCARD":
-		if last := w[len(w)-1]; last.is("ALL") {
+	case "DEALLOCATE", "DISCARD", "RESET":
+		last := w[len(w)-1]
+		if verb != "RESET" && last.is("ALL") {
 			clear(c.prepared)
-		} else {
+		} else if verb == "DEALLOCATE" {
 			delete(c.prepared, last.name())
 		}
+		if verb != "DEALLOCATE" && (last.is("ALL") || last.is(readOnly)) {
+			return said(verb), c.set(words("SET " + readOnly + " TO DEFAULT"))
+		}
 		return said(verb), nil
-	case "RESET", "UNLISTEN", "ANALYZE", "VACUUM":
+	case "UNLISTEN", "ANALYZE", "VACUUM":
 		return said(verb), nil
 	case "SHOW":
-		return show(w)
+		return c.show(w)
 	case "DECLARE", "FETCH", "MOVE", "CLOSE":
 		return c.cursor(w, verb, args)
 	case "COPY":
@@ -184,17 +192,32 @@ func (c *session) qualified(w wordList) (wordList, error) {
 	return nil, &sqlError{"42725", "several contracts have an action " + action, "CALL " + in[0] + "." + action + "(…), or that of " + strings.Join(in[1:], ", ")}
 }
 
-// set runs SET. It applies READ ONLY and READ WRITE, refuses encodings other than UTF-8, and ignores all other settings.
+// readOnly is the setting that makes READ ONLY the default of a session.
+const readOnly = "DEFAULT_TRANSACTION_READ_ONLY"
+
+// set runs SET, and the modes of BEGIN. It applies READ ONLY and READ WRITE, refuses other roles and encodings other than UTF-8,
+// and ignores all other settings.
 func (c *session) set(w wordList) error {
+	value := strings.Trim(w[len(w)-1].name(), "'")
 	switch {
-	case w.has("READ", "ONLY"), w.has("READ", "WRITE"):
-		c.reads = w.has("READ", "ONLY")
-		if w.has("SESSION", "CHARACTERISTICS") {
-			c.reader = c.reads
+	case w.has("READ", "ONLY"), w.has("READ", "WRITE"), w.has(readOnly), w.has("TRANSACTION_READ_ONLY"):
+		on, known := truth(value)
+		if w.has("READ", "ONLY") || w.has("READ", "WRITE") {
+			on = w.has("READ", "ONLY")
+		} else if value == "default" {
+			on = c.began
+		} else if !known {
+			return &sqlError{"22023", value + " is neither on nor off", ""}
 		}
-	case w.has("DEFAULT_TRANSACTION_READ_ONLY"), w.has("TRANSACTION_READ_ONLY"):
-		c.reads = !slices.Contains([]string{"off", "false", "no", "0", "default"}, strings.Trim(w[len(w)-1].name(), "'"))
-		c.reader = c.reads
+		lasts := w.has(readOnly) || w.has("SESSION", "CHARACTERISTICS")
+		if lasts {
+			c.reader = on
+		}
+		if !lasts || c.in == nil {
+			c.reads = on
+		}
+	case (w.has("ROLE") || w.has("SESSION", "AUTHORIZATION")) && !slices.Contains([]string{"none", "default", c.name}, value):
+		return &sqlError{"0A000", "a session has the rights of its token, and cannot take another role", "Connect with another token."}
 	case w.has("CLIENT_ENCODING"), w.has("NAMES"):
 		if to := strings.ToUpper(strings.Trim(w[len(w)-1].text, "'")); !slices.Contains([]string{"UTF8", "UTF-8", "UNICODE", "DEFAULT"}, to) {
 			return &sqlError{"0A000", "this server speaks UTF-8, not " + to, "SET client_encoding = 'UTF8'"}
@@ -328,7 +351,13 @@ func (c *session) submit(verb string, call repo.Call) (*answer, error) {
 		}
 		return a, err
 	}
-	return said(tagOf(verb, len(res.Changes))), nil
+	table, n := words(call.Action).target(), 0
+	for _, d := range res.Changes { // without the rows of triggers and cascades; a row with a new key is there twice
+		if len(table) > 0 && strings.EqualFold(d.Table, table[len(table)-1].name()) && (d.New == nil) == (verb == "DELETE") {
+			n++
+		}
+	}
+	return said(tagOf(verb, n)), nil
 }
 
 // savepoint runs SAVEPOINT, RELEASE and ROLLBACK TO.
@@ -413,15 +442,10 @@ func (c *session) shape(st *statement) (*answer, error) {
 		return a, nil
 	case "INSERT", "UPDATE", "DELETE":
 		at := slices.IndexFunc(w, func(x word) bool { return x.is("RETURNING") })
-		from := 1 + slices.IndexFunc(w, func(x word) bool { return x.is("INTO") || x.is("UPDATE") || x.is("FROM") })
-		if at < 0 || from == 0 {
+		if at < 0 {
 			return said(""), nil
 		}
-		table := w[from : from+1]
-		if w.op(from+1, ".") {
-			table = w[from : from+3]
-		}
-		return c.execute("SELECT "+w[at+1:].String()+" FROM "+table.String()+" LIMIT 0", nil)
+		return c.execute("SELECT "+w[at+1:].String()+" FROM "+w.target().String()+" LIMIT 0", nil)
 	}
 	return said(""), nil
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -321,7 +322,11 @@ func decode(b []byte, typ uint32, format int16) (any, error) {
 		}
 		return f, nil
 	case typeBool:
-		return map[bool]int64{true: 1}[s == "t" || s == "true" || s == "1" || s == "on"], nil
+		on, known := truth(s)
+		if !known {
+			return wrong()
+		}
+		return map[bool]int64{true: 1}[on], nil
 	case typeBytea:
 		if strings.HasPrefix(s, `\x`) {
 			v, err := hex.DecodeString(s[2:])
@@ -330,9 +335,18 @@ func decode(b []byte, typ uint32, format int16) (any, error) {
 			}
 			return v, nil
 		}
+		if strings.Contains(s, `\`) { // the old form with escapes
+			return wrong()
+		}
 		return []byte(s), nil
 	}
 	return s, nil
+}
+
+// truth reads a boolean as PostgreSQL writes it.
+func truth(text string) (on, known bool) {
+	at := slices.Index([]string{"f", "t", "false", "true", "n", "y", "no", "yes", "off", "on", "0", "1"}, strings.ToLower(strings.TrimSpace(text)))
+	return at%2 == 1, at >= 0
 }
 
 // copyCSV writes a row in the format CSV of COPY.

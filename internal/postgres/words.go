@@ -1,10 +1,10 @@
 package postgres
 
 import (
-	"encoding/csv"
-	"io"
+	"cmp"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -16,9 +16,9 @@ const (
 	name          // an identifier or a keyword
 	quoted        // "x"
 	text          // 'x'
-	number        // 1.5, or the parameter $1
+	number        // 1.5e3, the bytes x'00ff', or the parameter $1
 	mark          // an operator
-	unclosed      // a text, a quoted name or a comment without its end
+	unclosed      // a text, a quoted name or a comment without its end, or a text with an unknown escape
 )
 
 // word is a word as PostgreSQL reads it.
@@ -54,15 +54,33 @@ func words(sql string) (list wordList) {
 			continue
 		}
 		if k == text && (x[0] == 'E' || x[0] == 'e') {
-			x = "'" + escapes.Replace(x[2:len(x)-1]) + "'"
+			k, x = unescaped(x)
 		}
 		list, gap = append(list, word{k, x, gap}), false
 	}
 	return list
 }
 
-// escapes are those of E'…'.
-var escapes = strings.NewReplacer(`\\`, `\`, `\'`, `''`, `\n`, "\n", `\t`, "\t", `\r`, "\r")
+var (
+	escape  = regexp.MustCompile(`(?s)\\(x..|[0-7]..|u.{4}|U.{8}|.)`)
+	numeral = regexp.MustCompile(`^(0[xX]\w*|[\d_.]+([eE][-+]\d)?[\w.]*)`) // with all letters that follow, so that 1x is an error and no alias
+)
+
+// unescaped writes E'…' as a plain text.
+func unescaped(x string) (kind, string) {
+	known := true
+	plain := escape.ReplaceAllStringFunc(x[1:], func(e string) string {
+		v, err := strconv.Unquote(`"` + e + `"`)
+		if err != nil || e == `\a` { // \' is ', and \a is no bell
+			v, known = e[1:], known && !strings.Contains("xuU01234567", e[1:2])
+		}
+		return strings.ReplaceAll(v, "'", "''")
+	})
+	if !known {
+		return unclosed, x
+	}
+	return text, plain
+}
 
 func next(s string) (kind, int) {
 	c := s[0]
@@ -94,20 +112,28 @@ func next(s string) (kind, int) {
 	case strings.HasPrefix(s, "--"):
 		return blank, until(2, func(c byte) bool { return c != '\n' })
 	case strings.HasPrefix(s, "/*"):
-		if i := strings.Index(s[2:], "*/"); i >= 0 {
-			return blank, i + 4
+		for i, depth := 2, 1; i+1 < len(s); i++ { // comments nest
+			if step := map[string]int{"/*": 1, "*/": -1}[s[i:i+2]]; step != 0 {
+				if i, depth = i+1, depth+step; depth == 0 {
+					return blank, i + 1
+				}
+			}
 		}
 		return unclosed, len(s)
 	case (c == 'E' || c == 'e') && len(s) > 1 && s[1] == '\'':
 		return closed(text, 2, true)
+	case (c == 'X' || c == 'x') && len(s) > 1 && s[1] == '\'':
+		return closed(number, 2, false)
 	case c == '\'':
 		return closed(text, 1, false)
 	case c == '"':
 		return closed(quoted, 1, false)
 	case letter(c):
 		return name, until(1, func(c byte) bool { return letter(c) || digit(c) || c == '$' })
-	case digit(c), c == '$' && len(s) > 1 && digit(s[1]):
-		return number, until(1, func(c byte) bool { return digit(c) || c == '.' })
+	case digit(c):
+		return number, len(numeral.FindString(s))
+	case c == '$' && len(s) > 1 && digit(s[1]):
+		return number, until(1, digit)
 	}
 	for _, m := range marks {
 		if strings.HasPrefix(s, m) {
@@ -254,13 +280,15 @@ const maxRewriting = 20_000_000
 func (w wordList) check() error {
 	var open []byte
 	changes := 0
-	for _, x := range w {
-		if x.text == "::" || x.is("CAST") || x.is("COLLATE") || x.is("FETCH") {
+	for i, x := range w {
+		if x.text == "::" || x.is("CAST") || x.is("COLLATE") || x.is("FETCH") || x.is("LIKE") || x.is("ILIKE") || likes[x.text] != "" {
 			changes++
 		}
 		switch {
 		case x.kind == unclosed:
-			return &sqlError{"42601", "a quote or comment is not closed: " + x.text[:min(len(x.text), 40)], ""}
+			return &sqlError{"42601", "a quote or comment is not closed, or has an unknown escape: " + strings.ToValidUTF8(x.text[:min(len(x.text), 40)], ""), ""}
+		case x.kind == text && i > 0 && w[i-1].kind == text: // SQLite would take the second one for an alias
+			return &sqlError{"42601", "two texts follow each other", "Join them with ||."}
 		case x.kind != mark:
 		case x.text == "(" || x.text == "[":
 			open = append(open, x.text[0])
@@ -272,7 +300,7 @@ func (w wordList) check() error {
 		}
 	}
 	if changes*len(w) > maxRewriting {
-		return &sqlError{"54001", "the statement is too long for so many casts", "Split it."}
+		return &sqlError{"54001", "the statement is too long for so many casts and patterns", "Split it."}
 	}
 	if len(open) > 0 {
 		return &sqlError{"42601", "a " + string(open[len(open)-1]) + " is not closed", ""}
@@ -400,21 +428,18 @@ func (w wordList) forLedger() (string, error) {
 			unknown("date or timestamp")
 		case w[i].kind == number && w[i].text[0] == '$':
 			w[i].text = "?" + w[i].text[1:]
-		case w[i].is("ILIKE"):
-			w[i].text = "LIKE"
-		case w.upper(i) == "ANY" && w.op(i-1, "=") && w.op(i+1, "(") && w.close(i+1) == i+3 && strings.HasPrefix(w[i+2].text, "'{"): // x = ANY ('{a,b}')
-			list, e := csv.NewReader(strings.NewReader(arrays.Replace(strings.Trim(w[i+2].text, "'{}")))).Read()
-			if e != nil && e != io.EOF {
-				return "", &sqlError{"22P02", "this is not an array: " + w[i+2].text, ""}
-			}
-			w[i-1], w[i], w[i+2].text = word{name, "IN", true}, word{blank, "", true}, "'"+strings.Join(list, "', '")+"'"
+		case w.upper(i) == "ANY" && w.op(i-1, "=") && w.op(i+1, "(") && w.close(i+1) == i+3 && strings.HasPrefix(w[i+2].text, "'{") && strings.HasSuffix(w[i+2].text, "}'"): // x = ANY ('{a,b}')
+			w[i-1], w[i], w[i+2].text = word{name, "IN", true}, word{blank, "", true}, members(w[i+2].text)
 		case w.op(i, "~~"), w.op(i, "!~~"): // postgres_fdw's LIKE; it must be case-sensitive, as nothing rechecks it
 			if i+1 == len(w) || w[i+1].kind != text {
 				return "", &sqlError{"0A000", "~~ needs a text as its pattern", ""}
 			}
 			w[i], w[i+1] = word{name, map[bool]string{true: "GLOB", false: "NOT GLOB"}[w[i].text == "~~"], true}, word{text, globs.Replace(w[i+1].text), true}
-		case w[i].kind == mark && likes[w[i].text] != "":
-			w[i] = word{name, likes[w[i].text], true}
+		case w[i].is("LIKE"), w[i].is("ILIKE"), likes[w[i].text] != "":
+			w[i] = word{name, cmp.Or(likes[w[i].text], "LIKE"), true}
+			if end := w.pattern(i + 1); w.upper(end) != "ESCAPE" { // SQLite has no escape character unless it is named
+				w = w.replaced(end, end, word{name, "ESCAPE", true}, word{text, `'\'`, true})
+			}
 		case w.upper(i) == "COLLATE" && i+1 < len(w) && w[i+1].kind == quoted: // COLLATE "C"
 			w = w.replaced(i, i+2)
 			i--
@@ -423,6 +448,55 @@ func (w wordList) forLedger() (string, error) {
 		}
 	}
 	return w.String(), err
+}
+
+// pattern returns the end of the pattern of a LIKE that begins at i: operands that are joined by ||.
+func (w wordList) pattern(i int) int {
+	for ; ; i += 2 {
+		if w.op(i+1, "(") && !w.op(i, "(") { // a function
+			i++
+		}
+		if w.op(i, "(") {
+			i = w.close(i)
+		}
+		if !w.op(i+1, ".") && !w.op(i+1, "||") {
+			return min(i+1, len(w))
+		}
+	}
+}
+
+var (
+	member   = regexp.MustCompile(`(?s)"(?:[^"\\]|\\.)*"|[^",\s](?:[^",]*[^",\s])?`)
+	unquoted = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `"`, "")
+)
+
+// members writes the array '{a,"b c",NULL}' as a list for IN. The type is not known, so a number is there as a text, too.
+func members(array string) string {
+	list := member.FindAllString(array[2:len(array)-2], -1)
+	for i, x := range list {
+		if n, err := strconv.ParseInt(x, 10, 64); err == nil && strconv.FormatInt(n, 10) == x {
+			list[i] = x + ", '" + x + "'"
+		} else if !strings.EqualFold(x, "NULL") {
+			list[i] = "'" + unquoted.Replace(x) + "'"
+		}
+	}
+	return strings.Join(list, ", ")
+}
+
+// target returns the table that an INSERT, UPDATE or DELETE writes, with its contract if the statement names one.
+func (w wordList) target() wordList {
+	at := 1 + slices.IndexFunc(w, func(x word) bool { return x.is("INSERT") || x.is("UPDATE") || x.is("DELETE") })
+	if w.upper(at) == "OR" { // IGNORE
+		at += 2
+	}
+	if w.upper(at) == "INTO" || w.upper(at) == "FROM" {
+		at++
+	}
+	end := at + 1
+	if w.op(end, ".") {
+		end += 2
+	}
+	return w[min(at, len(w)):min(end, len(w))]
 }
 
 // arrays writes the quotes in an array as those of CSV.
