@@ -201,7 +201,11 @@ func (a *app) readContract(name, file string) (string, sqlcontract.Modules, erro
 	if err != nil {
 		return "", nil, err
 	}
-	return sqlcontract.PinModules(name, source, func(path string) ([]byte, error) {
+	if strings.HasPrefix(source, "\xff\xfe") || strings.HasPrefix(source, "\xfe\xff") {
+		return "", nil, fault.New("AG0301", "Save it as UTF-8. The > of Windows PowerShell writes UTF-16; that of cmd and of PowerShell 7 does not.", "%s is UTF-16, but a contract is UTF-8", file)
+	}
+	// Git for Windows checks files out with CRLF. The contract must be the same on every machine.
+	return sqlcontract.PinModules(name, strings.ReplaceAll(source, "\r\n", "\n"), func(path string) ([]byte, error) {
 		code, err := a.readText(filepath.Join(filepath.Dir(file), filepath.FromSlash(path)), sqlcontract.MaxModules)
 		return []byte(code), err
 	})

@@ -211,7 +211,7 @@ func (g *Gate) deployed(v *view, name string) error {
 	if err != nil {
 		return err
 	}
-	in, err := g.folder(v.files, name)
+	in, err := g.folder(v.files, portable(name))
 	if err != nil {
 		return err
 	}
@@ -225,7 +225,7 @@ func (g *Gate) deployed(v *view, name string) error {
 			}
 		}
 	}
-	if err := g.file(in, name+".sql", []byte(c.Source)); err != nil {
+	if err := g.file(in, portable(name)+".sql", []byte(c.Source)); err != nil {
 		return err
 	}
 	for _, t := range c.Tables {
@@ -245,7 +245,7 @@ func (g *Gate) changed(v *view, contract, name string, keys [][]byte) error {
 	if err != nil {
 		return err
 	}
-	in, err := g.folder(v.files, contract)
+	in, err := g.folder(v.files, portable(contract))
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/prolly"
@@ -64,7 +65,18 @@ func nameOfPart(values []any) string {
 		h := sha256.Sum256([]byte(name))
 		name = strings.ToValidUTF8(name[:maxName/2], "") + "~" + hex.EncodeToString(h[:])
 	}
-	return name + ".csv"
+	return portable(name) + ".csv"
+}
+
+// device matches the names that Windows keeps for devices, whatever follows a dot. Git checks nothing out there if a path has one.
+var device = regexp.MustCompile(`(?i)^(aux|con|nul|prn|com\d|lpt\d|conin\$|conout\$) *(\.|$)`)
+
+// portable writes the first letter of a device's name as %XX.
+func portable(name string) string {
+	if device.MatchString(name) {
+		return fmt.Sprintf("%%%02X%s", name[0], name[1:])
+	}
+	return name
 }
 
 // table is a table of a contract in a state.
@@ -158,7 +170,8 @@ func (t table) nameOf(key []byte) (string, error) {
 
 // tableFiles writes the files of a table. changed has the keys of the rows that differ from the first parent; nil: perhaps all do.
 func (g *Gate) tableFiles(in *folder, t table, changed [][]byte) error {
-	whole := t.Name + ".csv"
+	name := portable(t.Name)
+	whole := name + ".csv"
 	small, err := t.isSmall()
 	if err != nil {
 		return err
@@ -168,7 +181,7 @@ func (g *Gate) tableFiles(in *folder, t table, changed [][]byte) error {
 		if err != nil {
 			return err
 		}
-		if err := g.remove(in, t.Name+"/"); err != nil {
+		if err := g.remove(in, name+"/"); err != nil {
 			return err
 		}
 		return g.file(in, whole, text)
@@ -176,16 +189,16 @@ func (g *Gate) tableFiles(in *folder, t table, changed [][]byte) error {
 	if err := g.load(in); err != nil {
 		return err
 	}
-	if _, was := in.find(t.Name + "/"); !was || changed == nil {
+	if _, was := in.find(name + "/"); !was || changed == nil {
 		if err := g.remove(in, whole); err != nil {
 			return err
 		}
-		if err := g.remove(in, t.Name+"/"); err != nil {
+		if err := g.remove(in, name+"/"); err != nil {
 			return err
 		}
 		changed = nil
 	}
-	parts, err := g.folder(in, t.Name)
+	parts, err := g.folder(in, name)
 	if err != nil {
 		return err
 	}

@@ -149,6 +149,9 @@ func (o *output) Write(p []byte) (int, error) {
 }
 
 func (o *output) end(line []byte) {
+	if call := bytes.TrimLeft(line, "\ufeff \t"); bytes.HasPrefix(call, []byte(`{"`)) && bytes.Contains(call, []byte(`"call"`)) {
+		line = call // PowerShell and .NET may print a byte order mark first
+	}
 	if !bytes.HasPrefix(line, []byte("{")) {
 		o.say(append(line, '\n'))
 		return
