@@ -26,7 +26,15 @@ func (r *Ledger) MayProduce(s dd.State, a objectstore.Account, rec branch.Record
 
 // NotAlone returns the error for a block that a single producer makes on a branch with several producers.
 func NotAlone(rec branch.Record) error {
-	return fault.New("AG0502", "Send calls, deploys and reverts to the producers with aergo push. For a merge: aergo request merge SRC, then aergo push. A cherry-pick must run on the server of a producer.", "the blocks of %s are made by several producers together", rec.Name)
+	return fault.New("AG0502", "Send calls, deploys and reverts to the producers with aergo push. For a merge: aergo request merge SRC, then aergo push. A cherry-pick must run on the server of a producer.", "%w", Together(rec.Name))
+}
+
+// Together is the cause in the error of NotAlone. It is the name of the branch.
+type Together string
+
+// Error implements error.
+func (t Together) Error() string {
+	return "the blocks of " + string(t) + " are made by several producers together"
 }
 
 func (r *Ledger) MayWrite(s dd.State, a objectstore.Account, rec branch.Record) error {

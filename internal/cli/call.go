@@ -216,7 +216,7 @@ func ranIn(res repo.Result) string {
 
 // askProducer says how to request a command that only the producer of the branch may run.
 func (a *app) askProducer(err error, command string) error {
-	if !fault.Is(err, "AG0502") {
+	if err = a.serverDown(err); !fault.Is(err, "AG0502") {
 		return err
 	}
 	if b, e := a.branchNamed(a.repo, a.cmd.String("into")); e == nil && b.Protection != nil && len(b.Protection.Council) > 0 {

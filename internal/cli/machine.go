@@ -1,15 +1,39 @@
 package cli
 
 import (
+	"errors"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
 )
+
+// serverDown replaces the advice to ask the producers of a branch if this copy is one of them, and only lacks its server.
+func (a *app) serverDown(err error) error {
+	name, together := errors.AsType[ledger.Together](err)
+	if !together || a.far != nil || a.repo == nil {
+		return err
+	}
+	if _, e := os.Stat(inRepository(a.repo.Dir(), "machine")); e != nil { // MachineKey would make one
+		return err
+	}
+	key, e := repo.MachineKey(a.repo.Dir())
+	if e != nil {
+		return err
+	}
+	machine, e := a.repo.Ledger().AccountFor(key)
+	b, e2 := a.branchNamed(a.repo, string(name))
+	if e != nil || e2 != nil || b.Protection == nil || !slices.Contains(b.Protection.Council, machine) {
+		return err
+	}
+	return fault.New("AG0808", "Start the server: aergo serve. Then run the command again.", "this copy is one of the producers of %s, but its server does not run. Nothing was stored", string(name))
+}
 
 // appointMachine appoints the key of a repository's folder to make the blocks that the user's key
 // makes now. done is true if others must sign first.
