@@ -36,7 +36,7 @@ const (
 // ParseTimes reads times in the form of cron. Without CRON_TZ they are those of this machine.
 func ParseTimes(text string) (Times, error) {
 	fail := func(err error) (Times, error) {
-		return Times{}, fault.New("AG0113", `aergo on "0 6 * * *" -- ./rates.sh runs a program at six every morning; "*/5 * * * *" every five minutes`, "%q is not a cron schedule: %w", text, err)
+		return Times{}, fault.New("AG0113", `aergo on "0 6 * * *" -- ./rates.sh runs a program at six every morning; "*/5 * * * *" every five minutes; "0 6 * * 0" on Sundays`, "%q is not a cron schedule: %w", text, err)
 	}
 	if !strings.Contains(text, " ") && !strings.HasPrefix(text, "@") { // cron panics at TZ= alone
 		return fail(errNoTimes)

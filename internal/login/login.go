@@ -192,7 +192,7 @@ func (d *Door) enroll(key []byte, p person) (w Welcome, err error) {
 		case !known || same == (other.Account == account): // no conflict between the key's account and the person
 		case same:
 			line := keys.PublicLine(keys.Public(key), "")
-			return w, refused(fmt.Sprintf("On that device, accept this one: open your page under People there, or run aergo identity add-key %s \"%s\"\nIf you have lost that device, ask an admin for: aergo identity rotate %[1]s \"%[2]s\"", is, line),
+			return w, refused(fmt.Sprintf("On that device, accept this one: open your page under People there, or run aergo identity add-key %s \"%s\" · If you have lost that device, ask an admin for: aergo identity rotate %[1]s \"%[2]s\"", is, line),
 				"you are %s in this ledger already, on another device", is)
 		default:
 			return w, refused("Log in with a device or browser profile of your own.", "this device belongs to %s", is)
