@@ -27,6 +27,7 @@ func FuzzStatement(f *testing.F) {
 		"SELECT array_item(), array_of(), format(), string_to_array(), parse_ident(), array_to_string(), has_table_privilege(), array_length() FROM pg_class", "SELECT format('%s %I %L %%', 'a', NULL), parse_ident('a.') FROM pg_class",
 		"SELECT ARRAY(SELECT a[1:2] FROM unnest(b[0:", "SELECT pg_x, CAST(x AS FROM pg_class", "SELECT ARRAY(", "SELECT array_agg(", "SELECT 1 FROM pg_class, string_to_array('a', ',') s, f(x) WITH ORDINALITY AS k(a", "SELECT substring(x from 1 for FROM pg_class",
 		"SELECT CAST() FROM pg_class", "SELECT CAST(AS) FROM pg_class", "SELECT CAST(x) FROM pg_class", "SELECT ARRAY(), ARRAY[], array_agg(), unnest(), string_to_array() x FROM pg_class", "SELECT substring() FROM pg_class, unnest() WITH",
+		"SELECT 1 LIKE", "SELECT 1 LIKE a.", "SELECT 1 ~~* f(", "SELECT 1 = ANY('{')", "SELECT 1 = ANY('{\"}')", "SELECT x'", `SELECT E'\u'`, "/*/", "/* /*/", "SET", "RESET", "UPDATE OR RETURNING", "SELECT set_config('\"', '''')",
 		"CALL x(", "CALL x()", "SELECT (f(x)). FROM pg_class", "SELECT ('{1,2}'::text)[2:1], ('{1}')[9:], ('')[0:-5] FROM pg_class",
 	} {
 		f.Add(sql)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -58,11 +59,13 @@ func TestCatalogHasLimits(t *testing.T) {
 	m.is(one(c, "SELECT length(randomblob(1000000000)) FROM pg_class"), "0A000")
 	m.is(one(c, "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT i, hex(zeroblob(1000)) FROM pg_class, n"), "54000")
 	interrupt(t, c, "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT count(*) FROM pg_class, n")
-	began := time.Now()
+	var before, after runtime.MemStats // each rewriting copies the words, so bytes measure the work on any machine
+	runtime.ReadMemStats(&before)
+	m.is(one(c, "SELECT 1"+strings.Repeat(" LIKE 1", 10_000)), "54001")
 	m.is(one(c, "SELECT 1"+strings.Repeat("::int", 100_000)), "54001")
 	m.is(one(c, "SELECT "+strings.Repeat("relname[1], ", 50_000)+"1 FROM pg_class"), "54001")
-	if took := time.Since(began); took > 20*time.Second {
-		t.Errorf("rewriting took %v", took)
+	if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > 4<<30 {
+		t.Errorf("rewriting has copied %d MB", (after.TotalAlloc-before.TotalAlloc)>>20)
 	}
 	m.is(one(c, "SELECT 'still here'"), "still here")
 }
