@@ -39,10 +39,10 @@ type importTableJSON struct {
 
 func (a *app) importCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "import", Usage: "create a contract from a CSV file or an SQLite database, and load its rows", ArgsUsage: "FILE.csv|FILE.sqlite", Category: "work",
+		Name: "import", Usage: "create a contract from a CSV file, an SQLite database or a dump, and load its rows", ArgsUsage: "FILE.csv|FILE.sqlite|DUMP.sql", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "as", Usage: "name the contract `N` (default: the name of the file)"},
-			&ucli.StringSliceFlag{Name: "table", Usage: "of a database: import only table `T`, may be repeated; of a CSV file: name its table T"},
+			&ucli.StringSliceFlag{Name: "table", Usage: "of a database or dump: import only table `T`, may be repeated; of a CSV file: name its table T"},
 			&ucli.StringFlag{Name: "primary-key", Usage: "of a CSV file: use column `COL` as primary key, or several separated by commas"},
 			&ucli.StringFlag{Name: "separator", Usage: "of a CSV file: fields are separated by `C` (default: detected)"},
 			&ucli.BoolFlag{Name: "skip", Usage: "if a stored row has the same key and other values, keep the stored row"},

@@ -25,6 +25,9 @@ type sqliteSource struct {
 	name string
 	temp string   // folder of the copy, or ""
 	only []string // imports these tables; empty: all
+
+	lacks []string // what the file has, and the database that was made from it lacks
+	shows string   // what shows the SQL of the file
 }
 
 func (s *sqliteSource) close() (err error) {
@@ -41,7 +44,7 @@ func (s *sqliteSource) close() (err error) {
 // It refuses a database with an unfinished journal: rolling back writes the database, and a journal
 // may name other files, which SQLite would delete.
 func openDatabase(ctx context.Context, path string, o Options) (_ source, err error) {
-	s := &sqliteSource{name: filepath.Base(path), only: o.Tables}
+	s := &sqliteSource{name: filepath.Base(path), shows: "sqlite3 " + filepath.Base(path) + " .schema", only: o.Tables}
 	if path, err = filepath.EvalSymlinks(path); err != nil { // SQLite looks for other files beside the file itself
 		return nil, fault.New("AG0220", "", "%s cannot be read: %w", s.name, err)
 	}
@@ -92,7 +95,7 @@ func openDatabase(ctx context.Context, path string, o Options) (_ source, err er
 
 // beginning reads the first bytes of a file; bytes that cannot be read are 0.
 func beginning(path string) []byte {
-	head := make([]byte, 20)
+	head := make([]byte, 256)
 	if f, err := os.Open(path); err == nil {
 		_, _ = io.ReadFull(f, head)
 		_ = f.Close()

@@ -1,4 +1,4 @@
-// Package importer drafts a contract from a CSV file or an SQLite database and loads the rows as
+// Package importer drafts a contract from a CSV file, an SQLite database or a dump of PostgreSQL or Dolt, and loads the rows as
 // signed calls.
 //
 //	file, err := importer.Open(ctx, "orders.csv", importer.Options{})  // reads it once
@@ -9,7 +9,7 @@
 // docs/how-to/import-your-data.md says what becomes of the values and of the schema. A row of the file goes
 // this way:
 //
-//   - csvSource or sqliteSource reads it as cells.
+//   - csvSource, sqliteSource or dumpSource reads it as cells.
 //   - Table.study collects statistics of the values, and Column.settle decides the column types.
 //   - Column.store converts the values, and Table.fit adapts that to a contract in force.
 //   - stored tells whether the table has the row already, and sender sends it.

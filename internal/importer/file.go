@@ -41,8 +41,8 @@ type source interface {
 	close() error
 }
 
-// Open reads a file once and drafts a contract for it. The file is a CSV with a line of names, or
-// an SQLite database; its first bytes tell which. The error is AG0122 if a row or the schema cannot
+// Open reads a file once and drafts a contract for it. The file is a CSV with a line of names,
+// an SQLite database, or what pg_dump or dolt dump writes; its first bytes tell which. The error is AG0122 if a row or the schema cannot
 // be kept.
 func Open(ctx context.Context, path string, o Options) (*File, error) {
 	info, err := os.Stat(path)
@@ -56,7 +56,10 @@ func Open(ctx context.Context, path string, o Options) (*File, error) {
 		name += "s"
 	}
 	f.Draft.Contract = cmp.Or(o.Contract, name)
-	if bytes.HasPrefix(beginning(path), []byte(sqliteMagic)) || slices.Contains([]string{".sqlite", ".sqlite3", ".db", ".db3"}, strings.ToLower(ext)) {
+	head := beginning(path)
+	if dump := dumpStart.FindSubmatch(head); dump != nil {
+		f.source, err = openDump(ctx, path, dump[1] != nil, o)
+	} else if bytes.HasPrefix(head, []byte(sqliteMagic)) || slices.Contains([]string{".sqlite", ".sqlite3", ".db", ".db3"}, strings.ToLower(ext)) {
 		f.source, err = openDatabase(ctx, path, o)
 	} else {
 		f.source, err = openCSV(path, o)
@@ -74,6 +77,9 @@ func Open(ctx context.Context, path string, o Options) (*File, error) {
 func Readable(path string, info fs.FileInfo, err error) error {
 	if err != nil {
 		return fault.New("AG0220", "", "%s cannot be read: %w", path, err)
+	}
+	if info.IsDir() {
+		return fault.New("AG0220", "Import one file: a CSV file, an SQLite database, or what pg_dump or dolt dump writes without options.", "%s is a folder", path)
 	}
 	if !info.Mode().IsRegular() {
 		return fault.New("AG0220", "Save the data in a file, because import reads it twice.", "%s is not a regular file", path)

@@ -24,10 +24,11 @@ const (
 
 // Limits on databases, which may be hostile.
 const (
-	maxSchemaRows = 10_000  // in the answer to a query about the schema
-	maxSteps      = 100_000 // of the program that reads a table: generated columns that use one another can double it each time
-	maxObjects    = 256     // indexes, views and triggers that are tried by compiling the draft
-	maxValueRead  = 4 << 20 // bytes of a value: an error about one over maxRow can name its row
+	maxSchemaRows  = 10_000  // in the answer to a query about the schema
+	maxSteps       = 100_000 // of the program that reads a table: generated columns that use one another can double it each time
+	maxDumpColumns = 2000    // of a table in a dump: SQLite's limit
+	maxObjects     = 256     // indexes, views and triggers that are tried by compiling the draft
+	maxValueRead   = 4 << 20 // bytes of a value: an error about one over maxRow can name its row
 )
 
 // study looks at the next row of the file. Its values decide the types of the columns and the key, and the

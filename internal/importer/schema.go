@@ -280,8 +280,8 @@ func (s *sqliteSource) leftOut(d *Draft) error {
 		objects = append(objects, o.Type+o.Name)
 	}
 	rows, err := s.query(notTranslated, string(toJSON(tables)), string(toJSON(objects)))
-	if list := slices.Concat(rows...); len(list) > 0 {
-		d.note("", "not translated: %s. Add them by hand; sqlite3 %s .schema shows their SQL", strings.Join(list, ", "), s.name)
+	if list := append(slices.Concat(rows...), s.lacks...); len(list) > 0 {
+		d.note("", "not translated: %s. Add them by hand; %s shows their SQL", strings.Join(list, ", "), s.shows)
 	}
 	return err
 }
