@@ -181,7 +181,7 @@ func Decode(file []byte) ([]Request, error) {
 			continue
 		}
 		bad := func(err error) ([]Request, error) {
-			return nil, fault.New("AG0523", "Ask the author for a new file: aergo request -o FILE COMMAND…", "line %d is not a valid request: %w", n, err)
+			return nil, fault.New("AG0523", "Ask the author for a new file: aergo request -o FILE COMMAND…. To take the blocks of a bundle: aergo fetch FILE", "line %d is not a valid request: %w", n, err)
 		}
 		coded, ok := strings.CutPrefix(text, word)
 		if !ok {

@@ -334,7 +334,7 @@ func WriteBundle(ctx context.Context, to io.Writer, what Readable, q Request) er
 func ReadBundle(from io.Reader) (*Reader, error) {
 	head := make([]byte, len(bundleHead))
 	if _, err := io.ReadFull(from, head); err != nil || string(head) != bundleHead {
-		return nil, fault.New("AG0604", "To create a bundle: aergo bundle create FILE", "the file is not a bundle")
+		return nil, fault.New("AG0604", "To create a bundle: aergo bundle create FILE. To run a file of calls: aergo submit FILE", "the file is not a bundle")
 	}
 	return NewReader(from), nil
 }

@@ -221,6 +221,8 @@ func checkArguments(name string, c *ucli.Context) error {
 		return usage("AG0113", next, "an argument is missing after %s", name)
 	case n > most && name == "aergo sql":
 		return usage("AG0113", `aergo sql "SELECT …" · aergo sql < QUERY.sql`, "aergo sql takes its statements as one argument: put them in quotes")
+	case n > most && name == "aergo verify":
+		return usage("AG0113", "aergo -C FOLDER verify · aergo bundle verify FILE · aergo proof verify FILE", "unexpected argument %q: verify checks the ledger of the current folder", c.Args().First())
 	case n > most:
 		return usage("AG0113", next, "unexpected argument %q", c.Args().Get(most))
 	}

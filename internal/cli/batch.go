@@ -162,7 +162,7 @@ func (b *batch) run(key crypto.Signer, next lines, size int) (err error) {
 			return nil
 		})
 	} else {
-		if a.pushes() {
+		if a.queues() {
 			r = r.Ahead()
 			r.Observe(b.seen.observe)
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/url"
 	"path"
+	"os"
 	"slices"
 	"strings"
 
@@ -93,7 +94,7 @@ func (a *app) target(given string, key crypto.Signer) (repo.Target, string, erro
 	to, ok := from.(repo.Target)
 	if !ok {
 		from.Close()
-		return nil, "", fault.New("AG0229", "Run there: aergo serve. Then: aergo remote add origin ADDRESS", "push needs the address of a server, and %s is a folder or a file", clean(given))
+		return nil, "", fault.New("AG0229", "To send your calls in a file: "+byFile+". Or let the producer run aergo serve, and then: aergo remote add origin ADDRESS", "push needs the address of a server, and %s is a folder or a file", clean(given))
 	}
 	return to, address, nil
 }
@@ -183,15 +184,30 @@ func (a *app) unsent(r *repo.Repository, to string, has repo.Fetched) error {
 	return err
 }
 
+const byFile = "aergo request -o FILE"
+
 // pushes reports whether the repository has a server to push to.
-func (a *app) pushes() bool {
-	if a.sends() {
-		return true
+func (a *app) pushes() bool { return a.sends() || a.sendBy() == "aergo push" }
+
+// queues reports whether calls wait in this copy if another machine produces their branch.
+func (a *app) queues() bool { return a.sends() || a.sendBy() != "" }
+
+// sendBy gives the command that sends waiting calls to the producer: a push if this is a copy of a server, a file if it
+// is a copy of a bundle, and otherwise "".
+func (a *app) sendBy() (command string) {
+	list, _ := a.readRemotes() // after an error there is no remote to send to
+	for _, r := range list {
+		if (r.Followed || r.Name == usualRemote) && strings.Contains(r.Address, "://") {
+			return "aergo push"
+		}
+		if r.Name != usualRemote {
+			continue
+		}
+		if info, err := os.Stat(r.Address); err != nil || !info.IsDir() { // the bundle may be gone with its stick
+			command = byFile
+		}
 	}
-	list, err := a.readRemotes()
-	return err == nil && slices.ContainsFunc(list, func(r remote) bool {
-		return (r.Followed || r.Name == usualRemote) && strings.Contains(r.Address, "://")
-	})
+	return command
 }
 
 // sends tells whether the daemon forwards waiting requests to their producer automatically.
@@ -210,13 +226,13 @@ func (a *app) nextPush() {
 		a.say("  It is sent to the producer by itself. To see its block: aergo log")
 		return
 	}
-	a.next("aergo push")
+	a.next("%s", cmp.Or(a.sendBy(), "aergo push"))
 }
 
 // waiting returns the calls on a branch (empty: the current one) that wait here for another machine to run them. The
 // calls that this user runs with aergo submit are not among them.
 func (a *app) waiting(r *repo.Repository, branch string) ([]repo.Answer, error) {
-	if !a.pushes() {
+	if !a.queues() {
 		return nil, nil
 	}
 	list, err := r.Waiting(a.ctx, branch)
@@ -245,7 +261,7 @@ func (a *app) ahead(r *repo.Repository, rev string) *repo.Repository {
 		if err != nil {
 			return r // the query finds the same error
 		}
-		a.note("The result includes %s that no block has yet. %s", plural(len(waiting), "call"), cmp.Or(how, "To send them to the producer: aergo push"))
+		a.note("The result includes %s that no block has yet. %s", plural(len(waiting), "call"), cmp.Or(how, "To send them to the producer: "+a.sendBy()))
 	}
 	a.toldAhead = true
 	return r.Ahead()
@@ -280,7 +296,7 @@ func (a *app) aheadText(r *repo.Repository) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text := plural(len(waiting), "call") + " that no block has yet: aergo push"
+	text := plural(len(waiting), "call") + " that no block has yet: " + a.sendBy()
 	if how != "" {
 		text = plural(len(waiting), "call") + " that no block has yet. " + how
 	}
@@ -321,4 +337,4 @@ func (a *app) undoWaiting(r *repo.Repository, branch string, n int) (done bool, 
 
 // waits reports whether an error means that another machine produces the branch, so that the
 // request can be pushed.
-func (a *app) waits(err error) bool { return fault.Is(err, "AG0502") && a.pushes() }
+func (a *app) waits(err error) bool { return fault.Is(err, "AG0502") && a.queues() }
