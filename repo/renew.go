@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -126,7 +127,7 @@ func (r *Repository) renewable() error {
 	return nil
 }
 
-// runAgain runs the calls and deploys of a private branch in another one.
+// runAgain runs the calls and deploys of a private branch in another one, unless the origin of that one has them.
 func (r *Repository) runAgain(ctx context.Context, key crypto.Signer, in *Repository) (answers []Answer, err error) {
 	main, err := branch.Lookup(r.ledger.Store(), branch.Main)
 	if err != nil {
@@ -140,6 +141,10 @@ func (r *Repository) runAgain(ctx context.Context, key crypto.Signer, in *Reposi
 	if err != nil {
 		return nil, err
 	}
+	given, err := in.givenSince(r.ledger.Parts()[1].Newest, keys.Account(key))
+	if err != nil {
+		return nil, err
+	}
 	for _, id := range ids {
 		b, err := r.ledger.History().Read(id)
 		if err != nil {
@@ -150,7 +155,7 @@ func (r *Repository) runAgain(ctx context.Context, key crypto.Signer, in *Reposi
 			return answers, err
 		}
 		for i, t := range txs {
-			if receipts[i].Status != sqlcontract.StatusOK {
+			if receipts[i].Status != sqlcontract.StatusOK || given[string(t.Id[:])] {
 				continue
 			}
 			a := Answer{Summary: ledger.CallSummary{Transaction: t.Id, Account: t.Header.Account, Text: t.Text(nil)}}
@@ -164,6 +169,28 @@ func (r *Repository) runAgain(ctx context.Context, key crypto.Signer, in *Reposi
 		}
 	}
 	return answers, nil
+}
+
+// givenSince returns the ids of the private transactions that an account gave to the origin, and that ran there with success after a block.
+func (r *Repository) givenSince(old objectstore.Hash, account objectstore.Account) (map[string]bool, error) {
+	given := map[string]bool{}
+	for id := r.ledger.Parts()[1].Newest; id != old; {
+		b, err := r.ledger.History().Read(id)
+		if err != nil || len(b.Parents) == 0 {
+			return given, err
+		}
+		txs, receipts, err := r.ledger.Bodies(b)
+		if err != nil {
+			return nil, err
+		}
+		for i, t := range txs {
+			if len(t.Header.Provenance) > 0 && t.Header.Account == account && receipts[i].Status == sqlcontract.StatusOK {
+				given[string(t.Header.Provenance)] = true
+			}
+		}
+		id = b.Parents[0] // a merge block has the transactions that it brought
+	}
+	return given, nil
 }
 
 // repeat runs a transaction of another ledger as a new one.
