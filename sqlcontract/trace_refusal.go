@@ -202,6 +202,11 @@ func (f *Refusal) constraint(l looker, q *Query) {
 		}
 	case "AG0413":
 		f.Rule = f.Text + " is NOT NULL"
+		if name, column, _ := strings.Cut(f.Text, "."); written && w.table.Name == name && len(w.table.Key) == 1 {
+			if key := w.table.Columns[w.table.Key[0]]; key.Name == column && key.Type == "INTEGER" {
+				f.Notes = append(f.Notes, "a key does not count by itself, because two branches would count alike: give a number, or use a TEXT key and @txid")
+			}
+		}
 	case "AG0414":
 		if written {
 			f.foreignKeys(l, w)

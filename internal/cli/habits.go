@@ -39,7 +39,8 @@ var habits = []habit{
 	{"apply am patch", "submit runs calls that others have signed", "aergo submit FILE"},
 	{"format-patch", "request signs a call that others will run", "aergo request call CONTRACT.ACTION NAME=VALUE -o CALLS"},
 	{"squash amend", "blocks cannot be changed, only reverted", "aergo revert BLOCK"},
-	{"start server run sql-server daemon", "serve keeps a ledger open for other commands; they work without it, too", "aergo help serve"},
+	{"sql-server", "serve --sql answers SQL tools, in the protocol of PostgreSQL", "aergo help serve"},
+	{"start server run daemon", "serve keeps a ledger open for other commands; they work without it, too", "aergo help serve"},
 	{"webhook webhooks hook hooks trigger cron", "on runs a program, or tells a URL, after an event or at a time", `aergo on CONTRACT.EVENT -- PROGRAM · aergo on block URL · aergo on "0 6 * * *" -- PROGRAM`},
 	{"backup", "a bundle is a backup", "aergo bundle create BACKUP"},
 }
@@ -70,7 +71,7 @@ var flagHabits = map[string][]habit{
 	"tag":         {{"-l --list", "tag without a name lists the tags", "aergo tag"}, {"-a --annotate -s", "every tag is signed", "aergo tag NEW -m TEXT"}, {"-d --delete -f --force", "a tag can never be moved or deleted", "aergo tag NEW"}},
 	"revert":      {{"-n --no-commit", "a revert always makes a block; --dry-run only shows it", "aergo revert BLOCK --dry-run"}},
 	"switch":      {{"-C --detach", "you can query an older block without switching to it", `aergo query "SELECT …" --at BLOCK`}},
-	"sql":         {{"-c -e -cmd --command --execute", "query runs a single statement", `aergo query "SELECT …"`}},
+	"sql":         {{"-c -e -cmd --command --execute", "the statement needs no flag", `aergo sql "SELECT …"`}},
 	"query":       {{"-c -e -q --command --execute", "the statement needs no flag", `aergo query "SELECT …"`}, {"--csv -csv --markdown -line -column -header", "--format sets how rows are printed", `aergo query "SELECT …" --format csv`}},
 }
 

@@ -110,7 +110,15 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 	if c.IsSet("standby") && len(p.Council) == 0 {
 		return a.nextStandby(r, b)
 	}
-	return nil
+	peers, err := r.Ledger().Peers()
+	lost := slices.DeleteFunc(slices.Clone(p.Council), func(who objectstore.Account) bool {
+		return slices.ContainsFunc(peers, func(p dd.Peer) bool { return p.Account == who })
+	})
+	if len(lost) > 0 && err == nil {
+		a.say("  The directory has no address for %s. Calls will wait until enough producers reach each other.", a.approvers(lost))
+		a.next("for each of them: aergo peers add NAME WHO https://HOST:PORT/PATH")
+	}
+	return err
 }
 
 func (a *app) unprotect(c *ucli.Context, r *repo.Repository) error {

@@ -153,7 +153,7 @@ func (a *app) tokenActions(r *repo.Repository, names []string) (list []tokenActi
 				return nil, err
 			}
 			if len(contract.Writers) == 0 {
-				return nil, fault.New("AG0402", "Write ROLE (clerk) MAY WRITE; into the contract, and deploy it.", "only the owner of %s can write with SQL, and no token can be the owner", name)
+				return nil, fault.New("AG0402", "Save the contract: aergo contract show "+name+" > "+name+".sql. Add the line ROLE (clerk) MAY WRITE; to the file. Then: aergo deploy "+name+".sql", "only the owner of %s can write with SQL, and no token can be the owner", name)
 			}
 			list = append(list, tokenAction{name, &sqlcontract.Action{Name: "*", Visibility: sqlcontract.Role, Roles: contract.Writers}})
 			continue
