@@ -111,7 +111,7 @@ func (m shownIDs) apply(got string) string {
 	})
 }
 
-var exampleFolder = regexp.MustCompile(`examples/(bank|books|supply|registry)|clients/`)
+var exampleFolder = regexp.MustCompile(`examples/(bank|books|supply|registry|dumps)|clients/`)
 
 // awaitProcesses returns a file for the processes of a test, which their children inherit. The test ends when all of
 // them have closed it: a server that was told to end still writes to its folder.
@@ -239,11 +239,41 @@ func playDocument(t *testing.T, file string) {
 	}
 }
 
-// TestCommandReference holds docs/reference/command.md equal to what the
-// command says of itself; UPDATE=1 writes it.
+// TestCommandReference holds the pages on verbs and on errors equal to what the
+// command says of itself; UPDATE=1 writes them.
 func TestCommandReference(t *testing.T) {
-	file := "../../docs/reference/command.md"
-	want := commandReference()
+	samePage(t, "../../docs/reference/command.md", commandReference())
+	samePage(t, "../../docs/reference/errors.md", errorReference(t))
+}
+
+func errorReference(t *testing.T) string {
+	classes := map[string]string{
+		"AG01": "The command line or an input is wrong", "AG02": "Not found", "AG03": "The text of a contract", "AG04": "A contract refused",
+		"AG05": "Denied", "AG06": "Verification failed", "AG07": "Conflicts", "AG08": "The network", "AG09": "This machine",
+	}
+	escape := strings.NewReplacer("<", `\<`, "*", `\*`, "](", `]\(`).Replace
+	var b strings.Builder
+	b.WriteString("# Error codes\n\nMade from the command itself by its test; `aergo explain CODE` says the same.\n" +
+		"The first two digits of a code are its class, and decide the [exit status](command.md#exit-status).\n")
+	class := ""
+	all := explanations()
+	for _, code := range sortedNames(all) {
+		if code[:4] != class {
+			if class = code[:4]; classes[class] == "" {
+				t.Errorf("the class of %s has no title", code)
+			}
+			b.WriteString("\n## " + classes[class] + "\n")
+		}
+		e := all[code]
+		b.WriteString("\n### " + code + "\n\n" + escape(e.Means) + "\n" + escape(e.Do) + "\n")
+		if e.Example != "" {
+			b.WriteString("\n```\n" + e.Example + "\n```\n")
+		}
+	}
+	return b.String()
+}
+
+func samePage(t *testing.T, file, want string) {
 	if os.Getenv("UPDATE") != "" {
 		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
@@ -306,7 +336,7 @@ func commandReference() string {
 | 70 | a bug | AG0999 |
 | 130 | interrupted | |
 
-An error has a code; ` + "`aergo explain CODE`" + ` says what it means and what to do.
+An error has a code; ` + "`aergo explain CODE`" + ` and [the list of codes](errors.md) say what it means and what to do.
 
 ## JSON
 

@@ -1,0 +1,78 @@
+package cli
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// playedElsewhere are the guides that TestDocs does not play, and what does.
+var playedElsewhere = map[string]string{
+	"embed.md":   "examples/embed/guide_test.go",
+	"install.md": "the test of a release",
+}
+
+var (
+	// writtenCommand is a command in a sentence, an indented line or a block for a shell.
+	writtenCommand = regexp.MustCompile("(?m)(?:`|^ *)aergo(?:-git)? ([a-z][^`\n#|·;&(]*)")
+	consoleBlock   = regexp.MustCompile("(?ms)^```console\n.*?^```$")
+)
+
+// TestPagesNameWhatExists covers what TestDocs cannot play: each command in the prose of a page has its verb and its
+// flags. It also holds that no guide goes unplayed.
+func TestPagesNameWhatExists(t *testing.T) {
+	flags := map[string][]string{} // by verb, with those of its sub-verbs
+	for _, c := range describeAll((&app{}).commands()) {
+		verb := strings.Fields(c.Command)[0]
+		flags[verb] = append(flags[verb], "--help")
+		for _, f := range c.Flags {
+			flags[verb] = append(flags[verb], f.Names...)
+		}
+	}
+	var global []string
+	for _, f := range globalFlags() {
+		for _, name := range f.Names() {
+			global = append(global, "--"+name)
+		}
+	}
+	seen := 0
+	err := filepath.WalkDir("../../docs", func(path string, d fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(path) != ".md" {
+			return err
+		}
+		folder := filepath.Base(filepath.Dir(path))
+		if folder == "decisions" || d.Name() == "errors.md" { // these show the past, and wrong commands
+			return nil
+		}
+		text, err := os.ReadFile(path)
+		if (folder == "how-to" || folder == "tutorial") && !consoleBlock.Match(text) && playedElsewhere[d.Name()] == "" {
+			t.Errorf("%s has no console block, so no test plays it", path)
+		}
+		for _, m := range writtenCommand.FindAllStringSubmatch(consoleBlock.ReplaceAllString(string(text), ""), -1) {
+			seen++
+			command, _, _ := strings.Cut(m[1], " -- ")
+			words := strings.Fields(command)
+			if strings.HasPrefix(m[0], "aergo") && flags[words[0]] == nil { // a sentence that begins with the name
+				continue
+			}
+			if flags[words[0]] == nil {
+				t.Errorf("%s: there is no verb %s", path, m[0])
+			}
+			known := slices.Clone(global)
+			for _, word := range words {
+				known = append(known, flags[word]...) // request takes the flags of the verb after it
+				if flag, _, _ := strings.Cut(word, "="); strings.HasPrefix(flag, "--") && !slices.Contains(known, strings.TrimRight(flag, ",.:]")) {
+					t.Errorf("%s: %s has no flag %s", path, m[0], flag)
+				}
+			}
+		}
+		return err
+	})
+	if err != nil || seen < 300 {
+		t.Fatalf("%d commands: %v", seen, err)
+	}
+}
