@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"path"
 	"os"
+	"path"
 	"slices"
 	"strings"
 
