@@ -338,7 +338,7 @@ func ReadBundle(from io.Reader) (*Reader, error) {
 		return nil, fault.Unknown("bundle version", head[n]-'0')
 	}
 	if err != nil || string(head) != bundleHead {
-		return nil, fault.New("AG0604", "To create a bundle: aergo bundle create FILE", "the file is not a bundle")
+		return nil, fault.New("AG0604", "To create a bundle: aergo bundle create FILE. To run a file of calls: aergo submit FILE", "the file is not a bundle")
 	}
 	return NewReader(from), nil
 }
