@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -50,7 +51,7 @@ func Load(path string, passphrase func() ([]byte, error)) (crypto.Signer, error)
 		if err != nil {
 			return nil, fault.New("AG0102", "To make a key: aergo key new", "key %s cannot be used: %w", path, err)
 		}
-		return key, nil
+		return undamaged(path, key)
 	}
 	if passphrase == nil {
 		return nil, fault.New("AG0501", "Run this on a terminal, or use a key without a passphrase.", "key %s has a passphrase, but there is no terminal to ask for it", path)
@@ -61,6 +62,15 @@ func Load(path string, passphrase func() ([]byte, error)) (crypto.Signer, error)
 	}
 	if key, err = sign.ParsePrivateKey(pem, phrase); err != nil {
 		return nil, fault.New("AG0501", "Try again with the right passphrase.", "key %s cannot be unlocked: %w", path, err)
+	}
+	return undamaged(path, key)
+}
+
+// undamaged checks that the two halves of a key belong together. A key file has no checksum, and after one flipped bit the key
+// would put invalid signatures into a ledger.
+func undamaged(path string, key ed25519.PrivateKey) (crypto.Signer, error) {
+	if !key.Equal(ed25519.NewKeyFromSeed(key.Seed())) {
+		return nil, fault.New("AG0102", "Copy the key file from your backup.", "key %s is damaged: its private half does not match its public half", path)
 	}
 	return key, nil
 }
@@ -79,18 +89,11 @@ func Save(path string, key crypto.Signer, comment string, passphrase []byte) err
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return fmt.Errorf("saving key %s: %w", path, err)
 	}
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	err = durable.Create(path, pem, 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return fault.New("AG0103", "Choose another name; keys are never overwritten.", "key %s exists already", path)
 	}
 	if err != nil {
-		return fmt.Errorf("saving key %s: %w", path, err)
-	}
-	_, err = f.Write(pem)
-	if err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
 		return fmt.Errorf("saving key %s: %w", path, err)
 	}
 	return nil

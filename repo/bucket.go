@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/internal/wire"
@@ -44,19 +45,15 @@ func keptIn(dir string) (at Kept, ok bool, err error) {
 		err = json.Unmarshal(data, &at)
 	}
 	if err != nil {
-		return at, false, fmt.Errorf("reading where the ledger is kept: %w", err)
+		return at, false, fault.Mark(fmt.Errorf("reading .aergo/store, which says where the ledger is kept: %w", err), fault.Broken, "Correct the file, or copy it from a backup.")
 	}
 	return at, true, nil
 }
 
 func (at Kept) note(dir string) error {
 	data, err := json.Marshal(at)
-	path := filepath.Join(dir, metaDir, keptName)
 	if err == nil {
-		err = os.WriteFile(path+".new", append(data, '\n'), 0o600)
-	}
-	if err == nil {
-		err = os.Rename(path+".new", path)
+		err = durable.Replace(filepath.Join(dir, metaDir, keptName), append(data, '\n'), 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("noting where the ledger is kept: %w", err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -348,7 +349,7 @@ func (a *app) switchTo(c *ucli.Context) error {
 		return a.branchError(r, name, err)
 	}
 	if name != before { // for switch -
-		if err := os.WriteFile(inRepository(r.Dir(), "previous"), []byte(before+"\n"), 0o644); err != nil {
+		if err := durable.Replace(inRepository(r.Dir(), "previous"), []byte(before+"\n"), 0o644); err != nil {
 			return fault.Here(err)
 		}
 	}

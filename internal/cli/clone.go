@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/keys"
@@ -254,7 +255,7 @@ func (a *app) recordKey(dir string) error {
 			return fmt.Errorf("finding the key %s: %w", name, err)
 		}
 	}
-	if err := os.WriteFile(recordedKey(dir), []byte(name+"\n"), 0o644); err != nil {
+	if err := durable.Replace(recordedKey(dir), []byte(name+"\n"), 0o644); err != nil {
 		return fmt.Errorf("recording the key's name: %w", err)
 	}
 	return nil

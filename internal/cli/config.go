@@ -14,6 +14,7 @@ import (
 	"github.com/BurntSushi/toml"
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -144,7 +145,7 @@ func (a *app) config(c *ucli.Context) error {
 			return nil
 		}
 		a.put(x, c.Args().Get(1))
-		if err := os.WriteFile(inRepository(dir, configFile), []byte(s.text()), 0o644); err != nil {
+		if err := durable.Replace(inRepository(dir, configFile), []byte(s.text()), 0o644); err != nil {
 			return fault.New("AG0220", "", "the configuration cannot be written: %w", err)
 		}
 		a.done("%s is set. It counts when aergo serve starts again.", name)

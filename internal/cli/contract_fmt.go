@@ -2,11 +2,11 @@ package cli
 
 import (
 	"os"
-	"path/filepath"
 
 	"github.com/rogpeppe/go-internal/diff"
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -77,29 +77,11 @@ func (a *app) contractFmt(c *ucli.Context) error {
 
 // replaceFile replaces a file atomically and keeps its permissions.
 func replaceFile(path, text string) error {
-	if real, err := filepath.EvalSymlinks(path); err == nil {
-		path = real
-	}
 	info, err := os.Stat(path)
-	if err != nil {
-		return fault.New("AG0220", "", "%s cannot be written: %w", path, err)
-	}
-	temp, err := os.CreateTemp(filepath.Dir(path), ".fmt-*")
-	if err != nil {
-		return fault.New("AG0220", "", "%s cannot be written: %w", path, err)
-	}
-	_, err = temp.WriteString(text)
-	if e := temp.Close(); err == nil {
-		err = e
-	}
 	if err == nil {
-		err = os.Chmod(temp.Name(), info.Mode().Perm())
-	}
-	if err == nil {
-		err = os.Rename(temp.Name(), path)
+		err = durable.Replace(path, []byte(text), info.Mode().Perm())
 	}
 	if err != nil {
-		_ = os.Remove(temp.Name())
 		return fault.New("AG0220", "", "%s cannot be written: %w", path, err)
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/api"
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/host"
 	"github.com/aergo-git/aergo-git/internal/postgres"
@@ -101,7 +102,7 @@ func makeHostConfig(file, text string) error {
 		return fault.New("AG0220", "", "the folder of the host cannot be made: %w", err)
 	}
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		if err := durable.Replace(file, []byte(text), 0o600); err != nil {
 			return fault.New("AG0220", "", "the configuration cannot be written: %w", err)
 		}
 	}

@@ -21,6 +21,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/postgres"
 	"github.com/aergo-git/aergo-git/internal/token"
@@ -57,7 +58,7 @@ func (m many) setPassword(s *serving, w http.ResponseWriter, q *http.Request) {
 		return
 	}
 	text, _ := json.Marshal(p) // it has only plain fields
-	if err := token.Replace(inRepository(r.Dir(), passwordFile), text); err != nil {
+	if err := durable.Replace(inRepository(r.Dir(), passwordFile), text, 0o600); err != nil {
 		s.log.Error("a password is not stored", "error", err)
 		http.Error(w, "", http.StatusInternalServerError)
 		return

@@ -10,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -150,7 +151,7 @@ func (a *app) useKey(r *repo.Repository, name string) error {
 		a.next("sign with the new key from now on: --key K, or set AERGO_KEY")
 		return nil
 	}
-	if err := os.WriteFile(file, []byte(name+"\n"), 0o644); err != nil {
+	if err := durable.Replace(file, []byte(name+"\n"), 0o644); err != nil {
 		return fault.New("AG0220", "From now on add --key "+name, "the default key of this repository cannot be changed: %w", err)
 	}
 	a.say("  This repository now signs with key %s, no longer with %s.", name, clean(strings.TrimSpace(string(old))))

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/keys"
@@ -324,7 +325,7 @@ func (a *app) makeKey(name string, passphrase []byte) (publicKey, error) {
 		return publicKey{}, err
 	}
 	line := strings.TrimSpace(keys.PublicLine(key, name))
-	if err := os.WriteFile(path+".pub", []byte(line+"\n"), 0o644); err != nil {
+	if err := durable.Replace(path+".pub", []byte(line+"\n"), 0o644); err != nil {
 		return publicKey{}, fmt.Errorf("writing the public key %s.pub: %w", path, err)
 	}
 	return publicKey{name, path, keys.Account(key), line}, nil

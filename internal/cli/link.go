@@ -14,6 +14,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/bridge"
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -313,7 +314,7 @@ func (a *app) keepAddress(r *repo.Repository, name, address string) error {
 	}
 	err := os.MkdirAll(linkFolder(r, name), 0o700)
 	if err == nil {
-		err = os.WriteFile(filepath.Join(linkFolder(r, name), "address"), []byte(address+"\n"), 0o644)
+		err = durable.Replace(filepath.Join(linkFolder(r, name), "address"), []byte(address+"\n"), 0o644)
 	}
 	if err != nil {
 		return fmt.Errorf("noting where the linked ledger is: %w", err)

@@ -11,6 +11,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -63,7 +64,7 @@ func (a *app) setRemotes(list []remote) error {
 		}
 		text += r.Name + " " + r.Address + "\n"
 	}
-	if err := os.WriteFile(inRepository(a.repo.Dir(), "remotes"), []byte(text), 0o644); err != nil {
+	if err := durable.Replace(inRepository(a.repo.Dir(), "remotes"), []byte(text), 0o644); err != nil {
 		return fmt.Errorf("noting where the copies are: %w", err)
 	}
 	return nil

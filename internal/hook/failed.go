@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/durable"
 )
 
 // Failed is an event that is tried again later.
@@ -70,15 +72,7 @@ func (f failedEvents) put(number int, x Failed) error {
 	if err := os.Mkdir(f.dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("storing a failed event: %w", err)
 	}
-	file, err := os.OpenFile(f.file(number)+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC|os.O_SYNC, 0o600)
-	if err == nil {
-		_, err = file.Write(data)
-		err = errors.Join(err, file.Close())
-	}
-	if err == nil {
-		err = os.Rename(file.Name(), f.file(number))
-	}
-	if err != nil {
+	if err := durable.Replace(f.file(number), data, 0o600); err != nil {
 		return fmt.Errorf("storing a failed event: %w", err)
 	}
 	return nil

@@ -2,6 +2,7 @@ package hook
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -69,9 +70,15 @@ func (t *Trial) fail(h Hook, err error) time.Time {
 	return now.Add(min(max(lasts, shortest), longest))
 }
 
+// save does not wait for the disk: if a power cut takes the state, messages come again.
 func (f *follower) save() {
 	f.saved, f.state.Hook = time.Now(), f.hook.ID
-	if err := write(stateOf(f.Dir, f.hook), f.state); err != nil && !errors.Is(err, fs.ErrNotExist) { // the hook may be gone
+	path := stateOf(f.Dir, f.hook)
+	data, err := json.Marshal(f.state)
+	if err = errors.Join(err, os.WriteFile(path+".new", data, 0o600)); err == nil {
+		err = os.Rename(path+".new", path)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // the hook may be gone
 		f.log.Error("the state of a hook is not stored", "error", err)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
@@ -108,7 +109,7 @@ func List(dir string) ([]Hook, error) {
 			continue
 		}
 		if err == nil && (h.Name != e.Name() || h.URL == "" && len(h.Program) == 0) {
-			err = fmt.Errorf("the file of hook %s is damaged: delete the folder %s", e.Name(), Folder(dir, e.Name()))
+			err = fault.Mark(fmt.Errorf("the file of hook %s is damaged: delete the folder %s", e.Name(), Folder(dir, e.Name())), fault.Broken, "Then add the hook again: aergo on")
 		}
 		if err != nil {
 			return nil, err
@@ -246,7 +247,7 @@ func read(path string, into any) error {
 		err = json.Unmarshal(data, into)
 	}
 	if err != nil {
-		return fmt.Errorf("reading the hooks: %w", err)
+		return fault.Mark(fmt.Errorf("reading the hook in %s: %w", path, err), fault.Broken, "Correct the file, or copy it from a backup.")
 	}
 	return nil
 }
@@ -255,10 +256,7 @@ func read(path string, into any) error {
 func write(path string, v any) error {
 	data, err := json.Marshal(v)
 	if err == nil {
-		err = os.WriteFile(path+".new", data, 0o600)
-	}
-	if err == nil {
-		err = os.Rename(path+".new", path)
+		err = durable.Replace(path, data, 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("writing the hooks: %w", err)

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/crypto/curve25519"
 	"golang.org/x/crypto/nacl/box"
 
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/hook"
 	"github.com/aergo-git/aergo-git/internal/host"
 	"github.com/aergo-git/aergo-git/internal/token"
@@ -64,7 +65,7 @@ func openLockbox(file string) (b lockbox, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		data = make([]byte, 32)
 		rand.Read(data)
-		err = token.Replace(file, data)
+		err = durable.Replace(file, data, 0o600)
 	}
 	if err != nil {
 		return b, err
@@ -137,7 +138,7 @@ func install(r *repo.Repository, hooks []Handed, reserved int64) error {
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(os.WriteFile(h.Module(), module, 0o600), token.Put(dir, token.Token{Name: name, Calls: x.Calls, Key: key})); err != nil {
+		if err := errors.Join(durable.Replace(h.Module(), module, 0o600), token.Put(dir, token.Token{Name: name, Calls: x.Calls, Key: key})); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -32,7 +33,7 @@ func Ban(dir string, list []objectstore.Account) error {
 	for _, who := range list {
 		text.WriteString(string(who) + "\n")
 	}
-	if err := os.WriteFile(bannedFile(dir), []byte(text.String()), 0o644); err != nil {
+	if err := durable.Replace(bannedFile(dir), []byte(text.String()), 0o644); err != nil {
 		return fmt.Errorf("noting who is banned: %w", err)
 	}
 	return nil

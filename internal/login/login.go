@@ -15,8 +15,8 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -249,7 +249,7 @@ func (d *Door) keep(p person) error {
 	d.people[i] = p
 	data, err := json.MarshalIndent(d.people, "", "  ")
 	if err == nil {
-		err = token.Replace(d.path(), data)
+		err = durable.Replace(d.path(), data, 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("writing who has logged in: %w", err)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
@@ -32,13 +33,9 @@ const keyFile = `# Machines that have one of these keys find each other: aergo s
 func MakeKeys(file string) (made bool, err error) {
 	key := make([]byte, keySize)
 	_, _ = rand.Read(key) // it never fails
-	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	err = durable.Create(file, fmt.Appendf(nil, keyFile, base64.StdEncoding.EncodeToString(key)), 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return false, nil
-	}
-	if err == nil {
-		_, err = fmt.Fprintf(f, keyFile, base64.StdEncoding.EncodeToString(key))
-		err = errors.Join(err, f.Close())
 	}
 	if err != nil {
 		return false, fault.New("AG0903", "", "the gossip key cannot be written: %w", err)

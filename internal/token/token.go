@@ -31,6 +31,7 @@ import (
 
 	"github.com/xdg-go/scram"
 
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
@@ -106,7 +107,7 @@ func List(dir string) (list []Token, err error) {
 		err = json.Unmarshal(data, &list)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("reading the tokens: %w", err)
+		return nil, fault.Mark(fmt.Errorf("reading the tokens in .aergo/%s: %w", file, err), fault.Broken, "Correct the file, or copy it from a backup.")
 	}
 	parsed.Store(&tokens{data, list})
 	return list, nil
@@ -231,29 +232,10 @@ func change(dir, name string, fn func(list []Token, i int) ([]Token, error)) (t 
 	}
 	data, err := json.MarshalIndent(list, "", "  ")
 	if err == nil {
-		err = Replace(filepath.Join(dir, file), data)
+		err = durable.Replace(filepath.Join(dir, file), data, 0o600)
 	}
 	if err != nil {
 		return t, fmt.Errorf("writing the tokens: %w", err)
 	}
 	return t, nil
-}
-
-// Replace writes a file that only its owner can read, whole or not at all.
-func Replace(path string, data []byte) error {
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*") // mode 0600
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(f.Name())
-	}
-	return err
 }

@@ -1,0 +1,48 @@
+// Package durable writes small files whole or not at all. After a kill, a full disk or a power cut, a file has its old bytes or
+// its new ones. A kill can leave a temporary file beside it, which nothing reads.
+package durable
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// Replace writes a file, or the target of a symbolic link, and waits for the disk. It creates no folder.
+func Replace(path string, data []byte, mode fs.FileMode) error {
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	return write(path, data, mode, os.Rename)
+}
+
+// Create is like Replace, but fails with fs.ErrExist if the file exists.
+func Create(path string, data []byte, mode fs.FileMode) error {
+	return write(path, data, mode, func(from, to string) error {
+		err := os.Link(from, to)
+		if _, missing := os.Lstat(to); err != nil && errors.Is(missing, fs.ErrNotExist) { // the file system has no hard links
+			return os.Rename(from, to)
+		}
+		return err
+	})
+}
+
+func write(path string, data []byte, mode fs.FileMode, move func(from, to string) error) error {
+	f, err := os.CreateTemp(filepath.Dir(path), ".unfinished-")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(f.Name())
+	_ = f.Chmod(mode) // some file systems have no modes
+	if _, err = f.Write(data); err == nil {
+		err = f.Sync()
+	}
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = move(f.Name(), path)
+	}
+	if folder, failed := os.Open(filepath.Dir(path)); failed == nil {
+		_ = errors.Join(folder.Sync(), folder.Close()) // some systems cannot sync a folder
+	}
+	return err
+}
