@@ -1,7 +1,7 @@
 # The longer jobs. A newcomer needs only: go test -timeout 30m ./...
 export CGO_ENABLED ?= 0
 
-.PHONY: build test race served judges evm languages starlark modules engines kills fuzz soak services chaos corpus cross bench scale ci
+.PHONY: build test race served judges evm languages starlark modules engines kills fuzz soak torture sabotage services corpus cross bench scale ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -69,20 +69,25 @@ fuzz: ## every decoder, FUZZTIME each
 	done
 
 SOAK ?= 2m
-soak: ## kill -9, lost power, damage, and random histories and contracts, for SOAK each
-	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Killed|Power|Damaged|FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TimesThatJump|TakenBackLater' ./repo
-	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Storm' ./repo
+soak: ## random histories and contracts, for SOAK each
+	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TakenBackLater' ./repo
 	AERGO_SOAK=$(SOAK) AERGO_WORLDS=100000 go test -count=1 -timeout 6h -run 'Worlds|Planted' ./internal/consensus
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomContracts' ./sqlcontract
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomModules' ./internal/wasm
-	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Damaged|PowerCuts' ./objectstore
-	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'Killed' ./internal/api
+
+# See docs/explanation/reliability.md. The pattern leaves the results and the counts on the screen.
+TORTURE = Torture|Killed|Kills|Power|Crash|Damage|Disk|MakeRoom|Clock|TimesThatJump|Partition|IsCut|CopiesSettle|Storm|TestWorlds|Chaos
+torture: ## kills, power cuts, bad disks, bit rot, wrong clocks, limits and partitions, for SOAK each; all output is in bin/torture.log
+	@mkdir -p bin
+	AERGO_SOAK=$(SOAK) go test -count=1 -p 1 -timeout 0 -v -run '$(TORTURE)' ./keys ./objectstore ./files ./dd ./sync ./repo \
+	  ./internal/consensus ./internal/members ./internal/hook ./internal/api ./internal/cli 2>&1 | tee bin/torture.log | grep -E '^(--- |ok|FAIL|panic)|counted:'
+	@! grep -q '^FAIL' bin/torture.log
+
+sabotage: ## breaks each promise of that page on purpose, and wants its tests to fail
+	AERGO_SABOTAGE=1 go test -count=1 -timeout 0 -v -run TestSabotage ./internal/archtest
 
 services: ## 20 hooks on two hosts that fail, for SOAK (1h has the end of summer time); ten nodes with 1,000 ledgers
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'TestHookOnTwoHosts|TestHorde' -v ./internal/cli ./internal/horde
-
-chaos: ## a ledger on seven machines that fail, then four producers that fail, for SOAK each
-	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 0 -run 'Chaos' ./internal/cli
 
 corpus: ## every record of SQLite's own test corpus: some minutes; SLT_DIR=… for another
 	AERGO_SOAK=1s go test -count=1 -timeout 6h -run 'SQLLogic' -v ./sqlcontract

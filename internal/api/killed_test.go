@@ -62,7 +62,7 @@ func serveUntilKilled(dir string) error {
 	}))
 }
 
-// TestKilled kills the server again and again while clients send signed calls: make soak sends 10,000. A client that gets no
+// TestKilled kills the server again and again while clients send signed calls: make torture sends 10,000. A client that gets no
 // answer sends the same bytes once more. Each answer that was given stands, and each call counts once.
 func TestKilled(t *testing.T) {
 	seed := seed.New(t)

@@ -271,7 +271,7 @@ func (p *producers) end() {
 func TestChaosOfProducers(t *testing.T) {
 	soak, err := time.ParseDuration(os.Getenv("AERGO_SOAK"))
 	if err != nil {
-		t.Skip("it takes minutes: make chaos SOAK=1h")
+		t.Skip("it takes minutes: make torture SOAK=1h")
 	}
 	seed := seed.New(t)
 	c := &chaos{T: t, Rand: rand.New(rand.NewPCG(seed, 0)), dir: t.TempDir(), program: "aergo", listen: "0.0.0.0:0", began: time.Now()}

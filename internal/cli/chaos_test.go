@@ -462,7 +462,7 @@ func TestChaos(t *testing.T) {
 	const ledgers, machines, mirrors = 3, 7, 2
 	soak, err := time.ParseDuration(os.Getenv("AERGO_SOAK"))
 	if err != nil {
-		t.Skip("it starts 21 servers: make chaos SOAK=1m")
+		t.Skip("it starts 21 servers: make torture SOAK=1m")
 	}
 	program := skewed(t)
 	for l := range ledgers {
