@@ -158,7 +158,7 @@ func countWaiting(ctx context.Context, l *ledger.Ledger, h hook.Hook, after stri
 	at, last, _ := strings.Cut(after, "/")
 	from, err := objectstore.ParseHash(at)
 	if err != nil {
-		return 0, err
+		return 0, fault.Mark(fmt.Errorf("the position of hook %s is damaged: %w", h.Name, err), fault.Broken, "Remove the hook, and add it again: aergo on remove "+h.Name)
 	}
 	enough, blocks := errors.New("enough"), 0
 	err = l.Updates(ctx, h.Branch, from, func(u ledger.Update) error {
