@@ -61,6 +61,9 @@ func TestTortureBitRot(t *testing.T) {
 	kinds := map[string][]string{}
 	for _, path := range slices.Sorted(maps.Keys(whole)) {
 		if len(whole[path]) > 0 && regexp.MustCompile(`^(shop|keys/default|bucket/|tea\.)`).MatchString(path) {
+			if strings.Contains(path, ".db") && !strings.Contains(path, "/work/0/shop-") {
+				continue // a working tree that the query does not need
+			}
 			kind := regexp.MustCompile(`\w+-[0-9a-f]{16}|[0-9a-f]*\d[0-9a-f]*`).ReplaceAllString(path, "N")
 			kinds[kind] = append(kinds[kind], path)
 		}
@@ -73,9 +76,7 @@ func TestTortureBitRot(t *testing.T) {
 				s.run(query) // copied working trees are never read, so it makes new ones
 			}
 			data, err := os.ReadFile(filepath.Join(s.dir, path))
-			if err != nil {
-				continue // a working tree that the query does not need
-			}
+			s.check(err)
 			at, how := rng.IntN(len(data)), "a flipped bit"
 			switch row, draw := bytes.LastIndex(data, []byte("tea")), rng.IntN(6); {
 			case row >= 0 && (round == 0 || draw == 2): // where it hurts
