@@ -37,7 +37,7 @@ func TestFrozenFilesAreUnchanged(t *testing.T) {
 
 var (
 	// namedTest is a test as pages name it, perhaps with its package: `TestKilled`, `repo.TestKilled`, `TestScripts/backup`.
-	namedTest = regexp.MustCompile("`(?:([a-z]+)\\.)?((?:Test|Fuzz|Benchmark)[A-Z]\\w*)(?:/([^`\\s]+))?`")
+	namedTest = regexp.MustCompile("`(?:(?:[a-z]+/)*([a-z]+)\\.)?((?:Test|Fuzz|Benchmark)[A-Z]\\w*)(?:/([^`\\s]+))?`")
 	testFunc  = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Benchmark)\w+)\(`)
 )
 

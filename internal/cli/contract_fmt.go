@@ -2,13 +2,12 @@ package cli
 
 import (
 	"os"
-	"path/filepath"
 
 	"github.com/rogpeppe/go-internal/diff"
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/token"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -78,15 +77,9 @@ func (a *app) contractFmt(c *ucli.Context) error {
 
 // replaceFile replaces a file atomically and keeps its permissions.
 func replaceFile(path, text string) error {
-	if real, err := filepath.EvalSymlinks(path); err == nil {
-		path = real
-	}
 	info, err := os.Stat(path)
 	if err == nil {
-		err = token.Replace(path, []byte(text))
-	}
-	if err == nil {
-		err = os.Chmod(path, info.Mode().Perm())
+		err = durable.Replace(path, []byte(text), info.Mode().Perm())
 	}
 	if err != nil {
 		return fault.New("AG0220", "", "%s cannot be written: %w", path, err)
