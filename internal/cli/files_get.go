@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -111,7 +110,7 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 		} else if err = a.makeFolders(filepath.Dir(filepath.Join(to, below)), to, made); err == nil {
 			err = a.writeFile(r, f, filepath.Join(to, below), wrote)
 		}
-		if fault.Is(err, "AG0226") || fault.Is(err, "AG0220") && !errors.Is(err, syscall.ENOSPC) {
+		if fault.Is(err, "AG0226") || fault.Is(err, "AG0220") && !fault.DiskFull(err) {
 			left++
 			a.note("Left out: %s", clean(fault.Of(err).What))
 		} else if err != nil {

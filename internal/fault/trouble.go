@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"runtime"
 	"syscall"
 )
 
@@ -49,11 +50,18 @@ func Mark(err error, id, next string) error {
 	return &trouble{id, next, err}
 }
 
+// DiskFull reports whether an error of the operating system says that a disk or a quota is used up.
+func DiskFull(err error) bool {
+	const handleDiskFull, diskFull = syscall.Errno(39), syscall.Errno(112) // Windows never returns ENOSPC
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) ||
+		runtime.GOOS == "windows" && (errors.Is(err, handleDiskFull) || errors.Is(err, diskFull))
+}
+
 // Here marks an error of the operating system as trouble. The error decides the code and
 // what to do next.
 func Here(err error) error {
 	switch {
-	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+	case DiskFull(err):
 		return Mark(err, Refused, "Free some space on this disk and try again. Everything that was confirmed is stored.")
 	case errors.Is(err, syscall.EROFS):
 		return Mark(err, Refused, "Copy the ledger to a folder that you can write to.")
