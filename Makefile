@@ -1,7 +1,7 @@
 # The longer jobs. A newcomer needs only: go test -timeout 30m ./...
 export CGO_ENABLED ?= 0
 
-.PHONY: build test race served judges evm languages starlark modules engines kills fuzz soak services chaos corpus cross bench scale ci
+.PHONY: build test race served judges evm languages starlark modules engines kills fuzz soak services chaos corpus cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -98,6 +98,16 @@ bench: ## figures, with ratios against named alternatives of the same run
 
 scale: ## new cost tables for aergo-sim, and the real run that checks them; Linux, some minutes
 	AERGO_TABLES=internal/sim/tables.json go run ./bench costs scale 10000
+
+# packaging/README.md has the steps of a release.
+release: ## archives, Debian packages, SBOMs and signed checksums in dist/: make release VERSION=1.0.0 KEY=FILE
+	packaging/release.sh
+
+newcomer: ## installs dist/ on two bare Debian machines, plays the tutorial, serves and clones; as root, some minutes
+	packaging/newcomer.sh
+
+abroad: ## the tutorial, a server and clones with the programs in dist/ for Windows and arm64; needs wine and qemu-user
+	packaging/abroad.sh
 
 ci:
 	bash .ci/run

@@ -10,6 +10,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
+// The linker sets these in a release: see packaging/release.sh.
+var releaseVersion, releaseRevision = "(development)", ""
+
 type versionJSON struct {
 	Version  string `json:"version"`
 	Revision string `json:"revision"`
@@ -28,7 +31,7 @@ func (a *app) versionCommand() *ucli.Command {
 }
 
 func thisVersion() versionJSON {
-	v := versionJSON{Version: "(development)", Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Engine: sqlcontract.EngineNumber}
+	v := versionJSON{Version: releaseVersion, Revision: releaseRevision, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH, Engine: sqlcontract.EngineNumber}
 	if info, ok := debug.ReadBuildInfo(); ok {
 		if info.Main.Version != "" && info.Main.Version != "(devel)" {
 			v.Version = info.Main.Version

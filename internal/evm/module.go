@@ -28,7 +28,7 @@ var ErrMissing = errors.New("this machine has no EVM module")
 // CodeMissing is the code of that error.
 const CodeMissing = "AG0446"
 
-const install = "Install it, in a clone of aergo-git: go -C evm run ./install"
+const install = "Take it from the archive aergo-git-evm of your release, or build it in a clone of aergo-git: go -C evm run ./install"
 
 // Known has the hashes of the modules that a contract may name, the newest first. The first is the one in evm/SHA256. The list
 // decides whether a source compiles, so it belongs to the engine.

@@ -1,0 +1,59 @@
+#!/usr/bin/env bash
+# Runs the programs in dist/ for other systems on Linux on amd64: Windows under Wine, and arm64 under QEMU. Each plays
+# the demo and the tutorial, and then exchanges ledgers with the program for this machine, which must get the same results.
+#
+#   TARGETS  runs only these, such as windows/amd64
+set -euo pipefail
+cd "$(dirname "$0")/.."
+source=$PWD
+work=$(mktemp -d)
+export WINEPREFIX=$work/wine WINEDEBUG=-all WINEDLLOVERRIDES='mscoree,mshtml=' LANG=C.UTF-8
+end() {
+  jobs -p | xargs -r kill -9 || true
+  [ ! -d "$WINEPREFIX" ] || wineserver -k -w || true
+  rm -rf "$work"
+}
+trap end EXIT
+cd "$work"
+mkdir bin
+PATH=$work/bin:$PATH
+tar -xzf "$source"/dist/*_linux_amd64.tar.gz
+ln -s "$work"/*_linux_amd64/aergo bin/native
+awk -f "$source/packaging/tutorial.awk" "${TUTORIAL:-$(echo "$source"/docs/tutorial/*.md)}" >tutorial.sh
+
+for target in ${TARGETS:-windows/amd64 linux/arm64}; do
+  printf '\n== %s\n' "$target"
+  cd "$work"
+  if [ "$target" = windows/amd64 ]; then
+    unzip -q "$source"/dist/*_windows_amd64.zip
+    mkdir "$WINEPREFIX" && wineserver -p && wineboot >/dev/null 2>&1
+    run=(wine "$work"/*_windows_amd64/aergo.exe)
+  else
+    tar -xzf "$source"/dist/*_linux_arm64.tar.gz
+    run=(qemu-aarch64 "$work"/*_linux_arm64/aergo)
+  fi
+  printf '#!/bin/sh\nexec %s "$@"\n' "${run[*]@Q}" >bin/aergo && chmod +x bin/aergo
+  mkdir -p "$target" && cd "$target"
+  export XDG_CONFIG_HOME=$PWD/settings XDG_CACHE_HOME=$PWD/cache AERGO_KEYS=$PWD/keys
+
+  aergo version | grep "$target"
+  aergo demo </dev/null
+  bash "$work/tutorial.sh"
+  chmod 600 keys/*
+  native -C shop verify --full
+
+  # Each program clones from the other one and pushes a call, which the other one runs.
+  for pair in aergo:native native:aergo; do
+    server=${pair%:*} client=${pair#*:}
+    $server -C shop serve --listen 127.0.0.1:0 >"$server.out" &
+    until grep -q 'aergo clone' "$server.out"; do kill -0 $!; sleep 0.3; done
+    $client clone "$(grep -oP 'aergo clone \K\S+' "$server.out")" "of-$server"
+    $client -C "of-$server" call shop.add_item sku="from-$client" price=1
+    $client -C "of-$server" push
+    $client -C "of-$server" verify --full
+    kill -9 $!
+    wait $! || true
+    $client -C shop query "SELECT sku FROM shop.item" | grep "from-$client" # it has outlived the crash
+  done
+done
+printf '\n== All green\n'
