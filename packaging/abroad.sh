@@ -27,9 +27,18 @@ for target in ${TARGETS:-windows/amd64 linux/arm64}; do
   if [ "$target" = windows/amd64 ]; then
     unzip -q "$source"/dist/*_windows_amd64.zip
     mkdir "$WINEPREFIX" && wineserver -p && wineboot >/dev/null 2>&1
+    # Wine 8 lacks the library from which Go gets random bytes. This one forwards to an older function.
+    printf 'EXPORTS\nProcessPrng = advapi32.SystemFunction036\n' >random.def
+    library=$WINEPREFIX/drive_c/windows/system32/bcryptprimitives.dll
+    [ -e "$library" ] || ld -m i386pep --shared -e 0 -o "$library" random.def
+    # It also lacks Unix sockets, which Windows 10 has and aergo serve needs. So here the program is only a client.
+    pairs=native:aergo
+    sed '/^aergo serve/,$d' tutorial.sh >play.sh
     run=(wine "$work"/*_windows_amd64/aergo.exe)
   else
     tar -xzf "$source"/dist/*_linux_arm64.tar.gz
+    pairs='aergo:native native:aergo'
+    cp tutorial.sh play.sh
     run=(qemu-aarch64 "$work"/*_linux_arm64/aergo)
   fi
   printf '#!/bin/sh\nexec %s "$@"\n' "${run[*]@Q}" >bin/aergo && chmod +x bin/aergo
@@ -38,12 +47,12 @@ for target in ${TARGETS:-windows/amd64 linux/arm64}; do
 
   aergo version | grep "$target"
   aergo demo </dev/null
-  bash "$work/tutorial.sh"
+  bash "$work/play.sh" </dev/null
   chmod 600 keys/*
   native -C shop verify --full
 
   # Each program clones from the other one and pushes a call, which the other one runs.
-  for pair in aergo:native native:aergo; do
+  for pair in $pairs; do
     server=${pair%:*} client=${pair#*:}
     $server -C shop serve --listen 127.0.0.1:0 >"$server.out" &
     until grep -q 'aergo clone' "$server.out"; do kill -0 $!; sleep 0.3; done
