@@ -54,7 +54,7 @@ for target in ${TARGETS:-windows/amd64 linux/arm64}; do
   # Each program clones from the other one and pushes a call, which the other one runs.
   for pair in $pairs; do
     server=${pair%:*} client=${pair#*:}
-    $server -C shop serve --listen 127.0.0.1:0 >"$server.out" &
+    $server -C shop serve --appoint --yes --listen 127.0.0.1:0 >"$server.out" &
     until grep -q 'aergo clone' "$server.out"; do kill -0 $!; sleep 0.3; done
     $client clone "$(grep -oP 'aergo clone \K\S+' "$server.out")" "of-$server"
     $client -C "of-$server" call shop.add_item sku="from-$client" price=1 stock=1
