@@ -62,7 +62,7 @@ for target in ${TARGETS:-windows/amd64 linux/arm64}; do
     native -C "of-$server" verify --full
     kill -9 $!
     wait $! || true
-    $client -C shop query "SELECT sku FROM shop.item" | grep "from-$client" # it has outlived the crash
+    $server -C shop query "SELECT sku FROM shop.item" | grep "from-$client" # it has outlived the crash
   done
 done
 printf '\n== All green\n'
