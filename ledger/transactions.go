@@ -147,6 +147,14 @@ type Body struct {
 	Args   map[string]any // nil if erased
 }
 
+// First returns the id of the private transaction that this one repeats, or else its own id.
+func (b Body) First() objectstore.Hash {
+	if len(b.Header.Provenance) == len(b.Id) {
+		return objectstore.Hash(b.Header.Provenance)
+	}
+	return b.Id
+}
+
 // Transaction returns a transaction with its receipt and changes. It uses the block before the
 // current head that executed the transaction last, or any block that lists the transaction.
 func (r *Ledger) Transaction(idPrefix string) (TransactionInfo, error) {

@@ -148,7 +148,7 @@ func (r *Repository) runAgain(ctx context.Context, key crypto.Signer, in *Reposi
 			return answers, err
 		}
 		for i, t := range txs {
-			if receipts[i].Status != sqlcontract.StatusOK || given[string(t.Id[:])] {
+			if receipts[i].Status != sqlcontract.StatusOK || given[t.First()] {
 				continue
 			}
 			a := Answer{Summary: ledger.CallSummary{Transaction: t.Id, Account: t.Header.Account, Text: t.Text(nil)}}
@@ -165,8 +165,8 @@ func (r *Repository) runAgain(ctx context.Context, key crypto.Signer, in *Reposi
 }
 
 // givenSince returns the ids of the private transactions that an account gave to the origin, and that ran there with success after a block.
-func (r *Repository) givenSince(old objectstore.Hash, account objectstore.Account) (map[string]bool, error) {
-	given := map[string]bool{}
+func (r *Repository) givenSince(old objectstore.Hash, account objectstore.Account) (map[objectstore.Hash]bool, error) {
+	given := map[objectstore.Hash]bool{}
 	for id := r.ledger.Parts()[1].Newest; id != old; {
 		b, err := r.ledger.History().Read(id)
 		if err != nil || len(b.Parents) == 0 {
@@ -178,7 +178,7 @@ func (r *Repository) givenSince(old objectstore.Hash, account objectstore.Accoun
 		}
 		for i, t := range txs {
 			if len(t.Header.Provenance) > 0 && t.Header.Account == account && receipts[i].Status == sqlcontract.StatusOK {
-				given[string(t.Header.Provenance)] = true
+				given[t.First()] = true
 			}
 		}
 		id = b.Parents[0] // a merge block has the transactions that it brought
@@ -199,7 +199,7 @@ func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Bod
 		_, modules := sqlcontract.SplitModules(t.Args)
 		return r.Deploy(ctx, key, "", h.Contract, source, With{Modules: modules})
 	case h.Kind == sqlcontract.KindCall:
-		return r.Call(ctx, key, Call{Contract: h.Contract, Action: h.Action, Args: t.Args, GasLimit: h.GasLimit})
+		return r.Call(ctx, key, Call{Contract: h.Contract, Action: h.Action, Args: t.Args, GasLimit: h.GasLimit, provenance: t.First()})
 	}
 	return Result{}, fault.New("AG0546", "Revert the calls again.", "a revert cannot be repeated on the new private branch, which has other rows")
 }

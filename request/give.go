@@ -118,7 +118,7 @@ func mayGive(l *ledger.Ledger, f ledger.Found, account objectstore.Account) erro
 // hashes would reveal something about private rows.
 func giveOne(l *ledger.Ledger, key crypto.Signer, there dd.State, keys []byte, f ledger.Found, to objectstore.Hash) (sqlcontract.Transaction, error) {
 	origin := l.Parts()[1].Ledger
-	salt, err := sqlcontract.IdempotencySalt(origin, f.Header.Contract, f.Header.Owner(), f.Header.Action, "given "+f.Id.String())
+	salt, err := sqlcontract.IdempotencySalt(origin, f.Header.Contract, f.Header.Owner(), f.Header.Action, "given "+f.First().String())
 	if err != nil {
 		return sqlcontract.Transaction{}, err
 	}
@@ -128,7 +128,7 @@ func giveOne(l *ledger.Ledger, key crypto.Signer, there dd.State, keys []byte, f
 	}
 	t, err := sqlcontract.NewVerifier(origin).Had(there.Had).Sign(sqlcontract.Request{
 		Kind: f.Header.Kind, Ledger: origin, Branch: to, Contract: f.Header.Contract, Action: f.Header.Action, Args: f.Args,
-		Account: f.Header.Account, Keys: keys, Salt: salt, Keyed: true, Created: l.Now(), GasLimit: f.Header.GasLimit, Price: price, Provenance: f.Id,
+		Account: f.Header.Account, Keys: keys, Salt: salt, Keyed: true, Created: l.Now(), GasLimit: f.Header.GasLimit, Price: price, Provenance: f.First(),
 		Owners: f.Header.Owners, Replaces: f.Header.Replaces, // no name changed its owner since the private branch began
 	}, key, rand.Reader)
 	return t.Raw(), err
