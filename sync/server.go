@@ -51,9 +51,9 @@ type Options struct {
 	// if a known authority has signed it.
 	Server Pin
 
-	// Named tells whether a host name is this server's own. Without a pin, only the name keeps another server from passing a
-	// client's greeting on to this one. nil: the server has the names of localhost.
-	Named func(host string) bool
+	// Named tells whether a host and port are this server's own. Without a pin, only the name keeps another server from passing a
+	// client's greeting on to this one. nil: the server has the names of localhost, with any port.
+	Named func(at *url.URL) bool
 
 	Now    func() time.Time // nil: the machine's clock
 	Random io.Reader        // nil: crypto/rand
@@ -87,7 +87,7 @@ func Handler(o Options) *Server {
 		o.Random = rand.Reader
 	}
 	if o.Named == nil {
-		o.Named = isLocal
+		o.Named = func(at *url.URL) bool { return isLocal(at.Hostname()) }
 	}
 	if o.Done == nil {
 		o.Done = func(Repository) {}
@@ -197,8 +197,8 @@ func (h *Server) session(w http.ResponseWriter, r *http.Request) {
 // Greeted reads a client's signed greeting, and returns a new token for its key. It fails with AG0803 if
 // the greeting is invalid.
 func (h *Server) Greeted(w http.ResponseWriter, r *http.Request) ([]byte, error) {
-	if host := (&url.URL{Host: r.Host}).Hostname(); h.Server == (Pin{}) && !h.Named(host) { // the sender writes this header
-		return nil, fault.New("AG0803", "Use the address that aergo serve prints. Behind a proxy, the server needs: aergo serve --address https://HOST", "this server does not have the name %q", host)
+	if h.Server == (Pin{}) && !h.Named(&url.URL{Host: r.Host}) { // the sender writes this header
+		return nil, fault.New("AG0803", "Use the address that aergo serve prints. Behind a proxy or another port, or with a wildcard certificate, the server needs: aergo serve --address https://HOST", "this server does not have the name %q", r.Host)
 	}
 	body, err := readBody(w, r, http.NewResponseController(w), maxGreeting)
 	if err == nil {

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"testing"
 	"time"
 )
@@ -13,7 +14,7 @@ import (
 // A server that a client greets passes the greeting on, with its own name in the header Host. It gets no session.
 func TestGreetingPassedOn(t *testing.T) {
 	key := ed25519.NewKeyFromSeed(make([]byte, 32))
-	books := func(host string) bool { return host == "books.example" }
+	books := func(at *url.URL) bool { return at.Hostname() == "books.example" }
 	for _, c := range []struct {
 		Options
 		host string

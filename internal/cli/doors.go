@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/api"
@@ -53,17 +55,25 @@ func (s *serving) doors(copies *sync.Server, follows *following, door *login.Doo
 	return mux
 }
 
-// named returns sync.Options.Named. The server has the name that it prints or, without --address, the names of its certificate.
-func (s *serving) named() func(host string) bool {
-	at, err := url.Parse(s.url())
-	switch {
-	case err != nil || at.Scheme == "http":
+// named returns sync.Options.Named. The server has the port that it prints. It has the host name that it prints or, without --address, those
+// of its certificate. A wildcard does not count, because it also stands for the servers of others.
+func (s *serving) named() func(*url.URL) bool {
+	own, err := url.Parse(s.url())
+	if err != nil || own.Scheme == "http" {
 		return nil
-	case s.set.Serve.Certificate != "" && s.set.Serve.Address == "":
-		return func(host string) bool {
-			c, err := s.web.TLS.GetCertificate(nil)
-			return err == nil && c.Leaf.VerifyHostname(host) == nil
-		}
 	}
-	return func(host string) bool { return strings.EqualFold(host, at.Hostname()) }
+	return func(at *url.URL) bool {
+		names := []string{own.Hostname()}
+		if s.set.Serve.Certificate != "" && s.set.Serve.Address == "" {
+			c, err := s.web.TLS.GetCertificate(nil)
+			if err != nil {
+				return false
+			}
+			names = slices.Clone(c.Leaf.DNSNames)
+			for _, ip := range c.Leaf.IPAddresses {
+				names = append(names, ip.String())
+			}
+		}
+		return cmp.Or(at.Port(), "443") == cmp.Or(own.Port(), "443") && slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, at.Hostname()) })
+	}
 }

@@ -4,31 +4,26 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"net"
+	"net/url"
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/server"
 )
 
-// A server without a pin takes greetings only for its own names.
-func TestNamesOfAServer(t *testing.T) {
-	certified := &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-		return &tls.Certificate{Leaf: &x509.Certificate{DNSNames: []string{"*.example.org"}}}, nil
-	}}
-	for _, c := range []struct {
-		address, certificate string
-		own, other           string
-	}{
-		{"https://books.example.org", "", "Books.example.org", "localhost"},
-		{"", "chain.pem", "books.example.org", "evil.example"},
-		{"books.example.org:7070", "chain.pem", "books.example.org", "evil.example.org"},
+// A server takes no login that was meant for its neighbour: on another port, or under the same wildcard.
+func TestOwnNames(t *testing.T) {
+	leaf := &x509.Certificate{DNSNames: []string{"books.example", "*.example"}, IPAddresses: []net.IP{net.IPv4(192, 0, 2, 1)}}
+	config := &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return &tls.Certificate{Leaf: leaf}, nil }}
+	for address, hosts := range map[string]map[string]bool{
+		"":                     {"books.example:7070": true, "192.0.2.1:7070": true, "books.example:7071": false, "books.example": false, "evil.example:7070": false},
+		"https://shop.example": {"SHOP.example": true, "shop.example:443": true, "shop.example:7070": false, "books.example": false},
 	} {
-		s := &serving{tcp: &net.TCPAddr{IP: net.IPv6loopback, Port: 7070}, web: &server.Web{}}
-		s.set.Serve.Address, s.set.Serve.Certificate = c.address, c.certificate
-		if c.certificate != "" {
-			s.web.TLS = certified
-		}
-		if named := s.options().Named; !named(c.own) || named(c.other) {
-			t.Errorf("%+v", c)
+		s := &serving{web: &server.Web{TLS: config}, tcp: &net.TCPAddr{IP: net.IPv4zero, Port: 7070}}
+		s.set.Serve.Certificate, s.set.Serve.Address = "fullchain.pem", address
+		for host, own := range hosts {
+			if s.named()(&url.URL{Host: host}) != own {
+				t.Errorf("--address %q: %s is its own: %v", address, host, !own)
+			}
 		}
 	}
 }
