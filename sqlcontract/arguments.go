@@ -135,7 +135,7 @@ func (a *Action) complete(args map[string]any) error {
 	var missing []string
 	for _, p := range a.Params {
 		if text, _ := args[p.Name].(string); likeAccount.MatchString(text) {
-			if _, _, err := sign.ParseAccount(text); err != nil {
+			if _, _, err := sign.ParseAccount(text); err != nil && !fault.Is(err, fault.Newer) {
 				return fault.New("AG0403", "Copy the account again from its source.", "argument %s of %s looks like an account, but it is mistyped: %s", p.Name, a.Name, text)
 			}
 		}

@@ -35,14 +35,15 @@ func TestTextsMeanTheSame(t *testing.T) {
 	c := m.user("excel", "market")
 	const ids = "SELECT id FROM note WHERE "
 	for sql, want := range map[string]string{
-		"SELECT 1e3, 1.5e-3, 0x1e+1, 1_000":                  "1000 0.0015 31 1000",
-		"SELECT 1x":                                          "42601",
-		"SELECT x'00ff'":                                     `\x00ff`,
-		`SELECT E'\x41\u00e9\101\x27\'''\\n'`:                `AéA'''\n`,
-		`SELECT E'\ud83d\ude00'`:                             "42601",
-		"SELECT 1 /* a /* b */ + 1 -- */":                    "1",
-		"SELECT 'a'\n'b'":                                    "42601",
-		"(SELECT 1) UNION (SELECT 2)":                        "42601",
+		"SELECT 1e3, 1.5e-3, 0x1e+1, 1_000":   "1000 0.0015 31 1000",
+		"SELECT 1x":                           "42601",
+		"SELECT x'00ff'":                      `\x00ff`,
+		`SELECT E'\x41\u00e9\101\x27\'''\\n'`: `AéA'''\n`,
+		`SELECT E'\ud83d\ude00'`:              "42601",
+		"SELECT 1 /* a /* b */ + 1 -- */":     "1",
+		"SELECT 'a'\n'b'":                     "42601",
+		"(SELECT 1) UNION (SELECT 2)":         "42601",
+		ids + `text LIKE 'a' || CASE WHEN id > 0 THEN CASE 1 WHEN 1 THEN '\_b' END END`: "1",
 		ids + `text LIKE 'a\_b'`:                             "1",
 		ids + `text ~~* 'A\_B'`:                              "1",
 		ids + `text ILIKE lower('A\_') || '%'::text OR id=6`: "1 6",
@@ -81,6 +82,8 @@ func TestNoClauseIsIgnored(t *testing.T) {
 	m.is(last(c, write+"; BEGIN; "+write+"; ROLLBACK", count), "0")
 	m.is(last(c, write+"; ROLLBACK; "+write+"; SELECT nonsense", count), "0")
 	m.is(last(c, "SET ROLE nobody"), "0A000")
+	m.is(last(c, "SELECT set_config('role', 'nobody', false)"), "0A000")
+	m.is(last(c, "SET app.role = 'clerk'"), "SET")
 	m.is(last(c, "SET TRANSACTION READ ONLY; "+write), "25006")
 	m.is(last(c, "BEGIN", "SET LOCAL transaction_read_only = on", "COMMIT WORK", write), "INSERT 0 1")
 	m.is(last(c, "SELECT set_config('default_transaction_read_only', 'on', false)", write), "25006")

@@ -216,7 +216,7 @@ func (c *session) set(w wordList) error {
 		if !lasts || c.in == nil {
 			c.reads = on
 		}
-	case (w.has("ROLE") || w.has("SESSION", "AUTHORIZATION")) && !slices.Contains([]string{"none", "default", c.name}, value):
+	case (w.has("SET", "ROLE") || w.has("SESSION", "ROLE") || w.has("LOCAL", "ROLE") || w.has("SESSION", "AUTHORIZATION")) && !slices.Contains([]string{"none", "default", c.name}, value):
 		return &sqlError{"0A000", "a session has the rights of its token, and cannot take another role", "Connect with another token."}
 	case w.has("CLIENT_ENCODING"), w.has("NAMES"):
 		if to := strings.ToUpper(strings.Trim(w[len(w)-1].text, "'")); !slices.Contains([]string{"UTF8", "UTF-8", "UNICODE", "DEFAULT"}, to) {

@@ -453,6 +453,15 @@ func (w wordList) forLedger() (string, error) {
 // pattern returns the end of the pattern of a LIKE that begins at i: operands that are joined by ||.
 func (w wordList) pattern(i int) int {
 	for ; ; i += 2 {
+		for open := 0; i < len(w) && (open > 0 || w[i].is("CASE")); i++ {
+			if w[i].is("CASE") {
+				open++
+			} else if w[i].is("END") {
+				if open--; open == 0 {
+					break
+				}
+			}
+		}
 		if w.op(i+1, "(") && !w.op(i, "(") { // a function
 			i++
 		}
