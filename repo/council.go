@@ -75,7 +75,7 @@ func (r *Repository) sit(ctx context.Context, sitting *sync.WaitGroup, key crypt
 		} else if !slices.Contains(all, by.account) {
 			continue
 		}
-		s := &seat{r: r, key: key, rec: rec, account: by.account, send: send, log: log, bell: make(chan struct{}, 1), done: make(chan worked, 2), stores: map[objectstore.Account]int{}, brought: make(chan broughtCall), ended: make(chan struct{}), told: map[objectstore.Hash]bool{}, ahead: map[objectstore.Account]claim{},
+		s := &seat{r: r, key: key, rec: rec, account: by.account, send: send, log: log, bell: make(chan struct{}, 1), done: make(chan worked, 2), stores: map[objectstore.Account]int{}, brought: make(chan broughtCall), ended: make(chan struct{}), told: map[objectstore.Hash]bool{}, ahead: map[objectstore.Account]claim{}, oldest: map[objectstore.Account]claim{},
 			last: map[objectstore.Account]time.Time{}, mutes: map[objectstore.Account]bool{}, absent: map[objectstore.Account]bool{}, load: map[objectstore.Account]int{}, giving: map[objectstore.Account]bool{}, asks: map[asked]bool{}, wants: map[objectstore.Account]wanted{}}
 		if r.seats.on == nil {
 			r.seats.on = map[branch.ID]*seat{}

@@ -1,6 +1,7 @@
 package repo_test
 
 import (
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -81,4 +82,63 @@ func TestNobodyIsKeptBehind(t *testing.T) {
 		c.speak = nil
 		c.mu.Unlock()
 	})
+}
+
+// TestSlowAnswersMoveTheHead: dock was off, and the blocks that it asks for take five seconds. By then the others have made
+// further blocks final. The head of dock moves all the same, without a fetch. And dock does not
+// ask a member whose answer it would drop.
+func TestSlowAnswersMoveTheHead(t *testing.T) {
+	for name, later := range map[string]int64{"in the same hour": 0, "in the next hour": 1} {
+		t.Run(name, func(t *testing.T) {
+			virtually(t, func(t *testing.T) {
+				var hours, needless atomic.Int64
+				_, c, machines := gather(t, repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(hours.Load()) * time.Hour) }}, "acme", "bolt", "cargo", "dock")
+				acme, dock := accountsOf("acme")[0], accountsOf("dock")[0]
+				nameOf := map[objectstore.Account]string{}
+				for name := range machines {
+					nameOf[accountsOf(name)[0]] = name
+				}
+				sells := func() {
+					t.Helper()
+					if _, err := machines["bolt"].Call(ctx, keyOf("bolt"), sells(1)); err != nil {
+						t.Fatal(err)
+					}
+				}
+				sells()
+				c.stands(machines, "99")
+				c.stops["dock"]()
+				hours.Add(later)
+				sells()
+				sells()
+				c.mu.Lock()
+				c.speak = func(from, to objectstore.Account, message []byte) {
+					var m said
+					if err := wire.Unmarshal(message, &m); err != nil {
+						t.Error(err)
+					}
+					if from == dock && to == acme && !m.Want.IsZero() {
+						needless.Add(1)
+					}
+					if to == dock && len(m.Blocks) > 0 {
+						time.Sleep(5 * time.Second)
+					}
+					_ = machines[nameOf[to]].gets(nameOf[from], message)
+				}
+				c.mu.Unlock()
+				c.sit("dock", machines["dock"])
+				machines["dock"].StoresFor(acme)
+				for began := time.Now(); machines["dock"].query("", stockOf) == "99\n"; time.Sleep(time.Second) {
+					if time.Since(began) > time.Minute {
+						t.Error("the head of dock has not moved in a minute")
+						break
+					}
+					sells()
+				}
+				if n := needless.Load(); n > 0 {
+					t.Errorf("dock has asked acme %d times for blocks that it would drop", n)
+				}
+				c.stands(machines, strings.TrimSpace(machines["bolt"].query("", stockOf)))
+			})
+		})
+	}
 }

@@ -52,3 +52,12 @@ func (r *Repository) MayBring(id objectstore.Hash) error {
 	}
 	return (&seat{r: r}).mayBring(context.Background(), b)
 }
+
+// StoresFor makes the seats of r behave as if they were still storing as many answers of a member as they accept.
+func (r *Repository) StoresFor(member objectstore.Account) {
+	r.seats.Lock()
+	defer r.seats.Unlock()
+	for _, s := range r.seats.on {
+		s.stores[member] = maxStores
+	}
+}

@@ -54,6 +54,7 @@ type seat struct {
 	want      *consensus.Certificate        // of a final block that has not come yet
 	asked     time.Time                     // when the seat last asked for that block, or got its certificate
 	ahead     map[objectstore.Account]claim // heads announced by members in a later epoch
+	oldest    map[objectstore.Account]claim // see keepOldest
 	waits     []sqlcontract.Transaction     // transactions for the branch that are stored here
 	calls     heardCalls                    // stored at other producers
 	merges    heardMerges                   // stored at other producers
@@ -430,7 +431,12 @@ func (s *seat) step(ctx context.Context, in consensus.Input) {
 		s.tell(m.To, spoken{Message: &m})
 	}
 	if out.Final != nil {
-		s.want, s.asked = out.Final, time.Now()
+		if s.want != nil {
+			s.keepOldest(s.account, *s.want)
+		} else {
+			s.asked = time.Now()
+		}
+		s.want = out.Final
 		if err := s.finish(); err != nil {
 			s.log(err)
 		}

@@ -22,7 +22,7 @@ import (
 	syncing "github.com/aergo-git/aergo-git/sync"
 )
 
-// ask asks other producers for a block.
+// ask asks other producers for a block, except those whose answer store would drop.
 func (s *seat) ask(others []objectstore.Account, id objectstore.Hash) {
 	head, err := branch.Head(s.r.ledger.Store(), s.rec.ID)
 	if err != nil {
@@ -33,6 +33,7 @@ func (s *seat) ask(others []objectstore.Account, id objectstore.Hash) {
 	if len(s.asks) > maxTold {
 		clear(s.asks)
 	}
+	others = slices.DeleteFunc(slices.Clone(others), func(account objectstore.Account) bool { return s.stores[account] == maxStores })
 	for _, account := range others {
 		s.asks[asked{id, account}] = true
 	}

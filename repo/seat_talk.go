@@ -121,6 +121,7 @@ func (s *seat) hear(ctx context.Context, h heard) error {
 			return err
 		}
 		s.ahead[h.from] = claim{x, time.Now()}
+		s.keepOldest(h.from, x)
 		return s.follow()
 	}
 	if len(h.Lie) > 0 {
@@ -158,9 +159,23 @@ type claim struct {
 	since time.Time
 }
 
-// follow catches up with the heads that members in a later epoch have claimed.
+// keepOldest keeps the oldest certificate from each member until its block comes. On a busy branch, newer certificates
+// replace s.want and the claims before any answer is stored. Without the oldest one, the head would never move.
+func (s *seat) keepOldest(of objectstore.Account, x consensus.Certificate) {
+	if _, has := s.oldest[of]; !has {
+		s.oldest[of] = claim{Certificate: x}
+	}
+}
+
+// follow moves the head to final blocks that have come, and asks for the heads that members in a later epoch have claimed.
 func (s *seat) follow() error {
 	var errs []error
+	for of, x := range s.oldest {
+		if here, err := s.r.ledger.History().Whole(objectstore.Hash(x.Block)); here || err != nil {
+			delete(s.oldest, of)
+			errs = append(errs, err, s.goTo(objectstore.Hash(x.Block), x.Certificate))
+		}
+	}
 	ask := time.Since(s.asked) > roundTime/4
 	for of, x := range s.ahead {
 		id := objectstore.Hash(x.Block)
@@ -181,7 +196,7 @@ func (s *seat) follow() error {
 	return errors.Join(errs...)
 }
 
-// goTo notes a block as final if its certificate is valid.
+// goTo moves the head to a stored block if its certificate is valid.
 func (s *seat) goTo(id objectstore.Hash, x consensus.Certificate) error {
 	b, err := s.r.ledger.History().Read(id)
 	if err != nil || !b.Together(s.rec.ID) {
@@ -191,8 +206,11 @@ func (s *seat) goTo(id objectstore.Hash, x consensus.Certificate) error {
 	if err == nil {
 		err = by.Certify(id, x)
 	}
-	if err == nil && (s.want == nil || s.want.Epoch < x.Epoch || s.want.Epoch == x.Epoch && s.want.Round < x.Round) {
+	if err == nil {
+		newest := s.want
 		s.want = &x
+		err = s.finish()
+		s.want = newest
 	}
 	return err
 }
