@@ -141,7 +141,7 @@ func (a *app) makeFolders(dir, top string, made map[string]bool) error {
 			return err
 		}
 	}
-	made[dir] = true
+	made[filepath.Clean(dir)] = true // the user may have written top as ./out or out/
 	if err := a.disk.Mkdir(dir, 0o777); err != nil {
 		return fault.New("AG0220", "", "the folder %s cannot be made: %w", dir, err)
 	}
