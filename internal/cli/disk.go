@@ -140,6 +140,12 @@ func (d disk) RemoveAll(name string) error {
 	if d.link == nil {
 		return os.RemoveAll(name)
 	}
+	if info, err := d.Lstat(name); err == nil && info.IsDir() { // the command removes no folder that has files of others
+		inside, _ := d.ReadDir(name)
+		for _, f := range inside {
+			_ = d.RemoveAll(filepath.Join(name, f.Name())) // what stays makes the last step fail
+		}
+	}
 	_, err := d.link.Ask(server.Message{Do: "remove", Name: name})
 	return err
 }
