@@ -158,7 +158,8 @@ func (n *answerer) answer(m server.Message) (server.Message, error) {
 		signature, err := sign.SignText(key, namespace, []byte(text))
 		return server.Message{Data: signature}, err
 	}
-	if !n.named(m.Name, m.Do == "remove" || m.Do == "open" && int(m.N)&(os.O_WRONLY|os.O_RDWR) != 0 && int(m.N)&os.O_EXCL == 0) {
+	const onlyNew = os.O_CREATE | os.O_EXCL
+	if !n.named(m.Name, m.Do == "remove" || m.Do == "open" && int(m.N)&(os.O_WRONLY|os.O_RDWR|os.O_TRUNC) != 0 && int(m.N)&onlyNew != onlyNew) {
 		return m, fault.New("AG0501", "", "aergo serve asked for %s, which is not a file of this command line", m.Name)
 	}
 	var none server.Message
@@ -240,7 +241,10 @@ func (n *answerer) named(path string, changes bool) bool {
 	if path == n.a.path("stdin.jsonl.refused") {
 		return true // of aergo call --batch -
 	}
-	for _, w := range n.a.args {
+	for i, w := range n.a.args {
+		if flag, _, _ := strings.Cut(w, "="); i == 0 || namesSecret(flag) || namesSecret(n.a.args[i-1]) {
+			continue // the program, a private key or its passphrase
+		}
 		if _, value, ok := strings.Cut(w, "="); ok && strings.HasPrefix(w, "-") {
 			w = value
 		}
@@ -254,11 +258,11 @@ func (n *answerer) named(path string, changes bool) bool {
 		switch {
 		case path == w, path == w+".refused", path == w+".sig":
 			return true
-		case n.verb == "aergo put" && !changes && strings.HasPrefix(path, filepath.Clean(w)+string(filepath.Separator)):
+		case n.verb == "aergo put" && !changes && isInside(w, path):
 			return true // with -r
 		case n.verb == "aergo get" && n.got(w, path):
 			return true
-		case n.verb == "aergo git export" && strings.HasPrefix(path, w+string(filepath.Separator)):
+		case n.verb == "aergo git export" && isInside(w, path):
 			return true
 		case n.verb == "aergo export" && dir == filepath.Clean(w): // a file for each table
 			return true
@@ -273,12 +277,22 @@ func (n *answerer) named(path string, changes bool) bool {
 	return false
 }
 
+func namesSecret(flag string) bool {
+	return slices.Contains([]string{"--key", "-key", "--passphrase-file", "-passphrase-file"}, flag)
+}
+
+// isInside tells whether path is below dir, and does not leave dir again by "..".
+func isInside(dir, path string) bool {
+	rest, ok := strings.CutPrefix(path, filepath.Clean(dir)+string(filepath.Separator))
+	return ok && path == filepath.Clean(path) && filepath.IsLocal(rest)
+}
+
 // got tells whether aergo get may create path. path must be the target or inside it. The target is a word of the command line,
 // or the base name of that word.
 func (n *answerer) got(word, path string) bool {
 	name, _, _ := strings.Cut(filepath.Base(word), "@")
 	return slices.ContainsFunc([]string{word, n.a.path(name), n.a.path(filepath.Base(word))}, func(to string) bool {
-		return path == to || strings.HasPrefix(path, to+string(filepath.Separator))
+		return path == to || isInside(to, path)
 	})
 }
 
