@@ -247,3 +247,42 @@ func TestMakeRoom(t *testing.T) {
 		}
 	}
 }
+
+// TestFolderCannotBeSynced fails each sync of the folder while a store with a log opens. Pebble would panic in a goroutine of its own.
+func TestFolderCannotBeSynced(t *testing.T) {
+	mem := vfs.NewCrashableMem()
+	db, err := Open("d", Options{FS: mem})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	b := db.NewBatch()
+	if err := errors.Join(b.SetRef("a", nil, []byte("1")), b.Commit(), b.Close()); err != nil {
+		t.Fatal(err)
+	}
+	for at := int64(1); ; at++ {
+		disk, syncs := mem.CrashClone(vfs.CrashCloneCfg{}), new(atomic.Int64)
+		failing := errorfs.Wrap(disk, errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if op.Kind == errorfs.OpFileSync && op.Path == "d" && syncs.Add(1) == at {
+				return syscall.EIO
+			}
+			return nil
+		}))
+		if db, err := Open("d", Options{FS: failing}); err == nil {
+			_ = db.Close() // it may report the failure
+		}
+		again, err := Open("d", Options{FS: disk.CrashClone(vfs.CrashCloneCfg{})})
+		if err != nil {
+			t.Fatalf("after sync %d has failed: %v", at, err)
+		}
+		if _, err := again.value(spaceRef, "a"); errors.Join(err, again.Close()) != nil {
+			t.Errorf("after sync %d has failed: %v", at, err)
+		}
+		if syncs.Load() < at {
+			if at == 1 {
+				t.Error("no sync has failed")
+			}
+			return
+		}
+	}
+}

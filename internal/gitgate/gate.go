@@ -13,6 +13,7 @@ import (
 	"os"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -60,7 +61,7 @@ func (g *Gate) forget() error {
 
 // Close closes the folder.
 func (g *Gate) Close() error {
-	return errors.Join(g.objects.db.Flush(), g.objects.db.Close()) // no write-ahead log: only Flush saves the last writes
+	return errors.Join(g.objects.flush(), fault.Here(g.objects.db.Close()))
 }
 
 // gates has the open gates of this process by folder, because Pebble can open a folder only once.

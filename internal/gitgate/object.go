@@ -2,6 +2,7 @@ package gitgate
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha1" //nolint:gosec // Git's ids are SHA-1. Trust comes from the ledger's own hashes.
 	"encoding/hex"
@@ -16,6 +17,7 @@ import (
 	"github.com/go-git/go-git/v5/plumbing/format/packfile"
 	"github.com/klauspost/compress/zlib"
 
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -68,7 +70,8 @@ const maxDeltas = 50
 //	b + commit block of a commit
 //	v          what the objects were made from, see Gate.Open
 type objects struct {
-	db *pebble.DB
+	db    *pebble.DB
+	alive context.Context // ends when the disk fails
 
 	mu     sync.Mutex
 	recent map[ID][]byte // contents of the newest objects, as bases for deltas
@@ -91,25 +94,28 @@ func (o *objects) keep(id ID, content []byte) {
 var blocks = sync.OnceValue(func() *pebble.Cache { return pebble.NewCache(64 << 20) })
 
 func openObjects(dir string) (*objects, error) {
-	o := pebble.Options{Cache: blocks(), MemTableSize: 8 << 20, Logger: quiet{}, DisableWAL: true, FormatMajorVersion: pebble.FormatNewest}
+	o := pebble.Options{Cache: blocks(), MemTableSize: 8 << 20, FormatMajorVersion: pebble.FormatNewest}
 	for i := range o.Levels {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10) // each new object is looked up first
 		o.Levels[i].Compression = func() *sstable.CompressionProfile { return sstable.NoCompression }
 	}
-	db, err := pebble.Open(dir, &o)
+	db, alive, err := objectstore.OpenCache(dir, &o)
 	if err != nil {
-		return nil, fmt.Errorf("opening the git objects: %w", err)
+		return nil, fmt.Errorf("opening the git objects: %w", fault.Here(err))
 	}
-	return &objects{db: db}, nil
+	return &objects{db: db, alive: alive}, nil
 }
 
-// quiet discards Pebble's log output.
-type quiet struct{}
-
-func (quiet) Infof(string, ...any)  {}
-func (quiet) Errorf(string, ...any) {}
-func (quiet) Fatalf(format string, args ...any) {
-	panic(fmt.Sprintf(format, args...))
+// flush saves the last writes. Pebble's own Flush would wait for ever on a full disk.
+func (o *objects) flush() error {
+	done, err := o.db.AsyncFlush()
+	if err == nil {
+		select {
+		case <-done:
+		case <-o.alive.Done():
+		}
+	}
+	return cmp.Or(context.Cause(o.alive), err)
 }
 
 func (o *objects) get(prefix byte, key []byte) ([]byte, error) {
@@ -125,7 +131,7 @@ func (o *objects) get(prefix byte, key []byte) ([]byte, error) {
 }
 
 func (o *objects) set(prefix byte, key, value []byte) error {
-	return o.db.Set(append([]byte{prefix}, key...), value, pebble.NoSync)
+	return cmp.Or(o.db.Set(append([]byte{prefix}, key...), value, pebble.NoSync), context.Cause(o.alive))
 }
 
 // clear deletes everything, also the bytes in the files.
@@ -134,10 +140,8 @@ func (o *objects) clear() error {
 	o.recent, o.size = nil, 0
 	o.mu.Unlock()
 	first, last := []byte{0}, []byte{0xff}
-	if err := o.db.DeleteRange(first, last, pebble.NoSync); err != nil {
-		return err
-	}
-	return o.db.Compact(context.Background(), first, last, false)
+	err := errors.Join(o.db.DeleteRange(first, last, pebble.NoSync), o.db.Compact(o.alive, first, last, false))
+	return cmp.Or(context.Cause(o.alive), fault.Here(err))
 }
 
 // entry is a stored object.

@@ -86,9 +86,10 @@ func (s *Server) keep(l api.Ledger) error {
 	if l.Done != nil || s.kept[l.Dir()] != nil {
 		return nil
 	}
-	_, done, err := Use(l.Repository)
+	g, done, err := Use(l.Repository)
 	if err == nil {
 		s.kept[l.Dir()] = done
+		context.AfterFunc(g.objects.alive, func() { _ = s.Close() }) // the disk has failed: the next request opens the gate anew
 	}
 	return err
 }
