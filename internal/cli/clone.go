@@ -309,6 +309,9 @@ func (a *app) fetched(c *ucli.Context) (did repo.Fetched, err error) {
 	o.FileProgress, filesEnd = a.filesComing()
 	defer filesEnd()
 	did, err = r.Fetch(a.ctx, from, o)
+	for n := 0; n < 3 && errors.As(err, new(*objectstore.ConflictError)); n++ { // aergo follow has stored the same blocks
+		did, err = r.Fetch(a.ctx, from, o)
+	}
 	bar.end()
 	a.sayFetched(did)
 	for _, b := range did.Branches {
