@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -19,6 +20,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/logintest"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
@@ -27,17 +29,23 @@ import (
 // An act is a line of a story in testdata/torture: the arguments of one command, in which · stands for a space. Before them may stand
 //
 //	NAME =  the first id, account or key that the command prints replaces NAME in later lines
-//	&       the command is a server, which runs during each later command; its address replaces SERVER
+//	&       the command is a server, which runs during each later command; its address replaces SERVER. "& off" ends that
 //	!       the command ends with status 1
 //	~       the command works in several steps: a fault can leave some of them done, and the same command does the rest
 //	?       like ~, but a second run completes only the ledger: a setting or a second file can be missing
 //	*       the command works in several steps, and the user must look what is left to do: only the ledgers must be valid
+//	.       the command only prepares later ones, and is not disturbed; see also prepare
+//
+// In "SERVER COMMAND | COMMAND" the server suffers. When it is ready, the second command runs undisturbed, and its status counts.
+// Then the server gets an interrupt. A story whose name begins with long- plays only in the long form.
 type act struct{ mark, line string }
+
+func (a act) suffers() bool { return a.mark != "&" && a.mark != "." && !strings.HasSuffix(a.mark, "=") }
 
 func tortureStories(t *testing.T) map[string][]act {
 	t.Helper()
 	files, _ := filepath.Glob("testdata/torture/*.txt")
-	stories, form := map[string][]act{}, regexp.MustCompile(`(?m)^(?:([A-Z]+ =|[&!~?*]) )?([^#\n].*)$`)
+	stories, form := map[string][]act{}, regexp.MustCompile(`(?m)^(?:([A-Z]+ =|[&!~?*.]) )?([^#\n].*)$`)
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -92,8 +100,10 @@ func TestTortureHasEveryVerb(t *testing.T) {
 	verbs, tortured := allVerbs(), map[string]bool{}
 	for name, story := range tortureStories(t) {
 		for _, a := range story {
-			if name != "rot" && a.mark != "&" && !strings.HasSuffix(a.mark, "=") {
-				tortured[a.verb(verbs)] = true
+			for line := range strings.SplitSeq(a.line, " | ") {
+				if name != "rot" && a.suffers() {
+					tortured[act{line: line}.verb(verbs)] = true
+				}
 			}
 		}
 	}
@@ -142,7 +152,7 @@ func (s *scene) check(err error) {
 func (s *scene) args(line string) []string {
 	args := strings.Fields(line)
 	for i, arg := range args {
-		args[i] = regexp.MustCompile(`\b[A-Z]{2,}$`).ReplaceAllStringFunc(strings.ReplaceAll(arg, "·", " "), func(name string) string {
+		args[i] = regexp.MustCompile(`\b[A-Z]{2,}\b`).ReplaceAllStringFunc(strings.ReplaceAll(arg, "·", " "), func(name string) string {
 			if value, ok := s.names[name]; ok {
 				return value
 			}
@@ -163,8 +173,57 @@ func (s *scene) env(name string) string {
 // run runs a command in this process.
 func (s *scene) run(line string) (status int, said string) {
 	defer s.serve()()
+	return s.runAlone(line)
+}
+
+// runAlone is run without the server of the story.
+func (s *scene) runAlone(line string) (status int, said string) {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	defer cancel()
 	var out bytes.Buffer
-	return Run(context.Background(), append([]string{"aergo"}, s.args(line)...), strings.NewReader(""), &out, &out, s.env), out.String()
+	return Run(ctx, append([]string{"aergo"}, s.args(line)...), strings.NewReader(""), &out, &out, s.env), out.String()
+}
+
+// prepare plays a line with the mark ".". The later commands show whether it has worked. Besides commands, it knows
+//
+//	cp FROM TO          copies a folder
+//	mkdir FOLDER        makes a folder
+//	write FILE LINE…    writes a file
+//	until WORD COMMAND  repeats a command until it prints the word
+//	company             starts the login server of a company, whose address replaces COMPANY
+func (s *scene) prepare(line string) {
+	switch words := s.args(line)[2:]; words[0] {
+	case "cp":
+		p := s.picture()
+		for path, data := range maps.Clone(p) {
+			if rest, ok := strings.CutPrefix(path, words[1]+"/"); ok {
+				p[words[2]+"/"+rest] = data
+			}
+		}
+		s.restore(p)
+	case "mkdir":
+		s.check(os.Mkdir(filepath.Join(s.dir, words[1]), 0o700))
+	case "write":
+		path := filepath.Join(s.dir, words[1])
+		s.check(os.MkdirAll(filepath.Dir(path), 0o700))
+		s.check(os.WriteFile(path, []byte(strings.Join(words[2:], "\n")+"\n"), 0o600))
+	case "until":
+		defer s.serve()()
+		for end, said := time.Now().Add(2*time.Minute), ""; !strings.Contains(said, words[1]); time.Sleep(100 * time.Millisecond) {
+			if _, said = s.runAlone(strings.SplitN(line, " ", 3)[2]); time.Now().After(end) {
+				s.Fatalf("%s: %s", line, said)
+			}
+		}
+	case "company":
+		company := logintest.New("sales")
+		server := httptest.NewServer(company)
+		s.Cleanup(server.Close)
+		company.URL, s.names["COMPANY"] = server.URL, server.URL
+	default:
+		if status, said := s.run(line); status != 0 {
+			s.Logf("aergo %s: status %d\n%s", line, status, said)
+		}
+	}
 }
 
 // serve starts the server of the story, if there is one.
@@ -238,7 +297,7 @@ func (s *scene) restore(p picture) {
 
 var (
 	// stored matches what is judged by opening the ledger, and caches.
-	stored = regexp.MustCompile(`^bucket/|^[^/]+\.git/|/\.aergo/(db[^/]*/|work/|files/|git/|links/[^/]+/[^/]+/|user$)`)
+	stored = regexp.MustCompile(`^bucket/|^[^/]+\.git/|/\.aergo/(db[^/]*/|index/|work/|files/|git/|links/[^/]+/[^/]+/|user$)`)
 	// random matches what differs between two runs of a command.
 	random = regexp.MustCompile(`(?s)-----BEGIN.*-----END|[\w+/=-]{16,}|\d{4}-\d\d-\d\dT[\d:.+Z-]+`)
 )
@@ -256,14 +315,18 @@ func (s *scene) state(folders map[string]bool) map[string]string {
 		top, _, _ := strings.Cut(path, "/")
 		switch {
 		case !folders[top]:
-		case path == top+"/.aergo/":
-			if text, err := describeLedger(filepath.Join(s.dir, top)); err == nil {
+		case strings.HasSuffix(path, "/.aergo/") && !stored.MatchString(path):
+			if text, err := describeLedger(filepath.Join(s.dir, path, "..")); err == nil {
 				state[path] = text
+			} else if strings.Contains(err.Error(), "published two heads") {
+				state[path] = text + ", with two heads of one number"
 			} else if fault.Is(err, "AG0914") {
 				state[path] = "store attach was cut off"
 			} else if !fault.Is(err, "AG0204") { // there is no ledger yet
 				state[path] = "DAMAGED: " + err.Error()
 			}
+		case strings.HasSuffix(path, "/.aergo/lockbox"): // a key of random bytes
+			state[path] = fmt.Sprintf("file: %d bytes", len(data))
 		case !strings.HasSuffix(path, "/") && !stored.MatchString(path):
 			state[path] = "file: " + random.ReplaceAllString(string(data), "…")
 		}

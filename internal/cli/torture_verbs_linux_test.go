@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"flag"
 	"fmt"
 	"maps"
@@ -70,7 +71,9 @@ func TestTortureVerbs(t *testing.T) {
 		}
 	})
 	stories := tortureStories(t)
-	delete(stories, "rot")
+	maps.DeleteFunc(stories, func(name string, _ []act) bool {
+		return name == "rot" || strings.HasPrefix(name, "long-") && tortureLength() == 0
+	})
 	for name, story := range stories {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -80,7 +83,11 @@ func TestTortureVerbs(t *testing.T) {
 					return
 				}
 				if a.mark == "&" {
-					s.server = a.line
+					s.server = strings.TrimPrefix(a.line, "off")
+					continue
+				}
+				if a.mark == "." {
+					s.prepare(a.line)
 					continue
 				}
 				if strings.HasSuffix(a.mark, "=") || count(a.line) > 1 { // it only reads, or another story has it
@@ -136,6 +143,11 @@ func (s *scene) rehearse(a act) *victim {
 		v.folders[top] = true
 		if _, stays := v.end[c.path]; c.call == "write" && isSetting(c.path) && (stays || !slices.Contains(changes[i:], fileChange{"sync", c.path})) {
 			s.Errorf("aergo %s writes %s in place, or does not sync it", a.line, c.path)
+		}
+	}
+	for path, data := range v.end { // the server of the story changes files, too
+		if top, _, _ := strings.Cut(path, "/"); strings.Contains(s.Name(), "/long-") && !bytes.Equal(data, v.start[path]) {
+			v.folders[top] = true
 		}
 	}
 	if len(changes) == 0 {
@@ -204,7 +216,12 @@ func (v *victim) suffer(kind string, at int, p plague) (finished bool) {
 	if finished || done {
 		return finished
 	}
-	_, again := v.run(v.line)
+	var again string
+	if strings.Contains(v.line, " | ") {
+		_, again, _ = v.watch(v.line, plague{})
+	} else {
+		_, again = v.run(v.line)
+	}
 	now = v.state(v.folders)
 	for _, part := range v.parts(now) {
 		if now[part] != v.after[part] && (strings.HasSuffix(part, "/") || v.mark != "?" && (now[part] == "" || isSetting(part))) {

@@ -85,23 +85,38 @@ type plague struct {
 
 // watch runs a command in a process of its own. The status is -1 if a signal has ended it.
 func (s *scene) watch(line string, p plague) (status int, said string, changes []fileChange) {
-	defer s.serve()()
+	line, client, isServer := strings.Cut(line, " | ")
+	if line != s.server {
+		defer s.serve()()
+	}
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	s.check(err)
 	defer unix.Close(pair[0])
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
-	var out bytes.Buffer
+	out := &serverOutput{ready: make(chan struct{})}
 	c := exec.CommandContext(ctx, "aergo", s.args(line)...)
 	c.Cancel = func() error { return c.Process.Signal(syscall.SIGQUIT) } // it prints where it hangs
 	c.Env = append(os.Environ(), "HOME="+s.dir, "AERGO_KEYS="+s.env("AERGO_KEYS"), "AERGO_KEY=", "XDG_CONFIG_HOME=", "XDG_STATE_HOME=",
 		"GODEBUG=asyncpreemptoff=1", // a signal would repeat a call
 		fmt.Sprint(watchedBy, "=", p.files, " ", p.memory))
-	c.Stdout, c.Stderr, c.ExtraFiles = &out, &out, []*os.File{os.NewFile(uintptr(pair[1]), "socket")}
+	c.Stdout, c.Stderr, c.ExtraFiles = out, out, []*os.File{os.NewFile(uintptr(pair[1]), "socket")}
 	s.check(c.Start())
 	s.check(c.ExtraFiles[0].Close())
 	ended := make(chan struct{})
 	go func() { _ = c.Wait(); close(ended) }()
+	answer, answered, served := "", false, make(chan struct{})
+	go func() {
+		defer close(served)
+		select {
+		case <-ended:
+		case <-out.ready:
+			if answered = isServer; isServer {
+				status, answer = s.runAlone(client)
+				_ = c.Process.Signal(os.Interrupt)
+			}
+		}
+	}()
 	if listener := receiveFile(pair[0]); listener >= 0 {
 		defer unix.Close(listener)
 		answerCalls(listener, ended, func(change fileChange) syscall.Errno {
@@ -120,16 +135,39 @@ func (s *scene) watch(line string, p plague) (status int, said string, changes [
 		})
 	}
 	<-ended
+	<-served
 	if c.ProcessState.ExitCode() == cannotWatch {
 		if os.Getenv("AERGO_REQUIRE_ALL_JUDGES") != "" || tortureLength() > 0 {
-			s.Fatalf("this kernel does not let a test watch a process: %s", &out)
+			s.Fatalf("this kernel does not let a test watch a process: %s", out)
 		}
-		s.Skipf("NOT JUDGED: this kernel does not let a test watch a process: %s", &out)
+		s.Skipf("NOT JUDGED: this kernel does not let a test watch a process: %s", out)
 	}
 	if ctx.Err() != nil {
-		s.Fatalf("aergo %s hangs after %v\n%s", line, changes[max(0, len(changes)-3):], &out)
+		s.Fatalf("aergo %s hangs after %v\n%s", line, changes[max(0, len(changes)-3):], out)
 	}
-	return c.ProcessState.ExitCode(), out.String(), changes
+	if !answered {
+		status = c.ProcessState.ExitCode()
+	} else if p.memory == 0 && strings.Contains(out.String(), "\ngoroutine ") {
+		s.Errorf("aergo %s has panicked during aergo %s\n%.3000s", line, client, out)
+	}
+	return status, answer + out.String(), changes
+}
+
+// serverOutput keeps what a command prints, and closes ready when a server says that it runs.
+type serverOutput struct {
+	text  []byte
+	ready chan struct{}
+}
+
+func (o *serverOutput) String() string { return string(o.text) }
+
+func (o *serverOutput) Write(p []byte) (int, error) {
+	const sign = "To end: Ctrl-C"
+	was := bytes.Contains(o.text, []byte(sign))
+	if o.text = append(o.text, p...); !was && bytes.Contains(o.text, []byte(sign)) {
+		close(o.ready)
+	}
+	return len(p), nil
 }
 
 // receiveFile returns -1 if the sender has ended.
