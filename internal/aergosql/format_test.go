@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,7 +24,9 @@ func written(t testing.TB) []string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		files = append(files, found...)
+		files = append(files, slices.DeleteFunc(found, func(file string) bool { // other databases wrote the dumps
+			return filepath.Base(filepath.Dir(file)) == "dumps"
+		})...)
 	}
 	if len(files) < 20 {
 		t.Fatalf("%d files only", len(files))
