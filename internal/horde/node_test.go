@@ -419,7 +419,7 @@ func TestRevokedAdminMovesTheJob(t *testing.T) {
 	j.Client = admin.Account
 	check(n.keep(t.Context(), j, 0, h, true))
 	w.write("shop", func(r *repo.Repository) {
-		check(r.Change(t.Context(), w.boss, dd.Revoke{Role: admin.Role, Pattern: admin.Pattern, Account: admin.Account}))
+		check(r.Change(t.Context(), w.boss, dd.Revoke(admin)))
 	})
 	check(n.release(id, h)) // he ends the job first
 	var asked atomic.Int64
