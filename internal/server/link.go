@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -170,7 +171,7 @@ const SlowAfter = 3 * time.Second
 
 // Run lets a daemon run a command and returns its exit status. answer answers the daemon's
 // questions, several at a time. Run passes all signals on. It calls slow if the daemon does not begin
-// within SlowAfter, and goes on waiting.
+// within SlowAfter, and goes on waiting. After a signal it waits as long again, and then returns context.Canceled.
 func Run(c net.Conn, start Start, signals <-chan os.Signal, answer func(Message) (Message, error), slow func()) (status int, err error) {
 	defer func() { _ = c.Close() }()
 	late := time.AfterFunc(SlowAfter, slow)
@@ -181,10 +182,17 @@ func Run(c net.Conn, start Start, signals <-chan os.Signal, answer func(Message)
 	}
 	done := make(chan struct{})
 	defer close(done)
+	var begun, gaveUp atomic.Bool
 	go func() {
 		for {
 			select {
 			case s := <-signals:
+				time.AfterFunc(SlowAfter, func() {
+					if !begun.Load() { // nobody has read the signal
+						gaveUp.Store(true)
+						_ = c.Close()
+					}
+				})
 				n := int64(0)
 				if s == syscall.SIGTERM {
 					n = int64(syscall.SIGTERM)
@@ -196,16 +204,18 @@ func Run(c net.Conn, start Start, signals <-chan os.Signal, answer func(Message)
 		}
 	}()
 	in := newDecoder(c)
-	for begun := false; ; begun = true {
+	for {
 		var m Message
 		if err := in.Decode(&m); err != nil {
-			if !begun {
+			if gaveUp.Load() {
+				return 0, context.Canceled
+			} else if !begun.Load() {
 				return 0, ErrNobody
 			}
 			return 0, fault.New("AG0906", "Check with aergo log whether the command succeeded. If not, run it again.", "aergo serve ended while it ran this command")
 		}
 		late.Stop()
-		if m.Do == "begin" {
+		if begun.Store(true); m.Do == "begin" {
 			continue
 		}
 		if m.ID == 0 {
