@@ -2,6 +2,7 @@ package objectstore
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -54,6 +55,14 @@ func (held) Unlock() {}
 func (db *DB) compact(ctx context.Context, commit sync.Locker, step int, between func() error) error {
 	db.copying.Store(true)
 	defer db.copying.Store(false)
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	go func() { // after a failure of the disk, Pebble would try a flush again and again, and Compact would wait for it
+		for ctx.Err() == nil && db.health.broken() == nil {
+			time.Sleep(retryPause)
+		}
+		stop()
+	}()
 	levels, err := db.p.SSTables()
 	if err != nil {
 		return damage(Hash{}, err)
@@ -76,7 +85,7 @@ func (db *DB) compact(ctx context.Context, commit sync.Locker, step int, between
 			err = db.p.Compact(ctx, from, to, true)
 		}
 		if err != nil {
-			return damage(Hash{}, err)
+			return damage(Hash{}, cmp.Or(db.health.broken(), err))
 		}
 		if firsts, from = firsts[len(some):], to; len(firsts) == 0 {
 			return damage(Hash{}, db.renewLogs(ctx))
@@ -95,17 +104,10 @@ func (db *DB) renewLogs(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		for waits := true; waits; {
-			select {
-			case <-flushed:
-				waits = false
-			case <-ctx.Done():
-				return ctx.Err()
-			case <-time.After(retryPause): // Pebble tries a failed flush again and again
-				if err := db.health.broken(); err != nil {
-					return err
-				}
-			}
+		select {
+		case <-flushed:
+		case <-ctx.Done():
+			return cmp.Or(db.health.broken(), ctx.Err())
 		}
 	}
 	return nil
