@@ -173,12 +173,15 @@ func (s *scene) env(name string) string {
 // run runs a command in this process.
 func (s *scene) run(line string) (status int, said string) {
 	defer s.serve()()
-	return s.runAlone(line)
+	return s.runAlone(line, patience)
 }
 
-// runAlone is run without the server of the story.
-func (s *scene) runAlone(line string) (status int, said string) {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+// patience is how long a command may take before the test interrupts it.
+const patience = 2 * time.Minute
+
+// runAlone is run without the server of the story. It interrupts the command after some time.
+func (s *scene) runAlone(line string, after time.Duration) (status int, said string) {
+	ctx, cancel := context.WithTimeout(context.Background(), after)
 	defer cancel()
 	var out bytes.Buffer
 	return Run(ctx, append([]string{"aergo"}, s.args(line)...), strings.NewReader(""), &out, &out, s.env), out.String()
@@ -209,8 +212,8 @@ func (s *scene) prepare(line string) {
 		s.check(os.WriteFile(path, []byte(strings.Join(words[2:], "\n")+"\n"), 0o600))
 	case "until":
 		defer s.serve()()
-		for end, said := time.Now().Add(2*time.Minute), ""; !strings.Contains(said, words[1]); time.Sleep(100 * time.Millisecond) {
-			if _, said = s.runAlone(strings.SplitN(line, " ", 3)[2]); time.Now().After(end) {
+		for end, said := time.Now().Add(patience), ""; !strings.Contains(said, words[1]); time.Sleep(100 * time.Millisecond) {
+			if _, said = s.runAlone(strings.SplitN(line, " ", 3)[2], patience); time.Now().After(end) {
 				s.Fatalf("%s: %s", line, said)
 			}
 		}

@@ -55,7 +55,7 @@ func errnoIf(is bool, errno syscall.Errno) syscall.Errno {
 // and then again and again from the same files with one of the plagues. After a plague,
 //   - each ledger is valid, and each ledger, key and setting is as before or as after the command,
 //   - all is as after the command if the command has said so, and otherwise the same command does the rest (see act),
-//   - a command that has failed has said why, with an error code.
+//   - a command that has failed has said why, with an error code. If its server has no file left, the command says that it waits.
 //
 // The short form gives a plague to some commands. The long form gives each plague to each command, kills it at each change of a key
 // or setting, and goes on with random changes for AERGO_SOAK.
@@ -186,7 +186,8 @@ func (v *victim) suffer(kind string, at int, p plague) (finished bool) {
 	}
 	finished = status == v.status()
 	died := kind == "kill" || kind == "little memory" // Go ends a program that gets no memory
-	if !finished && (kind == "slow disk" || !died && (!errorCode.MatchString(said) || strings.Contains(said, "AG0999"))) {
+	explained := errorCode.MatchString(said) && !strings.Contains(said, "AG0999") || kind == "few files" && strings.Contains(said, "and does not answer")
+	if !finished && (kind == "slow disk" || !died && !explained) {
 		fail("this is no clear answer")
 	}
 	now := v.state(v.folders)

@@ -112,7 +112,11 @@ func (s *scene) watch(line string, p plague) (status int, said string, changes [
 		case <-ended:
 		case <-out.ready:
 			if answered = isServer; isServer {
-				status, answer = s.runAlone(client)
+				after := patience
+				if p.files > 0 { // the server may have no file left to take the command
+					after = 20 * time.Second
+				}
+				status, answer = s.runAlone(client, after)
 				_ = c.Process.Signal(os.Interrupt)
 			}
 		}
