@@ -50,7 +50,7 @@ func (s Node) FollowBucket(ctx context.Context, trouble func(error)) error {
 		pause = followEvery
 		select {
 		case <-moved:
-			moved = s.changed.next()
+			moved = s.changed.Next()
 			if s.key != nil && db.Writable() == nil {
 				_ = s.publishAll(s.key) // the next change tries again
 			}

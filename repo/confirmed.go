@@ -14,7 +14,7 @@ import (
 // moved, and blocks that were lost.
 func (r *Repository) watched(name string, head objectstore.Hash) (number uint64, ok bool) {
 	if strings.HasPrefix(name, ledger.RefHeads) || name == dd.RefHead {
-		r.changed.send()
+		r.changed.Send()
 	}
 	switch {
 	case name == dd.RefHead && r.ledger.DD() != nil:

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto"
 	"errors"
-	"slices"
 	"sync"
 	"time"
 
@@ -12,22 +11,15 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/seat"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
-	syncing "github.com/aergo-git/aergo-git/sync"
 )
 
-// seats has the seats of an open repository.
-type seats struct {
-	sync.Mutex
-	on    map[branch.ID]*seat
-	never map[objectstore.Hash]error // why this producer did not admit a transaction
-
-	agreed signal // sent after the producers of a branch have agreed on a block, or one of them has refused a transaction
-}
+// finalWait is how long a caller waits for a call to become final, or for a merge to make progress. Tests shorten it.
+var finalWait = 30 * time.Second
 
 // Sit takes part in consensus until ctx ends, on all branches where the node's account is one of several producers.
 // send passes a message to another producer, which calls Hear with it. send may lose messages, and must not block.
@@ -35,7 +27,7 @@ func (s Node) Sit(ctx context.Context, send func(to objectstore.Account, message
 	var sitting sync.WaitGroup
 	defer sitting.Wait()
 	for {
-		moved := s.changed.next()
+		moved := s.changed.Next()
 		if err := s.sit(ctx, &sitting, s.key, send, log); err != nil {
 			log(err)
 		}
@@ -64,86 +56,37 @@ func (r *Repository) sit(ctx context.Context, sitting *sync.WaitGroup, key crypt
 	if _, err := r.leaveOld(ctx); err != nil {
 		return err
 	}
-	r.seats.Lock()
-	defer r.seats.Unlock()
 	for _, rec := range records {
-		if r.seats.on[rec.ID] != nil {
-			continue
-		}
-		if all, err := council.Producers(r.ledger, rec.ID); err != nil {
+		run, err := r.seats.Take(r.ledger, rec, seat.Producer{Account: by.account, Key: key, Send: send, Log: log}, seated{r, key, rec})
+		if err != nil {
 			return err
-		} else if !slices.Contains(all, by.account) {
-			continue
 		}
-		s := &seat{r: r, key: key, rec: rec, account: by.account, send: send, log: log, bell: make(chan struct{}, 1), done: make(chan worked, 2), stores: map[objectstore.Account]int{}, brought: make(chan broughtCall), ended: make(chan struct{}), told: map[objectstore.Hash]bool{}, ahead: map[objectstore.Account]claim{}, oldest: map[objectstore.Account]claim{},
-			last: map[objectstore.Account]time.Time{}, mutes: map[objectstore.Account]bool{}, absent: map[objectstore.Account]bool{}, load: map[objectstore.Account]int{}, giving: map[objectstore.Account]bool{}, asks: map[asked]bool{}, wants: map[objectstore.Account]wanted{}}
-		if r.seats.on == nil {
-			r.seats.on = map[branch.ID]*seat{}
+		if run != nil {
+			sitting.Go(func() { run(ctx) })
 		}
-		r.seats.on[rec.ID] = s
-		sitting.Go(func() {
-			s.run(ctx)
-			r.seats.Lock()
-			defer r.seats.Unlock()
-			delete(r.seats.on, rec.ID) // a later Sit can start a new seat
-		})
 	}
 	return nil
 }
 
 // Hear implements sync.Repository. With a nil message it only checks whether the key may send messages.
 func (s Node) Hear(key []byte, message []byte) error {
+	if key == nil { // the seats refuse an empty account
+		return s.seats.Hear("", nil)
+	}
 	state, err := s.ledger.DD().Head()
 	if err != nil {
 		return err
-	}
-	denied := fault.New("AG0501", "Ask the owner to appoint you: aergo branch protect --producers", "you are not one of the producers of this branch")
-	if key == nil {
-		return denied
 	}
 	account, _, err := state.Signer(nil, keys.Public(key))
 	if err != nil {
 		return err
 	}
-	if message == nil {
-		s.seats.Lock()
-		defer s.seats.Unlock()
-		for id := range s.seats.on {
-			if all, err := council.Producers(s.ledger, id); err != nil || slices.Contains(all, account) {
-				return err
-			}
-		}
-		return denied
-	}
-	h := heard{from: account, load: len(message) + messageLoad}
-	if err := wire.UnmarshalLimit(message, &h.spoken, syncing.MaxSpoken); err != nil {
-		return fault.New("AG0805", "", "the message cannot be read: %w", err)
-	}
-	s.seats.Lock()
-	defer s.seats.Unlock()
-	seat := s.seats.on[h.Branch]
-	if seat == nil || account == seat.account {
-		return denied
-	}
-	if all, err := council.Producers(s.ledger, h.Branch); err != nil || !slices.Contains(all, account) {
-		return errors.Join(err, denied)
-	}
-	seat.last[account], seat.mutes[account] = time.Now(), h.Listens
-	if seat.load[account]+h.load > maxLoad {
-		return nil // the seat is overloaded; the sender will ask again
-	}
-	seat.load[account] += h.load
-	seat.heard = append(seat.heard, h)
-	seat.ring()
-	return nil
+	return s.seats.Hear(account, message)
 }
 
 // sits tells whether this open repository makes the next block of a branch together with others.
 func (r *Repository) sits(id branch.ID) (bool, error) {
-	r.seats.Lock()
-	seat := r.seats.on[id]
-	r.seats.Unlock()
-	if seat == nil {
+	if !r.seats.Has(id) {
 		return false, nil
 	}
 	return council.Shared(r.ledger, id)
@@ -188,61 +131,31 @@ func (r *Repository) final(ctx context.Context, q request.Request) (a Answer, er
 	}
 	effects := effects{l: r.ledger}
 	defer effects.close()
-	for {
-		agreed := r.seats.agreed.next()
-		if ran, err := r.ledger.Ran(q.ID(), branch.ID(h.Branch)); err != nil {
-			return a, err
-		} else if ran {
-			if a, ok, err := answered(r.ledger, q, effects.of); ok || err != nil {
-				return a, err
-			}
+	done, err := r.seats.Await(ctx, q.ID(), func(refusal error) (done bool, err error) {
+		if done, err = r.ledger.Ran(q.ID(), branch.ID(h.Branch)); done && err == nil {
+			a, done, err = answered(r.ledger, q, effects.of)
 		}
-		r.seats.Lock()
-		why := r.seats.never[q.ID()]
-		r.seats.Unlock()
-		if why != nil {
-			return Answer{Err: why}, nil
+		if err == nil && !done && refusal != nil {
+			a, done = Answer{Err: refusal}, true
 		}
-		select {
-		case <-agreed:
-		case <-time.After(roundTime): // a fetch may have brought the block
-		case <-ctx.Done():
-			return Answer{Waiting: true}, nil
-		}
+		return done, err
+	})
+	if err == nil && !done {
+		a = Answer{Waiting: true}
 	}
+	return a, err
 }
 
-// broughtCall is a call that a local caller hands to a seat.
-type broughtCall struct {
-	request.Request
-	kept chan error // gets nil when it is stored
-}
-
-// store stores a call for a branch that several producers make. Callers who come at the same time share the sync of the disk.
-func (r *Repository) store(ctx context.Context, q request.Request) error {
-	h, err := sqlcontract.DecodeHeader(q.Data)
-	if err != nil {
+// store stores a call for a branch that several producers make.
+func (r *Repository) store(ctx context.Context, on branch.ID, q request.Request) error {
+	if kept, err := r.seats.Keep(ctx, on, q); kept || err != nil {
 		return err
 	}
-	r.seats.Lock()
-	s := r.seats.on[branch.ID(h.Branch)]
-	r.seats.Unlock()
-	if s == nil {
-		return r.keepNew(q)
-	}
-	b := broughtCall{q, make(chan error, 1)}
-	select {
-	case s.brought <- b:
-	case <-s.ended:
-		return r.keepNew(q)
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	return <-b.kept
+	return r.keepNew(q)
 }
 
-func (r *Repository) keepNew(list ...request.Request) error {
-	return r.update(func(b objectstore.Batch) error { return request.KeepNew(r.ledger, b, list) })
+func (r *Repository) keepNew(q request.Request) error {
+	return r.update(func(b objectstore.Batch) error { return request.KeepNew(r.ledger, b, []request.Request{q}) })
 }
 
 // callTogether is Call on a branch that several producers make together.
@@ -253,7 +166,7 @@ func (r *Repository) callTogether(ctx context.Context, t sqlcontract.VerifiedTra
 	}
 	st, err := request.Look(r.ledger, q)
 	if err == nil && st.Problem == nil {
-		err = r.store(ctx, st.Request)
+		err = r.store(ctx, branch.ID(t.Header().Branch), st.Request)
 	}
 	if err != nil {
 		return Result{}, err
@@ -331,18 +244,8 @@ func (s Node) Together(id branch.ID) (*Together, error) {
 			return nil, err
 		}
 	}
-	s.seats.Lock()
-	defer s.seats.Unlock()
-	if on := s.seats.on[id]; on != nil {
-		t.Listens = on.listening.Load()
-		for _, account := range t.Members {
-			gone := account != on.account && on.unanswered(account)
-			if !gone && on.mutes[account] || account == on.account && t.Listens {
-				t.Mute = append(t.Mute, account)
-			} else if gone || on.absent[account] {
-				t.Silent = append(t.Silent, account)
-			}
-		}
+	if p, ok := s.seats.Presence(id, t.Members); ok {
+		t.Listens, t.Mute, t.Silent = p.Listens, p.Mute, p.Silent
 		t.Stopped = len(t.Members)-len(t.Silent)-len(t.Mute) < t.Quorum
 	}
 	return t, err

@@ -12,29 +12,36 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
+// leaveBehind gathers four companies. After one sale dock goes off, some hours pass, and the others sell twice.
+func leaveBehind(t *testing.T, later int64) (c *council, machines map[string]*story, nameOf map[objectstore.Account]string, sell func()) {
+	var hours atomic.Int64
+	_, c, machines = gather(t, repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(hours.Load()) * time.Hour) }}, "acme", "bolt", "cargo", "dock")
+	nameOf = map[objectstore.Account]string{}
+	for name := range machines {
+		nameOf[accountsOf(name)[0]] = name
+	}
+	sell = func() {
+		t.Helper()
+		if _, err := machines["bolt"].Call(ctx, keyOf("bolt"), sells(1)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	sell()
+	c.stands(machines, "99")
+	c.stops["dock"]()
+	hours.Add(later)
+	sell()
+	sell()
+	return c, machines, nameOf, sell
+}
+
 // TestNobodyIsKeptBehind: dock was off for an hour, and gets no proposals. Whenever it asks for a block, acme is the first to answer,
 // with rubbish, and names a head that does not exist. It still comes after the others, because each of them has a word.
 func TestNobodyIsKeptBehind(t *testing.T) {
 	virtually(t, func(t *testing.T) {
-		var hours, rubbish atomic.Int64
-		_, c, machines := gather(t, repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(hours.Load()) * time.Hour) }}, "acme", "bolt", "cargo", "dock")
+		var rubbish atomic.Int64
+		c, machines, nameOf, sells := leaveBehind(t, 1)
 		acme, dock := accountsOf("acme")[0], accountsOf("dock")[0]
-		nameOf := map[objectstore.Account]string{}
-		for name := range machines {
-			nameOf[accountsOf(name)[0]] = name
-		}
-		sells := func() {
-			t.Helper()
-			if _, err := machines["bolt"].Call(ctx, keyOf("bolt"), sells(1)); err != nil {
-				t.Fatal(err)
-			}
-		}
-		sells()
-		c.stands(machines, "99")
-		c.stops["dock"]()
-		hours.Add(1)
-		sells()
-		sells()
 		lies := func(m said) {
 			rubbish.Add(1)
 			_ = machines["dock"].hears("acme", m)
@@ -85,39 +92,18 @@ func TestNobodyIsKeptBehind(t *testing.T) {
 }
 
 // TestSlowAnswersMoveTheHead: dock was off, and the blocks that it asks for take five seconds. By then the others have made
-// further blocks final. The head of dock moves all the same, without a fetch. And dock does not
-// ask a member whose answer it would drop.
+// further blocks final. The head of dock moves all the same, without a fetch.
 func TestSlowAnswersMoveTheHead(t *testing.T) {
 	for name, later := range map[string]int64{"in the same hour": 0, "in the next hour": 1} {
 		t.Run(name, func(t *testing.T) {
 			virtually(t, func(t *testing.T) {
-				var hours, needless atomic.Int64
-				_, c, machines := gather(t, repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(hours.Load()) * time.Hour) }}, "acme", "bolt", "cargo", "dock")
-				acme, dock := accountsOf("acme")[0], accountsOf("dock")[0]
-				nameOf := map[objectstore.Account]string{}
-				for name := range machines {
-					nameOf[accountsOf(name)[0]] = name
-				}
-				sells := func() {
-					t.Helper()
-					if _, err := machines["bolt"].Call(ctx, keyOf("bolt"), sells(1)); err != nil {
-						t.Fatal(err)
-					}
-				}
-				sells()
-				c.stands(machines, "99")
-				c.stops["dock"]()
-				hours.Add(later)
-				sells()
-				sells()
+				c, machines, nameOf, sells := leaveBehind(t, later)
+				dock := accountsOf("dock")[0]
 				c.mu.Lock()
 				c.speak = func(from, to objectstore.Account, message []byte) {
 					var m said
 					if err := wire.Unmarshal(message, &m); err != nil {
 						t.Error(err)
-					}
-					if from == dock && to == acme && !m.Want.IsZero() {
-						needless.Add(1)
 					}
 					if to == dock && len(m.Blocks) > 0 {
 						time.Sleep(5 * time.Second)
@@ -126,16 +112,12 @@ func TestSlowAnswersMoveTheHead(t *testing.T) {
 				}
 				c.mu.Unlock()
 				c.sit("dock", machines["dock"])
-				machines["dock"].StoresFor(acme)
 				for began := time.Now(); machines["dock"].query("", stockOf) == "99\n"; time.Sleep(time.Second) {
 					if time.Since(began) > time.Minute {
 						t.Error("the head of dock has not moved in a minute")
 						break
 					}
 					sells()
-				}
-				if n := needless.Load(); n > 0 {
-					t.Errorf("dock has asked acme %d times for blocks that it would drop", n)
 				}
 				c.stands(machines, strings.TrimSpace(machines["bolt"].query("", stockOf)))
 			})

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/seat"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -117,7 +118,7 @@ func (r *Repository) isApproved(by signer, st request.Status) error {
 	if err != nil {
 		return err
 	}
-	ask.choose, ask.turn = []objectstore.Account{st.Account}, &turn{onto: head}
+	ask.choose, ask.turn = []objectstore.Account{st.Account}, &seat.Turn{Onto: head}
 	d, err := r.begin(ask, r.ledger.Now(), automatic)
 	if err != nil {
 		return err
@@ -135,7 +136,7 @@ func (r *Repository) isApproved(by signer, st request.Status) error {
 func (r *Repository) askTogether(ctx context.Context, st request.Status) (MergeResult, error) {
 	since, err := branch.Head(r.ledger.Store(), st.Merging().Branch)
 	if err == nil {
-		r.mayRunNow([]request.Request{st.Request})
+		r.seats.Again(st.Request)
 		err = r.keepNew(st.Request)
 	}
 	if err != nil {
@@ -157,20 +158,19 @@ func (r *Repository) askTogether(ctx context.Context, st request.Status) (MergeR
 func (r *Repository) merged(ctx context.Context, st request.Status, since objectstore.Hash, goesOn func()) (res MergeResult, done bool, err error) {
 	m := st.Merging()
 	res = MergeResult{Merged: ledger.Merged{Kind: upToDate, Source: m.Source, Target: since}}
-	for {
-		agreed := r.seats.agreed.next()
+	done, err = r.seats.Await(ctx, st.ID, func(refusal error) (done bool, err error) {
 		head, err := branch.Head(r.ledger.Store(), m.Branch)
 		if err != nil {
-			return res, false, err
+			return false, err
 		}
 		blocks, err := r.mergesOf(st, since, head)
 		if err != nil {
-			return res, false, err
+			return false, err
 		}
 		for _, b := range blocks {
 			part, err := r.mergedIn(context.WithoutCancel(ctx), st, b)
 			if err != nil {
-				return res, false, err
+				return false, err
 			}
 			if done = len(m.Picks) > 0; res.Blocks == 0 {
 				res = part
@@ -178,34 +178,23 @@ func (r *Repository) merged(ctx context.Context, st request.Status, since object
 				res.goOn(part)
 			}
 		}
-		if since = head; !done && len(m.Picks) == 0 {
+		if since = head; len(m.Picks) == 0 {
 			if done, err = r.ledger.History().IsAncestor(m.Source, head); err != nil {
-				return res, false, err
+				return false, err
 			}
+			done = done || fault.Is(refusal, "AG0705") // the rest of the source changes nothing
 		}
-		if done {
+		switch {
+		case done:
 			res.Source, res.Part = m.Source, objectstore.Hash{}
-			return res, true, nil
-		}
-		r.seats.Lock()
-		why := r.seats.never[st.ID]
-		r.seats.Unlock()
-		if fault.Is(why, "AG0705") && len(m.Picks) == 0 { // the rest of the source changes nothing
-			res.Source, res.Part = m.Source, objectstore.Hash{}
-			return res, true, nil
-		} else if why != nil {
-			return res, true, why
-		}
-		if len(blocks) > 0 || r.spreads(st) {
+		case refusal != nil:
+			return true, refusal
+		case len(blocks) > 0 || r.seats.Checking(m.Branch, m.Source):
 			goesOn()
 		}
-		select {
-		case <-agreed:
-		case <-time.After(roundTime): // a fetch may have brought the block
-		case <-ctx.Done():
-			return res, false, nil
-		}
-	}
+		return done, nil
+	})
+	return res, done, err
 }
 
 // mergesOf returns the blocks in the range (after, last] that were made for a request, oldest first.
@@ -240,7 +229,7 @@ func (r *Repository) mergedIn(ctx context.Context, st request.Status, b branch.B
 	if err != nil {
 		return res, err
 	}
-	by.choose, by.asked, by.turn = []objectstore.Account{st.Account}, &st, &turn{onto: b.Parents[0]}
+	by.choose, by.asked, by.turn = []objectstore.Account{st.Account}, &st, &seat.Turn{Onto: b.Parents[0]}
 	m, at := st.Merging(), time.UnixMilli(b.Time)
 	if len(m.Picks) > 0 {
 		res, err = r.pickAsked(ctx, by, m, at)

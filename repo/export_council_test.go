@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/seat"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -24,7 +25,7 @@ func (r *Repository) MergeCarelessly(key crypto.Signer, q request.Request) (obje
 	if o.seen, err = branch.Head(r.ledger.Store(), by.record.ID); err != nil {
 		return objectstore.Hash{}, err
 	}
-	by.choose, by.asked, by.turn, o.Disclose = []objectstore.Account{st.Account}, &st, &turn{epoch: 1, round: 1000, onto: o.seen}, true
+	by.choose, by.asked, by.turn, o.Disclose = []objectstore.Account{st.Account}, &st, &seat.Turn{Epoch: 1, Round: 1000, Onto: o.seen}, true
 	res, err := r.mergePart(context.Background(), by, st.Merging().Source, "", r.ledger.Now(), o)
 	return res.Block, err
 }
@@ -37,11 +38,15 @@ func (r *Repository) TakeFrom(other *Repository, proposed bool) error {
 	}
 	has, err1 := branch.Head(r.ledger.Store(), rec.ID)
 	last, err2 := branch.Head(other.ledger.Store(), rec.ID)
-	body, err := (&seat{r: other, rec: rec}).stream(context.Background(), last, has)
+	body, err := seated{r: other, rec: rec}.Encode(context.Background(), last, has)
 	if err := errors.Join(err, err1, err2); err != nil {
 		return err
 	}
-	return (&seat{r: r, rec: rec}).take(context.Background(), last, body, proposed)
+	as := seat.Missed
+	if proposed {
+		as = seat.Proposal
+	}
+	return seated{r: r, rec: rec}.Take(context.Background(), last, body, as)
 }
 
 // MayBring is what a voter checks of a stored merge block, beyond what every verifier checks.
@@ -50,14 +55,5 @@ func (r *Repository) MayBring(id objectstore.Hash) error {
 	if err != nil {
 		return err
 	}
-	return (&seat{r: r}).mayBring(context.Background(), b)
-}
-
-// StoresFor makes the seats of r behave as if they were still storing as many answers of a member as they accept.
-func (r *Repository) StoresFor(member objectstore.Account) {
-	r.seats.Lock()
-	defer r.seats.Unlock()
-	for _, s := range r.seats.on {
-		s.stores[member] = maxStores
-	}
+	return seated{r: r}.CheckMerge(context.Background(), b)
 }

@@ -426,7 +426,7 @@ func (r *Repository) saveBranch(in *arriving, is *FetchedBranch) error {
 	if err := in.ledger.States().Close(); err != nil { // store the state of the new head if the last stored state is far away
 		return err
 	}
-	defer r.changed.send() // also for requests of blocks that a branch has left
+	defer r.changed.Send() // also for requests of blocks that a branch has left
 	defer r.alone()()      // no block is made while heads move
 	return in.db.Save()
 }

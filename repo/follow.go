@@ -43,7 +43,7 @@ func (s Node) Carried(ctx context.Context, list []request.Request, answers []Ans
 	effects := effects{l: s.ledger}
 	defer effects.close()
 	for {
-		changed := s.changed.next() // before looking, otherwise an answer could be missed
+		changed := s.changed.Next() // before looking, otherwise an answer could be missed
 		waits := false
 		for i := range answers {
 			if !answers[i].Waiting {
@@ -118,7 +118,7 @@ func (u untaken) err() error {
 func (p *pair) Watch(ctx context.Context, tell func(sync.News)) error { return p.to.Watch(ctx, tell) }
 
 // Moved implements sync.Pair.
-func (p *pair) Moved() <-chan struct{} { return p.changed.next() }
+func (p *pair) Moved() <-chan struct{} { return p.changed.Next() }
 
 // Settle implements sync.Pair.
 func (p *pair) Settle(ctx context.Context, there *sync.News, anew bool) error {

@@ -469,7 +469,7 @@ func (r *Repository) keepOthers(list []request.Request) (refused []error, err er
 	if len(list) == 0 {
 		return nil, nil
 	}
-	r.mayRunNow(list)
+	r.seats.Again(list...)
 	refused = make([]error, len(list))
 	return refused, r.update(func(b objectstore.Batch) error { // nobody else stores requests meanwhile
 		box, err := request.OpenBox(r.ledger)

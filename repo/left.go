@@ -82,7 +82,7 @@ func (r *Repository) leave(ctx context.Context, rec branch.Record) (*Left, error
 		return nil, err
 	}
 	defer in.close()
-	defer r.changed.send()
+	defer r.changed.Send()
 	defer r.alone()()
 	state, err := in.ledger.DD().Head()
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/seat"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -42,7 +43,7 @@ type locks struct {
 	branches  map[branch.ID]*openBranch
 	trees     []*openBranch // branches with a working tree, most recently used first; see trees.go
 	aheads    aheads
-	seats     seats
+	seats     seat.Seats
 	boot      boot         // of the promises
 	settled   bool         // this process has checked the folder of the working trees
 	temporary string       // folder of the working trees of an untouched repository; empty: none yet

@@ -54,7 +54,7 @@ func (s signer) most() int {
 	if s.turn == nil {
 		return 0
 	}
-	return s.turn.most
+	return s.turn.Most
 }
 
 // back returns the block that is some steps before another one on its line.

@@ -70,7 +70,7 @@ func (s Node) Readable(key []byte) (sync.Readable, error) {
 }
 
 // Moved implements sync.Repository.
-func (s Node) Moved() <-chan struct{} { return s.changed.next() }
+func (s Node) Moved() <-chan struct{} { return s.changed.Next() }
 
 // requestsFor adds the stored requests for branches that the client produces, and the ids of refused requests.
 func (s Node) requestsFor(account objectstore.Account, what *sync.Readable) (err error) {

@@ -2,7 +2,6 @@ package repo
 
 import (
 	"context"
-	"sync"
 
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -17,7 +16,7 @@ func (r *Repository) Watch(ctx context.Context, name string, from objectstore.Ha
 		return err
 	}
 	for {
-		moved := r.changed.next() // before reading, otherwise a block could be missed
+		moved := r.changed.Next() // before reading, otherwise a block could be missed
 		err := r.ledger.Updates(ctx, string(rec.Name), from, func(u ledger.Update) error {
 			from = u.Block
 			return fn(u)
@@ -30,31 +29,5 @@ func (r *Repository) Watch(ctx context.Context, name string, from objectstore.Ha
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-	}
-}
-
-// signal wakes all goroutines that wait for it.
-type signal struct {
-	mu   sync.Mutex
-	wait chan struct{} // nil: no goroutine waits
-}
-
-// next gives a channel that the next call of send closes.
-func (s *signal) next() <-chan struct{} {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.wait == nil {
-		s.wait = make(chan struct{})
-	}
-	return s.wait
-}
-
-// send wakes the goroutines that wait now.
-func (s *signal) send() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.wait != nil {
-		close(s.wait)
-		s.wait = nil
 	}
 }

@@ -1,4 +1,4 @@
-package repo
+package seat
 
 import (
 	"context"
@@ -15,6 +15,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/consensus"
 	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/wake"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -22,11 +24,11 @@ import (
 	syncing "github.com/aergo-git/aergo-git/sync"
 )
 
-// A seat is this machine's membership in the council of a branch. One goroutine owns it. Package consensus
-// decides the next step; the seat makes and checks blocks, stores state, sends messages and runs the timers.
-// Proposed blocks are stored like other blocks, but the head of the branch moves only to a final block.
+// A seat is this machine's membership in the council of a branch. One goroutine owns it.
 type seat struct {
-	r       *Repository
+	all     *Seats
+	repo    Repository
+	ledger  *ledger.Ledger
 	key     crypto.Signer
 	rec     branch.Record
 	account objectstore.Account
@@ -65,26 +67,37 @@ type seat struct {
 	judged    time.Time                     // when judge ran last
 	told      map[objectstore.Hash]bool     // requests that were sent to the other producers
 	works     sync.WaitGroup
-	slow      atomic.Int64 // number of consecutive merges that took too long
-	preparing atomic.Bool  // sources of merges are being executed
-	taking    sync.Mutex   // held while a proposed block is checked
-	catching  sync.Mutex   // held while blocks are stored that this seat has missed
-	bringing  sync.Mutex   // held while the source of a merge is checked, so that the blocks of the branch need not wait
-	came      signal       // sent after blocks or merges have come
-	early     uint64       // last round whose block was stored before the core asked for it
+	slow      atomic.Int64           // number of consecutive merges that took too long
+	preparing atomic.Bool            // sources of merges are being executed
+	taking    [Missed + 1]sync.Mutex // by Purpose; see take
+	came      wake.Signal            // sent after blocks or merges have come
+	early     uint64                 // last round whose block was stored before the core asked for it
 
-	// Guarded by Repository.seats:
-	heard  []heard                           // messages that wait; see maxLoad
-	last   map[objectstore.Account]time.Time // when each member was last heard from
-	mutes  map[objectstore.Account]bool      // the member's last message said that it does not vote
-	absent map[objectstore.Account]bool      // see consensus.Core.Absent
-	spoke  time.Time                         // when this seat last sent a ballot or asked for some
-	woke   time.Time                         // when it began to do so after a pause
-	load   map[objectstore.Account]int       // size of the waiting messages, by sender; see maxLoad
-	stores map[objectstore.Account]int       // running calls of store, by sender
-	giving map[objectstore.Account]bool      // members to which blocks are being sent
-	asks   map[asked]bool                    // unanswered requests of this seat for blocks
-	wants  map[objectstore.Account]wanted    // the block that each member last asked for and still lacks
+	// Guarded by Seats.mu:
+	heard   []heard // messages that wait; see maxLoad
+	members map[objectstore.Account]*member
+	spoke   time.Time      // when this seat last sent a ballot or asked for some
+	woke    time.Time      // when it began to do so after a pause
+	asks    map[asked]bool // unanswered requests of this seat for blocks
+}
+
+// member is what a seat knows of another producer.
+type member struct {
+	last   time.Time   // when the member was last heard from
+	mute   bool        // its last message said that it does not vote
+	absent bool        // see consensus.Core.Absent
+	load   int         // size of its waiting messages; see maxLoad
+	stores int         // running calls of store for its blocks
+	wants  wanted      // the block that it last asked for and still lacks
+	giving atomic.Bool // blocks are being sent to it
+}
+
+// member returns what the seat knows of a producer. The caller holds Seats.mu.
+func (s *seat) member(account objectstore.Account) *member {
+	if s.members[account] == nil {
+		s.members[account] = &member{}
+	}
+	return s.members[account]
 }
 
 // worked is the result of a Build or a Check in an epoch.
@@ -106,35 +119,31 @@ const (
 	maxNever = 10_000
 	// maxTold is how many requests go in one message.
 	maxTold = 1000
-	// silentRounds is after how many times roundTime a member that does not answer counts as silent.
+	// silentRounds is after how many times RoundTime a member that does not answer counts as silent.
 	silentRounds = 5
 )
 
-var ( // tests shorten these
-	// roundTime is how long a round takes at most when all is well.
-	roundTime = time.Second
-	// finalWait is how long a caller waits for a call to become final, or for a merge to make progress.
-	finalWait = 30 * time.Second
-)
+// RoundTime is how long a round takes at most when all is well. Only tests change it.
+var RoundTime = time.Second
 
 // run is the seat's event loop, until ctx ends. It only waits while the account is not in the present council.
 func (s *seat) run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	s.begun, s.since = s.r.ledger.Now(), time.Now()
+	s.begun, s.since = s.ledger.Now(), time.Now()
 	ctx, end := context.WithCancel(ctx)
 	defer s.works.Wait()
 	defer close(s.ended)
 	defer end()
 	for ctx.Err() == nil {
 		looked := time.Now()
-		moved, came := s.r.changed.next(), s.came.next()
+		moved, came := s.repo.Changed(), s.came.Next()
 		s.wake = time.Time{}
 		if err := errors.Join(s.follow(), s.finish(), s.look(ctx)); err != nil {
 			s.log(err)
 			s.again()
 		}
-		pause := min(max(lookTime, 4*time.Since(looked)), roundTime/20)
+		pause := min(max(lookTime, 4*time.Since(looked)), RoundTime/20)
 		s.step(ctx, consensus.Input{})
 		s.set(timer)
 		for again := false; !again; {
@@ -167,9 +176,9 @@ func (s *seat) run(ctx context.Context) {
 	}
 }
 
-// again schedules another look after roundTime, because something failed or has not arrived.
+// again schedules another look after RoundTime, because something failed or has not arrived.
 func (s *seat) again() {
-	if at := time.Now().Add(roundTime); s.wake.IsZero() || at.Before(s.wake) {
+	if at := time.Now().Add(RoundTime); s.wake.IsZero() || at.Before(s.wake) {
 		s.wake = at
 	}
 }
@@ -196,16 +205,22 @@ func (s *seat) ring() {
 
 // message returns the oldest message that waits.
 func (s *seat) message() heard {
-	s.r.seats.Lock()
-	defer s.r.seats.Unlock()
+	s.all.mu.Lock()
+	defer s.all.mu.Unlock()
 	h := s.heard[0]
-	s.load[h.from] -= h.load
+	s.member(h.from).load -= h.load
 	if s.heard = s.heard[1:]; len(s.heard) > 0 {
 		s.ring()
 	} else {
 		s.heard = nil
 	}
 	return h
+}
+
+// broughtCall is a call that a local caller hands to a seat.
+type broughtCall struct {
+	request.Request
+	kept chan error // gets nil when it is stored
 }
 
 // keep stores a call with all others that come at the same time.
@@ -219,7 +234,7 @@ func (s *seat) keep(first broughtCall) {
 			more = false
 		}
 	}
-	err := s.r.keepNew(list...)
+	err := s.repo.Update(func(b objectstore.Batch) error { return request.KeepNew(s.ledger, b, list) })
 	for _, b := range all {
 		b.kept <- err
 	}
@@ -227,7 +242,7 @@ func (s *seat) keep(first broughtCall) {
 
 // look starts a new epoch if the head of the branch requires one, and forwards the stored requests to the other producers.
 func (s *seat) look(ctx context.Context) error {
-	l := s.r.ledger
+	l := s.ledger
 	id, err := branch.Head(l.Store(), s.rec.ID)
 	if err != nil {
 		return err
@@ -254,7 +269,7 @@ func (s *seat) look(ctx context.Context) error {
 		s.again()
 		return nil
 	}
-	if s.want != nil && time.Since(s.asked) > roundTime/2 {
+	if s.want != nil && time.Since(s.asked) > RoundTime/2 {
 		s.asked = time.Now()
 		s.ask(s.council.Members, objectstore.Hash(s.want.Block))
 	}
@@ -306,9 +321,9 @@ func (s *seat) look(ctx context.Context) error {
 	}
 	if (s.outside || s.lost > 0) && len(s.waits) > 0 {
 		s.again()
-		if time.Since(s.judged) > roundTime {
+		if time.Since(s.judged) > RoundTime {
 			s.judged = time.Now()
-			return s.judge()
+			return s.judge(ctx)
 		}
 	}
 	return nil
@@ -316,7 +331,7 @@ func (s *seat) look(ctx context.Context) error {
 
 // begin starts the epoch that follows a head, or tells the core about a head that a fetch has brought.
 func (s *seat) begin(ctx context.Context, head branch.Block) error {
-	l := s.r.ledger
+	l := s.ledger
 	next, ok, err := council.Next(l, s.rec.ID, head)
 	if err != nil {
 		return err
@@ -367,7 +382,7 @@ func (s *seat) begin(ctx context.Context, head branch.Block) error {
 		s.log(s.oldCopy())
 		s.tell(-1, spoken{})
 	}
-	s.core = consensus.New(next.Set, place, 1+rand.Uint64N(math.MaxUint64), uint64(roundTime.Milliseconds()), state, func(b consensus.Ballot) []byte {
+	s.core = consensus.New(next.Set, place, 1+rand.Uint64N(math.MaxUint64), uint64(RoundTime.Milliseconds()), state, func(b consensus.Ballot) []byte {
 		seal, err := next.Sign(b, s.account, s.key)
 		if err != nil {
 			var by council.Council
@@ -399,14 +414,14 @@ func (s *seat) oldCopy() error {
 }
 
 // lostNow returns State.Lost for a seat that has lost its state now: it may vote only in epochs that begin after this time.
-func (s *seat) lostNow() uint64 { return uint64(s.r.ledger.Now().Add(audit.HeadAhead).UnixMilli()) }
+func (s *seat) lostNow() uint64 { return uint64(s.ledger.Now().Add(audit.HeadAhead).UnixMilli()) }
 
 // step passes an input to the core, and carries out the core's output in order.
 func (s *seat) step(ctx context.Context, in consensus.Input) {
 	if s.core == nil {
 		return
 	}
-	in.Now, in.Work = uint64(s.begun.Add(time.Since(s.since)).UnixMilli()), len(s.waits)+s.calls.len()+s.merging > 0 && !s.council.Late(s.r.ledger.Now().UnixMilli())
+	in.Now, in.Work = uint64(s.begun.Add(time.Since(s.since)).UnixMilli()), len(s.waits)+s.calls.len()+s.merging > 0 && !s.council.Late(s.ledger.Now().UnixMilli())
 	out := s.core.Step(in)
 	if s.mute != nil { // the core has counted votes that could not be signed
 		s.log(fmt.Errorf("this producer cannot vote: %w", s.mute))
@@ -473,24 +488,24 @@ func (s *seat) step(ctx context.Context, in consensus.Input) {
 	}
 }
 
-// note records for Node.Together which members are absent, and whether the seat speaks now.
+// note records for Seats.Presence which members are absent, and whether the seat speaks now.
 func (s *seat) note(speaks bool) {
-	s.r.seats.Lock()
-	defer s.r.seats.Unlock()
+	s.all.mu.Lock()
+	defer s.all.mu.Unlock()
 	for place, account := range s.council.Members {
-		s.absent[account] = s.core.Absent(place)
+		s.member(account).absent = s.core.Absent(place)
 	}
 	if speaks {
-		if time.Since(s.spoke) > silentRounds*roundTime {
+		if time.Since(s.spoke) > silentRounds*RoundTime {
 			s.woke = time.Now()
 		}
 		s.spoke = time.Now()
 	}
 }
 
-// unanswered tells whether the seat has spoken for long without a word from a member. The caller locks Repository.seats.
+// unanswered tells whether the seat has spoken for long without a word from a member. The caller holds Seats.mu.
 func (s *seat) unanswered(account objectstore.Account) bool {
-	return min(s.spoke.Sub(s.last[account]), s.spoke.Sub(s.woke)) > silentRounds*roundTime
+	return min(s.spoke.Sub(s.member(account).last), s.spoke.Sub(s.woke)) > silentRounds*RoundTime
 }
 
 // answer runs a Build or a Check in the background, and passes the result to the core.

@@ -1,8 +1,9 @@
-package repo
+package seat
 
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"maps"
 	"reflect"
@@ -33,8 +34,12 @@ type heardCall struct {
 	bytes   int
 }
 
-// maxHeardCalls is how many bytes of forwarded transactions are kept for each other producer.
-const maxHeardCalls = 16 << 20
+const (
+	// maxHeardCalls is how many bytes of forwarded transactions are kept for each other producer.
+	maxHeardCalls = 16 << 20
+	// mostCalls is how many transactions a leader puts into a block. There are fewer after a skipped round.
+	mostCalls = 1000
+)
 
 // add keeps a forwarded transaction if it has all signatures, was not refused here, and there is room. It calls verify
 // only if a different copy of the same transaction is known, because the first forwarder may have damaged the signature.
@@ -121,62 +126,53 @@ func (c *heardCalls) and(own []sqlcontract.Transaction) []sqlcontract.Transactio
 }
 
 // judge refuses the stored calls that cannot run. A producer that leads no round has no other way to find them.
-func (s *seat) judge() error {
-	r := s.r
-	by, err := r.previewer(string(s.rec.Name))
-	if err != nil {
-		return err
-	}
-	waiting, err := request.Waiting(r.ledger, s.rec.ID)
-	if err != nil {
-		return err
-	}
-	d, err := r.begin(by, r.ledger.Now(), ordinary)
-	if err != nil {
-		return err
-	}
-	defer d.abandon()
-	waiting = waiting[:min(len(waiting), DefaultBlockSize)]
-	answers, verified := r.verified(waiting)
-	own := map[objectstore.Hash]bool{}
-	for _, t := range waiting {
-		own[t.ID()] = true
-	}
-	never, err := d.admit(waiting, own, answers, verified)
-	if err != nil || len(never) == 0 {
-		return err
-	}
-	return s.refuse(never)
+func (s *seat) judge(ctx context.Context) error {
+	own := s.waits[:min(len(s.waits), mostCalls)]
+	_, err := s.runCalls(ctx, nil, own, own)
+	return err
 }
 
-// neverRan tells whether this producer has refused a transaction.
-func (r *Repository) neverRan(id objectstore.Hash) bool {
-	r.seats.Lock()
-	defer r.seats.Unlock()
-	return r.seats.never[id] != nil
-}
-
-// mayRunNow forgets the refusals of requests that are submitted again.
-func (r *Repository) mayRunNow(list []request.Request) {
-	r.seats.Lock()
-	defer r.seats.Unlock()
-	for _, q := range list {
-		delete(r.seats.never, q.ID())
+// runCalls is Repository.Run, and then forgets the calls that can never run. own has the calls that are stored here.
+func (s *seat) runCalls(ctx context.Context, turn *Turn, calls, own []sqlcontract.Transaction) (made objectstore.Hash, err error) {
+	head, err := branch.Head(s.ledger.Store(), s.rec.ID)
+	if err != nil || len(calls) == 0 {
+		return made, err
 	}
+	ran, err := s.repo.Run(ctx, turn, calls)
+	if err != nil {
+		return made, err
+	}
+	stored := map[objectstore.Hash]bool{}
+	for _, t := range own {
+		stored[t.ID()] = true
+	}
+	never := map[objectstore.Hash]error{}
+	for i, t := range calls {
+		switch why := cmp.Or(ran.Invalid[i], ran.Refused[i]); {
+		case why == nil:
+		case ran.Invalid[i] != nil && !stored[t.ID()]: // the forwarder may have damaged the call; accept another copy
+			s.calls.remove(t.ID())
+		case turn == nil || turn.Onto == head: // otherwise the call may have run in the parent, which is not final yet
+			never[t.ID()] = why
+		}
+	}
+	return ran.Block, s.refuse(never)
 }
 
 // refuse deletes requests that cannot run, and remembers why. The other producers do the same in their turn.
 func (s *seat) refuse(never map[objectstore.Hash]error) error {
-	s.r.seats.Lock()
-	if s.r.seats.never == nil || len(s.r.seats.never) > maxNever {
-		s.r.seats.never = map[objectstore.Hash]error{}
+	if len(never) == 0 {
+		return nil
 	}
-	maps.Copy(s.r.seats.never, never)
-	s.r.seats.Unlock()
-	s.calls.remove(slices.Collect(maps.Keys(never))...)
-	s.merges.remove(slices.Collect(maps.Keys(never))...)
-	defer s.r.seats.agreed.send()
-	return s.r.update(func(b objectstore.Batch) error {
-		return request.Drop(s.r.ledger, b, slices.Collect(maps.Keys(never))...)
-	})
+	s.all.mu.Lock()
+	if s.all.never == nil || len(s.all.never) > maxNever {
+		s.all.never = map[objectstore.Hash]error{}
+	}
+	maps.Copy(s.all.never, never)
+	s.all.mu.Unlock()
+	ids := slices.Collect(maps.Keys(never))
+	s.calls.remove(ids...)
+	s.merges.remove(ids...)
+	defer s.all.agreed.Send()
+	return s.repo.Update(func(b objectstore.Batch) error { return request.Drop(s.ledger, b, ids...) })
 }

@@ -1,15 +1,14 @@
-package repo
+package seat
 
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/consensus"
 	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -28,19 +27,19 @@ const refVote = "vote/"
 // A newcomer votes at once. If it only seems to be one, the others tell it what it has signed (consensus.Message.Life).
 func (s *seat) remembers(head branch.Block) (consensus.State, error) {
 	var m memory
-	data, err := s.r.ledger.Store().Ref(refVote + s.rec.ID.String())
+	data, err := s.ledger.Store().Ref(refVote + s.rec.ID.String())
 	if errors.Is(err, objectstore.ErrNotFound) {
 		if !head.Together(s.rec.ID) {
 			return consensus.State{}, nil
 		}
-		if by, err := council.For(s.r.ledger, head); err != nil || by.Place(s.account) < 0 {
+		if by, err := council.For(s.ledger, head); err != nil || by.Place(s.account) < 0 {
 			return m.State, err
 		}
 	} else if err != nil {
 		return m.State, err
 	} else if err := wire.UnmarshalLimit(data, &m, objectstore.MaxRef); err != nil {
 		return m.State, fmt.Errorf("what this producer has signed: %w", err)
-	} else if here, err := s.r.votesHere(); err != nil || here == m.Place {
+	} else if here, err := s.repo.Place(); err != nil || here == m.Place {
 		return m.State, err
 	}
 	m.State.Lost = s.lostNow()
@@ -49,7 +48,7 @@ func (s *seat) remembers(head branch.Block) (consensus.State, error) {
 
 // listens saves an initial state for a producer without a seat, so that it can vote as soon as it gets one.
 func (s *seat) listens(head branch.Block) error {
-	if _, err := s.r.ledger.Store().Ref(refVote + s.rec.ID.String()); !errors.Is(err, objectstore.ErrNotFound) {
+	if _, err := s.ledger.Store().Ref(refVote + s.rec.ID.String()); !errors.Is(err, objectstore.ErrNotFound) {
 		return err
 	}
 	state, err := s.remembers(head)
@@ -59,43 +58,25 @@ func (s *seat) listens(head branch.Block) error {
 	return s.save(state)
 }
 
-// votesHere identifies the repository's folder with placeOf.
-func (r *Repository) votesHere() (string, error) {
-	if r.dir == "" {
-		return "", nil
-	}
-	dir := filepath.Join(r.dir, metaDir, "votes")
-	here, err := placeOf(dir)
-	if !errors.Is(err, os.ErrNotExist) {
-		return here, err
-	}
-	if err = os.MkdirAll(dir, 0o700); err == nil {
-		err = os.WriteFile(filepath.Join(dir, markFile), nil, 0o600)
-	}
-	if err != nil {
-		return "", fmt.Errorf("marking the folder of a producer: %w", err)
-	}
-	return placeOf(dir)
-}
-
-// votesOn declares that this copy has all of the producer's ballots on a branch, although its folder was moved or copied.
-func (r *Repository) votesOn(b objectstore.Batch, id branch.ID) error {
+// Restore declares that this copy has all of the producer's ballots on a branch, although its folder was moved or copied.
+// place is Repository.Place.
+func Restore(l *ledger.Ledger, b objectstore.Batch, id branch.ID, place func() (string, error)) error {
 	var m memory
-	was, err := r.ledger.Store().Ref(refVote + id.String())
+	was, err := l.Store().Ref(refVote + id.String())
 	if errors.Is(err, objectstore.ErrNotFound) {
-		if together, err := council.Shared(r.ledger, id); err != nil || !together {
+		if together, err := council.Shared(l, id); err != nil || !together {
 			return nil //nolint:nilerr // the directory itself may need to be restored
 		}
 	} else if err = errors.Join(err, wire.UnmarshalLimit(was, &m, objectstore.MaxRef)); err != nil {
 		return err
 	}
 	m.State.Lost = 0
-	return r.noteVotes(b, id, m.State)
+	return noteVotes(l, b, id, place, m.State)
 }
 
 // noteVotes stores a producer's consensus state for a branch.
-func (r *Repository) noteVotes(b objectstore.Batch, id branch.ID, state consensus.State) error {
-	here, err := r.votesHere()
+func noteVotes(l *ledger.Ledger, b objectstore.Batch, id branch.ID, place func() (string, error), state consensus.State) error {
+	here, err := place()
 	if err != nil {
 		return err
 	}
@@ -103,7 +84,7 @@ func (r *Repository) noteVotes(b objectstore.Batch, id branch.ID, state consensu
 	if err != nil {
 		return err
 	}
-	was, err := r.ledger.Store().Ref(refVote + id.String())
+	was, err := l.Store().Ref(refVote + id.String())
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 		return err
 	}
@@ -111,9 +92,9 @@ func (r *Repository) noteVotes(b objectstore.Batch, id branch.ID, state consensu
 }
 
 func (s *seat) save(state consensus.State) error {
-	b := s.r.ledger.Store().NewBatch()
+	b := s.ledger.Store().NewBatch()
 	defer b.Close()
-	if err := s.r.noteVotes(b, s.rec.ID, state); err != nil {
+	if err := noteVotes(s.ledger, b, s.rec.ID, s.repo.Place, state); err != nil {
 		return err
 	}
 	return b.Commit()

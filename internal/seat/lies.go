@@ -1,4 +1,4 @@
-package repo
+package seat
 
 import (
 	"fmt"
@@ -8,7 +8,7 @@ import (
 
 // accuse stores the proof that a producer has lied, and sends it to the others. This seat's next block includes the proof.
 func (s *seat) accuse(now council.Council, lie council.Lie) error {
-	isNew, err := now.KeepLie(s.r.ledger, lie)
+	isNew, err := now.KeepLie(s.ledger, lie)
 	if err != nil {
 		return fmt.Errorf("the proof that a producer has lied: %w", err)
 	}
@@ -25,7 +25,7 @@ func (s *seat) accuse(now council.Council, lie council.Lie) error {
 
 // proven returns a proof for the next block, or nil.
 func (s *seat) proven(next council.Council) []byte {
-	list, err := council.Lies(s.r.ledger, s.rec.ID)
+	list, err := council.Lies(s.ledger, s.rec.ID)
 	if err != nil {
 		s.log(err)
 	}

@@ -1,4 +1,4 @@
-package repo
+package seat
 
 import (
 	"cmp"
@@ -53,7 +53,7 @@ func (s *seat) say(members []objectstore.Account, to int, m spoken) {
 
 func (s *seat) hear(ctx context.Context, h heard) error {
 	if len(h.Requests) > 0 && s.core != nil { // also from a producer without a seat
-		state, err := s.r.ledger.DD().Head()
+		state, err := s.ledger.DD().Head()
 		if err != nil {
 			return err
 		}
@@ -62,7 +62,7 @@ func (s *seat) hear(ctx context.Context, h heard) error {
 			if request.KindOf(data) != request.Transaction {
 				err = s.hearMerge(h.from, data)
 			} else {
-				err = s.calls.add(h.from, s.rec.ID, state, data, s.r.neverRan, s.r.ledger.Verifier().Verify)
+				err = s.calls.add(h.from, s.rec.ID, state, data, s.all.refused, s.ledger.Verifier().Verify)
 			}
 			wrong = cmp.Or(wrong, err)
 		}
@@ -80,7 +80,7 @@ func (s *seat) hear(ctx context.Context, h heard) error {
 			clear(s.told) // the sender may have restarted, so forward all requests again
 		}
 		if m.Epoch < s.council.Epoch { // the sender does not know yet how its epoch ended
-			final, err := council.Certificate(s.r.ledger, s.rec.ID)
+			final, err := council.Certificate(s.ledger, s.rec.ID)
 			if err == nil && final != nil {
 				s.tell(from, spoken{Final: final})
 			}
@@ -98,14 +98,14 @@ func (s *seat) hear(ctx context.Context, h heard) error {
 		}
 	}
 	if len(h.Blocks) == 0 && !h.Has.IsZero() {
-		s.r.seats.Lock()
-		delete(s.wants, h.from)
-		if !h.Want.IsZero() {
-			s.wants[h.from] = wanted{h.Want, time.Now(), h.Want == h.Has}
+		s.all.mu.Lock()
+		m := s.member(h.from)
+		if m.wants = (wanted{}); !h.Want.IsZero() {
+			m.wants = wanted{h.Want, time.Now(), h.Want == h.Has}
 		}
-		s.r.seats.Unlock()
+		s.all.mu.Unlock()
 		if h.Want.IsZero() { // a quorum may have the source of a merge now
-			s.came.send()
+			s.came.Send()
 		}
 	}
 	if !h.Want.IsZero() && h.Want != h.Has {
@@ -136,17 +136,18 @@ func (s *seat) hear(ctx context.Context, h heard) error {
 
 // store checks and stores blocks in the background. It drops them if maxStores calls for their sender are pending.
 func (s *seat) store(ctx context.Context, from objectstore.Account, last objectstore.Hash, body []byte, proposed bool) {
-	s.r.seats.Lock()
-	defer s.r.seats.Unlock()
-	if s.stores[from] == maxStores {
+	s.all.mu.Lock()
+	defer s.all.mu.Unlock()
+	m := s.member(from)
+	if m.stores == maxStores {
 		return
 	}
-	s.stores[from]++
+	m.stores++
 	s.works.Go(func() {
 		defer func() {
-			s.r.seats.Lock()
-			defer s.r.seats.Unlock()
-			s.stores[from]--
+			s.all.mu.Lock()
+			defer s.all.mu.Unlock()
+			m.stores--
 		}()
 		_ = s.take(ctx, last, body, proposed) // if the block is needed, await asks for it again and reports the error
 	})
@@ -171,16 +172,16 @@ func (s *seat) keepOldest(of objectstore.Account, x consensus.Certificate) {
 func (s *seat) follow() error {
 	var errs []error
 	for of, x := range s.oldest {
-		if here, err := s.r.ledger.History().Whole(objectstore.Hash(x.Block)); here || err != nil {
+		if here, err := s.ledger.History().Whole(objectstore.Hash(x.Block)); here || err != nil {
 			delete(s.oldest, of)
 			errs = append(errs, err, s.goTo(objectstore.Hash(x.Block), x.Certificate))
 		}
 	}
-	ask := time.Since(s.asked) > roundTime/4
+	ask := time.Since(s.asked) > RoundTime/4
 	for of, x := range s.ahead {
 		id := objectstore.Hash(x.Block)
-		here, err := s.r.ledger.History().Whole(id)
-		if err == nil && !here && time.Since(x.since) < 10*roundTime {
+		here, err := s.ledger.History().Whole(id)
+		if err == nil && !here && time.Since(x.since) < 10*RoundTime {
 			if ask {
 				s.asked = time.Now()
 				s.ask(s.council.Members, id)
@@ -198,11 +199,11 @@ func (s *seat) follow() error {
 
 // goTo moves the head to a stored block if its certificate is valid.
 func (s *seat) goTo(id objectstore.Hash, x consensus.Certificate) error {
-	b, err := s.r.ledger.History().Read(id)
+	b, err := s.ledger.History().Read(id)
 	if err != nil || !b.Together(s.rec.ID) {
 		return err
 	}
-	by, err := council.For(s.r.ledger, b)
+	by, err := council.For(s.ledger, b)
 	if err == nil {
 		err = by.Certify(id, x)
 	}

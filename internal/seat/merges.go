@@ -1,7 +1,6 @@
-package repo
+package seat
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,10 +13,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/evm"
 	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
-	syncing "github.com/aergo-git/aergo-git/sync"
 )
 
 // heardMerges has the merges and cherry-picks that other producers have forwarded. Like heardCalls, it is only in memory.
@@ -87,7 +84,7 @@ func (h *heardMerges) picks() (n int) {
 	h.Lock()
 	defer h.Unlock()
 	for _, m := range h.by {
-		if m.picks && time.Since(m.since) < 3*roundTime {
+		if m.picks && time.Since(m.since) < 3*RoundTime {
 			n++
 		}
 	}
@@ -112,13 +109,13 @@ func (s *seat) hearMerge(from objectstore.Account, data []byte) error {
 	if err != nil {
 		return err
 	}
-	st, err := request.Look(s.r.ledger, q)
+	st, err := request.Look(s.ledger, q)
 	if err != nil || st.Branch != string(s.rec.Name) {
 		return err
 	}
 	if q.Kind == request.Merge {
-		if (st.Ready || st.LacksSource()) && !s.r.neverRan(st.ID) && s.merges.add(from, st.Request, len(st.Merging().Picks) > 0) {
-			s.came.send() // wake the seat, so that it asks for the source at once
+		if (st.Ready || st.LacksSource()) && !s.all.refused(st.ID) && s.merges.add(from, st.Request, len(st.Merging().Picks) > 0) {
+			s.came.Send() // wake the seat, so that it asks for the source at once
 		}
 		return nil
 	}
@@ -130,11 +127,11 @@ func (s *seat) hearMerge(from objectstore.Account, data []byte) error {
 		return err
 	}
 	known := errors.New("it is here")
-	err = s.r.ledger.Store().Refs(request.ApprovalsRef(s.rec.ID), func(name string, data []byte) error {
+	err = s.ledger.Store().Refs(request.ApprovalsRef(s.rec.ID), func(name string, data []byte) error {
 		if name == request.ApprovalRef(s.rec.ID, a.Approval.Source, a.Approval.Account) {
 			return known
 		}
-		if was, err := dd.DecodeApproval(data); err == nil && was.Approval.Account == a.Approval.Account && was.Approval.Created+dd.MaxOperationLife > s.r.ledger.Now().UnixMilli() {
+		if was, err := dd.DecodeApproval(data); err == nil && was.Approval.Account == a.Approval.Account && was.Approval.Created+dd.MaxOperationLife > s.ledger.Now().UnixMilli() {
 			n++
 		}
 		return nil
@@ -143,14 +140,14 @@ func (s *seat) hearMerge(from objectstore.Account, data []byte) error {
 		return nil
 	}
 	if err == nil {
-		_, err = s.r.keepApproval(a, st.ID)
+		err = s.repo.Approve(a, st.ID)
 	}
 	return err
 }
 
 // hasMerged tells whether the branch has the source of a merge.
 func (s *seat) hasMerged(source objectstore.Hash) (bool, error) {
-	l := s.r.ledger
+	l := s.ledger
 	if here, err := l.History().Whole(source); err != nil || !here {
 		return false, err
 	}
@@ -163,7 +160,7 @@ func (s *seat) hasMerged(source objectstore.Hash) (bool, error) {
 
 // mayMerge returns the merges that are ready, oldest first, and the missing sources. It drops forwarded merges that cannot run.
 func (s *seat) mayMerge() (ready []request.Status, lacks []objectstore.Hash, err error) {
-	l := s.r.ledger
+	l := s.ledger
 	head, err := branch.Head(l.Store(), s.rec.ID)
 	if err != nil {
 		return nil, nil, err
@@ -193,7 +190,7 @@ func (s *seat) mayMerge() (ready []request.Status, lacks []objectstore.Hash, err
 			continue
 		}
 		if len(st.Merging().Picks) == 0 {
-			if _, missing, err := request.Approved(s.r.ledger, st.Branch, st.Merging().Source, st.Account); err != nil {
+			if _, missing, err := request.Approved(s.ledger, st.Branch, st.Merging().Source, st.Account); err != nil {
 				return nil, nil, err
 			} else if missing > 0 {
 				continue
@@ -214,7 +211,7 @@ func (s *seat) mayMerge() (ready []request.Status, lacks []objectstore.Hash, err
 
 // lookAtMerges fetches and executes the sources of merges. It returns the stored merges and approvals, to be forwarded.
 func (s *seat) lookAtMerges(ctx context.Context) (tell []request.Request, err error) {
-	l := s.r.ledger
+	l := s.ledger
 	ready, lacks, err := s.mayMerge()
 	if err != nil {
 		return nil, err
@@ -229,7 +226,7 @@ func (s *seat) lookAtMerges(ctx context.Context) (tell []request.Request, err er
 	}
 	if len(lacks) > 0 {
 		s.again()
-		if time.Since(s.sought) > roundTime/2 {
+		if time.Since(s.sought) > RoundTime/2 {
 			s.sought = time.Now()
 			for _, id := range lacks {
 				if is, _ := s.sources.LoadOrStore(id, lacked); is == checking {
@@ -251,7 +248,7 @@ func (s *seat) lookAtMerges(ctx context.Context) (tell []request.Request, err er
 			defer s.preparing.Store(false)
 			for _, st := range ready {
 				if id := st.Merging().Source; !id.IsZero() {
-					if err := s.prepare(ctx, id, head, st.Merging().ByCell); err != nil && ctx.Err() == nil {
+					if err := s.repo.Prepare(ctx, id, head, st.Merging().ByCell); err != nil && ctx.Err() == nil {
 						s.log(fmt.Errorf("the source of a merge: %w", err))
 					}
 				}
@@ -276,29 +273,19 @@ func (s *seat) lookAtMerges(ctx context.Context) (tell []request.Request, err er
 	})
 }
 
-// prepare executes the unexecuted blocks of a merge's source in advance, so that the merge can be checked in one round.
-func (s *seat) prepare(ctx context.Context, source, target objectstore.Hash, byCell bool) error {
-	blocks, relied, err := s.r.unexecuted(source, target, byCell)
-	if err != nil {
-		return err
-	}
-	skipped, err := s.execute(ctx, blocks)
-	return cmp.Or(err, mayRely(skipped, relied))
-}
-
 // proposeMerge makes a block for the first merge that can run, or returns zero. skipped is the number of
 // rounds that were skipped since the parent.
-func (s *seat) proposeMerge(ctx context.Context, by signer, merges []request.Status, skipped uint64) (made objectstore.Hash, err error) {
-	head, err := branch.Head(s.r.ledger.Store(), s.rec.ID)
+func (s *seat) proposeMerge(ctx context.Context, turn Turn, merges []request.Status, skipped uint64) (made objectstore.Hash, err error) {
+	head, err := branch.Head(s.ledger.Store(), s.rec.ID)
 	if err != nil {
 		return made, err
 	}
 	never := map[objectstore.Hash]error{}
 	for _, st := range merges {
-		by.turn.most = max(1, mostMerged>>s.slow.Load())
+		turn.Most = max(1, mostMerged>>s.slow.Load())
 		if m := st.Merging(); m.ByCell { // it has no parts
-			by.turn.most = 0
-			if err := few(s.r.ledger.History(), m.Source, by.turn.onto); fault.Trouble(err) {
+			turn.Most = 0
+			if err := CheckSteps(s.ledger.History(), m.Source, turn.Onto); fault.Trouble(err) {
 				return made, err
 			} else if err != nil {
 				never[st.ID] = err
@@ -307,8 +294,8 @@ func (s *seat) proposeMerge(ctx context.Context, by signer, merges []request.Sta
 		}
 		// The other members need as long to check the block, and both must fit a round. Their timeout
 		// doubles with each skipped round.
-		soon, cancel := context.WithTimeout(ctx, roundTime/2<<min(skipped, 4))
-		made, err = s.r.mergeAsked(soon, by, st)
+		soon, cancel := context.WithTimeout(ctx, RoundTime/2<<min(skipped, 4))
+		made, err = s.repo.Merge(soon, turn, st)
 		late := soon.Err() != nil && ctx.Err() == nil
 		cancel()
 		switch {
@@ -334,53 +321,36 @@ func (s *seat) proposeMerge(ctx context.Context, by signer, merges []request.Sta
 			never[st.ID] = err
 		}
 	}
-	if by.turn.onto == head && len(never) > 0 { // else the merge was tried on a block that may be replaced
-		err = s.refuse(never)
-		return objectstore.Hash{}, err
+	if turn.Onto == head { // else the merge was tried on a block that may be replaced
+		return objectstore.Hash{}, s.refuse(never)
 	}
 	return objectstore.Hash{}, nil
 }
 
-// streamMerge encodes a merge block for members that have its source.
-func (s *seat) streamMerge(ctx context.Context, id objectstore.Hash) ([]byte, error) {
-	b, err := s.r.ledger.History().Read(id)
+// encodeMerge encodes a merge block for members that have its source.
+func (s *seat) encodeMerge(ctx context.Context, id objectstore.Hash) ([]byte, error) {
+	b, err := s.ledger.History().Read(id)
 	if err != nil {
 		return nil, err
 	}
-	rec, err := branch.ReadMergeRecord(s.r.ledger.Store(), b.MergeRecord)
+	rec, err := branch.ReadMergeRecord(s.ledger.Store(), b.MergeRecord)
 	if err != nil {
 		return nil, err
 	}
-	return s.stream(ctx, id, slices.Concat(b.Parents, []objectstore.Hash{rec.Asked})...)
+	return s.repo.Encode(ctx, id, slices.Concat(b.Parents, []objectstore.Hash{rec.Asked})...)
 }
 
 // spread tells whether a quorum has the source of a merge. A member that lacks the source keeps asking for it.
 func (s *seat) spread(now council.Council, source objectstore.Hash) bool {
-	s.r.seats.Lock()
-	defer s.r.seats.Unlock()
+	s.all.mu.Lock()
+	defer s.all.mu.Unlock()
 	lack := 0
-	for _, w := range s.wants {
-		if w.id == source && time.Since(w.since) < 3*roundTime {
+	for _, m := range s.members {
+		if m.wants.lacks(source) {
 			lack++
 		}
 	}
 	return len(now.Members)-lack >= int(now.Quorum())
-}
-
-// spreads tells whether another producer is checking the source of a merge.
-func (r *Repository) spreads(st request.Status) bool {
-	r.seats.Lock()
-	defer r.seats.Unlock()
-	s := r.seats.on[st.Merging().Branch]
-	if s == nil {
-		return false
-	}
-	for _, w := range s.wants {
-		if w.id == st.Merging().Source && w.checks && time.Since(w.since) < 3*roundTime {
-			return true
-		}
-	}
-	return false
 }
 
 // wanted is a block that a member lacks.
@@ -390,48 +360,17 @@ type wanted struct {
 	checks bool // the member has received the block and is checking it
 }
 
+func (w wanted) lacks(id objectstore.Hash) bool {
+	return w.id == id && time.Since(w.since) < 3*RoundTime
+}
+
 // maxSlow is how often a leader retries a slow merge with fewer blocks.
 const maxSlow = 12
 
-// mayBring checks the source of a proposed merge, beyond the rules that any verifier can check later.
-func (s *seat) mayBring(ctx context.Context, b branch.Block) error {
-	if b.MergeRecord.IsZero() {
-		return nil
-	}
-	// The leader may have named an older directory block, from before the present protection.
-	rec, err := branch.ReadMergeRecord(s.r.ledger.Store(), b.MergeRecord)
-	if err != nil {
-		return err
-	}
-	state, err := s.r.ledger.DD().Head()
-	if err == nil {
-		err = audit.Guard(state, b.Header, rec)
-	}
-	if err != nil || len(b.Parents) < 2 {
-		return err
-	}
-	if rec.Kind == branch.Consistent {
-		if err := s.r.overwritesNothing(state, b, rec); err != nil {
-			return err
-		}
-	}
-	source, target := b.Parents[1], b.Parents[0]
-	if err := s.r.ledger.MayMerge(source); err != nil {
-		return err
-	}
-	if err := council.CheckMerge(s.r.ledger, source, target); err != nil {
-		return fault.Mark(err, "AG0801", "") // perhaps its certificate has not come yet
-	}
-	if err := audit.Unrevoked(s.r.ledger, source, target); err != nil {
-		return err
-	}
-	return s.prepare(ctx, source, target, rec.Kind == branch.Consistent)
-}
-
 const mergeLess = "Merge an earlier block of the source first. Or run the calls again, in as many blocks as needed: aergo merge SRC --automatic"
 
-// few refuses a merge of so many blocks that checking it would stop the branch.
-func few(h *branch.History, source, target objectstore.Hash) error {
+// CheckSteps refuses a merge of so many blocks that checking it would stop the branch.
+func CheckSteps(h *branch.History, source, target objectstore.Hash) error {
 	head, err := h.Read(source)
 	if err != nil || head.Number < maxSteps {
 		return err
@@ -446,44 +385,20 @@ func few(h *branch.History, source, target objectstore.Hash) error {
 	return fault.New("AG0701", mergeLess, "several producers merge at most %d blocks at once", maxSteps)
 }
 
-// hasSource returns a lacking error if the source of a merge block that arrives is not here.
-func (s *seat) hasSource(in *arriving, b syncing.Block) error {
-	source := b.Is.Parents[1]
-	here, err := in.whole(source)
-	if err == nil && here {
-		var rec branch.MergeRecord
-		if rec, err = branch.DecodeMergeRecord(b.Record); err == nil && !rec.Asked.IsZero() {
-			source = rec.Asked // the leader sends no headers up to this block, so it must be here
-			here, err = in.db.Has(source)
-		}
-	}
-	if err == nil && !here {
-		err = &lacking{source}
-	}
-	return err
-}
-
-// lacking says that the source of a merge is not here.
-type lacking struct{ source objectstore.Hash }
-
-func (l *lacking) Error() string {
-	return "the source of the merge, " + l.source.Short() + ", has not come"
-}
-
 // mayGive tells whether other producers may get a block: it is in the branch, was made on it, or is the
 // source of a merge request.
 func (s *seat) mayGive(b branch.Block) (bool, error) {
 	if b.Branch == s.rec.ID {
 		return true, nil
 	}
-	head, err := branch.Head(s.r.ledger.Store(), s.rec.ID)
+	head, err := branch.Head(s.ledger.Store(), s.rec.ID)
 	if err != nil {
 		return false, err
 	}
-	if has, err := s.r.ledger.History().IsAncestor(b.ID, head); has || err != nil {
+	if has, err := s.ledger.History().IsAncestor(b.ID, head); has || err != nil {
 		return has, err
 	}
-	own, err := request.Merges(s.r.ledger, s.rec.ID)
+	own, err := request.Merges(s.ledger, s.rec.ID)
 	if err != nil {
 		return false, err
 	}
@@ -491,7 +406,7 @@ func (s *seat) mayGive(b branch.Block) (bool, error) {
 		return true, nil
 	}
 	for _, q := range s.merges.list() {
-		if st, err := request.Look(s.r.ledger, q); err != nil || st.Ready && st.Merging().Source == b.ID { // only if valid
+		if st, err := request.Look(s.ledger, q); err != nil || st.Ready && st.Merging().Source == b.ID { // only if valid
 			return err == nil, err
 		}
 	}
@@ -500,7 +415,7 @@ func (s *seat) mayGive(b branch.Block) (bool, error) {
 
 // settleMerge deletes the request for a merge that is complete in a final block, and the approvals of its source.
 func (s *seat) settleMerge(b objectstore.Batch, block branch.Block) error {
-	l := s.r.ledger
+	l := s.ledger
 	if block.MergeRecord.IsZero() {
 		return nil
 	}
