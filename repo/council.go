@@ -70,8 +70,8 @@ func (r *Repository) sit(ctx context.Context, sitting *sync.WaitGroup, key crypt
 
 // Hear implements sync.Repository. With a nil message it only checks whether the key may send messages.
 func (s Node) Hear(key []byte, message []byte) error {
-	if key == nil { // the seats refuse an empty account
-		return s.seats.Hear("", nil)
+	if key == nil {
+		return seat.Stranger()
 	}
 	state, err := s.ledger.DD().Head()
 	if err != nil {

@@ -74,7 +74,7 @@ func (s seated) maker(turn seat.Turn) (signer, error) {
 func (s seated) Merge(ctx context.Context, turn seat.Turn, st request.Status) (objectstore.Hash, error) {
 	by, err := s.maker(turn)
 	if err != nil {
-		return objectstore.Hash{}, err
+		return objectstore.Hash{}, fault.Mark(err, "AG0502", "") // this producer's trouble is no verdict on the merge
 	}
 	return s.r.mergeAsked(ctx, by, st)
 }
@@ -90,7 +90,7 @@ func (s seated) Run(ctx context.Context, turn *seat.Turn, calls []sqlcontract.Tr
 		return ran, err
 	}
 	verified, invalid := s.r.ledger.Verifier().VerifyAll(calls)
-	ran.Invalid, ran.Refused = invalid, make([]error, len(calls))
+	refused := make([]error, len(calls))
 	d, err := s.r.begin(by, s.r.ledger.Now(), ordinary)
 	if err != nil {
 		return ran, err
@@ -103,12 +103,16 @@ func (s seated) Run(ctx context.Context, turn *seat.Turn, calls []sqlcontract.Tr
 		}
 		_, err := d.session.Run(verified[i])
 		if sqlcontract.NotAdmitted(err) {
-			ran.Refused[i], err = err, nil
+			refused[i], err = err, nil
 		}
 		return err
 	})
-	if err != nil || turn == nil || d.session.Len() == 0 {
+	if err != nil {
 		return ran, err
+	}
+	ran = seat.Ran{OnHead: d.parent.ID == d.head, Invalid: invalid, Refused: refused}
+	if turn == nil || d.session.Len() == 0 {
+		return ran, nil
 	}
 	block, err := d.finish(ctx, nil)
 	ran.Block = block.ID
@@ -370,10 +374,8 @@ func (s seated) Advance(id objectstore.Hash, certificate []byte, then func(befor
 	if err != nil {
 		return err
 	}
-	if below, err := r.ledger.History().OnLine(id, head); err != nil {
-		return err
-	} else if below { // it was final already
-		return then(id)
+	if below, err := r.ledger.History().OnLine(id, head); err != nil || below {
+		return err // it was final already
 	}
 	if above, err := r.ledger.History().OnLine(head, id); err != nil || !above {
 		return errors.Join(err, fmt.Errorf("final block %s is not above the head of %s, %s", id.Short(), s.rec.Name, head.Short()))

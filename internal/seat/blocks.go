@@ -235,12 +235,11 @@ func (s *seat) finish() error {
 	if err != nil {
 		return err
 	}
-	return s.repo.Advance(id, certificate, func(before objectstore.Hash) error {
-		if s.want = nil; before == id {
-			return nil
-		}
-		return s.settle(before, id)
-	})
+	err = s.repo.Advance(id, certificate, func(before objectstore.Hash) error { return s.settle(before, id) })
+	if err == nil {
+		s.want = nil
+	}
+	return err
 }
 
 // settle deletes the stored requests that ran in the blocks of the range (after, last].

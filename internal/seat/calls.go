@@ -134,29 +134,25 @@ func (s *seat) judge(ctx context.Context) error {
 
 // runCalls is Repository.Run, and then forgets the calls that can never run. own has the calls that are stored here.
 func (s *seat) runCalls(ctx context.Context, turn *Turn, calls, own []sqlcontract.Transaction) (made objectstore.Hash, err error) {
-	head, err := branch.Head(s.ledger.Store(), s.rec.ID)
-	if err != nil || len(calls) == 0 {
-		return made, err
+	if len(calls) == 0 {
+		return made, nil
 	}
-	ran, err := s.repo.Run(ctx, turn, calls)
-	if err != nil {
-		return made, err
-	}
+	ran, err := s.repo.Run(ctx, turn, calls) // the verdicts count also if the block could not be stored
 	stored := map[objectstore.Hash]bool{}
 	for _, t := range own {
 		stored[t.ID()] = true
 	}
 	never := map[objectstore.Hash]error{}
-	for i, t := range calls {
-		switch why := cmp.Or(ran.Invalid[i], ran.Refused[i]); {
+	for i, refused := range ran.Refused {
+		switch t, why := calls[i], cmp.Or(ran.Invalid[i], refused); {
 		case why == nil:
 		case ran.Invalid[i] != nil && !stored[t.ID()]: // the forwarder may have damaged the call; accept another copy
 			s.calls.remove(t.ID())
-		case turn == nil || turn.Onto == head: // otherwise the call may have run in the parent, which is not final yet
+		case ran.OnHead: // otherwise the call may have run in the parent, which is not final yet
 			never[t.ID()] = why
 		}
 	}
-	return ran.Block, s.refuse(never)
+	return ran.Block, errors.Join(err, s.refuse(never))
 }
 
 // refuse deletes requests that cannot run, and remembers why. The other producers do the same in their turn.

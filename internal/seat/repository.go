@@ -43,8 +43,8 @@ type Repository interface {
 	Encode(ctx context.Context, id objectstore.Hash, has ...objectstore.Hash) ([]byte, error)
 	// Take verifies and stores what another producer has encoded, up to block last. The error can be *Lacking.
 	Take(ctx context.Context, last objectstore.Hash, body []byte, as Purpose) error
-	// Advance moves the head to a final block, unless the branch has it. No other method moves the head. Before anybody can change
-	// a head or a request again, Advance calls then with the head before, or with id if the head has not moved.
+	// Advance moves the head to a final block, unless the branch has it. After a move it calls then with the head before, while nobody
+	// can change a head or a request. So then must not call the Repository.
 	Advance(id objectstore.Hash, certificate []byte, then func(before objectstore.Hash) error) error
 }
 
@@ -57,11 +57,12 @@ type Turn struct {
 	Most         int          // transactions that a merge should bring at once; 0: as many as fit
 }
 
-// Ran is the result of Repository.Run. The lists have an element for each call. A call that had no time to run has no error.
+// Ran is the result of Repository.Run. The lists have an element for each call, or none if Run has failed before all had their turn.
 type Ran struct {
 	Block   objectstore.Hash // zero if no block was made
+	OnHead  bool             // the calls ran after the head, which is final
 	Invalid []error          // why the form or a signature of the call is wrong
-	Refused []error          // why the call is not admitted after its parent block
+	Refused []error          // why the call is not admitted after its parent block; nil also if no time was left for it
 }
 
 // Purpose says why a seat takes blocks.

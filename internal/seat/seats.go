@@ -91,7 +91,7 @@ func (all *Seats) Hear(from objectstore.Account, message []byte) error {
 				return err
 			}
 		}
-		return stranger()
+		return Stranger()
 	}
 	h := heard{from: from, load: len(message) + messageLoad}
 	if err := wire.UnmarshalLimit(message, &h.spoken, syncing.MaxSpoken); err != nil {
@@ -101,10 +101,10 @@ func (all *Seats) Hear(from objectstore.Account, message []byte) error {
 	defer all.mu.Unlock()
 	s := all.on[h.Branch]
 	if s == nil || from == s.account {
-		return stranger()
+		return Stranger()
 	}
 	if is, err := produces(s.ledger, h.Branch, from); err != nil || !is {
-		return errors.Join(err, stranger())
+		return errors.Join(err, Stranger())
 	}
 	m := s.member(from)
 	m.last, m.mute = time.Now(), h.Listens
@@ -117,7 +117,8 @@ func (all *Seats) Hear(from objectstore.Account, message []byte) error {
 	return nil
 }
 
-func stranger() error {
+// Stranger returns the refusal of a message from somebody who is no producer.
+func Stranger() error {
 	return fault.New("AG0501", "Ask the owner to appoint you: aergo branch protect --producers", "you are not one of the producers of this branch")
 }
 
