@@ -266,7 +266,7 @@ func (in *Proven) read(data []byte, ledgerID *objectstore.Hash, rep *Report) err
 		if !ok {
 			return fmt.Errorf("its block names directory block %s, which is not part of the directory", b.Directory.Short())
 		}
-		return p.Transaction.verify(in.state, at, b, rep)
+		return in.verifyTransaction(at, b, rep)
 	case p.Transaction == nil && len(p.Rows) > 0:
 		return in.verifyRow(b, rep)
 	}
@@ -389,10 +389,10 @@ func (in *Proven) verifyRow(b branch.Block, rep *Report) error {
 	return err
 }
 
-// verify checks a transaction and its receipt against the header of their block. at is the state of
+// verifyTransaction checks a transaction and its receipt against the header of their block. at is the state of
 // the directory that the block names: the keys of that time must have signed the transaction.
-func (l *listProof) verify(state, at dd.State, b branch.Block, rep *Report) error {
-	tx, receipt, err := l.under(b, state.Had)
+func (in *Proven) verifyTransaction(at dd.State, b branch.Block, rep *Report) error {
+	tx, receipt, err := in.File.Transaction.under(b, in.state.Had)
 	if err != nil {
 		return err
 	}
@@ -404,6 +404,40 @@ func (l *listProof) verify(state, at dd.State, b branch.Block, rep *Report) erro
 	rep.Kind, rep.Transaction, rep.Receipt = "transaction", tx.ID(), &receipt
 	rep.Account = tx.Header().Account
 	rep.Call = ledger.Body{Header: tx.Header(), Args: tx.Arguments()}.Text(nil)
+	return in.noteGivenKeys(tx.Keys(), rep)
+}
+
+// noteGivenKeys adds a notice if the signer's keys do not follow from his first keys by changes that he has signed himself. Admins can
+// replace lost keys, and so they can give an account keys of their own.
+func (in *Proven) noteGivenKeys(descriptor []byte, rep *Report) error {
+	var admin objectstore.Account
+	var number uint64
+	for _, sealed := range in.File.Directory {
+		b, err := dd.DecodeBlock(sealed.Data)
+		if err != nil {
+			return err
+		}
+		for _, data := range b.Operations {
+			op, change, err := dd.DecodeOperation(data)
+			if err != nil {
+				return err
+			}
+			set, _ := change.(dd.SetKeys)
+			if revoked, ok := change.(dd.RevokeKey); ok {
+				set = dd.SetKeys{Account: revoked.Account, Descriptor: revoked.Keys}
+			}
+			if set.Account != rep.Account || len(set.Descriptor) == 0 {
+				continue
+			}
+			if op.Account != rep.Account {
+				admin, number = op.Account, b.Number
+			}
+			if admin != "" && bytes.Equal(set.Descriptor, descriptor) {
+				rep.notice("", "the admin %s replaced the signer's keys in directory block %d, before they signed this: the proof does not show who holds the new keys", admin, number)
+				return nil
+			}
+		}
+	}
 	return nil
 }
 
