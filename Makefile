@@ -58,8 +58,8 @@ engines: ## ledgers on other S3 engines, behind a proxy that spoils requests
 # Only until release 1.0. After it, add the line of a new vector to testdata/SHA256SUMS by hand.
 freeze: ## writes the ledgers of release 1.0 again, and pins them with all golden vectors
 	@! git tag --list 'v[1-9]*' | grep -v -e - || { echo 'This is released, so nothing that is frozen may change.'; exit 1; }
-	AERGO_FREEZE=1 go test -count=1 -run 'TestMakeLedgers|Vectors' ./internal/frozen
-	sha256sum testdata/*.zip testdata/vectors/* internal/*/testdata/vectors.txt internal/function/starlark.wasm.gz > testdata/SHA256SUMS
+	AERGO_FREEZE=1 go test -count=1 -run 'TestMakeLedgers|Vectors|TestNames' ./internal/frozen
+	sha256sum testdata/*.zip testdata/names-1.0.txt testdata/vectors/* internal/*/testdata/vectors.txt internal/function/starlark.wasm.gz > testdata/SHA256SUMS
 	go test -count=1 ./internal/frozen ./internal/archtest
 
 KILLS ?= 1000
@@ -87,7 +87,7 @@ TORTURE = Torture|Killed|Kills|Power|Crash|Damage|Disk|MakeRoom|Clock|TimesThatJ
 torture: ## kills, power cuts, bad disks, bit rot, wrong clocks, limits and partitions, for SOAK each; all output is in bin/torture.log
 	@mkdir -p bin
 	AERGO_SOAK=$(SOAK) go test -count=1 -p 1 -timeout 0 -v -run '$(TORTURE)' ./keys ./objectstore ./files ./dd ./sync ./repo \
-	  ./internal/consensus ./internal/members ./internal/hook ./internal/api ./internal/cli 2>&1 | tee bin/torture.log | grep -E '^(--- |ok|FAIL|panic)|counted:'
+	  ./internal/consensus ./internal/members ./internal/hook ./internal/api ./internal/gitgate ./internal/cli 2>&1 | tee bin/torture.log | grep --line-buffered -E '^(--- |ok|FAIL|panic)|counted:'
 	@! grep -q '^FAIL' bin/torture.log
 
 sabotage: ## breaks each promise of that page on purpose, and wants its tests to fail

@@ -28,7 +28,7 @@ func TestFrozenFilesAreUnchanged(t *testing.T) {
 		}
 	}
 	vectors, _ := fs.Glob(root, "testdata/vectors/*")
-	for _, name := range append(vectors, "testdata/ledgers-1.0.zip") {
+	for _, name := range append(vectors, "testdata/ledgers-1.0.zip", "testdata/names-1.0.txt") {
 		if !strings.Contains(string(sums), "  "+name+"\n") {
 			t.Errorf("%s has no line in testdata/SHA256SUMS", name)
 		}

@@ -320,7 +320,12 @@ func commandReference() string {
 			}
 		}
 	}
-	b.WriteString(`## Exit status
+	b.WriteString("## Settings\n\n`aergo config` reads and writes them. They are in `.aergo/config.toml`.\n\n| name | |\n|---|---|\n")
+	for _, s := range (&settings{}).list() {
+		b.WriteString("| `serve." + s.name + "` | " + s.usage + " |\n")
+	}
+	b.WriteString(`
+## Exit status
 
 | status | when | codes |
 |---|---|---|

@@ -83,10 +83,10 @@ func (s shell) run(line string) (int, string) {
 		args = append([]string{"aergo", "-C", s.path(args[4])}, args[5:]...)
 	}
 	var out bytes.Buffer
-	return cli.Run(context.Background(), args, strings.NewReader(""), &out, &out, func(name string) string {
-		return map[string]string{"AERGO_KEYS": s.path("keys")}[name]
-	}), out.String()
+	return cli.Run(context.Background(), args, strings.NewReader(""), &out, &out, s.env), out.String()
 }
+
+func (s shell) env(name string) string { return map[string]string{"AERGO_KEYS": s.path("keys")}[name] }
 
 // ok runs a line that must succeed and print all of want.
 func (s shell) ok(line string, want ...string) string {
