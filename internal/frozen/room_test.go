@@ -11,6 +11,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/binary"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -166,7 +167,8 @@ func headState(l *ledger.Ledger) *prolly.Map {
 	return prolly.Load(l.Nodes(), must(l.History().Read(must(l.Resolve("main")))).State)
 }
 
-// TestRoomInTheStateMap proves one column of one row, and a sum over a table, without another column or key.
+// TestRoomInTheStateMap proves the price of one row, and the sum of the stock. The proof shows no other key, and no other column but
+// the stock, which has the sums.
 func TestRoomInTheStateMap(t *testing.T) {
 	t.Parallel()
 	var root entry
@@ -175,7 +177,7 @@ func TestRoomInTheStateMap(t *testing.T) {
 	row, path := root.path(tea)
 	others := [][]byte{sum(0x17, row.cells[1]), sum(0x17, row.cells[2])}
 	file := cbor(tea, salt(tea, -1), row.cells[0], others, path)
-	if bytes.Contains(file, []byte("mint")) || bytes.Contains(file, row.cells[1][:32]) {
+	if bytes.Contains(file, []byte("mint")) || bytes.Contains(file, row.cells[1][:32]) || bytes.Contains(file, row.cells[2][:32]) {
 		t.Error("the proof shows a neighbouring key, or the salt of another column")
 	}
 	verify := func(price int64) (id []byte, total uint64) {
@@ -207,40 +209,81 @@ func TestRoomInTheStateMap(t *testing.T) {
 	}
 }
 
-// TestRoomForShortProofs proves who produces main by one directory block and paths under its root, which
-// every ledger of version 1 has. The checker believes the directory's producer, whom the genesis names.
+// TestRoomForShortProofs proves who produces main by a few directory blocks and paths under their roots, which every ledger of
+// version 1 has. The checker believes the directory's producer, whom the genesis names, until an admin appoints another one.
 func TestRoomForShortProofs(t *testing.T) {
 	t.Parallel()
 	s := unpack(t)
+	s.ok("-C shop identity add ann ann")
+	s.ok("-C shop grant admin --to ann")
+	s.ok("-C shop dd producer ann --key ann")
+	s.ok("-C shop tag later --key ann")
+	s.ok("-C shop proof row shop.item tea -o ../later.proof")
 	var whole proof.ProofFile
-	check(wire.Unmarshal(s.read("row.proof"), &whole))
-	last := whole.Directory[len(whole.Directory)-1]
-	b, statement := must(dd.DecodeBlock(last.Data)), must(dd.DecodeStatement(whole.Statement))
-	key := must(wire.AppendKey(nil, "branch", statement.Branch[:]))
-	var path []byte
+	check(wire.Unmarshal(s.read("later.proof"), &whole))
+	n := len(whole.Directory)
+	chain := whole.Directory[n-3:] // the block before the change, the change, and the newest block
+	before, change, last := must(dd.DecodeBlock(chain[0].Data)), must(dd.DecodeBlock(chain[1].Data)), must(dd.DecodeBlock(chain[2].Data))
+	op, what, err := dd.DecodeOperation(change.Operations[0])
+	check(err)
+	statement := must(dd.DecodeStatement(whole.Statement))
+	facts := []struct {
+		under hash
+		key   []byte
+	}{
+		{under: before.State, key: must(wire.AppendKey(nil, "role", "admin", "*", string(op.Account)))},
+		{under: before.State, key: must(wire.AppendKey(nil, "ledger"))},
+		{under: last.State, key: must(wire.AppendKey(nil, "branch", statement.Branch[:]))},
+	}
+	var paths [][]byte
 	s.inside("shop", func(l *ledger.Ledger) {
-		path = must(must(prolly.Load(prolly.Shared(l.Store()), b.State).Prove(key)).Encode())
+		for _, f := range facts {
+			paths = append(paths, must(must(prolly.Load(prolly.Shared(l.Store()), f.under).Prove(f.key)).Encode()))
+		}
 	})
-	var fields, seals map[int]wire.Raw
-	check(wire.Unmarshal(s.read("row.proof"), &fields))
-	fields[1], fields[3], fields[12] = wire.Raw{2}, cbor(last), cbor(path)
+	var fields map[int]wire.Raw
+	check(wire.Unmarshal(s.read("later.proof"), &fields))
+	fields[1], fields[3], fields[12] = wire.Raw{2}, must(wire.Marshal(chain)), must(wire.Marshal(paths))
 	short := must(wire.Marshal(fields))
-	if len(short) >= len(s.read("row.proof")) || bytes.Contains(short, []byte("board")) || !bytes.Contains(s.read("row.proof"), []byte("board")) {
+	if len(short) >= len(s.read("later.proof")) || bytes.Contains(short, []byte("board")) || !bytes.Contains(s.read("later.proof"), []byte("board")) {
 		t.Error("the short proof is not shorter, or shows a name of the directory")
 	}
 
+	// The checker has only the short proof.
 	g, id, err := dd.DecodeGenesis(whole.Genesis)
 	check(err)
-	var seal []byte
-	check(wire.Unmarshal(last.Seal, &seals))
-	check(wire.Unmarshal(seals[1], &seal))
-	check(must(sign.ParseSeal(seal)).Check(string(g.Producer), sign.PurposeDirectory, id, b.ID))
-	record, _, err := must(prolly.DecodeProof(path)).Verify(b.State, key)
-	check(err)
+	type seals struct {
+		Producer   []byte   `cbor:"1,keyasint"`
+		Operations [][]byte `cbor:"2,keyasint"`
+	}
+	var sealed [3]seals
+	for i := range chain {
+		check(wire.Unmarshal(chain[i].Seal, &sealed[i]))
+	}
+	signed := func(seal []byte, by objectstore.Account, p sign.Purpose, what hash) {
+		check(must(sign.ParseSeal(seal)).Check(string(by), p, id, what))
+	}
+	fact := func(i int, record any) {
+		data, present, err := must(prolly.DecodeProof(paths[i])).Verify(facts[i].under, facts[i].key)
+		if check(err); !present {
+			t.Fatalf("the directory has no record %q", facts[i].key)
+		}
+		check(wire.Unmarshal(data, record))
+	}
+	var admin, settings map[int]any
 	var main dd.Branch
-	check(wire.Unmarshal(record, &main))
-	check(must(sign.ParseSeal(whole.Seal)).Check(string(main.Producer), sign.PurposeHead, id, objectstore.Sum(objectstore.KindHeadStatement, whole.Statement)))
-	if main.Name != "main" || statement.Directory != b.ID || id.String() != string(s.read("shop.id")) {
+	signed(sealed[0].Producer, g.Producer, sign.PurposeDirectory, before.ID)
+	fact(0, &admin)
+	fact(1, &settings)
+	signed(sealed[1].Operations[0], op.Account, sign.PurposeDirectory, objectstore.Sum(objectstore.KindDirectoryOp, change.Operations[0]))
+	next := what.(dd.SetProducer).Account
+	if op.Base != before.ID || fmt.Sprint(settings[4]) != "1" || next == g.Producer {
+		t.Errorf("the change to %s has another base, or needs %v admins", next, settings[4])
+	}
+	signed(sealed[2].Producer, next, sign.PurposeDirectory, last.ID)
+	fact(2, &main)
+	signed(whole.Seal, main.Producer, sign.PurposeHead, objectstore.Sum(objectstore.KindHeadStatement, whole.Statement))
+	if main.Name != "main" || statement.Directory != last.ID || id.String() != string(s.read("shop.id")) {
 		t.Errorf("the short proof is about branch %s of ledger %s", main.Name, id)
 	}
 
