@@ -316,6 +316,39 @@ func TestForgedBase(t *testing.T) {
 	must(t, two.Close())
 }
 
+// TestForgedEntry lets a stranger sign the last entry: once in the name of the rightful machine, and once in his own.
+func TestForgedEntry(t *testing.T) {
+	t.Parallel()
+	b, st := &storetest.Memory{}, story{1}
+	first, mallory := machine("one", b), machine("mallory", b)
+	one, err := attach(vfs.NewMem(), first)
+	must(t, err)
+	must(t, errors.Join(st.commit(one, 0), st.commit(one, 1), one.Close()))
+	names, err := b.List(t.Context(), "log/", "")
+	must(t, err)
+	name, start := names[len(names)-1], len("aergo-store 1\n")+4
+	whole, err := b.Get(t.Context(), name)
+	must(t, err)
+	for _, c := range []struct {
+		named, signer *objectstore.Remote
+	}{{first, first}, {first, mallory}, {mallory, mallory}} {
+		data := bytes.Clone(whole)
+		header := data[start+64+4:][:binary.BigEndian.Uint32(data[start+64:])]
+		copy(header[bytes.Index(header, first.Host):], c.named.Host)
+		signature, err := c.signer.Sign(sha256.Sum256(header))
+		must(t, err)
+		copy(data[start:], signature)
+		b.Set(name, data)
+		two, err := openFar(vfs.NewMem(), machine("two", b))
+		if c.signer == first {
+			must(t, err)
+			must(t, errors.Join(st.check(two, 2, 2), two.Close()))
+		} else if !fault.Is(err, "AG0912") {
+			t.Fatalf("the entry of a stranger: %v", err)
+		}
+	}
+}
+
 // TestMendedFromAnotherCopy damages an entry after the machine that wrote it is lost. A follower that has read it mends the bucket.
 func TestMendedFromAnotherCopy(t *testing.T) {
 	t.Parallel()
