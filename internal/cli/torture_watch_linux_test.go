@@ -141,7 +141,7 @@ func (s *scene) watch(line string, p plague) (status int, said string, changes [
 	<-ended
 	<-served
 	if c.ProcessState.ExitCode() == cannotWatch {
-		if os.Getenv("AERGO_REQUIRE_ALL_JUDGES") != "" || tortureLength() > 0 {
+		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" || tortureLength() > 0 {
 			s.Fatalf("this kernel does not let a test watch a process: %s", out)
 		}
 		s.Skipf("NOT JUDGED: this kernel does not let a test watch a process: %s", out)
