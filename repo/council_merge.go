@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/seat"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -296,7 +297,7 @@ func (r *Repository) overwritesNothing(state dd.State, b branch.Block, rec branc
 	if err != nil {
 		return err
 	}
-	if changed, err := r.staleChoices(m.Target, parent.State, choices); err != nil || len(changed) > 0 {
+	if changed, err := audit.StaleChoices(r.ledger, r.ledger.History(), m.Target, parent.ID, choices); err != nil || len(changed) > 0 {
 		return cmp.Or(err, errors.New("a cell has changed since the requester made a choice for it"))
 	}
 	tree, err := r.ledger.TreeOf(parent.State)

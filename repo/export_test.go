@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -288,3 +289,21 @@ func (o Options) Losing(lose func() bool) Options {
 }
 
 func (o Options) Loses() func() bool { return o.loseNodes }
+
+// MergeUnseen makes a requested merge as if its choices had been made for the present head of the branch.
+func (r *Repository) MergeUnseen(machine crypto.Signer, q request.Request) (MergeResult, error) {
+	st, err := request.Look(r.ledger, q)
+	if err != nil {
+		return MergeResult{}, err
+	}
+	by, err := r.signer(machine, st.Branch)
+	if err != nil {
+		return MergeResult{}, err
+	}
+	o := optionsOf(st.Merging())
+	if o.seen, err = r.ledger.Resolve(st.Branch); err != nil {
+		return MergeResult{}, err
+	}
+	by.choose, by.asked = []objectstore.Account{st.Account}, &st
+	return r.mergeBlock(context.Background(), by, st.Merging().Source, "", o)
+}

@@ -5,16 +5,19 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // machine makes a machine the producer of main and of the directory. The story goes on with its key
@@ -263,5 +266,84 @@ func TestMachineAlone(t *testing.T) {
 		if by, err := audit.AskedBy(state, h, rec); (err == nil) != c.ok || c.ok && by != accountOf("alice") {
 			t.Errorf("%s: %v %v", c.what, by, err)
 		}
+	}
+}
+
+// TestAStolenMachineAppliesNoOutdatedChoice: alice signs a choice, main goes on, and a thief of the machine makes the merge without
+// looking at the block that she saw. The merge is valid exactly if an honest machine would have made it.
+func TestAStolenMachineAppliesNoOutdatedChoice(t *testing.T) {
+	credit := func(s *story, n int64) { s.call("", "bank", "credit", args{"id": "a", "n": n}) }
+	pay := func(s *story) { s.call("", "bank", "pay", args{"id": "a", "n": int64(1)}) }
+	for _, c := range []struct {
+		what      string
+		meanwhile func(s *story)
+		sawFork   bool // the machine showed alice a block that main does not have
+		erase     bool // the row that alice saw is erased after the merge
+		valid     bool
+	}{
+		{what: "the cell changes", meanwhile: func(s *story) { credit(s, 40) }},
+		{what: "she saw a fork", meanwhile: pay, sawFork: true},
+		{what: "another cell changes", meanwhile: pay, valid: true},
+		{what: "the cell changes and comes back", meanwhile: func(s *story) { credit(s, 40); credit(s, 30) }, valid: true},
+		{what: "the row that she saw is erased", meanwhile: pay, erase: true, valid: true},
+	} {
+		t.Run(c.what, func(t *testing.T) {
+			s := begin(t, fixed(105).Losing(nil))
+			s.deploy("", "bank", bank)
+			s.call("", "bank", "open", args{"id": "a", "balance": int64(100)})
+			s.branch("eu")
+			s.call("eu", "bank", "credit", args{"id": "a", "n": int64(20)})
+			seen := s.call("", "bank", "credit", args{"id": "a", "n": int64(30)})
+			s.branch("fork")
+			for range 2 { // so that fork keeps neither the row that alice sees, nor its state in a shallow copy
+				s.call("fork", "bank", "pay", args{"id": "a", "n": int64(2)})
+			}
+			machine := s.machine()
+			early, _ := s.clone(keyOf("bob"), s.asks(s.serve(), s.key), full)
+
+			m := sure(s.Ask(ctx, s.key, repo.Merge{Source: "eu", MergeOptions: repo.MergeOptions{Consistent: true}, Choices: []request.Choice{{Take: merge.Theirs}}}, "")).Merging()
+			if c.sawFork {
+				m.Target = mustBlock(s, "fork").ID
+			}
+			patch := sure(m.Patch())
+			patch.Ledger, patch.Branch, patch.Account, patch.Created = m.Ledger, m.Branch, m.Account, time.UnixMilli(m.Created)
+			q := sure(request.Of(sure(sqlcontract.Unsigned(patch, nil))))
+			q = signedBy(q, signature(t, "alice", m.Account, sign.PurposeTransaction, m.Ledger, q.ID()))
+			c.meanwhile(s)
+
+			if answers, err := s.Repository.Run(ctx, machine, q); err != nil || c.valid && answers[0].Err != nil || !c.valid && code(answers[0].Err) != "AG0734" {
+				t.Fatalf("an honest machine: %+v, %v", answers, err)
+			}
+			if !c.valid {
+				sure(s.MergeUnseen(machine, q))
+			}
+			if c.erase {
+				for _, erase := range sure(change.EraseTransaction(s.Ledger(), dd.ReasonMistake, seen.Transaction)).Changes {
+					if err := s.Change(ctx, s.key, erase); err != nil {
+						t.Fatal(err)
+					}
+				}
+			}
+			right := func(err error) bool {
+				return c.valid && err == nil || !c.valid && err != nil && strings.Contains(err.Error(), "has not seen")
+			}
+			if _, err := s.Verify(ctx, audit.Options{}); !right(err) {
+				t.Errorf("verify: %v", err)
+			}
+			did, err := early.Fetch(ctx, s.asks(s.serve(), s.key), repo.FetchOptions{})
+			for _, b := range did.Branches {
+				err = errors.Join(err, b.Refused)
+			}
+			if took := mustBlock(early, "main").ID == mustBlock(s, "main").ID; !right(err) || took != c.valid {
+				t.Errorf("a copy took the merge: %v, %v", took, err)
+			}
+			if c.valid { // a shallow copy lacks the rows that alice saw
+				s.verify()
+				shallow, _ := s.clone(keyOf("bob"), s.asks(s.serve(), s.key), repo.FetchOptions{Depth: 1})
+				if _, err := shallow.Verify(ctx, audit.Options{}); err != nil || mustBlock(shallow, "main").ID != mustBlock(s, "main").ID {
+					t.Errorf("a shallow copy: %v", err)
+				}
+			}
+		})
 	}
 }

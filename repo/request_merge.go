@@ -4,13 +4,10 @@ import (
 	"context"
 	"crypto"
 	"fmt"
-	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -227,62 +224,6 @@ func (r *Repository) answers(by signer, st request.Status) (*request.Status, err
 		return nil, err
 	}
 	return &st, nil
-}
-
-// staleChoices returns the choices for cells that differ between block seen and the target's state now. The
-// account that chose then did not see the new value, so the merge must not overwrite it.
-func (r *Repository) staleChoices(seen, now objectstore.Hash, choices []merge.Choice) (changed []merge.Choice, err error) {
-	if len(choices) == 0 {
-		return nil, nil
-	}
-	then, err := r.ledger.History().Read(seen)
-	if err != nil {
-		return nil, err
-	}
-	for _, c := range choices {
-		was, err := r.cellsOf(then.State, c)
-		if err != nil {
-			return nil, err
-		}
-		is, err := r.cellsOf(now, c)
-		if err != nil {
-			return nil, err
-		}
-		if !reflect.DeepEqual(was, is) {
-			changed = append(changed, c)
-		}
-	}
-	return changed, nil
-}
-
-// cellsOf returns the cell of a choice in a state, or all cells of its row but the key.
-func (r *Repository) cellsOf(state objectstore.Hash, c merge.Choice) ([]any, error) {
-	rows := prolly.Load(r.ledger.Nodes(), state)
-	row, ok, err := rows.Get(c.Key)
-	if err != nil || !ok {
-		return nil, err
-	}
-	contract, name, _, err := sqlcontract.RowKey(c.Key)
-	if err != nil {
-		return nil, err
-	}
-	k, err := r.ledger.Engine().ContractIn(rows.Get, contract)
-	if err != nil {
-		return nil, err
-	}
-	table := k.Table(name)
-	if table == nil {
-		return []any{row}, nil
-	}
-	cells, err := ledger.Cells(table, nil, row)
-	if c.Column == "" || err != nil {
-		return cells, err
-	}
-	i := slices.IndexFunc(table.Values, func(v int) bool { return table.Columns[v].Name == c.Column })
-	if i < 0 || i >= len(cells) {
-		return nil, nil
-	}
-	return cells[i : i+1], nil
 }
 
 // openConflicts returns the number of conflicts and the paths of the first ones, as text.

@@ -2,15 +2,20 @@ package audit
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -126,9 +131,90 @@ func (v *run) patches(b branch.Block, parent branch.Header, state dd.State, m *m
 			if err := MayChoose(v.r.Engine(), prolly.Load(v.r.Nodes(), parent.State), by, choices); err != nil {
 				return err
 			}
+			return v.seen(b, state, m, choices)
 		}
 	}
 	return nil
+}
+
+// seen checks that the choices of a requested merge replace only values that the requester has seen. It skips rows that were
+// erased or are older than a shallow copy; a full verification of such a copy is incomplete anyway.
+func (v *run) seen(b branch.Block, state dd.State, m *merged, choices []merge.Choice) error {
+	if len(m.Request) == 0 {
+		return nil
+	}
+	asked, err := request.VerifyMerging(state, m.Request, m.RequestSeal)
+	if err != nil {
+		return err
+	}
+	stale, err := StaleChoices(v.r, v.history, asked.Target, b.Parents[0], choices)
+	if len(stale) > 0 {
+		return fmt.Errorf("a choice replaces a value that %s has not seen: the choices were made for block %s", asked.Account, asked.Target.Short())
+	}
+	if errors.Is(err, prolly.ErrErased) || fault.Is(err, branch.ShallowCode) {
+		return nil
+	}
+	return err
+}
+
+// StaleChoices returns the choices for cells that differ between the blocks seen and head, or all choices if seen is no
+// ancestor of head. The account that chose did not see the new value, so the merge must not overwrite it. A row that cannot be
+// read gives an error, but does not hide the other choices.
+func StaleChoices(l *ledger.Ledger, history *branch.History, seen, head objectstore.Hash, choices []merge.Choice) (stale []merge.Choice, err error) {
+	if len(choices) == 0 || seen == head {
+		return nil, nil
+	}
+	if before, err := history.IsAncestor(seen, head); err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+		return nil, err
+	} else if !before {
+		return choices, nil
+	}
+	then, err1 := history.Read(seen)
+	now, err2 := history.Read(head)
+	if err := cmp.Or(err1, err2); err != nil {
+		return nil, err
+	}
+	if err := l.States().Need(then); err != nil {
+		return nil, err
+	}
+	for _, c := range choices {
+		was, err1 := cellsOf(l, then.State, c)
+		is, err2 := cellsOf(l, now.State, c)
+		if err = cmp.Or(err, err1, err2); err1 == nil && err2 == nil && !reflect.DeepEqual(was, is) {
+			stale = append(stale, c)
+		}
+	}
+	return stale, err
+}
+
+// cellsOf returns the cell of a choice in a state, or all cells of its row but the key.
+func cellsOf(l *ledger.Ledger, state objectstore.Hash, c merge.Choice) ([]any, error) {
+	rows := prolly.Load(l.Nodes(), state)
+	row, ok, err := rows.Get(c.Key)
+	if err != nil || !ok {
+		return nil, err
+	}
+	contract, name, _, err := sqlcontract.RowKey(c.Key)
+	if err != nil {
+		return nil, err
+	}
+	k, err := l.Engine().ContractIn(rows.Get, contract)
+	if err != nil {
+		return nil, err
+	}
+	table := k.Table(name)
+	if table == nil {
+		return []any{row}, nil
+	}
+	cells, err := ledger.Cells(table, nil, row)
+	if c.Column == "" || err != nil {
+		return cells, err
+	}
+	i := slices.IndexFunc(table.Values, func(v int) bool { return table.Columns[v].Name == c.Column })
+	if i < 0 || i >= len(cells) {
+		return nil, nil
+	}
+	return cells[i : i+1], nil
 }
 
 // judgedAlike checks that a merge or cherry-pick excluded exactly the transactions that were
