@@ -233,7 +233,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 		if err := t.may("put"); err != nil && t.may("remove") != nil { // a lock makes no call, but keeps the writers out
 			return err
 		}
-		if to, err := url.Parse(r.Header.Get("Destination")); err == nil && to.Path != "" { // COPY and MOVE delete what is there first
+		if to, err := url.Parse(r.Header.Get("Destination")); err == nil && to.Path != "" { // of COPY and MOVE
 			if a, b := clean(r.URL.Path)+"/", clean(to.Path)+"/"; strings.HasPrefix(a, b) || strings.HasPrefix(b, a) {
 				return fault.New("AG0113", "Choose another name.", "%s cannot go to itself, into itself, or in place of its folder", name)
 			}
@@ -257,6 +257,8 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 	h := webdav.Handler{Prefix: strings.TrimSuffix(strings.TrimSuffix(u.Path, name), "/"), FileSystem: t, LockSystem: t.desk.locks, Logger: func(r *http.Request, err error) {
 		if err != nil && fault.Trouble(err) {
 			s.Failed(r.URL.Path, err)
+		} else if f := fault.Public(err); f != nil && t.source != nil { // package webdav has written only the status
+			_, _ = io.WriteString(w, "\n"+f.Error()+"\n"+f.Next)
 		}
 	}}
 	h.ServeHTTP(w, r)
@@ -288,8 +290,8 @@ func (t *tree) admit(r *http.Request, name string) (int, error) {
 	if !there {
 		return http.StatusNotFound, nil
 	}
-	t.replaces = !file.folder
-	return 0, t.may("put") // before the destination is deleted
+	t.source = &file
+	return 0, t.may("put")
 }
 
 // store stores an uploaded file, and answers with the argument value that passes the file to a call.

@@ -403,6 +403,33 @@ func TestNoFileIsLost(t *testing.T) {
 	d.has("/a=first /d/b=old")
 }
 
+// TestAFailedMoveKeepsItsDestination: the contract refuses one of the calls that a MOVE or COPY needs.
+func TestAFailedMoveKeepsItsDestination(t *testing.T) {
+	d := serve(t)
+	for _, path := range []string{"file", "from/a", "from/closed", "pinned", "to/a", "to/b"} {
+		d.wants(http.StatusCreated, "PUT", path, path)
+	}
+	c, _, err := d.Ledger().Contract("", "aergofs")
+	d.must(err)
+	stricter := strings.NewReplacer("  LET :now", "REQUIRE :path NOT IN ('/to', '/to/closed', '/file/closed') ELSE 'closed'; LET :now",
+		"  DELETE FROM", "REQUIRE :path <> '/pinned' ELSE 'pinned'; DELETE FROM")
+	_, err = d.Deploy(ctx, alice, "", "aergofs", stricter.Replace(c.Source))
+	d.must(err)
+	for _, q := range [][4]string{
+		{"MOVE", "from", "to", "Delete"}, {"COPY", "from", "to", "Delete"}, {"MOVE", "from", "file", "Delete"}, {"COPY", "from", "file", "Delete"},
+		{"MOVE", "file", "to", "Delete"}, {"COPY", "file", "to", "Delete"}, {"MOVE", "pinned", "file", "pinned"},
+	} {
+		if text := d.wants(http.StatusForbidden, q[0], q[1], "", "Destination", d.url+"deals/"+q[2], "Overwrite", "T"); !strings.Contains(text, q[3]) {
+			t.Errorf("%v: the answer is %q", q, text)
+		}
+		d.has("/file=file /from/a=from/a /from/closed=from/closed /pinned=pinned /to/a=to/a /to/b=to/b")
+	}
+	d.wants(http.StatusCreated, "MKCOL", "empty", "")
+	d.wants(http.StatusNoContent, "MOVE", "from", "", "Destination", d.url+"deals/empty", "Overwrite", "T")
+	d.wants(http.StatusNoContent, "MOVE", "file", "", "Destination", d.url+"deals/to/a", "Overwrite", "T")
+	d.has("/empty/a=from/a /empty/closed=from/closed /pinned=pinned /to/a=file /to/b=to/b")
+}
+
 // meanwhile is a body that does something before its first byte.
 type meanwhile struct {
 	io.Reader

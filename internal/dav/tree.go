@@ -35,8 +35,8 @@ type tree struct {
 	desk    *desk
 	at      string // revision
 
-	seen     aergofs.File // the version for which the conditions of the request were true
-	replaces bool         // the request copies or moves one file
+	seen   aergofs.File // the version for which the conditions of the request were true
+	source *info        // what the request copies or moves; nil for other requests
 }
 
 // info describes a file, or a folder, whose hash is zero.
@@ -136,10 +136,19 @@ func (t *tree) below(ctx context.Context, name string) ([]aergofs.File, error) {
 	return []aergofs.File{f}, err
 }
 
-// RemoveAll implements webdav.FileSystem.
+// RemoveAll implements webdav.FileSystem. COPY and MOVE call it for their destination, and then it deletes no file: each file
+// is a call of its own, and a later call may fail. One file can replace another, because that is one call.
 func (t *tree) RemoveAll(ctx context.Context, name string) error {
-	if _, err := t.find(ctx, clean(name)); err == nil && t.replaces {
-		return nil // put replaces the file in one call, so the file stays if that call is refused
+	if t.source != nil {
+		list, err := t.below(ctx, name)
+		if err != nil || len(list) == 1 && list[0].Path == clean(name) && !t.source.folder {
+			return err
+		}
+		if len(list) > 0 {
+			return fault.New("AG0113", "Delete it first, or choose another name.", "%s is not replaced, because its files would be lost if the request failed halfway", name)
+		}
+		t.desk.below(clean(name), true)
+		return nil
 	}
 	return t.move(ctx, name, "")
 }
@@ -160,13 +169,16 @@ func (t *tree) move(ctx context.Context, from, to string) error {
 		return err
 	}
 	for _, f := range list {
+		var was aergofs.File
 		if to != "" {
-			err = t.put(ctx, aergofs.File{Path: path.Join(to, strings.TrimPrefix(f.Path, from)), Info: f.Info})
+			if was, err = t.put(ctx, aergofs.File{Path: path.Join(to, strings.TrimPrefix(f.Path, from)), Info: f.Info}); err != nil {
+				return err
+			}
 		}
-		if err == nil {
-			err = t.call(ctx, aergofs.Remove("", f))
-		}
-		if err != nil {
+		if err := t.call(ctx, aergofs.Remove("", f)); err != nil {
+			if !was.Name.IsZero() {
+				_, _ = t.put(context.WithoutCancel(ctx), was) // if this fails, too, the history still has the replaced version
+			}
 			return err
 		}
 	}
@@ -179,17 +191,17 @@ func (t *tree) move(ctx context.Context, from, to string) error {
 	return nil
 }
 
-// put points a path to file contents that are already stored.
-func (t *tree) put(ctx context.Context, f aergofs.File) error {
+// put points a path to file contents that are already stored. It returns the version that the path had before.
+func (t *tree) put(ctx context.Context, f aergofs.File) (aergofs.File, error) {
 	was, err := t.find(ctx, f.Path)
 	if err != nil && !fault.Is(err, "AG0227") {
-		return err
+		return was, err
 	}
 	call, err := aergofs.Put(t.Repository, "", f, was)
 	if err != nil || call == nil {
-		return err
+		return was, err
 	}
-	return t.call(ctx, *call)
+	return was, t.call(ctx, *call)
 }
 
 // call signs a call for the token, and runs it.
@@ -334,10 +346,11 @@ func (c *created) Stat() (fs.FileInfo, error) {
 }
 
 func (c *created) Close() error {
-	if err := c.finish(); err != nil {
-		return err
+	err := c.finish()
+	if err == nil {
+		_, err = c.t.put(c.ctx, c.File)
 	}
-	return c.t.put(c.ctx, c.File)
+	return err
 }
 
 func (c *created) Write([]byte) (int, error)          { c.cut = true; return 0, fs.ErrInvalid }
