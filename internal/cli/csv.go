@@ -59,6 +59,9 @@ func (a *app) csvLines(c *ucli.Context, r *repo.Repository, in io.Reader) (lines
 	}
 	return func() (int, []byte, error) {
 		record, err := records.Read()
+		for err == nil && len(record.Null) == 1 && record.Null[0] { // a stray empty line must not become a call
+			record, err = records.Read()
+		}
 		if err != nil {
 			return 0, nil, err
 		}

@@ -15,7 +15,7 @@
 //	quotes      only at the beginning of a field: 5" is a field with a quote in it
 //
 // An empty field without quotes is NULL, with quotes it is the empty text. PostgreSQL's COPY and the exports of this project
-// follow the same rule. \N without quotes, which MySQL writes, is NULL too.
+// follow the same rule. \N without quotes, which MySQL writes, is NULL too. So in a table of one column an empty line is a row.
 //
 // The standard library's encoding/csv cannot tell these two apart, changes CRLF inside quotes to
 // LF, and does not accept CR as a line end.
@@ -23,6 +23,7 @@ package csvfile
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -56,6 +57,7 @@ type Reader struct {
 	name   string
 	in     *bufio.Reader
 	line   int64
+	width  int    // fields of the first record
 	last   byte   // the character before
 	text   []byte // of the record, without separators and quotes
 	record Record
@@ -104,13 +106,14 @@ var (
 	errLong  = fmt.Errorf("the line is over %d bytes: perhaps a quote is not closed", MaxRecord)
 )
 
-// Read gives the next record. It skips empty lines. At the end the error is io.EOF.
+// Read gives the next record. It skips empty lines, unless the first record has one field. At the end the error is io.EOF.
 func (r *Reader) Read() (*Record, error) {
 	for {
 		if err := r.read(); err != nil {
 			return nil, err
 		}
-		if len(r.record.Fields) > 1 || !r.record.Null[0] {
+		if len(r.record.Fields) > 1 || !r.record.Null[0] || r.width == 1 {
+			r.width = cmp.Or(r.width, len(r.record.Fields))
 			return &r.record, nil
 		}
 	}
@@ -126,7 +129,7 @@ const (
 	closed                // after a quote in quotes: the closing one, or the first of two
 )
 
-// read reads a line into the record, also an empty one. After CR it gives the LF of a CRLF as an empty line.
+// read reads a line into the record, also an empty one.
 func (r *Reader) read() error {
 	r.record = Record{Line: r.line, Fields: r.record.Fields[:0], Null: r.record.Null[:0]}
 	r.text = r.text[:0]
@@ -141,6 +144,9 @@ func (r *Reader) read() error {
 			return r.Fail(r.record.Line, "%w", errQuote)
 		case end && at == first && len(r.record.Fields) == 0:
 			return io.EOF
+		case c == '\n' && r.last == '\r' && at != quoted: // the CR has ended the line
+			r.last = c
+			continue
 		case c == '\r', c == '\n' && r.last != '\r':
 			r.line++
 		}

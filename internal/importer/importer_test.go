@@ -339,7 +339,7 @@ func TestRandomCSV(t *testing.T) {
 					row[i] = field[kinds[i][rnd.IntN(len(kinds[i]))]]()
 				}
 				if width == 1 && row[0] == "" {
-					row[0] = "x" // an empty line would not be a row
+					row[0] = "x" // encoding/csv skips an empty line
 				}
 				all = append(all, row)
 			}

@@ -64,8 +64,8 @@ func Object(columns []string, row []any) map[string]any {
 	return m
 }
 
-// CSV returns a record by RFC 4180, with \n at the end. NULL is an empty field, and the empty text is "". A
-// single NULL is written as "" too, because readers skip empty lines.
+// CSV returns a record by RFC 4180, with \n at the end. NULL is an empty field, and the empty text is "". So
+// a single NULL is an empty line, as in PostgreSQL's COPY and in sqlite3.
 func CSV(values []any) string { return string(AppendCSV(nil, values)) }
 
 // AppendCSV appends the same to a text.
@@ -76,9 +76,6 @@ func AppendCSV(to []byte, values []any) []byte {
 		}
 		switch v := v.(type) {
 		case nil:
-			if len(values) == 1 {
-				to = append(to, `""`...)
-			}
 		case int64:
 			to = strconv.AppendInt(to, v, 10)
 		case string:
