@@ -91,7 +91,7 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 	typed, err := r.ledger.Engine().Typed(at.State, sql, len(t.args), args...)
 	if err != nil || !typed.Writes && (!t.writes || t.contract != typed.Contract) {
 		rows, e := r.Query(ctx, t.Block.String(), sql, args...)
-		if fault.Is(e, "AG0107") && err != nil {
+		if err != nil && (typed.Writes || fault.Is(e, "AG0107")) {
 			return nil, err // the statement writes, so report why Typed refused it
 		}
 		if e != nil || !rows.Present() {

@@ -129,22 +129,29 @@ func (a *Action) param(name string) (Param, error) {
 // likeAccount matches an account, also with a few characters too many or too few.
 var likeAccount = regexp.MustCompile(`^ag1[0-9A-Za-z]{56,62}$`)
 
-// complete finds errors that the executor would find later, and reports them in full. It also refuses a mistyped account:
-// a contract cannot compute the checksum, and what it gave to such an account would be lost.
+// checkAccounts refuses an argument that is a mistyped account: a contract cannot compute the checksum, and what it gave to such
+// an account would be lost. The check runs before a call is signed, and never in a block.
+func checkAccounts(action string, args map[string]any) error {
+	for name, v := range args {
+		if text, _ := v.(string); likeAccount.MatchString(text) {
+			if _, _, err := sign.ParseAccount(text); err != nil && !fault.Is(err, fault.Newer) {
+				return fault.New("AG0403", "Copy the account again from its source.", "argument %s of %s looks like an account, but it is mistyped: %s", name, action, text)
+			}
+		}
+	}
+	return nil
+}
+
+// complete finds errors that the executor would find later, and reports them in full.
 func (a *Action) complete(args map[string]any) error {
 	var missing []string
 	for _, p := range a.Params {
-		if text, _ := args[p.Name].(string); likeAccount.MatchString(text) {
-			if _, _, err := sign.ParseAccount(text); err != nil && !fault.Is(err, fault.Newer) {
-				return fault.New("AG0403", "Copy the account again from its source.", "argument %s of %s looks like an account, but it is mistyped: %s", p.Name, a.Name, text)
-			}
-		}
 		if _, ok := args[p.Name]; !ok && !p.HasDefault {
 			missing = append(missing, p.Name+"=…")
 		}
 	}
 	if len(missing) == 0 {
-		return nil
+		return checkAccounts(a.Name, args)
 	}
 	return fault.New("AG0403", "", "%s needs %s", a.Name, strings.Join(missing, " "))
 }
@@ -256,7 +263,7 @@ func fromGo(v any, typ string) any {
 }
 
 // convert converts the arguments of a request to the types of the action's parameters. An argument
-// that the action does not have stays: running the action refuses it.
+// that the action does not have stays: running the action refuses it. convert refuses a mistyped account.
 func (e *Engine) convert(from get, r *Request) error {
 	var action *Action
 	for name, v := range r.Args {
@@ -288,7 +295,10 @@ func (e *Engine) convert(from get, r *Request) error {
 			r.Args[name] = value
 		}
 	}
-	return nil
+	if IsTyped(r.Action) { // a typed statement may name any text, so that a row with a mistyped account can be repaired
+		return nil
+	}
+	return checkAccounts(r.Action, r.Args)
 }
 
 // Scan copies the cells of the current row to the variables that dest points to, one for each

@@ -47,6 +47,9 @@ func (e *Engine) Typed(state objectstore.Hash, sql string, after int, args ...an
 	for st := range with.Action(t.Text).Statements() {
 		t.Writes = t.Writes || st.Call != nil || st.Emit != nil || st.Query != nil && !st.Query.ReadOnly
 	}
+	if w.Upper(0) == "CALL" {
+		return t, checkAccounts(w.name(3), t.Args)
+	}
 	return t, nil
 }
 
