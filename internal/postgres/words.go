@@ -335,7 +335,7 @@ func (w wordList) operand(i int) int {
 				}
 			}
 		}
-		if i > 0 && (w[i-1].kind == name && !keyword[w.upper(i-1)] || w[i-1].kind == quoted) {
+		if i > 0 && (w[i-1].kind == name && w.names(i-1) || w[i-1].kind == quoted) {
 			i--
 		}
 	}
@@ -345,8 +345,23 @@ func (w wordList) operand(i int) int {
 	return max(i, 0)
 }
 
-// keyword has the words before a parenthesis that are not the name of a function.
-var keyword = map[string]bool{"IN": true, "AND": true, "OR": true, "NOT": true, "SELECT": true, "WHEN": true, "THEN": true, "ELSE": true, "WHERE": true, "ON": true, "VALUES": true, "BY": true, "LIKE": true, "HAVING": true, "SET": true}
+// keyword has the words that an operand follows. Before a parenthesis they are not the name of a function.
+var keyword = map[string]bool{
+	"IN": true, "AND": true, "OR": true, "NOT": true, "SELECT": true, "WHEN": true, "THEN": true, "ELSE": true, "WHERE": true, "ON": true, "VALUES": true, "BY": true, "LIKE": true, "HAVING": true, "SET": true,
+	"ALL": true, "BETWEEN": true, "CASE": true, "DISTINCT": true, "FROM": true, "IS": true, "LIMIT": true, "OFFSET": true, "RETURNING": true,
+}
+
+// names tells whether the word at i names a function or a column. LIKE, ILIKE and GLOB do so unless they follow an operand.
+func (w wordList) names(i int) bool {
+	if !w[i].is("LIKE") && !w[i].is("ILIKE") && !w[i].is("GLOB") {
+		return !keyword[w.upper(i)]
+	}
+	before := i - 1
+	if w.upper(before) == "NOT" {
+		before--
+	}
+	return before < 0 || w[before].kind == mark && !w.op(before, ")") || w[before].is("AS") || keyword[w.upper(before)] && w.op(i+1, "(")
+}
 
 // replaced gives the words with those from i to j replaced.
 func (w wordList) replaced(i, j int, with ...word) wordList {
@@ -435,7 +450,7 @@ func (w wordList) forLedger() (string, error) {
 				return "", &sqlError{"0A000", "~~ needs a text as its pattern", ""}
 			}
 			w[i], w[i+1] = word{name, map[bool]string{true: "GLOB", false: "NOT GLOB"}[w[i].text == "~~"], true}, word{text, globs.Replace(w[i+1].text), true}
-		case w[i].is("LIKE"), w[i].is("ILIKE"), likes[w[i].text] != "":
+		case (w[i].is("LIKE") || w[i].is("ILIKE")) && !w.names(i), likes[w[i].text] != "":
 			w[i] = word{name, cmp.Or(likes[w[i].text], "LIKE"), true}
 			if end := w.pattern(i + 1); w.upper(end) != "ESCAPE" { // SQLite has no escape character unless it is named
 				w = w.replaced(end, end, word{name, "ESCAPE", true}, word{text, `'\'`, true})
