@@ -82,10 +82,9 @@ func main() {
 		}
 		b := &bench{dir: filepath.Join(dir, p.name), count: count}
 		fmt.Printf("\n%s\n%s\n", p.name, strings.Repeat("-", len(p.name)))
-		if !ends(func() { check(os.MkdirAll(b.dir, 0o700)); p.run(b) }) {
+		if !b.run(p.run) {
 			code = 1
 		}
-		_ = os.RemoveAll(b.dir)
 	}
 	_ = os.RemoveAll(dir)
 	os.Exit(code)
@@ -121,7 +120,18 @@ func ends(run func()) (ended bool) {
 type bench struct {
 	dir   string
 	n     int
-	count int // from the command line; 0: the usual one
+	count int      // from the command line; 0: the usual one
+	stops []func() // of the servers that it has started
+}
+
+// run runs a benchmark, and reports whether no check failed. In any case it stops the servers and removes the folder.
+func (b *bench) run(part func(*bench)) bool {
+	ended := ends(func() { check(os.MkdirAll(b.dir, 0o700)); part(b) })
+	for _, stop := range b.stops {
+		stop()
+	}
+	_ = os.RemoveAll(b.dir)
+	return ended
 }
 
 // fresh creates an empty folder.

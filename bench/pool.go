@@ -48,7 +48,7 @@ func pool(b *bench) {
 	for _, clients := range []int{1, 8, 64} {
 		sqliteClients(b, clients, 400*min(clients, 20))
 	}
-	postgres()
+	postgres(b)
 }
 
 // load has 64 clients sign and send transfers for some minutes, and says after each minute what the
@@ -211,12 +211,11 @@ func sqliteClients(b *bench, clients, n int) {
 }
 
 // postgres runs the same transfers with pgbench on a server of its own.
-func postgres() {
-	pg := startPostgres()
+func postgres(b *bench) {
+	pg := startPostgres(b)
 	if pg == nil {
 		return
 	}
-	defer pg.stop()
 	dir, do := pg.dir, pg.do
 	script := filepath.Join(dir, "transfer.sql")
 	check(os.WriteFile(script, []byte(`\set a random(0, 9999)

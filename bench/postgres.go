@@ -25,8 +25,8 @@ type postgreSQL struct {
 	as        []string // the words before a command that runs as its user
 }
 
-// startPostgres starts a server with empty databases. It returns nil if this machine has no PostgreSQL.
-func startPostgres() *postgreSQL {
+// startPostgres starts a server with empty databases, until the benchmark ends. It returns nil if this machine has no PostgreSQL.
+func startPostgres(b *bench) *postgreSQL {
 	debian, _ := filepath.Glob("/usr/lib/postgresql/*/bin") // the pattern is valid
 	check(os.Setenv("PATH", strings.Join(append([]string{os.Getenv("PATH")}, debian...), string(os.PathListSeparator))))
 	if _, err := exec.LookPath("initdb"); err != nil {
@@ -37,6 +37,7 @@ func startPostgres() *postgreSQL {
 	check(free.Close())
 	// The folder is outside of bench.dir, which only its user may enter.
 	p := &postgreSQL{dir: must(os.MkdirTemp("", "aergo-postgres")), port: strconv.Itoa(free.Addr().(*net.TCPAddr).Port)}
+	b.stops = append(b.stops, p.stop)
 	if os.Geteuid() == 0 { // PostgreSQL refuses to run as root
 		p.as = []string{"setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"}
 		check(os.Chown(p.dir, 65534, 65534))
@@ -84,8 +85,7 @@ func overSQL(b *bench) {
 	}
 	secret := regexp.MustCompile(`only now: (\w+)`).FindStringSubmatch(s.run("token", "new", "reader"))
 	reading("aergo-git", "postgresql://reader:"+secret[1]+at[1], rows)
-	if pg := startPostgres(); pg != nil {
-		defer pg.stop()
+	if pg := startPostgres(b); pg != nil {
 		writeOrders(filepath.Join(pg.dir, "orders.csv"), rows)
 		must(pg.do("psql", pg.url("postgres"), "-c", "CREATE TABLE orders (id BIGINT PRIMARY KEY, customer TEXT, day TEXT, amount FLOAT8)", "-c", `\copy orders FROM orders.csv CSV HEADER`, "-c", "VACUUM ANALYZE"))
 		reading("PostgreSQL", pg.url("postgres"), rows)
@@ -132,8 +132,7 @@ print(len(pandas.read_sql_query("SELECT * FROM orders", sqlalchemy.create_engine
 func agents(b *bench) {
 	cmd := exec.Command("go", "run", "github.com/aergo-git/aergo-git/examples/branchbench", "-aergo", build(b), "-agents", strconv.Itoa(cmp.Or(b.count, 8)))
 	cmd.Args = append(cmd.Args, "-dolt", os.Getenv("DOLT"))
-	if pg := startPostgres(); pg != nil {
-		defer pg.stop()
+	if pg := startPostgres(b); pg != nil {
 		cmd.Args = append(cmd.Args, "-postgres", pg.url("%s"))
 	}
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr

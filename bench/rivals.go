@@ -27,7 +27,6 @@ type rival struct {
 	data  string      // its folder
 	call  bool        // it has the procedure transfer
 	merge func(n int) // nil, or: changes 100 rows on a new branch and one on main, and merges
-	stop  func()
 }
 
 // rivals gives the same work to aergo-git, Dolt, immudb and PostgreSQL, each a process with its usual settings, and prints one table.
@@ -36,7 +35,6 @@ func rivals(b *bench) {
 	var all []rival
 	for _, start := range []func(*bench) *rival{ourServer, doltServer, immudbServer, postgresServer} {
 		if r := start(b); r != nil {
-			defer r.stop()
 			all = append(all, *r)
 		}
 	}
@@ -128,19 +126,19 @@ func send(c *sql.Conn, statements ...string) error {
 }
 
 // launch starts a server, and waits until it answers. PORT in url and in the arguments becomes a free port.
-func launch(name string, s shell, driver, url, args string) *rival {
+func (b *bench) launch(name string, s shell, driver, url, args string) *rival {
 	free := must(net.Listen("tcp", "localhost:0"))
 	check(free.Close())
 	port := strings.NewReplacer("PORT", fmt.Sprint(free.Addr().(*net.TCPAddr).Port))
 	cmd := exec.Command(s.bin, strings.Fields(port.Replace(args))...)
 	cmd.Dir, cmd.Env = s.dir, s.env
 	check(cmd.Start())
-	r := &rival{name: name, db: must(sql.Open(driver, port.Replace(url))), data: s.dir, stop: func() { _ = cmd.Process.Kill(); _ = cmd.Wait() }}
+	b.stops = append(b.stops, func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
+	r := &rival{name: name, db: must(sql.Open(driver, port.Replace(url))), data: s.dir}
 	for began := time.Now(); ; time.Sleep(100 * time.Millisecond) {
 		if _, err := r.db.Exec("SELECT 1"); err == nil {
 			return r
 		} else if time.Since(began) > time.Minute {
-			r.stop()
 			check(fmt.Errorf("%s does not answer: %w", name, err))
 		}
 	}
@@ -160,7 +158,7 @@ func ourServer(b *bench) *rival {
 	steps(s, "init .", "deploy money.sql --yes")
 	secret := regexp.MustCompile(`only now: (\w+)`).FindStringSubmatch(s.run("token", "new", "tool", "--call", "money.transfer", "--call", "money.*"))
 	steps(s, "grant clerk --contract money --to tool")
-	r := launch("aergo-git", s, "pgx", "postgres://tool:"+secret[1]+"@localhost:PORT/main"+plainSQL, "serve --listen localhost:0 --sql localhost:PORT")
+	r := b.launch("aergo-git", s, "pgx", "postgres://tool:"+secret[1]+"@localhost:PORT/main"+plainSQL, "serve --listen localhost:0 --sql localhost:PORT")
 	r.call, r.merge = true, func(n int) { // four processes, because SQL has no merge here
 		s.run("branch", fmt.Sprint("b", n))
 		s.run("sql", "--branch", fmt.Sprint("b", n), onTheBranch)
@@ -186,7 +184,7 @@ func doltServer(b *bench) *rival {
 	}
 	steps(s, "config --global --add user.name bench", "config --global --add user.email bench@example.org", "config --global --add metrics.disabled true")
 	s.run("sql", "-q", "CREATE DATABASE db")
-	r := launch("Dolt", s, "mysql", "root@tcp(localhost:PORT)/db?dolt_transaction_commit=1", "sql-server --host localhost --port PORT --loglevel error")
+	r := b.launch("Dolt", s, "mysql", "root@tcp(localhost:PORT)/db?dolt_transaction_commit=1", "sql-server --host localhost --port PORT --loglevel error")
 	must(r.db.Exec(plainTable))
 	// Dolt 2.3 does not find a parameter behind SET, but it finds a variable.
 	must(r.db.Exec("CREATE PROCEDURE transfer(a INT, b INT, n INT) BEGIN SET @n = n; START TRANSACTION; " + strings.ReplaceAll(twoUpdates, " n ", " @n ") + " COMMIT; END"))
@@ -203,17 +201,17 @@ func immudbServer(b *bench) *rival {
 	if !ok {
 		return nil
 	}
-	r := launch("immudb", s, "pgx", "postgres://immudb:immudb@localhost:PORT/defaultdb"+plainSQL, "--address 127.0.0.1 --port 0 --pgsql-server-port PORT --web-server=false --metrics-server=false")
+	r := b.launch("immudb", s, "pgx", "postgres://immudb:immudb@localhost:PORT/defaultdb"+plainSQL, "--address 127.0.0.1 --port 0 --pgsql-server-port PORT --web-server=false --metrics-server=false")
 	must(r.db.Exec(plainTable))
 	return r
 }
 
-func postgresServer(*bench) *rival {
-	pg := startPostgres()
+func postgresServer(b *bench) *rival {
+	pg := startPostgres(b)
 	if pg == nil {
 		return nil
 	}
-	r := &rival{name: "PostgreSQL", db: must(sql.Open("pgx", pg.url("postgres")+plainSQL)), data: pg.dir, call: true, stop: pg.stop}
+	r := &rival{name: "PostgreSQL", db: must(sql.Open("pgx", pg.url("postgres")+plainSQL)), data: pg.dir, call: true}
 	must(r.db.Exec(plainTable + "; CREATE PROCEDURE transfer(a INT, b INT, n INT) LANGUAGE plpgsql AS 'BEGIN " + twoUpdates + " END'"))
 	return r
 }
