@@ -7,7 +7,13 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
 // Erased objects leave the disk at once when the store is compacted, and all others stay.
@@ -133,5 +139,33 @@ func TestCompactReachesAllTables(t *testing.T) {
 		if bytes.Contains(data, secret) {
 			t.Errorf("%s has the erased bytes", f.Name())
 		}
+	}
+}
+
+// TestCompactEndsWhenTheDiskFails: the sync of a new table fails during a compaction. Pebble tries the flush again for ever, and
+// Compact must not wait for it.
+func TestCompactEndsWhenTheDiskFails(t *testing.T) {
+	var fails atomic.Bool
+	fs := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if fails.Load() && strings.HasSuffix(op.Path, ".sst") && (op.Kind == errorfs.OpFileSync || op.Kind == errorfs.OpFileSyncData) {
+			return errorfs.ErrInjected
+		}
+		return nil
+	}))
+	db, err := Open("db", Options{FS: fs})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	b := db.NewBatch()
+	_, err = b.Put(KindValue, []byte("only in memory and in the log"))
+	if err := errors.Join(err, b.Commit(), b.Close()); err != nil {
+		t.Fatal(err)
+	}
+	fails.Store(true)
+	ctx, stop := context.WithTimeout(t.Context(), 20*time.Second)
+	defer stop()
+	if err := db.Compact(ctx); ctx.Err() != nil || !errors.Is(err, errorfs.ErrInjected) {
+		t.Errorf("Compact: %v; its context: %v", err, ctx.Err())
 	}
 }
