@@ -285,6 +285,7 @@ func TestAStolenMachineAppliesNoOutdatedChoice(t *testing.T) {
 		{what: "she saw a fork", meanwhile: pay, sawFork: true},
 		{what: "another cell changes", meanwhile: pay, valid: true},
 		{what: "the cell changes and comes back", meanwhile: func(s *story) { credit(s, 40); credit(s, 30) }, valid: true},
+		{what: "many blocks follow", meanwhile: func(s *story) { pay(s); pay(s); pay(s); pay(s) }, valid: true},
 		{what: "the row that she saw is erased", meanwhile: pay, erase: true, valid: true},
 	} {
 		t.Run(c.what, func(t *testing.T) {
@@ -337,11 +338,14 @@ func TestAStolenMachineAppliesNoOutdatedChoice(t *testing.T) {
 			if took := mustBlock(early, "main").ID == mustBlock(s, "main").ID; !right(err) || took != c.valid {
 				t.Errorf("a copy took the merge: %v, %v", took, err)
 			}
-			if c.valid { // a shallow copy lacks the rows that alice saw
-				s.verify()
-				shallow, _ := s.clone(keyOf("bob"), s.asks(s.serve(), s.key), repo.FetchOptions{Depth: 1})
+			if !c.valid {
+				return
+			}
+			s.verify()
+			for depth := 1; depth <= 3; depth++ { // a shallow copy may have the merge, but not the rows that alice saw
+				shallow, _ := s.clone(keyOf("bob"), s.asks(s.serve(), s.key), repo.FetchOptions{Depth: depth})
 				if _, err := shallow.Verify(ctx, audit.Options{}); err != nil || mustBlock(shallow, "main").ID != mustBlock(s, "main").ID {
-					t.Errorf("a shallow copy: %v", err)
+					t.Errorf("a copy of depth %d: %v", depth, err)
 				}
 			}
 		})
