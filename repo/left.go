@@ -19,10 +19,10 @@ import (
 // from an earlier block. Their successful calls are stored as requests, and Push sends them to the new
 // producer. The blocks stay in the store until Collect removes them.
 type Left struct {
-	From, To uint64           // numbers of the first and the last of these blocks
-	Head     objectstore.Hash // the last of them
-	Producer objectstore.Account
-	Calls    int // stored as requests; calls that the branch still has are left out
+	From, To uint64              // numbers of the first and the last of these blocks
+	Head     objectstore.Hash    // the last of them
+	Producer objectstore.Account // who goes on; empty for an unregistered branch
+	Calls    int                 // stored as requests; calls that the branch still has are left out
 	// Lost is the number of calls and merges that the branch does not have any more, and that cannot run
 	// again as they were signed. Some were signed for another branch, and came with its blocks.
 	Lost int
@@ -104,7 +104,14 @@ func (r *Repository) leave(ctx context.Context, rec branch.Record) (*Left, error
 		}
 		list, at = append(list, b), b.Parents[0]
 	}
-	if err := in.write(func(batch objectstore.Batch) error { return branch.Advance(batch, rec.ID, head, stays.ID) }); err != nil {
+	if err := in.write(func(batch objectstore.Batch) error {
+		if slices.ContainsFunc(list, func(b branch.Block) bool { return b.ID == rec.From }) { // the branch began at a dropped block
+			if err := branch.SetFrom(batch, in.db, rec.Name, stays.ID); err != nil {
+				return err
+			}
+		}
+		return branch.Advance(batch, rec.ID, head, stays.ID)
+	}); err != nil {
 		return nil, err
 	}
 	left, err := in.keepLeft(rec.ID, list)
@@ -304,7 +311,13 @@ func (in *arriving) keepLeft(id branch.ID, list []branch.Block) (*Left, error) {
 // still has them. lost counts the calls and merges that cannot run again.
 func (in *arriving) signed(id branch.ID, b branch.Block) (list []request.Request, lost int, err error) {
 	var made []request.Request
+	var record branch.MergeRecord
 	if !b.MergeRecord.IsZero() {
+		if record, err = branch.ReadMergeRecord(in.db, b.MergeRecord); err != nil {
+			return nil, 0, err
+		}
+	}
+	if len(b.Parents) > 1 || len(record.Request) > 0 { // not a rebase, whose blocks have calls that were signed for this branch
 		if len(b.Parents) > 1 {
 			head, err := branch.Head(in.db, id)
 			if err != nil {
@@ -313,10 +326,6 @@ func (in *arriving) signed(id branch.ID, b branch.Block) (list []request.Request
 			if merged, err := in.ledger.History().IsAncestor(b.Parents[1], head); err != nil || merged {
 				return nil, 0, err
 			}
-		}
-		record, err := branch.ReadMergeRecord(in.db, b.MergeRecord)
-		if err != nil {
-			return nil, 0, err
 		}
 		if len(record.Request) == 0 { // its producer made it without a request
 			return nil, 1, nil

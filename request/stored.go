@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -170,15 +171,17 @@ func keep(l *ledger.Ledger, b objectstore.Batch, r Request, mayAdd func() error)
 }
 
 // For returns the stored requests that have all signatures and that an account can run, because it
-// produces their branch, or the directory.
+// produces their branch, or the directory. The creator of an unregistered branch produces it.
 func For(l *ledger.Ledger, account objectstore.Account) (list []Status, err error) {
 	state, err := l.DD().Head()
 	if err != nil {
 		return nil, err
 	}
 	if state.Producer() != account { // most accounts produce nothing, and reading all requests takes long
-		branches, err := state.Branches()
-		if err != nil || !slices.ContainsFunc(branches, func(b dd.Branch) bool { return b.Producer == account }) {
+		registered, err1 := state.Branches()
+		local, err2 := branch.Branches(l.Store())
+		if err := cmp.Or(err1, err2); err != nil || !slices.ContainsFunc(registered, func(b dd.Branch) bool { return b.Producer == account }) &&
+			!slices.ContainsFunc(local, func(b branch.Record) bool { return b.Creator == account }) {
 			return nil, err
 		}
 	}
@@ -194,7 +197,7 @@ func For(l *ledger.Ledger, account objectstore.Account) (list []Status, err erro
 				continue // the branch was deleted meanwhile
 			}
 			known, _, e := state.Branch(rec.ID)
-			producer, err = known.Producer, e
+			producer, err = cmp.Or(known.Producer, rec.Creator), e
 		}
 		if producer == account {
 			list = append(list, st)

@@ -266,7 +266,7 @@ func (c *chaos) step(n int) {
 		name := fmt.Sprint(person.name, "/", n)
 		run("branch "+name+", and a request to merge it", func() {
 			if person.call(amount, "--branch", name, "-c") {
-				person.aergo("AG0501", "request", "merge", name, "--into", "main")
+				person.aergo("AG0501 AG0513 AG0705", "request", "merge", name, "--into", "main") // a take-over can drop its block
 			}
 		})
 	case what < 12 && person != owner:

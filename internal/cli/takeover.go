@@ -166,9 +166,13 @@ func (a *app) sayLeft(b repo.FetchedBranch) {
 	if l.To != l.From {
 		blocks = fmt.Sprintf("Blocks #%d to #%d of %s are", l.From, l.To, clean(b.Name))
 	}
-	a.say("  %s given up, because another producer goes on after block #%d: %s.", blocks, l.From-1, a.who(l.Producer))
+	why, verb := fmt.Sprintf("another producer goes on after block #%d: %s", l.From-1, a.who(l.Producer)), "push"
+	if l.Producer == "" {
+		why, verb = "a take-over has dropped the rights under which they were made", "submit"
+	}
+	a.say("  %s given up, because %s.", blocks, why)
 	if l.Calls > 0 {
-		a.say("  To repeat %s of these blocks: aergo push", plural(l.Calls, "call"))
+		a.say("  To repeat %s of these blocks: aergo %s", plural(l.Calls, "call"), verb)
 	}
 	if l.Lost > 0 {
 		a.say("  %s in these blocks cannot be repeated, because the signatures are for the old blocks. To read them: aergo log %s", plural(l.Lost, "other change"), l.Head.Short())
