@@ -112,7 +112,7 @@ func (s *Store) ReadFrom(b objectstore.Bucket) { s.bucket = b }
 // Forget removes all places in the former bucket from the index, so that Send uploads everything to the next bucket. Call it
 // while the store has no bucket.
 func (s *Store) Forget() error {
-	return s.update(func(b objectstore.Batch) error {
+	return s.db.Update(func(b objectstore.Batch) error {
 		return s.db.ScanIndex([]byte(blobKey), func(key, _ []byte) error { return b.SetIndex(bytes.Clone(key), nil) })
 	})
 }
@@ -149,7 +149,7 @@ func (s *Store) sendAll(ctx context.Context, all []objectstore.Hash) error {
 	flush := func() error {
 		there, err := s.send(l)
 		if err == nil && len(there) > 0 {
-			err = s.update(func(b objectstore.Batch) error { return setFar(b, there) })
+			err = s.db.Update(func(b objectstore.Batch) error { return setFar(b, there) })
 		}
 		l = parcel{needles: l.needles[:0]}
 		return errors.Join(err, ctx.Err())
@@ -244,7 +244,7 @@ func (s *Store) makeRoom(enough func() bool) error {
 		if !sent { // the next Send uploads the rest
 			continue
 		}
-		if err := s.update(func(b objectstore.Batch) error {
+		if err := s.db.Update(func(b objectstore.Batch) error {
 			err := errors.Join(b.SetIndex(s.endKey(number), nil), b.SetIndex(s.rewriteKey(number), nil))
 			for id := range there {
 				err = errors.Join(err, b.SetIndex(s.placeKey(id), nil))
@@ -304,7 +304,7 @@ func (s *Store) collectFar(ctx context.Context, keep func(id objectstore.Hash, p
 		if err := s.sendAll(ctx, c.live); err != nil {
 			return err
 		}
-		if err := s.update(func(batch objectstore.Batch) (err error) {
+		if err := s.db.Update(func(batch objectstore.Batch) (err error) {
 			for _, id := range c.dead {
 				err = errors.Join(err, batch.SetIndex(farKey(id), nil))
 			}
@@ -323,7 +323,7 @@ func (s *Store) sweepFar(ctx context.Context) error {
 	if err != nil || len(names) == 0 {
 		return err
 	}
-	if err := s.update(func(b objectstore.Batch) error {
+	if err := s.db.Update(func(b objectstore.Batch) error {
 		return b.SetIndex([]byte("blobs-swept"), binary.BigEndian.AppendUint64(nil, uint64(s.now().UnixNano())))
 	}); err != nil {
 		return err

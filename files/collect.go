@@ -86,7 +86,7 @@ func (s *Store) Collect(ctx context.Context, names func() (named, erased []objec
 		rewrite = append(rewrite, s.volume)
 	}
 	for chunk := range slices.Chunk(dead, 10_000) {
-		if err := s.update(func(b objectstore.Batch) error {
+		if err := s.db.Update(func(b objectstore.Batch) error {
 			for _, n := range rewrite {
 				if err := b.SetIndex(s.rewriteKey(n), []byte{}); err != nil {
 					return err
@@ -229,7 +229,7 @@ func (s *Store) move(ctx context.Context, from uint32, ids []objectstore.Hash) e
 	if err := s.flush(); err != nil {
 		return err
 	}
-	return s.update(func(b objectstore.Batch) error {
+	return s.db.Update(func(b objectstore.Batch) error {
 		return errors.Join(b.SetIndex(s.endKey(from), nil), b.SetIndex(s.rewriteKey(from), nil))
 	})
 }

@@ -232,21 +232,12 @@ func (s *Store) forget(id objectstore.Hash, at place) error {
 	if s.db.Writable() != nil {
 		return nil
 	}
-	return s.update(func(b objectstore.Batch) error {
+	return s.db.Update(func(b objectstore.Batch) error {
 		if at.blob != (blob{}) {
 			return b.SetIndex(farKey(id), nil)
 		}
 		return errors.Join(b.SetIndex(s.placeKey(id), nil), b.SetIndex(s.rewriteKey(at.volume), []byte{}))
 	})
-}
-
-func (s *Store) update(set func(objectstore.Batch) error) error {
-	b := s.db.NewBatch()
-	defer b.Close()
-	if err := set(b); err != nil {
-		return err
-	}
-	return b.Commit()
 }
 
 // put appends a chunk or list, unless it is stored.
@@ -401,7 +392,7 @@ func (s *Store) flush() error {
 	if err != nil {
 		return s.fail(err)
 	}
-	if err := s.update(func(b objectstore.Batch) error {
+	if err := s.db.Update(func(b objectstore.Batch) error {
 		for id, p := range s.pending {
 			if p.blob != (blob{}) {
 				there[id] = p // only its time was renewed

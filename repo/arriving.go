@@ -62,7 +62,7 @@ func (a *arriving) note() error {
 	if bytes.Equal(old, now) {
 		return nil
 	}
-	return a.write(func(batch objectstore.Batch) error { return batch.SetRef(name, old, now) })
+	return a.db.Update(func(batch objectstore.Batch) error { return batch.SetRef(name, old, now) })
 }
 
 // arriving starts to take blocks. load finds the ledger in the store. At most execute transactions
@@ -94,7 +94,7 @@ func (a *arriving) readErased() error {
 	for _, id := range ids {
 		a.erased[id] = true
 	}
-	return a.write(mayErase)
+	return a.db.Update(mayErase)
 }
 
 func (a *arriving) close() {
@@ -190,13 +190,13 @@ func (a *arriving) take(b sync.Block, from *sync.Reader) error {
 	if shallow && !a.partial {
 		return fault.New(branch.ShallowCode, "Fetch from a whole copy. To take only the newest rows: aergo fetch --state-only", "the other copy has only the header of block #%d %s", b.Is.Number, b.Is.ID.Short())
 	}
-	if err := a.write(func(batch objectstore.Batch) error { return putHeader(batch, a.ledger.History(), b) }); err != nil {
+	if err := a.db.Update(func(batch objectstore.Batch) error { return putHeader(batch, a.ledger.History(), b) }); err != nil {
 		return err
 	}
 	if err := a.audit.Maker(b.Is); err != nil {
 		return err
 	}
-	if err := a.write(func(batch objectstore.Batch) error {
+	if err := a.db.Update(func(batch objectstore.Batch) error {
 		return from.Lists(func(kind objectstore.Kind, l branch.List, data []byte) error { return a.putList(batch, kind, l, data) })
 	}); err != nil {
 		return err
@@ -204,7 +204,7 @@ func (a *arriving) take(b sync.Block, from *sync.Reader) error {
 	if !b.Part.InHistory() {
 		return a.audit.Signed(b.Is)
 	}
-	if err := a.write(func(batch objectstore.Batch) error {
+	if err := a.db.Update(func(batch objectstore.Batch) error {
 		if shallow {
 			return branch.SetShallow(batch, b.Is.ID, true)
 		}
@@ -218,7 +218,7 @@ func (a *arriving) take(b sync.Block, from *sync.Reader) error {
 	}
 	executed, err := a.audit.Block(b.Is.ID)
 	if err == nil && !executed && (b.Is.Transactions.Count > 0 || !b.Is.MergeRecord.IsZero() || b.Is.Round > 0) { // only execution shows what a block has left out
-		err = a.write(func(batch objectstore.Batch) error { return batch.SetIndex(unexecutedIndex(b.Is.ID), []byte{}) })
+		err = a.db.Update(func(batch objectstore.Batch) error { return batch.SetIndex(unexecutedIndex(b.Is.ID), []byte{}) })
 	}
 	if err != nil || b.Part != sync.WithState {
 		return err
@@ -233,15 +233,6 @@ func (a *arriving) deepen(batch objectstore.Batch, b branch.Block) error {
 		return err
 	}
 	return errors.Join(branch.SetShallow(batch, b.ID, false), a.ledger.States().Superseded(batch, b.ID))
-}
-
-func (a *arriving) write(fill func(objectstore.Batch) error) error {
-	batch := a.db.NewBatch()
-	defer batch.Close()
-	if err := fill(batch); err != nil {
-		return err
-	}
-	return batch.Commit()
 }
 
 // putHeader writes a block without its lists. A complete block becomes part of the history.

@@ -43,10 +43,8 @@ func (s Node) Enroll(registrar crypto.Signer, list ...dd.Change) error {
 		}
 		ops = append(ops, op)
 	}
-	batch := s.ledger.Store().NewBatch()
-	defer batch.Close()
-	if _, err := s.ledger.DD().Append(batch, now, ops, nil, producer); err != nil {
+	return s.ledger.Store().Update(func(b objectstore.Batch) error {
+		_, err := s.ledger.DD().Append(b, now, ops, nil, producer)
 		return err
-	}
-	return batch.Commit()
+	})
 }

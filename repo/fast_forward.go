@@ -38,10 +38,5 @@ func (d *draft) mayFastForward(source objectstore.Hash) (bool, error) {
 
 // fastForward moves the head to an existing block.
 func (d *draft) fastForward(to objectstore.Hash) error {
-	batch := d.r.ledger.Store().NewBatch()
-	defer batch.Close()
-	if err := branch.Advance(batch, d.record.ID, d.parent.ID, to); err != nil {
-		return err
-	}
-	return batch.Commit()
+	return d.r.ledger.Store().Update(func(b objectstore.Batch) error { return branch.Advance(b, d.record.ID, d.parent.ID, to) })
 }

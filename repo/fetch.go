@@ -472,7 +472,7 @@ func (r *Repository) move(in *arriving, h sync.Head, is *FetchedBranch) error {
 	if len(given) > 0 {
 		since = given[len(given)-1].Parents[0]
 	}
-	if err := in.write(func(batch objectstore.Batch) error { return council.SetCertificate(l, batch, rec.ID, h.Certificate) }); err != nil {
+	if err := in.db.Update(func(batch objectstore.Batch) error { return council.SetCertificate(l, batch, rec.ID, h.Certificate) }); err != nil {
 		return err
 	}
 	if err := in.audit.Head(rec, since, h.Block); err != nil {
@@ -483,7 +483,7 @@ func (r *Repository) move(in *arriving, h sync.Head, is *FetchedBranch) error {
 		return err
 	}
 	was := is.Before
-	if err := in.write(func(batch objectstore.Batch) error {
+	if err := in.db.Update(func(batch objectstore.Batch) error {
 		if !is.New {
 			return branch.SetFrom(batch, in.db, rec.Name, rec.From)
 		}
@@ -496,7 +496,7 @@ func (r *Repository) move(in *arriving, h sync.Head, is *FetchedBranch) error {
 	if was == b.ID {
 		return nil
 	}
-	if err := in.write(func(batch objectstore.Batch) error { return branch.Advance(batch, rec.ID, was, b.ID) }); err != nil || is.New {
+	if err := in.db.Update(func(batch objectstore.Batch) error { return branch.Advance(batch, rec.ID, was, b.ID) }); err != nil || is.New {
 		return err
 	}
 	if len(given) > 0 {
@@ -525,7 +525,7 @@ func (r *Repository) takeWord(in *arriving, rec branch.Record, h sync.Head) (st 
 		return st, nil, err
 	}
 	var evidence *dd.Evidence
-	err = in.write(func(batch objectstore.Batch) (err error) {
+	err = in.db.Update(func(batch objectstore.Batch) (err error) {
 		evidence, err = l.DD().TakeStatement(batch, st, h.Seal, l.Now().UnixMilli(), dd.Question{Name: string(rec.Name), Creator: rec.Creator, Salt: rec.Salt})
 		return err
 	})

@@ -254,12 +254,10 @@ func (f *sharedFiles) Flush() error {
 
 // forgetSent deletes the index entries of uploaded parts.
 func (r *Repository) forgetSent() error {
-	batch := r.ledger.Store().NewBatch()
-	defer batch.Close()
-	if err := r.ledger.Store().ScanIndex([]byte(sentKey), func(key, _ []byte) error { return batch.SetIndex(bytes.Clone(key), nil) }); err != nil {
-		return err
-	}
-	return batch.Commit()
+	db := r.ledger.Store()
+	return db.Update(func(b objectstore.Batch) error {
+		return db.ScanIndex([]byte(sentKey), func(key, _ []byte) error { return b.SetIndex(bytes.Clone(key), nil) })
+	})
 }
 
 // filesOf returns the files that a request names.

@@ -47,7 +47,7 @@ func (in *arriving) takeGitTag(h sync.Head) error {
 	if len(h.GitTag) == 0 {
 		return nil
 	}
-	return in.write(func(b objectstore.Batch) error {
+	return in.db.Update(func(b objectstore.Batch) error {
 		return keepGitTag(in.ledger, b, objectstore.Sum(objectstore.KindBranch, h.Descriptor), h.GitTag)
 	})
 }

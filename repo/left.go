@@ -104,7 +104,7 @@ func (r *Repository) leave(ctx context.Context, rec branch.Record) (*Left, error
 		}
 		list, at = append(list, b), b.Parents[0]
 	}
-	if err := in.write(func(batch objectstore.Batch) error { return branch.Advance(batch, rec.ID, head, stays.ID) }); err != nil {
+	if err := in.db.Update(func(batch objectstore.Batch) error { return branch.Advance(batch, rec.ID, head, stays.ID) }); err != nil {
 		return nil, err
 	}
 	left, err := in.keepLeft(rec.ID, list)
@@ -297,7 +297,7 @@ func (in *arriving) keepLeft(id branch.ID, list []branch.Block) (*Left, error) {
 		again, left.Lost = append(again, signed...), left.Lost+lost
 	}
 	left.Calls = len(again)
-	return left, in.write(func(batch objectstore.Batch) error { return request.KeepAgain(in.ledger, batch, again) })
+	return left, in.db.Update(func(batch objectstore.Batch) error { return request.KeepAgain(in.ledger, batch, again) })
 }
 
 // signed returns requests for the merge or the successful calls of a dropped block, unless the branch

@@ -7,6 +7,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // InMemory creates an empty ledger in memory, like Init. Close deletes it. Use it to test
@@ -26,12 +27,7 @@ func InMemory(key crypto.Signer, o Options) (*Repository, error) {
 
 // start makes a new ledger in a store that is empty or has the blocks of its origin.
 func (r *Repository) start(key crypto.Signer, o Options, origin *dd.Origin) error {
-	batch := r.ledger.Store().NewBatch()
-	defer batch.Close()
-	if err := r.begun(batch, key, o, origin); err != nil {
-		return fmt.Errorf("making a ledger: %w", err)
-	}
-	if err := batch.Commit(); err != nil {
+	if err := r.ledger.Store().Update(func(b objectstore.Batch) error { return r.begun(b, key, o, origin) }); err != nil {
 		return fmt.Errorf("making a ledger: %w", err)
 	}
 	return r.ledger.Load()

@@ -189,7 +189,7 @@ func (a *arriving) state(b branch.Block, from *sync.Reader) error {
 	if err != nil {
 		return err
 	}
-	return a.write(func(batch objectstore.Batch) error {
+	return a.db.Update(func(batch objectstore.Batch) error {
 		return errors.Join(store.Received(batch, b, a.contract, size), noteReceiving(batch, a.db, b.Branch, nil))
 	})
 }
@@ -257,7 +257,7 @@ func (a *arriving) release(before objectstore.Hash) error {
 			return err
 		}
 	}
-	return a.write(func(batch objectstore.Batch) error { return a.ledger.States().Superseded(batch, before) })
+	return a.db.Update(func(batch objectstore.Batch) error { return a.ledger.States().Superseded(batch, before) })
 }
 
 // noteReceiving replaces the progress in refReceiving for a branch.
@@ -316,15 +316,7 @@ func (l *loader) save() error {
 func (l *loader) wait() error { return l.writing.Wait() }
 
 func (l *loader) write(list []objectstore.Loaded, place *receiving) error {
-	commit := func(fill func(objectstore.Batch) error) error {
-		batch := l.db.NewBatch()
-		defer batch.Close()
-		if err := fill(batch); err != nil {
-			return err
-		}
-		return batch.Commit()
-	}
-	if err := commit(func(batch objectstore.Batch) error {
+	if err := l.db.Update(func(batch objectstore.Batch) error {
 		for _, o := range list {
 			if err := states.Note(batch, o.ID, o.Kind, o.Data); err != nil {
 				return err
@@ -337,7 +329,7 @@ func (l *loader) write(list []objectstore.Loaded, place *receiving) error {
 	if err := l.db.Load(list); err != nil {
 		return err
 	}
-	return commit(func(batch objectstore.Batch) error { return noteReceiving(batch, l.db, l.branch, place) })
+	return l.db.Update(func(batch objectstore.Batch) error { return noteReceiving(batch, l.db, l.branch, place) })
 }
 
 // stateOf returns a function that sends the state of a block, or nil if this copy lacks the state.
