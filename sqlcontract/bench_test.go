@@ -125,8 +125,8 @@ func BenchmarkPlainSQLite(b *testing.B) {
 	b.ResetTimer()
 	for i := range b.N {
 		for _, n := range []int64{-1, 1} {
-			st.BindInt64(1, n)
-			st.BindInt64(2, 1+random.Int64N(rows))
+			st.Bind(1, n)
+			st.Bind(2, 1+random.Int64N(rows))
 			if _, err := st.Step(); err != nil {
 				b.Fatal(err)
 			}

@@ -116,10 +116,8 @@ func (r *run) checkRow(v *Invariant, l *layout, key []byte) error {
 	if err != nil {
 		return err
 	}
-	for i, cell := range cells {
-		if err := st.Bind(i+1, cell); err != nil {
-			return failureOf(err)
-		}
+	if err := st.BindAll(cells...); err != nil {
+		return failureOf(err)
 	}
 	return r.step(st, func(st *statement) error {
 		if st.ColumnType(0) != sqlite.Null && st.ColumnFloat(0) == 0 {

@@ -162,13 +162,7 @@ func (o *opening) openOld(e *Engine, t oldTable, name string) error {
 	}
 	defer insert.Finalize()
 	for rows.Next() {
-		for i, v := range rows.Values() {
-			err = errors.Join(err, insert.Bind(i+1, v))
-		}
-		if err == nil {
-			_, err = insert.Step()
-		}
-		if err = errors.Join(err, insert.Reset()); err != nil {
+		if err := insert.Run(rows.Values()...); err != nil {
 			return err
 		}
 	}

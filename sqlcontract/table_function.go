@@ -163,7 +163,7 @@ type functionCursor struct {
 	n      int64
 }
 
-func (c *functionCursor) Filter(_ int, plan string, args []any) error {
+func (c *functionCursor) Filter(plan string, args []any) error {
 	c.stop()
 	c.stop, c.column, c.n, c.args = func() {}, nil, 0, map[string]any{}
 	for i, at := range []rune(plan) {

@@ -49,9 +49,7 @@ func (l looker) read(st *sqlite.Stmt) (columns []string, rows [][]any, more, ok 
 	m.start(&Query{ReadOnly: true, weight: sqlfunc.Weight{1, 1, 1}}, 0)
 	l.run.db.watch(&m, st)
 	defer l.run.db.watch(nil, nil)
-	for i := range st.ColumnCount() {
-		columns = append(columns, st.ColumnName(i))
-	}
+	columns = st.ColumnNames()
 	for {
 		row, err := st.Step()
 		switch {
@@ -62,11 +60,7 @@ func (l looker) read(st *sqlite.Stmt) (columns []string, rows [][]any, more, ok 
 		case len(rows) == lookRows:
 			return columns, rows, true, true
 		}
-		cells := make([]any, len(columns))
-		for i := range cells {
-			cells[i] = st.Column(i)
-		}
-		rows = append(rows, cells)
+		rows = append(rows, st.Row())
 	}
 }
 

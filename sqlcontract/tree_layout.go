@@ -111,8 +111,7 @@ func (l *layout) insertRow(st *sqlite.Stmt, key, value []byte) error {
 			return err
 		}
 	}
-	_, err = st.Step()
-	return errors.Join(err, st.Reset())
+	return st.Run()
 }
 
 func (l *layout) deleteRow(st *sqlite.Stmt, key []byte) error {
@@ -120,13 +119,7 @@ func (l *layout) deleteRow(st *sqlite.Stmt, key []byte) error {
 	if err != nil {
 		return err
 	}
-	for i, v := range k {
-		if err := st.Bind(i+1, v); err != nil {
-			return err
-		}
-	}
-	_, err = st.Step()
-	return errors.Join(err, st.Reset())
+	return st.Run(k...)
 }
 
 // hasKey tells whether a state key has as many cells as the table's key.

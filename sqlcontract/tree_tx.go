@@ -1,8 +1,6 @@
 package sqlcontract
 
 import (
-	"errors"
-
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 )
@@ -89,26 +87,9 @@ func (db *database) own(sql string) (*sqlite.Stmt, error) {
 func (db *database) runOwn(sql string, args ...any) error {
 	st, err := db.own(sql)
 	if err == nil {
-		err = db.run(st, args...)
+		err = st.Run(args...)
 	}
 	return err
-}
-
-// run binds and runs a statement of the engine itself that gives no rows.
-func (db *database) run(st *sqlite.Stmt, args ...any) error {
-	_, err := db.exists(st, args...)
-	return err
-}
-
-// exists binds and runs a statement of the engine itself and tells whether it gives a row.
-func (db *database) exists(st *sqlite.Stmt, args ...any) (bool, error) {
-	for i, v := range args {
-		if err := st.Bind(i+1, v); err != nil {
-			return false, err
-		}
-	}
-	row, err := st.Step()
-	return row, errors.Join(err, st.Reset())
 }
 
 // watch makes a meter watch the next statement and sets the limit for its values. nil ends that.

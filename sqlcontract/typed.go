@@ -195,14 +195,10 @@ func (r *run) answer(q *Query) error {
 	}
 	hashed, before := r.seen != nil || r.s.tried != nil, r.changes()
 	err := r.query(q, func(st *statement) error {
-		row := make([]any, st.ColumnCount())
-		for i := range row {
-			row[i] = st.Column(i)
-			if err := checkCell(row[i]); err != nil {
-				return err
-			}
+		row, err := r.readRow(st)
+		if err != nil {
+			return err
 		}
-		r.meter.read(row...)
 		rows = append(rows, row)
 		if !hashed {
 			return r.grow(row)
@@ -220,10 +216,7 @@ func (r *run) answer(q *Query) error {
 	if err != nil {
 		return err
 	}
-	var columns []string
-	for i := range st.ColumnCount() {
-		columns = append(columns, st.ColumnName(i))
-	}
+	columns := st.ColumnNames()
 	switch {
 	case !hashed && columns != nil:
 		r.said.Columns, r.said.Rows = columns, rows

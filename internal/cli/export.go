@@ -206,17 +206,7 @@ func exportSQLite(path string, list []*sqlcontract.Contract, read reader) (err e
 			if err != nil {
 				return err
 			}
-			err = read(c, t, names, func(row []any) error {
-				for i, v := range row {
-					if err := insert.Bind(i+1, v); err != nil {
-						return err
-					}
-				}
-				if _, err := insert.Step(); err != nil {
-					return err
-				}
-				return insert.Reset()
-			})
+			err = read(c, t, names, func(row []any) error { return insert.Run(row...) })
 			if err = errors.Join(err, insert.Finalize()); err != nil {
 				return err
 			}

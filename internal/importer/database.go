@@ -151,7 +151,7 @@ func (s *sqliteSource) each(sql string, args []string, fn func(n int64, row []ce
 	}
 	defer func() { _ = st.Finalize() }()
 	for i, a := range args {
-		if err := st.BindText(i+1, a); err != nil {
+		if err := st.Bind(i+1, a); err != nil {
 			return s.broken(err)
 		}
 	}

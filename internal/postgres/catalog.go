@@ -229,11 +229,7 @@ func (k *catalog) rows(db *sqlite.Conn, sql string, args ...any) (list [][]any) 
 			k.err = err
 			return list
 		}
-		row := make([]any, st.ColumnCount())
-		for i := range row {
-			row[i] = st.Column(i)
-		}
-		list = append(list, row)
+		list = append(list, st.Row())
 	}
 }
 

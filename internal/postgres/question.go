@@ -34,21 +34,15 @@ func (c *session) ask(w wordList, args []any) (*answer, error) {
 		c.Log.Warn("a tool asked what the catalog does not know", "question", w.String(), "error", err)
 		return nil, &sqlError{"0A000", "the catalog cannot answer that: " + err.Error(), "Please report the question and the tool."}
 	}
-	for i, v := range args[:min(len(args), st.ParamCount())] {
-		if err := st.Bind(i+1, v); err != nil {
-			return nil, err
-		}
+	if err := st.BindAll(args[:min(len(args), st.ParamCount())]...); err != nil {
+		return nil, err
 	}
 	read := func() ([]any, error) {
 		more, err := st.Step()
 		if err != nil || !more {
 			return nil, err
 		}
-		row := make([]any, st.ColumnCount())
-		for i := range row {
-			row[i] = st.Column(i)
-		}
-		return row, nil
+		return st.Row(), nil
 	}
 	var rows [][]any // buffered, because another query may arrive before the last row was read
 	size := 0

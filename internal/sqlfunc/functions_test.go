@@ -71,7 +71,7 @@ func TestWeights(t *testing.T) {
 			t.Fatalf("%s: %v", expr, err)
 		}
 		defer st.Finalize()
-		if err := st.BindInt64(1, int64(n)); err != nil {
+		if err := st.Bind(1, int64(n)); err != nil {
 			t.Fatal(err)
 		}
 		start := time.Now()

@@ -36,10 +36,10 @@ func (x transfer) run(i int) error {
 		return err
 	}
 	for j, delta := range [2]int64{-1, 1} {
-		if err := x.update.BindText(1, benchNames[(i*7+j*13)%benchRows]); err != nil {
+		if err := x.update.Bind(1, benchNames[(i*7+j*13)%benchRows]); err != nil {
 			return err
 		}
-		if err := x.update.BindInt64(2, delta); err != nil {
+		if err := x.update.Bind(2, delta); err != nil {
 			return err
 		}
 		if _, err := x.update.Step(); err != nil {

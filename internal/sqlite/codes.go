@@ -11,17 +11,13 @@ type Code int
 const (
 	CodeOK         Code = sqlite3.SQLITE_OK
 	CodeError      Code = sqlite3.SQLITE_ERROR
-	CodeAbort      Code = sqlite3.SQLITE_ABORT
 	CodeBusy       Code = sqlite3.SQLITE_BUSY
-	CodeLocked     Code = sqlite3.SQLITE_LOCKED
 	CodeNoMem      Code = sqlite3.SQLITE_NOMEM
 	CodeReadOnly   Code = sqlite3.SQLITE_READONLY
 	CodeInterrupt  Code = sqlite3.SQLITE_INTERRUPT
 	CodeIOErr      Code = sqlite3.SQLITE_IOERR
-	CodeCorrupt    Code = sqlite3.SQLITE_CORRUPT
 	CodeFull       Code = sqlite3.SQLITE_FULL
 	CodeCantOpen   Code = sqlite3.SQLITE_CANTOPEN
-	CodeSchema     Code = sqlite3.SQLITE_SCHEMA
 	CodeTooBig     Code = sqlite3.SQLITE_TOOBIG
 	CodeConstraint Code = sqlite3.SQLITE_CONSTRAINT
 	CodeMismatch   Code = sqlite3.SQLITE_MISMATCH
@@ -48,19 +44,17 @@ type Limit int32
 
 // The limits, with their units.
 const (
-	LimitLength        Limit = sqlite3.SQLITE_LIMIT_LENGTH              // bytes of a string, blob or row
-	LimitSQLLength     Limit = sqlite3.SQLITE_LIMIT_SQL_LENGTH          // bytes of a statement
-	LimitColumn        Limit = sqlite3.SQLITE_LIMIT_COLUMN              // columns of a table, result, index
-	LimitExprDepth     Limit = sqlite3.SQLITE_LIMIT_EXPR_DEPTH          // height of an expression tree
-	LimitCompound      Limit = sqlite3.SQLITE_LIMIT_COMPOUND_SELECT     // terms of a compound SELECT
-	LimitVDBEOp        Limit = sqlite3.SQLITE_LIMIT_VDBE_OP             // instructions of a statement
-	LimitFunctionArg   Limit = sqlite3.SQLITE_LIMIT_FUNCTION_ARG        // arguments of a function
-	LimitAttached      Limit = sqlite3.SQLITE_LIMIT_ATTACHED            // attached databases, at most 10
-	LimitLikePattern   Limit = sqlite3.SQLITE_LIMIT_LIKE_PATTERN_LENGTH // bytes of a LIKE or GLOB pattern
-	LimitVariable      Limit = sqlite3.SQLITE_LIMIT_VARIABLE_NUMBER     // highest parameter number
-	LimitTriggerDepth  Limit = sqlite3.SQLITE_LIMIT_TRIGGER_DEPTH       // recursion of triggers
-	LimitWorkerThreads Limit = sqlite3.SQLITE_LIMIT_WORKER_THREADS      // helper threads of a statement
-	LimitParserDepth   Limit = sqlite3.SQLITE_LIMIT_PARSER_DEPTH        // depth of the parser's stack
+	LimitLength       Limit = sqlite3.SQLITE_LIMIT_LENGTH              // bytes of a string, blob or row
+	LimitSQLLength    Limit = sqlite3.SQLITE_LIMIT_SQL_LENGTH          // bytes of a statement
+	LimitColumn       Limit = sqlite3.SQLITE_LIMIT_COLUMN              // columns of a table, result, index
+	LimitExprDepth    Limit = sqlite3.SQLITE_LIMIT_EXPR_DEPTH          // height of an expression tree
+	LimitCompound     Limit = sqlite3.SQLITE_LIMIT_COMPOUND_SELECT     // terms of a compound SELECT
+	LimitVDBEOp       Limit = sqlite3.SQLITE_LIMIT_VDBE_OP             // instructions of a statement
+	LimitFunctionArg  Limit = sqlite3.SQLITE_LIMIT_FUNCTION_ARG        // arguments of a function
+	LimitAttached     Limit = sqlite3.SQLITE_LIMIT_ATTACHED            // attached databases, at most 10
+	LimitLikePattern  Limit = sqlite3.SQLITE_LIMIT_LIKE_PATTERN_LENGTH // bytes of a LIKE or GLOB pattern
+	LimitVariable     Limit = sqlite3.SQLITE_LIMIT_VARIABLE_NUMBER     // highest parameter number
+	LimitTriggerDepth Limit = sqlite3.SQLITE_LIMIT_TRIGGER_DEPTH       // recursion of triggers
 )
 
 // Type is the storage class of a value.

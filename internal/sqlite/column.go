@@ -27,6 +27,14 @@ func (s *Stmt) ColumnName(i int) string {
 	return cString(sqlite3.Xsqlite3_column_name(s.c.tls, s.h, int32(i)))
 }
 
+// ColumnNames returns the names of all columns, nil for a statement without result rows.
+func (s *Stmt) ColumnNames() (names []string) {
+	for i := range s.columns {
+		names = append(names, s.ColumnName(i))
+	}
+	return names
+}
+
 // ColumnDecltype returns the declared type of the table column behind column
 // i, "" for an expression.
 func (s *Stmt) ColumnDecltype(i int) string {
@@ -68,16 +76,6 @@ func (s *Stmt) ColumnText(i int) string {
 	return string(textView(s.c.tls, sqlite3.Xsqlite3_column_value(s.c.tls, s.h, int32(i))))
 }
 
-// ColumnBlob returns a copy of the bytes of column i; NULL gives nil, the empty
-// blob an empty slice.
-func (s *Stmt) ColumnBlob(i int) []byte {
-	b := s.ColumnView(i)
-	if b == nil && s.ColumnType(i) == Null {
-		return nil
-	}
-	return append(make([]byte, 0, len(b)), b...)
-}
-
 // ColumnView returns the bytes of column i, a text or blob, without copying. The bytes
 // are valid until the next Step, Reset or Finalize. Do not write them.
 func (s *Stmt) ColumnView(i int) []byte {
@@ -94,6 +92,15 @@ func (s *Stmt) Column(i int) any {
 		return nil
 	}
 	return valueOf(s.c.tls, sqlite3.Xsqlite3_column_value(s.c.tls, s.h, int32(i)))
+}
+
+// Row returns all columns of the current row.
+func (s *Stmt) Row() []any {
+	row := make([]any, s.columns)
+	for i := range row {
+		row[i] = s.Column(i)
+	}
+	return row
 }
 
 // valueOf copies an sqlite3_value as nil, int64, float64, string or []byte.

@@ -48,16 +48,16 @@ func TestValuesComeBackAsTheyWent(t *testing.T) {
 	}
 	wantError(t, put.Bind(1, 7), CodeMisuse, "cannot bind a int")
 	wantError(t, put.Bind(2, "x"), CodeRange, "")
-	wantError(t, put.BindInt64(0, 1), CodeRange, "")
-	wantError(t, put.BindText(-1, "x"), CodeRange, "")
+	wantError(t, put.Bind(0, int64(1)), CodeRange, "")
+	wantError(t, put.Bind(-1, "x"), CodeRange, "")
 
 	// A limit also holds for values. A refused value is neither leaked nor bound.
 	c.Limit(LimitLength, 100)
 	for _, n := range []int{101, 100_000} {
-		wantError(t, put.BindText(1, strings.Repeat("x", n)), CodeTooBig, "")
-		wantError(t, put.BindBlob(1, make([]byte, n)), CodeTooBig, "")
+		wantError(t, put.Bind(1, strings.Repeat("x", n)), CodeTooBig, "")
+		wantError(t, put.Bind(1, make([]byte, n)), CodeTooBig, "")
 	}
-	check(t, put.BindText(1, "short"))
+	check(t, put.Bind(1, "short"))
 	_, err := put.Step()
 	check(t, err)
 	_, err = get.Step()
@@ -96,17 +96,17 @@ func TestStatementFacts(t *testing.T) {
 	if !s.ReadOnly() {
 		t.Error("a SELECT is read-only")
 	}
-	check(t, s.BindInt64(1, 2))
-	check(t, s.BindText(5, "it's"))
-	check(t, s.BindInt64(6, 0))
+	check(t, s.Bind(1, int64(2)))
+	check(t, s.Bind(5, "it's"))
+	check(t, s.Bind(6, int64(0)))
 	row, err := s.Step()
 	check(t, err)
 	if !row || s.ColumnText(0) != "tea" || s.ColumnInt64(1) != 7 || string(s.ColumnView(2)) != "it's" {
 		t.Error("wrong row")
 	}
-	wantError(t, s.BindInt64(1, 3), CodeMisuse, "Reset it")
+	wantError(t, s.Bind(1, int64(3)), CodeMisuse, "Reset it")
 	check(t, s.Reset())
-	check(t, s.BindNull(6))
+	check(t, s.Bind(6, nil))
 	row, err = s.Step()
 	if check(t, err); row {
 		t.Error("a row in spite of @min = NULL")
@@ -115,7 +115,7 @@ func TestStatementFacts(t *testing.T) {
 	check(t, s.Finalize())
 	_, err = s.Step()
 	wantError(t, err, CodeMisuse, "finalized")
-	if s.ColumnText(0) != "" || s.Column(0) != nil || s.ColumnBlob(0) != nil {
+	if s.ColumnText(0) != "" || s.Column(0) != nil || s.ColumnView(0) != nil {
 		t.Error("a finalized statement has values")
 	}
 
@@ -258,8 +258,8 @@ func TestNothingLeaks(t *testing.T) {
 		_ = c.Exec("SELECT bad syntax")
 		s := prepare(t, c, "INSERT INTO t VALUES (?1, ?2)")
 		for _, n := range []int{10, 1000, 100_000} {
-			check(t, s.BindText(1, strings.Repeat("x", n)))
-			check(t, s.BindBlob(2, make([]byte, n)))
+			check(t, s.Bind(1, strings.Repeat("x", n)))
+			check(t, s.Bind(2, make([]byte, n)))
 			_, err = s.Step()
 			check(t, err)
 		}

@@ -85,7 +85,7 @@ func TestTrapStrictTextTakesAnyBytes(t *testing.T) {
 	c := open(t, "CREATE TABLE t(s TEXT) STRICT")
 	s := prepare(t, c, "INSERT INTO t VALUES (?1)")
 	for _, v := range []string{"\xff\xfe", "a\x00b"} {
-		check(t, s.BindText(1, v))
+		check(t, s.Bind(1, v))
 		_, err := s.Step()
 		check(t, err)
 	}

@@ -2,7 +2,6 @@ package sqlite
 
 import (
 	"fmt"
-	"math"
 	"runtime"
 	"unsafe"
 
@@ -36,7 +35,7 @@ type Cursor interface {
 	// Filter starts a scan with the plan of BestIndex. args are the values of the chosen
 	// constraints, in order of ArgIndex, without conversion to the column's type. The cursor
 	// must not keep args after Filter returns, but may keep its strings and slices.
-	Filter(idxNum int, idxStr string, args []any) error
+	Filter(idxStr string, args []any) error
 	// Next goes to the next row. SQLite calls it only while EOF is false.
 	Next() error
 	EOF() bool
@@ -214,14 +213,14 @@ func vtabClose(_ *libc.TLS, p uintptr) (rc int32) {
 	return sqlite3.SQLITE_OK
 }
 
-func vtabFilter(_ *libc.TLS, p uintptr, idxNum int32, idxStr uintptr, argc int32, argv uintptr) (rc int32) {
+func vtabFilter(_ *libc.TLS, p uintptr, _ int32, idxStr uintptr, argc int32, argv uintptr) (rc int32) {
 	cur := cursorAt(p)
 	c := cur.t.c
 	defer c.caught("filtering a virtual table", &rc, sqlite3.SQLITE_ERROR)
 	base := len(c.args)
 	args := c.pushArgs(argc, argv)
 	defer c.popArgs(base)
-	if err := cur.impl.Filter(int(idxNum), cur.t.names.get(idxStr), args); err != nil {
+	if err := cur.impl.Filter(cur.t.names.get(idxStr), args); err != nil {
 		return cur.t.fail(err)
 	}
 	return sqlite3.SQLITE_OK
@@ -300,11 +299,9 @@ type Order struct {
 type IndexInfo struct {
 	Constraints []Constraint
 	OrderBy     []Order
-	ColumnsUsed uint64 // bit i: the query reads column i; bit 63: any column from 63 on
 
 	// The answer.
-	IdxNum          int // passed to Filter
-	IdxStr          string
+	IdxStr          string  // passed to Filter
 	OrderByConsumed bool    // the cursor gives the rows in the order of OrderBy
 	EstimatedCost   float64 // 0: the cost of a full scan
 	EstimatedRows   int64   // 0: SQLite's guess
@@ -316,7 +313,7 @@ func vtabBestIndex(tls *libc.TLS, p, pInfo uintptr) (rc int32) {
 	defer t.c.caught("planning a virtual table", &rc, sqlite3.SQLITE_ERROR)
 	x := deref[sqlite3.Sqlite3_index_info](pInfo)
 	in := unsafe.Slice(deref[sqlite3.Tsqlite3_index_constraint](x.FaConstraint), x.FnConstraint)
-	info := IndexInfo{Constraints: make([]Constraint, len(in)), ColumnsUsed: x.FcolUsed}
+	info := IndexInfo{Constraints: make([]Constraint, len(in))}
 	for i, k := range in {
 		info.Constraints[i] = Constraint{Column: int(k.FiColumn), Op: Operator(k.Fop), Usable: k.Fusable != 0,
 			Collation: t.names.get(sqlite3.Xsqlite3_vtab_collation(tls, pInfo, int32(i)))}
@@ -327,8 +324,8 @@ func vtabBestIndex(tls *libc.TLS, p, pInfo uintptr) (rc int32) {
 	if err := t.impl.BestIndex(&info); err != nil {
 		return t.fail(err)
 	}
-	if info.IdxNum < math.MinInt32 || info.IdxNum > math.MaxInt32 || len(info.Constraints) != len(in) {
-		return t.fail(misuse("BestIndex: plan number %d, %d constraints", info.IdxNum, len(info.Constraints)))
+	if len(info.Constraints) != len(in) {
+		return t.fail(misuse("BestIndex: %d constraints, not %d", len(info.Constraints), len(in)))
 	}
 	use := unsafe.Slice(deref[sqlite3.Tsqlite3_index_constraint_usage](x.FaConstraintUsage), x.FnConstraint)
 	for i, k := range info.Constraints {
@@ -337,7 +334,6 @@ func vtabBestIndex(tls *libc.TLS, p, pInfo uintptr) (rc int32) {
 			use[i].Fomit = 1
 		}
 	}
-	x.FidxNum = int32(info.IdxNum)
 	if info.IdxStr != "" {
 		z, err := t.c.newString(info.IdxStr)
 		if err != nil {

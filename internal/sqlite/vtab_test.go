@@ -32,11 +32,11 @@ func (t numbersTable) Open() (Cursor, error)    { return &numbersCursor{end: int
 
 type numbersCursor struct{ i, end int }
 
-func (c *numbersCursor) Filter(int, string, []any) error { c.i = 0; return nil }
-func (c *numbersCursor) Next() error                     { c.i++; return nil }
-func (c *numbersCursor) EOF() bool                       { return c.i >= c.end }
-func (c *numbersCursor) Rowid() (int64, error)           { return int64(c.i), nil }
-func (c *numbersCursor) Close() error                    { return nil }
+func (c *numbersCursor) Filter(string, []any) error { c.i = 0; return nil }
+func (c *numbersCursor) Next() error                { c.i++; return nil }
+func (c *numbersCursor) EOF() bool                  { return c.i >= c.end }
+func (c *numbersCursor) Rowid() (int64, error)      { return int64(c.i), nil }
+func (c *numbersCursor) Close() error               { return nil }
 func (c *numbersCursor) Column(r *Result, i int) error {
 	if i == 0 {
 		r.Int64(int64(c.i))
@@ -104,7 +104,7 @@ type sortedCursor struct {
 	rows []sortedRow
 }
 
-func (c *sortedCursor) Filter(_ int, idxStr string, args []any) error {
+func (c *sortedCursor) Filter(idxStr string, args []any) error {
 	c.rows = c.s.rows
 	for i, letter := range idxStr {
 		arg, ok := args[i].(string)
