@@ -3,7 +3,8 @@ package ledger
 import (
 	"encoding/hex"
 	"fmt"
-	"sort"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -28,11 +29,7 @@ func CallText(contract, action string, a *sqlcontract.Action, args map[string]an
 		}
 	}
 	if len(names) != len(args) {
-		names = names[:0]
-		for n := range args {
-			names = append(names, n)
-		}
-		sort.Strings(names)
+		names = slices.Sorted(maps.Keys(args))
 	}
 	parts := make([]string, len(names))
 	for i, n := range names {

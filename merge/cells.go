@@ -42,10 +42,7 @@ type runAction func(action string, c Cell) (v any, ok bool, err error)
 // KindDenied if one applies. settle gives the merged value or the kind of conflict. An
 // error means that the merge could not be computed.
 func (r Rule) settle(c Cell, s Kind, run runAction) (any, Kind, error) {
-	conflict := KindCell
-	if s != "" {
-		conflict = s
-	}
+	conflict := cmp.Or(s, KindCell)
 	if s == KindDenied {
 		return nil, conflict, nil
 	}

@@ -108,8 +108,7 @@ func look(dir string, o Options, logs map[string]uint64) (later []string, lost *
 		if err == nil {
 			err = failed
 		}
-		var damaged *CorruptError
-		if failed == nil || !errors.As(failed, &damaged) {
+		if _, damaged := errors.AsType[*CorruptError](failed); !damaged {
 			break
 		}
 	}

@@ -33,8 +33,7 @@ func (c *compiler) textAsName(sql string) int {
 	if st != nil {
 		st.Finalize()
 	}
-	var e *sqlite.Error
-	if errors.As(err, &e) && strings.Contains(e.Message, "syntax error") {
+	if e, ok := errors.AsType[*sqlite.Error](err); ok && strings.Contains(e.Message, "syntax error") {
 		if at, ok := texts[e.Offset]; ok {
 			return at
 		}

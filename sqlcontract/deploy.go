@@ -445,8 +445,7 @@ func (d *deploy) rebuildInvariants(c *Contract, totals []*sums) error {
 // refusedInvariant turns a violated INVARIANT into AG0442. AG0421 stays, since the next tier may
 // allow the long row.
 func (d *deploy) refusedInvariant(err error) error {
-	var f *failure
-	if errors.As(err, &f) && f.code != "AG0420" && (f != tooLong || d.meter.last()) {
+	if f, ok := errors.AsType[*failure](err); ok && f.code != "AG0420" && (f != tooLong || d.meter.last()) {
 		return fail("AG0442", f.text)
 	}
 	return err

@@ -98,9 +98,8 @@ func (s *Session) findPayer(tx VerifiedTransaction) (string, error) {
 	}
 	answer, err := s.askCoin("payer", string(h.Account), int64(most))
 	payer, _ := answer.(string)
-	var f *failure
-	switch {
-	case errors.As(err, &f):
+	switch f, failed := errors.AsType[*failure](err); {
+	case failed:
 		return "", p.unusable(f)
 	case err == nil && (payer == "" || len(payer) > maxPayer):
 		return "", fault.New(codePoor, "Get coins or a sponsor, or give the call a lower limit with --gas.",

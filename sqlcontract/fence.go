@@ -141,12 +141,8 @@ func engineTable(name string) bool {
 	case "dbstat", "geopoly", "jsonb_each", "jsonb_tree":
 		return true
 	}
-	for _, prefix := range []string{"sqlite_", "pragma_", "aergo_", "fts5", "rtree"} {
-		if strings.HasPrefix(name, prefix) {
-			return true
-		}
-	}
-	return false
+	prefixes := []string{"sqlite_", "pragma_", "aergo_", "fts5", "rtree"}
+	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
 func (f *fence) deny(word, why, next string) sqlite.Verdict {

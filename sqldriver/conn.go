@@ -1,6 +1,7 @@
 package sqldriver
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"database/sql/driver"
@@ -121,10 +122,7 @@ func (c *conn) QueryContext(ctx context.Context, query string, args []driver.Nam
 		}
 		return &rows{r}, nil
 	}
-	rev := c.rev
-	if c.block != "" {
-		rev = c.block
-	}
+	rev := cmp.Or(c.block, c.rev)
 	r, err := c.repo.Query(ctx, rev, query, list...)
 	if fault.Is(err, "AG0107") && c.key != nil && c.block == "" { // UPDATE … RETURNING
 		var res repo.Result
@@ -199,10 +197,7 @@ func (r *rows) Close() error { return r.r.Close() }
 
 func (r *rows) Next(dest []driver.Value) error {
 	if !r.r.Next() {
-		if err := r.r.Err(); err != nil {
-			return err
-		}
-		return io.EOF
+		return cmp.Or(r.r.Err(), io.EOF)
 	}
 	for i, v := range r.r.Values() {
 		dest[i] = v

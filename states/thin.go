@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -208,9 +209,7 @@ func (s *Store) remove(keep []objectstore.Hash, spare []stored, dry bool) (Store
 		return Stored{}, nil
 	}
 	s.mu.RLock()
-	for root := range s.tips {
-		keep = append(keep, root)
-	}
+	keep = slices.AppendSeq(keep, maps.Keys(s.tips))
 	s.mu.RUnlock()
 	var removed Stored
 	batch, size := s.db.NewBatch(), 0

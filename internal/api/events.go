@@ -35,10 +35,7 @@ func events(api huma.API) {
 		if c.Done != nil {
 			return nil, c.problem(fault.New("AG0113", "Poll /log instead. Send the header If-None-Match, so that the answer is empty when nothing is new.", "a host of many ledgers has no streams"))
 		}
-		since := in.Since
-		if in.Last != "" {
-			since = in.Last
-		}
+		since := cmp.Or(in.Last, in.Since)
 		var after objectstore.Hash
 		if since != "0" {
 			since = cmp.Or(since, in.Branch)

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"crypto"
 	"encoding/json"
 	"errors"
@@ -382,10 +383,7 @@ func (a *app) atRevision(r *repo.Repository, given string) (at *repo.Repository,
 }
 
 func (a *app) ls(c *ucli.Context, r *repo.Repository) error {
-	given := c.Args().First()
-	if given == "" {
-		given = "/"
-	}
+	given := cmp.Or(c.Args().First(), "/")
 	r, rev, folder, err := a.atRevision(r, given)
 	if err != nil {
 		return err

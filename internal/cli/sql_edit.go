@@ -353,7 +353,8 @@ func (w words) arguments(action, sign string) (names []string) {
 }
 
 func (w words) sqlCandidates(head, word string) []string {
-	if table, _, ok := cutLast(word, "."); ok { // shop.item.sku, item.sku, shop.item
+	if dot := strings.LastIndex(word, "."); dot >= 0 { // shop.item.sku, item.sku, shop.item
+		table := word[:dot]
 		list := each(w.Columns[strings.ToLower(strings.ReplaceAll(table, `"`, ""))], func(c string) string { return table + "." + aergosql.Name(c) })
 		return append(list, inSQL(w.Tables...)...)
 	}
@@ -378,11 +379,4 @@ func (w words) sqlCandidates(head, word string) []string {
 // inSQL writes names such as shop.order in SQL: shop."order".
 func inSQL(names ...string) []string {
 	return each(names, func(name string) string { return strings.Join(each(strings.Split(name, "."), aergosql.Name), ".") })
-}
-
-func cutLast(s, sep string) (before, after string, ok bool) {
-	if i := strings.LastIndex(s, sep); i >= 0 {
-		return s[:i], s[i+len(sep):], true
-	}
-	return s, "", false
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"crypto"
 	"fmt"
 	"os"
@@ -138,10 +139,7 @@ func (a *app) cloneStore(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	given := c.Args().Get(1)
-	if given == "" {
-		given = path.Base(filepath.ToSlash(address))
-	}
+	given := cmp.Or(c.Args().Get(1), path.Base(filepath.ToSlash(address)))
 	r, err := repo.Restore(a.path(given), repo.Kept{Address: address}, id, repo.Options{Bucket: bucket.Open})
 	if err != nil {
 		return err

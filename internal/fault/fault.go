@@ -69,11 +69,7 @@ func (e *Error) Hint() string { return e.Next }
 // Of returns the fault in err's chain, or nil. It also returns nil if this machine had
 // trouble: then the fault may be wrong.
 func Of(err error) *Error {
-	if err == nil {
-		return nil
-	}
-	var e *Error
-	if troubleIn(err) == nil && errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok && troubleIn(err) == nil {
 		return e
 	}
 	return nil

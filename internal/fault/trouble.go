@@ -34,11 +34,7 @@ func Trouble(err error) bool {
 }
 
 func troubleIn(err error) *trouble {
-	if err == nil { // the common case; the code below allocates
-		return nil
-	}
-	var t *trouble
-	errors.As(err, &t)
+	t, _ := errors.AsType[*trouble](err)
 	return t
 }
 

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/durable"
@@ -42,10 +43,5 @@ func Ban(dir string, list []objectstore.Account) error {
 // Bars tells whether a repository has banned the holder of a key. If the list cannot be read, everybody counts as banned.
 func Bars(dir string, key []byte) bool {
 	list, err := Banned(dir)
-	for _, who := range list {
-		if who == accountOf(key) {
-			return true
-		}
-	}
-	return err != nil
+	return err != nil || slices.Contains(list, accountOf(key))
 }

@@ -3,6 +3,7 @@ package host
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/dd"
@@ -140,10 +141,5 @@ func readersOf(state dd.State) ([]objectstore.Account, error) {
 			}
 		}
 	}
-	list := make([]objectstore.Account, 0, len(found))
-	for a := range found {
-		list = append(list, a)
-	}
-	slices.Sort(list)
-	return list, nil
+	return slices.Sorted(maps.Keys(found)), nil
 }

@@ -71,12 +71,7 @@ type ForeignKey struct {
 
 // index gives the place of a column, or -1.
 func (t *Table) index(name string) int {
-	for i := range t.Columns {
-		if t.Columns[i].Name == name {
-			return i
-		}
-	}
-	return -1
+	return slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == name })
 }
 
 // place says where a row is in the file.

@@ -1,6 +1,7 @@
 package login
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -157,10 +158,7 @@ func left(e *ldap.Entry) bool {
 
 // read finds the groups of a person.
 func (d *directory) read(c *ldap.Conn, e *ldap.Entry) (p person, err error) {
-	p = person{Issuer: d.People, name: e.GetAttributeValue("uid")}
-	if p.name == "" {
-		p.name = e.GetAttributeValue("sAMAccountName")
-	}
+	p = person{Issuer: d.People, name: cmp.Or(e.GetAttributeValue("uid"), e.GetAttributeValue("sAMAccountName"))}
 	for _, name := range lasting {
 		if id := e.GetRawAttributeValue(name); len(id) > 0 && p.Subject == "" {
 			p.Subject = fmt.Sprintf("(%s=%s)", name, ldap.EscapeFilter(string(id))) // the filter that finds this user

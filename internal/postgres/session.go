@@ -485,14 +485,13 @@ var states = map[string]string{
 func (c *session) fail(err error) {
 	c.failed = c.in != nil
 	e := &pgproto3.ErrorResponse{Severity: "ERROR", SeverityUnlocalized: "ERROR", Code: "XX000"}
-	var known *sqlError
 	if f := fault.Public(err); f != nil {
 		e.Message, e.Hint = f.ID+" "+f.What, f.Next
 		if e.Code = states[f.ID]; e.Code == "" {
 			e.Code = states[f.ID[:4]]
 		}
 		e.Code = cmp.Or(e.Code, "XX000")
-	} else if errors.As(err, &known) {
+	} else if known, ok := errors.AsType[*sqlError](err); ok {
 		e.Code, e.Message, e.Hint = known.state, known.what, known.next
 	} else {
 		c.Log.Error("a statement failed", "error", err)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -20,12 +21,7 @@ func (s Span) meets(low, high []byte) bool {
 }
 
 func wanted(spans []Span, low, high []byte) bool {
-	for _, s := range spans {
-		if s.meets(low, high) {
-			return true
-		}
-	}
-	return len(spans) == 0
+	return len(spans) == 0 || slices.ContainsFunc(spans, func(s Span) bool { return s.meets(low, high) })
 }
 
 // Wanted describes the parts of a state that a receiver lacks.

@@ -1,6 +1,9 @@
 package sqlfunc
 
-import "sort"
+import (
+	"maps"
+	"slices"
+)
 
 // functions is the allow list: every SQL function that an action, view, trigger, CHECK, index
 // or generated column may use, with its weight. Each is deterministic, depends only on its
@@ -86,11 +89,4 @@ func Refusal(name string) (why, next string) {
 }
 
 // Names gives the allowed functions in alphabetical order, for "did you mean".
-func Names() []string {
-	names := make([]string, 0, len(functions))
-	for n := range functions {
-		names = append(names, n)
-	}
-	sort.Strings(names)
-	return names
-}
+func Names() []string { return slices.Sorted(maps.Keys(functions)) }

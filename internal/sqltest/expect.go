@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -65,7 +66,7 @@ func (w *world) compare(off int, what string, columns []string, want, came [][]a
 	if len(want) == len(came) {
 		same := true
 		for i := range want {
-			same = same && equalRow(want[i], came[i])
+			same = same && slices.EqualFunc(want[i], came[i], equal)
 		}
 		if same {
 			return nil
@@ -81,18 +82,6 @@ func (w *world) compare(off int, what string, columns []string, want, came [][]a
 	err := fault.Of(w.failed(off, "%s other rows (- expected, + came)", what))
 	err.What += difference(columns, want, came)
 	return err
-}
-
-func equalRow(a, b []any) bool {
-	if len(a) != len(b) {
-		return false
-	}
-	for i := range a {
-		if !equal(a[i], b[i]) {
-			return false
-		}
-	}
-	return true
 }
 
 // equal compares cells by type and value. Here NULL equals NULL.

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
@@ -17,12 +18,7 @@ type Extensions map[uint64]Raw
 // reports whether the caller understands a key; nil means that it understands none.
 func (e Extensions) Check(known func(key uint64) bool) error {
 	// Sorted, so that the same extensions always give the same error.
-	keys := make([]uint64, 0, len(e))
-	for key := range e {
-		keys = append(keys, key)
-	}
-	slices.Sort(keys)
-	for _, key := range keys {
+	for _, key := range slices.Sorted(maps.Keys(e)) {
 		if key%2 == 0 && (known == nil || !known(key)) {
 			return fault.Unknown("the required extension", key)
 		}

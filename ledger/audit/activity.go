@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -113,10 +114,7 @@ func (v *run) noted(b branch.Block, txs []ledger.Body, receipts []sqlcontract.Re
 		}
 		merged = rec.Verdicts
 	}
-	on := a.names.Branches[b.Branch]
-	if on == "" { // its name was deleted
-		on = b.Branch.Short()
-	}
+	on := cmp.Or(a.names.Branches[b.Branch], b.Branch.Short()) // a deleted branch has no name
 	for i, t := range txs {
 		if i < len(merged) && v.checked[merged[i].Block] { // it counts in its own block
 			continue

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 
@@ -401,11 +401,7 @@ func cellsJSON(names []string, values []any) string {
 
 // argumentsJSON formats arguments as a JSON object, sorted by name.
 func argumentsJSON(args map[string]any) string {
-	names := make([]string, 0, len(args))
-	for n := range args {
-		names = append(names, n)
-	}
-	sort.Strings(names)
+	names := slices.Sorted(maps.Keys(args))
 	values := make([]any, len(names))
 	for i, n := range names {
 		values[i] = args[n]
