@@ -193,11 +193,7 @@ func Transactions(db *objectstore.DB, first []byte, fn func(half objectstore.Has
 
 // Placed tells whether the index says that a block lists a transaction.
 func Placed(db *objectstore.DB, tx, block objectstore.Hash) (bool, error) {
-	_, err := db.Index(placeKey(tx, block))
-	if errors.Is(err, objectstore.ErrNotFound) {
-		return false, nil
-	}
-	return err == nil, err
+	return objectstore.Exists(db.Index(placeKey(tx, block)))
 }
 
 // PutPlaces adds the places of a block's transactions to the index.

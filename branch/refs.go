@@ -239,11 +239,7 @@ func Current(refs objectstore.Refs) (Name, error) {
 // SetCurrent makes a branch the current one. It does not check that the branch exists,
 // because Create may be in the same batch.
 func SetCurrent(b objectstore.Batch, refs objectstore.Refs, name Name) error {
-	old, err := refs.Ref(refCurrent)
-	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
-		return err
-	}
-	return b.SetRef(refCurrent, old, []byte(name))
+	return objectstore.ReplaceRef(b, refs, refCurrent, []byte(name))
 }
 
 func headRef(id ID) string { return refHead + id.String() }

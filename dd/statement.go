@@ -467,11 +467,7 @@ func (d *Directory) PutStatement(b objectstore.Batch, st Statement, seal []byte)
 	if err := b.PutSeal(id, seal); err != nil {
 		return err
 	}
-	before, err := d.refs.Ref(nameStated(st))
-	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
-		return err
-	}
-	if err := b.SetRef(nameStated(st), before, id[:]); err != nil {
+	if err := objectstore.ReplaceRef(b, d.refs, nameStated(st), id[:]); err != nil {
 		return err
 	}
 	return b.SetRef(refStatement+st.Branch.String(), old, id[:])

@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -36,11 +35,7 @@ func goesOn(b objectstore.Batch, store *objectstore.DB, id objectstore.Hash) err
 }
 
 func isCopied(store *objectstore.DB, id objectstore.Hash) (bool, error) {
-	_, err := store.Ref(refCopied + id.String())
-	if errors.Is(err, objectstore.ErrNotFound) {
-		return false, nil
-	}
-	return err == nil, err
+	return objectstore.Exists(store.Ref(refCopied + id.String()))
 }
 
 // mayProduce checks whether an account may make the next block of a branch, or publish its head, in

@@ -43,11 +43,7 @@ func erasesMore(b objectstore.Batch) error {
 }
 
 func (r *Repository) noted(key string) (bool, error) {
-	_, err := r.ledger.Store().Index([]byte(key))
-	if errors.Is(err, objectstore.ErrNotFound) {
-		return false, nil
-	}
-	return err == nil, err
+	return objectstore.Exists(r.ledger.Store().Index([]byte(key)))
 }
 
 // eraseDue deletes erased values, if there may be any: after a change of the directory, a fetch or

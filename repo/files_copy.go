@@ -40,9 +40,8 @@ func (r *Repository) fetchFiles(ctx context.Context, from Source, o FetchOptions
 	if !ok || o.may != nil || err != nil {
 		return err
 	}
-	_, err = r.ledger.Store().Ref(refNoFiles)
-	without := err == nil
-	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+	without, err := objectstore.Exists(r.ledger.Store().Ref(refNoFiles))
+	if err != nil {
 		return err
 	}
 	if change := o.NoFiles && !without || o.AllFiles && without; change {

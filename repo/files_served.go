@@ -347,9 +347,7 @@ func (j *judge) knows(named []sqlcontract.File) (bool, error) {
 		if read[id] {
 			continue
 		}
-		if _, err := j.ledger.Store().Index(f.sentKey(id)); errors.Is(err, objectstore.ErrNotFound) {
-			return false, nil
-		} else if err != nil {
+		if sent, err := objectstore.Exists(j.ledger.Store().Index(f.sentKey(id))); !sent {
 			return false, err
 		}
 	}

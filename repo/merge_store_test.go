@@ -76,7 +76,7 @@ func FuzzOpenMerge(f *testing.F) {
 		err := r.update(func(b objectstore.Batch) error {
 			for name, value := range refs {
 				if len(value) > 0 {
-					if err := r.replaceRef(b, name, value); err != nil {
+					if err := objectstore.ReplaceRef(b, r.ledger.Store(), name, value); err != nil {
 						return err
 					}
 				}

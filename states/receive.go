@@ -19,11 +19,8 @@ const allRows = "*"
 // If contract is not empty, the state has only the rows of that contract and of the system contracts.
 func (s *Store) Received(b objectstore.Batch, block branch.Block, contract string, bytes int64) error {
 	contract = cmp.Or(contract, allRows)
-	was, err := s.db.Ref(refReceived + block.ID.String())
-	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
-		return err
-	}
-	return errors.Join(b.SetRef(refReceived+block.ID.String(), was, []byte(contract)), stored{root: block.State, bytes: bytes, Block: block}.put(b))
+	err := objectstore.ReplaceRef(b, s.db, refReceived+block.ID.String(), []byte(contract))
+	return errors.Join(err, stored{root: block.State, bytes: bytes, Block: block}.put(b))
 }
 
 // HasReceived tells whether the state of a shallow block was received, and of which contract; empty: the

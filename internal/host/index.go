@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -43,15 +44,9 @@ func accountOf(key []byte) objectstore.Account {
 
 // readers tells whether the holder of a key may read a ledger, and whether everybody may. It always does both lookups.
 func (x index) readers(place string, key []byte) (he, all bool, err error) {
-	has := func(who objectstore.Account) bool {
-		_, e := x.db.Index(readerKey(place, who))
-		if e != nil && !errors.Is(e, objectstore.ErrNotFound) {
-			err = e
-		}
-		return e == nil
-	}
-	he, all = has(accountOf(key)), has("")
-	return he && key != nil, all, err
+	he, err1 := objectstore.Exists(x.db.Index(readerKey(place, accountOf(key))))
+	all, err2 := objectstore.Exists(x.db.Index(readerKey(place, "")))
+	return he && key != nil, all, cmp.Or(err2, err1)
 }
 
 func (x index) get(place string) (e entry, known bool, err error) {
