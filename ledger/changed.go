@@ -168,18 +168,7 @@ func (c Change) same() (bool, error) {
 		return false, nil // erased values cannot be compared
 	}
 	list, err := c.Diffs("")
-	return len(list) == 1 && slices.EqualFunc(list[0].Old, list[0].New, SameValue), err
-}
-
-// SameValue tells whether two cells have the same value.
-func SameValue(a, b any) bool {
-	x, ok := a.([]byte)
-	if y, also := b.([]byte); ok && also {
-		return bytes.Equal(x, y)
-	} else if ok || also {
-		return false
-	}
-	return a == b
+	return len(list) == 1 && slices.EqualFunc(list[0].Old, list[0].New, sqlcontract.SameCell), err
 }
 
 // Diffs makes a change readable. If the keys of the two sides have different columns, it returns

@@ -196,7 +196,7 @@ func (r *run) guardHead() error {
 	switch {
 	case err != nil:
 		return fail(codeNotPublished, err.Error())
-	case r.args["number"] != int64(b.Number) || r.args["time"] != b.Time || !equalCells(r.args["block"], b.ID[:]) || !equalCells(r.args["state"], b.State[:]):
+	case r.args["number"] != int64(b.Number) || r.args["time"] != b.Time || !SameCell(r.args["block"], b.ID[:]) || !SameCell(r.args["state"], b.State[:]):
 		return fail(codeNotPublished, "another block was published")
 	case int64(b.Number) < l.since:
 		return fail(codeNotPublished, "it is older than the link")

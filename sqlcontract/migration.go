@@ -169,7 +169,7 @@ func SameLayout(a, b *Table) bool {
 	}
 	for i := range min(len(a.Values), len(b.Values)) {
 		x, y := a.Columns[a.Values[i]], b.Columns[b.Values[i]]
-		if x.Name != y.Name || x.Type != y.Type || !equalCells(x.Default, y.Default) {
+		if x.Name != y.Name || x.Type != y.Type || !SameCell(x.Default, y.Default) {
 			return false
 		}
 	}

@@ -45,7 +45,7 @@ func (p *Plan) table(old, new *Table, oldSQL, newSQL *Object) {
 			continue
 		case n.Type != c.Type:
 			p.add(PlanForbidden, "~", what, "%s becomes %s", c.Type, n.Type)
-		case !equalCells(n.Default, c.Default):
+		case !SameCell(n.Default, c.Default):
 			p.add(PlanForbidden, "~", what, "its DEFAULT cannot change, because stored rows use it")
 		case n.NotNull && !c.NotNull:
 			p.add(PlanChecked, "~", what, "now NOT NULL")

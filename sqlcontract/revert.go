@@ -172,7 +172,7 @@ func (l *layout) patched(r PatchRow, old []byte) ([]byte, error) {
 		switch {
 		case !slices.Contains(l.Values, i):
 			return nil, fail("AG0401", l.contract+"."+l.Name+"."+cell.Column)
-		case r.Op != RowInsert && !equalCells(row[i], cell.Old):
+		case r.Op != RowInsert && !SameCell(row[i], cell.Old):
 			return nil, stale
 		case r.Op != RowDelete && cell.New != nil && !fits(cell.New, l.Columns[i].Type):
 			return nil, fail("AG0416", l.Name+"."+cell.Column)
@@ -182,7 +182,7 @@ func (l *layout) patched(r PatchRow, old []byte) ([]byte, error) {
 	}
 	if r.Op == RowDelete {
 		for _, i := range l.Values {
-			if !named[i] && !equalCells(row[i], l.Columns[i].Default) {
+			if !named[i] && !SameCell(row[i], l.Columns[i].Default) {
 				return nil, stale
 			}
 		}
@@ -463,7 +463,7 @@ func checkPatch(rows []PatchRow) error {
 			switch {
 			case c.Column == "" || len(c.Column) > maxPatchName || j > 0 && r.Cells[j-1].Column >= c.Column:
 				return bad(i, "its columns are not in ascending order")
-			case r.Op == RowUpdate && equalCells(c.Old, c.New):
+			case r.Op == RowUpdate && SameCell(c.Old, c.New):
 				return bad(i, "column %s has the same value before and after", c.Column)
 			case r.Op == RowInsert && c.Old != nil, r.Op == RowDelete && c.New != nil:
 				return bad(i, "column %s has a value before or after, although the row does not exist then", c.Column)

@@ -41,7 +41,7 @@ func TestTransactionRoundTrip(t *testing.T) {
 		t.Fatalf("came back as %+v", back)
 	}
 	for name, x := range a {
-		if !equalCells(back.Arguments()[name], x) {
+		if !SameCell(back.Arguments()[name], x) {
 			t.Errorf("argument %s came back as %v", name, back.Arguments()[name])
 		}
 	}

@@ -132,21 +132,13 @@ func (t *Table) index(name string) int {
 	return slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == name })
 }
 
-func equalCells(a, b any) bool {
-	switch a := a.(type) {
-	case nil:
-		return b == nil
-	case int64:
-		b, ok := b.(int64)
-		return ok && a == b
-	case string:
-		b, ok := b.(string)
-		return ok && a == b
-	case []byte:
-		b, ok := b.([]byte)
-		return ok && bytes.Equal(a, b)
+// SameCell tells whether two cells have the same type and value. Here NULL equals NULL.
+func SameCell(a, b any) bool {
+	if x, ok := a.([]byte); ok {
+		y, ok := b.([]byte)
+		return ok && bytes.Equal(x, y)
 	}
-	return false
+	return a == b
 }
 
 // goodText tells whether a text can be stored, returned, emitted or bound.
@@ -194,7 +186,7 @@ func (t *Table) DecodeRow(value []byte) ([]any, error) {
 // cells that equal their column's default are left out.
 func (t *Table) AppendRow(dst []byte, cells []any) ([]byte, error) {
 	n := len(cells)
-	for n > 0 && equalCells(cells[n-1], t.Columns[t.Values[n-1]].Default) {
+	for n > 0 && SameCell(cells[n-1], t.Columns[t.Values[n-1]].Default) {
 		n--
 	}
 	return wire.AppendRow(dst, cells[:n])

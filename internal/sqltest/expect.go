@@ -1,7 +1,6 @@
 package sqltest
 
 import (
-	"bytes"
 	"encoding/hex"
 	"fmt"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 func (e expectRows) run(w *world) error {
@@ -66,7 +66,7 @@ func (w *world) compare(off int, what string, columns []string, want, came [][]a
 	if len(want) == len(came) {
 		same := true
 		for i := range want {
-			same = same && slices.EqualFunc(want[i], came[i], equal)
+			same = same && slices.EqualFunc(want[i], came[i], sqlcontract.SameCell)
 		}
 		if same {
 			return nil
@@ -82,16 +82,6 @@ func (w *world) compare(off int, what string, columns []string, want, came [][]a
 	err := fault.Of(w.failed(off, "%s other rows (- expected, + came)", what))
 	err.What += difference(columns, want, came)
 	return err
-}
-
-// equal compares cells by type and value. Here NULL equals NULL.
-func equal(a, b any) bool {
-	x, blob := a.([]byte)
-	y, other := b.([]byte)
-	if blob || other {
-		return blob && other && bytes.Equal(x, y)
-	}
-	return a == b
 }
 
 // show formats a cell as a literal of the test language and cuts a long one.

@@ -293,7 +293,7 @@ func (e expectEvent) run(w *world) error {
 func (e expectEvent) fits(x sqlcontract.Event) bool {
 	for _, f := range e.fields {
 		i := slices.Index(x.Fields, f.name)
-		if i < 0 || !equal(f.value, x.Values[i]) {
+		if i < 0 || !sqlcontract.SameCell(f.value, x.Values[i]) {
 			return false
 		}
 	}

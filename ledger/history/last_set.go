@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // LastSet finds the last change to the non-key columns of row on the line of a revision. It returns who made the change, and
@@ -31,7 +32,7 @@ func sets(c ledger.RowDiff, columns []string) bool {
 		return true
 	}
 	for i, name := range c.Columns {
-		if slices.Contains(columns, name) && (i >= len(c.Old) || i >= len(c.New) || !ledger.SameValue(c.Old[i], c.New[i])) {
+		if slices.Contains(columns, name) && (i >= len(c.Old) || i >= len(c.New) || !sqlcontract.SameCell(c.Old[i], c.New[i])) {
 			return true
 		}
 	}
