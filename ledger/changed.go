@@ -136,7 +136,7 @@ func compare(before, after *sqlcontract.Table, old, new side, fn func(Change) er
 // Rekey converts the state key of a row from one layout to another. It returns nil if the keys of
 // the two layouts have different columns.
 func Rekey(key []byte, from, to *sqlcontract.Table) ([]byte, error) {
-	have, want := keyColumns(from), keyColumns(to)
+	have, want := from.KeyNames(), to.KeyNames()
 	if slices.Equal(have, want) {
 		return key, nil
 	}
@@ -154,8 +154,6 @@ func Rekey(key []byte, from, to *sqlcontract.Table) ([]byte, error) {
 	}
 	return wire.AppendKey(nil, next...)
 }
-
-func keyColumns(t *sqlcontract.Table) []string { return ColumnsOf(t)[:len(t.Key)] }
 
 // same tells whether the row has the same values on both sides, compared by column name.
 func (c Change) same() (bool, error) {

@@ -131,13 +131,7 @@ func tableIn(state contracts, contract, table string) (*sqlcontract.Table, error
 }
 
 // ColumnsOf returns the column names of a stored row: first the key columns, then the others.
-func ColumnsOf(t *sqlcontract.Table) []string {
-	names := make([]string, 0, len(t.Key)+len(t.Values))
-	for _, i := range slices.Concat(t.Key, t.Values) {
-		names = append(names, t.Columns[i].Name)
-	}
-	return names
-}
+func ColumnsOf(t *sqlcontract.Table) []string { return t.Names(slices.Concat(t.Key, t.Values)) }
 
 // AppendLean appends rows and saves memory, because a merge can return a hundred thousand rows.
 // Neighbouring rows share their column names, and Old and New share equal values.

@@ -107,7 +107,7 @@ func (c *Contract) ABI() ABI {
 		abi.Functions = append(abi.Functions, x)
 	}
 	for _, t := range c.Tables {
-		x := ABITable{Name: t.Name, Key: t.keyNames(), AppendOnly: t.AppendOnly}
+		x := ABITable{Name: t.Name, Key: t.KeyNames(), AppendOnly: t.AppendOnly}
 		for _, col := range t.Columns {
 			y := ABIColumn{Name: col.Name, Type: col.Type, NotNull: col.NotNull, Generated: col.Generated}
 			if col.Default != nil {

@@ -28,25 +28,9 @@ func (a *Action) ParseArgs(text map[string]string) (map[string]any, error) {
 		if err != nil {
 			return nil, err
 		}
-		switch p.Type {
-		case "TEXT":
-			args[name] = v
-		case FileType:
-			if args[name] = v; !p.takes(v) {
-				return nil, a.badArgument(p, v)
-			}
-		case "INTEGER":
-			n, err := strconv.ParseInt(v, 10, 64)
-			if err != nil {
-				return nil, a.badArgument(p, v)
-			}
-			args[name] = n
-		case "BLOB":
-			b, err := parseBlob(v)
-			if err != nil {
-				return nil, a.badArgument(p, v)
-			}
-			args[name] = b
+		var ok bool
+		if args[name], ok = parseCell(p.Type, v); !ok || p.Type == FileType && !p.takes(v) {
+			return nil, a.badArgument(p, v)
 		}
 	}
 	return args, a.complete(args)
@@ -80,19 +64,9 @@ func (a *Action) JSONArgs(raw json.RawMessage) (map[string]any, error) {
 			}
 			args[name] = n
 		case string:
-			switch p.Type {
-			case "BLOB":
-				b, err := parseBlob(x)
-				if err != nil {
-					return nil, a.badArgument(p, x)
-				}
-				args[name] = b
-			case "INTEGER":
+			var ok bool
+			if args[name], ok = parseCell(p.Type, x); !ok || p.Type == "INTEGER" || p.Type == FileType && !p.takes(x) {
 				return nil, a.badArgument(p, x)
-			case FileType:
-				if !p.takes(x) {
-					return nil, a.badArgument(p, x)
-				}
 			}
 		default:
 			return nil, a.badArgument(p, fmt.Sprint(v))
@@ -168,28 +142,26 @@ func (t *Table) ParseKey(text []string, whole bool) ([]any, error) {
 	for i, s := range text {
 		c := t.Columns[t.Key[i]]
 		s = strings.TrimPrefix(s, c.Name+"=")
-		var err error
-		switch c.Type {
-		case "INTEGER":
-			key[i], err = strconv.ParseInt(s, 10, 64)
-		case "BLOB":
-			key[i], err = parseBlob(s)
-		default:
-			key[i] = s
-		}
-		if err != nil {
+		var ok bool
+		if key[i], ok = parseCell(c.Type, s); !ok {
 			return nil, fault.New("AG0113", next, "%q does not fit %s, which must be %s", s, c.Name, forms[c.Type])
 		}
 	}
 	return key, nil
 }
 
-func parseBlob(s string) ([]byte, error) {
-	digits, ok := strings.CutPrefix(s, "0x")
-	if !ok {
-		return nil, fmt.Errorf("no 0x")
+// parseCell reads a value of a type from a text: an INTEGER in decimal, a BLOB as 0x and hexadecimal digits, the others as they are.
+func parseCell(typ, text string) (v any, ok bool) {
+	switch typ {
+	case "INTEGER":
+		n, err := strconv.ParseInt(text, 10, 64)
+		return n, err == nil
+	case "BLOB":
+		digits, ok := strings.CutPrefix(text, "0x")
+		b, err := hex.DecodeString(digits)
+		return b, ok && err == nil
 	}
-	return hex.DecodeString(digits)
+	return text, true
 }
 
 // Value converts a Go value to the type of the parameter. It fails (AG0403) if the value would

@@ -211,7 +211,7 @@ func (c *compiler) operand(v *Invariant, t *Table) error {
 	if col.Type != "INTEGER" || col.Generated {
 		return c.Fail(codeSchema, at, "compare with a stored INTEGER column", "%s.%s is %s", to.Name, col.Name, describe(col))
 	}
-	key := to.keyNames()
+	key := to.KeyNames()
 	if !c.equalKeys(t, v.By, to, key) {
 		return c.Fail(codeSchema, at, "sum BY the columns that hold the key of "+to.Name, "the BY columns of %s do not match the primary key of %s (%s)", v.Name, to.Name, strings.Join(key, ", "))
 	}

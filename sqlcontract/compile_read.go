@@ -45,7 +45,7 @@ func (c *compiler) textAsName(sql string) int {
 // the head and at an older block, and prepares a SELECT from each table and view.
 func (c *compiler) readable() error {
 	of := func(string) (*Contract, error) { return c.contract, nil }
-	for _, on := range []queried{compiledSchema{c}, &oldState{engine: &Engine{}, state: prolly.Empty(nil), find: of}} {
+	for _, on := range []queried{compiledSchema{c}, &oldState{state: prolly.Empty(nil), find: of}} {
 		if err := c.readableOn(on); err != nil {
 			return err
 		}

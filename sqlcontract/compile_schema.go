@@ -44,7 +44,7 @@ func (c *compiler) schema() error {
 	for _, t := range c.contract.Tables {
 		for i := range t.foreign {
 			if k := &t.foreign[i]; k.to == nil { // REFERENCES t means its primary key
-				k.to = c.contract.Table(k.parent).keyNames()
+				k.to = c.contract.Table(k.parent).KeyNames()
 			}
 		}
 	}
@@ -228,7 +228,7 @@ func (c *compiler) foreignKeys(o *object, t *Table) error {
 		}
 		if r[0] != id {
 			id = r[0]
-			t.foreign = append(t.foreign, foreignKey{child: t.Name, parent: parent, onUpdate: text(4), onGone: text(5)})
+			t.foreign = append(t.foreign, foreignKey{parent: parent, onGone: text(5)})
 		}
 		k := &t.foreign[len(t.foreign)-1]
 		k.from = append(k.from, aergosql.Fold(text(2)))

@@ -56,10 +56,18 @@ type Table struct {
 	foreign    []foreignKey
 }
 
+// Names gives the names of the columns at some places, such as those of Key or Values.
+func (t *Table) Names(places []int) []string {
+	return each(places, func(i int) string { return t.Columns[i].Name })
+}
+
+// KeyNames gives the names of the key columns.
+func (t *Table) KeyNames() []string { return t.Names(t.Key) }
+
 type foreignKey struct {
-	child, parent    string
-	from, to         []string // columns
-	onUpdate, onGone string   // CASCADE, SET NULL, SET DEFAULT, RESTRICT, NO ACTION
+	parent   string
+	from, to []string // columns
+	onGone   string   // ON DELETE: CASCADE, SET NULL, SET DEFAULT, RESTRICT, NO ACTION
 }
 
 // Column is one column. Default is the constant for a missing trailing cell, nil for NULL.

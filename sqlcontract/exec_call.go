@@ -60,12 +60,7 @@ func (r *run) holds(role string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	var ok bool
-	if r.s != nil {
-		_, ok, err = r.s.get(key)
-	} else {
-		_, ok, err = r.tree.state.Get(key)
-	}
+	_, ok, err := r.rowsOf()(key)
 	return ok, err
 }
 

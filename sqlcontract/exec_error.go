@@ -97,8 +97,6 @@ func failureOf(err error) error {
 }
 
 func after(s, sep string) string {
-	if _, rest, ok := strings.Cut(s, sep); ok {
-		return rest
-	}
-	return ""
+	_, rest, _ := strings.Cut(s, sep)
+	return rest
 }

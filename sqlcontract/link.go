@@ -96,12 +96,7 @@ type link struct {
 
 // systemRow reads a row of a system table into pointers to int64, string, []byte or any. It leaves NULL cells as they are.
 func (r *run) systemRow(key []byte, into ...any) (found bool, err error) {
-	var value []byte
-	if r.s != nil {
-		value, found, err = r.s.get(key)
-	} else {
-		value, found, err = r.tree.state.Get(key)
-	}
+	value, found, err := r.rowsOf()(key)
 	if !found || err != nil {
 		return false, err
 	}

@@ -40,15 +40,10 @@ func (e *Engine) deployed(from get, name string, number int) (*Contract, error) 
 func (t *Tree) VersionOf(name string) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	key, err := currentKey(name)
-	if err != nil {
+	if _, err := currentKey(name); err != nil {
 		return 0, nil // not a valid contract name
 	}
-	value, ok, err := t.state.Get(key)
-	if err != nil || !ok {
-		return 0, err
-	}
-	c, err := decodeCurrent(value)
+	c, _, err := currentIn(t.state.Get, name)
 	return int(c.version), err
 }
 

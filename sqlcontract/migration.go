@@ -164,7 +164,7 @@ func (d *deploy) migrate(from *database) error {
 // SameLayout reports whether equal bytes are equal rows in both versions of a table. One version may
 // have more columns at the end.
 func SameLayout(a, b *Table) bool {
-	if !slices.Equal(a.keyNames(), b.keyNames()) {
+	if !slices.Equal(a.KeyNames(), b.KeyNames()) {
 		return false
 	}
 	for i := range min(len(a.Values), len(b.Values)) {

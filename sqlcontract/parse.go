@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
@@ -503,10 +504,8 @@ var otherTypes = []struct {
 // unknown word. word must be in upper case.
 func otherType(word string) (here, next string) {
 	for _, t := range otherTypes {
-		for _, w := range t.words {
-			if w == word {
-				return t.here, t.next
-			}
+		if slices.Contains(t.words, word) {
+			return t.here, t.next
 		}
 	}
 	return "", ""

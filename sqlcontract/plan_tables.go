@@ -31,7 +31,7 @@ func (p *Plan) table(old, new *Table, oldSQL, newSQL *Object) {
 		return
 	}
 	before := len(p.Entries)
-	if !slices.Equal(old.keyNames(), new.keyNames()) || !slices.Equal(old.keyTypes(), new.keyTypes()) {
+	if !slices.Equal(old.KeyNames(), new.KeyNames()) || !slices.Equal(old.keyTypes(), new.keyTypes()) {
 		p.add(PlanForbidden, "~", "primary key of "+new.Name, "stored rows are sorted by this key")
 	}
 	stored, added := old.stored(), new.stored()
@@ -142,10 +142,6 @@ func onlyColumnsAdded(oldSQL, newSQL string, old, new *Table) bool {
 		})
 	}
 	return false
-}
-
-func (t *Table) keyNames() []string {
-	return each(t.Key, func(k int) string { return t.Columns[k].Name })
 }
 
 func (t *Table) keyTypes() []string {

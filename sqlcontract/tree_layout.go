@@ -27,19 +27,13 @@ func newLayout(contract string, t *Table) *layout {
 
 // tablePrefix gives the prefix of a table's keys. It cannot fail, because names have at most 63 bytes.
 func tablePrefix(contract, table string) []byte {
-	b, err := wire.AppendKey(nil, contract, table)
-	if err != nil {
-		return nil
-	}
+	b, _ := wire.AppendKey(nil, contract, table)
 	return b
 }
 
 // contractPrefix gives the prefix of the keys of all tables of a contract.
 func contractPrefix(contract string) []byte {
-	b, err := wire.AppendKey(nil, contract)
-	if err != nil {
-		return nil
-	}
+	b, _ := wire.AppendKey(nil, contract)
 	return b
 }
 

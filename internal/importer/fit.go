@@ -54,10 +54,7 @@ func (t *Table) fit(d *Draft, c *sqlcontract.Contract) error {
 	if first := table.Columns[0].Name; strings.HasPrefix(first, rowNumber) && t.index(first) < 0 {
 		t.numberRows("")
 	}
-	t.Key = nil
-	for _, k := range table.Key {
-		t.Key = append(t.Key, table.Columns[k].Name)
-	}
+	t.Key = table.KeyNames()
 	var want []string
 	var columns []Column
 	for _, kept := range table.Columns {

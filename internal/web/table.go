@@ -86,10 +86,7 @@ func tablePage(v *visit) (page, error) {
 		}
 	}
 	rows, err := v.query(fmt.Sprint(sql, " LIMIT ", v.Number()*v.lines(tableLines)+1), args...) // then SQLite need not sort the others
-	rows.Table = name
-	for _, i := range t.Key {
-		rows.Key = append(rows.Key, t.Columns[i].Name)
-	}
+	rows.Table, rows.Key = name, t.KeyNames()
 	return page{name: "table", Title: name, Data: rows, list: rows}, err
 }
 

@@ -114,7 +114,7 @@ func steady(tree *sqlcontract.Tree, contract string, t *sqlcontract.Table) (layo
 		}
 		if was := c.Table(t.Name); was != nil {
 			layout = layout && sqlcontract.SameLayout(was, t)
-			key = key && slices.Equal(ledger.ColumnsOf(was)[:len(was.Key)], ledger.ColumnsOf(t)[:len(t.Key)])
+			key = key && slices.Equal(was.KeyNames(), t.KeyNames())
 		}
 	}
 	return layout, key, err
@@ -136,7 +136,7 @@ func (t *tableRows) keysIn(layout *sqlcontract.Table) (rowKeys, error) {
 	names := ledger.ColumnsOf(t.table)[:len(t.given)]
 	k := rowKeys{prefix: t.whole, values: map[int]any{}}
 	leading, err := true, error(nil)
-	for i, name := range ledger.ColumnsOf(layout)[:len(layout.Key)] {
+	for i, name := range layout.KeyNames() {
 		at := slices.Index(names, name)
 		if leading = leading && at >= 0; leading && err == nil {
 			k.prefix, err = wire.AppendKey(slices.Clip(k.prefix), t.given[at])
@@ -145,7 +145,7 @@ func (t *tableRows) keysIn(layout *sqlcontract.Table) (rowKeys, error) {
 		}
 	}
 	for _, name := range names {
-		k.none = k.none || !slices.Contains(ledger.ColumnsOf(layout)[:len(layout.Key)], name)
+		k.none = k.none || !slices.Contains(layout.KeyNames(), name)
 	}
 	t.keys[layout] = k
 	return k, err

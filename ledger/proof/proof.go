@@ -116,11 +116,7 @@ func RowProof(r *ledger.Ledger, w HeadWord, at objectstore.Hash, contract, table
 		return nil, ledger.NoTable(c, table)
 	}
 	if len(t.Key) != len(pk) {
-		key := make([]string, len(t.Key))
-		for i, k := range t.Key {
-			key[i] = t.Columns[k].Name
-		}
-		return nil, fault.New("AG0203", "Give a value for each, in this order: "+strings.Join(key, ", "), "the key of %s.%s has %d columns, not %d", contract, table, len(t.Key), len(pk))
+		return nil, fault.New("AG0203", "Give a value for each, in this order: "+strings.Join(t.KeyNames(), ", "), "the key of %s.%s has %d columns, not %d", contract, table, len(t.Key), len(pk))
 	}
 	return wire.Marshal(p)
 }
