@@ -426,11 +426,7 @@ func makeSeal(d sign.Descriptor, p sign.Purpose, ledger, id objectstore.Hash, si
 		}
 		list = append(list, s)
 	}
-	seal, err := sign.MakeSeal(d, list...)
-	if err != nil {
-		return nil, err
-	}
-	return seal.Bytes()
+	return sign.SealBytes(d, list...)
 }
 
 func PresentKeys(s State, i Identity) (sign.Descriptor, uint64, error) {

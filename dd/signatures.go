@@ -204,11 +204,7 @@ func (s State) Collect(a objectstore.Account, purpose string, id objectstore.Has
 	if len(good) == 0 || len(good) < d.Threshold() {
 		return c, nil
 	}
-	seal, err := sign.MakeSeal(d, good...)
-	if err != nil {
-		return c, err
-	}
-	c.Seal, err = seal.Bytes()
+	c.Seal, err = sign.SealBytes(d, good...)
 	return c, err
 }
 
@@ -232,11 +228,7 @@ func (s State) SealOf(sig Signature) ([]byte, error) {
 	if err != nil || d.Threshold() > 1 {
 		return nil, err
 	}
-	seal, err := sign.MakeSeal(d, sig.plain())
-	if err != nil {
-		return nil, err
-	}
-	return seal.Bytes()
+	return sign.SealBytes(d, sig.plain())
 }
 
 func (sig Signature) plain() sign.Signature {

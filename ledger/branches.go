@@ -189,11 +189,7 @@ func (r *Ledger) Tag(name string) (Tag, error) {
 
 // HeadState is the state of a branch's head.
 func (r *Ledger) HeadState(id branch.ID) (objectstore.Hash, error) {
-	head, err := branch.Head(r.db, id)
-	if err != nil {
-		return objectstore.Hash{}, err
-	}
-	b, err := r.history.Read(head)
+	b, err := r.history.ReadHead(r.db, id)
 	return b.State, err
 }
 

@@ -125,6 +125,15 @@ func (c *ContractStates) Of(b branch.Block) (objectstore.Hash, error) {
 	return newest.State, err
 }
 
+// Tree opens the state that Of returns. The caller closes the tree.
+func (c *ContractStates) Tree(b branch.Block) (*sqlcontract.Tree, error) {
+	state, err := c.Of(b)
+	if err != nil {
+		return nil, err
+	}
+	return c.r.TreeOf(state)
+}
+
 func (r *Ledger) treeAt(rev string) (*sqlcontract.Tree, error) {
 	root, err := r.StateOf(rev)
 	if err != nil {

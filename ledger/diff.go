@@ -35,11 +35,7 @@ func (r *Ledger) Diff(ctx context.Context, a, b string, fn func(RowDiff) error) 
 	if !ok {
 		return r.diff(ctx, from.State, to.State, fn)
 	}
-	state, err := r.ContractState(to)
-	if err != nil {
-		return err
-	}
-	tree, err := r.TreeOf(state)
+	tree, err := r.ContractStates().Tree(to)
 	if err != nil {
 		return err
 	}

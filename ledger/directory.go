@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -189,10 +190,7 @@ func (r *Ledger) DirectoryLog(ctx context.Context, from uint64, fn func(dd.Entry
 		return err
 	}
 	for b, err := range r.directory.Log() {
-		if err == nil {
-			err = ctx.Err()
-		}
-		if err != nil {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
 		if b.Number < from {

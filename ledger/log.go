@@ -33,10 +33,7 @@ func (r *Ledger) Log(ctx context.Context, rev string, firstParent bool, limit in
 	n := 0
 	contracts := map[objectstore.Hash]objectstore.Hash{} // by block, a later state with the same contracts
 	for b, err := range r.history.Walk(firstParent, heads...) {
-		if err == nil {
-			err = ctx.Err()
-		}
-		if err != nil {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
 		if only != nil && !only[b.ID] {
@@ -179,16 +176,8 @@ func (r *Ledger) entry(b branch.Block, state objectstore.Hash, names Names, n in
 		shown = append(shown, i)
 	}
 	if n >= 0 && len(shown) > n { // show failed calls first, so that their senders see them
-		failed := func(i int) bool { return receipts[i].Status != sqlcontract.StatusOK }
-		slices.SortStableFunc(shown, func(i, j int) int {
-			switch {
-			case failed(i) == failed(j):
-				return 0
-			case failed(i):
-				return -1
-			}
-			return 1
-		})
+		failed := func(i int) int { return Rank(receipts[i].Status != sqlcontract.StatusOK) }
+		slices.SortStableFunc(shown, func(i, j int) int { return failed(j) - failed(i) })
 		shown = shown[:n]
 		slices.Sort(shown)
 	}
@@ -209,11 +198,7 @@ func DecodeBody(l objectstore.Leaf) (Body, error) {
 
 // Block returns a block with all its transactions.
 func (r *Ledger) Block(rev string) (BlockInfo, error) {
-	id, err := r.Resolve(rev)
-	if err != nil {
-		return BlockInfo{}, err
-	}
-	b, err := r.history.Read(id)
+	b, err := r.blockOf(rev)
 	if err != nil {
 		return BlockInfo{}, err
 	}
@@ -257,12 +242,8 @@ func PutChanged(batch objectstore.Batch, b branch.Block, by func() (sqlcontract.
 	return errors.Join(branch.PutChanged(batch, b, keys), putFiles(batch, b, by, rows))
 }
 
-// Index adds the contents of a block's lists to the index. Call it for a received block.
-func (r *Ledger) Index(batch objectstore.Batch, b branch.Block) error {
-	leaves, err := branch.ReadList(r.db, objectstore.KindTransactionList, b.Transactions)
-	if err != nil {
-		return err
-	}
+// PutTransactions adds the places of a block's transactions to the index, and what they revert.
+func PutTransactions(batch objectstore.Batch, block objectstore.Hash, leaves []objectstore.Leaf) error {
 	ids := make([]objectstore.Hash, len(leaves))
 	for i, l := range leaves {
 		ids[i] = objectstore.Sum(objectstore.KindTransaction, l.Data)
@@ -274,7 +255,16 @@ func (r *Ledger) Index(batch objectstore.Batch, b branch.Block) error {
 			return err
 		}
 	}
-	if err := branch.PutPlaces(batch, b.ID, ids); err != nil {
+	return branch.PutPlaces(batch, block, ids)
+}
+
+// Index adds the contents of a block's lists to the index. Call it for a received block.
+func (r *Ledger) Index(batch objectstore.Batch, b branch.Block) error {
+	leaves, err := branch.ReadList(r.db, objectstore.KindTransactionList, b.Transactions)
+	if err != nil {
+		return err
+	}
+	if err := PutTransactions(batch, b.ID, leaves); err != nil {
 		return err
 	}
 	groups, err := r.Changes(b)

@@ -69,11 +69,7 @@ type Shallow struct {
 
 // Shallow returns the parts of the current branch that this copy lacks, or nil if the copy is complete.
 func (l *Ledger) Shallow() (*Shallow, error) {
-	id, err := l.Resolve("")
-	if err != nil {
-		return nil, err
-	}
-	head, err := l.History().Read(id)
+	head, err := l.blockOf("")
 	if err != nil {
 		return nil, err
 	}
@@ -82,9 +78,9 @@ func (l *Ledger) Shallow() (*Shallow, error) {
 		return nil, err
 	}
 	s := &Shallow{Newest: uint64(b.Number)}
-	if b.ID == id {
+	if b.ID == head.ID {
 		var received bool
-		s.Contract, received, err = l.States().HasReceived(id)
+		s.Contract, received, err = l.States().HasReceived(head.ID)
 		s.NoState = !received
 	}
 	return s, err

@@ -349,11 +349,7 @@ func (r *Ledger) transaction(id objectstore.Hash) (TransactionInfo, error) {
 	if err != nil {
 		return TransactionInfo{}, err
 	}
-	state, err := r.ContractState(f.Block)
-	if err != nil {
-		return TransactionInfo{}, err
-	}
-	tree, err := r.TreeOf(state)
+	tree, err := r.ContractStates().Tree(f.Block)
 	if err != nil {
 		return TransactionInfo{}, err
 	}

@@ -201,12 +201,8 @@ func (s Node) grant(at Kept) (g grant, err error) {
 	if err != nil {
 		return g, err
 	}
-	seal, err := sign.MakeSeal(descriptor, signature)
-	if err != nil {
-		return g, err
-	}
 	g.Account = by.account
-	if g.Seal, err = seal.Bytes(); err != nil {
+	if g.Seal, err = sign.SealBytes(descriptor, signature); err != nil {
 		return g, err
 	}
 	return g, state.CheckHost(g.Account, g.Seal, id)

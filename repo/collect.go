@@ -15,7 +15,6 @@ import (
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/states"
@@ -298,17 +297,6 @@ func (r *Repository) forget(batch objectstore.Batch, b branch.Block, parts map[o
 		return err
 	}
 	index := unset{batch}
-	ids := make([]objectstore.Hash, len(txs))
-	for i, leaf := range txs {
-		ids[i] = objectstore.Sum(objectstore.KindTransaction, leaf.Data)
-		of, err := merge.NamedBy(leaf)
-		if err == nil {
-			err = branch.PutReverts(index, ids[i], of)
-		}
-		if err != nil {
-			return err
-		}
-	}
 	for _, leaf := range changes {
 		group, err := sqlcontract.DecodeChanges(leaf)
 		if err == nil {
@@ -318,7 +306,7 @@ func (r *Repository) forget(batch objectstore.Batch, b branch.Block, parts map[o
 			return err
 		}
 	}
-	err = errors.Join(r.ledger.States().Superseded(batch, b.ID), branch.PutPlaces(index, b.ID, ids), r.ledger.History().Forget(batch, b), batch.SetIndex(undoneIndex(b.ID), nil), batch.SetIndex(unexecutedIndex(b.ID), nil))
+	err = errors.Join(r.ledger.States().Superseded(batch, b.ID), ledger.PutTransactions(index, b.ID, txs), r.ledger.History().Forget(batch, b), batch.SetIndex(undoneIndex(b.ID), nil), batch.SetIndex(unexecutedIndex(b.ID), nil))
 	for _, id := range partsOf(b) {
 		if parts[id]--; parts[id] != 0 || err != nil {
 			continue

@@ -52,15 +52,11 @@ func (r *Repository) mayProduce(state dd.State, account objectstore.Account, rec
 	if is, err := isCopied(r.ledger.Store(), rec.ID); !is || err != nil {
 		return err
 	}
-	id, err := branch.Head(r.ledger.Store(), rec.ID)
+	head, err := r.ledger.History().ReadHead(r.ledger.Store(), rec.ID)
 	if err != nil {
 		return err
 	}
-	head, err := r.ledger.History().Read(id)
-	if err != nil {
-		return err
-	}
-	return mayBeOld("branch "+string(rec.Name), string(rec.Name), uint64(head.Number), id)
+	return mayBeOld("branch "+string(rec.Name), string(rec.Name), uint64(head.Number), head.ID)
 }
 
 // mayDirect checks whether the next block of the directory can be made in this copy.

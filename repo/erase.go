@@ -198,9 +198,7 @@ func (r *Repository) erase() error {
 		delete(gone, valueID(row))
 	}
 	if slices.ContainsFunc(old, func(row ledger.HeldRow) bool { return gone[valueID(row)] }) {
-		batch := r.ledger.Store().NewBatch()
-		defer batch.Close()
-		if err := errors.Join(erasesMore(batch), batch.Commit()); err != nil {
+		if err := r.ledger.Store().Update(erasesMore); err != nil {
 			return err
 		}
 	}
@@ -222,10 +220,8 @@ func (r *Repository) erase() error {
 	}
 	batch := r.ledger.Store().NewBatch()
 	defer batch.Close()
-	for _, id := range ids {
-		if err := request.Drop(r.ledger, batch, id); err != nil {
-			return err
-		}
+	if err := request.Drop(r.ledger, batch, ids...); err != nil {
+		return err
 	}
 	var left []byte
 	if len(held) > 0 {

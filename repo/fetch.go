@@ -213,14 +213,10 @@ func (r *Repository) asking(o FetchOptions) (q sync.Request, err error) {
 	})
 	heads := make([]branch.Block, len(records))
 	for i, rec := range records {
-		head, err := branch.Head(r.ledger.Store(), rec.ID)
-		if err == nil {
-			heads[i], err = r.ledger.History().Read(head)
-		}
-		if err != nil {
+		if heads[i], err = r.ledger.History().ReadHead(r.ledger.Store(), rec.ID); err != nil {
 			return q, err
 		}
-		q.Blocks = append(q.Blocks, head)
+		q.Blocks = append(q.Blocks, heads[i].ID)
 	}
 	older := 0 // count of ancestors named, in case the source's heads are older than ours
 	for _, head := range heads {

@@ -235,14 +235,7 @@ func (r *Repository) giveFiles(ctx context.Context, to Target, ready []request.S
 			}
 			old[f.Name] = len(blocks) > 0
 		}
-		slices.SortStableFunc(named, func(a, b sqlcontract.File) int {
-			if old[a.Name] == old[b.Name] {
-				return 0
-			} else if old[a.Name] {
-				return -1
-			}
-			return 1
-		})
+		slices.SortStableFunc(named, func(a, b sqlcontract.File) int { return ledger.Rank(old[b.Name]) - ledger.Rank(old[a.Name]) })
 		for _, f := range named {
 			parts, err := r.files.Parts(f.Name)
 			if errors.Is(err, objectstore.ErrNotFound) {

@@ -215,14 +215,7 @@ func (p *pair) answered() error {
 }
 
 func (p *pair) drop(ids []objectstore.Hash) error {
-	return p.update(func(b objectstore.Batch) error {
-		for _, id := range ids {
-			if err := request.Drop(p.ledger, b, id); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	return p.update(func(b objectstore.Batch) error { return request.Drop(p.ledger, b, ids...) })
 }
 
 // showed updates there with the heads that the other copy showed in a fetch.

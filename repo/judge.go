@@ -426,10 +426,7 @@ func (r *Repository) refuses(key crypto.Signer, q request.Request, why error) (*
 	if err != nil {
 		return nil, err
 	}
-	seal, err := sign.MakeSeal(keys, signature)
-	if err == nil {
-		f.Seal, err = seal.Bytes()
-	}
+	f.Seal, err = sign.SealBytes(keys, signature)
 	return f, err
 }
 

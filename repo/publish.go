@@ -140,13 +140,9 @@ func (r *Repository) published(rec branch.Record, at objectstore.Hash) (dd.State
 
 // notGivenUp tells whether a block below a statement still counts: a later producer may have gone on from an earlier block.
 func (r *Repository) notGivenUp(st dd.Statement, at objectstore.Hash) (bool, error) {
-	state, err := r.ledger.DD().Head()
-	if err != nil {
-		return false, err
-	}
-	known, _, err := state.Branch(st.Branch)
+	known, _, err := r.ledger.DD().Branch(st.Branch)
 	if err != nil || known.Epoch <= st.Epoch {
-		return true, err
+		return err == nil, err
 	}
 	b, err := r.ledger.History().Read(at)
 	return uint64(b.Number) <= known.Anchor.Number, err

@@ -85,19 +85,15 @@ func (r *Repository) shallow(o FetchOptions) (*sync.Shallow, error) {
 	}
 	var known []sync.Known
 	for _, rec := range records {
-		head, err := branch.Head(r.ledger.Store(), rec.ID)
+		top, err := r.ledger.History().ReadHead(r.ledger.Store(), rec.ID)
 		if err != nil {
 			return nil, err
 		}
-		top, err := r.ledger.History().Read(head)
+		contract, received, err := r.ledger.States().HasReceived(top.ID)
 		if err != nil {
 			return nil, err
 		}
-		contract, received, err := r.ledger.States().HasReceived(head)
-		if err != nil {
-			return nil, err
-		}
-		shallow, err := r.ledger.History().Shallow(head)
+		shallow, err := r.ledger.History().Shallow(top.ID)
 		if err != nil {
 			return nil, err
 		}
@@ -113,7 +109,7 @@ func (r *Repository) shallow(o FetchOptions) (*sync.Shallow, error) {
 				return nil, err
 			}
 		}
-		known = append(known, sync.Known{Block: head, Number: uint64(top.Number), Since: uint64(since.Number)})
+		known = append(known, sync.Known{Block: top.ID, Number: uint64(top.Number), Since: uint64(since.Number)})
 	}
 	if err := r.ledger.States().Save(); err != nil { // received states share nodes with these states
 		return nil, err

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -29,11 +28,7 @@ func (r *Repository) near(b *openBranch) *openBranch {
 	if err != nil {
 		return nil
 	}
-	head, err := branch.Head(r.ledger.Store(), b.id)
-	if err != nil {
-		return nil
-	}
-	at, err := r.ledger.History().Read(head)
+	at, err := r.ledger.History().ReadHead(r.ledger.Store(), b.id)
 	if err == nil {
 		err = r.ledger.States().Ready(at) // otherwise the state would be computed while the tree is locked
 	}

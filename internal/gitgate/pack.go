@@ -1,6 +1,7 @@
 package gitgate
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha1"
 	"encoding/binary"
@@ -139,10 +140,7 @@ func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[
 		asked[block], lowest = id, min(lowest, b.Generation)
 	}
 	for b, err := range g.ledger.History().Walk(false, heads...) {
-		if err == nil {
-			err = ctx.Err()
-		}
-		if err != nil {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return nil, err
 		}
 		if len(asked) == 0 || b.Generation < lowest {
@@ -176,10 +174,7 @@ func (g *Gate) lacking(ctx context.Context, want, have set) (list []objectstore.
 		reach(b, had)
 	}
 	for b, err := range g.ledger.History().Walk(false, slices.Concat(want.list(), have.list())...) {
-		if err == nil {
-			err = ctx.Err()
-		}
-		if err != nil {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return nil, err
 		}
 		if open == 0 {
@@ -300,10 +295,7 @@ func (g *Gate) reach(ctx context.Context, heads []objectstore.Hash, ids []ID) er
 		left[id] = true
 	}
 	for b, err := range g.ledger.History().Walk(false, heads...) {
-		if err == nil {
-			err = ctx.Err()
-		}
-		if err != nil {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
 		_, parts, err := g.objects.commit(b.ID)

@@ -48,6 +48,15 @@ func MakeSeal(d Descriptor, signatures ...Signature) (Seal, error) {
 	return s, nil
 }
 
+// SealBytes is MakeSeal with the seal encoded.
+func SealBytes(d Descriptor, signatures ...Signature) ([]byte, error) {
+	s, err := MakeSeal(d, signatures...)
+	if err != nil {
+		return nil, err
+	}
+	return s.Bytes()
+}
+
 // Bytes returns the canonical form of the seal.
 func (s Seal) Bytes() ([]byte, error) { return wire.Marshal(s) }
 

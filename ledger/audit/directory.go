@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/aergo-git/aergo-git/dd"
@@ -20,10 +21,7 @@ func VerifyDirectory(ctx context.Context, r *ledger.Ledger) (dd.Report, error) {
 	}
 	rep := dd.ReportOf(s)
 	for b, err := range r.DD().Log() {
-		if err == nil {
-			err = ctx.Err()
-		}
-		if err != nil {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return dd.Report{}, err
 		}
 		rep.Operations += len(b.Operations)

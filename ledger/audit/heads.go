@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -130,10 +131,7 @@ func (v *run) line(part *ledger.Part, rec branch.Record, from, was, head objects
 		}
 	}
 	for b, err := range v.newOnLine(part, was, head, from) {
-		if err == nil {
-			err = v.ctx.Err()
-		}
-		if err != nil {
+		if err := cmp.Or(err, v.ctx.Err()); err != nil {
 			return err
 		}
 		if protection != nil && b.ID == protection.From {

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -150,10 +151,7 @@ func (v *run) blocks(heads []objectstore.Hash, progress func(done, total int)) e
 func (v *run) reachable(heads []objectstore.Hash) ([]objectstore.Hash, error) {
 	var order []objectstore.Hash
 	for b, err := range v.history.Walk(false, heads...) {
-		if err == nil {
-			err = v.ctx.Err()
-		}
-		if err != nil {
+		if err := cmp.Or(err, v.ctx.Err()); err != nil {
 			return nil, err
 		}
 		order = append(order, b.ID)

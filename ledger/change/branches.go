@@ -254,11 +254,7 @@ func Renaming(r *ledger.Ledger, old, new string) (dd.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := r.DD().Head()
-	if err != nil {
-		return nil, err
-	}
-	known, registered, err := s.Branch(rec.ID)
+	known, registered, err := r.DD().Branch(rec.ID)
 	if err != nil || !registered || known.Name == new || rec.Name == branch.Main { // main keeps its name, and RenameBranch reports this
 		return nil, err
 	}

@@ -69,11 +69,7 @@ func directoryTables(r *ledger.Ledger) []sqlcontract.TableFunction {
 		table("peers", "name TEXT, account TEXT, mirror INTEGER, addresses TEXT, added_by TEXT, since INTEGER", func(s dd.State, yield func(...any) bool) error {
 			list, err := s.Peers()
 			for _, p := range list {
-				mirror := int64(0)
-				if p.Mirror {
-					mirror = 1
-				}
-				if !yield(p.Name, string(p.Account), mirror, strings.Join(p.Addresses, " "), string(p.By), p.Since) {
+				if !yield(p.Name, string(p.Account), int64(ledger.Rank(p.Mirror)), strings.Join(p.Addresses, " "), string(p.By), p.Since) {
 					break
 				}
 			}

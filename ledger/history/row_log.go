@@ -81,11 +81,7 @@ func (b *bodies) summary(position int, states *ledger.ContractStates) (s ledger.
 	if err != nil {
 		return s, fmt.Errorf("block %s, transaction %d: %w", b.ID.Short(), position, err)
 	}
-	state, err := states.Of(b.Block)
-	if err != nil {
-		return s, err
-	}
-	tree, err := b.r.TreeOf(state)
+	tree, err := states.Tree(b.Block)
 	if err != nil {
 		return s, err
 	}

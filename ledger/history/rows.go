@@ -275,11 +275,7 @@ func (t *tableRows) readDeploys(b branch.Block) error {
 }
 
 func (t *tableRows) versionIn(b branch.Block) (int, error) {
-	state, err := t.states.Of(b)
-	if err != nil {
-		return 0, err
-	}
-	tree, err := t.r.TreeOf(state)
+	tree, err := t.states.Tree(b)
 	if err != nil {
 		return 0, err
 	}
@@ -295,11 +291,7 @@ func (t *tableRows) version(b branch.Block, number int) (*sqlcontract.Table, err
 	if v, ok := t.versions[number]; ok {
 		return v, nil
 	}
-	state, err := t.states.Of(b)
-	if err != nil {
-		return nil, err
-	}
-	tree, err := t.r.TreeOf(state)
+	tree, err := t.states.Tree(b)
 	if err != nil {
 		return nil, err
 	}
