@@ -392,19 +392,24 @@ func (f folder) Files(_ context.Context, list []sync.Parts, fn func(objectstore.
 	}
 	for _, p := range list {
 		for _, id := range p.Chunks {
-			kind, data, err := from.Read(p.File, id)
-			if errors.Is(err, objectstore.ErrNotFound) {
-				continue
-			}
-			if err == nil {
-				err = fn(kind, data)
-			}
-			if err != nil {
+			if err := passOn(from, p.File, id, fn); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// passOn calls fn with a part of a file, unless the part is missing.
+func passOn(from sync.Files, file, part objectstore.Hash, fn func(objectstore.Kind, []byte) error) error {
+	kind, data, err := from.Read(file, part)
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return fn(kind, data)
 }
 
 // Files implements fileSource. The files follow the blocks.
@@ -459,14 +464,7 @@ func (r *Repository) writeFiles(ctx context.Context, to io.Writer, of []sync.Hea
 					continue
 				}
 				written[id] = true
-				kind, data, err := reader.Read(name, id)
-				if errors.Is(err, objectstore.ErrNotFound) {
-					continue
-				}
-				if err == nil {
-					err = send(kind, data)
-				}
-				if err != nil {
+				if err := passOn(reader, name, id, send); err != nil {
 					return err
 				}
 			}

@@ -123,11 +123,16 @@ func BundleParts(from io.Reader, fn func(kind objectstore.Kind, data []byte) err
 
 // Files asks for parts of files, and calls fn for each received part. It verifies nothing.
 func (c *Client) Files(ctx context.Context, list []Parts, fn func(kind objectstore.Kind, data []byte) error) error {
+	return c.askParts(ctx, "files", list, fn)
+}
+
+// askParts sends a list of parts to a door of the server, and calls fn for each part of the answer.
+func (c *Client) askParts(ctx context.Context, door string, list []Parts, fn func(kind objectstore.Kind, data []byte) error) error {
 	body, err := PartsBytes(list)
 	if err != nil {
 		return err
 	}
-	answer, err := c.ask(ctx, "files", bytesOf(body), pace{left: frameWait, pause: frameWait})
+	answer, err := c.ask(ctx, door, bytesOf(body), pace{left: frameWait, pause: frameWait})
 	if err != nil {
 		return err
 	}
@@ -138,17 +143,8 @@ func (c *Client) Files(ctx context.Context, list []Parts, fn func(kind objectsto
 // FilesLacking returns the listed parts that the server needs. For an empty list, it returns the missing
 // parts of the files that the server's blocks name.
 func (c *Client) FilesLacking(ctx context.Context, list []Parts) ([]Parts, error) {
-	body, err := PartsBytes(list)
-	if err != nil {
-		return nil, err
-	}
-	answer, err := c.ask(ctx, "lacks", bytesOf(body), pace{left: frameWait, pause: frameWait})
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Close()
 	var lacks []byte
-	err = ReadParts(answer.from, func(_ objectstore.Kind, data []byte) error {
+	err := c.askParts(ctx, "lacks", list, func(_ objectstore.Kind, data []byte) error {
 		if lacks != nil {
 			return lie("it sent several lists of missing parts")
 		}

@@ -49,13 +49,9 @@ func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
 		a.tellErasure(e)
 	}
 	if !c.Bool("dry-run") {
-		for _, change := range e.Changes {
-			if done, err := a.change(r, change); done || err != nil {
-				return err
-			}
+		if done, err := a.changes(r, e.Changes); done || err != nil {
+			return err
 		}
-	}
-	if !c.Bool("dry-run") {
 		a.done("Erased here. Other copies erase it when they fetch the directory.")
 	}
 	return a.document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying)})

@@ -65,12 +65,11 @@ func (l *hookLedger) next(ctx context.Context, on branch.Record, from objectstor
 	if i := slices.IndexFunc(l.known, func(k knownUpdate) bool { return k.from == from && k.head == head }); i >= 0 {
 		return l.known[i].Update, true, nil
 	}
-	found := errors.New("one is enough")
 	err = l.Ledger().Updates(ctx, string(on.Name), from, func(next ledger.Update) error {
 		u = next
-		return found
+		return errEnough
 	})
-	if err != found {
+	if err != errEnough {
 		return u, false, err
 	}
 	l.known = append(l.known[max(0, len(l.known)-mostKnown+1):], knownUpdate{from, head, u})
@@ -160,19 +159,16 @@ func countWaiting(ctx context.Context, l *ledger.Ledger, h hook.Hook, after stri
 	if err != nil {
 		return 0, fault.Mark(fmt.Errorf("the position of hook %s is damaged: %w", h.Name, err), fault.Broken, "Remove the hook, and add it again: aergo on remove "+h.Name)
 	}
-	enough, blocks := errors.New("enough"), 0
+	blocks := 0
 	err = l.Updates(ctx, h.Branch, from, func(u ledger.Update) error {
 		list, err := messages(h, from, u)
 		n += len(list) - 1 - slices.IndexFunc(list, func(m hook.Message) bool { return m.ID == last })
 		if blocks++; err == nil && (n >= mostWaiting || blocks >= mostWaiting) {
-			err = enough
+			err = errEnough
 		}
 		return err
 	})
-	if err == enough {
-		err = nil
-	}
-	return min(n, mostWaiting), err
+	return min(n, mostWaiting), enough(err)
 }
 
 // hookKey is the idempotency key of call i of n for a message. The key of the last call marks the message as done.

@@ -73,7 +73,7 @@ func (c *Cache) node(root, id objectstore.Hash, level int) (*node, error) {
 		return n, checkLevel(n, level)
 	}
 	c.mu.Unlock()
-	kind, data, err := c.read(root, id)
+	kind, data, err := fetch(c.from, root, id)
 	if err != nil {
 		return nil, fmt.Errorf("read node %s of the state map: %w", id.Short(), err)
 	}
@@ -84,11 +84,11 @@ func (c *Cache) node(root, id objectstore.Hash, level int) (*node, error) {
 	return n, checkLevel(n, level)
 }
 
-// read returns an object that the state root has. If it is missing or damaged, a Restorer
+// fetch returns an object that the state root has. If it is missing or damaged, a Restorer
 // makes the state again.
-func (c *Cache) read(root, id objectstore.Hash) (objectstore.Kind, []byte, error) {
-	kind, data, err := c.from.Get(id)
-	if r, ok := c.from.(Restorer); ok && Lacks(err) {
+func fetch(from Getter, root, id objectstore.Hash) (objectstore.Kind, []byte, error) {
+	kind, data, err := from.Get(id)
+	if r, ok := from.(Restorer); ok && Lacks(err) {
 		return r.Restore(root, id)
 	}
 	return kind, data, err
@@ -128,7 +128,7 @@ func (c *Cache) Get(id objectstore.Hash) (objectstore.Kind, []byte, error) {
 
 // Restore makes a Cache a Restorer if its source is one.
 func (c *Cache) Restore(root, id objectstore.Hash) (objectstore.Kind, []byte, error) {
-	return c.known(id, func(id objectstore.Hash) (objectstore.Kind, []byte, error) { return c.read(root, id) })
+	return c.known(id, func(id objectstore.Hash) (objectstore.Kind, []byte, error) { return fetch(c.from, root, id) })
 }
 
 // known reads an object and caches it if it is a node.

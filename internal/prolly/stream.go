@@ -75,21 +75,12 @@ func (p part) under(i int) Span {
 
 type sending struct {
 	Wanted
-	from Getter
+	from Getter // read without a cache: each object is read once
 	emit func(data, follows []byte) error
 }
 
-// get reads an object of a state without a cache: each is read once.
-func (s *sending) get(root, id objectstore.Hash) (objectstore.Kind, []byte, error) {
-	kind, data, err := s.from.Get(id)
-	if r, ok := s.from.(Restorer); ok && Lacks(err) {
-		return r.Restore(root, id)
-	}
-	return kind, data, err
-}
-
 func (s *sending) node(root, id objectstore.Hash) (*node, error) {
-	kind, data, err := s.get(root, id)
+	kind, data, err := fetch(s.from, root, id)
 	if err != nil {
 		return nil, fmt.Errorf("read node %s of the state map: %w", id.Short(), err)
 	}
@@ -133,7 +124,7 @@ func (s *sending) send(n part, has []part) error {
 		}
 		id, _ := n.link(i)
 		if n.level == 0 {
-			_, data, err := s.get(s.Root, id)
+			_, data, err := fetch(s.from, s.Root, id)
 			if err == nil {
 				err = s.emit(data, nil)
 			}
