@@ -174,12 +174,11 @@ func (h Header) Together(id ID) bool { return h.Branch == id && h.Round > 0 }
 // CheckParents applies every rule between a header and its parents, in order. The caller
 // checks what depends on the directory: engine, rights, and the order of directory
 // blocks.
-func (h Header) CheckParents(parents []Header) error { return h.CheckParentsAcross(parents, nil) }
-
-// CheckParentsAcross is CheckParents for a private branch. A parent may also belong to
-// one of origins, the ledgers from which this ledger went on. The caller checks that such
-// a parent is the block that the genesis names, or an ancestor of it.
-func (h Header) CheckParentsAcross(parents []Header, origins []objectstore.Hash) error {
+//
+// On a private branch, a parent may also belong to one of origins, the ledgers from which
+// this ledger went on. The caller checks that such a parent is the block that the genesis
+// names, or an ancestor of it.
+func (h Header) CheckParents(parents []Header, origins ...objectstore.Hash) error {
 	bad := func(what string, args ...any) error {
 		return fmt.Errorf("block %d of branch %s: "+what, append([]any{h.Number, h.Branch.Short()}, args...)...)
 	}

@@ -214,5 +214,5 @@ func AdoptOrigin(b objectstore.Batch, ledger objectstore.Hash, genesis []byte, c
 	if err := w.put(s, chain[0]); err != nil {
 		return State{}, err
 	}
-	return w.extend(s, chain[1:])
+	return s.Follow(each(chain[1:]), w.put)
 }

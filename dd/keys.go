@@ -47,7 +47,7 @@ func (s State) Present(a objectstore.Account) ([]byte, error) {
 // By returns the account whose first keys are the present ones of an account. It is empty if the account
 // still has its first keys. A transaction names it (sqlcontract.Header.By).
 func (s State) By(a objectstore.Account) (objectstore.Account, error) {
-	data, err := s.described(a)
+	data, err := s.Described(a)
 	if err != nil || data == nil {
 		return "", err
 	}
@@ -233,7 +233,7 @@ func (s State) signing(d sign.Descriptor, alone bool) (found objectstore.Account
 		return nil
 	}
 	err = scan(s, []any{"key", []byte(d.Keys()[0])}, func(a objectstore.Account) error {
-		data, err := s.described(a)
+		data, err := s.Described(a)
 		if err != nil {
 			return err
 		}
@@ -249,9 +249,9 @@ func (s State) signing(d sign.Descriptor, alone bool) (found objectstore.Account
 // or has changed its keys. The directory does not know the keys of other accounts.
 func keyKey(key []byte, a objectstore.Account) []any { return []any{"key", key, string(a)} }
 
-// described returns the present descriptor of an account that has an identity or has
-// changed its keys; otherwise nil.
-func (s State) described(a objectstore.Account) ([]byte, error) {
+// Described returns the present descriptor of an account, or nil if the directory does
+// not know its keys. It knows them if the account has a name or has changed its keys.
+func (s State) Described(a objectstore.Account) ([]byte, error) {
 	if data, err := s.Present(a); err != nil || data != nil {
 		return data, err
 	}
@@ -314,7 +314,7 @@ func (s State) signsForNoOther(a objectstore.Account, key []byte) error {
 		if other == a {
 			return nil
 		}
-		data, err := s.described(other)
+		data, err := s.Described(other)
 		if err != nil {
 			return err
 		}
@@ -386,7 +386,7 @@ func (c SetKeys) change(s State, op Operation, l *ledgerRecord) ([]record, error
 	if err != nil {
 		return nil, err
 	}
-	described, err := s.described(c.Account)
+	described, err := s.Described(c.Account)
 	if err != nil {
 		return nil, err
 	}

@@ -220,7 +220,7 @@ func TestAnAccountIsFoundByItsKeys(t *testing.T) {
 	w.ok(w.do("alice", AddIdentity{Name: "stranger", Descriptor: descriptor("stranger").Bytes()}))
 	want := map[string]bool{}
 	for _, i := range must(w.head().Identities()) {
-		for _, k := range must(sign.ParseDescriptor(must(w.head().described(i.Account)))).Keys() {
+		for _, k := range must(sign.ParseDescriptor(must(w.head().Described(i.Account)))).Keys() {
 			want[string(must(encodeKey(keyKey(k, i.Account))))] = true
 		}
 	}

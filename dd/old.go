@@ -34,10 +34,6 @@ type item struct {
 	data []byte
 }
 
-func newRemade(store objectstore.Store, ledger objectstore.Hash) *remade {
-	return &remade{Store: store, ledger: ledger, blocks: map[objectstore.Hash]objectstore.Hash{}, held: map[objectstore.Hash]item{}}
-}
-
 // ask records the block of a state, so that the state can be computed again when it is read.
 func (r *remade) ask(b Block) {
 	r.mu.Lock()

@@ -180,7 +180,7 @@ type Collected struct {
 // keys.
 func (s State) Collect(a objectstore.Account, purpose string, id objectstore.Hash, list []Signature) (Collected, error) {
 	var c Collected
-	known, err := s.described(a)
+	known, err := s.Described(a)
 	if err != nil {
 		return c, err
 	}
@@ -247,7 +247,7 @@ func (s State) checkSignature(sig Signature, p sign.Purpose, id objectstore.Hash
 // it.
 func (s State) descriptorOf(a objectstore.Account, key []byte) (sign.Descriptor, error) {
 	return remember(s, "keys", string(a)+string(key), func() (d sign.Descriptor, err error) {
-		data, err := s.described(a)
+		data, err := s.Described(a)
 		if err != nil {
 			return d, err
 		}
@@ -265,7 +265,3 @@ func (s State) descriptorOf(a objectstore.Account, key []byte) (sign.Descriptor,
 		return d, nil
 	})
 }
-
-// Described returns the present descriptor of an account, or nil if the directory does
-// not know its keys. It knows them if the account has a name or has changed its keys.
-func (s State) Described(a objectstore.Account) ([]byte, error) { return s.described(a) }

@@ -24,7 +24,7 @@ func (d *draft) mayFastForward(source objectstore.Hash) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	in, err := audit.ClaimsOf(r.ledger, r.ledger.History(), d.parent.ID, source, r.ledger.ID(), d.record)
+	in, err := audit.ClaimsOf(r.ledger.History(), d.parent.ID, source, r.ledger.ID(), d.record)
 	if err == nil {
 		err = in.Allowed(state, func(s dd.State, right dd.Right, a objectstore.Account, rec branch.Record) error {
 			return dd.Decide(s, ledger.Question(right, a, rec))

@@ -34,7 +34,6 @@ type Mirror struct {
 	gate *Gate
 	refs []ref
 	list []sent
-	thin bool
 	sum  ID // of the exported pack
 
 	Commits int
@@ -46,7 +45,7 @@ type Mirror struct {
 // mirror computes the Mirror for a git repository. has holds that repository's refs by name; refs that do not belong to a ledger
 // are ignored.
 func (g *Gate) mirror(ctx context.Context, r *repo.Repository, key crypto.Signer, has map[string]ID, thin bool) (m Mirror, err error) {
-	m = Mirror{gate: g, thin: thin}
+	m = Mirror{gate: g}
 	pub, err := keys.PublicKey(key)
 	if err != nil {
 		return m, err

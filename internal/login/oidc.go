@@ -145,7 +145,7 @@ func (i *issuer) end(ctx context.Context, key []byte, a Answer) (p person, err e
 		return p, refused("Its admin has to allow the scope offline_access for "+i.Client+".", "the login server of the company gives no refresh token")
 	}
 	p.Issuer, p.Refresh = i.Issuer, t.RefreshToken
-	is, err := i.read(ctx, provider, config, t, &p)
+	is, err := i.read(ctx, provider, t, &p)
 	if err == nil && (is == nil || is.Nonce != nonce) {
 		err = errors.New("the answer belongs to another login")
 	}
@@ -172,7 +172,7 @@ func (i *issuer) again(ctx context.Context, p *person) error {
 		return i.trouble(err)
 	}
 	p.Refresh = t.RefreshToken
-	if _, err = i.read(ctx, provider, config, t, p); err != nil {
+	if _, err = i.read(ctx, provider, t, p); err != nil {
 		return i.trouble(err)
 	}
 	return nil
@@ -180,7 +180,7 @@ func (i *issuer) again(ctx context.Context, p *person) error {
 
 // read gets a user's identity and groups from the ID token, or else from the UserInfo endpoint. For a known user the subject
 // must not change. The returned ID token is nil if the issuer sends none, as some do for a refresh token.
-func (i *issuer) read(ctx context.Context, provider *oidc.Provider, config oauth2.Config, t *oauth2.Token, p *person) (is *oidc.IDToken, err error) {
+func (i *issuer) read(ctx context.Context, provider *oidc.Provider, t *oauth2.Token, p *person) (is *oidc.IDToken, err error) {
 	var says claims
 	if raw, ok := t.Extra("id_token").(string); ok {
 		if is, err = provider.VerifierContext(ctx, &oidc.Config{ClientID: i.Client}).Verify(ctx, raw); err != nil {

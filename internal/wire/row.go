@@ -44,11 +44,6 @@ func AppendRow(dst []byte, cells []any) ([]byte, error) {
 // returns ErrErased for the mark of an erased value. []byte cells share memory with data,
 // which must not change afterwards.
 func DecodeRow(data []byte) ([]any, error) {
-	return DecodeRowInto(nil, data)
-}
-
-// DecodeRowInto is DecodeRow, but appends the cells to dst to reuse its memory.
-func DecodeRowInto(dst []any, data []byte) ([]any, error) {
 	if _, erased := ErasedHash(data); erased {
 		return nil, ErrErased
 	}
@@ -63,9 +58,7 @@ func DecodeRowInto(dst []any, data []byte) ([]any, error) {
 	if n > uint64(len(data)-at) {
 		return nil, errShort(0)
 	}
-	if dst == nil {
-		dst = make([]any, 0, n)
-	}
+	cells := make([]any, 0, n)
 	for range n {
 		start := at
 		var arg uint64
@@ -81,7 +74,7 @@ func DecodeRowInto(dst []any, data []byte) ([]any, error) {
 			if major == majorNegint {
 				v = ^v
 			}
-			dst = append(dst, v)
+			cells = append(cells, v)
 		case majorBytes, majorText:
 			if arg > uint64(len(data)-at) {
 				return nil, errShort(start)
@@ -89,24 +82,24 @@ func DecodeRowInto(dst []any, data []byte) ([]any, error) {
 			body := data[at : at+int(arg) : at+int(arg)]
 			at += int(arg)
 			if major == majorBytes {
-				dst = append(dst, body)
+				cells = append(cells, body)
 				continue
 			}
 			if !utf8.Valid(body) {
 				return nil, fmt.Errorf("%w: text at byte %d is not valid UTF-8", ErrNotCanonical, start)
 			}
-			dst = append(dst, string(body))
+			cells = append(cells, string(body))
 		default:
 			if data[start] != cborNull {
 				return nil, fmt.Errorf("%w: byte 0x%02x at %d does not begin a cell", ErrNotCanonical, data[start], start)
 			}
-			dst = append(dst, nil)
+			cells = append(cells, nil)
 		}
 	}
 	if at != len(data) {
 		return nil, fmt.Errorf("%w: %d bytes after the row", ErrNotCanonical, len(data)-at)
 	}
-	return dst, nil
+	return cells, nil
 }
 
 // ErrErased is returned when a value that was erased is read. Its hash is still stored

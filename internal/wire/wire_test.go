@@ -409,9 +409,8 @@ func BenchmarkAppendRowByLibrary(b *testing.B) {
 func BenchmarkDecodeRow(b *testing.B) {
 	b.ReportAllocs()
 	row, _ := wire.AppendRow(nil, benchRow)
-	var cells []any
 	for b.Loop() {
-		cells, _ = wire.DecodeRowInto(cells[:0], row)
+		_, _ = wire.DecodeRow(row)
 	}
 }
 

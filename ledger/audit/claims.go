@@ -4,7 +4,6 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -29,7 +28,7 @@ type claim struct {
 //
 // It fails with AG0552 if no right can help: a call was made on a scratch branch; or a merge on the
 // other branch included blocks of this branch and executed their calls again.
-func ClaimsOf(r *ledger.Ledger, history *branch.History, from, to, ledger objectstore.Hash, rec branch.Record) (Claims, error) {
+func ClaimsOf(history *branch.History, from, to, ledger objectstore.Hash, rec branch.Record) (Claims, error) {
 	in, known := Claims{branch: rec}, map[claim]bool{}
 	needs := func(c claim) {
 		if !known[c] {

@@ -156,7 +156,7 @@ func (v *run) onLine(part *ledger.Part, b branch.Block, rec branch.Record, prote
 			}
 			parents[i] = p.Header
 		}
-		err := b.CheckParentsAcross(parents, v.r.Origins())
+		err := b.CheckParents(parents, v.r.Origins()...)
 		if err != nil {
 			return err
 		}

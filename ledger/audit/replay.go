@@ -38,7 +38,7 @@ func Replay(ctx context.Context, r *ledger.Ledger, idPrefix string, cheap bool) 
 		return nil, err
 	}
 	p := replay{r: r, ctx: ctx, Found: f}
-	if p.txs, p.receipts, err = r.RecentBodies(f.Block); err != nil {
+	if p.txs, _, err = r.RecentBodies(f.Block); err != nil {
 		return nil, err
 	}
 	if p.merging() {
@@ -70,7 +70,6 @@ type replay struct {
 	parent    branch.Block
 	record    branch.MergeRecord // if the block is a merge
 	txs       []ledger.Body
-	receipts  []sqlcontract.Receipt
 	report    sqlcontract.Report
 }
 

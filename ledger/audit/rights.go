@@ -181,7 +181,7 @@ func (v *run) lines() error {
 // forwarded checks that a block of another branch may be on this branch. The directory must have
 // allowed a fast-forward with this block at some time after the block was made.
 func (v *run) forwarded(part *ledger.Part, b branch.Block, rec branch.Record) error {
-	in, err := ClaimsOf(v.r, v.history, ledger.ParentOf(b), b.ID, part.Ledger, rec)
+	in, err := ClaimsOf(v.history, ledger.ParentOf(b), b.ID, part.Ledger, rec)
 	if fault.Is(err, branch.ShallowCode) { // a shallow copy lacks the signers of the transactions
 		return nil
 	}

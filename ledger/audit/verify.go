@@ -207,7 +207,7 @@ func (v *run) block(id objectstore.Hash) error {
 	if err != nil {
 		return err
 	}
-	if err := b.CheckParentsAcross(parents, r.Origins()); err != nil {
+	if err := b.CheckParents(parents, r.Origins()...); err != nil {
 		return err
 	}
 	state, err := v.permissions(part, b, parents)
