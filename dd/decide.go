@@ -120,26 +120,22 @@ type Question struct {
 // Decide reads nothing but s and q. An error that is not a fault means that the state
 // could not be read.
 func Decide(s State, q Question) error {
-	if q.Right == RightDirect {
+	switch q.Right {
+	case RightDirect:
 		if q.Account != s.Producer() {
 			return fault.New("AG0503", "Send a request to "+s.who(s.Producer())+".",
 				"%s may not make directory blocks: only %s may", s.who(q.Account), s.who(s.Producer()))
 		}
 		return nil
-	}
-	if q.Right == RightSign {
+	case RightSign:
 		return s.signsBy(q.Account, q.Keys)
-	}
-	if q.Right == RightRoot {
+	case RightRoot:
 		return s.mayRoot(q)
-	}
-	if q.Right == RightRead {
+	case RightRead:
 		return s.mayRead(q)
-	}
-	if q.Right == RightPeer {
+	case RightPeer:
 		return s.mayMove(q)
-	}
-	if q.Right == RightName {
+	case RightName:
 		return s.mayName(q)
 	}
 	t, err := s.find(q)
