@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -103,11 +104,7 @@ func (s State) mayRoot(q Question) error {
 }
 
 func (s State) names(list []objectstore.Account) string {
-	var names []string
-	for _, a := range list {
-		names = append(names, s.who(a))
-	}
-	return strings.Join(names, ", ")
+	return strings.Join(lists.Map(list, s.who), ", ")
 }
 
 // checkConsents checks the consents of other admins to an operation. A root matter needs

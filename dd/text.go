@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -291,10 +292,7 @@ func (o Entry) Fields() []Field {
 		add("standbys", accountsText(c.Standbys))
 	case RevokeKey:
 		add("account", string(c.Account), "key", hex.EncodeToString(c.Key))
-		last := make([]string, len(c.Last))
-		for i, l := range c.Last {
-			last[i] = l.Branch.String() + "=" + l.Block.String()
-		}
+		last := lists.Map(c.Last, func(l Last) string { return l.Branch.String() + "=" + l.Block.String() })
 		add("last", strings.Join(last, " "), "reason", c.Reason, "descriptor", hex.EncodeToString(c.Keys))
 	case BeginEpoch:
 		add("branch", c.Branch.String(), "producer", string(c.Producer), "block", c.Block.String(), "number", c.Number)
@@ -309,19 +307,11 @@ func (o Entry) Fields() []Field {
 }
 
 func accountsText(list []objectstore.Account) string {
-	text := make([]string, len(list))
-	for i, a := range list {
-		text[i] = string(a)
-	}
-	return strings.Join(text, " ")
+	return strings.Join(lists.Map(list, func(a objectstore.Account) string { return string(a) }), " ")
 }
 
 func hashesText(ids []objectstore.Hash) string {
-	text := make([]string, len(ids))
-	for i, id := range ids {
-		text[i] = id.String()
-	}
-	return strings.Join(text, " ")
+	return strings.Join(lists.Map(ids, objectstore.Hash.String), " ")
 }
 
 func HashText(h objectstore.Hash) string {

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -159,11 +160,7 @@ func (r *Ledger) Tags() ([]Tag, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := make([]Tag, len(tags))
-	for i, t := range tags {
-		list[i] = tagOf(t)
-	}
-	return list, nil
+	return lists.Map(tags, tagOf), nil
 }
 
 func tagOf(t dd.Tag) Tag {

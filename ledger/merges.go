@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -151,10 +152,7 @@ func (r *Ledger) OpenMerge(into string) (source objectstore.Hash, ok bool, err e
 
 // PickedAgain returns the transactions of a picked block in the form in which they were picked.
 func (p *Part) PickedAgain(rec branch.MergeRecord, txs []Body) ([]merge.Pick, error) {
-	raw := make([]sqlcontract.Transaction, len(txs))
-	for i, t := range txs {
-		raw[i] = t.Raw
-	}
+	raw := lists.Map(txs, func(t Body) sqlcontract.Transaction { return t.Raw })
 	verified, errs := p.Verifier.VerifyAll(raw)
 	picks := make([]merge.Pick, len(txs))
 	for i, t := range verified {

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -31,10 +32,7 @@ func CallText(contract, action string, a *sqlcontract.Action, args map[string]an
 	if len(names) != len(args) {
 		names = slices.Sorted(maps.Keys(args))
 	}
-	parts := make([]string, len(names))
-	for i, n := range names {
-		parts[i] = n + "=" + cellText(args[n])
-	}
+	parts := lists.Map(names, func(n string) string { return n + "=" + cellText(args[n]) })
 	return contract + "." + action + "(" + strings.Join(parts, ", ") + ")"
 }
 
@@ -145,10 +143,7 @@ func KindName(k sqlcontract.TransactionKind) string {
 func NoTable(c *sqlcontract.Contract, table string) error {
 	next := "It has no tables."
 	if len(c.Tables) > 0 {
-		names := make([]string, len(c.Tables))
-		for i, t := range c.Tables {
-			names[i] = t.Name
-		}
+		names := lists.Map(c.Tables, func(t *sqlcontract.Table) string { return t.Name })
 		next = "Its tables: " + strings.Join(names, ", ")
 	}
 	return fault.New("AG0203", next, "contract %s has no table %s", c.Name, table)

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -80,10 +81,7 @@ func (r *Ledger) PastFor(directory dd.State, target objectstore.Hash) *merge.Pas
 			if err != nil {
 				return false, err
 			}
-			gone = make(map[objectstore.Hash]bool, len(ids))
-			for _, id := range ids {
-				gone[id] = true
-			}
+			gone = lists.Set(ids)
 		}
 		return gone[id], nil
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -45,10 +46,7 @@ type Compared struct {
 func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 	verifier *sqlcontract.Verifier, candidates []Candidate, o Options) ([]Outcome, error) {
 
-	raw := make([]sqlcontract.Transaction, len(candidates))
-	for i, c := range candidates {
-		raw[i] = c.Transaction
-	}
+	raw := lists.Map(candidates, func(c Candidate) sqlcontract.Transaction { return c.Transaction })
 	verified, errs := verifier.VerifyAll(raw)
 	for i, err := range errs {
 		if err != nil {

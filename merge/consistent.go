@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -126,11 +127,7 @@ const joinNext = "aergo merge SRC --automatic keeps the target's version, and wr
 // begins reports whether the columns of was are a prefix of the columns of is. Then the layout is can read the rows of was.
 func begins(is, was *sqlcontract.Table) bool {
 	stored := func(t *sqlcontract.Table, columns []int) []sqlcontract.Column {
-		var list []sqlcontract.Column
-		for _, c := range columns {
-			list = append(list, t.Columns[c])
-		}
-		return list
+		return lists.Map(columns, func(c int) sqlcontract.Column { return t.Columns[c] })
 	}
 	same := func(a, b sqlcontract.Column) bool {
 		return a.Name == b.Name && a.Type == b.Type && equalCell(a.Default, b.Default)

@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/wire"
 )
 
@@ -190,10 +191,7 @@ func (r *remote) newestBase(ctx context.Context) (name string, stored map[Hash]b
 // objects returns the names of the objects that have files.
 func (r *remote) objects(ctx context.Context) (map[string]bool, error) {
 	names, err := r.list(ctx, filePrefix, "")
-	there := map[string]bool{}
-	for _, name := range names {
-		there[name] = true
-	}
+	there := lists.Set(names)
 	return there, err
 }
 

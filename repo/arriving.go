@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -90,10 +91,7 @@ func (a *arriving) readErased() error {
 	if err != nil || len(ids) == 0 {
 		return err
 	}
-	a.erased = make(map[objectstore.Hash]bool, len(ids))
-	for _, id := range ids {
-		a.erased[id] = true
-	}
+	a.erased = lists.Set(ids)
 	return a.db.Update(mayErase)
 }
 

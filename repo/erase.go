@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -168,10 +169,7 @@ func (r *Repository) erase() error {
 	if err != nil {
 		return err
 	}
-	gone := make(map[objectstore.Hash]bool, len(ids))
-	for _, id := range ids {
-		gone[id] = true
-	}
+	gone := lists.Set(ids)
 	blocks, rows, err := r.erasedPlaces(gone)
 	if err != nil {
 		return err

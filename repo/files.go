@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -52,10 +53,7 @@ func (r *Repository) collectFiles(ctx context.Context, dry bool) (files.Garbage,
 		if erased, err = r.ledger.ErasedIDs(); err == nil {
 			named, err = r.namedFiles()
 		}
-		gone := make(map[objectstore.Hash]bool, len(erased))
-		for _, id := range erased {
-			gone[id] = true
-		}
+		gone := lists.Set(erased)
 		return slices.DeleteFunc(named, func(name objectstore.Hash) bool { return gone[name] }), erased, err
 	}, dry)
 }

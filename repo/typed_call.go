@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -69,10 +70,7 @@ func (r *Repository) arguments(ctx context.Context, c *sqlcontract.CallStatement
 
 // callForm shows how to write a call.
 func callForm(c *sqlcontract.CallStatement, action *sqlcontract.Action) string {
-	parts := make([]string, len(action.Params))
-	for i, p := range action.Params {
-		parts[i] = p.Name + " => " + p.Type
-	}
+	parts := lists.Map(action.Params, func(p sqlcontract.Param) string { return p.Name + " => " + p.Type })
 	return fmt.Sprintf("CALL %s.%s(%s);", c.Contract, action.Name, strings.Join(parts, ", "))
 }
 

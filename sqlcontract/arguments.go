@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sign"
 )
 
@@ -133,7 +134,7 @@ var forms = map[string]string{"INTEGER": "a whole number of 64 bits", "BLOB": "0
 // ParseKey reads the first values of a row's key, or all, from texts: digits for an INTEGER, 0x and hexadecimal digits for
 // a BLOB. A text may begin with the name of its column, as in sku=tea. With whole, no value may be missing.
 func (t *Table) ParseKey(text []string, whole bool) ([]any, error) {
-	form := each(t.Key, func(at int) string { return t.Columns[at].Name + " " + t.Columns[at].Type })
+	form := lists.Map(t.Key, func(at int) string { return t.Columns[at].Name + " " + t.Columns[at].Type })
 	next := "Its key: " + strings.Join(form, ", ")
 	if len(text) > len(t.Key) || whole && len(text) < len(t.Key) {
 		return nil, fault.New("AG0113", next, "the key of table %s has %d values, not %d", t.Name, len(t.Key), len(text))

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 )
 
 // accountStart begins the text of every account. No contract name may begin with it, so a @caller is
@@ -95,10 +96,7 @@ func (e *argumentError) Error() string { return e.why }
 
 // match gives for each parameter the index of its argument, or -1 for the default.
 func (k *Call) match(to *Action) ([]int, error) {
-	args := make([]int, len(to.Params))
-	for i := range args {
-		args[i] = -1
-	}
+	args := slices.Repeat([]int{-1}, len(to.Params))
 	for x, arg := range k.Args {
 		i := x
 		if arg.Name != "" {
@@ -187,7 +185,7 @@ func brokenCalls(c *Contract, find func(name string) (*deployed, error)) ([]brok
 }
 
 func actionNames(c *Contract) []string {
-	return each(c.Actions, func(a *Action) string { return a.Name })
+	return lists.Map(c.Actions, func(a *Action) string { return a.Name })
 }
 
 // fault gives an error that points at the broken USE or CALL in the source of c.

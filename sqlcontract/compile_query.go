@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlfunc"
 )
 
@@ -236,7 +237,7 @@ func (c *compiler) column(t *Table, name string, at int) (*Column, error) {
 	if col := t.column(name); col != nil {
 		return col, nil
 	}
-	names := each(t.Columns, func(col Column) string { return col.Name })
+	names := lists.Map(t.Columns, func(col Column) string { return col.Name })
 	return nil, c.Fail(codeUnknown, at, t.Name+" has "+strings.Join(names, ", "), "no such column: %s.%s%s", t.Name, name, aergosql.DidYouMean(name, names))
 }
 

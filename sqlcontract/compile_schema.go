@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 )
 
 // typeOrder is the canonical order for creating objects.
@@ -101,7 +102,7 @@ func (c *compiler) rows(sql string, columns ...int) ([][]any, error) {
 		if err != nil || !ok {
 			return rows, err
 		}
-		rows = append(rows, each(columns, st.Column))
+		rows = append(rows, lists.Map(columns, st.Column))
 	}
 }
 

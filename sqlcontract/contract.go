@@ -3,6 +3,7 @@ package sqlcontract
 import (
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlfunc"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -58,7 +59,7 @@ type Table struct {
 
 // Names gives the names of the columns at some places, such as those of Key or Values.
 func (t *Table) Names(places []int) []string {
-	return each(places, func(i int) string { return t.Columns[i].Name })
+	return lists.Map(places, func(i int) string { return t.Columns[i].Name })
 }
 
 // KeyNames gives the names of the key columns.

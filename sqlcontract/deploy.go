@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 	"github.com/aergo-git/aergo-git/internal/wire"
@@ -453,7 +454,7 @@ func (d *deploy) refusedInvariant(err error) error {
 
 // eachKey gives the state keys of a table's rows in the new database.
 func (d *deploy) eachKey(l *layout, fn func(key []byte) error) error {
-	names := each(l.Key, func(c int) string { return aergosql.Name(l.Columns[c].Name) })
+	names := lists.Map(l.Key, func(c int) string { return aergosql.Name(l.Columns[c].Name) })
 	var key []byte
 	return d.db.each("SELECT "+strings.Join(names, ",")+" FROM "+aergosql.Name(l.Name), func(row *sqlite.Stmt) (err error) {
 		if d.meter.add(gasRowRead); d.meter.over() {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/evm"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/internal/wasm"
 )
@@ -133,7 +134,7 @@ func (r *run) answerEVM(question, values []any) ([]any, error) {
 	}
 	switch what, _ := question[0].(string); {
 	case what == "request":
-		uses := strings.Join(each(c.Uses, func(u Use) string { return u.Contract }), " ")
+		uses := strings.Join(lists.Map(c.Uses, func(u Use) string { return u.Contract }), " ")
 		return append([]any{c.Name, uses, c.EVM.Declarations, r.caller, string(r.account), r.ledger[:], r.value("@height"), r.block.Time, truthOf(r.running.ReadOnly)}, values...), nil
 	case what == "knows":
 		r.meter.add(gasCall)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 )
@@ -106,10 +107,7 @@ func (f *fence) migrate(tables []string) {
 	if tables == nil {
 		return
 	}
-	f.old, f.read, f.filled, f.written = map[string]bool{}, map[string]bool{}, map[string]bool{}, map[string]bool{}
-	for _, name := range tables {
-		f.old[name] = true
-	}
+	f.old, f.read, f.filled, f.written = lists.Set(tables), map[string]bool{}, map[string]bool{}, map[string]bool{}
 }
 
 // readsOld tells whether a table belongs to the previous version, and notes the read.

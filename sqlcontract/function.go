@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/function"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/wasm"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -185,7 +186,7 @@ func (c *Contract) library(f *Function, read func() ([]byte, error), until time.
 	if f.Path != "" {
 		return function.Module(f.Module, read, until)
 	}
-	return function.Scripts(each(c.scriptFunctions(), func(f *Function) function.Script { return function.Script{Signature: f.signature, Source: f.Script} }), until)
+	return function.Scripts(lists.Map(c.scriptFunctions(), func(f *Function) function.Script { return function.Script{Signature: f.signature, Source: f.Script} }), until)
 }
 
 // scriptFunctions returns the functions of LANGUAGE SCRIPT.

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/foreign"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -56,11 +57,11 @@ func (c *Contract) Pins(version int) (list []Pin, err error) {
 		if !t.AppendOnly {
 			continue
 		}
-		defaults, err := wire.AppendRow(nil, each(t.Values, func(i int) any { return t.Columns[i].Default }))
+		defaults, err := wire.AppendRow(nil, lists.Map(t.Values, func(i int) any { return t.Columns[i].Default }))
 		if err != nil {
 			return nil, err
 		}
-		columns := each(slices.Concat(t.Key, t.Values), func(i int) string { return t.Columns[i].Name + " " + t.Columns[i].Type })
+		columns := lists.Map(slices.Concat(t.Key, t.Values), func(i int) string { return t.Columns[i].Name + " " + t.Columns[i].Type })
 		list = append(list, Pin{Contract: c.Name, Table: t.Name, Version: int64(version), Code: c.Code.String(),
 			Columns: strings.Join(columns, ","), Keys: int64(len(t.Key)), Defaults: hex.EncodeToString(defaults)})
 	}

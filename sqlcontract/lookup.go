@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -57,7 +58,7 @@ func (e *Engine) ContractAt(state objectstore.Hash, name string) (*Contract, err
 func (s *Session) IDs() []objectstore.Hash {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return each(s.done, func(r recorded) objectstore.Hash { return r.tx.id })
+	return lists.Map(s.done, func(r recorded) objectstore.Hash { return r.tx.id })
 }
 
 // Transaction gives the i-th transaction recorded so far.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 )
 
@@ -107,7 +108,7 @@ func longestLiteral(c *Contract) (longest int) {
 }
 
 func tableNames(c *Contract) []string {
-	return each(c.Tables, func(t *Table) string { return t.Name })
+	return lists.Map(c.Tables, func(t *Table) string { return t.Name })
 }
 
 // attachOld creates empty tables of the old version in an attached database.

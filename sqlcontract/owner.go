@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -309,7 +310,7 @@ func (e *Engine) named(r *Request) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		return each(c.Uses, func(u Use) string { return u.Contract }), nil
+		return lists.Map(c.Uses, func(u Use) string { return u.Contract }), nil
 	case r.Kind == KindPatch && r.Contract != systemMerge:
 		rows, err := PatchOf(r.Args)
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 )
 
 // use reads USE contract[@version] AS alias;
@@ -66,7 +67,7 @@ func (p *parser) call(into string) (*Call, error) {
 	}
 	if p.takeOp(".") {
 		if k.Use = p.contract.use(name); k.Use == nil {
-			aliases := each(p.contract.Uses, func(u Use) string { return u.Alias })
+			aliases := lists.Map(p.contract.Uses, func(u Use) string { return u.Alias })
 			return nil, p.Fail(codeUnknown, at, "write this before the action: USE contract AS "+name+";", "there is no USE … AS %s%s", name, aergosql.DidYouMean(name, aliases))
 		}
 		if name, err = p.ownName("the action"); err != nil {

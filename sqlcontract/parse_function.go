@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/function"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlfunc"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -50,7 +51,7 @@ func (c *Contract) Function(name string) *Function {
 }
 
 func (c *Contract) functionNames() []string {
-	return each(c.Functions, func(f *Function) string { return f.Name })
+	return lists.Map(c.Functions, func(f *Function) string { return f.Name })
 }
 
 // function parses the rest of a CREATE FUNCTION. start is the token CREATE.
@@ -85,7 +86,7 @@ func (p *parser) function(start int) (err error) {
 	if f.Returns, err = p.typeName(); err != nil {
 		return err
 	}
-	f.signature = function.Signature{Name: f.Name, Params: each(f.Params, func(x Param) string { return x.Type }), Returns: f.Returns}
+	f.signature = function.Signature{Name: f.Name, Params: lists.Map(f.Params, func(x Param) string { return x.Type }), Returns: f.Returns}
 	switch {
 	case p.take("LANGUAGE", "WASM", "AS"):
 		err = p.module(f)

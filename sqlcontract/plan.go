@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/wire"
 )
 
@@ -366,17 +367,8 @@ func (p *Plan) differ(noun string, before, after []string) {
 	}
 }
 
-// each maps fn over a list.
-func each[T, U any](list []T, fn func(T) U) []U {
-	made := make([]U, len(list))
-	for i, v := range list {
-		made[i] = fn(v)
-	}
-	return made
-}
-
 func textsOf[T fmt.Stringer](list []T) []string {
-	return each(list, func(x T) string { return x.String() })
+	return lists.Map(list, func(x T) string { return x.String() })
 }
 
 // Codes of a failed deploy if Block.Invariants is set.

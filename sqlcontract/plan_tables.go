@@ -1,6 +1,10 @@
 package sqlcontract
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/lists"
+)
 
 func (p *Plan) tables(old, new *Contract) {
 	for _, t := range new.Tables {
@@ -145,10 +149,10 @@ func onlyColumnsAdded(oldSQL, newSQL string, old, new *Table) bool {
 }
 
 func (t *Table) keyTypes() []string {
-	return each(t.Key, func(k int) string { return t.Columns[k].Type })
+	return lists.Map(t.Key, func(k int) string { return t.Columns[k].Type })
 }
 
 // stored gives the columns that a row's key and value hold.
 func (t *Table) stored() []Column {
-	return each(t.Values, func(v int) Column { return t.Columns[v] })
+	return lists.Map(t.Values, func(v int) Column { return t.Columns[v] })
 }

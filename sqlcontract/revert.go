@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -68,7 +69,7 @@ func (p revert) permit(account objectstore.Account, rows []PatchRow) error {
 		if err != nil {
 			return err
 		}
-		columns := each(r.Cells, func(c PatchCell) string { return c.Column })
+		columns := lists.Map(r.Cells, func(c PatchCell) string { return c.Column })
 		if r.Op != RowUpdate {
 			columns = append(columns, "")
 			d, err := p.find(contract)
@@ -188,7 +189,7 @@ func (l *layout) patched(r PatchRow, old []byte) ([]byte, error) {
 		}
 		return nil, nil
 	}
-	cells := each(l.Values, func(c int) any { return row[c] })
+	cells := lists.Map(l.Values, func(c int) any { return row[c] })
 	value, err := l.AppendRow(nil, cells)
 	if err == nil && len(value) > maxRowValue {
 		err = fail("AG0421", l.Name)
@@ -299,7 +300,7 @@ func (p *patch) revert(r *run, rows []RowChange) error {
 // orphans finds rows of a table whose parent row the revert deletes or changes. It reads the whole
 // table and charges gas for that.
 func (p *patch) orphans(r *run, l *layout, gone map[*layout]bool) error {
-	names := each(l.Key, func(i int) string { return "child." + aergosql.Name(l.Columns[i].Name) })
+	names := lists.Map(l.Key, func(i int) string { return "child." + aergosql.Name(l.Columns[i].Name) })
 	key := strings.Join(names, ", ")
 	for _, k := range r.db.parentKeys(l) {
 		if !gone[k.parent] {

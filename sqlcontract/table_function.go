@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 )
 
@@ -98,7 +99,7 @@ type functionTable struct {
 }
 
 func (f *functionTable) Connect(string, []string) (string, sqlite.Table, error) {
-	columns := each(f.Columns, func(c Param) string { return aergosql.Name(c.Name) + " " + c.Type })
+	columns := lists.Map(f.Columns, func(c Param) string { return aergosql.Name(c.Name) + " " + c.Type })
 	for _, p := range f.Params {
 		columns = append(columns, aergosql.Name(p.Name)+" HIDDEN")
 	}

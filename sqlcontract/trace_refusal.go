@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -58,7 +59,7 @@ func (r Refusal) String() string {
 		lines = append(lines, r.Rule)
 	}
 	if len(r.Values) > 0 {
-		parts := each(r.Values, func(v NamedValue) string { return v.Name + " = " + show(v.Value) })
+		parts := lists.Map(r.Values, func(v NamedValue) string { return v.Name + " = " + show(v.Value) })
 		lines = append(lines, "with "+strings.Join(parts, ", "))
 	}
 	for _, l := range r.Looked {

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 )
 
 // write is a simple INSERT … VALUES, UPDATE or DELETE, for which a SELECT can compute the resulting
@@ -154,7 +155,7 @@ func (w *write) insert(t *tokens) bool {
 		if !t.take("(") {
 			return false
 		}
-		values := each(w.table.Columns, func(col Column) string { return sqlLiteral(col.Default) })
+		values := lists.Map(w.table.Columns, func(col Column) string { return sqlLiteral(col.Default) })
 		for k, i := range into {
 			if k > 0 && !t.take(",") {
 				return false
@@ -175,7 +176,7 @@ func (w *write) insert(t *tokens) bool {
 
 // set reads "column = expr, …".
 func (w *write) set(t *tokens) bool {
-	values := each(w.table.Columns, func(col Column) string { return aergosql.Name(col.Name) })
+	values := lists.Map(w.table.Columns, func(col Column) string { return aergosql.Name(col.Name) })
 	for {
 		i := w.table.index(t.name())
 		if i < 0 || !t.take("=") {

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 	"github.com/aergo-git/aergo-git/internal/wire"
 )
@@ -79,7 +80,7 @@ func (l *layout) insertInto(schema string) string {
 
 // selectSQL gives a SELECT of the stored columns of all rows.
 func (l *layout) selectSQL() string {
-	names := each(l.stored(), func(c int) string { return aergosql.Name(l.Columns[c].Name) })
+	names := lists.Map(l.stored(), func(c int) string { return aergosql.Name(l.Columns[c].Name) })
 	return "SELECT " + strings.Join(names, ",") + " FROM " + aergosql.Name(l.Name)
 }
 

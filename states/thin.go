@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -222,10 +223,7 @@ func (s *Store) remove(keep []objectstore.Hash, spare []stored, dry bool) (Store
 		batch, size = s.db.NewBatch(), 0
 		return err
 	}
-	var drop []objectstore.Hash
-	for _, one := range spare {
-		drop = append(drop, one.root)
-	}
+	drop := lists.Map(spare, func(one stored) objectstore.Hash { return one.root })
 	large := map[objectstore.Hash]bool{}
 	err := s.db.ScanIndex([]byte(largeKey), func(key, _ []byte) error {
 		large[objectstore.Hash(key[len(largeKey):])] = true

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -91,10 +92,7 @@ func (n News) since(old News) (change News, any bool) {
 	}
 	change = n
 	change.Heads = nil
-	told := map[objectstore.Hash]bool{}
-	for _, id := range old.Refused {
-		told[id] = true
-	}
+	told := lists.Set(old.Refused)
 	change.Refused = slices.DeleteFunc(slices.Clone(n.Refused), func(id objectstore.Hash) bool { return told[id] })
 	for _, h := range n.Heads {
 		if at := was[h.Branch]; at.Block != h.Block || at.Epoch != h.Epoch {

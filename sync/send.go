@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -36,10 +37,7 @@ type SendState func(has branch.Block, after []byte, contract string, emit func(d
 // Send answers a request: first the directory, then each branch with its blocks. It finds blocks
 // only by following parents from the heads.
 func Send(ctx context.Context, to io.Writer, what Readable, q Request) error {
-	s := sender{ctx: ctx, to: to, what: what, known: map[objectstore.Hash]bool{}, side: map[objectstore.Hash]Part{}, branches: map[objectstore.Hash]bool{}}
-	for _, id := range q.Blocks {
-		s.known[id] = true
-	}
+	s := sender{ctx: ctx, to: to, what: what, known: lists.Set(q.Blocks), side: map[objectstore.Hash]Part{}, branches: map[objectstore.Hash]bool{}}
 	for i, d := range what.Directories {
 		if i > 0 && len(q.Directory) > 0 {
 			break // the client has all older blocks, too

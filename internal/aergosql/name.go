@@ -1,6 +1,10 @@
 package aergosql
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/lists"
+)
 
 // Name returns a name for use in SQL, quoted only if necessary. No other function decides about quoting. Some words are quoted
 // although SQLite accepts them as names: in an expression, cast and current_date have a special meaning, and so have end and
@@ -20,11 +24,7 @@ func Name(name string) string {
 
 // Names writes a list of names in SQL, with commas.
 func Names(names ...string) string {
-	list := make([]string, len(names))
-	for i, name := range names {
-		list[i] = Name(name)
-	}
-	return strings.Join(list, ", ")
+	return strings.Join(lists.Map(names, Name), ", ")
 }
 
 // NameOf gives the name that a token of a contract stands for: without quotes, in small letters.

@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -65,11 +66,7 @@ func operations(api huma.API) {
 	add(api, "GET", "/contracts", "contracts", "The contracts in force", func(_ context.Context, c *call, in *Revision) ([]record.Contract, error) {
 		c.only(in.At)
 		all, err := c.sees.Ledger().Contracts(in.At)
-		list := make([]record.Contract, len(all))
-		for i, is := range all {
-			list[i] = record.ContractOf(is)
-		}
-		return list, err
+		return lists.Map(all, record.ContractOf), err
 	})
 	add(api, "GET", "/contracts/{name}", "contract", "A contract with its source, tables and actions", func(_ context.Context, c *call, in *struct {
 		Revision
@@ -92,11 +89,7 @@ func operations(api huma.API) {
 
 func branches(c *call) ([]record.Branch, error) {
 	all, err := c.sees.Ledger().Branches()
-	list := make([]record.Branch, len(all))
-	for i, b := range all {
-		list[i] = record.BranchOf(b)
-	}
-	return list, err
+	return lists.Map(all, record.BranchOf), err
 }
 
 func logPage(ctx context.Context, c *call, in *struct {

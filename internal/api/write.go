@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/preview"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/internal/sign"
@@ -296,11 +297,7 @@ func (c *call) order(ctx context.Context, list []request.Request) ([]Receipt, er
 			return a.list, a.err
 		}
 	}
-	out := make([]Receipt, len(list))
-	for i, q := range list {
-		out[i] = promised[record.ID(q.ID())]
-	}
-	return out, nil
+	return lists.Map(list, func(q request.Request) Receipt { return promised[record.ID(q.ID())] }), nil
 }
 
 // missingRole says how the caller gets a role that the action requires, or returns "" if no role would allow the call.

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/lists"
 )
 
 // invocation is a parsed command line: the command, its flags and the global flags under their
@@ -19,7 +21,7 @@ type invocation struct {
 }
 
 func (v invocation) name() string {
-	names := each(v.path, func(c *ucli.Command) string { return c.Name })
+	names := lists.Map(v.path, func(c *ucli.Command) string { return c.Name })
 	return strings.Join(names, " ")
 }
 

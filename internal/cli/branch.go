@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -260,7 +261,7 @@ func (a *app) branchesJSON(r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	list := each(branches, record.BranchOf)
+	list := lists.Map(branches, record.BranchOf)
 	return a.emit(list)
 }
 
@@ -293,7 +294,7 @@ func (a *app) branchError(r *repo.Repository, name string, err error) error {
 		return err
 	}
 	list, _ := r.Ledger().Branches() // without them there is no hint
-	return suggest(err, name, each(list, func(b ledger.Branch) string { return b.Name }))
+	return suggest(err, name, lists.Map(list, func(b ledger.Branch) string { return b.Name }))
 }
 
 // suggest adds to a fault the name that the user probably meant.

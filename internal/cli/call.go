@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -258,7 +259,7 @@ func (a *app) findAction(r *repo.Repository, rev, full string) (string, *sqlcont
 		list, _ := inForce(r, rev) // on an error the advice shows the general form
 		for _, k := range list {
 			if k.Action(full) != nil {
-				next = strings.Join(append([]string{"aergo call " + k.Name + "." + full}, each(a.cmd.Args().Tail(), shellWord)...), " ")
+				next = strings.Join(append([]string{"aergo call " + k.Name + "." + full}, lists.Map(a.cmd.Args().Tail(), shellWord)...), " ")
 			}
 		}
 		return "", nil, usage("AG0113", next, "%q does not name an action: write CONTRACT.ACTION", full)

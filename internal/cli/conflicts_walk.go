@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -93,7 +94,7 @@ func (a *app) showConflict(c repo.Conflict, chosen *request.Choice, n, of int) {
 		return strings.TrimSpace(rowCells(c.Columns, cells))
 	}
 	by := func(list []ledger.CallSummary) string {
-		parts := each(list, func(x ledger.CallSummary) string { return clean(x.Text) + " by " + a.who(x.Account) })
+		parts := lists.Map(list, func(x ledger.CallSummary) string { return clean(x.Text) + " by " + a.who(x.Account) })
 		return strings.Join(parts, ", ")
 	}
 	base := side(c.InBase, c.Base)

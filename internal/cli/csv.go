@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/csvfile"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -117,7 +118,7 @@ func indexOf(head []string, name string) int {
 // constant, or the column of the argument's name.
 func (t *csvTable) arrange(action *sqlcontract.Action, head, maps, constants []string) error {
 	t.params = action.Params
-	names := each(t.params, func(p sqlcontract.Param) string { return p.Name })
+	names := lists.Map(t.params, func(p sqlcontract.Param) string { return p.Name })
 	given := map[string]string{}
 	for i, g := range append(maps, constants...) {
 		name, value, ok := strings.Cut(g, "=")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/evm"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
@@ -237,5 +238,5 @@ func (a *app) readText(file string, limit int64) (string, error) {
 }
 
 func planLines(p sqlcontract.Plan) []string {
-	return each(p.Entries, func(e sqlcontract.PlanEntry) string { return e.String() })
+	return lists.Map(p.Entries, func(e sqlcontract.PlanEntry) string { return e.String() })
 }

@@ -7,6 +7,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/evm"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -28,7 +29,7 @@ func (a *app) deploySolidity(c *ucli.Context, file, name string) error {
 	if err != nil {
 		return err
 	}
-	again := each(c.Args().Slice(), shellWord)
+	again := lists.Map(c.Args().Slice(), shellWord)
 	for _, use := range c.StringSlice("use") {
 		again = append(again, "--use", shellWord(use))
 	}

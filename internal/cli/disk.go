@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/importer"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/server"
 )
 
@@ -124,7 +125,7 @@ func (d disk) ReadDir(name string) ([]fs.DirEntry, error) {
 	if err := d.ask(server.Message{Do: "readdir", Name: name}, &infos); err != nil {
 		return nil, err
 	}
-	return each(infos, func(info *fileInfo) fs.DirEntry { return fs.FileInfoToDirEntry(info) }), nil
+	return lists.Map(infos, func(info *fileInfo) fs.DirEntry { return fs.FileInfoToDirEntry(info) }), nil
 }
 
 func (d disk) Mkdir(name string, mode fs.FileMode) error {

@@ -6,6 +6,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
@@ -94,5 +95,5 @@ func (a *app) tellErasure(e change.Erasure) {
 }
 
 func heldTexts(rows []ledger.HeldRow) []string {
-	return each(rows, func(row ledger.HeldRow) string { return clean(row.Text()) })
+	return lists.Map(rows, func(row ledger.HeldRow) string { return clean(row.Text()) })
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -395,10 +396,7 @@ func (a *app) ls(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	var lines [][]string
-	for _, name := range folders {
-		lines = append(lines, []string{clean(name) + "/"})
-	}
+	lines := lists.Map(folders, func(name string) []string { return []string{clean(name) + "/"} })
 	if len(lines)+len(list) == 0 && strings.Trim(folder, "/") != "" {
 		one, err := aergofs.Find(a.ctx, r, rev, folder)
 		if err != nil {
@@ -422,7 +420,7 @@ func (a *app) lsJSON(r *repo.Repository, rev, folder string) error {
 	if err != nil {
 		return err
 	}
-	return a.emit(each(list, fileOf))
+	return a.emit(lists.Map(list, fileOf))
 }
 
 func (a *app) rm(c *ucli.Context) error {

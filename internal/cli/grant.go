@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -211,7 +212,7 @@ func (a *app) accountOf(who string) (objectstore.Account, error) {
 	case named != "":
 		return named, nil
 	}
-	names := each(a.keys(), func(k publicKey) string { return k.Name })
+	names := lists.Map(a.keys(), func(k publicKey) string { return k.Name })
 	if a.repo != nil {
 		known, err := a.repo.Ledger().Identities()
 		if err != nil {

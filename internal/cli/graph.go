@@ -35,10 +35,7 @@ func (g *graph) row(block objectstore.Hash, parents []objectstore.Hash, firstPar
 		joins = append(joins, g.slant(i, '/'))
 		g.columns = slices.Delete(g.columns, i, i+1)
 	}
-	cells := make([]string, len(g.columns))
-	for i := range cells {
-		cells[i] = "|"
-	}
+	cells := slices.Repeat([]string{"|"}, len(g.columns))
 	cells[at] = "*"
 	node = strings.Join(cells, " ") + "  "
 	if firstParent && len(parents) > 1 {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/keys"
@@ -156,7 +157,7 @@ func (a *app) identityDocument(r *repo.Repository, i dd.Identity) error {
 	if err != nil {
 		return err
 	}
-	return a.emit(record.IdentityDetails{Identity: record.IdentityOf(i), Threshold: threshold, Keys: lines, Changes: changes, Grants: each(grants, record.GrantOf)})
+	return a.emit(record.IdentityDetails{Identity: record.IdentityOf(i), Threshold: threshold, Keys: lines, Changes: changes, Grants: lists.Map(grants, record.GrantOf)})
 }
 
 func (a *app) identityShow(c *ucli.Context, r *repo.Repository) error {
@@ -193,7 +194,7 @@ func (a *app) identityShow(c *ucli.Context, r *repo.Repository) error {
 		return nil
 	}
 	a.say("roles")
-	a.columns(each(grants, func(g dd.RoleRecord) []string {
+	a.columns(lists.Map(grants, func(g dd.RoleRecord) []string {
 		return []string{"  " + string(g.Role), clean(g.Pattern), "by " + a.who(g.By), a.date(time.UnixMilli(g.Since))}
 	}))
 	return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -115,7 +116,7 @@ func (a *app) tellUnsettled(r *repo.Repository, i dd.Identity) (waits bool, err 
 		a.note("Calls of %s on %s are not merged into main yet. A later merge will exclude them, because these keys are no longer valid then (AG0506).", who, some(branches))
 	}
 	if n := len(approvals); n > 0 {
-		blocks := each(approvals, func(p request.KeptApproval) string { return p.Source.Short() + " into " + clean(p.Branch) })
+		blocks := lists.Map(approvals, func(p request.KeptApproval) string { return p.Source.Short() + " into " + clean(p.Branch) })
 		a.note("The merges that %s approved are not made yet: %s. These approvals will no longer be valid.", who, some(blocks))
 	}
 	return true, nil

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/importer"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -91,7 +92,7 @@ func (a *app) importFile(c *ucli.Context) error {
 }
 
 func importTables(d *importer.Draft) []importTableJSON {
-	return each(d.Tables, func(t *importer.Table) importTableJSON { return importTableJSON{t.Name, t.From, t.Rows, t.Key} })
+	return lists.Map(d.Tables, func(t *importer.Table) importTableJSON { return importTableJSON{t.Name, t.From, t.Rows, t.Key} })
 }
 
 // importDraft prints the contract, or writes it.

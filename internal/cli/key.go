@@ -7,6 +7,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -103,7 +104,7 @@ func (a *app) keyList(c *ucli.Context) error {
 	a.openQuietly()
 	own := a.account()
 	keys := append(a.keys(), a.agentKeys()...)
-	list := each(keys, func(k publicKey) keyJSON { return k.record(own) })
+	list := lists.Map(keys, func(k publicKey) keyJSON { return k.record(own) })
 	if len(keys) == 0 {
 		a.say("There are no keys yet.")
 		a.next("aergo key new NAME")
@@ -166,7 +167,7 @@ func (a *app) findKey(name string) (publicKey, error) {
 	if k, err := readPublic(path); err == nil {
 		return k, nil
 	}
-	names := each(a.keys(), func(p publicKey) string { return p.Name })
+	names := lists.Map(a.keys(), func(p publicKey) string { return p.Name })
 	if _, err := os.Stat(path); err != nil {
 		return publicKey{}, fault.New("AG0221", joinHints(didYouMean(name, names), "aergo key list"), "there is no key %s", name)
 	}

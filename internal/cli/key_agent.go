@@ -4,6 +4,7 @@ import (
 	"crypto"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/keys"
 )
@@ -26,7 +27,7 @@ func (a *app) agentKeys() []publicKey {
 	if err != nil {
 		return nil
 	}
-	list := each(held, func(k sign.AgentKey) publicKey {
+	list := lists.Map(held, func(k sign.AgentKey) publicKey {
 		return publicKey{agentPrefix + k.Comment, "", keys.Account(k), keys.PublicLine(k, k.Comment)}
 	})
 	return list

@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -103,7 +104,7 @@ func (a *app) chosenKeyIn(dir string) string {
 
 // keyChoice lists the flags that name the user's keys. It returns "" if the user has no key.
 func (a *app) keyChoice() string {
-	return strings.Join(each(a.keys(), func(p publicKey) string { return "--key " + p.Name }), ", ")
+	return strings.Join(lists.Map(a.keys(), func(p publicKey) string { return "--key " + p.Name }), ", ")
 }
 
 // recordedKey returns the file with the name of a repository's default key.
@@ -148,7 +149,7 @@ func (a *app) openKey(k string) (crypto.Signer, error) {
 		return keys.Agent(a.agentSocket(), pub.Line) // a hardware key
 	}
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		names := each(a.keys(), func(p publicKey) string { return p.Name })
+		names := lists.Map(a.keys(), func(p publicKey) string { return p.Name })
 		hint := "aergo key list · aergo key new " + filepath.Base(k)
 		if best := closest(k, names); best != "" {
 			hint = "Did you mean --key " + best + "?  " + hint

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/bridge"
 	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
@@ -67,7 +68,7 @@ func (a *app) linkList(_ *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 		a.say("%s  ledger %s", l.Name, l.Ledger)
-		signers := each(l.Signers, func(s string) objectstore.Account { return objectstore.Account(clean(s)) })
+		signers := lists.Map(l.Signers, func(s string) objectstore.Account { return objectstore.Account(clean(s)) })
 		lines := append([][]string{{"  trusts", a.signersText(signers, int(l.Quorum))}}, pinLines(l.Pins, coins)...)
 		if l.Frozen != "" {
 			lines = append(lines, []string{"  frozen", clean(l.Frozen)})
@@ -82,7 +83,7 @@ func (a *app) linkList(_ *ucli.Context, r *repo.Repository) error {
 }
 
 func (a *app) signersText(signers []objectstore.Account, needed int) string {
-	all := strings.Join(each(signers, a.whoFull), ", ")
+	all := strings.Join(lists.Map(signers, a.whoFull), ", ")
 	if needed == 0 {
 		return all + ", who makes the blocks alone, and could prove rows that no call wrote"
 	}
@@ -91,7 +92,7 @@ func (a *app) signersText(signers []objectstore.Account, needed int) string {
 
 // pinLines describes pins. The amounts of the contracts in coins are shown in whole coins.
 func pinLines(pins []sqlcontract.Pin, coins []string) [][]string {
-	return each(pins, func(p sqlcontract.Pin) []string {
+	return lists.Map(pins, func(p sqlcontract.Pin) []string {
 		text := fmt.Sprintf("%s.%s, as version %d writes it (code %.7s)", p.Contract, p.Table, p.Version, p.Code)
 		switch {
 		case p.ADay == nil:
@@ -151,7 +152,7 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	if a.asking != nil {
 		return errors.Join(a.ask(r, call), a.keepAddress(r, name, address))
 	}
-	if err := a.confirm("Trust them?", "aergo "+strings.Join(each(a.args[1:], shellWord), " ")+" --yes"); err != nil {
+	if err := a.confirm("Trust them?", "aergo "+strings.Join(lists.Map(a.args[1:], shellWord), " ")+" --yes"); err != nil {
 		return err
 	}
 	res, done, err := a.runCall(r, key, call)
@@ -194,7 +195,7 @@ func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want obje
 				return nil, "", err
 			}
 		} else if len(only) == 0 {
-			only = each(old.Pins, func(p sqlcontract.Pin) string { return p.Contract })
+			only = lists.Map(old.Pins, func(p sqlcontract.Pin) string { return p.Contract })
 		}
 		there, done, err := a.reach(r, name, address, old, on)
 		if err != nil {
@@ -417,7 +418,7 @@ func (a *app) rowArgument(r *repo.Repository, action *sqlcontract.Action, given 
 	if err != nil {
 		return "", err
 	}
-	row := clean(p.Contract + "." + p.Table + " " + strings.Join(each(p.Key, cell), " "))
+	row := clean(p.Contract + "." + p.Table + " " + strings.Join(lists.Map(p.Key, cell), " "))
 	switch absent := action.Params[i].Of.Absent; {
 	case absent && p.Kind != "absent":
 		return "", fault.New("AG0474", "", "%s needs the absence of a row, but the other ledger has the row %s", action.Name, row)

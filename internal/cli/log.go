@@ -10,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -58,7 +59,7 @@ func (a *app) log(c *ucli.Context) error {
 	}
 	if len(args) > 1 {
 		if full := tableNamed(r, "", args[0]); full != "" {
-			return usage("AG0113", "aergo log "+full+" "+strings.Join(each(args[1:], shellWord), " "), "%q does not name a table: write CONTRACT.TABLE", args[0])
+			return usage("AG0113", "aergo log "+full+" "+strings.Join(lists.Map(args[1:], shellWord), " "), "%q does not name a table: write CONTRACT.TABLE", args[0])
 		}
 		return usage("AG0113", "aergo log [REV|A..B] [--graph] [-n N] · aergo log CONTRACT.TABLE [KEY…]", "unexpected argument %q", args[1])
 	}

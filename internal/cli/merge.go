@@ -10,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -145,7 +146,7 @@ func (a *app) mergeNotes(m repo.MergeResult, source string, dry bool) {
 	if len(m.Shown) == 0 {
 		return
 	}
-	names := each(m.Shown, a.who)
+	names := lists.Map(m.Shown, a.who)
 	if who := strings.Join(names, ", "); dry {
 		a.say("This merge would show %s to %s, who cannot read it now. To allow that add --disclose.", source, who)
 	} else {
@@ -174,7 +175,7 @@ func (a *app) shortVerdicts(m repo.MergeResult) {
 		}
 		counts[what]++
 	}
-	parts := each(slices.Sorted(maps.Keys(counts)), func(what string) string { return fmt.Sprintf("%d %s", counts[what], what) })
+	parts := lists.Map(slices.Sorted(maps.Keys(counts)), func(what string) string { return fmt.Sprintf("%d %s", counts[what], what) })
 	a.say("  … and %d more: %s", len(rest), strings.Join(parts, ", "))
 	if !m.Block.IsZero() {
 		a.next("to list all: aergo show %s", m.Block.Short())
@@ -197,7 +198,7 @@ func (a *app) renumbered(list []ledger.Verdict) {
 
 // verdicts prints for each transaction of a merge whether it was included.
 func (a *app) verdicts(m repo.MergeResult) {
-	a.columns(each(m.Verdicts, func(v ledger.Verdict) []string { return []string{"  " + clean(v.Text), verdictText(v)} }))
+	a.columns(lists.Map(m.Verdicts, func(v ledger.Verdict) []string { return []string{"  " + clean(v.Text), verdictText(v)} }))
 }
 
 func verdictText(v ledger.Verdict) string {

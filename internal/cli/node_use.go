@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/hook"
 	"github.com/aergo-git/aergo-git/internal/horde"
 	"github.com/aergo-git/aergo-git/internal/host"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/token"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -98,7 +99,7 @@ func (a *app) isClient(hub horde.Hub) error {
 // namedNodes returns the nodes of --nodes.
 func namedNodes(c *ucli.Context, r *repo.Repository, t horde.Tables) (list []horde.Member, err error) {
 	joined := slices.DeleteFunc(slices.Clone(t.Members), func(m horde.Member) bool { return m.Address == "" })
-	names := each(joined, func(m horde.Member) string { return clean(m.Name) })
+	names := lists.Map(joined, func(m horde.Member) string { return clean(m.Name) })
 	if !c.IsSet("nodes") {
 		d, err := r.Ledger().DirectoryHead()
 		if err == nil && (!d.Public || c.Bool("failover") || c.Bool("hooks")) {
@@ -120,7 +121,7 @@ func namedNodes(c *ucli.Context, r *repo.Repository, t horde.Tables) (list []hor
 }
 
 func accountsOfNodes(list []horde.Member) []objectstore.Account {
-	return append([]objectstore.Account{}, each(list, func(m horde.Member) objectstore.Account { return m.Account })...)
+	return lists.Map(list, func(m horde.Member) objectstore.Account { return m.Account })
 }
 
 // job returns the arguments of horde.offer.
@@ -263,7 +264,7 @@ func (a *app) trustNodes(r *repo.Repository, t horde.Tables, named []horde.Membe
 
 // sayPlaced prints where a ledger goes.
 func (a *app) sayPlaced(t horde.Tables, id objectstore.Hash, handed []horde.Handed) error {
-	j := usedJSON{Nodes: []string{}, Hooks: each(handed, func(h horde.Handed) string { return h.Hook.Name })}
+	j := usedJSON{Nodes: []string{}, Hooks: lists.Map(handed, func(h horde.Handed) string { return h.Hook.Name })}
 	var lines [][]string
 	for rank, account := range horde.Place(t.Members, t.Jobs)[id] {
 		m, does := t.Member(account), "copy"

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -50,7 +51,7 @@ func (a *app) peers(c *ucli.Context, r *repo.Repository) error {
 		a.say("There are no peers in the directory.")
 		a.next("aergo peers add NAME KEY https://HOST:PORT/PATH")
 	}
-	a.columns(each(list, a.peerLine))
+	a.columns(lists.Map(list, a.peerLine))
 	return a.document(record.PeersOf(list))
 }
 
@@ -116,7 +117,7 @@ func (a *app) peersRemove(c *ucli.Context, r *repo.Repository) error {
 	if done, err := a.change(r, dd.SetPeer{Name: name, Off: true}); done || err != nil {
 		if fault.Is(err, "AG0203") {
 			list, _ := r.Ledger().Peers() // without them there is no hint
-			return suggest(err, name, each(list, func(p dd.Peer) string { return p.Name }))
+			return suggest(err, name, lists.Map(list, func(p dd.Peer) string { return p.Name }))
 		}
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -129,7 +130,7 @@ func withoutPasswords(text string) string { return password.ReplaceAllString(tex
 
 // cleanLines is like clean, but keeps line ends and tabs.
 func cleanLines(s string) string {
-	return strings.Join(each(strings.Split(strings.ReplaceAll(s, "\t", "    "), "\n"), clean), "\n")
+	return strings.Join(lists.Map(strings.Split(strings.ReplaceAll(s, "\t", "    "), "\n"), clean), "\n")
 }
 
 // who returns the name of an account for this user (see nameOf), or its first characters.
@@ -359,15 +360,6 @@ func shellWord(s string) string {
 		return s
 	}
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
-}
-
-// each maps a list with fn.
-func each[T, U any](list []T, fn func(T) U) []U {
-	made := make([]U, len(list))
-	for i, v := range list {
-		made[i] = fn(v)
-	}
-	return made
 }
 
 func sortedNames[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -13,6 +13,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -103,7 +104,7 @@ func (a *app) keyBegin(r *repo.Repository, rev, contract, table string, text []s
 	}
 	t := k.Table(table)
 	if t == nil {
-		names := each(k.Tables, func(t *sqlcontract.Table) string { return t.Name })
+		names := lists.Map(k.Tables, func(t *sqlcontract.Table) string { return t.Name })
 		return nil, fault.New("AG0224", joinHints(didYouMean(table, names), "Its tables: "+strings.Join(names, ", ")), "contract %s has no table %s", contract, table)
 	}
 	return t.ParseKey(text, whole)
@@ -269,7 +270,7 @@ func givenLedger(c *ucli.Context) (h objectstore.Hash, err error) {
 }
 
 func proofText(p proof.Report) string {
-	key := each(p.Key, cell)
+	key := lists.Map(p.Key, cell)
 	row := fmt.Sprintf("%s.%s %s", p.Contract, p.Table, strings.Join(key, " "))
 	switch p.Kind {
 	case "transaction":

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -229,12 +230,12 @@ func (a *app) protection(b ledger.Branch) string {
 }
 
 func (a *app) whoAll(accounts []objectstore.Account) string {
-	return strings.Join(each(accounts, a.who), ", ")
+	return strings.Join(lists.Map(accounts, a.who), ", ")
 }
 
 // approvers lists the names of accounts in alphabetical order.
 func (a *app) approvers(accounts []objectstore.Account) string {
-	names := each(accounts, a.who)
+	names := lists.Map(accounts, a.who)
 	slices.Sort(names)
 	return strings.Join(names, ", ")
 }

@@ -12,6 +12,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -177,7 +178,7 @@ func (a *app) appendFile(path, line string) error {
 }
 
 func (a *app) emitRequests(list []request.Status) error {
-	all := each(list, func(p request.Status) record.Request { return record.RequestOf(p, a.who) })
+	all := lists.Map(list, func(p request.Status) record.Request { return record.RequestOf(p, a.who) })
 	return a.emit(all)
 }
 
@@ -285,7 +286,7 @@ func (a *app) signatures(p request.Status) string {
 	case len(p.Missing) > 0 && p.Missing[0] == author:
 		return fmt.Sprintf("%s; still missing: %s, who requested it", signed, a.who(author))
 	case left > 0:
-		names := each(p.Missing, a.who)
+		names := lists.Map(p.Missing, a.who)
 		slices.Sort(names)
 		return fmt.Sprintf("%s; still needs %d of %s", signed, left, strings.Join(names, ", "))
 	}

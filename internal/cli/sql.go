@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -249,7 +250,7 @@ func (s *sqlShell) setBranch(r *repo.Repository, name string) error {
 	if err != nil {
 		return err
 	}
-	names := each(list, func(b ledger.Branch) string { return b.Name })
+	names := lists.Map(list, func(b ledger.Branch) string { return b.Name })
 	if slices.Contains(names, name) {
 		s.branch, s.at, s.block = name, "", ""
 		return nil

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -98,7 +99,7 @@ func (s *sqlShell) dot(line string) error {
 }
 
 func (s *sqlShell) dotHelp([]string) error {
-	lines := each(dotCommands(), func(d dotCommand) []string { return []string{"  ." + strings.TrimSpace(d.name+" "+d.args), d.usage} })
+	lines := lists.Map(dotCommands(), func(d dotCommand) []string { return []string{"  ." + strings.TrimSpace(d.name+" "+d.args), d.usage} })
 	s.a.columns(lines)
 	s.a.say("\nA statement ends with a semicolon: SELECT * FROM shop.item;")
 	s.a.say("CALL shop.sell(sku => 'tea', n => 2);  runs an action, signed by your key. INSERT, UPDATE and DELETE are signed, too.")
@@ -141,7 +142,7 @@ func (s *sqlShell) dotTables(args []string) error {
 			}
 			var columns []string
 			if t := c.Table(o.Name); t != nil {
-				columns = each(t.Columns, func(c sqlcontract.Column) string { return c.Name })
+				columns = lists.Map(t.Columns, func(c sqlcontract.Column) string { return c.Name })
 			}
 			rows = append(rows, []any{c.Name + "." + o.Name, o.Type, strings.Join(columns, ", ")})
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/peterh/liner"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -259,10 +260,10 @@ type actionWord struct{ Name, Form string } // shop.sell, sku=TEXT [n=INTEGER]
 func wordsOf(r *repo.Repository, rev string) words {
 	w := words{Columns: map[string][]string{}}
 	if list, err := r.Ledger().Branches(); err == nil {
-		w.Branches = each(list, func(b ledger.Branch) string { return b.Name })
+		w.Branches = lists.Map(list, func(b ledger.Branch) string { return b.Name })
 	}
 	if list, err := r.Ledger().Tags(); err == nil {
-		w.Tags = each(list, func(t ledger.Tag) string { return t.Name })
+		w.Tags = lists.Map(list, func(t ledger.Tag) string { return t.Name })
 	}
 	contracts, _ := inForce(r, rev)
 	for _, c := range contracts {
@@ -310,7 +311,7 @@ func (w words) complete(line string, pos int) (head string, found []string, tail
 	case dot:
 		candidates = w.dotCandidates(strings.Fields(head))
 	case strings.EqualFold(strings.TrimSpace(head), "call"):
-		candidates = each(w.Actions, func(x actionWord) string { return inSQL(x.Name)[0] + "(" })
+		candidates = lists.Map(w.Actions, func(x actionWord) string { return inSQL(x.Name)[0] + "(" })
 	default:
 		candidates = w.sqlCandidates(head, word)
 	}
@@ -325,7 +326,7 @@ func (w words) complete(line string, pos int) (head string, found []string, tail
 
 func (w words) dotCandidates(given []string) []string {
 	if len(given) == 0 {
-		return each(dotCommands(), func(d dotCommand) string { return "." + d.name + " " })
+		return lists.Map(dotCommands(), func(d dotCommand) string { return "." + d.name + " " })
 	}
 	switch given[0] {
 	case ".branch":
@@ -355,7 +356,7 @@ func (w words) arguments(action, sign string) (names []string) {
 func (w words) sqlCandidates(head, word string) []string {
 	if dot := strings.LastIndex(word, "."); dot >= 0 { // shop.item.sku, item.sku, shop.item
 		table := word[:dot]
-		list := each(w.Columns[strings.ToLower(strings.ReplaceAll(table, `"`, ""))], func(c string) string { return table + "." + aergosql.Name(c) })
+		list := lists.Map(w.Columns[strings.ToLower(strings.ReplaceAll(table, `"`, ""))], func(c string) string { return table + "." + aergosql.Name(c) })
 		return append(list, inSQL(w.Tables...)...)
 	}
 	var list []string
@@ -378,5 +379,5 @@ func (w words) sqlCandidates(head, word string) []string {
 
 // inSQL writes names such as shop.order in SQL: shop."order".
 func inSQL(names ...string) []string {
-	return each(names, func(name string) string { return strings.Join(each(strings.Split(name, "."), aergosql.Name), ".") })
+	return lists.Map(names, func(name string) string { return strings.Join(lists.Map(strings.Split(name, "."), aergosql.Name), ".") })
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/mattn/go-runewidth"
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 )
 
@@ -54,10 +55,10 @@ func (a *app) rows(columns []string) (*rowWriter, error) {
 	w := &rowWriter{a: a, format: format, columns: columns}
 	switch format {
 	case "csv":
-		names := each(columns, func(c string) any { return c })
+		names := lists.Map(columns, func(c string) any { return c })
 		return w, w.csvRow(names)
 	case "md":
-		names, rule := each(columns, markdown), slices.Repeat([]string{"---"}, len(columns))
+		names, rule := lists.Map(columns, markdown), slices.Repeat([]string{"---"}, len(columns))
 		fmt.Fprintf(a.out, "| %s |\n| %s |\n", strings.Join(names, " | "), strings.Join(rule, " | "))
 	case "json":
 		w.columns = distinct(columns)
@@ -195,8 +196,8 @@ func (w *rowWriter) begin() {
 			w.widths[i] = max(w.widths[i], runewidth.StringWidth(c))
 		}
 	}
-	w.line(each(w.columns, clean))
-	w.line(each(w.widths, func(width int) string { return strings.Repeat("─", width) }))
+	w.line(lists.Map(w.columns, clean))
+	w.line(lists.Map(w.widths, func(width int) string { return strings.Repeat("─", width) }))
 	for _, r := range w.sample {
 		w.line(r)
 	}

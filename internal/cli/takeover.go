@@ -9,6 +9,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -153,7 +154,7 @@ func (a *app) nextStandby(r *repo.Repository, b ledger.Branch) error {
 	if len(standbys) == n {
 		return nil
 	}
-	flags := each(standbys, func(s objectstore.Account) string { return "--standby " + shellWord(a.who(s)) })
+	flags := lists.Map(standbys, func(s objectstore.Account) string { return "--standby " + shellWord(a.who(s)) })
 	a.say("  The same key makes the directory. A stand-by that takes over needs both.")
 	a.next("aergo dd producer %s", strings.Join(flags, " "))
 	return nil

@@ -17,6 +17,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/internal/sqltest"
 )
@@ -288,7 +289,7 @@ func (a *app) reportCover(f sqltest.File) {
 		line, yes, no int
 		what          string
 	}
-	list := each(f.Actions, func(x sqltest.Action) reached {
+	list := lists.Map(f.Actions, func(x sqltest.Action) reached {
 		return reached{x.Called > 0, x.Line, x.Called - x.Refused, x.Refused, x.Name}
 	})
 	for _, c := range f.Conditions {

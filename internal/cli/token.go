@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -67,7 +68,7 @@ func (a *app) tokens(c *ucli.Context, r *repo.Repository) error {
 		if err != nil {
 			return err
 		}
-		roles := each(grants, func(g dd.RoleRecord) string { return string(g.Role) + " of " + clean(g.Pattern) })
+		roles := lists.Map(grants, func(g dd.RoleRecord) string { return string(g.Role) + " of " + clean(g.Pattern) })
 		lines = append(lines, []string{clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing")})
 	}
 	a.columns(lines)
@@ -316,7 +317,7 @@ func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	list := each(grants, func(g dd.RoleRecord) dd.Change {
+	list := lists.Map(grants, func(g dd.RoleRecord) dd.Change {
 		return dd.Revoke{Role: g.Role, Pattern: g.Pattern, Account: g.Account}
 	})
 	if done, err := a.changes(r, list); done || err != nil {

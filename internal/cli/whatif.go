@@ -7,6 +7,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -85,7 +86,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 			now += ", not with " + g.Was
 		}
 		a.say("\n%s %s:", plural(g.Count, "call"), now)
-		lines := each(g.First, func(t audit.OtherAnswer) []string {
+		lines := lists.Map(g.First, func(t audit.OtherAnswer) []string {
 			return []string{"  " + t.Transaction.Short(), clean(t.Text), a.who(t.Account), otherText(t)}
 		})
 		a.columns(lines)

@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -290,10 +291,7 @@ func (g *Gate) reach(ctx context.Context, heads []objectstore.Hash, ids []ID) er
 	if len(ids) == 0 {
 		return nil
 	}
-	left := map[ID]bool{}
-	for _, id := range ids {
-		left[id] = true
-	}
+	left := lists.Set(ids)
 	for b, err := range g.ledger.History().Walk(false, heads...) {
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return err

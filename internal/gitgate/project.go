@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -307,7 +308,8 @@ func (g *Gate) calls(v *view, b branch.Block) ([]call, error) {
 	}
 	var state dd.State
 	read := false
-	for _, a := range append([]objectstore.Account{b.Producer}, accounts(list)...) {
+	signers := lists.Map(list, func(c call) objectstore.Account { return c.account })
+	for _, a := range append([]objectstore.Account{b.Producer}, signers...) {
 		if _, known := v.names[a]; known {
 			continue
 		}
@@ -322,14 +324,6 @@ func (g *Gate) calls(v *view, b branch.Block) ([]call, error) {
 		}
 	}
 	return list, nil
-}
-
-func accounts(list []call) []objectstore.Account {
-	var all []objectstore.Account
-	for _, c := range list {
-		all = append(all, c.account)
-	}
-	return all
 }
 
 // nameOf gives the name of an account at the block, or the account.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -64,10 +65,7 @@ func callText(b ledger.Body, a *sqlcontract.Action, most int) string {
 		return slices.IndexFunc(a.Params, func(p sqlcontract.Param) bool { return p.Name == name })
 	}
 	names := slices.SortedFunc(maps.Keys(b.Args), func(x, y string) int { return cmp.Or(cmp.Compare(place(x), place(y)), cmp.Compare(x, y)) })
-	var args []string
-	for _, name := range names {
-		args = append(args, plain(name, most)+" => "+valueText(b.Args[name], most))
-	}
+	args := lists.Map(names, func(name string) string { return plain(name, most) + " => " + valueText(b.Args[name], most) })
 	if b.Args == nil {
 		args = []string{"erased"}
 	}

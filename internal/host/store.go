@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -247,9 +248,6 @@ func (b below) List(ctx context.Context, prefix, after string) ([]string, error)
 }
 
 func (b below) Delete(ctx context.Context, names ...string) error {
-	whole := make([]string, len(names))
-	for i, name := range names {
-		whole[i] = b.prefix + name
-	}
+	whole := lists.Map(names, func(name string) string { return b.prefix + name })
 	return b.all.Delete(ctx, whole...)
 }

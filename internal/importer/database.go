@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 )
 
@@ -201,11 +202,7 @@ func (s *sqliteSource) query(sql string, args ...string) (list [][]string, err e
 		if n > maxSchemaRows {
 			return fault.New("AG0122", "", "the schema of %s is too large", s.name)
 		}
-		var texts []string
-		for _, v := range row {
-			texts = append(texts, v.text)
-		}
-		list = append(list, texts)
+		list = append(list, lists.Map(row, func(v cell) string { return v.text }))
 		return nil
 	})
 	return list, err
@@ -213,9 +210,6 @@ func (s *sqliteSource) query(sql string, args ...string) (list [][]string, err e
 
 // scan reads a table in the order of its key, which stays the same within a read transaction.
 func (s *sqliteSource) scan(t *Table, fn func(at int64, row []cell) error) error {
-	var columns []string
-	for _, c := range t.Columns {
-		columns = append(columns, c.From)
-	}
+	columns := lists.Map(t.Columns, func(c Column) string { return c.From })
 	return s.each("SELECT "+aergosql.Names(columns...)+" FROM "+aergosql.Name(t.From)+" NOT INDEXED", nil, fn)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -78,11 +79,7 @@ func (t *Table) index(name string) int {
 func (t *Table) place(at int64) string { return fmt.Sprintf("%s %d of %s", t.line, at, short(t.From)) }
 
 func names(columns []Column) []string {
-	list := make([]string, len(columns))
-	for i, c := range columns {
-		list[i] = c.Name
-	}
-	return list
+	return lists.Map(columns, func(c Column) string { return c.Name })
 }
 
 // Source gives the source of the whole contract.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 )
 
@@ -287,10 +288,7 @@ func (s *dumpSource) rows(ctx context.Context, ts tokens, isCopy bool) {
 	}
 	var insert *sqlite.Stmt
 	if s.conn != nil && (len(s.only) == 0 || containsFold(s.only, name)) {
-		var list []string
-		for _, c := range columns {
-			list = append(list, c.name)
-		}
+		list := lists.Map(columns, func(c dumpColumn) string { return c.name })
 		var err error
 		if insert, _, err = s.conn.Prepare("INSERT INTO " + aergosql.Name(name) + " (" + aergosql.Names(list...) + ") VALUES (?" + strings.Repeat(", ?", max(len(list)-1, 0)) + ")"); err != nil {
 			s.fail(notPlain, "%v", err)
@@ -358,10 +356,7 @@ func (c dumpColumn) value(v cell, dolt bool) (any, error) {
 
 // scan reads the texts in columns of numbers as numbers.
 func (s *dumpSource) scan(t *Table, fn func(at int64, row []cell) error) error {
-	numbers := make([]bool, len(t.Columns))
-	for i, c := range t.Columns {
-		numbers[i] = numberType.MatchString(s.dumped[t.From].column(c.From).kind)
-	}
+	numbers := lists.Map(t.Columns, func(c Column) bool { return numberType.MatchString(s.dumped[t.From].column(c.From).kind) })
 	return s.sqliteSource.scan(t, func(at int64, row []cell) error {
 		for i, v := range row {
 			if numbers[i] && v.kind == text {

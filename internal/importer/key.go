@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/lists"
 )
 
 const keyWords = "(id|key|code|no|nr|num|number|uuid|guid|sku|isbn|ean|gtin)_?$"
@@ -58,11 +60,7 @@ func (t *Table) checkKey(row []cell) error {
 
 // keyOf gives the values of the primary key.
 func (t *Table) keyOf(row []any) []any {
-	cells := make([]any, len(t.Key))
-	for i, name := range t.Key {
-		cells[i] = row[t.index(name)]
-	}
-	return cells
+	return lists.Map(t.Key, func(name string) any { return row[t.index(name)] })
 }
 
 // rowNumber is the column that numberRows adds, numberOfRow its field in a CSV.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 )
 
@@ -67,10 +68,7 @@ func (s *sqliteSource) columns(d *Draft, t *Table) error {
 	if err != nil {
 		return err
 	}
-	var from []string
-	for _, r := range rows {
-		from = append(from, r[0])
-	}
+	from := lists.Map(rows, func(r []string) string { return r[0] })
 	for i, name := range rename("column", from...) {
 		c := Column{From: from[i], Name: name, computed: rows[i][1] != "0", NotNull: rows[i][2] != "0", Type: rows[i][4]}
 		c.seen.after, c.scaled = int(rows[i][3][0]-'0'), scaleIn(rows[i][5], name)

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 )
 
@@ -245,11 +246,7 @@ func elements(text string) []string {
 
 // array writes an array as PostgreSQL does.
 func array[T any](list []T) string {
-	texts := make([]string, len(list))
-	for i, x := range list {
-		texts[i] = item(x)
-	}
-	return "{" + strings.Join(texts, ",") + "}"
+	return "{" + strings.Join(lists.Map(list, func(x T) string { return item(x) }), ",") + "}"
 }
 
 func item(v any) string {

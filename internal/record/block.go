@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
@@ -32,7 +33,7 @@ func (r Row) MarshalJSON() ([]byte, error) {
 
 // Rows gives changed rows as records.
 func Rows(rows []ledger.RowDiff) []Row {
-	return each(rows, func(r ledger.RowDiff) Row { return Row(r) })
+	return lists.Map(rows, func(r ledger.RowDiff) Row { return Row(r) })
 }
 
 // Call is a transaction in a list.
@@ -69,7 +70,7 @@ type Entry struct {
 func EntryOf(e ledger.Entry) Entry {
 	return Entry{
 		Block: ID(e.ID), Number: e.Number, Parents: IDs(e.Parents), Time: Time(e.Time), Producer: string(e.Producer),
-		Branch: e.Branch, Origin: ID(e.Origin), Refs: append([]string{}, e.Refs...), Transactions: e.Transactions, Calls: each(e.Calls, CallOf), Shallow: e.Shallow,
+		Branch: e.Branch, Origin: ID(e.Origin), Refs: append([]string{}, e.Refs...), Transactions: e.Transactions, Calls: lists.Map(e.Calls, CallOf), Shallow: e.Shallow,
 	}
 }
 
@@ -183,7 +184,7 @@ type Undo struct {
 }
 
 func UndoOf(u repo.UndoResult) Undo {
-	return Undo{u.Branch, ID(u.From), ID(u.To), each(u.Undone, EntryOf)}
+	return Undo{u.Branch, ID(u.From), ID(u.To), lists.Map(u.Undone, EntryOf)}
 }
 
 // RowChange is a line of log for a table.
@@ -317,7 +318,7 @@ type Final struct {
 func StatusOf(s repo.Status) Status {
 	j := Status{
 		Dir: s.Dir, Ledger: ID(s.Ledger), Owner: string(s.Owner), Branch: BranchOf(s.Branch), Branches: s.Branches,
-		Contracts: each(s.Contracts, ContractOf), Erasing: each(s.Erasing, ledger.HeldRow.Text), Engine: s.Engine, Origin: OriginOf(s.Origin), Merging: ID(s.Merging), Size: Size(s.Size),
+		Contracts: lists.Map(s.Contracts, ContractOf), Erasing: lists.Map(s.Erasing, ledger.HeldRow.Text), Engine: s.Engine, Origin: OriginOf(s.Origin), Merging: ID(s.Merging), Size: Size(s.Size),
 	}
 	if s.Shallow != nil {
 		j.Shallow = new(Shallow(*s.Shallow))

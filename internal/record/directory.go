@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -78,7 +79,7 @@ func DirectoryOf(d ledger.DirectoryInfo) Directory {
 	j := Directory{
 		Ledger: ID(d.Ledger), Owner: string(d.Owner), Producer: string(d.Producer), Standbys: Accounts(d.Standbys), Threshold: d.Threshold, Public: d.Public,
 		Engine: d.Engine, Created: Time(d.Created), Block: ID(d.Block), Number: d.Number, Time: Time(d.Time),
-		Identities: IdentitiesOf(d.Identities), Grants: each(d.Grants, GrantOf), Branches: []DirectoryBranch{}, Tags: each(d.Tags, TagOf), Peers: PeersOf(d.Peers), Notices: Notices(d.Notices),
+		Identities: IdentitiesOf(d.Identities), Grants: lists.Map(d.Grants, GrantOf), Branches: []DirectoryBranch{}, Tags: lists.Map(d.Tags, TagOf), Peers: PeersOf(d.Peers), Notices: Notices(d.Notices),
 	}
 	for _, b := range d.Branches {
 		n := DirectoryBranch{
@@ -176,7 +177,7 @@ func IdentityOf(i dd.Identity) Identity {
 	return Identity{i.Name, string(i.Account), "0x" + hex.EncodeToString(i.Descriptor), Time(time.UnixMilli(i.Added))}
 }
 
-func IdentitiesOf(list []dd.Identity) []Identity { return each(list, IdentityOf) }
+func IdentitiesOf(list []dd.Identity) []Identity { return lists.Map(list, IdentityOf) }
 
 // IdentityDetails is an identity with its keys and roles.
 type IdentityDetails struct {
@@ -198,16 +199,14 @@ type Peer struct {
 }
 
 func PeersOf(list []dd.Peer) []Peer {
-	all := make([]Peer, len(list))
-	for i, p := range list {
-		all[i] = Peer{p.Name, string(p.Account), p.Mirror, append([]string{}, p.Addresses...), string(p.By), Time(time.UnixMilli(p.Since))}
-	}
-	return all
+	return lists.Map(list, func(p dd.Peer) Peer {
+		return Peer{p.Name, string(p.Account), p.Mirror, append([]string{}, p.Addresses...), string(p.By), Time(time.UnixMilli(p.Since))}
+	})
 }
 
 // Notices returns the warnings about a directory as records; nil for none.
 func Notices(list []ledger.Notice) []Notice {
-	return each(list, func(n ledger.Notice) Notice { return Notice(n) })
+	return lists.Map(list, func(n ledger.Notice) Notice { return Notice(n) })
 }
 
 func DirectoryReportOf(r dd.Report, known bool) DirectoryReport {

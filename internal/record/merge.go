@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -74,7 +75,7 @@ func MergeOf(m repo.MergeResult) Merge {
 	j := Merge{
 		Kind: m.Kind, Block: ID(m.Block), Source: ID(m.Source), Target: ID(m.Target), Bases: IDs(m.Bases), Included: m.Included, Excluded: m.Excluded,
 		Verdicts: []Verdict{}, Part: ID(m.Part), Left: m.Left, Policy: m.Policy, Rows: m.Rows, Conflicts: Conflicts(m.Conflicts), Patch: ID(m.Patch),
-		Approved: Accounts(m.Approved), Missing: m.Missing, ShownTo: Accounts(m.Shown), Chosen: each(m.Chosen, ChoiceOf), Changes: Rows(m.Changes),
+		Approved: Accounts(m.Approved), Missing: m.Missing, ShownTo: Accounts(m.Shown), Chosen: lists.Map(m.Chosen, ChoiceOf), Changes: Rows(m.Changes),
 	}
 	if m.Blocks > 1 {
 		j.Blocks = m.Blocks
@@ -134,8 +135,8 @@ func PreviewOf(p repo.MergeResult) Merge {
 		return j
 	}
 	j.Preview = &Preview{
-		Calls:  each(p.Calls, func(c repo.CallCount) CallCount { return CallCount{c.What, string(c.Account), c.Count} }),
-		Guards: each(p.Guards, func(g repo.Guard) Guard { return Guard{g.Contract, g.Action, g.Line, g.Condition, g.Calls} }),
+		Calls:  lists.Map(p.Calls, func(c repo.CallCount) CallCount { return CallCount{c.What, string(c.Account), c.Count} }),
+		Guards: lists.Map(p.Guards, func(g repo.Guard) Guard { return Guard{g.Contract, g.Action, g.Line, g.Condition, g.Calls} }),
 	}
 	return j
 }
@@ -171,7 +172,7 @@ func Conflicts(list []repo.Conflict) []Conflict {
 		}
 		j := Conflict{Kind: c.Kind, Path: ConflictPath(c), Contract: c.Contract, Table: c.Table, Key: Object(c.KeyNames, c.Key), Column: c.Column,
 			Base: side(c.InBase && !c.BaseUnknown, c.Base), Ours: side(c.InOurs, c.Ours), Theirs: side(c.InTheirs, c.Theirs), Merged: side(c.Merged != nil, c.Merged),
-			Rule: c.Rule, Code: c.Code, Text: c.Text, OursBy: each(c.OursBy, CallOf), TheirsBy: each(c.TheirsBy, CallOf)}
+			Rule: c.Rule, Code: c.Code, Text: c.Text, OursBy: lists.Map(c.OursBy, CallOf), TheirsBy: lists.Map(c.TheirsBy, CallOf)}
 		out = append(out, j)
 	}
 	return out

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -45,7 +46,7 @@ func ProofOf(p proof.Report, known bool) Proof {
 	j := Proof{
 		Kind: p.Kind, Ledger: ID(p.Ledger), LedgerKnown: known, Branch: p.Branch, BranchID: ID(p.BranchID), Block: ID(p.Block),
 		Number: p.Number, Time: Time(p.Time), Producer: string(p.Producer), Statement: p.Statement, Published: ID(p.Published), Origin: ID(p.Origin),
-		Expired: p.Expired, Notices: Notices(p.Notices), Key: each(p.Key, Cell),
+		Expired: p.Expired, Notices: Notices(p.Notices), Key: lists.Map(p.Key, Cell),
 		Directory: ID(p.Directory), DirectoryNumber: p.DirectoryNumber, DirectoryTime: Time(p.DirectoryTime),
 		Contract: p.Contract, Table: p.Table, Transaction: ID(p.Transaction), Call: p.Call,
 	}
@@ -57,7 +58,7 @@ func ProofOf(p proof.Report, known bool) Proof {
 	if len(p.Columns) == len(p.Row) {
 		j.Row = Object(p.Columns, p.Row)
 	} else {
-		j.Values = each(p.Row, Cell)
+		j.Values = lists.Map(p.Row, Cell)
 	}
 	if p.Receipt != nil {
 		j.Status, j.Code, j.Reason = p.Receipt.Status.String(), p.Receipt.Code, ReasonOf(*p.Receipt)

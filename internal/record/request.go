@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -113,7 +114,7 @@ func RequestOf(p request.Status, who func(objectstore.Account) string) Request {
 		}
 	}
 	if len(p.Chosen) > 0 {
-		j.Change["choices"] = each(p.Chosen, ChoiceOf)
+		j.Change["choices"] = lists.Map(p.Chosen, ChoiceOf)
 	}
 	if p.Problem != nil {
 		j.Problem = p.Problem.Error()

@@ -3,6 +3,7 @@ package record
 import (
 	"encoding/json"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -17,7 +18,7 @@ type Event struct {
 
 // Events gives events as records.
 func Events(events []sqlcontract.Event) []Event {
-	return each(events, func(e sqlcontract.Event) Event { return Event{e.Contract, e.Name, Object(e.Fields, e.Values)} })
+	return lists.Map(events, func(e sqlcontract.Event) Event { return Event{e.Contract, e.Name, Object(e.Fields, e.Values)} })
 }
 
 // Result answers call and deploy.

@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -47,7 +48,7 @@ func Objects(columns []string, rows [][]any) []map[string]any {
 	if len(columns) == 0 {
 		return nil
 	}
-	return each(rows, func(row []any) map[string]any { return Object(columns, row) })
+	return lists.Map(rows, func(row []any) map[string]any { return Object(columns, row) })
 }
 
 // Object converts one row; nil stays nil.
@@ -108,20 +109,11 @@ func ID(h objectstore.Hash) string {
 }
 
 // IDs does the same with a list.
-func IDs(hs []objectstore.Hash) []string { return each(hs, ID) }
+func IDs(hs []objectstore.Hash) []string { return lists.Map(hs, ID) }
 
 // Accounts converts a list of accounts; the result is never null.
 func Accounts(accounts []objectstore.Account) []string {
-	return each(accounts, func(a objectstore.Account) string { return string(a) })
-}
-
-// each maps fn over a list. The result is never nil, so an empty one is [] in JSON.
-func each[T, U any](list []T, fn func(T) U) []U {
-	made := make([]U, len(list))
-	for i, v := range list {
-		made[i] = fn(v)
-	}
-	return made
+	return lists.Map(accounts, func(a objectstore.Account) string { return string(a) })
 }
 
 // Write writes a record as an indented JSON document, completely or not at all.

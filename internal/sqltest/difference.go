@@ -7,6 +7,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/rogpeppe/go-internal/diff"
+
+	"github.com/aergo-git/aergo-git/internal/lists"
 )
 
 func showRows(list [][]any) string {
@@ -39,10 +41,7 @@ func showRows(list [][]any) string {
 func difference(columns []string, want, came [][]any) string {
 	table, rows := [][]string{columns}, slices.Concat(want, came)
 	for _, row := range rows {
-		var cells []string
-		for _, v := range row {
-			cells = append(cells, strings.ReplaceAll(show(v), "\n", " "))
-		}
+		cells := lists.Map(row, func(v any) string { return strings.ReplaceAll(show(v), "\n", " ") })
 		table = append(table, cells)
 	}
 	width := map[int]int{}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -171,10 +172,7 @@ func (c call) bind(w *world, action *sqlcontract.Action) (map[string]any, error)
 }
 
 func params(action *sqlcontract.Action) string {
-	names := make([]string, len(action.Params))
-	for i, p := range action.Params {
-		names[i] = p.Name
-	}
+	names := lists.Map(action.Params, func(p sqlcontract.Param) string { return p.Name })
 	return strings.Join(names, ", ")
 }
 

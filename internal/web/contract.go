@@ -2,6 +2,7 @@ package web
 
 import (
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -69,11 +70,7 @@ func answerPage(v *visit) (page, error) {
 	answer, err := v.repo.CallReadOnly(v, v.At(), v.Account, repo.Call{Contract: is.Name, Action: name, Args: args})
 	t := Table{Columns: answer.Columns, Rows: [][]any{}}
 	for _, row := range answer.Rows {
-		cells := make([]any, len(row))
-		for i, cell := range row {
-			cells[i] = record.Cell(cell)
-		}
-		t.Rows = append(t.Rows, cells)
+		t.Rows = append(t.Rows, lists.Map(row, record.Cell))
 	}
 	return page{name: "answer", Title: ledger.CallText(is.Name, name, a, args), Data: t, list: t}, err
 }

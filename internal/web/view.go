@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/horde"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -242,10 +243,7 @@ func (v *visit) Row(table string, key []any) string {
 
 // RowOf returns the address of the page of a row in a table.
 func (v *visit) RowOf(t Table, row []any) string {
-	var key []any
-	for _, name := range t.Key {
-		key = append(key, row[slices.Index(t.Columns, name)])
-	}
+	key := lists.Map(t.Key, func(name string) any { return row[slices.Index(t.Columns, name)] })
 	return v.Row(t.Table, key)
 }
 

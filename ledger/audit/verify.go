@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/evm"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -299,10 +300,7 @@ func (v *run) rebuild(b branch.Block, parent branch.Header, txs []ledger.Body, r
 	if err != nil {
 		return err
 	}
-	raw := make([]sqlcontract.Transaction, len(txs))
-	for i, t := range txs {
-		raw[i] = t.Raw
-	}
+	raw := lists.Map(txs, func(t ledger.Body) sqlcontract.Transaction { return t.Raw })
 	rebuilt, err := v.r.Engine().Rebuild(parent.State, b.Time, raw, receipts, changes)
 	if err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -220,10 +221,7 @@ func fits(v any, kind string) bool {
 
 // keyForm describes the key: "region TEXT, id INTEGER".
 func (t *tableRows) keyForm() string {
-	var parts []string
-	for _, i := range t.table.Key {
-		parts = append(parts, t.table.Columns[i].Name+" "+t.table.Columns[i].Type)
-	}
+	parts := lists.Map(t.table.Key, func(i int) string { return t.table.Columns[i].Name + " " + t.table.Columns[i].Type })
 	return strings.Join(parts, ", ")
 }
 
@@ -394,11 +392,7 @@ func cellsJSON(names []string, values []any) string {
 // argumentsJSON formats arguments as a JSON object, sorted by name.
 func argumentsJSON(args map[string]any) string {
 	names := slices.Sorted(maps.Keys(args))
-	values := make([]any, len(names))
-	for i, n := range names {
-		values[i] = args[n]
-	}
-	return cellsJSON(names, values)
+	return cellsJSON(names, lists.Map(names, func(n string) any { return args[n] }))
 }
 
 func hashesJSON(ids []objectstore.Hash) string {
