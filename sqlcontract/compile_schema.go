@@ -338,12 +338,7 @@ func (c *compiler) tableDML(table string) []string {
 // triggerOf is the trigger that the statement fires on o, or nil.
 func (c *compiler) triggerOf(o *object, sql string) *object {
 	event, _, _ := strings.Cut(sql, " ")
-	for _, t := range c.objects {
-		if t.Type == "trigger" && t.Table == o.Name && t.event == event {
-			return t
-		}
-	}
-	return nil
+	return lists.Find(c.objects, func(t *object) bool { return t.Type == "trigger" && t.Table == o.Name && t.event == event })
 }
 
 // triggerDML is a statement that fires trigger o.

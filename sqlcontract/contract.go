@@ -259,12 +259,7 @@ type Compare struct {
 
 // Action finds an action by name, or nil.
 func (c *Contract) Action(name string) *Action {
-	for _, a := range c.Actions {
-		if a.Name == name {
-			return a
-		}
-	}
-	return nil
+	return lists.Find(c.Actions, func(a *Action) bool { return a.Name == name })
 }
 
 func (c *Contract) use(alias string) *Use {
@@ -278,10 +273,5 @@ func (c *Contract) use(alias string) *Use {
 
 // Table finds a table by name, or nil.
 func (c *Contract) Table(name string) *Table {
-	for _, t := range c.Tables {
-		if t.Name == name {
-			return t
-		}
-	}
-	return nil
+	return lists.Find(c.Tables, func(t *Table) bool { return t.Name == name })
 }

@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 	"github.com/aergo-git/aergo-git/internal/wire"
 )
@@ -98,12 +99,7 @@ func (r *run) checkPlace() error {
 
 // layoutOf finds the table of a state key, or nil.
 func (db *database) layoutOf(key []byte) *layout {
-	for _, l := range db.plain {
-		if bytes.HasPrefix(key, l.prefix) {
-			return l
-		}
-	}
-	return nil
+	return lists.Find(db.plain, func(l *layout) bool { return bytes.HasPrefix(key, l.prefix) })
 }
 
 // checkRow checks a FOR EACH invariant on one row. NULL passes, as in a CHECK.

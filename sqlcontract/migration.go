@@ -24,12 +24,7 @@ type Migration struct {
 
 // Migration finds the block for a version, or nil.
 func (c *Contract) Migration(from int) *Migration {
-	for _, m := range c.Migrations {
-		if m.From == from {
-			return m
-		}
-	}
-	return nil
+	return lists.Find(c.Migrations, func(m *Migration) bool { return m.From == from })
 }
 
 // action gives a stand-in for code that needs the action of a body.

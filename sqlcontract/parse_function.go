@@ -42,12 +42,7 @@ func (f *Function) Language() string {
 
 // Function finds a function by name, or returns nil.
 func (c *Contract) Function(name string) *Function {
-	for _, f := range c.Functions {
-		if f.Name == name {
-			return f
-		}
-	}
-	return nil
+	return lists.Find(c.Functions, func(f *Function) bool { return f.Name == name })
 }
 
 func (c *Contract) functionNames() []string {

@@ -326,12 +326,7 @@ func wider(old, new *Action) bool {
 
 func (p *Plan) invariants(old, new *Contract) {
 	find := func(c *Contract, name string) *Invariant {
-		for _, v := range c.Invariants {
-			if v.Name == name {
-				return v
-			}
-		}
-		return nil
+		return lists.Find(c.Invariants, func(v *Invariant) bool { return v.Name == name })
 	}
 	for _, v := range new.Invariants {
 		was := find(old, v.Name)

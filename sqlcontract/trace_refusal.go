@@ -296,10 +296,7 @@ func (f *Refusal) called(l looker, k *Call) {
 
 // grantable returns the first of the roles that the owner may grant, or "".
 func (c *Contract) grantable(roles []string) string {
-	if i := slices.IndexFunc(roles, func(role string) bool { return c.OwnerMay(mayGrant + role) }); i >= 0 {
-		return roles[i]
-	}
-	return ""
+	return lists.Find(roles, func(role string) bool { return c.OwnerMay(mayGrant + role) })
 }
 
 // typist says who may write with typed statements.

@@ -139,12 +139,7 @@ func shortNumber(s string) (name, number string, ok bool) {
 }
 
 func findCommand(list []*ucli.Command, name string) *ucli.Command {
-	for _, c := range list {
-		if c.HasName(name) {
-			return c
-		}
-	}
-	return nil
+	return lists.Find(list, func(c *ucli.Command) bool { return c.HasName(name) })
 }
 
 // isFlag tells whether a word is a flag. These words are arguments: "-" (standard input), "-5" and

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -80,10 +80,7 @@ type Tables struct {
 
 // Member returns the row of an account, or the zero Member.
 func (t Tables) Member(account objectstore.Account) Member {
-	if i := slices.IndexFunc(t.Members, func(m Member) bool { return m.Account == account }); i >= 0 {
-		return t.Members[i]
-	}
-	return Member{}
+	return lists.Find(t.Members, func(m Member) bool { return m.Account == account })
 }
 
 // Read reads the tables at the head of main. It leaves out jobs that no node could do.

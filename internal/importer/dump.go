@@ -54,10 +54,7 @@ type dumpColumn struct {
 }
 
 func (t *dumpTable) column(name string) dumpColumn {
-	if i := slices.IndexFunc(t.columns, func(c dumpColumn) bool { return c.name == name }); i >= 0 {
-		return t.columns[i]
-	}
-	return dumpColumn{}
+	return lists.Find(t.columns, func(c dumpColumn) bool { return c.name == name })
 }
 
 // openDump reads the dump twice: first the schema, because pg_dump writes the keys after the rows, and then the rows.

@@ -1,6 +1,8 @@
 // Package lists has what package slices lacks.
 package lists
 
+import "slices"
+
 // Map returns the result of fn for each element. It never returns nil, so an empty result is [] in JSON.
 func Map[T, U any](list []T, fn func(T) U) []U {
 	made := make([]U, len(list))
@@ -17,4 +19,12 @@ func Set[T comparable](list []T) map[T]bool {
 		set[v] = true
 	}
 	return set
+}
+
+// Find returns the first element for which is returns true, or the zero value.
+func Find[T any](list []T, is func(T) bool) (found T) {
+	if i := slices.IndexFunc(list, is); i >= 0 {
+		return list[i]
+	}
+	return found
 }
