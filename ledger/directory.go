@@ -387,10 +387,7 @@ func (r *Ledger) deletedHere(s dd.State, registered []DirectoryBranch) (list []N
 
 // Called returns the name of an account in the directory, or the account if it has no name.
 func (r *Ledger) Called(account objectstore.Account) string {
-	if name := r.NameOf(account); name != "" {
-		return name
-	}
-	return string(account)
+	return cmp.Or(r.NameOf(account), string(account))
 }
 
 // KeysOf returns the keys with which the account of an identity signs now, as public lines, and how

@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -72,11 +73,7 @@ func (r *Ledger) PartOf(ledger objectstore.Hash) (*Part, error) {
 
 // Origins are the ids of this ledger's origins.
 func (r *Ledger) Origins() []objectstore.Hash {
-	var list []objectstore.Hash
-	for _, p := range r.parts[1:] {
-		list = append(list, p.Ledger)
-	}
-	return list
+	return lists.Map(r.parts[1:], func(p *Part) objectstore.Hash { return p.Ledger })
 }
 
 // Stands checks that a block may be the head of a ledger or a parent of its blocks. The block must

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -93,10 +94,7 @@ func (r *Repository) collectBlocks(ctx context.Context, at int64, now, dry bool,
 	if err != nil {
 		return nil, err
 	}
-	var next []objectstore.Hash
-	for _, f := range from {
-		next = append(next, f.block)
-	}
+	next := lists.Map(from, func(f reach) objectstore.Hash { return f.block })
 	for len(next) > 0 {
 		id := next[len(next)-1]
 		next = next[:len(next)-1]

@@ -31,13 +31,8 @@ func refuseGivenUp(lost []Conflict, source objectstore.Hash) error {
 	if len(lost) == 0 {
 		return nil
 	}
-	c := lost[0]
-	at := request.Choice{Contract: c.Contract, Table: c.Table, Column: c.Column}
-	for _, v := range c.Key {
-		at.Key = append(at.Key, keyWord(v))
-	}
 	return fault.New("AG0732", "To keep both changes run the calls again: aergo merge --abort, then aergo merge "+source.Short()+" --automatic. Or set the correct value: aergo resolve --set",
-		"%s has MERGE RULE DELTA, so taking one side discards what the other side added (%d such conflicts)", at, len(lost))
+		"%s has MERGE RULE DELTA, so taking one side discards what the other side added (%d such conflicts)", choiceAt(lost[0]), len(lost))
 }
 
 // takesBack refuses a merge by cell that would take back calls of the target, see

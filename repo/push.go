@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -227,10 +228,7 @@ func (r *Repository) send(ctx context.Context, key crypto.Signer, to Target, nam
 		return nil, err
 	}
 	here := Node{Repository: r, key: key, all: true}
-	what := sync.Readable{Store: r.ledger.Store(), History: r.ledger.History()}
-	for _, p := range r.ledger.Parts() {
-		what.Directories = append(what.Directories, p.Directory)
-	}
+	what := readable(r.ledger)
 	known := sync.Request{}
 	if !has.directory.IsZero() {
 		known.Directory = []objectstore.Hash{has.directory}
@@ -304,11 +302,8 @@ func (r *Repository) hasBranch(state dd.State, rec branch.Record, head objectsto
 	return ledger.Reads(state, "", rec)
 }
 
-func heads(list []sync.Head) (ids []objectstore.Hash) {
-	for _, h := range list {
-		ids = append(ids, h.Block)
-	}
-	return ids
+func heads(list []sync.Head) []objectstore.Hash {
+	return lists.Map(list, func(h sync.Head) objectstore.Hash { return h.Block })
 }
 
 // sourceOf returns the branch on which the source of a merge was made, with this block as its head. It returns

@@ -297,11 +297,7 @@ func paths(list []Conflict) string {
 	const most = 5
 	var names []string
 	for _, c := range list[:min(most, len(list))] {
-		at := request.Choice{Contract: c.Contract, Table: c.Table, Column: c.Column}
-		for _, v := range c.Key {
-			at.Key = append(at.Key, keyWord(v))
-		}
-		name := at.String()
+		name := choiceAt(c).String()
 		if !c.Open() {
 			name += " (" + c.Kind + ")"
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -33,7 +34,7 @@ func (s Node) Readable(key []byte) (sync.Readable, error) {
 	if err := ledger.MayRead(state, account, nil); err != nil {
 		return sync.Readable{}, err
 	}
-	what := sync.Readable{Store: l.Store(), History: l.History()}
+	what := readable(l)
 	for _, key := range []crypto.Signer{s.key, s.sealer} {
 		if key == nil {
 			continue
@@ -45,9 +46,6 @@ func (s Node) Readable(key []byte) (sync.Readable, error) {
 		what.Producers = append(what.Producers, string(by))
 	}
 	what.State = func(b branch.Block) (sync.SendState, error) { return stateOf(l, b) }
-	for _, p := range l.Parts() {
-		what.Directories = append(what.Directories, p.Directory)
-	}
 	records, err := branch.Branches(l.Store())
 	if err != nil {
 		return what, err
@@ -67,6 +65,12 @@ func (s Node) Readable(key []byte) (sync.Readable, error) {
 		}
 	}
 	return what, s.requestsFor(account, &what)
+}
+
+// readable offers the directories of a ledger and of its origins, and the given heads.
+func readable(l *ledger.Ledger, heads ...sync.Head) sync.Readable {
+	directories := lists.Map(l.Parts(), func(p *ledger.Part) *dd.Directory { return p.Directory })
+	return sync.Readable{Store: l.Store(), History: l.History(), Directories: directories, Heads: heads}
 }
 
 // Moved implements sync.Repository.

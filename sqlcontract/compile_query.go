@@ -254,14 +254,9 @@ func (c *compiler) rules() error {
 		covered := r.Columns
 		names := []string{r.Table}
 		if len(covered) == 0 {
-			for _, v := range t.Values {
-				covered = append(covered, t.Columns[v].Name)
-			}
+			covered = t.Names(t.Values)
 		} else {
-			names = nil
-			for _, col := range covered {
-				names = append(names, r.Table+"."+col)
-			}
+			names = lists.Map(covered, func(col string) string { return r.Table + "." + col })
 		}
 		for _, n := range names {
 			if whole[n] {

@@ -140,10 +140,7 @@ type total struct {
 }
 
 func newSums(v *Invariant, l *layout) *sums {
-	s := &sums{v: v, l: l, column: -1, totals: map[string]*total{}}
-	for _, name := range v.By {
-		s.by = append(s.by, l.index(name))
-	}
+	s := &sums{v: v, l: l, column: -1, by: lists.Map(v.By, l.index), totals: map[string]*total{}}
 	if !v.Count {
 		s.column = l.index(v.Column)
 	}

@@ -78,9 +78,7 @@ func (p revert) permit(account objectstore.Account, rows []PatchRow) error {
 			}
 			if d != nil {
 				if t := d.contract.Table(table); t != nil {
-					for _, i := range t.Values {
-						columns = append(columns, t.Columns[i].Name)
-					}
+					columns = append(columns, t.Names(t.Values)...)
 				}
 			}
 		}

@@ -263,10 +263,7 @@ func (f *Refusal) stored(l looker) {
 		f.dangling(l)
 		return
 	}
-	in := Looked{Title: b.l.Name + " has", Rows: [][]any{b.row}}
-	for _, i := range b.l.stored() {
-		in.Columns = append(in.Columns, b.l.Columns[i].Name)
-	}
+	in := Looked{Title: b.l.Name + " has", Columns: b.l.Names(b.l.stored()), Rows: [][]any{b.row}}
 	if _, unique := keyNames(f.Text); unique != nil { // also show the earlier rows with the same key
 		var where []string
 		for _, name := range unique {

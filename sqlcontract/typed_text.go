@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -324,10 +325,7 @@ type fromTable struct {
 // of that name.
 func (w *typedText) columnsOf(name string) (names []string) {
 	if t := w.contract.Table(name); t != nil {
-		for _, c := range t.Columns {
-			names = append(names, aergosql.Name(c.Name))
-		}
-		return names
+		return lists.Map(t.Columns, func(c Column) string { return aergosql.Name(c.Name) })
 	}
 	if !w.contract.hasObject(name) {
 		return nil

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"math"
@@ -54,10 +55,7 @@ func (a *app) bundleCreate(c *ucli.Context) error {
 	if err == nil {
 		err = f.Sync()
 	}
-	if e := f.Close(); err == nil {
-		err = e
-	}
-	if err != nil {
+	if err := cmp.Or(err, f.Close()); err != nil {
 		_ = a.disk.RemoveAll(name) // return the first error, not this one
 		return err
 	}

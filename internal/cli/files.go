@@ -248,10 +248,7 @@ func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb str
 				err = w.Add(a.ctx, i, *call)
 			}
 		}
-		if e := w.Close(a.ctx); err == nil {
-			err = e
-		}
-		if err != nil {
+		if err := cmp.Or(err, w.Close(a.ctx)); err != nil {
 			return err
 		}
 	}

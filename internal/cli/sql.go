@@ -186,10 +186,7 @@ func (s *sqlShell) rest() error {
 
 func (s *sqlShell) flushed(st statement) error {
 	err := s.one(st)
-	if e := s.a.out.Flush(); err == nil {
-		err = e
-	}
-	return err
+	return cmp.Or(err, s.a.out.Flush())
 }
 
 func (s *sqlShell) one(st statement) error {

@@ -2,6 +2,7 @@ package gitgate
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -328,10 +329,7 @@ func (g *Gate) calls(v *view, b branch.Block) ([]call, error) {
 
 // nameOf gives the name of an account at the block, or the account.
 func (g *Gate) nameOf(v *view, a objectstore.Account) string {
-	if name := v.names[a]; name != "" {
-		return name
-	}
-	return string(a)
+	return cmp.Or(v.names[a], string(a))
 }
 
 // message writes the message of a commit.

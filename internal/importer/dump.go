@@ -278,10 +278,7 @@ func (s *dumpSource) rows(ctx context.Context, ts tokens, isCopy bool) {
 	}
 	columns := t.columns
 	if names := ts.names(); names != nil {
-		columns = nil
-		for _, name := range names[:min(len(names), maxDumpColumns+1)] {
-			columns = append(columns, t.column(name))
-		}
+		columns = lists.Map(names[:min(len(names), maxDumpColumns+1)], t.column)
 	}
 	var insert *sqlite.Stmt
 	if s.conn != nil && (len(s.only) == 0 || containsFold(s.only, name)) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -340,11 +341,8 @@ func (k *catalog) checks(table string, w wordList, oid, space int64) (n int64) {
 }
 
 // numbered maps column names to their numbers in the table, as strings.
-func numbered(numbers map[string]int64, names []string) (list []string) {
-	for _, n := range names {
-		list = append(list, fmt.Sprint(numbers[n]))
-	}
-	return list
+func numbered(numbers map[string]int64, names []string) []string {
+	return lists.Map(names, func(n string) string { return fmt.Sprint(numbers[n]) })
 }
 
 // keys adds the indexes and keys of a table.

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"regexp"
@@ -65,10 +66,7 @@ func (k *catalog) functions(c *session) {
 		if a[0] == nil {
 			return nil
 		}
-		if n := typeNames[uint32(number(a[0]))][1]; n != "" {
-			return n
-		}
-		return "???"
+		return cmp.Or(typeNames[uint32(number(a[0]))][1], "???")
 	})
 	fn("regclass", func(a []any) any { // OID to name, or name to OID
 		if _, text := a[0].(string); !text {

@@ -332,9 +332,7 @@ func StatusOf(s repo.Status) Status {
 			j.Store.Problem = f.ID
 		}
 	}
-	for _, err := range s.Unusual {
-		j.Unusual = append(j.Unusual, fault.Of(err).ID)
-	}
+	j.Unusual = lists.Map(s.Unusual, func(err error) string { return fault.Of(err).ID })
 	return j
 }
 

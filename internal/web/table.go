@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/history"
@@ -177,10 +178,7 @@ func rowPage(v *visit) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
-	l := Life{Table: is.Name + "." + t.Name, Changes: []record.RowChange{}}
-	for _, k := range key {
-		l.Key = append(l.Key, record.Cell(k))
-	}
+	l := Life{Table: is.Name + "." + t.Name, Key: lists.Map(key, record.Cell), Changes: []record.RowChange{}}
 	err = history.RowLog(v, v.Ledger, v.At(), l.Table, key, func(e history.RowEntry) error {
 		if l.More = len(l.Changes) == v.lines(lifeLines); l.More {
 			return errEnough
