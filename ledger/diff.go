@@ -106,11 +106,8 @@ func (r *Ledger) changesSince(from, to branch.Block) (rows []sqlcontract.RowChan
 
 // DiffWith is Diff between the state of a block and a snapshot that belongs to no block. It stores nothing.
 func (r *Ledger) DiffWith(ctx context.Context, b branch.Block, with sqlcontract.Snapshot, fn func(RowDiff) error) error {
-	over := &beside{Store: r.states, made: map[objectstore.Hash]node{}}
-	to, err := with.Write(func(id objectstore.Hash, kind objectstore.Kind, data []byte) error {
-		over.made[id] = node{kind, data}
-		return nil
-	})
+	over := states.NewUnstored(r.states)
+	to, err := with.Write(over.Add)
 	if err != nil {
 		return err
 	}
@@ -118,24 +115,6 @@ func (r *Ledger) DiffWith(ctx context.Context, b branch.Block, with sqlcontract.
 	v.engine = r.engine.Over(over)
 	v.nodes = prolly.Shared(v.engine)
 	return v.diff(ctx, b.State, to, fn)
-}
-
-// beside adds the nodes of an unstored state to the state store.
-type beside struct {
-	*states.Store
-	made map[objectstore.Hash]node
-}
-
-type node struct {
-	kind objectstore.Kind
-	data []byte
-}
-
-func (s *beside) Get(id objectstore.Hash) (objectstore.Kind, []byte, error) {
-	if n, ok := s.made[id]; ok {
-		return n.kind, n.data, nil
-	}
-	return s.Store.Get(id)
 }
 
 // diff is Diff between two states.

@@ -209,8 +209,8 @@ func (r *Repository) runAhead(ctx context.Context, name string, more func(*draft
 	if err != nil {
 		return nil, err
 	}
-	nodes := &aheadNodes{Store: r.ledger.States(), base: d.parent.State, own: map[objectstore.Hash]aheadNode{}}
-	if err := made.WriteState(nodes.put); err != nil {
+	nodes := &aheadNodes{Unstored: states.NewUnstored(r.ledger.States()), base: d.parent.State}
+	if err := made.WriteState(nodes.Add); err != nil {
 		return nil, err
 	}
 	a.at, a.engine = d.parent, r.ledger.Engine().Over(nodes)
@@ -234,26 +234,8 @@ func (a *ahead) read(l *ledger.Ledger, fn func(t *sqlcontract.Tree, at branch.Bl
 
 // aheadNodes reads the states of the ledger, and also the nodes of an ahead, which no block has.
 type aheadNodes struct {
-	*states.Store
+	*states.Unstored
 	base objectstore.Hash // the stored state from which the ahead was computed
-	own  map[objectstore.Hash]aheadNode
-}
-
-type aheadNode struct {
-	kind objectstore.Kind
-	data []byte
-}
-
-func (n *aheadNodes) put(id objectstore.Hash, kind objectstore.Kind, data []byte) error {
-	n.own[id] = aheadNode{kind, data}
-	return nil
-}
-
-func (n *aheadNodes) Get(id objectstore.Hash) (objectstore.Kind, []byte, error) {
-	if o, ok := n.own[id]; ok {
-		return o.kind, o.data, nil
-	}
-	return n.Store.Get(id)
 }
 
 // Restore computes the stored state again if a node of it was dropped from memory.
