@@ -16,6 +16,7 @@ import (
 	qr "github.com/piglig/go-qr"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/ledger/proof"
@@ -135,10 +136,7 @@ func (v *visit) code(prove func(by crypto.Signer) ([]byte, error)) (*Code, error
 	if err == nil { // make sure that the checking page can verify it
 		rep, err = k.Check(paper)
 	}
-	c := &Code{Branch: rep.Branch, Number: rep.Number, Signed: record.Time(rep.Signed), Names: rep.Columns}
-	for _, cell := range rep.Row {
-		c.Row = append(c.Row, record.Cell(cell))
-	}
+	c := &Code{Branch: rep.Branch, Number: rep.Number, Signed: record.Time(rep.Signed), Names: rep.Columns, Row: lists.Map(rep.Row, record.Cell)}
 	if err == nil {
 		c.Page, _, _ = strings.Cut(v.Address, "#")
 		c.Page += "/check"

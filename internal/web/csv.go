@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 )
 
@@ -30,10 +31,7 @@ func textLine(cells []any) string {
 func csvOf(list any) (string, error) {
 	var text strings.Builder
 	if t, ok := list.(Table); ok {
-		names := make([]any, len(t.Columns))
-		for i, name := range t.Columns {
-			names[i] = name
-		}
+		names := lists.Map(t.Columns, func(name string) any { return name })
 		text.WriteString(textLine(names))
 		for _, row := range t.Rows {
 			text.WriteString(textLine(row))

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/history"
@@ -71,12 +72,10 @@ func filesPage(v *visit) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
-	d := Folder{Path: name, Folders: append([]string{}, folders...), Files: []File{}}
+	d := Folder{Path: name, Folders: append([]string{}, folders...)}
 	list = list[min((v.Number()-1)*rowLines, len(list)):]
 	d.More = len(list) > rowLines
-	for _, f := range list[:min(rowLines, len(list))] {
-		d.Files = append(d.Files, fileOf(f))
-	}
+	d.Files = lists.Map(list[:min(rowLines, len(list))], fileOf)
 	return page{name: "files", Title: "Files", Data: d, list: d.Files}, nil
 }
 
@@ -146,12 +145,7 @@ func (l *FileLife) preview(in io.ReaderAt, err error) error {
 
 // FilesAt returns the address of the page of a file or folder.
 func (v *visit) FilesAt(elements ...string) string {
-	q := url.Values{"path": {path.Join(elements...)}}
-	if at := v.At(); at != "" {
-		q.Set("at", at)
-	}
-	u := url.URL{Path: v.Place + "/files", RawQuery: q.Encode()}
-	return u.String()
+	return address(v.Place+"/files", url.Values{"path": {path.Join(elements...)}}, v.At())
 }
 
 // Folders returns the addresses of the folders above a file or folder, from the first one.
@@ -164,11 +158,7 @@ func (v *visit) Folders(name string) (list []struct{ Name, At string }) {
 
 // Bytes returns the address of the bytes of a file, as of a revision.
 func (v *visit) Bytes(name, at string) string {
-	u := url.URL{Path: "/-/files" + v.Place + name}
-	if at != "" {
-		u.RawQuery = url.Values{"at": {at}}.Encode()
-	}
-	return u.String()
+	return address("/-/files"+v.Place+name, url.Values{}, at)
 }
 
 // Visitor identifies the sender of a request, as Client does, and also accepts browser sessions. A session is read-only: it has

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 )
@@ -88,11 +89,8 @@ func blockPage(v *visit) (page, error) {
 	return p, nil
 }
 
-func overwritten(rows []ledger.RowDiff) (list []record.Overwritten) {
-	for _, row := range rows {
-		list = append(list, record.Overwritten{Row: record.Row(row)})
-	}
-	return list
+func overwritten(rows []ledger.RowDiff) []record.Overwritten {
+	return lists.Map(rows, func(row ledger.RowDiff) record.Overwritten { return record.Overwritten{Row: record.Row(row)} })
 }
 
 // transactionPage shows a call with its answer and the rows that it changed.

@@ -106,11 +106,15 @@ func (v *visit) From(block string) string {
 
 // To returns the address of another page, as of the same revision.
 func (v *visit) To(path ...string) string {
-	u := url.URL{Path: v.Place + "/" + strings.Join(path, "/")}
-	if at := v.At(); at != "" {
-		u.RawQuery = url.Values{"at": {at}}.Encode()
+	return address(v.Place+"/"+strings.Join(path, "/"), url.Values{}, v.At())
+}
+
+// address returns a path with its query, as of a revision unless that is "".
+func address(path string, q url.Values, at string) string {
+	if at != "" {
+		q.Set("at", at)
 	}
-	return u.String()
+	return (&url.URL{Path: path, RawQuery: q.Encode()}).String()
 }
 
 // Menu lists the pages of the navigation menu.
@@ -230,15 +234,8 @@ func thousands(n int64) string {
 // Row returns the address of a row's page.
 func (v *visit) Row(table string, key []any) string {
 	contract, table, _ := strings.Cut(table, ".")
-	q := url.Values{}
-	for _, k := range key {
-		q.Add("key", fmt.Sprint(k))
-	}
-	if at := v.At(); at != "" {
-		q.Set("at", at)
-	}
-	u := url.URL{Path: v.Place + "/rows/" + contract + "/" + table, RawQuery: q.Encode()}
-	return u.String()
+	q := url.Values{"key": lists.Map(key, func(k any) string { return fmt.Sprint(k) })}
+	return address(v.Place+"/rows/"+contract+"/"+table, q, v.At())
 }
 
 // RowOf returns the address of the page of a row in a table.
