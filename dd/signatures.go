@@ -2,11 +2,11 @@ package dd
 
 import (
 	"bytes"
+	"cmp"
 	"crypto"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/sign"
@@ -133,10 +133,7 @@ type Signature struct {
 }
 
 func compareSignatures(a, b Signature) int {
-	if c := strings.Compare(string(a.Account), string(b.Account)); c != 0 {
-		return c
-	}
-	return bytes.Compare(a.Key, b.Key)
+	return cmp.Or(cmp.Compare(a.Account, b.Account), bytes.Compare(a.Key, b.Key))
 }
 
 // CheckSignatures checks the form of foreign signatures: sizes, accounts, order, and that

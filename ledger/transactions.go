@@ -1,10 +1,10 @@
 package ledger
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
-	"sort"
 	"strings"
 	"sync"
 	"time"
@@ -105,11 +105,7 @@ func (r *Ledger) revertsOf(id objectstore.Hash) ([]objectstore.Hash, error) {
 // BlocksOf returns the blocks that list a transaction.
 func (r *Ledger) BlocksOf(tx objectstore.Hash) ([]objectstore.Hash, error) {
 	places, err := r.Appearances(tx)
-	blocks := make([]objectstore.Hash, len(places))
-	for i, p := range places {
-		blocks[i] = p.Block
-	}
-	return blocks, err
+	return lists.Map(places, func(p branch.Place) objectstore.Hash { return p.Block }), err
 }
 
 // Bodies reads a block's transactions and receipts.
@@ -412,11 +408,8 @@ func (r *Ledger) Nearest(places []branch.Place, head objectstore.Hash) ([]placed
 		}
 		list = append(list, placed{p, b, Rank(line) + Rank(before)})
 	}
-	sort.SliceStable(list, func(i, j int) bool {
-		if list[i].near != list[j].near {
-			return list[i].near > list[j].near
-		}
-		return list[i].Block.Generation > list[j].Block.Generation
+	slices.SortStableFunc(list, func(a, b placed) int {
+		return cmp.Or(cmp.Compare(b.near, a.near), cmp.Compare(b.Block.Generation, a.Block.Generation))
 	})
 	return list, nil
 }

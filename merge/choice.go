@@ -2,6 +2,7 @@ package merge
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -93,10 +94,7 @@ func ChoicesOf(args map[string]any) ([]Choice, error) {
 }
 
 func compareChoices(a, b Choice) int {
-	if c := bytes.Compare(a.Key, b.Key); c != 0 {
-		return c
-	}
-	return bytes.Compare([]byte(a.Column), []byte(b.Column))
+	return cmp.Or(bytes.Compare(a.Key, b.Key), cmp.Compare(a.Column, b.Column))
 }
 
 func checkChoices(list []Choice) error {

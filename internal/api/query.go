@@ -10,6 +10,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 )
 
@@ -85,10 +86,7 @@ func (l *list) query(ctx context.Context, sql, at string, params []any, table bo
 	if table {
 		l.kind = "text/csv; charset=utf-8; header=present"
 		row = func(values []any) error { return l.add(record.CSV(values)) }
-		names := make([]any, len(columns))
-		for i, name := range columns {
-			names[i] = name
-		}
+		names := lists.Map(columns, func(name string) any { return name })
 		err = row(names)
 	} else {
 		err = l.head(struct {

@@ -126,10 +126,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, module
 	if a.json {
 		j := record.ResultOf(res)
 		j.Contract, j.Version, j.Plan, j.Class = name, info.Version, planLines(plan), plan.Summary()
-		if e := a.emit(j); e != nil {
-			return e
-		}
-		return err
+		return cmp.Or(a.emit(j), err)
 	}
 	if err != nil {
 		return err

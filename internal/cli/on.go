@@ -117,9 +117,7 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 		}
 	}
 	h = hook.Hook{On: c.Args().First(), Branch: c.String("branch"), Name: c.String("name"), Account: string(account), Rows: c.Bool("rows")}
-	if h.Branch == "" {
-		h.Branch = r.Ledger().Current()
-	}
+	h.Branch = cmp.Or(h.Branch, r.Ledger().Current())
 	b, err := r.As(account).Ledger().Branch(h.Branch)
 	if err != nil {
 		return h, err

@@ -286,9 +286,7 @@ func (a *app) signatures(p request.Status) string {
 	case len(p.Missing) > 0 && p.Missing[0] == author:
 		return fmt.Sprintf("%s; still missing: %s, who requested it", signed, a.who(author))
 	case left > 0:
-		names := lists.Map(p.Missing, a.who)
-		slices.Sort(names)
-		return fmt.Sprintf("%s; still needs %d of %s", signed, left, strings.Join(names, ", "))
+		return fmt.Sprintf("%s; still needs %d of %s", signed, left, a.approvers(p.Missing))
 	}
 	return signed
 }

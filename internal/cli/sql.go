@@ -58,26 +58,22 @@ func (a *app) sql(c *ucli.Context) error {
 	if err := s.setFormat(c.String("format")); err != nil {
 		return err
 	}
-	start := func() error {
-		r, err := a.open()
-		if err != nil {
-			return err
-		}
-		if s.ledger = filepath.Base(r.Dir()); s.ledger == ".aergo" {
-			s.ledger = filepath.Base(filepath.Dir(r.Dir()))
-		}
-		if s.branch == "" {
-			s.branch = r.Ledger().Current()
-		} else if err := s.setBranch(r, s.branch); err != nil {
-			return err
-		}
-		if at := c.String("at"); at != "" {
-			return s.setAt(r, at)
-		}
-		return nil
-	}
-	if err := start(); err != nil {
+	r, err := a.open()
+	if err != nil {
 		return err
+	}
+	if s.ledger = filepath.Base(r.Dir()); s.ledger == ".aergo" {
+		s.ledger = filepath.Base(filepath.Dir(r.Dir()))
+	}
+	if s.branch == "" {
+		s.branch = r.Ledger().Current()
+	} else if err := s.setBranch(r, s.branch); err != nil {
+		return err
+	}
+	if at := c.String("at"); at != "" {
+		if err := s.setAt(r, at); err != nil {
+			return err
+		}
 	}
 	if sql := strings.Join(c.Args().Slice(), " "); sql != "" {
 		s.failed, s.interactive = s.goOn, false

@@ -57,9 +57,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 			return err
 		}
 		with.Without = t.ID
-		if since == "" {
-			since = t.Block.String() + "~1"
-		}
+		since = cmp.Or(since, t.Block.String()+"~1")
 	}
 	if _, before, ok := beginning(r, since); ok {
 		since = cmp.Or(before, "#0")

@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -444,10 +445,7 @@ func (c *session) copyOut(p *portal) error {
 		write = copyCSV
 	}
 	if p.header {
-		names := make([]any, len(p.columns))
-		for i, x := range p.columns {
-			names[i] = x.name
-		}
+		names := lists.Map(p.columns, func(x column) any { return x.name })
 		c.Send(&pgproto3.CopyData{Data: write(names)})
 	}
 	for size := 0; ; p.sent++ {

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -103,9 +104,7 @@ func Report(ctx context.Context, to io.Writer, t Tables, q Question) error {
 		return fmt.Errorf("%w, so there are no figures for more than %d ledgers or %d hosts. To measure and check again: make scale", failed, CheckLedgers, CheckHosts)
 	}
 
-	if q.sample == 0 {
-		q.sample = sample
-	}
+	q.sample = cmp.Or(q.sample, sample)
 	w := newWorld(q.Load, t.Measured, q.sample)
 	say("\n%d ledgers on %d hosts with %d cores. Skew %g, %g %% transfers between ledgers, seed %d.", q.Ledgers, q.Hosts, q.Cores, q.Skew, 100*q.Transfers, q.Seed)
 	limits := w.limits(q.Cores)

@@ -272,10 +272,9 @@ func (in *Proven) read(data []byte, ledgerID *objectstore.Hash, rep *Report) err
 // published checks who has published the first header, and the headers below it.
 func (in *Proven) published(states map[objectstore.Hash]dd.State, rep *Report) (branch.Block, error) {
 	p, state := in.File, in.state
-	fail := func(err error) (branch.Block, error) { return branch.Block{}, err }
 	d, err := branch.DecodeDescriptor(p.Branch)
 	if err != nil {
-		return fail(err)
+		return branch.Block{}, err
 	}
 	if p.Final != nil {
 		err = in.final(d, states, rep)
@@ -283,18 +282,18 @@ func (in *Proven) published(states map[objectstore.Hash]dd.State, rep *Report) (
 		err = in.stated(d, rep)
 	}
 	if err != nil {
-		return fail(err)
+		return branch.Block{}, err
 	}
 	rep.Branch = p.Name
 	if known, ok, err := state.Branch(in.Statement.Branch); err != nil {
-		return fail(err)
+		return branch.Block{}, err
 	} else if ok {
 		rep.Branch = string(known.Name)
 	} else {
 		rep.notice("", "branch %s is not registered, so nobody has signed its name: any writer can make such a branch, and call it as he likes", p.Name)
 	}
 	if err := in.Line(); err != nil {
-		return fail(err)
+		return branch.Block{}, err
 	}
 	b := in.headers[len(in.headers)-1]
 	rep.Producer = cmp.Or(rep.Producer, b.Producer)
