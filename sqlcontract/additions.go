@@ -11,12 +11,12 @@ func Additions(contract, before, after string) (list []string) {
 			return nil
 		}
 		_, end := is.statement(j)
-		table := is.is(j, "CREATE", "TABLE") && j+2 < end
+		table := is.Has(j, "CREATE", "TABLE") && j+2 < end
 		if i == len(was.Tokens) {
 			text := is.between(j, end)
 			if table {
 				text = "CREATE TABLE " + contract + "." + is.between(j+2, end)
-			} else if !is.is(j, "CREATE") {
+			} else if !is.Has(j, "CREATE") {
 				return nil
 			}
 			list, j = append(list, text), end

@@ -157,33 +157,24 @@ func (m *mender) mend(off int, what string) bool {
 		return m.replace(i-1, i, "; END;")
 	}
 	if from == 0 && !m.noDialect {
-		if m.noDialect = true; m.is(0, "DIALECT") {
+		if m.noDialect = true; m.Has(0, "DIALECT") {
 			return m.replace(from, to, "")
 		}
 		return true
 	}
-	if m.is(from, "CREATE", "TABLE") {
+	if m.Has(from, "CREATE", "TABLE") {
 		if m.mendTable(i, from, to) {
 			return true
 		}
 	} else if here, _ := otherType(m.Upper(i)); here != "" && m.replace(i, m.typeEnd(i), here) {
 		return true
-	} else if !m.is(from, "CREATE", "TRIGGER") && m.mendStep(i, from, to) {
+	} else if !m.Has(from, "CREATE", "TRIGGER") && m.mendStep(i, from, to) {
 		return true
 	}
 	for _, k := range []int{from + 1, from + 2, from + 3} { // CREATE TABLE t, USE a AS b
 		m.forget(k)
 	}
 	return m.replace(from, to, "")
-}
-
-func (m *mender) is(i int, words ...string) bool {
-	for k, w := range words {
-		if m.Upper(i+k) != w {
-			return false
-		}
-	}
-	return true
 }
 
 func (m *mender) forget(i int) {
@@ -210,7 +201,7 @@ func (m *mender) replace(from, to int, with string) bool {
 // typeEnd returns the token after a type with its length, such as DECIMAL(10, 2) or TIMESTAMP(6) WITHOUT
 // TIME ZONE.
 func (m *mender) typeEnd(i int) int {
-	for i++; m.is(i, "VARYING") || m.is(i, "PRECISION"); i++ {
+	for i++; m.Has(i, "VARYING") || m.Has(i, "PRECISION"); i++ {
 	}
 	if m.Op(i, "(") {
 		for i < len(m.Tokens) && !m.Op(i, ")") && !m.Op(i, ";") {
@@ -231,7 +222,7 @@ func (m *mender) statement(i int) (from, to int) {
 	for from < len(m.Tokens) {
 		body := m.body(from)
 		for to = from; to < len(m.Tokens); to++ {
-			if m.Op(to, ";") && (!body || m.is(to-1, "END") && (m.Op(to-2, ";") || m.is(to-2, "BEGIN")) || m.is(to+1, "CREATE")) {
+			if m.Op(to, ";") && (!body || m.Has(to-1, "END") && (m.Op(to-2, ";") || m.Has(to-2, "BEGIN")) || m.Has(to+1, "CREATE")) {
 				to++
 				break
 			}
@@ -246,14 +237,14 @@ func (m *mender) statement(i int) (from, to int) {
 
 // body tells whether the outer statement that begins at token i has inner ones.
 func (m *mender) body(i int) bool {
-	if m.is(i, "CREATE", "ACTION") {
+	if m.Has(i, "CREATE", "ACTION") {
 		return true
 	}
-	if m.is(i, "CREATE") && slices.Contains([]string{"TABLE", "UNIQUE", "INDEX", "VIEW"}, m.Upper(i+1)) { // begin is a column there
+	if m.Has(i, "CREATE") && slices.Contains([]string{"TABLE", "UNIQUE", "INDEX", "VIEW"}, m.Upper(i+1)) { // begin is a column there
 		return false
 	}
 	for ; i < len(m.Tokens) && !m.Op(i, ";"); i++ {
-		if m.is(i, "BEGIN") {
+		if m.Has(i, "BEGIN") {
 			return true
 		}
 	}
@@ -263,7 +254,7 @@ func (m *mender) body(i int) bool {
 // unended tells whether the outer statement that ends at token i lacks its END.
 func (m *mender) unended(i int) bool {
 	from, _ := m.statement(i)
-	return m.body(from) && !m.is(i-1, "END")
+	return m.body(from) && !m.Has(i-1, "END")
 }
 
 // mendTable replaces a type, or removes the part of a column or constraint that causes the error.
@@ -272,7 +263,7 @@ func (m *mender) mendTable(i, from, to int) bool {
 	for _, d := range list {
 		switch here, _ := otherType(m.Upper(d.from + 1)); {
 		case i < d.from || i >= d.to:
-		case d.constraint && (m.is(d.from, "PRIMARY") || m.is(d.from+2, "PRIMARY")):
+		case d.constraint && (m.Has(d.from, "PRIMARY") || m.Has(d.from+2, "PRIMARY")):
 			return m.replace(d.from, d.to, "PRIMARY KEY ("+m.Val(list[0].from)+")")
 		case d.constraint:
 			return m.replace(d.from, d.to, "CHECK (1)")
@@ -296,7 +287,7 @@ func (m *mender) column(d definition) string {
 	}
 	text := m.Val(d.from) + " " + typ + " NOT NULL"
 	for i := d.from; i < d.to; i++ {
-		if m.is(i, "PRIMARY", "KEY") {
+		if m.Has(i, "PRIMARY", "KEY") {
 			text += " PRIMARY KEY"
 		}
 	}
@@ -316,7 +307,7 @@ func (m *mender) mendStep(i, from, to int) bool {
 	starts := []string{"SELECT", "INSERT", "UPDATE", "DELETE", "REPLACE", "WITH", "VALUES", "REQUIRE", "LET", "EMIT", "RETURN", "CALL", "IF", "ELSEIF"}
 	at := i
 	for ; at > begin; at-- {
-		if before := m.Upper(at - 1); (m.Op(at-1, ";") || before == "BEGIN" || before == "DO" || before == "THEN" || before == "ELSE") && slices.Contains(starts, m.Upper(at)) && !m.is(at, "UPDATE", "SET") { // of ON CONFLICT
+		if before := m.Upper(at - 1); (m.Op(at-1, ";") || before == "BEGIN" || before == "DO" || before == "THEN" || before == "ELSE") && slices.Contains(starts, m.Upper(at)) && !m.Has(at, "UPDATE", "SET") { // of ON CONFLICT
 
 			break
 		}
@@ -343,7 +334,7 @@ func (m *mender) mendStep(i, from, to int) bool {
 	if end == to || strings.HasSuffix(m.Upper(at), "IF") {
 		return false
 	}
-	if m.is(at, "LET") {
+	if m.Has(at, "LET") {
 		m.forget(at + 1)
 	}
 	return m.replace(at, end+1, "")
@@ -358,10 +349,10 @@ func (m *mender) pointless(c *Contract) {
 	}
 	trigger := false // an INSERT in a trigger is not reported, because it fails only when it runs
 	for i := range m.Tokens {
-		if m.is(i, "CREATE") {
-			trigger = m.is(i+1, "TRIGGER")
+		if m.Has(i, "CREATE") {
+			trigger = m.Has(i+1, "TRIGGER")
 		}
-		if !trigger && m.is(i, "INTO") && (m.is(i-1, "INSERT") || m.is(i-1, "REPLACE") || m.is(i-3, "INSERT", "OR")) {
+		if !trigger && m.Has(i, "INTO") && (m.Has(i-1, "INSERT") || m.Has(i-1, "REPLACE") || m.Has(i-3, "INSERT", "OR")) {
 			m.keyless(c.Table(aergosql.NameOf(m.Val(i+1))), i+1)
 		}
 	}
@@ -375,14 +366,14 @@ func (m *mender) unused(a *Action) {
 			continue
 		}
 		switch {
-		case m.is(i-2, "CREATE", "ACTION"):
+		case m.Has(i-2, "CREATE", "ACTION"):
 			at = i
-			for k := i; k < len(m.Tokens) && !m.is(k, "BEGIN"); k++ {
-				if m.is(k, "PRIVATE") {
+			for k := i; k < len(m.Tokens) && !m.Has(k, "BEGIN"); k++ {
+				if m.Has(k, "PRIVATE") {
 					return // a merge rule may name an explicitly PRIVATE action, or the next version may call it
 				}
 			}
-		case m.is(i-1, "CALL"), m.is(i-1, "ACTION"):
+		case m.Has(i-1, "CALL"), m.Has(i-1, "ACTION"):
 			return
 		}
 	}
@@ -395,7 +386,7 @@ func (m *mender) unused(a *Action) {
 // keyless reports an INSERT that leaves out a column of the key; i is the token of
 // the table's name.
 func (m *mender) keyless(t *Table, i int) {
-	if t == nil || !m.Op(i+1, "(") && !m.is(i+1, "DEFAULT") {
+	if t == nil || !m.Op(i+1, "(") && !m.Has(i+1, "DEFAULT") {
 		return
 	}
 	given := map[string]bool{}

@@ -362,14 +362,7 @@ func (p *parser) addObject(o *object) error {
 func (p *parser) off() int { return p.Offset(p.i) }
 
 // is tells whether the next tokens are these words.
-func (p *parser) is(words ...string) bool {
-	for k, w := range words {
-		if p.Upper(p.i+k) != w {
-			return false
-		}
-	}
-	return true
-}
+func (p *parser) is(words ...string) bool { return p.Has(p.i, words...) }
 
 // take moves past the words if they come next.
 func (p *parser) take(words ...string) bool {

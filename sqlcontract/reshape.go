@@ -69,7 +69,7 @@ type reshaping struct {
 func (s *reshaping) read() error {
 	i := 1
 	s.verb = s.Upper(0)
-	if s.is(i, "UNIQUE") {
+	if s.Has(i, "UNIQUE") {
 		i++
 	}
 	s.kind = strings.ToLower(s.Upper(i))
@@ -89,11 +89,11 @@ func (s *reshaping) read() error {
 		}
 		return s.Fail(codeSyntax, s.Offset(i), next, "%s can be followed by TABLE, INDEX, VIEW or TRIGGER", s.verb)
 	}
-	if i++; s.verb == "ALTER" && s.is(i, "ONLY") {
+	if i++; s.verb == "ALTER" && s.Has(i, "ONLY") {
 		i++
 	}
 	for _, words := range [][]string{{"IF", "NOT", "EXISTS"}, {"IF", "EXISTS"}} {
-		if s.is(i, words...) {
+		if s.Has(i, words...) {
 			s.replace(i, i+len(words), "")
 			s.maybe = true
 			i += len(words)
@@ -191,10 +191,10 @@ func (s *reshaping) source() (string, error) {
 		return text, err
 	}
 	add := s.at + 1
-	if !s.is(add, "ADD") {
+	if !s.Has(add, "ADD") {
 		return "", s.Fail(codeSchema, s.Offset(add), "write the new version with a MIGRATION, which says what becomes of the rows: docs/how-to/evolve-a-contract.md", "ALTER TABLE can only ADD a COLUMN here")
 	}
-	if add++; s.is(add, "COLUMN") {
+	if add++; s.Has(add, "COLUMN") {
 		add++
 	}
 	last := len(s.Tokens)
@@ -258,7 +258,7 @@ func (m *mender) options() {
 // declared gives the tokens of the statement that creates an object.
 func (m *mender) declared(kind, name string) (from, to int) {
 	for from < len(m.Tokens) {
-		if _, to = m.statement(from); m.is(from, "CREATE") {
+		if _, to = m.statement(from); m.Has(from, "CREATE") {
 			for i := from + 1; i < from+4; i++ {
 				if strings.EqualFold(m.Val(i), kind) && aergosql.NameOf(m.Val(i+1)) == name {
 					return from, to

@@ -196,6 +196,16 @@ func (s *Source) Upper(i int) string {
 	return strings.ToUpper(s.Val(i))
 }
 
+// Has tells whether the tokens from i on are these words, which are in upper case.
+func (s *Source) Has(i int, words ...string) bool {
+	for k, w := range words {
+		if s.Upper(i+k) != w {
+			return false
+		}
+	}
+	return true
+}
+
 // Op tells whether token i is the operator x.
 func (s *Source) Op(i int, x string) bool {
 	return i >= 0 && i < len(s.Tokens) && s.Tokens[i].Kind == Op && s.Val(i) == x
