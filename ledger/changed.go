@@ -136,7 +136,7 @@ func compare(before, after *sqlcontract.Table, old, new side, fn func(Change) er
 // Rekey converts the state key of a row from one layout to another. It returns nil if the keys of
 // the two layouts have different columns.
 func Rekey(key []byte, from, to *sqlcontract.Table) ([]byte, error) {
-	have, want := keyColumns(from), keyColumns(to)
+	have, want := from.KeyNames(), to.KeyNames()
 	if slices.Equal(have, want) {
 		return key, nil
 	}
@@ -155,8 +155,6 @@ func Rekey(key []byte, from, to *sqlcontract.Table) ([]byte, error) {
 	return wire.AppendKey(nil, next...)
 }
 
-func keyColumns(t *sqlcontract.Table) []string { return ColumnsOf(t)[:len(t.Key)] }
-
 // same tells whether the row has the same values on both sides, compared by column name.
 func (c Change) same() (bool, error) {
 	if !relaid(c.Before, c.After) {
@@ -168,18 +166,7 @@ func (c Change) same() (bool, error) {
 		return false, nil // erased values cannot be compared
 	}
 	list, err := c.Diffs("")
-	return len(list) == 1 && slices.EqualFunc(list[0].Old, list[0].New, SameValue), err
-}
-
-// SameValue tells whether two cells have the same value.
-func SameValue(a, b any) bool {
-	x, ok := a.([]byte)
-	if y, also := b.([]byte); ok && also {
-		return bytes.Equal(x, y)
-	} else if ok || also {
-		return false
-	}
-	return a == b
+	return len(list) == 1 && slices.EqualFunc(list[0].Old, list[0].New, sqlcontract.SameCell), err
 }
 
 // Diffs makes a change readable. If the keys of the two sides have different columns, it returns

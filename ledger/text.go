@@ -3,12 +3,14 @@ package ledger
 import (
 	"encoding/hex"
 	"fmt"
-	"sort"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -28,16 +30,9 @@ func CallText(contract, action string, a *sqlcontract.Action, args map[string]an
 		}
 	}
 	if len(names) != len(args) {
-		names = names[:0]
-		for n := range args {
-			names = append(names, n)
-		}
-		sort.Strings(names)
+		names = slices.Sorted(maps.Keys(args))
 	}
-	parts := make([]string, len(names))
-	for i, n := range names {
-		parts[i] = n + "=" + cellText(args[n])
-	}
+	parts := lists.Map(names, func(n string) string { return n + "=" + cellText(args[n]) })
 	return contract + "." + action + "(" + strings.Join(parts, ", ") + ")"
 }
 
@@ -148,10 +143,7 @@ func KindName(k sqlcontract.TransactionKind) string {
 func NoTable(c *sqlcontract.Contract, table string) error {
 	next := "It has no tables."
 	if len(c.Tables) > 0 {
-		names := make([]string, len(c.Tables))
-		for i, t := range c.Tables {
-			names[i] = t.Name
-		}
+		names := lists.Map(c.Tables, func(t *sqlcontract.Table) string { return t.Name })
 		next = "Its tables: " + strings.Join(names, ", ")
 	}
 	return fault.New("AG0203", next, "contract %s has no table %s", c.Name, table)

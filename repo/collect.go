@@ -14,8 +14,8 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/states"
@@ -94,10 +94,7 @@ func (r *Repository) collectBlocks(ctx context.Context, at int64, now, dry bool,
 	if err != nil {
 		return nil, err
 	}
-	var next []objectstore.Hash
-	for _, f := range from {
-		next = append(next, f.block)
-	}
+	next := lists.Map(from, func(f reach) objectstore.Hash { return f.block })
 	for len(next) > 0 {
 		id := next[len(next)-1]
 		next = next[:len(next)-1]
@@ -298,17 +295,6 @@ func (r *Repository) forget(batch objectstore.Batch, b branch.Block, parts map[o
 		return err
 	}
 	index := unset{batch}
-	ids := make([]objectstore.Hash, len(txs))
-	for i, leaf := range txs {
-		ids[i] = objectstore.Sum(objectstore.KindTransaction, leaf.Data)
-		of, err := merge.NamedBy(leaf)
-		if err == nil {
-			err = branch.PutReverts(index, ids[i], of)
-		}
-		if err != nil {
-			return err
-		}
-	}
 	for _, leaf := range changes {
 		group, err := sqlcontract.DecodeChanges(leaf)
 		if err == nil {
@@ -318,7 +304,7 @@ func (r *Repository) forget(batch objectstore.Batch, b branch.Block, parts map[o
 			return err
 		}
 	}
-	err = errors.Join(r.ledger.States().Superseded(batch, b.ID), branch.PutPlaces(index, b.ID, ids), r.ledger.History().Forget(batch, b), batch.SetIndex(undoneIndex(b.ID), nil), batch.SetIndex(unexecutedIndex(b.ID), nil))
+	err = errors.Join(r.ledger.States().Superseded(batch, b.ID), ledger.PutTransactions(index, b.ID, txs), r.ledger.History().Forget(batch, b), batch.SetIndex(undoneIndex(b.ID), nil), batch.SetIndex(unexecutedIndex(b.ID), nil))
 	for _, id := range partsOf(b) {
 		if parts[id]--; parts[id] != 0 || err != nil {
 			continue

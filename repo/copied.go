@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -36,11 +35,7 @@ func goesOn(b objectstore.Batch, store *objectstore.DB, id objectstore.Hash) err
 }
 
 func isCopied(store *objectstore.DB, id objectstore.Hash) (bool, error) {
-	_, err := store.Ref(refCopied + id.String())
-	if errors.Is(err, objectstore.ErrNotFound) {
-		return false, nil
-	}
-	return err == nil, err
+	return objectstore.Exists(store.Ref(refCopied + id.String()))
 }
 
 // mayProduce checks whether an account may make the next block of a branch, or publish its head, in
@@ -57,15 +52,11 @@ func (r *Repository) mayProduce(state dd.State, account objectstore.Account, rec
 	if is, err := isCopied(r.ledger.Store(), rec.ID); !is || err != nil {
 		return err
 	}
-	id, err := branch.Head(r.ledger.Store(), rec.ID)
+	head, err := r.ledger.History().ReadHead(r.ledger.Store(), rec.ID)
 	if err != nil {
 		return err
 	}
-	head, err := r.ledger.History().Read(id)
-	if err != nil {
-		return err
-	}
-	return mayBeOld("branch "+string(rec.Name), string(rec.Name), uint64(head.Number), id)
+	return mayBeOld("branch "+string(rec.Name), string(rec.Name), uint64(head.Number), head.ID)
 }
 
 // mayDirect checks whether the next block of the directory can be made in this copy.

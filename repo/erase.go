@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -43,11 +44,7 @@ func erasesMore(b objectstore.Batch) error {
 }
 
 func (r *Repository) noted(key string) (bool, error) {
-	_, err := r.ledger.Store().Index([]byte(key))
-	if errors.Is(err, objectstore.ErrNotFound) {
-		return false, nil
-	}
-	return err == nil, err
+	return objectstore.Exists(r.ledger.Store().Index([]byte(key)))
 }
 
 // eraseDue deletes erased values, if there may be any: after a change of the directory, a fetch or
@@ -172,10 +169,7 @@ func (r *Repository) erase() error {
 	if err != nil {
 		return err
 	}
-	gone := make(map[objectstore.Hash]bool, len(ids))
-	for _, id := range ids {
-		gone[id] = true
-	}
+	gone := lists.Set(ids)
 	blocks, rows, err := r.erasedPlaces(gone)
 	if err != nil {
 		return err
@@ -202,9 +196,7 @@ func (r *Repository) erase() error {
 		delete(gone, valueID(row))
 	}
 	if slices.ContainsFunc(old, func(row ledger.HeldRow) bool { return gone[valueID(row)] }) {
-		batch := r.ledger.Store().NewBatch()
-		defer batch.Close()
-		if err := errors.Join(erasesMore(batch), batch.Commit()); err != nil {
+		if err := r.ledger.Store().Update(erasesMore); err != nil {
 			return err
 		}
 	}
@@ -226,10 +218,8 @@ func (r *Repository) erase() error {
 	}
 	batch := r.ledger.Store().NewBatch()
 	defer batch.Close()
-	for _, id := range ids {
-		if err := request.Drop(r.ledger, batch, id); err != nil {
-			return err
-		}
+	if err := request.Drop(r.ledger, batch, ids...); err != nil {
+		return err
 	}
 	var left []byte
 	if len(held) > 0 {

@@ -24,7 +24,7 @@ func (d *draft) mayFastForward(source objectstore.Hash) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	in, err := audit.ClaimsOf(r.ledger, r.ledger.History(), d.parent.ID, source, r.ledger.ID(), d.record)
+	in, err := audit.ClaimsOf(r.ledger.History(), d.parent.ID, source, r.ledger.ID(), d.record)
 	if err == nil {
 		err = in.Allowed(state, func(s dd.State, right dd.Right, a objectstore.Account, rec branch.Record) error {
 			return dd.Decide(s, ledger.Question(right, a, rec))
@@ -38,10 +38,5 @@ func (d *draft) mayFastForward(source objectstore.Hash) (bool, error) {
 
 // fastForward moves the head to an existing block.
 func (d *draft) fastForward(to objectstore.Hash) error {
-	batch := d.r.ledger.Store().NewBatch()
-	defer batch.Close()
-	if err := branch.Advance(batch, d.record.ID, d.parent.ID, to); err != nil {
-		return err
-	}
-	return batch.Commit()
+	return d.r.ledger.Store().Update(func(b objectstore.Batch) error { return branch.Advance(b, d.record.ID, d.parent.ID, to) })
 }

@@ -40,9 +40,8 @@ func (r *Repository) fetchFiles(ctx context.Context, from Source, o FetchOptions
 	if !ok || o.may != nil || err != nil {
 		return err
 	}
-	_, err = r.ledger.Store().Ref(refNoFiles)
-	without := err == nil
-	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+	without, err := objectstore.Exists(r.ledger.Store().Ref(refNoFiles))
+	if err != nil {
 		return err
 	}
 	if change := o.NoFiles && !without || o.AllFiles && without; change {
@@ -236,14 +235,7 @@ func (r *Repository) giveFiles(ctx context.Context, to Target, ready []request.S
 			}
 			old[f.Name] = len(blocks) > 0
 		}
-		slices.SortStableFunc(named, func(a, b sqlcontract.File) int {
-			if old[a.Name] == old[b.Name] {
-				return 0
-			} else if old[a.Name] {
-				return -1
-			}
-			return 1
-		})
+		slices.SortStableFunc(named, func(a, b sqlcontract.File) int { return ledger.Rank(old[b.Name]) - ledger.Rank(old[a.Name]) })
 		for _, f := range named {
 			parts, err := r.files.Parts(f.Name)
 			if errors.Is(err, objectstore.ErrNotFound) {
@@ -400,19 +392,24 @@ func (f folder) Files(_ context.Context, list []sync.Parts, fn func(objectstore.
 	}
 	for _, p := range list {
 		for _, id := range p.Chunks {
-			kind, data, err := from.Read(p.File, id)
-			if errors.Is(err, objectstore.ErrNotFound) {
-				continue
-			}
-			if err == nil {
-				err = fn(kind, data)
-			}
-			if err != nil {
+			if err := passOn(from, p.File, id, fn); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// passOn calls fn with a part of a file, unless the part is missing.
+func passOn(from sync.Files, file, part objectstore.Hash, fn func(objectstore.Kind, []byte) error) error {
+	kind, data, err := from.Read(file, part)
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return fn(kind, data)
 }
 
 // Files implements fileSource. The files follow the blocks.
@@ -467,14 +464,7 @@ func (r *Repository) writeFiles(ctx context.Context, to io.Writer, of []sync.Hea
 					continue
 				}
 				written[id] = true
-				kind, data, err := reader.Read(name, id)
-				if errors.Is(err, objectstore.ErrNotFound) {
-					continue
-				}
-				if err == nil {
-					err = send(kind, data)
-				}
-				if err != nil {
+				if err := passOn(reader, name, id, send); err != nil {
 					return err
 				}
 			}

@@ -104,7 +104,7 @@ func (r *Repository) leave(ctx context.Context, rec branch.Record) (*Left, error
 		}
 		list, at = append(list, b), b.Parents[0]
 	}
-	if err := in.write(func(batch objectstore.Batch) error {
+	if err := in.db.Update(func(batch objectstore.Batch) error {
 		if slices.ContainsFunc(list, func(b branch.Block) bool { return b.ID == rec.From }) { // the branch began at a dropped block
 			if err := branch.SetFrom(batch, in.db, rec.Name, stays.ID); err != nil {
 				return err
@@ -304,7 +304,7 @@ func (in *arriving) keepLeft(id branch.ID, list []branch.Block) (*Left, error) {
 		again, left.Lost = append(again, signed...), left.Lost+lost
 	}
 	left.Calls = len(again)
-	return left, in.write(func(batch objectstore.Batch) error { return request.KeepAgain(in.ledger, batch, again) })
+	return left, in.db.Update(func(batch objectstore.Batch) error { return request.KeepAgain(in.ledger, batch, again) })
 }
 
 // signed returns requests for the merge or the successful calls of a dropped block, unless the branch

@@ -56,7 +56,7 @@ func TestABranchBeginsAtADroppedBlock(t *testing.T) {
 	if err != nil || len(own) != 1 {
 		t.Fatalf("carol can run %d calls: %v", len(own), err)
 	}
-	if _, err := carol.Run(ctx, carol.key, own[0].Request); err != nil || carol.query("carol/tries", stockOf) != "995\n" {
+	if _, err := carol.Repository.Run(ctx, carol.key, own[0].Request); err != nil || carol.query("carol/tries", stockOf) != "995\n" {
 		t.Errorf("the branch has the stock %s: %v", carol.query("carol/tries", stockOf), err)
 	}
 	carol.verify()

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 )
 
 // typeOrder is the canonical order for creating objects.
@@ -44,7 +45,7 @@ func (c *compiler) schema() error {
 	for _, t := range c.contract.Tables {
 		for i := range t.foreign {
 			if k := &t.foreign[i]; k.to == nil { // REFERENCES t means its primary key
-				k.to = c.contract.Table(k.parent).keyNames()
+				k.to = c.contract.Table(k.parent).KeyNames()
 			}
 		}
 	}
@@ -101,7 +102,7 @@ func (c *compiler) rows(sql string, columns ...int) ([][]any, error) {
 		if err != nil || !ok {
 			return rows, err
 		}
-		rows = append(rows, each(columns, st.Column))
+		rows = append(rows, lists.Map(columns, st.Column))
 	}
 }
 
@@ -228,7 +229,7 @@ func (c *compiler) foreignKeys(o *object, t *Table) error {
 		}
 		if r[0] != id {
 			id = r[0]
-			t.foreign = append(t.foreign, foreignKey{child: t.Name, parent: parent, onUpdate: text(4), onGone: text(5)})
+			t.foreign = append(t.foreign, foreignKey{parent: parent, onGone: text(5)})
 		}
 		k := &t.foreign[len(t.foreign)-1]
 		k.from = append(k.from, aergosql.Fold(text(2)))
@@ -337,12 +338,7 @@ func (c *compiler) tableDML(table string) []string {
 // triggerOf is the trigger that the statement fires on o, or nil.
 func (c *compiler) triggerOf(o *object, sql string) *object {
 	event, _, _ := strings.Cut(sql, " ")
-	for _, t := range c.objects {
-		if t.Type == "trigger" && t.Table == o.Name && t.event == event {
-			return t
-		}
-	}
-	return nil
+	return lists.Find(c.objects, func(t *object) bool { return t.Type == "trigger" && t.Table == o.Name && t.event == event })
 }
 
 // triggerDML is a statement that fires trigger o.

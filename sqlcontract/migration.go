@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 )
 
@@ -23,12 +24,7 @@ type Migration struct {
 
 // Migration finds the block for a version, or nil.
 func (c *Contract) Migration(from int) *Migration {
-	for _, m := range c.Migrations {
-		if m.From == from {
-			return m
-		}
-	}
-	return nil
+	return lists.Find(c.Migrations, func(m *Migration) bool { return m.From == from })
 }
 
 // action gives a stand-in for code that needs the action of a body.
@@ -107,7 +103,7 @@ func longestLiteral(c *Contract) (longest int) {
 }
 
 func tableNames(c *Contract) []string {
-	return each(c.Tables, func(t *Table) string { return t.Name })
+	return lists.Map(c.Tables, func(t *Table) string { return t.Name })
 }
 
 // attachOld creates empty tables of the old version in an attached database.
@@ -164,12 +160,12 @@ func (d *deploy) migrate(from *database) error {
 // SameLayout reports whether equal bytes are equal rows in both versions of a table. One version may
 // have more columns at the end.
 func SameLayout(a, b *Table) bool {
-	if !slices.Equal(a.keyNames(), b.keyNames()) {
+	if !slices.Equal(a.KeyNames(), b.KeyNames()) {
 		return false
 	}
 	for i := range min(len(a.Values), len(b.Values)) {
 		x, y := a.Columns[a.Values[i]], b.Columns[b.Values[i]]
-		if x.Name != y.Name || x.Type != y.Type || !equalCells(x.Default, y.Default) {
+		if x.Name != y.Name || x.Type != y.Type || !SameCell(x.Default, y.Default) {
 			return false
 		}
 	}

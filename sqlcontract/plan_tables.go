@@ -1,6 +1,10 @@
 package sqlcontract
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/lists"
+)
 
 func (p *Plan) tables(old, new *Contract) {
 	for _, t := range new.Tables {
@@ -31,7 +35,7 @@ func (p *Plan) table(old, new *Table, oldSQL, newSQL *Object) {
 		return
 	}
 	before := len(p.Entries)
-	if !slices.Equal(old.keyNames(), new.keyNames()) || !slices.Equal(old.keyTypes(), new.keyTypes()) {
+	if !slices.Equal(old.KeyNames(), new.KeyNames()) || !slices.Equal(old.keyTypes(), new.keyTypes()) {
 		p.add(PlanForbidden, "~", "primary key of "+new.Name, "stored rows are sorted by this key")
 	}
 	stored, added := old.stored(), new.stored()
@@ -45,7 +49,7 @@ func (p *Plan) table(old, new *Table, oldSQL, newSQL *Object) {
 			continue
 		case n.Type != c.Type:
 			p.add(PlanForbidden, "~", what, "%s becomes %s", c.Type, n.Type)
-		case !equalCells(n.Default, c.Default):
+		case !SameCell(n.Default, c.Default):
 			p.add(PlanForbidden, "~", what, "its DEFAULT cannot change, because stored rows use it")
 		case n.NotNull && !c.NotNull:
 			p.add(PlanChecked, "~", what, "now NOT NULL")
@@ -144,15 +148,11 @@ func onlyColumnsAdded(oldSQL, newSQL string, old, new *Table) bool {
 	return false
 }
 
-func (t *Table) keyNames() []string {
-	return each(t.Key, func(k int) string { return t.Columns[k].Name })
-}
-
 func (t *Table) keyTypes() []string {
-	return each(t.Key, func(k int) string { return t.Columns[k].Type })
+	return lists.Map(t.Key, func(k int) string { return t.Columns[k].Type })
 }
 
 // stored gives the columns that a row's key and value hold.
 func (t *Table) stored() []Column {
-	return each(t.Values, func(v int) Column { return t.Columns[v] })
+	return lists.Map(t.Values, func(v int) Column { return t.Columns[v] })
 }

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 	"github.com/aergo-git/aergo-git/internal/wire"
 )
@@ -27,19 +28,13 @@ func newLayout(contract string, t *Table) *layout {
 
 // tablePrefix gives the prefix of a table's keys. It cannot fail, because names have at most 63 bytes.
 func tablePrefix(contract, table string) []byte {
-	b, err := wire.AppendKey(nil, contract, table)
-	if err != nil {
-		return nil
-	}
+	b, _ := wire.AppendKey(nil, contract, table)
 	return b
 }
 
 // contractPrefix gives the prefix of the keys of all tables of a contract.
 func contractPrefix(contract string) []byte {
-	b, err := wire.AppendKey(nil, contract)
-	if err != nil {
-		return nil
-	}
+	b, _ := wire.AppendKey(nil, contract)
 	return b
 }
 
@@ -85,7 +80,7 @@ func (l *layout) insertInto(schema string) string {
 
 // selectSQL gives a SELECT of the stored columns of all rows.
 func (l *layout) selectSQL() string {
-	names := each(l.stored(), func(c int) string { return aergosql.Name(l.Columns[c].Name) })
+	names := lists.Map(l.stored(), func(c int) string { return aergosql.Name(l.Columns[c].Name) })
 	return "SELECT " + strings.Join(names, ",") + " FROM " + aergosql.Name(l.Name)
 }
 
@@ -111,8 +106,7 @@ func (l *layout) insertRow(st *sqlite.Stmt, key, value []byte) error {
 			return err
 		}
 	}
-	_, err = st.Step()
-	return errors.Join(err, st.Reset())
+	return st.Run()
 }
 
 func (l *layout) deleteRow(st *sqlite.Stmt, key []byte) error {
@@ -120,13 +114,7 @@ func (l *layout) deleteRow(st *sqlite.Stmt, key []byte) error {
 	if err != nil {
 		return err
 	}
-	for i, v := range k {
-		if err := st.Bind(i+1, v); err != nil {
-			return err
-		}
-	}
-	_, err = st.Step()
-	return errors.Join(err, st.Reset())
+	return st.Run(k...)
 }
 
 // hasKey tells whether a state key has as many cells as the table's key.
@@ -139,21 +127,13 @@ func (t *Table) index(name string) int {
 	return slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == name })
 }
 
-func equalCells(a, b any) bool {
-	switch a := a.(type) {
-	case nil:
-		return b == nil
-	case int64:
-		b, ok := b.(int64)
-		return ok && a == b
-	case string:
-		b, ok := b.(string)
-		return ok && a == b
-	case []byte:
-		b, ok := b.([]byte)
-		return ok && bytes.Equal(a, b)
+// SameCell tells whether two cells have the same type and value. Here NULL equals NULL.
+func SameCell(a, b any) bool {
+	if x, ok := a.([]byte); ok {
+		y, ok := b.([]byte)
+		return ok && bytes.Equal(x, y)
 	}
-	return false
+	return a == b
 }
 
 // goodText tells whether a text can be stored, returned, emitted or bound.
@@ -201,7 +181,7 @@ func (t *Table) DecodeRow(value []byte) ([]any, error) {
 // cells that equal their column's default are left out.
 func (t *Table) AppendRow(dst []byte, cells []any) ([]byte, error) {
 	n := len(cells)
-	for n > 0 && equalCells(cells[n-1], t.Columns[t.Values[n-1]].Default) {
+	for n > 0 && SameCell(cells[n-1], t.Columns[t.Values[n-1]].Default) {
 		n--
 	}
 	return wire.AppendRow(dst, cells[:n])

@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/evm"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
@@ -125,10 +126,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, module
 	if a.json {
 		j := record.ResultOf(res)
 		j.Contract, j.Version, j.Plan, j.Class = name, info.Version, planLines(plan), plan.Summary()
-		if e := a.emit(j); e != nil {
-			return e
-		}
-		return err
+		return cmp.Or(a.emit(j), err)
 	}
 	if err != nil {
 		return err
@@ -237,5 +235,5 @@ func (a *app) readText(file string, limit int64) (string, error) {
 }
 
 func planLines(p sqlcontract.Plan) []string {
-	return each(p.Entries, func(e sqlcontract.PlanEntry) string { return e.String() })
+	return lists.Map(p.Entries, func(e sqlcontract.PlanEntry) string { return e.String() })
 }

@@ -6,6 +6,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
@@ -49,13 +50,9 @@ func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
 		a.tellErasure(e)
 	}
 	if !c.Bool("dry-run") {
-		for _, change := range e.Changes {
-			if done, err := a.change(r, change); done || err != nil {
-				return err
-			}
+		if done, err := a.changes(r, e.Changes); done || err != nil {
+			return err
 		}
-	}
-	if !c.Bool("dry-run") {
 		a.done("Erased here. Other copies erase it when they fetch the directory.")
 	}
 	return a.document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying)})
@@ -98,5 +95,5 @@ func (a *app) tellErasure(e change.Erasure) {
 }
 
 func heldTexts(rows []ledger.HeldRow) []string {
-	return each(rows, func(row ledger.HeldRow) string { return clean(row.Text()) })
+	return lists.Map(rows, func(row ledger.HeldRow) string { return clean(row.Text()) })
 }

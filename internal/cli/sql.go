@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -57,26 +58,22 @@ func (a *app) sql(c *ucli.Context) error {
 	if err := s.setFormat(c.String("format")); err != nil {
 		return err
 	}
-	start := func() error {
-		r, err := a.open()
-		if err != nil {
-			return err
-		}
-		if s.ledger = filepath.Base(r.Dir()); s.ledger == ".aergo" {
-			s.ledger = filepath.Base(filepath.Dir(r.Dir()))
-		}
-		if s.branch == "" {
-			s.branch = r.Ledger().Current()
-		} else if err := s.setBranch(r, s.branch); err != nil {
-			return err
-		}
-		if at := c.String("at"); at != "" {
-			return s.setAt(r, at)
-		}
-		return nil
-	}
-	if err := start(); err != nil {
+	r, err := a.open()
+	if err != nil {
 		return err
+	}
+	if s.ledger = filepath.Base(r.Dir()); s.ledger == ".aergo" {
+		s.ledger = filepath.Base(filepath.Dir(r.Dir()))
+	}
+	if s.branch == "" {
+		s.branch = r.Ledger().Current()
+	} else if err := s.setBranch(r, s.branch); err != nil {
+		return err
+	}
+	if at := c.String("at"); at != "" {
+		if err := s.setAt(r, at); err != nil {
+			return err
+		}
 	}
 	if sql := strings.Join(c.Args().Slice(), " "); sql != "" {
 		s.failed, s.interactive = s.goOn, false
@@ -185,10 +182,7 @@ func (s *sqlShell) rest() error {
 
 func (s *sqlShell) flushed(st statement) error {
 	err := s.one(st)
-	if e := s.a.out.Flush(); err == nil {
-		err = e
-	}
-	return err
+	return cmp.Or(err, s.a.out.Flush())
 }
 
 func (s *sqlShell) one(st statement) error {
@@ -249,7 +243,7 @@ func (s *sqlShell) setBranch(r *repo.Repository, name string) error {
 	if err != nil {
 		return err
 	}
-	names := each(list, func(b ledger.Branch) string { return b.Name })
+	names := lists.Map(list, func(b ledger.Branch) string { return b.Name })
 	if slices.Contains(names, name) {
 		s.branch, s.at, s.block = name, "", ""
 		return nil

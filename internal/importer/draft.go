@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -71,23 +72,14 @@ type ForeignKey struct {
 
 // index gives the place of a column, or -1.
 func (t *Table) index(name string) int {
-	for i := range t.Columns {
-		if t.Columns[i].Name == name {
-			return i
-		}
-	}
-	return -1
+	return slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == name })
 }
 
 // place says where a row is in the file.
 func (t *Table) place(at int64) string { return fmt.Sprintf("%s %d of %s", t.line, at, short(t.From)) }
 
 func names(columns []Column) []string {
-	list := make([]string, len(columns))
-	for i, c := range columns {
-		list[i] = c.Name
-	}
-	return list
+	return lists.Map(columns, func(c Column) string { return c.Name })
 }
 
 // Source gives the source of the whole contract.

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/evm"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -150,10 +152,7 @@ func (v *run) blocks(heads []objectstore.Hash, progress func(done, total int)) e
 func (v *run) reachable(heads []objectstore.Hash) ([]objectstore.Hash, error) {
 	var order []objectstore.Hash
 	for b, err := range v.history.Walk(false, heads...) {
-		if err == nil {
-			err = v.ctx.Err()
-		}
-		if err != nil {
+		if err := cmp.Or(err, v.ctx.Err()); err != nil {
 			return nil, err
 		}
 		order = append(order, b.ID)
@@ -209,7 +208,7 @@ func (v *run) block(id objectstore.Hash) error {
 	if err != nil {
 		return err
 	}
-	if err := b.CheckParentsAcross(parents, r.Origins()); err != nil {
+	if err := b.CheckParents(parents, r.Origins()...); err != nil {
 		return err
 	}
 	state, err := v.permissions(part, b, parents)
@@ -301,10 +300,7 @@ func (v *run) rebuild(b branch.Block, parent branch.Header, txs []ledger.Body, r
 	if err != nil {
 		return err
 	}
-	raw := make([]sqlcontract.Transaction, len(txs))
-	for i, t := range txs {
-		raw[i] = t.Raw
-	}
+	raw := lists.Map(txs, func(t ledger.Body) sqlcontract.Transaction { return t.Raw })
 	rebuilt, err := v.r.Engine().Rebuild(parent.State, b.Time, raw, receipts, changes)
 	if err != nil {
 		return err
