@@ -48,15 +48,20 @@ func TestFullDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for n := range math.MaxInt64 - writes.Load() {
-		dir := t.TempDir()
-		writes.Store(n)
+	for n := range 2 * (math.MaxInt64 - writes.Load()) {
+		dir, used := t.TempDir(), n%2 == 1
+		if used { // opening an old cache writes other files than making one
+			if _, err := commit(dir); err != nil {
+				t.Fatal(err)
+			}
+		}
+		writes.Store(n / 2)
 		if id, err := commit(dir); err == nil && id != want || err != nil && fault.Shown(err) == nil {
-			t.Errorf("full after %d writes: commit %s, error %v", n, id, err)
+			t.Errorf("full after %d writes, used %v: commit %s, error %v", n/2, used, id, err)
 		}
 		writes.Store(math.MaxInt64)
 		if id, err := commit(dir); err != nil || id != want {
-			t.Errorf("full after %d writes, and then with room: commit %s, error %v", n, id, err)
+			t.Errorf("full after %d writes, used %v, and then with room: commit %s, error %v", n/2, used, id, err)
 		}
 	}
 }
