@@ -175,6 +175,7 @@ func Failed(where string, err error) error {
 	return fault.New("AG0603", next, "verification failed at %s: %w", where, err)
 }
 
+// Rank returns 1 for true and 0 for false.
 func Rank(first bool) int {
 	if first {
 		return 1

@@ -65,10 +65,11 @@ func (a *Action) JSONArgs(raw json.RawMessage) (map[string]any, error) {
 			}
 			args[name] = n
 		case string:
-			var ok bool
-			if args[name], ok = parseCell(p.Type, x); !ok || p.Type == "INTEGER" || p.Type == FileType && !p.takes(x) {
+			value, ok := parseCell(p.Type, x)
+			if !ok || p.Type == "INTEGER" || p.Type == FileType && !p.takes(x) { // JSON has numbers of its own
 				return nil, a.badArgument(p, x)
 			}
+			args[name] = value
 		default:
 			return nil, a.badArgument(p, fmt.Sprint(v))
 		}

@@ -43,5 +43,5 @@ func Ban(dir string, list []objectstore.Account) error {
 // Bars tells whether a repository has banned the holder of a key. If the list cannot be read, everybody counts as banned.
 func Bars(dir string, key []byte) bool {
 	list, err := Banned(dir)
-	return err != nil || slices.Contains(list, accountOf(key))
+	return err != nil || len(list) > 0 && slices.Contains(list, accountOf(key))
 }

@@ -204,7 +204,7 @@ func PeersOf(list []dd.Peer) []Peer {
 	})
 }
 
-// Notices returns the warnings about a directory as records; nil for none.
+// Notices returns the warnings about a directory as records.
 func Notices(list []ledger.Notice) []Notice {
 	return lists.Map(list, func(n ledger.Notice) Notice { return Notice(n) })
 }

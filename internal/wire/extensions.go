@@ -17,6 +17,9 @@ type Extensions map[uint64]Raw
 // Check refuses an unknown even key, and a value that is not canonical CBOR. known
 // reports whether the caller understands a key; nil means that it understands none.
 func (e Extensions) Check(known func(key uint64) bool) error {
+	if len(e) == 0 { // nearly always, and sorting allocates
+		return nil
+	}
 	// Sorted, so that the same extensions always give the same error.
 	for _, key := range slices.Sorted(maps.Keys(e)) {
 		if key%2 == 0 && (known == nil || !known(key)) {
