@@ -280,7 +280,7 @@ func TestStory(t *testing.T) {
 // TestCrash stops the machine at many moments. Every file whose Flush had returned must be there.
 func TestCrash(t *testing.T) { testFaults(t, false) }
 
-// TestDiskErrors lets the disk fail at many moments. What was durable stays so, and the store goes on when the disk works again.
+// TestDiskErrors lets the disk fail again and again. Every file whose Flush has succeeded is there, and the store goes on when the disk works again.
 func TestDiskErrors(t *testing.T) { testFaults(t, true) }
 
 func testFaults(t *testing.T, fails bool) {
@@ -292,6 +292,7 @@ func testFaults(t *testing.T, fails bool) {
 		mem := vfs.NewCrashableMem()
 		var ops atomic.Int64
 		var disk *vfs.MemFS
+		failing, hit := false, false
 		s := &story{r: rand.New(rand.NewPCG(seed, run)), files: map[objectstore.Hash][]byte{}}
 		var files map[objectstore.Hash][]byte // at the crash
 		cfg := vfs.CrashCloneCfg{UnsyncedDataPercent: []int{0, 50, 100}[r.IntN(3)], RNG: r}
@@ -303,7 +304,8 @@ func testFaults(t *testing.T, fails bool) {
 			if n == at && !fails {
 				files, disk = maps.Clone(s.files), mem.CrashClone(cfg)
 			}
-			if fails && op.Kind != errorfs.OpFileClose && n >= at && n < at+5 {
+			if failing && op.Kind != errorfs.OpFileClose && (n+at)%(30+at%30) <= int64(run%5) {
+				hit = true
 				return syscall.ENOSPC
 			}
 			return nil
@@ -311,7 +313,9 @@ func testFaults(t *testing.T, fails bool) {
 		m := start(t, fs)
 		for range 25 {
 			before := maps.Clone(s.files)
-			if err := s.step(m); err != nil {
+			failing, hit = fails, false
+			err := s.step(m)
+			if failing = false; err != nil {
 				if !fails {
 					t.Fatal(err)
 				}
@@ -324,12 +328,15 @@ func testFaults(t *testing.T, fails bool) {
 					}
 				}
 			}
+			if hit { // now, because a later step may remove the file
+				must(t, s.check(m))
+			}
 		}
 		if fails {
-			at = 1 << 40 // the disk works again
-			if err := s.check(m); err != nil {
-				t.Errorf("run %d, operation %d: %v", run, at, err)
+			for range 5 { // the disk works again
+				must(t, s.step(m))
 			}
+			must(t, s.check(m))
 			must(t, m.db.Close())
 			continue
 		}
