@@ -60,11 +60,14 @@ func openOnAFullDisk(t *testing.T, ending string) {
 	}()
 	select {
 	case err := <-failed:
-		if err == nil || !strings.Contains(err.Error(), "disk") {
+		if fault.Shown(err) == nil || !strings.Contains(err.Error(), "disk") {
 			t.Errorf("a full disk: %v", err)
 		}
 	case <-time.After(time.Minute):
 		t.Fatal("it is still opening")
+	}
+	if err := syncDir(mem, "d"); err != nil { // otherwise the clone would bring back a file that Open has removed
+		t.Fatal(err)
 	}
 	// On a disk with enough space, all acknowledged batches are there.
 	db, err = Open("d", Options{FS: mem.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 2))})})
