@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/seed"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -235,6 +236,16 @@ func TestPowerFailsInCollect(t *testing.T) {
 			t.Errorf("operation %d of %d: the heads are\n%s\nnot\n%s", i, len(disks), now, heads)
 		}
 		s.verify()
+		stored := map[objectstore.Hash]bool{} // verify leaves out the blocks of deleted branches, but a new branch may begin at one
+		if err := branch.Blocks(s.Ledger().Store().ScanIndex, func(id objectstore.Hash) { stored[id] = true }); err != nil {
+			t.Fatal(err)
+		}
+		for id := range stored {
+			b, err := s.Ledger().History().Read(id)
+			if err != nil || len(b.Parents) > 0 && !stored[b.Parents[0]] {
+				t.Errorf("operation %d of %d: block %s is damaged or lacks its parent: %v", i, len(disks), id.Short(), err)
+			}
+		}
 		if left := s.collect(true, false); left.Blocks > 0 && left.Blocks < g.Blocks {
 			partly++
 		}
