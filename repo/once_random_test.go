@@ -68,7 +68,10 @@ func TestTimesThatJump(t *testing.T) {
 		for range 40 {
 			j.step()
 		}
-		j.now = j.now.Add(1000 * day) // or blocks of mallory's lie ahead
+		j.now = j.now.Add(1000 * day)  // or blocks of mallory's lie ahead
+		for _, slip := range j.slips { // they have expired, so the ledger forgets that they ran
+			j.send("main", slip)
+		}
 		j.verify()
 	})
 	t.Logf("%v", kinds)
@@ -140,6 +143,11 @@ func (j *jumps) submit(name string) {
 	} else {
 		slip = pickOf(j.rng, j.slips...)
 	}
+	j.send(name, slip)
+}
+
+func (j *jumps) send(name string, slip signedSlip) {
+	j.Helper()
 	a, err := j.Submit(ctx, keyOf(j.owner(name)), name, []sqlcontract.Transaction{slip.raw})
 	if j.refused("submit", err, "AG0508") {
 		return
