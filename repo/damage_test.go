@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -107,8 +108,8 @@ func TestDamagedObjects(t *testing.T) {
 	found := map[string]int{}
 	until := time.Now().Add(soak() / 4)
 	for round := 0; round < 2 || time.Now().Before(until); round++ {
-		for kind, keys := range kinds {
-			key := keys[rng.IntN(len(keys))]
+		for _, kind := range slices.Sorted(maps.Keys(kinds)) {
+			key := kinds[kind][rng.IntN(len(kinds[kind]))]
 			p := raw(t, s.dir)
 			value, closer, err := p.Get(key)
 			if err != nil {
