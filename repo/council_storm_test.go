@@ -114,6 +114,10 @@ func storm(t *testing.T, seed uint64) {
 			w.mu.Lock()
 			w.side = accountsOf(name, "dock")
 			w.mu.Unlock()
+			for _, at := range names { // each side has calls of its own, and time to skip the rounds of the other side
+				w.sellsAt(at)
+			}
+			time.Sleep(10 * repo.RoundTime)
 		case 7: // the power fails everywhere
 			for _, name := range names {
 				dies(name)
@@ -201,16 +205,18 @@ func (w *storms) calm(hours *atomic.Int64) {
 // sells asks a machine that is on for sales.
 func (w *storms) sells(names []string, off string) {
 	for range w.rng.IntN(3) {
-		at := names[w.rng.IntN(len(names))]
-		if at == off {
-			continue
+		if at := names[w.rng.IntN(len(names))]; at != off {
+			w.sellsAt(at)
 		}
-		m := w.machines[at]
-		if _, err := m.Keep(m.askedBy(keyOf(at), sells(1))); err != nil {
-			w.Errorf("%s: %v", at, err)
-		}
-		w.sold++
 	}
+}
+
+func (w *storms) sellsAt(name string) {
+	m := w.machines[name]
+	if _, err := m.Keep(m.askedBy(keyOf(name), sells(1))); err != nil {
+		w.Errorf("%s: %v", name, err)
+	}
+	w.sold++
 }
 
 // look compares the final blocks of all machines with those that were final before.
