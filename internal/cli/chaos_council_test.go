@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/seat"
 	"github.com/aergo-git/aergo-git/internal/seed"
 )
 
@@ -52,9 +53,10 @@ func joinChaos() {
 // producers is a chaos in which all machines make the blocks of main together.
 type producers struct {
 	*chaos
-	wires [][]*cable      // from each machine to each one
-	final map[string]bool // blocks and calls that any machine has called final; guarded by chaos.mu
-	seen  map[string]int  // how often each thing has happened
+	wires [][]*cable        // from each machine to each one
+	final map[string]bool   // blocks and calls that any machine has called final; guarded by chaos.mu
+	seen  map[string]int    // how often each thing has happened
+	line  map[string]string // final blocks by their numbers
 }
 
 const producersStock = 100_000_000
@@ -173,7 +175,10 @@ func (p *producers) episode() {
 		p.load()
 		p.goesOn(well)
 	}
-	what := []string{"killed", "killed", "two killed", "all killed", "cut off", "cut off", "one cable cut", "slowed", "frozen", "backup", "backup"}[p.IntN(11)]
+	what := []string{"killed", "killed", "two killed", "all killed", "cut off", "cut off", "one cable cut", "slowed", "frozen", "backup", "backup", "split"}[p.IntN(12)]
+	if len(p.seen) == 0 { // also the shortest run has a split
+		what = "split"
+	}
 	if _, err := os.Stat(filepath.Join(p.dir, hit.name+".backup")); what == "backup" && err == nil {
 		what = "restored"
 	}
@@ -186,6 +191,20 @@ func (p *producers) episode() {
 		p.kill(p.load, hit, second)
 	case "all killed":
 		p.kill(func() { time.Sleep(time.Second) }, p.machines...)
+	case "split": // into halves, of which none is a quorum
+		wires = nil
+		for _, a := range order[:2] {
+			for _, b := range order[2:] {
+				wires = append(wires, p.wires[a][b], p.wires[b][a])
+			}
+		}
+		how := int32(1 + p.IntN(len(cuts)-1))
+		for _, w := range wires {
+			w.cut(how)
+		}
+		p.load()
+		time.Sleep(10 * seat.RoundTime) // a half would have to skip the rounds of the other one
+		p.look()
 	case "one cable cut":
 		wires = wires[:2]
 		fallthrough
@@ -228,8 +247,21 @@ func (p *producers) episode() {
 	}
 	p.goesOn(hit)
 	p.beside.Wait()
+	p.look()
+}
+
+// look compares the newest final blocks of all machines with those that were final before.
+func (p *producers) look() {
 	for _, m := range p.machines {
-		p.final[p.column(m, "SELECT block FROM log() LIMIT 1")[0]] = true
+		for _, row := range p.column(m, "SELECT number, block FROM log() LIMIT 100") {
+			number, id, _ := strings.Cut(row, ",")
+			if was := p.line[number]; was != "" && was != id {
+				p.Fatalf("two final blocks #%s: %s at %s, and %s", number, id, m.name, was)
+			}
+			p.mu.Lock()
+			p.line[number], p.final[id] = id, true
+			p.mu.Unlock()
+		}
 	}
 }
 
@@ -265,9 +297,9 @@ func (p *producers) end() {
 	}
 }
 
-// TestChaosOfProducers runs four producers as processes under load. They are killed, cut off, slowed, frozen and restored from backups,
-// and their clocks differ by up to 100 seconds. While one is hit, calls become final. In the end every copy has every block that was
-// ever final, and passes verify --full. It runs for AERGO_SOAK, or until it gets SIGTERM.
+// TestChaosOfProducers runs four producers as processes under load. They are split, killed, cut off, slowed, frozen and restored from
+// backups, and their clocks differ by up to 100 seconds. While one is hit, calls become final. No two final blocks have one number. In the
+// end every copy has every block that was ever final, and passes verify --full. It runs for AERGO_SOAK, or until it gets SIGTERM.
 func TestChaosOfProducers(t *testing.T) {
 	soak, err := time.ParseDuration(os.Getenv("AERGO_SOAK"))
 	if err != nil {
@@ -276,7 +308,8 @@ func TestChaosOfProducers(t *testing.T) {
 	seed := seed.New(t)
 	c := &chaos{T: t, Rand: rand.New(rand.NewPCG(seed, 0)), dir: t.TempDir(), program: "aergo", listen: "0.0.0.0:0", began: time.Now()}
 	c.prepare(seed)
-	p := &producers{chaos: c, final: map[string]bool{}, seen: map[string]int{}}
+	p := &producers{chaos: c, final: map[string]bool{}, seen: map[string]int{}, line: map[string]string{}}
+	t.Cleanup(p.beside.Wait) // calls are on their way when a check fails
 	p.begin(4)
 	ctx, stop := signal.NotifyContext(t.Context(), syscall.SIGTERM)
 	defer stop()

@@ -379,6 +379,33 @@ func (c *chaos) differs() string {
 	return ""
 }
 
+// settles waits until all copies are alike.
+func (c *chaos) settles(patience time.Duration) bool {
+	for end := time.Now().Add(patience); ; time.Sleep(time.Second) {
+		c.submit()
+		differs := c.differs()
+		if differs == "" {
+			return true
+		}
+		if time.Now().After(end) {
+			c.Errorf("after %v: %s", patience, differs)
+			return false
+		}
+	}
+}
+
+// split cuts all cables while the owner makes a call, and mends them.
+func (c *chaos) split() {
+	c.tell("all cables are cut for one call")
+	for _, w := range c.cables {
+		w.cut(4)
+	}
+	c.machines[0].call("n=1")
+	for _, w := range c.cables {
+		w.cut(0)
+	}
+}
+
 // end heals everything, and checks that nothing was lost.
 func (c *chaos) end(patience time.Duration) {
 	c.beside.Wait()
@@ -393,16 +420,9 @@ func (c *chaos) end(patience time.Duration) {
 		}
 		m.start()
 	}
-	for end := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
-		c.submit()
-		differs := c.differs()
-		if differs == "" {
-			break
-		}
-		if time.Now().After(end) {
-			c.Errorf("after %v: %s", patience, differs)
-			break
-		}
+	if c.settles(patience) { // the steps may have drawn no split that a start of a server has not healed
+		c.split()
+		c.settles(patience)
 	}
 	c.tell("settled, with %d promises", len(c.promises))
 	for i := range max(len(c.promises)-1, 0) {
