@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -39,9 +40,15 @@ func skewed(t *testing.T) (program string) {
 	if strings.Count(string(source), reads) == 0 {
 		t.Fatal("this Go reads the clock in another way")
 	}
-	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{
-		filepath.Join(folder, "time.go"): write("time.go", strings.ReplaceAll(string(source), reads, reads+"sec += ahead\n")),
-		filepath.Join(folder, "ahead.go"): write("ahead.go", `package time
+	files := struct{ Replace map[string]string }{map[string]string{}}
+	if file := os.Getenv("AERGO_TEST_OVERLAY"); file != "" { // make sabotage has built this test with other files, and the program needs them too
+		text, err := os.ReadFile(file)
+		if err := errors.Join(err, json.Unmarshal(text, &files)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	files.Replace[filepath.Join(folder, "time.go")] = write("time.go", strings.ReplaceAll(string(source), reads, reads+"sec += ahead\n"))
+	files.Replace[filepath.Join(folder, "ahead.go")] = write("ahead.go", `package time
 
 import "syscall"
 
@@ -50,8 +57,8 @@ var ahead = func() int64 {
 	n, _ := atoi(text)
 	return int64(n)
 }()
-`),
-	}})
+`)
+	overlay, err := json.Marshal(files)
 	if err != nil {
 		t.Fatal(err)
 	}
