@@ -290,6 +290,7 @@ func (p *pair) runNow(ctx context.Context) error {
 		return err
 	}
 	p.ran = state.Block().ID
+	clear(p.looked) // and giveRequests sends those that could not run before
 	return p.runKept(ctx, p.key)
 }
 

@@ -190,3 +190,27 @@ func TestRefusedAreNotReadAgain(t *testing.T) {
 		t.Errorf("they are dropped, and %d are told, %v", len(what.Refused), err)
 	}
 }
+
+// TestACallGoesOnWhenItsRightIsBack: the clerk's sale waits while he has no role. When he has the role again, his link sends the sale
+// without a new connection.
+func TestACallGoesOnWhenItsRightIsBack(t *testing.T) {
+	s := begin(t, fixed(230))
+	s.tea(100)
+	s.grant(dd.Writer, "main", "bob")
+	s.grant(dd.Reader, "main", "bob")
+	at := s.serve()
+	clerk, _ := s.clone(keyOf("bob"), s.asks(at, keyOf("bob")), full)
+	clerk.keeps(sells(5))
+	if err := s.Direct(s.key, dd.Revoke{Role: dd.Writer, Pattern: "main", Account: accountOf("bob")}); err != nil {
+		t.Fatal(err)
+	}
+	clerk.follows(keyOf("bob"), at)
+	for _, left := range []string{"99\n", "98\n"} { // after the second sale, the link has looked at the call
+		if err := s.sell(1); err != nil {
+			t.Fatal(err)
+		}
+		until(t, "a sale reaches the clerk", func() bool { return clerk.query("", stockOf) == left })
+	}
+	s.grant(dd.Writer, "main", "bob")
+	until(t, "the clerk's sale runs", func() bool { return s.query("", stockOf) == "93\n" })
+}

@@ -221,7 +221,7 @@ func (c *chaos) begin(machines, mirrors int) {
 	owner := c.machines[0]
 	owner.aergo("", "init")
 	owner.aergo("", "deploy", "--yes", filepath.Join(c.dir, "shop.sql"))
-	owner.aergo("", "call", "shop.add_item", "sku=tea", "price=400", "stock=500")
+	owner.aergo("", "call", "shop.add_item", "sku=tea", "price=400", "stock=1000000") // a call that has failed does not run again after a take-over
 	for _, m := range c.machines[1:] {
 		owner.aergo("", "key", "new", m.name)
 		owner.aergo("", "identity", "add", m.name, m.name)
