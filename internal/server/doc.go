@@ -20,6 +20,8 @@
 // Each message is one CBOR object. When one side goes away, the other one notices at once: the daemon cancels the verb, and the
 // command says that it does not know how the verb ended.
 //
+// On Windows the socket is a named pipe, and .aergo/socket has its name: a Unix socket cannot tell the user there.
+//
 // # Invariants
 //
 //   - Private keys, passphrases and files stay with the command. Package cli decides there what

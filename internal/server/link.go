@@ -124,7 +124,7 @@ func (s *Socket) Serve(ctx context.Context, version string, run Runner) {
 	var wait sync.WaitGroup
 	defer wait.Wait()
 	for {
-		c, err := s.AcceptUnix()
+		c, err := s.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}

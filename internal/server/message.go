@@ -51,8 +51,7 @@ func failureOf(err error) *Failure {
 	if shown := fault.Shown(err); shown != nil {
 		f.Code, f.Next, f.Trouble = shown.ID, shown.Next, fault.Of(err) == nil
 	}
-	var errno syscall.Errno
-	if errors.As(err, &errno) {
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		f.Errno = int(errno)
 	}
 	return f

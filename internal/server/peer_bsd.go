@@ -5,10 +5,10 @@ package server
 import "golang.org/x/sys/unix"
 
 // peer tells which user has the other end of a socket.
-func peer(fd int) (uid int, known bool, err error) {
+func peer(fd int) (uid int, err error) {
 	c, err := unix.GetsockoptXucred(fd, unix.SOL_LOCAL, unix.LOCAL_PEERCRED)
 	if err != nil {
-		return 0, false, err
+		return 0, err
 	}
-	return int(c.Uid), true, nil
+	return int(c.Uid), nil
 }

@@ -3,10 +3,10 @@ package server
 import "golang.org/x/sys/unix"
 
 // peer tells which user has the other end of a socket.
-func peer(fd int) (uid int, known bool, err error) {
+func peer(fd int) (uid int, err error) {
 	c, err := unix.GetsockoptUcred(fd, unix.SOL_SOCKET, unix.SO_PEERCRED)
 	if err != nil {
-		return 0, false, err
+		return 0, err
 	}
-	return int(c.Uid), true, nil
+	return int(c.Uid), nil
 }

@@ -1,7 +1,9 @@
-//go:build !linux && !darwin && !freebsd
+//go:build unix && !linux && !darwin && !freebsd
 
 package server
 
+import "os"
+
 // peer cannot find the user on this system. Here only the modes of the socket and its folder
 // protect it.
-func peer(int) (uid int, known bool, err error) { return 0, false, nil }
+func peer(int) (uid int, err error) { return os.Getuid(), nil }

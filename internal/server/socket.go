@@ -17,11 +17,12 @@ import (
 const (
 	socketFile = "socket"
 	lockFile   = "serving"
+	dialWait   = 5 * time.Second
 )
 
 // Socket listens for the commands of a repository.
 type Socket struct {
-	*net.UnixListener
+	net.Listener
 	close func() error
 }
 
@@ -32,23 +33,14 @@ func Listen(dir string) (*Socket, error) {
 	if err != nil {
 		return nil, fault.New("AG0901", "To end it: kill its process. aergo serve can serve one repository only once.", "another aergo serve has this repository: %w", err)
 	}
-	path, done, err := short(dir)
-	if err == nil {
-		defer done()
-		_ = os.Remove(path) // a killed daemon may have left its socket file
-		var l *net.UnixListener
-		if l, err = net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"}); err == nil {
-			l.SetUnlinkOnClose(false) // path may be gone by then
-			if err = os.Chmod(path, 0o600); err == nil {
-				return &Socket{l, sync.OnceValue(func() error {
-					// remove the lock last, because then another daemon can create its own socket
-					return errors.Join(l.Close(), os.Remove(filepath.Join(dir, socketFile)), lock.Close())
-				})}, nil
-			}
-			_ = l.Close()
-		}
+	path := filepath.Join(dir, socketFile)
+	_ = os.Remove(path) // a killed daemon may have left its socket file
+	l, err := listen(path)
+	if err != nil {
+		return nil, errors.Join(fault.Here(fmt.Errorf("making the socket for commands: %w", err)), lock.Close())
 	}
-	return nil, errors.Join(fault.Here(fmt.Errorf("making the socket for commands: %w", err)), lock.Close())
+	// Remove the lock last, because then another daemon can create its own socket.
+	return &Socket{l, sync.OnceValue(func() error { return errors.Join(l.Close(), os.Remove(path), lock.Close()) })}, nil
 }
 
 // Close stops listening. Later commands open the store themselves.
@@ -57,15 +49,11 @@ func (s *Socket) Close() error { return s.close() }
 // Dial connects to the daemon of a repository; dir is its folder .aergo. It returns nil if there is
 // no daemon.
 func Dial(dir string) (net.Conn, error) {
-	if _, err := os.Lstat(filepath.Join(dir, socketFile)); err != nil {
+	path := filepath.Join(dir, socketFile)
+	if _, err := os.Lstat(path); err != nil {
 		return nil, nil
 	}
-	path, done, err := short(dir)
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	c, err := net.DialTimeout("unix", path, 5*time.Second)
+	c, err := dial(path)
 	if errors.Is(err, os.ErrPermission) {
 		return nil, fault.New("AG0903", "Run this command as the user who runs aergo serve.", "this repository is served by another user: %w", err)
 	}
@@ -78,42 +66,6 @@ func Dial(dir string) (net.Conn, error) {
 	return c, nil
 }
 
-// maxSocketPath is the longest path of a socket that all systems allow: 104 bytes on macOS, with
-// the zero at the end.
-const maxSocketPath = 103
-
-// short returns a path of the socket that is short enough for the system. If the folder has a long
-// path, this is a link that exists until done is called.
-func short(dir string) (path string, done func(), err error) {
-	path = filepath.Join(dir, socketFile)
-	if len(path) <= maxSocketPath {
-		return path, func() {}, nil
-	}
-	tmp, err := os.MkdirTemp("", "aergo-")
-	if err != nil {
-		return "", nil, err
-	}
-	done = func() { _ = os.RemoveAll(tmp) }
-	if err := os.Symlink(dir, filepath.Join(tmp, "r")); err != nil {
-		done()
-		return "", nil, err
-	}
-	return filepath.Join(tmp, "r", socketFile), done, nil
-}
-
-// sameUser refuses a peer that belongs to another user. The mode of the socket is not enough,
-// because the folder may belong to another user who created the socket.
-func sameUser(c net.Conn) error {
-	raw, err := c.(*net.UnixConn).SyscallConn()
-	if err != nil {
-		return err
-	}
-	uid, known := os.Getuid(), true
-	if e := raw.Control(func(fd uintptr) { uid, known, err = peer(int(fd)) }); e != nil || err != nil {
-		return fmt.Errorf("asking who has the other end of the socket: %w", errors.Join(e, err))
-	}
-	if known && uid != os.Getuid() {
-		return fault.New("AG0903", "Run the command as the user who runs aergo serve.", "the other end of the repository's socket belongs to user %d, not to %d", uid, os.Getuid())
-	}
-	return nil
+func errOtherUser(other, own any) error {
+	return fault.New("AG0903", "Run the command as the user who runs aergo serve.", "the other end of the repository's socket belongs to user %v, not to %v", other, own)
 }
