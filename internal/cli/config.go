@@ -65,7 +65,7 @@ func readSettings(dir string) (s settings, err error) {
 
 // readConfig reads a TOML file into a struct. A missing file changes nothing.
 func readConfig(file, next string, into any) error {
-	text, err := os.ReadFile(file)
+	text, err := durable.Read(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -111,7 +111,7 @@ func makeHostConfig(file, text string) error {
 
 // readHost reads the settings of a host.
 func readHost(file string) (set hostSettings, err error) {
-	text, err := os.ReadFile(file)
+	text, err := durable.Read(file)
 	if err != nil {
 		return set, fault.New("AG0220", "", "the configuration cannot be read: %w", err)
 	}

@@ -13,7 +13,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"path"
 	"path/filepath"
 	"strings"
@@ -88,7 +87,7 @@ func (h *hosted) User(name string) (u postgres.User, ok bool, err error) {
 		return u, false, nil
 	}
 	var p storedPassword
-	text, err := os.ReadFile(inRepository(dir, passwordFile))
+	text, err := durable.Read(inRepository(dir, passwordFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return u, false, nil
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 	"strings"
 
@@ -43,7 +42,7 @@ func (a *app) remoteCommand() *ucli.Command {
 func (a *app) readRemotes() (list []remote, err error) { return readRemotes(a.repo.Dir()) }
 
 func readRemotes(dir string) (list []remote, err error) {
-	data, err := os.ReadFile(inRepository(dir, "remotes"))
+	data, err := durable.Read(inRepository(dir, "remotes"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

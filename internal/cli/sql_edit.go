@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"io"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"github.com/peterh/liner"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -118,16 +120,9 @@ func (t *terminalLine) save() {
 	if t.history == "" || os.MkdirAll(filepath.Dir(t.history), 0o700) != nil {
 		return
 	}
-	f, err := os.CreateTemp(filepath.Dir(t.history), "sql_history") // mode 0600
-	if err != nil {
-		return
-	}
-	_, err = t.state.WriteHistory(f)
-	if err = errors.Join(err, f.Close()); err == nil {
-		err = os.Rename(f.Name(), t.history)
-	}
-	if err != nil {
-		_ = os.Remove(f.Name())
+	var text bytes.Buffer
+	if _, err := t.state.WriteHistory(&text); err == nil {
+		_ = durable.Replace(t.history, text.Bytes(), 0o600)
 	}
 }
 

@@ -7,15 +7,21 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/rogpeppe/go-internal/robustio"
 )
 
-// Replace writes a file, or the target of a symbolic link, and waits for the disk. It creates no folder.
+// Replace writes a file, or the target of a symbolic link, and waits for the disk. It creates no folder. Windows replaces
+// no file that somebody reads, so Replace tries for two seconds there.
 func Replace(path string, data []byte, mode fs.FileMode) error {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
-	return write(path, data, mode, os.Rename)
+	return write(path, data, mode, robustio.Rename)
 }
+
+// Read reads a file that somebody may replace meanwhile. Windows refuses to open it at that moment, so Read tries again there.
+func Read(path string) ([]byte, error) { return robustio.ReadFile(path) }
 
 // Create is like Replace, but fails with fs.ErrExist if the file exists.
 func Create(path string, data []byte, mode fs.FileMode) error {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 )
 
 // What happens in a kill or on a full disk is tested with the command: TestTortureVerbs in internal/cli.
@@ -30,7 +31,21 @@ func TestCreateAndReplace(t *testing.T) {
 	if left, _ := os.ReadDir(dir); len(left) != 1 {
 		t.Errorf("temporary files are left: %v", left)
 	}
-	if os.Symlink(file, link) == nil {
+	_ = os.Symlink(file, link)
+	if _, err := os.Readlink(link); err == nil { // Wine reports a success and makes no link
 		has(Replace(link, []byte("four"), 0o600), "four")
+	}
+}
+
+// Windows does not replace a file while somebody reads it, as a server does with its tokens for each request.
+func TestReplaceBesideAReader(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "file")
+	reader, err := os.Create(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	time.AfterFunc(300*time.Millisecond, func() { _ = reader.Close() })
+	if err := Replace(file, []byte("new"), 0o600); err != nil {
+		t.Error(err)
 	}
 }

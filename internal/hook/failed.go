@@ -1,7 +1,6 @@
 package hook
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,8 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/aergo-git/aergo-git/internal/durable"
 )
 
 // Failed is an event that is tried again later.
@@ -65,15 +62,8 @@ func (f failedEvents) drop() {
 
 // put stores an event. It waits for the disk, because the hook's position then moves past the event.
 func (f failedEvents) put(number int, x Failed) error {
-	data, err := json.Marshal(x)
-	if err != nil {
-		return err
-	}
 	if err := os.Mkdir(f.dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("storing a failed event: %w", err)
 	}
-	if err := durable.Replace(f.file(number), data, 0o600); err != nil {
-		return fmt.Errorf("storing a failed event: %w", err)
-	}
-	return nil
+	return write(f.file(number), x)
 }

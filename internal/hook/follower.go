@@ -10,6 +10,8 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"github.com/rogpeppe/go-internal/robustio"
 )
 
 // follower serves one hook. It continues if its state cannot be written; then a message may be delivered twice.
@@ -76,7 +78,7 @@ func (f *follower) save() {
 	path := stateOf(f.Dir, f.hook)
 	data, err := json.Marshal(f.state)
 	if err = errors.Join(err, os.WriteFile(path+".new", data, 0o600)); err == nil {
-		err = os.Rename(path+".new", path)
+		err = robustio.Rename(path+".new", path) // on Windows it waits for readers
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // the hook may be gone
 		f.log.Error("the state of a hook is not stored", "error", err)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -17,7 +16,7 @@ func bannedFile(dir string) string { return filepath.Join(dir, ".aergo", "banned
 
 // Banned lists the accounts that a repository neither asks nor answers.
 func Banned(dir string) (list []objectstore.Account, err error) {
-	data, err := os.ReadFile(bannedFile(dir))
+	data, err := durable.Read(bannedFile(dir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("reading who is banned: %w", err)
 	}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -106,7 +105,7 @@ func Open(o Options) (*Door, error) {
 	if d.rights, err = o.Config.rights(); err != nil {
 		return nil, err
 	}
-	data, err := os.ReadFile(d.path())
+	data, err := durable.Read(d.path())
 	if errors.Is(err, fs.ErrNotExist) {
 		return d, nil
 	}

@@ -22,7 +22,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -96,7 +95,7 @@ type tokens struct {
 
 // List returns the tokens in a folder .aergo. Callers share the list, so none may change it.
 func List(dir string) (list []Token, err error) {
-	data, err := os.ReadFile(filepath.Join(dir, file))
+	data, err := durable.Read(filepath.Join(dir, file))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
