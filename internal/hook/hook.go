@@ -172,12 +172,13 @@ func Folder(dir, name string) string { return filepath.Join(dir, folder, name) }
 func stateOf(dir string, h Hook) string { return filepath.Join(dir, folder, h.Name, stateFile) }
 
 // goodName matches the names of hooks. They must be valid identity names, because a hook's token has the hook's name.
-var goodName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,99}$`)
+// Windows would drop a dot from the end of the folder's name.
+var goodName = regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,98}[a-z0-9_-])?$`)
 
 // Set adds a hook. If an equivalent hook with this name exists, that hook gets the new settings and keeps its position.
 func Set(dir string, h Hook) (Hook, error) {
 	if !goodName.MatchString(h.Name) {
-		return h, fault.New("AG0102", "aergo on EVENT --name mail …", "%q cannot be the name of a hook: use a-z 0-9 . _ - and begin with a letter or digit", h.Name)
+		return h, fault.New("AG0102", "aergo on EVENT --name mail …", "%q cannot be the name of a hook: use a-z 0-9 . _ -, begin with a letter or digit, and do not end in a dot", h.Name)
 	}
 	u, err := url.Parse(h.URL)
 	if h.URL != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "") {
@@ -242,7 +243,7 @@ func Remove(dir, name string) error {
 }
 
 func read(path string, into any) error {
-	data, err := os.ReadFile(path)
+	data, err := durable.Read(path)
 	if err == nil {
 		err = json.Unmarshal(data, into)
 	}

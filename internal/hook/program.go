@@ -63,21 +63,22 @@ func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMe
 	defer runtime.UnlockOSThread()
 	err = c.Start()
 	_, _ = c.Stdout.(*os.File).Close(), c.Stderr.(*os.File).Close()
-	var read sync.WaitGroup
-	read.Go(func() { _, printed.err = io.Copy(out, printed) })
-	read.Go(func() { _, saying.err = io.Copy(words{out}, saying) })
+	hangUp := func() { _, _ = printed.Close(), saying.Close() }
+	defer hangUp()
 	if err != nil {
-		read.Wait()
-		_, _ = printed.Close(), saying.Close()
 		return nil, "", fmt.Errorf("%s does not start: %w", h.Program[0], err)
 	}
+	var read sync.WaitGroup
+	var unread error
+	read.Go(func() { _, unread = io.Copy(out, printed) })
+	read.Go(func() { _, _ = io.Copy(words{out}, saying) })
 	err = c.Wait()
 	late.Stop()
 	_ = end(c) // kill leftover background processes
-	printed.end()
-	saying.end()
+
+	// A process that has escaped may keep the pipes open. The pipes of Windows have no deadlines.
+	defer time.AfterFunc(endWait, hangUp).Stop()
 	read.Wait()
-	_, _ = printed.Close(), saying.Close()
 	calls, said = out.all()
 	status := (*exec.ExitError)(nil)
 	switch {
@@ -87,7 +88,7 @@ func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMe
 		said, err = stopped(h, status.ExitCode(), said)
 	case errors.As(err, &status):
 		err = fmt.Errorf("%s ended with %s", h.Program[0], status)
-	case printed.err != nil: // perhaps not all calls have come
+	case unread != nil: // perhaps not all calls have come
 		err = fmt.Errorf("%s has left a program that keeps its output open", h.Program[0])
 	default:
 		err = nil // it has not read all of the message
@@ -95,14 +96,8 @@ func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMe
 	return calls, said, err
 }
 
-// pipe is the read end of a program's output. Reading stops soon after the program exits, even if a background process keeps the
-// pipe open.
-type pipe struct {
-	*os.File
-	err error // of reading to the end
-}
-
-func pipes(c *exec.Cmd) (out, words *pipe, err error) {
+// pipes returns the read ends of a program's standard output and error.
+func pipes(c *exec.Cmd) (out, words *os.File, err error) {
 	r1, w1, err := os.Pipe()
 	if err != nil {
 		return nil, nil, err
@@ -112,11 +107,8 @@ func pipes(c *exec.Cmd) (out, words *pipe, err error) {
 		return nil, nil, errors.Join(err, r1.Close(), w1.Close())
 	}
 	c.Stdout, c.Stderr = w1, w2
-	return &pipe{File: r1}, &pipe{File: r2}, nil
+	return r1, r2, nil
 }
-
-// end sets a deadline for reading the remaining output.
-func (p *pipe) end() { _ = p.SetReadDeadline(time.Now().Add(endWait)) }
 
 // output collects a program's output. A line that begins with { is a call. All other lines are text for the user.
 type output struct {
