@@ -59,7 +59,7 @@ type Settings struct {
 func (s Settings) Check() error {
 	for name, account := range s.Accounts {
 		if !part.MatchString(name) {
-			return fault.New("AG0102", "Use lower-case letters, digits, dots, hyphens and underscores.", "%q cannot be the name of an owner's folder", name)
+			return fault.New("AG0102", "Use lower-case letters, digits, dots, hyphens and underscores, and no dot at the end.", "%q cannot be the name of an owner's folder", name)
 		}
 		if _, _, err := sign.ParseAccount(string(account)); err != nil {
 			return fault.New("AG0102", "aergo key show NAME --account prints the account of a key.", "the account of %s is not valid: %w", name, err)
@@ -178,13 +178,13 @@ func (h *Host) Healthy() error {
 // Stuck reports whether the host has to be opened again, because a write to its index has failed.
 func (h *Host) Stuck() bool { return h.index.db.Stuck() }
 
-// part matches each of the two parts of a place. It allows only lower case, so that names mean the same on all file systems.
-var part = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,99}$`)
+// part matches each of the two parts of a place. It allows only lower case and no dot at the end, so that names mean the same on all file systems.
+var part = regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,98}[a-z0-9_-])?$`)
 
 // split gives the parts of a place; ok is false if it cannot be one.
 func split(place string) (owner, name string, ok bool) {
 	owner, name, ok = strings.Cut(place, "/")
-	return owner, name, ok && part.MatchString(owner) && part.MatchString(name)
+	return owner, name, ok && part.MatchString(owner) && part.MatchString(name) && filepath.IsLocal(place) // not a device of Windows, such as nul
 }
 
 // Place gives the place of a folder with a repository, or "".

@@ -198,7 +198,8 @@ func TestCreate(t *testing.T) {
 		{"bob/plans", "bob", "AG0501"}, // the host does not list him
 		{string(keys.Account(keyOf("bob"))) + "/plans", "bob", "AG0501"},
 		{"acme/../plans", "acme", "AG0501"},
-		{"acme/books", "acme", "AG0603"}, // there is another ledger
+		{"acme/books.", "acme", "AG0501"}, // Windows would open acme/books
+		{"acme/books", "acme", "AG0603"},  // there is another ledger
 		{"acme/plans", "acme", ""},
 		{"acme/plans", "acme", ""}, // nothing new
 		{"acme/more", "acme", "AG0804"},
