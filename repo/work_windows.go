@@ -2,6 +2,7 @@ package repo
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"syscall"
 )
@@ -17,17 +18,13 @@ func placeOf(dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	name, err := syscall.UTF16PtrFromString(filepath.Join(path, markFile))
+	mark, err := os.Open(filepath.Join(path, markFile))
 	if err != nil {
 		return "", err
 	}
-	h, err := syscall.CreateFile(name, 0, syscall.FILE_SHARE_READ|syscall.FILE_SHARE_WRITE|syscall.FILE_SHARE_DELETE, nil, syscall.OPEN_EXISTING, 0, 0)
-	if err != nil {
-		return "", err
-	}
-	defer syscall.CloseHandle(h)
+	defer mark.Close()
 	var info syscall.ByHandleFileInformation
-	if err := syscall.GetFileInformationByHandle(h, &info); err != nil {
+	if err := syscall.GetFileInformationByHandle(syscall.Handle(mark.Fd()), &info); err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("%d %d-%d %d %q", info.VolumeSerialNumber, info.FileIndexHigh, info.FileIndexLow, info.CreationTime.Nanoseconds(), path), nil

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -81,11 +80,10 @@ func (a *app) takeSignals() (ctx context.Context, signals <-chan os.Signal, done
 
 // here turns a path of the command line into an absolute path, for functions of other packages.
 func (a *app) here(path string) string {
-	path = a.path(path)
-	if a.far == nil || filepath.IsAbs(path) {
-		return path
+	if a.far == nil {
+		return a.path(path)
 	}
-	return filepath.Join(a.far.folder, path)
+	return seenFrom(a.far.folder, a.path(path))
 }
 
 // zoneOf returns the time zone of the command. Its variable TZ may differ from the daemon's.

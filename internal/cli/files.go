@@ -159,7 +159,7 @@ func (a *app) sources(from []string, to string) (list []local, total int64, err 
 			if given && e.Name() == ".aergo" { // the ledger itself
 				continue
 			}
-			if e.Type()&fs.ModeSymlink != 0 { // it may lead out of the folder, in a circle or nowhere
+			if e.Type() == fs.ModeSymlink || e.Type() == fs.ModeIrregular { // a link, or a junction of Windows, may lead out of the folder, in a circle or nowhere
 				a.note("%s is left out, because it is a link.", filepath.Join(file, e.Name()))
 				continue
 			}
@@ -321,9 +321,16 @@ func (a *app) inSight(file string) error {
 		return fault.New("AG0113", "Run the command in a folder above the files, and write their paths from there.", "a batch can name only files in this folder and below it, not %s", file)
 	}
 	at := ""
+	keys, _ := a.keyFolder() // its name has no dot on Windows and macOS
 	for name := range strings.SplitSeq(filepath.FromSlash(file), string(filepath.Separator)) {
 		at = filepath.Join(at, name)
 		info, err := a.disk.Lstat(a.path(at))
+		if a.disk.Same(filepath.Dir(a.path(at)), keys) {
+			return fault.New("AG0113", "Run the command in another folder.", "a batch can name no key, and %s is in the folder of keys", at)
+		}
+		if long, err := filepath.EvalSymlinks(a.here(at)); err == nil && !strings.HasPrefix(name, ".") {
+			name = filepath.Base(long) // Windows has a second name for .ssh, such as SSH~1
+		}
 		if name != "." && strings.HasPrefix(name, ".") || err == nil && !info.IsDir() && !info.Mode().IsRegular() {
 			return fault.New("AG0113", "If others may read the file, copy it into this folder.", "a batch can name no hidden file and no link, and %s is one", at)
 		}

@@ -64,7 +64,7 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 	f, missing := aergofs.Find(a.ctx, r, rev, path)
 	name := c.Args().Get(1)
 	if name == "" {
-		if name = filepath.Base(path); name == "/" || name == "." {
+		if name = filepath.Base(path); name == string(filepath.Separator) || name == "." {
 			return usage("AG0113", "aergo get -r / DIR", "the copy needs a folder of its own")
 		}
 		if f.Type != "" { // a file in a table cell has its own type

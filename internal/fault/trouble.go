@@ -57,6 +57,12 @@ func DiskFull(err error) bool {
 		runtime.GOOS == "windows" && (errors.Is(err, handleDiskFull) || errors.Is(err, diskFull))
 }
 
+// ReaderGone reports whether a write has failed because the reader of a pipe has ended.
+func ReaderGone(err error) bool {
+	const brokenPipe, noData, notConnected = syscall.Errno(109), syscall.Errno(232), syscall.Errno(233) // Windows never returns EPIPE
+	return errors.Is(err, syscall.EPIPE) || runtime.GOOS == "windows" && (errors.Is(err, brokenPipe) || errors.Is(err, noData) || errors.Is(err, notConnected))
+}
+
 // Here marks an error of the operating system as trouble. The error decides the code and
 // what to do next.
 func Here(err error) error {
