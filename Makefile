@@ -118,7 +118,7 @@ release: ## archives, Debian packages, SBOMs and signed checksums in dist/: make
 newcomer: ## installs dist/ on two bare Debian machines, plays the tutorial, serves and clones; as root, some minutes
 	packaging/newcomer.sh
 
-abroad: ## the tutorial, a server and clones with the programs in dist/ for Windows and arm64; needs wine and qemu-user
+abroad: ## the tutorial, a server and clones with the programs in dist/ for Windows and arm64; needs Wine 10 and qemu-user
 	packaging/abroad.sh
 
 ci:
