@@ -5,6 +5,7 @@
 #   TARGETS  runs only these, such as windows/amd64
 set -euo pipefail
 cd "$(dirname "$0")/.."
+umask 077 # the program for Windows sets no modes, and the one for Linux refuses a key that others can read
 source=$PWD
 work=$(mktemp -d)
 export WINEPREFIX=$work/wine WINEDEBUG=-all WINEDLLOVERRIDES='mscoree,mshtml=' LANG=C.UTF-8
@@ -43,7 +44,6 @@ for target in ${TARGETS:-windows/amd64 linux/arm64}; do
   aergo version | grep "$target"
   aergo demo </dev/null
   bash "$work/tutorial.sh" </dev/null
-  chmod 600 keys/*
   native -C shop verify --full
 
   # Each program clones from the other one and pushes a call, which the other one runs.
