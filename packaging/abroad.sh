@@ -47,7 +47,7 @@ for target in ${TARGETS:-windows/amd64 linux/arm64}; do
   native -C shop verify --full
 
   # Each program clones from the other one and pushes a call, which the other one runs.
-  for pair in aergo:native native:aergo; do
+  for pair in native:aergo aergo:native; do
     server=${pair%:*} client=${pair#*:}
     $server -C shop serve --appoint --yes --listen 127.0.0.1:0 >"$server.out" &
     until grep -q 'aergo clone' "$server.out"; do kill -0 $!; sleep 0.3; done
@@ -62,6 +62,7 @@ for target in ${TARGETS:-windows/amd64 linux/arm64}; do
     grep "from-$client" skus
     grep "beside-$server" skus
     $server -C shop verify --full
+    [ "$server" = aergo ] || rm shop/.aergo/socket # Wine cannot remove a socket of Linux
   done
 
   # The server starts again after its crash, and Ctrl-C ends it in order.
