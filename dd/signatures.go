@@ -2,11 +2,11 @@ package dd
 
 import (
 	"bytes"
+	"cmp"
 	"crypto"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/sign"
@@ -133,10 +133,7 @@ type Signature struct {
 }
 
 func compareSignatures(a, b Signature) int {
-	if c := strings.Compare(string(a.Account), string(b.Account)); c != 0 {
-		return c
-	}
-	return bytes.Compare(a.Key, b.Key)
+	return cmp.Or(cmp.Compare(a.Account, b.Account), bytes.Compare(a.Key, b.Key))
 }
 
 // CheckSignatures checks the form of foreign signatures: sizes, accounts, order, and that
@@ -180,7 +177,7 @@ type Collected struct {
 // keys.
 func (s State) Collect(a objectstore.Account, purpose string, id objectstore.Hash, list []Signature) (Collected, error) {
 	var c Collected
-	known, err := s.described(a)
+	known, err := s.Described(a)
 	if err != nil {
 		return c, err
 	}
@@ -204,11 +201,7 @@ func (s State) Collect(a objectstore.Account, purpose string, id objectstore.Has
 	if len(good) == 0 || len(good) < d.Threshold() {
 		return c, nil
 	}
-	seal, err := sign.MakeSeal(d, good...)
-	if err != nil {
-		return c, err
-	}
-	c.Seal, err = seal.Bytes()
+	c.Seal, err = sign.SealBytes(d, good...)
 	return c, err
 }
 
@@ -232,11 +225,7 @@ func (s State) SealOf(sig Signature) ([]byte, error) {
 	if err != nil || d.Threshold() > 1 {
 		return nil, err
 	}
-	seal, err := sign.MakeSeal(d, sig.plain())
-	if err != nil {
-		return nil, err
-	}
-	return seal.Bytes()
+	return sign.SealBytes(d, sig.plain())
 }
 
 func (sig Signature) plain() sign.Signature {
@@ -255,7 +244,7 @@ func (s State) checkSignature(sig Signature, p sign.Purpose, id objectstore.Hash
 // it.
 func (s State) descriptorOf(a objectstore.Account, key []byte) (sign.Descriptor, error) {
 	return remember(s, "keys", string(a)+string(key), func() (d sign.Descriptor, err error) {
-		data, err := s.described(a)
+		data, err := s.Described(a)
 		if err != nil {
 			return d, err
 		}
@@ -273,7 +262,3 @@ func (s State) descriptorOf(a objectstore.Account, key []byte) (sign.Descriptor,
 		return d, nil
 	})
 }
-
-// Described returns the present descriptor of an account, or nil if the directory does
-// not know its keys. It knows them if the account has a name or has changed its keys.
-func (s State) Described(a objectstore.Account) ([]byte, error) { return s.described(a) }

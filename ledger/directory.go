@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -189,10 +190,7 @@ func (r *Ledger) DirectoryLog(ctx context.Context, from uint64, fn func(dd.Entry
 		return err
 	}
 	for b, err := range r.directory.Log() {
-		if err == nil {
-			err = ctx.Err()
-		}
-		if err != nil {
+		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
 		if b.Number < from {
@@ -389,10 +387,7 @@ func (r *Ledger) deletedHere(s dd.State, registered []DirectoryBranch) (list []N
 
 // Called returns the name of an account in the directory, or the account if it has no name.
 func (r *Ledger) Called(account objectstore.Account) string {
-	if name := r.NameOf(account); name != "" {
-		return name
-	}
-	return string(account)
+	return cmp.Or(r.NameOf(account), string(account))
 }
 
 // KeysOf returns the keys with which the account of an identity signs now, as public lines, and how

@@ -1,10 +1,10 @@
 package ledger
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
-	"sort"
 	"strings"
 	"sync"
 	"time"
@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -80,10 +81,7 @@ func (r *Ledger) PastFor(directory dd.State, target objectstore.Hash) *merge.Pas
 			if err != nil {
 				return false, err
 			}
-			gone = make(map[objectstore.Hash]bool, len(ids))
-			for _, id := range ids {
-				gone[id] = true
-			}
+			gone = lists.Set(ids)
 		}
 		return gone[id], nil
 	}
@@ -107,11 +105,7 @@ func (r *Ledger) revertsOf(id objectstore.Hash) ([]objectstore.Hash, error) {
 // BlocksOf returns the blocks that list a transaction.
 func (r *Ledger) BlocksOf(tx objectstore.Hash) ([]objectstore.Hash, error) {
 	places, err := r.Appearances(tx)
-	blocks := make([]objectstore.Hash, len(places))
-	for i, p := range places {
-		blocks[i] = p.Block
-	}
-	return blocks, err
+	return lists.Map(places, func(p branch.Place) objectstore.Hash { return p.Block }), err
 }
 
 // Bodies reads a block's transactions and receipts.
@@ -349,11 +343,7 @@ func (r *Ledger) transaction(id objectstore.Hash) (TransactionInfo, error) {
 	if err != nil {
 		return TransactionInfo{}, err
 	}
-	state, err := r.ContractState(f.Block)
-	if err != nil {
-		return TransactionInfo{}, err
-	}
-	tree, err := r.TreeOf(state)
+	tree, err := r.ContractStates().Tree(f.Block)
 	if err != nil {
 		return TransactionInfo{}, err
 	}
@@ -418,11 +408,8 @@ func (r *Ledger) Nearest(places []branch.Place, head objectstore.Hash) ([]placed
 		}
 		list = append(list, placed{p, b, Rank(line) + Rank(before)})
 	}
-	sort.SliceStable(list, func(i, j int) bool {
-		if list[i].near != list[j].near {
-			return list[i].near > list[j].near
-		}
-		return list[i].Block.Generation > list[j].Block.Generation
+	slices.SortStableFunc(list, func(a, b placed) int {
+		return cmp.Or(cmp.Compare(b.near, a.near), cmp.Compare(b.Block.Generation, a.Block.Generation))
 	})
 	return list, nil
 }

@@ -12,9 +12,11 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/seat"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -33,10 +35,10 @@ func ReplaceStore(dir, next string) error { return replaceStore(dir, next) }
 // RoundTime is how long the producers of a branch wait for one of them in most tests.
 const RoundTime = 300 * time.Millisecond
 
-func init() { roundTime = RoundTime }
+func init() { seat.RoundTime = RoundTime }
 
 // SetRoundTime changes that until the test ends.
-func SetRoundTime(t *testing.T, round time.Duration) { set(t, &roundTime, round) }
+func SetRoundTime(t *testing.T, round time.Duration) { set(t, &seat.RoundTime, round) }
 
 // SetFinalWait changes how long callers wait for the producers of a branch, until the test ends.
 func SetFinalWait(t *testing.T, wait time.Duration) { set(t, &finalWait, wait) }
@@ -287,3 +289,21 @@ func (o Options) Losing(lose func() bool) Options {
 }
 
 func (o Options) Loses() func() bool { return o.loseNodes }
+
+// MergeUnseen makes a requested merge as if its choices had been made for the present head of the branch.
+func (r *Repository) MergeUnseen(machine crypto.Signer, q request.Request) (MergeResult, error) {
+	st, err := request.Look(r.ledger, q)
+	if err != nil {
+		return MergeResult{}, err
+	}
+	by, err := r.signer(machine, st.Branch)
+	if err != nil {
+		return MergeResult{}, err
+	}
+	o := optionsOf(st.Merging())
+	if o.seen, err = r.ledger.Resolve(st.Branch); err != nil {
+		return MergeResult{}, err
+	}
+	by.choose, by.asked = []objectstore.Account{st.Account}, &st
+	return r.mergeBlock(context.Background(), by, st.Merging().Source, "", o)
+}

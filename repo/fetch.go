@@ -213,14 +213,10 @@ func (r *Repository) asking(o FetchOptions) (q sync.Request, err error) {
 	})
 	heads := make([]branch.Block, len(records))
 	for i, rec := range records {
-		head, err := branch.Head(r.ledger.Store(), rec.ID)
-		if err == nil {
-			heads[i], err = r.ledger.History().Read(head)
-		}
-		if err != nil {
+		if heads[i], err = r.ledger.History().ReadHead(r.ledger.Store(), rec.ID); err != nil {
 			return q, err
 		}
-		q.Blocks = append(q.Blocks, head)
+		q.Blocks = append(q.Blocks, heads[i].ID)
 	}
 	older := 0 // count of ancestors named, in case the source's heads are older than ours
 	for _, head := range heads {
@@ -426,7 +422,7 @@ func (r *Repository) saveBranch(in *arriving, is *FetchedBranch) error {
 	if err := in.ledger.States().Close(); err != nil { // store the state of the new head if the last stored state is far away
 		return err
 	}
-	defer r.changed.send() // also for requests of blocks that a branch has left
+	defer r.changed.Send() // also for requests of blocks that a branch has left
 	defer r.alone()()      // no block is made while heads move
 	return in.db.Save()
 }
@@ -472,7 +468,7 @@ func (r *Repository) move(in *arriving, h sync.Head, is *FetchedBranch) error {
 	if len(given) > 0 {
 		since = given[len(given)-1].Parents[0]
 	}
-	if err := in.write(func(batch objectstore.Batch) error { return council.SetCertificate(l, batch, rec.ID, h.Certificate) }); err != nil {
+	if err := in.db.Update(func(batch objectstore.Batch) error { return council.SetCertificate(l, batch, rec.ID, h.Certificate) }); err != nil {
 		return err
 	}
 	if err := in.audit.Head(rec, since, h.Block); err != nil {
@@ -483,7 +479,7 @@ func (r *Repository) move(in *arriving, h sync.Head, is *FetchedBranch) error {
 		return err
 	}
 	was := is.Before
-	if err := in.write(func(batch objectstore.Batch) error {
+	if err := in.db.Update(func(batch objectstore.Batch) error {
 		if !is.New {
 			return branch.SetFrom(batch, in.db, rec.Name, rec.From)
 		}
@@ -496,7 +492,7 @@ func (r *Repository) move(in *arriving, h sync.Head, is *FetchedBranch) error {
 	if was == b.ID {
 		return nil
 	}
-	if err := in.write(func(batch objectstore.Batch) error { return branch.Advance(batch, rec.ID, was, b.ID) }); err != nil || is.New {
+	if err := in.db.Update(func(batch objectstore.Batch) error { return branch.Advance(batch, rec.ID, was, b.ID) }); err != nil || is.New {
 		return err
 	}
 	if len(given) > 0 {
@@ -525,7 +521,7 @@ func (r *Repository) takeWord(in *arriving, rec branch.Record, h sync.Head) (st 
 		return st, nil, err
 	}
 	var evidence *dd.Evidence
-	err = in.write(func(batch objectstore.Batch) (err error) {
+	err = in.db.Update(func(batch objectstore.Batch) (err error) {
 		evidence, err = l.DD().TakeStatement(batch, st, h.Seal, l.Now().UnixMilli(), dd.Question{Name: string(rec.Name), Creator: rec.Creator, Salt: rec.Salt})
 		return err
 	})

@@ -254,12 +254,10 @@ func (f *sharedFiles) Flush() error {
 
 // forgetSent deletes the index entries of uploaded parts.
 func (r *Repository) forgetSent() error {
-	batch := r.ledger.Store().NewBatch()
-	defer batch.Close()
-	if err := r.ledger.Store().ScanIndex([]byte(sentKey), func(key, _ []byte) error { return batch.SetIndex(bytes.Clone(key), nil) }); err != nil {
-		return err
-	}
-	return batch.Commit()
+	db := r.ledger.Store()
+	return db.Update(func(b objectstore.Batch) error {
+		return db.ScanIndex([]byte(sentKey), func(key, _ []byte) error { return b.SetIndex(bytes.Clone(key), nil) })
+	})
 }
 
 // filesOf returns the files that a request names.
@@ -349,9 +347,7 @@ func (j *judge) knows(named []sqlcontract.File) (bool, error) {
 		if read[id] {
 			continue
 		}
-		if _, err := j.ledger.Store().Index(f.sentKey(id)); errors.Is(err, objectstore.ErrNotFound) {
-			return false, nil
-		} else if err != nil {
+		if sent, err := objectstore.Exists(j.ledger.Store().Index(f.sentKey(id))); !sent {
 			return false, err
 		}
 	}

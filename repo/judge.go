@@ -426,10 +426,7 @@ func (r *Repository) refuses(key crypto.Signer, q request.Request, why error) (*
 	if err != nil {
 		return nil, err
 	}
-	seal, err := sign.MakeSeal(keys, signature)
-	if err == nil {
-		f.Seal, err = seal.Bytes()
-	}
+	f.Seal, err = sign.SealBytes(keys, signature)
 	return f, err
 }
 
@@ -469,7 +466,7 @@ func (r *Repository) keepOthers(list []request.Request) (refused []error, err er
 	if len(list) == 0 {
 		return nil, nil
 	}
-	r.mayRunNow(list)
+	r.seats.Again(list...)
 	refused = make([]error, len(list))
 	return refused, r.update(func(b objectstore.Batch) error { // nobody else stores requests meanwhile
 		box, err := request.OpenBox(r.ledger)

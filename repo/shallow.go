@@ -85,19 +85,15 @@ func (r *Repository) shallow(o FetchOptions) (*sync.Shallow, error) {
 	}
 	var known []sync.Known
 	for _, rec := range records {
-		head, err := branch.Head(r.ledger.Store(), rec.ID)
+		top, err := r.ledger.History().ReadHead(r.ledger.Store(), rec.ID)
 		if err != nil {
 			return nil, err
 		}
-		top, err := r.ledger.History().Read(head)
+		contract, received, err := r.ledger.States().HasReceived(top.ID)
 		if err != nil {
 			return nil, err
 		}
-		contract, received, err := r.ledger.States().HasReceived(head)
-		if err != nil {
-			return nil, err
-		}
-		shallow, err := r.ledger.History().Shallow(head)
+		shallow, err := r.ledger.History().Shallow(top.ID)
 		if err != nil {
 			return nil, err
 		}
@@ -113,7 +109,7 @@ func (r *Repository) shallow(o FetchOptions) (*sync.Shallow, error) {
 				return nil, err
 			}
 		}
-		known = append(known, sync.Known{Block: head, Number: uint64(top.Number), Since: uint64(since.Number)})
+		known = append(known, sync.Known{Block: top.ID, Number: uint64(top.Number), Since: uint64(since.Number)})
 	}
 	if err := r.ledger.States().Save(); err != nil { // received states share nodes with these states
 		return nil, err
@@ -189,7 +185,7 @@ func (a *arriving) state(b branch.Block, from *sync.Reader) error {
 	if err != nil {
 		return err
 	}
-	return a.write(func(batch objectstore.Batch) error {
+	return a.db.Update(func(batch objectstore.Batch) error {
 		return errors.Join(store.Received(batch, b, a.contract, size), noteReceiving(batch, a.db, b.Branch, nil))
 	})
 }
@@ -257,7 +253,7 @@ func (a *arriving) release(before objectstore.Hash) error {
 			return err
 		}
 	}
-	return a.write(func(batch objectstore.Batch) error { return a.ledger.States().Superseded(batch, before) })
+	return a.db.Update(func(batch objectstore.Batch) error { return a.ledger.States().Superseded(batch, before) })
 }
 
 // noteReceiving replaces the progress in refReceiving for a branch.
@@ -316,15 +312,7 @@ func (l *loader) save() error {
 func (l *loader) wait() error { return l.writing.Wait() }
 
 func (l *loader) write(list []objectstore.Loaded, place *receiving) error {
-	commit := func(fill func(objectstore.Batch) error) error {
-		batch := l.db.NewBatch()
-		defer batch.Close()
-		if err := fill(batch); err != nil {
-			return err
-		}
-		return batch.Commit()
-	}
-	if err := commit(func(batch objectstore.Batch) error {
+	if err := l.db.Update(func(batch objectstore.Batch) error {
 		for _, o := range list {
 			if err := states.Note(batch, o.ID, o.Kind, o.Data); err != nil {
 				return err
@@ -337,7 +325,7 @@ func (l *loader) write(list []objectstore.Loaded, place *receiving) error {
 	if err := l.db.Load(list); err != nil {
 		return err
 	}
-	return commit(func(batch objectstore.Batch) error { return noteReceiving(batch, l.db, l.branch, place) })
+	return l.db.Update(func(batch objectstore.Batch) error { return noteReceiving(batch, l.db, l.branch, place) })
 }
 
 // stateOf returns a function that sends the state of a block, or nil if this copy lacks the state.

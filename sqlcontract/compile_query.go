@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlfunc"
 )
 
@@ -211,7 +212,7 @@ func (c *compiler) operand(v *Invariant, t *Table) error {
 	if col.Type != "INTEGER" || col.Generated {
 		return c.Fail(codeSchema, at, "compare with a stored INTEGER column", "%s.%s is %s", to.Name, col.Name, describe(col))
 	}
-	key := to.keyNames()
+	key := to.KeyNames()
 	if !c.equalKeys(t, v.By, to, key) {
 		return c.Fail(codeSchema, at, "sum BY the columns that hold the key of "+to.Name, "the BY columns of %s do not match the primary key of %s (%s)", v.Name, to.Name, strings.Join(key, ", "))
 	}
@@ -236,7 +237,7 @@ func (c *compiler) column(t *Table, name string, at int) (*Column, error) {
 	if col := t.column(name); col != nil {
 		return col, nil
 	}
-	names := each(t.Columns, func(col Column) string { return col.Name })
+	names := lists.Map(t.Columns, func(col Column) string { return col.Name })
 	return nil, c.Fail(codeUnknown, at, t.Name+" has "+strings.Join(names, ", "), "no such column: %s.%s%s", t.Name, name, aergosql.DidYouMean(name, names))
 }
 
@@ -253,14 +254,9 @@ func (c *compiler) rules() error {
 		covered := r.Columns
 		names := []string{r.Table}
 		if len(covered) == 0 {
-			for _, v := range t.Values {
-				covered = append(covered, t.Columns[v].Name)
-			}
+			covered = t.Names(t.Values)
 		} else {
-			names = nil
-			for _, col := range covered {
-				names = append(names, r.Table+"."+col)
-			}
+			names = lists.Map(covered, func(col string) string { return r.Table + "." + col })
 		}
 		for _, n := range names {
 			if whole[n] {

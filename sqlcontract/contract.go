@@ -3,6 +3,7 @@ package sqlcontract
 import (
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlfunc"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -56,10 +57,18 @@ type Table struct {
 	foreign    []foreignKey
 }
 
+// Names gives the names of the columns at some places, such as those of Key or Values.
+func (t *Table) Names(places []int) []string {
+	return lists.Map(places, func(i int) string { return t.Columns[i].Name })
+}
+
+// KeyNames gives the names of the key columns.
+func (t *Table) KeyNames() []string { return t.Names(t.Key) }
+
 type foreignKey struct {
-	child, parent    string
-	from, to         []string // columns
-	onUpdate, onGone string   // CASCADE, SET NULL, SET DEFAULT, RESTRICT, NO ACTION
+	parent   string
+	from, to []string // columns
+	onGone   string   // ON DELETE: CASCADE, SET NULL, SET DEFAULT, RESTRICT, NO ACTION
 }
 
 // Column is one column. Default is the constant for a missing trailing cell, nil for NULL.
@@ -250,12 +259,7 @@ type Compare struct {
 
 // Action finds an action by name, or nil.
 func (c *Contract) Action(name string) *Action {
-	for _, a := range c.Actions {
-		if a.Name == name {
-			return a
-		}
-	}
-	return nil
+	return lists.Find(c.Actions, func(a *Action) bool { return a.Name == name })
 }
 
 func (c *Contract) use(alias string) *Use {
@@ -269,10 +273,5 @@ func (c *Contract) use(alias string) *Use {
 
 // Table finds a table by name, or nil.
 func (c *Contract) Table(name string) *Table {
-	for _, t := range c.Tables {
-		if t.Name == name {
-			return t
-		}
-	}
-	return nil
+	return lists.Find(c.Tables, func(t *Table) bool { return t.Name == name })
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 )
@@ -106,10 +107,7 @@ func (f *fence) migrate(tables []string) {
 	if tables == nil {
 		return
 	}
-	f.old, f.read, f.filled, f.written = map[string]bool{}, map[string]bool{}, map[string]bool{}, map[string]bool{}
-	for _, name := range tables {
-		f.old[name] = true
-	}
+	f.old, f.read, f.filled, f.written = lists.Set(tables), map[string]bool{}, map[string]bool{}, map[string]bool{}
 }
 
 // readsOld tells whether a table belongs to the previous version, and notes the read.
@@ -141,12 +139,8 @@ func engineTable(name string) bool {
 	case "dbstat", "geopoly", "jsonb_each", "jsonb_tree":
 		return true
 	}
-	for _, prefix := range []string{"sqlite_", "pragma_", "aergo_", "fts5", "rtree"} {
-		if strings.HasPrefix(name, prefix) {
-			return true
-		}
-	}
-	return false
+	prefixes := []string{"sqlite_", "pragma_", "aergo_", "fts5", "rtree"}
+	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
 func (f *fence) deny(word, why, next string) sqlite.Verdict {

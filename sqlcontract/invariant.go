@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 	"github.com/aergo-git/aergo-git/internal/wire"
 )
@@ -98,12 +99,7 @@ func (r *run) checkPlace() error {
 
 // layoutOf finds the table of a state key, or nil.
 func (db *database) layoutOf(key []byte) *layout {
-	for _, l := range db.plain {
-		if bytes.HasPrefix(key, l.prefix) {
-			return l
-		}
-	}
-	return nil
+	return lists.Find(db.plain, func(l *layout) bool { return bytes.HasPrefix(key, l.prefix) })
 }
 
 // checkRow checks a FOR EACH invariant on one row. NULL passes, as in a CHECK.
@@ -116,10 +112,8 @@ func (r *run) checkRow(v *Invariant, l *layout, key []byte) error {
 	if err != nil {
 		return err
 	}
-	for i, cell := range cells {
-		if err := st.Bind(i+1, cell); err != nil {
-			return failureOf(err)
-		}
+	if err := st.BindAll(cells...); err != nil {
+		return failureOf(err)
 	}
 	return r.step(st, func(st *statement) error {
 		if st.ColumnType(0) != sqlite.Null && st.ColumnFloat(0) == 0 {
@@ -146,10 +140,7 @@ type total struct {
 }
 
 func newSums(v *Invariant, l *layout) *sums {
-	s := &sums{v: v, l: l, column: -1, totals: map[string]*total{}}
-	for _, name := range v.By {
-		s.by = append(s.by, l.index(name))
-	}
+	s := &sums{v: v, l: l, column: -1, by: lists.Map(v.By, l.index), totals: map[string]*total{}}
 	if !v.Count {
 		s.column = l.index(v.Column)
 	}

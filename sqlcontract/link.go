@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/foreign"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -56,11 +57,11 @@ func (c *Contract) Pins(version int) (list []Pin, err error) {
 		if !t.AppendOnly {
 			continue
 		}
-		defaults, err := wire.AppendRow(nil, each(t.Values, func(i int) any { return t.Columns[i].Default }))
+		defaults, err := wire.AppendRow(nil, lists.Map(t.Values, func(i int) any { return t.Columns[i].Default }))
 		if err != nil {
 			return nil, err
 		}
-		columns := each(slices.Concat(t.Key, t.Values), func(i int) string { return t.Columns[i].Name + " " + t.Columns[i].Type })
+		columns := lists.Map(slices.Concat(t.Key, t.Values), func(i int) string { return t.Columns[i].Name + " " + t.Columns[i].Type })
 		list = append(list, Pin{Contract: c.Name, Table: t.Name, Version: int64(version), Code: c.Code.String(),
 			Columns: strings.Join(columns, ","), Keys: int64(len(t.Key)), Defaults: hex.EncodeToString(defaults)})
 	}
@@ -96,12 +97,7 @@ type link struct {
 
 // systemRow reads a row of a system table into pointers to int64, string, []byte or any. It leaves NULL cells as they are.
 func (r *run) systemRow(key []byte, into ...any) (found bool, err error) {
-	var value []byte
-	if r.s != nil {
-		value, found, err = r.s.get(key)
-	} else {
-		value, found, err = r.tree.state.Get(key)
-	}
+	value, found, err := r.rowsOf()(key)
 	if !found || err != nil {
 		return false, err
 	}
@@ -196,7 +192,7 @@ func (r *run) guardHead() error {
 	switch {
 	case err != nil:
 		return fail(codeNotPublished, err.Error())
-	case r.args["number"] != int64(b.Number) || r.args["time"] != b.Time || !equalCells(r.args["block"], b.ID[:]) || !equalCells(r.args["state"], b.State[:]):
+	case r.args["number"] != int64(b.Number) || r.args["time"] != b.Time || !SameCell(r.args["block"], b.ID[:]) || !SameCell(r.args["state"], b.State[:]):
 		return fail(codeNotPublished, "another block was published")
 	case int64(b.Number) < l.since:
 		return fail(codeNotPublished, "it is older than the link")

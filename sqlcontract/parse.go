@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
@@ -361,14 +362,7 @@ func (p *parser) addObject(o *object) error {
 func (p *parser) off() int { return p.Offset(p.i) }
 
 // is tells whether the next tokens are these words.
-func (p *parser) is(words ...string) bool {
-	for k, w := range words {
-		if p.Upper(p.i+k) != w {
-			return false
-		}
-	}
-	return true
-}
+func (p *parser) is(words ...string) bool { return p.Has(p.i, words...) }
 
 // take moves past the words if they come next.
 func (p *parser) take(words ...string) bool {
@@ -503,10 +497,8 @@ var otherTypes = []struct {
 // unknown word. word must be in upper case.
 func otherType(word string) (here, next string) {
 	for _, t := range otherTypes {
-		for _, w := range t.words {
-			if w == word {
-				return t.here, t.next
-			}
+		if slices.Contains(t.words, word) {
+			return t.here, t.next
 		}
 	}
 	return "", ""

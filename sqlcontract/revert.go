@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -68,7 +69,7 @@ func (p revert) permit(account objectstore.Account, rows []PatchRow) error {
 		if err != nil {
 			return err
 		}
-		columns := each(r.Cells, func(c PatchCell) string { return c.Column })
+		columns := lists.Map(r.Cells, func(c PatchCell) string { return c.Column })
 		if r.Op != RowUpdate {
 			columns = append(columns, "")
 			d, err := p.find(contract)
@@ -77,9 +78,7 @@ func (p revert) permit(account objectstore.Account, rows []PatchRow) error {
 			}
 			if d != nil {
 				if t := d.contract.Table(table); t != nil {
-					for _, i := range t.Values {
-						columns = append(columns, t.Columns[i].Name)
-					}
+					columns = append(columns, t.Names(t.Values)...)
 				}
 			}
 		}
@@ -172,7 +171,7 @@ func (l *layout) patched(r PatchRow, old []byte) ([]byte, error) {
 		switch {
 		case !slices.Contains(l.Values, i):
 			return nil, fail("AG0401", l.contract+"."+l.Name+"."+cell.Column)
-		case r.Op != RowInsert && !equalCells(row[i], cell.Old):
+		case r.Op != RowInsert && !SameCell(row[i], cell.Old):
 			return nil, stale
 		case r.Op != RowDelete && cell.New != nil && !fits(cell.New, l.Columns[i].Type):
 			return nil, fail("AG0416", l.Name+"."+cell.Column)
@@ -182,13 +181,13 @@ func (l *layout) patched(r PatchRow, old []byte) ([]byte, error) {
 	}
 	if r.Op == RowDelete {
 		for _, i := range l.Values {
-			if !named[i] && !equalCells(row[i], l.Columns[i].Default) {
+			if !named[i] && !SameCell(row[i], l.Columns[i].Default) {
 				return nil, stale
 			}
 		}
 		return nil, nil
 	}
-	cells := each(l.Values, func(c int) any { return row[c] })
+	cells := lists.Map(l.Values, func(c int) any { return row[c] })
 	value, err := l.AppendRow(nil, cells)
 	if err == nil && len(value) > maxRowValue {
 		err = fail("AG0421", l.Name)
@@ -299,7 +298,7 @@ func (p *patch) revert(r *run, rows []RowChange) error {
 // orphans finds rows of a table whose parent row the revert deletes or changes. It reads the whole
 // table and charges gas for that.
 func (p *patch) orphans(r *run, l *layout, gone map[*layout]bool) error {
-	names := each(l.Key, func(i int) string { return "child." + aergosql.Name(l.Columns[i].Name) })
+	names := lists.Map(l.Key, func(i int) string { return "child." + aergosql.Name(l.Columns[i].Name) })
 	key := strings.Join(names, ", ")
 	for _, k := range r.db.parentKeys(l) {
 		if !gone[k.parent] {
@@ -463,7 +462,7 @@ func checkPatch(rows []PatchRow) error {
 			switch {
 			case c.Column == "" || len(c.Column) > maxPatchName || j > 0 && r.Cells[j-1].Column >= c.Column:
 				return bad(i, "its columns are not in ascending order")
-			case r.Op == RowUpdate && equalCells(c.Old, c.New):
+			case r.Op == RowUpdate && SameCell(c.Old, c.New):
 				return bad(i, "column %s has the same value before and after", c.Column)
 			case r.Op == RowInsert && c.Old != nil, r.Op == RowDelete && c.New != nil:
 				return bad(i, "column %s has a value before or after, although the row does not exist then", c.Column)

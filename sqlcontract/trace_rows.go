@@ -49,9 +49,7 @@ func (l looker) read(st *sqlite.Stmt) (columns []string, rows [][]any, more, ok 
 	m.start(&Query{ReadOnly: true, weight: sqlfunc.Weight{1, 1, 1}}, 0)
 	l.run.db.watch(&m, st)
 	defer l.run.db.watch(nil, nil)
-	for i := range st.ColumnCount() {
-		columns = append(columns, st.ColumnName(i))
-	}
+	columns = st.ColumnNames()
 	for {
 		row, err := st.Step()
 		switch {
@@ -62,11 +60,7 @@ func (l looker) read(st *sqlite.Stmt) (columns []string, rows [][]any, more, ok 
 		case len(rows) == lookRows:
 			return columns, rows, true, true
 		}
-		cells := make([]any, len(columns))
-		for i := range cells {
-			cells[i] = st.Column(i)
-		}
-		rows = append(rows, cells)
+		rows = append(rows, st.Row())
 	}
 }
 
@@ -269,10 +263,7 @@ func (f *Refusal) stored(l looker) {
 		f.dangling(l)
 		return
 	}
-	in := Looked{Title: b.l.Name + " has", Rows: [][]any{b.row}}
-	for _, i := range b.l.stored() {
-		in.Columns = append(in.Columns, b.l.Columns[i].Name)
-	}
+	in := Looked{Title: b.l.Name + " has", Columns: b.l.Names(b.l.stored()), Rows: [][]any{b.row}}
 	if _, unique := keyNames(f.Text); unique != nil { // also show the earlier rows with the same key
 		var where []string
 		for _, name := range unique {

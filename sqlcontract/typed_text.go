@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -46,6 +47,9 @@ func (e *Engine) Typed(state objectstore.Hash, sql string, after int, args ...an
 	}
 	for st := range with.Action(t.Text).Statements() {
 		t.Writes = t.Writes || st.Call != nil || st.Emit != nil || st.Query != nil && !st.Query.ReadOnly
+	}
+	if w.Upper(0) == "CALL" {
+		return t, checkAccounts(w.name(3), t.Args)
 	}
 	return t, nil
 }
@@ -324,10 +328,7 @@ type fromTable struct {
 // of that name.
 func (w *typedText) columnsOf(name string) (names []string) {
 	if t := w.contract.Table(name); t != nil {
-		for _, c := range t.Columns {
-			names = append(names, aergosql.Name(c.Name))
-		}
-		return names
+		return lists.Map(t.Columns, func(c Column) string { return aergosql.Name(c.Name) })
 	}
 	if !w.contract.hasObject(name) {
 		return nil

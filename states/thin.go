@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -208,9 +210,7 @@ func (s *Store) remove(keep []objectstore.Hash, spare []stored, dry bool) (Store
 		return Stored{}, nil
 	}
 	s.mu.RLock()
-	for root := range s.tips {
-		keep = append(keep, root)
-	}
+	keep = slices.AppendSeq(keep, maps.Keys(s.tips))
 	s.mu.RUnlock()
 	var removed Stored
 	batch, size := s.db.NewBatch(), 0
@@ -223,10 +223,7 @@ func (s *Store) remove(keep []objectstore.Hash, spare []stored, dry bool) (Store
 		batch, size = s.db.NewBatch(), 0
 		return err
 	}
-	var drop []objectstore.Hash
-	for _, one := range spare {
-		drop = append(drop, one.root)
-	}
+	drop := lists.Map(spare, func(one stored) objectstore.Hash { return one.root })
 	large := map[objectstore.Hash]bool{}
 	err := s.db.ScanIndex([]byte(largeKey), func(key, _ []byte) error {
 		large[objectstore.Hash(key[len(largeKey):])] = true

@@ -19,12 +19,14 @@ import (
 const module = "github.com/aergo-git/aergo-git/"
 
 // allowed lists, for each package, the packages of ours that it may import.
-// internal/fault and internal/durable are open to all. A package that is not listed fails the test:
+// internal/fault, internal/durable and internal/lists are open to all. A package that is not listed fails the test:
 // a new room gets its place here first.
 var allowed = map[string]string{
 	"internal/fault":         "",
 	"internal/fair":          "",
 	"internal/durable":       "",
+	"internal/wake":          "",
+	"internal/lists":         "",
 	"internal/seed":          "",
 	"internal/wire":          "",
 	"internal/consensus":     "",
@@ -57,7 +59,8 @@ var allowed = map[string]string{
 	"ledger/change":          "ledger sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
 	"sync":                   "dd branch objectstore internal/fair internal/sign internal/wire",
 	"request":                "ledger merge sqlcontract dd branch objectstore internal/fair internal/sign internal/wire",
-	"repo":                   "files internal/evm internal/council internal/consensus internal/fair sync request ledger/change ledger/history ledger/proof ledger/audit ledger keys states merge sqlcontract dd branch internal/prolly objectstore internal/sign internal/aergosql internal/wire",
+	"internal/seat":          "internal/council internal/consensus internal/evm internal/fair internal/wake sync request ledger/audit ledger sqlcontract dd branch objectstore internal/wire",
+	"repo":                   "files internal/seat internal/evm internal/council internal/wake internal/fair sync request ledger/change ledger/history ledger/proof ledger/audit ledger keys states merge sqlcontract dd branch internal/prolly objectstore internal/sign internal/aergosql internal/wire",
 	"aergofs":                "repo request ledger files sqlcontract internal/aergosql",
 	"internal/bridge":        "repo sync ledger/proof ledger sqlcontract objectstore",
 	"internal/sqltest":       "internal/foreign internal/prolly internal/sign internal/wire branch repo keys dd sqlcontract objectstore internal/aergosql",
@@ -146,7 +149,7 @@ func TestImportDirection(t *testing.T) {
 			t.Errorf("package %s has no place in the house yet: add it to allowed", pkg)
 			continue
 		}
-		may := map[string]bool{"internal/fault": true, "internal/durable": true}
+		may := map[string]bool{"internal/fault": true, "internal/durable": true, "internal/lists": true}
 		for _, p := range strings.Fields(rule) {
 			may[p] = true
 		}

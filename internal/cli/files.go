@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"crypto"
 	"encoding/json"
 	"errors"
@@ -19,6 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -246,10 +248,7 @@ func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb str
 				err = w.Add(a.ctx, i, *call)
 			}
 		}
-		if e := w.Close(a.ctx); err == nil {
-			err = e
-		}
-		if err != nil {
+		if err := cmp.Or(err, w.Close(a.ctx)); err != nil {
 			return err
 		}
 	}
@@ -389,10 +388,7 @@ func (a *app) atRevision(r *repo.Repository, given string) (at *repo.Repository,
 }
 
 func (a *app) ls(c *ucli.Context, r *repo.Repository) error {
-	given := c.Args().First()
-	if given == "" {
-		given = "/"
-	}
+	given := cmp.Or(c.Args().First(), "/")
 	r, rev, folder, err := a.atRevision(r, given)
 	if err != nil {
 		return err
@@ -404,10 +400,7 @@ func (a *app) ls(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	var lines [][]string
-	for _, name := range folders {
-		lines = append(lines, []string{clean(name) + "/"})
-	}
+	lines := lists.Map(folders, func(name string) []string { return []string{clean(name) + "/"} })
 	if len(lines)+len(list) == 0 && strings.Trim(folder, "/") != "" {
 		one, err := aergofs.Find(a.ctx, r, rev, folder)
 		if err != nil {
@@ -431,7 +424,7 @@ func (a *app) lsJSON(r *repo.Repository, rev, folder string) error {
 	if err != nil {
 		return err
 	}
-	return a.emit(each(list, fileOf))
+	return a.emit(lists.Map(list, fileOf))
 }
 
 func (a *app) rm(c *ucli.Context) error {

@@ -9,6 +9,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -153,7 +154,7 @@ func (a *app) nextStandby(r *repo.Repository, b ledger.Branch) error {
 	if len(standbys) == n {
 		return nil
 	}
-	flags := each(standbys, func(s objectstore.Account) string { return "--standby " + shellWord(a.who(s)) })
+	flags := lists.Map(standbys, func(s objectstore.Account) string { return "--standby " + shellWord(a.who(s)) })
 	a.say("  The same key makes the directory. A stand-by that takes over needs both.")
 	a.next("aergo dd producer %s", strings.Join(flags, " "))
 	return nil
@@ -166,9 +167,13 @@ func (a *app) sayLeft(b repo.FetchedBranch) {
 	if l.To != l.From {
 		blocks = fmt.Sprintf("Blocks #%d to #%d of %s are", l.From, l.To, clean(b.Name))
 	}
-	a.say("  %s given up, because another producer goes on after block #%d: %s.", blocks, l.From-1, a.who(l.Producer))
+	why, verb := fmt.Sprintf("another producer goes on after block #%d: %s", l.From-1, a.who(l.Producer)), "push"
+	if l.Producer == "" {
+		why, verb = "a take-over has dropped the rights under which they were made", "submit"
+	}
+	a.say("  %s given up, because %s.", blocks, why)
 	if l.Calls > 0 {
-		a.say("  To repeat %s of these blocks: aergo push", plural(l.Calls, "call"))
+		a.say("  To repeat %s of these blocks: aergo %s", plural(l.Calls, "call"), verb)
 	}
 	if l.Lost > 0 {
 		a.say("  %s in these blocks cannot be repeated, because the signatures are for the old blocks. To read them: aergo log %s", plural(l.Lost, "other change"), l.Head.Short())

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/durable"
@@ -41,10 +42,5 @@ func Ban(dir string, list []objectstore.Account) error {
 // Bars tells whether a repository has banned the holder of a key. If the list cannot be read, everybody counts as banned.
 func Bars(dir string, key []byte) bool {
 	list, err := Banned(dir)
-	for _, who := range list {
-		if who == accountOf(key) {
-			return true
-		}
-	}
-	return err != nil
+	return err != nil || len(list) > 0 && slices.Contains(list, accountOf(key))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -444,10 +445,7 @@ func (c *session) copyOut(p *portal) error {
 		write = copyCSV
 	}
 	if p.header {
-		names := make([]any, len(p.columns))
-		for i, x := range p.columns {
-			names[i] = x.name
-		}
+		names := lists.Map(p.columns, func(x column) any { return x.name })
 		c.Send(&pgproto3.CopyData{Data: write(names)})
 	}
 	for size := 0; ; p.sent++ {
@@ -485,14 +483,13 @@ var states = map[string]string{
 func (c *session) fail(err error) {
 	c.failed = c.in != nil
 	e := &pgproto3.ErrorResponse{Severity: "ERROR", SeverityUnlocalized: "ERROR", Code: "XX000"}
-	var known *sqlError
 	if f := fault.Public(err); f != nil {
 		e.Message, e.Hint = f.ID+" "+f.What, f.Next
 		if e.Code = states[f.ID]; e.Code == "" {
 			e.Code = states[f.ID[:4]]
 		}
 		e.Code = cmp.Or(e.Code, "XX000")
-	} else if errors.As(err, &known) {
+	} else if known, ok := errors.AsType[*sqlError](err); ok {
 		e.Code, e.Message, e.Hint = known.state, known.what, known.next
 	} else {
 		c.Log.Error("a statement failed", "error", err)

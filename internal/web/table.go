@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/history"
@@ -86,10 +87,7 @@ func tablePage(v *visit) (page, error) {
 		}
 	}
 	rows, err := v.query(fmt.Sprint(sql, " LIMIT ", v.Number()*v.lines(tableLines)+1), args...) // then SQLite need not sort the others
-	rows.Table = name
-	for _, i := range t.Key {
-		rows.Key = append(rows.Key, t.Columns[i].Name)
-	}
+	rows.Table, rows.Key = name, t.KeyNames()
 	return page{name: "table", Title: name, Data: rows, list: rows}, err
 }
 
@@ -180,10 +178,7 @@ func rowPage(v *visit) (page, error) {
 	if err != nil {
 		return page{}, err
 	}
-	l := Life{Table: is.Name + "." + t.Name, Changes: []record.RowChange{}}
-	for _, k := range key {
-		l.Key = append(l.Key, record.Cell(k))
-	}
+	l := Life{Table: is.Name + "." + t.Name, Key: lists.Map(key, record.Cell), Changes: []record.RowChange{}}
 	err = history.RowLog(v, v.Ledger, v.At(), l.Table, key, func(e history.RowEntry) error {
 		if l.More = len(l.Changes) == v.lines(lifeLines); l.More {
 			return errEnough

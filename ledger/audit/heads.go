@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -130,10 +131,7 @@ func (v *run) line(part *ledger.Part, rec branch.Record, from, was, head objects
 		}
 	}
 	for b, err := range v.newOnLine(part, was, head, from) {
-		if err == nil {
-			err = v.ctx.Err()
-		}
-		if err != nil {
+		if err := cmp.Or(err, v.ctx.Err()); err != nil {
 			return err
 		}
 		if protection != nil && b.ID == protection.From {
@@ -158,7 +156,7 @@ func (v *run) onLine(part *ledger.Part, b branch.Block, rec branch.Record, prote
 			}
 			parents[i] = p.Header
 		}
-		err := b.CheckParentsAcross(parents, v.r.Origins())
+		err := b.CheckParents(parents, v.r.Origins()...)
 		if err != nil {
 			return err
 		}

@@ -4,14 +4,15 @@ import (
 	"bytes"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -114,7 +115,7 @@ func steady(tree *sqlcontract.Tree, contract string, t *sqlcontract.Table) (layo
 		}
 		if was := c.Table(t.Name); was != nil {
 			layout = layout && sqlcontract.SameLayout(was, t)
-			key = key && slices.Equal(ledger.ColumnsOf(was)[:len(was.Key)], ledger.ColumnsOf(t)[:len(t.Key)])
+			key = key && slices.Equal(was.KeyNames(), t.KeyNames())
 		}
 	}
 	return layout, key, err
@@ -136,7 +137,7 @@ func (t *tableRows) keysIn(layout *sqlcontract.Table) (rowKeys, error) {
 	names := ledger.ColumnsOf(t.table)[:len(t.given)]
 	k := rowKeys{prefix: t.whole, values: map[int]any{}}
 	leading, err := true, error(nil)
-	for i, name := range ledger.ColumnsOf(layout)[:len(layout.Key)] {
+	for i, name := range layout.KeyNames() {
 		at := slices.Index(names, name)
 		if leading = leading && at >= 0; leading && err == nil {
 			k.prefix, err = wire.AppendKey(slices.Clip(k.prefix), t.given[at])
@@ -145,7 +146,7 @@ func (t *tableRows) keysIn(layout *sqlcontract.Table) (rowKeys, error) {
 		}
 	}
 	for _, name := range names {
-		k.none = k.none || !slices.Contains(ledger.ColumnsOf(layout)[:len(layout.Key)], name)
+		k.none = k.none || !slices.Contains(layout.KeyNames(), name)
 	}
 	t.keys[layout] = k
 	return k, err
@@ -220,10 +221,7 @@ func fits(v any, kind string) bool {
 
 // keyForm describes the key: "region TEXT, id INTEGER".
 func (t *tableRows) keyForm() string {
-	var parts []string
-	for _, i := range t.table.Key {
-		parts = append(parts, t.table.Columns[i].Name+" "+t.table.Columns[i].Type)
-	}
+	parts := lists.Map(t.table.Key, func(i int) string { return t.table.Columns[i].Name + " " + t.table.Columns[i].Type })
 	return strings.Join(parts, ", ")
 }
 
@@ -275,11 +273,7 @@ func (t *tableRows) readDeploys(b branch.Block) error {
 }
 
 func (t *tableRows) versionIn(b branch.Block) (int, error) {
-	state, err := t.states.Of(b)
-	if err != nil {
-		return 0, err
-	}
-	tree, err := t.r.TreeOf(state)
+	tree, err := t.states.Tree(b)
 	if err != nil {
 		return 0, err
 	}
@@ -295,11 +289,7 @@ func (t *tableRows) version(b branch.Block, number int) (*sqlcontract.Table, err
 	if v, ok := t.versions[number]; ok {
 		return v, nil
 	}
-	state, err := t.states.Of(b)
-	if err != nil {
-		return nil, err
-	}
-	tree, err := t.r.TreeOf(state)
+	tree, err := t.states.Tree(b)
 	if err != nil {
 		return nil, err
 	}
@@ -401,16 +391,8 @@ func cellsJSON(names []string, values []any) string {
 
 // argumentsJSON formats arguments as a JSON object, sorted by name.
 func argumentsJSON(args map[string]any) string {
-	names := make([]string, 0, len(args))
-	for n := range args {
-		names = append(names, n)
-	}
-	sort.Strings(names)
-	values := make([]any, len(names))
-	for i, n := range names {
-		values[i] = args[n]
-	}
-	return cellsJSON(names, values)
+	names := slices.Sorted(maps.Keys(args))
+	return cellsJSON(names, lists.Map(names, func(n string) any { return args[n] }))
 }
 
 func hashesJSON(ids []objectstore.Hash) string {

@@ -116,11 +116,7 @@ func RowProof(r *ledger.Ledger, w HeadWord, at objectstore.Hash, contract, table
 		return nil, ledger.NoTable(c, table)
 	}
 	if len(t.Key) != len(pk) {
-		key := make([]string, len(t.Key))
-		for i, k := range t.Key {
-			key[i] = t.Columns[k].Name
-		}
-		return nil, fault.New("AG0203", "Give a value for each, in this order: "+strings.Join(key, ", "), "the key of %s.%s has %d columns, not %d", contract, table, len(t.Key), len(pk))
+		return nil, fault.New("AG0203", "Give a value for each, in this order: "+strings.Join(t.KeyNames(), ", "), "the key of %s.%s has %d columns, not %d", contract, table, len(t.Key), len(pk))
 	}
 	return wire.Marshal(p)
 }
@@ -266,7 +262,7 @@ func (in *Proven) read(data []byte, ledgerID *objectstore.Hash, rep *Report) err
 		if !ok {
 			return fmt.Errorf("its block names directory block %s, which is not part of the directory", b.Directory.Short())
 		}
-		return p.Transaction.verify(in.state, at, b, rep)
+		return in.verifyTransaction(at, b, rep)
 	case p.Transaction == nil && len(p.Rows) > 0:
 		return in.verifyRow(b, rep)
 	}
@@ -276,10 +272,9 @@ func (in *Proven) read(data []byte, ledgerID *objectstore.Hash, rep *Report) err
 // published checks who has published the first header, and the headers below it.
 func (in *Proven) published(states map[objectstore.Hash]dd.State, rep *Report) (branch.Block, error) {
 	p, state := in.File, in.state
-	fail := func(err error) (branch.Block, error) { return branch.Block{}, err }
 	d, err := branch.DecodeDescriptor(p.Branch)
 	if err != nil {
-		return fail(err)
+		return branch.Block{}, err
 	}
 	if p.Final != nil {
 		err = in.final(d, states, rep)
@@ -287,18 +282,18 @@ func (in *Proven) published(states map[objectstore.Hash]dd.State, rep *Report) (
 		err = in.stated(d, rep)
 	}
 	if err != nil {
-		return fail(err)
+		return branch.Block{}, err
 	}
 	rep.Branch = p.Name
 	if known, ok, err := state.Branch(in.Statement.Branch); err != nil {
-		return fail(err)
+		return branch.Block{}, err
 	} else if ok {
 		rep.Branch = string(known.Name)
 	} else {
 		rep.notice("", "branch %s is not registered, so nobody has signed its name: any writer can make such a branch, and call it as he likes", p.Name)
 	}
 	if err := in.Line(); err != nil {
-		return fail(err)
+		return branch.Block{}, err
 	}
 	b := in.headers[len(in.headers)-1]
 	rep.Producer = cmp.Or(rep.Producer, b.Producer)
@@ -389,10 +384,10 @@ func (in *Proven) verifyRow(b branch.Block, rep *Report) error {
 	return err
 }
 
-// verify checks a transaction and its receipt against the header of their block. at is the state of
+// verifyTransaction checks a transaction and its receipt against the header of their block. at is the state of
 // the directory that the block names: the keys of that time must have signed the transaction.
-func (l *listProof) verify(state, at dd.State, b branch.Block, rep *Report) error {
-	tx, receipt, err := l.under(b, state.Had)
+func (in *Proven) verifyTransaction(at dd.State, b branch.Block, rep *Report) error {
+	tx, receipt, err := in.File.Transaction.under(b, in.state.Had)
 	if err != nil {
 		return err
 	}
@@ -404,6 +399,40 @@ func (l *listProof) verify(state, at dd.State, b branch.Block, rep *Report) erro
 	rep.Kind, rep.Transaction, rep.Receipt = "transaction", tx.ID(), &receipt
 	rep.Account = tx.Header().Account
 	rep.Call = ledger.Body{Header: tx.Header(), Args: tx.Arguments()}.Text(nil)
+	return in.noteGivenKeys(tx.Keys(), rep)
+}
+
+// noteGivenKeys adds a notice if the signer's keys do not follow from his first keys by changes that he has signed himself. Admins can
+// replace lost keys, and so they can give an account keys of their own.
+func (in *Proven) noteGivenKeys(descriptor []byte, rep *Report) error {
+	var admin objectstore.Account
+	var number uint64
+	for _, sealed := range in.File.Directory {
+		b, err := dd.DecodeBlock(sealed.Data)
+		if err != nil {
+			return err
+		}
+		for _, data := range b.Operations {
+			op, change, err := dd.DecodeOperation(data)
+			if err != nil {
+				return err
+			}
+			set, _ := change.(dd.SetKeys)
+			if revoked, ok := change.(dd.RevokeKey); ok {
+				set = dd.SetKeys{Account: revoked.Account, Descriptor: revoked.Keys}
+			}
+			if set.Account != rep.Account || len(set.Descriptor) == 0 {
+				continue
+			}
+			if op.Account != rep.Account {
+				admin, number = op.Account, b.Number
+			}
+			if admin != "" && bytes.Equal(set.Descriptor, descriptor) {
+				rep.notice("", "the admin %s replaced the signer's keys in directory block %d, before they signed this: the proof does not show who holds the new keys", admin, number)
+				return nil
+			}
+		}
+	}
 	return nil
 }
 
