@@ -46,7 +46,7 @@ var sabotages = []sabotage{
 	{"a clone cannot go on", "repo/clone.go", "_, err = r.ledger.Store().Ref(refCloning)", "SAME\nif BROKEN { err = objectstore.ErrNotFound }", []notice{
 		{"the process is killed", "repo.TestKilledInCopy", "has a ledger already"},
 		{"the network splits and heals", "repo.TestFetchIsCut", "cut 1 after .* has a ledger already"}}},
-	{"a setting is written in place", "internal/durable/durable.go", "return write(path, data, mode, os.Rename)",
+	{"a setting is written in place", "internal/durable/durable.go", "return write(path, data, mode, robustio.Rename)",
 		"if BROKEN { return os.WriteFile(path, data, mode) }\nSAME", []notice{
 			{"a command is killed", "internal/cli.TestTortureVerbs/trust", `writes \S+ in place`}}},
 	{"a new verb is not tortured", "internal/cli/run.go", "for _, c := range verbs {\n\t\ta.prepare(",
@@ -68,7 +68,7 @@ var sabotages = []sabotage{
 		{"the disk is full", allPlagues, "full disk at change .* no clear answer"}}},
 	{"a full disk under Git is an error without a code", "internal/gitgate/object.go", "objectstore.OpenCache(dir, &o)",
 		"SAME\nif BROKEN && err != nil { return nil, err }", []notice{
-			{"the disk is full", "internal/gitgate.TestFullDisk", `full after \d+ writes: .*no space left`}}},
+			{"the disk is full", "internal/gitgate.TestFullDisk", `full after \d+ writes, used \w+: .*no space left`}}},
 	{"a store drops its log to make room", "objectstore/db.go", "case err := <-health.failing:",
 		"SAME\nif names, _ := disk.List(dir); BROKEN { for _, n := range names { if isLog(n) { disk.FS.Remove(disk.PathJoin(dir, n)) } } }", []notice{
 			{"the disk is full", "objectstore.TestOpenOnAFullDisk", "not found|" + lostWrites}}},
