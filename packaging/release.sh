@@ -89,7 +89,7 @@ program() {
   cli=$(go list ./internal/cli)
   go build -trimpath -buildvcs=false -ldflags "-s -w -X $cli.releaseVersion=v$VERSION -X $cli.releaseRevision=${commit:0:7}" -o "$to/$file" ./cmd/aergo
   cp -r LICENSE ./*.md docs examples internal/cli/completion "$to"
-  cp --parents clients/aergo.* "$to"
+  cp --parents clients/aergo.* bench/RESULTS.md evm/README.md packaging/README.md "$to" # the docs link to them
 
   # The command also embeds the interpreter of scripts, and JavaScript for the browser, whose first comment names its parts.
   { linked cmd/aergo; GOOS=wasip1 GOARCH=wasm linked internal/function/starlark; } >"$work/linked"
@@ -119,7 +119,7 @@ packaging/debian/default etc/default/aergo
 packaging/debian/lintian-overrides usr/share/lintian/overrides/aergo-git
 packaging/debian/copyright usr/share/doc/aergo-git/copyright
 END
-  cp -r "$1"/{*.md,docs,examples,clients,THIRD-PARTY-NOTICES} "$doc"
+  cp -r "$1"/{*.md,docs,examples,clients,bench,evm,packaging,THIRD-PARTY-NOTICES} "$doc"
   printf 'aergo-git (%s) unstable; urgency=medium\n\n  * See CHANGELOG.md.\n\n -- %s  %s\n' "$version" "$maintainer" "$(date -Rd "@$SOURCE_DATE_EPOCH")" |
     gzip -9n >"$doc/changelog.gz"
 
