@@ -297,6 +297,15 @@ func (in *Proven) published(states map[objectstore.Hash]dd.State, rep *Report) (
 	}
 	b := in.headers[len(in.headers)-1]
 	rep.Producer = cmp.Or(rep.Producer, b.Producer)
+	for i, account := range append([]objectstore.Account{rep.Producer}, rep.Quorum...) {
+		now, _, err := state.Keys(account)
+		if err == nil && (i == 0 || account != rep.Producer) {
+			err = in.noteGivenKeys("the producer "+string(account), account, now.Descriptor, rep)
+		}
+		if err != nil {
+			return branch.Block{}, err
+		}
+	}
 	return b, nil
 }
 
@@ -399,12 +408,15 @@ func (in *Proven) verifyTransaction(at dd.State, b branch.Block, rep *Report) er
 	rep.Kind, rep.Transaction, rep.Receipt = "transaction", tx.ID(), &receipt
 	rep.Account = tx.Header().Account
 	rep.Call = ledger.Body{Header: tx.Header(), Args: tx.Arguments()}.Text(nil)
-	return in.noteGivenKeys(tx.Keys(), rep)
+	return in.noteGivenKeys("the signer", rep.Account, tx.Keys(), rep)
 }
 
-// noteGivenKeys adds a notice if the signer's keys do not follow from his first keys by changes that he has signed himself. Admins can
-// replace lost keys, and so they can give an account keys of their own.
-func (in *Proven) noteGivenKeys(descriptor []byte, rep *Report) error {
+// noteGivenKeys adds a notice if the keys in descriptor do not follow from an account's first keys by changes that the account has signed.
+// Admins can replace lost keys, and so they can give an account keys of their own.
+func (in *Proven) noteGivenKeys(who string, account objectstore.Account, descriptor []byte, rep *Report) error {
+	if descriptor == nil { // its first keys
+		return nil
+	}
 	var admin objectstore.Account
 	var number uint64
 	for _, sealed := range in.File.Directory {
@@ -421,14 +433,14 @@ func (in *Proven) noteGivenKeys(descriptor []byte, rep *Report) error {
 			if revoked, ok := change.(dd.RevokeKey); ok {
 				set = dd.SetKeys{Account: revoked.Account, Descriptor: revoked.Keys}
 			}
-			if set.Account != rep.Account || len(set.Descriptor) == 0 {
+			if set.Account != account || len(set.Descriptor) == 0 {
 				continue
 			}
-			if op.Account != rep.Account {
+			if op.Account != account {
 				admin, number = op.Account, b.Number
 			}
 			if admin != "" && bytes.Equal(set.Descriptor, descriptor) {
-				rep.notice("", "the admin %s replaced the signer's keys in directory block %d, before they signed this: the proof does not show who holds the new keys", admin, number)
+				rep.notice("", "the admin %s replaced the keys of %s in directory block %d: the proof does not show who holds the new keys", admin, who, number)
 				return nil
 			}
 		}
