@@ -473,6 +473,9 @@ func (p *pair) giveRequests(ctx context.Context, there *sync.News) error {
 		return err
 	}
 	request.Sort(ready)
+	for _, st := range ready {
+		delete(p.untaken, st.ID) // an earlier refusal is no answer to this try
+	}
 	var did Pushed
 	err = p.deliver(ctx, p.to, ready, FetchOptions{}, &did, func(b objectstore.Batch, a Answer) error {
 		id := a.Summary.Transaction

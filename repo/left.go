@@ -366,7 +366,7 @@ func (in *arriving) signed(id branch.ID, b branch.Block) (list []request.Request
 		switch {
 		case err != nil:
 			return nil, 0, err
-		case st.Ready:
+		case st.Ready && (b.MergeRecord.IsZero() || st.Branch == string(in.ledger.SignedFor(id[:]).Name)): // a picked call would run on its own branch
 			list = append(list, st.Request)
 		default:
 			lost++

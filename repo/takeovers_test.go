@@ -52,6 +52,9 @@ func TestABranchBeginsAtADroppedBlock(t *testing.T) {
 	bob.takeOver()
 	carol.fetched(bob.asks(bob.serve(), keyOf("carol")), "carol/tries")
 	carol.verify()
+	if _, err := carol.Keep(carol.askedBy(keyOf("bob"), repo.Call{Branch: "carol/tries", Contract: "shop", Action: "sell", Args: args{"sku": "tea", "n": int64(1)}})); err != nil {
+		t.Fatal(err) // bob's call on her draft must not run by itself
+	}
 	own, err := request.For(carol.Ledger(), accountOf("carol"))
 	if err != nil || len(own) != 1 {
 		t.Fatalf("carol can run %d calls: %v", len(own), err)

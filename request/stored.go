@@ -170,39 +170,61 @@ func keep(l *ledger.Ledger, b objectstore.Batch, r Request, mayAdd func() error)
 	return st, b.SetRef(name, old, data)
 }
 
-// For returns the stored requests that have all signatures and that an account can run, because it
-// produces their branch, or the directory. The creator of an unregistered branch produces it.
+// For returns the stored requests that have all signatures and that an account can run, because it produces their branch, or the
+// directory. An unregistered branch is a draft of its creator: For gives him only his own calls there, which a take-over has dropped.
 func For(l *ledger.Ledger, account objectstore.Account) (list []Status, err error) {
 	state, err := l.DD().Head()
 	if err != nil {
 		return nil, err
 	}
-	if state.Producer() != account { // most accounts produce nothing, and reading all requests takes long
+	produces, created := state.Producer() == account, map[branch.ID]bool{}
+	if !produces { // most accounts produce nothing, and verifying all requests takes long
 		registered, err1 := state.Branches()
 		local, err2 := branch.Branches(l.Store())
-		if err := cmp.Or(err1, err2); err != nil || !slices.ContainsFunc(registered, func(b dd.Branch) bool { return b.Producer == account }) &&
-			!slices.ContainsFunc(local, func(b branch.Record) bool { return b.Creator == account }) {
+		produces = slices.ContainsFunc(registered, func(b dd.Branch) bool { return b.Producer == account })
+		for _, rec := range local {
+			if rec.Creator == account {
+				created[rec.ID] = true
+			}
+		}
+		if err := cmp.Or(err1, err2); err != nil || !produces && len(created) == 0 {
 			return nil, err
 		}
 	}
-	kept, err := keptIn(l, refRequest) // a refused one is never ready
-	for _, st := range kept {
+	err = Each(l, func(_ objectstore.Hash, data []byte) error {
+		r, err := Parse(data)
+		if err != nil {
+			return err
+		}
+		by, on, _, _ := r.sender() // Look reports a damaged request
+		own := by == account && r.Kind == Transaction
+		if !produces && !(own && created[on]) {
+			return nil
+		}
+		st, err := Look(l, r)
 		if err != nil || !st.Ready {
-			continue
+			return err
 		}
 		producer := state.Producer()
-		if st.Request.Kind != Change {
-			rec, e := l.Record(st.Branch)
-			if e != nil {
-				continue // the branch was deleted meanwhile
+		if r.Kind != Change {
+			rec, err := l.Record(st.Branch)
+			if err != nil {
+				return nil //nolint:nilerr // the branch was deleted meanwhile
 			}
-			known, _, e := state.Branch(rec.ID)
-			producer, err = cmp.Or(known.Producer, rec.Creator), e
+			known, registered, err := state.Branch(rec.ID)
+			if err != nil {
+				return err
+			}
+			if producer = known.Producer; !registered && own {
+				producer = rec.Creator
+			}
 		}
 		if producer == account {
 			list = append(list, st)
 		}
-	}
+		return nil
+	})
+	Sort(list)
 	return list, err
 }
 
