@@ -166,7 +166,7 @@ var harmless = map[string]string{
 	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable Take Unpublished WriteBundle`,
 	"it puts a head back to where this package had it":                                                                `RestoreHead`,
 	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `TakeStore MendStore`,
-	"the tests' own": `Append Beside ServedPatience ChangesAt CheckStore Contents Direct MayBring Meet MergeCarelessly MergeUnseen Order Queued SetBudget State Store StoresFor TakeFrom Transactions Unseen`,
+	"the tests' own": `Append Beside ServedPatience ChangesAt CheckStore Contents Direct MayBring Meet MergeCarelessly MergeUnseen Order Queued SetBudget State Store TakeFrom Transactions Unseen`,
 }
 
 func pay(on string) repo.Call {
