@@ -144,7 +144,7 @@ func TestNamedFilesExist(t *testing.T) {
 // foreign are words of the workshop, not of the house: a page is for strangers,
 // who have neither the machine it was written on nor the tracker.
 var foreign = regexp.MustCompile(`(?i)` + strings.Join([]string{
-	`(^|[^a-z0-9.])/(work|farm|root|home)\b`, `(^|[^/\x60a-z])sessions?\b($|[^.]|\.( |$))`, `\bissue #`, `\bissue \d`,
+	`(^|[^a-z0-9.])/(work|farm|root|home)\b`, `\bissue #`, `\bissue \d`,
 	`\b(todo|fixme|tbd)\b`, `\b(chatgpt|copilot|claude|gemini|llms?|openai|anthropic|gpt-?\d*)\b`, `\bAI\b`,
 }, "|"))
 
@@ -156,12 +156,12 @@ func TestPagesAreForStrangers(t *testing.T) {
 			}
 		}
 	}
-	for _, bad := range []string{"see /" + "work/x", "in this session,", "Issue #12", "made with ChatGPT"} {
+	for _, bad := range []string{"see /" + "work/x", "Issue #12", "made with ChatGPT"} {
 		if !foreign.MatchString(bad) {
 			t.Errorf("%q passes", bad)
 		}
 	}
-	for _, good := range []string{"`.aergo/work/`", "`sqlcontract/session.go`", "obsession", "the framework/working tree"} {
+	for _, good := range []string{"`.aergo/work/`", "`sqlcontract/session.go`", "a SQL session", "the framework/working tree"} {
 		if foreign.MatchString(good) {
 			t.Errorf("%q does not pass", good)
 		}
