@@ -40,6 +40,9 @@ func (r *Repository) Typed(ctx context.Context, branch, sql string, args ...any)
 // DELETE and CALL, see Typed. CREATE, ALTER and DROP deploy a changed version of the contract.
 func (r *Repository) Exec(ctx context.Context, key crypto.Signer, branch, sql string, args ...any) (Result, error) {
 	if sqlcontract.Reshapes(sql) {
+		if len(args) > 0 {
+			return Result{}, fault.New("AG0403", "", "CREATE, ALTER and DROP take no arguments, but got %d", len(args))
+		}
 		contract, source, err := r.ledger.Reshape(branch, sql)
 		if err != nil || contract == "" {
 			return Result{}, err
@@ -88,10 +91,14 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 	if err != nil {
 		return nil, err
 	}
+	called, _ := sqlcontract.ParseCall(sql) // Typed reports what is wrong with it
+	if called != nil && t.onlyReturns(r, at, called) {
+		return t.callReadOnly(ctx, r, called, args)
+	}
 	typed, err := r.ledger.Engine().Typed(at.State, sql, len(t.args), args...)
 	if err != nil || !typed.Writes && (!t.writes || t.contract != typed.Contract) {
 		rows, e := r.Query(ctx, t.Block.String(), sql, args...)
-		if err != nil && (typed.Writes || fault.Is(e, "AG0107")) {
+		if err != nil && (typed.Writes || fault.Is(e, "AG0107") || called != nil) {
 			return nil, err // the statement writes, so report why Typed refused it
 		}
 		if e != nil || !rows.Present() {
@@ -118,8 +125,36 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 	if err != nil {
 		return nil, err
 	}
-	*t = next
+	if *t = next; called != nil {
+		answer = sqlcontract.Answer{} // the answer is that of an earlier statement
+	}
 	return answer.Result(ctx), nil
+}
+
+// onlyReturns reports whether a CALL names a READONLY action that returns rows.
+func (t *Transaction) onlyReturns(r *Repository, at branch.Block, c *sqlcontract.CallStatement) bool {
+	contract, err := r.ledger.Engine().ContractAt(at.State, c.Contract)
+	if err != nil {
+		return false // Typed finds the same error
+	}
+	action := contract.Action(c.Action)
+	return action != nil && action.ReadOnly && len(action.Returns) > 0
+}
+
+// callReadOnly runs such an action. Commit cannot check its rows, so the transaction must not write.
+func (t *Transaction) callReadOnly(ctx context.Context, r *Repository, c *sqlcontract.CallStatement, args []any) (*sqlcontract.Rows, error) {
+	call, err := r.called(ctx, c, t.Block.String(), args)
+	if err != nil {
+		return nil, err
+	}
+	receipt, err := r.CallReadOnly(ctx, t.Block.String(), t.who, call)
+	if err == nil {
+		err = t.apart(c.Text)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return sqlcontract.Answer{Columns: receipt.Columns, Rows: receipt.Rows}.Result(ctx), nil
 }
 
 // apart notes a query that Commit cannot repeat. A transaction that writes must not have one.

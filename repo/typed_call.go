@@ -43,6 +43,9 @@ func (r *Repository) arguments(ctx context.Context, c *sqlcontract.CallStatement
 		}
 		args[name] = nil
 	}
+	if len(args) == 0 && len(params) > 0 {
+		return nil, fault.New("AG0403", form, "the statement has no parameters, but got %d values", len(params))
+	}
 	if len(args) == 0 {
 		return args, action.CheckArgs(args)
 	}

@@ -50,6 +50,8 @@ type Receipt struct {
 	Said        `cbor:"-"`
 
 	beside []byte // encoded Said
+
+	affected rowCount // not encoded, see RowsAffected
 }
 
 // Said is the answer of a transaction's contracts. It may contain anything that they were given or

@@ -37,10 +37,17 @@ func (e *Engine) Reshape(state objectstore.Hash, sql string) (contract, source s
 	if s.contract == "" {
 		return "", "", nil
 	}
+	if s.old == nil && s.maybe && s.verb != "CREATE" {
+		return "", "", nil
+	}
 	if source, err = s.source(); err != nil {
 		return "", "", inStatement(s.Source, nil, err)
 	}
 	_, err = Compile(s.contract, source)
+	if f := fault.Of(err); f != nil && s.verb == "DROP" {
+		err = fault.New(f.ID, "Drop what uses it first, or deploy a version of the contract without both.",
+			"%s %s cannot be dropped, because the rest of contract %s needs it: %w", s.kind, s.object, s.contract, err)
+	}
 	return s.contract, source, err
 }
 
@@ -60,6 +67,8 @@ type reshaping struct {
 	kind     string // table, index, view or trigger
 	maybe    bool   // IF EXISTS or IF NOT EXISTS
 	at       int    // token of the name
+	end      int    // token after the semicolon of the first statement
+	table    string // of DROP INDEX … ON table, or DROP TRIGGER … ON table
 	contract string
 	object   string
 	old      *Contract // nil: a new contract
@@ -69,7 +78,7 @@ type reshaping struct {
 func (s *reshaping) read() error {
 	i := 1
 	s.verb = s.Upper(0)
-	if s.Has(i, "UNIQUE") {
+	if s.Has(0, "CREATE", "UNIQUE") {
 		i++
 	}
 	s.kind = strings.ToLower(s.Upper(i))
@@ -92,13 +101,13 @@ func (s *reshaping) read() error {
 	if i++; s.verb == "ALTER" && s.Has(i, "ONLY") {
 		i++
 	}
-	for _, words := range [][]string{{"IF", "NOT", "EXISTS"}, {"IF", "EXISTS"}} {
-		if s.Has(i, words...) {
-			s.replace(i, i+len(words), "")
-			s.maybe = true
-			i += len(words)
-			break
-		}
+	condition := []string{"IF", "EXISTS"}
+	if s.verb == "CREATE" {
+		condition = []string{"IF", "NOT", "EXISTS"}
+	}
+	if s.maybe = s.Has(i, condition...); s.maybe {
+		s.replace(i, i+len(condition), "")
+		i += len(condition)
 	}
 	s.at = i
 	if s.Op(i+1, ".") {
@@ -107,12 +116,49 @@ func (s *reshaping) read() error {
 		s.at = i + 2
 	}
 	s.object = aergosql.NameOf(s.Val(s.at))
+	if err := s.tail(); err != nil {
+		return err
+	}
 	if err := s.find(); err != nil || s.contract == "" {
 		return err
 	}
 	old, err := s.on.find(s.contract)
 	s.old = old
 	return err
+}
+
+// tail checks what follows the name. It does so before anything is looked up, because IF EXISTS and IF NOT EXISTS may end the work
+// early. Only a plain CREATE may be followed by more declarations: the compiler reads them all.
+func (s *reshaping) tail() error {
+	if _, s.end = s.statement(0); s.end < len(s.Tokens) && (s.verb != "CREATE" || s.maybe) {
+		return s.Fail(codeSyntax, s.Offset(s.end), "run one statement at a time", "another statement follows the %s", s.verb)
+	}
+	i := s.at + 1
+	switch {
+	case i >= s.end:
+		return s.Fail(codeSyntax, s.Offset(s.at), "", "the name of the %s is missing", s.kind)
+	case s.verb == "CREATE" && s.kind == "table" && s.maybe && !s.Op(i, "("):
+		return s.Fail(codeSyntax, s.Offset(i), "", "expected the columns of the table in parentheses")
+	case s.verb != "DROP":
+		return nil
+	case s.Op(i, ","):
+		return s.Fail(codeSyntax, s.Offset(i), "write a DROP for each", "DROP takes one %s", s.kind)
+	}
+	if s.Has(i, "ON") && (s.kind == "index" || s.kind == "trigger") {
+		if s.Op(i+2, ".") {
+			if named := aergosql.NameOf(s.Val(i + 1)); s.contract == "" || s.contract == named {
+				s.contract, i = named, i+2
+			}
+		}
+		s.table, i = aergosql.NameOf(s.Val(i+1)), i+2
+	}
+	if s.Has(i, "CASCADE") || s.Has(i, "RESTRICT") { // both fail if another object needs this one
+		i++
+	}
+	if i != s.end-1 {
+		return s.Fail(codeSyntax, s.Offset(min(i, s.end-1)), "", "expected the end of the statement after the name of the %s", s.kind)
+	}
+	return nil
 }
 
 // find finds the contract of a statement that does not name it.
@@ -151,9 +197,17 @@ func (s *reshaping) find() error {
 	case s.verb == "CREATE" && s.kind == "table":
 		s.contract = firstContract
 	case !s.maybe || s.verb == "CREATE":
-		return noTable(of)
+		return s.missing(of)
 	}
 	return nil
+}
+
+// missing returns the error for an object that the statement needs.
+func (s *reshaping) missing(name string) error {
+	if s.verb == "DROP" && s.kind != "table" {
+		return fault.New("AG0203", "To see what a contract has: aergo contract show NAME", "there is no %s %s", s.kind, name)
+	}
+	return noTable(name)
 }
 
 // source gives the new source.
@@ -163,26 +217,38 @@ func (s *reshaping) source() (string, error) {
 	if s.old != nil {
 		old, text = s.old.object(s.kind, s.object), s.old.Source
 	}
+	if old == nil && s.old != nil && s.verb != "CREATE" && (s.kind == "table" || s.kind == "view") && s.old.hasObject(s.object) {
+		return "", s.Fail(codeSchema, s.Offset(s.at), "", "%s is not a %s", s.object, s.kind)
+	}
 	if s.maybe && (old != nil) == (s.verb == "CREATE") {
 		return text, nil
 	}
 	if s.verb == "CREATE" {
 		if s.kind == "table" {
-			s.types(0, len(s.Tokens))
-			s.options()
+			s.types(0, s.end)
+			if err := s.options(); err != nil {
+				return "", err
+			}
 		}
 		return strings.TrimRight(text, " \n") + "\n" + strings.Trim(s.text(), "; \n") + ";\n", nil
 	}
 	if old == nil {
-		return "", noTable(s.object)
+		return "", s.missing(s.object)
 	}
-	if s.verb == "DROP" && s.Op(s.at+1, ",") {
-		return "", s.Fail(codeSyntax, s.Offset(s.at+1), "write a DROP for each", "DROP takes one %s", s.kind)
+	if s.table != "" && s.table != old.Table {
+		return "", s.Fail(codeSchema, s.Offset(s.at), "", "the %s %s belongs to %s, not to %s", s.kind, s.object, old.Table, s.table)
 	}
 	m := statementOf(s.contract, text)
 	from, to := m.declared(s.kind, s.object)
 	if s.verb == "DROP" {
 		m.replace(from, to, "")
+		for _, o := range s.old.Schema { // indexes and triggers go with their table or view
+			if (s.kind == "table" || s.kind == "view") && o.Table == s.object && (o.Type == "index" || o.Type == "trigger") {
+				if from, to := m.declared(o.Type, o.Name); from < to {
+					m.replace(from, to, "")
+				}
+			}
+		}
 		text := strings.TrimRight(m.text(), " \n") + "\n"
 		rows, err := s.rows()
 		if rows {
@@ -236,23 +302,39 @@ func (m *mender) types(from, to int) {
 	}
 }
 
-// options removes MySQL's options, such as ENGINE=InnoDB, after the columns of a CREATE TABLE. They change no
-// value.
-func (m *mender) options() {
-	end, depth := 0, 0
-	for i := range m.Tokens {
-		switch {
-		case m.Op(i, "("):
+// storageOptions are MySQL's table options that change neither a value nor a comparison.
+var storageOptions = []string{"ENGINE", "CHARSET", "SET", "COMMENT", "ROW_FORMAT", "KEY_BLOCK_SIZE", "AVG_ROW_LENGTH", "PACK_KEYS", "STATS_PERSISTENT", "CHECKSUM"}
+
+// options removes MySQL's options, such as ENGINE=InnoDB, after the columns of a CREATE TABLE. It refuses those that would have
+// an effect, and leaves any other text to the compiler.
+func (s *reshaping) options() error {
+	first := s.at + 1
+	for depth := 0; first < s.end; {
+		if s.Op(first, "(") {
 			depth++
-		case m.Op(i, ")"):
-			if depth--; depth == 0 {
-				end = i + 1
-			}
-		case depth == 0 && end > 0 && m.Op(i, "="):
-			m.replace(end, len(m.Tokens), "")
-			return
+		} else if s.Op(first, ")") {
+			depth--
+		}
+		if first++; depth == 0 {
+			break
 		}
 	}
+	for i := first; i < s.end-1; i += 3 {
+		for s.Op(i, ",") || s.Has(i, "DEFAULT") || s.Has(i, "CHARACTER") {
+			i++
+		}
+		switch value := strings.ToLower(s.Val(i + 2)); {
+		case !s.Op(i+1, "=") || i+2 >= s.end-1:
+			return nil
+		case s.Has(i, "COLLATE") && strings.HasSuffix(value, "_bin"), slices.Contains(storageOptions, s.Upper(i)):
+		default:
+			return s.Fail(codeSchema, s.Offset(i), "leave it out", "a table cannot have the option %s=%s", s.Val(i), s.Val(i+2))
+		}
+	}
+	if first < s.end-1 {
+		s.replace(first, s.end-1, "")
+	}
+	return nil
 }
 
 // declared gives the tokens of the statement that creates an object.

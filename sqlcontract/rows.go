@@ -27,7 +27,7 @@ func (a Answer) Result(ctx context.Context) *Rows {
 	return &Rows{ctx: ctx, columns: a.Columns, types: make([]string, len(a.Columns)), held: append([][]any{nil}, a.Rows...), changed: a.Changed}
 }
 
-// Changed gives the number of rows that a statement in a transaction has written.
+// Changed gives the number of rows that a statement in a transaction has matched, see Receipt.RowsAffected.
 func (r *Rows) Changed() int { return r.changed }
 
 // Present tells whether the query reads tables of contracts as they are at the queried block, and so

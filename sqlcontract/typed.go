@@ -211,7 +211,10 @@ func (r *run) answer(q *Query) error {
 	if err != nil {
 		return err
 	}
-	changed := r.changes() - before
+	changed := r.changes() - before // with triggers and cascades; engine 1 hashes this number
+	if r.matched = (rowCount{known: true}); !q.ReadOnly {
+		r.matched.rows = r.db.conn.Changes()
+	}
 	st, err := r.db.prepare(q)
 	if err != nil {
 		return err
@@ -236,10 +239,21 @@ func (r *run) answer(q *Query) error {
 	}
 	r.answers = objectstore.Sum(objectstore.KindAnswer, all)
 	if r.s.tried != nil {
-		*r.s.tried = Answer{columns, rows, changed, r.answers}
+		*r.s.tried = Answer{columns, rows, r.matched.rows, r.answers}
 	}
 	return nil
 }
+
+// rowCount is the number of rows that a typed statement has matched.
+type rowCount struct {
+	rows  int
+	known bool
+}
+
+// RowsAffected returns the number of rows that the last typed statement of the transaction has matched, like SQLite's changes():
+// a row counts also if it keeps its values, and rows of triggers and cascades do not count. The number is not part of the stored
+// receipt, so ok is true only for a receipt that comes straight from running the transaction.
+func (r Receipt) RowsAffected() (n int, ok bool) { return r.affected.rows, r.affected.known }
 
 // asSeen fails if the answer of typed statements differs from the answer that their signer saw, or if they fail now.
 func (r *run) asSeen(err error) error {
@@ -254,7 +268,7 @@ func (r *run) asSeen(err error) error {
 type Answer struct {
 	Columns []string // of the last statement
 	Rows    [][]any
-	Changed int              // rows that the last statement has written
+	Changed int              // rows that the last statement has matched, see Receipt.RowsAffected
 	Hash    objectstore.Hash // of the answers of all statements, for a Precondition of the kind AnswerIs
 }
 

@@ -30,7 +30,7 @@ func (e *Engine) Typed(state objectstore.Hash, sql string, after int, args ...an
 	on := e.oldState(prolly.Load(e.nodes, state))
 	s := aergosql.PlainText("statement", oneSemicolon(sql))
 	s.Tokens = aergosql.Split(s.Text)
-	w := &typedText{Source: s, on: on, given: args, n: after, args: map[string]any{}, names: map[string]string{}}
+	w := &typedText{Source: s, on: on, given: args, used: make([]bool, len(args)), n: after, args: map[string]any{}, names: map[string]string{}}
 	if err := w.find(); err != nil {
 		return Typed{}, inStatement(s, nil, err)
 	}
@@ -76,7 +76,8 @@ type typedText struct {
 	cuts     [][2]int // pairs of corresponding offsets in out and in the statement
 
 	given []any             // arguments
-	used  int               // how many positional arguments have a parameter
+	used  []bool            // for each argument: a parameter has taken it
+	place int               // the highest position of a parameter so far, as SQLite numbers them
 	n     int               // number of the last parameter
 	args  map[string]any    // by the names of the text's parameters
 	names map[string]string // parameter as typed -> name in the text
@@ -86,6 +87,9 @@ type typedText struct {
 func (w *typedText) find() (err error) {
 	if w.Upper(0) == "CALL" && w.Op(2, ".") {
 		return w.use(w.name(1))
+	}
+	if why, _ := refusedStatement(w.Upper(0)); why != "" || w.Upper(0) == "CREATE" {
+		return w.Fail(codeSyntax, w.Offset(0), "", "%s cannot be part of a signed transaction, which has only queries, INSERT, UPDATE, DELETE and CALL", w.Upper(0))
 	}
 	w.with, w.into = map[string]bool{}, -1
 	first := -1
@@ -225,10 +229,7 @@ func (w *typedText) write() error {
 		}
 	}
 	w.out.WriteString(w.Text[at:])
-	if w.used < len(w.given) && !slices.ContainsFunc(w.given, func(v any) bool { _, ok := v.(Named); return ok }) {
-		return fault.New("AG0403", "", "the statement has %d parameters, but got %d values", w.used, len(w.given))
-	}
-	return nil
+	return w.allUsed()
 }
 
 // begins tells whether token i begins a term of ORDER BY or GROUP BY.
@@ -246,37 +247,6 @@ func (w *typedText) next(v any) string {
 	name := fmt.Sprint("p", w.n)
 	w.args[name] = v
 	return name
-}
-
-// parameter gives the parameter for token i: ?, ?2, $2, :name, @name or $name. Values that every
-// action knows, such as @caller, stay.
-func (w *typedText) parameter(i int) (string, error) {
-	typed := aergosql.Fold(w.Val(i))
-	if slices.Contains(contexts, typed) {
-		return typed, nil
-	}
-	if name, ok := w.names[typed]; ok && typed != "?" {
-		return name, nil
-	}
-	var v any
-	found := false
-	for k, x := range w.given {
-		n, named := x.(Named)
-		if found = named && aergosql.Fold(n.Name) == typed[1:] || !named && (typed == "?" && k == w.used || typed[1:] == fmt.Sprint(k+1)); found {
-			v = x
-			if named {
-				v = n.Value
-			}
-			break
-		}
-	}
-	if !found {
-		return "", w.Fail("AG0403", w.Offset(i), "", "the parameter %s has no value", typed)
-	}
-	w.used++
-	name := ":" + w.next(fromGo(v, "INTEGER"))
-	w.names[typed] = name
-	return name, nil
 }
 
 // writable gives the columns that an INSERT without a list sets.

@@ -1,0 +1,69 @@
+package repo
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// RowsAffected returns the number of rows that the last statement of a call of Typed has matched, as
+// [sqlcontract.Receipt.RowsAffected] defines it. No block stores this number. If another machine has made the block,
+// RowsAffected replays the block up to the call. An error (AG0135) does not mean that the call has failed.
+func (r *Repository) RowsAffected(ctx context.Context, res Result) (int, error) {
+	if n, ok := res.Receipt.RowsAffected(); ok {
+		return n, nil
+	}
+	n, err := r.replayedCount(ctx, res)
+	if err != nil {
+		return 0, fault.New("AG0135", "Do not repeat the statement. To see its rows: aergo show "+res.Transaction.Short(),
+			"the statement is committed, but the number of its rows is unknown: %v", err)
+	}
+	return n, nil
+}
+
+// replayedCount runs the transactions of a result's block on the block's parent, up to the result's own, and discards the effect.
+func (r *Repository) replayedCount(ctx context.Context, res Result) (int, error) {
+	block, err := r.ledger.History().Read(res.Block)
+	if err != nil {
+		return 0, err
+	}
+	bodies, receipts, err := r.ledger.Bodies(block)
+	if err != nil {
+		return 0, err
+	}
+	at := slices.IndexFunc(bodies, func(b ledger.Body) bool { return b.Id == res.Transaction })
+	if at < 0 || len(block.Parents) != 1 {
+		return 0, errors.New("a merge has brought its transaction")
+	}
+	by, err := r.previewer(res.Branch)
+	if err != nil {
+		return 0, err
+	}
+	d, err := r.beginAt(by, time.UnixMilli(block.Time), ordinary, block.Parents[0], branch.Block{})
+	if err != nil {
+		return 0, err
+	}
+	defer d.abandon()
+	var got sqlcontract.Receipt
+	for i, body := range bodies[:at+1] {
+		tx, err := r.ledger.Verifier().Verify(body.Raw)
+		if err = errors.Join(err, ctx.Err()); err != nil {
+			return 0, err
+		}
+		if got, err = d.session.Run(tx); err != nil {
+			return 0, err
+		}
+		if want := receipts[i]; got.Status != want.Status || got.Gas != want.Gas || got.Changed != want.Changed || !bytes.Equal(got.SaidHash, want.SaidHash) {
+			return 0, errors.New("its block has another result when it is replayed here")
+		}
+	}
+	n, _ := got.RowsAffected() // a call of an action has no count
+	return n, nil
+}
