@@ -118,14 +118,15 @@ func (a *app) call(c *ucli.Context) error {
 			return err
 		}
 	}
-	return a.submitCall(r, key, call)
+	_, err = a.submitCall(r, key, call)
+	return err
 }
 
-// submitCall signs and runs a call, and prints the result.
-func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) error {
+// submitCall signs and runs a call, and prints and returns the result.
+func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) (repo.Result, error) {
 	format, err := a.format()
 	if err != nil {
-		return err
+		return repo.Result{}, err
 	}
 	var report sqlcontract.Report
 	r.Observe(report.Observe)
@@ -135,10 +136,10 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 	}
 	res, done, err := a.runCall(r, key, call)
 	if done {
-		return err
+		return res, err
 	}
 	if err != nil {
-		return a.explained(a.callFailed(name, res, err), report.Refusal, keys.Account(key))
+		return res, a.explained(a.callFailed(name, res, err), report.Refusal, keys.Account(key))
 	}
 	repeated := ""
 	if res.Repeated {
@@ -156,9 +157,9 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 		defer a.nextPush()
 	}
 	if len(res.Receipt.Columns) > 0 && !a.json {
-		return a.printRows(res.Receipt.Columns, res.Receipt.Rows)
+		return res, a.printRows(res.Receipt.Columns, res.Receipt.Rows)
 	}
-	return nil
+	return res, nil
 }
 
 // runCall runs a call. If another machine makes the blocks of the branch, the call waits here until it is pushed, and the result
