@@ -31,7 +31,7 @@ var settings = []struct {
 }
 
 func (c *session) setting(name string) (string, bool) {
-	if on, is := map[string]bool{readOnly: c.reader, "TRANSACTION_READ_ONLY": c.reads}[strings.ToUpper(name)]; is {
+	if on, is := map[string]bool{readOnly: c.reader, "TRANSACTION_READ_ONLY": c.readsOnly()}[strings.ToUpper(name)]; is {
 		return map[bool]string{true: "on", false: "off"}[on], true
 	}
 	for _, s := range settings {
