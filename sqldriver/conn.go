@@ -5,12 +5,14 @@ import (
 	"context"
 	"database/sql"
 	"database/sql/driver"
+	"errors"
 	"io"
 	"reflect"
+	"slices"
 	"strings"
-	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/sqlsession"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -20,11 +22,28 @@ import (
 // ConnPrepareContext, QueryerContext, ExecerContext, NamedValueChecker, Pinger and Tx.
 type conn struct {
 	*connector
-	repo   *repo.Repository
-	block  string            // the block that the open transaction reads; empty without one
-	open   *repo.Transaction // the open transaction if it may write, else nil
-	ctx    context.Context   // of BeginTx
-	closes *connector        // closed with the connection, if set
+	repo    *repo.Repository
+	session sqlsession.Session
+	ctx     context.Context // of BeginTx
+	closes  *connector      // closed with the connection, if set
+}
+
+// run runs a statement in the connection's session.
+func (c *conn) run(ctx context.Context, st sqlsession.Statement, args ...any) (sqlsession.Result, error) {
+	t := sqlsession.Target{
+		Repository: c.repo, Revision: c.rev,
+		Submit: func(call repo.Call) (repo.Result, error) { return c.repo.Call(ctx, c.key, call) },
+		Alter: func(sql string) error {
+			_, err := c.repo.Exec(ctx, c.key, c.branch, sql)
+			return err
+		},
+	}
+	if c.key == nil {
+		t.Unwritable = errWrite()
+	} else if t.Account = keys.Account(c.key); c.rev != c.branch {
+		t.Unwritable = fault.New("AG0107", "Leave Options.At empty.", "this DB can only read, because it shows the revision %s", c.rev)
+	}
+	return c.session.Run(ctx, t, st, args...)
 }
 
 func (c *conn) Close() error {
@@ -47,37 +66,31 @@ func (c *conn) Begin() (driver.Tx, error) { return c.BeginTx(context.Background(
 // BeginTx fixes the block that the transaction's queries read. That state never changes, and Commit fails if the queries would
 // now return other results. So every isolation level is satisfied.
 func (c *conn) BeginTx(ctx context.Context, o driver.TxOptions) (driver.Tx, error) {
-	if c.block != "" {
-		return nil, errOpenTx
-	}
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	id, err := c.repo.Ledger().Resolve(c.rev)
-	if err == nil && c.key != nil && !o.ReadOnly {
-		if c.open, err = c.repo.Begin(c.branch, keys.Account(c.key)); err == nil {
-			id = c.open.Block
-		}
+	if level := sql.IsolationLevel(o.Isolation); level < sql.LevelDefault || level > sql.LevelLinearizable {
+		return nil, fault.New("AG0134", "", "there is no isolation level %d", o.Isolation)
 	}
-	if err != nil {
+	begin := sqlsession.Statement{Kind: sqlsession.Begin}
+	if o.ReadOnly {
+		begin.Access = sqlsession.ReadOnly
+	}
+	if _, err := c.run(ctx, begin); err != nil {
 		return nil, err
 	}
-	c.block, c.ctx = id.String(), ctx
+	c.ctx = ctx
 	return c, nil
 }
 
 func (c *conn) Commit() error {
-	open := c.open
-	if _ = c.Rollback(); open == nil {
-		return nil
-	}
-	_, err := open.Commit(c.ctx, c.repo, c.key)
+	_, err := c.run(c.ctx, sqlsession.Statement{Kind: sqlsession.Commit})
 	return err
 }
 
 func (c *conn) Rollback() error {
-	c.block, c.open = "", nil
-	return nil
+	_, err := c.run(c.ctx, sqlsession.Statement{Kind: sqlsession.Rollback})
+	return err
 }
 
 func (c *conn) Prepare(query string) (driver.Stmt, error) { return &stmt{c, query}, nil }
@@ -86,21 +99,71 @@ func (c *conn) PrepareContext(ctx context.Context, query string) (driver.Stmt, e
 	return &stmt{c, query}, ctx.Err()
 }
 
-// ExecContext runs a statement that writes. The result has the number of rows that it changed.
+// ExecContext runs a statement or a script. It stops at the first error. The result is that of the last statement.
 func (c *conn) ExecContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Result, error) {
-	switch {
-	case c.key == nil || c.block != "" && c.open == nil:
-		return nil, errWrite()
-	case c.open == nil:
-		res, err := c.repo.Exec(ctx, c.key, c.branch, query, arguments(args)...)
-		return driver.RowsAffected(len(res.Changes)), err
-	}
-	rows, err := c.open.Query(ctx, c.repo, query, arguments(args)...)
+	list, err := c.parse(query)
 	if err != nil {
 		return nil, err
 	}
-	return driver.RowsAffected(rows.Changed()), rows.Close()
+	if c.key == nil && slices.ContainsFunc(list, func(st sqlsession.Statement) bool { return st.Kind.HasData() }) {
+		return nil, errWrite()
+	}
+	if len(list) > 1 && len(args) > 0 {
+		return nil, fault.New("AG0403", "Run the statements one by one.", "a script that changes tables or controls a transaction takes no arguments")
+	}
+	inTransaction := c.session.InTransaction()
+	var res sqlsession.Result
+	for _, st := range list {
+		if res, err = c.run(ctx, st, arguments(args)...); err == nil {
+			err = res.Drain()
+		}
+		if err != nil {
+			if !inTransaction {
+				c.session = sqlsession.Session{} // rolls back a transaction that the script has begun
+			}
+			return nil, err
+		}
+	}
+	n, err := res.RowsAffected() // now, because the repository may be closed when the caller asks
+	return result{int64(n), err}, nil
 }
+
+// parse returns the statements of a script. database/sql lends a connection to whoever asks next, and must know whether it is in a
+// transaction. So a script must end each transaction that it begins, and no other one.
+func (c *conn) parse(query string) ([]sqlsession.Statement, error) {
+	list, err := sqlsession.ParseScript(query)
+	if err != nil {
+		return nil, err
+	}
+	begun := false
+	for _, st := range list {
+		switch st.Kind {
+		case sqlsession.Begin:
+			begun = true
+		case sqlsession.Commit, sqlsession.Rollback:
+			if !begun {
+				return nil, fault.New("AG0134", "Call Tx.Commit or Tx.Rollback.", "COMMIT and ROLLBACK can only end a transaction that the same script has begun")
+			}
+			begun = false
+		}
+	}
+	if begun {
+		return nil, fault.New("AG0134", "Call DB.Begin.", "BEGIN needs its COMMIT or ROLLBACK in the same script")
+	}
+	return list, nil
+}
+
+// result implements driver.Result.
+type result struct {
+	affected int64
+	err      error // the statement is committed, but affected is unknown
+}
+
+func (r result) LastInsertId() (int64, error) {
+	return 0, errors.New("LastInsertId is not supported by this driver: use RETURNING")
+}
+
+func (r result) RowsAffected() (int64, error) { return r.affected, r.err }
 
 func arguments(args []driver.NamedValue) []any {
 	list := make([]any, len(args))
@@ -114,26 +177,21 @@ func arguments(args []driver.NamedValue) []any {
 
 // QueryContext runs a query. With a key it also runs a statement that writes and returns rows.
 func (c *conn) QueryContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Rows, error) {
-	list := arguments(args)
-	if c.open != nil {
-		r, err := c.open.Query(ctx, c.repo, query, list...)
-		if err != nil {
-			return nil, err
-		}
-		return &rows{r}, nil
-	}
-	rev := cmp.Or(c.block, c.rev)
-	r, err := c.repo.Query(ctx, rev, query, list...)
-	if fault.Is(err, "AG0107") && c.key != nil && c.block == "" { // UPDATE … RETURNING
-		var res repo.Result
-		if res, err = c.repo.Exec(ctx, c.key, c.branch, query, list...); err == nil {
-			r = sqlcontract.Answer{Columns: res.Receipt.Columns, Rows: res.Receipt.Rows}.Result(ctx)
-		}
-	}
+	list, err := c.parse(query)
 	if err != nil {
 		return nil, err
 	}
-	return &rows{r}, nil
+	if len(list) > 1 {
+		return nil, fault.New("AG0106", "Use Exec.", "a script that changes tables or controls a transaction returns no rows")
+	}
+	res, err := c.run(ctx, list[0], arguments(args)...)
+	if err != nil {
+		return nil, err
+	}
+	if res.Rows == nil {
+		res.Rows = sqlcontract.Answer{}.Result(ctx)
+	}
+	return &rows{res.Rows}, nil
 }
 
 // CheckNamedValue converts an argument to a type that a ledger has.
@@ -141,14 +199,10 @@ func (c *conn) CheckNamedValue(v *driver.NamedValue) (err error) {
 	if v.Value, err = driver.DefaultParameterConverter.ConvertValue(v.Value); err != nil {
 		return fault.New("AG0403", "Pass an integer, float64, string, []byte, bool, time.Time or nil.", "argument %d has a type that a ledger cannot store: %w", v.Ordinal, err)
 	}
-	switch x := v.Value.(type) {
-	case bool:
-		v.Value = int64(0)
-		if x {
+	if on, ok := v.Value.(bool); ok { // the session converts a time.Time
+		if v.Value = int64(0); on {
 			v.Value = int64(1)
 		}
-	case time.Time:
-		v.Value = x.UnixMilli()
 	}
 	return nil
 }

@@ -33,12 +33,23 @@
 // any isolation level) all queries read the same state and what the transaction itself has written. A transaction blocks nobody.
 // Commit fails with AG0444 if a row that the transaction has read has changed since: begin again.
 //
+// SAVEPOINT, RELEASE and ROLLBACK TO work in a transaction. CREATE, ALTER and DROP do not.
+//
+// # Scripts and row counts
+//
+// Exec runs all statements of a script, and stops at the first error. Neighbouring statements that read or write rows are signed
+// as one call, so all of them take effect or none. A script may have BEGIN and COMMIT, but no transaction can outlast the script:
+// use DB.Begin. RowsAffected is the number of rows that the last statement has matched, like SQLite's changes().
+//
 // # Values
 //
 // Columns have the types int64, float64 (only computed values), string, []byte or nil.
 // Arguments may also be any integer, bool (stored as 0 or 1) and time.Time (milliseconds
-// since 1970, as in AERGOSQL). Parameters are ?, ?1, or :name with sql.Named. A prepared
-// statement is checked when it runs.
+// since 1970, as in AERGOSQL). A time.Time must be assigned to or compared with an INTEGER
+// column, and is refused beside a text (AG0136). Parameters are ?, ?1, or :name with
+// sql.Named. Each parameter needs a value, and each value a parameter. An argument named
+// time or height takes the place of the system's @time or @height. A prepared statement is
+// checked when it runs.
 //
 // A DB and a Connector are safe for concurrent use.
 package sqldriver

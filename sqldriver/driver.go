@@ -5,7 +5,6 @@ import (
 	"crypto"
 	"database/sql"
 	"database/sql/driver"
-	"errors"
 	"net/url"
 	"strings"
 	"sync"
@@ -158,5 +157,3 @@ func (c *connector) Close() error {
 func errWrite() error {
 	return fault.New("AG0107", "Give it a key: Options.Key, or ?key=/path/to/key in the data source.", "this DB can only read, because it has no key to sign with")
 }
-
-var errOpenTx = errors.New("sqldriver: a transaction is open on this connection")

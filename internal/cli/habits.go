@@ -82,7 +82,6 @@ var sqlHabits = []habit{
 	{"vacuum analyze optimize reindex", "it does this by itself", "aergo gc removes what nobody needs"},
 	{"use", "a query finds its table in every contract", ".tables lists them; .branch B goes to another branch"},
 	{"show", "it shows only the tables and the branches", "SHOW TABLES; or .branch"},
-	{"savepoint release", "a statement that fails changes nothing, and the transaction goes on", "ROLLBACK; drops all of it"},
 	{"truncate", "DELETE does the same", "DELETE FROM t;"},
 	{"copy load", "files are imported by a command", "aergo import FILE.csv"},
 	{"grant revoke", "contracts have roles, and commands grant them", "aergo grant ROLE --contract CONTRACT --to WHO"},
@@ -93,16 +92,8 @@ var sqlHabits = []habit{
 // sqlHabit returns the error for a statement in sqlHabits; otherwise nil.
 func sqlHabit(text string) error {
 	words := strings.Fields(strings.ToLower(strings.TrimRight(text, "; \n")))
-	if len(words) == 0 {
+	if len(words) == 0 || len(words) > 1 && words[0] == "set" && words[1] == "transaction" {
 		return nil
-	}
-	if words[0] == "rollback" && slices.Contains(words, "to") {
-		words[0] = "savepoint"
-	}
-	for _, clause := range []string{"read only", "and chain", "prepared"} {
-		if slices.Contains([]string{"begin", "start", "commit", "end", "rollback"}, words[0]) && strings.Contains(strings.Join(words, " "), clause) {
-			return usage("AG0110", "Write BEGIN, COMMIT and ROLLBACK without it. For a shell that cannot write: aergo sql --read-only", "the shell has no %s", strings.ToUpper(clause))
-		}
 	}
 	for _, h := range sqlHabits {
 		if h.answers(words[0]) {

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/sqlsession"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -45,7 +46,7 @@ type sqlShell struct {
 	at     string // argument of .at; "" for the head
 	block  string // block of at, resolved when .at was run
 
-	open *repo.Transaction // after BEGIN, until COMMIT or ROLLBACK
+	session sqlsession.Session
 
 	words   words            // names for Tab, read after each statement
 	signals <-chan os.Signal // interrupts for the interactive shell; otherwise nil
@@ -134,7 +135,7 @@ func (s *sqlShell) run(in *statements) error {
 			}
 		}
 	}
-	return nil
+	return s.unfinished()
 }
 
 // placed adds the line of the script to an error.
@@ -189,37 +190,15 @@ func (s *sqlShell) one(st statement) error {
 	if command, ok := shellCommand(st.text); ok {
 		return s.dot(command)
 	}
-	if c, err := sqlcontract.ParseCall(st.padded()); s.open == nil && (c != nil || err != nil) {
-		if err != nil {
-			return err
-		}
-		return s.call(c)
-	}
 	if err := sqlHabit(st.text); err != nil {
 		return err
 	}
-	writes, err := s.writing(st)
-	if !writes && err == nil {
-		err = s.query(st.padded())
-	}
-	return advised(st.text, err)
+	return advised(st.text, s.statement(st))
 }
 
 // rev returns the revision for queries.
 func (s *sqlShell) rev() string {
 	return cmp.Or(s.block, s.branch)
-}
-
-func (s *sqlShell) query(sql string, args ...any) (err error) {
-	r, err := s.a.open()
-	if err != nil {
-		return err
-	}
-	rows, err := s.a.ahead(r, s.rev()).Query(s.a.ctx, s.rev(), sql, args...)
-	if err != nil {
-		return err
-	}
-	return s.a.printAll(rows)
 }
 
 func (s *sqlShell) setFormat(f string) error {
@@ -328,19 +307,14 @@ func (s *statements) next() (statement, error) {
 
 // cut moves the complete statements of pending to ready; empty ones are dropped.
 func (s *statements) cut() {
-	start, empty := 0, true
-	for _, t := range aergosql.Split(s.pending) {
-		if s.pending[t.Start:t.End] != ";" || t.Kind != aergosql.Op {
-			empty = false
-			continue
-		}
-		if !empty {
-			s.ready = append(s.ready, statement{s.pending[start:t.End], s.from}.trimmed())
-		}
-		s.from += strings.Count(s.pending[start:t.End], "\n")
-		start, empty = t.End, true
+	spans, rest := sqlsession.Split(s.pending)
+	at := 0
+	for _, span := range spans {
+		s.from += strings.Count(s.pending[at:span.Start], "\n")
+		s.ready, at = append(s.ready, statement{s.pending[span.Start:span.End], s.from}), span.Start
 	}
-	s.pending = s.pending[start:]
+	s.from += strings.Count(s.pending[at:rest], "\n")
+	s.pending = s.pending[rest:]
 }
 
 // trimmed removes blanks and comments before the first token.

@@ -42,9 +42,10 @@ func shellCommand(line string) (string, bool) {
 	switch begin := strings.Join(words[:min(2, len(words))], " "); {
 	case len(words) == 1 && slices.Contains([]string{"help", "quit", "exit"}, begin):
 		return begin, true
-	case begin == "show tables":
+	case strings.Contains(strings.Join(words, " "), ";"): // several statements, which are split first
+	case len(words) == 2 && begin == "show tables":
 		return "tables", true
-	case len(words) == 2 && (words[0] == "describe" || words[0] == "desc"), begin == "show columns", begin == "show create":
+	case len(words) == 2 && (words[0] == "describe" || words[0] == "desc"), len(words) == 4 && (begin == "show columns" || begin == "show create"):
 		return "tables " + words[len(words)-1], true
 	}
 	if line == "" || line[0] != '.' && line[0] != '\\' {
@@ -163,6 +164,9 @@ func (s *sqlShell) dotAt(args []string) error {
 		return err
 	}
 	if len(args) == 1 {
+		if err := s.mayMove(); err != nil {
+			return err
+		}
 		if err := s.setAt(r, args[0]); err != nil {
 			return err
 		}
@@ -185,6 +189,9 @@ func (s *sqlShell) dotBranch(args []string) error {
 		return err
 	}
 	if len(args) == 1 {
+		if err := s.mayMove(); err != nil {
+			return err
+		}
 		return s.setBranch(r, args[0])
 	}
 	list, err := r.Ledger().Branches()

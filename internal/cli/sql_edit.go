@@ -140,7 +140,7 @@ func (e *editor) prompt(more bool) string {
 		}
 		return r
 	}, clean(p))
-	if s.open != nil {
+	if s.session.InTransaction() {
 		p += "*" // as psql marks an open transaction
 	}
 	if more {

@@ -86,7 +86,9 @@ func (c *session) argument(w wordList, args []any) (string, error) {
 	row, err := a.next()
 	if len(row) == 1 {
 		if text, _ := row[0].(string); text != "" {
-			return text, nil
+			if row, err = a.next(); row == nil {
+				return text, err
+			}
 		}
 	}
 	return "", cmp.Or[error](err, &sqlError{"22023", "the call needs one text: a branch or a block", "CALL aergo_branch.create('trial')"})
@@ -97,7 +99,7 @@ func (c *session) mayBranch() error {
 	switch {
 	case c.user.May("", "*") != nil:
 		return &sqlError{"42501", "only a token that may call everything can have branches", "aergo token edit " + c.name + " --call '*'"}
-	case c.in != nil || c.reads:
+	case c.sql.InTransaction() || c.readsOnly():
 		return &sqlError{"25001", "branches and tables cannot change in a transaction, nor READ ONLY", "Switch on autocommit."}
 	}
 	return nil

@@ -4,59 +4,104 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 )
 
-// cursor runs DECLARE, FETCH, MOVE and CLOSE.
-func (c *session) cursor(w wordList, verb string, args []any) (*answer, error) {
-	if verb == "DECLARE" {
-		at := slices.IndexFunc(w, func(x word) bool { return x.is("FOR") })
-		if at < 2 || !slices.Contains([]string{"SELECT", "WITH", "VALUES"}, w[at+1:].verb()) {
-			return nil, &sqlError{"42601", "DECLARE needs a query", "DECLARE c CURSOR FOR SELECT …"}
-		}
-		if c.cursors[w[1].name()] != nil {
-			return nil, &sqlError{"42P03", "there is a cursor " + w[1].name() + " already", "CLOSE it first."}
-		}
-		a, err := c.execute(w[at+1:].String(), args)
-		if err != nil {
-			return nil, err
-		}
-		c.cursors[w[1].name()] = a
-		return said("DECLARE CURSOR"), nil
-	}
-	name := w[len(w)-1].name()
-	if verb == "CLOSE" && w[len(w)-1].is("ALL") {
-		for _, a := range c.cursors {
-			a.close()
-		}
-		clear(c.cursors)
-		return said("CLOSE CURSOR"), nil
-	}
-	a := c.cursors[name]
-	if verb == "CLOSE" {
-		if a != nil {
-			a.close()
-			delete(c.cursors, name)
-		}
-		return said("CLOSE CURSOR"), nil
-	}
-	if a == nil {
-		return nil, &sqlError{"34000", "there is no cursor " + name, ""}
-	}
-	most := 1
-	for _, x := range w[1:max(1, len(w)-1)] {
-		n, err := strconv.Atoi(x.text)
-		switch {
-		case err == nil:
-			most = n
-		case x.is("ALL"):
-			most = -1
-		case !x.is("NEXT") && !x.is("FORWARD") && !x.is("FROM") && !x.is("IN"):
-			return nil, &sqlError{"0A000", "a cursor goes forward only", ""}
+// skip returns the words after one of these phrases, or all words if they begin with none.
+func (w wordList) skip(phrases ...string) wordList {
+	for _, phrase := range phrases {
+		if list := strings.Fields(phrase); len(w) >= len(list) && w[:len(list)].has(list...) {
+			return w[len(list):]
 		}
 	}
-	part := *a
-	part.tag, part.count, part.close = verb, true, func() {}
-	if verb == "MOVE" {
+	return w
+}
+
+// isName reports whether the words are one identifier.
+func (w wordList) isName() bool { return len(w) == 1 && (w[0].kind == name || w[0].kind == quoted) }
+
+// declare runs DECLARE name [SCROLL] CURSOR [WITH HOLD] FOR query. A FETCH that goes backward is refused when it comes.
+func (c *session) declare(w wordList, args []any) (*answer, error) {
+	options := w[min(2, len(w)):].skip("ASENSITIVE", "INSENSITIVE").skip("NO SCROLL", "SCROLL").skip("ASENSITIVE", "INSENSITIVE")
+	if options.upper(0) == "BINARY" {
+		return nil, &sqlError{"0A000", "a cursor cannot be BINARY", "Ask for the binary format when you bind the FETCH."}
+	}
+	query := options.skip("CURSOR FOR", "CURSOR WITH HOLD FOR", "CURSOR WITHOUT HOLD FOR")
+	if len(query) == len(options) || !w[1:2].isName() || !query.isQuery() {
+		return nil, &sqlError{"42601", "DECLARE needs a name and a query", "DECLARE c CURSOR FOR SELECT …"}
+	}
+	if c.cursors[w[1].name()] != nil {
+		return nil, &sqlError{"42P03", "there is a cursor " + w[1].name() + " already", "CLOSE it first."}
+	}
+	a, err := c.execute(query.String(), args)
+	if err != nil {
+		return nil, err
+	}
+	a.hold = options.upper(1) == "WITH"
+	c.cursors[w[1].name()] = a
+	return said("DECLARE CURSOR"), nil
+}
+
+// cursorNamed returns the cursor that these words name.
+func (c *session) cursorNamed(w wordList) (*answer, error) {
+	if !w.isName() {
+		return nil, &sqlError{"42601", "expected the name of a cursor at the end of the statement", ""}
+	}
+	if a := c.cursors[w[0].name()]; a != nil {
+		return a, nil
+	}
+	return nil, &sqlError{"34000", "there is no cursor " + w[0].name(), ""}
+}
+
+// closeCursor runs CLOSE.
+func (c *session) closeCursor(w wordList) error {
+	if len(w) == 2 && w[1].is("ALL") {
+		c.closeCursors()
+		return nil
+	}
+	a, err := c.cursorNamed(w[1:])
+	if err != nil {
+		return err
+	}
+	a.close()
+	delete(c.cursors, w[1].name())
+	return nil
+}
+
+func (c *session) closeCursors() {
+	for _, a := range c.cursors {
+		a.close()
+	}
+	clear(c.cursors)
+}
+
+// direction reads a FETCH or MOVE: its cursor, and the number of rows, which is -1 for ALL.
+func (c *session) direction(w wordList) (a *answer, most int, err error) {
+	rest := w[1:].skip("FORWARD")
+	switch most = 1; {
+	case len(rest) < 2:
+	case rest[0].is("ALL"):
+		most, rest = -1, rest[1:]
+	case rest[0].is("NEXT"):
+		rest = rest[1:]
+	case rest[0].kind == number:
+		most, err = strconv.Atoi(rest[0].text)
+		rest = rest[1:]
+	}
+	if rest = rest.skip("FROM", "IN"); err != nil || len(rest) > 1 || most == 0 && w[0].is("FETCH") { // FETCH 0 repeats the last row
+		return nil, 0, &sqlError{"0A000", "a cursor goes forward only", w.upper(0) + " FORWARD 10 FROM c"}
+	}
+	a, err = c.cursorNamed(rest)
+	return a, most, err
+}
+
+// fetch runs FETCH and MOVE.
+func (c *session) fetch(w wordList) (*answer, error) {
+	a, most, err := c.direction(w)
+	if err != nil {
+		return nil, err
+	}
+	if w[0].is("MOVE") {
 		n := 0
 		for ; n != most; n++ {
 			if row, err := a.next(); row == nil || err != nil {
@@ -65,6 +110,8 @@ func (c *session) cursor(w wordList, verb string, args []any) (*answer, error) {
 		}
 		return said(fmt.Sprint("MOVE ", n)), nil
 	}
+	part := *a
+	part.tag, part.count, part.close = "FETCH", true, func() {}
 	part.next = func() ([]any, error) {
 		if most == 0 {
 			return nil, nil
@@ -81,31 +128,64 @@ func (c *session) copy(w wordList) (*answer, error) {
 	if to < 0 || to+1 >= len(w) || !w[to+1].is("STDOUT") {
 		return nil, &sqlError{"0A000", "COPY can only go TO STDOUT", "To load rows: aergo import FILE"}
 	}
-	sql, from := "", w[1:to]
-	if len(from) > 1 && from[0].text == "(" {
-		sql = from[1 : len(from)-1].String()
-	} else {
-		columns, table := "*", from
-		if at := slices.IndexFunc(from, func(x word) bool { return x.text == "(" }); at > 0 {
-			columns, table = from[at+1:len(from)-1].String(), from[:at]
-		}
-		sql = "SELECT " + columns + " FROM " + table.String()
-	}
-	a, err := c.execute(sql, nil)
+	format, header, err := copyOptions(w[to+2:])
 	if err != nil {
 		return nil, err
 	}
-	a.tag, a.count, a.copy = "COPY", true, "text"
-	for _, x := range w[to+2:] {
+	query, err := copied(w[1:to])
+	if err != nil {
+		return nil, err
+	}
+	a, err := c.execute(query, nil)
+	if err != nil {
+		return nil, err
+	}
+	a.tag, a.count, a.copy, a.header = "COPY", true, format, header
+	return a, nil
+}
+
+// copied returns the statement that gives the rows of a COPY.
+func copied(from wordList) (string, error) {
+	open := slices.IndexFunc(from, func(x word) bool { return x.text == "(" })
+	table, inner := from, wordList{{mark, "*", true}}
+	if open >= 0 && from.close(open) == len(from)-1 {
+		table, inner = from[:open], from[open+1:len(from)-1]
+	}
+	switch {
+	case len(table) == 0 && (inner.isQuery() || inner.hasData() && inner.has("RETURNING")):
+		return inner.String(), nil
+	case table.isName(), len(table) == 3 && table.op(1, "."):
+		return "SELECT " + inner.String() + " FROM " + table.String(), nil
+	}
+	return "", &sqlError{"42601", "COPY needs a table, or in parentheses a statement that returns rows", "COPY (SELECT …) TO STDOUT"}
+}
+
+// copyOptions reads what follows TO STDOUT, with or without parentheses.
+func copyOptions(w wordList) (format string, header bool, err error) {
+	if w = w.skip("WITH"); w.op(0, "(") && w.close(0) == len(w)-1 {
+		w = w[1 : len(w)-1]
+	}
+	value := func() string { // of the option at the beginning of w
+		if len(w) < 2 {
+			return ""
+		}
+		return strings.ToLower(strings.Trim(w[1].text, `'"`))
+	}
+	for format = "text"; len(w) > 0; w = w[1:] {
+		on, known := truth(value())
 		switch {
-		case x.is("CSV"):
-			a.copy = "csv"
-		case x.is("HEADER"):
-			a.header = true
-		case x.kind != mark && !x.is("WITH") && !x.is("FORMAT") && !x.is("TEXT") && !x.is("TRUE"):
-			a.close()
-			return nil, &sqlError{"0A000", "COPY knows the formats text and csv, and HEADER, not " + x.text, ""}
+		case w.op(0, ","):
+		case w[0].is("CSV"):
+			format = "csv"
+		case w[0].is("FORMAT") && (value() == "csv" || value() == "text"):
+			format, w = value(), w[1:]
+		case w[0].is("HEADER") && known:
+			header, w = on, w[1:]
+		case w[0].is("HEADER"):
+			header = true
+		default:
+			return "", false, &sqlError{"0A000", "COPY knows the formats text and csv, and HEADER, not " + w.String(), ""}
 		}
 	}
-	return a, nil
+	return format, header, nil
 }

@@ -174,11 +174,21 @@ func (k *catalog) functions(c *session) {
 		})
 	})
 	fn("set_config", func(a []any) any {
-		value := a[min(1, len(a)-1)]
-		if err := c.set(words(fmt.Sprint("SET ", a[0], " TO '", value, "'"))); err != nil {
+		if len(a) != 3 {
+			return &sqlError{"42883", "set_config takes a name, a value, and whether it is local", ""}
+		}
+		if c.describing {
+			return a[1]
+		}
+		value := "default"
+		if a[1] != nil {
+			value = string(written(a[1]))
+		}
+		local, _ := truth(string(written(a[2])))
+		if err := c.assign(fmt.Sprint(a[0]), value, local); err != nil {
 			return err
 		}
-		return value
+		return a[1]
 	})
 	fn("pg_get_expr", func(a []any) any { return a[0] })
 	fn("quote_ident", func(a []any) any {

@@ -8,14 +8,13 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/sqlsession"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -34,15 +33,17 @@ type session struct {
 	sees    *repo.Repository // the view that the account may read
 
 	database string
-	branch   string            // or the id of a block
-	past     bool              // it is a block, which nobody can write
-	in       *repo.Transaction // after BEGIN
-	failed   bool              // the transaction has had an error, and waits for ROLLBACK
-	reads    bool              // the client has said READ ONLY for this transaction
-	reader   bool              // READ ONLY is the default for the session
-	began    bool              // the client has asked for this default when it connected
-	saved    []savepoint       // of the transaction
+	branch   string // or the id of a block
+	past     bool   // it is a block, which nobody can write
+	reader   bool   // READ ONLY is the default for the session
+	began    bool   // the client has asked for this default when it connected
 
+	sql        sqlsession.Session
+	more       bool // further statements may follow the running one before its batch ends
+	committed  bool // a statement of this batch has had an effect that no error undoes
+	describing bool // a statement runs only to show its columns, and must have no effect
+
+	unread   []pgproto3.FrontendMessage // messages that were received ahead, see lookAhead
 	prepared map[string]*statement
 	portals  map[string]*portal
 	cursors  map[string]*answer
@@ -56,25 +57,6 @@ type session struct {
 	life  context.Context         // of the open rows
 	end   context.CancelCauseFunc // ends life
 	timer *time.Timer             // ends life if no row comes for too long
-}
-
-// statement is what Parse has prepared.
-type statement struct {
-	text   string
-	params []uint32 // types of the parameters
-}
-
-// savepoint is a snapshot of a transaction.
-type savepoint struct {
-	name string
-	in   repo.Transaction
-}
-
-// portal is a statement with its values. Its rows come when Execute asks for them.
-type portal struct {
-	*answer
-	formats []int16
-	sent    int
 }
 
 var (
@@ -148,36 +130,115 @@ func (c *session) push(size *int, row [][]byte) error {
 	return c.Flush()
 }
 
-// closeRows closes all queries with unread rows.
-func (c *session) closeRows() {
-	for _, p := range c.portals {
-		p.close()
+// closeRows closes the portals and cursors at the end of a transaction. A cursor WITH HOLD stays open if its transaction commits.
+func (c *session) closeRows(commits bool) {
+	for name := range c.portals {
+		c.closePortal(name)
 	}
-	for _, a := range c.cursors {
-		a.close()
+	for name, a := range c.cursors {
+		if a.held = a.held || a.hold && commits; !a.held {
+			a.close()
+			delete(c.cursors, name)
+		}
 	}
-	clear(c.portals)
-	clear(c.cursors)
 }
 
 func (c *session) close() {
-	c.closeRows()
+	c.closeCursors()
+	c.closeRows(false)
 	if c.about != nil {
 		_ = c.about.Close()
 	}
 }
 
+// endBatch commits the writes of a batch: of a simple query, or of the messages up to a Sync.
+func (c *session) endBatch() error { return c.sql.EndBatch(c.target()) }
+
 // ready tells the client that it can send the next statement.
 func (c *session) ready() error {
 	status := byte('T')
-	if c.failed {
+	if c.sql.Err() != nil {
 		status = 'E'
-	} else if c.in == nil {
-		status, c.reads = 'I', c.reader
-		c.closeRows()
+	} else if !c.sql.InTransaction() {
+		status = 'I'
+		c.closeRows(true)
 	}
+	c.committed = false
 	c.Send(&pgproto3.ReadyForQuery{TxStatus: status})
 	return c.Flush()
+}
+
+// receive reads the next message from the connection.
+func (c *session) receive() (pgproto3.FrontendMessage, error) {
+	until := time.Time{}
+	if len(c.portals)+len(c.cursors) > 0 {
+		until = time.Now().Add(readingTime)
+	}
+	_ = c.conn.SetReadDeadline(until)
+	m, err := c.Receive()
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return nil, c.refuse("25P03", "nobody has read the rows of an open query for "+readingTime.String(), "")
+	}
+	if _, long := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); long {
+		return nil, c.refuse("54000", fmt.Sprintf("a message can have at most %d bytes", maxMessage), "Split the statement, or load rows with aergo import.")
+	}
+	return m, err
+}
+
+// nextMessage returns the next message to answer.
+func (c *session) nextMessage() (m pgproto3.FrontendMessage, err error) {
+	if len(c.unread) > 0 {
+		m, c.unread = c.unread[0], c.unread[1:]
+	} else if m, err = c.receive(); err != nil {
+		return nil, err
+	}
+	if execute, ok := m.(*pgproto3.Execute); ok {
+		m = new(*execute) // the next Receive overwrites it
+		err = c.lookAhead(c.portals[execute.Portal])
+	}
+	return m, err
+}
+
+// lookAhead finds out whether an Execute is the last one of its batch. Such a write needs no transaction, so it cannot conflict with
+// other clients. Waiting is safe: a client that wants the answer must send Sync or Flush first.
+func (c *session) lookAhead(p *portal) error {
+	c.more = true
+	if p == nil || p.answer != nil || c.sql.InTransaction() {
+		return nil
+	}
+	for len(c.unread) < mostOpen {
+		m, err := c.receive()
+		if err != nil {
+			return err
+		}
+		closing, ok := m.(*pgproto3.Close)
+		if !ok {
+			_, ends := m.(*pgproto3.Sync)
+			c.unread, c.more = append(c.unread, m), !ends
+			break
+		}
+		c.unread = append(c.unread, new(*closing))
+	}
+	return nil
+}
+
+// works reports whether a message makes work. Such a message needs the user's rights, and counts against the quota.
+func (c *session) works(m pgproto3.FrontendMessage) bool {
+	switch m := m.(type) {
+	case *pgproto3.Bind:
+		st := c.prepared[m.PreparedStatement]
+		return st == nil || st.onlyReads
+	case *pgproto3.Execute:
+		p := c.portals[m.Portal]
+		return p == nil || p.executed || p.answer == nil // otherwise its Bind was admitted
+	case *pgproto3.Describe:
+		return m.ObjectType != 'P'
+	case *pgproto3.Sync:
+		return c.sql.InImplicitTransaction()
+	case *pgproto3.Flush, *pgproto3.Close, *pgproto3.Terminate:
+		return false
+	}
+	return true
 }
 
 // run answers messages until the client leaves.
@@ -192,35 +253,13 @@ func (c *session) run(ctx context.Context) error {
 	if err := c.ready(); err != nil {
 		return err
 	}
-	skip, bound := false, false // skip: after an error, until Sync; bound: an admitted Bind waits for its Execute
+	skip := false // after an error, until Sync
 	for {
-		until := time.Time{}
-		if len(c.portals)+len(c.cursors) > 0 {
-			until = time.Now().Add(readingTime)
-		}
-		_ = c.conn.SetReadDeadline(until)
-		m, err := c.Receive()
-		if errors.Is(err, os.ErrDeadlineExceeded) {
-			return c.refuse("25P03", "nobody has read the rows of an open query for "+readingTime.String(), "")
-		}
-		if _, long := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); long {
-			return c.refuse("54000", fmt.Sprintf("a message can have at most %d bytes", maxMessage), "Split the statement, or load rows with aergo import.")
-		}
+		m, err := c.nextMessage()
 		if err != nil {
 			return err
 		}
-		works := true // each message that makes work needs the user's rights, and counts against the quota
-		switch m := m.(type) {
-		case *pgproto3.Bind:
-			bound = true
-		case *pgproto3.Execute:
-			works, bound = !bound, false
-		case *pgproto3.Describe:
-			works = m.ObjectType != 'P'
-		case *pgproto3.Sync, *pgproto3.Flush, *pgproto3.Close, *pgproto3.Terminate:
-			works = false
-		}
-		if works {
+		if c.works(m) {
 			if err := c.admit(); err != nil {
 				return err
 			}
@@ -232,12 +271,19 @@ func (c *session) run(ctx context.Context) error {
 			if err := c.during(ctx, func() error { return c.simple(m.String) }); err != nil {
 				c.fail(err)
 			}
-			skip, bound = false, false
+			skip = false
 			if err := c.ready(); err != nil {
 				return err
 			}
 		case *pgproto3.Sync:
-			skip, bound = false, false
+			if c.sql.InImplicitTransaction() {
+				err = c.during(ctx, c.endBatch)
+			} else {
+				err = c.endBatch() // it commits nothing, so it needs no time limit
+			}
+			if skip = false; err != nil {
+				c.fail(err)
+			}
 			if err := c.ready(); err != nil {
 				return err
 			}
@@ -259,36 +305,19 @@ func (c *session) run(ctx context.Context) error {
 
 // simple runs the statements of one message and sends their rows as text. If they write, all of them count or none, as
 // in PostgreSQL.
-func (c *session) simple(text string) (err error) {
+func (c *session) simple(text string) error {
 	list := split(text)
 	if len(list) == 0 {
 		c.Send(&pgproto3.EmptyQueryResponse{})
 	}
-	implicit := false // the server has begun a transaction, and ends it with the message
-	defer func() {
-		if implicit {
-			_, e := c.finish(err == nil)
-			err = errors.Join(err, e)
-		}
-	}()
 	for i, sql := range list {
-		switch words(sql).verb() {
-		case "BEGIN", "START":
-			implicit = false
-		case "INSERT", "UPDATE", "DELETE", "CALL":
-			if c.in == nil && i+1 < len(list) {
-				if _, err := c.execute("BEGIN", nil); err != nil {
-					return err
-				}
-				implicit = true
-			}
-		}
+		c.more = i+1 < len(list)
 		a, err := c.execute(sql, nil)
 		if err != nil {
 			return err
 		}
 		if a.columns != nil && a.copy == "" {
-			c.Send(&pgproto3.RowDescription{Fields: a.fields(nil)})
+			c.Send(&pgproto3.RowDescription{Fields: fields(a.columns, nil)})
 		}
 		err = c.send(&portal{answer: a}, 0)
 		a.close()
@@ -296,175 +325,7 @@ func (c *session) simple(text string) (err error) {
 			return err
 		}
 	}
-	return nil
-}
-
-// extended answers a message of the extended protocol.
-func (c *session) extended(m pgproto3.FrontendMessage) error {
-	switch m := m.(type) {
-	case *pgproto3.Parse:
-		list := split(m.Query)
-		if len(list) > 1 {
-			return &sqlError{"42601", "a prepared statement is a single statement", ""}
-		}
-		size := len(m.Name) + len(m.Query)
-		for name, st := range c.prepared {
-			size += len(name) + len(st.text) + 4*len(st.params)
-		}
-		if size > maxPrepared {
-			return &sqlError{"53200", "the session has too many prepared statements", "DEALLOCATE ALL;"}
-		}
-		w, err := c.qualified(words(strings.Join(list, "")))
-		if err != nil {
-			return err
-		}
-		st := &statement{text: w.String()}
-		if st.params, err = c.parameters(w, m.ParameterOIDs); err != nil {
-			return err
-		}
-		c.prepared[m.Name] = st
-		c.Send(&pgproto3.ParseComplete{})
-	case *pgproto3.Bind:
-		st := c.prepared[m.PreparedStatement]
-		if st == nil {
-			return &sqlError{"26000", "there is no prepared statement " + m.PreparedStatement, ""}
-		}
-		args := make([]any, len(m.Parameters))
-		for i, v := range m.Parameters {
-			typ := uint32(0)
-			if i < len(st.params) {
-				typ = st.params[i]
-			}
-			var err error
-			if args[i], err = decode(v, typ, formatOf(m.ParameterFormatCodes, i)); err != nil {
-				return err
-			}
-		}
-		if old := c.portals[m.DestinationPortal]; old != nil {
-			old.close()
-			delete(c.portals, m.DestinationPortal)
-		}
-		if len(c.portals) > mostOpen { // one more than execute allows, for the statement that closes the others
-			return errOpen
-		}
-		a, err := c.execute(st.text, args)
-		if err != nil {
-			return err
-		}
-		c.portals[m.DestinationPortal] = &portal{answer: a, formats: append([]int16(nil), m.ResultFormatCodes...)}
-		c.Send(&pgproto3.BindComplete{})
-	case *pgproto3.Describe:
-		if m.ObjectType == 'P' {
-			p := c.portals[m.Name]
-			if p == nil {
-				return &sqlError{"34000", "there is no portal " + m.Name, ""}
-			}
-			c.describe(p.answer, p.formats)
-			return nil
-		}
-		st := c.prepared[m.Name]
-		if st == nil {
-			return &sqlError{"26000", "there is no prepared statement " + m.Name, ""}
-		}
-		a, err := c.shape(st)
-		if err != nil {
-			return err
-		}
-		defer a.close()
-		c.Send(&pgproto3.ParameterDescription{ParameterOIDs: st.params})
-		c.describe(a, nil)
-	case *pgproto3.Execute:
-		p := c.portals[m.Portal]
-		if p == nil {
-			return &sqlError{"34000", "there is no portal " + m.Portal, ""}
-		}
-		return c.send(p, int(m.MaxRows))
-	case *pgproto3.Close:
-		if m.ObjectType == 'S' {
-			delete(c.prepared, m.Name)
-		} else if p := c.portals[m.Name]; p != nil {
-			p.close()
-			delete(c.portals, m.Name)
-		}
-		c.Send(&pgproto3.CloseComplete{})
-	default:
-		return &sqlError{"0A000", "this server cannot do that", ""}
-	}
-	return nil
-}
-
-func (c *session) describe(a *answer, formats []int16) {
-	if a.columns == nil {
-		c.Send(&pgproto3.NoData{})
-		return
-	}
-	c.Send(&pgproto3.RowDescription{Fields: a.fields(formats)})
-}
-
-// send sends the rows of a portal: at most so many, or all (0).
-func (c *session) send(p *portal, most int) error {
-	if p.copy != "" {
-		return c.copyOut(p)
-	}
-	row, size := &pgproto3.DataRow{}, 0
-	for n := 0; p.columns != nil; n++ {
-		if most > 0 && n == most {
-			c.Send(&pgproto3.PortalSuspended{})
-			return nil
-		}
-		values, err := p.next()
-		if err != nil {
-			return err
-		}
-		if values == nil {
-			break
-		}
-		row.Values = row.Values[:0]
-		for i, v := range values {
-			cell, err := encode(v, p.columns[i], formatOf(p.formats, i))
-			if err != nil {
-				return err
-			}
-			row.Values = append(row.Values, cell)
-		}
-		c.Send(row)
-		p.sent++
-		if err := c.push(&size, row.Values); err != nil {
-			return err
-		}
-	}
-	c.Send(&pgproto3.CommandComplete{CommandTag: []byte(p.done(p.sent))})
-	return nil
-}
-
-// copyOut sends rows as COPY … TO STDOUT.
-func (c *session) copyOut(p *portal) error {
-	c.Send(&pgproto3.CopyOutResponse{ColumnFormatCodes: make([]uint16, len(p.columns))})
-	write := copyText
-	if p.copy == "csv" {
-		write = copyCSV
-	}
-	if p.header {
-		names := lists.Map(p.columns, func(x column) any { return x.name })
-		c.Send(&pgproto3.CopyData{Data: write(names)})
-	}
-	for size := 0; ; p.sent++ {
-		values, err := p.next()
-		if err != nil {
-			return err
-		}
-		if values == nil {
-			break
-		}
-		line := write(values)
-		c.Send(&pgproto3.CopyData{Data: line})
-		if err := c.push(&size, [][]byte{line}); err != nil {
-			return err
-		}
-	}
-	c.Send(&pgproto3.CopyDone{})
-	c.Send(&pgproto3.CommandComplete{CommandTag: []byte(p.done(p.sent))})
-	return nil
+	return c.endBatch()
 }
 
 // sqlError is an error with a SQLSTATE of PostgreSQL.
@@ -474,6 +335,7 @@ func (e *sqlError) Error() string { return e.what }
 
 // states maps error codes to the SQLSTATEs that programs check for. Other codes get the SQLSTATE of their class.
 var states = map[string]string{
+	"AG0131": "25P01", "AG0132": "3B001", "AG0133": "25P02", "AG0134": "0A000", "AG0135": "40003",
 	"AG0106": "42601", "AG0107": "25006", "AG0203": "42P01", "AG0222": "42883", "AG0305": "42703", "AG0403": "22023", "AG0402": "42501",
 	"AG0410": "P0001", "AG0411": "23514", "AG0412": "23505", "AG0413": "23502", "AG0414": "23503", "AG0444": "40001", "AG0445": "0A000",
 	"AG01": "22023", "AG02": "3D000", "AG03": "42000", "AG04": "22000", "AG05": "42501", "AG07": "55000", "AG09": "58000",
@@ -481,8 +343,13 @@ var states = map[string]string{
 
 // fail tells the client of an error.
 func (c *session) fail(err error) {
-	c.failed = c.in != nil
+	if c.sql.Fail(); !c.sql.InTransaction() {
+		c.closeRows(false)
+	}
 	e := &pgproto3.ErrorResponse{Severity: "ERROR", SeverityUnlocalized: "ERROR", Code: "XX000"}
+	if c.committed {
+		e.Detail = "What was written before this error is committed, and is not rolled back."
+	}
 	if f := fault.Public(err); f != nil {
 		e.Message, e.Hint = f.ID+" "+f.What, f.Next
 		if e.Code = states[f.ID]; e.Code == "" {
@@ -496,4 +363,9 @@ func (c *session) fail(err error) {
 		e.Message = "the server could not do that; its log says why"
 	}
 	c.Send(e)
+}
+
+// warn tells the client of a statement that had no effect.
+func (c *session) warn(state, what string) {
+	c.Send(&pgproto3.NoticeResponse{Severity: "WARNING", SeverityUnlocalized: "WARNING", Code: state, Message: what})
 }

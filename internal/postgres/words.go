@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/sqlsession"
 )
 
 // kind is the class of a word of SQL.
@@ -181,31 +183,29 @@ func (w wordList) op(i int, text string) bool {
 
 // split cuts a message into its statements.
 func split(sql string) (list []string) {
+	var splitter sqlsession.Splitter
 	var one wordList
-	for _, x := range append(words(sql), word{kind: mark, text: ";"}) {
-		if x.kind != mark || x.text != ";" {
+	for _, x := range words(sql) {
+		if !splitter.Ends(x.text) {
 			one = append(one, x)
 		} else if len(one) > 0 {
 			list, one = append(list, one.String()), nil
 		}
 	}
+	if len(one) > 0 {
+		list = append(list, one.String())
+	}
 	return list
 }
 
-// verb gives the word that tells what a statement does: its first one, or the one after WITH x AS (…).
+// verb gives the word that tells what a statement does, see sqlsession.Verb.
 func (w wordList) verb() string {
-	first, depth := w.upper(0), 0
-	for i := range w {
-		switch {
-		case w.op(i, "("):
-			depth++
-		case w.op(i, ")"):
-			depth--
-		case first == "WITH" && depth == 0 && slices.Contains([]string{"INSERT", "UPDATE", "DELETE"}, w.upper(i)):
-			return w.upper(i)
+	return sqlsession.Verb(func(i int) string {
+		if i >= len(w) {
+			return ""
 		}
-	}
-	return first
+		return w[i].text
+	})
 }
 
 // expression returns the expression that has this alias in a SELECT. Without such an alias it returns the tokens of the name,
@@ -369,50 +369,6 @@ func (w wordList) replaced(i, j int, with ...word) wordList {
 	return slices.Concat(w[:i], with, w[j:])
 }
 
-// sqliteTypes are the types for CAST.
-var sqliteTypes = map[string]string{
-	"INT": "INTEGER", "INT2": "INTEGER", "INT4": "INTEGER", "INT8": "INTEGER", "INTEGER": "INTEGER", "BIGINT": "INTEGER", "SMALLINT": "INTEGER", "OID": "INTEGER",
-	"TEXT": "TEXT", "VARCHAR": "TEXT", "CHAR": "TEXT", "BPCHAR": "TEXT", "NAME": "TEXT", "CHARACTER": "TEXT",
-	"NUMERIC": "REAL", "DECIMAL": "REAL", "FLOAT": "REAL", "FLOAT4": "REAL", "FLOAT8": "REAL", "REAL": "REAL", "DOUBLE": "REAL", "BYTEA": "BLOB", "BLOB": "BLOB",
-}
-
-// casts rewrites x::type as CAST(x AS type). For a type that SQLite lacks, it calls the function of.
-func (w wordList) casts(of func(typ string, x wordList) wordList) wordList {
-	for i := 0; i < len(w); i++ {
-		if !w.op(i, "::") {
-			continue
-		}
-		end := i + 2
-		if w.op(end, ".") { // pg_catalog.regclass
-			end += 2
-		}
-		typ := w[min(end, len(w))-1].name()
-		if w.upper(end) == "PRECISION" || w.upper(end) == "VARYING" {
-			end++
-		}
-		if w.op(end, "(") {
-			end = w.close(end) + 1
-		}
-		for w.op(end, "[") {
-			end = w.close(end) + 1
-			typ += "[]"
-		}
-		from := w.operand(i)
-		x := slices.Clone(w[from:i])
-		with := x
-		if t := sqliteTypes[strings.ToUpper(typ)]; t == "BLOB" && len(x) == 1 && strings.HasPrefix(x[0].text, `'\x`) {
-			with = wordList{{text, "x'" + x[0].text[3:], true}}
-		} else if t != "" && !(t == "TEXT" && len(x) == 1 && x[0].kind == text) {
-			with = slices.Concat(wordList{{name, "CAST", true}, {mark, "(", false}}, x, wordList{{name, "AS", true}, {name, t, true}, {mark, ")", false}})
-		} else if t == "" && !strings.HasSuffix(typ, "[]") {
-			with = of(typ, x)
-		}
-		w = w.replaced(from, min(end, len(w)), with...)
-		i = from
-	}
-	return w
-}
-
 // likes are PostgreSQL's operators for LIKE, which postgres_fdw writes.
 var likes = map[string]string{"~~": "LIKE", "!~~": "NOT LIKE", "~~*": "LIKE", "!~~*": "NOT LIKE"}
 
@@ -434,10 +390,11 @@ func (w wordList) forLedger() (string, error) {
 			for at > i && w.upper(at) != "AS" {
 				at--
 			}
-			if t := sqliteTypes[w.upper(at+1)]; t != "" {
-				w = w.replaced(at+1, end, word{name, t, true})
+			modifier, after := w.typeModifier(at + 2)
+			if t := sqliteTypes[w.upper(at+1)]; t != "" && after == end {
+				w = w.replaced(i, end+1, limited(slices.Concat(w[i:at+1], wordList{{name, t, true}}, w[end:end+1]), w.upper(at+1), modifier)...)
 			} else {
-				unknown(strings.ToLower(w.upper(at + 1)))
+				unknown(strings.ToLower(w[min(at+1, end):end].String()))
 			}
 		case slices.Contains([]string{"CURRENT_DATE", "CURRENT_TIME", "CURRENT_TIMESTAMP"}, w.upper(i)):
 			unknown("date or timestamp")
@@ -456,10 +413,22 @@ func (w wordList) forLedger() (string, error) {
 				w = w.replaced(end, end, word{name, "ESCAPE", true}, word{text, `'\'`, true})
 			}
 		case w.upper(i) == "COLLATE" && i+1 < len(w) && w[i+1].kind == quoted: // COLLATE "C"
+			if !slices.Contains([]string{"C", "POSIX", "default", "ucs_basic"}, w[i+1].name()) {
+				return "", &sqlError{"42704", "a ledger has no collation " + w[i+1].text, "Texts are ordered by their bytes, as with COLLATE \"C\"."}
+			}
 			w = w.replaced(i, i+2)
 			i--
 		case w.upper(i) == "FETCH" && (w.upper(i+1) == "FIRST" || w.upper(i+1) == "NEXT") && i+2 < len(w): // FETCH FIRST 5 ROWS ONLY
-			w = w.replaced(i, min(i+5, len(w)), word{name, "LIMIT", true}, w[i+2])
+			count, end := wordList{{number, "1", true}}, i+2
+			if w.op(end, "(") {
+				count, end = w[end:w.close(end)+1], w.close(end)+1
+			} else if w[end].kind == number {
+				count, end = w[end:end+1], end+1
+			}
+			if w.upper(end) != "ROW" && w.upper(end) != "ROWS" || w.upper(end+1) != "ONLY" {
+				return "", &sqlError{"0A000", "FETCH FIRST needs a number and ROWS ONLY", "Write LIMIT 5."}
+			}
+			w = w.replaced(i, end+2, append(wordList{{name, "LIMIT", true}}, count...)...)
 		}
 	}
 	return w.String(), err
