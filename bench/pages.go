@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/api"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/web"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -39,13 +39,12 @@ func pages(b *bench) {
 	}
 	check(l.Change(l.ctx, key, dd.SetVisibility{Public: true}))
 	show := web.New(web.Options{
-		Options: api.Options{
-			Find: func(path string, _ []byte) (api.Ledger, string, error) {
-				return api.Ledger{Repository: r, Producer: key}, strings.TrimPrefix(path, "shop"), nil
+		Gateway: gateway.New(gateway.Options{
+			Find: func(path string, _ []byte) (gateway.Ledger, string, error) {
+				return gateway.Ledger{Repository: r, Producer: key}, strings.TrimPrefix(path, "shop"), nil
 			},
-			Client: func(*http.Request) (api.Client, error) { return api.Client{}, nil },
 			Failed: func(path string, err error) { fmt.Println(path, err) },
-		},
+		}),
 		Clone: func(string, objectstore.Hash) string { return "" },
 	})
 	get := func(path string) {

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/api"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -84,13 +85,12 @@ type money struct {
 func serveMoney(ctx context.Context, b *bench) *money {
 	r, key := b.ledger()
 	m := &money{r: r, key: key, dir: b.dir}
-	m.server = httptest.NewServer(api.Handler(api.Options{
-		Find: func(path string, _ []byte) (api.Ledger, string, error) {
-			return api.Ledger{Repository: r, Producer: key}, strings.TrimPrefix(path, "money"), nil
+	m.server = httptest.NewServer(api.Handler(gateway.New(gateway.Options{
+		Find: func(path string, _ []byte) (gateway.Ledger, string, error) {
+			return gateway.Ledger{Repository: r, Producer: key}, strings.TrimPrefix(path, "money"), nil
 		},
-		Client: func(*http.Request) (api.Client, error) { return api.Client{}, nil },
 		Failed: func(_ string, err error) { m.failed.Store(err) },
-	}))
+	})))
 	must(r.Deploy(ctx, key, "", "money", transferSource))
 	must(r.Call(ctx, key, repo.Call{Contract: "money", Action: "fill", Args: map[string]any{"from": int64(0), "n": int64(poolRows), "balance": int64(1_000_000)}}))
 	return m

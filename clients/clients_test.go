@@ -25,6 +25,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/dav"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/server"
 	"github.com/aergo-git/aergo-git/internal/sign"
@@ -362,24 +363,24 @@ func serve(t *testing.T, r *repo.Repository, key crypto.Signer, own bool) string
 	}
 	copies := sync.Handler(sync.Options{Server: address.Server, Find: func(string, []byte) (sync.Repository, bool) { return r.Node(key), true }})
 	ending := make(chan struct{})
-	o := api.Options{
-		Find: func(path string, _ []byte) (api.Ledger, string, error) {
+	o := gateway.New(gateway.Options{
+		Find: func(path string, _ []byte) (gateway.Ledger, string, error) {
 			rest, found := strings.CutPrefix(path, "shop")
 			if !found {
-				return api.Ledger{}, "", sync.Denied()
+				return gateway.Ledger{}, "", sync.Denied()
 			}
-			return api.Ledger{Repository: r, Producer: key}, rest, nil
+			return gateway.Ledger{Repository: r, Producer: key}, rest, nil
 		},
-		Client: func(q *http.Request) (c api.Client, err error) {
+		Authenticate: func(q *http.Request) (c gateway.Client, err error) {
 			c.Key, err = copies.Key(q)
 			return c, err
 		},
 		Ending: ending,
 		Failed: func(path string, err error) { t.Errorf("%s: %v", path, err) },
-	}
+	})
 	answers := api.Handler(o)
 	mux := http.NewServeMux()
-	mux.Handle(dav.Prefix, dav.NewServer(o))
+	mux.Handle(dav.Prefix, dav.NewServer(o, o.Authenticate))
 	mux.Handle("/", copies)
 	mux.Handle("/api/v1/", answers)
 	var calls, streams atomic.Int64

@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"errors"
@@ -94,8 +95,11 @@ func (r *Repository) CallAhead(ctx context.Context, key crypto.Signer, what Matt
 			}
 			return request.KeepAnswer(b, a.res.Receipt)
 		})
+		if a.err == nil {
+			err = r.confirm(ctx, []request.Request{st.Request}, &a)
+		}
 	}
-	return st, a.res, a.err
+	return st, a.res, cmp.Or(err, a.err)
 }
 
 // Waiting returns the transactions that wait here for the producer of a branch (empty: the current

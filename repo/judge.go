@@ -321,7 +321,7 @@ func (j *judge) careful(ctx context.Context, q request.Request) (a Answer, err e
 			return a, err
 		}
 	}
-	return Answer{Waiting: true}, nil
+	return Answer{Waiting: true}, j.mayQueue(st.Branch)
 }
 
 // runKept runs the stored requests for this producer, and stores a signed refusal with each request that cannot run.

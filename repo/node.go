@@ -1,6 +1,10 @@
 package repo
 
-import "crypto"
+import (
+	"crypto"
+
+	"github.com/aergo-git/aergo-git/internal/fault"
+)
 
 // Node is a repository together with the key with which this machine makes blocks. It has the methods
 // for servers; a program that only embeds a ledger does not need it.
@@ -14,6 +18,8 @@ type Node struct {
 	*Repository
 	key crypto.Signer
 	all bool // also send unpublished heads, to somebody who can read the folder
+
+	noQueue bool // see WithoutQueue
 }
 
 // Node returns the repository as a node with a key, which may be nil. The node refuses calls and deploys of others (AG0439)
@@ -23,6 +29,29 @@ func (r *Repository) Node(key crypto.Signer) Node {
 		r = r.With(Options{Patience: servedPatience, Slow: r.slow})
 	}
 	return Node{Repository: r, key: key}
+}
+
+// WithoutQueue returns a node whose Accept refuses a request for another producer (AG0809) instead of storing it. A validator
+// still accepts the requests for its own branch.
+func (s Node) WithoutQueue() Node {
+	s.noQueue = true
+	return s
+}
+
+// mayQueue fails if the node does not store a request for a branch that its key does not produce.
+func (s Node) mayQueue(name string) error {
+	if !s.noQueue {
+		return nil
+	}
+	rec, err := s.ledger.Record(name)
+	if err != nil {
+		return err
+	}
+	if validates, err := s.sits(rec.ID); err != nil || validates {
+		return err
+	}
+	return fault.New("AG0809", "Try again when this server is connected to the producer, or write to the producer's server.",
+		"nothing was written, because this server does not make the blocks of %s and is not connected to their producer", rec.Name)
 }
 
 // Unpublished returns a node that also sends unpublished heads, as OpenFolder does. It serves a local

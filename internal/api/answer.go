@@ -93,7 +93,7 @@ func (c *call) unchanged(to huma.Context, text string) bool {
 	switch {
 	case !c.forever:
 		to.SetHeader("Cache-Control", "no-cache") // ask each time whether it has changed
-	case c.account == "":
+	case c.Account == "":
 		to.SetHeader("Cache-Control", "public, "+forever)
 	default:
 		to.SetHeader("Cache-Control", "private, "+forever)

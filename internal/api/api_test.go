@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -75,7 +76,7 @@ func open(t *testing.T) *market {
 	}
 	t.Cleanup(func() { _ = r.Close() })
 	m := &market{T: t, Repository: r}
-	m.Handler = Handler(m.options())
+	m.Handler = Handler(gateway.New(m.options()))
 	if _, err := r.Deploy(ctx, keyOf("alice"), "", "shop", shop); err != nil {
 		t.Fatal(err)
 	}
@@ -84,16 +85,16 @@ func open(t *testing.T) *market {
 	return m
 }
 
-func (m *market) options() Options {
-	return Options{
-		Find: func(path string, _ []byte) (l Ledger, rest string, err error) {
+func (m *market) options() gateway.Options {
+	return gateway.Options{
+		Find: func(path string, _ []byte) (l gateway.Ledger, rest string, err error) {
 			place, rest, _ := strings.Cut(path, "/")
 			if place != "shop" {
 				return l, "", sync.Denied()
 			}
-			return Ledger{Repository: m.Repository, Producer: keyOf("alice")}, "/" + rest, nil
+			return gateway.Ledger{Repository: m.Repository, Producer: keyOf("alice")}, "/" + rest, nil
 		},
-		Client: func(r *http.Request) (c Client, err error) {
+		Authenticate: func(r *http.Request) (c gateway.Client, err error) {
 			name, _, ok := r.BasicAuth()
 			if ok {
 				c.Signer = keyOf(name)

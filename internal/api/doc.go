@@ -1,6 +1,6 @@
 // Package api lets any language use a ledger: JSON over HTTP, below /api/v1/LEDGER/.
 //
-//	handler := api.Handler(api.Options{Find: …, Client: …})
+//	handler := api.Handler(gateway.New(gateway.Options{Find: …, Authenticate: …}))
 //
 // Each operation is a function from a struct of parameters to a record of package record. From these types huma makes the
 // OpenAPI document, so the document cannot differ from the answers. manual.go has the description of each operation, with a curl

@@ -15,7 +15,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/sync"
 )
 
 // events streams the events of a branch. One message covers a whole block, so a client that stores the message id together with
@@ -60,17 +59,13 @@ func events(api huma.API) {
 	})
 }
 
-// stillAdmitted lets the client of a running request enter again. Since he entered, his token may have got a new secret,
-// or his key may have been revoked.
+// stillAdmitted repeats the checks of a running request: the client's token, key or role may have been revoked since.
 func (c *call) stillAdmitted(r *http.Request) error {
-	r = r.Clone(r.Context())
-	r.URL = c.url
-	again := &call{Options: c.Options}
-	_, err := again.enter(r)
-	if err == nil && again.account != c.account {
-		return sync.Denied()
+	client, err := c.gateway.Authenticate(r)
+	if err != nil {
+		return err
 	}
-	return err
+	return c.Renew(client)
 }
 
 // stream sends updates until the client leaves or may not read the branch any more.
@@ -79,7 +74,7 @@ func (c *call) stream(ctx context.Context, w http.ResponseWriter, r *http.Reques
 	defer stop()
 	go func() {
 		select {
-		case <-c.Ending:
+		case <-c.gateway.Ending:
 			stop()
 		case <-ctx.Done():
 		}
@@ -91,14 +86,14 @@ func (c *call) stream(ctx context.Context, w http.ResponseWriter, r *http.Reques
 		return errors.Join(err, conn.Flush())
 	}
 	// next sends the next block and returns errMore, or returns nil if there is no block. An update can have many megabytes, so
-	// next takes a turn for each block. Other requests from the same address can run between blocks.
+	// next takes a slot for each block. Other requests from the same address can run between blocks.
 	errMore := errors.New("there may be more")
 	next := func() error {
-		done, err := c.turns.Take(ctx, c.sender)
+		slot, err := c.gateway.Acquire(ctx, c.sender)
 		if err != nil {
 			return err
 		}
-		defer done()
+		defer slot.Release()
 		if err := c.stillAdmitted(r); err != nil {
 			return err
 		}

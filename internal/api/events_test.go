@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -28,10 +29,10 @@ func TestStreamEndsWithItsSecret(t *testing.T) {
 	m := open(t)
 	var replaced atomic.Bool
 	o := m.options()
-	client := o.Client
-	o.Client = func(r *http.Request) (Client, error) {
+	client := o.Authenticate
+	o.Authenticate = func(r *http.Request) (gateway.Client, error) {
 		if replaced.Load() {
-			return Client{}, sync.Denied()
+			return gateway.Client{}, sync.Denied()
 		}
 		return client(r)
 	}
@@ -40,7 +41,7 @@ func TestStreamEndsWithItsSecret(t *testing.T) {
 	r := httptest.NewRequestWithContext(ctx, "GET", "/api/v1/shop/events?since=0", nil)
 	r.SetBasicAuth("alice", "secret")
 	blocks := 0
-	Handler(o).ServeHTTP(watcher{httptest.NewRecorder(), func(text string) {
+	Handler(gateway.New(o)).ServeHTTP(watcher{httptest.NewRecorder(), func(text string) {
 		if !strings.Contains(text, "event: block") {
 			return
 		}

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/api"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/seed"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -53,13 +54,12 @@ func serveUntilKilled(dir string) error {
 		return err
 	}
 	fmt.Println("http://" + l.Addr().String())
-	return http.Serve(l, api.Handler(api.Options{
-		Find: func(path string, _ []byte) (api.Ledger, string, error) {
-			return api.Ledger{Repository: r, Producer: producer()}, strings.TrimPrefix(path, "books"), nil
+	return http.Serve(l, api.Handler(gateway.New(gateway.Options{
+		Find: func(path string, _ []byte) (gateway.Ledger, string, error) {
+			return gateway.Ledger{Repository: r, Producer: producer()}, strings.TrimPrefix(path, "books"), nil
 		},
-		Client: func(*http.Request) (api.Client, error) { return api.Client{}, nil },
 		Failed: func(_ string, err error) { fmt.Fprintln(os.Stderr, err) },
-	}))
+	})))
 }
 
 // TestKilled kills the server again and again while clients send signed calls: make torture sends 10,000. A client that gets no

@@ -6,16 +6,9 @@ const (
 	// patience is how long one answer may take.
 	patience = 30 * time.Second
 
-	// carriedWait is how long a caller waits for a remote producer. After that, repeating the request returns the answer.
-	carriedWait = 10 * time.Second
-
 	// forever is the cache lifetime of data that is addressed by a block id. The data never changes, but an erased value must
 	// eventually leave the caches.
 	forever = "max-age=86400, immutable"
-
-	// mostTurns is how many operations of one address run at the same time. The others wait. So nobody can take the
-	// processors with slow queries.
-	mostTurns = 8
 
 	// mostStreams is the maximum number of streams. One address gets at most half of those that other addresses do not use.
 	mostStreams = 1024
@@ -31,9 +24,6 @@ const (
 
 	// shortList is how many bytes of a list the server holds before the client gets them.
 	shortList = 256 << 10
-
-	// mostRequests is how many requests a client may send together.
-	mostRequests = 1000
 
 	// mostJSON and mostText limit the size of a body in bytes. The largest call fits in mostText. A member of the ledger may
 	// send mostOfMember bytes of text, which is room for many requests, or for a deploy with its modules.

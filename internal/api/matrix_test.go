@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
@@ -104,7 +105,7 @@ func TestNobodySeesMore(t *testing.T) {
 	close(ended) // streams end at once
 	o := m.options()
 	o.Ending = ended
-	m.Handler = Handler(o)
+	m.Handler = Handler(gateway.New(o))
 
 	nothing := []string{"nowhere", "void", "nothing", strings.Repeat("ab", 32), strings.Repeat("cd", 32)}
 	none := strings.NewReplacer("BRANCH", nothing[0], "BLOCK", nothing[3], "CALL", nothing[4], "TAG", nothing[2])

@@ -23,7 +23,7 @@ func previews(api huma.API) {
 		Contract string `path:"contract" example:"shop"`
 		RawBody  []byte `contentType:"text/plain" doc:"the source"`
 	}) (out record.Result, err error) {
-		rec, err := preview.May(c.Repository, c.account, in.Name)
+		rec, err := preview.May(c.Repository, c.Account, in.Name)
 		if err != nil {
 			return out, err
 		}
@@ -35,6 +35,6 @@ func previews(api huma.API) {
 		return record.ResultOf(res), err
 	})
 	add(api, "DELETE", "/previews/{name}", "preview-end", "Delete such a database", func(_ context.Context, c *call, in *named) (Ended, error) {
-		return Ended{preview.Folder + in.Name}, preview.End(c.Repository, c.account, in.Name)
+		return Ended{preview.Folder + in.Name}, preview.End(c.Repository, c.Account, in.Name)
 	})
 }

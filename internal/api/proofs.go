@@ -43,15 +43,6 @@ func (c *call) prove(name string, with func(by crypto.Signer) ([]byte, error)) (
 	return file(name, data), err
 }
 
-// Prove makes a proof. If the server does not produce the branch, the proof needs a head that the producer has published.
-func (l Ledger) Prove(with func(by crypto.Signer) ([]byte, error)) ([]byte, error) {
-	data, err := with(l.Producer)
-	if l.Producer != nil && ledger.IsDenial(err) {
-		data, err = with(nil)
-	}
-	return data, err
-}
-
 // rowKey reads the key of a row by the types of its columns.
 func rowKey(l *ledger.Ledger, at, name string, text []string) (contract, table string, key []any, err error) {
 	contract, table, _ = strings.Cut(name, ".")

@@ -31,11 +31,11 @@ func operations(api huma.API) {
 		if err != nil {
 			return out, err
 		}
-		by, err := state.By(c.account)
+		by, err := state.By(c.Account)
 		if err != nil {
 			return out, err
 		}
-		out = Summary{Ledger: record.ID(d.Ledger), Owner: string(d.Owner), Public: d.Public, Account: string(c.account), By: string(by)}
+		out = Summary{Ledger: record.ID(d.Ledger), Owner: string(d.Owner), Public: d.Public, Account: string(c.Account), By: string(by)}
 		out.Branches, err = branches(c)
 		return out, err
 	})

@@ -11,7 +11,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 )
 
 // receives adds the operation for messages from programs that know nothing of the ledger, such as webhooks.
@@ -40,18 +39,14 @@ func receives(api huma.API) {
 		if err != nil {
 			return out, err
 		}
-		st, err := c.Ask(ctx, c.client.Signer, repo.Call{Contract: contract, Action: name, Branch: in.Branch, IdempotencyKey: cmp.Or(in.ID, in.Key), Args: map[string]any{text: string(in.Body)}}, "")
+		a, err := c.Call(ctx, repo.Call{Contract: contract, Action: name, Branch: in.Branch, IdempotencyKey: cmp.Or(in.ID, in.Key), Args: map[string]any{text: string(in.Body)}})
 		if err != nil {
 			return out, err
 		}
-		answers, err := c.submit(ctx, []request.Request{st.Request})
-		if err != nil {
-			return out, err
+		if out = c.answerOf(a); out.Status == "not admitted" { // the sender must know that it has to retry
+			return out, &problem{status: http.StatusForbidden, Code: out.Code, What: out.Reason, Next: out.Next}
 		}
-		if a := answers[0]; a.Status == "not admitted" { // the sender must know that it has to retry
-			return out, &problem{status: http.StatusForbidden, Code: a.Code, What: a.Reason, Next: a.Next}
-		}
-		return answers[0], nil
+		return out, nil
 	})
 	delete(api.OpenAPI().Paths["/in/{action}"].Post.RequestBody.Content, "application/octet-stream") // RawBody has added it
 }

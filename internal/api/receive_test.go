@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net/http"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/gateway"
 )
 
 // A shop gets the messages of a payment service, which knows nothing of ledgers.
@@ -50,8 +52,8 @@ func TestReceive(t *testing.T) {
 func TestReceiveSigned(t *testing.T) {
 	m := open(t)
 	o := m.options()
-	client := o.Client
-	o.Client = func(r *http.Request) (Client, error) {
+	client := o.Authenticate
+	o.Authenticate = func(r *http.Request) (gateway.Client, error) {
 		c, err := client(r)
 		c.Signed = func(h http.Header, body []byte) error {
 			if h.Get("webhook-signature") != h.Get("webhook-id")+h.Get("webhook-timestamp")+string(body) {
@@ -62,7 +64,7 @@ func TestReceiveSigned(t *testing.T) {
 		return c, err
 	}
 	o.Failed = func(string, error) {}
-	m.Handler = Handler(o)
+	m.Handler = Handler(gateway.New(o))
 	const message = ` {"order": 1}  `
 	headers := []string{"Webhook-Id: 1", "Webhook-Timestamp: 2", "Content-Type: application/json"}
 	if w := m.ask("alice", "POST /in/shop.receive "+message, append(headers, "Webhook-Signature: 12"+message)...); w.Code != 200 {

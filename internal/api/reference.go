@@ -373,8 +373,8 @@ func (d *document) answers(w http.ResponseWriter, r *http.Request, c *call, rest
 		return true
 	}
 	trust := ""
-	if r.TLS != nil && c.Certificate != nil {
-		key := sha256.Sum256(c.Certificate.RawSubjectPublicKeyInfo)
+	if r.TLS != nil && c.gateway.Certificate != nil {
+		key := sha256.Sum256(c.gateway.Certificate.RawSubjectPublicKeyInfo)
 		trust = "-k --pinnedpubkey sha256//" + base64.StdEncoding.EncodeToString(key[:]) + " "
 	}
 	s := c.sampleOf(base)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -79,7 +80,7 @@ func TestCurl(t *testing.T) {
 	o := m.options()
 	ending := make(chan struct{})
 	o.Ending = ending
-	api := Handler(o)
+	api := Handler(gateway.New(o))
 	head, err := m.Ledger().Branch("")
 	if err != nil {
 		t.Fatal(err)

@@ -19,16 +19,15 @@ import (
 
 // shares are the resources that all clients share. A client is identified by its network address.
 type shares struct {
-	turns   *fair.Turns
 	streams fair.Places
 	memory  fair.Places // for request bodies
 }
 
 func newShares() *shares {
-	return &shares{turns: fair.NewTurns(mostTurns), streams: fair.Places{Limit: mostStreams}, memory: fair.Places{Limit: mostMemory}}
+	return &shares{streams: fair.Places{Limit: mostStreams}, memory: fair.Places{Limit: mostMemory}}
 }
 
-// share runs an operation when its client gets a turn. The server does not read the body before that.
+// share runs an operation when its client has a slot. The server does not read the body before that.
 func share(ctx huma.Context, next func(huma.Context)) {
 	c, op := from(ctx.Context()), ctx.Operation()
 	r, w := humago.Unwrap(ctx)
@@ -42,7 +41,7 @@ func share(ctx huma.Context, next func(huma.Context)) {
 		} else if strings.HasPrefix(op.OperationID, "preview") && c.client.May("*", "*") != nil { // the owner's key signs what it deploys
 			err = fault.New("AG0501", "Use the token that aergo db preview shows.", "only the token for previews can make or change one")
 		}
-	case "events": // A stream takes a turn for each block.
+	case "events": // A stream takes a slot for each block.
 		var ok bool
 		if leave, ok = c.streams.Enter(c.sender); !ok {
 			err = busy("you have as many streams as the server can give you")
@@ -50,7 +49,8 @@ func share(ctx huma.Context, next func(huma.Context)) {
 	default:
 		waits, cancel := context.WithTimeout(ctx.Context(), patienceForLists)
 		defer cancel()
-		leave, err = c.turns.Take(waits, c.sender)
+		c.Slot, err = c.gateway.Acquire(waits, c.sender)
+		leave = c.Slot.Release
 	}
 	if err != nil {
 		writeError(w, c.problem(err))
@@ -61,7 +61,7 @@ func share(ctx huma.Context, next func(huma.Context)) {
 		b := &body{ReadCloser: r.Body, c: c, headers: w.Header(), announced: r.ContentLength, most: mostJSON, takes: jsonTakes}
 		if op.RequestBody.Content["application/json"] == nil {
 			b.most, b.takes = mostText, textTakes
-			if c.member {
+			if c.Member {
 				b.most = mostOfMember
 			}
 		}
@@ -102,7 +102,7 @@ func (b *body) Read(p []byte) (n int, err error) {
 		b.held += n * b.takes
 		return n, err
 	}
-	if !b.c.hidden { // the headers would reveal that the ledger exists
+	if !b.c.Hidden { // the headers would reveal that the ledger exists
 		maps.Copy(b.headers, refused.GetHeaders())
 	}
 	return 0, refused

@@ -13,6 +13,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 )
 
 // slowly is a client who takes nothing of his answer before the end of the test.
@@ -41,7 +42,7 @@ func TestTurns(t *testing.T) {
 		r.SetBasicAuth("alice", "secret")
 		return r
 	}
-	for range mostTurns {
+	for range gateway.Slots() {
 		go func() {
 			m.ServeHTTP(slowly{httptest.NewRecorder(), began, end}, request(ctx, "192.0.2.1", "GET", "/status"))
 			ended <- struct{}{}
@@ -84,7 +85,7 @@ func TestTurns(t *testing.T) {
 		t.Errorf("a stream of another address: %d %s", w.Code, w.Body)
 	}
 	close(end)
-	for range mostTurns {
+	for range gateway.Slots() {
 		<-ended
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -15,7 +14,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/preview"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/keys"
@@ -23,7 +21,6 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
-	"github.com/aergo-git/aergo-git/sync"
 )
 
 // CallRequest is a call of an action that is not signed yet.
@@ -60,7 +57,7 @@ func writes(api huma.API) {
 				return nil, err
 			}
 		}
-		return c.submit(ctx, list)
+		return c.submit(ctx, list, nil)
 	})
 	add(api, "POST", "/prepare", "prepare", "Make a call for somebody who signs it himself", func(ctx context.Context, c *call, in *struct {
 		Body struct {
@@ -120,7 +117,7 @@ func writes(api huma.API) {
 			return out, err
 		}
 		list[0].Signatures = append(list[0].Signatures, dd.Signature{Account: st.Account, Scheme: sign.SchemeEd25519, Key: in.Body.Key, Bytes: in.Body.Signature})
-		answers, err := c.submit(ctx, list)
+		answers, err := c.submit(ctx, list, nil)
 		if err != nil {
 			return out, err
 		}
@@ -138,15 +135,11 @@ func writes(api huma.API) {
 		if err != nil {
 			return out, err
 		}
-		st, err := c.Ask(ctx, c.client.Signer, call, "")
+		a, err := c.Call(ctx, call)
 		if err != nil {
 			return out, err
 		}
-		answers, err := c.submit(ctx, []request.Request{st.Request})
-		if err != nil {
-			return out, err
-		}
-		return answers[0], nil
+		return c.answerOf(a), nil
 	})
 }
 
@@ -191,57 +184,16 @@ func (w CallRequest) Read(l *ledger.Ledger) (repo.Call, error) {
 	return out, err
 }
 
-// submit runs requests. A client without a session acts as the account that signed them.
-func (c *call) submit(ctx context.Context, list []request.Request) ([]Receipt, error) {
-	if c.hidden && len(list) == 0 { // no signature identifies the client
-		return nil, sync.Denied()
-	}
-	if len(list) > mostRequests {
-		return nil, fault.New("AG0113", "Send them in several parts.", "%d requests came together, and the limit is %d", len(list), mostRequests)
-	}
-	if c.Room != nil {
-		size := 0
-		for _, q := range list {
-			size += len(q.Data) + len(q.Arguments)
-		}
-		if err := c.Room(size); err != nil {
-			return nil, err
-		}
-	}
-	producer := c.Producer
-	if c.client.Signer != nil && len(list) == 1 {
-		if st, err := request.Look(c.sees.Ledger(), list[0]); err == nil {
-			producer = preview.Producer(c.Repository, producer, c.client.Signer, st.Branch)
-		}
-	}
-	node := c.Node(producer)
-	if c.promised != nil {
-		node = node.WithPromises(c.promised)
-	}
-	answers, err := node.Accept(context.WithoutCancel(ctx), c.account, list)
-	if c.hidden && err == nil && !slices.ContainsFunc(answers, func(a repo.Answer) bool { return !fault.Is(a.Err, "AG0501") }) {
-		err = answers[0].Err // no signer is allowed to know that the ledger exists
-	}
-	if c.hidden {
+// submit runs requests. A client without a session acts as the account that signed them. promised may be nil.
+func (c *call) submit(ctx context.Context, list []request.Request, promised func(repo.Ordered)) ([]Receipt, error) {
+	answers, err := c.Submit(ctx, list, promised)
+	if c.Hidden {
 		c.veil.lifted = !fault.Is(err, "AG0501")
 	}
 	if err != nil {
 		return nil, err
 	}
-	if c.Carried != nil && c.Carried() {
-		ctx, end := context.WithTimeout(ctx, carriedWait)
-		defer end()
-		if err := node.Carried(ctx, list, answers); err != nil {
-			return nil, err
-		}
-	}
-	out := make([]Receipt, len(answers))
-	for i, a := range answers {
-		if out[i] = c.answerOf(a); a.Waiting {
-			out[i].Transaction = record.ID(list[i].ID())
-		}
-	}
-	return out, nil
+	return lists.Map(answers, c.answerOf), nil
 }
 
 // finalize refuses requests for a branch where no block is ever final.
@@ -266,15 +218,14 @@ func (c *call) order(ctx context.Context, list []request.Request) ([]Receipt, er
 		err  error
 	}
 	early, all := make(chan repo.Ordered, len(list)), make(chan answered, 1)
-	slow := *c
-	slow.promised = func(o repo.Ordered) {
+	promise := func(o repo.Ordered) {
 		select {
 		case early <- o:
 		default: // a promise for a second block, after the first block could not be stored
 		}
 	}
 	go func() {
-		list, err := slow.submit(ctx, list)
+		list, err := c.submit(ctx, list, promise)
 		all <- answered{list, err}
 	}()
 	promised := map[string]Receipt{}

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/server"
 	"github.com/aergo-git/aergo-git/keys"
@@ -38,7 +39,9 @@ func TestStrangersAtEveryDoor(t *testing.T) {
 	defer r.Close()
 	must(aergofs.Start(context.Background(), r, owner, ""))
 	s := &serving{a: &app{ctx: context.Background()}, ending: context.Background(), log: slog.New(slog.NewTextHandler(io.Discard, nil)), tcp: &net.TCPAddr{}, web: &server.Web{}}
-	at := httptest.NewServer(one{Repository: r, place: "shop", key: owner, follows: &following{}}.handler(s))
+	shop := one{Repository: r, place: "shop", key: owner, follows: &following{}}
+	s.gateway = gateway.New(shop.gateway(s))
+	at := httptest.NewServer(shop.handler(s))
 	defer func() { at.Close(); must(s.git.Close()) }()
 	for who, key := range map[string]crypto.Signer{"nobody": nil, "mallory": mallory} {
 		client := &sync.Client{Address: sync.Address{URL: at.URL}, Key: key}

@@ -19,28 +19,27 @@ import (
 )
 
 // doors returns the handler for sync, the API and browsers. follows and door are nil on a host of many ledgers.
-func (s *serving) doors(copies *sync.Server, follows *following, door *login.Door, failed func(string, error), o api.Options) http.Handler {
+func (s *serving) doors(copies *sync.Server, follows *following, door *login.Door) http.Handler {
 	s.copies = copies
-	o.Certificate, o.Ending, o.Failed = s.cert, s.ending.Done(), failed
+	g := s.gateway
 	server := ""
 	if s.cert != nil {
 		server = s.pin().String()
 	}
 	s.pages = web.New(web.Options{
-		Options: o, Greeted: copies.Greeted, Server: server, Clone: s.address, Login: door,
+		Gateway: g, Greeted: copies.Greeted, Server: server, Clone: s.address, Login: door,
 		Copies: func(l *ledger.Ledger, who func(objectstore.Account) string) ([]record.Copy, error) {
 			return connections(l, follows, copies, who)
 		},
 	})
-	s.git = gitgate.NewServer(o)
+	s.git = gitgate.NewServer(g)
 	mux := http.NewServeMux()
 	mux.Handle("/v1/session", api.AnyOrigin(copies))
-	mux.Handle("/api/v1/", api.Handler(o))
+	mux.Handle("/api/v1/", api.Handler(g))
 	mux.Handle("/-/", s.pages)
-	mux.Handle(sync.NamesPath, s.names(o))
-	seen := o
-	seen.Client = s.pages.Visitor // so pages can show files
-	mux.Handle(dav.Prefix, dav.NewServer(seen))
+	mux.Handle(sync.NamesPath, s.names(g))
+	mux.Handle(dav.Prefix, dav.NewServer(g, s.pages.Visitor)) // so pages can show files
+	replication := g.LimitReplication(copies)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		if gitgate.Is(r) {
 			s.git.ServeHTTP(w, r)
@@ -50,7 +49,7 @@ func (s *serving) doors(copies *sync.Server, follows *following, door *login.Doo
 			s.pages.ServeHTTP(w, r)
 			return
 		}
-		copies.ServeHTTP(w, r)
+		replication.ServeHTTP(w, r)
 	})
 	return mux
 }

@@ -16,7 +16,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/host"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/members"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/internal/sign"
@@ -39,7 +39,7 @@ func (a *app) banCommand() *ucli.Command {
 }
 
 func (a *app) ban(c *ucli.Context, r *repo.Repository) error {
-	list, err := host.Banned(r.Dir())
+	list, err := gateway.Banned(r.Dir())
 	if err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func (a *app) ban(c *ucli.Context, r *repo.Repository) error {
 	if !c.Bool("end") {
 		list, text = append(list, who), "This copy neither asks nor answers %s."
 	}
-	if err := host.Ban(r.Dir(), list); err != nil {
+	if err := gateway.Ban(r.Dir(), list); err != nil {
 		return err
 	}
 	if a.far != nil && a.far.follows != nil {
@@ -271,7 +271,7 @@ func (f *following) wanted() (map[string]remote, error) {
 	if len(wanted)+len(living)+len(with) == 0 {
 		return wanted, nil
 	}
-	banned, err := host.Banned(f.repo.Dir())
+	banned, err := gateway.Banned(f.repo.Dir())
 	if err != nil {
 		return nil, err
 	}

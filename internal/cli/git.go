@@ -13,8 +13,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/gitgate"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/repo"
@@ -224,7 +224,7 @@ func (o one) signTags(ctx context.Context, s *serving) {
 			return
 		case <-time.After(time.Minute):
 		}
-		if err := s.git.Sign(ctx, api.Ledger{Repository: o.Repository, Producer: o.key}); err != nil && ctx.Err() == nil {
+		if err := s.git.Sign(ctx, gateway.Ledger{Repository: o.Repository, Producer: o.key}); err != nil && ctx.Err() == nil {
 			s.log.Warn("the heads get no signed tags for Git", "error", err)
 		}
 	}

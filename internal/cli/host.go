@@ -13,9 +13,9 @@ import (
 	gosync "sync"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/host"
 	"github.com/aergo-git/aergo-git/internal/postgres"
 	"github.com/aergo-git/aergo-git/internal/server"
@@ -132,26 +132,25 @@ type many struct {
 	look chan struct{} // a hook has changed; nil on a node
 }
 
+func (m many) gateway(s *serving) gateway.Options {
+	return gateway.Options{
+		Find: func(path string, key []byte) (l gateway.Ledger, rest string, err error) {
+			owner, rest, _ := strings.Cut(path, "/")
+			name, rest, _ := strings.Cut(rest, "/")
+			l.Repository, l.Upload, l.Done, err = m.Read(owner+"/"+name, key)
+			l.Producer = m.Key
+			return l, "/" + rest, err
+		},
+		Authenticate: gateway.Authenticator("", s.handshake),
+	}
+}
+
 func (m many) handler(s *serving) http.Handler {
-	answers := m.Serve(s.options())
-	copies := sync.Handler(answers)
 	mux := http.NewServeMux()
 	if s.sql != nil {
 		mux.HandleFunc("POST "+passwordPath, func(w http.ResponseWriter, r *http.Request) { m.setPassword(s, w, r) })
 	}
-	mux.Handle("/", s.doors(copies, nil, nil, answers.Failed, api.Options{
-		Find: func(path string, key []byte) (l api.Ledger, rest string, err error) {
-			owner, rest, _ := strings.Cut(path, "/")
-			name, rest, _ := strings.Cut(rest, "/")
-			l.Repository, l.Room, l.Done, err = m.Read(owner+"/"+name, key)
-			l.Producer = m.Key
-			return l, "/" + rest, err
-		},
-		Client: func(r *http.Request) (c api.Client, err error) {
-			c.Key, err = copies.Key(r)
-			return c, err
-		},
-	}))
+	mux.Handle("/", s.doors(sync.Handler(m.Serve(s.options())), nil, nil))
 	return mux
 }
 

@@ -22,6 +22,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/postgres"
 	"github.com/aergo-git/aergo-git/internal/token"
 	"github.com/aergo-git/aergo-git/keys"
@@ -75,8 +76,6 @@ type hosted struct {
 	many
 	place string
 	key   []byte
-	again func() error
-	done  func()
 }
 
 func (h *hosted) Name() string { return path.Base(h.place) }
@@ -100,17 +99,9 @@ func (h *hosted) User(name string) (u postgres.User, ok bool, err error) {
 	}}, err == nil, err
 }
 
-func (h *hosted) Open() (r *repo.Repository, err error) {
-	r, h.again, h.done, err = h.Stay(h.place, h.key)
-	return r, err
-}
-
-func (h *hosted) Again() error { return h.again() }
-
-func (h *hosted) Close() {
-	if h.done != nil {
-		h.done()
-	}
+func (h *hosted) Open() (l gateway.Ledger, err error) {
+	l.Repository, l.Charge, l.Done, err = h.Stay(h.place, h.key)
+	return l, err
 }
 
 func (a *app) dbPassword(_ *ucli.Context, _ *repo.Repository) error {

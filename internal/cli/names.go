@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -77,16 +77,20 @@ func appendLine(file, line string) error {
 }
 
 // names answers sync.NamesPath with the ledger that is asked for, if it is public. A private ledger looks like none.
-func (s *serving) names(o api.Options) http.HandlerFunc {
+func (s *serving) names(g *gateway.Gateway) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		name, names := r.URL.Query().Get("name"), sync.Names{Ledgers: map[string]string{}}
-		l, rest, err := o.Find(name+"/", nil)
-		if l.Done != nil {
-			defer l.Done()
+		session, rest, err := g.Open(gateway.Client{}, name+"/")
+		if err != nil && !errors.Is(err, sync.Denied()) {
+			refusal := g.Refuse(r.URL.Path, gateway.Client{}, err)
+			refusal.SetHeaders(w.Header())
+			http.Error(w, refusal.Fault.Error(), refusal.Status)
+			return
 		}
-		if err == nil && rest == "/" {
-			if state, err := l.Repository.Ledger().DD().Head(); err == nil && state.Public() {
-				names.Ledgers[name] = s.address(name, state.Ledger())
+		if err == nil {
+			defer session.Close()
+			if rest == "/" {
+				names.Ledgers[name] = s.address(name, session.View.Ledger().ID())
 			}
 		}
 		w.Header().Set("Content-Type", "application/json")

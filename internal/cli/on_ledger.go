@@ -11,11 +11,11 @@ import (
 	"slices"
 	"strings"
 	gosync "sync"
-	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/hook"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/internal/token"
@@ -27,19 +27,15 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// carriedWait is how long a hook waits for the answer of a remote producer. After that, its calls stay queued.
-const carriedWait = 30 * time.Second
-
 // hooksOf returns the hook runner of a ledger. The machine's key signs webhooks.
-func hooksOf(r *repo.Repository, producer, machine crypto.Signer, carried func() bool, log *slog.Logger) *hook.Runner {
-	return &hook.Runner{Dir: inRepository(r.Dir(), ""), Ledger: &hookLedger{Repository: r, producer: producer, carried: carried}, Key: machine, Log: log}
+func hooksOf(r *repo.Repository, producer, machine crypto.Signer, connected func() bool, log *slog.Logger) *hook.Runner {
+	return &hook.Runner{Dir: inRepository(r.Dir(), ""), Ledger: &hookLedger{Repository: r, served: gateway.Ledger{Repository: r, Producer: producer, Connected: connected}}, Key: machine, Log: log}
 }
 
 // hookLedger implements hook.Ledger.
 type hookLedger struct {
 	*repo.Repository
-	producer crypto.Signer // see api.Ledger
-	carried  func() bool   // see api.Ledger
+	served gateway.Ledger
 
 	mu    gosync.Mutex
 	known []knownUpdate // cache, newest last: all hooks of a branch ask for the same updates
@@ -87,6 +83,9 @@ func (l *hookLedger) Follow(ctx context.Context, h hook.Hook, after string, send
 	for {
 		moved := served.Moved() // before reading, otherwise a block could be missed
 		for {
+			if err := gateway.CheckBan(l.Dir(), objectstore.Account(h.Account)); err != nil {
+				return err
+			}
 			on, err := sees.Ledger().Record(h.Branch) // the hook's rights may be revoked while it catches up
 			if err != nil {
 				return err
@@ -242,12 +241,11 @@ func (l *hookLedger) Make(ctx context.Context, h hook.Hook, id string, calls []j
 	if err != nil {
 		return "", err
 	}
-	answers, err := l.Node(l.producer).Accept(context.WithoutCancel(ctx), keys.Account(t.Key), list)
-	if err == nil && l.carried() {
-		ctx, end := context.WithTimeout(ctx, carriedWait)
-		defer end()
-		err = l.Node(nil).Carried(ctx, list, answers)
+	session, err := gateway.Attach(l.served, gateway.TokenClient(t))
+	if err != nil {
+		return "", err
 	}
+	answers, err := session.Submit(ctx, list, nil)
 	if err != nil {
 		return "", err
 	}

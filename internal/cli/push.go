@@ -221,7 +221,7 @@ func (a *app) nextPushChange() {
 // nextPush says how a call that waits here reaches its producer.
 func (a *app) nextPush() {
 	if a.sends() {
-		a.say("  It is sent to the producer by itself. To see its block: aergo log")
+		a.say("  It is sent to the producer by itself, which can still refuse it. To see its block: aergo log")
 		return
 	}
 	a.next("%s", cmp.Or(a.sendBy(), "aergo push"))

@@ -25,11 +25,10 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/gitgate"
 	"github.com/aergo-git/aergo-git/internal/hook"
-	"github.com/aergo-git/aergo-git/internal/host"
 	"github.com/aergo-git/aergo-git/internal/login"
 	"github.com/aergo-git/aergo-git/internal/members"
 	"github.com/aergo-git/aergo-git/internal/postgres"
@@ -76,20 +75,22 @@ type serving struct {
 	cert    *x509.Certificate // certificate that clients recognize by its key; nil if a known authority has signed the certificate, or a proxy has it
 	web     *server.Web       // nil if the server does not listen
 	at      net.Listener
-	tcp     *net.TCPAddr    // the address of at
-	sql     net.Listener    // for PostgreSQL's protocol; nil without --sql
-	pages   *web.Pages      // for browsers
-	members *members.List   // the user's other machines; nil without --gossip-key
-	git     *gitgate.Server // answers git clone; nil if the server does not listen
-	copies  *sync.Server    // answers other machines; nil if the server does not listen
-	follows string          // name of the copy for which aergo follow runs; "" for aergo serve
-	failed  chan error      // ends the run
-	ending  context.Context // streams end with it
+	tcp     *net.TCPAddr     // the address of at
+	sql     net.Listener     // for PostgreSQL's protocol; nil without --sql
+	gateway *gateway.Gateway // admits the clients of all protocols
+	pages   *web.Pages       // for browsers
+	members *members.List    // the user's other machines; nil without --gossip-key
+	git     *gitgate.Server  // answers git clone; nil if the server does not listen
+	copies  *sync.Server     // answers other machines; nil if the server does not listen
+	follows string           // name of the copy for which aergo follow runs; "" for aergo serve
+	failed  chan error       // ends the run
+	ending  context.Context  // streams end with it
 }
 
 // served is a single ledger, or a folder with many, that aergo serve serves.
 type served interface {
-	handler(*serving) http.Handler // answers clone, fetch and push
+	gateway(*serving) gateway.Options // says how to find the ledgers and to authenticate clients
+	handler(*serving) http.Handler    // answers clone, fetch and push
 	healthy() error
 	tell(*serving) error // prints how clients connect
 	run(ctx context.Context, s *serving, l *server.Link, signals <-chan os.Signal) int
@@ -293,36 +294,48 @@ type one struct {
 	hooks   *hook.Runner
 }
 
-func (o one) handler(s *serving) http.Handler {
-	ledger, answers := o.Node(o.key), s.options()
-	answers.Find = func(place string, key []byte) (sync.Repository, bool) {
-		return ledger, (place == o.place || place == o.Ledger().ID().String()) && !host.Bars(o.Dir(), key)
+// served returns the ledger as the gateway offers it.
+func (o one) served(s *serving) gateway.Ledger {
+	l := gateway.Ledger{Repository: o.Repository, Producer: o.key}
+	l.Connected = func() bool {
+		return o.follows.connected() || s.copies != nil && l.ProducerFollows(s.copies.Followers(o.Ledger().ID()))
 	}
-	copies := sync.Handler(answers)
-	return s.doors(copies, o.follows, o.door, answers.Failed, api.Options{
-		Find: func(path string, key []byte) (l api.Ledger, rest string, err error) {
-			place, rest, _ := strings.Cut(path, "/")
-			if name, err := url.PathUnescape(place); err != nil || name != o.place || host.Bars(o.Dir(), key) {
-				return l, "", o.absent(key)
-			}
-			return api.Ledger{Repository: o.Repository, Producer: o.key, Carried: o.follows.connected}, "/" + rest, nil
-		},
-		Client: func(r *http.Request) (c api.Client, err error) {
-			if name, secret, ok := r.BasicAuth(); ok {
-				return tokenClient(o.Dir(), r, name, secret)
-			}
-			c.Key, err = copies.Key(r)
-			return c, err
-		},
-	})
+	return l
 }
+
+func (o one) gateway(s *serving) gateway.Options {
+	l := o.served(s)
+	return gateway.Options{
+		Find: func(path string, key []byte) (gateway.Ledger, string, error) {
+			place, rest, _ := strings.Cut(path, "/")
+			if name, err := url.PathUnescape(place); err != nil || name != o.place {
+				return gateway.Ledger{}, "", o.absent(key)
+			}
+			return l, "/" + rest, nil
+		},
+		Authenticate: gateway.Authenticator(inRepository(o.Dir(), ""), s.handshake),
+	}
+}
+
+func (o one) handler(s *serving) http.Handler {
+	node, answers := o.Node(o.key), s.options()
+	answers.Find = func(place string, key []byte) (sync.Repository, bool) {
+		_, err := gateway.Identify(o.Repository, key)
+		if err != nil && fault.Of(err) == nil {
+			answers.Failed(place, err)
+		}
+		return node, err == nil && (place == o.place || place == o.Ledger().ID().String())
+	}
+	return s.doors(sync.Handler(answers), o.follows, o.door)
+}
+
+// handshake returns the key for which the replication protocol has given a request its token, or nil.
+func (s *serving) handshake(r *http.Request) ([]byte, error) { return s.copies.Key(r) }
 
 // absent is the answer for a path without a ledger. It does the same reads as for a hidden ledger, so that timing does not
 // reveal the difference.
 func (o one) absent(key []byte) error {
-	if state, err := o.Ledger().DD().Head(); err == nil && key != nil {
-		_, _, _ = state.Signer(nil, keys.Public(key))
-	}
+	_, _ = gateway.Identify(o.Repository, key) // only its duration matters
 	return sync.Denied()
 }
 
@@ -365,7 +378,7 @@ func (o one) work(ctx context.Context, s *serving) {
 
 // serveSQL answers tools for PostgreSQL until ctx ends.
 func (o one) serveSQL(ctx context.Context, s *serving) error {
-	opts := postgres.Options{Repository: o.Repository, Producer: o.key, Name: o.place, Log: s.log, User: func(name string) (u postgres.User, ok bool, err error) {
+	opts := postgres.Options{Ledger: o.served(s), Name: o.place, Log: s.log, User: func(name string) (u postgres.User, ok bool, err error) {
 		list, err := token.List(inRepository(o.Dir(), ""))
 		i := slices.IndexFunc(list, func(t token.Token) bool { return t.Name == name && t.Hash != nil && t.Sender == "" })
 		if i < 0 || err != nil {
@@ -377,6 +390,7 @@ func (o one) serveSQL(ctx context.Context, s *serving) error {
 }
 
 func (s *serving) serveSQL(ctx context.Context, opts postgres.Options) error {
+	opts.Gateway = s.gateway
 	key, err := repo.MachineKey(s.dir)
 	if err == nil { // ed25519 gives the same signature each time
 		opts.Secret, err = key.Sign(nil, []byte("aergo-git logins of unknown users"), crypto.Hash(0))
@@ -395,7 +409,7 @@ func (s *serving) serveSQL(ctx context.Context, opts postgres.Options) error {
 }
 
 func (o one) run(ctx context.Context, s *serving, l *server.Link, signals <-chan os.Signal) int {
-	f := far{repo: o.Repository, curl: o.curl, sql: s.sqlAddress(), follows: o.follows, hooks: o.hooks.Look, copies: s.copies}
+	f := far{repo: o.With(repo.Options{Await: o.served(s).Await}), curl: o.curl, sql: s.sqlAddress(), follows: o.follows, hooks: o.hooks.Look, copies: s.copies}
 	if s.web != nil {
 		f.address = s.address(o.place, o.Ledger().ID())
 	}
@@ -411,6 +425,9 @@ func (s *serving) run(what served, socket *server.Socket) error {
 	defer leave()
 	s.ending = ending
 	s.failed = make(chan error, 3)
+	admit := what.gateway(s)
+	admit.Certificate, admit.Ending, admit.Failed = s.cert, ending.Done(), s.options().Failed
+	s.gateway = gateway.New(admit)
 	if s.web != nil {
 		s.web.Handler, s.web.Healthy = what.handler(s), what.healthy
 		go func() { s.failed <- s.web.Serve(s.at) }()

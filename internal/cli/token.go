@@ -5,15 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/token"
@@ -328,24 +325,4 @@ func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository) error {
 	}
 	a.done("Token %s is worthless. What it did stays in the ledger under its name.", name)
 	return a.document(tokenOf(t))
-}
-
-// tokenClient authenticates a request by its token.
-func tokenClient(dir string, r *http.Request, name, secret string) (api.Client, error) {
-	if err := http.NewCrossOriginProtection().Check(r); err != nil { // a browser would add the token to the requests of any page
-		return api.Client{}, fault.New("AG0501", "", "a page of another site has sent this request")
-	}
-	t, err := token.Find(inRepository(dir, ""), name, secret)
-	if err != nil {
-		return api.Client{}, err
-	}
-	key, err := keys.PublicKey(t.Key)
-	c := api.Client{Key: key, Signer: t.Key, May: t.May}
-	if t.Sender != "" {
-		if !strings.HasPrefix(r.URL.Path, "/api/v1/") { // the API checks the scope of such a token itself
-			return api.Client{}, fault.New("AG0501", "Use another token.", "this token is only for signed messages")
-		}
-		c.Signed = func(h http.Header, body []byte) error { return t.Signed(h, body, time.Now()) }
-	}
-	return c, err
 }

@@ -26,12 +26,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/files"
-	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fair"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/record"
-	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
@@ -45,8 +43,6 @@ const (
 	maxXML = 64 << 10
 	// lockTime is how long a lock lasts at most. Clients renew it.
 	lockTime = "Second-600"
-	// mostTurns is how many requests of one address are answered at the same time. The others wait.
-	mostTurns = 16
 	// mostFolders is how many folders without files a server remembers of a ledger.
 	mostFolders = 1000
 	// maxPath is the longest path that the contract of files takes, in bytes.
@@ -57,17 +53,17 @@ const (
 
 // Server answers below Prefix.
 type Server struct {
-	api.Options
-
-	turns *fair.Turns
+	gateway      *gateway.Gateway
+	authenticate func(*http.Request) (gateway.Client, error)
 
 	mu    gosync.Mutex
 	desks map[objectstore.Hash]*desk // by ledger
 }
 
-// NewServer returns a server for the ledgers of an API.
-func NewServer(o api.Options) *Server {
-	return &Server{Options: o, turns: fair.NewTurns(mostTurns), desks: map[objectstore.Hash]*desk{}}
+// NewServer returns a server for the ledgers of a gateway. authenticate replaces the gateway's function, so that browsers
+// can read with their cookie.
+func NewServer(g *gateway.Gateway, authenticate func(*http.Request) (gateway.Client, error)) *Server {
+	return &Server{gateway: g, authenticate: authenticate, desks: map[objectstore.Hash]*desk{}}
 }
 
 // desk is what the clients of a ledger share, and what the ledger does not keep. It lasts as long as the server runs.
@@ -112,64 +108,49 @@ func (d *desk) keep(folder string) {
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	leave, err := s.turns.Take(r.Context(), fair.Sender(r))
+	slot, err := s.gateway.Acquire(r.Context(), fair.Sender(r))
 	if err != nil {
 		return // the client has left
 	}
-	defer leave()
+	defer slot.Release()
 	w = patient{w, http.NewResponseController(w)}
-	client, err := s.Client(r)
-	var l api.Ledger
+	client, err := s.authenticate(r)
+	var session *gateway.Session
 	var rest string
 	if err == nil {
-		l, rest, err = s.Find(strings.TrimPrefix(r.URL.EscapedPath(), Prefix), client.Key)
-	}
-	if l.Done != nil {
-		defer l.Done()
+		session, rest, err = s.gateway.Open(client, strings.TrimPrefix(r.URL.EscapedPath(), Prefix))
 	}
 	if err == nil {
-		err = s.answer(w, r, l, client, rest)
+		defer session.Close()
+		session.Slot = slot
+		err = s.answer(w, r, session, rest)
 	}
-	if err == nil || r.Context().Err() != nil {
-		return
+	if err != nil && r.Context().Err() == nil {
+		s.refuse(w, r, client, err)
 	}
-	f, status := fault.Public(err), http.StatusForbidden
-	switch {
-	case f == nil || fault.Trouble(err):
-		s.Failed(r.URL.Path, err)
-		http.Error(w, "The server has a problem. The reason is in its log.", http.StatusInternalServerError)
-		return
-	case client.Key == nil && strings.HasPrefix(f.ID, "AG05"), f.ID == "AG0803": // a browser asks for a password only then
-		w.Header().Set("WWW-Authenticate", `Basic realm="aergo-git", charset="UTF-8"`)
-		status = http.StatusUnauthorized
-	case f == sync.Denied() || strings.HasPrefix(f.ID, "AG02"):
-		status = http.StatusNotFound
-	case fault.Local(f):
-		status = http.StatusServiceUnavailable
+}
+
+// refuse answers with an error.
+func (s *Server) refuse(w http.ResponseWriter, r *http.Request, client gateway.Client, err error) {
+	refusal := s.gateway.Refuse(r.URL.Path, client, err).Challenge(client)
+	switch refusal.Status {
+	case http.StatusBadRequest, http.StatusConflict, http.StatusUnprocessableEntity: // RFC 4918 gives these other meanings
+		refusal.Status = http.StatusForbidden
 	}
+	refusal.SetHeaders(w.Header())
 	if r.Method == http.MethodPost { // by a program that uses the API
 		w.Header().Set("Content-Type", "application/json")
-		w.WriteHeader(status)
-		_ = json.NewEncoder(w).Encode(record.Problem(f)) // fails only if the client has disconnected
+		w.WriteHeader(refusal.Status)
+		_ = json.NewEncoder(w).Encode(record.Problem(refusal.Fault)) // fails only if the client has disconnected
 		return
 	}
-	http.Error(w, f.Error()+"\n"+f.Next, status)
+	http.Error(w, refusal.Fault.Error()+"\n"+refusal.Fault.Next, refusal.Status)
 }
 
 // answer answers a request for a file or folder of a ledger. rest is the escaped path in the ledger.
-func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, client api.Client, rest string) error {
-	t := &tree{Ledger: l, client: client, at: r.URL.Query().Get("at")}
-	state, err := l.Repository.Ledger().DD().Head()
-	if err == nil && client.Key != nil {
-		t.account, _, err = state.Signer(nil, keys.Public(client.Key))
-	}
-	if err == nil && ledger.MayRead(state, t.account, nil) != nil {
-		err = sync.Denied()
-	}
-	if err != nil {
-		return err
-	}
-	t.sees, t.desk = l.As(t.account), s.desk(l.Repository.Ledger().ID())
+func (s *Server) answer(w http.ResponseWriter, r *http.Request, session *gateway.Session, rest string) error {
+	t := &tree{Session: session, desk: s.desk(session.Repository.Ledger().ID()), at: r.URL.Query().Get("at")}
+	client := session.Client
 	name, err := url.PathUnescape(rest)
 	if err != nil {
 		return sync.Denied()
@@ -189,7 +170,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 	if text != "" {
 		f, ok := sqlcontract.ParseFile(text)
 		if ok {
-			ok, err = t.sees.Node(nil).Names(f.Name)
+			ok, err = t.View.Node(nil).Names(f.Name)
 		}
 		if err != nil || !ok {
 			return cmp.Or[error](err, fault.New("AG0227", "", "there is no such file"))
@@ -197,7 +178,11 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 		return t.send(w, r, f)
 	}
 	if client.Key != nil && !slices.Contains([]string{http.MethodGet, http.MethodHead, "OPTIONS", "PROPFIND"}, r.Method) {
-		if reads, err := state.OnlyReads(t.account); err != nil || reads {
+		state, err := t.Repository.Ledger().DD().Head()
+		if err != nil {
+			return err
+		}
+		if reads, err := state.OnlyReads(t.Account); err != nil || reads {
 			return cmp.Or[error](err, fault.New("AG0501", "Ask the owner for the role writer.", "you may not write here"))
 		}
 	}
@@ -219,7 +204,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 			return err
 		} else if is.IsDir() {
 			return t.list(w, r, clean(name))
-		} else if _, err := aergofs.Open(t.sees, is.(info).File); err != nil {
+		} else if _, err := aergofs.Open(t.View, is.(info).File); err != nil {
 			return err
 		}
 	case "OPTIONS", "PROPFIND":
@@ -254,15 +239,43 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, cl
 	u := *r.URL
 	u.Path, u.RawPath = strings.TrimSuffix(r.URL.Path, name)+name, ""
 	r.URL = &u
-	h := webdav.Handler{Prefix: strings.TrimSuffix(strings.TrimSuffix(u.Path, name), "/"), FileSystem: t, LockSystem: t.desk.locks, Logger: func(r *http.Request, err error) {
-		if err != nil && fault.Trouble(err) {
-			s.Failed(r.URL.Path, err)
-		} else if f := fault.Public(err); f != nil && t.source != nil { // package webdav has written only the status
-			_, _ = io.WriteString(w, "\n"+f.Error()+"\n"+f.Next)
+	h := webdav.Handler{Prefix: strings.TrimSuffix(strings.TrimSuffix(u.Path, name), "/"), FileSystem: t, LockSystem: t.desk.locks}
+	held := &heldError{ResponseWriter: w}
+	var cause error
+	h.Logger = func(_ *http.Request, err error) { cause = err }
+	h.ServeHTTP(held, r)
+	if held.status == 0 {
+		if fault.Trouble(cause) {
+			s.gateway.Failed(r.URL.Path, cause)
 		}
-	}}
-	h.ServeHTTP(w, r)
+		return nil
+	}
+	if fault.Shown(cause) != nil { // package webdav knows no such error, and has guessed a status
+		return cause
+	}
+	http.Error(w, webdav.StatusText(held.status), held.status)
 	return nil
+}
+
+// heldError holds back an error response of package webdav, which reports the cause only afterwards.
+type heldError struct {
+	http.ResponseWriter
+	status int // 0: there was no error
+}
+
+func (h *heldError) WriteHeader(status int) {
+	if status >= http.StatusBadRequest {
+		h.status = status
+		return
+	}
+	h.ResponseWriter.WriteHeader(status)
+}
+
+func (h *heldError) Write(data []byte) (int, error) {
+	if h.status != 0 {
+		return len(data), nil
+	}
+	return h.ResponseWriter.Write(data)
 }
 
 // admit makes the checks before a write that package webdav leaves out. It returns the status of a refusal, or 0.
@@ -297,12 +310,12 @@ func (t *tree) admit(r *http.Request, name string) (int, error) {
 // store stores an uploaded file, and answers with the argument value that passes the file to a call.
 func (t *tree) store(w http.ResponseWriter, r *http.Request) error {
 	is := t.Files().NewWriter()
-	f, err := is.Write(counted{r.Body, t.Room})
+	f, err := is.Write(counted{r.Body, t.Upload})
 	if err == nil {
 		err = is.Flush()
 	}
 	if err == nil {
-		err = t.Node(nil).NoteFile(t.account, f.Name)
+		err = t.Node(nil).NoteFile(t.Account, f.Name)
 	}
 	if err != nil {
 		return err
@@ -335,7 +348,7 @@ func (t *tree) send(w http.ResponseWriter, r *http.Request, f sqlcontract.File) 
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return fault.New("AG0113", "Call the action that writes the row.", "this file is a cell of a table, so WebDAV cannot change it")
 	}
-	in, err := aergofs.Open(t.sees, aergofs.File{Path: "the file", Info: files.Info{Name: f.Name, Size: f.Size}})
+	in, err := aergofs.Open(t.View, aergofs.File{Path: "the file", Info: files.Info{Name: f.Name, Size: f.Size}})
 	if err != nil {
 		return err
 	}
@@ -351,7 +364,7 @@ func (t *tree) send(w http.ResponseWriter, r *http.Request, f sqlcontract.File) 
 
 // list writes a page with the files of a folder.
 func (t *tree) list(w http.ResponseWriter, r *http.Request, name string) error {
-	list, folders, err := aergofs.Folder(r.Context(), t.sees, t.at, name)
+	list, folders, err := aergofs.Folder(r.Context(), t.View, t.at, name)
 	if err != nil {
 		return err
 	}

@@ -18,8 +18,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -58,15 +58,15 @@ func serve(t *testing.T) deals {
 	d.must(aergofs.Start(ctx, r, alice, ""))
 	d.must(r.Change(ctx, alice, dd.Grant{Role: dd.Writer, Pattern: "main", Account: keys.Account(tool)}))
 	refused := fault.New("AG0501", "", "the token may not call this")
-	s := NewServer(api.Options{
-		Find: func(path string, _ []byte) (api.Ledger, string, error) {
+	g := gateway.New(gateway.Options{
+		Find: func(path string, _ []byte) (gateway.Ledger, string, error) {
 			rest, ok := strings.CutPrefix(path, "deals")
 			if !ok {
-				return api.Ledger{}, "", sync.Denied()
+				return gateway.Ledger{}, "", sync.Denied()
 			}
-			return api.Ledger{Repository: r, Producer: alice}, rest, nil
+			return gateway.Ledger{Repository: r, Producer: alice}, rest, nil
 		},
-		Client: func(r *http.Request) (c api.Client, err error) {
+		Authenticate: func(r *http.Request) (c gateway.Client, err error) {
 			if _, err := r.Cookie("session"); err == nil {
 				c.Key, err = keys.PublicKey(tool)
 				return c, err
@@ -91,6 +91,7 @@ func serve(t *testing.T) deals {
 		},
 		Failed: func(path string, err error) { t.Errorf("%s: %v", path, err) },
 	})
+	s := NewServer(g, g.Authenticate)
 	server := httptest.NewServer(s)
 	t.Cleanup(server.Close)
 	d.url, d.server = server.URL+Prefix, s

@@ -17,23 +17,17 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/files"
-	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // tree shows the files of a ledger to one client.
 type tree struct {
-	api.Ledger
-	client  api.Client
-	account objectstore.Account
-	sees    *repo.Repository // what he may read
-	desk    *desk
-	at      string // revision
+	*gateway.Session
+	desk *desk
+	at   string // revision
 
 	seen   aergofs.File // the version for which the conditions of the request were true
 	source *info        // what the request copies or moves; nil for other requests
@@ -76,11 +70,11 @@ func clean(name string) string { return norm.NFC.String(path.Clean("/" + name)) 
 // Stat implements webdav.FileSystem.
 func (t *tree) Stat(ctx context.Context, name string) (os.FileInfo, error) {
 	name = clean(name)
-	f, err := aergofs.Find(ctx, t.sees, t.at, name)
+	f, err := aergofs.Find(ctx, t.View, t.at, name)
 	if err == nil || !fault.Is(err, "AG0227") {
 		return info{File: f}, err
 	}
-	list, folders, err := aergofs.Folder(ctx, t.sees, t.at, name)
+	list, folders, err := aergofs.Folder(ctx, t.View, t.at, name)
 	if err == nil && name != "/" && len(list)+len(folders)+len(t.emptyFolders(name)) == 0 {
 		err = &fs.PathError{Op: "stat", Path: name, Err: fs.ErrNotExist} // a list of files goes on after such an error
 	}
@@ -112,7 +106,7 @@ func (t *tree) may(action string) error {
 	if t.at != "" {
 		return fault.New("AG0501", "Leave out ?at= to write to the newest block.", "?at= shows an earlier block, which cannot be changed")
 	}
-	return t.client.May(ledger.FilesContract, action)
+	return t.Client.May(ledger.FilesContract, action)
 }
 
 // find returns the version that a call replaces. If the request has conditions, that is the one for which they were true, so
@@ -120,7 +114,7 @@ func (t *tree) may(action string) error {
 func (t *tree) find(ctx context.Context, name string) (aergofs.File, error) {
 	switch {
 	case name != t.seen.Path:
-		return aergofs.Find(ctx, t.sees, t.at, name)
+		return aergofs.Find(ctx, t.View, t.at, name)
 	case t.seen.Name.IsZero():
 		return aergofs.File{}, fault.New("AG0227", "", "there is no file %s", name)
 	}
@@ -131,7 +125,7 @@ func (t *tree) find(ctx context.Context, name string) (aergofs.File, error) {
 func (t *tree) below(ctx context.Context, name string) ([]aergofs.File, error) {
 	f, err := t.find(ctx, clean(name))
 	if fault.Is(err, "AG0227") {
-		return aergofs.Below(ctx, t.sees, t.at, clean(name))
+		return aergofs.Below(ctx, t.View, t.at, clean(name))
 	}
 	return []aergofs.File{f}, err
 }
@@ -209,18 +203,8 @@ func (t *tree) call(ctx context.Context, c repo.Call) error {
 	if err := t.may(c.Action); err != nil {
 		return err
 	}
-	st, err := t.Ask(ctx, t.client.Signer, c, "")
-	if err != nil {
-		return err
-	}
-	answers, err := t.Node(t.Producer).Accept(context.WithoutCancel(ctx), t.account, []request.Request{st.Request})
-	if err != nil {
-		return err
-	}
-	if a := answers[0]; a.Err == nil && !a.Waiting && a.Receipt.Status != sqlcontract.StatusOK {
-		return fault.New(a.Receipt.Code, "", "%s", sqlcontract.Explain(a.Receipt))
-	}
-	return answers[0].Err
+	_, err := t.Commit(ctx, c)
+	return err
 }
 
 // OpenFile implements webdav.FileSystem.
@@ -250,7 +234,7 @@ type opened struct {
 // ReadAt opens the bytes only now: a list of files has those, too, whose bytes are erased or not in this copy.
 func (o *opened) ReadAt(p []byte, at int64) (int, error) {
 	if o.in == nil {
-		in, err := aergofs.Open(o.t.sees, o.File)
+		in, err := aergofs.Open(o.t.View, o.File)
 		if err != nil {
 			return 0, err
 		}
@@ -269,7 +253,7 @@ func (o *opened) Readdir(int) (all []fs.FileInfo, err error) {
 		return nil, io.EOF
 	}
 	o.read = true
-	list, folders, err := aergofs.Folder(o.ctx, o.t.sees, o.t.at, o.Path)
+	list, folders, err := aergofs.Folder(o.ctx, o.t.View, o.t.at, o.Path)
 	for _, f := range list {
 		all = append(all, info{File: f})
 	}
@@ -308,7 +292,7 @@ func (t *tree) create(ctx context.Context, name string) (webdav.File, error) {
 			err = w.Flush()
 		}
 		if err == nil {
-			err = t.Node(nil).NoteFile(t.account, f.Name)
+			err = t.Node(nil).NoteFile(t.Account, f.Name)
 		}
 		c.Info = f
 		_ = from.CloseWithError(err) // it returns nil
@@ -319,7 +303,7 @@ func (t *tree) create(ctx context.Context, name string) (webdav.File, error) {
 
 // ReadFrom is how all bytes come: from the client, or from the file that he copies.
 func (c *created) ReadFrom(from io.Reader) (int64, error) {
-	n, err := io.Copy(c.to, counted{from, c.t.Room})
+	n, err := io.Copy(c.to, counted{from, c.t.Upload})
 	c.cut = err != nil
 	return n, err
 }

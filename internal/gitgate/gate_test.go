@@ -24,8 +24,8 @@ import (
 	"github.com/go-git/go-git/v5"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/gitgate"
 	"github.com/aergo-git/aergo-git/internal/seed"
 	"github.com/aergo-git/aergo-git/keys"
@@ -78,18 +78,18 @@ func newWorld(t *testing.T) *world {
 		t.Fatal(err)
 	}
 	w.Repository = r
-	w.git = gitgate.NewServer(api.Options{
-		Find: func(string, []byte) (api.Ledger, string, error) {
-			return api.Ledger{Repository: r, Producer: key}, "/", nil
+	w.git = gitgate.NewServer(gateway.New(gateway.Options{
+		Find: func(string, []byte) (gateway.Ledger, string, error) {
+			return gateway.Ledger{Repository: r, Producer: key}, "/", nil
 		},
-		Client: func(r *http.Request) (api.Client, error) {
+		Authenticate: func(r *http.Request) (gateway.Client, error) {
 			if r.Header.Get("Who") == "erin" {
-				return api.Client{Key: erin.Public().(ed25519.PublicKey)}, nil
+				return gateway.Client{Key: erin.Public().(ed25519.PublicKey)}, nil
 			}
-			return api.Client{Key: key.Public().(ed25519.PublicKey)}, nil
+			return gateway.Client{Key: key.Public().(ed25519.PublicKey)}, nil
 		},
 		Failed: func(path string, err error) { t.Errorf("%s: %v", path, err) },
-	})
+	}))
 	s := httptest.NewServer(w.git)
 	t.Cleanup(func() {
 		s.Close()

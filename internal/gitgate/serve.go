@@ -17,9 +17,9 @@ import (
 
 	"github.com/go-git/go-git/v5/plumbing/format/pktline"
 
-	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fair"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -27,8 +27,6 @@ import (
 const (
 	// maxRequest is the longest request, in bytes. Git names about 50 bytes for each commit that it has.
 	maxRequest = 8 << 20
-	// mostTurns is how many requests of one address are answered at the same time. The others wait.
-	mostTurns = 8
 	// patience is how long a client may take to send its request, and to read each part of the answer.
 	patience = 2 * time.Minute
 	// mostPrefixes is how many ref prefixes a client may send. A client that sends more gets all refs, as from Git's own server.
@@ -38,17 +36,15 @@ const (
 // Server answers git clone and git fetch, by protocol version 2 (https://git-scm.com/docs/protocol-v2), and versions 0 and 1
 // for older clients.
 type Server struct {
-	api.Options
-
-	turns *fair.Turns
+	gateway *gateway.Gateway
 
 	mu   gosync.Mutex
 	kept map[string]func() error // functions that close the gates kept open by keep
 }
 
-// NewServer returns a server for the ledgers of an API.
-func NewServer(o api.Options) *Server {
-	return &Server{Options: o, turns: fair.NewTurns(mostTurns), kept: map[string]func() error{}}
+// NewServer returns a server for the ledgers of a gateway.
+func NewServer(g *gateway.Gateway) *Server {
+	return &Server{gateway: g, kept: map[string]func() error{}}
 }
 
 // Is tells whether a request comes from Git. The path is not enough: info/refs is also the page of a table refs in a contract
@@ -80,7 +76,7 @@ func (s *Server) Close() (err error) {
 }
 
 // keep leaves the gate of a ledger open for the next request, except on a host, which closes idle ledgers.
-func (s *Server) keep(l api.Ledger) error {
+func (s *Server) keep(l gateway.Ledger) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if l.Done != nil || s.kept[l.Dir()] != nil {
@@ -96,7 +92,7 @@ func (s *Server) keep(l api.Ledger) error {
 
 // Sign signs the tags of a ledger's heads, at most once a minute for each branch, so that other copies get them although no Git
 // client asks here. It does nothing until Git has been used with this copy, because a tag needs the commits of all blocks.
-func (s *Server) Sign(ctx context.Context, l api.Ledger) (err error) {
+func (s *Server) Sign(ctx context.Context, l gateway.Ledger) (err error) {
 	if _, err := os.Stat(l.Node(nil).GitDir()); err != nil || l.Producer == nil {
 		return nil
 	}
@@ -128,39 +124,25 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeError(w, asked, errors.New("a ledger takes no commits. To call an action: aergo call. To send blocks: aergo push"))
 		return
 	}
-	leave, err := s.turns.Take(r.Context(), fair.Sender(r))
+	slot, err := s.gateway.Acquire(r.Context(), fair.Sender(r))
 	if err != nil {
 		return // the client has left
 	}
-	defer leave()
-	client, err := s.Client(r)
-	var l api.Ledger
+	defer slot.Release()
+	client, err := s.gateway.Authenticate(r)
 	if err == nil {
-		var rest string
-		if l, rest, err = s.Find(place+"/", client.Key); err == nil && strings.Trim(rest, "/") != "" {
-			err = sync.Denied() // it is the path of a page
-		}
-	}
-	if l.Done != nil {
-		defer l.Done()
-	}
-	if err == nil {
-		err = s.answer(w, r, l, client.Key, service)
+		err = s.answer(w, r, client, place, service)
 	}
 	if err == nil || r.Context().Err() != nil {
 		return
 	}
-	f := fault.Of(err)
-	switch {
-	case f == nil || fault.Local(err) || fault.Trouble(err):
-		s.Failed(place, err)
-		err = errors.New("the server has a problem; the reason is in its log")
-	case client.Key == nil && strings.HasPrefix(f.ID, "AG05"), f.ID == "AG0803": // Git asks for a password only then
-		w.Header().Set("WWW-Authenticate", `Basic realm="aergo-git", charset="UTF-8"`)
-		http.Error(w, f.Error(), http.StatusUnauthorized)
+	refusal := s.gateway.Refuse(place, client, err).Challenge(client)
+	if refusal.Status == http.StatusUnauthorized {
+		refusal.SetHeaders(w.Header())
+		http.Error(w, refusal.Fault.Error(), refusal.Status)
 		return
 	}
-	writeError(w, asked, err)
+	writeError(w, asked, refusal.Fault)
 }
 
 // writeError sends an error with status 200, because Git does not show the body of an answer with another status.
@@ -171,11 +153,17 @@ func writeError(w http.ResponseWriter, service string, err error) {
 	_ = pktline.NewEncoder(w).Encodef("ERR %s\n", err)
 }
 
-func (s *Server) answer(w http.ResponseWriter, r *http.Request, l api.Ledger, key []byte, service string) (err error) {
-	what, err := l.Node(l.Producer).Readable(key)
-	if f := fault.Of(err); f != nil && f.ID == "AG0501" {
-		return sync.Denied() // as if there was no ledger
+func (s *Server) answer(w http.ResponseWriter, r *http.Request, client gateway.Client, place, service string) (err error) {
+	session, rest, err := s.gateway.Open(client, place+"/")
+	if err != nil {
+		return err
 	}
+	defer session.Close()
+	if strings.Trim(rest, "/") != "" { // it is the path of a page
+		return sync.Denied()
+	}
+	l := session.Ledger
+	what, err := l.Node(l.Producer).Readable(client.Key)
 	if err != nil {
 		return err
 	}

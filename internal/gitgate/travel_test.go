@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/api"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/gitgate"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -39,7 +39,7 @@ func TestSignedTagsTravel(t *testing.T) {
 		return c
 	}
 	w.call("", "add", map[string]any{"from": 0, "to": 3})
-	producer := api.Ledger{Repository: w.Repository, Producer: w.key}
+	producer := gateway.Ledger{Repository: w.Repository, Producer: w.key}
 	must(w.git.Sign(ctx, producer))
 	if _, err := os.Stat(w.Node(nil).GitDir()); err == nil {
 		t.Error("a ledger makes commits, although nobody uses Git")
@@ -52,11 +52,13 @@ func TestSignedTagsTravel(t *testing.T) {
 	second, _, err := repo.Clone(ctx, filepath.Join(w.home, "second"), w.Ledger().ID(), from(first, nil), repo.FetchOptions{}, repo.Options{})
 	must(err)
 	defer second.Close()
-	door := gitgate.NewServer(api.Options{
-		Find:   func(string, []byte) (api.Ledger, string, error) { return api.Ledger{Repository: second}, "/", nil },
-		Client: func(*http.Request) (api.Client, error) { return api.Client{Key: reader}, nil },
-		Failed: func(path string, err error) { t.Errorf("%s: %v", path, err) },
-	})
+	door := gitgate.NewServer(gateway.New(gateway.Options{
+		Find: func(string, []byte) (gateway.Ledger, string, error) {
+			return gateway.Ledger{Repository: second}, "/", nil
+		},
+		Authenticate: func(*http.Request) (gateway.Client, error) { return gateway.Client{Key: reader}, nil },
+		Failed:       func(path string, err error) { t.Errorf("%s: %v", path, err) },
+	}))
 	defer door.Close()
 	mirror := httptest.NewServer(door)
 	defer mirror.Close()

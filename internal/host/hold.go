@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	answers "github.com/aergo-git/aergo-git/sync"
@@ -88,8 +89,11 @@ func (h *Host) Stay(place string, key []byte) (r *repo.Repository, again func() 
 		now := threadTime()
 		h.used(place, l.who, now-l.began)
 		l.began = now
-		if he, _, err := h.index.readers(place, key); err != nil || !he || Bars(h.dir(place), key) {
+		if he, _, err := h.index.readers(place, key); err != nil || !he {
 			return cmp.Or(err, answers.Denied())
+		}
+		if err := gateway.CheckBan(h.dir(place), l.who); err != nil {
+			return err
 		}
 		if busy := h.charge(place, l.who); busy != nil {
 			return busy

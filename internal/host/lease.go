@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	answers "github.com/aergo-git/aergo-git/sync"
@@ -149,8 +150,11 @@ func (l *lease) open(key []byte) (*repo.Repository, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !he && !all || Bars(l.h.dir(l.place), key) {
+	if !he && !all {
 		return nil, answers.Denied()
+	}
+	if err := gateway.CheckBan(h.dir(l.place), accountOf(key)); err != nil { // before the request counts against the quota
+		return nil, err
 	}
 	if he {
 		l.who = accountOf(key)
@@ -169,6 +173,9 @@ func (l *lease) open(key []byte) (*repo.Repository, error) {
 		if he, all, err = h.index.readers(l.place, key); err != nil || !he && !all {
 			return nil, cmp.Or(err, answers.Denied())
 		}
+	}
+	if _, err := gateway.Identify(is.r, key); err != nil { // the key may sign for another account, which is banned
+		return nil, err
 	}
 	return is.r, nil
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	answers "github.com/aergo-git/aergo-git/sync"
@@ -70,7 +71,7 @@ func onlyCache(dir string) bool {
 			return false
 		}
 	}
-	banned, err := Banned(dir)
+	banned, err := gateway.Banned(dir)
 	list, e := os.ReadDir(dir)
 	return err == nil && e == nil && len(banned) == 0 && len(list) == 1
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -41,7 +42,7 @@ func FuzzStatement(f *testing.F) {
 	if _, err := r.Exec(f.Context(), key, "", "CREATE TABLE t (a INT PRIMARY KEY, b TEXT)"); err != nil {
 		f.Fatal(err)
 	}
-	s := New(Options{Repository: r, Producer: key, Name: "ledger", Log: slog.New(slog.DiscardHandler)})
+	s := New(Options{Gateway: gateway.New(gateway.Options{}), Ledger: gateway.Ledger{Repository: r, Producer: key}, Name: "ledger", Log: slog.New(slog.DiscardHandler)})
 	f.Fuzz(func(t *testing.T, sql string) {
 		conn, other := net.Pipe()
 		defer func() { _, _ = conn.Close(), other.Close() }()

@@ -14,7 +14,6 @@ type absent struct{ Hosted }
 
 func (absent) Name() string                    { return "shop" }
 func (absent) User(string) (User, bool, error) { return User{}, false, nil }
-func (absent) Close()                          {}
 
 // The salt of an unknown user varies as that of a real one: with the ledger, and not with the branch.
 func TestSaltOfNobody(t *testing.T) {

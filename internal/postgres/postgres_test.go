@@ -21,6 +21,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/postgres"
 	"github.com/aergo-git/aergo-git/internal/token"
 	"github.com/aergo-git/aergo-git/keys"
@@ -92,7 +93,7 @@ func serve(t testing.TB, r *repo.Repository) *market {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := postgres.New(postgres.Options{Repository: r, Producer: keyOf("alice"), Name: "market", Log: slog.New(slog.NewTextHandler(t.Output(), nil)), User: func(name string) (postgres.User, bool, error) {
+	s := postgres.New(postgres.Options{Gateway: gateway.New(gateway.Options{}), Ledger: gateway.Ledger{Repository: r, Producer: keyOf("alice")}, Name: "market", Log: slog.New(slog.NewTextHandler(t.Output(), nil)), User: func(name string) (postgres.User, bool, error) {
 		may := token.Token{Name: name, Calls: []string{"shop.sell", "shop.stock_of", "shop.*"}}.May
 		if name == "agent" {
 			may = token.Token{Calls: []string{token.All}}.May

@@ -24,10 +24,9 @@ import (
 	"github.com/xdg-go/scram"
 
 	"github.com/aergo-git/aergo-git/internal/fair"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/token"
 	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/repo"
 )
 
 // User is an account that can log in.
@@ -37,14 +36,19 @@ type User struct {
 	May   func(contract, action string) error // returns an error if the user may not call the action
 }
 
+func (u User) client() (gateway.Client, error) {
+	public, err := keys.PublicKey(u.Key)
+	return gateway.Client{Key: public, Signer: u.Key, May: u.May}, err
+}
+
 // Options configure a Server.
 type Options struct {
-	Repository *repo.Repository
-	Producer   crypto.Signer // makes blocks from the users' writes; nil: requests wait for their producer
-	Name       string        // of the ledger: the database of its main branch
+	Gateway *gateway.Gateway
+	Ledger  gateway.Ledger
+	Name    string // of the ledger: the database of its main branch
 	// User finds a user. The client is not told whether the name or the password was wrong.
 	User func(name string) (User, bool, error)
-	// Host is set if the server has many ledgers. Then it replaces the fields above for the database that a client names.
+	// Host is set if the server has many ledgers. Then it replaces Ledger, Name and User for the database that a client names.
 	Host func(database string) Hosted
 	// Secret is the seed of the fake logins for unknown users. It must be the same after a restart, as the real logins are.
 	Secret []byte
@@ -58,9 +62,7 @@ type Options struct {
 type Hosted interface {
 	Name() string
 	User(name string) (User, bool, error)
-	Open() (*repo.Repository, error) // after the login
-	Again() error                    // before each statement
-	Close()
+	Open() (gateway.Ledger, error) // after the login
 }
 
 const (
@@ -79,9 +81,10 @@ const (
 type Server struct {
 	Options
 
+	connections fair.Places
+
 	mu       sync.Mutex
 	sessions map[uint32]*session // by process id, which is what cancels a query
-	from     map[string]int      // number of connections by address
 	last     uint32
 }
 
@@ -91,7 +94,7 @@ func New(o Options) *Server {
 		o.TLS = o.TLS.Clone()
 		o.TLS.NextProtos = []string{"postgresql"}
 	}
-	return &Server{Options: o, sessions: map[uint32]*session{}, from: map[string]int{}}
+	return &Server{Options: o, sessions: map[uint32]*session{}, connections: fair.Places{Limit: mostSessions}}
 }
 
 // Serve answers the clients of a listener until ctx ends.
@@ -120,27 +123,6 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	}
 }
 
-// enter counts a connection. It gives false if its address has its share already.
-func (s *Server) enter(from string) (leave func(), ok bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	total := 0
-	for _, n := range s.from {
-		total += n
-	}
-	if s.from[from] >= fair.Share(s.from[from], total, mostSessions) {
-		return nil, false
-	}
-	s.from[from]++
-	return func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if s.from[from]--; s.from[from] == 0 {
-			delete(s.from, from)
-		}
-	}, true
-}
-
 var asksReadOnly = regexp.MustCompile(`(?i)default[-_]transaction[-_]read[-_]only[:=](\w+)`)
 
 // answer serves one client. A panic ends only this session.
@@ -155,7 +137,7 @@ func (s *Server) answer(ctx context.Context, conn net.Conn) (err error) {
 	_ = conn.SetDeadline(time.Now().Add(loginTime))
 	c := &session{Server: s, Options: s.Options, prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*answer{}}
 	c.speak(conn)
-	leave, ok := s.enter(fair.Client(conn.RemoteAddr().String()))
+	leave, ok := s.connections.Enter(conn.RemoteAddr().String())
 	if !ok {
 		return c.refuse("53300", "too many connections", "Close some, or try again later.")
 	}
@@ -169,14 +151,20 @@ func (s *Server) answer(ctx context.Context, conn net.Conn) (err error) {
 	if s.Host != nil {
 		place = database
 		c.hosted = s.Host(database)
-		defer c.hosted.Close()
 		c.Name, c.User, database = c.hosted.Name(), c.hosted.User, c.hosted.Name()
 	}
 	if err := c.login(place, user); err != nil {
 		return err
 	}
 	c.SetMaxBodyLen(maxMessage)
-	if err := c.open(database, user); err != nil {
+	if c.hosted != nil {
+		c.Ledger, err = c.hosted.Open()
+		defer c.Ledger.Done()
+	}
+	if err == nil {
+		err = c.open(database, user)
+	}
+	if err != nil {
 		c.fail(err)
 		return errors.Join(err, c.Flush())
 	}
@@ -294,7 +282,7 @@ func (s *Server) nobody(name string) token.Login {
 	return token.Login{KeyFactors: scram.KeyFactors{Salt: salt, Iters: token.Iterations}, StoredKey: of("stored"), ServerKey: of("server")}
 }
 
-// admit checks that the user still has access. The token or the role may have been revoked since the last statement.
+// admit checks that the user still has access. The token or the role may have been revoked, or the account banned, since the last statement.
 func (c *session) admit() error {
 	user, known, err := c.User(c.name)
 	if err != nil {
@@ -304,38 +292,36 @@ func (c *session) admit() error {
 		return c.refuse("28000", "the token "+c.name+" is no longer valid", "aergo token new NAME")
 	}
 	c.user = user
-	if c.hosted != nil {
-		if err := c.hosted.Again(); err != nil {
-			c.fail(err)
-			return errors.Join(err, c.Flush())
-		}
+	client, err := user.client()
+	if err == nil {
+		err = c.gate.Renew(client)
+	}
+	if err != nil {
+		c.fail(err)
+		return errors.Join(err, c.Flush())
 	}
 	return nil
 }
 
-// open finds the revision that a database name stands for.
-func (c *session) open(database, user string) (err error) {
-	if c.hosted != nil {
-		if c.Repository, err = c.hosted.Open(); err != nil {
-			return err
-		}
+// inSlot runs fn when the client's address has a free slot.
+func (c *session) inSlot(ctx context.Context, fn func() error) (err error) {
+	if c.gate.Slot, err = c.Gateway.Acquire(ctx, fair.Client(c.conn.RemoteAddr().String())); err != nil {
+		return err
 	}
-	public, err := keys.PublicKey(c.user.Key)
+	defer c.gate.Slot.Release()
+	return fn()
+}
+
+// open admits the user, and finds the revision that a database name stands for.
+func (c *session) open(database, user string) error {
+	client, err := c.user.client()
 	if err != nil {
 		return err
 	}
-	account, err := c.Repository.Ledger().AccountFor(keys.Public(public))
-	if err != nil {
+	if c.gate, err = gateway.Attach(c.Ledger, client); err != nil {
 		return err
 	}
-	state, err := c.Repository.Ledger().DD().Head()
-	if err != nil {
-		return err
-	}
-	if err := ledger.MayRead(state, account, nil); err != nil {
-		return err
-	}
-	c.account, c.sees = account, c.Repository.As(account)
+	c.Repository, c.account, c.sees = c.gate.Repository, c.gate.Account, c.gate.View
 	if database == user { // what clients send if nobody has named one
 		database = c.Name
 	}

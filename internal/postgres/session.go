@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -26,12 +27,14 @@ type session struct {
 	Options // of the server, or of its ledger on a host
 	hosted  Hosted
 	*pgproto3.Backend
-	conn    net.Conn
-	out     *bufio.Writer
-	name    string // of the user
-	user    User
-	account objectstore.Account
-	sees    *repo.Repository // the view that the account may read
+	conn       net.Conn
+	out        *bufio.Writer
+	name       string // of the user
+	user       User
+	gate       *gateway.Session
+	Repository *repo.Repository
+	account    objectstore.Account
+	sees       *repo.Repository // the view that the account may read
 
 	database string
 	branch   string            // or the id of a block
@@ -101,7 +104,7 @@ func (c *session) during(ctx context.Context, fn func() error) error {
 	life, end := c.life, c.end
 	c.timer = time.AfterFunc(statementTime, func() { end(errSlow) })
 	c.mu.Unlock()
-	err := fn()
+	err := c.inSlot(life, fn)
 	c.timer.Stop()
 	if err != nil && life.Err() != nil {
 		return context.Cause(life)
@@ -476,6 +479,7 @@ func (e *sqlError) Error() string { return e.what }
 var states = map[string]string{
 	"AG0106": "42601", "AG0107": "25006", "AG0203": "42P01", "AG0222": "42883", "AG0305": "42703", "AG0403": "22023", "AG0402": "42501",
 	"AG0410": "P0001", "AG0411": "23514", "AG0412": "23505", "AG0413": "23502", "AG0414": "23503", "AG0444": "40001", "AG0445": "0A000",
+	"AG0808": "40003", "AG0809": "57P03",
 	"AG01": "22023", "AG02": "3D000", "AG03": "42000", "AG04": "22000", "AG05": "42501", "AG07": "55000", "AG09": "58000",
 }
 

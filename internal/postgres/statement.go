@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -9,10 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/preview"
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -321,28 +317,9 @@ func (c *session) write(verb, text string, args []any) (*answer, error) {
 
 // submit signs a call, and waits for its block.
 func (c *session) submit(verb string, call repo.Call) (*answer, error) {
-	if err := c.user.May(call.Contract, call.Action); err != nil {
-		return nil, err
-	}
-	st, err := c.Repository.Ask(c.life, c.user.Key, call, "")
+	res, err := c.gate.Commit(c.life, call)
 	if err != nil {
 		return nil, err
-	}
-	producer := preview.Producer(c.Repository, c.Producer, c.user.Key, c.branch)
-	answers, err := c.Repository.Node(producer).Accept(context.WithoutCancel(c.life), c.account, []request.Request{st.Request})
-	if err != nil {
-		return nil, err
-	}
-	res := answers[0]
-	switch {
-	case res.Err != nil:
-		return nil, res.Err
-	case res.Waiting:
-		c.Send(&pgproto3.NoticeResponse{Severity: "NOTICE", SeverityUnlocalized: "NOTICE", Code: "00000", Message: "the call waits for the producer of the branch"})
-		return said(tagOf(verb, 0)), nil
-	}
-	if r := res.Receipt; r.Status != sqlcontract.StatusOK {
-		return nil, fault.New(r.Code, "No row changed. The ledger records the attempt: aergo show "+res.Transaction.Short(), "%s", sqlcontract.Explain(r))
 	}
 	if verb == "CALL" || len(res.Receipt.Columns) > 0 {
 		a, err := c.rows(sqlcontract.Answer{Columns: res.Receipt.Columns, Rows: res.Receipt.Rows}.Result(c.life), verb)

@@ -3,14 +3,12 @@ package web
 import (
 	"errors"
 	"io"
-	"net/http"
 	"net/url"
 	"path"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/aergofs"
-	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
@@ -159,14 +157,4 @@ func (v *visit) Folders(name string) (list []struct{ Name, At string }) {
 // Bytes returns the address of the bytes of a file, as of a revision.
 func (v *visit) Bytes(name, at string) string {
 	return address("/-/files"+v.Place+name, url.Values{}, at)
-}
-
-// Visitor identifies the sender of a request, as Client does, and also accepts browser sessions. A session is read-only: it has
-// no signing key.
-func (p *Pages) Visitor(r *http.Request) (api.Client, error) {
-	if r.Header.Get("Authorization") != "" {
-		return p.Client(r)
-	}
-	key, err := p.key(r)
-	return api.Client{Key: key}, err
 }

@@ -10,9 +10,6 @@ const (
 	// nothing, so each answer waits for the next beat.
 	beat = 5 * time.Millisecond
 
-	// mostTurns is how many pages of one address are made at the same time. The others wait.
-	mostTurns = 8
-
 	// logLines, tableLines and lifeLines are how many blocks, rows, and changes of one row or file a page shows. rowLines is how
 	// many changed rows it shows.
 	logLines   = 60

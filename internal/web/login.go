@@ -16,15 +16,14 @@ import (
 // logins adds the handlers for company logins, from a browser or from aergo login. Each request needs a session, which proves
 // possession of a key.
 func (p *Pages) logins(mux *http.ServeMux) {
-	turns := fair.NewTurns(mostTurns)
 	step := func(do func(ctx context.Context, key []byte, body *json.Decoder) (any, error)) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
 			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(patience))
-			leave, err := turns.Take(r.Context(), fair.Sender(r))
+			slot, err := p.Acquire(r.Context(), fair.Sender(r))
 			if err != nil {
 				return // the client has disconnected
 			}
-			defer leave()
+			defer slot.Release()
 			key, err := p.proven(r)
 			var answer any
 			if err == nil {
@@ -43,7 +42,7 @@ func (p *Pages) logins(mux *http.ServeMux) {
 				fallthrough
 			default:
 				if f != nil && f.ID == "AG0807" {
-					time.Sleep(guess) // hold the client's turn, to slow down password guessing
+					time.Sleep(guess) // hold the client's slot, to slow down password guessing
 				}
 				answer = record.Problem(err)
 				w.WriteHeader(http.StatusForbidden)
@@ -85,7 +84,7 @@ func (p *Pages) proven(r *http.Request) ([]byte, error) {
 	if c, err := r.Cookie(cookieOf(r)); err == nil && r.Header.Get("Authorization") == "" {
 		r.Header.Set("Authorization", "Bearer "+c.Value)
 	}
-	c, err := p.Client(r)
+	c, err := p.Authenticate(r)
 	if err == nil && (c.Key == nil || c.Signer != nil) {
 		err = fault.New("AG0803", "Load the page again.", "only a device with a key of its own can log in")
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/api"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/login"
 	"github.com/aergo-git/aergo-git/internal/logintest"
 	"github.com/aergo-git/aergo-git/keys"
@@ -33,7 +33,7 @@ func TestWhoMayLogIn(t *testing.T) {
 	o.Login = door
 	var logged error
 	o.Failed = func(_ string, err error) { logged = err }
-	o.Client = func(r *http.Request) (c api.Client, err error) {
+	o.Authenticate = func(r *http.Request) (c gateway.Client, err error) {
 		if name, _, ok := r.BasicAuth(); ok {
 			c.Signer = keyOf(name)
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -79,19 +80,20 @@ func (p *Pages) invited(r *http.Request) []byte {
 	return p.opened[c.Value]
 }
 
-// key returns the public key of a visitor, or nil. The visitor is identified by a cookie or by the name and secret of a token.
-func (p *Pages) key(r *http.Request) ([]byte, error) {
-	if c, err := r.Cookie(cookieOf(r)); err == nil && r.Header.Get("Authorization") == "" {
-		if key := p.invited(r); key != nil {
-			return key, nil
-		}
-		r.Header.Set("Authorization", "Bearer "+c.Value)
-		client, err := p.Client(r)
-		if err != nil {
-			return nil, nil //nolint:nilerr // the session has ended, so he sees what everybody does
-		}
-		return client.Key, nil
+// Visitor identifies the sender of a request, as the gateway does, and also accepts the cookie of a browser session. Such a
+// session is read-only: it has no signing key.
+func (p *Pages) Visitor(r *http.Request) (gateway.Client, error) {
+	c, err := r.Cookie(cookieOf(r))
+	if err != nil || r.Header.Get("Authorization") != "" {
+		return p.Authenticate(r)
 	}
-	c, err := p.Client(r)
-	return c.Key, err
+	if key := p.invited(r); key != nil {
+		return gateway.Client{Key: key}, nil
+	}
+	r.Header.Set("Authorization", "Bearer "+c.Value)
+	client, err := p.Authenticate(r)
+	if err != nil {
+		return gateway.Client{}, nil //nolint:nilerr // the session has ended, so the visitor sees what everybody does
+	}
+	return client, nil
 }

@@ -13,11 +13,10 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/clients"
-	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fair"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/login"
 	"github.com/aergo-git/aergo-git/internal/record"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -26,7 +25,7 @@ import (
 
 // Options say what a Handler shows.
 type Options struct {
-	api.Options // Find, Client and Failed
+	*gateway.Gateway
 	// Greeted returns a session token if the request proves possession of a key.
 	Greeted func(w http.ResponseWriter, r *http.Request) ([]byte, error)
 	// Server is the pin of the server's certificate in hexadecimal digits, or empty.
@@ -47,7 +46,7 @@ type visit struct {
 	context.Context
 	*ledger.Ledger // as the visitor may read it
 	repo           *repo.Repository
-	served         api.Ledger
+	served         gateway.Ledger
 	r              *http.Request
 	began          time.Time           // see beat
 	Place          string              // address of the ledger, without a slash at its end
@@ -112,7 +111,6 @@ type Pages struct {
 // New makes the pages. They answer all paths that no other handler serves.
 func New(o Options) *Pages {
 	p := &Pages{Options: o, invitations: invitations{links: map[string][]byte{}, opened: map[string][]byte{}}}
-	turns := fair.NewTurns(mostTurns)
 	inside := http.NewServeMux()
 	for pattern, show := range pages {
 		inside.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -138,18 +136,29 @@ func New(o Options) *Pages {
 		r.Body = http.MaxBytesReader(w, r.Body, mostProof)
 		ctx, cancel := context.WithTimeout(r.Context(), patience)
 		defer cancel()
-		leave, err := turns.Take(ctx, fair.Sender(r))
+		slot, err := p.Acquire(ctx, fair.Sender(r))
 		if err != nil {
 			return // the visitor has left
 		}
-		defer leave()
-		if r.Method == http.MethodPost { // a slow sender must not hold its turn
+		defer slot.Release()
+		if r.Method == http.MethodPost { // a slow sender must not hold its slot
 			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(patience))
 		}
-		v, done, err := p.enter(ctx, r)
-		defer done()
+		client, err := p.Visitor(r)
+		if err != nil { // the visitor gets the page on which to log in
+			p.refuse(w, r, client, sync.Denied())
+			return
+		}
+		asked := strings.TrimPrefix(r.URL.EscapedPath(), "/")
+		session, rest, err := p.Open(client, asked)
 		if err != nil {
-			p.refuse(w, r, err)
+			p.refuse(w, r, client, err)
+			return
+		}
+		defer session.Close()
+		v, err := p.visit(ctx, session, strings.TrimSuffix(asked, rest), rest)
+		if err != nil {
+			p.refuse(w, r, client, err)
 			return
 		}
 		u := *r.URL
@@ -190,35 +199,12 @@ func cached(next http.Handler) http.Handler {
 	})
 }
 
-// enter finds the ledger and the view that the visitor may read.
-func (p *Pages) enter(ctx context.Context, r *http.Request) (v *visit, done func(), err error) {
-	done = func() {}
-	key, err := p.key(r)
-	if err != nil {
-		return nil, done, sync.Denied()
+// visit starts a visit to a ledger. place and rest are the parts of the escaped path.
+func (p *Pages) visit(ctx context.Context, s *gateway.Session, place, rest string) (v *visit, err error) {
+	v = &visit{
+		Context: ctx, Ledger: s.View.Ledger(), repo: s.View, served: s.Ledger, Options: p.Options,
+		Place: "/" + place, Account: s.Account, Address: p.Clone(place, s.View.Ledger().ID()),
 	}
-	asked := strings.TrimPrefix(r.URL.EscapedPath(), "/")
-	found, rest, err := p.Find(asked, key)
-	if found.Done != nil {
-		done = found.Done
-	}
-	if err != nil {
-		return nil, done, err
-	}
-	state, err := found.Ledger().DD().Head()
-	v = &visit{Context: ctx, r: r, Place: "/" + strings.TrimSuffix(asked, rest), served: found, Options: p.Options}
-	if err == nil && key != nil {
-		v.Account, _, err = state.Signer(nil, keys.Public(key))
-	}
-	if err != nil {
-		return nil, done, err
-	}
-	if ledger.MayRead(state, v.Account, nil) != nil {
-		return nil, done, sync.Denied()
-	}
-	v.repo = found.As(v.Account)
-	v.Ledger = v.repo.Ledger()
-	v.Address = p.Clone(strings.TrimPrefix(v.Place, "/"), v.ID())
 	v.Path, err = url.PathUnescape(rest)
 	if v.format = path.Ext(v.Path); v.format != ".json" && v.format != ".csv" && v.format != ".proof" {
 		v.format = ""
@@ -226,5 +212,5 @@ func (p *Pages) enter(ctx context.Context, r *http.Request) (v *visit, done func
 	if v.Path = strings.TrimSuffix(v.Path, v.format); v.Path == "" || v.Path == "/index" {
 		v.Path = "/"
 	}
-	return v, done, err
+	return v, err
 }

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/keys"
@@ -56,16 +56,15 @@ func open(t testing.TB) *shop {
 	t.Cleanup(func() { _ = r.Close() })
 	s := &shop{TB: t, Repository: r}
 	s.pages = New(Options{
-		Options: api.Options{
-			Find: func(path string, key []byte) (api.Ledger, string, error) {
+		Gateway: gateway.New(gateway.Options{
+			Find: func(path string, key []byte) (gateway.Ledger, string, error) {
 				if place, rest, _ := strings.Cut(path, "/"); place == "shop" {
-					return api.Ledger{Repository: r, Producer: keyOf("alice")}, "/" + rest, nil
+					return gateway.Ledger{Repository: r, Producer: keyOf("alice")}, "/" + rest, nil
 				}
-				return api.Ledger{}, "", sync.Denied()
+				return gateway.Ledger{}, "", sync.Denied()
 			},
-			Client: func(*http.Request) (api.Client, error) { return api.Client{}, nil },
 			Failed: func(path string, err error) { t.Errorf("%s: %v", path, err) },
-		},
+		}),
 		Clone: func(place string, _ objectstore.Hash) string { return "https://host/" + place },
 		Copies: func(_ *ledger.Ledger, who func(objectstore.Account) string) ([]record.Copy, error) {
 			return []record.Copy{{Name: who(keys.Account(keyOf("bob"))), Address: "10.9.8.7", Follower: true}}, nil
@@ -212,7 +211,7 @@ func TestPages(t *testing.T) {
 // TestSessions has links and cookies that do not count any more.
 func TestSessions(t *testing.T) {
 	s := open(t)
-	s.pages.Client = func(r *http.Request) (c api.Client, err error) {
+	s.pages.Authenticate = func(r *http.Request) (c gateway.Client, err error) {
 		if r.Header.Get("Authorization") != "" {
 			err = fault.New("AG0803", "", "the session has expired")
 		}

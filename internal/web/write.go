@@ -3,9 +3,7 @@ package web
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -14,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
@@ -99,19 +97,14 @@ func awaitBeat(began time.Time) {
 
 // problem writes an error into the answer, and returns its status. The visitor gets no details of an internal error.
 func (v *visit) problem(text *bytes.Buffer, kind *string, p page, err error) int {
-	status, f := http.StatusBadRequest, fault.Of(err)
-	switch {
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		status, err = http.StatusServiceUnavailable, fault.New("AG0804", "Ask for less.", "this page takes too long")
-	case f == nil || f.ID[:4] == "AG09" || fault.Trouble(err):
-		v.Failed(v.Place+v.Path, err)
-		status, err = http.StatusInternalServerError, fault.New("AG0904", "Try again later. The reason is in the log of the server.", "the server has a problem")
-	case f.ID[:4] == "AG02" || f.ID == "AG0401":
-		status = http.StatusNotFound
-	case f.ID[:4] == "AG05":
+	refusal := v.Refuse(v.Place+v.Path, gateway.Client{}, err)
+	status, why := refusal.Status, record.Problem(refusal.Fault)
+	switch status {
+	case http.StatusUnauthorized: // a browser would ask for a password
 		status = http.StatusForbidden
+	case http.StatusConflict, http.StatusUnprocessableEntity, http.StatusBadGateway:
+		status = http.StatusBadRequest
 	}
-	why := record.Problem(err)
 	if v.format != "" {
 		*kind = "application/json"
 		_ = record.Write(text, record.ErrorDocument{Error: *why})
@@ -139,10 +132,10 @@ func placeIn(path string) string {
 }
 
 // refuse answers if the path has no ledger that the visitor may read. Missing and hidden ledgers look the same.
-func (p *Pages) refuse(w http.ResponseWriter, r *http.Request, err error) {
-	if fault.Of(err) != sync.Denied() {
-		p.Failed(r.URL.Path, err)
-		http.Error(w, "The server has a problem. Try again later.", http.StatusInternalServerError)
+func (p *Pages) refuse(w http.ResponseWriter, r *http.Request, client gateway.Client, err error) {
+	if refusal := p.Refuse(r.URL.Path, client, err); refusal.Fault != sync.Denied() {
+		refusal.SetHeaders(w.Header())
+		http.Error(w, refusal.Fault.Error()+"\n"+refusal.Fault.Next, refusal.Status)
 		return
 	}
 	var text bytes.Buffer
