@@ -317,9 +317,12 @@ func (c *session) write(verb, text string, args []any) (*answer, error) {
 
 // submit signs a call, and waits for its block.
 func (c *session) submit(verb string, call repo.Call) (*answer, error) {
-	res, err := c.gate.Commit(c.life, call)
+	res, err := c.commit(call)
 	if err != nil {
 		return nil, err
+	}
+	if res.Transaction.IsZero() { // the call waits for the producer
+		return said(tagOf(verb, 0)), nil
 	}
 	if verb == "CALL" || len(res.Receipt.Columns) > 0 {
 		a, err := c.rows(sqlcontract.Answer{Columns: res.Receipt.Columns, Rows: res.Receipt.Rows}.Result(c.life), verb)
