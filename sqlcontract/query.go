@@ -301,8 +301,9 @@ func bindQuery(st *sqlite.Stmt, args []any) error {
 		return wrong
 	}
 	bound := make([]bool, len(args)+1)
+	numbered := numberedParameters(st)
 	for i, v := range args {
-		at := i + 1
+		at := cmp.Or(numbered[i+1], i+1)
 		if named, ok := v.(Named); ok {
 			v, at = named.Value, 0
 			for _, sigil := range []string{":", "@", "$"} {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/sqlite"
 )
 
 // parameter returns the parameter of the signed text for token i: ?, ?2, $2, :name, @name or $name. A value that every action
@@ -53,6 +54,20 @@ func (w *typedText) hasParameter(name string) bool {
 	return slices.ContainsFunc(w.Tokens, func(t aergosql.Token) bool {
 		return t.Kind == aergosql.Variable && aergosql.Fold(w.Text[t.Start:t.End]) == name
 	})
+}
+
+// numberedParameters maps the numbers of parameters such as $2 to their places in a query. To SQLite $2 is a name, so its place is
+// that of its first use.
+func numberedParameters(st *sqlite.Stmt) map[int]int {
+	places := map[int]int{}
+	for at := 1; at <= st.ParamCount(); at++ {
+		if name := st.ParamName(at); name != "" {
+			if n, err := strconv.Atoi(name[1:]); err == nil {
+				places[n] = at
+			}
+		}
+	}
+	return places
 }
 
 // allUsed fails if no parameter has taken some argument.
