@@ -44,7 +44,7 @@ func TestNoSyncKeepsNoRights(t *testing.T) {
 	m.is(send(&pgproto3.Parse{Query: "CALL shop.sell('tea', 1)"}, &pgproto3.Bind{}, &pgproto3.Execute{}, &pgproto3.Flush{}), "CALL")
 	m.gone.Store("excel", true)
 	m.is(send(&pgproto3.Bind{}, &pgproto3.Execute{}, &pgproto3.Flush{}), "28000")
-	m.is(one(m.user("view", "market"), "SELECT stock FROM item WHERE sku = 'tea'"), "9")
+	m.is(one(m.user("view", "market"), "SELECT stock FROM item WHERE sku = 'tea'"), "10") // only Sync would have committed the first call
 }
 
 // Nothing that a session holds grows without a limit.
