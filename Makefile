@@ -80,6 +80,7 @@ soak: ## random histories and contracts, for SOAK each
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TakenBackLater' ./repo
 	AERGO_SOAK=$(SOAK) AERGO_WORLDS=100000 go test -count=1 -timeout 6h -run 'Worlds|Planted' ./internal/consensus
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomContracts' ./sqlcontract
+	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'SameAsSQLite' ./internal/sqlsession
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomModules' ./internal/wasm
 
 # See docs/explanation/reliability.md. The pattern leaves the results and the counts on the screen.
