@@ -9,7 +9,7 @@ INTEGER is a number of 64 bits. JavaScript reads it exactly up to 2^53; for larg
 
 The log comes in pages: an answer with the field next has more, and you get them with page=NEXT. A query and a diff give all their rows in one answer, each on a line of its own, even a million. The server sends them as it finds them, so a program can read them line by line. If something fails on the way, the connection breaks.
 
-You can send 1 MB of JSON, or 2 MB of signed requests, at once. Members of the ledger who use a token or a key can send 32 MB of requests. The server runs 8 operations of one address at a time, and the next ones wait. Signed requests and calls do not wait for them.
+You can send 1 MB of JSON, or 2 MB of signed requests, at once. Members of the ledger who use a token or a key can send 32 MB of requests. The server runs 16 operations of one address at a time, over all protocols together, and the next ones wait. Signed requests and calls do not wait for them.
 
 Who reads a public ledger needs no name. Otherwise use a token, with curl -u NAME:SECRET; the clients for Python and JavaScript use a key. What you may not read looks as if it did not exist.
 

@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -110,11 +111,15 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, module
 	}
 	res, err := r.Deploy(a.ctx, key, branch, name, source, with)
 	if a.waits(err) {
-		st, _, err := r.CallAhead(a.ctx, key, repo.Deploy{Branch: branch, Contract: name, Source: source, With: with})
-		if err != nil {
+		var st request.Status
+		st, res, err = r.CallAhead(a.ctx, key, repo.Deploy{Branch: branch, Contract: name, Source: source, With: with})
+		switch {
+		case !res.Block.IsZero(): // a connected producer has answered
+		case err != nil:
 			return a.explained(err, report.Refusal, keys.Account(key))
+		default:
+			return a.leave(r, "", st)
 		}
-		return a.leave(r, "", st)
 	}
 	if err != nil && res.Transaction.IsZero() {
 		return err

@@ -13,7 +13,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/aergo-git/aergo-git/repo"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -101,11 +100,10 @@ func writeBySync(s *server, owner user) func(context.Context, user, string) erro
 	r, err := s.replica(s.Context(), owner)
 	s.check(err)
 	return func(ctx context.Context, u user, sku string) error {
-		st, err := r.Ask(ctx, u.Key, sale(sku), "")
-		if err != nil {
+		if _, _, err := r.CallAhead(ctx, u.Key, sale(sku)); err != nil {
 			return err
 		}
-		did, err := r.Push(ctx, u.Key, s.syncClient(u), []request.Request{st.Request}, repo.FetchOptions{})
+		did, err := r.Push(ctx, u.Key, s.syncClient(u), nil, repo.FetchOptions{})
 		switch {
 		case err != nil:
 			return err

@@ -98,7 +98,7 @@ func TestBanCoversAllKeys(t *testing.T) {
 	s.ok("shop", "key", "new", "phone")
 	s.ok("shop", "identity", "add", "bob", "laptop")
 	s.ok("shop", "grant", "reader", "--to", "bob")
-	s.ok("shop", "identity", "add-key", "bob", "phone", "--key", "laptop")
+	s.ok("shop", "identity", "add-key", "bob", "phone")
 	s.ok("", "clone", s.clone, "before", "--key", "phone")
 	s.ok("shop", "ban", "bob")
 	if status, out := s.run(t.Context(), "", "clone", s.clone, "after", "--key", "phone"); status == 0 {
@@ -156,7 +156,7 @@ type follower struct {
 
 func newFollower(t *testing.T) follower {
 	w := newWorld(t)
-	f := follower{producer: w.serve("shop")}
+	f := follower{producer: w.serve("shop", "--appoint", "--yes")}
 	address := strings.TrimPrefix(f.producer.url, "http://")
 	f.link = w.proxy(address)
 	w.ok("", "clone", strings.Replace(f.producer.clone, address, f.link.Addr().String(), 1), "replica")

@@ -130,18 +130,19 @@ type server struct {
 	sql    string
 }
 
-func (w *world) serve(folder string) *server {
+func (w *world) serve(folder string, flags ...string) *server {
 	w.Helper()
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	w.check(err)
 	s := &server{world: w, folder: folder, sql: free.Addr().String()}
 	w.check(free.Close())
+	args := append([]string{"aergo", "-C", w.path(folder), "serve", "--listen", "127.0.0.1:0", "--sql", s.sql, "--json"}, flags...)
 	ctx, stop := context.WithCancel(context.Background())
 	printed, out := io.Pipe()
 	var running sync.WaitGroup
 	running.Go(func() {
 		defer out.Close()
-		cli.Run(ctx, []string{"aergo", "-C", w.path(folder), "serve", "--listen", "127.0.0.1:0", "--sql", s.sql, "--json"}, strings.NewReader(""), out, w.Output(), w.env)
+		cli.Run(ctx, args, strings.NewReader(""), out, w.Output(), w.env)
 	})
 	w.Cleanup(func() { stop(); running.Wait() })
 	line, err := bufio.NewReader(printed).ReadBytes('\n')
