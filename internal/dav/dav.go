@@ -250,10 +250,16 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, session *gateway
 		}
 		return nil
 	}
-	if fault.Shown(cause) != nil { // package webdav knows no such error, and has guessed a status
-		return cause
+	message := webdav.StatusText(held.status)
+	if fault.Shown(cause) != nil {
+		refusal := s.gateway.Refuse(r.URL.Path, client, cause)
+		if refusal.Status >= http.StatusTooManyRequests { // package webdav blames the client for every error of a write
+			held.status = refusal.Status
+			refusal.SetHeaders(w.Header())
+		}
+		message = refusal.Fault.Error() + "\n" + refusal.Fault.Next
 	}
-	http.Error(w, webdav.StatusText(held.status), held.status)
+	http.Error(w, message, held.status)
 	return nil
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -318,7 +319,7 @@ func TestStayInAPublicLedger(t *testing.T) {
 		}
 	}
 	change(dd.SetVisibility{Public: true})
-	loses("bob", func() { check(Ban(h.dir(place), []objectstore.Account{keys.Account(keyOf("bob"))})) })
+	loses("bob", func() { check(gateway.Ban(h.dir(place), []objectstore.Account{keys.Account(keyOf("bob"))})) })
 	next, err := sign.KeyOf(keyOf("next"))
 	check(err)
 	d, err := sign.KeyDescriptor(next)

@@ -80,7 +80,7 @@ func TestLostRights(t *testing.T) {
 	}
 	m.is(one(x, "SELECT count(*) FROM item"), "2")
 	m.change(dd.Revoke{Role: dd.Reader, Pattern: "main", Account: keys.Account(keyOf("view"))})
-	m.is(one(x, "SELECT count(*) FROM item"), "3D000")
+	m.is(one(x, "SELECT count(*) FROM item"), "42501") // without any role, the session ends
 	m.gone.Store("excel", true)
 	if _, err := excel.Exec(ctx, "SELECT 1"); state(err) != "28000" {
 		t.Error(err)
