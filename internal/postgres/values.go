@@ -122,69 +122,93 @@ func formatOf(formats []int16, i int) int16 {
 	return 0
 }
 
-// encode writes a value as a client expects it: format 0 is text, 1 binary. It fails if a value does not have the type
-// of its column, as SQLite allows in an expression.
+// encode writes a value in the type that was announced for its column: format 0 is text, 1 binary. SQLite lets an
+// expression have values of any type, so encode fails if the announced type cannot hold the value exactly.
 func encode(v any, of column, format int16) ([]byte, error) {
 	if v == nil {
 		return nil, nil
 	}
-	wrong := &sqlError{"42804", fmt.Sprintf("column %s has values of several types", of.name), "Give them one type: CAST(… AS REAL), or AS TEXT"}
+	var plain, packed []byte
+	fits := true
 	switch of.typ {
 	case typeBool:
-		on := v == int64(1) || v == "t" || v == "true"
-		if format == 1 {
-			return []byte{map[bool]byte{true: 1}[on]}, nil
+		on, known := truth(string(written(v)))
+		plain, packed, fits = []byte("f"), []byte{0}, known
+		if on {
+			plain, packed = []byte("t"), []byte{1}
 		}
-		return []byte(map[bool]string{true: "t", false: "f"}[on]), nil
 	case typeBools: // SQLite has 0 and 1
 		list := elements(fmt.Sprint(v))
 		for i, x := range list {
 			list[i] = map[bool]string{true: "t", false: "f"}[x == "1"]
 		}
-		if v = array(list); format == 1 {
-			return binaryArray(array(list), of.typ), nil
-		}
+		plain, packed = []byte(array(list)), binaryArray(array(list), of.typ)
 	case typeInt2s, typeTexts, typeVector:
-		if format == 1 {
-			return binaryArray(fmt.Sprint(v), of.typ), nil
-		}
+		plain, packed = written(v), binaryArray(fmt.Sprint(v), of.typ)
 	case typeBytea:
-		b, ok := v.([]byte)
-		if !ok {
-			return nil, wrong
+		if packed, fits = v.([]byte); format == 0 {
+			plain = written(v)
 		}
-		if format == 1 {
-			return b, nil
+		if packed == nil {
+			packed = []byte{} // nil would be NULL
 		}
 	case typeInt8, typeInt4, typeInt2, typeOID:
-		n, ok := v.(int64)
-		if s, text := v.(string); text { // SQLite stores some numbers of the catalog as text
-			var err error
-			n, err = strconv.ParseInt(s, 10, 64)
-			ok = err == nil
-		}
-		if !ok {
-			return nil, wrong
-		}
-		if format == 1 {
-			return binary.BigEndian.AppendUint64(nil, uint64(n))[8-sizes[of.typ]:], nil
-		}
-	case typeFloat8, typeFloat4:
-		f, ok := v.(float64)
-		if n, whole := v.(int64); whole {
-			f, ok = float64(n), true
-		}
-		if !ok {
-			return nil, wrong
-		}
-		if format == 1 && of.typ == typeFloat4 {
-			return binary.BigEndian.AppendUint32(nil, math.Float32bits(float32(f))), nil
-		}
-		if format == 1 {
-			return binary.BigEndian.AppendUint64(nil, math.Float64bits(f)), nil
-		}
+		n, ok := exactInteger(v)
+		plain, packed, fits = written(n), binary.BigEndian.AppendUint64(nil, uint64(n))[8-sizes[of.typ]:], ok && inRange(n, of.typ)
+	case typeFloat8:
+		f, ok := exactFloat(v)
+		plain, packed, fits = written(f), binary.BigEndian.AppendUint64(nil, math.Float64bits(f)), ok
+	default: // the text types, which have one form for both formats
+		plain = written(v)
+		packed = plain
 	}
-	return written(v), nil
+	switch {
+	case !fits:
+		return nil, &sqlError{"42804", fmt.Sprintf("column %s has the type %s, which cannot hold its value %.40s", of.name, typeNames[of.typ][1], written(v)),
+			"Cast the column to a type that holds all its values, such as CAST(… AS text)."}
+	case format == 1:
+		return packed, nil
+	}
+	return plain, nil
+}
+
+// maxExact is the bound up to which a float64 holds every integer.
+const maxExact = 1 << 53
+
+// exactInteger converts a value to an integer if nothing is lost.
+func exactInteger(v any) (int64, bool) {
+	switch x := v.(type) {
+	case int64:
+		return x, true
+	case float64:
+		return int64(x), x == math.Trunc(x) && math.Abs(x) <= maxExact
+	case string: // SQLite stores some numbers of the catalog as text
+		n, err := strconv.ParseInt(x, 10, 64)
+		return n, err == nil
+	}
+	return 0, false
+}
+
+// exactFloat converts a number to a float if nothing is lost.
+func exactFloat(v any) (float64, bool) {
+	if n, ok := v.(int64); ok {
+		return float64(n), float64(n) < math.MaxInt64 && int64(float64(n)) == n
+	}
+	f, ok := v.(float64)
+	return f, ok
+}
+
+// inRange tells whether an integer type can hold n.
+func inRange(n int64, typ uint32) bool {
+	switch typ {
+	case typeInt2:
+		return n == int64(int16(n))
+	case typeInt4:
+		return n == int64(int32(n))
+	case typeOID:
+		return n == int64(uint32(n))
+	}
+	return true
 }
 
 // written gives a value as a text.
@@ -194,8 +218,14 @@ func written(v any) []byte {
 		return []byte(x)
 	case int64:
 		return strconv.AppendInt(nil, x, 10)
-	case float64:
-		return strconv.AppendFloat(nil, x, 'g', -1, 64)
+	case float64: // as PostgreSQL's float8out
+		switch size := math.Abs(x); {
+		case math.IsInf(x, 0):
+			return []byte(map[bool]string{true: "Infinity", false: "-Infinity"}[x > 0])
+		case size == 0 || size >= 1e-4 && size < 1e15:
+			return strconv.AppendFloat(nil, x, 'f', -1, 64)
+		}
+		return strconv.AppendFloat(nil, x, 'e', -1, 64)
 	case []byte:
 		return hex.AppendEncode([]byte(`\x`), x)
 	}
