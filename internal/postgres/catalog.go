@@ -6,10 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/sqlite"
-	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/internal/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -62,65 +63,14 @@ var informationTables string
 // catalog has PostgreSQL's tables about the contracts of a branch, in memory.
 type catalog struct {
 	*sqlite.Conn
-	of      string             // identifies the contracts that it describes
-	last    int64              // the last OID
-	names   map[int64]string   // by OID: of tables, schemas and types
-	texts   map[int64]string   // by OID: the definition of a constraint, an index or an action
-	schemas []string           // the contracts
-	indexed map[int64][]string // by OID of an index: its columns
+	of      string                    // identifies the contracts that it describes
+	last    int64                     // the last OID
+	names   map[int64]string          // by OID: of tables, schemas and types
+	texts   map[int64]string          // by OID: the definition of a constraint, an index or an action
+	schemas []string                  // the contracts
+	indexed map[int64][]string        // by OID of an index: its columns
+	tables  map[string]*sqltype.Table // the catalog's own tables, by name
 	err     error
-}
-
-// contracts has the contracts of a branch, with the types of their columns and parameters.
-type contracts struct {
-	state   objectstore.Hash // the last state known to have these contracts
-	of      string
-	list    []*sqlcontract.Contract
-	columns map[string]uint32              // by name; 0 if several differ
-	params  map[string][]sqlcontract.Param // by action, such as shop.sell
-}
-
-// contractsOf returns the contracts of the branch. It reads them anew if one has changed.
-func (c *session) contractsOf() (*contracts, error) {
-	l := c.sees.Ledger()
-	state, err := l.StateOf(c.branch)
-	if err != nil || c.has != nil && c.has.state == state {
-		return c.has, err
-	}
-	infos, err := l.Contracts(c.branch)
-	if err != nil {
-		return nil, err
-	}
-	of := fmt.Sprint(infos)
-	if c.has != nil && c.has.of == of {
-		c.has.state = state
-		return c.has, nil
-	}
-	has := &contracts{state: state, of: of, columns: map[string]uint32{}, params: map[string][]sqlcontract.Param{}}
-	for _, info := range infos {
-		if !info.Current || sqlcontract.IsSystem(info.Name) {
-			continue
-		}
-		contract, _, err := l.Contract(c.branch, info.Name)
-		if err != nil {
-			return nil, err
-		}
-		has.list = append(has.list, contract)
-		for _, t := range contract.Tables {
-			for _, x := range t.Columns {
-				typ, name := declared[x.Type], strings.ToLower(x.Name)
-				if other, ok := has.columns[name]; ok && other != typ {
-					typ = 0
-				}
-				has.columns[name] = typ
-			}
-		}
-		for _, a := range contract.Actions {
-			has.params[contract.Name+"."+a.Name] = a.Params
-		}
-	}
-	c.has = has
-	return has, nil
 }
 
 // catalogOf returns the catalog, and makes it anew if a contract has changed.
@@ -155,9 +105,10 @@ func (c *session) catalogOf() (*catalog, error) {
 		k.insert("pg_settings", "name", s.name, "setting", s.value)
 	}
 	for _, contract := range has.list {
-		k.contract(c.database, contract)
+		k.contract(c.database, contract, &ledgerSchema{ledger: c.sees.Ledger(), revision: c.revision(), present: has.list})
 	}
 	k.exec(informationTables)
+	k.readTables()
 	if k.err != nil {
 		_ = db.Close()
 		return nil, k.err
@@ -240,7 +191,7 @@ var typeNames = map[uint32][2]string{typeInt8: {"int8", "bigint"}, typeText: {"t
 	typeVector: {"int2vector", "int2vector"}, typeInt2s: {"_int2", "smallint[]"}, typeTexts: {"_text", "text[]"}, typeBools: {"_bool", "boolean[]"}}
 
 // contract adds the tables, views and actions of a contract. SQLite itself tells what its schema has.
-func (k *catalog) contract(database string, c *sqlcontract.Contract) {
+func (k *catalog) contract(database string, c *sqlcontract.Contract, types sqltype.Schema) {
 	schema, err := sqlite.Open(":memory:", sqlite.Options{})
 	if err != nil {
 		k.err = err
@@ -270,17 +221,18 @@ func (k *catalog) contract(database string, c *sqlcontract.Contract) {
 		tables[o.Name], numbers[o.Name] = oid, map[string]int64{}
 		columns := k.rows(schema, `SELECT name, type, "notnull", dflt_value, pk, hidden FROM pragma_table_xinfo(?)`, o.Name)
 		kind, is := "r", "BASE TABLE"
-		var view wordList
 		if o.Type == "view" {
 			kind, is = "v", "VIEW"
-			view = words(o.SQL)
+			view := words(o.SQL)
 			k.texts[oid] = view[1+slices.IndexFunc(view, func(x word) bool { return x.is("AS") }):].String() + ";"
 		}
 		checks := k.checks(o.Name, words(o.SQL), oid, space)
 		k.insert("pg_class", "oid", oid, "relname", o.Name, "relnamespace", space, "relkind", kind, "relnatts", int64(len(columns)), "relhasindex", kind == "r", "relchecks", checks)
 		k.insert("tables", "table_catalog", database, "table_schema", c.Name, "table_name", o.Name, "table_type", is)
+		// A view that is too complex to be typed has no inferred columns. It is listed with those that SQLite knows.
+		all, _ := sqltype.Describe("SELECT * FROM "+aergosql.Name(c.Name)+"."+aergosql.Name(o.Name), nil, types)
 		for i, x := range columns {
-			typ := typeOf(x[1].(string), view.expression(x[0].(string)).String(), nil)
+			typ := columnType(all.Columns, len(columns), i, x[1].(string))
 			number, must := int64(i+1), x[2] == int64(1) || x[4] != int64(0)
 			numbers[o.Name][x[0].(string)] = number
 			k.attribute(oid, x[0], typ, number, must, x[3] != nil)

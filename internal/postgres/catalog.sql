@@ -32,7 +32,7 @@ CREATE TABLE pg_catalog.pg_collation (oid OID, collname NAME, collnamespace OID 
 CREATE TABLE pg_catalog.pg_conversion (oid OID, conname NAME, contoencoding INT4);
 CREATE VIEW pg_catalog.pg_tables AS SELECT nspname AS schemaname, relname AS tablename, 'ledger' AS tableowner, relhasindex AS hasindexes FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind = 'r';
 CREATE VIEW pg_catalog.pg_views AS SELECT nspname AS schemaname, relname AS viewname, 'ledger' AS viewowner, pg_get_viewdef(c.oid) AS definition FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind = 'v';
-CREATE VIEW pg_catalog.pg_stat_user_tables AS SELECT c.oid AS relid, nspname AS schemaname, relname, NULL AS n_live_tup FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind = 'r';
+CREATE VIEW pg_catalog.pg_stat_user_tables AS SELECT c.oid AS relid, nspname AS schemaname, relname, CAST(NULL AS INTEGER) AS n_live_tup FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relkind = 'r';
 -- Nothing is in these, because a ledger has no such things.
 CREATE TABLE pg_catalog.pg_aggregate (aggfnoid OID, aggkind CHAR);
 CREATE TABLE pg_catalog.pg_auth_members (member OID, roleid OID, admin_option BOOL);

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/csv"
 	"encoding/hex"
@@ -11,9 +12,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/sqltype"
 )
 
 // OIDs of PostgreSQL's types, see pg_type.dat.
@@ -28,13 +31,19 @@ const (
 	typeInt4    = 23
 	typeText    = 25
 	typeOID     = 26
+	typeJSON    = 114
 	typeFloat4  = 700
 	typeFloat8  = 701
+	typeUnknown = 705
 	typeBools   = 1000 // bool[]
 	typeInt2s   = 1005 // int2[]
 	typeTexts   = 1009 // text[]
+	typeBpchar  = 1042
 	typeVarchar = 1043
+	typeDate    = 1082
 	typeNumeric = 1700
+	typeUUID    = 2950
+	typeJSONB   = 3802
 )
 
 // sizes are the lengths of values with a fixed length.
@@ -47,54 +56,18 @@ var declared = map[string]uint32{
 	"INT2ARRAY": typeInt2s, "TEXTS": typeTexts, "BOOLS": typeBools, "INT2VECTOR": typeVector,
 }
 
-// whole matches expressions that give whole numbers, by the name that SQLite gives their column.
-var whole = regexp.MustCompile(`(?i)^\s*(count|sum|length|abs|unixepoch|instr|row_number|rank|dense_rank|ntile)\s*\(|^[\w.\s]+[-+*/%][-+*/%\w.\s]+$`)
-
-// typeOf gives the type of a column: the declared one, that of its first values, or what its expression looks like.
-func typeOf(decl, name string, values []any) uint32 {
-	if t := declared[strings.ToUpper(decl)]; t != 0 {
-		return t
-	}
-	typ := uint32(0)
-	for _, v := range values {
-		next := uint32(typeText)
-		switch v.(type) {
-		case nil:
-			continue
-		case int64:
-			next = typeInt8
-		case float64:
-			next = typeFloat8
-		case []byte:
-			next = typeBytea
-		}
-		switch {
-		case typ == 0, typ == typeInt8 && next == typeFloat8:
-			typ = next
-		case typ == typeFloat8 && next == typeInt8, typ == next:
-		default:
-			return typeText
-		}
-	}
-	switch {
-	case typ != 0:
-		return typ
-	case whole.MatchString(name):
-		return typeInt8
-	}
-	return typeText
+// inferred are the types that stand for those of package sqltype. A result of unknown type is sent as text.
+var inferred = map[sqltype.Type]uint32{
+	sqltype.Unknown: typeText, sqltype.Bool: typeBool, sqltype.Integer: typeInt8, sqltype.Real: typeFloat8, sqltype.Text: typeText, sqltype.Blob: typeBytea,
 }
 
-// columnsOf gives the columns of an answer that begins with these rows.
-func columnsOf(names, decls []string, rows [][]any) (list []column) {
-	values := make([]any, len(rows))
-	for i, name := range names {
-		for j, row := range rows {
-			values[j] = row[i]
-		}
-		list = append(list, column{called(name), typeOf(decls[i], name, values)})
-	}
-	return list
+// ledgerTypes are the types that a ledger can give their meaning. It keeps a date, a UUID and JSON as their text.
+var ledgerTypes = map[uint32]sqltype.Type{
+	typeBool: sqltype.Bool, typeBytea: sqltype.Blob,
+	typeInt8: sqltype.Integer, typeInt4: sqltype.Integer, typeInt2: sqltype.Integer, typeOID: sqltype.Integer,
+	typeFloat8: sqltype.Real, typeFloat4: sqltype.Real, typeNumeric: sqltype.Real,
+	typeText: sqltype.Text, typeVarchar: sqltype.Text, typeBpchar: sqltype.Text, typeName: sqltype.Text, typeChar: sqltype.Text,
+	typeDate: sqltype.Text, typeUUID: sqltype.Text, typeJSON: sqltype.Text, typeJSONB: sqltype.Text,
 }
 
 // converted and function match the names that SQLite gives to CAST(x AS TEXT) and sum(x). PostgreSQL calls them x and sum.
@@ -172,16 +145,13 @@ func encode(v any, of column, format int16) ([]byte, error) {
 	return plain, nil
 }
 
-// maxExact is the bound up to which a float64 holds every integer.
-const maxExact = 1 << 53
-
 // exactInteger converts a value to an integer if nothing is lost.
 func exactInteger(v any) (int64, bool) {
 	switch x := v.(type) {
 	case int64:
 		return x, true
 	case float64:
-		return int64(x), x == math.Trunc(x) && math.Abs(x) <= maxExact
+		return sqltype.Whole(x)
 	case string: // SQLite stores some numbers of the catalog as text
 		n, err := strconv.ParseInt(x, 10, 64)
 		return n, err == nil
@@ -290,90 +260,118 @@ func item(v any) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(x) + `"`
 }
 
-// decode reads a parameter.
+// argument is the value of a parameter, with the type that the statement was prepared for.
+type argument struct {
+	typ   sqltype.Type
+	value any // nil, int64, float64, string or []byte
+}
+
+// decode reads a parameter as an [argument]: format 0 is text, 1 binary. It fails if the value is not one of the type, or
+// if the ledger cannot represent it exactly.
 func decode(b []byte, typ uint32, format int16) (any, error) {
+	as := cmp.Or(ledgerTypes[typ], sqltype.Text) // only the catalog takes other types, such as arrays
 	if b == nil {
-		return nil, nil
+		return argument{typ: as}, nil
 	}
-	wrong := func() (any, error) {
-		return nil, &sqlError{"22P02", fmt.Sprintf("a parameter of type %d cannot be read", typ), "Pass it as a text."}
+	if format == 1 && typ == typeBytea {
+		return argument{as, bytes.Clone(b)}, nil // the next message overwrites b
 	}
+	kind := cmp.Or(typeNames[typ][1], fmt.Sprint("with the OID ", typ))
+	text, ok := string(b), format == 0
 	if format == 1 {
-		switch typ {
-		case typeInt8, typeInt4, typeInt2, typeOID:
-			if len(b) != int(sizes[typ]) {
-				return wrong()
-			}
-			n := int64(int8(b[0]))
-			for _, c := range b[1:] {
-				n = n<<8 | int64(c)
-			}
-			return n, nil
-		case typeFloat8:
-			if len(b) != 8 {
-				return wrong()
-			}
-			return math.Float64frombits(binary.BigEndian.Uint64(b)), nil
-		case typeFloat4:
-			if len(b) != 4 {
-				return wrong()
-			}
-			return float64(math.Float32frombits(binary.BigEndian.Uint32(b))), nil
-		case typeBool:
-			if len(b) != 1 {
-				return wrong()
-			}
-			return int64(b[0]), nil
-		case typeBytea:
-			return bytes.Clone(b), nil // the next message overwrites b
-		case typeText, typeVarchar, typeName, 0:
-			return string(b), nil
-		}
-		return wrong()
+		text, ok = binaryText(b, typ)
 	}
-	s := string(b)
+	if !ok {
+		return nil, &sqlError{"22P03", "a parameter of the type " + kind + " cannot be read in binary format", "Send it in text format."}
+	}
+	if !utf8.ValidString(text) || strings.Contains(text, "\x00") {
+		return nil, &sqlError{"22021", "a parameter is not UTF-8, or has a zero byte", ""}
+	}
+	v, ok := sqltype.Parse(text, as)
+	if !ok {
+		return nil, &sqlError{"22P02", fmt.Sprintf("the parameter '%.40s' is not a value of the type %s", text, kind), ""}
+	}
 	switch typ {
-	case typeInt8, typeInt4, typeInt2, typeOID:
-		n, err := strconv.ParseInt(s, 10, 64)
-		if err != nil {
-			return wrong()
-		}
-		return n, nil
-	case typeFloat8, typeFloat4, typeNumeric:
-		if n, err := strconv.ParseInt(s, 10, 64); err == nil {
-			return n, nil
-		}
-		f, err := strconv.ParseFloat(s, 64)
-		if err != nil {
-			return wrong()
-		}
-		return f, nil
-	case typeBool:
-		on, known := truth(s)
-		if !known {
-			return wrong()
-		}
-		return map[bool]int64{true: 1}[on], nil
-	case typeBytea:
-		if strings.HasPrefix(s, `\x`) {
-			v, err := hex.DecodeString(s[2:])
-			if err != nil {
-				return wrong()
+	case typeInt4, typeInt2, typeOID:
+		ok = inRange(v.(int64), typ)
+	case typeFloat8, typeFloat4:
+		f, err := strconv.ParseFloat(strings.TrimSpace(text), 8*int(sizes[typ]))
+		if v, ok = f, err == nil && (f != 0 || significant(text) == ""); ok {
+			if n, whole := sqltype.Whole(f); whole {
+				v = n
 			}
-			return v, nil
 		}
-		if strings.Contains(s, `\`) { // the old form with escapes
-			return wrong()
-		}
-		return []byte(s), nil
+	case typeNumeric:
+		ok = significant(text) == significant(string(written(v)))
 	}
-	return s, nil
+	if !ok {
+		return nil, &sqlError{"22003", fmt.Sprintf("the parameter '%.40s' is out of range for the type %s, or has more digits than a ledger computes with", text, kind), ""}
+	}
+	return argument{as, v}, nil
+}
+
+// significant returns the significant digits of a decimal number.
+func significant(number string) string {
+	digits, _, _ := strings.Cut(strings.ToLower(number), "e")
+	return strings.Trim(strings.Map(func(r rune) rune {
+		if r < '0' || r > '9' {
+			return -1
+		}
+		return r
+	}, digits), "0")
+}
+
+// binaryText converts a value from binary format to text format.
+func binaryText(b []byte, typ uint32) (string, bool) {
+	switch typ {
+	case typeText, typeVarchar, typeBpchar, typeName, typeChar, typeJSON, 0:
+		return string(b), true
+	case typeNumeric:
+		return numericText(b)
+	}
+	if len(b) == 0 || len(b) != int(sizes[typ]) {
+		return "", false
+	}
+	var bits uint64
+	for _, c := range b {
+		bits = bits<<8 | uint64(c)
+	}
+	switch unused := 64 - 8*len(b); typ {
+	case typeBool:
+		return strconv.FormatBool(bits != 0), true
+	case typeOID:
+		return strconv.FormatUint(bits, 10), true
+	case typeFloat4:
+		return strconv.FormatFloat(float64(math.Float32frombits(uint32(bits))), 'e', -1, 32), true
+	case typeFloat8:
+		return strconv.FormatFloat(math.Float64frombits(bits), 'e', -1, 64), true
+	default:
+		return strconv.FormatInt(int64(bits<<unused)>>unused, 10), true
+	}
+}
+
+// numericText reads the binary format of numeric: the number of digits, the weight of the first digit, the sign, the
+// scale, and the digits to the base 10000. Each takes two bytes. See numeric_recv in PostgreSQL's numeric.c.
+func numericText(b []byte) (string, bool) {
+	if len(b) < 8 || len(b) != 8+2*int(binary.BigEndian.Uint16(b)) {
+		return "", false
+	}
+	sign, finite := map[uint16]string{0: "0", 0x4000: "-0"}[binary.BigEndian.Uint16(b[4:])]
+	text, exponent := []byte(sign), int(int16(binary.BigEndian.Uint16(b[2:])))+1
+	for pair := range slices.Chunk(b[8:], 2) {
+		digit := binary.BigEndian.Uint16(pair)
+		text, exponent, finite = fmt.Appendf(text, "%04d", digit), exponent-1, finite && digit < 10000
+	}
+	if exponent >= 0 && exponent < 5 { // an integer, which keeps all its digits if it has no exponent
+		return string(text) + strings.Repeat("0000", exponent), finite
+	}
+	return fmt.Sprintf("%se%d", text, 4*exponent), finite
 }
 
 // truth reads a boolean as PostgreSQL writes it.
 func truth(text string) (on, known bool) {
-	at := slices.Index([]string{"f", "t", "false", "true", "n", "y", "no", "yes", "off", "on", "0", "1"}, strings.ToLower(strings.TrimSpace(text)))
-	return at%2 == 1, at >= 0
+	v, known := sqltype.Parse(text, sqltype.Bool)
+	return v == int64(1), known
 }
 
 // copyCSV writes a row in the format CSV of COPY.
