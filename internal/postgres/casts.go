@@ -33,7 +33,7 @@ func (w wordList) casts(of func(typ string, x wordList) wordList) wordList {
 		with := x
 		if t := sqliteTypes[strings.ToUpper(typ)]; t == "BLOB" && len(x) == 1 && strings.HasPrefix(x[0].text, `'\x`) {
 			with = wordList{{text, "x'" + x[0].text[3:], true}}
-		} else if t != "" && !(t == "TEXT" && len(x) == 1 && x[0].kind == text) {
+		} else if t != "" && !(t == "TEXT" && len(x) == 1 && x[0].kind == text && (w.op(from-1, "~~") || w.op(from-1, "!~~"))) { // ~~ needs a bare pattern
 			with = slices.Concat(wordList{{name, "CAST", true}, {mark, "(", false}}, x, wordList{{name, "AS", true}, {name, t, true}, {mark, ")", false}})
 		} else if t == "" && !strings.HasSuffix(typ, "[]") {
 			with = of(typ, x)

@@ -57,7 +57,7 @@ func TestTextsMeanTheSame(t *testing.T) {
 		ids + `text GLOB ('ax*')::text`:                                  "2",
 		ids + `id BETWEEN (1)::int AND 2 LIMIT (1)::int OFFSET (1)::int`: "2",
 		"SELECT like('a%', 'ab')::text, glob('a*', 'ab')::text, replace('a', 'a', '1')::int, if(1, 2, 3)::text":                  "1 1 1 2",
-		"SELECT DISTINCT (1)::text, CASE (1)::text WHEN '1' THEN like('a', 'a') END, 1 IS (1)::int, 1 IS DISTINCT FROM (1)::int": "1 1 1 0",
+		"SELECT DISTINCT (1)::text, CASE (1)::text WHEN '1' THEN like('a', 'a') END, 1 IS (1)::int, 1 IS DISTINCT FROM (1)::int": "1 t t f",
 		"SELECT t.like FROM (SELECT 1 AS like) t":    "1",
 		"SELECT left('ab', 1)":                       "42601", // SQLite has no such function
 		ids + "text = ANY ('{}')":                    "SELECT 0",
@@ -73,7 +73,7 @@ func TestTextsMeanTheSame(t *testing.T) {
 	for _, p := range []struct {
 		typ        uint32
 		text, want string
-	}{{16, "TRUE", "1"}, {16, "yes", "1"}, {16, "FALSE", "0"}, {16, "maybe", "22P02"}, {17, `\001`, "22P02"}} {
+	}{{16, "TRUE", "t"}, {16, "yes", "t"}, {16, "FALSE", "f"}, {16, "maybe", "22P02"}, {17, `\001`, "22P02"}} {
 		res := c.PgConn().ExecParams(ctx, "SELECT $1", [][]byte{[]byte(p.text)}, []uint32{p.typ}, nil, nil).Read()
 		if res.Err != nil {
 			m.is(state(res.Err), p.want)

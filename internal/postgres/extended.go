@@ -130,9 +130,8 @@ func (c *session) announce(st *statement) error {
 	if err != nil || st.announced && st.schema == has.of {
 		return err
 	}
-	c.describing = true
 	a, err := c.shape(st)
-	if c.describing = false; err != nil {
+	if err != nil {
 		return err
 	}
 	a.close()

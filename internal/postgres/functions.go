@@ -177,9 +177,6 @@ func (k *catalog) functions(c *session) {
 		if len(a) != 3 {
 			return &sqlError{"42883", "set_config takes a name, a value, and whether it is local", ""}
 		}
-		if c.describing {
-			return a[1]
-		}
 		value := "default"
 		if a[1] != nil {
 			value = string(written(a[1]))

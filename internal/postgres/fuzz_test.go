@@ -85,7 +85,7 @@ func FuzzParameter(f *testing.F) {
 			return
 		}
 		for _, format := range []int16{0, 1} {
-			_, _ = encode(v, column{"x", typ}, format)
+			_, _ = encode(v.(argument).value, column{"x", typ}, format)
 		}
 	})
 }

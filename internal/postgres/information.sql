@@ -5,7 +5,7 @@ CREATE TABLE information_schema.table_constraints AS
   FROM pg_catalog.pg_constraint k JOIN pg_catalog.pg_class c ON c.oid = conrelid JOIN pg_catalog.pg_namespace n ON n.oid = connamespace;
 CREATE TABLE information_schema.key_column_usage AS
   SELECT current_database() AS constraint_catalog, nspname AS constraint_schema, conname AS constraint_name, current_database() AS table_catalog, nspname AS table_schema, relname AS table_name,
-    attname AS column_name, i.key + 1 AS ordinal_position, CASE contype WHEN 'f' THEN i.key + 1 END AS position_in_unique_constraint
+    attname AS column_name, CAST(i.key + 1 AS INTEGER) AS ordinal_position, CAST(CASE contype WHEN 'f' THEN i.key + 1 END AS INTEGER) AS position_in_unique_constraint
   FROM pg_catalog.pg_constraint k JOIN pg_catalog.pg_class c ON c.oid = conrelid JOIN pg_catalog.pg_namespace n ON n.oid = connamespace, json_each(json_of(conkey)) i
     JOIN pg_catalog.pg_attribute a ON attrelid = conrelid AND attnum = i.value;
 CREATE TABLE information_schema.constraint_column_usage AS

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -8,33 +9,46 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/sqlite"
 )
 
 // maxQuestion is the most tokens in a catalog query. Rewriting takes quadratic time.
 const maxQuestion = 5000
 
-// ask answers a question about the catalog or the server.
-func (c *session) ask(w wordList, args []any) (*answer, error) {
-	if len(w) > maxQuestion {
-		return nil, &sqlError{"54001", "the question about the catalog is too long", ""}
-	}
-	k, err := c.catalogOf()
-	if err != nil {
-		return nil, err
-	}
-	sql := w.forCatalog()
-	st, tail, err := k.Prepare(sql)
+// prepareQuestion prepares a question about the catalog or the server, and returns its columns. The caller finalizes it.
+func (c *session) prepareQuestion(w wordList, t translation) (*sqlite.Stmt, []column, error) {
+	st, tail, err := c.about.Prepare(t.SQL)
 	if err == nil && (st == nil || strings.TrimSpace(tail) != "" || !st.ReadOnly()) {
 		err = fmt.Errorf("it is not a query")
 	}
-	if st != nil {
-		defer func() { _ = st.Finalize() }()
-	}
 	if err != nil {
+		if st != nil {
+			_ = st.Finalize()
+		}
 		c.Log.Warn("a tool asked what the catalog does not know", "question", w.String(), "error", err)
-		return nil, &sqlError{"0A000", "the catalog cannot answer that: " + err.Error(), "Please report the question and the tool."}
+		return nil, nil, &sqlError{"0A000", "the catalog cannot answer that: " + err.Error(), "Please report the question and the tool."}
 	}
-	if err := st.BindAll(args[:min(len(args), st.ParamCount())]...); err != nil {
+	columns := make([]column, st.ColumnCount())
+	for i := range columns {
+		// The catalog's own declarations are more exact than inferred types: oid, name, arrays.
+		name := st.ColumnName(i)
+		columns[i] = column{called(name), cmp.Or(declared[st.ColumnDecltype(i)], w.arrayType(name), columnType(t.Columns, len(columns), i, ""))}
+	}
+	return st, columns, nil
+}
+
+// ask answers a question about the catalog or the server.
+func (c *session) ask(w wordList, args []any) (*answer, error) {
+	t, err := c.translate(w, args)
+	if err != nil {
+		return nil, err
+	}
+	st, columns, err := c.prepareQuestion(w, t)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = st.Finalize() }()
+	if err := st.BindAll(t.args[:min(len(t.args), st.ParamCount())]...); err != nil {
 		return nil, err
 	}
 	read := func() ([]any, error) {
@@ -62,18 +76,7 @@ func (c *session) ask(w wordList, args []any) (*answer, error) {
 		}
 		rows = append(rows, row)
 	}
-	names, decls := make([]string, st.ColumnCount()), make([]string, st.ColumnCount())
-	for i := range names {
-		names[i], decls[i] = st.ColumnName(i), st.ColumnDecltype(i)
-		if decls[i] != "" {
-			continue
-		}
-		decls[i] = w.declOf(names[i])
-		if decls[i] == "BOOL" && slices.ContainsFunc(rows, func(row []any) bool { return row[i] != nil && row[i] != int64(0) && row[i] != int64(1) }) {
-			decls[i] = ""
-		}
-	}
-	a := listed("SELECT", columnsOf(names, decls, rows), rows)
+	a := listed("SELECT", columns, rows)
 	a.count = true
 	return a, nil
 }
@@ -87,24 +90,29 @@ var catalogTypes = func() map[string]string {
 	return list
 }()
 
-// declOf gives the type of a column of the answer that SQLite does not know, see decl.
-func (w wordList) declOf(column string) string {
+// arrayType returns the type of a column of the answer whose expression gives an array, or else 0. For SQLite, and so for
+// the inference of types, an array is a text.
+func (w wordList) arrayType(column string) uint32 {
 	x := w.expression(column)
-	if !x.op(1, "(") || x.close(1) < 3 {
-		return x.decl()
+	var of wordList // f(t.x ORDER BY …)
+	if x.op(1, "(") && x.close(1) >= 3 {
+		of = x[2:x.close(1)]
+		of = of[:max(of.outside("ORDER"), 1)]
 	}
-	of := x[2:x.close(1)] // f(t.x ORDER BY …)
-	of = of[:max(of.outside("ORDER"), 1)]
-	name := of[len(of)-1].name()
-	switch x.upper(0) {
-	case "MIN", "MAX":
-		return catalogTypes[name]
-	case "ARRAY_AGG":
-		if of.decl() == "BOOL" || w.expression(name).decl() == "BOOL" {
-			return "BOOLS"
-		}
+	switch fn := x.upper(0); {
+	case (fn == "MIN" || fn == "MAX") && x.close(1) == len(x)-1 && of.integers():
+		return declared[catalogTypes[of[len(of)-1].name()]]
+	case fn == "ARRAY_AGG" && of != nil && (of.decl() == "BOOL" || w.expression(of[len(of)-1].name()).decl() == "BOOL"):
+		return typeBools
+	case x.decl() == "TEXTS":
+		return typeTexts
 	}
-	return x.decl()
+	return 0
+}
+
+// integers tells whether an expression is a column of the catalog that holds an array of integers.
+func (w wordList) integers() bool {
+	return len(w) > 0 && strings.HasPrefix(catalogTypes[w[len(w)-1].name()], "INT2")
 }
 
 // unfolded moves set-returning array functions from the select list to the FROM clause:
@@ -134,7 +142,9 @@ func (w wordList) unfolded() wordList {
 					if at < 0 {
 						at, arrays = len(arrays), append(arrays, array)
 					}
-					with = fmt.Sprintf("u%d.value", at)
+					if with = fmt.Sprintf("u%d.value", at); array.integers() {
+						with = "CAST(" + with + " AS INTEGER)"
+					}
 				}
 				if fn == "GENERATE_SUBSCRIPTS" || w.op(end+1, ")") && w.op(end+2, ".") && end+3 < len(w) && w[end+3].name() == "n" { // (_pg_expandarray(x)).n
 					with = "u0.key + 1"
@@ -187,6 +197,10 @@ func (w wordList) isTable(i int) bool {
 func (w wordList) table(i int) wordList {
 	end := w.close(i + 1)
 	call := slices.Clone(w[i:min(end+1, len(w))])
+	element := "value"
+	if w.upper(i) == "GENERATE_SERIES" || call[:len(call)-1].integers() {
+		element = "CAST(value AS INTEGER)"
+	}
 	switch w.upper(i) {
 	case "UNNEST":
 		call = call[1:]
@@ -216,7 +230,7 @@ func (w wordList) table(i int) wordList {
 	if w.upper(i) == "STRING_TO_ARRAY" { // the only function here that gives one row
 		return w.replaced(i, end, slices.Concat(words("(SELECT"), call, words("AS "+value+") "+as))...)
 	}
-	return w.replaced(i, end, slices.Concat(words("(SELECT value AS "+value+", key + 1 AS "+number+" FROM json_each(json_of("), call, words("))) "+as))...)
+	return w.replaced(i, end, slices.Concat(words("(SELECT "+element+" AS "+value+", key + 1 AS "+number+" FROM json_each(json_of("), call, words("))) "+as))...)
 }
 
 // gathered writes the values of a query, or of a group of rows, as an array.
@@ -345,7 +359,11 @@ func (w wordList) forCatalog() string {
 					at[j].text = ","
 				}
 			}
-			w = w.replaced(from, end+1, slices.Concat(words("element("), w[from:i], words(","), at, words(")"))...)
+			with := slices.Concat(words("element("), w[from:i], words(","), at, words(")"))
+			if w[from:i].integers() && !slices.ContainsFunc(w[i:end], func(x word) bool { return x.text == ":" }) {
+				with = slices.Concat(words("CAST("), with, words("AS INTEGER)"))
+			}
+			w = w.replaced(from, end+1, with...)
 			i = from
 		case w.upper(i) == "TRIM" && w.op(i+1, "(") && w.upper(i+2) == "BOTH" && w.upper(i+4) == "FROM": // trim(both 'x' from y)
 			end := w.close(i + 1)

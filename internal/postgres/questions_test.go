@@ -102,8 +102,8 @@ func TestQuestions(t *testing.T) {
 	}
 }
 
-// TestQuestionsToPostgreSQL holds that a real PostgreSQL with the same tables gives the answers that we want from a ledger.
-func TestQuestionsToPostgreSQL(t *testing.T) {
+// realPostgreSQL starts a server of PostgreSQL, and returns a connection to it and the folder of its socket.
+func realPostgreSQL(t *testing.T) (*pgx.Conn, string) {
 	if out, err := exec.Command("sh", "-c", "ls /usr/lib/postgresql/*/bin/initdb").CombinedOutput(); err != nil {
 		if os.Getenv("AERGO_REQUIRE_ALL_JUDGES") != "" {
 			t.Fatalf("this machine does not have PostgreSQL: %s", out)
@@ -124,7 +124,13 @@ func TestQuestionsToPostgreSQL(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = c.Close(ctx) }()
+	t.Cleanup(func() { _ = c.Close(ctx) })
+	return c, dir
+}
+
+// TestQuestionsToPostgreSQL holds that a real PostgreSQL with the same tables gives the answers that we want from a ledger.
+func TestQuestionsToPostgreSQL(t *testing.T) {
+	c, dir := realPostgreSQL(t)
 	if _, err := c.Exec(ctx, `
 CREATE SCHEMA db;
 CREATE TABLE db.note (id BIGINT PRIMARY KEY, text TEXT);

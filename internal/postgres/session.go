@@ -41,10 +41,9 @@ type session struct {
 	reader   bool   // READ ONLY is the default for the session
 	began    bool   // the client has asked for this default when it connected
 
-	sql        sqlsession.Session
-	more       bool // further statements may follow the running one before its batch ends
-	committed  bool // a statement of this batch has had an effect that no error undoes
-	describing bool // a statement runs only to show its columns, and must have no effect
+	sql       sqlsession.Session
+	more      bool // further statements may follow the running one before its batch ends
+	committed bool // a statement of this batch has had an effect that no error undoes
 
 	unread   []pgproto3.FrontendMessage // messages that were received ahead, see lookAhead
 	prepared map[string]*statement

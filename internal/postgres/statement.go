@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/sqlsession"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // execute runs a statement. Its rows come from the answer.
@@ -76,25 +75,16 @@ func (c *session) execute(sql string, args []any) (*answer, error) {
 	if w.aboutCatalog() {
 		return c.ask(w, args)
 	}
-	for i, x := range w { // '\x00ff' is a text, unless it stands for bytes
-		if x.kind == text && strings.HasPrefix(x.text, `'\x`) {
-			if has, err := c.contractsOf(); err != nil {
-				return nil, err
-			} else if has.typeFor(w, i) == typeBytea {
-				w[i].text = "x'" + x.text[3:]
-			}
-		}
-	}
-	text, err := w.forLedger()
+	t, err := c.translate(w, args)
 	if err != nil {
 		return nil, err
 	}
-	res, err := c.runStatement(text, args)
+	res, err := c.runStatement(t.SQL, t.args)
 	if err != nil {
 		return nil, err
 	}
 	c.committed = c.committed || res.Submitted
-	return c.answerOf(verb, res)
+	return c.answerOf(verb, t, res)
 }
 
 // hasData reports whether a statement reads or writes rows.
@@ -116,6 +106,9 @@ func (c *session) target() sqlsession.Target {
 	return t
 }
 
+// revision returns the revision that the next statement reads.
+func (c *session) revision() string { return c.sql.Revision(sqlsession.Target{Revision: c.branch}) }
+
 // readsOnly reports whether the access mode of the next statement is READ ONLY.
 func (c *session) readsOnly() bool { return c.sql.IsReadOnly(c.reader) }
 
@@ -124,11 +117,6 @@ func (c *session) runStatement(text string, args []any) (sqlsession.Result, erro
 	st, err := sqlsession.Parse(text)
 	if err != nil {
 		return sqlsession.Result{}, err
-	}
-	if c.describing { // outside the transaction, whose COMMIT would otherwise repeat the query
-		t := c.target()
-		t.ReadOnly = true
-		return new(sqlsession.Session).Run(c.life, t, st, args...)
 	}
 	return c.sql.Run(c.life, c.target(), st, args...)
 }
@@ -181,7 +169,7 @@ func (c *session) control(w wordList, args []any) (*answer, error) {
 }
 
 // answerOf makes the answer to a query, INSERT, UPDATE, DELETE or CALL.
-func (c *session) answerOf(verb string, res sqlsession.Result) (*answer, error) {
+func (c *session) answerOf(verb string, t translation, res sqlsession.Result) (*answer, error) {
 	tag := verb
 	switch verb {
 	case "WITH", "VALUES":
@@ -189,12 +177,14 @@ func (c *session) answerOf(verb string, res sqlsession.Result) (*answer, error) 
 	case "INSERT":
 		tag = "INSERT 0"
 	}
-	if res.Rows != nil {
-		a, err := c.rows(res.Rows, tag)
-		if err == nil && verb == "CALL" {
-			a.count = false
+	if r := res.Rows; r != nil {
+		next := func() ([]any, error) {
+			if !r.Next() {
+				return nil, r.Err()
+			}
+			return r.Values(), nil
 		}
-		return a, err
+		return &answer{tag: tag, count: verb != "CALL", columns: t.columns(r.Columns(), r.Types()), next: next, close: func() { _ = r.Close() }}, nil
 	}
 	if verb == "CALL" {
 		return said(tag), nil
@@ -225,39 +215,4 @@ func (c *session) qualified(w wordList) (wordList, error) {
 		return slices.Concat(w[:1], wordList{{name, in[0], true}, {mark, ".", false}, {w[1].kind, w[1].text, false}}, w[2:]), nil
 	}
 	return nil, &sqlError{"42725", "several contracts have an action " + action, "CALL " + in[0] + "." + action + "(…), or that of " + strings.Join(in[1:], ", ")}
-}
-
-// ahead is how many rows are read in advance to infer the types of expressions from their values.
-const ahead = 100
-
-// rows makes an answer from the rows of the ledger.
-func (c *session) rows(r *sqlcontract.Rows, tag string) (*answer, error) {
-	read := func() ([]any, error) {
-		if !r.Next() {
-			return nil, r.Err()
-		}
-		return r.Values(), nil
-	}
-	a := &answer{tag: tag, count: true, close: func() { _ = r.Close() }}
-	var first [][]any
-	for len(first) < ahead && (len(first) == 0 || slices.Contains(r.Types(), "")) {
-		row, err := read()
-		if err != nil {
-			a.close()
-			return nil, err
-		}
-		if row == nil {
-			break
-		}
-		first = append(first, row)
-	}
-	a.columns = columnsOf(r.Columns(), r.Types(), first)
-	a.next = func() (row []any, err error) {
-		if len(first) == 0 {
-			return read()
-		}
-		row, first = first[0], first[1:]
-		return row, nil
-	}
-	return a, nil
 }

@@ -463,13 +463,11 @@ var (
 	unquoted = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `"`, "")
 )
 
-// members writes the array '{a,"b c",NULL}' as a list for IN. The type is not known, so a number is there as a text, too.
+// members writes the array '{a,"b c",NULL}' as a list of quoted literals for IN, which take the type of the left side.
 func members(array string) string {
 	list := member.FindAllString(array[2:len(array)-2], -1)
 	for i, x := range list {
-		if n, err := strconv.ParseInt(x, 10, 64); err == nil && strconv.FormatInt(n, 10) == x {
-			list[i] = x + ", '" + x + "'"
-		} else if !strings.EqualFold(x, "NULL") {
+		if !strings.EqualFold(x, "NULL") {
 			list[i] = "'" + unquoted.Replace(x) + "'"
 		}
 	}

@@ -73,7 +73,7 @@ func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) 
 	if !st.Kind.HasData() && len(args) > 0 {
 		return Result{}, fault.New("AG0403", "", "only a query, INSERT, UPDATE, DELETE or CALL takes arguments, but this statement got %d", len(args))
 	}
-	args, err := convertTimes(t.Repository, s.revision(t), st, args)
+	args, err := convertTimes(t.Repository, s.Revision(t), st, args)
 	if err != nil {
 		return Result{}, err
 	}
@@ -96,8 +96,8 @@ func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) 
 	return s.control(t, st)
 }
 
-// revision returns the revision that the next statement reads.
-func (s *Session) revision(t Target) string {
+// Revision returns the revision that the next statement reads.
+func (s *Session) Revision(t Target) string {
 	if s.tx != nil {
 		return s.tx.Block.String()
 	}
@@ -129,7 +129,7 @@ func (s *Session) query(ctx context.Context, t Target, st Statement, args []any)
 	if s.tx != nil && (s.tx.written || s.mayWrite(t) == nil) { // COMMIT must check the answer
 		res.Rows, err = s.tx.Query(ctx, t.Repository, st.Text, args...)
 	} else {
-		res.Rows, err = t.Repository.Query(ctx, s.revision(t), st.Text, args...)
+		res.Rows, err = t.Repository.Query(ctx, s.Revision(t), st.Text, args...)
 	}
 	if fault.Is(err, "AG0107") && strings.Contains(strings.ToLower(st.Text), "pragma_") {
 		err = fault.New("AG0107", "", "a ledger has no pragma functions: the source of a contract declares its tables")
@@ -144,7 +144,7 @@ func (s *Session) write(ctx context.Context, t Target, st Statement, args []any)
 	if (s.tx != nil || t.More) && t.Authorize == nil {
 		return s.add(ctx, t, st, "", args)
 	}
-	call, err := t.Repository.Typed(ctx, s.revision(t), st.Text, args...)
+	call, err := t.Repository.Typed(ctx, s.Revision(t), st.Text, args...)
 	if err != nil {
 		return Result{}, err
 	}
@@ -164,7 +164,7 @@ func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) 
 	if err != nil {
 		return Result{}, err
 	}
-	revision, refusal := s.revision(t), s.mayWrite(t)
+	revision, refusal := s.Revision(t), s.mayWrite(t)
 	contract, _, err := t.Repository.Ledger().Contract(revision, parsed.Contract)
 	if err != nil {
 		return Result{}, err
