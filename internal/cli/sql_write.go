@@ -47,8 +47,10 @@ func (s *sqlShell) statement(typed statement) error {
 		n, err := res.RowsAffected()
 		s.a.note("%s written, not yet committed", plural(n, "row"))
 		return err
+	case res.Withheld:
+		s.a.note("Called, not yet committed. An action returns no rows in a transaction.")
 	case st.Kind == sqlsession.Call && s.session.InTransaction():
-		s.a.note("Called, not yet committed")
+		s.a.note("Called, not yet committed.")
 	}
 	return nil
 }

@@ -368,7 +368,7 @@ func (c *session) fail(err error) {
 	c.Send(e)
 }
 
-// warn tells the client of a statement that had no effect.
+// warn sends a warning.
 func (c *session) warn(state, what string) {
 	c.Send(&pgproto3.NoticeResponse{Severity: "WARNING", SeverityUnlocalized: "WARNING", Code: state, Message: what})
 }

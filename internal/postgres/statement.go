@@ -84,6 +84,9 @@ func (c *session) execute(sql string, args []any) (*answer, error) {
 		return nil, err
 	}
 	c.committed = c.committed || res.Submitted
+	if res.Withheld {
+		c.warn("01000", "the action has run, but returns no rows in a transaction or a batch")
+	}
 	return c.answerOf(verb, t, res)
 }
 

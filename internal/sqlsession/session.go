@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -41,6 +40,9 @@ type Result struct {
 	Rows *sqlcontract.Rows
 	// Submitted is set if Target.Submit has committed a call for the statement.
 	Submitted bool
+	// Withheld is set if an action has returned rows in a transaction. The client does not get them, because COMMIT could not check
+	// that they are still true.
+	Withheld bool
 	// RolledBack is set if a COMMIT has ended a failed transaction.
 	RolledBack bool
 
@@ -126,13 +128,11 @@ func (s *Session) query(ctx context.Context, t Target, st Statement, args []any)
 	if s.tx != nil {
 		s.tx.used = true
 	}
-	if s.tx != nil && (s.tx.written || s.mayWrite(t) == nil) { // COMMIT must check the answer
+	if s.tx != nil && (s.tx.writes > 0 || s.mayWrite(t) == nil) { // COMMIT must check the answer
 		res.Rows, err = s.tx.Query(ctx, t.Repository, st.Text, args...)
+		s.tx.keepReads()
 	} else {
 		res.Rows, err = t.Repository.Query(ctx, s.Revision(t), st.Text, args...)
-	}
-	if fault.Is(err, "AG0107") && strings.Contains(strings.ToLower(st.Text), "pragma_") {
-		err = fault.New("AG0107", "", "a ledger has no pragma functions: the source of a contract declares its tables")
 	}
 	return res, err
 }
@@ -175,8 +175,10 @@ func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) 
 	case !action.ReadOnly && refusal != nil:
 		return Result{}, refusal
 	case !action.ReadOnly && (s.tx != nil || t.More):
-		return s.add(ctx, t, st, parsed.Contract, args)
-	case s.tx != nil && (s.tx.written || refusal == nil && len(action.Returns) > 0):
+		res, err := s.add(ctx, t, st, parsed.Contract, args)
+		res.Withheld = err == nil && len(action.Returns) > 0
+		return res, err
+	case s.tx != nil && (s.tx.writes > 0 || refusal == nil && len(action.Returns) > 0):
 		return s.query(ctx, t, st, args)
 	case s.tx != nil && refusal == nil && (t.Authorize == nil || t.Authorize(parsed.Contract) == nil): // a check that COMMIT repeats
 		return s.add(ctx, t, st, parsed.Contract, args)
@@ -224,7 +226,8 @@ func (s *Session) add(ctx context.Context, t Target, st Statement, contract stri
 	if err != nil {
 		return Result{}, err
 	}
-	s.tx.used, s.tx.written = true, true
+	s.tx.used = true
+	s.tx.writes++
 	res := Result{count: func() (int, error) { return rows.Changed(), nil }}
 	if len(rows.Columns()) == 0 {
 		return res, rows.Close()

@@ -91,6 +91,11 @@ func Parse(text string) (Statement, error) {
 		err := p.control(&st)
 		return st, err
 	}
+	for i := range p.Tokens {
+		if strings.HasPrefix(p.Upper(i), "PRAGMA_") && p.Op(i+1, "(") && (p.Has(i-1, "FROM") || p.Has(i-1, "JOIN") || p.Op(i-1, ",")) && st.Kind == Query {
+			return st, fault.New("AG0107", "", "a ledger has no pragma functions: the source of a contract declares its tables")
+		}
+	}
 	return st, nil
 }
 

@@ -20,7 +20,7 @@ type transaction struct {
 type progress struct {
 	repo.Transaction
 	readOnly bool
-	written  bool
+	writes   int // statements that have written
 }
 
 type savepoint struct {
@@ -132,6 +132,14 @@ func (s *Session) commit(t Target) (Result, error) {
 	}
 	_, err = t.Submit(call)
 	return Result{Submitted: err == nil}, err
+}
+
+// keepReads moves the savepoints after which nothing was written behind the last query. The client still knows its answer after a
+// ROLLBACK TO, so COMMIT must still check it.
+func (tx *transaction) keepReads() {
+	for i := len(tx.savepoints) - 1; i >= 0 && tx.savepoints[i].writes == tx.writes; i-- {
+		tx.savepoints[i].Transaction = tx.Transaction
+	}
 }
 
 // savepoint runs SAVEPOINT, RELEASE or ROLLBACK TO. A name means the latest savepoint that has it.
