@@ -50,7 +50,9 @@ func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Descriptio
 	schema := &ledgerSchema{ledger: c.sees.Ledger(), revision: c.revision(), present: has.list}
 	d, err = sqltype.Describe(sql, params, schema)
 	if e, ok := errors.AsType[*sqltype.Error](err); ok {
-		err = &sqlError{typeStates[e.Cause], e.What, e.Advice}
+		if err = (&sqlError{typeStates[e.Cause], e.What, e.Advice}); e.Cause == sqltype.TooComplex {
+			return d, err
+		}
 	}
 	if err = cmp.Or(schema.err, err); err != nil {
 		return d, cmp.Or(c.invalid(w, d), err)

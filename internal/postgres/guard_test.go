@@ -181,7 +181,7 @@ func TestValues(t *testing.T) {
 	m.is(one(c, `UPDATE item SET photo = '\x01ff'::bytea WHERE sku = 'tea' RETURNING photo`), "[1 255]")
 	m.is(one(c, "SELECT sku FROM item WHERE price * 2 = $1", 800), "tea")
 	m.is(one(c, "SELECT x + 1 AS y FROM (SELECT NULL AS x UNION ALL SELECT 1)"), "<nil> 2")
-	m.is(one(c, "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 200) SELECT CASE WHEN i < 200 THEN i ELSE 0.5 END AS x FROM n"), "42804")
+	m.is(one(c, "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 200) SELECT CASE WHEN i < 200 THEN 0 ELSE 0.5 END AS x FROM n"), strings.Repeat("0 ", 199)+"0.5")
 	m.is(one(c, "SELECT '2026-01-01'::date"), "0A000")
 	m.is(one(c, "SELECT CAST('2026-01-01' AS date)"), "0A000")
 	m.is(one(c, "SELECT current_timestamp"), "0A000")

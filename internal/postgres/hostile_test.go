@@ -2,6 +2,7 @@ package postgres_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -59,7 +60,7 @@ func TestSessionHasLimits(t *testing.T) {
 	var prepared []pgproto3.FrontendMessage
 	for i := range 100 {
 		portals = append(portals, &pgproto3.Bind{DestinationPortal: fmt.Sprint(i)})
-		prepared = append(prepared, &pgproto3.Parse{Name: fmt.Sprint(i), Query: "SELECT $65535"})
+		prepared = append(prepared, &pgproto3.Parse{Name: fmt.Sprint(i), Query: "SELECT $65535", ParameterOIDs: slices.Repeat([]uint32{25}, 65535)})
 	}
 	for _, list := range [][]pgproto3.FrontendMessage{portals, prepared} {
 		m.is(m.raw("view")(append(list, &pgproto3.Flush{}, &pgproto3.Query{String: "RESET x"})...), "53200")
