@@ -124,6 +124,11 @@ func Summary(at contracts, b Body, receipt sqlcontract.Receipt) CallSummary {
 		Gas: receipt.Gas, Changed: receipt.Changed}
 	if receipt.Status != sqlcontract.StatusOK {
 		s.Reason = sqlcontract.Explain(receipt)
+		if at != nil {
+			if c, _, _, err := at.Contract(b.Header.Contract); err == nil { // otherwise the code has to suffice
+				s.Reason = c.ExplainCall(receipt, b.Header.Action)
+			}
+		}
 	}
 	return s
 }

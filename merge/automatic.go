@@ -42,7 +42,8 @@ type Compared struct {
 
 // Automatic runs the candidates in s, a session for a merge block on the target's head.
 // The caller seals the session or rolls it back. A candidate that fails is excluded; an
-// error means that the merge could not be computed.
+// error means that the merge could not be computed. A candidate that Past.Guard stops gets no outcome,
+// and the caller must then roll back.
 func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 	verifier *sqlcontract.Verifier, candidates []Candidate, o Options) ([]Outcome, error) {
 
@@ -54,6 +55,9 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 		}
 	}
 	rows := sourceRows{Past: past}
+	if len(candidates) > 0 {
+		past.Guard.expect(candidates[len(candidates)-1].Block)
+	}
 	var outcomes []Outcome
 	for i, c := range candidates {
 		if err := ctx.Err(); err != nil {
@@ -77,6 +81,9 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 			c.stale = true
 		}
 		compared, err := runOne(s, t, c, &rows, o)
+		if errors.Is(err, sqlcontract.ErrDeclined) {
+			continue
+		}
 		if err != nil {
 			return nil, fmt.Errorf("replaying %s: %w", t.ID().Short(), err)
 		}
@@ -122,7 +129,7 @@ func tryOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c Candida
 			return ""
 		}
 	}
-	receipt, err := s.RunIf(t, accept)
+	receipt, err := rows.Guard.replay(s, t, c.Block, c.Position, accept)
 	if err == nil && x != nil {
 		x.done(receipt.Status == sqlcontract.StatusOK)
 	}

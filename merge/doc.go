@@ -15,6 +15,12 @@
 // The state after the merge is the state after running the included
 // transactions one after the other on the target's head, byte for byte.
 //
+// # The guard
+//
+// A call may succeed on the target and yet mean something else there, because its contract has changed or because a row to which
+// it refers has another key. No verdict can say this. So the producer of a new block runs calls through a [Guard], and makes no
+// block with a call that the guard stops. guard.go has the rules, and basis.go finds what a call relied on.
+//
 // # Merge by cell
 //
 // A consistent merge compares rows. [Consistent] replays the source's transactions on

@@ -33,7 +33,8 @@ type aheads struct {
 
 // Ahead returns a view of the same open repository. Its Query and CallReadOnly read the head of a
 // branch as it will be after the transactions that wait here for the producer. If the branch has
-// another producer, Revert and NewWriter store their transactions until Push sends them.
+// another producer, Revert and NewWriter store their transactions until Push sends them. Ask records in a call
+// which rows of the waiting transactions it refers to, see sqlcontract.Basis.
 func (r *Repository) Ahead() *Repository {
 	v := r.view()
 	v.ahead = true
@@ -64,7 +65,11 @@ func (r *Repository) waits(by signer) (bool, error) {
 // result names no block, because the producer has not made one yet. If the request needs more
 // signatures, CallAhead does not try it, and its status is not Ready.
 func (r *Repository) CallAhead(ctx context.Context, key crypto.Signer, what Matter) (st request.Status, res Result, err error) {
-	if st, err = r.Ask(ctx, key, what, ""); err != nil || !st.Ready {
+	asks := r
+	if _, ok := what.(Call); ok {
+		asks = r.Ahead()
+	}
+	if st, err = asks.Ask(ctx, key, what, ""); err != nil || !st.Ready {
 		return st, res, err
 	}
 	t, err := r.ledger.Verifier().Verify(st.Transaction())
@@ -181,7 +186,7 @@ func (r *Repository) runAhead(ctx context.Context, name string, more func(*draft
 		if a.answers[i].Err != nil {
 			continue
 		}
-		receipt, err := d.session.Run(t)
+		receipt, err := d.runSigned(t)
 		if errors.Is(err, sqlcontract.ErrFull) {
 			err = tooManyWait()
 		}

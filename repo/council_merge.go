@@ -356,7 +356,9 @@ func (r *Repository) pickTogether(ctx context.Context, key crypto.Signer, by sig
 	if err != nil {
 		return res, err
 	}
-	return r.askTogether(ctx, st)
+	done, err := r.askTogether(ctx, st)
+	done.Skipped = res.Skipped
+	return done, err
 }
 
 func pickLess(rec branch.Record) error {
@@ -387,6 +389,9 @@ func (r *Repository) pickAsked(ctx context.Context, by signer, m request.Merging
 		return res, err
 	}
 	record, err := d.pick(ctx, picks, &res)
+	if err == nil {
+		err = d.refuseStopped("Pick these calls into a new branch with --skip-changed or --allow-changed, and merge that branch.")
+	}
 	switch {
 	case err != nil || by.nobody:
 		return res, err

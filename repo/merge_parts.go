@@ -35,6 +35,9 @@ func (d *draft) bring(ctx context.Context, source objectstore.Hash, strict bool)
 			if part.ID != source {
 				record.Asked = source
 			}
+			if err == nil {
+				err = d.refuseStopped(d.branchAdvice(source, "merge that branch instead"))
+			}
 			return record, outcomes, err
 		}
 		// The transactions need more room here than on the source.

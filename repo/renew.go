@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -138,6 +139,7 @@ func (r *Repository) runAgain(ctx context.Context, key crypto.Signer, in *Reposi
 	if err != nil {
 		return nil, err
 	}
+	guard, repeated := r.newGuard(r.ledger.Parts()[1].Newest, nil), map[objectstore.Hash]objectstore.Hash{} // ids here -> ids there
 	for _, id := range ids {
 		b, err := r.ledger.History().Read(id)
 		if err != nil {
@@ -148,14 +150,25 @@ func (r *Repository) runAgain(ctx context.Context, key crypto.Signer, in *Reposi
 			return answers, err
 		}
 		for i, t := range txs {
-			if receipts[i].Status != sqlcontract.StatusOK || given[t.First()] {
+			if repeated[t.Id] = given[t.First()]; receipts[i].Status != sqlcontract.StatusOK || !repeated[t.Id].IsZero() {
 				continue
 			}
+			basis, _, err := guard.BasisIn(id, i, t.Header, t.Args)
+			if err != nil {
+				return answers, err
+			}
+			basis.Rows = merge.Signable(basis.Rows)
+			for i, row := range basis.Rows {
+				basis.Rows[i].By = cmp.Or(repeated[row.By], row.By)
+			}
 			a := Answer{Summary: ledger.CallSummary{Transaction: t.Id, Account: t.Header.Account, Text: t.Text(nil)}}
-			if a.Result, a.Err = in.repeat(ctx, key, t); a.Err != nil && (fault.Of(a.Err) == nil || fault.Trouble(a.Err)) {
+			if a.Result, a.Err = in.repeat(ctx, key, t, &basis); a.Err != nil && (fault.Of(a.Err) == nil || fault.Trouble(a.Err)) {
 				return answers, a.Err
 			}
-			if !a.Transaction.IsZero() { // the receipt says how it failed
+			if f := fault.Of(a.Err); MeaningChanged(a.Err) {
+				f.Next = "Check the arguments, and make the call again."
+			}
+			if repeated[t.Id] = a.Transaction; !a.Transaction.IsZero() { // the receipt says how it failed
 				a.Err = nil
 			}
 			answers = append(answers, a)
@@ -165,8 +178,9 @@ func (r *Repository) runAgain(ctx context.Context, key crypto.Signer, in *Reposi
 }
 
 // givenSince returns the ids of the private transactions that an account gave to the origin, and that ran there with success after a block.
-func (r *Repository) givenSince(old objectstore.Hash, account objectstore.Account) (map[objectstore.Hash]bool, error) {
-	given := map[objectstore.Hash]bool{}
+// It maps them to their ids in the origin.
+func (r *Repository) givenSince(old objectstore.Hash, account objectstore.Account) (map[objectstore.Hash]objectstore.Hash, error) {
+	given := map[objectstore.Hash]objectstore.Hash{}
 	for id := r.ledger.Parts()[1].Newest; id != old; {
 		b, err := r.ledger.History().Read(id)
 		if err != nil || len(b.Parents) == 0 {
@@ -178,7 +192,7 @@ func (r *Repository) givenSince(old objectstore.Hash, account objectstore.Accoun
 		}
 		for i, t := range txs {
 			if len(t.Header.Provenance) > 0 && t.Header.Account == account && receipts[i].Status == sqlcontract.StatusOK {
-				given[t.First()] = true
+				given[t.First()] = t.Id
 			}
 		}
 		id = b.Parents[0] // a merge block has the transactions that it brought
@@ -187,7 +201,7 @@ func (r *Repository) givenSince(old objectstore.Hash, account objectstore.Accoun
 }
 
 // repeat runs a transaction of another ledger as a new one.
-func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Body) (Result, error) {
+func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Body, basis *sqlcontract.Basis) (Result, error) {
 	h := t.Header
 	switch {
 	case h.Account != keys.Account(key):
@@ -199,7 +213,7 @@ func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Bod
 		_, modules := sqlcontract.SplitModules(t.Args)
 		return r.Deploy(ctx, key, "", h.Contract, source, With{Modules: modules})
 	case h.Kind == sqlcontract.KindCall:
-		return r.Call(ctx, key, Call{Contract: h.Contract, Action: h.Action, Args: t.Args, GasLimit: h.GasLimit, provenance: t.First()})
+		return r.Call(ctx, key, Call{Contract: h.Contract, Action: h.Action, Args: t.Args, GasLimit: h.GasLimit, provenance: t.First(), basis: basis})
 	}
 	return Result{}, fault.New("AG0546", "Revert the calls again.", "a revert cannot be repeated on the new private branch, which has other rows")
 }

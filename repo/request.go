@@ -73,11 +73,11 @@ func (r *Repository) Drop(id objectstore.Hash) error {
 	return r.update(func(b objectstore.Batch) error { return request.Drop(r.ledger, b, id) })
 }
 
-func (c Call) ask(_ context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
-	return r.askTransaction(s, as, c.Branch, c.request())
+func (c Call) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
+	return r.askTransaction(ctx, s, as, c.Branch, c.request())
 }
 
-func (d Deploy) ask(_ context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
+func (d Deploy) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
 	if d.DryRun {
 		return request.Request{}, fault.New("AG0105", "Call Deploy with DryRun.", "a dry run cannot be requested")
 	}
@@ -85,10 +85,10 @@ func (d Deploy) ask(_ context.Context, r *Repository, s dd.State, as objectstore
 	if err != nil {
 		return request.Request{}, err
 	}
-	return r.askTransaction(s, as, d.Branch, q)
+	return r.askTransaction(ctx, s, as, d.Branch, q)
 }
 
-func (r *Repository) askTransaction(s dd.State, as objectstore.Account, on string, q sqlcontract.Request) (request.Request, error) {
+func (r *Repository) askTransaction(ctx context.Context, s dd.State, as objectstore.Account, on string, q sqlcontract.Request) (request.Request, error) {
 	rec, err := r.ledger.Record(on)
 	if err != nil {
 		return request.Request{}, err
@@ -104,6 +104,9 @@ func (r *Repository) askTransaction(s dd.State, as objectstore.Account, on strin
 		return request.Request{}, err
 	}
 	if q, err = by.complete(q); err != nil {
+		return request.Request{}, err
+	}
+	if q.Basis, err = r.basisOf(ctx, s, by, q); err != nil {
 		return request.Request{}, err
 	}
 	t, err := sqlcontract.Unsigned(q, r.random)

@@ -84,7 +84,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 		if err != nil {
 			return request.Request{}, err
 		}
-		return r.askTransaction(s, as, string(by.record.Name), q)
+		return r.askTransaction(ctx, s, as, string(by.record.Name), q)
 	}
 	data, err := wire.Marshal(what)
 	return request.New(request.Merge, data), err

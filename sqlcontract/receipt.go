@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -215,6 +217,7 @@ var reasons = map[string]string{
 	"AG0509":       "the key of its signer was revoked",
 	"AG0554":       "the branch protects its INVARIANTs, and this one would be removed or changed: %s",
 	"AG0555":       "the branch requires an INVARIANT, but this contract has none: %s",
+	codeStale:      "its statements return other rows, or change another number of rows, than between its BEGIN and COMMIT",
 	codeUnderbid:   "the price on this branch is higher than its signer agreed to",
 	codePoor:       "neither its signer nor a sponsor has the coins for its gas limit",
 	codeNoCoin:     "the coin of this branch cannot take fees",
@@ -230,6 +233,18 @@ var reasons = map[string]string{
 	codeNotProven:    "the argument is not proven: %s",
 	codeOtherVersion: "the contract %s has another version than the link has pinned",
 	codeDayLimit:     "the row is over the link's limit a day: %s",
+}
+
+// ExplainCall is Explain for a call of this contract. If ad-hoc statements did not compile, the receipt has only the code of
+// the compiler's error, so ExplainCall compiles them again to name the cause.
+func (c *Contract) ExplainCall(r Receipt, action string) string {
+	if r.Code == "AG0440" && IsTyped(action) {
+		_, err := compileTyped(c, action, maxWork)
+		if place, ok := errors.AsType[*aergosql.Place](err); ok && fault.Is(err, r.Text) {
+			return "its statements do not fit contract " + c.Name + ": " + place.What
+		}
+	}
+	return Explain(r)
 }
 
 // Explain says why a transaction was refused. Receipts have only codes and the contract's own text;

@@ -4,6 +4,7 @@ import (
 	"crypto"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
@@ -83,6 +84,9 @@ func (a *app) pullOrigin(c *ucli.Context) error {
 	}
 	if err := a.answered(did.Answers, false); err != nil && !fault.Is(err, "AG0490") {
 		return err
+	}
+	if slices.ContainsFunc(did.Answers, func(s repo.Answer) bool { return repo.MeaningChanged(s.Err) }) {
+		a.status = 1
 	}
 	a.done("The private branch begins at block %s (number %d) of its origin now.  id %s", did.Block.Short(), did.Number, record.ID(a.repo.Ledger().ID()))
 	a.say("  The old one is in .aergo/before until the next aergo pull.")

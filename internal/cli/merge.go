@@ -185,7 +185,7 @@ func (a *app) shortVerdicts(m repo.MergeResult) {
 }
 
 // renumbered warns if a call added other numbered rows than on its branch, and later calls were included. Their
-// arguments still have the keys that the rows had there.
+// arguments still have the keys that the rows had there, and merge.Guard does not know a reference that the schema does not show.
 func (a *app) renumbered(list []ledger.Verdict) {
 	numbered := func(row ledger.RowDiff) bool {
 		return row.Old == nil && slices.ContainsFunc(row.Key, func(v any) bool { _, ok := v.(int64); return ok })

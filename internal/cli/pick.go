@@ -21,15 +21,32 @@ func (a *app) cherryPickCommand() *ucli.Command {
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would happen, and change nothing"},
 			&ucli.BoolFlag{Name: "allow-empty", Usage: "make the block even if all transactions are excluded"},
 			&ucli.BoolFlag{Name: "disclose", Usage: "pick even if this shows transactions to accounts that cannot read them now"},
+			&ucli.BoolFlag{Name: "skip-changed", Usage: "leave out calls whose meaning has changed since they were made"},
+			allowChangedFlag(),
 		},
 		Action: a.cherryPick,
 	}
 }
 
+func allowChangedFlag() ucli.Flag {
+	return &ucli.BoolFlag{Name: "allow-changed", Usage: "run calls even if their meaning has changed since they were made"}
+}
+
+// allowChanged returns the view of a repository that --allow-changed asks for.
+func allowChanged(c *ucli.Context, r *repo.Repository) *repo.Repository {
+	if c.Bool("allow-changed") {
+		return r.AllowChanged()
+	}
+	return r
+}
+
 func (a *app) cherryPick(c *ucli.Context) error {
 	rev := c.Args().First()
 	o := repo.PickOptions{Into: c.String("into"), Transactions: c.StringSlice("tx"), Contract: c.String("contract"),
-		DryRun: c.Bool("dry-run"), Empty: c.Bool("allow-empty"), Disclose: c.Bool("disclose")}
+		DryRun: c.Bool("dry-run"), Empty: c.Bool("allow-empty"), Disclose: c.Bool("disclose"), SkipChanged: c.Bool("skip-changed")}
+	if o.SkipChanged && c.Bool("allow-changed") {
+		return usage("AG0105", "aergo cherry-pick ..SRC --skip-changed", "--skip-changed cannot be used with --allow-changed")
+	}
 	if rev == "" && len(o.Transactions) == 0 {
 		return usage("AG0113", "aergo cherry-pick eu", "cherry-pick needs a revision, or --tx ID")
 	}
@@ -46,7 +63,7 @@ func (a *app) cherryPick(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	m, err := r.CherryPick(a.ctx, key, rev, o)
+	m, err := allowChanged(c, r).CherryPick(a.ctx, key, rev, o)
 	if err != nil {
 		return a.branchError(r, rev, err)
 	}
@@ -64,6 +81,9 @@ func (a *app) pickedLines(m repo.MergeResult, into string, dry bool) error {
 		return a.emitMerge(m, into)
 	}
 	a.verdicts(m)
+	for _, c := range m.Skipped {
+		a.say("  %s by %s  skipped: %s", clean(c.Text), a.who(c.Account), reason(c))
+	}
 	does, all := "This cherry-pick overwrites", "aergo diff "+m.Target.Short()+" "+m.Block.Short()
 	if m.Block.IsZero() {
 		does, all = "This cherry-pick would overwrite", "the same command with --json"
@@ -74,6 +94,8 @@ func (a *app) pickedLines(m repo.MergeResult, into string, dry bool) error {
 	switch {
 	case dry:
 		a.say("Dry run, this would happen: %d included, %d excluded%s.", m.Included, m.Excluded, left(m))
+	case m.Block.IsZero() && len(m.Skipped) > 0:
+		a.say("All transactions were skipped or excluded, so no block was made.")
 	case m.Block.IsZero():
 		a.say("All transactions were excluded, so no block was made.")
 	default:

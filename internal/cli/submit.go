@@ -21,6 +21,7 @@ func (a *app) submitCommand() *ucli.Command {
 		Name: "submit", Usage: "run requests that others have signed", ArgsUsage: "[FILE|ID]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.DurationFlag{Name: "patience", Value: 10 * time.Second, Usage: "refuse a call or deploy that takes longer than `TIME`; 0s: no limit but gas"},
+			allowChangedFlag(),
 		},
 		Action: a.inRepo(a.submit),
 	}
@@ -47,7 +48,7 @@ func (a *app) submit(c *ucli.Context, r *repo.Repository) (err error) {
 	if err != nil {
 		return err
 	}
-	answers, err := r.Run(a.ctx, key, list...)
+	answers, err := allowChanged(c, r).Run(a.ctx, key, list...)
 	if a.waits(err) { // as call does
 		all, err := a.looked(r, list)
 		if err != nil {
@@ -147,6 +148,11 @@ func (a *app) answer(s repo.Answer, dry bool) record.Answer {
 		j.Verdict, j.Code, j.Reason = "failed", s.Receipt.Code, record.ReasonOf(s.Receipt)
 		if j.Code == "AG0403" && s.Call != nil {
 			j.Next = a.argumentsNow(s.Branch, *s.Call)
+		}
+		if j.Code == "AG0440" && s.Call != nil {
+			if k, _, err := a.repo.Ledger().Contract(s.Branch, s.Call.Contract); err == nil { // otherwise the code has to suffice
+				j.Reason = k.ExplainCall(s.Receipt, s.Call.Action)
+			}
 		}
 	}
 	if s.Waiting {

@@ -32,6 +32,8 @@ type Merge struct {
 
 	TakenBack []Verdict `json:"taken_back,omitempty"` // calls that no longer count on the target, because the source has excluded them
 
+	Skipped []Call `json:"skipped,omitempty"` // calls that a cherry-pick has left out, because their meaning has changed
+
 	// Only for a merge by cell.
 	Rows      int        `json:"rows,omitempty"` // rows that at least one side changed
 	Changes   []Row      `json:"changes,omitempty"`
@@ -82,6 +84,11 @@ func MergeOf(m repo.MergeResult) Merge {
 	}
 	for _, v := range m.Verdicts {
 		j.Verdicts = append(j.Verdicts, Verdict{CallOf(v.CallSummary), VerdictWord(v), Rows(v.Changes)})
+	}
+	for _, c := range m.Skipped {
+		call := CallOf(c)
+		call.Status = "skipped"
+		j.Skipped = append(j.Skipped, call)
 	}
 	for _, v := range m.TakenBack {
 		j.TakenBack = append(j.TakenBack, Verdict{CallOf(v.CallSummary), VerdictWord(v), Rows(nil)})

@@ -1,0 +1,295 @@
+package merge
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// insertion is a numbered row with the call that inserted it.
+type insertion struct {
+	row      sqlcontract.NewRow
+	call     sqlcontract.Transaction
+	number   branch.Number // of the block; 0 in a session
+	position int
+}
+
+// insertionsOf gives the numbered rows that a transaction inserted.
+func insertionsOf(t sqlcontract.Transaction, position int, rows []sqlcontract.RowChange) (list []insertion, err error) {
+	var id objectstore.Hash
+	counts, tables := map[string]int{}, []string(nil)
+	for _, r := range rows {
+		if len(r.Old) > 0 || r.Derived() {
+			continue
+		}
+		table, key, err := tableOfRow(r.Key)
+		if err != nil {
+			return nil, err
+		}
+		if counts[table]++; !numbered(key) {
+			continue
+		}
+		if id.IsZero() {
+			id = t.ID()
+		}
+		tables = append(tables, table)
+		list = append(list, insertion{row: sqlcontract.NewRow{Key: r.Key, By: id, Index: counts[table] - 1}, call: t, position: position})
+	}
+	for i, table := range tables {
+		list[i].row.Count = counts[table]
+	}
+	return list, nil
+}
+
+// numbered tells whether a key may be the result of counting: it has an integer, or a text that ends with a digit, such as INV-7.
+func numbered(key []any) bool {
+	return slices.ContainsFunc(key, func(cell any) bool {
+		text, _ := cell.(string)
+		_, number := cell.(int64)
+		return number || text != "" && '0' <= text[len(text)-1] && text[len(text)-1] <= '9'
+	})
+}
+
+// newRows gives the rows to which a call refers and for which find returns an insertion.
+func (g *Guard) newRows(versions []sqlcontract.ContractVersion, h sqlcontract.Header, args map[string]any, written []sqlcontract.RowChange, find func(key string) (insertion, bool, error)) (list []sqlcontract.NewRow, err error) {
+	refers, err := g.refs.Of(versions, h, args, written)
+	if err != nil {
+		return nil, err
+	}
+	for _, key := range slices.Sorted(maps.Keys(refers)) {
+		in, ok, err := find(key)
+		if err != nil {
+			return nil, err
+		}
+		if !ok {
+			continue
+		}
+		_, cells, err := tableOfRow(in.row.Key)
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(cells, func(cell any) bool { return hasValue(args, cell) }) {
+			by, given, err := in.call.Read()
+			if err != nil {
+				return nil, err
+			}
+			numbers, err := sqlcontract.GeneratedIn(versions, in.row.Key, by, given)
+			if err != nil {
+				return nil, err
+			}
+			if by.Kind != sqlcontract.KindCall || given == nil { // a patch copies keys, and erased arguments tell nothing
+				numbers = nil
+			}
+			in.row.Generated = slices.ContainsFunc(numbers, func(n int64) bool { return hasValue(args, n) })
+		}
+		list = append(list, in.row)
+	}
+	return list, nil
+}
+
+// BasisFor gives the basis for a new call that will wait behind the transactions of a session. q must have been completed by
+// Engine.Complete.
+func (g *Guard) BasisFor(s *sqlcontract.Session, q sqlcontract.Request) (b sqlcontract.Basis, err error) {
+	if b.Versions, err = s.Versions(q.Contract); err != nil {
+		return b, err
+	}
+	if err := g.index(s); err != nil || len(g.inserted) == 0 {
+		return b, err
+	}
+	written, err := s.Written(q)
+	if err != nil {
+		return b, err
+	}
+	b.Rows, err = g.newRows(b.Versions, sqlcontract.Header{Contract: q.Contract, Action: q.Action}, q.Args, written, func(key string) (insertion, bool, error) {
+		in, ok := g.inserted[key]
+		return in, ok, nil
+	})
+	b.Rows = Signable(b.Rows)
+	return b, err
+}
+
+// maxBasisRows limits the rows in the header of a call to about 70 KB. A call names fewer rows in its arguments, and the rows
+// of a bulk change usually move together.
+const maxBasisRows = 64
+
+// Signable selects the rows of a basis that fit a header, first those whose generated keys the call has as arguments.
+func Signable(rows []sqlcontract.NewRow) []sqlcontract.NewRow {
+	if len(rows) <= maxBasisRows {
+		return rows
+	}
+	list := slices.DeleteFunc(slices.Clone(rows), func(r sqlcontract.NewRow) bool { return !r.Generated })
+	for i := range maxBasisRows { // evenly from the first row to the last
+		if r := rows[i*(len(rows)-1)/(maxBasisRows-1)]; !r.Generated {
+			list = append(list, r)
+		}
+	}
+	return list[:maxBasisRows]
+}
+
+// index reads the transactions that the session has recorded since the last call.
+func (g *Guard) index(s *sqlcontract.Session) error {
+	for ; g.indexed < s.Len(); g.indexed++ {
+		t := s.Transaction(g.indexed)
+		g.positions[t.ID()] = g.indexed
+		list, err := insertionsOf(t, g.indexed, s.Changes(g.indexed))
+		if err != nil {
+			return err
+		}
+		for _, in := range list {
+			g.inserted[string(in.row.Key)] = in
+		}
+	}
+	return nil
+}
+
+// BasisIn gives the basis of the call at a position of a block, and a state that has the versions of the basis. The basis has
+// the rows that were inserted since the first-parent histories of the block and of the target have diverged.
+func (g *Guard) BasisIn(block objectstore.Hash, position int, h sqlcontract.Header, args map[string]any) (b sqlcontract.Basis, state objectstore.Hash, err error) {
+	o, err := g.origin(block)
+	if err != nil {
+		return b, state, err
+	}
+	if o.contracts.IsZero() {
+		if o.contracts, err = g.sources.Contracts(block); err != nil {
+			return b, state, err
+		}
+	}
+	key, earlier := versionsKey{state: o.contracts, contract: h.Contract}, map[string]int{}
+	for _, d := range slices.Backward(o.deploys) { // a later deploy in the same block has replaced the version of the call
+		if d.position > position {
+			key.block, key.position, earlier[d.Contract] = block, d.position, d.Before
+		}
+	}
+	if b.Versions = g.versions[key]; b.Versions == nil {
+		if b.Versions, err = g.past.Engine.VersionsAt(o.contracts, h.Contract, earlier); err != nil {
+			return b, state, err
+		}
+		g.versions[key] = b.Versions
+	}
+	written, err := g.rows.of(block, position)
+	if err != nil {
+		return b, state, err
+	}
+	b.Rows, err = g.newRows(b.Versions, h, args, written, func(key string) (insertion, bool, error) {
+		list, err := g.insertionsUpTo(block, key)
+		i := slices.IndexFunc(list, func(in insertion) bool {
+			return in.number < o.number || in.number == o.number && in.position < position
+		})
+		if i < 0 {
+			return insertion{}, false, err
+		}
+		return list[i], true, err
+	})
+	return b, o.contracts, err
+}
+
+// versionsKey identifies the versions that a call of a contract met. block and position name the next deploy in the call's block, if any.
+type versionsKey struct {
+	state, block objectstore.Hash
+	contract     string
+	position     int
+}
+
+// origin is what a Guard keeps of a block of the source.
+type origin struct {
+	number    branch.Number
+	contracts objectstore.Hash // a state with the contracts after the block; zero until it is needed
+	deploys   []deployAt
+	inserted  map[string][]insertion // by state key, newest first
+}
+
+type deployAt struct {
+	sqlcontract.Deployment
+	position int
+}
+
+func (g *Guard) origin(block objectstore.Hash) (*origin, error) {
+	if o := g.origins[block]; o != nil {
+		return o, nil
+	}
+	b, err := g.past.History.Read(block)
+	if err != nil {
+		return nil, err
+	}
+	leaves, err := g.past.History.Leaves(b, objectstore.KindTransactionList)
+	if err != nil {
+		return nil, err
+	}
+	o := &origin{number: b.Number, inserted: map[string][]insertion{}}
+	for i, leaf := range leaves {
+		rows, err := g.rows.of(block, i)
+		if err != nil {
+			return nil, err
+		}
+		if d, ok, err := sqlcontract.DeploymentIn(rows); err != nil {
+			return nil, err
+		} else if ok {
+			o.deploys = append(o.deploys, deployAt{d, i})
+		}
+		t, err := sqlcontract.FromLeaf(leaf)
+		if err != nil {
+			return nil, err
+		}
+		list, err := insertionsOf(t, i, rows)
+		if err != nil {
+			return nil, err
+		}
+		for _, in := range list {
+			in.number = b.Number
+			o.inserted[string(in.row.Key)] = slices.Insert(o.inserted[string(in.row.Key)], 0, in)
+		}
+	}
+	g.origins[block] = o
+	return o, nil
+}
+
+// expect tells the guard from which block the last call comes, so that it searches the history of each row once. g may be nil.
+func (g *Guard) expect(last objectstore.Hash) {
+	if g != nil {
+		g.last = last
+	}
+}
+
+// rowHistory has the insertions of a row in the first-parent history of head, newest first.
+type rowHistory struct {
+	head objectstore.Hash
+	list []insertion
+}
+
+// insertionsUpTo gives the insertions of a numbered row in the first-parent history of a block, newest first. It leaves out those that
+// the target's first-parent history shares. The list may begin with insertions of later blocks.
+func (g *Guard) insertionsUpTo(block objectstore.Hash, key string) ([]insertion, error) {
+	if _, cells, err := tableOfRow([]byte(key)); err != nil || !numbered(cells) {
+		return nil, err
+	}
+	history := g.past.History
+	if known, ok := g.insertions[key]; ok {
+		if on, err := history.OnLine(block, known.head); on || err != nil {
+			return known.list, err
+		}
+	}
+	found := rowHistory{head: block}
+	if !g.last.IsZero() {
+		if on, err := history.OnLine(block, g.last); err != nil {
+			return nil, err
+		} else if on {
+			found.head = g.last
+		}
+	}
+	err := history.Changed(g.sources.Scan, found.head, []byte(key), false, func(b branch.Block) (bool, error) {
+		if shared, err := history.OnLine(b.ID, g.past.Target); shared || err != nil {
+			return false, err
+		}
+		o, err := g.origin(b.ID)
+		if err != nil {
+			return false, err
+		}
+		found.list = append(found.list, o.inserted[key]...)
+		return true, nil
+	})
+	g.insertions[key] = found
+	return found.list, err
+}

@@ -1,0 +1,314 @@
+package merge
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A Guard keeps a call out of a new block if it would succeed with another meaning than it had when it was made:
+//
+//   - The call depends on a part of a contract that has changed, see sqlcontract.Session.MeaningChanged.
+//   - The call refers to a row that an earlier call inserted. Here the earlier call gave the row another key, or did not insert
+//     it, and the call would still use the old key.
+//
+// A call that fails gets its usual receipt. The guard changes no verdict, so a verifier needs none. A Guard serves one session,
+// in one goroutine.
+type Guard struct {
+	Stopped []Stop // the calls that the guard has kept out, in order
+
+	past    *Past
+	sources Sources
+	rows    sourceRows
+	refs    sqlcontract.References
+	causes  map[string]string // results of MeaningChanged, by versions and form of the call
+
+	// About the session: its first indexed transactions are in positions and inserted.
+	indexed   int
+	positions map[objectstore.Hash]int
+	inserted  map[string]insertion
+	effects   map[objectstore.Hash]map[string]tableEffect // cache of effectOf
+
+	// About the blocks from which calls come:
+	last       objectstore.Hash // see expect
+	origins    map[objectstore.Hash]*origin
+	versions   map[versionsKey][]sqlcontract.ContractVersion
+	insertions map[string]rowHistory
+}
+
+// Sources are the functions with which a Guard reads the ledger.
+type Sources struct {
+	// Scan reads the index of the store, see branch.History.Changed.
+	Scan func(prefix []byte, fn func(key, value []byte) error) error
+	// Contracts gives a state that has the contracts of a block.
+	Contracts func(block objectstore.Hash) (objectstore.Hash, error)
+	// Stored waits until the store has the target block. It may be nil.
+	Stored func() error
+}
+
+// Stop is a call that a Guard has kept out of a block.
+type Stop struct {
+	Transaction sqlcontract.VerifiedTransaction
+	Code        string // sqlcontract.CodeMeaningChanged or sqlcontract.CodeKeyChanged
+	Cause       string
+}
+
+// NewGuard returns a guard for a block on past.Target.
+func NewGuard(past *Past, sources Sources) *Guard {
+	return &Guard{
+		past: past, sources: sources, rows: sourceRows{Past: past}, causes: map[string]string{},
+		positions: map[objectstore.Hash]int{}, inserted: map[string]insertion{}, effects: map[objectstore.Hash]map[string]tableEffect{},
+		origins: map[objectstore.Hash]*origin{}, versions: map[versionsKey][]sqlcontract.ContractVersion{}, insertions: map[string]rowHistory{},
+	}
+}
+
+// Run runs a call that has waited for its producer, and checks it against the basis in its header. If the guard stops the
+// call, the error is sqlcontract.ErrDeclined.
+func (g *Guard) Run(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction) (sqlcontract.Receipt, error) {
+	b, _, err := t.Basis()
+	if err != nil {
+		g.Stopped = append(g.Stopped, Stop{t, sqlcontract.CodeMeaningChanged, err.Error()})
+		return sqlcontract.Receipt{}, sqlcontract.ErrDeclined
+	}
+	return g.run(s, t, b, objectstore.Hash{}, nil)
+}
+
+// replay is Session.RunIf for a transaction that ran at a position of a block before. g may be nil.
+func (g *Guard) replay(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, block objectstore.Hash, position int, accept func([]sqlcontract.RowChange) string) (sqlcontract.Receipt, error) {
+	if g == nil || t.Header().Kind != sqlcontract.KindCall || t.Arguments() == nil { // deploys and reverts name what they expect
+		return s.RunIf(t, accept)
+	}
+	if position == unknownPosition {
+		e, err := g.past.find(block, t.ID())
+		if err != nil {
+			return sqlcontract.Receipt{}, err
+		}
+		position = e.position
+	}
+	b, state, err := g.BasisIn(block, position, t.Header(), t.Arguments())
+	if err != nil {
+		return sqlcontract.Receipt{}, err
+	}
+	return g.run(s, t, b, state, accept)
+}
+
+const unknownPosition = -1
+
+// run runs a call unless its basis does not hold. state has the versions of the basis; it is zero for a basis from a header.
+func (g *Guard) run(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, b sqlcontract.Basis, state objectstore.Hash, accept func([]sqlcontract.RowChange) string) (sqlcontract.Receipt, error) {
+	now, err := s.Versions(t.Header().Contract)
+	if err != nil {
+		return sqlcontract.Receipt{}, err
+	}
+	stop := Stop{Transaction: t, Code: sqlcontract.CodeMeaningChanged}
+	var moved []movedRow
+	if stop.Cause, err = g.meaningChanged(s, t, b.Versions, now, state); err == nil && stop.Cause == "" {
+		stop.Code = sqlcontract.CodeKeyChanged
+		moved, err = g.moved(s, b.Rows, state.IsZero())
+	}
+	if err != nil {
+		return sqlcontract.Receipt{}, err
+	}
+	if stop.Cause == "" && len(moved) == 0 {
+		return s.RunIf(t, accept)
+	}
+	var failed error
+	receipt, err := s.RunIf(t, func(written []sqlcontract.RowChange) string {
+		if accept != nil {
+			if code := accept(written); code != "" {
+				return code
+			}
+		}
+		if stop.Cause == "" {
+			if stop.Cause, failed = g.wrongRow(t, now, moved, written); stop.Cause == "" && failed == nil {
+				return ""
+			}
+		}
+		return sqlcontract.Decline
+	})
+	if failed != nil {
+		return receipt, failed
+	}
+	if errors.Is(err, sqlcontract.ErrDeclined) {
+		g.Stopped = append(g.Stopped, stop)
+	}
+	return receipt, err
+}
+
+func (g *Guard) meaningChanged(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, was, now []sqlcontract.ContractVersion, state objectstore.Hash) (string, error) {
+	if len(was) == 0 || len(now) == 0 || slices.EqualFunc(was, now, sqlcontract.ContractVersion.Same) {
+		return "", nil
+	}
+	key := fmt.Sprintf("%q %q", t.Header().Action, slices.Sorted(maps.Keys(t.Arguments())))
+	for _, v := range slices.Concat(was, now) {
+		key += fmt.Sprintf(" %q %d %s", v.Name, v.Number, v.Code)
+	}
+	if cause, known := g.causes[key]; known {
+		return cause, nil
+	}
+	cause, err := s.MeaningChanged(t, was, state)
+	if err == nil {
+		g.causes[key] = cause
+	}
+	return cause, err
+}
+
+// movedRow is a row of a basis that does not have its key here.
+type movedRow struct {
+	sqlcontract.NewRow
+	now []byte // its state key here; nil if the earlier call did not insert it
+}
+
+// moved selects the rows that have another key here, or none. If the earlier call has not inserted a row, later calls may
+// still use a key that their sender chose, such as the name of an account that exists already. A generated key matters if
+// another row has it, or, for a waiting call, if the earlier call may still arrive.
+func (g *Guard) moved(s *sqlcontract.Session, rows []sqlcontract.NewRow, waiting bool) (list []movedRow, err error) {
+	for _, row := range rows {
+		effect, err := g.effectOf(s, row)
+		if err != nil {
+			return nil, err
+		}
+		switch {
+		case len(effect.inserted) == row.Count:
+			if now := effect.inserted[row.Index]; !bytes.Equal(now, row.Key) {
+				list = append(list, movedRow{row, now})
+			}
+		case row.Generated && !effect.changed[string(row.Key)]:
+			taken, err := s.HasRow(row.Key)
+			if err != nil {
+				return nil, err
+			}
+			if taken || waiting || len(effect.inserted) > 0 {
+				list = append(list, movedRow{NewRow: row})
+			}
+		}
+	}
+	return list, nil
+}
+
+// tableEffect is what a transaction did to one table on the target.
+type tableEffect struct {
+	inserted [][]byte // state keys, in order
+	changed  map[string]bool
+}
+
+// effectOf tells what the call that inserted a row did to the row's table on the target, in this block or before.
+func (g *Guard) effectOf(s *sqlcontract.Session, row sqlcontract.NewRow) (tableEffect, error) {
+	table, _, err := tableOfRow(row.Key)
+	if err != nil {
+		return tableEffect{}, err
+	}
+	if effects, known := g.effects[row.By]; known {
+		return effects[table], nil
+	}
+	changes, err := g.changesOf(s, row.By)
+	if err != nil || len(changes) == 0 { // the call may still run in this block
+		return tableEffect{}, err
+	}
+	effects := map[string]tableEffect{}
+	for _, c := range changes {
+		name, _, err := tableOfRow(c.Key)
+		if err != nil {
+			return tableEffect{}, err
+		}
+		e := effects[name]
+		if e.changed == nil {
+			e.changed = map[string]bool{}
+		}
+		if e.changed[string(c.Key)] = true; len(c.Old) == 0 {
+			e.inserted = append(e.inserted, c.Key)
+		}
+		effects[name] = e
+	}
+	g.effects[row.By] = effects
+	return effects[table], nil
+}
+
+// changesOf gives the rows that a transaction changed on the target, or none if it has no effect there.
+func (g *Guard) changesOf(s *sqlcontract.Session, tx objectstore.Hash) ([]sqlcontract.RowChange, error) {
+	if err := g.index(s); err != nil {
+		return nil, err
+	}
+	if i, ok := g.positions[tx]; ok {
+		return s.Changes(i), nil
+	}
+	if g.sources.Stored != nil {
+		if err := g.sources.Stored(); err != nil {
+			return nil, err
+		}
+	}
+	block, position, err := g.past.Execution(tx)
+	if fault.Is(err, "AG0731") { // this replica has only the header of the block, so the guard cannot confirm the key
+		return nil, nil
+	}
+	if err != nil || block.IsZero() {
+		return nil, err
+	}
+	return g.rows.of(block, position)
+}
+
+// wrongRow names a moved row whose old key a call has used, or returns "". A call that has found the row under its new
+// key, for example by a name, is right.
+func (g *Guard) wrongRow(t sqlcontract.VerifiedTransaction, now []sqlcontract.ContractVersion, moved []movedRow, written []sqlcontract.RowChange) (string, error) {
+	refers, err := g.refs.Of(now, t.Header(), t.Arguments(), written)
+	if err != nil {
+		return "", err
+	}
+	for _, row := range moved {
+		table, old, err := tableOfRow(row.Key)
+		if err != nil {
+			return "", err
+		}
+		cause := fmt.Sprintf("it refers to the row of %s that the earlier call %s inserted with the key %s", table, row.By.Short(), keyText(old))
+		if row.now == nil {
+			return cause + ", but that call has not inserted this row here", nil
+		}
+		_, key, err := tableOfRow(row.now)
+		if err != nil {
+			return "", err
+		}
+		named := slices.ContainsFunc(old, func(cell any) bool { return hasValue(t.Arguments(), cell) && !slices.ContainsFunc(key, sameAs(cell)) })
+		if !refers[string(row.now)] && (named || refers[string(row.Key)]) {
+			return cause + ", but here that row has the key " + keyText(key), nil
+		}
+	}
+	return "", nil
+}
+
+// tableOfRow splits a state key into "contract.table" and the primary key.
+func tableOfRow(key []byte) (string, []any, error) {
+	contract, table, primary, err := sqlcontract.RowKey(key)
+	return contract + "." + table, primary, err
+}
+
+func sameAs(cell any) func(any) bool {
+	return func(v any) bool { return sqlcontract.SameCell(v, cell) }
+}
+
+func hasValue(args map[string]any, cell any) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(args)), sameAs(cell))
+}
+
+func keyText(key []any) string {
+	text := strings.Join(lists.Map(key, func(cell any) string {
+		switch cell.(type) {
+		case string:
+			return fmt.Sprintf("%q", cell)
+		case []byte:
+			return fmt.Sprintf("x'%x'", cell)
+		}
+		return fmt.Sprint(cell)
+	}), ", ")
+	if len(key) > 1 {
+		return "(" + text + ")"
+	}
+	return text
+}
