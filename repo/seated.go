@@ -101,7 +101,7 @@ func (s seated) Run(ctx context.Context, turn *seat.Turn, calls []sqlcontract.Tr
 		if invalid[i] != nil || time.Now().After(until) {
 			return nil
 		}
-		_, err := d.session.Run(verified[i])
+		_, err := d.runSigned(verified[i])
 		if sqlcontract.NotAdmitted(err) {
 			refused[i], err = err, nil
 		}

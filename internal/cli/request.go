@@ -80,6 +80,9 @@ func (a *app) makeRequest(r *repo.Repository, what repo.Matter) (request.Status,
 	if err != nil {
 		return request.Status{}, err
 	}
+	if _, ok := what.(repo.Call); ok {
+		r = r.Ahead() // the call will wait, so it must record what it relies on
+	}
 	return r.Ask(a.ctx, key, what, as)
 }
 
