@@ -130,7 +130,7 @@ func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receip
 	}
 	c := d.stopSummary(g.Stopped[len(g.Stopped)-1])
 	next := fmt.Sprintf("Its sender should fetch, drop it with aergo request drop %s, and make the call again.\n"+
-		"If the producer has checked that it is still right: aergo submit FILE --allow-changed", t.ID().Short())
+		"If it is still right, the sender can run aergo request -o FILE, and the producer aergo submit FILE --allow-changed.", t.ID().Short())
 	return receipt, fault.New(c.Code, next, "%s would have another meaning than when it was made: %s", c.Text, c.Reason)
 }
 

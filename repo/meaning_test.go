@@ -1,0 +1,353 @@
+package repo_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A replayCase is work that a site does while the office does other work. Each step is an SQL statement, or the source of
+// a new version of the contract app.
+type replayCase struct {
+	name         string
+	site, office []string
+	stops        string // the code with which the site's last step is stopped; "": nothing is stopped
+	cause        string // a part of the message
+	query, want  string // the office's rows afterwards
+}
+
+const replayApp = `DIALECT 1;
+ROLE (clerk) MAY WRITE;
+CREATE TABLE customer (id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE);
+CREATE TABLE invoice (id INTEGER PRIMARY KEY, payer INTEGER REFERENCES customer, amount INTEGER NOT NULL);
+CREATE TABLE note (text TEXT PRIMARY KEY, customer_id INTEGER);
+CREATE TABLE letter (address TEXT PRIMARY KEY);
+CREATE TABLE item (sku TEXT PRIMARY KEY, stock INTEGER NOT NULL CHECK (stock >= 0));
+CREATE TABLE sale (id INTEGER PRIMARY KEY, n INTEGER NOT NULL);
+CREATE TABLE pay (who TEXT PRIMARY KEY, amount INTEGER NOT NULL);
+CREATE VIEW rate AS SELECT 1 AS factor;
+CREATE ACTION open() CONSTRUCTOR AS BEGIN INSERT INTO item VALUES ('tea', 10); END;
+CREATE ACTION enroll(:name TEXT) PUBLIC AS BEGIN INSERT INTO customer SELECT coalesce(max(id), 0) + 1, :name FROM customer; END;
+CREATE ACTION remove(:who INTEGER) PUBLIC AS BEGIN DELETE FROM customer WHERE id = :who; END;
+CREATE ACTION remove_named(:name TEXT) PUBLIC AS BEGIN DELETE FROM customer WHERE name = :name; END;
+CREATE ACTION bill(:to INTEGER) PUBLIC AS BEGIN INSERT INTO invoice SELECT coalesce(max(id), 0) + 1, :to, 5 FROM invoice; END;
+CREATE ACTION bill_named(:name TEXT) PUBLIC AS BEGIN INSERT INTO invoice SELECT 1, id, 5 FROM customer WHERE name = :name; END;
+CREATE ACTION remark(:about INTEGER) PUBLIC AS BEGIN INSERT INTO note VALUES ('late', :about); END;
+CREATE ACTION write_to(:who INTEGER) PUBLIC AS BEGIN INSERT INTO letter SELECT c.name FROM customer c WHERE c.id = :who; END;
+CREATE ACTION sell(:n INTEGER) PUBLIC AS
+BEGIN
+  UPDATE item SET stock = stock - :n;
+  INSERT INTO sale SELECT coalesce(max(id), 0) + 1, :n FROM sale;
+END;
+CREATE ACTION refund(:sale INTEGER) PUBLIC AS BEGIN DELETE FROM sale WHERE id = :sale; END;
+CREATE ACTION book(:who TEXT, :amount INTEGER DEFAULT 1) PUBLIC AS
+BEGIN
+  INSERT INTO pay (who, amount) SELECT :who, :amount * factor FROM rate;
+END;
+CREATE ACTION tip(:who TEXT) PUBLIC AS BEGIN CALL book(:who, 2); END;
+`
+
+func appWith(old, new string) string {
+	if !strings.Contains(replayApp, old) {
+		panic("the contract has no " + old)
+	}
+	return strings.Replace(replayApp, old, new, 1)
+}
+
+var (
+	toCents = replayApp + "MIGRATION FROM 1 AS BEGIN UPDATE pay SET amount = amount * 100; END;"
+	doubled = appWith(":amount * factor", "2 * :amount * factor")
+)
+
+func replayCases() []replayCase {
+	const (
+		meaning, key = sqlcontract.CodeMeaningChanged, sqlcontract.CodeKeyChanged
+		book         = "CALL app.book('ann', 7)"
+		ann, ben     = "CALL app.enroll('ann')", "CALL app.enroll('ben')"
+		moved        = "with the key 1, but here that row has the key 2"
+		pay          = "SELECT who, amount FROM app.pay"
+		customers    = "SELECT * FROM app.customer"
+		both         = "1|ben\n2|ann\n"
+	)
+	steps := func(list ...string) []string { return list }
+	return []replayCase{
+		{"a migration to cents", steps(book), steps(toCents), meaning, "before MIGRATION FROM 1 changed table app.pay", pay, ""},
+		{"a statement and a migration", steps("INSERT INTO app.pay VALUES ('ann', 7)"), steps(toCents), meaning, "MIGRATION FROM 1", pay, ""},
+		{"a migration and then the old source", steps(book), steps(toCents, replayApp), meaning, "MIGRATION FROM 1", pay, ""},
+		{"a changed action", steps(book), steps(doubled), meaning, "action app.book has changed", pay, ""},
+		{"a changed inner action", steps("CALL app.tip('ann')"), steps(doubled), meaning, "action app.book has changed", pay, ""},
+		{"a changed default", steps("CALL app.book('ann')"), steps(appWith("DEFAULT 1", "DEFAULT 9")), meaning, "the default of :amount", pay, ""},
+		{"a changed view", steps(book), steps(appWith("1 AS factor", "3 AS factor")), meaning, "view app.rate has changed", pay, ""},
+		{"a new trigger", steps(book), steps(replayApp + "CREATE TRIGGER fee AFTER INSERT ON pay BEGIN UPDATE pay SET amount = amount - 1; END;"), meaning, "trigger app.fee did not exist", pay, ""},
+		{"a new cascade", steps("DELETE FROM app.customer"), steps(appWith("REFERENCES customer", "REFERENCES customer ON DELETE CASCADE"), ben), meaning, "foreign key (payer)", customers, "1|ben\n"},
+
+		{"harmless changes", steps(book), steps(
+			strings.NewReplacer("who TEXT PRIMARY KEY, amount INTEGER NOT NULL", "who TEXT PRIMARY KEY, amount INTEGER NOT NULL, memo TEXT",
+				"  INSERT INTO pay", "  REQUIRE :amount > 0;\n  -- in euros\n  insert  into pay", "DEFAULT 1", "DEFAULT 9", "stock - :n", "stock - 2 * :n").Replace(replayApp) +
+				`CREATE TABLE more (id INTEGER PRIMARY KEY); CREATE ACTION other() PUBLIC AS BEGIN DELETE FROM more; END;
+				CREATE TRIGGER gone AFTER DELETE ON pay BEGIN DELETE FROM more; END;`), "", "", pay, "ann|7\n"},
+		{"a migration of another table", steps(book), steps(replayApp + "MIGRATION FROM 1 AS BEGIN UPDATE item SET stock = 0; END;"), "", "", pay, "ann|7\n"},
+		{"the site's own migration", steps(book, toCents, "CALL app.book('cy', 300)"), steps("CALL app.book('ben', 5)"), "", "", pay, "ann|700\nben|500\ncy|300\n"},
+
+		{"a deletion by key", steps(ann, "CALL app.remove(1)"), steps(ben), key, moved, customers, both},
+		{"a statement with a key", steps(ann, "UPDATE app.customer SET name = 'Ann' WHERE id = 1"), steps(ben), key, moved, customers, both},
+		{"a foreign key", steps(ann, "CALL app.bill(1)"), steps(ben), key, moved, "SELECT * FROM app.invoice", ""},
+		{"an undeclared foreign key", steps(ann, "CALL app.remark(1)"), steps(ben), key, moved, "SELECT * FROM app.note", ""},
+		{"a row that is only read", steps(ann, "CALL app.write_to(1)"), steps(ben), key, moved, "SELECT * FROM app.letter", ""},
+		{"a key that nobody has", steps(ann, "CALL app.remove(1)"), steps("INSERT INTO app.customer VALUES (7, 'ben')"), key, "has the key 8", customers, "7|ben\n8|ann\n"},
+		{"the key of a failed sale", steps("CALL app.sell(7)", "CALL app.refund(1)"), steps("CALL app.sell(5)"), key, "has not inserted this row", "SELECT * FROM app.sale", "1|5\n"},
+
+		{"a key that stays", steps(ann, "CALL app.remove(1)"), steps(book), "", "", customers, ""},
+		{"a deletion by name", steps(ann, "CALL app.remove_named('ann')"), steps(ben), "", "", customers, "1|ben\n"},
+		{"a foreign key by name", steps(ann, "CALL app.bill_named('ann')"), steps(ben), "", "", "SELECT payer FROM app.invoice", "2\n"},
+		{"amounts that equal keys", steps("CALL app.sell(1)", "CALL app.sell(1)", "CALL app.sell(6)", "CALL app.sell(2)"), steps("CALL app.sell(3)"), "", "", "SELECT * FROM app.sale", "1|3\n2|1\n3|1\n4|2\n"},
+		{"a key that the caller chose", steps("INSERT INTO app.customer VALUES (1, 'ben')", "CALL app.bill(1)"), steps(ben), "", "", "SELECT payer FROM app.invoice", "1\n"},
+	}
+}
+
+func isSource(step string) bool { return strings.HasPrefix(step, "DIALECT") }
+
+func (s *story) does(branch string, steps ...string) {
+	s.Helper()
+	for _, step := range steps {
+		if isSource(step) {
+			s.deploy(branch, "app", step)
+		} else if _, err := s.Exec(ctx, s.key, branch, step); err != nil {
+			s.Fatalf("%s: %v", step, err)
+		}
+	}
+}
+
+// ended checks the error of the site's work, and the rows of main.
+func (c replayCase) ended(s *story, err error) {
+	s.Helper()
+	if c.stops == "" && err != nil || c.stops != "" && (code(err) != c.stops || !strings.Contains(err.Error(), c.cause)) {
+		s.Fatalf("want %s %s, got %v", c.stops, c.cause, err)
+	}
+	if got := s.query("main", c.query); got != c.want {
+		s.Errorf("%s gives %q, want %q", c.query, got, c.want)
+	}
+}
+
+func branched(t *testing.T) *story {
+	s := begin(t, repo.Options{})
+	s.deploy("", "app", replayApp)
+	if _, err := s.CreateBranch("site", "main", s.key, false); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// TestReplayKeepsMeaning: a merge, its preview, a cherry-pick and a rebase all stop at the same calls, and change nothing.
+// A cherry-pick that skips these calls brings the rest.
+func TestReplayKeepsMeaning(t *testing.T) {
+	t.Parallel()
+	for _, c := range replayCases() {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			s := branched(t)
+			s.does("site", c.site...)
+			s.does("main", c.office...)
+			if c.stops == "" {
+				_, err := s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"})
+				c.ended(s, err)
+				s.verify()
+				return
+			}
+			before := s.heads()
+			for way, err := range map[string]error{
+				"preview":     second(s.Merge(ctx, nil, "site", repo.MergeOptions{Into: "main", DryRun: true})),
+				"merge":       second(s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"})),
+				"request":     second(s.Ask(ctx, s.key, repo.Merge{Source: "site", MergeOptions: repo.MergeOptions{Into: "main"}}, "")),
+				"cherry-pick": second(s.CherryPick(ctx, s.key, "..site", repo.PickOptions{Into: "main"})),
+				"rebase":      second(s.Rebase(ctx, s.key, "main", "site", false)),
+			} {
+				if code(err) != c.stops || !strings.Contains(err.Error(), c.cause) || s.heads() != before {
+					t.Errorf("%s: %v", way, err)
+				}
+			}
+			res, err := s.CherryPick(ctx, s.key, "..site", repo.PickOptions{Into: "main", SkipChanged: true})
+			if err != nil || len(res.Skipped) != 1 || len(res.Verdicts) != len(c.site)-1 {
+				t.Fatalf("%+v, %v", res, err)
+			}
+			// The rest is stopped, too, now that the earlier calls have run in another block.
+			_, err = s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"})
+			c.ended(s, err)
+			s.verify()
+		})
+	}
+}
+
+// siteOf returns a replica of the office whose calls wait for the office.
+func siteOf(s *story) (*story, repo.Target) {
+	s.deploy("", "app", replayApp)
+	s.grant(dd.Writer, "main", "bob")
+	bob := accountsOf("bob")[0]
+	s.call("", "aergo_role", "grant", args{"contract": "app", "role": "clerk", "account": string(bob)})
+	to := s.asks(s.serve(), keyOf("bob"))
+	site, _ := s.clone(keyOf("bob"), to, full)
+	return site, to
+}
+
+func (s *story) typedCall(sql string) repo.Call {
+	s.Helper()
+	call, err := s.Typed(ctx, "main", sql)
+	if err != nil {
+		s.Fatal(err)
+	}
+	return call
+}
+
+// TestWaitingCallsKeepMeaning: the producer refuses the same calls when they have waited at a site, whether they come by a
+// push or one by one in files.
+func TestWaitingCallsKeepMeaning(t *testing.T) {
+	t.Parallel()
+	for _, c := range replayCases() {
+		if c.name == "the site's own migration" { // only the owner may deploy
+			continue
+		}
+		t.Run(c.name+", submitted one by one", func(t *testing.T) {
+			t.Parallel()
+			s := begin(t, repo.Options{})
+			site, _ := siteOf(s)
+			s.does("main", c.office...)
+			var last error
+			for _, step := range c.site {
+				st, _, err := site.CallAhead(ctx, site.key, site.typedCall(step))
+				if err != nil || last != nil {
+					t.Fatal(err, last)
+				}
+				answers, err := s.Repository.Run(ctx, s.key, st.Request)
+				if err != nil {
+					t.Fatal(err)
+				}
+				last = answers[0].Err
+			}
+			c.ended(s, last)
+			s.verify()
+		})
+		t.Run(c.name+", pushed as a batch", func(t *testing.T) {
+			t.Parallel()
+			s := begin(t, repo.Options{})
+			site, to := siteOf(s)
+			w, err := site.Ahead().NewWriter(site.key, "main", 0, func(_ int, _ repo.Result, err error) {
+				if err != nil {
+					t.Error(err)
+				}
+			})
+			for i := 0; i < len(c.site) && err == nil; i++ {
+				err = w.Add(ctx, i, site.typedCall(c.site[i]))
+			}
+			if err != nil || w.Close(ctx) != nil {
+				t.Fatal(err)
+			}
+			s.does("main", c.office...)
+			site.fetch(to)
+			preview, err := site.Waiting(ctx, "main")
+			if err != nil {
+				t.Fatal(err)
+			}
+			answers, _, err := site.push(to)
+			if err != nil || len(answers) != len(c.site) {
+				t.Fatal(answers, err)
+			}
+			c.ended(s, answers[len(answers)-1].Err)
+			c.ended(s, preview[len(preview)-1].Err)
+			if kept := site.waiting() == 1; kept != (c.stops != "") {
+				t.Errorf("%d calls stay at the site", site.waiting())
+			}
+		})
+	}
+}
+
+// TestReplayInBothDirections: a call that was made after a migration does not run where the migration has not run, and a
+// key that moved in a merge into main is not used on the branch.
+func TestReplayInBothDirections(t *testing.T) {
+	t.Parallel()
+	s := branched(t)
+	s.does("site", "CALL app.enroll('ann')")
+	s.does("main", "CALL app.enroll('ben')")
+	if _, err := s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"}); err != nil {
+		t.Fatal(err)
+	}
+	s.does("main", "CALL app.remove(2)")
+	if _, err := s.Merge(ctx, s.key, "main", repo.MergeOptions{Into: "site"}); code(err) != sqlcontract.CodeKeyChanged {
+		t.Errorf("ann has the key 1 on the branch: %v", err)
+	}
+
+	s = branched(t)
+	s.does("main", toCents, "CALL app.book('ben', 500)")
+	s.does("site", replayApp+"CREATE TABLE more (id INTEGER PRIMARY KEY);") // so the deploy of main is excluded there
+	_, err := s.Merge(ctx, s.key, "main", repo.MergeOptions{Into: "site"})
+	if code(err) != sqlcontract.CodeMeaningChanged || !strings.Contains(err.Error(), "has not run here") {
+		t.Errorf("cents among euros: %v", err)
+	}
+}
+
+// TestCallBeforeADeployInItsBlock: a merge block has a call and then a migration. The call was made for the old version.
+func TestCallBeforeADeployInItsBlock(t *testing.T) {
+	t.Parallel()
+	s := branched(t)
+	if _, err := s.CreateBranch("third", "main", s.key, false); err != nil {
+		t.Fatal(err)
+	}
+	s.does("site", "CALL app.book('ann', 7)", toCents)
+	s.does("third", "CALL app.sell(1)")
+	for _, step := range [][2]string{{"site", "main"}, {"main", "third"}} {
+		if _, err := s.Merge(ctx, s.key, step[0], repo.MergeOptions{Into: step[1], NoFF: true}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := s.query("third", "SELECT amount FROM app.pay"); got != "700\n" {
+		t.Errorf("7 euros are %s cents", got)
+	}
+}
+
+// TestValidatorsKeepMeaning: the leader of a BFT validator set refuses a waiting call and a requested merge that were made before
+// a change, and the sender learns why.
+func TestValidatorsKeepMeaning(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
+		acme := machines["acme"]
+		acme.works(s, "eu", "main", 10)
+		merge, err := acme.Ask(ctx, s.key, repo.Merge{Source: "eu", MergeOptions: repo.MergeOptions{Into: "main", Disclose: true}}, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		call, err := acme.Ahead().Ask(ctx, s.key, sells(5), "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := acme.Deploy(ctx, s.key, "main", "shop", strings.Replace(shop, "stock - :n", "stock - 6 * :n", 1)); err != nil {
+			t.Fatal(err)
+		}
+		for _, q := range []request.Request{call.Request, merge.Request} {
+			answers, err := acme.Node(keyOf("acme")).Accept(ctx, "", []request.Request{q})
+			if err != nil || !strings.Contains(fmt.Sprint(answers[0].Err), "action shop.sell has changed") {
+				t.Errorf("%+v, %v", answers, err)
+			}
+		}
+		c.stands(machines, "100")
+	})
+}
+
+// TestExcludedStatementsNameTheCause: the receipt has only a code, and the verdict explains it.
+func TestExcludedStatementsNameTheCause(t *testing.T) {
+	t.Parallel()
+	s := branched(t)
+	s.does("site", "UPDATE app.note SET customer_id = 3")
+	s.does("main", strings.NewReplacer(", customer_id INTEGER", "", "('late', :about)", "('late')").Replace(replayApp)+
+		"MIGRATION FROM 1 AS BEGIN INSERT INTO note SELECT text FROM old.note; END;")
+	res, err := s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"})
+	if err != nil || res.Excluded != 1 || !strings.Contains(res.Verdicts[0].Reason, "customer_id") {
+		t.Errorf("%+v, %v", res, err)
+	}
+	if got := sqlcontract.Explain(sqlcontract.Receipt{Status: sqlcontract.StatusExcluded, Code: "AG0444"}); !strings.Contains(got, "other rows") {
+		t.Error(got)
+	}
+}
