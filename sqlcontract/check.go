@@ -397,7 +397,7 @@ func (m *mender) keyless(t *Table, i int) {
 		if col := t.Columns[k]; !given[col.Name] && col.Default == nil && !col.Generated {
 			next := "pass " + col.Name + " as an argument"
 			if col.Type == "INTEGER" {
-				next += ", or count up: (SELECT coalesce(max(" + aergosql.Name(col.Name) + "), 0) + 1 FROM " + aergosql.Name(t.Name) + ")"
+				next += ", or count up: (SELECT coalesce(max(" + aergosql.Name(col.Name) + "), 0) + 1 FROM " + aergosql.Name(t.Name) + "); a merge can give the row another number"
 			}
 			m.report(m.Tokens[i].Start, codeSchema, next, "this INSERT needs a value for "+col.Name+", the key of "+t.Name+": tables do not number their rows")
 			return

@@ -83,7 +83,7 @@ func (s *reshaping) read() error {
 		case "USER", "ROLE":
 			next = "users are keys, aergo key new NAME, and contracts say what they may do: aergo grant"
 		case "SEQUENCE":
-			next = "take (SELECT coalesce(max(id), 0) + 1 FROM t) for the next number"
+			next = "take (SELECT coalesce(max(id), 0) + 1 FROM t) for the next number; a merge can give the row another number"
 		case "OR":
 			next = "DROP it first"
 		}
