@@ -75,7 +75,12 @@ func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, bra
 	}
 	did.Rights = did.directory != state.Block().ID
 	o.compare = false
-	return did, r.deliver(ctx, to, ready, o, &did, func(b objectstore.Batch, a Answer) error { return request.Drop(r.ledger, b, a.Summary.Transaction) })
+	return did, r.deliver(ctx, to, ready, o, &did, func(b objectstore.Batch, a Answer) error {
+		if MeaningChanged(a.Err) { // it stays until its sender has decided what to do with it
+			return nil
+		}
+		return request.Drop(r.ledger, b, a.Summary.Transaction)
+	})
 }
 
 // toPush returns the stored requests that have all signatures and that another producer must run.
