@@ -56,6 +56,20 @@ func (s *story) merge(from, into string, o repo.MergeOptions) repo.MergeResult {
 	return m
 }
 
+// mergeChanged merges calls whose action has changed: the merge stops, and then a person allows them.
+func (s *story) mergeChanged(from, into string, o repo.MergeOptions) repo.MergeResult {
+	s.Helper()
+	o.Into = into
+	if _, err := s.Merge(ctx, s.key, from, o); code(err) != "AG0750" {
+		s.Fatalf("the merge does not stop: %v", err)
+	}
+	m, err := s.AllowChanged().Merge(ctx, s.key, from, o)
+	if err != nil {
+		s.Fatal(err)
+	}
+	return m
+}
+
 func (s *story) wantMerge(m repo.MergeResult, want string) {
 	s.Helper()
 	if got := verdicts(m); got != want {
@@ -64,7 +78,7 @@ func (s *story) wantMerge(m repo.MergeResult, want string) {
 }
 
 // TestMergeOfOneNameDeployedTwice: two branches deploy a contract of one name.
-// The target keeps its own, and the source's calls run under that.
+// The target keeps its own, and the source's calls run under that only if a person allows it.
 func TestMergeOfOneNameDeployedTwice(t *testing.T) {
 	for _, c := range []struct {
 		name, eu, want, rows string
@@ -84,11 +98,18 @@ func TestMergeOfOneNameDeployedTwice(t *testing.T) {
 			s.deploy("eu", "till", c.eu)
 			s.call("eu", "till", "put", args{"id": int64(2), "n": int64(20)})
 			s.call("eu", "till", "pay", args{"id": int64(2), "n": int64(5)})
-			s.wantMerge(s.merge("eu", "main", repo.MergeOptions{Strict: c.strict}), c.want)
+			there, back := s.mergeChanged, s.mergeChanged
+			if !strings.Contains(c.want, "different") {
+				there = s.merge
+			}
+			if c.name == "equal" {
+				back = s.merge
+			}
+			s.wantMerge(there("eu", "main", repo.MergeOptions{Strict: c.strict}), c.want)
 			if got := s.query("main", "SELECT id, amount FROM till.till ORDER BY id"); got != c.rows {
 				t.Errorf("main holds\n%s\nwant\n%s", got, c.rows)
 			}
-			s.merge("main", "eu", repo.MergeOptions{}) // eu is behind now
+			back("main", "eu", repo.MergeOptions{}) // eu is behind now
 			if s.query("main", "SELECT * FROM aergo_contract.current") != s.query("eu", "SELECT * FROM aergo_contract.current") {
 				t.Error("after a fast-forward the branches have other versions")
 			}
@@ -126,7 +147,7 @@ func TestMergeOfANameOfTwoOwners(t *testing.T) {
 }
 
 // TestMergeOfAnUpgradeAndCalls: one side upgrades, the other calls. Calls run
-// under the version in force where they arrive; calls that were made under the
+// under the version in force where they arrive, if a person allows it; calls that were made under the
 // version of the source run under it, because its deploy comes first.
 func TestMergeOfAnUpgradeAndCalls(t *testing.T) {
 	start := func(t *testing.T, seed uint64) *story {
@@ -144,7 +165,7 @@ func TestMergeOfAnUpgradeAndCalls(t *testing.T) {
 		s.deploy("main", "till", till(5))
 		pay(s, "eu", 10)
 		pay(s, "eu", 20)
-		s.wantMerge(s.merge("eu", "main", repo.MergeOptions{}), "till.pay(id=1, n=10): different \ntill.pay(id=1, n=20): different \n")
+		s.wantMerge(s.mergeChanged("eu", "main", repo.MergeOptions{}), "till.pay(id=1, n=10): different \ntill.pay(id=1, n=20): different \n")
 		if got := s.query("main", "SELECT amount FROM till.till"); got != "60\n" {
 			t.Errorf("main holds %s", got)
 		}
@@ -168,7 +189,7 @@ func TestMergeOfAnUpgradeAndCalls(t *testing.T) {
 		s.deploy("eu", "till", till(2))
 		pay(s, "eu", 10)
 		s.deploy("eu", "till", till(3))
-		s.wantMerge(s.merge("eu", "main", repo.MergeOptions{}), "deploy till: excluded AG0729\ntill.pay(id=1, n=10): different \ndeploy till: excluded AG0729\n")
+		s.wantMerge(s.mergeChanged("eu", "main", repo.MergeOptions{}), "deploy till: excluded AG0729\ntill.pay(id=1, n=10): different \ndeploy till: excluded AG0729\n")
 		if got := s.query("main", "SELECT name, version FROM aergo_contract.current"); got != "till|2\n" {
 			t.Errorf("main has version %s", got)
 		}

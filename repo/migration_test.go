@@ -145,7 +145,11 @@ func TestMigrationMeetsAnotherVersion(t *testing.T) {
 				s.deploy("", "ledger", c.main)
 			}
 			s.deploy("eu", "ledger", c.eu)
-			m := s.merge("eu", "main", repo.MergeOptions{NoFF: true})
+			merge := s.merge
+			if c.main == shouted { // the call of eu misses the MIGRATION of main
+				merge = s.mergeChanged
+			}
+			m := merge("eu", "main", repo.MergeOptions{NoFF: true})
 			if v := m.Verdicts[1]; v.Code != c.verdict || v.Included != (c.verdict == "") {
 				t.Errorf("the deploy is %+v", v)
 			}

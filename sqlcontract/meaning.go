@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -39,7 +38,7 @@ func (s *Session) MeaningChanged(t VerifiedTransaction, was []ContractVersion, s
 			return "", err
 		}
 	}
-	before, after := dependenciesOf(t, was), dependenciesOf(t, now)
+	before, after := dependenciesOf(t, was, was), dependenciesOf(t, now, was)
 	for i, v := range was {
 		present, err := versionsIn(s.get, v.Name)
 		if err != nil {
@@ -107,6 +106,7 @@ func (e *Engine) migratedBetween(name string, was, now []version, call *dependen
 // may have more parts than one execution uses.
 type dependencies struct {
 	versions []ContractVersion
+	made     []ContractVersion  // the versions for which the call was made
 	parts    map[string]part    // by name for people, such as "trigger shop.restock"
 	tables   map[[2]string]bool // contract and table
 	written  map[[3]string]bool // contract, table and event
@@ -120,8 +120,8 @@ type part struct {
 	contract, table string // for a trigger, an index or a foreign key, which takes effect although no statement names it
 }
 
-func dependenciesOf(t VerifiedTransaction, versions []ContractVersion) *dependencies {
-	d := &dependencies{versions: versions, parts: map[string]part{}, tables: map[[2]string]bool{}, written: map[[3]string]bool{}, positional: map[string]bool{}}
+func dependenciesOf(t VerifiedTransaction, versions, made []ContractVersion) *dependencies {
+	d := &dependencies{versions: versions, made: made, parts: map[string]part{}, tables: map[[2]string]bool{}, written: map[[3]string]bool{}, positional: map[string]bool{}}
 	c := contractIn(versions, t.header.Contract)
 	if c == nil {
 		return d
@@ -163,7 +163,8 @@ func (d *dependencies) typed(c *Contract, text string) {
 }
 
 func (d *dependencies) action(c *Contract, a *Action) {
-	name, text := "action "+c.Name+"."+a.Name, bodyText(withoutRequires(a.Body))
+	name := "action " + c.Name + "." + a.Name
+	text := strings.Join(d.withoutNewColumns(c, wordsOfBody(withoutRequires(a.Body))), " ")
 	for st := range a.Statements() {
 		if st.Call != nil && st.Call.Use != nil {
 			text += st.Call.Use.Contract + "\n" // the alias may stand for another contract
@@ -172,7 +173,7 @@ func (d *dependencies) action(c *Contract, a *Action) {
 	if !d.add(name, part{text: text}) {
 		return
 	}
-	d.sql(c, wordsOf(bodyText(a.Body)))
+	d.sql(c, wordsOfBody(a.Body))
 	for st := range a.Statements() {
 		if st.Call != nil {
 			d.call(c, st.Call.Use, st.Call.Action)
@@ -180,6 +181,37 @@ func (d *dependencies) action(c *Contract, a *Action) {
 			d.add("the EVM code of contract "+c.Name, part{text: c.EVM.Module + c.EVM.Declarations})
 		}
 	}
+}
+
+// withoutNewColumns rewrites each INSERT … VALUES of one row with a list of columns, and leaves out the columns that the table got
+// after the call was made. So an action that only fills a new column counts as unchanged.
+func (d *dependencies) withoutNewColumns(c *Contract, w words) (out words) {
+	made := contractIn(d.made, c.Name)
+	for i := 0; i < len(w); i++ {
+		out = append(out, w[i])
+		if w.at(i-1) != "into" || c.Table(w[i]) == nil || made == nil || made.Table(w[i]) == nil {
+			continue
+		}
+		columns, next := w.list(i + 1)
+		if columns == nil {
+			for _, column := range c.Table(w[i]).Columns {
+				if !column.Generated {
+					columns = append(columns, column.Name)
+				}
+			}
+		}
+		values, end := w.list(next + 1)
+		if w.at(next) != "values" || len(values) != len(columns) || w.at(end) == "," {
+			continue
+		}
+		for j, column := range columns {
+			if made.Table(w[i]).columnAt(column) >= 0 {
+				out = append(out, column, "(", values[j], ")")
+			}
+		}
+		i = end - 1
+	}
+	return out
 }
 
 // call adds an action that is run by CALL. Its arguments may be positional, so the order of its parameters matters.
@@ -347,55 +379,4 @@ func withoutRequires(body []Statement) (rest []Statement) {
 		rest = append(rest, st)
 	}
 	return rest
-}
-
-// words are the tokens of SQL text. Names and keywords are in lower case and without quotes.
-type words []string
-
-func wordsOf(sql string) (list words) {
-	for _, t := range aergosql.Split(sql) {
-		switch text := sql[t.Start:t.End]; t.Kind {
-		case aergosql.Word, aergosql.Quoted:
-			list = append(list, aergosql.NameOf(text))
-		case aergosql.Variable:
-			list = append(list, aergosql.Fold(text))
-		default:
-			list = append(list, text)
-		}
-	}
-	return list
-}
-
-// at gives word i, or "" if there is none.
-func (w words) at(i int) string {
-	if i < 0 || i >= len(w) {
-		return ""
-	}
-	return w[i]
-}
-
-// tableWrite is an event on a table: insert, update or delete.
-type tableWrite struct{ table, event string }
-
-// writesIn lists the events that statements can cause.
-func writesIn(w words) (list []tableWrite) {
-	into := "" // the table of the last INSERT
-	for i, word := range w {
-		switch {
-		case word == "into":
-			into = w.at(i + 1)
-			if list = append(list, tableWrite{into, "insert"}); w.at(i-1) == "replace" {
-				list = append(list, tableWrite{into, "delete"})
-			}
-		case word == "update" && w.at(i-1) == "do":
-			list = append(list, tableWrite{into, "update"})
-		case word == "update" && w.at(i+1) == "or":
-			list = append(list, tableWrite{w.at(i + 3), "update"})
-		case word == "update":
-			list = append(list, tableWrite{w.at(i + 1), "update"})
-		case word == "delete" && w.at(i+1) == "from":
-			list = append(list, tableWrite{w.at(i + 2), "delete"})
-		}
-	}
-	return list
 }

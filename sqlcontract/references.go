@@ -191,7 +191,7 @@ func (r *References) lookupsOf(c *Contract, action string) []argumentLookup {
 	if IsTyped(action) {
 		list = r.lookupsIn(c, wordsOf(action))
 	} else if a := c.Action(action); a != nil {
-		list = r.lookupsIn(c, wordsOf(strings.ReplaceAll(bodyText(a.Body), "\n", " ; ")))
+		list = r.lookupsIn(c, wordsOfBody(a.Body))
 	}
 	if r.lookups == nil {
 		r.lookups = map[codeAction][]argumentLookup{}
