@@ -16,6 +16,7 @@ import (
 // refCopied, with the id of a branch, is a ref that exists while another copy may have newer blocks
 // of the branch. With the id of the ledger, it means the directory. Meanwhile the producer makes no
 // block here, because a second block with the same number would be evidence against him.
+// A clone gets these refs, and so does a folder that was restored or copied, see checkPlace.
 const refCopied = "copied/"
 
 // copied notes that another copy may have newer blocks of a branch, or of the directory.
@@ -38,6 +39,14 @@ func isCopied(store *objectstore.DB, id objectstore.Hash) (bool, error) {
 	return objectstore.Exists(store.Ref(refCopied + id.String()))
 }
 
+// mayBeBehind is isCopied for a caller that is about to sign.
+func (r *Repository) mayBeBehind(id objectstore.Hash) (bool, error) {
+	if err := r.beforeSigning(); err != nil {
+		return false, err
+	}
+	return isCopied(r.ledger.Store(), id)
+}
+
 // mayProduce checks whether an account may make the next block of a branch, or publish its head, in
 // this copy.
 func (r *Repository) mayProduce(state dd.State, account objectstore.Account, rec branch.Record) error {
@@ -49,7 +58,7 @@ func (r *Repository) mayProduce(state dd.State, account objectstore.Account, rec
 	} else if together { // the directory names one producer, but the council has not handed the branch over yet
 		return ledger.NotAlone(rec)
 	}
-	if is, err := isCopied(r.ledger.Store(), rec.ID); !is || err != nil {
+	if is, err := r.mayBeBehind(rec.ID); !is || err != nil {
 		return err
 	}
 	head, err := r.ledger.History().ReadHead(r.ledger.Store(), rec.ID)
@@ -61,14 +70,14 @@ func (r *Repository) mayProduce(state dd.State, account objectstore.Account, rec
 
 // mayDirect checks whether the next block of the directory can be made in this copy.
 func (r *Repository) mayDirect(head dd.State) error {
-	if is, err := isCopied(r.ledger.Store(), r.ledger.ID()); !is || err != nil {
+	if is, err := r.mayBeBehind(r.ledger.ID()); !is || err != nil {
 		return err
 	}
 	return mayBeOld("the directory", r.ledger.Current(), head.Block().Number, head.Block().ID)
 }
 
 func mayBeOld(what, name string, number uint64, id objectstore.Hash) error {
-	return fault.New("AG0557", fmt.Sprintf("Fetch the newest blocks from a server: aergo fetch ADDRESS\nIf no other copy has newer blocks or will make any: aergo branch restore %s", name),
+	return fault.New("AG0557", fmt.Sprintf("Fetch the newest blocks from a server: aergo fetch ADDRESS\nIf no other copy has newer blocks or will make any: aergo branch restore %s\nIf you only moved the folder, and no longer use the old one: aergo branch restore --all", name),
 		"%s was copied up to block #%d %s, and the other copy may have newer blocks. If you make a second block #%d here, the two blocks contradict each other, and anybody can prove it", what, number, id.Short(), number+1)
 }
 

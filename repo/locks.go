@@ -38,6 +38,7 @@ type locks struct {
 	beside   sync.WaitGroup // background runs of eraseDue and tidy
 	tidied   atomic.Int64   // block time of the last tidy, in ms
 	forged   atomic.Int64   // until this time, in ms, signatures are verified singly, see check
+	place    place          // recognises a restored folder
 	mu       sync.Mutex     // guards the following fields; held only briefly
 
 	branches  map[branch.ID]*openBranch

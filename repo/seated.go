@@ -42,12 +42,17 @@ func (s seated) Approve(a dd.SignedApproval, id objectstore.Hash) error {
 	return err
 }
 
+func (r *Repository) votesDir() string { return filepath.Join(r.dir, metaDir, "votes") }
+
 // votesHere identifies the repository's folder with placeOf.
 func (r *Repository) votesHere() (string, error) {
 	if r.dir == "" {
 		return "", nil
 	}
-	dir := filepath.Join(r.dir, metaDir, "votes")
+	if err := r.beforeSigning(); err != nil {
+		return "", err
+	}
+	dir := r.votesDir()
 	here, err := placeOf(dir)
 	if !errors.Is(err, os.ErrNotExist) {
 		return here, err

@@ -94,7 +94,7 @@ func TestHabits(t *testing.T) {
 			if strings.HasPrefix(advice, "aergo give") {
 				from = "mine" // a private branch of books
 			}
-			if out, err := run("", "rm -rf try && cp -r "+from+" try"); err != nil {
+			if out, err := run("", "rm -rf try && cp -r "+from+" try && aergo -C try branch restore --all"); err != nil {
 				t.Fatalf("%v\n%s", err, out)
 			}
 			if out, err := run("try", habitWords.Replace(advice)); err != nil {

@@ -45,6 +45,7 @@ func (a *app) protectCommands() []*ucli.Command {
 		},
 		{
 			Name: "restore", Usage: "continue a branch from where it was here, as in a restored backup", ArgsUsage: "[NAME]", Action: a.restoreHead,
+			Flags: []ucli.Flag{&ucli.BoolFlag{Name: "all", Usage: "continue all branches, as after moving the folder to another disk"}},
 		},
 	}
 }
@@ -57,6 +58,9 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 	p := ledger.Protection{}
 	if b.Protection != nil {
 		p = *b.Protection
+	}
+	if c.IsSet("producer") && c.IsSet("producers") {
+		return usage("AG0113", "aergo branch protect NAME --producers A,B,C", "--producer and --producers cannot be used together")
 	}
 	p.Producer, p.Policy = "", ""
 	if c.IsSet("producer") {
@@ -176,29 +180,51 @@ func (a *app) restoreHead(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	name := cmp.Or(c.Args().First(), r.Ledger().Current())
+	if !c.Bool("all") {
+		did, err := a.restoreBranch(r, cmp.Or(c.Args().First(), r.Ledger().Current()))
+		if err != nil {
+			return err
+		}
+		return a.document(did)
+	}
+	if c.NArg() > 0 {
+		return usage("AG0113", "aergo branch restore --all", "give either --all or the name of a branch")
+	}
+	records, err := branch.Branches(r.Ledger().Store())
+	if err != nil {
+		return err
+	}
+	all := make([]map[string]any, len(records))
+	for i, rec := range records {
+		if all[i], err = a.restoreBranch(r, string(rec.Name)); err != nil {
+			return err
+		}
+	}
+	return a.document(all)
+}
+
+// restoreBranch continues one branch, and returns the result for --json.
+func (a *app) restoreBranch(r *repo.Repository, name string) (map[string]any, error) {
 	from, to, err := r.RestoreHead(name)
 	if err != nil {
-		return a.branchError(r, name, err)
+		return nil, a.branchError(r, name, err)
 	}
-	if a.json {
-		return a.emit(map[string]any{"branch": name, "from": record.ID(from), "head": record.ID(to)})
-	}
+	did := map[string]any{"branch": name, "from": record.ID(from), "head": record.ID(to)}
 	if from == to {
 		b, err := r.Ledger().Branch(name)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		directory, err := r.Ledger().DD().Head()
 		if err != nil {
-			return err
+			return nil, err
 		}
 		a.done("Branch %s goes on after block #%d %s, and the directory after block #%d %s.", name, b.Number, to.Short(), directory.Block().Number, directory.Block().ID.Short())
-		return nil
+		return did, nil
 	}
 	a.done("The head of %s is restored to block %s; it was moved to %s.", name, to.Short(), from.Short())
 	a.next("aergo verify")
-	return nil
+	return did, nil
 }
 
 // branchNamed describes a branch; an empty name means the current one.

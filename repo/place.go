@@ -1,0 +1,178 @@
+package repo
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/durable"
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// A folder that was restored from a file backup may lack blocks that its producer has signed since. To recognise such a folder,
+// the store's directory holds an empty file, the stamp, and a record of the stamp's name and identity (see fileIdentity).
+// A program that copies files cannot give the copy that identity, and a rename keeps it. The stamp is replaced when the producer
+// signs, so the record of a backup that is restored over the existing files names a stamp that no longer exists.
+//
+// A restored folder gets the marks of a clone (see refCopied), and the same rules apply to it. A folder without a record was
+// last written by a version without stamps, and is trusted.
+const (
+	stampRecord = "PLACE"
+	stampPrefix = "PLACE-"
+)
+
+// stampInterval is the shortest time between two replacements of the stamp, each of which costs two syncs.
+const stampInterval = time.Second
+
+// place is the state of the stamp of an open repository.
+type place struct {
+	dir string // of the store; empty if the repository is read-only or not on a disk
+
+	mu       sync.Mutex // guards the following fields and the files; no other lock of the repository is taken under it
+	replaced time.Time  // when this process last replaced the stamp before a signature
+	outdated bool       // something was signed later than that
+}
+
+// stampNew stamps the folder of an empty store.
+func (r *Repository) stampNew() error {
+	if r.place.dir == "" {
+		return nil
+	}
+	return r.place.stamp()
+}
+
+// checkPlace marks the branches and the directory if the folder was restored or copied, and stamps a folder that has no valid stamp.
+func (r *Repository) checkPlace() error {
+	p := &r.place
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.dir == "" || r.ledger.Store().Writable() != nil || r.ledger.Store().Lost() != nil {
+		return nil
+	}
+	if valid, err := r.markIfRestored(); valid || err != nil {
+		return err
+	}
+	return p.stamp()
+}
+
+// beforeSigning makes all earlier backups of the folder recognisable. Call it before reading the marks of refCopied.
+func (r *Repository) beforeSigning() error {
+	p := &r.place
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.dir == "" || r.ledger.Store().Writable() != nil {
+		return nil
+	}
+	if p.outdated = time.Since(p.replaced) < stampInterval; p.outdated {
+		return nil
+	}
+	if _, err := r.markIfRestored(); err != nil {
+		return err
+	}
+	if err := p.stamp(); err != nil {
+		return err
+	}
+	p.replaced = time.Now()
+	return nil
+}
+
+// closePlace makes backups recognisable that were taken since the stamp was last replaced.
+func (r *Repository) closePlace() error {
+	p := &r.place
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.outdated {
+		return nil
+	}
+	p.outdated = false
+	if _, valid, err := p.read(); !valid || err != nil { // the folder was replaced meanwhile, which the next Open must find
+		return err
+	}
+	return p.stamp()
+}
+
+// markIfRestored compares the stamp with its record. If they differ, it marks all branches and the directory as copied, and makes
+// the validators of this folder forget their place. The caller holds place.mu.
+func (r *Repository) markIfRestored() (valid bool, err error) {
+	recorded, valid, err := r.place.read()
+	if err != nil || valid || !recorded {
+		return valid, err
+	}
+	if _, kept, err := keptIn(r.dir); kept || err != nil { // the bucket has the newest blocks, and admits only one writer
+		return false, err
+	}
+	if err := os.RemoveAll(r.votesDir()); err != nil {
+		return false, fault.Here(err)
+	}
+	store := r.ledger.Store()
+	records, err := branch.Branches(store)
+	if err != nil {
+		return false, err
+	}
+	return false, store.Update(func(b objectstore.Batch) error {
+		for _, rec := range records {
+			if err := copied(b, store, rec.ID); err != nil {
+				return err
+			}
+		}
+		return copied(b, store, r.ledger.ID())
+	})
+}
+
+// read reports whether there is a record, and whether it describes the stamp.
+func (p *place) read() (recorded, valid bool, err error) {
+	record, err := durable.Read(filepath.Join(p.dir, stampRecord))
+	if recorded = err == nil; recorded {
+		name, _, _ := strings.Cut(string(record), " ")
+		if !strings.HasPrefix(name, stampPrefix) || strings.ContainsAny(name, "/\\\x00") || len(name) > 64 {
+			return true, false, nil
+		}
+		var now string
+		now, err = p.describe(name)
+		valid = err == nil && now == string(record)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, false, fault.Here(fmt.Errorf("checking whether the folder was restored from a backup: %w", err))
+	}
+	return recorded, valid, nil
+}
+
+// describe returns the record for a stamp. It includes the directory, because a backup of hard links shares the stamp itself.
+func (p *place) describe(name string) (string, error) {
+	dir, _, err := fileIdentity(p.dir)
+	if err != nil {
+		return "", err
+	}
+	number, created, err := fileIdentity(filepath.Join(p.dir, name))
+	return fmt.Sprintf("%s %d %d %d\n", name, dir, number, created), err
+}
+
+// stamp replaces the stamp. The record describes an existing stamp at every step, so a crash raises no alarm.
+func (p *place) stamp() error {
+	name, record := stampPrefix+rand.Text(), ""
+	err := os.WriteFile(filepath.Join(p.dir, name), nil, 0o600)
+	if err == nil {
+		record, err = p.describe(name)
+	}
+	if err == nil {
+		err = durable.Replace(filepath.Join(p.dir, stampRecord), []byte(record), 0o600)
+	}
+	if err != nil {
+		return fault.Here(fmt.Errorf("stamping the folder of the ledger: %w", err))
+	}
+	entries, _ := os.ReadDir(p.dir) // an old stamp that stays is removed the next time
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), stampPrefix) && e.Name() != name {
+			_ = os.Remove(filepath.Join(p.dir, e.Name()))
+		}
+	}
+	return nil
+}
