@@ -125,11 +125,22 @@ func (r *Ledger) resolveName(name string) (objectstore.Hash, error) {
 		}
 	}
 	if t, err := r.Tag(name); err == nil {
-		if ok, err := r.sees(t.Block); ok || err != nil {
+		if ok, err := r.sees(t.Block); err != nil {
 			return t.Block, err
+		} else if ok {
+			return t.Block, r.checkTagged(name, t.Block)
 		}
 	}
 	return r.idPrefix(name, objectstore.KindBlock)
+}
+
+// checkTagged fails if this copy lacks the block of a tag. Every copy has all tags, also those of branches that it did not get.
+func (r *Ledger) checkTagged(name string, block objectstore.Hash) error {
+	if here, err := r.history.Whole(block); here || err != nil {
+		return err
+	}
+	return fault.New("AG0201", "Fetch the branch that has the block: aergo fetch. If it does not come, ask an admin for the role reader on that branch.",
+		"tag %s names block %s, which is on no branch of this copy", name, block.Short())
 }
 
 // idPrefix finds the only object of a kind whose id begins with prefix.

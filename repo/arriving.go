@@ -34,6 +34,7 @@ type arriving struct {
 	names    func(branch.Block, objectstore.Hash) error
 	partial  bool // blocks may come without their lists
 	headers  bool // blocks may also come without a state: the user wants only headers
+	folder   bool // the source is a local folder, which is read without a key and so cannot sign head statements
 	passed   int  // bytes of blocks that were not taken
 
 	// toward is the branch whose blocks arrive. tips are the received blocks without a received

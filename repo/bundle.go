@@ -9,6 +9,7 @@ import (
 	"os"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -26,6 +27,9 @@ func (r *Repository) WriteBundle(ctx context.Context, to io.Writer, key crypto.S
 		return err
 	}
 	q := sync.Request{Branches: branches}
+	if err := checkNamed(branches, lists.Map(what.Heads, func(h sync.Head) string { return h.Name })); err != nil {
+		return err
+	}
 	if after != "" {
 		id, err := r.ledger.Resolve(after)
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/fault"
@@ -18,7 +19,7 @@ import (
 const refCloning = "cloning"
 
 // Clone copies a ledger to dir. It trusts only the ledger id; a zero id accepts any ledger of the
-// source. If a clone was interrupted, call Clone again to continue it. Fetched has the errors of
+// source. If a clone was interrupted, call Clone again to continue it. Fetched.Err returns the errors of
 // single branches.
 func Clone(ctx context.Context, dir string, ledger objectstore.Hash, from Source, f FetchOptions, o Options) (_ *Repository, did Fetched, err error) {
 	if dir, err = filepath.Abs(dir); err != nil {
@@ -29,10 +30,11 @@ func Clone(ctx context.Context, dir string, ledger objectstore.Hash, from Source
 		return nil, did, err
 	}
 	f.partial = true
+	undo := func() {}
 	if r != nil {
 		did, err = r.Fetch(ctx, from, f)
 	} else {
-		undo := undoMaking(filepath.Join(dir, metaDir, "db"))
+		undo = undoMaking(filepath.Join(dir, metaDir, "db"))
 		r = &Repository{dir: dir}
 		if err := r.make(nil, o); err != nil {
 			return nil, did, err
@@ -44,10 +46,13 @@ func Clone(ctx context.Context, dir string, ledger objectstore.Hash, from Source
 		}
 	}
 	if err == nil {
-		err = r.cloned(did)
+		err = r.cloned(did, f.Branches)
 	}
 	if err != nil {
-		return nil, did, errors.Join(err, r.Close())
+		if err = errors.Join(err, r.Close()); fault.Is(err, "AG0202") { // there is no branch with which to continue
+			undo()
+		}
+		return nil, did, err
 	}
 	return r, did, nil
 }
@@ -77,6 +82,7 @@ func openCloning(dir string, ledger objectstore.Hash, o Options) (*Repository, e
 // clone fetches a ledger into an empty store.
 func (r *Repository) clone(ctx context.Context, ledger objectstore.Hash, from Source, o FetchOptions) (did Fetched, err error) {
 	defer r.eraseAfter(&err)
+	_, o.folder = from.(folder)
 	answer, err := from.Fetch(ctx, sync.Request{Ledger: ledger, Branches: o.Branches, Shallow: o.shallow()})
 	if err != nil {
 		return did, err
@@ -100,7 +106,7 @@ func (r *Repository) clone(ctx context.Context, ledger objectstore.Hash, from So
 }
 
 // cloned completes a clone. It sets the current branch: main, if the clone has it.
-func (r *Repository) cloned(did Fetched) error {
+func (r *Repository) cloned(did Fetched, wanted []string) error {
 	records, err := branch.Branches(r.ledger.Store())
 	if err != nil {
 		return err
@@ -111,7 +117,10 @@ func (r *Repository) cloned(did Fetched) error {
 				return b.Refused
 			}
 		}
-		return fault.New("AG0202", "Ask the owner which branches you may read, or leave out --branch.", "the source has no branch that you can read")
+		if len(wanted) > 0 {
+			return fault.New("AG0202", "Check the pattern, or leave out --branch to get all branches that you can read.", "the source has no branch %s that you can read", strings.Join(wanted, " or "))
+		}
+		return fault.New("AG0202", "Ask the owner which branches you may read.", "the source has no branch that you can read")
 	}
 	current := records[0].Name
 	if _, err := branch.Lookup(r.ledger.Store(), branch.Main); err == nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -52,6 +53,7 @@ type FetchOptions struct {
 	names   func(branch.Block, objectstore.Hash) error // decides whether a block may name a file; nil means yes
 	compare bool                                       // find out whether the source has the newest directory block, see Fetched.directory
 	partial bool                                       // accept blocks without their lists
+	folder  bool                                       // the source is a local folder, see arriving.folder
 }
 
 // Fetched is the result of a fetch.
@@ -83,16 +85,19 @@ type FetchedBranch struct {
 	// Left describes the blocks that the branch dropped because another producer took over, or is nil.
 	Left *Left
 
-	id     branch.ID
-	shown  objectstore.Hash // head in the other copy
-	barred bool             // FetchOptions.may has refused the branch
+	id      branch.ID
+	shown   objectstore.Hash // head in the other copy
+	barred  bool             // FetchOptions.may has refused the branch
+	offered string           // name in the other copy
 }
 
 // Fetch takes the new parts of another copy of this ledger: directory, blocks and heads. It
 // verifies everything before it stores it. A branch only moves forward. After an error, verified
-// blocks stay stored, and the next Fetch continues there.
+// blocks stay stored, and the next Fetch continues there. A branch that is refused does not stop the others, and
+// Fetched.Err returns its error.
 func (r *Repository) Fetch(ctx context.Context, from Source, o FetchOptions) (did Fetched, err error) {
 	defer r.eraseAfter(&err)
+	_, o.folder = from.(folder)
 	q, err := r.asking(o)
 	if err != nil {
 		return did, err
@@ -144,7 +149,10 @@ func (r *Repository) receive(ctx context.Context, from *sync.Reader, did *Fetche
 	if e != nil {
 		return e
 	}
-	return r.compare(from, did)
+	if err := r.compare(from, did); err != nil {
+		return err
+	}
+	return checkNamed(o.Branches, lists.Map(did.Branches, func(b FetchedBranch) string { return b.offered }))
 }
 
 // keepFor stores the requests that waited in the other copy for this producer.
@@ -264,7 +272,7 @@ func (r *Repository) heads(ctx context.Context, did *Fetched, next any, from *sy
 	if o.batch > 0 {
 		in.batch = o.batch
 	}
-	in.contract, in.headers = o.Contract, o.Headers
+	in.contract, in.headers, in.folder = o.Contract, o.Headers, o.folder
 	in.audit.NeedsEVM = o.by != ""                        // else one Solidity call in a push would hide a forged receipt
 	if in.partial, err = r.ledger.Partial(); err != nil { // a whole copy stays whole
 		in.close()
@@ -276,18 +284,21 @@ func (r *Repository) heads(ctx context.Context, did *Fetched, next any, from *sy
 		in.close()
 	}()
 	var all []sync.Head
-	for err == nil {
+	for n := 0; err == nil; n++ {
 		h, ok := next.(sync.Head)
 		if !ok {
 			err = errors.New("it sent a block without a branch")
 			break
 		}
-		if len(did.Branches) >= sync.MaxHeads {
+		if n >= sync.MaxHeads {
 			err = errors.New("it has too many branches")
 			break
 		}
 		var is FetchedBranch
-		is, next, err = r.takeBranch(in, h, from, o.may, o.Progress)
+		is, next, err = r.takeBranch(in, h, from, o)
+		if !o.wants(h) || o.may == nil && fault.Is(is.Refused, "AG0532") { // a bundle has all branches, and an older server offers deleted ones
+			continue
+		}
 		did.Branches, all = append(did.Branches, is), append(all, h)
 	}
 	if err == io.EOF {
@@ -323,14 +334,14 @@ func (r *Repository) again(in *arriving, branches []FetchedBranch, heads []sync.
 }
 
 // takeBranch takes the blocks after a head, and moves the branch. next is the message after them.
-func (r *Repository) takeBranch(in *arriving, h sync.Head, from *sync.Reader, may func(sync.Head) error, progress func(string, int, int)) (is FetchedBranch, next any, err error) {
-	is.Name, is.shown = printable(h.Name), h.Block
+func (r *Repository) takeBranch(in *arriving, h sync.Head, from *sync.Reader, o FetchOptions) (is FetchedBranch, next any, err error) {
+	is.Name, is.offered, is.shown = printable(h.Name), printable(h.Name), h.Block
 	is.id = objectstore.Sum(objectstore.KindBranch, h.Descriptor)
 	in.toward, in.tips = is.id, nil
 	var bad error // error of a block; later blocks cannot be taken then
 	old := false  // the other copy does not know the present producer yet
-	if may != nil {
-		if bad = may(h); bad != nil && fault.Of(bad) == nil {
+	if o.may != nil {
+		if bad = o.may(h); bad != nil && fault.Of(bad) == nil {
 			return is, nil, bad
 		}
 	}
@@ -371,8 +382,8 @@ func (r *Repository) takeBranch(in *arriving, h sync.Head, from *sync.Reader, ma
 		if b.Part == sync.Whole {
 			is.Blocks++
 		}
-		if progress != nil {
-			progress(is.Name, is.Blocks, int(h.Blocks))
+		if o.Progress != nil {
+			o.Progress(is.Name, is.Blocks, int(h.Blocks))
 		}
 	}
 	if is.Refused = bad; is.barred { // nothing was taken
@@ -382,7 +393,7 @@ func (r *Repository) takeBranch(in *arriving, h sync.Head, from *sync.Reader, ma
 		if e := in.stays(&is); e != nil {
 			return is, nil, e
 		}
-	} else if bad == nil {
+	} else if bad == nil && o.wants(h) { // the blocks of other branches are kept, because later heads may descend from them
 		if e := r.moveOr(in, h, &is); e != nil {
 			return is, nil, e
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/files"
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -224,14 +225,22 @@ func (r *Repository) giveFiles(ctx context.Context, to Target, ready []request.S
 	if !ok {
 		return nil
 	}
-	var ask []sync.Parts
+	ask, err := r.requestParts(ready)
+	if err != nil {
+		return err
+	}
+	return r.offer(ctx, target, ask)
+}
+
+// requestParts lists the parts of the files that some requests name.
+func (r *Repository) requestParts(ready []request.Status) (ask []sync.Parts, err error) {
 	for _, st := range ready {
 		named, asked := filesOf(st.Request), map[objectstore.Hash]bool{}
 		old := map[objectstore.Hash]bool{} // files that the server has; a new version shares parts with them
 		for _, f := range named {
 			blocks, err := r.ledger.FileBlocks(f.Name)
 			if err != nil {
-				return err
+				return nil, err
 			}
 			old[f.Name] = len(blocks) > 0
 		}
@@ -242,7 +251,7 @@ func (r *Repository) giveFiles(ctx context.Context, to Target, ready []request.S
 				continue // the server reports the missing file
 			}
 			if err != nil {
-				return err
+				return nil, err
 			}
 			p := sync.Parts{File: f.Name}
 			for _, id := range parts {
@@ -253,7 +262,7 @@ func (r *Repository) giveFiles(ctx context.Context, to Target, ready []request.S
 			ask = append(ask, p)
 		}
 	}
-	return r.offer(ctx, target, ask)
+	return ask, nil
 }
 
 // giveNamed sends the files that some branches name. known has the blocks that the other copy has already.
@@ -262,6 +271,15 @@ func (r *Repository) giveNamed(ctx context.Context, to Target, of []sync.Head, k
 	if !ok {
 		return nil
 	}
+	ask, err := r.namedParts(of, known)
+	if err != nil {
+		return err
+	}
+	return r.offer(ctx, target, ask)
+}
+
+// namedParts lists the parts of the files that some branches name, and the known blocks do not.
+func (r *Repository) namedParts(of []sync.Head, known []objectstore.Hash) ([]sync.Parts, error) {
 	old, given := r.readerOf(known), r.readerOf(heads(of))
 	old.rows, given.rows = map[objectstore.Hash]bool{}, map[objectstore.Hash]bool{}
 	names, err := r.ledger.Files()
@@ -277,14 +295,16 @@ func (r *Repository) giveNamed(ctx context.Context, to Target, of []sync.Head, k
 			ask = append(ask, sync.Parts{File: name, Chunks: parts})
 		}
 	}
-	if err != nil {
-		return err
-	}
-	return r.offer(ctx, target, ask)
+	return ask, err
 }
 
 // offer sends the parts of files that another copy lacks.
 func (r *Repository) offer(ctx context.Context, target fileTarget, ask []sync.Parts) error {
+	return lacking(ctx, target, ask, func(lacks []sync.Parts) error { return r.sendParts(ctx, target, lacks) })
+}
+
+// lacking asks another copy which of some parts it lacks, and calls fn with each answer.
+func lacking(ctx context.Context, target fileTarget, ask []sync.Parts, fn func([]sync.Parts) error) error {
 	for len(ask) > 0 {
 		n, size := 0, 0
 		for n < len(ask) && (n == 0 || size+len(ask[n].Chunks) <= sync.MostParts) {
@@ -297,7 +317,7 @@ func (r *Repository) offer(ctx context.Context, target fileTarget, ask []sync.Pa
 		}
 		lacks, err := target.FilesLacking(ctx, ask[:n])
 		if err == nil {
-			err = r.sendParts(ctx, target, among(lacks, ask[:n]))
+			err = fn(among(lacks, ask[:n]))
 		}
 		if err != nil {
 			return blame(ctx, err)
@@ -322,37 +342,53 @@ func among(lacks, offered []sync.Parts) []sync.Parts {
 }
 
 // giveWanted sends the files that another copy lacks, if one of its blocks or their ancestors names them.
-func (r *Repository) giveWanted(ctx context.Context, to Target, its []objectstore.Hash) error {
+// It returns their number.
+func (r *Repository) giveWanted(ctx context.Context, to Target, its []objectstore.Hash) (int, error) {
 	target, ok := to.(fileTarget)
 	if empty, err := r.files.Empty(); !ok || err != nil || empty {
-		return err
+		return 0, err
 	}
-	reader, sent := r.readerOf(its), map[objectstore.Hash]bool{}
+	reader, sent, names := r.readerOf(its), map[objectstore.Hash]bool{}, map[objectstore.Hash]bool{}
 	for {
-		lacks, err := target.FilesLacking(ctx, nil)
-		if err != nil {
-			return blame(ctx, err)
-		}
-		fresh := false
-		for i, p := range lacks {
-			reader.lists = 0 // the limit is for servers
-			lacks[i].Chunks = slices.DeleteFunc(p.Chunks, func(id objectstore.Hash) bool {
-				may, err1 := reader.has(p.File, id)
-				here, err2 := r.files.Has(id)
-				err = errors.Join(err, err1, err2)
-				return !may || !here || sent[id]
-			})
-			for _, id := range lacks[i].Chunks {
-				sent[id], fresh = true, true
-			}
-		}
-		if err != nil || !fresh {
-			return err
+		lacks, err := r.wantedParts(ctx, target, reader, sent)
+		if err != nil || len(lacks) == 0 {
+			return len(names), err
 		}
 		if err := r.sendParts(ctx, target, lacks); err != nil {
-			return blame(ctx, err)
+			return len(names), blame(ctx, err)
+		}
+		for _, p := range lacks {
+			names[p.File] = true
+			for _, id := range p.Chunks {
+				sent[id] = true
+			}
 		}
 	}
+}
+
+// wantedParts returns the parts that another copy asks for, that it may have as reader, and that are here and not among sent.
+func (r *Repository) wantedParts(ctx context.Context, target fileTarget, reader *sharedFiles, sent map[objectstore.Hash]bool) ([]sync.Parts, error) {
+	lacks, err := target.FilesLacking(ctx, nil)
+	if fault.Is(err, "AG0501") { // the server takes no files from this key
+		return nil, nil
+	}
+	if err != nil {
+		return nil, blame(ctx, err)
+	}
+	listed := map[objectstore.Hash]bool{}
+	for i, p := range lacks {
+		reader.lists = 0 // the limit is for servers
+		lacks[i].Chunks = slices.DeleteFunc(p.Chunks, func(id objectstore.Hash) bool {
+			may, err1 := reader.has(p.File, id)
+			here, err2 := r.files.Has(id)
+			err = errors.Join(err, err1, err2)
+			return !may || !here || sent[id] || listed[id]
+		})
+		for _, id := range lacks[i].Chunks {
+			listed[id] = true
+		}
+	}
+	return slices.DeleteFunc(lacks, func(p sync.Parts) bool { return len(p.Chunks) == 0 }), err
 }
 
 // readerOf returns the files of somebody who has some blocks.

@@ -11,7 +11,6 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -34,13 +33,22 @@ type Pushed struct {
 	Answers []Answer // to the requests
 	Rights  bool     // newer directory blocks were sent: names, roles, tags
 	Fetched          // new blocks of the other copy
+
+	SentFiles int // files of which bytes were sent, not counting those of requests
+	// Unsent has the branches that have newer blocks here, but another producer. Push sends them if they are named.
+	Unsent []string
 }
 
-// SentBranch is a branch whose blocks were sent.
+// SentBranch is a branch whose blocks were sent, or had to be.
 type SentBranch struct {
 	Name string
 	Head objectstore.Hash
-	Err  error // why the other copy refused the branch, or nil
+	Err  error // why the other copy does not have the head, or nil
+
+	Blocks   int    // number of blocks that the other copy lacked
+	StoredAs string // name of the branch in the other copy, which differs if Name was taken there; empty if it is unknown
+
+	id branch.ID
 }
 
 // Push sends the missing parts to another copy: new blocks of the branches that key produces,
@@ -49,24 +57,27 @@ type SentBranch struct {
 //
 // Push deletes a request here when a block with the request has arrived, or when the other copy did
 // not admit it. Other requests stay and can be pushed again, because no request runs twice. If the
-// connection breaks, Push returns the error and the results so far.
+// connection breaks, Push returns the error and the results so far. Pushed.Err returns the errors of single branches and requests.
 func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions) (did Pushed, err error) {
 	o.compare = true
 	if did.Fetched, err = r.Fetch(ctx, to, o); fault.Is(err, "AG0501") {
-		did.Sent, err = r.settle(ctx, key, to, err)
-		return did, err
+		return r.settle(ctx, key, to, branches, err)
 	} else if err != nil {
 		return did, err
 	}
-	kept, err := request.Kept(r.ledger) // includes the calls of blocks that the fetch has just dropped
+	ready, err := r.readyToPush(key) // includes the calls of blocks that the fetch has just dropped
 	if err != nil {
 		return did, err
 	}
-	ready, err := r.toPush(key, kept)
+	out, err := r.outgoing(key, key, branches, ready, did.Fetched)
 	if err != nil {
 		return did, err
 	}
-	if did.Sent, err = r.send(ctx, key, to, branches, ready, did.Fetched); err != nil {
+	did.Sent, did.SentFiles, err = r.give(ctx, to, out)
+	if err == nil {
+		err = r.learnNames(ctx, to, did.Sent)
+	}
+	if did.Sent, did.Unsent = append(did.Sent, out.rejected...), out.unsent; err != nil {
 		return did, err
 	}
 	state, err := r.ledger.DD().Head()
@@ -76,6 +87,31 @@ func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, bra
 	did.Rights = did.directory != state.Block().ID
 	o.compare = false
 	return did, r.deliver(ctx, to, ready, o, &did, func(b objectstore.Batch, a Answer) error { return request.Drop(r.ledger, b, a.Summary.Transaction) })
+}
+
+// learnNames asks the other copy under which names it has stored the branches that are new there.
+func (r *Repository) learnNames(ctx context.Context, to Target, sent []SentBranch) error {
+	if !slices.ContainsFunc(sent, func(b SentBranch) bool { return b.Err == nil && b.StoredAs == "" }) {
+		return nil
+	}
+	has, err := r.survey(ctx, to)
+	names := map[branch.ID]string{}
+	for _, b := range has.Branches {
+		names[b.id] = b.offered
+	}
+	for i, b := range sent {
+		sent[i].StoredAs = cmp.Or(names[b.id], b.StoredAs)
+	}
+	return err
+}
+
+// readyToPush is toPush for all stored requests.
+func (r *Repository) readyToPush(key crypto.Signer) ([]request.Status, error) {
+	kept, err := request.Kept(r.ledger)
+	if err != nil {
+		return nil, err
+	}
+	return r.toPush(key, kept)
 }
 
 // toPush returns the stored requests that have all signatures and that another producer must run.
@@ -160,35 +196,19 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 
 // settle sends the owner's whole ledger to a host that denied the fetch. The host accepts it if the
 // owner has an empty place there.
-func (r *Repository) settle(ctx context.Context, key crypto.Signer, to Target, denied error) (did []SentBranch, err error) {
-	if account, err := r.ledger.AccountFor(key); err != nil || account != r.ledger.Owner() {
-		return nil, errors.Join(err, denied)
-	}
-	pub, err := keys.PublicKey(key)
+func (r *Repository) settle(ctx context.Context, key crypto.Signer, to Target, named []string, denied error) (did Pushed, err error) {
+	names, err := r.wholeLedger(key, named, denied)
 	if err != nil {
-		return nil, err
+		return did, err
 	}
-	what, err := r.Node(key).Readable(pub)
+	out, err := r.outgoing(key, key, names, nil, Fetched{})
 	if err != nil {
-		return nil, err
+		return did, err
 	}
-	verdicts, err := to.Give(ctx, what, sync.Request{})
-	if fault.Is(err, "AG0501") {
-		return nil, denied
+	if did.Sent, did.SentFiles, err = r.give(ctx, to, out); fault.Is(err, "AG0501") && len(did.Sent) == 0 {
+		return did, denied
 	}
-	if err != nil {
-		err = blame(ctx, err)
-	} else {
-		err = r.giveWanted(ctx, to, heads(what.Heads))
-	}
-	return sent(what.Heads, verdicts), err
-}
-
-func sent(heads []sync.Head, verdicts []sync.Verdict) (did []SentBranch) {
-	for i, v := range verdicts {
-		did = append(did, SentBranch{Name: heads[i].Name, Head: heads[i].Block, Err: v.Err})
-	}
-	return did
+	return did, err
 }
 
 // runsHere returns the requests that the key can run here, so that nobody else has to.
@@ -218,73 +238,40 @@ func (r *Repository) runsHere(key crypto.Signer) (map[objectstore.Hash]bool, err
 }
 
 // send sends the blocks that the other copy does not have. It must follow a fetch from this copy.
-func (r *Repository) send(ctx context.Context, key crypto.Signer, to Target, named []string, ready []request.Status, has Fetched) (did []SentBranch, err error) {
+func (r *Repository) send(ctx context.Context, key crypto.Signer, to Target, named []string, ready []request.Status, has Fetched) ([]SentBranch, error) {
+	out, err := r.outgoing(key, key, named, ready, has)
+	if err != nil {
+		return nil, err
+	}
+	sent, _, err := r.give(ctx, to, out)
+	return sent, err
+}
+
+// give sends the directory and the chosen branches, and then the files that the other copy lacks, also those of an
+// interrupted push. It returns the branches that got a verdict.
+func (r *Repository) give(ctx context.Context, to Target, out outgoing) (sent []SentBranch, files int, err error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
-	account, _, err := state.Signer(nil, key)
-	if err != nil {
-		return nil, err
-	}
-	here := Node{Repository: r, key: key, all: true}
-	what := readable(r.ledger)
-	known := sync.Request{}
-	if !has.directory.IsZero() {
-		known.Directory = []objectstore.Hash{has.directory}
-	}
-	for _, b := range has.Branches {
-		if whole, err := r.ledger.History().Whole(b.shown); err != nil {
-			return nil, err
-		} else if whole && len(known.Blocks) < sync.MaxKnown {
-			known.Blocks = append(known.Blocks, b.shown)
-		}
-		if rec, err := r.ledger.Record(b.Name); err == nil && b.Refused == nil && b.Head != b.shown && !slices.Contains(named, b.Name) && r.ledger.MayProduce(state, account, rec) == nil {
-			if has, err := r.hasBranch(state, rec, b.shown); err != nil {
-				return nil, err
-			} else if has {
-				named = append(slices.Clone(named), b.Name)
+	if len(out.heads) > 0 || !slices.Contains(out.known.Directory, state.Block().ID) {
+		what := readable(r.ledger, out.heads...)
+		verdicts, err := to.Give(ctx, what, out.known)
+		if slices.ContainsFunc(verdicts, func(v sync.Verdict) bool { return fault.Is(v.Err, "AG0228") }) {
+			if err = r.giveNamed(ctx, to, out.heads, out.known.Blocks); err == nil {
+				verdicts, err = to.Give(ctx, what, out.known)
 			}
 		}
-	}
-	for _, name := range named {
-		rec, err := r.ledger.Record(name)
+		sent = out.branches[:min(len(verdicts), len(out.branches))]
+		for i := range sent {
+			sent[i].Err = verdicts[i].Err
+		}
 		if err != nil {
-			return nil, err
-		}
-		h, err := here.head(state, rec)
-		if err != nil {
-			return nil, err
-		}
-		what.Heads = append(what.Heads, h)
-	}
-	for _, st := range ready {
-		if st.Request.Kind != request.Merge {
-			continue
-		}
-		h, err := r.sourceOf(st.Merging().Source, append(known.Blocks, heads(what.Heads)...))
-		if err != nil {
-			return nil, err
-		}
-		if !h.Block.IsZero() {
-			what.Heads = append(what.Heads, h)
+			return sent, 0, blame(ctx, err)
 		}
 	}
-	if len(what.Heads) == 0 && has.directory == state.Block().ID {
-		return nil, nil
-	}
-	verdicts, err := to.Give(ctx, what, known)
-	if slices.ContainsFunc(verdicts, func(v sync.Verdict) bool { return fault.Is(v.Err, "AG0228") }) {
-		if err = r.giveNamed(ctx, to, what.Heads, known.Blocks); err == nil {
-			verdicts, err = to.Give(ctx, what, known)
-		}
-	}
-	if err != nil {
-		err = blame(ctx, err)
-	} else {
-		err = r.giveWanted(ctx, to, append(heads(what.Heads), known.Blocks...))
-	}
-	return sent(what.Heads, verdicts), err
+	files, err = r.giveWanted(ctx, to, append(heads(out.heads), out.known.Blocks...))
+	return sent, files, err
 }
 
 // hasBranch tells whether a copy that announces head for a branch really has the branch, so that it may

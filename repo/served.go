@@ -46,25 +46,38 @@ func (s Node) Readable(key []byte) (sync.Readable, error) {
 		what.Producers = append(what.Producers, string(by))
 	}
 	what.State = func(b branch.Block) (sync.SendState, error) { return stateOf(l, b) }
-	records, err := branch.Branches(l.Store())
-	if err != nil {
+	if what.Heads, err = s.sharedHeads(state, account); err != nil {
 		return what, err
 	}
+	return what, s.requestsFor(account, &what)
+}
+
+// sharedHeads returns the heads that an account gets. A branch that the directory has deleted is left out, because no other
+// copy would accept it.
+func (s Node) sharedHeads(state dd.State, account objectstore.Account) (list []sync.Head, err error) {
+	records, err := branch.Branches(s.ledger.Store())
+	if err != nil {
+		return nil, err
+	}
 	for _, rec := range records {
-		if ok, err := shares(state, account, rec); err != nil {
-			return what, err
-		} else if !ok {
+		ok, err := shares(state, account, rec)
+		if err != nil {
+			return nil, err
+		}
+		if _, deleted, err := state.Deleted(rec.ID); err != nil {
+			return nil, err
+		} else if deleted || !ok {
 			continue
 		}
 		h, err := s.head(state, rec)
 		if err != nil {
-			return what, err
+			return nil, err
 		}
 		if !h.Block.IsZero() {
-			what.Heads = append(what.Heads, h)
+			list = append(list, h)
 		}
 	}
-	return what, s.requestsFor(account, &what)
+	return list, nil
 }
 
 // readable offers the directories of a ledger and of its origins, and the given heads.

@@ -14,6 +14,8 @@ type Follower struct {
 	Address string
 	Since   time.Time // when the connection began
 	Heads   []NewHead // heads that the client has fetched or sent since then
+
+	Directory objectstore.Hash // newest directory block at its last fetch or push; zero before the first
 }
 
 // followers are the clients who watch the ledgers of a server.
@@ -26,14 +28,31 @@ type following struct {
 	Follower
 	who    string
 	ledger objectstore.Hash
+	watch  string    // the client's random name for its watch; may be empty
+	heard  time.Time // of the last heartbeat; zero if the client sends none
 }
 
-// Followers lists the clients that watch a ledger, oldest connection first.
+// maxSilence is how long a client that sends heartbeats counts as a follower without one. The connection proves nothing: the
+// kernel of a frozen process still accepts the server's messages.
+const maxSilence = 5 * tick / 2
+
+// heartbeat notes that the client of a watch is alive.
+func (f *followers) heartbeat(watch string, now time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, is := range f.all {
+		if is.watch == watch {
+			is.heard = now
+		}
+	}
+}
+
+// Followers lists the clients that watch a ledger, oldest connection first. It leaves out those whose heartbeats have stopped.
 func (h *Server) Followers(ledger objectstore.Hash) (list []Follower) {
 	h.followers.mu.Lock()
 	defer h.followers.mu.Unlock()
 	for _, f := range h.followers.all {
-		if f.ledger == ledger {
+		if f.ledger == ledger && (f.heard.IsZero() || h.Now().Sub(f.heard) < maxSilence) {
 			list = append(list, f.Follower)
 		}
 	}
@@ -44,7 +63,7 @@ func (h *Server) Followers(ledger objectstore.Hash) (list []Follower) {
 func (f *followers) begin(a *asked, ledger objectstore.Hash) (end func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	is := &following{Follower{Key: a.key, Address: a.from, Since: a.h.Now()}, a.who, ledger}
+	is := &following{Follower: Follower{Key: a.key, Address: a.from, Since: a.h.Now()}, who: a.who, ledger: ledger, watch: a.URL.Query().Get("id")}
 	f.all = append(f.all, is)
 	return func() {
 		f.mu.Lock()
@@ -76,7 +95,7 @@ func (f *followers) has(a *asked, read func() (Readable, error), known func(Head
 		if is.who == a.who && is.ledger == what.Directories[0].Ledger() {
 			has := News{Heads: is.Heads}
 			has.Add(now)
-			is.Heads = has.Heads
+			is.Heads, is.Directory = has.Heads, now.Directory
 		}
 	}
 	return nil

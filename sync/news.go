@@ -2,6 +2,7 @@ package sync
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"net/http"
 	"slices"
@@ -209,11 +210,15 @@ func (h *Server) watch(w http.ResponseWriter, a *asked) {
 
 // Watch calls tell with the server's News, at once and after each change, until the connection ends. It fails as Fetch does.
 func (c *Client) Watch(ctx context.Context, tell func(News)) error {
-	answer, err := c.ask(ctx, "watch", bytesOf(nil), pace{left: firstWait, pause: 3 * tick, calm: true})
+	id := rand.Text()
+	answer, err := c.ask(ctx, "watch?id="+id, bytesOf(nil), pace{left: firstWait, pause: 3 * tick, calm: true})
 	if err != nil {
 		return err
 	}
 	defer answer.Close()
+	ctx, end := context.WithCancel(ctx)
+	defer end()
+	go c.heartbeats(ctx, id)
 	for {
 		k, data, err := read(answer.from)
 		switch {
@@ -237,6 +242,25 @@ func (c *Client) Watch(ctx context.Context, tell func(News)) error {
 			return fault.New("AG0801", "Wait until the server runs again.", "the server %s has shut down", c.Address.URL)
 		default:
 			return lie("it sent other data than news")
+		}
+	}
+}
+
+// heartbeats tells the server at each tick that the client of a watch is alive, until ctx ends. They carry no token, so
+// they never need a signature. An older server takes a heartbeat for another watch, and gets no second one.
+func (c *Client) heartbeats(ctx context.Context, id string) {
+	for understood := false; ; {
+		if a, _, err := c.post(ctx, c.Address.URL+"/v1/watch?alive="+id, "", bytesOf(nil), pace{left: firstWait, pause: firstWait}); err == nil {
+			k, _, err := read(a.from)
+			a.Close()
+			if understood = understood || err == nil && k == kindEnd; !understood {
+				return
+			}
+		}
+		select {
+		case <-time.After(tick):
+		case <-ctx.Done():
+			return
 		}
 	}
 }

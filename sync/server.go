@@ -147,6 +147,10 @@ func (h *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.answer(w, r, conn, strings.Trim(of, "/"), &h.answers, h.blocks)
 	case council:
 		h.answer(w, r, conn, strings.Trim(with, "/"), &h.answers, h.hear)
+	case watch && r.URL.Query().Get("alive") != "":
+		h.followers.heartbeat(r.URL.Query().Get("alive"), h.Now())
+		deadlines(conn)(firstWait) // package http reads the rest of the request first
+		_ = write(w, kindEnd)      // the client sends the next heartbeat anyway
 	case watch:
 		h.answer(w, r, conn, strings.Trim(at, "/"), &h.watchers, h.watch)
 	default:

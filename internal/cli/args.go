@@ -58,6 +58,14 @@ func arrange(global []ucli.Flag, verbs []*ucli.Command, args []string) (invocati
 			f.name, f.value, f.hasValue = short, n, true
 		}
 		takes, known := valued[f.name]
+		if takes && !f.hasValue && v.name() == "branch" && i+2 < len(args) && isFlag(args[i+1]) { // -D --local NAME: no branch name begins with a dash
+			if next, ok := valued[strings.TrimLeft(args[i+1], "-")]; ok && !next {
+				args = slices.Clone(args)
+				args[i], args[i+1] = args[i+1], args[i]
+				i--
+				continue
+			}
+		}
 		switch {
 		case known && takes && !f.hasValue:
 			if i++; i >= len(args) {

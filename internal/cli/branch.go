@@ -45,6 +45,9 @@ func (a *app) branch(c *ucli.Context, r *repo.Repository) error {
 	if c.IsSet("merge") && (len(args) == 0 || edits) {
 		return usage("AG0113", "aergo branch NAME --merge consistent", "--merge works only while a new branch is made")
 	}
+	if err := checkBranchFlags(c, edits); err != nil {
+		return err
+	}
 	if !edits {
 		if err := a.nothingToSign(); err != nil {
 			return err
@@ -68,6 +71,24 @@ func (a *app) branch(c *ucli.Context, r *repo.Repository) error {
 		return a.listBranches(c, r)
 	}
 	return a.newBranch(c, r, args)
+}
+
+// checkBranchFlags refuses the flags and arguments of aergo branch that would have no effect.
+func checkBranchFlags(c *ucli.Context, edits bool) error {
+	deletes, lists := c.IsSet("delete") || c.IsSet("force-delete"), !edits && (c.NArg() == 0 || c.NArg() == 1 && c.Args().First() == "list")
+	switch {
+	case deletes && c.IsSet("move"), c.IsSet("register") && (deletes || c.IsSet("move")):
+		return usage("AG0113", "Run one command for each.", "give only one of -d, -m and --register")
+	case c.IsSet("register") && c.NArg() > 0:
+		return usage("AG0113", "aergo branch --register NAME", "unexpected argument %q", c.Args().First())
+	case c.Bool("local") && !deletes:
+		return usage("AG0113", "aergo branch -d NAME --local", "--local works only with -d or -D")
+	case c.Bool("scratch") && (edits || lists):
+		return usage("AG0113", "aergo branch NAME --scratch", "--scratch works only while a new branch is made")
+	case c.Bool("all") && !lists:
+		return usage("AG0113", "aergo branch --all", "--all works only for the list of branches")
+	}
+	return nil
 }
 
 func (a *app) newBranch(c *ucli.Context, r *repo.Repository, args []string) error {

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"errors"
+	"io"
 	"io/fs"
 	"math"
 	"os"
@@ -40,6 +41,20 @@ func (a *app) bundleCreate(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
+	write := func(to io.Writer) error {
+		return r.WriteBundle(a.ctx, to, key, c.String("since"), c.StringSlice("branch"), !c.Bool("no-files"))
+	}
+	if wanted, err := r.Ledger().WantedFiles(); err != nil {
+		return err
+	} else if len(wanted) > 0 && !c.Bool("no-files") {
+		a.note("This copy lacks the bytes of %s, so the bundle cannot have them. To get them first: aergo fetch --files", plural(len(wanted), "file"))
+	}
+	if c.Args().First() == "-" {
+		if a.outTerminal {
+			return usage("AG0113", "aergo bundle create FILE", "a bundle is binary data and cannot be printed on a terminal")
+		}
+		return write(a.out)
+	}
 	name, err := a.output(c.Args().First())
 	if err != nil {
 		return err
@@ -51,7 +66,7 @@ func (a *app) bundleCreate(c *ucli.Context) error {
 	if err != nil {
 		return fault.New("AG0220", "", "the bundle cannot be written: %w", err)
 	}
-	err = r.WriteBundle(a.ctx, f, key, c.String("since"), c.StringSlice("branch"), !c.Bool("no-files"))
+	err = write(f)
 	if err == nil {
 		err = f.Sync()
 	}
@@ -66,6 +81,9 @@ func (a *app) bundleCreate(c *ucli.Context) error {
 	a.done("%s written, %d KB.", c.Args().First(), (info.Size()+999)/1000)
 	if n := len(keptIn(r)); n > 0 {
 		a.say("  A bundle has blocks only. To send the %s of this copy, too: aergo request -o FILE", plural(n, "request"))
+	}
+	if err := a.document(map[string]any{"file": c.Args().First(), "bytes": info.Size()}); err != nil {
+		return err
 	}
 	if c.IsSet("since") {
 		a.next("aergo fetch %s, in a copy that has the earlier blocks", shellWord(c.Args().First()))
@@ -101,10 +119,8 @@ func (a *app) bundleVerify(c *ucli.Context) error {
 		return err
 	}
 	a.sayFetched(did)
-	for _, b := range did.Branches {
-		if b.Refused != nil {
-			return fault.New("AG0603", "Ask for another copy.", "the bundle is not valid as a whole")
-		}
+	if did.Err() != nil {
+		return fault.New("AG0603", "Ask for another copy.", "the bundle is not valid as a whole")
 	}
 	if err := did.Incomplete(); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
@@ -89,6 +90,16 @@ func fetchOptions(c *ucli.Context, execute int) (o repo.FetchOptions, err error)
 	return o, nil
 }
 
+// noFetchFlags refuses the flags of fetchFlags where they would have no effect.
+func noFetchFlags(c *ucli.Context, why string) error {
+	for _, f := range fetchFlags() {
+		if name := f.Names()[0]; c.IsSet(name) {
+			return usage("AG0113", "Run the command without --"+name+".", "--%s has no effect here: %s", name, why)
+		}
+	}
+	return nil
+}
+
 // source opens the source of a copy. It also returns the address to store: an absolute path, or the
 // address of a server.
 func (a *app) source(given string, key crypto.Signer) (from repo.Source, address string, ledger objectstore.Hash, err error) {
@@ -126,6 +137,9 @@ func (a *app) reader() (crypto.Signer, error) {
 
 func (a *app) clone(c *ucli.Context) error {
 	if a.isStore(c.Args().First()) {
+		if err := noFetchFlags(c, "a clone of a store is always complete"); err != nil {
+			return err
+		}
 		return a.cloneStore(c)
 	}
 	o, err := fetchOptions(c, quickExecute)
@@ -189,10 +203,13 @@ func (a *app) clone(c *ucli.Context) error {
 			return err
 		}
 	}
-	if a.json {
-		return a.emit(record.FetchedOf(r.Ledger().ID(), did))
-	}
 	a.sayFetched(did)
+	if a.failRefused(did) {
+		a.note("The clone in %s is incomplete. To try the missing branches again: aergo -C %s fetch", given, shellWord(given))
+	}
+	if a.json || did.Err() != nil {
+		return a.document(record.FetchedOf(r.Ledger().ID(), did))
+	}
 	executed := plural(did.Transactions, "transaction")
 	if did.Executed > 0 {
 		executed += fmt.Sprintf(", %d of them re-executed", did.Executed)
@@ -266,12 +283,22 @@ func (a *app) fetch(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	if a.json {
-		return a.emit(record.FetchedOf(a.repo.Ledger().ID(), did))
+	if err := a.document(record.FetchedOf(a.repo.Ledger().ID(), did)); err != nil || a.status != 0 {
+		return err
+	}
+	if c.Bool("files") && did.NoFiles > 0 {
+		return fault.New("AG0228", "Fetch them from another copy: aergo fetch --files SOURCE", "the source did not send the bytes of %s", plural(did.NoFiles, "file"))
 	}
 	switch {
-	case a.status != 0:
 	case c.Bool("unshallow"):
+		if s, err := a.repo.Ledger().Shallow(); err != nil {
+			return err
+		} else if s != nil && !c.IsSet("branch") {
+			return fault.New(branch.ShallowCode, "Fetch from a whole copy: aergo fetch --unshallow SOURCE", "this copy is still shallow: the source did not send the transactions of block #%d", s.Newest)
+		} else if s != nil {
+			a.done("%s arrived.", plural(did.Blocks, "block"))
+			return a.sayShallow()
+		}
 		a.done("This copy is complete now: %s arrived.", plural(did.Blocks, "block"))
 	case did.Blocks+did.Shallow == 0:
 		a.sayNoBlocks(did)
@@ -314,15 +341,20 @@ func (a *app) fetched(c *ucli.Context) (did repo.Fetched, err error) {
 	}
 	bar.end()
 	a.sayFetched(did)
-	for _, b := range did.Branches {
-		if b.Refused != nil {
-			a.status = exitStatus(b.Refused)
-		}
-	}
+	a.failRefused(did)
 	if err == nil && did.Blocks > 0 && !a.json && !a.sends() {
 		err = a.sayRan(r)
 	}
 	return did, err
+}
+
+// failRefused sets the exit status if a branch could not move, and reports whether that is so. sayFetched prints the reasons.
+func (a *app) failRefused(did repo.Fetched) bool {
+	err := did.Err()
+	if err != nil {
+		a.status = exitStatus(err)
+	}
+	return err != nil
 }
 
 // sayRan prints the results of the user's waiting requests that have run, and deletes these requests.
@@ -359,13 +391,19 @@ func (a *app) pull(c *ucli.Context) error {
 	if r, err := a.open(); err != nil {
 		return err
 	} else if len(r.Ledger().Origins()) > 0 {
+		if err := noFetchFlags(c, "a private branch is always copied from the head of its origin"); err != nil {
+			return err
+		}
 		return a.pullOrigin(c)
 	}
 	did, err := a.fetched(c)
-	if err != nil || a.status != 0 {
+	if err != nil {
 		return err
 	}
 	l := a.repo.Ledger()
+	if a.status != 0 {
+		return a.document(record.FetchedOf(l.ID(), did))
+	}
 	here, err := l.Branch("")
 	if err != nil {
 		return err
@@ -377,7 +415,7 @@ func (a *app) pull(c *ucli.Context) error {
 	if up.ID != here.ID && here.Creator == a.account() {
 		return a.mergeFrom(a.repo, string(up.Name), repo.MergeOptions{Into: here.Name})
 	}
-	if did.Blocks == 0 {
+	if did.Blocks+did.Shallow == 0 {
 		a.sayNoBlocks(did)
 	}
 	return a.document(record.FetchedOf(l.ID(), did))
@@ -419,6 +457,7 @@ func (a *app) sayNoBlocks(did repo.Fetched) {
 	switch {
 	case did.Directory.Block != did.Directory.Before:
 		a.done("No new blocks. The directory has changed: aergo dd log")
+	case slices.ContainsFunc(did.Branches, func(b repo.FetchedBranch) bool { return b.Head != b.Before }): // a head moved to a known block
 	case did.Requests+did.Files == 0:
 		a.done("Nothing new.")
 	}
@@ -453,14 +492,14 @@ func (a *app) sayFetched(did repo.Fetched) {
 		a.say("  %s for you to run: aergo submit", plural(did.Requests, "request"))
 	}
 	for _, b := range did.Branches {
-		if b.Refused == nil {
+		if b.Refused == nil || a.json {
 			continue
 		}
 		code, next := "", ""
 		if f := fault.Shown(b.Refused); f != nil {
 			code, next = f.ID+" ", f.Next
 		}
-		a.note("✗ %sbranch %s did not move: %s", code, clean(b.Name), cleanLines(b.Refused.Error()))
+		fmt.Fprintf(a.err, "✗ %sbranch %s did not move: %s\n", code, clean(b.Name), cleanLines(b.Refused.Error())) // also with --quiet
 		if next != "" {
 			a.note("  %s", cleanLines(next))
 		}

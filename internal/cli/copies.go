@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -110,7 +111,7 @@ func connections(l *ledger.Ledger, follows *following, copies *sync.Server, who 
 		if account, err := l.AccountFor(keys.Public(f.Key)); f.Key != nil && err == nil {
 			name = who(account)
 		}
-		c, err := copyOf(l, remote{Name: name, Address: f.Address}, sync.LinkState{Connected: true, Since: f.Since, There: sync.News{Heads: f.Heads}})
+		c, err := copyOf(l, remote{Name: name, Address: f.Address}, sync.LinkState{Connected: true, Since: f.Since, There: sync.News{Heads: f.Heads, Directory: f.Directory}})
 		if err != nil {
 			return nil, err
 		}
@@ -138,6 +139,9 @@ func (a *app) askOnce(r remote) (s sync.LinkState, err error) {
 		s.There, s.Connected = n, true
 		end()
 	})
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = fault.New("AG0801", "Check that the server runs, and try again.", "the server %s did not answer within %s", at.URL, askWait)
+	}
 	if !s.Connected {
 		s.Problem = err
 	}
@@ -160,13 +164,40 @@ func copyOf(l *ledger.Ledger, r remote, s sync.LinkState) (record.Copy, error) {
 	for _, h := range s.There.Heads {
 		b := record.CopyBranch{Name: h.Branch.Short(), There: h.Number}
 		for _, is := range here {
-			if is.ID == h.Branch {
-				b.Name, b.Here, b.Same = string(is.Name), is.Number, is.Head == h.Block
+			if is.ID != h.Branch {
+				continue
+			}
+			b.Name, b.Here, b.Same = string(is.Name), is.Number, is.Head == h.Block
+			if !b.Same && b.There <= b.Here {
+				older, err := ledger.Before(l.History(), h.Block, is.Head)
+				if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+					return c, err
+				}
+				b.Diverged = !older
 			}
 		}
 		c.Branches = append(c.Branches, b)
 	}
-	return c, nil
+	if !s.There.Directory.IsZero() {
+		c.Directory, err = directoryOf(l, s.There.Directory)
+	}
+	return c, err
+}
+
+// directoryOf compares the directory with the newest directory block of another copy. There is 0 if that block is unknown here.
+func directoryOf(l *ledger.Ledger, there objectstore.Hash) (*record.CopyBranch, error) {
+	state, err := l.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	d := &record.CopyBranch{Name: "directory", Here: state.Block().Number, Same: state.Block().ID == there}
+	older, err := state.Includes(there)
+	if d.Diverged = !older; err != nil || !older {
+		return d, err
+	}
+	b, err := l.DD().Block(there)
+	d.There = b.Number
+	return d, err
 }
 
 func (a *app) sayCopy(c record.Copy) {
@@ -196,6 +227,8 @@ func (a *app) sayCopy(c record.Copy) {
 		case b.Same:
 			same++
 			continue
+		case b.Diverged:
+			text = "other blocks there"
 		case b.There > b.Here:
 			text = plural(int(b.There-b.Here), "block") + " more there" + fetch
 		case b.There < b.Here:
@@ -205,8 +238,17 @@ func (a *app) sayCopy(c record.Copy) {
 		}
 		lines = append(lines, []string{"  " + clean(b.Name), text})
 	}
+	differs := c.Directory != nil && !c.Directory.Same
+	if d := c.Directory; differs && d.Diverged {
+		lines = append(lines, []string{"  the directory", "has changes there that are not here" + fetch})
+	} else if differs {
+		lines = append(lines, []string{"  the directory", plural(int(d.Here-d.There), "block") + " more here, so other rights apply there" + push})
+	}
 	if same > 0 {
 		text := "the same in both copies"
+		if differs {
+			text = "no other blocks"
+		}
 		if !c.Connected {
 			text = "the same when it was last connected"
 		}

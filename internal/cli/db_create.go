@@ -52,9 +52,10 @@ func (a *app) dbCreate(c *ucli.Context) error {
 	}
 	if err == nil {
 		to := &sync.Client{Address: at, Key: key}
-		_, err = a.repo.Push(a.ctx, key, to, nil, repo.FetchOptions{})
+		var did repo.Pushed
+		did, err = a.repo.Push(a.ctx, key, to, nil, repo.FetchOptions{})
 		to.Close()
-		if err != nil {
+		if err = errors.Join(err, did.Err()); err != nil {
 			err = a.unlisted(a.repo, key, at.String(), err)
 		}
 	}

@@ -67,6 +67,17 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 	if err != nil {
 		return err
 	}
+	change := func() error { return a.changeContractRole(c, verb, who, k.Roles(), account) }
+	if verb == "revoke" {
+		return a.revoking(r, account, change)
+	}
+	return change()
+}
+
+// changeContractRole grants or revokes a role of a contract, which uses the given roles.
+func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []string, account objectstore.Account) error {
+	r := a.repo
+	role, contract, name, branch := strings.ToLower(c.Args().First()), c.String("contract"), c.String(who), c.String("branch")
 	held, err := a.holdsRole(r, branch, contract, role, account)
 	if err != nil {
 		return err
@@ -79,7 +90,7 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 		a.say("%s the role %s of %s%s%s. Nothing to do.", a.whoDoes(account, has), role, contract, already, a.onBranch(branch))
 		return a.document(record.Result{Call: roleContract + "." + verb, Status: sqlcontract.StatusOK.String(), Changes: []record.Row{}})
 	}
-	if roles := k.Roles(); verb == "grant" && !slices.Contains(roles, role) {
+	if verb == "grant" && !slices.Contains(roles, role) {
 		hint := "It has no roles."
 		if len(roles) > 0 {
 			hint = "Its roles: " + strings.Join(roles, ", ")
@@ -115,7 +126,8 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 	}
 	has := map[string]string{"grant": "has", "revoke": "no longer has"}[verb]
 	a.done("%s the role %s of %s  %s%s", a.whoDoes(account, has), role, contract, ranIn(res), a.onBranch(res.Branch))
-	if a.unpushed = !res.Block.IsZero(); !a.unpushed && !a.json {
+	a.unpushed, a.requested = !res.Block.IsZero(), res.Block.IsZero()
+	if a.requested && !a.json {
 		a.nextPush()
 	}
 	return nil
@@ -134,6 +146,14 @@ func (a *app) changeDirectoryRole(c *ucli.Context, verb, role, name string) erro
 	if err != nil {
 		return err
 	}
+	if verb == "revoke" {
+		return a.revoking(r, account, func() error { return a.changeRoleOn(r, verb, role, pattern, account) })
+	}
+	return a.changeRoleOn(r, verb, role, pattern, account)
+}
+
+// changeRoleOn grants or revokes a role on the branches of a pattern.
+func (a *app) changeRoleOn(r *repo.Repository, verb, role, pattern string, account objectstore.Account) error {
 	var change dd.Change = dd.Grant{Role: dd.Role(role), Pattern: pattern, Account: account}
 	what := "now"
 	if verb == "revoke" {
@@ -147,13 +167,7 @@ func (a *app) changeDirectoryRole(c *ucli.Context, verb, role, name string) erro
 	if done, err := a.change(r, change); done || err != nil {
 		return err
 	}
-	on := "branch " + pattern
-	if pattern == "*" {
-		on = "all branches"
-	} else if strings.Contains(pattern, "*") {
-		on = "the branches " + pattern
-	}
-	a.done("%s %s %s of %s.", a.whoDoes(account, "is"), what, role, on)
+	a.done("%s %s %s of %s.", a.whoDoes(account, "is"), what, role, patternText(pattern))
 	if newcomer {
 		a.note("  Now visible to %s: all blocks below the heads there, also merged ones, and the names and rights of all people and branches.", a.who(account))
 	}

@@ -80,7 +80,7 @@ func (a *app) identityRevoke(c *ucli.Context, r *repo.Repository) error {
 	}
 	signing, err := a.findKey(a.chosenKey())
 	mine := err == nil && keys.Same(signing.Line, change.Key)
-	if err := a.changeAndTell(r, change); err != nil || a.json || !mine || w.Instead == "" {
+	if err := a.revoking(r, i.Account, func() error { return a.changeAndTell(r, change) }); err != nil || a.json || !mine || w.Instead == "" {
 		return err
 	}
 	if _, lines, _, err := r.Ledger().KeysOf(i); err != nil || !slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(w.Instead, l) }) {

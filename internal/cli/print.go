@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -66,8 +67,31 @@ func (a *app) paint(code, text string) string {
 
 // emit prints the one JSON document of a command.
 func (a *app) emit(v any) error {
+	if a.held != nil {
+		*a.held = append(*a.held, v)
+		return nil
+	}
 	a.writeJSON(a.out, v)
 	return nil
+}
+
+// extended calls fn, and appends the fields of its result to the records that fn emits. A nil result appends nothing.
+func (a *app) extended(fn func() (more any, err error)) error {
+	var held []any
+	a.held = &held
+	more, err := fn()
+	a.held = nil
+	for _, v := range held {
+		if more != nil {
+			extended, failed := record.Extend(v, more)
+			if failed != nil {
+				return errors.Join(err, failed)
+			}
+			v = extended
+		}
+		a.writeJSON(a.out, v)
+	}
+	return err
 }
 
 // document prints the record of a command with --json. Otherwise it prints nothing, because the command has printed text.

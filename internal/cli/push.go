@@ -16,8 +16,8 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -32,12 +32,12 @@ func (a *app) pushCommand() *ucli.Command {
 }
 
 func (a *app) push(c *ucli.Context, r *repo.Repository) error {
-	if c.Bool("dry-run") {
-		return a.pushDry(r)
-	}
 	key, err := a.key()
 	if err != nil {
 		return err
+	}
+	if c.Bool("dry-run") {
+		return a.pushDry(c, r, key)
 	}
 	given, err := a.remoteOr(c.Args().First())
 	if err != nil {
@@ -55,32 +55,75 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 	if fault.Is(err, "AG0801") && len(keptIn(r)) > 0 {
 		err = fault.New("AG0801", "Your requests wait in this copy: push again later. To send them without a network: aergo request -o FILE", "%w", err)
 	}
-	a.sayFetched(did.Fetched)
+	fetched := did.Fetched // without the branches that the error of the push names
+	fetched.Branches = slices.DeleteFunc(slices.Clone(did.Branches), func(f repo.FetchedBranch) bool {
+		return f.Refused != nil && slices.ContainsFunc(did.Sent, func(b repo.SentBranch) bool { return b.Name == f.Name && b.Err != nil })
+	})
+	a.sayFetched(fetched)
 	for _, b := range did.Sent {
-		if b.Err != nil {
-			err = errors.Join(err, fmt.Errorf("branch %s was not pushed: %w", b.Name, b.Err))
-		} else {
-			a.done("Branch %s pushed up to block %s.", b.Name, b.Head.Short())
+		if b.Err == nil {
+			a.done("Branch %s pushed%s up to block %s.", b.Name, storedAs(b), b.Head.Short())
 		}
 	}
-	if err != nil && len(did.Answers) == 0 {
-		return err
-	}
-	stuck := a.sayStuck(keptIn(r))
 	if did.Rights {
 		a.done("The changes of the directory are pushed: aergo dd log")
 	}
-	if len(did.Answers)+len(did.Sent) == 0 && !a.json {
-		if !did.Rights {
-			a.nothingToPush(r)
-		}
-		return cmp.Or(err, a.unsent(r, cmp.Or(c.Args().First(), usualRemote), did.Fetched), stuck)
+	if did.SentFiles > 0 {
+		a.say("  %s sent", plural(did.SentFiles, "file"))
 	}
-	refused := a.answered(did.Answers, false)
-	if err != nil {
+	if err != nil && len(did.Answers)+len(did.Sent) == 0 {
 		return err
 	}
-	return errors.Join(a.rememberOrigin(address), cmp.Or(refused, stuck))
+	stuck := a.sayStuck(keptIn(r))
+	refused := a.pushAnswers(did.Answers, false, record.Push{
+		Branches: record.PushedBranches(did.Sent), Directory: did.Rights, Files: did.SentFiles, Unsent: did.Unsent,
+		Fetched: record.FetchedOf(r.Ledger().ID(), did.Fetched).Branches,
+	})
+	a.sayUnsent(c, did.Unsent)
+	if err := errors.Join(err, notPushed(did.Sent, "was not")); err != nil {
+		return err
+	}
+	a.failRefused(fetched)
+	if len(did.Answers)+len(did.Sent) > 0 {
+		return errors.Join(a.rememberOrigin(address), cmp.Or(refused, stuck))
+	}
+	if !did.Rights && did.SentFiles == 0 && stuck == nil && fetched.Err() == nil {
+		a.nothingToPush(r, did.Unsent)
+	}
+	return cmp.Or(a.unsent(r, cmp.Or(c.Args().First(), usualRemote), did.Fetched), stuck)
+}
+
+// pushAnswers prints the answers to the requests of a push. With --json, their record also has the rest of the push.
+func (a *app) pushAnswers(answers []repo.Answer, dry bool, rest record.Push) error {
+	if len(answers) == 0 && !a.json {
+		return nil
+	}
+	return a.extended(func() (any, error) { return rest, a.answered(answers, dry) })
+}
+
+// notPushed returns the errors of the rejected branches.
+func notPushed(list []repo.SentBranch, wasNot string) (err error) {
+	for _, b := range list {
+		if b.Err != nil {
+			err = errors.Join(err, fmt.Errorf("branch %s %s pushed: %w", b.Name, wasNot, b.Err))
+		}
+	}
+	return err
+}
+
+// storedAs names a branch as the server knows it, if that differs from the local name.
+func storedAs(b repo.SentBranch) string {
+	if b.StoredAs == "" || b.StoredAs == b.Name {
+		return ""
+	}
+	return " as " + b.StoredAs + ", its name on the server,"
+}
+
+// sayUnsent says how to send the branches on which the server stays behind.
+func (a *app) sayUnsent(c *ucli.Context, names []string) {
+	for _, name := range names {
+		a.say("  Branch %s has newer blocks here, which another key made. To send them: aergo push %s %[1]s", name, shellWord(cmp.Or(c.Args().First(), usualRemote)))
+	}
 }
 
 // target opens the server that takes a push.
@@ -125,40 +168,11 @@ func (a *app) unlisted(r *repo.Repository, key crypto.Signer, address string, er
 	return fault.New("AG0501", fmt.Sprintf("The host takes new ledgers only from accounts that it lists, each in its own folder. If the host does not list you yet, send this line to the person who runs the host, for [accounts] in .aergo/config.toml:\n%s = %q", path.Base(path.Dir(at.Path)), keys.Account(key)), "%w", err)
 }
 
-// pushDry prints what push would send.
-func (a *app) pushDry(r *repo.Repository) error {
-	kept, err := request.Kept(r.Ledger())
-	if err != nil {
-		return err
+// nothingToPush says so, unless there are unsent branches, and prints which requests are not ready.
+func (a *app) nothingToPush(r *repo.Repository, unsent []string) {
+	if len(unsent) == 0 {
+		a.done("Nothing to push.")
 	}
-	var answers []repo.Answer
-	for _, st := range kept {
-		if !st.Ready {
-			continue
-		}
-		answer := repo.Answer{Summary: ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(a.who)}, Operation: st.Change, Chosen: st.Chosen}
-		if st.Request.Kind == request.Transaction {
-			waiting, err := r.Waiting(a.ctx, st.Branch)
-			if err != nil {
-				return err
-			}
-			i := slices.IndexFunc(waiting, func(w repo.Answer) bool { return w.Summary.Transaction == st.ID })
-			if i >= 0 {
-				answer.Result, answer.Err, answer.Call = waiting[i].Result, waiting[i].Err, waiting[i].Call
-			}
-		}
-		answers = append(answers, answer)
-	}
-	if len(answers) == 0 && !a.json {
-		a.nothingToPush(r)
-		return nil
-	}
-	return a.answered(answers, true)
-}
-
-// nothingToPush prints which requests are not ready, if there are any.
-func (a *app) nothingToPush(r *repo.Repository) {
-	a.done("Nothing to push.")
 	if n := len(keptIn(r)); n > 0 {
 		a.say("  %s cannot run yet: aergo request", plural(n, "request"))
 	}

@@ -84,9 +84,9 @@ func (a *app) standIn(dir string, key crypto.Signer) (path string, done func(), 
 		return "", nil, err
 	}
 	done = func() { _ = os.RemoveAll(tmp) }
-	r, _, err := repo.Clone(a.ctx, filepath.Join(tmp, filepath.Base(dir)), objectstore.Hash{}, from, repo.FetchOptions{}, repo.Options{})
+	r, did, err := repo.Clone(a.ctx, filepath.Join(tmp, filepath.Base(dir)), objectstore.Hash{}, from, repo.FetchOptions{}, repo.Options{})
 	if err == nil {
-		err = r.Close()
+		err = errors.Join(did.Err(), r.Close())
 	}
 	if err != nil {
 		done()

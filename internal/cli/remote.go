@@ -126,7 +126,7 @@ func (a *app) remoteSet(c *ucli.Context, _ *repo.Repository) error {
 		return err
 	}
 	a.done("%s is %s", name, clean(address))
-	return nil
+	return a.document(now)
 }
 
 func (a *app) remoteRemove(c *ucli.Context, _ *repo.Repository) error {

@@ -106,6 +106,7 @@ func (a *app) asks() (key crypto.Signer, as objectstore.Account, err error) {
 // leave writes requests to a file or stores them, and prints who must act next.
 func (a *app) leave(r *repo.Repository, out string, list ...request.Status) (err error) {
 	text, ready := "", true
+	a.requested = true
 	for i, st := range list {
 		if out == "" {
 			list[i], err = r.Keep(st.Request)

@@ -33,6 +33,12 @@ func (a *app) tag(c *ucli.Context, r *repo.Repository) error {
 		a.done("Tag %s at block %s.", t.Name, t.Block.Short())
 		return a.document(record.TagOf(t))
 	}
+	if c.IsSet("message") {
+		return usage("AG0113", "aergo tag NAME -m TEXT", "the name of the tag is missing")
+	}
+	if err := a.nothingToSign(); err != nil {
+		return err
+	}
 	tags, err := r.Ledger().Tags()
 	if err != nil {
 		return err

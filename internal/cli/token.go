@@ -308,11 +308,16 @@ func (a *app) curl() (string, error) {
 }
 
 func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository) error {
-	name, dir := c.Args().First(), inRepository(r.Dir(), "")
-	t, err := token.Stop(dir, name)
+	t, err := token.Stop(inRepository(r.Dir(), ""), c.Args().First())
 	if err != nil {
 		return err
 	}
+	return a.revoking(r, keys.Account(t.Key), func() error { return a.removeToken(r, t) })
+}
+
+// removeToken revokes the roles of a stopped token, and then deletes its key.
+func (a *app) removeToken(r *repo.Repository, t token.Token) error {
+	name, dir := t.Name, inRepository(r.Dir(), "")
 	grants, err := grantsOf(r, keys.Account(t.Key))
 	if err != nil {
 		return err

@@ -182,11 +182,11 @@ func (n *Node) exchange(ctx context.Context, j Job, h *holding, with *sync.Clien
 		return err
 	}
 	if push {
-		_, err = r.Push(ctx, n.Key, with, nil, repo.FetchOptions{})
-	} else {
-		_, err = r.Fetch(ctx, with, repo.FetchOptions{})
+		did, err := r.Push(ctx, n.Key, with, nil, repo.FetchOptions{})
+		return errors.Join(err, did.Err())
 	}
-	return err
+	did, err := r.Fetch(ctx, with, repo.FetchOptions{})
+	return errors.Join(err, did.Err())
 }
 
 // others returns the addresses of a ledger on other nodes: its holders, and all nodes that may have taken it over.

@@ -94,7 +94,8 @@ func (n *Node) enter(ctx context.Context) error {
 
 // look fetches the tables, and computes the placement. If the hub does not answer, the last tables stay in force.
 func (n *Node) look(ctx context.Context) error {
-	_, unreached := n.Hub.Fetch(ctx, n.Hub.Client, onlyMain)
+	did, unreached := n.Hub.Fetch(ctx, n.Hub.Client, onlyMain)
+	unreached = errors.Join(unreached, did.Err())
 	head, err := n.Hub.Ledger().Resolve("main")
 	if err != nil || head == n.read {
 		return errors.Join(unreached, err)

@@ -17,6 +17,8 @@ type Copy struct {
 	Again     *time.Time   `json:"again,omitempty"` // when the next try is
 	Problem   *Error       `json:"problem,omitempty"`
 	Branches  []CopyBranch `json:"branches"`
+
+	Directory *CopyBranch `json:"directory,omitempty"` // the two directories, if that of the other copy is known
 }
 
 // CopyBranch is a branch in two copies.
@@ -25,6 +27,8 @@ type CopyBranch struct {
 	Here  uint64 `json:"here"`  // number of the head; 0 without the branch
 	There uint64 `json:"there"` // the same for the other copy
 	Same  bool   `json:"same"`  // the two heads are the same block
+
+	Diverged bool `json:"diverged,omitempty"` // the other copy has a lower or equal number, and a head that this one does not descend from
 }
 
 // Problem makes the record of an error that is not the answer to a command; nil for none.

@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"cmp"
+	"crypto"
+	"errors"
+	"slices"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// pushDry prints what push would send. Without a server to ask, it can still show the waiting requests.
+func (a *app) pushDry(c *ucli.Context, r *repo.Repository, key crypto.Signer) error {
+	kept, err := request.Kept(r.Ledger())
+	if err != nil {
+		return err
+	}
+	plan, unreached := a.planPush(c, r, key)
+	if unreached != nil {
+		plan = repo.PushPlan{Requests: slices.DeleteFunc(slices.Clone(kept), func(st request.Status) bool { return !st.Ready })}
+		if len(plan.Requests) == 0 || !fault.Is(unreached, "AG0801") && !fault.Is(unreached, "AG0229") {
+			return unreached
+		}
+		a.say("  Only the requests are listed. Blocks, files and changes of the directory were not compared: %s", cleanLines(unreached.Error()))
+	}
+	answers, err := a.expectedAnswers(r, plan.Requests)
+	if err != nil {
+		return err
+	}
+	if plan.New {
+		a.say("  The server does not show this ledger. If it is a host with a place for it, all of the ledger would be sent.")
+	}
+	for _, e := range plan.Directory {
+		a.say("  Directory block #%d would be sent: %s", e.Number, clean(e.Text(a.who)))
+	}
+	for _, b := range plan.Branches {
+		if b.Err == nil {
+			a.say("  Branch %s would be sent%s up to block %s: %s", b.Name, storedAs(b), b.Head.Short(), plural(b.Blocks, "block"))
+		}
+	}
+	if plan.Files > 0 {
+		a.say("  %s would be sent.", plural(plan.Files, "file"))
+	}
+	failed := cmp.Or(notPushed(plan.Branches, "would not be"), a.sayStuck(kept))
+	err = a.pushAnswers(answers, true, record.Push{
+		Branches: record.PushedBranches(plan.Branches), Directory: len(plan.Directory) > 0, Changes: lists.Map(plan.Directory, record.OperationOf),
+		Files: plan.Files, Unsent: plan.Unsent, Unreached: record.Problem(unreached),
+	})
+	switch {
+	case len(answers) > 0 || failed != nil:
+	case len(plan.Directory)+len(plan.Branches)+plan.Files > 0:
+		a.done("Dry run: nothing was sent.")
+	default:
+		a.nothingToPush(r, plan.Unsent)
+	}
+	a.sayUnsent(c, plan.Unsent)
+	return errors.Join(failed, err)
+}
+
+func (a *app) planPush(c *ucli.Context, r *repo.Repository, key crypto.Signer) (repo.PushPlan, error) {
+	given, err := a.remoteOr(c.Args().First())
+	if err != nil {
+		return repo.PushPlan{}, err
+	}
+	to, _, err := a.target(given, key)
+	if err != nil {
+		return repo.PushPlan{}, err
+	}
+	defer to.Close()
+	plan, err := r.PlanPush(a.ctx, key, to, c.Args().Tail())
+	return plan, a.unlisted(r, key, given, err)
+}
+
+// expectedAnswers returns the results that requests have on the newest blocks of this copy.
+func (a *app) expectedAnswers(r *repo.Repository, list []request.Status) (answers []repo.Answer, err error) {
+	waiting := map[string]map[string]repo.Answer{} // by branch and transaction
+	for _, st := range list {
+		answer := repo.Answer{Summary: ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(a.who)}, Operation: st.Change, Chosen: st.Chosen}
+		if st.Request.Kind == request.Transaction && st.Ready {
+			if waiting[st.Branch] == nil {
+				all, err := r.Waiting(a.ctx, st.Branch)
+				if err != nil {
+					return nil, err
+				}
+				waiting[st.Branch] = map[string]repo.Answer{}
+				for _, w := range all {
+					waiting[st.Branch][w.Summary.Transaction.String()] = w
+				}
+			}
+			w := waiting[st.Branch][st.ID.String()]
+			answer.Result, answer.Err, answer.Call = w.Result, w.Err, w.Call
+		}
+		answers = append(answers, answer)
+	}
+	return answers, nil
+}

@@ -1,0 +1,241 @@
+package repo
+
+import (
+	"context"
+	"crypto"
+	"errors"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// PushPlan is what a push would send.
+type PushPlan struct {
+	New       bool             // the server does not show the ledger; a host accepts all of it if the owner has a place there
+	Directory []dd.Entry       // changes of roles, names, tags and registered branches, oldest first
+	Branches  []SentBranch     // Err is set if the push would fail for the branch
+	Unsent    []string         // see Pushed.Unsent
+	Requests  []request.Status // in the order of sending
+	Files     int              // files of which the server lacks bytes
+}
+
+// PlanPush returns what Push would send with the same arguments. It asks the server for its heads, and changes nothing
+// here or there.
+func (r *Repository) PlanPush(ctx context.Context, key crypto.Signer, to Target, branches []string) (plan PushPlan, err error) {
+	has, err := r.survey(ctx, to)
+	if plan.New = fault.Is(err, "AG0501"); plan.New {
+		branches, err = r.wholeLedger(key, branches, err)
+	}
+	if err != nil {
+		return plan, err
+	}
+	if !plan.New {
+		if plan.Requests, err = r.readyToPush(key); err != nil {
+			return plan, err
+		}
+	}
+	out, err := r.outgoing(key, nil, branches, plan.Requests, has)
+	if err != nil {
+		return plan, err
+	}
+	plan.Branches, plan.Unsent = append(out.branches, out.rejected...), out.unsent
+	if plan.Directory, err = r.changesAfter(ctx, has.directory); err != nil {
+		return plan, err
+	}
+	plan.Files, err = r.filesToGive(ctx, to, out, plan)
+	return plan, err
+}
+
+// outgoing is the part of a push that consists of blocks.
+type outgoing struct {
+	heads    []sync.Head
+	branches []SentBranch // describes heads
+	known    sync.Request // what the other copy has
+	rejected []SentBranch // branches of this producer that have diverged from the other copy
+	unsent   []string     // see Pushed.Unsent
+}
+
+// outgoing chooses the branches of a push: the named ones, those that key produces and on which the other copy is behind, and
+// the sources of the ready merges. has describes the other copy. publisher signs the head statements; with nil nothing is written.
+func (r *Repository) outgoing(key, publisher crypto.Signer, named []string, ready []request.Status, has Fetched) (out outgoing, err error) {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return out, err
+	}
+	account, _, err := state.Signer(nil, key)
+	if err != nil {
+		return out, err
+	}
+	var records []branch.Record
+	chosen := map[branch.ID]bool{}
+	for _, name := range named {
+		rec, err := r.ledger.Record(name)
+		if err != nil {
+			return out, err
+		}
+		if !chosen[rec.ID] {
+			records, chosen[rec.ID] = append(records, rec), true
+		}
+	}
+	if !has.directory.IsZero() {
+		out.known.Directory = []objectstore.Hash{has.directory}
+	}
+	there := map[branch.ID]FetchedBranch{}
+	for _, b := range has.Branches {
+		if whole, err := r.ledger.History().Whole(b.shown); err != nil {
+			return out, err
+		} else if whole && len(out.known.Blocks) < sync.MaxKnown {
+			out.known.Blocks = append(out.known.Blocks, b.shown)
+		}
+		there[b.id] = b
+		if b.Head == b.shown || chosen[b.id] {
+			continue
+		}
+		rec, err := r.ledger.Record(b.Name)
+		if fault.Of(err) != nil || err == nil && rec.ID != b.id { // only the other copy has the branch
+			continue
+		}
+		if err != nil {
+			return out, err
+		}
+		denied := r.ledger.MayProduce(state, account, rec)
+		if denied != nil && fault.Of(denied) == nil {
+			return out, denied
+		}
+		if b.Refused != nil {
+			if denied == nil && !b.Head.IsZero() {
+				out.rejected = append(out.rejected, SentBranch{Name: b.Name, Head: b.Head, Err: b.Refused, id: b.id})
+			}
+			continue
+		}
+		if has, err := r.hasBranch(state, rec, b.shown); err != nil {
+			return out, err
+		} else if has && denied == nil {
+			records = append(records, rec)
+		} else if has {
+			out.unsent = append(out.unsent, b.Name)
+		}
+	}
+	for _, rec := range records {
+		h, err := Node{Repository: r, key: publisher, all: true}.head(state, rec)
+		if err != nil {
+			return out, err
+		}
+		out.heads = append(out.heads, h)
+	}
+	for _, st := range ready {
+		if st.Request.Kind != request.Merge {
+			continue
+		}
+		h, err := r.sourceOf(st.Merging().Source, slices.Concat(out.known.Blocks, heads(out.heads)))
+		if err != nil {
+			return out, err
+		}
+		if !h.Block.IsZero() {
+			out.heads = append(out.heads, h)
+		}
+	}
+	if out.branches, err = r.describeHeads(out.heads, out.known.Blocks); err != nil {
+		return out, err
+	}
+	for i, b := range out.branches {
+		out.branches[i].StoredAs, out.branches[i].Err = there[b.id].offered, there[b.id].Refused
+	}
+	return out, nil
+}
+
+// describeHeads counts the blocks that are sent with each head to a copy that has the known blocks.
+func (r *Repository) describeHeads(list []sync.Head, known []objectstore.Hash) (branches []SentBranch, err error) {
+	has := lists.Set(known)
+	for _, h := range list {
+		b := SentBranch{Name: h.Name, Head: h.Block, id: objectstore.Sum(objectstore.KindBranch, h.Descriptor)}
+		if h.Block.IsZero() {
+			return nil, fault.New("AG0606", "To see why, and what to do: aergo dd show", "branch %s has no valid head in this copy, so it cannot be pushed", h.Name)
+		}
+		ids, err := r.ledger.History().Unknown(h.Block, has)
+		if err != nil {
+			return nil, err
+		}
+		b.Blocks, has[h.Block] = len(ids), true
+		branches = append(branches, b)
+	}
+	return branches, nil
+}
+
+// wholeLedger returns the branches of the first push to a host, or denied if key is not the owner's. It checks the named
+// branches, which are among them.
+func (r *Repository) wholeLedger(key crypto.Signer, named []string, denied error) (names []string, err error) {
+	if account, err := r.ledger.AccountFor(key); err != nil || account != r.ledger.Owner() {
+		return nil, errors.Join(err, denied)
+	}
+	for _, name := range named {
+		if _, err := r.ledger.Record(name); err != nil {
+			return nil, err
+		}
+	}
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	shared, err := r.Node(nil).sharedHeads(state, r.ledger.Owner())
+	return lists.Map(shared, func(h sync.Head) string { return h.Name }), err
+}
+
+// changesAfter lists the changes of the directory after one of its blocks, oldest first. Zero stands for the beginning.
+func (r *Repository) changesAfter(ctx context.Context, block objectstore.Hash) (list []dd.Entry, err error) {
+	from := uint64(0)
+	if !block.IsZero() {
+		b, err := r.ledger.DD().Block(block)
+		if err != nil {
+			return nil, err
+		}
+		from = b.Number + 1
+	}
+	err = r.ledger.DirectoryLog(ctx, from, func(e dd.Entry) error {
+		list = append(list, e)
+		return nil
+	})
+	slices.Reverse(list)
+	return list, err
+}
+
+// filesToGive counts the files of which a push would send bytes.
+func (r *Repository) filesToGive(ctx context.Context, to Target, out outgoing, plan PushPlan) (int, error) {
+	target, ok := to.(fileTarget)
+	if empty, err := r.files.Empty(); !ok || err != nil || empty {
+		return 0, err
+	}
+	parts, err := r.namedParts(out.heads, out.known.Blocks)
+	if err != nil {
+		return 0, err
+	}
+	if !plan.New {
+		ofRequests, err := r.requestParts(plan.Requests)
+		if err != nil {
+			return 0, err
+		}
+		offered := append(parts, ofRequests...)
+		if parts, err = r.wantedParts(ctx, target, r.readerOf(out.known.Blocks), nil); err != nil {
+			return 0, err
+		}
+		if err := lacking(ctx, target, offered, func(lacks []sync.Parts) error {
+			parts = append(parts, lacks...)
+			return nil
+		}); err != nil {
+			return 0, err
+		}
+	}
+	names := map[objectstore.Hash]bool{}
+	for _, p := range parts {
+		if len(p.Chunks) > 0 {
+			names[p.File] = true
+		}
+	}
+	return len(names), nil
+}
