@@ -87,7 +87,8 @@ func (r *Ledger) OverwrittenAgain(bases []objectstore.Hash, target objectstore.H
 }
 
 // OverwrittenIn returns the values that the merge or cherry-pick of a block has overwritten, see
-// Overwritten.
+// Overwritten. It fails with branch.ShallowCode if this copy lacks the history that the answer needs, such as the branch from
+// which calls were picked.
 func (r *Ledger) OverwrittenIn(block objectstore.Hash) ([]RowDiff, error) {
 	b, err := r.history.Read(block)
 	if err != nil || b.MergeRecord.IsZero() {
@@ -113,6 +114,11 @@ func (r *Ledger) OverwrittenIn(block objectstore.Hash) ([]RowDiff, error) {
 	if rec.Kind != branch.Consistent {
 		outcomes := make([]merge.Outcome, len(rec.Verdicts))
 		for i, v := range rec.Verdicts {
+			if here, err := r.history.Whole(v.Block); err != nil {
+				return nil, err
+			} else if !here {
+				return nil, fault.New(branch.ShallowCode, "Fetch the branch that has the block, if you can read it: aergo fetch", "this copy lacks the history of block %s, from which calls were taken", v.Block.Short())
+			}
 			outcomes[i] = merge.Outcome{Verdict: v, Changes: groups[i]}
 		}
 		return r.OverwrittenAgain(rec.Bases, b.Parents[0], b.Time, l, outcomes)

@@ -6,6 +6,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/internal/wire"
@@ -56,10 +57,13 @@ func (a *app) show(c *ucli.Context, r *repo.Repository) error {
 
 func (a *app) showBlock(b ledger.BlockInfo) error {
 	var m repo.MergeResult
+	unknown := "" // why the overwritten values are not listed
 	if b.Merge != nil {
 		m.Merged = *b.Merge
 		var err error
-		if m.Overwritten, err = a.repo.Ledger().OverwrittenIn(b.ID); err != nil && !errors.Is(err, wire.ErrErased) {
+		if m.Overwritten, err = a.repo.Ledger().OverwrittenIn(b.ID); fault.Is(err, branch.ShallowCode) {
+			unknown = err.Error()
+		} else if err != nil && !errors.Is(err, wire.ErrErased) {
 			return err
 		}
 	}
@@ -67,6 +71,7 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 		j := record.BlockOf(b)
 		if b.Merge != nil {
 			var err error
+			j.Merge.OverwrittenUnknown = unknown
 			if j.Merge.Overwritten, err = a.overwrittenRecords(m); err != nil {
 				return err
 			}
@@ -99,6 +104,9 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 			a.say("  %s  patch by %s: %s chosen", b.Merge.Patch.Short(), a.who(b.Producer), plural(len(b.Merge.Chosen), "cell"))
 		}
 		a.chosen(b.Merge.Chosen)
+		if unknown != "" {
+			a.say("  This copy cannot tell which values were overwritten: %s.", cleanLines(unknown))
+		}
 		return a.overwritten(m, "This "+map[bool]string{true: "cherry-pick", false: "merge"}[len(b.Parents) == 1]+" overwrote", b.Branch, "aergo show "+b.ID.Short()+" --json")
 	}
 	for _, c := range b.Calls {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -85,8 +86,15 @@ func (a *app) sayLost(lost string, epoch dd.BeginEpoch) {
 
 // sayEpoch prints who makes the blocks of a branch now.
 func (a *app) sayEpoch(r *repo.Repository, name string, epoch dd.BeginEpoch) error {
-	a.done("The producer of %s is now %s, after block #%d %s.", name, a.who(epoch.Producer), epoch.Number, epoch.Block.Short())
-	return a.branchDocument(r, name)
+	b, err := a.branchNamed(r, name)
+	if err != nil {
+		return err
+	}
+	a.done("The producer of %s is now %s, after block #%d %s.", name, a.who(epoch.Producer), b.Number, b.Head.Short())
+	if b.Head != epoch.Block {
+		a.say("  Block #%d %s is the anchor, but --at removes no block: this copy keeps the later ones. To undo their changes: aergo revert BLOCK", epoch.Number, epoch.Block.Short())
+	}
+	return a.document(record.BranchOf(b))
 }
 
 // directoryProducer appoints the producer of the directory. A stand-by can appoint himself.

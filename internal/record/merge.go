@@ -30,6 +30,8 @@ type Merge struct {
 
 	Overwritten []Overwritten `json:"overwritten,omitempty"` // changes of the target since the merge base that the merge overwrites
 
+	OverwrittenUnknown string `json:"overwritten_unknown,omitempty"` // why this copy cannot list them
+
 	TakenBack []Verdict `json:"taken_back,omitempty"` // calls that no longer count on the target, because the source has excluded them
 
 	// Only for a merge by cell.

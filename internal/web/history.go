@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -81,7 +82,9 @@ func blockPage(v *visit) (page, error) {
 	if data.Merge != nil {
 		p.list = data.Merge.Verdicts
 		over, err := v.OverwrittenIn(b.ID)
-		if err != nil {
+		if fault.Is(err, "AG0205") {
+			data.Merge.OverwrittenUnknown, p.forever = err.Error(), false
+		} else if err != nil {
 			return p, err
 		}
 		data.Merge.Overwritten = overwritten(over)
