@@ -1,7 +1,6 @@
 package repo_test
 
 import (
-	"os"
 	"strings"
 	"testing"
 
@@ -123,7 +122,7 @@ func TestABlockBelowTheAnchorItKnows(t *testing.T) {
 	}
 	for what, back := range map[string]int{"on the anchor's line": 0, "below the anchor": 2} {
 		dir := t.TempDir()
-		if err := os.CopyFS(dir, os.DirFS(s.dir)); err != nil {
+		if err := snapshot(dir, s.dir); err != nil {
 			t.Fatal(err)
 		}
 		f := newForger(t, dir)

@@ -9,6 +9,17 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
+// snapshot copies the folder of a ledger so that the copy does not notice it, like a snapshot of the whole disk.
+func snapshot(to, from string) error {
+	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
+		return err
+	}
+	return unstamp(to)
+}
+
+// unstamp removes the record by which a folder knows that it is a copy.
+func unstamp(dir string) error { return os.RemoveAll(filepath.Join(dir, ".aergo", "db", "PLACE")) }
+
 // backup writes the ledger to a bundle, and gives a function that restores it.
 func (s *story) backup() func() *story {
 	s.Helper()

@@ -184,7 +184,7 @@ func verifyClosed(s *story) error {
 func copied(t *testing.T, s *story, file string, change func([]byte) []byte) *story {
 	t.Helper()
 	c := &story{T: t, key: s.key, dir: t.TempDir(), o: s.o}
-	if err := os.CopyFS(c.dir, os.DirFS(s.dir)); err != nil {
+	if err := snapshot(c.dir, s.dir); err != nil {
 		t.Fatal(err)
 	}
 	path := filepath.Join(c.dir, file)
@@ -207,7 +207,7 @@ func files(t *testing.T, dir, under string) []string {
 			return err
 		}
 		info, err := d.Info()
-		if err == nil && info.Size() > 0 {
+		if err == nil && info.Size() > 0 && d.Name() != "PLACE" { // a snapshot has no stamp record
 			rel, _ := filepath.Rel(dir, path)
 			list = append(list, rel)
 		}

@@ -3,7 +3,6 @@ package repo_test
 import (
 	"bytes"
 	"errors"
-	"os"
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
@@ -18,7 +17,7 @@ import (
 func forkedFile(tb testing.TB, r *repo.Repository, o repo.Options) []byte {
 	tb.Helper()
 	dir := tb.TempDir()
-	if err := os.CopyFS(dir, os.DirFS(r.Dir())); err != nil {
+	if err := snapshot(dir, r.Dir()); err != nil {
 		tb.Fatal(err)
 	}
 	var file []byte

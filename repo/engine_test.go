@@ -1,7 +1,6 @@
 package repo_test
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -91,7 +90,7 @@ func TestAnEngineThatThisProgramLacks(t *testing.T) {
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			dir := t.TempDir()
-			if err := os.CopyFS(dir, os.DirFS(s.dir)); err != nil {
+			if err := snapshot(dir, s.dir); err != nil {
 				t.Fatal(err)
 			}
 			f := newForger(t, dir)

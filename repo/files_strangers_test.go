@@ -5,7 +5,6 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -303,7 +302,7 @@ func TestServersGetNoFilesOfDrafts(t *testing.T) {
 func copyOf(t *testing.T, s *story) (dir string) {
 	dir = t.TempDir()
 	s.reopen(func(from string) {
-		if err := os.CopyFS(dir, os.DirFS(from)); err != nil {
+		if err := snapshot(dir, from); err != nil {
 			t.Fatal(err)
 		}
 	})

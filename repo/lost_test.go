@@ -21,7 +21,7 @@ func (s *story) killed() *story {
 	for {
 		c := &story{T: s.T, key: s.key, dir: s.TempDir(), o: s.o}
 		before := listing(s.dir)
-		err := os.CopyFS(c.dir, os.DirFS(s.dir))
+		err := snapshot(c.dir, s.dir)
 		if listing(s.dir) != before {
 			continue
 		}

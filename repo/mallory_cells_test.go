@@ -3,7 +3,6 @@ package repo_test
 import (
 	"bytes"
 	"crypto"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -438,7 +437,7 @@ func TestForgedMergesByCell(t *testing.T) {
 		t.Run(c.what, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
-			if err := os.CopyFS(dir, os.DirFS(s.dir)); err != nil {
+			if err := snapshot(dir, s.dir); err != nil {
 				t.Fatal(err)
 			}
 			f := newForger(t, dir)

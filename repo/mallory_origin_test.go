@@ -51,6 +51,9 @@ func (s *story) twin() string {
 	if err := os.CopyFS(filepath.Join(dir, ".aergo", "db"), os.DirFS(filepath.Join(s.dir, ".aergo", "db"))); err != nil {
 		s.Fatal(err)
 	}
+	if err := unstamp(dir); err != nil {
+		s.Fatal(err)
+	}
 	return dir
 }
 

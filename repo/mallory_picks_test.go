@@ -1,7 +1,6 @@
 package repo_test
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -188,7 +187,7 @@ func refuses(t *testing.T, s *story, list []forged) {
 		t.Run(f.what, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
-			if err := os.CopyFS(dir, os.DirFS(s.dir)); err != nil {
+			if err := snapshot(dir, s.dir); err != nil {
 				t.Fatal(err)
 			}
 			forger := newForger(t, dir)

@@ -3,7 +3,6 @@ package repo_test
 import (
 	"crypto"
 	"fmt"
-	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -430,7 +429,7 @@ func TestForgedHeads(t *testing.T) {
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			dir := t.TempDir()
-			if err := os.CopyFS(dir, os.DirFS(s.dir)); err != nil {
+			if err := snapshot(dir, s.dir); err != nil {
 				t.Fatal(err)
 			}
 			var id objectstore.Hash
