@@ -110,11 +110,8 @@ func (o *opening) connect(names []string) error {
 }
 
 func (o *opening) openNew() (err error) {
-	if o.conn, err = sqlite.Open(":memory:", sqlite.Options{NoPreupdate: true}); err == nil {
+	if o.conn, err = sqlite.Open(":memory:", sqlite.Options{NoPreupdate: true, BoundTemporary: true}); err == nil {
 		err = sqlfunc.Files(o.conn)
-	}
-	if err == nil {
-		err = o.conn.Exec("PRAGMA temp_store=FILE") // a large sort goes to a temporary file
 	}
 	if err != nil {
 		return fmt.Errorf("opening a query: %w", err)

@@ -69,6 +69,9 @@ func (c *Conn) fail(rc int32) error {
 	}
 	c.denied = nil
 	if err := c.takeFailure(); err != nil {
+		if limit, ok := err.(spaceError); ok {
+			return limit.error // SQLite reports a full disk, but the disk is fine
+		}
 		e.Err = err
 		e.Message = err.Error()
 	}
