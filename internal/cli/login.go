@@ -127,14 +127,17 @@ func (a *app) asksDoor(server *sync.Client, step string, what, into any) (waits 
 	return false, fault.New("AG0807", "Ask the person who runs the server for the role reader or writer.", "%s offers no login with a company account", u.Host)
 }
 
-// door sets up the company login that .aergo/login.toml configures. It returns nil without that file, or if the server does not
-// listen on the network.
+// door sets up the company login that .aergo/login.toml configures. It returns nil without that file. A server that does not
+// listen on the network accepts no logins, but still checks the earlier ones.
 func (s *serving) door(r *repo.Repository, producer crypto.Signer) (*login.Door, error) {
 	path := inRepository(s.dir, "login.toml")
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) || s.web == nil {
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	o := login.Options{Dir: inRepository(s.dir, ""), Repository: r, Producer: producer, URL: s.url(), Log: s.log}
+	o := login.Options{Dir: inRepository(s.dir, ""), Repository: r, Producer: producer, Log: s.log}
+	if s.web != nil {
+		o.URL = s.url()
+	}
 	if err := readConfig(path, "docs/how-to/log-in-with-the-companys-account.md has an example.", &o.Config); err != nil {
 		return nil, err
 	}
@@ -150,7 +153,7 @@ func (s *serving) door(r *repo.Repository, producer crypto.Signer) (*login.Door,
 
 // tellDoor says what an admin has to do before people can log in.
 func (a *app) tellDoor(d *login.Door) error {
-	if d == nil || a.json {
+	if d == nil || d.URL == "" || a.json {
 		return nil
 	}
 	needs, err := d.Needs()

@@ -14,6 +14,6 @@
 //   - The server signs for no person. A login grants rights to a key whose possession the person's device has proven.
 //   - A login ends with the key with which it began.
 //   - A person is an issuer and a subject, never a name, which others can get later.
-//   - Rights are revoked only after a definite answer of the company. A missing or unclear answer changes nothing.
+//   - A definite answer of the identity provider revokes at the next check. Missing or unclear answers revoke after maxSilence.
 //   - Door takes back only roles that it gave.
 package login

@@ -175,7 +175,17 @@ func TestJudges(t *testing.T) {
 		t.Errorf("welcome %+v", w)
 	}
 
-	// Trouble takes nothing: the reader's password is wrong, he may read nobody, or there is no encryption.
+	// A directory that refuses to tell the groups revokes, until it tells them again.
+	refusal := func(broken Config) {
+		t.Helper()
+		o.starts(broken, o.Dir, o.Repository)
+		o.refused("AG0572", o.Again(ctx))
+		o.wants("laptop")
+		change("cn=reader,", "userPassword", "reader")
+		o.starts(c, o.Dir, o.Repository)
+		again("writer on eu/*")
+	}
+	// A directory that cannot be reached revokes nothing yet.
 	trouble := func(c Config) {
 		t.Helper()
 		o.starts(c, o.Dir, o.Repository)
@@ -185,12 +195,11 @@ func TestJudges(t *testing.T) {
 		o.wants("laptop", "writer on eu/*")
 	}
 	change("cn=reader,", "userPassword", "changed")
-	trouble(c)
-	change("cn=reader,", "userPassword", "reader")
+	refusal(c)
 	add("cn=blind,", "objectClass=person", "sn=x", "userPassword=reader")
 	blind := c
 	blind.Reader = "cn=blind,dc=example,dc=org"
-	trouble(blind)
+	refusal(blind)
 	if addresses, err := net.InterfaceAddrs(); err == nil {
 		for _, a := range addresses {
 			if ip := a.(*net.IPNet).IP; !ip.IsLoopback() && ip.To4() != nil {
@@ -201,8 +210,8 @@ func TestJudges(t *testing.T) {
 		}
 	}
 	elsewhere := c
-	elsewhere.Groups = "ou=people,dc=example,dc=org"
-	trouble(elsewhere)
+	elsewhere.Groups = "ou=missing,dc=example,dc=org"
+	refusal(elsewhere)
 	encrypted := c
 	encrypted.LDAP = strings.Replace(url, "ldap://", "ldaps://", 1)
 	trouble(encrypted)
@@ -221,4 +230,13 @@ func TestJudges(t *testing.T) {
 	o.must(admin.Del(ldap.NewDelRequest("uid=chris.meyer,ou=people,dc=example,dc=org", nil)))
 	again()
 	o.wants("tablet", "writer on eu/*")
+
+	// The last member leaves the only group.
+	o.must(admin.Del(ldap.NewDelRequest("cn=sales,ou=groups,dc=example,dc=org", nil)))
+	add("cn=sales,ou=groups,", "objectClass=posixGroup", "gidNumber=2", "memberUid=chris")
+	again()
+	o.wants("tablet", "writer on eu/*")
+	change("cn=sales,ou=groups,", "memberUid")
+	o.must(o.Again(ctx))
+	o.wants("tablet")
 }

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/go-ldap/ldap/v3"
@@ -70,34 +71,12 @@ func (d *directory) again(ctx context.Context, p *person) error {
 	if err != nil {
 		return err
 	}
-	if is != nil && left(is) {
+	if is == nil || left(is) {
 		return errGone
 	}
-	if is != nil {
-		now, err := d.read(c, is)
-		p.groups = now.groups
-		return err
-	}
-	if err := d.sees(c, d.People, ldap.ScopeWholeSubtree, "(|(uid=*)(sAMAccountName=*))"); err != nil {
-		return err
-	}
-	return errGone
-}
-
-// sees fails if the reader account finds nothing at all. LDAP reports an unreadable entry as missing, so a missing user counts
-// as deleted only if other entries are visible.
-func (d *directory) sees(c *ldap.Conn, base string, scope int, filter string) error {
-	found, err := c.Search(ldap.NewSearchRequest(base, scope, ldap.NeverDerefAliases, 1, 0, false, filter, []string{"1.1"}, nil))
-	if ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded) {
-		return nil
-	}
-	if err == nil && len(found.Entries) == 0 {
-		err = fmt.Errorf("%s finds nothing below %s with %s", d.Reader, base, filter)
-	}
-	if err != nil {
-		return d.trouble(err)
-	}
-	return nil
+	now, err := d.read(c, is)
+	p.groups = now.groups
+	return err
 }
 
 // connect returns a connection that is bound as the reader. Only connections to this machine may be unencrypted.
@@ -126,13 +105,16 @@ func (d *directory) connect(ctx context.Context) (*ldap.Conn, error) {
 }
 
 func (d *directory) trouble(err error) error {
+	if ldap.IsErrorAnyOf(err, ldap.LDAPResultInvalidCredentials, ldap.LDAPResultInsufficientAccessRights, ldap.LDAPResultNoSuchObject) {
+		err = refusal{err}
+	}
 	return fault.New("AG0801", "Try again later. The person who runs the server finds the reason in its log.", "the directory of the company does not answer as it should: %w", err)
 }
 
 // person returns the only entry of a person that a filter finds, or nil.
 func (d *directory) person(c *ldap.Conn, filter string) (*ldap.Entry, error) {
 	found, err := c.Search(ldap.NewSearchRequest(d.People, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, 2, 0, false, filter,
-		append([]string{"uid", "sAMAccountName", "userAccountControl", "accountExpires", "pwdAccountLockedTime", "nsAccountLock"}, lasting...), nil))
+		append([]string{"uid", "sAMAccountName", "userAccountControl", "accountExpires", "pwdAccountLockedTime", "nsAccountLock", "shadowExpire"}, lasting...), nil))
 	if err != nil {
 		return nil, d.trouble(err)
 	}
@@ -151,9 +133,11 @@ func left(e *ldap.Entry) bool {
 	const disabled = 2
 	end, _ := strconv.ParseInt(e.GetAttributeValue("accountExpires"), 10, 64) // in steps of 100 ns since 1601; 0: never
 	const since1601 = 11_644_473_600
+	day, _ := strconv.ParseInt(e.GetAttributeValue("shadowExpire"), 10, 64) // days since 1970; absent or -1: never
 	return flags&disabled != 0 || end > 0 && end/10_000_000-since1601 < time.Now().Unix() ||
+		day > 0 && day <= time.Now().Unix()/(24*60*60) ||
 		e.GetAttributeValue("pwdAccountLockedTime") == "000001010000Z" || // OpenLDAP: until an admin unlocks it
-		e.GetAttributeValue("nsAccountLock") == "TRUE" || e.GetAttributeValue("nsAccountLock") == "true" // 389 Directory Server
+		strings.EqualFold(e.GetAttributeValue("nsAccountLock"), "true") // 389 Directory Server
 }
 
 // read finds the groups of a person.
@@ -165,7 +149,7 @@ func (d *directory) read(c *ldap.Conn, e *ldap.Entry) (p person, err error) {
 		}
 	}
 	if p.Subject == "" || p.name == "" {
-		return p, d.trouble(fmt.Errorf("%s may not read entryUUID or objectGUID of %s", d.Reader, e.DN))
+		return p, d.trouble(refusal{fmt.Errorf("%s may not read entryUUID or objectGUID of %s", d.Reader, e.DN)})
 	}
 	filter := fmt.Sprintf("(|(member=%s)(uniqueMember=%[1]s)(memberUid=%s))", ldap.EscapeFilter(e.DN), ldap.EscapeFilter(p.name))
 	found, err := c.Search(ldap.NewSearchRequest(d.Groups, ldap.ScopeSingleLevel, ldap.NeverDerefAliases, 0, 0, false, filter, []string{"cn"}, nil))
@@ -175,8 +159,5 @@ func (d *directory) read(c *ldap.Conn, e *ldap.Entry) (p person, err error) {
 	for _, g := range found.Entries {
 		p.groups = append(p.groups, g.GetAttributeValues("cn")...)
 	}
-	if len(p.groups) == 0 {
-		err = d.sees(c, d.Groups, ldap.ScopeSingleLevel, "(|(member=*)(uniqueMember=*)(memberUid=*))")
-	}
-	return p, err
+	return p, nil
 }

@@ -12,10 +12,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/health"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -27,8 +29,8 @@ type company interface {
 	begin(ctx context.Context, key []byte, terminal bool) (Step, error)
 	// end returns the user who has logged in. It fails with ErrWaiting if the login is not complete.
 	end(ctx context.Context, key []byte, a Answer) (person, error)
-	// again refreshes the groups of a user. It fails with errGone if the company says that the user no longer exists. Other
-	// errors say nothing about the user.
+	// again refreshes the groups of a user. It fails with errGone if the company says that the user has left or must log
+	// in again, and with a refusal if it will not tell the groups. Other errors say nothing about the user.
 	again(ctx context.Context, p *person) error
 }
 
@@ -36,6 +38,13 @@ type company interface {
 var ErrWaiting = errors.New("nobody has logged in yet")
 
 var errGone = errors.New("the company does not know this account any more")
+
+// refusal is a definite answer of the identity provider that leaves the groups of a user unknown, such as a rejected client
+// secret. It revokes the user's roles, and the operator has to act.
+type refusal struct{ error }
+
+// Unwrap returns the cause.
+func (r refusal) Unwrap() error { return r.error }
 
 // Step tells a person what to do.
 type Step struct {
@@ -59,6 +68,9 @@ type person struct {
 	Subject string              `json:"subject"`
 	Account objectstore.Account `json:"account"`
 	Refresh string              `json:"refresh,omitempty"` // the issuer's refresh token
+	Public  bool                `json:"public,omitempty"`  // Refresh is renewed without the client secret
+	// Answered is when the identity provider last told the user's groups.
+	Answered time.Time `json:"answered,omitzero"`
 
 	name   string // display name; not unique
 	groups []string
@@ -87,6 +99,7 @@ type Door struct {
 	company
 	rights map[string]roles
 	by     objectstore.Account // of Registrar
+	health *health.Board
 
 	mu     sync.Mutex
 	people []person // all users who have ever logged in here
@@ -97,7 +110,7 @@ const file = "logins.json"
 
 // Open returns a Door with the stored list of users.
 func Open(o Options) (*Door, error) {
-	d := &Door{Options: o, by: keys.Account(o.Registrar)}
+	d := &Door{Options: o, by: keys.Account(o.Registrar), health: boardIn(o.Dir)}
 	var err error
 	if d.company, err = o.company(o.URL + "/-/login"); err != nil {
 		return nil, err
@@ -188,7 +201,7 @@ func (d *Door) enroll(key []byte, p person) (w Welcome, err error) {
 		switch same := other.Issuer == p.Issuer && other.Subject == p.Subject; {
 		case err != nil:
 			return w, err
-		case !known || same == (other.Account == account): // no conflict between the key's account and the person
+		case !known || other.Issuer == "" || same == (other.Account == account): // no conflict between the key's account and the person
 		case same:
 			line := keys.PublicLine(keys.Public(key), "")
 			return w, refused(fmt.Sprintf("On that device, accept this one: open your page under People there, or run aergo identity add-key %s \"%s\" · If you have lost that device, ask an admin for: aergo identity rotate %[1]s \"%[2]s\"", is, line),
@@ -204,7 +217,8 @@ func (d *Door) enroll(key []byte, p person) (w Welcome, err error) {
 		}
 		list = append(list, dd.AddIdentity{Name: name, Descriptor: descriptor})
 	}
-	p.Account = account
+	p.Account, p.Answered = account, time.Now().UTC()
+	d.people = slices.DeleteFunc(d.people, func(o person) bool { return o.Issuer == "" && o.Account == account }) // see toCheck
 	// Store the user before granting rights, so that the rights can always be revoked later.
 	if err := d.keep(p); err != nil {
 		return w, err
@@ -241,11 +255,21 @@ func freeName(s dd.State, wish string) (string, error) {
 
 // keep stores a user's record.
 func (d *Door) keep(p person) error {
-	i := slices.IndexFunc(d.people, func(o person) bool { return o.Issuer == p.Issuer && o.Subject == p.Subject })
+	i := d.indexOf(p)
 	if i < 0 {
 		i, d.people = len(d.people), append(d.people, p)
 	}
 	d.people[i] = p
+	return d.save()
+}
+
+// indexOf returns the index of a user's record, or -1.
+func (d *Door) indexOf(p person) int {
+	return slices.IndexFunc(d.people, func(o person) bool { return o.Issuer == p.Issuer && o.Subject == p.Subject })
+}
+
+// save stores all records.
+func (d *Door) save() error {
 	data, err := json.MarshalIndent(d.people, "", "  ")
 	if err == nil {
 		err = durable.Replace(d.path(), data, 0o600)
@@ -266,7 +290,7 @@ func (d *Door) give(p person, list []dd.Change) error {
 	if err != nil {
 		return err
 	}
-	wanted := d.of(p.groups)
+	wanted, given := d.of(p.groups), len(list)
 	for _, g := range grants {
 		if g.Account != p.Account {
 			continue
@@ -278,9 +302,15 @@ func (d *Door) give(p person, list []dd.Change) error {
 			list = append(list, dd.Revoke{Role: g.Role, Pattern: g.Pattern, Account: g.Account})
 		}
 	}
+	revokes := slices.Clone(list[given:])
 	for _, g := range wanted {
 		g.Account = p.Account
 		list = append(list, g)
 	}
-	return d.Repository.Node(d.Producer).Enroll(d.Registrar, list...)
+	node := d.Repository.Node(d.Producer)
+	err = node.Enroll(d.Registrar, list...)
+	if len(revokes) > 0 && (err == nil || node.Enroll(d.Registrar, revokes...) == nil) { // a refused grant must not delay them
+		d.Log.Info("roles of a login were revoked", "user", d.nameOf(p), "roles", len(revokes))
+	}
+	return err
 }

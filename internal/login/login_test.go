@@ -350,15 +350,9 @@ func TestGroupsBecomeRights(t *testing.T) {
 // TestTroubleTakesNoRights: only a clear answer does.
 func TestTroubleTakesNoRights(t *testing.T) {
 	for what, trouble := range map[string]func(o *office){
-		"it does not answer":           func(o *office) { o.server.Close() },
-		"it has another key":           func(o *office) { o.Forge = func(token string) string { return token[:len(token)-8] + "AAAAAAAA" } },
-		"it tells about somebody else": func(o *office) { o.Spoil = func(says map[string]any) { says["sub"] = "4712" } },
-		"it has too many groups to tell": func(o *office) {
-			o.InUserInfo, o.Spoil = true, func(says map[string]any) {
-				says["_claim_names"] = map[string]string{"groups": "src1"}
-				says["_claim_sources"] = map[string]any{"src1": map[string]string{"endpoint": o.Company.URL}}
-			}
-		},
+		"it does not answer":                   func(o *office) { o.server.Close() },
+		"it has another key":                   func(o *office) { o.Forge = func(token string) string { return token[:len(token)-8] + "AAAAAAAA" } },
+		"it tells about somebody else":         func(o *office) { o.Spoil = func(says map[string]any) { says["sub"] = "4712" } },
 		"the page about him has somebody else": func(o *office) { o.InUserInfo = true; o.Here.Subject = "4712" },
 	} {
 		t.Run(what, func(t *testing.T) {
@@ -401,7 +395,7 @@ func TestTheServerStartsAgain(t *testing.T) {
 	o.wants("laptop", "writer on eu/*")
 	// Without the file it cannot ask. It says so, and takes nothing.
 	o.starts(o.Config, t.TempDir(), o.Repository)
-	if err := o.Again(ctx); err == nil || !strings.Contains(err.Error(), "chris is writer on eu/*") {
+	if err := o.Again(ctx); err == nil || !strings.Contains(err.Error(), "chris keeps the roles until") {
 		t.Errorf("it says %v", err)
 	}
 	o.wants("laptop", "writer on eu/*")

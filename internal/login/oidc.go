@@ -144,7 +144,7 @@ func (i *issuer) end(ctx context.Context, key []byte, a Answer) (p person, err e
 	if t.RefreshToken == "" { // without it, the server could not notice that the user has left
 		return p, refused("Its admin has to allow the scope offline_access for "+i.Client+".", "the login server of the company gives no refresh token")
 	}
-	p.Issuer, p.Refresh = i.Issuer, t.RefreshToken
+	p.Issuer, p.Refresh, p.Public = i.Issuer, t.RefreshToken, a.Code == ""
 	is, err := i.read(ctx, provider, t, &p)
 	if err == nil && (is == nil || is.Nonce != nonce) {
 		err = errors.New("the answer belongs to another login")
@@ -153,29 +153,6 @@ func (i *issuer) end(ctx context.Context, key []byte, a Answer) (p person, err e
 		return p, i.trouble(err)
 	}
 	return p, nil
-}
-
-func (i *issuer) again(ctx context.Context, p *person) error {
-	if p.Issuer != i.Issuer || p.Refresh == "" {
-		return errGone
-	}
-	ctx, provider, config, err := i.connect(ctx)
-	if err != nil {
-		return err
-	}
-	t, err := config.TokenSource(ctx, &oauth2.Token{RefreshToken: p.Refresh}).Token()
-	if no := (*oauth2.RetrieveError)(nil); errors.As(err, &no) && no.ErrorCode == "invalid_grant" {
-		p.Refresh = "" // it never becomes valid again
-		return errGone
-	}
-	if err != nil {
-		return i.trouble(err)
-	}
-	p.Refresh = t.RefreshToken
-	if _, err = i.read(ctx, provider, t, p); err != nil {
-		return i.trouble(err)
-	}
-	return nil
 }
 
 // read gets a user's identity and groups from the ID token, or else from the UserInfo endpoint. For a known user the subject
@@ -187,7 +164,7 @@ func (i *issuer) read(ctx context.Context, provider *oidc.Provider, t *oauth2.To
 			return nil, err
 		}
 		if err := is.Claims(&says); err != nil {
-			return nil, err
+			return nil, refusal{err}
 		}
 		p.Subject = cmp.Or(p.Subject, is.Subject)
 		if is.Subject != p.Subject || p.Subject == "" {
@@ -195,22 +172,26 @@ func (i *issuer) read(ctx context.Context, provider *oidc.Provider, t *oauth2.To
 		}
 	}
 	if says.Groups == nil && says.Elsewhere["groups"] != "" {
-		return nil, errors.New("it does not tell the groups of people who are in many. Let it tell only those that have rights here")
+		return nil, refusal{errors.New("it does not tell the groups of people who are in many. Let it tell only those that have rights here")}
 	}
 	if says.Groups == nil && provider.UserInfoEndpoint() != "" {
 		info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(t))
 		if err != nil {
+			var status int
+			if _, e := fmt.Sscanf(err.Error(), "%d ", &status); e == nil && isDenial(status) { // the library gives the status only as text
+				err = refusal{err}
+			}
 			return nil, err
 		}
 		if info.Subject != p.Subject {
 			return nil, errors.New("it tells about somebody else")
 		}
 		if err := info.Claims(&says); err != nil {
-			return nil, err
+			return nil, refusal{err}
 		}
 	}
 	if says.Groups == nil && is == nil { // at login, the groups came from an ID token
-		return nil, errors.New("it does not tell the groups")
+		return nil, refusal{errors.New("it does not tell the groups")}
 	}
 	p.groups, p.name = says.Groups, says.Name
 	return is, nil
