@@ -46,13 +46,15 @@ const (
 )
 
 // mayBase makes a base in the background if many entries were written since the last base, or if files have to leave the disk.
+// It also repeats a base, or the sweep after it, that has failed.
 func (r *remote) mayBase() {
 	if !r.basing.TryLock() {
 		return
 	}
 	first := r.at.Base == 0 && len(r.at.Turns) == 1 && !r.New // the process that began the log ended before it made a base
 	crowded := r.at.Base > 0 && r.cold.grown.Swap(false) && r.cold.crowded()
-	if !first && !crowded && r.at.Entry-r.at.Base < entriesForBase && r.at.Since < bytesForBase {
+	due := first || crowded || r.at.Entry-r.at.Base >= entriesForBase || r.at.Since >= bytesForBase || r.failures.writes.Failing(baseTask)
+	if !due && !r.failures.writes.Failing(sweepTask) {
 		r.basing.Unlock()
 		return
 	}
@@ -60,10 +62,27 @@ func (r *remote) mayBase() {
 		r.basing.Unlock()
 		return
 	}
+	at := r.at
 	r.beside.Go(func() {
 		defer r.basing.Unlock()
-		_ = r.makeBase(r.ctx, keptBases, false) // the next entry tries again
+		if due || !r.sweepAgain(at) {
+			_ = r.makeBase(r.ctx, keptBases, false) // it records the result
+		}
 	})
+}
+
+// sweepAgain repeats the sweep after the base of a place. It returns false if the bucket has a later base, which that sweep would
+// delete. The caller holds basing.
+func (r *remote) sweepAgain(at place) bool {
+	bases, err := r.list(r.ctx, basePrefix, "")
+	if err == nil {
+		if len(bases) == 0 || bases[len(bases)-1] != baseName(at.Base) {
+			return false
+		}
+		err = r.sweep(r.ctx, baseName(at.Base), keptBases, at.Turns)
+	}
+	r.noteWrite(sweepTask, err)
+	return true
 }
 
 // Rebase makes a base now, and sends all its files anew. All other objects of the log are deleted, with every older version.
@@ -122,32 +141,40 @@ func (r *remote) compacted(ctx context.Context) error {
 // makeBase writes a base, drops files from the disk, and deletes the objects that the base replaces. keep is how many bases
 // stay. With anew, the base uses no object that is there already. The caller holds basing.
 func (r *remote) makeBase(ctx context.Context, keep int, anew bool) error {
+	at, err := r.writeBase(ctx, anew)
+	if r.noteWrite(baseTask, err); err != nil {
+		return err
+	}
+	err = r.sweep(ctx, baseName(at.Base), keep, at.Turns)
+	r.noteWrite(sweepTask, err)
+	return err
+}
+
+// writeBase is makeBase without the sweep. It returns the place after the new base.
+func (r *remote) writeBase(ctx context.Context, anew bool) (place, error) {
 	newest, stored, err := r.newestBase(ctx)
 	if err != nil {
-		return err
+		return place{}, err
 	}
 	if anew {
 		clear(stored)
 	}
 	at, err := r.sendBase(ctx, newest, stored)
 	if errors.Is(err, errTaken) { // the base of a killed process has arrived late
-		return r.makeBase(ctx, keep, anew)
+		return r.writeBase(ctx, anew)
 	}
 	if err != nil {
-		return err
+		return at, err
 	}
 	r.sending.Lock()
 	r.at.Base, r.at.Since = at.Entry, r.at.Since-at.Since
 	err = r.notePlace()
-	turns := r.at.Turns
+	at = r.at
 	r.sending.Unlock()
 	if err == nil {
 		err = r.shed(stored) // before the sweep, which deletes the old objects of files that were sent anew
 	}
-	if err != nil {
-		return err
-	}
-	return r.sweep(ctx, baseName(at.Entry), keep, turns)
+	return at, err
 }
 
 // notePlace stores the place after a change that no entry has made. The caller holds sending.
@@ -366,6 +393,8 @@ func (r *remote) sweep(ctx context.Context, own string, keep int, turns []uint64
 		var b base
 		if err == nil {
 			_, _, _, err = unseal(data, &b)
+		} else if !errors.Is(err, ErrNotFound) {
+			return r.silent(err)
 		}
 		if err != nil {
 			return r.damaged("a base", err) // nothing is deleted while it is unknown what the base needs

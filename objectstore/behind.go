@@ -62,6 +62,7 @@ func (r *remote) ship() {
 		r.sending.Lock()
 		err := r.drain(r.ctx)
 		r.sending.Unlock()
+		r.noteWrite(writeTask, err)
 		var again <-chan time.Time
 		if err != nil {
 			again = time.After(pause)

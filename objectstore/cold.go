@@ -39,6 +39,8 @@ type coldFS struct {
 	remote *Remote
 	dir    string
 
+	failures failures
+
 	some   atomic.Bool // there is a stub, or there was one
 	grown  atomic.Bool // Pebble may have made a file since the last look
 	missed atomic.Bool // the bucket did not have the object of a stub

@@ -95,11 +95,24 @@ func (f *farFile) ReadAt(p []byte, offset int64) (n int, err error) {
 		}
 		piece, err := f.piece(at/pieceBytes, (offset+int64(len(p))-1)/pieceBytes)
 		if err != nil {
-			return n, f.fs.unread(f.baseFile, err)
+			err = f.fs.unread(f.baseFile, err)
+			f.fs.failures.noteCold(err, func() error { return f.readAgain(at / pieceBytes) })
+			return n, err
 		}
 		n += copy(p[n:], piece[at%pieceBytes:])
 	}
 	return n, nil
+}
+
+// readAgain repeats the read of a piece, unless the file has been deleted or is no longer cold.
+func (f *farFile) readAgain(piece int64) error {
+	if cold, _ := f.fs.tables(); !slices.ContainsFunc(cold, func(c baseFile) bool { return c.Object == f.Object }) {
+		return nil
+	}
+	if _, err := f.piece(piece, piece); err != nil {
+		return f.fs.unread(f.baseFile, err)
+	}
+	return nil
 }
 
 func (f *farFile) part(offset, length int64) ([]byte, error) {

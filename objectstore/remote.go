@@ -95,6 +95,7 @@ type remote struct {
 	shown    atomic.Pointer[place] // copy of at, for readers that do not take the lock
 	replaced bool                  // see DB.Replaced
 	followed followed
+	failures *failures
 
 	ctx    context.Context
 	stop   func()
@@ -132,7 +133,7 @@ func openRemote(dir string, o Options) (*DB, error) {
 	disk := o.FS
 	_, size := sizes(disk, dir)
 	r.cold = newColdFS(disk, dir, &r.Remote)
-	o.FS, o.cold = r.cold, r.cold
+	o.FS, o.cold, r.failures = r.cold, r.cold, &r.cold.failures
 	_, noMark := disk.Stat(disk.PathJoin(dir, restoredName))
 	restored := (size == 0 || noMark == nil) && !r.New
 	if restored {
@@ -213,6 +214,8 @@ func (r *remote) join(db *DB, restored bool) error {
 		return err
 	}
 	r.stand(err)
+	r.noteRead(err)
+	r.failures.keepIn(r.cold.FS, r.cold.PathJoin(r.cold.dir, failuresName), r.New)
 	db.remote = r
 	if r.Behind {
 		r.beside.Go(r.ship)
@@ -405,12 +408,14 @@ func (r *remote) create(e *entry, payload []byte) (data []byte, id Hash, err err
 	}
 	err = r.insist(r.ctx, entryName(e.Number), data)
 	if errors.Is(err, errTaken) {
+		r.noteWrite(writeTask, nil)
 		return nil, id, r.taken()
 	}
 	if err == nil {
 		err = r.look()
 	}
 	r.unsure = err != nil
+	r.noteWrite(writeTask, err)
 	return data, id, err
 }
 

@@ -38,6 +38,8 @@ func (db *DB) Refresh(ctx context.Context) (err error) {
 	if r == nil {
 		return db.Writable() // the disk may have been too full to read the log
 	}
+	r.failures.retrying.Do(func() { r.beside.Go(r.retry) })
+	defer func() { r.noteRead(err) }()
 	at := r.shown.Load()
 	ctx, cancel := context.WithTimeout(ctx, r.Patience)
 	defer cancel()

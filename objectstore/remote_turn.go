@@ -44,6 +44,7 @@ func (r *remote) take(grant []byte) error {
 	}
 	r.unsure = false
 	r.why.Store(nil)
+	r.noteRead(nil)
 	return nil
 }
 

@@ -43,7 +43,9 @@ func (s Node) FollowBucket(ctx context.Context, trouble func(error)) error {
 			return err
 		}
 		if err != nil {
-			trouble(err)
+			if trouble != nil {
+				trouble(err)
+			}
 			pause = min(2*pause, followLater)
 			continue
 		}
@@ -52,7 +54,10 @@ func (s Node) FollowBucket(ctx context.Context, trouble func(error)) error {
 		case <-moved:
 			moved = s.changed.Next()
 			if s.key != nil && db.Writable() == nil {
-				_ = s.publishAll(s.key) // the next change tries again
+				err = s.publishAll(s.key)
+			}
+			if s.background.current.Report(publishTask, err); err != nil {
+				moved = first // try again without waiting for a change
 			}
 		default:
 		}

@@ -202,20 +202,19 @@ func (r *Repository) tidyBeside(now int64) {
 	}
 }
 
-// tidy runs Collect if the last run was more than keepUndone ago, by the time of main's head. It
-// ignores an error, because a later run can do the work.
-func (r *Repository) tidy() {
+// tidy runs collectIfDue as background work.
+func (r *Repository) tidy() { r.attempt(tidyTask, r.collectIfDue) }
+
+// collectIfDue runs Collect if the last run was more than keepUndone ago, by the time of main's head.
+func (r *Repository) collectIfDue() error {
 	db := r.ledger.Store()
-	if db.Writable() != nil {
-		return
-	}
 	main, err := branch.Lookup(db, branch.Main)
 	if err != nil {
-		return
+		return nil // a replica may lack main
 	}
 	id, err := branch.Head(db, main.ID)
 	if err != nil {
-		return
+		return nil
 	}
 	last := main.Created
 	if data, err := db.Index([]byte(collectedKey)); err == nil && len(data) == 8 {
@@ -223,8 +222,9 @@ func (r *Repository) tidy() {
 	}
 	head, err := r.ledger.History().Read(id)
 	if err == nil && head.Time-last >= keepUndone.Milliseconds() {
-		_, _ = r.collect(context.Background(), head.Time, false, false)
+		_, err = r.collect(context.Background(), head.Time, false, false)
 	}
+	return err
 }
 
 // due tells whether a block has been unneeded for keepUndone. If the block is found for the first

@@ -30,15 +30,16 @@ type openBranch struct {
 // locks are the locks of a Repository, in the order in which a goroutine takes them. The package
 // comment explains them.
 type locks struct {
-	steady   sync.RWMutex   // read-locked while a block is made
-	names    sync.Mutex     // held while a branch or another local name changes
-	places   chan struct{}  // has an element for each block that is being made, see enter
-	fetching chan struct{}  // has an element while a link fetches, see pair.turn
-	made     atomic.Uint64  // counts the blocks that got a place
-	beside   sync.WaitGroup // background runs of eraseDue and tidy
-	tidied   atomic.Int64   // block time of the last tidy, in ms
-	forged   atomic.Int64   // until this time, in ms, signatures are verified singly, see check
-	mu       sync.Mutex     // guards the following fields; held only briefly
+	steady     sync.RWMutex   // read-locked while a block is made
+	names      sync.Mutex     // held while a branch or another local name changes
+	places     chan struct{}  // has an element for each block that is being made, see enter
+	fetching   chan struct{}  // has an element while a link fetches, see pair.turn
+	made       atomic.Uint64  // counts the blocks that got a place
+	beside     sync.WaitGroup // background runs of eraseDue and tidy
+	tidied     atomic.Int64   // block time of the last tidy, in ms
+	forged     atomic.Int64   // until this time, in ms, signatures are verified singly, see check
+	background background
+	mu         sync.Mutex // guards the following fields; held only briefly
 
 	branches  map[branch.ID]*openBranch
 	trees     []*openBranch // branches with a working tree, most recently used first; see trees.go

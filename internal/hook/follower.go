@@ -80,9 +80,10 @@ func (f *follower) save() {
 	if err = errors.Join(err, os.WriteFile(path+".new", data, 0o600)); err == nil {
 		err = robustio.Rename(path+".new", path) // on Windows it waits for readers
 	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // the hook may be gone
-		f.log.Error("the state of a hook is not stored", "error", err)
+	if errors.Is(err, fs.ErrNotExist) { // the hook is gone
+		err = nil
 	}
+	f.noteSaved(err)
 }
 
 func (f *follower) run(ctx context.Context) {
@@ -104,10 +105,8 @@ func (f *follower) run(ctx context.Context) {
 		pause = f.state.fail(f.hook, err)
 		f.save()
 		if f.state.Resting {
-			f.log.Error("a hook gets nothing more until somebody runs it again", "failing since", f.state.Failing, "error", err)
 			return
 		}
-		f.log.Warn("a hook failed", "again", pause, "error", err)
 	}
 }
 
@@ -116,6 +115,11 @@ var errAside = errors.New("a message is tried again later")
 
 // take delivers new messages until one fails. It returns nil when a retry is due.
 func (f *follower) take(ctx context.Context, due time.Time) error {
+	// If reading the ledger has failed, a turn without an error shows that it works again, even if no message comes.
+	recovering := f.state.Error != "" && f.state.Message == ""
+	if recovering {
+		due = time.Now().Add(turn)
+	}
 	until, cancel := ctx, context.CancelFunc(func() {})
 	if !due.IsZero() {
 		until, cancel = context.WithDeadline(ctx, due)
@@ -135,6 +139,10 @@ func (f *follower) take(ctx context.Context, due time.Time) error {
 	case failed != nil:
 		return failed
 	case until.Err() != nil:
+		if recovering && ctx.Err() == nil {
+			f.state.Trial = Trial{Said: f.state.Said}
+			f.save()
+		}
 		return nil
 	}
 	return err
@@ -144,8 +152,9 @@ func (f *follower) take(ctx context.Context, due time.Time) error {
 func (f *follower) next(ctx context.Context, m Message) error {
 	s := &f.state
 	if m.Text == nil {
+		failed := s.Error != ""
 		s.Last, s.Trial = m.At, Trial{Said: s.Said}
-		if time.Since(f.saved) > noteEvery {
+		if failed || time.Since(f.saved) > noteEvery {
 			f.save()
 		}
 		return nil
@@ -165,7 +174,6 @@ func (f *follower) next(ctx context.Context, m Message) error {
 		if f.retries = append(f.retries, retry{f.newest, aside.Next}); len(f.retries) == 1 || aside.Next.Before(f.due) {
 			f.due = aside.Next
 		}
-		f.log.Warn("an event failed, and later ones go on", "event", m.ID, "again", aside.Next, "error", aside.Error)
 		err = errAside
 	} else {
 		s.Ran = time.Now().UTC()
@@ -208,8 +216,7 @@ func (f *follower) retryOne(ctx context.Context, number int) (next time.Time) {
 		if errors.Is(err, fs.ErrNotExist) { // the hook is gone
 			return time.Time{}
 		}
-		f.log.Error("a failed event cannot be read", "error", err)
-		return time.Now().Add(longest)
+		return time.Now().Add(longest) // Failing reports it
 	}
 	x.begin(f.hook)
 	keep := func() {
@@ -228,7 +235,6 @@ func (f *follower) retryOne(ctx context.Context, number int) (next time.Time) {
 	}
 	x.Next = x.fail(f.hook, err)
 	keep()
-	f.log.Warn("an event failed again", "event", x.Message, "again", x.Next, "for good", x.Resting, "error", x.Error)
 	if x.Resting {
 		return time.Time{}
 	}

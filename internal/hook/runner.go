@@ -7,7 +7,10 @@ import (
 	"log/slog"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/health"
 )
 
 // Message is what a hook gets.
@@ -36,6 +39,8 @@ type Runner struct {
 	Key       crypto.Signer     // ed25519; receivers know it, see [PublicKey]
 	Transport http.RoundTripper // nil: that of net/http
 	Log       *slog.Logger
+	Health    *health.Board // gets the problems of the hooks; nil: only Log does
+	Place     string        // of the ledger, on a host
 	// Strangers is set if the hooks are not the user's own. Then only WebAssembly modules run, and URLs must be public.
 	Strangers bool
 	// Compiled is the folder for the machine code of modules; empty: the folder of each hook. Its files are trusted.
@@ -45,6 +50,9 @@ type Runner struct {
 	look    chan struct{}
 	places  chan struct{} // of the programs that run
 	modules chan struct{} // of the modules that run
+
+	unchanged atomic.Bool  // watch knows the present state of all hooks
+	unsaved   health.Board // states that cannot be stored
 }
 
 func (s *Runner) begin() {
@@ -69,11 +77,16 @@ func (s *Runner) Run(ctx context.Context) {
 		set time.Time
 		end func()
 	}
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watching.Go(func() { s.watch(ctx) })
 	running := map[string]started{}
 	for {
 		list, err := List(s.Dir)
-		if err != nil {
-			s.Log.Error("the hooks cannot be read", "error", err)
+		s.unchanged.Store(false)
+		var again <-chan time.Time
+		if err != nil { // watch reports it
+			again = time.After(shortest)
 		}
 		now := map[string]Hook{}
 		for _, h := range list {
@@ -96,6 +109,7 @@ func (s *Runner) Run(ctx context.Context) {
 		}
 		select {
 		case <-s.look:
+		case <-again:
 		case <-ctx.Done():
 			for _, f := range running {
 				f.end()
