@@ -151,17 +151,13 @@ func (n *Node) rest() {
 // step does all that is due.
 func (n *Node) step(ctx context.Context) {
 	unreached := n.look(ctx)
-	if unreached != nil && ctx.Err() == nil {
-		n.Log.Warn("the hub does not answer, so the jobs stay as they are", "error", unreached)
-	}
+	n.Host.Health.Report("reading the jobs from the hub", unreached)
 	if me := n.tables.Member(n.account); me.State == Out && unreached == nil && n.now().After(me.Until) {
 		n.Log.Info("joining again", "error", n.enter(ctx))
 	}
 	n.work(ctx, unreached == nil)
 	if n.now().Sub(n.asked) >= n.tables.Round && n.tables.Member(n.account).State == In && unreached == nil && ctx.Err() == nil {
-		if err := n.witness(ctx); err != nil && ctx.Err() == nil {
-			n.Log.Warn("the hub did not take the report", "error", err)
-		}
+		n.Host.Health.Report("reporting to the hub", n.witness(ctx))
 	}
 	n.hangUp()
 }
@@ -188,14 +184,14 @@ func (n *Node) work(ctx context.Context, online bool) {
 			n.Log.Warn("a job is not done", "ledger", j.Ledger.Short(), "error", err)
 		}
 	}
+	var undeleted error
 	for id, h := range n.held {
 		if mine[id] || ctx.Err() != nil {
 			continue
 		}
-		if err := n.release(id, h); err != nil {
-			n.Log.Warn("a ledger is not deleted", "ledger", id.Short(), "error", err)
-		}
+		undeleted = errors.Join(undeleted, n.release(id, h))
 	}
+	n.Host.Health.Report("deleting ledgers that other nodes keep", undeleted)
 }
 
 // release ends a job that has moved away, and deletes its copy after keptRounds.

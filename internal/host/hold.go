@@ -33,8 +33,8 @@ func (h *Host) Hold(ctx context.Context, place string, begin func(*repo.Reposito
 	working.Go(func() { // tell the index and the watching clients what the work has written, and the work what other hosts have written
 		for ctx.Err() == nil {
 			moved, changed := is.r.Node(nil).Moved(), h.changed(place)
-			if err := h.catchUp(is, time.Now()); err != nil {
-				h.log.Warn("a ledger is not up to date", "place", place, "error", err)
+			if err := h.catchUp(is, time.Now()); !replaced(err) {
+				h.Health.ReportIn(place, holdTask, err)
 			}
 			select {
 			case <-moved:
@@ -52,7 +52,7 @@ func (h *Host) Hold(ctx context.Context, place string, begin func(*repo.Reposito
 		case <-ctx.Done():
 		}
 	}()
-	return sync.OnceFunc(func() { cancel(); working.Wait(); h.leave(is) }), nil
+	return sync.OnceFunc(func() { cancel(); working.Wait(); h.Health.ReportIn(place, holdTask, nil); h.leave(is) }), nil
 }
 
 // catchUp brings a repository that somebody keeps open, and its entry in the index, up to date.

@@ -11,10 +11,12 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/health"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
@@ -72,6 +74,8 @@ func (s Settings) Check() error {
 type Host struct {
 	// Key makes the blocks of ledgers that have appointed it. It is nil unless the host is a node. Set it before Serve.
 	Key crypto.Signer
+	// Health has the problems of the background work of the host and of its open ledgers.
+	Health *health.Board
 
 	log   *slog.Logger
 	root  string
@@ -80,27 +84,29 @@ type Host struct {
 
 	scans sync.Mutex // held by scan
 
-	mu     sync.Mutex // guards the following fields
-	set    Settings
-	open   map[string]*opened
-	making map[string]bool          // places where a ledger is being created
-	stamps map[string]string        // of the entries in the index
-	uses   map[string]*use          // by the owner's folder
-	waits  map[string]chan struct{} // closed when the ledger at a place has changed
-	places map[string]string        // by the ids of the ledgers
-	told   map[string]told          // by place
-	end    chan struct{}
-	ended  sync.WaitGroup
+	mu      sync.Mutex // guards the following fields
+	set     Settings
+	open    map[string]*opened
+	making  map[string]bool          // places where a ledger is being created
+	stamps  map[string]string        // of the entries in the index
+	uses    map[string]*use          // by the owner's folder
+	waits   map[string]chan struct{} // closed when the ledger at a place has changed
+	places  map[string]string        // by the ids of the ledgers
+	told    map[string]told          // by place
+	scanned error                    // the problems that the last scan has found
+	end     chan struct{}
+	ended   sync.WaitGroup
 
 	closing sync.WaitGroup // repositories that are closed in the background
 }
 
 // opened is an open repository, or one that is being opened.
 type opened struct {
-	place string
-	load  func() // opens it, or waits until it is open
-	r     *repo.Repository
-	err   error
+	place  string
+	load   func() // opens it, or waits until it is open
+	r      *repo.Repository
+	err    error
+	loaded atomic.Bool // r is open
 
 	retiring chan struct{} // closed when it is retired, so that users who stay can leave
 
@@ -131,10 +137,11 @@ func Open(root string, set Settings, log *slog.Logger) (*Host, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening the host's index: %w", err)
 	}
-	h := &Host{log: log, set: set, root: root, index: index{db}, store: shared, open: map[string]*opened{}, making: map[string]bool{}, stamps: map[string]string{}, uses: map[string]*use{}, waits: map[string]chan struct{}{}, places: map[string]string{}, told: map[string]told{}, end: make(chan struct{})}
+	h := &Host{Health: &health.Board{Log: log}, log: log, set: set, root: root, index: index{db}, store: shared, open: map[string]*opened{}, making: map[string]bool{}, stamps: map[string]string{}, uses: map[string]*use{}, waits: map[string]chan struct{}{}, places: map[string]string{}, told: map[string]told{}, end: make(chan struct{})}
 	if err := h.index.each(func(place string, e entry) { h.counted(place, entry{}, e) }); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
+	h.ended.Go(h.watchHealth)
 	h.ended.Go(func() {
 		for tick := time.NewTicker(Scanning); ; {
 			h.scan(time.Now().Add(-Cached))
@@ -166,13 +173,13 @@ func (h *Host) Close() error {
 	return h.index.db.Close()
 }
 
-// Healthy returns an error if the host cannot write.
+// Healthy returns an error if the host cannot write, or if background work fails.
 func (h *Host) Healthy() error {
 	err := h.index.db.Writable()
 	if err == nil && h.store != nil {
 		_, err = h.store.get(hostsName)
 	}
-	return err
+	return errors.Join(err, h.Health.Err())
 }
 
 // Stuck reports whether the host has to be opened again, because a write to its index has failed.
@@ -289,7 +296,7 @@ func (h *Host) take(place string) (*opened, error) {
 		case is != nil: // it is being closed
 		case len(h.open) < MostOpen || h.leastUsed() == nil:
 			is = &opened{place: place, users: 1, retiring: make(chan struct{})}
-			is.load = sync.OnceFunc(func() { is.r, is.err = h.openAt(place) })
+			is.load = sync.OnceFunc(func() { is.r, is.err = h.openAt(place); is.loaded.Store(is.err == nil) })
 			h.open[place] = is
 			return is, nil
 		default:
@@ -339,9 +346,7 @@ func (h *Host) leave(is *opened) {
 	retired := is.retired
 	h.mu.Unlock()
 	if is.err == nil && !retired {
-		if err := h.note(is); err != nil {
-			h.log.Error("writing the host's index", "place", is.place, "error", err)
-		}
+		h.Health.Report(indexTask, h.note(is))
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()

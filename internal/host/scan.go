@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/health"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -33,6 +35,12 @@ const mostAsked = 10
 func (h *Host) scan(since time.Time) {
 	h.scans.Lock()
 	defer h.scans.Unlock()
+	found := &health.Board{}
+	defer func() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.scanned = found.Err()
+	}()
 	if h.store != nil {
 		h.mu.Lock()
 		for _, wait := range h.waits {
@@ -59,11 +67,14 @@ func (h *Host) scan(since time.Time) {
 				return
 			default:
 			}
-			there[place] = h.look(place, since)
+			var failed error
+			if there[place], failed = h.look(place, since); !fault.Is(failed, "AG0901") { // AG0901: a command has it open
+				found.ReportIn(place, openTask, failed)
+			}
 		}
 	}
 	if err != nil { // perhaps too many files are open
-		h.log.Warn("looking for ledgers", "error", err)
+		found.Report(scanTask, err)
 		return
 	}
 	gone := map[string]string{}
@@ -91,24 +102,21 @@ func (h *Host) scan(since time.Time) {
 			continue
 		}
 		if err := h.forget(place); err != nil {
-			h.log.Error("writing the host's index", "place", place, "error", err)
+			found.ReportIn(place, indexTask, err)
 		}
 	}
 }
 
 // look reads a repository if it has changed, and brings the index up to date. It returns false if there is
 // none.
-func (h *Host) look(place string, since time.Time) bool {
+func (h *Host) look(place string, since time.Time) (bool, error) {
 	h.mu.Lock()
 	busy := h.open[place] != nil || h.making[place]
 	h.mu.Unlock()
 	if h.store != nil && !busy {
 		there, err := h.tend(place, since)
-		if err != nil {
-			h.log.Warn("a ledger cannot be served", "place", place, "error", err)
-		}
 		if !there || err != nil {
-			return there
+			return there, err
 		}
 	}
 	stamp := stampOf(h.dir(place))
@@ -116,12 +124,9 @@ func (h *Host) look(place string, since time.Time) bool {
 	same := h.stamps[place] == stamp || h.open[place] != nil || h.making[place]
 	h.mu.Unlock()
 	if same || stamp == "" {
-		return stamp != ""
+		return stamp != "", nil
 	}
-	if err := h.read(place, stamp); err != nil {
-		h.log.Warn("a ledger cannot be served", "place", place, "error", err)
-	}
-	return true
+	return true, h.read(place, stamp)
 }
 
 // read writes the entry of a ledger that is not open.
