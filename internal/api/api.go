@@ -304,6 +304,10 @@ func (c *call) problem(err error) *problem {
 		status = http.StatusUnauthorized
 	case "AG0401": // there is no such contract or action
 		status = http.StatusNotFound
+	case "AG0570": // a query needs too much temporary disk space
+		status = http.StatusUnprocessableEntity
+	case "AG0571": // other queries are using that space
+		status = http.StatusServiceUnavailable
 	case "AG0523": // the body is not a request
 		status = http.StatusBadRequest
 	case "AG0501":

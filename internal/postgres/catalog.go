@@ -137,12 +137,12 @@ func (c *session) catalogOf() (*catalog, error) {
 	if c.about != nil && c.about.of == of {
 		return c.about, nil
 	}
-	db, err := sqlite.Open(":memory:", sqlite.Options{})
+	db, err := sqlite.Open(":memory:", sqlite.Options{BoundTemporary: true})
 	if err != nil {
 		return nil, err
 	}
 	k := &catalog{Conn: db, of: of, last: 16383, names: map[int64]string{}, texts: map[int64]string{}, indexed: map[int64][]string{}}
-	k.exec("PRAGMA temp_store=FILE; ATTACH ':memory:' AS pg_catalog; ATTACH ':memory:' AS information_schema")
+	k.exec("ATTACH ':memory:' AS pg_catalog; ATTACH ':memory:' AS information_schema")
 	k.exec(catalogTables)
 	k.functions(c)
 	k.insert("pg_database", "oid", int64(1), "datname", c.Name)
