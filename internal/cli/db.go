@@ -119,10 +119,15 @@ const sweepEvery = time.Hour
 // sweep deletes old previews until the server ends.
 func (o one) sweep(ctx context.Context, s *serving) {
 	for {
-		if err := preview.Sweep(o.Repository); err != nil {
-			s.log.Warn("an old preview was not deleted", "error", err)
+		var err error
+		if o.Ledger().Store().Writable() == nil { // otherwise the machine that writes deletes them
+			err = preview.Sweep(o.Repository)
 		}
-		if !sleep(ctx, sweepEvery) {
+		pause := sweepEvery
+		if s.health.Report("deleting old previews", err); err != nil {
+			pause = retryEvery
+		}
+		if !sleep(ctx, pause) {
 			return
 		}
 	}

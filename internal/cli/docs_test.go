@@ -358,6 +358,7 @@ output with its ` + "`status`" + `, and the error.
 | ` + "`AERGO_KEYS`" + ` | the folder of keys; otherwise aergo-git/keys in the user's configuration folder |
 | ` + "`AERGO_KEY`" + ` | the key to sign with where --key does not say, a name or a file; otherwise what ` + "`init`" + ` recorded in .aergo/key, otherwise your only key, otherwise ` + "`default`" + ` |
 | ` + "`AERGO_EVM`" + ` | the folder of EVM modules; otherwise aergo-git/evm in the user's configuration folder |
+| ` + "`AERGO_TEMP_MB`" + ` | the megabytes of [temporary disk space](health.md#temporary-disk-space-of-queries) for one query; otherwise 1000 |
 | ` + "`NO_COLOR`" + ` | set: no colours |
 | ` + "`TERM`" + ` | ` + "`dumb`" + `: no colours and no line editing |
 | ` + "`XDG_STATE_HOME`" + ` | the folder in which ` + "`sql`" + ` keeps its history, aergo-git/sql_history, for its owner alone; otherwise ~/.local/state |

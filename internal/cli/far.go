@@ -16,6 +16,7 @@ import (
 
 	"github.com/peterh/liner"
 
+	"github.com/aergo-git/aergo-git/internal/health"
 	"github.com/aergo-git/aergo-git/internal/server"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/repo"
@@ -38,6 +39,8 @@ type far struct {
 	folder  string       // the working folder of the command
 	signals <-chan os.Signal
 	taken   chan struct{} // closed when a verb reads signals itself
+
+	problems []health.Problem // of the server, when the command began
 }
 
 // runFar runs the command line of a link against the daemon's open ledger. It is the core of a server.Runner.

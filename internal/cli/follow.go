@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto"
+	"errors"
 	"log/slog"
 	"maps"
 	"net/url"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/health"
 	"github.com/aergo-git/aergo-git/internal/host"
 	"github.com/aergo-git/aergo-git/internal/members"
 	"github.com/aergo-git/aergo-git/internal/record"
@@ -156,6 +158,8 @@ type following struct {
 	mu    gosync.Mutex
 	links map[string]*following1 // by address
 	ended gosync.WaitGroup
+
+	unfollowed error // why the last refresh could not start all links
 }
 
 // following1 is the link to one copy.
@@ -207,12 +211,12 @@ func (f *following) watchDirectory(ctx context.Context, changed chan<- struct{})
 // refresh starts and stops links after the list of followed copies has changed.
 func (f *following) refresh() {
 	wanted, err := f.wanted()
-	if err != nil {
-		f.log.Error("the copies to follow cannot be read", "error", err)
-		return
-	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.unfollowed = nil; err != nil {
+		f.unfollowed = health.Failure("reading the remotes to follow", err)
+		return
+	}
 	if f.ctx == nil || f.ctx.Err() != nil {
 		return
 	}
@@ -228,7 +232,7 @@ func (f *following) refresh() {
 		}
 		at, err := sync.ParseAddress(address)
 		if err != nil {
-			f.log.Error("a copy cannot be followed", "name", r.Name, "error", err)
+			f.unfollowed = errors.Join(f.unfollowed, health.Failure("following "+r.Name, err))
 			continue
 		}
 		ctx, end := context.WithCancel(f.ctx)
@@ -252,6 +256,7 @@ func (f *following) wanted() (map[string]remote, error) {
 	wanted := map[string]remote{}
 	for _, r := range list {
 		if r.Followed {
+			r.chosen = true
 			wanted[r.Address] = r
 		}
 	}

@@ -224,8 +224,6 @@ func (o one) signTags(ctx context.Context, s *serving) {
 			return
 		case <-time.After(time.Minute):
 		}
-		if err := s.git.Sign(ctx, api.Ledger{Repository: o.Repository, Producer: o.key}); err != nil && ctx.Err() == nil {
-			s.log.Warn("the heads get no signed tags for Git", "error", err)
-		}
+		s.health.Report("signing the tags for Git", s.git.Sign(ctx, api.Ledger{Repository: o.Repository, Producer: o.key}))
 	}
 }

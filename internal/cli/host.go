@@ -164,9 +164,7 @@ func (m many) work(ctx context.Context, s *serving) {
 	if s.sql != nil {
 		beside.Go(func() {
 			find := func(place string) postgres.Hosted { return &hosted{many: m, place: place} }
-			if err := s.serveSQL(ctx, postgres.Options{Host: find, Log: s.log}); err != nil {
-				s.log.Error("tools for PostgreSQL get no answers", "error", err)
-			}
+			s.health.Report(sqlTask, s.serveSQL(ctx, postgres.Options{Host: find, Log: s.log}))
 		})
 	}
 	m.reload(ctx, s)
@@ -175,7 +173,7 @@ func (m many) work(ctx context.Context, s *serving) {
 // reload reads the settings again and again, so that the host can accept a new owner without a restart. It keeps the old settings while the file
 // is invalid. It ends the run with errStuck after a failed write to the index.
 func (m many) reload(ctx context.Context, s *serving) {
-	for told := ""; sleep(ctx, time.Second); {
+	for sleep(ctx, time.Second) {
 		if m.Stuck() {
 			s.failed <- errStuck
 			return
@@ -183,17 +181,13 @@ func (m many) reload(ctx context.Context, s *serving) {
 		set, err := readHost(inRepository(m.root, configFile))
 		switch {
 		case err != nil:
-			if told != err.Error() {
-				s.log.Warn("the old settings stay in force", "error", err)
-			}
-			told = err.Error()
-			continue
+			err = fmt.Errorf("the old settings stay in force: %w", err)
 		case !reflect.DeepEqual(set.Settings, m.set):
 			m.Set(set.Settings)
 			m.set = set.Settings
 			s.log.Info("the settings have changed", "accounts", len(set.Accounts))
 		}
-		told = ""
+		s.health.Report("reading the settings", err)
 	}
 }
 
@@ -214,7 +208,7 @@ func (m many) run(ctx context.Context, s *serving, l *server.Link, signals <-cha
 	if err == nil {
 		defer done()
 	}
-	f := far{repo: r, failed: err, copies: s.copies}
+	f := far{repo: r, failed: err, copies: s.copies, problems: m.problemsAt(s, m.Place(l.Repository))}
 	if m.look != nil {
 		f.hooks = m.hooksChanged
 	}

@@ -3,8 +3,12 @@ package cli
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"log/slog"
+	"maps"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/hook"
@@ -63,7 +67,8 @@ func (m many) runHooks(ctx context.Context, log *slog.Logger) {
 		if ctx.Err() != nil {
 			return
 		}
-		for place := range wanted {
+		var unstarted error
+		for _, place := range slices.Sorted(maps.Keys(wanted)) {
 			if running[place].end != nil {
 				continue
 			}
@@ -73,16 +78,18 @@ func (m many) runHooks(ctx context.Context, log *slog.Logger) {
 				machine, err := repo.MachineKey(r.Dir())
 				runner = hooksOf(r, nil, machine, func() bool { return false }, log.With("place", place))
 				runner.Strangers, runner.Compiled = true, inRepository(m.root, "compiled")
+				runner.Health, runner.Place = m.Health, place
 				runner.Ledger = hostedHooks{runner.Ledger, m, place}
 				return func(ctx context.Context) { runner.Run(ctx); stopped(); m.hooksChanged() }, err
 			})
 			if err != nil {
 				stopped()
-				log.Warn("the hooks of a ledger do not run", "place", place, "error", err)
+				unstarted = errors.Join(unstarted, fmt.Errorf("%s: %w", place, err))
 				continue
 			}
 			running[place] = started{runner, end, over}
 		}
+		m.Health.Report("starting the hooks", unstarted)
 		select {
 		case <-m.look:
 		case <-time.After(hooksEvery):

@@ -23,6 +23,7 @@ type remote struct {
 	Followed bool   `json:"followed,omitempty"` // aergo follow keeps the two copies in sync
 
 	member bool // not in the file: one of the user's other machines, which perhaps lacks the ledger
+	chosen bool // not in the file: the user has chosen to follow it, so it is no peer from the directory
 }
 
 // usualRemote is the name of the copy from which a clone was made.

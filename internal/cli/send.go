@@ -13,6 +13,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/bridge"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/health"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -255,6 +256,7 @@ func (a *app) relayLink(here bridge.Side, l bridge.Link) (all []bridge.Transfer,
 type statusJSON struct {
 	record.Status
 	Transfers []bridge.Transfer `json:"transfers,omitempty"` // see linkStatus
+	Problems  []health.Problem  `json:"problems,omitempty"`  // background work that fails
 }
 
 // The most transfers that status shows for a coin and link: of those that are on their way, and of the others.

@@ -28,6 +28,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/gitgate"
+	"github.com/aergo-git/aergo-git/internal/health"
 	"github.com/aergo-git/aergo-git/internal/hook"
 	"github.com/aergo-git/aergo-git/internal/host"
 	"github.com/aergo-git/aergo-git/internal/login"
@@ -72,6 +73,7 @@ type serving struct {
 	set     settings
 	log     *slog.Logger
 	metrics *server.Metrics
+	health  *health.Board     // the problems of background work
 	dir     string            // the served folder
 	cert    *x509.Certificate // certificate that clients recognize by its key; nil if a known authority has signed the certificate, or a proxy has it
 	web     *server.Web       // nil if the server does not listen
@@ -141,6 +143,7 @@ func (a *app) serving(dir string, set settings) *serving {
 	if a.json {
 		s.log = slog.New(slog.NewJSONHandler(a.err, nil))
 	}
+	s.health = &health.Board{Log: s.log}
 	return s
 }
 
@@ -335,24 +338,21 @@ func (o one) work(ctx context.Context, s *serving) {
 		follows.Go(func() { o.door.Run(ctx) })
 	}
 	if s.sql != nil {
-		follows.Go(func() {
-			if err := o.serveSQL(ctx, s); err != nil {
-				s.log.Error("tools for PostgreSQL get no answers", "error", err)
-			}
-		})
+		follows.Go(func() { s.health.Report(sqlTask, o.serveSQL(ctx, s)) })
 	}
 	if s.git != nil {
 		follows.Go(func() { o.signTags(ctx, s) })
 	}
 	follows.Go(func() { o.watchDisk(ctx, s) })
+	follows.Go(func() { o.watchHealth(ctx, s) })
+	follows.Go(func() { o.retryFailed(ctx) })
 	follows.Go(func() { o.sweep(ctx, s) })
 	follows.Go(func() {
 		key := o.key
 		if s.web == nil { // nobody can fetch here, so the user can still undo blocks
 			key = nil
 		}
-		trouble := func(err error) { s.log.Warn("this copy does not follow its store", "error", err) }
-		if err := o.Node(key).FollowBucket(ctx, trouble); err != nil {
+		if err := o.Node(key).FollowBucket(ctx, nil); err != nil { // watchHealth reports the other errors
 			s.failed <- err
 		}
 	})
@@ -395,7 +395,7 @@ func (s *serving) serveSQL(ctx context.Context, opts postgres.Options) error {
 }
 
 func (o one) run(ctx context.Context, s *serving, l *server.Link, signals <-chan os.Signal) int {
-	f := far{repo: o.Repository, curl: o.curl, sql: s.sqlAddress(), follows: o.follows, hooks: o.hooks.Look, copies: s.copies}
+	f := far{repo: o.Repository, curl: o.curl, sql: s.sqlAddress(), follows: o.follows, hooks: o.hooks.Look, copies: s.copies, problems: health.Of(s.health.Err())}
 	if s.web != nil {
 		f.address = s.address(o.place, o.Ledger().ID())
 	}
@@ -412,7 +412,7 @@ func (s *serving) run(what served, socket *server.Socket) error {
 	s.ending = ending
 	s.failed = make(chan error, 3)
 	if s.web != nil {
-		s.web.Handler, s.web.Healthy = what.handler(s), what.healthy
+		s.web.Handler, s.web.Healthy = what.handler(s), s.healthOf(what)
 		go func() { s.failed <- s.web.Serve(s.at) }()
 	}
 	if at := s.set.Serve.Metrics; at != "" {

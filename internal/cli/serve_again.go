@@ -42,7 +42,9 @@ func (a *app) serveOnce(dir string, s *serving) error {
 		key := s.key()
 		door, err := s.door(r, key)
 		follows := &following{repo: r, key: key, own: s.pin(), log: s.log}
-		return one{r, placeOf(dir), s.curl(placeOf(dir)), key, follows, door, hooksOf(r, key, machine, follows.connected, s.log)}, err
+		hooks := hooksOf(r, key, machine, follows.connected, s.log)
+		hooks.Health = s.health
+		return one{r, placeOf(dir), s.curl(placeOf(dir)), key, follows, door, hooks}, err
 	})
 }
 

@@ -97,6 +97,8 @@ var notServed = map[string]string{
 	"follow":         "the same",
 	"functions":      "the same",
 	"cluster":        "the same",
+	"health":         "the same",
+	"query_space":    "the same",
 	"host":           "the same",
 	"host-sql":       "the same",
 	"on-host":        "the same",

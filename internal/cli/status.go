@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/health"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -22,6 +24,9 @@ func (a *app) statusCommand() *ucli.Command {
 }
 
 func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
+	if a.far != nil { // otherwise opening the repository has just read the store
+		r.Ledger().Store().Probe(a.ctx)
+	}
 	s, err := r.Status()
 	if err != nil {
 		return err
@@ -32,10 +37,14 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
+	problems, storeProblems := a.problems(r), health.Of(r.Ledger().Store().Failed())
 	if a.json {
 		j := record.StatusOf(s)
 		j.Key, j.Account, j.Next = a.chosenKey(), string(account), next
-		return a.emit(statusJSON{j, transfers})
+		if j.Store != nil && len(storeProblems) > 0 {
+			j.Store.Problem = cmp.Or(j.Store.Problem, storeProblems[0].Code, "AG0911")
+		}
+		return a.emit(statusJSON{j, transfers, problems})
 	}
 	dir := s.Dir
 	if filepath.Base(dir) == ".aergo" {
@@ -88,8 +97,9 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	}
 	lines = append(lines, []string{"  size", fmt.Sprintf("%s: blocks %s, states %s, working trees %s", size(s.Size.Blocks+s.Size.States+s.Size.Trees), size(s.Size.Blocks), size(s.Size.States), size(s.Size.Trees))})
 	if s.Elsewhere != nil {
-		lines = append(lines, []string{"  store", storeText(s.Elsewhere)})
+		lines = append(lines, []string{"  store", storeText(s.Elsewhere, storeProblems)})
 	}
+	lines = append(lines, a.problemLines(problems)...)
 	if s.Shallow != nil {
 		lines = append(lines, []string{"  shallow", shallowText(s.Shallow) + ": aergo fetch --unshallow"})
 	}

@@ -14,6 +14,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/health"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -362,7 +363,7 @@ func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
 }
 
 // storeText describes the state of the ledger's store for aergo status.
-func storeText(at *repo.Elsewhere) string {
+func storeText(at *repo.Elsewhere, problems []health.Problem) string {
 	address := at.Address
 	if at.Cold > 0 {
 		address += " (" + size(at.Cold) + " only there)"
@@ -370,6 +371,8 @@ func storeText(at *repo.Elsewhere) string {
 	switch {
 	case fault.Is(at.Refused, "AG0912"), fault.Is(at.Refused, "AG0915"), fault.Is(at.Refused, fault.Newer):
 		return address + ": " + clean(at.Refused.Error())
+	case len(problems) > 0 && at.Waiting == 0:
+		return address + ": " + problems[0].Task + " fails"
 	case at.Refused != nil:
 		return address + ", which another machine writes; this copy follows. To write here: aergo store take"
 	case at.Waiting > 0:

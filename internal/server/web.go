@@ -24,6 +24,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/fair"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/health"
 )
 
 // Web answers other machines.
@@ -52,10 +53,10 @@ const (
 
 // Serve answers at a listener until Stop.
 func (w *Web) Serve(l net.Listener) error {
-	mux := http.NewServeMux()
+	mux, checks := http.NewServeMux(), health.Board{Log: w.Log}
 	mux.HandleFunc("GET /healthz", func(out http.ResponseWriter, _ *http.Request) {
-		if err := w.Healthy(); err != nil {
-			w.Log.Error("not healthy", "error", err)
+		err := w.Healthy()
+		if checks.Report("the health check", err); err != nil {
 			http.Error(out, "not healthy", http.StatusServiceUnavailable) // the reason is only in the log
 			return
 		}

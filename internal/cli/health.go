@@ -1,0 +1,122 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/health"
+	"github.com/aergo-git/aergo-git/internal/hook"
+	"github.com/aergo-git/aergo-git/internal/login"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// retryEvery is how often a server repeats rare background work that has failed.
+const retryEvery = time.Minute
+
+const sqlTask = "answering at the SQL port"
+
+// healthOf returns the health check of a server: the ledger or host is usable, and no background work fails.
+func (s *serving) healthOf(what served) func() error {
+	return func() error { return errors.Join(what.healthy(), s.health.Err()) }
+}
+
+// watchHealth keeps the problems of the repository, of its logins and of following on the server's board, until ctx ends.
+func (o one) watchHealth(ctx context.Context, s *serving) {
+	s.health.Watch(ctx, func() error {
+		err := errors.Join(o.Node(nil).Failed(), o.follows.failed())
+		if o.door != nil {
+			err = errors.Join(err, o.door.Failed())
+		}
+		return err
+	})
+}
+
+// retryFailed repeats the failed background work of the repository, until ctx ends.
+func (o one) retryFailed(ctx context.Context) {
+	for sleep(ctx, retryEvery) {
+		o.Node(nil).RetryFailed()
+	}
+}
+
+// failed joins the problems of following the remotes that the user has chosen. Peers and validators are left out: one that is
+// down must not make all others unhealthy.
+func (f *following) failed() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	errs := []error{f.unfollowed}
+	for _, l := range f.links {
+		if err := l.State().Problem; err != nil && l.chosen {
+			errs = append(errs, health.Failure("following "+l.Name, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// problemsAt returns the problems of a host that concern the ledger at a place.
+func (m many) problemsAt(s *serving, place string) []health.Problem {
+	return slices.DeleteFunc(health.Of(errors.Join(s.health.Err(), m.Health.Err())), func(p health.Problem) bool { return p.Ledger != "" && p.Ledger != place })
+}
+
+// problems returns the background work of a repository that fails. Without a daemon, that is what earlier processes have recorded.
+func (a *app) problems(r *repo.Repository) []health.Problem {
+	dir := inRepository(r.Dir(), "")
+	err := errors.Join(r.Node(nil).Failed(), hook.Failing(dir))
+	if _, e := os.Stat(inRepository(r.Dir(), "login.toml")); e == nil {
+		err = errors.Join(err, login.Failed(dir))
+	}
+	list := health.Of(err)
+	if a.far != nil {
+		for _, p := range a.far.problems {
+			if !slices.ContainsFunc(list, func(q health.Problem) bool { return q.Task == p.Task }) {
+				list = append(list, p)
+			}
+		}
+	}
+	for i := range list {
+		list[i].Ledger, list[i].What = "", withoutPasswords(list[i].What)
+	}
+	return list
+}
+
+// problemLines describes problems for aergo status.
+func (a *app) problemLines(list []health.Problem) (lines [][]string) {
+	for _, p := range list {
+		text := a.paint("33", "!") + " " + p.Task
+		if !p.Since.IsZero() {
+			text += ", since " + a.date(p.Since)
+		}
+		lines = append(lines, []string{"  failing", text + ": " + causeText(p)})
+		if p.Next != "" {
+			lines = append(lines, []string{"", "  " + clean(p.Next)})
+		}
+	}
+	return lines
+}
+
+func causeText(p health.Problem) string {
+	if p.Code == "" {
+		return clean(p.What)
+	}
+	return p.Code + " " + clean(p.What)
+}
+
+// warnOfStore says on standard error that the work with the store fails, so the result of a command may be out of date. It also
+// does so with --quiet and --json.
+func (a *app) warnOfStore() {
+	if a.repo == nil || a.cmd.Command.Name == "status" {
+		return
+	}
+	list := health.Of(a.repo.Ledger().Store().Failed())
+	for i, p := range list {
+		if list[i].What = withoutPasswords(p.What); !a.json {
+			fmt.Fprintf(a.err, "! %s fails: %s\n", p.Task, causeText(list[i]))
+		}
+	}
+	if a.json && len(list) > 0 {
+		a.writeJSON(a.err, map[string]any{"problems": list})
+	}
+}
