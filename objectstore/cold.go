@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -194,11 +195,21 @@ func (db *DB) Recall(ctx context.Context) (err error) {
 		r.basing.Lock()
 		defer r.basing.Unlock()
 	}
-	cold, _ := c.tables()
-	for _, f := range cold {
-		data, err := c.whole(ctx, f)
+	names, err := c.FS.List(c.dir) // tables would skip a stub that cannot be read
+	if err != nil {
+		return fault.Here(err)
+	}
+	for _, name := range names {
+		f, err := c.stub(c.PathJoin(c.dir, name))
+		if err != nil && !errors.Is(err, os.ErrNotExist) { // Pebble may have deleted the file
+			return damage(Hash{}, err)
+		}
+		if f == nil {
+			continue
+		}
+		data, err := c.whole(ctx, *f)
 		if err == nil {
-			err = c.replace(f.Name, func(path string) error { return writeFile(c.FS, path, data) })
+			err = c.replace(name, func(path string) error { return writeFile(c.FS, path, data) })
 		}
 		if err != nil {
 			return err

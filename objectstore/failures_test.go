@@ -137,3 +137,17 @@ func TestAFailedReadOfAColdFileIsRepeated(t *testing.T) {
 	b.what.Store("")
 	await(t, db, "")
 }
+
+func TestRecallDoesNotSkipADamagedStub(t *testing.T) {
+	t.Parallel()
+	disk := vfs.NewMem()
+	db, _ := chilled(t, disk, &storetest.Memory{}, 3200)
+	defer db.Close()
+	f, err := disk.Create("store/999999.sst", vfs.WriteCategoryUnspecified)
+	must(t, err)
+	_, err = f.Write([]byte("aergo-cold 1\ndamaged"))
+	must(t, errors.Join(err, f.Close()))
+	if _, damaged := errors.AsType[*objectstore.CorruptError](db.Recall(t.Context())); !damaged {
+		t.Error("Recall claims that all files are on the disk again")
+	}
+}

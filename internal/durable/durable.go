@@ -7,8 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/rogpeppe/go-internal/robustio"
+
+	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
 // Replace writes a file, or the target of a symbolic link, and waits for the disk. It creates no folder. Windows replaces
@@ -47,8 +50,20 @@ func write(path string, data []byte, mode fs.FileMode, move func(from, to string
 	if err = errors.Join(err, f.Close()); err == nil {
 		err = move(f.Name(), path)
 	}
-	if folder, failed := os.Open(filepath.Dir(path)); failed == nil {
-		_ = errors.Join(folder.Sync(), folder.Close()) // some systems cannot sync a folder
+	if err == nil {
+		err = SyncFolder(filepath.Dir(path))
 	}
 	return err
+}
+
+// SyncFolder makes the entries of a folder durable. Some systems cannot sync a folder, so only a failure of the disk is an error.
+func SyncFolder(path string) error {
+	folder, err := os.Open(path)
+	if err == nil {
+		err = errors.Join(folder.Sync(), folder.Close())
+	}
+	if errors.Is(err, syscall.EIO) || fault.DiskFull(err) {
+		return err
+	}
+	return nil
 }

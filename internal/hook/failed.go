@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
 // Failed is an event that is tried again later.
@@ -34,30 +36,21 @@ func (f failedEvents) file(number int) string {
 	return filepath.Join(f.dir, fmt.Sprint(number, ".json"))
 }
 
-// all returns the numbers of all files, in ascending order.
-func (f failedEvents) all() (numbers []int) {
-	entries, _ := os.ReadDir(f.dir) // the folder is made at the first failure
+// numbers returns the numbers of the events that wait, and of those that the user has skipped, in ascending order.
+func (f failedEvents) numbers() (waiting, skipped []int, err error) {
+	entries, err := os.ReadDir(f.dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // the folder is made at the first failure
+		return nil, nil, fault.Here(fmt.Errorf("reading the failed events: %w", err))
+	}
+	var all []int
 	for _, e := range entries {
 		if n, err := strconv.Atoi(strings.TrimSuffix(e.Name(), ".json")); err == nil {
-			numbers = append(numbers, n)
+			all = append(all, n)
 		}
 	}
-	slices.Sort(numbers)
-	return numbers
-}
-
-// numbers returns the numbers of the events that the user has not skipped, in ascending order.
-func (f failedEvents) numbers() []int {
-	return slices.DeleteFunc(f.all(), func(n int) bool { return n <= f.dropped })
-}
-
-// drop deletes the events that the user has skipped.
-func (f failedEvents) drop() {
-	for _, n := range f.all() {
-		if n <= f.dropped {
-			_ = os.Remove(f.file(n)) // a file that stays is ignored
-		}
-	}
+	slices.Sort(all)
+	first, _ := slices.BinarySearch(all, f.dropped+1)
+	return all[first:], all[:first], nil
 }
 
 // put stores an event. It waits for the disk, because the hook's position then moves past the event.

@@ -43,11 +43,19 @@ func newFollower(s *Runner, h Hook) *follower {
 		f.follow = t.follow
 	}
 	f.state.begin(h)
-	f.failed.drop()
-	for _, n := range f.failed.numbers() {
+	return f
+}
+
+// loadFailed queues the stored failed events, and deletes those that the user has skipped.
+func (f *follower) loadFailed() error {
+	waiting, skipped, err := f.failed.numbers()
+	for _, n := range skipped {
+		_ = os.Remove(f.failed.file(n)) // a file that stays is ignored
+	}
+	for _, n := range waiting {
 		f.retries, f.newest = append(f.retries, retry{n, time.Now()}), n
 	}
-	return f
+	return err
 }
 
 func (t *Trial) begin(h Hook) {
@@ -88,6 +96,12 @@ func (f *follower) save() {
 
 func (f *follower) run(ctx context.Context) {
 	defer f.save()
+	for f.loadFailed() != nil { // a new failure could overwrite a stored one; Failing reports the error
+		if !sleep(ctx, shortest) {
+			return
+		}
+	}
+	f.unchanged.Store(false)
 	var pause time.Time // until then the hook gets no new messages
 	for ctx.Err() == nil {
 		due := f.retry(ctx)

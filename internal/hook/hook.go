@@ -144,7 +144,10 @@ func Get(dir, name string) (Hook, error) {
 // StateOf returns the progress of a hook, with its failed events.
 func StateOf(dir string, h Hook) State {
 	s, failed := stored(dir, h), failedOf(dir, h)
-	numbers := failed.numbers()
+	numbers, _, err := failed.numbers()
+	if err != nil {
+		s.Error = err.Error()
+	}
 	s.Failures = len(numbers)
 	for _, n := range numbers[:min(len(numbers), mostListed)] {
 		var x Failed
@@ -220,7 +223,10 @@ func Again(dir, name string, skip bool) (Hook, error) {
 	}
 	h.Set = time.Now().UTC()
 	if skip {
-		numbers := failedOf(dir, h).numbers()
+		numbers, _, err := failedOf(dir, h).numbers()
+		if err != nil {
+			return h, err
+		}
 		if len(numbers) > 0 {
 			h.Dropped = numbers[len(numbers)-1]
 		}

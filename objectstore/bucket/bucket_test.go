@@ -2,6 +2,7 @@ package bucket_test
 
 import (
 	"context"
+	"os"
 	"sync"
 	"testing"
 
@@ -48,5 +49,25 @@ func TestCheckFindsLiars(t *testing.T) {
 	}
 	if err := bucket.Check(t.Context(), &liar{Memory: &storetest.Memory{}}); !fault.Is(err, "AG0913") {
 		t.Errorf("a bucket that overwrites passes: %v", err)
+	}
+}
+
+// A config file that cannot be parsed may name another server than Amazon's. Opening sends no request.
+func TestABrokenConfigFileIsRefused(t *testing.T) {
+	path := t.TempDir() + "/config"
+	t.Setenv("AWS_CONFIG_FILE", path)
+	for _, name := range []string{"AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3", "AWS_PROFILE"} {
+		t.Setenv(name, "")
+	}
+	for _, x := range []struct {
+		section string
+		refused bool
+	}{{"[default", true}, {"[default]", false}} {
+		if err := os.WriteFile(path, []byte(x.section+"\nendpoint_url = http://localhost:9000\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := bucket.Open("s3://books/shop"); x.refused && !fault.Is(err, "AG0102") || !x.refused && err != nil {
+			t.Errorf("with %s: %v", x.section, err)
+		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/durable"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -39,22 +40,13 @@ func (f Folder) Create(_ context.Context, name string, data []byte) (err error) 
 	} else if err != nil {
 		return err
 	}
-	return syncFolder(filepath.Dir(path))
+	return durable.SyncFolder(filepath.Dir(path))
 }
 
 // unfinished is the name prefix of files that are being written.
 const unfinished = ".new-"
 
 func (f Folder) path(name string) string { return filepath.Join(string(f), filepath.FromSlash(name)) }
-
-func syncFolder(path string) error {
-	d, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	_ = d.Sync() // some systems cannot sync a folder
-	return d.Close()
-}
 
 // Get implements objectstore.Bucket.
 func (f Folder) Get(_ context.Context, name string) ([]byte, error) {

@@ -34,8 +34,15 @@ func openS3(address string) (objectstore.Bucket, error) {
 	if prefix = strings.Trim(prefix, "/"); prefix != "" {
 		prefix += "/"
 	}
-	region := cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"), configured("region"))
-	endpoint := cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), configured("endpoint_url"))
+	region := cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
+	endpoint := cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
+	if region == "" || endpoint == "" {
+		settings, err := configured()
+		if err != nil { // without the endpoint of the file, the requests would go to Amazon
+			return nil, fault.New("AG0102", "Correct the file, or name another one in AWS_CONFIG_FILE.", "the config file of AWS cannot be read: %w", err)
+		}
+		region, endpoint = cmp.Or(region, settings["region"]), cmp.Or(endpoint, settings["endpoint_url"])
+	}
 	providers := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
 	o := minio.Options{Region: region, Secure: true, MaxRetries: 1} // the caller retries
 	host := "s3.amazonaws.com"
@@ -56,25 +63,25 @@ func openS3(address string) (objectstore.Bucket, error) {
 	return s3{client, bucket, prefix}, nil
 }
 
-// configured returns a setting of the profile in the config file of AWS, or "".
-func configured(name string) string {
+// configured returns the settings of the profile in the config file of AWS. There are none without the file.
+func configured() (map[string]string, error) {
 	path := os.Getenv("AWS_CONFIG_FILE")
 	if path == "" {
 		home, err := os.UserHomeDir()
-		if err != nil {
-			return ""
-		}
 		path = filepath.Join(home, ".aws", "config")
+		if _, missing := os.Stat(path); err != nil || missing != nil { // a service may have no access to a home folder
+			return nil, nil
+		}
 	}
-	file, err := ini.Load(path)
+	file, err := ini.LooseLoad(path)
 	if err != nil {
-		return ""
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	section := "default"
 	if profile := os.Getenv("AWS_PROFILE"); profile != "" && profile != section {
 		section = "profile " + profile
 	}
-	return file.Section(section).Key(name).String()
+	return file.Section(section).KeysHash(), nil
 }
 
 // Create implements objectstore.Bucket.
