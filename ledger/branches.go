@@ -17,11 +17,20 @@ import (
 
 // CurrentName is the name of the current branch; main when none is set.
 func (r *Ledger) CurrentName() branch.Name {
-	name, err := branch.Current(r.db)
-	if err != nil || r.asks != nil {
-		return branch.Main
-	}
+	name, _ := r.current() // Record and Resolve report the error
 	return name
+}
+
+// current is CurrentName, which also tells if the name cannot be read.
+func (r *Ledger) current() (branch.Name, error) {
+	name, err := branch.Current(r.db)
+	switch {
+	case r.asks != nil, errors.Is(err, objectstore.ErrNotFound):
+		return branch.Main, nil
+	case err != nil:
+		return branch.Main, err
+	}
+	return name, nil
 }
 
 // Current is the name of the current branch.
@@ -30,7 +39,11 @@ func (r *Ledger) Current() string { return string(r.CurrentName()) }
 // Record finds a branch by its local name; empty means the current one.
 func (r *Ledger) Record(name string) (branch.Record, error) {
 	if name == "" {
-		return r.lookup(r.CurrentName())
+		current, err := r.current()
+		if err != nil {
+			return branch.Record{}, err
+		}
+		return r.lookup(current)
 	}
 	n, err := branch.ParseName(name)
 	if err != nil {

@@ -110,7 +110,11 @@ func (r *Ledger) step(rev string, id objectstore.Hash, steps string) (objectstor
 
 func (r *Ledger) resolveName(name string) (objectstore.Hash, error) {
 	if name == "" || name == "HEAD" {
-		name = string(r.CurrentName())
+		current, err := r.current()
+		if err != nil {
+			return objectstore.Hash{}, err
+		}
+		name = string(current)
 	}
 	if n, err := branch.ParseName(name); err == nil {
 		rec, err := r.lookup(n)
@@ -128,8 +132,16 @@ func (r *Ledger) resolveName(name string) (objectstore.Hash, error) {
 		if ok, err := r.sees(t.Block); ok || err != nil {
 			return t.Block, err
 		}
+	} else if unreadable(err) { // the name may be a tag, so it must not be taken for the start of a block's id
+		return objectstore.Hash{}, err
 	}
 	return r.idPrefix(name, objectstore.KindBlock)
+}
+
+// unreadable reports whether an error comes from the disk or the store, and so says nothing about what the ledger has.
+func unreadable(err error) bool {
+	_, damaged := errors.AsType[*objectstore.CorruptError](err)
+	return damaged || fault.Trouble(err)
 }
 
 // idPrefix finds the only object of a kind whose id begins with prefix.

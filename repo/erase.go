@@ -139,7 +139,7 @@ func (r *Repository) eraseAlone() (files bool, err error) {
 func (r *Repository) changesErased(s *sqlcontract.Session) bool {
 	rows, err := r.erasing()
 	if err != nil || len(rows) == 0 {
-		return false
+		return err != nil // then eraseDue finds out, or reports the error
 	}
 	for i := range s.Len() {
 		for _, c := range s.Changes(i) {

@@ -3,6 +3,7 @@ package history
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sort"
@@ -117,8 +118,10 @@ func (p past) blockOf(text string) (branch.Block, bool, error) {
 	if err != nil {
 		return branch.Block{}, false, nil // the text is not a block id
 	}
-	if kind, _, err := p.r.Store().Get(id); err != nil || kind != objectstore.KindBlock {
+	if kind, _, err := p.r.Store().Get(id); errors.Is(err, objectstore.ErrNotFound) {
 		return branch.Block{}, false, nil
+	} else if err != nil || kind != objectstore.KindBlock {
+		return branch.Block{}, false, err
 	}
 	b, err := p.r.History().Read(id)
 	if err != nil {
