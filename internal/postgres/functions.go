@@ -39,8 +39,11 @@ func (k *catalog) functions(c *session) {
 	}
 	fn("regexp", func(a []any) any { // x REGEXP y calls regexp(y, x)
 		re, err := regexp.Compile(fmt.Sprint(a[0]))
-		if a[0] == nil || a[1] == nil || err != nil {
+		if a[0] == nil || a[1] == nil {
 			return nil
+		}
+		if err != nil {
+			return err
 		}
 		return map[bool]int64{true: 1}[re.MatchString(fmt.Sprint(a[1]))]
 	})
