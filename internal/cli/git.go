@@ -13,8 +13,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/api"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/gitgate"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/repo"
@@ -224,6 +224,6 @@ func (o one) signTags(ctx context.Context, s *serving) {
 			return
 		case <-time.After(time.Minute):
 		}
-		s.health.Report("signing the tags for Git", s.git.Sign(ctx, api.Ledger{Repository: o.Repository, Producer: o.key}))
+		s.health.Report("signing the tags for Git", s.git.Sign(ctx, gateway.Ledger{Repository: o.Repository, Producer: o.key}))
 	}
 }

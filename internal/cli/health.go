@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/health"
 	"github.com/aergo-git/aergo-git/internal/hook"
 	"github.com/aergo-git/aergo-git/internal/login"
@@ -22,6 +23,15 @@ const sqlTask = "answering at the SQL port"
 // healthOf returns the health check of a server: the ledger or host is usable, and no background work fails.
 func (s *serving) healthOf(what served) func() error {
 	return func() error { return errors.Join(what.healthy(), s.health.Err()) }
+}
+
+// healthy checks that the ledger is readable, and also writable unless another machine is its writer.
+func (o one) healthy() error {
+	if err := o.Ledger().Store().Writable(); err != nil && !fault.Is(err, "AG0910") {
+		return err
+	}
+	_, err := o.Ledger().Resolve("")
+	return err
 }
 
 // watchHealth keeps the problems of the repository, of its logins and of following on the server's board, until ctx ends.
