@@ -110,7 +110,11 @@ func (r *Ledger) step(rev string, id objectstore.Hash, steps string) (objectstor
 
 func (r *Ledger) resolveName(name string) (objectstore.Hash, error) {
 	if name == "" || name == "HEAD" {
-		name = string(r.CurrentName())
+		current, err := r.current()
+		if err != nil {
+			return objectstore.Hash{}, err
+		}
+		name = string(current)
 	}
 	if n, err := branch.ParseName(name); err == nil {
 		rec, err := r.lookup(n)
@@ -130,6 +134,8 @@ func (r *Ledger) resolveName(name string) (objectstore.Hash, error) {
 		} else if ok {
 			return t.Block, r.checkTagged(name, t.Block)
 		}
+	} else if unreadable(err) { // the name may be a tag, so it must not be taken for the start of a block's id
+		return objectstore.Hash{}, err
 	}
 	return r.idPrefix(name, objectstore.KindBlock)
 }
@@ -141,6 +147,12 @@ func (r *Ledger) checkTagged(name string, block objectstore.Hash) error {
 	}
 	return fault.New("AG0201", "Fetch the branch that has the block: aergo fetch. If it does not come, ask an admin for the role reader on that branch.",
 		"tag %s names block %s, which is on no branch of this copy", name, block.Short())
+}
+
+// unreadable reports whether an error comes from the disk or the store, and so says nothing about what the ledger has.
+func unreadable(err error) bool {
+	_, damaged := errors.AsType[*objectstore.CorruptError](err)
+	return damaged || fault.Trouble(err)
 }
 
 // idPrefix finds the only object of a kind whose id begins with prefix.
