@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/internal/sign"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -160,6 +161,7 @@ func (a *app) reportText(r *ledger.Ledger, found audit.Report, failed error, out
 
 	t.heads(branches, failed != nil, done.Verified)
 	t.activity(done)
+	t.edits(done.Edits, failed != nil || found.Shallow > 0)
 	t.say("\nNOT PROVEN")
 	if failed != nil {
 		t.say("  - What is not named as verified above, and whether there are more errors: a verification ends at the first.")
@@ -217,7 +219,7 @@ func (t *reportWriter) heads(branches []ledger.Branch, failed bool, verified map
 	}
 }
 
-// activity says who signed, what was deployed, and which rows changed otherwise.
+// activity says who signed, and what was deployed.
 func (t *reportWriter) activity(done *audit.Activity) {
 	rows := [][]string{{"blocks", "transactions", "refused", "first", "last", "account"}}
 	for _, s := range done.Signers {
@@ -234,15 +236,47 @@ func (t *reportWriter) activity(done *audit.Activity) {
 		rows = append(rows, []string{utc(d.Time), clean(d.Branch), clean(d.Contract) + "@" + strconv.Itoa(d.Version), migrated, clean(t.r.Called(d.Account)), record.ID(d.Transaction)})
 	}
 	t.list("DEPLOYED CONTRACTS", "none", rows)
+}
 
-	rows = [][]string{{"time", "branch", "rows changed", "by", "transaction", "what"}}
-	for _, p := range done.Patches {
-		rows = append(rows, []string{utc(p.Time), clean(p.Branch), strconv.FormatUint(p.Rows, 10), clean(t.r.Called(p.Account)), record.ID(p.Transaction), clean(p.Text)})
-		for _, c := range p.Chosen {
-			rows = append(rows, []string{"", "", "", "", "", "  " + chosenText(c)})
+// edits lists the rows that changed without an action. partial means that some blocks could not be read.
+func (t *reportWriter) edits(edits []audit.Edit, partial bool) {
+	t.say("\nROWS CHANGED WITHOUT AN ACTION OF A CONTRACT")
+	if partial {
+		t.say("  The list covers only the blocks whose transactions were verified: see NOT PROVEN.")
+	}
+	if len(edits) == 0 {
+		t.say("  none")
+		return
+	}
+	table := [][]string{{"  time", "branch", "rows changed", "by", "transaction", "what"}}
+	for _, e := range edits {
+		what := clean(e.Text)
+		if e.Replayed {
+			what = "replayed by a merge, cherry-pick or rebase: " + what
+		}
+		table = append(table, []string{"  " + utc(e.Time), clean(e.Branch), strconv.Itoa(len(e.Rows)), clean(t.r.Called(e.Account)), record.ID(e.Transaction), what})
+	}
+	lines := aligned(table)
+	t.say("%s", lines[0])
+	for i, e := range edits {
+		t.say("%s", lines[i+1])
+		for _, row := range e.Rows {
+			t.say("      %-8s  %s.%s[%s]", row.Change, clean(row.Contract), clean(row.Table), clean(keyLiterals(row.Key)))
+		}
+		for _, c := range e.Chosen {
+			t.say("      %-8s  %s", "chosen", chosenText(c))
 		}
 	}
-	t.list("ROWS CHANGED WITHOUT AN ACTION OF A CONTRACT", "none", rows)
+}
+
+// keyLiterals formats a primary key in full. Texts are quoted, so that two keys never look alike.
+func keyLiterals(key []any) string {
+	return strings.Join(lists.Map(key, func(v any) string {
+		if text, ok := v.(string); ok {
+			return strconv.Quote(text)
+		}
+		return fmt.Sprint(record.Cell(v))
+	}), ",")
 }
 
 // verifiedUpTo gives the number of the last verified block on the line of a head.

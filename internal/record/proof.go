@@ -87,13 +87,46 @@ type Verification struct {
 	Unchecked    int      `json:"unchecked_files,omitempty"` // table files that --read-only could not check; queries use them
 	Notices      []Notice `json:"notices,omitempty"`         // warnings of the origin's newer directory about blocks copied from there
 	Report       string   `json:"report,omitempty"`          // the file of the signed report
+	Edits        []Edit   `json:"edits,omitempty"`           // with a report: the changes of rows that no action made
+}
+
+// Edit is a transaction that changed rows without an action of a contract.
+type Edit struct {
+	Transaction string      `json:"transaction"`
+	Account     string      `json:"account"` // the signer
+	Branch      string      `json:"branch"`
+	Block       string      `json:"block"`
+	Time        string      `json:"time"`
+	Kind        string      `json:"kind"` // sql, deploy, revert or merge
+	Text        string      `json:"text"`
+	Replayed    bool        `json:"replayed"` // by a merge, cherry-pick or rebase
+	Rows        []EditedRow `json:"rows"`
+}
+
+// EditedRow is a row that an Edit changed.
+type EditedRow struct {
+	Table  string `json:"table"` // contract.table
+	Key    []any  `json:"key"`
+	Change string `json:"change"` // inserted, updated or deleted
+}
+
+func editsOf(activity *audit.Activity) []Edit {
+	if activity == nil {
+		return nil
+	}
+	return lists.Map(activity.Edits, func(e audit.Edit) Edit {
+		rows := lists.Map(e.Rows, func(r audit.EditedRow) EditedRow {
+			return EditedRow{r.Contract + "." + r.Table, lists.Map(r.Key, Cell), r.Change}
+		})
+		return Edit{ID(e.Transaction), string(e.Account), e.Branch, ID(e.Block), Time(e.Time), e.Kind, e.Text, e.Replayed, rows}
+	})
 }
 
 func VerificationOf(ledger objectstore.Hash, r audit.Report, full bool) Verification {
 	return Verification{
 		OK: !full || r.Incomplete() == nil, Full: full, Ledger: ID(ledger), Blocks: r.Blocks, Signatures: r.Signatures, Transactions: r.Transactions,
 		Executed: r.Executed, OtherEngine: r.OtherEngine, Rows: r.Rows, Erased: r.Erased, Unexecuted: r.Unexecuted, Unproven: r.Unproven, Shallow: r.Shallow, Unjudged: r.Unjudged,
-		DirBlocks: r.DirBlocks, Liars: Accounts(r.Liars), Unchecked: r.Unchecked, Notices: Notices(r.Notices),
+		DirBlocks: r.DirBlocks, Liars: Accounts(r.Liars), Unchecked: r.Unchecked, Notices: Notices(r.Notices), Edits: editsOf(r.Activity),
 	}
 }
 

@@ -19,6 +19,7 @@ type Activity struct {
 	Signers     []Signer  // by account
 	Deploys     []Deploy  // parents first
 	Patches     []Patch   // parents first
+	Edits       []Edit    // every change of rows without an action, parents first
 
 	Verified map[objectstore.Hash]bool // the verified blocks
 }
@@ -49,8 +50,8 @@ type Deploy struct {
 	Migrated bool // its MIGRATION ran
 }
 
-// Patch is a change of rows without an action of a contract: a revert, or a merge by cell in which
-// somebody chose values.
+// Patch is a revert, or a merge by cell in which somebody chose values. Activity.Edits also has the
+// other changes that no action made.
 type Patch struct {
 	Act
 	Text   string
@@ -115,6 +116,7 @@ func (v *run) noted(b branch.Block, txs []ledger.Body, receipts []sqlcontract.Re
 		merged = rec.Verdicts
 	}
 	on := cmp.Or(a.names.Branches[b.Branch], b.Branch.Short()) // a deleted branch has no name
+	actOf := func(t ledger.Body) Act { return Act{t.Id, t.Header.Account, on, b.ID, at} }
 	for i, t := range txs {
 		if i < len(merged) && v.checked[merged[i].Block] { // it counts in its own block
 			continue
@@ -125,7 +127,7 @@ func (v *run) noted(b branch.Block, txs []ledger.Body, receipts []sqlcontract.Re
 			s.Refused++
 			continue
 		}
-		act := Act{t.Id, t.Header.Account, on, b.ID, at}
+		act := actOf(t)
 		switch t.Header.Kind {
 		case sqlcontract.KindDeploy:
 			d := Deploy{Act: act, Contract: t.Header.Contract}
@@ -148,7 +150,7 @@ func (v *run) noted(b branch.Block, txs []ledger.Body, receipts []sqlcontract.Re
 			a.Patches = append(a.Patches, p)
 		}
 	}
-	return nil
+	return v.noteEdits(b, txs, receipts, len(merged), actOf)
 }
 
 // version returns the version of a contract that a deploy created, and whether its MIGRATION ran.
