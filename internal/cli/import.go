@@ -167,7 +167,7 @@ func (a *app) importLoad(c *ucli.Context, file *importer.File, j importJSON) err
 	case c.Bool("update"):
 		other = importer.Update
 	}
-	inForce, err := file.Prepare(r, branch)
+	inForce, err := file.Prepare(a.ctx, r, branch)
 	if err != nil {
 		return err
 	}
@@ -191,7 +191,7 @@ func (a *app) importLoad(c *ucli.Context, file *importer.File, j importJSON) err
 	loaded, err := file.Load(a.ctx, r, importer.LoadOptions{Key: key, Branch: branch, Other: other, Progress: func(rows int64) { bar.set(int(rows), total) }})
 	bar.end()
 	j.Loaded, j.Branch, j.Status = loaded, branch, "imported"
-	if err == nil && loaded.Rows+loaded.Updated == 0 && loaded.Deployed == 0 {
+	if err == nil && loaded.Calls == 0 && loaded.Deployed == 0 {
 		j.Status = "unchanged"
 	}
 	if head, e := r.Ledger().Resolve(branch); e == nil {
@@ -218,7 +218,8 @@ func (a *app) importLoad(c *ucli.Context, file *importer.File, j importJSON) err
 	for _, more := range []struct {
 		rows int64
 		what string
-	}{{loaded.Again, "now there twice, as the table has no key: aergo revert takes them back"}, {loaded.Repeated, "existed already"}, {loaded.Updated, "had other values and were updated"}, {loaded.Skipped, "had other values and were kept"}} {
+	}{{loaded.Again, "now there twice, as the table has no key: aergo revert takes them back"}, {loaded.Repeated, "existed already"}, {loaded.Updated, "had other values and were updated"}, {loaded.Skipped, "had other values and were kept"},
+		{loaded.Ignored, "NOT stored, because the contract's load action ignored them"}} {
 		if more.rows > 0 {
 			text += fmt.Sprintf("; %d %s", more.rows, more.what)
 		}

@@ -27,6 +27,8 @@ type Options struct {
 type File struct {
 	Draft  *Draft
 	source source
+
+	checkedFor *string // the source of the contract for which Prepare has checked the keys
 }
 
 // source is a file of one format.

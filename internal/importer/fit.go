@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"context"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
@@ -12,24 +13,33 @@ import (
 // contract, its key and column types decide how values are stored, and so do the units of decimal
 // columns, which the comments of the columns name: "in 1/100".
 //
-// Prepare returns the source in force, or "" if there is none.
-func (f *File) Prepare(r *repo.Repository, branch string) (inForce string, err error) {
+// Prepare returns the source in force, or "" if there is none. It fails if two rows of the file would get the same key.
+func (f *File) Prepare(ctx context.Context, r *repo.Repository, branch string) (inForce string, err error) {
 	if f.Rows() == 0 {
 		return "", fault.New("AG0122", "The first line of a CSV names the columns and is no row. To get the contract without rows: aergo import "+f.Draft.From+" --draft", "%s has no rows", f.Draft.From)
 	}
-	c, _, err := r.Ledger().Contract(branch, f.Draft.Contract)
-	if fault.Is(err, "AG0401") || fault.Is(err, "AG0222") {
-		return "", nil
-	}
-	if err != nil {
+	switch c, _, err := r.Ledger().Contract(branch, f.Draft.Contract); {
+	case fault.Is(err, "AG0401") || fault.Is(err, "AG0222"):
+	case err != nil:
 		return "", err
+	default:
+		inForce = c.Source
+		for _, t := range f.Draft.Tables {
+			if err := t.fit(f.Draft, c); err != nil {
+				return "", err
+			}
+		}
+	}
+	if f.checkedFor != nil && *f.checkedFor == inForce {
+		return inForce, nil
 	}
 	for _, t := range f.Draft.Tables {
-		if err := t.fit(f.Draft, c); err != nil {
+		if err := f.checkStoredKeys(ctx, t); err != nil {
 			return "", err
 		}
 	}
-	return c.Source, nil
+	f.checkedFor = &inForce
+	return inForce, nil
 }
 
 // fit adapts the table to a contract in force.

@@ -1,12 +1,14 @@
 package importer
 
 import (
+	"context"
 	"fmt"
 	"hash/maphash"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/lists"
 )
 
@@ -56,6 +58,37 @@ func (t *Table) checkKey(row []cell) error {
 	}
 	t.Key = nil
 	return nil
+}
+
+// checkStoredKeys refuses a table in which a key is empty or occurs twice. Unlike checkKey, it sees the key of the deployed
+// contract and the values as they are stored, where 1 and 1.0 are equal.
+func (f *File) checkStoredKeys(ctx context.Context, t *Table) error {
+	if t.counted() {
+		return nil
+	}
+	const next = "Correct the file and import it again; nothing was written."
+	first := make(map[uint64]int64, t.Rows) // by the hash of a key: its place in the file
+	return f.rows(ctx, t, func(at int64, row []any) error {
+		key := t.keyOf(row)
+		if i := slices.Index(key, nil); i >= 0 {
+			return fault.New("AG0122", next, "%s: %s is empty, but it belongs to the key of %s", t.place(at), t.Key[i], t.Name)
+		}
+		sum := hash(key)
+		if earlier, twice := first[sum]; twice {
+			return fault.New("AG0122", next, "%s has the same key as %s %d, and %s can store only one of them: %s", t.place(at), t.line, earlier, t.Name, t.keyText(row))
+		}
+		first[sum] = at
+		return nil
+	})
+}
+
+// keyText formats the primary key of a row for an error.
+func (t *Table) keyText(row []any) string {
+	var parts []string
+	for i, v := range t.keyOf(row) {
+		parts = append(parts, fmt.Sprintf("%s = %v", t.Key[i], v))
+	}
+	return strings.Join(parts, ", ")
 }
 
 // keyOf gives the values of the primary key.

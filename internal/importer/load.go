@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
@@ -41,7 +40,8 @@ type Loaded struct {
 	Repeated int64 `json:"repeated"` // skipped: the table had them with the same values
 	Updated  int64 `json:"updated"`  // replaced or kept, by LoadOptions.Other
 	Skipped  int64 `json:"skipped"`
-	Again    int64 `json:"-"` // rows of Rows that equal an existing row, in tables without their own key
+	Ignored  int64 `json:"ignored,omitempty"` // sent, but the action of the contract did not store them
+	Again    int64 `json:"-"`                 // rows of Rows that equal an existing row, in tables without their own key
 	Calls    int   `json:"calls"`
 	Blocks   int   `json:"blocks"`
 	Deployed int   `json:"-"` // number of deployed versions of the contract
@@ -52,7 +52,7 @@ type Loaded struct {
 // continues from there.
 func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
 	s := &sender{LoadOptions: o, file: f}
-	inForce, err := f.Prepare(r, o.Branch)
+	inForce, err := f.Prepare(ctx, r, o.Branch)
 	if err != nil {
 		return s.loaded, err
 	}
@@ -88,10 +88,17 @@ type sender struct {
 	writer *repo.Writer
 	stop   context.CancelCauseFunc // ends the import after a refused call
 
-	mu     sync.Mutex // guards what follows, because the Writer reports from its own goroutine
-	calls  []call     // all calls, by their number
-	loaded Loaded
-	last   repo.Result
+	mu      sync.Mutex // guards what follows, because the Writer reports from its own goroutine
+	calls   []call     // all calls, by their number
+	loaded  Loaded
+	applied []appliedCall // the durable calls, in order
+	sent    int64         // the rows of these calls
+}
+
+// appliedCall is a call that a block has.
+type appliedCall struct {
+	call
+	result repo.Result
 }
 
 // call is a call of load_T with several rows, or of add_T with one.
@@ -115,7 +122,8 @@ func (s *sender) tables(ctx context.Context, r *repo.Repository) (err error) {
 		}
 	}
 	closed := s.writer.Close(context.WithoutCancel(ctx)) // stores the submitted calls, even after an interruption
-	return cmp.Or(context.Cause(ctx), closed, err)
+	counted := s.countStored(r)
+	return cmp.Or(context.Cause(ctx), closed, err, counted)
 }
 
 // table sends the rows of one table that the ledger does not have yet.
@@ -190,19 +198,14 @@ func (s *sender) send(ctx context.Context, c call, action string, args map[strin
 
 // report handles the result of a call. The Writer calls it.
 func (s *sender) report(n int, res repo.Result, err error) {
-	s.count(func(l *Loaded) {
+	s.count(func(*Loaded) {
 		c := s.calls[n]
 		if err != nil {
 			s.stop(fmt.Errorf("%ss %d to %d of %s were not written; correct the file or the contract and import again: %w", c.table.line, c.first, c.last, short(c.table.From), err))
 			return
 		}
-		l.Calls++
-		if res.Block != s.last.Block {
-			l.Blocks++
-		}
-		s.last = res
-		l.Updated += c.updated
-		l.Rows += c.rows - c.updated
+		s.applied = append(s.applied, appliedCall{c, res})
+		s.sent += c.rows
 	})
 }
 
@@ -212,18 +215,14 @@ func (s *sender) count(change func(l *Loaded)) {
 	defer s.mu.Unlock()
 	change(&s.loaded)
 	if l := s.loaded; s.Progress != nil {
-		s.Progress(l.Rows + l.Repeated + l.Updated + l.Skipped)
+		s.Progress(s.sent + l.Repeated + l.Skipped)
 	}
 }
 
 // refuse is the error about a row whose key the table has with other values.
 func (s *sender) refuse(t *Table, at int64, row []any) error {
-	var key []string
-	for i, v := range t.keyOf(row) {
-		key = append(key, fmt.Sprintf("%s = %v", t.Key[i], v))
-	}
 	return fault.New("AG0412", "To replace such rows with those of the file, add --update. To keep them, add --skip.",
-		"%s: a row of %s with this key is there already, with other values: %s", t.place(at), t.Name, strings.Join(key, ", "))
+		"%s: a row of %s with this key is there already, with other values: %s", t.place(at), t.Name, t.keyText(row))
 }
 
 // toJSON gives a row as a JSON array, with BLOBs in hex.
