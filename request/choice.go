@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/jsontext"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -81,7 +82,7 @@ func parseKey(text string) (key []string, rest string, ok bool) {
 		var word string
 		if strings.HasPrefix(text, `"`) {
 			d := json.NewDecoder(strings.NewReader(text))
-			if err := d.Decode(&word); err != nil {
+			if err := d.Decode(&word); err != nil || jsontext.Check([]byte(text[:d.InputOffset()])) != nil {
 				return nil, "", false
 			}
 			text = text[d.InputOffset():]

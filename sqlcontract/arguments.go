@@ -14,8 +14,10 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/jsontext"
 	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/sign"
 )
@@ -44,7 +46,7 @@ func (a *Action) JSONArgs(raw json.RawMessage) (map[string]any, error) {
 	if len(raw) > 0 {
 		d := json.NewDecoder(bytes.NewReader(raw))
 		d.UseNumber()
-		if err := d.Decode(&args); err != nil {
+		if err := cmp.Or(jsontext.Check(raw), d.Decode(&args)); err != nil {
 			return nil, fault.New("AG0403", "Arguments are a JSON object, for example {\"sku\": \"tea\"}.", "the arguments of %s cannot be read: %w", a.Name, err)
 		}
 	}
@@ -241,6 +243,9 @@ func fromGo(v any, typ string) any {
 func (e *Engine) convert(from get, r *Request) error {
 	var action *Action
 	for name, v := range r.Args {
+		if text, ok := v.(string); ok && !utf8.ValidString(text) {
+			return fault.New("AG0403", "Convert the text to UTF-8.", "argument %s is not UTF-8", name)
+		}
 		switch v.(type) {
 		case nil, int64, string, []byte:
 			continue

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"time"
+	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/importer"
 	"github.com/aergo-git/aergo-git/internal/lists"
@@ -274,11 +276,18 @@ type fileInfo struct {
 	Bytes   int64
 	Access  fs.FileMode
 	Changed time.Time
+	Exact   []byte `json:",omitempty"` // the name if it is not UTF-8, because JSON would replace its bytes in Called
 }
 
-func infoOf(i fs.FileInfo) *fileInfo { return &fileInfo{i.Name(), i.Size(), i.Mode(), i.ModTime()} }
+func infoOf(i fs.FileInfo) *fileInfo {
+	info := &fileInfo{Called: i.Name(), Bytes: i.Size(), Access: i.Mode(), Changed: i.ModTime()}
+	if !utf8.ValidString(i.Name()) {
+		info.Exact = []byte(i.Name())
+	}
+	return info
+}
 
-func (i *fileInfo) Name() string       { return i.Called }
+func (i *fileInfo) Name() string       { return cmp.Or(string(i.Exact), i.Called) }
 func (i *fileInfo) Size() int64        { return i.Bytes }
 func (i *fileInfo) Mode() fs.FileMode  { return i.Access }
 func (i *fileInfo) ModTime() time.Time { return i.Changed }

@@ -70,7 +70,8 @@ var formats = []struct {
 	{with("PGDMP"), "an archive of pg_dump", "Write it as SQL, and import that: pg_restore -f dump.sql FILE"},
 	{with("PAR1"), "a Parquet file", `Save it as CSV: duckdb -c "COPY 'FILE' TO 'FILE.csv'"`},
 	{with("SQLite format 3\x00"), "an SQLite database", "Import it as it is: aergo import FILE"},
-	{like(`^(\x00[^\x00]\x00|[^\x00]\x00[^\x00]\x00)`), "UTF-16 without a byte order mark", "Convert it: iconv -f UTF-16LE -t UTF-8 FILE > NEW.csv"},
+	{like(`^[^\x00]\x00[^\x00]\x00`), "UTF-16 without a byte order mark", "Convert it: iconv -f UTF-16LE -t UTF-8 FILE > NEW.csv"},
+	{like(`^\x00[^\x00]\x00`), "UTF-16 without a byte order mark", "Convert it: iconv -f UTF-16BE -t UTF-8 FILE > NEW.csv"},
 	// psql, MySQL and Markdown draw the first or second line.
 	{like(`^([^\n]*\n)?[-+|: ]*(--[-+|: ]*[+|]|[+|][-+|: ]*--)[-+|: ]*\r?(\n|$)`), "output for people, with drawn lines",
 		"Let the program that printed it write CSV: psql --csv, or in the shells of MySQL and SQLite an option."},
@@ -80,7 +81,7 @@ var formats = []struct {
 	{like(`(?is)^(\s+|(--|\\(restrict|connect) )[^\n]*(\n|$)|/\*.*?\*/;?)*(create\s+(or\s+replace\s+)?(temp\w*\s+|unique\s+)?(table|database|schema|index|view|extension|type|sequence)\b|insert\s+(or\s+\w+\s+)?into\b|replace\s+into\b|begin(\s+transaction)?\s*;|start\s+transaction\s*;|pragma\s+\w+\s*[=;(]|drop\s+(table|database|schema|view)\b|set\s+[@\w.]+\s*(=|to\b)|use\s+\S+\s*;|copy\s+\S+\s*(\([^)]*\)\s*)?from\b)`),
 		"SQL", "Of SQL, import reads what pg_dump and dolt dump write for one database. If this is the SQL of SQLite, import its database: sqlite3 dump.sqlite < FILE"},
 	{like(`^\s*(\{\s*("|\})|\[\s*[\[{"\]])`), "JSON",
-		"Save it as CSV: jq -r '.[] | [.id, .name] | @csv' FILE > NEW.csv. If the file has one call per line, run: aergo call --batch FILE"},
+		"Save it as CSV: jq -r '[\"id\", \"name\"], (.[] | [.id, .name]) | @csv' FILE > NEW.csv. If the file has one call per line, run: aergo call --batch FILE"},
 	{like(`^[^\n]*\x00`), "a binary file", "Save the table as CSV with the program that made the file."},
 }
 
@@ -90,11 +91,28 @@ func with(begin string) func([]byte) bool {
 
 func like(pattern string) func([]byte) bool { return regexp.MustCompile(pattern).Match }
 
-// foreign refuses files whose first bytes show another format.
-func foreign(name string, head []byte) error {
+// toPlainUTF8 has the command that converts a file, by the encoding that its byte order mark announces.
+var toPlainUTF8 = map[string]string{
+	markedUTF8:  "tail -c +4 FILE > NEW",
+	markedUTF16: "iconv -f UTF-16 -t UTF-8 FILE > NEW",
+	markedUTF32: "iconv -f UTF-32 -t UTF-8 FILE > NEW",
+}
+
+// foreign refuses files whose first bytes show another format. head is decoded already, and encoding is as decode returns it.
+func foreign(name string, head []byte, encoding string) error {
+	refuse := func(next, is string) error {
+		return fault.New("AG0122", strings.ReplaceAll(next, "FILE", name), "%s is %s, not a table", name, is)
+	}
+	if encoding == markedUTF32 {
+		return refuse("Convert it: "+toPlainUTF8[encoding], "text in "+encoding)
+	}
 	for _, f := range formats {
-		if f.begins(head) {
-			return fault.New("AG0122", strings.ReplaceAll(f.next, "FILE", name), "%s is %s, not a table", name, f.is)
+		switch {
+		case !f.begins(head):
+		case f.is == "SQL" && encoding != "": // a dump is recognized only in plain UTF-8
+			return refuse("Convert it, and import the new file: "+toPlainUTF8[encoding], "SQL in "+encoding)
+		default:
+			return refuse(f.next, f.is)
 		}
 	}
 	return nil

@@ -28,9 +28,6 @@ import (
 	"fmt"
 	"io"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
 	"github.com/aergo-git/aergo-git/internal/fault"
 )
 
@@ -66,13 +63,17 @@ type Reader struct {
 // NewReader starts reading a table. name is the file's name in errors. comma separates the fields;
 // with 0 the first lines decide.
 func NewReader(from io.Reader, name string, comma byte) (*Reader, error) {
-	text := transform.NewReader(from, unicode.BOMOverride(transform.Nop))
-	r := &Reader{Comma: comma, name: name, line: 1, in: bufio.NewReaderSize(text, sampled)}
+	r := &Reader{Comma: comma, name: name, line: 1}
+	text, encoding, err := decode(from)
+	if err != nil {
+		return nil, r.unreadable(err)
+	}
+	r.in = bufio.NewReaderSize(text, sampled)
 	head, err := r.in.Peek(sampled)
 	if err != nil && err != io.EOF {
 		return nil, r.unreadable(err)
 	}
-	if err := foreign(name, head); err != nil {
+	if err := foreign(name, head, encoding); err != nil {
 		return nil, err
 	}
 	if said := sepLine.Find(head); said != nil {

@@ -6,14 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"unicode/utf8"
+
+	"github.com/aergo-git/aergo-git/internal/jsontext"
 )
 
 // Check checks that data is one JSON object in UTF-8 without duplicate names. With duplicate
 // names, the signed call would depend on which value a decoder takes.
 func Check(data []byte) error {
-	if !utf8.Valid(data) { // a decoder would silently replace the wrong characters
-		return errors.New("it is not UTF-8; to convert a Windows file: iconv -f WINDOWS-1252 -t UTF-8")
+	if err := jsontext.Check(data); err != nil {
+		return err
 	}
 	var object map[string]json.RawMessage
 	var wrong *json.UnmarshalTypeError
