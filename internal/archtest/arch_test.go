@@ -19,7 +19,7 @@ import (
 const module = "github.com/aergo-git/aergo-git/"
 
 // allowed lists, for each package, the packages of ours that it may import.
-// internal/fault, internal/durable and internal/lists are open to all. A package that is not listed fails the test:
+// internal/fault, internal/durable, internal/lists and internal/jsontext are open to all. A package that is not listed fails the test:
 // a new room gets its place here first.
 var allowed = map[string]string{
 	"internal/fault":         "",
@@ -27,6 +27,7 @@ var allowed = map[string]string{
 	"internal/durable":       "",
 	"internal/wake":          "",
 	"internal/lists":         "",
+	"internal/jsontext":      "",
 	"internal/seed":          "",
 	"internal/wire":          "",
 	"internal/consensus":     "",
@@ -149,7 +150,7 @@ func TestImportDirection(t *testing.T) {
 			t.Errorf("package %s has no place in the house yet: add it to allowed", pkg)
 			continue
 		}
-		may := map[string]bool{"internal/fault": true, "internal/durable": true, "internal/lists": true}
+		may := map[string]bool{"internal/fault": true, "internal/durable": true, "internal/lists": true, "internal/jsontext": true}
 		for _, p := range strings.Fields(rule) {
 			may[p] = true
 		}
