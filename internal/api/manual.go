@@ -43,7 +43,7 @@ var manual = map[string]entry{
 	"query": {"Read", `curl URL/query -d '{"sql": "SELECT * FROM TABLE WHERE COLUMN = ?1", "params": [VALUE]}'`,
 		"A query may also read log(), txs(), events(), history(), blame() and diff(), which tell how the rows came about. For pages, end the query with LIMIT 100 OFFSET 200, and send the block of the first answer as at: so all pages are of one block."},
 	"query-table": {"Read", `curl -G URL/query --data-urlencode 'sql=SELECT * FROM TABLE' -d format=csv`,
-		"A table of a million rows goes straight into a spreadsheet, DuckDB or pandas. In CSV an empty field is NULL, and \"\" the empty text. With one column, NULL is an empty line: pandas needs skip_blank_lines=False."},
+		"A table of a million rows goes straight into a spreadsheet, DuckDB or pandas. In CSV an empty field is NULL, and \"\" the empty text. With one column, NULL is an empty line: pandas needs skip_blank_lines=False. A text that a spreadsheet would run as a formula gets a leading apostrophe; programs add raw=1 to get it unchanged."},
 	"events": {"Follow", `curl -N 'URL/events?since=0'`,
 		"Server-sent events: one message for each block, with the block as its id. Store the id together with what you make of a message, and you get each event once, also after a restart. After an undo or a rebase, one message leads to the new head. A host of many ledgers has no streams."},
 	"submit": {"Write", `curl --data-binary @requests.txt URL/transactions`,

@@ -29,7 +29,7 @@ func queries(api huma.API) {
 				return err
 			}
 		}
-		return out.query(ctx, in.Body.SQL, in.Body.At, params, false)
+		return out.query(ctx, in.Body.SQL, in.Body.At, params, nil)
 	})
 	answers := jsonOf[Rows](api)
 	answers["text/csv"] = &huma.MediaType{Schema: &huma.Schema{Type: "string"}}
@@ -38,6 +38,7 @@ func queries(api huma.API) {
 		SQL    string   `query:"sql" required:"true" doc:"one SELECT; tables are called contract.table" example:"SELECT * FROM shop.item"`
 		Params []string `query:"p,explode" doc:"value of ?1, ?2 …; a whole number is an INTEGER, anything else a TEXT"`
 		Format string   `query:"format" enum:"json,csv" doc:"empty: as the header Accept says"`
+		Raw    bool     `query:"raw" doc:"in CSV: leave texts unchanged; otherwise a text that a spreadsheet would run as a formula gets a leading apostrophe"`
 		Accept string   `header:"Accept" hidden:"true"`
 	}, out *list) error {
 		params := make([]any, len(in.Params))
@@ -47,7 +48,11 @@ func queries(api huma.API) {
 				params[i] = n
 			}
 		}
-		return out.query(ctx, in.SQL, in.At, params, in.Format == "csv" || in.Format == "" && strings.HasPrefix(in.Accept, "text/csv"))
+		var csv func([]any) string
+		if in.Format == "csv" || in.Format == "" && strings.HasPrefix(in.Accept, "text/csv") {
+			csv = record.Download(in.Raw)
+		}
+		return out.query(ctx, in.SQL, in.At, params, csv)
 	})
 }
 
@@ -57,7 +62,9 @@ func value(raw json.RawMessage) (v any, err error) {
 	d.UseNumber()
 	err = d.Decode(&v)
 	if n, ok := v.(json.Number); ok {
-		if v, err = n.Int64(); err != nil {
+		if v, err = n.Int64(); err != nil && !strings.ContainsAny(n.String(), ".eE") {
+			return nil, fault.New("AG0113", "Pass it as a text.", "the parameter %s does not fit an INTEGER of 64 bits", raw)
+		} else if err != nil {
 			v, err = n.Float64()
 		}
 	}
@@ -70,8 +77,8 @@ func value(raw json.RawMessage) (v any, err error) {
 	return nil, fault.New("AG0113", "A parameter is a number, a text or null.", "%s cannot be a parameter of a query", raw)
 }
 
-// query writes the rows of a query.
-func (l *list) query(ctx context.Context, sql, at string, params []any, table bool) error {
+// query writes the rows of a query, with csv or, if that is nil, as JSON.
+func (l *list) query(ctx context.Context, sql, at string, params []any, csv func([]any) string) error {
 	block, err := l.sees.Ledger().Resolve(at)
 	if err != nil {
 		return err
@@ -83,9 +90,9 @@ func (l *list) query(ctx context.Context, sql, at string, params []any, table bo
 	defer rows.Close()
 	columns := rows.Columns()
 	row := func(values []any) error { return l.entry(record.Object(columns, values)) }
-	if table {
+	if csv != nil {
 		l.kind = "text/csv; charset=utf-8; header=present"
-		row = func(values []any) error { return l.add(record.CSV(values)) }
+		row = func(values []any) error { return l.add(csv(values)) }
 		names := lists.Map(columns, func(name string) any { return name })
 		err = row(names)
 	} else {

@@ -39,7 +39,11 @@ var units = []struct {
 // activityPage shows the number of calls, their callers, and the reasons for refusals.
 func activityPage(v *visit) (page, error) {
 	a := Activity{Times: []Count{}, People: []Count{}, Refusals: []Count{}}
-	rows, err := v.repo.Query(v, v.At(), "SELECT time, account, status <> 'ok', ifnull(code, ''), tx FROM txs() LIMIT ?1", activityCalls)
+	limit := activityCalls
+	if v.format == ".csv" { // a download cannot say that it counts only the last calls
+		limit = csvLines + 1
+	}
+	rows, err := v.repo.Query(v, v.At(), "SELECT time, account, status <> 'ok', ifnull(code, ''), tx FROM txs() LIMIT ?1", limit)
 	if err != nil {
 		return page{}, err
 	}
@@ -67,6 +71,9 @@ func activityPage(v *visit) (page, error) {
 		}
 		count(&a.People, account, c)
 		times, calls = append(times, time.UnixMilli(at).Local()), append(calls, c)
+	}
+	if err := v.whole(len(calls) > csvLines); err != nil {
+		return page{}, err
 	}
 	if a.Calls = len(calls); a.Calls > 0 {
 		first, last := times[a.Calls-1], times[0]

@@ -3,34 +3,63 @@ package web
 import (
 	"cmp"
 	"reflect"
-	"regexp"
-	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// formula matches a text that a spreadsheet would run as a formula. It does not match telephone numbers.
-var formula = regexp.MustCompile(`^([=@\t\r]|[+-].*[^-+0-9 ().])`)
+// csvLine returns the function that formats a line of the CSV download, as the URL parameters ask.
+func (v *visit) csvLine() (func([]any) string, error) {
+	if v.Number() > 1 {
+		return nil, fault.New("AG0113", "Leave out the parameter page.", "a CSV download has all rows, so it has no page %d", v.Number())
+	}
+	raw, err := strconv.ParseBool(cmp.Or(v.Asked("raw"), "0"))
+	if err != nil {
+		return nil, fault.New("AG0113", "Write raw=1 to get the texts unchanged.", "the parameter raw is 0 or 1, not %q", v.Asked("raw"))
+	}
+	return record.Download(raw), nil
+}
 
-// textLine returns a line of CSV. A text that looks like a formula gets a leading apostrophe, because an untrusted formula could
-// leak other cells. The API and aergo query leave texts unchanged.
-func textLine(cells []any) string {
-	cells = slices.Clone(cells)
-	for i, c := range cells {
-		if text, ok := c.(string); ok && formula.MatchString(text) {
-			cells[i] = "'" + text
+// queryCSV formats all rows of a query. The download is complete before it is sent, so that an error gets its HTTP status.
+func (v *visit) queryCSV(rows *sqlcontract.Rows) (string, error) {
+	textLine, err := v.csvLine()
+	if err != nil {
+		return "", err
+	}
+	var text strings.Builder
+	text.WriteString(textLine(lists.Map(rows.Columns(), func(name string) any { return name })))
+	for rows.Next() {
+		if text.WriteString(textLine(rows.Values())); text.Len() > mostBytes {
+			return "", fault.New("AG0804", "The API has no such limit: /api/v1"+v.Place+"/query?format=csv&sql=…", "this download would have more than %d MB", mostBytes>>20)
 		}
 	}
-	return record.CSV(cells)
+	return text.String(), rows.Err()
+}
+
+// whole refuses a CSV download of a list that has more entries than were read. Other formats show that there are more.
+func (v *visit) whole(more bool) error {
+	if !more || v.format != ".csv" {
+		return nil
+	}
+	return fault.New("AG0804", "Query log(), txs() or history() on the page SQL, and download that result.", "this download would cover more than %s blocks, calls or changes", thousands(csvLines))
 }
 
 // csvOf gives a list as CSV: a table, or a slice of records with a column for each field. A field that is no text and no
 // number is JSON.
-func csvOf(list any) (string, error) {
+func (v *visit) csvOf(list any) (string, error) {
+	textLine, err := v.csvLine()
+	if err != nil {
+		return "", err
+	}
 	var text strings.Builder
 	if t, ok := list.(Table); ok {
+		if t.csv != "" {
+			return t.csv, nil
+		}
 		names := lists.Map(t.Columns, func(name string) any { return name })
 		text.WriteString(textLine(names))
 		for _, row := range t.Rows {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"net/http"
@@ -73,9 +74,12 @@ func filesPage(v *visit) (page, error) {
 		return page{}, err
 	}
 	d := Folder{Path: name, Folders: append([]string{}, folders...)}
-	list = list[min((v.Number()-1)*rowLines, len(list)):]
-	d.More = len(list) > rowLines
-	d.Files = lists.Map(list[:min(rowLines, len(list))], fileOf)
+	if v.format != ".csv" {
+		list = list[min((v.Number()-1)*rowLines, len(list)):]
+		d.More = len(list) > rowLines
+		list = list[:min(rowLines, len(list))]
+	}
+	d.Files = lists.Map(list, fileOf)
 	return page{name: "files", Title: "Files", Data: d, list: d.Files}, nil
 }
 
@@ -97,7 +101,7 @@ func (v *visit) file(f aergofs.File) (page, error) {
 		l.Versions = append(l.Versions, is)
 		return nil
 	})
-	if err := enough(err); err != nil {
+	if err := cmp.Or(enough(err), v.whole(l.More)); err != nil {
 		return p, err
 	}
 	if v.format == "" {

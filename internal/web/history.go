@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"crypto"
 	"maps"
 	"slices"
@@ -19,8 +20,8 @@ type Log struct {
 }
 
 func historyPage(v *visit) (page, error) {
-	l, err := v.log(v.r.PathValue("branch"), v.r.FormValue("from"), logLines)
-	return page{name: "history", Title: "History", Data: l, list: l.Blocks}, err
+	l, err := v.log(v.r.PathValue("branch"), v.r.FormValue("from"), v.lines(logLines))
+	return page{name: "history", Title: "History", Data: l, list: l.Blocks}, cmp.Or(err, v.whole(len(l.Blocks) == csvLines && l.Next != ""))
 }
 
 // log reads up to lines blocks of a branch, or of all branches. from has the ids of the blocks where it begins.

@@ -20,7 +20,7 @@ const (
 	lifeLines  = 50
 	rowLines   = 500
 
-	// csvLines is the most rows or changes in a CSV download. aergo query has no limit.
+	// csvLines is the most blocks, calls or changes in a CSV download; a longer one is refused. Only mostBytes limits the rows of a query.
 	csvLines = 100_000
 
 	// mostBytes is how many bytes of values a page may have. Rendering needs several times as much memory, and one query can

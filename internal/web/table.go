@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"crypto"
 	"fmt"
 	"strconv"
@@ -23,6 +24,8 @@ type Table struct {
 	Columns []string `json:"columns"`
 	Rows    [][]any  `json:"rows"` // a value for each column
 	More    bool     `json:"more"` // there are rows after these
+
+	csv string // in place of Rows, for the download of a query
 }
 
 // tablesPage lists the tables of all contracts.
@@ -86,7 +89,10 @@ func tablePage(v *visit) (page, error) {
 			sql += " DESC"
 		}
 	}
-	rows, err := v.query(fmt.Sprint(sql, " LIMIT ", v.Number()*v.lines(tableLines)+1), args...) // then SQLite need not sort the others
+	if v.format != ".csv" {
+		sql += fmt.Sprint(" LIMIT ", v.Number()*tableLines+1) // then SQLite need not sort the others
+	}
+	rows, err := v.query(sql, args...)
 	rows.Table, rows.Key = name, t.KeyNames()
 	return page{name: "table", Title: name, Data: rows, list: rows}, err
 }
@@ -104,7 +110,7 @@ func (v *visit) table() (*sqlcontract.Contract, *sqlcontract.Table, error) {
 	return is, t, nil
 }
 
-// lines returns how many rows or changes to return at once. page is the number for an HTML page.
+// lines returns how many entries of a list to read. page is the number for an HTML page.
 func (v *visit) lines(page int) int {
 	if v.format == ".csv" {
 		return csvLines
@@ -112,7 +118,7 @@ func (v *visit) lines(page int) int {
 	return page
 }
 
-// query reads one page of a query's rows. The URL parameter page selects it, from 1.
+// query reads one page of a query's rows. The URL parameter page selects it, from 1. A CSV download has all rows.
 func (v *visit) query(sql string, args ...any) (t Table, err error) {
 	id, err := v.Resolve(v.At())
 	if err != nil {
@@ -124,13 +130,16 @@ func (v *visit) query(sql string, args ...any) (t Table, err error) {
 	}
 	defer rows.Close()
 	t = Table{Block: record.ID(id), Columns: rows.Columns(), Rows: [][]any{}}
-	most := v.lines(tableLines)
-	for skip := (v.Number() - 1) * most; rows.Next(); {
+	if v.format == ".csv" {
+		t.csv, err = v.queryCSV(rows)
+		return t, err
+	}
+	for skip := (v.Number() - 1) * tableLines; rows.Next(); {
 		if skip > 0 {
 			skip--
 			continue
 		}
-		if len(t.Rows) == most {
+		if len(t.Rows) == tableLines {
 			t.More = true
 			break
 		}
@@ -193,7 +202,7 @@ func rowPage(v *visit) (page, error) {
 		return nil
 	})
 	prove := func(by crypto.Signer) ([]byte, error) { return v.repo.ProveRow(v, by, v.At(), is.Name, t.Name, key) }
-	if err = enough(err); err == nil && v.r.FormValue("code") != "" {
+	if err = cmp.Or(enough(err), v.whole(l.More)); err == nil && v.r.FormValue("code") != "" {
 		l.Code, err = v.code(prove)
 	}
 	return page{name: "row", Title: fmt.Sprint(l.Table, " ", l.Key), Data: l, list: l.Changes, proof: prove}, err

@@ -154,6 +154,10 @@ func (v *visit) With(pairs ...any) string {
 // As returns the address of the page's data in a format.
 func (v *visit) As(format string) string {
 	u := url.URL{Path: v.Place + v.Path + format, RawQuery: v.r.URL.RawQuery}
+	if q := v.r.URL.Query(); format == ".csv" && q.Has("page") { // a download has all pages
+		q.Del("page")
+		u.RawQuery = q.Encode()
+	}
 	if v.Path == "/" {
 		u.Path = v.Place + "/index" + format
 	}

@@ -46,7 +46,7 @@ func (v *visit) write(w http.ResponseWriter, p page, err error) {
 	case v.format == ".csv":
 		var lines string
 		kind = "text/csv; charset=utf-8; header=present"
-		lines, err = csvOf(p.list)
+		lines, err = v.csvOf(p.list)
 		text.WriteString(lines)
 	case v.format == ".proof" && p.proof != nil:
 		var data []byte
@@ -112,6 +112,7 @@ func (v *visit) problem(text *bytes.Buffer, kind *string, p page, err error) int
 		status = http.StatusForbidden
 	}
 	why := record.Problem(err)
+	why.Next = fault.ForProtocol(why.Next, nil)
 	if v.format != "" {
 		*kind = "application/json"
 		_ = record.Write(text, record.ErrorDocument{Error: *why})
