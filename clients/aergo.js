@@ -143,7 +143,8 @@ class Ledger {
   /**
    * Runs an action, 'contract.action', and returns its receipt when the block is on the disk of the server.
    *
-   * Arguments are a whole number, BigInt, boolean, string, Uint8Array or null. The receipt has the rows that
+   * Arguments are a whole number, BigInt, boolean, string, Uint8Array or null. Any other value, such as 12.5, throws
+   * a TypeError or RangeError before anything is signed. The receipt has the rows that
    * the action returns, its events, and the rows that it changed. If the contract refuses the call, nothing
    * changes, and call throws Refused. The status 'waiting' means that the producer of the branch is
    * elsewhere and runs the call later.
@@ -222,13 +223,15 @@ class Ledger {
 
   /** Signs a call without sending it. The result is a line of text, good for 90 days and for one run. */
   async sign (name, args = {}, { idempotencyKey, gasLimit = 1_000_000 } = {}) {
-    const [contract, action = ''] = name.split('.')
+    const [, contract, action] = name.match(/^([^.]*)\.?(.*)$/s)
+    if (Object.prototype.toString.call(args) !== '[object Object]') throw new TypeError('the arguments are an object with a property for each: { sku: \'tea\' }')
+    const values = cbor(new Map(Object.entries(args).map(([k, v]) => [k, exact(`argument ${k}`, v)])))
+    const keyed = idempotencyKey !== undefined && idempotencyKey !== null
+    if (keyed) exact('idempotencyKey', idempotencyKey)
     const owner = await this.#owner(contract === 'aergo_role' ? args.account : contract)
     const id = unhex(this.id)
-    const values = cbor(new Map(Object.entries(args).map(([k, v]) => [k, typeof v === 'boolean' ? Number(v) : v])))
     const blind = random(32)
     const now = Date.now()
-    const keyed = idempotencyKey !== undefined
     const of = contract.startsWith('aergo_') ? '' : owner
     const salt = keyed
       ? await digest(0x71, cbor([id, contract, of, action, idempotencyKey]))
@@ -245,8 +248,8 @@ class Ledger {
       [9, salt],
       [10, now],
       [11, now + 90 * 86_400_000],
-      [13, gasLimit],
-      [14, this.price || undefined],
+      [13, exact('gasLimit', gasLimit)],
+      [14, exact('price', this.price ?? 0) || undefined],
       [19, this.by],
       [20, keyed || undefined],
       [21, owner === this.account ? undefined : [owner]]
@@ -281,7 +284,10 @@ class Ledger {
 
   /** Returns the rows of a SELECT as objects. at is a revision: 'main~3', '#12', '@2026-11-01', a tag or block. */
   async query (sql, params = [], { at = this.branch } = {}) {
-    const values = params.map(v => typeof v === 'bigint' ? String(v) : JSON.stringify(v))
+    const values = Array.from(params, (v, i) => {
+      const value = Number.isFinite(v) && !Number.isInteger(v) ? v : exact(`parameter ?${i + 1}`, v) // a query takes fractions, too
+      return typeof value === 'bigint' ? String(value) : JSON.stringify(value)
+    })
     const ask = JSON.stringify({ sql, at })
     return (await this.#json('query', { body: `${ask.slice(0, -1)},"params":[${values}]}`, type: 'application/json' })).rows
   }
@@ -401,7 +407,7 @@ const PKCS8 = unhex('302e020100300506032b657004220420') // what comes before the
 const sleep = seconds => new Promise(resolve => setTimeout(resolve, seconds * 1000))
 const done = request => new Promise((resolve, reject) => { request.onsuccess = () => resolve(request.result); request.onerror = () => reject(request.error) })
 const random = n => crypto.getRandomValues(new Uint8Array(n))
-const utf8 = s => new TextEncoder().encode(s)
+const utf8 = s => new TextEncoder().encode(exact('a text', s))
 const text = data => Array.from(data, b => String.fromCharCode(b)).join('')
 const bytes = s => Uint8Array.from(s, c => c.charCodeAt(0))
 const base64 = data => btoa(text(data))
@@ -423,6 +429,26 @@ function parse (json) {
 /** Hashes an object. Its kind comes first, so that no object is taken for one of another kind. */
 async function digest (kind, ...parts) {
   return new Uint8Array(await crypto.subtle.digest('SHA-256', join([kind], ...parts)))
+}
+
+/** Returns a value as a ledger stores it, or throws if the ledger would get another value. what names it in the error. */
+function exact (what, v) {
+  switch (typeof v) {
+    case 'boolean':
+      return Number(v)
+    case 'number':
+      if (!Number.isInteger(v)) throw new RangeError(`${what} is ${v}, but a ledger stores only whole numbers: count in a smaller unit, such as cents`)
+      if (!Number.isSafeInteger(v)) throw new RangeError(`${what} is beyond 2^53, where a number loses digits: give a BigInt`)
+      return v
+    case 'bigint':
+      if (BigInt.asIntN(64, v) !== v) throw new RangeError(`${what} is ${v}, which does not fit an INTEGER of 64 bits`)
+      return v
+    case 'string':
+      if (/\p{Surrogate}/u.test(v)) throw new RangeError(`${what} has half of a surrogate pair, which UTF-8 cannot encode`)
+      return v
+  }
+  if (v === null || v instanceof Uint8Array) return v
+  throw new TypeError(`${what} is ${v === undefined ? v : 'of the type ' + (v.constructor?.name ?? typeof v)}: give a whole number, BigInt, boolean, string, Uint8Array or null`)
 }
 
 /** Encodes a value in its only form: RFC 8949, section 4.2.1. */

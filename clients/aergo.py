@@ -31,6 +31,7 @@ import base64
 import hashlib
 import http.client
 import json
+import math
 import os
 import ssl
 import time
@@ -119,7 +120,8 @@ class Ledger:
     def call(self, action, args={}, idempotency_key=None):
         """Runs an action, "contract.action", and returns its receipt when the block is on the disk of the server.
 
-        Arguments are int, bool, str, bytes or None. The receipt has the rows that the action returns, its
+        Arguments are int, bool, str, bytes or None. Any other value, such as 12.5, raises TypeError or
+        ValueError before anything is signed. The receipt has the rows that the action returns, its
         events, and the rows that it changed. If the contract refuses the call, nothing changes, and call
         raises Refused. The status "waiting" means that the producer of the branch is elsewhere and runs
         the call later.
@@ -133,11 +135,12 @@ class Ledger:
         """Signs a call without sending it. The result is a line of text, good for 90 days and for one run."""
         contract, _, action = action.partition(".")
         owner = self._owner(args.get("account", "") if contract == "aergo_role" else contract)
-        arguments = cbor({name: int(v) if isinstance(v, bool) else v for name, v in args.items()})
+        arguments = cbor({name: exact(f"argument {name}", v) for name, v in args.items()})
         blind, now = os.urandom(32), milliseconds()
         if idempotency_key is None:
             salt = now.to_bytes(6, "big") + os.urandom(26)
         else:
+            exact("idempotency_key", idempotency_key)
             of = "" if contract.startswith("aergo_") else owner
             salt = digest(0x71, cbor([self.id, contract, of, action, idempotency_key]))
         fields = {
@@ -152,8 +155,8 @@ class Ledger:
             9: salt,
             10: now,
             11: now + 90 * 86_400_000,
-            13: gas_limit,
-            14: self.price or None,
+            13: exact("gas_limit", gas_limit),
+            14: exact("price", self.price) or None,
             19: self._by,
             20: idempotency_key is not None or None,
             21: [owner] if owner != self.account else None,
@@ -186,6 +189,8 @@ class Ledger:
 
     def query(self, sql, *params, at=None):
         """Returns the rows of a SELECT as dicts. at is a revision: "main~3", "#12", "@2026-11-01", a tag or block."""
+        params = [v if isinstance(v, float) and math.isfinite(v) else exact(f"parameter ?{i}", v)  # a query takes fractions, too
+                  for i, v in enumerate(params, 1)]
         ask = {"sql": sql, "params": params, "at": at or self.branch}
         return self._json("query", json.dumps(ask).encode(), "application/json")["rows"]
 
@@ -291,6 +296,19 @@ def milliseconds():
 def digest(kind, *parts):
     """Hashes an object. Its kind comes first, so that no object is taken for one of another kind."""
     return hashlib.sha256(bytes([kind]) + b"".join(parts)).digest()
+
+
+def exact(what, v):
+    """Returns a value as a ledger stores it, or raises if the ledger would get another value. what names it in the error."""
+    if isinstance(v, int):
+        if not -1 << 63 <= v < 1 << 63:
+            raise ValueError(f"{what} does not fit an INTEGER of 64 bits")
+        return int(v)
+    if isinstance(v, str) and any("\ud800" <= c <= "\udfff" for c in v):
+        raise ValueError(f"{what} has half of a surrogate pair, which UTF-8 cannot encode")
+    if v is None or isinstance(v, (str, bytes)):
+        return v
+    raise TypeError(f"{what} is of the type {type(v).__name__}: give an int, bool, str, bytes or None")
 
 
 def cbor(v):
