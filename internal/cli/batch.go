@@ -10,8 +10,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"sync"
+	"unicode/utf8"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -51,6 +53,8 @@ type batchJSON struct {
 	Branch   string `json:"branch"`
 	Head     string `json:"head"`
 	File     string `json:"refused_file,omitempty"`
+
+	Unused []string `json:"unused_columns,omitempty"` // of a CSV file: no argument takes them
 }
 
 // found caches the result of looking up an action.
@@ -105,9 +109,9 @@ func (a *app) callBatch(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	next := jsonLines(in)
+	next, unused := jsonLines(in), []string(nil)
 	if c.IsSet("csv") {
-		if next, err = a.csvLines(c, r, in); err != nil {
+		if next, unused, err = a.csvLines(c, r, in, total >= 0); err != nil {
 			return err
 		}
 	}
@@ -129,7 +133,7 @@ func (a *app) callBatch(c *ucli.Context) error {
 	b := &batch{
 		a: a, r: r, branch: branch, keyed: c.String("idempotency-key"), stop: c.Bool("stop-on-error"),
 		actions: map[string]found{}, sent: map[int][]byte{}, caller: keys.Account(key), seen: watched{},
-		sum: batchJSON{Branch: branch}, refused: &refusedFile{disk: a.disk, path: refused},
+		sum: batchJSON{Branch: branch, Unused: unused}, refused: &refusedFile{disk: a.disk, path: refused},
 		bar: a.progress("lines", total),
 	}
 	_ = a.disk.RemoveAll(refused) // remove the file of an earlier run
@@ -200,9 +204,13 @@ func (a *app) openBatch(file string) (io.ReadCloser, string, int, error) {
 	if err != nil {
 		return nil, "", 0, fault.New("AG0220", "", "the batch %s cannot be read: %w", file, err)
 	}
-	if info, err := f.Stat(); err == nil && info.IsDir() {
+	info, err := f.Stat()
+	if err == nil && info.IsDir() {
 		_ = f.Close()
 		return nil, "", 0, fault.New("AG0220", "aergo call --batch FILE.jsonl", "the batch %s is a folder", file)
+	}
+	if err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
+		return f, file, -1, nil
 	}
 	total, buf := 0, make([]byte, 1<<20)
 	for {
@@ -213,13 +221,13 @@ func (a *app) openBatch(file string) (io.ReadCloser, string, int, error) {
 		}
 	}
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
-		return f, file, -1, nil // a pipe with a name
+		return nil, "", 0, fault.New("AG0220", "", "the batch %s cannot be read: %w", file, errors.Join(err, f.Close()))
 	}
 	return f, file, total, nil
 }
 
 // lines returns the next line of a batch: its number in the file and its text as a batchLine. If
-// the line is refused, the error is a fault. Any other error ends the batch; io.EOF means the
+// the line is refused, the error is AG0491. Any other error ends the batch; io.EOF means the
 // normal end.
 type lines func() (n int, line []byte, err error)
 
@@ -229,6 +237,12 @@ func jsonLines(in io.Reader) lines {
 	return func() (int, []byte, error) {
 		n++
 		line, err := readLine(from)
+		switch {
+		case n == 1 && (bytes.HasPrefix(line, []byte("\xff\xfe")) || bytes.HasPrefix(line, []byte("\xfe\xff"))):
+			err = fault.New("AG0122", "Convert it: iconv -f UTF-16 -t UTF-8 OLD > NEW", "the batch is UTF-16, not UTF-8")
+		case err != nil && err != io.EOF && err != errLongLine:
+			err = fmt.Errorf("reading line %d of the batch: %w", n, err)
+		}
 		return n, line, err
 	}
 }
@@ -239,8 +253,8 @@ func (b *batch) read(ctx context.Context, next lines, send func(context.Context,
 		if err == io.EOF {
 			return nil
 		}
-		if err != nil && fault.Of(err) == nil {
-			return fmt.Errorf("reading line %d of the batch: %w", n, err)
+		if err != nil && !fault.Is(err, "AG0491") {
+			return err
 		}
 		if err := ctx.Err(); err != nil {
 			return err
@@ -401,8 +415,8 @@ func (b *batch) refuse(n int, line []byte, err error) {
 	var l batchLine
 	if json.Unmarshal(line, &l) == nil {
 		r.Call, r.Args = l.Call, l.Args
-	} else {
-		r.Text = string(line)
+	} else if r.Text = string(line); !utf8.Valid(line) { // JSON would replace the bytes
+		r.Text = strconv.Quote(r.Text)
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()

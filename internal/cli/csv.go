@@ -1,11 +1,15 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -19,10 +23,10 @@ import (
 const csvForm = "aergo call CONTRACT.ACTION --csv FILE [--map ARG=COLUMN] [name=value…]"
 
 // csvLines converts a table (RFC 4180, the first line has the column names) to a batch of calls of
-// one action.
-func (a *app) csvLines(c *ucli.Context, r *repo.Repository, in io.Reader) (lines, error) {
+// one action. If the input can be read twice, a file that is not a valid table in UTF-8 is refused before any call is signed.
+func (a *app) csvLines(c *ucli.Context, r *repo.Repository, in io.Reader, rereadable bool) (next lines, unused []string, err error) {
 	if c.NArg() == 0 {
-		return nil, usage("AG0113", csvForm, "--csv needs the action that it calls for each line")
+		return nil, nil, usage("AG0113", csvForm, "--csv needs the action that it calls for each line")
 	}
 	at := c.String("branch")
 	if c.Bool("create") {
@@ -30,38 +34,54 @@ func (a *app) csvLines(c *ucli.Context, r *repo.Repository, in io.Reader) (lines
 	}
 	_, action, err := a.findAction(r, at, c.Args().First())
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	comma, err := separator(c)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	name := c.String("csv")
-	records, err := csvfile.NewReader(in, name, comma)
-	if err != nil {
-		return nil, err
-	}
-	first, err := records.Read()
-	if err == io.EOF {
-		return nil, usage("AG0113", csvForm, "%s is empty: the first line must name the columns", name)
-	}
-	if err != nil {
-		return nil, err
-	}
-	head := slices.Clone(first.Fields)
-	t := &csvTable{call: c.Args().First(), constants: map[string]any{}, columns: map[string]int{}, beside: -1}
-	if err := t.arrange(action, head, c.StringSlice("map"), c.Args().Tail()); err != nil {
-		return nil, err
-	}
-	if t.key = c.String("idempotency-key"); t.key != "" && t.param(t.key) == nil {
-		if t.beside = indexOf(head, t.key); t.beside < 0 {
-			return nil, usage("AG0113", joinHints(didYouMean(t.key, head), "Its columns: "+strings.Join(head, ", ")), "there is no column %q for the idempotency key", t.key)
+	if file, ok := in.(io.ReadSeeker); ok && rereadable {
+		if err := checkTable(file, name, comma); err != nil {
+			return nil, nil, err
 		}
 	}
+	records, err := csvfile.NewReader(in, name, comma)
+	if err != nil {
+		return nil, nil, err
+	}
+	first, err := readUTF8(records, name)
+	if err == io.EOF {
+		return nil, nil, usage("AG0113", csvForm, "%s is empty: the first line must name the columns", name)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	head := slices.Clone(first.Fields)
+	t := &csvTable{call: c.Args().First(), constants: map[string]any{}, columns: map[string]int{}, mapped: map[string]bool{}, beside: -1}
+	if err := t.arrange(action, head, c.StringSlice("map"), c.Args().Tail()); err != nil {
+		return nil, nil, err
+	}
+	if t.key = c.String("idempotency-key"); t.key != "" && t.param(t.key) == nil {
+		if t.beside, err = column(head, t.key); err != nil {
+			return nil, nil, err
+		} else if t.beside < 0 {
+			return nil, nil, usage("AG0113", joinHints(didYouMean(t.key, head), "Its columns: "+strings.Join(head, ", ")), "there is no column %q for the idempotency key", t.key)
+		}
+	}
+	if unused, err = t.unused(head); err != nil {
+		return nil, nil, err
+	}
+	if len(unused) > 0 {
+		a.note("No argument of %s takes these columns, so they are left out: %s.", t.call, clean(strings.Join(lists.Map(unused, strconv.Quote), ", ")))
+	}
 	return func() (int, []byte, error) {
-		record, err := records.Read()
+		record, err := readUTF8(records, name)
 		for err == nil && len(record.Null) == 1 && record.Null[0] { // a stray empty line must not become a call
-			record, err = records.Read()
+			record, err = readUTF8(records, name)
+		}
+		if f := fault.Of(err); f != nil { // only in a pipe, whose earlier lines have run
+			err = fault.New(f.ID, "Correct the input, and send only the lines from this one on.", "%s", f.What)
 		}
 		if err != nil {
 			return 0, nil, err
@@ -72,7 +92,28 @@ func (a *app) csvLines(c *ucli.Context, r *repo.Repository, in io.Reader) (lines
 		}
 		line, err := json.Marshal(t.line(record))
 		return int(record.Line), line, err
-	}, nil
+	}, unused, nil
+}
+
+// readUTF8 reads the next record, and refuses one that is not UTF-8.
+func readUTF8(records *csvfile.Reader, name string) (*csvfile.Record, error) {
+	record, err := records.Read()
+	if err == nil && slices.ContainsFunc(record.Fields, func(field string) bool { return !utf8.ValidString(field) }) {
+		return nil, fault.New("AG0122", "Save the file as CSV UTF-8, or convert it, often with: iconv -f WINDOWS-1252 -t UTF-8 OLD > NEW", "line %d of %s is not UTF-8", record.Line, name)
+	}
+	return record, err
+}
+
+// checkTable reads all records of a file, and rewinds it.
+func checkTable(file io.ReadSeeker, name string, comma byte) error {
+	records, err := csvfile.NewReader(file, name, comma)
+	for err == nil {
+		_, err = readUTF8(records, name)
+	}
+	if err == io.EOF {
+		_, err = file.Seek(0, io.SeekStart)
+	}
+	return err
 }
 
 // separator returns the character of --separator, or 0 if the flag is not set.
@@ -94,10 +135,11 @@ func separator(c *ucli.Context) (byte, error) {
 type csvTable struct {
 	call      string
 	params    []sqlcontract.Param
-	columns   map[string]int // by name of the argument
-	constants map[string]any // by name of the argument
-	key       string         // field of the idempotency key
-	beside    int            // column of that field, or -1 if the field is an argument
+	columns   map[string]int  // by name of the argument
+	mapped    map[string]bool // the arguments that --map names
+	constants map[string]any  // by name of the argument
+	key       string          // field of the idempotency key
+	beside    int             // column of that field, or -1 if the field is an argument
 }
 
 func (t *csvTable) param(name string) *sqlcontract.Param {
@@ -109,21 +151,57 @@ func (t *csvTable) param(name string) *sqlcontract.Param {
 	return nil
 }
 
-// indexOf finds a column by its name. If none is spelled like this, capitals do not matter.
-func indexOf(head []string, name string) int {
-	if i := slices.Index(head, name); i >= 0 {
-		return i
+// column finds a column by its name, or returns -1. If none is spelled like this, capitals do not matter.
+func column(head []string, name string) (int, error) {
+	for _, same := range []func(string) bool{func(h string) bool { return h == name }, func(h string) bool { return strings.EqualFold(h, name) }} {
+		at := slices.IndexFunc(head, same)
+		if at < 0 {
+			continue
+		}
+		if again := slices.IndexFunc(head[at+1:], same); again >= 0 {
+			return 0, usage("AG0113", "Rename or delete one of them.", "columns %d and %d are both named %q", at+1, at+again+2, name)
+		}
+		return at, nil
 	}
-	return slices.IndexFunc(head, func(h string) bool { return strings.EqualFold(h, name) })
+	return -1, nil
+}
+
+// unused returns the columns that nothing takes. It fails if one of them looks like the name of an argument that
+// would get its default, or like a second column for an argument.
+func (t *csvTable) unused(head []string) (names []string, err error) {
+	taken := append(slices.Collect(maps.Values(t.columns)), t.beside)
+	var defaults []string
+	for _, p := range t.params {
+		_, constant := t.constants[p.Name]
+		if _, filled := t.columns[p.Name]; !filled && !constant {
+			defaults = append(defaults, p.Name)
+		}
+	}
+	for i, name := range head {
+		if slices.Contains(taken, i) {
+			continue
+		}
+		plain := strings.ToLower(strings.TrimSpace(name))
+		words := strings.FieldsFunc(plain, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) })
+		if meant := cmp.Or(closest(plain, defaults), lists.Find(defaults, func(arg string) bool { return slices.Contains(words, arg) })); meant != "" {
+			return nil, usage("AG0113", "To use the column, add --map "+shellWord(meant+"="+name)+". Otherwise delete the column, or add "+meant+"=VALUE.",
+				"no argument is named like the column %q, and the argument %s would get its default in every call", name, meant)
+		}
+		if at, ok := t.columns[plain]; ok && !t.mapped[plain] {
+			return nil, usage("AG0113", "Choose one of them: add --map "+shellWord(plain+"="+head[at]), "the columns %q and %q both fit the argument %s", head[at], name, plain)
+		}
+		names = append(names, name)
+	}
+	return names, nil
 }
 
 // arrange finds the column of each argument: the one that --map names, a
 // constant, or the column of the argument's name.
-func (t *csvTable) arrange(action *sqlcontract.Action, head, maps, constants []string) error {
+func (t *csvTable) arrange(action *sqlcontract.Action, head, mappings, constants []string) (err error) {
 	t.params = action.Params
 	names := lists.Map(t.params, func(p sqlcontract.Param) string { return p.Name })
 	given := map[string]string{}
-	for i, g := range append(maps, constants...) {
+	for i, g := range append(mappings, constants...) {
 		name, value, ok := strings.Cut(g, "=")
 		p := t.param(name)
 		switch {
@@ -131,22 +209,30 @@ func (t *csvTable) arrange(action *sqlcontract.Action, head, maps, constants []s
 			return usage("AG0113", csvForm, "write NAME=VALUE, not %q", g)
 		case p == nil:
 			return usage("AG0113", joinHints(didYouMean(name, names), action.Name+" "+form(action)), "%s has no argument %q", action.Name, name)
+		case !utf8.ValidString(value):
+			return usage("AG0113", "To pass a BLOB write hexadecimal digits: name=0x00ff", "argument %s is not UTF-8", name)
 		case given[name] != "":
 			return usage("AG0113", "", "argument %s is given twice: %s and %s", name, given[name], g)
 		}
 		given[name] = g
-		if i >= len(maps) {
+		if i >= len(mappings) {
 			t.constants[name] = csvCell(*p, value)
 			continue
 		}
-		if t.columns[name] = indexOf(head, value); t.columns[name] < 0 {
+		t.mapped[name] = true
+		if t.columns[name], err = column(head, value); err != nil {
+			return err
+		} else if t.columns[name] < 0 {
 			return usage("AG0113", joinHints(didYouMean(value, head), "Its columns: "+strings.Join(head, ", ")), "there is no column %q", value)
 		}
 	}
 	for _, p := range t.params {
-		at := indexOf(head, p.Name)
-		switch {
-		case given[p.Name] != "":
+		if given[p.Name] != "" {
+			continue
+		}
+		switch at, err := column(head, p.Name); {
+		case err != nil:
+			return err
 		case at >= 0:
 			t.columns[p.Name] = at
 		case !p.HasDefault:

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"errors"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
@@ -32,6 +33,14 @@ type exportTableJSON struct {
 // reader calls a function for each row of a table.
 type reader func(c *sqlcontract.Contract, t *sqlcontract.Table, columns []string, fn func(row []any) error) error
 
+// otherFormats are the endings of file formats that export does not write. A folder of CSV files must not get such a name.
+var otherFormats = strings.Fields(`
+	csv tsv tab psv txt text dat prn json jsonl ndjson geojson xml html htm md yaml yml toml pdf doc docx
+	xls xlsx xlsm xlsb ods fods numbers
+	parquet parq pq arrow arrows ipc feather avro orc lance h5 hdf hdf5 nc npy npz pkl pickle rds rdata dta sav sas7bdat mat bson cbor msgpack pb
+	sql dump dmp pgdump duckdb ddb mdb accdb dbf fdb odb gpkg s3db sl3 sqlitedb bundle
+	zip tar tgz tbz2 txz gz bz2 xz zst zstd lz4 br 7z rar`)
+
 func (a *app) exportCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "export", Usage: "write tables to an SQLite database or CSV files", ArgsUsage: "FILE.sqlite|DIR", Category: "work",
@@ -53,10 +62,12 @@ func (a *app) export(c *ucli.Context) (err error) {
 		return usage("AG0117", "", "%s exists already", name)
 	}
 	write := a.disk.exportCSV
-	switch strings.ToLower(filepath.Ext(name)) {
-	case ".sqlite", ".sqlite3", ".db":
+	switch ending := strings.ToLower(strings.TrimPrefix(filepath.Ext(name), ".")); {
+	case slices.Contains([]string{"sqlite", "sqlite3", "db", "db3"}, ending):
 		write = a.disk.exportSQLite
-	case ".csv", ".sql", ".json", ".xlsx":
+	case name == "-":
+		return usage("AG0113", `aergo query "SELECT …" --format csv`, "export writes several tables, so it cannot write to standard output")
+	case slices.Contains(otherFormats, ending):
 		return usage("AG0113", "aergo export out.sqlite · aergo export DIR", "the file name %s does not end in .sqlite; tables are exported to an SQLite database, or as CSV files to a folder", name)
 	}
 	r, err := a.open()
