@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -180,7 +181,7 @@ var reasons = map[string]string{
 	"AG0402":       "this account cannot call the action: %s",
 	"AG0403":       "the arguments do not fit: %s",
 	"AG0404":       "contract %s was called again while it was running",
-	"AG0405":       "actions call each other too deeply: %s",
+	"AG0405":       "actions call each other more than 16 levels deep: %s",
 	"AG0406":       "this version of a contract is not in force: %s",
 	"AG0410":       "%s",
 	"AG0411":       "CHECK would break: %s",
@@ -192,8 +193,8 @@ var reasons = map[string]string{
 	"AG0417":       "an integer is larger than 64 bits, or the result is a REAL: %s",
 	codeAppendOnly: "the table %s is APPEND ONLY, so its rows can never be changed or deleted",
 	"AG0420":       "out of gas",
-	"AG0421":       "a limit is exceeded: %s",
-	"AG0422":       "it changes more rows than one block can hold: only %s of them fit",
+	"AG0421":       "a limit is exceeded: %s", // see exceeded
+	"AG0422":       "it changes more rows than the 64 MiB of one block can hold: only %s of them fit",
 	"AG0423":       "the merge block was full",
 	"AG0424":       "a text is not valid JSON, or a JSON path is not valid",
 	"AG0425":       "a function failed: %s",
@@ -245,6 +246,10 @@ func Explain(r Receipt) string {
 		return "refused with " + r.Code
 	case r.Code == "AG0402" && r.Text == "typed":
 		return "this account cannot write these rows with SQL"
+	case r.Code == "AG0420" && r.Gas > 0:
+		return fmt.Sprintf("%s: the limit is %d", form, r.Gas)
+	case r.Code == "AG0421" && !r.Erased():
+		return fmt.Sprintf(form, exceeded(r.Text))
 	case r.Code == "AG0410" && r.Text == "":
 		return "a REQUIRE of the contract is false"
 	case !strings.Contains(form, "%s"):
@@ -253,4 +258,24 @@ func Explain(r Receipt) string {
 		return strings.TrimRight(strings.ReplaceAll(form, "%s", ""), ": ")
 	}
 	return fmt.Sprintf(form, r.Text)
+}
+
+// exceeded names the limit behind the text of an AG0421 receipt, and its size. The text is a fixed word, or the name of the table or
+// INVARIANT whose key is too long. A table can have one of the fixed words as its name.
+func exceeded(text string) string {
+	key := fmt.Sprintf("a key of %s can have at most %d bytes, including the names of contract and table", text, wire.MaxKey)
+	var limit string
+	switch text {
+	case "":
+		return fmt.Sprintf("a text, BLOB or row can have at most %d KiB (%d bytes)", sqlfunc.MaxValue>>10, sqlfunc.MaxValue)
+	case "receipt":
+		limit = fmt.Sprintf("the returned rows and events of a transaction can have at most %d KiB together", maxReceiptBody>>10)
+	case "for":
+		limit = fmt.Sprintf("the rows of all running FOR loops can have at most %d MiB", maxLoopRows>>20)
+	case "answer":
+		limit = fmt.Sprintf("the rows that the queries of a transaction read can have at most %d MiB", maxLoopRows>>20)
+	default:
+		return key
+	}
+	return fmt.Sprintf("%s (or, if a table is named %s, its key at most %d bytes)", limit, text, wire.MaxKey)
 }
