@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"maps"
 	"net/http"
@@ -214,7 +213,7 @@ func config() huma.Config {
 	c.CreateHooks = nil // no "$schema" in each answer
 	c.DocsPath, c.SchemasPath, c.OpenAPIPath = "", "", ""
 	c.RejectUnknownQueryParameters = true
-	json := huma.Format{Marshal: record.Write, Unmarshal: json.Unmarshal}
+	json := huma.Format{Marshal: record.Write, Unmarshal: unmarshal}
 	c.Formats = map[string]huma.Format{
 		"application/json":                  json,
 		"application/x-www-form-urlencoded": json, // the default content type of curl -d
@@ -314,7 +313,7 @@ func (c *call) problem(err error) *problem {
 			}
 		}
 	}
-	return &problem{status: status, Code: f.ID, What: f.Error(), Next: cmp.Or(f.Next, "To learn more about the error: aergo explain "+f.ID)}
+	return &problem{status: status, Code: f.ID, What: f.Error(), Next: adviceOf(f)}
 }
 
 func writeError(w http.ResponseWriter, p *problem) {

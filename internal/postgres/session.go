@@ -484,7 +484,7 @@ func (c *session) fail(err error) {
 	c.failed = c.in != nil
 	e := &pgproto3.ErrorResponse{Severity: "ERROR", SeverityUnlocalized: "ERROR", Code: "XX000"}
 	if f := fault.Public(err); f != nil {
-		e.Message, e.Hint = f.ID+" "+f.What, f.Next
+		e.Message, e.Hint = f.ID+" "+f.What, hintOf(f)
 		if e.Code = states[f.ID]; e.Code == "" {
 			e.Code = states[f.ID[:4]]
 		}
