@@ -194,9 +194,9 @@ func (c *compiler) explain(err error, place func(int) int, from, to int) error {
 	case sqlite.CodeInterrupt:
 		return c.Fail(codeLimit, off, "build views on tables, not on views of views", "it would take too long to compile the contract")
 	case sqlite.CodeTooBig:
-		return c.Fail(codeLimit, off, "make it smaller", "%s", msg)
+		return c.Fail(codeLimit, off, "make it smaller", "%s", withLimit(msg))
 	case sqlite.CodeNoMem: // SQLite's error for a program over its limit
-		return c.Fail(codeLimit, off, "split it, and build views on tables rather than on views", "the statement is too large")
+		return c.Fail(codeLimit, off, "split it, and build views on tables rather than on views", "the statement is too large: its program can have about %d instructions", maxProgram)
 	}
 	return c.explainMessage(msg, word, off)
 }
@@ -259,7 +259,7 @@ func (c *compiler) explainMessage(msg, word string, off int) error {
 		}
 		return c.Fail(codeSyntax, off, next, "%s", msg)
 	case has("too many", "too large", "too deep", "at most", "overflow", "Recursion limit", "maximum depth"):
-		return c.Fail(codeLimit, off, "make it smaller", "%s", msg)
+		return c.Fail(codeLimit, off, "make it smaller", "%s", withLimit(msg))
 	case has("PRIMARY KEY missing"):
 		return c.Fail(codeSchema, off, "add PRIMARY KEY to a column, or PRIMARY KEY (a, b) at the end", "the table has no primary key")
 	case has("unknown datatype", "missing datatype"):

@@ -1,6 +1,8 @@
 package sqlcontract
 
 import (
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/aergosql"
@@ -104,6 +106,25 @@ const (
 	workLength = 1 << 17 // the square of a statement's length is divided by it: SQLite compares each name of a WITH with all others
 )
 
+// SQLite's limits on one statement. They belong to engine 1.
+const (
+	maxCompound     = 50 // SELECTs of a UNION
+	maxFunctionArgs = 64
+)
+
+// withLimit adds the size of a limit to a message of SQLite that lacks it.
+func withLimit(message string) string {
+	for begin, size := range map[string]int{
+		"too many columns": maxColumns, "too many terms in compound": maxCompound, "too many arguments on function": maxFunctionArgs,
+		"too many SQL variables": maxArguments, "string or blob too big": sqlfunc.MaxValue,
+	} {
+		if strings.HasPrefix(message, begin) {
+			return fmt.Sprintf("%s: the limit is %d", message, size)
+		}
+	}
+	return message
+}
+
 // setLimits sets SQLite's limits for contracts and replaces functions that can take quadratic time.
 // The compiler and the executor use the same limits, so that the executor can prepare everything
 // that has compiled.
@@ -116,9 +137,9 @@ func setLimits(c *sqlite.Conn) error {
 		{sqlite.LimitSQLLength, aergosql.MaxSource + 1024}, // the compiler may add STRICT, WITHOUT ROWID
 		{sqlite.LimitColumn, maxColumns},
 		{sqlite.LimitExprDepth, 100},
-		{sqlite.LimitCompound, 50},
+		{sqlite.LimitCompound, maxCompound},
 		{sqlite.LimitVDBEOp, maxProgram}, // for a statement, and for each trigger
-		{sqlite.LimitFunctionArg, 64},
+		{sqlite.LimitFunctionArg, maxFunctionArgs},
 		{sqlite.LimitAttached, 0},
 		{sqlite.LimitLikePattern, sqlfunc.MaxPattern},
 		{sqlite.LimitVariable, maxArguments},
