@@ -102,7 +102,7 @@ func (s *Session) findPayer(tx VerifiedTransaction) (string, error) {
 	case failed:
 		return "", p.unusable(f)
 	case err == nil && (payer == "" || len(payer) > maxPayer):
-		return "", fault.New(codePoor, "Get coins or a sponsor, or give the call a lower limit with --gas.",
+		return "", fault.New(codePoor, "Get coins or a sponsor, or give the call a lower gas limit.",
 			"the gas limit %d may cost %s, and neither %s nor a sponsor has that much", h.GasLimit, Coins(most), h.Account)
 	}
 	return payer, err

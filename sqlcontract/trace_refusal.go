@@ -305,7 +305,8 @@ func (f *Refusal) typist(c *Contract) {
 	case !c.OwnerMay(mayWrite):
 		f.Notes = append(f.Notes, "the contract says OWNER MAY NOT (WRITE), so only its actions write rows, whoever calls them")
 	case len(c.Writers) == 0:
-		f.Notes = append(f.Notes, "only the owner of "+c.Name+" can write with SQL; everybody else calls its actions")
+		f.Notes = append(f.Notes, "only the owner of "+c.Name+" can write with SQL; everybody else calls its actions",
+			"to let others write, the owner adds the line ROLE (clerk) MAY WRITE; to the contract, deploys it, and grants the role: aergo grant clerk --contract "+c.Name+" --to WHO")
 	default:
 		f.Roles, f.Grantable = c.Writers, c.grantable(c.Writers)
 		f.Notes = append(f.Notes, "to write with SQL one needs the role "+strings.Join(c.Writers, " or ")+" of "+c.Name+", or owns the contract")

@@ -128,7 +128,21 @@ func (a *app) why(f sqlcontract.Refusal, caller objectstore.Account) string {
 		}
 	}
 	if f.Code == "AG0420" {
-		lines = append(lines, "to allow more gas add --gas N, up to "+strconv.Itoa(sqlcontract.MaxGas))
+		lines = append(lines, a.gasAdvice())
 	}
 	return "  " + strings.ReplaceAll(strings.Join(lines, "\n"), "\n", "\n  ")
+}
+
+// gasAdvice says how to go on after a transaction ran out of gas. Only some commands can raise the limit.
+func (a *app) gasAdvice() string {
+	most := strconv.Itoa(sqlcontract.MaxGas)
+	switch command := a.cmd.Command; {
+	case find(command.Flags, "gas") != "" && !a.cmd.IsSet("batch") && !a.cmd.IsSet("csv"):
+		return "to allow more gas add --gas N, up to " + most
+	case command.Name == "sql":
+		return "change fewer rows at a time, for example with a range of keys in WHERE; or put the statement into an action, which can get up to " + most + " gas: aergo call CONTRACT.ACTION --gas N"
+	case command.Name == "deploy":
+		return "let the deploy change fewer rows, and change the others afterwards with calls of an action"
+	}
+	return "a single call can get up to " + most + " gas: aergo call CONTRACT.ACTION --gas N"
 }

@@ -149,14 +149,16 @@ func (a *app) openKey(k string) (crypto.Signer, error) {
 		return keys.Agent(a.agentSocket(), pub.Line) // a hardware key
 	}
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		names := lists.Map(a.keys(), func(p publicKey) string { return p.Name })
-		hint := "aergo key list · aergo key new " + filepath.Base(k)
-		if best := closest(k, names); best != "" {
-			hint = "Did you mean --key " + best + "?  " + hint
-		} else if k == defaultKey && len(names) > 0 {
-			hint = "Name one of your keys: " + a.keyChoice()
+		return nil, fault.New("AG0221", a.missingKeyAdvice(k, path), "there is no key %s (no file %s)", k, path)
+	}
+	if private, ok := strings.CutSuffix(path, ".pub"); ok {
+		if _, err := readPublic(private); err == nil {
+			next := "If ssh-agent has the private key, aergo key list shows its name: --key agent:COMMENT"
+			if _, err := os.Stat(private); err == nil {
+				next = "Name the private key: --key " + shellWord(strings.TrimSuffix(k, ".pub"))
+			}
+			return nil, fault.New("AG0102", next, "%s is a public key, which cannot sign", k)
 		}
-		return nil, fault.New("AG0221", hint, "there is no key %s (no file %s)", k, path)
 	}
 	key, err := keys.Load(path, nil)
 	if !fault.Is(err, "AG0501") {
@@ -174,6 +176,22 @@ func (a *app) openKey(k string) (crypto.Signer, error) {
 		f.Next = "Run the command on a terminal, add --passphrase-file FILE, or load the key into ssh-agent: ssh-add " + shellWord(path)
 	}
 	return key, err
+}
+
+// missingKeyAdvice says what to do if the file of the private key k does not exist.
+func (a *app) missingKeyAdvice(k, path string) string {
+	if _, err := readPublic(path); err == nil {
+		return "Only its public half is there. Restore the file from a backup. If ssh-agent has the key, aergo key list shows its name: --key agent:COMMENT"
+	}
+	names := lists.Map(a.keys(), func(p publicKey) string { return p.Name })
+	hint := "aergo key list · aergo key new " + filepath.Base(k)
+	if best := closest(k, names); best != "" {
+		return "Did you mean --key " + best + "?  " + hint
+	}
+	if k == defaultKey && len(names) > 0 {
+		return "Name one of your keys: " + a.keyChoice()
+	}
+	return hint
 }
 
 // passphrase reads the passphrase from --passphrase-file, or asks on the terminal. Without both it

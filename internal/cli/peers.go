@@ -67,7 +67,10 @@ func (a *app) peersAdd(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	change := dd.SetPeer{Name: name, Descriptor: known.Descriptor, Mirror: known.Mirror, Addresses: rest[at:]}
+	change := dd.SetPeer{Name: name, Descriptor: known.Descriptor, Mirror: known.Mirror}
+	if change.Addresses, err = peerAddresses(r, rest[at:]); err != nil {
+		return err
+	}
 	switch {
 	case given != "":
 		if change.Descriptor, err = a.descriptorFor(r, given); err != nil {
@@ -92,6 +95,24 @@ func (a *app) peersAdd(c *ucli.Context, r *repo.Repository) error {
 		a.next("the peer cannot read the ledger yet: aergo grant reader --to %s", p.Account)
 	}
 	return a.document(record.PeersOf([]dd.Peer{p})[0])
+}
+
+// peerAddresses converts addresses as aergo serve prints them to the form of the directory. That form has no part after #,
+// because the directory has the ledger's id and the peer's key already.
+func peerAddresses(r *repo.Repository, given []string) ([]string, error) {
+	addresses := make([]string, len(given))
+	for i, text := range given {
+		address, about, _ := strings.Cut(text, "#")
+		if strings.HasPrefix(address, "http://") {
+			return nil, usage("AG0102", "A server that listens on more than localhost prints an https address: aergo serve --listen :PORT",
+				"%q is not a valid address of a peer, because peers connect to each other only with https", address)
+		}
+		if id, _, _ := strings.Cut(about, "."); id != "" && id != r.Ledger().ID().String() {
+			return nil, fault.New("AG0601", "Copy the address from the server of this ledger.", "%s serves the ledger %s, not %s", address, id, r.Ledger().ID())
+		}
+		addresses[i] = address
+	}
+	return addresses, nil
 }
 
 // descriptorFor is the descriptor of an account that the directory knows, or of

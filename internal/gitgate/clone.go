@@ -60,7 +60,7 @@ func invalid(what string, args ...any) error {
 	next := "Clone the ledger again, from somebody else."
 	for _, a := range args {
 		if err, ok := a.(error); ok && errors.Is(err, plumbing.ErrObjectNotFound) {
-			next = "A clone needs everything. If it is a shallow one: git fetch --unshallow. Else clone the ledger again, without --filter."
+			next = "A clone needs everything. If it is a shallow one: git fetch --unshallow. Else run git clone again, without --filter."
 		}
 	}
 	return fault.New("AG0603", next, what, args...)

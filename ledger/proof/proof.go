@@ -201,7 +201,7 @@ func addHeaders(r *ledger.Ledger, p *ProofFile, head, at objectstore.Hash) (bran
 			return b, nil
 		}
 		if len(p.Headers) == maxChain {
-			return b, fault.New("AG0704", "Create a branch at the block (aergo branch NAME REV), switch to it, and make the proof there.", "block %s is more than %d blocks older than the head", at.Short(), maxChain)
+			return b, fault.New("AG0704", "Make the proof on a registered branch that ends at the block; the proof then names that branch: aergo branch NAME "+at.Short()+" && aergo branch --register NAME && aergo switch NAME", "block %s is more than %d blocks older than the head", at.Short(), maxChain)
 		}
 		head = ledger.ParentOf(b)
 	}
