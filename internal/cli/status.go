@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -27,7 +28,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	account := a.account()
-	next := nextSteps(s, account != "")
+	next := nextSteps(s, account != "", account == "" || producesMain(r, account))
 	links, transfers, err := a.linkStatus(r, s, account)
 	if err != nil {
 		return err
@@ -157,7 +158,7 @@ func (a *app) conductLines(t *repo.Together) (lines [][]string) {
 }
 
 // nextSteps returns the most likely next commands.
-func nextSteps(s repo.Status, hasKey bool) []string {
+func nextSteps(s repo.Status, hasKey, mayMerge bool) []string {
 	var next []string
 	if !hasKey {
 		next = append(next, "choose a key: aergo key list · aergo key new NAME, then --key NAME")
@@ -167,6 +168,8 @@ func nextSteps(s repo.Status, hasKey bool) []string {
 		next = append(next, "aergo conflicts · aergo resolve · aergo merge --abort")
 	case len(s.Contracts) == 0:
 		next = append(next, "aergo contract new NAME · aergo deploy FILE.sql")
+	case s.Branch.Name != "main" && !mayMerge:
+		next = append(next, "aergo diff main..."+s.Branch.Name+" · aergo request merge "+s.Branch.Name+" --into main")
 	case s.Branch.Name != "main":
 		next = append(next, "aergo diff main..."+s.Branch.Name+" · aergo switch main && aergo merge "+s.Branch.Name)
 	default:
@@ -174,4 +177,14 @@ func nextSteps(s repo.Status, hasKey bool) []string {
 		next = append(next, "aergo contract show "+name+" · aergo call "+name+".ACTION name=value… · aergo log")
 	}
 	return next
+}
+
+// producesMain reports whether an account can make a block of main alone, which a merge needs.
+func producesMain(r *repo.Repository, account objectstore.Account) bool {
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return false
+	}
+	main, err := r.Ledger().Record("main")
+	return err == nil && r.Ledger().MayProduce(state, account, main) == nil
 }
