@@ -240,7 +240,8 @@ func (a *app) stranger(key crypto.Signer, role dd.Role, err error) error {
 	if key == nil {
 		return fault.New("AG0501", "To read a private ledger you need a key: aergo key new default. Then run this command again.", "%w", err)
 	}
-	return fault.New("AG0501", "If the ledger exists, send this command to its owner, who can let you in:\naergo grant "+string(role)+" --to "+string(keys.Account(key))+" --branch main", "%w", err)
+	return fault.New("AG0501", "If the ledger exists, send this command to its owner, who can let you in:\naergo grant "+string(role)+" --to "+string(keys.Account(key))+" --branch main\n"+
+		"To list you under a name, the owner also runs: aergo identity add NAME "+shellWord(strings.TrimSpace(keys.PublicLine(key, ""))), "%w", err)
 }
 
 // recordKey stores the name of the key that the repository uses.
