@@ -60,7 +60,7 @@ func (in Input) sameMeaning(base, ours, theirs *prolly.Map) error {
 			continue
 		}
 		if names[name].Owner != other.Owner {
-			return fault.New("AG0728", "Merge automatically: aergo merge SRC. It excludes the calls of the source's contract.",
+			return fault.New("AG0728", "Merge automatically: aergo merge SRC --automatic. It excludes the calls of the source's contract.",
 				"contract %s has one owner on the target and another one on the source", name)
 		}
 		if _, ok := known[name]; !ok {
@@ -80,7 +80,7 @@ func (in Input) sameMeaning(base, ours, theirs *prolly.Map) error {
 				return err
 			}
 			if migrated {
-				return fault.New("AG0713", "Merge automatically: aergo merge SRC. Later merges by cell work again.",
+				return fault.New("AG0713", "Merge automatically: aergo merge SRC --automatic. Later merges by cell work again.",
 					"contract %s ran a MIGRATION since the merge base, so its cells cannot be compared", name)
 			}
 		}
