@@ -43,10 +43,10 @@ func scripts() testscript.Params {
 				}
 				e.Setenv(s[0], p)
 			}
-			return nil
+			return watchAdvice(e)
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
-			"exits": exits, "only": only, "plain": plain, "capture": capture, "flip": flip, "module": module, "port": port, "evmstandin": evmStandIn,
+			"exits": exits, "only": only, "plain": plain, "capture": capture, "flip": flip, "module": module, "port": port, "evmstandin": evmStandIn, "follow": followAdvice,
 		},
 	}
 }

@@ -32,7 +32,7 @@ func mainServed() {
 		}
 	}
 	joinChaos()
-	Main()
+	mainLoggingErrors()
 }
 
 func startServing(list string) error {
@@ -94,6 +94,7 @@ var notServed = map[string]string{
 	"report":         "a daemon writes, so --read-only is refused",
 	"members":        "it starts its own daemons",
 	"push":           "it starts its own daemon",
+	"follow_team":    "the same",
 	"follow":         "the same",
 	"functions":      "the same",
 	"cluster":        "the same",
