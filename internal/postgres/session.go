@@ -354,7 +354,7 @@ func (c *session) fail(err error) {
 		e.Detail = "What was written before this error is committed, and is not rolled back."
 	}
 	if f := fault.Public(err); f != nil {
-		e.Message, e.Hint = f.ID+" "+f.What, f.Next
+		e.Message, e.Hint = f.ID+" "+f.What, hintOf(f)
 		if e.Code = states[f.ID]; e.Code == "" {
 			e.Code = states[f.ID[:4]]
 		}
