@@ -1,7 +1,7 @@
 # The longer jobs. A newcomer needs only: go test -timeout 30m ./...
 export CGO_ENABLED ?= 0
 
-.PHONY: build test race served judges evm languages starlark modules engines freeze kills fuzz soak torture sabotage services corpus cross bench scale release newcomer abroad ci
+.PHONY: build test race served judges evm languages starlark modules engines released freeze kills fuzz soak torture sabotage services corpus cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -55,12 +55,27 @@ engines: ## ledgers on other S3 engines, behind a proxy that spoils requests
 	  AERGO_ENGINE=$$e go test -count=1 -p 1 -timeout 1h -run '(S3|NoVersionIsLeft|TestRemote|ShareAStore)$$/s3' ./objectstore/... ./repo ./internal/host || exit 1; \
 	done
 
-# Only until release 1.0. After it, add the line of a new vector to testdata/SHA256SUMS by hand.
-freeze: ## writes the ledgers of release 1.0 again, and pins them with all golden vectors
-	@! git tag --list 'v[1-9]*' | grep -v -e - || { echo 'This is released, so nothing that is frozen may change.'; exit 1; }
-	AERGO_FREEZE=1 go test -count=1 -run 'TestMakeLedgers|Vectors|TestNames' ./internal/frozen
-	sha256sum testdata/*.zip testdata/names-1.0.txt testdata/vectors/* internal/*/testdata/vectors.txt internal/function/starlark.wasm.gz > testdata/SHA256SUMS
-	go test -count=1 ./internal/frozen ./internal/archtest
+# See docs/reference/compatibility.md. The package is found by a file of its own, so it may move.
+FROZEN = ./$(dir $(shell find internal -name frozen_test.go))
+RELEASED ?= 8e4403e7
+COMMITS ?= $(CURDIR)/bin/commits
+
+# The source of a commit with its program. This needs the Git history.
+$(COMMITS)/%/bin/aergo:
+	git cat-file -e '$*^{commit}' || { echo 'This clone lacks commit $*. Get the history: git fetch --unshallow'; exit 1; }
+	rm -rf $(COMMITS)/$* && mkdir -p $(COMMITS)/$* && git archive $* | tar -x -C $(COMMITS)/$*
+	go -C $(COMMITS)/$* build -o bin/aergo ./cmd/aergo
+
+released: $(COMMITS)/$(RELEASED)/bin/aergo ## builds the released commit, and replicates with it in both directions
+	AERGO_RELEASED=$(COMMITS)/$(RELEASED) go test -count=1 -run TestReplicateWithRelease -v $(FROZEN)
+
+# It only adds files. The line of a new golden vector goes to the end of testdata/SHA256SUMS by hand.
+freeze: ## records what a new release promises: make freeze RELEASE=1.1 COMMIT=HASH
+	@[ -n '$(RELEASE)' ] && [ -n '$(COMMIT)' ] || { echo 'Name the new release and its commit: make freeze RELEASE=1.1 COMMIT=HASH'; exit 1; }
+	@! grep -qF '  testdata/releases/$(RELEASE)/' testdata/SHA256SUMS || { echo 'Release $(RELEASE) is recorded, and what is released does not change.'; exit 1; }
+	c=$$(git rev-parse --verify '$(COMMIT)^{commit}') && $(MAKE) $(COMMITS)/$$c/bin/aergo && \
+	  AERGO_FREEZE=$(COMMITS)/$$c AERGO_RELEASE='$(RELEASE)' go test -count=1 -run TestRecordRelease $(FROZEN)
+	go test -count=1 $(FROZEN)
 
 KILLS ?= 1000
 kills: ## the machine that writes to an S3 engine is killed and replaced, KILLS times

@@ -1,8 +1,6 @@
 package archtest
 
 import (
-	"crypto/sha256"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -10,30 +8,6 @@ import (
 	"strings"
 	"testing"
 )
-
-// TestFrozenFilesAreUnchanged holds the golden vectors and the ledgers of release 1.0. The tests that read
-// them can write them anew; nothing here does, whatever UPDATE says.
-func TestFrozenFilesAreUnchanged(t *testing.T) {
-	root := os.DirFS("../..")
-	sums, err := fs.ReadFile(root, "testdata/SHA256SUMS")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(sums)) {
-		want, name, _ := strings.Cut(strings.TrimSpace(line), "  ")
-		if data, err := fs.ReadFile(root, name); err != nil {
-			t.Error(err)
-		} else if fmt.Sprintf("%x", sha256.Sum256(data)) != want {
-			t.Errorf("%s is frozen, and has changed. Restore it, and give the change a new number: docs/formats/later.md", name)
-		}
-	}
-	vectors, _ := fs.Glob(root, "testdata/vectors/*")
-	for _, name := range append(vectors, "testdata/ledgers-1.0.zip", "testdata/names-1.0.txt") {
-		if !strings.Contains(string(sums), "  "+name+"\n") {
-			t.Errorf("%s has no line in testdata/SHA256SUMS", name)
-		}
-	}
-}
 
 var (
 	// namedTest is a test as pages name it, perhaps with its package: `TestKilled`, `repo.TestKilled`, `TestScripts/backup`.

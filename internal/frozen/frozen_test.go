@@ -4,15 +4,18 @@ package frozen_test
 
 import (
 	"archive/zip"
+	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
-	"io/fs"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -24,13 +27,21 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-const archive = "../../testdata/ledgers-1.0.zip"
+// root is the folder of the module.
+var root = func() string {
+	for dir := must(os.Getwd()); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			return dir
+		}
+	}
+	panic("there is no go.mod above the tests")
+}()
+
+// stored returns the path of a file in the module's folder testdata.
+func stored(name string) string { return filepath.Join(root, "testdata", name) }
 
 // written is the day on which the archive says that it was made.
 var written = time.Date(2025, 6, 1, 12, 0, 0, 0, time.UTC)
-
-// freezing is set by make freeze, and by nothing else.
-var freezing = os.Getenv("AERGO_FREEZE") != ""
 
 // owner is the key default. The keys of these tests follow from their names, so the archive has none.
 var owner = ledgertest.Key("default")
@@ -49,11 +60,15 @@ func check(err error) {
 // shell runs the command in a folder.
 type shell struct {
 	*testing.T
-	dir string
+	dir     string
+	program string // the file of another build; empty: this code, in this process
 }
 
+// with returns a shell that runs another build in the same folder.
+func (s shell) with(program string) shell { return shell{s.T, s.dir, program} }
+
 func newShell(t *testing.T) shell {
-	s := shell{t, t.TempDir()}
+	s := shell{T: t, dir: t.TempDir()}
 	check(os.Mkdir(s.path("keys"), 0o700))
 	for _, name := range []string{"default", "bob", "bob-new", "ann", "ben"} {
 		check(keys.Save(s.path("keys/"+name), ledgertest.Key(name), name, nil))
@@ -61,8 +76,11 @@ func newShell(t *testing.T) shell {
 	return s
 }
 
-// unpack returns a shell in a copy of the archive.
-func unpack(t *testing.T) shell {
+// unpack returns a shell in a copy of the ledgers of release 1.0.
+func unpack(t *testing.T) shell { return unzip(t, stored("ledgers-1.0.zip")) }
+
+// unzip returns a shell in a copy of an archive.
+func unzip(t *testing.T, archive string) shell {
 	s, z := newShell(t), must(zip.OpenReader(archive))
 	defer z.Close()
 	check(os.CopyFS(s.dir, z))
@@ -75,6 +93,13 @@ func (s shell) write(name string, data []byte) { check(os.WriteFile(s.path(name)
 
 // run returns the exit status and all output of a line, in which ~ stands for a blank.
 func (s shell) run(line string) (int, string) {
+	var out bytes.Buffer
+	status := s.start(context.Background(), line, &out, &out)
+	return status, out.String()
+}
+
+// start runs a line until it ends or ctx does, and returns its exit status.
+func (s shell) start(ctx context.Context, line string, stdout, stderr io.Writer) int {
 	args := append([]string{"aergo", "-C", ""}, strings.Fields(line)...)
 	for i := range args {
 		args[i] = strings.ReplaceAll(args[i], "~", " ")
@@ -82,8 +107,16 @@ func (s shell) run(line string) (int, string) {
 	if args[2] = s.dir; args[3] == "-C" {
 		args = append([]string{"aergo", "-C", s.path(args[4])}, args[5:]...)
 	}
-	var out bytes.Buffer
-	return cli.Run(context.Background(), args, strings.NewReader(""), &out, &out, s.env), out.String()
+	if s.program == "" {
+		return cli.Run(ctx, args, strings.NewReader(""), stdout, stderr, s.env)
+	}
+	cmd := exec.CommandContext(ctx, s.program, args[1:]...)
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), "AERGO_KEY=", "AERGO_KEYS="+s.env("AERGO_KEYS")), stdout, stderr
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	if err := cmd.Run(); cmd.ProcessState == nil {
+		fmt.Fprintln(stderr, err)
+	}
+	return cmd.ProcessState.ExitCode()
 }
 
 func (s shell) env(name string) string { return map[string]string{"AERGO_KEYS": s.path("keys")}[name] }
@@ -101,6 +134,40 @@ func (s shell) ok(line string, want ...string) string {
 		}
 	}
 	return out
+}
+
+// server is a running aergo serve.
+type server struct {
+	url, metrics string // such as http://localhost:1234
+	stop         func() // ends the server, and waits for it
+}
+
+// daemon runs a line that starts a server, and adds the flags that make it listen on free ports.
+func (s shell) daemon(line string) server {
+	s.Helper()
+	ctx, cancel := context.WithCancel(context.Background())
+	in, out := io.Pipe()
+	go func() {
+		s.start(ctx, line+" --listen localhost:0 --metrics 127.0.0.1:0", out, out)
+		_ = out.Close()
+	}()
+	var v server
+	var printed strings.Builder
+	for lines := bufio.NewScanner(in); (v.url == "" || v.metrics == "") && lines.Scan(); {
+		fmt.Fprintln(&printed, lines.Text())
+		if m := regexp.MustCompile(`(http://[^/ ]+)/metrics`).FindStringSubmatch(lines.Text()); m != nil {
+			v.metrics = m[1]
+		} else if m := regexp.MustCompile(`aergo clone (http://localhost:\d+)`).FindStringSubmatch(lines.Text()); m != nil {
+			v.url = m[1]
+		}
+	}
+	var ended sync.WaitGroup
+	ended.Go(func() { _, _ = io.Copy(io.Discard, in) })
+	v.stop = func() { cancel(); ended.Wait() }
+	if s.Cleanup(v.stop); v.url == "" || v.metrics == "" {
+		s.Fatalf("aergo %s did not start:\n%s", line, &printed)
+	}
+	return v
 }
 
 // inside gives fn the ledger of a folder.
@@ -132,46 +199,6 @@ func on(t *testing.T, day time.Time, test func(*testing.T)) {
 		})
 		time.Sleep(time.Until(day))
 		test(t)
-	})
-}
-
-// TestMakeLedgers writes the archive.
-func TestMakeLedgers(t *testing.T) {
-	if !freezing {
-		t.Skip("only for make freeze")
-	}
-	on(t, written, func(t *testing.T) {
-		s := newShell(t)
-		source := must(os.ReadFile("testdata/shop.sql"))
-		s.write("shop.sql", source)
-		s.write("shop2.sql", bytes.Replace(source, []byte("digit INTEGER NOT NULL"), []byte("digit INTEGER NOT NULL, note TEXT"), 1))
-		s.write("people.sql", must(os.ReadFile("testdata/people.sql")))
-		s.write("paper.txt", []byte("We pay 100.\n"))
-		for line := range strings.Lines(string(must(os.ReadFile("testdata/story.txt")))) {
-			if line, fails := strings.CutPrefix(line, "!"); len(line) > 1 && line[0] != '#' {
-				if status, out := s.run(line); fails == (status == 0) {
-					t.Fatalf("aergo %s: status %d\n%s", line, status, out)
-				}
-			}
-		}
-		s.inside("shop", func(l *ledger.Ledger) {
-			s.write("shop.id", []byte(l.ID().String()))
-			s.write("shop.head", []byte(must(l.Resolve("main")).String()))
-		})
-		s.ok("-C shop proof tx " + s.firstCall("shop", "main~2").String() + " -o ../tx.proof")
-		for _, name := range []string{"keys", "kept", "shop/.aergo/work", "mine/.aergo/work", "club/.aergo/work", "mine/.aergo/remotes", "shop2.sql", "coin.sql", "coin_test.sql"} {
-			check(os.RemoveAll(s.path(name)))
-		}
-		var file bytes.Buffer
-		z := zip.NewWriter(&file)
-		check(fs.WalkDir(os.DirFS(s.dir), ".", func(name string, d fs.DirEntry, err error) error {
-			if err == nil && !d.IsDir() {
-				_, err = must(z.Create(name)).Write(s.read(name))
-			}
-			return err
-		}))
-		check(z.Close())
-		check(os.WriteFile(archive, file.Bytes(), 0o644))
 	})
 }
 

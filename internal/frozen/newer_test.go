@@ -188,7 +188,7 @@ func TestNewerBlocks(t *testing.T) {
 
 	try := func(name string, change func(*next)) {
 		t.Run(name, func(t *testing.T) {
-			s, n := shell{t, s.dir}, today
+			s, n := shell{T: t, dir: s.dir}, today
 			change(&n)
 			stream, block := n.stream()
 			s.write("new.bundle", append([]byte(bundleHead), stream...))

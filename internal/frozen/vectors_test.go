@@ -16,13 +16,10 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// golden compares a value with its file in testdata/vectors. make freeze writes the file.
+// golden compares a value with its file in testdata/vectors.
 func golden(t *testing.T, name string, v any) {
 	t.Helper()
-	file, got := "../../testdata/vectors/"+name, append(must(json.MarshalIndent(v, "", "  ")), '\n')
-	if freezing {
-		check(os.WriteFile(file, got, 0o644))
-	}
+	file, got := stored("vectors/"+name), append(must(json.MarshalIndent(v, "", "  ")), '\n')
 	if !bytes.Equal(got, must(os.ReadFile(file))) {
 		t.Errorf("%s is frozen, but the code makes:\n%s", name, got)
 	}
