@@ -61,7 +61,6 @@ var flagHabits = map[string][]habit{
 	"diff":        {{"--cached --staged", "nothing is staged, because each call is stored in a block at once", "aergo diff BLOCK~1 BLOCK"}},
 	"merge":       {{"--squash", "a merge keeps each call with its signature", "aergo merge BRANCH"}, {"-m --message -X -s --strategy", "a merge has no message, and --consistent compares cells", "aergo merge BRANCH --dry-run"}},
 	"cherry-pick": {{"-x -n -e", "the new block always names the transactions that it repeats", "aergo cherry-pick BLOCK"}},
-	"deploy":      {{"--as", "the flag is --name", "aergo deploy FILE.sql --name NEW"}},
 	"fetch":       {{"--all --prune -p --tags", "fetch takes all branches and tags of one copy; remote lists the copies", "aergo remote"}},
 	"undo":        {{"--hard --soft", "undo always removes the rows of the blocks, too", "aergo undo"}},
 	"remote":      {{"-v --verbose", "remote always lists the addresses", "aergo remote"}},
