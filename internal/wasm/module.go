@@ -50,6 +50,13 @@ type Module struct {
 // Compile checks, rewrites and compiles a module. It takes about a second for each megabyte, unless the cache has the module.
 // The error is a [*Verdict] if the module is not allowed. A cache that is full, damaged or cannot be written is no error.
 func Compile(code []byte, o Options) (*Module, error) {
+	if err := checkWazero(); err != nil {
+		return nil, err
+	}
+	return compileModule(code, o)
+}
+
+func compileModule(code []byte, o Options) (*Module, error) {
 	r, err := rewrite(code, o)
 	if err != nil {
 		return nil, err
