@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Notice is something unusual that an admin should look at.
@@ -25,6 +26,9 @@ func (r *Ledger) notices(s dd.State, info DirectoryInfo) ([]Notice, error) {
 	}
 	if err := NeedEngine(info.Engine, "a block"); err != nil {
 		list = append(list, Notice{"AG0560", err.Error(), fault.Of(err).Next})
+	}
+	if f := fault.Shown(sqlcontract.CheckSQLite()); f != nil {
+		list = append(list, Notice{f.ID, f.What + ", and makes no blocks", f.Next})
 	}
 	trust, err := r.trustNotices(s)
 	if err != nil {
@@ -76,7 +80,7 @@ func (r *Ledger) notices(s dd.State, info DirectoryInfo) ([]Notice, error) {
 // urgency orders notices. Notices about something that stops work come first.
 func urgency(n Notice) int {
 	switch n.Code {
-	case "AG0607", "AG0606", "AG0560":
+	case "AG0607", "AG0606", "AG0560", "AG0940":
 		return 0
 	case "AG0509":
 		return 2

@@ -347,6 +347,7 @@ func (f *Fetched) and(more Fetched) {
 	f.Transactions += more.Transactions
 	f.Executed += more.Executed
 	f.WithoutEVM += more.WithoutEVM
+	f.WithoutGas += more.WithoutGas
 	f.Unexecuted += more.Unexecuted
 }
 

@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -95,6 +96,8 @@ type meter struct {
 	used  uint64
 	tier  int
 
+	trusted uint64 // whole units for the receipt instead of used, unless it is zero; see Session.TrustGas
+
 	// About the running statement:
 	price uint64 // of one step
 	every uint64 // steps between two calls of the progress handler
@@ -163,7 +166,7 @@ func fromOutside(err error) bool {
 }
 
 // gas gives the gas for the receipt, which is never over the limit.
-func (m *meter) gas() uint64 { return (min(m.used, m.limit) + gasUnit - 1) / gasUnit }
+func (m *meter) gas() uint64 { return cmp.Or(m.trusted, (min(m.used, m.limit)+gasUnit-1)/gasUnit) }
 
 // prepare charges for compiling a statement when it first runs in a transaction. The connection may
 // have the statement prepared already, but not after an interrupted write, and gas must not depend

@@ -97,7 +97,7 @@ func skipped(report audit.Report) (lines []string) {
 	for _, n := range []struct {
 		n    int
 		what string
-	}{{report.Shallow, "blocks of which only the headers are here; their signatures and rights are valid. To get the rest: aergo fetch --unshallow"}, {report.Unjudged, "merges whose choice of calls was not checked, because their sources are not here; their signatures are valid, and their results may be false"}, {report.Erased, "transactions whose arguments were erased"}, {report.Unexecuted, "blocks executed again only in part, because arguments or rows were erased; the results of the other calls may be false"}, {report.WithoutEVM, "blocks not executed again, because this machine lacks the EVM module of their Solidity contracts; their signatures are valid, and their results may be false. See: aergo explain AG0446"}, {report.OtherEngine, "blocks not executed again, because this program does not have their engine; their signatures are valid, and their results may be false"}} {
+	}{{report.Shallow, "blocks of which only the headers are here; their signatures and rights are valid. To get the rest: aergo fetch --unshallow"}, {report.Unjudged, "merges whose choice of calls was not checked, because their sources are not here; their signatures are valid, and their results may be false"}, {report.Erased, "transactions whose arguments were erased"}, {report.Unexecuted, "blocks executed again only in part, because arguments or rows were erased; the results of the other calls may be false"}, {report.WithoutEVM, "blocks not executed again, because this machine lacks the EVM module of their Solidity contracts; their signatures are valid, and their results may be false. See: aergo explain AG0446"}, {report.WithoutGas, "blocks whose rows and results are right, but whose gas was not recomputed, because this program was built with another SQLite. See: aergo explain AG0940"}, {report.OtherEngine, "blocks not executed again, because this program does not have their engine; their signatures are valid, and their results may be false"}} {
 		if n.n > 0 {
 			lines = append(lines, fmt.Sprintf("%d %s", n.n, n.what))
 		}
@@ -116,6 +116,9 @@ func otherLedger(r *repo.Repository, expected fmt.Stringer) error {
 func (a *app) notExecuted(r audit.Report) {
 	if r.Unexecuted > 0 {
 		a.note("  %s executed again only in part, because arguments or rows were erased. The results of the other calls may be false.", plural(r.Unexecuted, "block"))
+	}
+	if r.WithoutGas > 0 {
+		a.note("  The gas of %s was not recomputed, because this program was built with another SQLite: aergo explain AG0940", plural(r.WithoutGas, "block"))
 	}
 	if r.WithoutEVM > 0 {
 		a.note("  %s not executed again, because this machine lacks the EVM module. The results of all calls in them may be false.", plural(r.WithoutEVM, "block"))

@@ -78,10 +78,11 @@ type Verification struct {
 	OtherEngine  int      `json:"other_engine"`
 	Rows         uint64   `json:"rows"`
 	Erased       int      `json:"erased"`
-	Unexecuted   int      `json:"unexecuted,omitempty"` // blocks that ran only in part, because of an erasure
-	Unproven     []string `json:"unproven,omitempty"`   // contracts whose rows were changed by their calls that did not run
-	Shallow      int      `json:"shallow,omitempty"`    // blocks of which only the headers were checked
-	Unjudged     int      `json:"unjudged,omitempty"`   // merges that did not run, because only the headers of their sources are here
+	Unexecuted   int      `json:"unexecuted,omitempty"`  // blocks that ran only in part, because of an erasure
+	Unproven     []string `json:"unproven,omitempty"`    // contracts whose rows were changed by their calls that did not run
+	Shallow      int      `json:"shallow,omitempty"`     // blocks of which only the headers were checked
+	Unjudged     int      `json:"unjudged,omitempty"`    // merges that did not run, because only the headers of their sources are here
+	WithoutGas   int      `json:"without_gas,omitempty"` // blocks whose gas was not recomputed, because the program has another SQLite
 	DirBlocks    int      `json:"directory_blocks"`
 	Liars        []string `json:"liars,omitempty"`           // producers whose lies are proven by blocks
 	Unchecked    int      `json:"unchecked_files,omitempty"` // table files that --read-only could not check; queries use them
@@ -92,7 +93,7 @@ type Verification struct {
 func VerificationOf(ledger objectstore.Hash, r audit.Report, full bool) Verification {
 	return Verification{
 		OK: !full || r.Incomplete() == nil, Full: full, Ledger: ID(ledger), Blocks: r.Blocks, Signatures: r.Signatures, Transactions: r.Transactions,
-		Executed: r.Executed, OtherEngine: r.OtherEngine, Rows: r.Rows, Erased: r.Erased, Unexecuted: r.Unexecuted, Unproven: r.Unproven, Shallow: r.Shallow, Unjudged: r.Unjudged,
+		Executed: r.Executed, OtherEngine: r.OtherEngine, Rows: r.Rows, Erased: r.Erased, Unexecuted: r.Unexecuted, Unproven: r.Unproven, Shallow: r.Shallow, Unjudged: r.Unjudged, WithoutGas: r.WithoutGas,
 		DirBlocks: r.DirBlocks, Liars: Accounts(r.Liars), Unchecked: r.Unchecked, Notices: Notices(r.Notices),
 	}
 }

@@ -59,6 +59,9 @@ func (v *run) execute(part *ledger.Part, b branch.Block, parent branch.Header, s
 	if err != nil {
 		return err
 	}
+	if otherSQLite() {
+		s.TrustGas(receipts)
+	}
 	var sealed *sqlcontract.Sealed
 	switch err = ranked(s, b); {
 	case err != nil:
@@ -83,7 +86,9 @@ func (v *run) execute(part *ledger.Part, b branch.Block, parent branch.Header, s
 			return err
 		}
 	}
-	v.report.Executed += len(txs)
+	if v.report.Executed += len(txs); otherSQLite() && len(txs) > 0 {
+		v.report.WithoutGas++
+	}
 	v.work += int(s.Loaded() / callGas)
 	for _, receipt := range receipts {
 		v.work += 1 + int(receipt.Gas/callGas)
@@ -145,6 +150,9 @@ func (v *run) partly(part *ledger.Part, b branch.Block, parent branch.Header, st
 	}
 	defer func() { _ = s.Rollback() }() // the tree is in memory
 	stuck := map[string]bool{}          // contracts whose calls have met an erased value; each further try could read all their rows
+	if otherSQLite() {
+		s.TrustGas(receipts)
+	}
 	for i, t := range txs {
 		if err := v.ctx.Err(); err != nil {
 			return err
@@ -205,7 +213,7 @@ func (v *run) withoutEVM(b branch.Block, err error) error {
 
 // skipped returns the number of blocks that were not checked as far as asked.
 func (r Report) skipped() int {
-	return r.Shallow + r.OtherEngine + r.Unexecuted + r.WithoutEVM + r.Unjudged
+	return r.Shallow + r.OtherEngine + r.Unexecuted + r.WithoutEVM + r.Unjudged + r.WithoutGas
 }
 
 // Incomplete returns an error with IncompleteCode if blocks were skipped, wholly or in part.
@@ -213,8 +221,12 @@ func (r Report) Incomplete() error {
 	if r.skipped() == 0 {
 		return nil
 	}
+	why := ""
+	if r.WithoutGas > 0 {
+		why = "; it has not recomputed gas, because this program was built with another SQLite than that of engine 1"
+	}
 	return fault.New(IncompleteCode, "Nothing false was found. For the results that were not checked, you rely on the producers.",
-		"the verification is not complete: it could not check %d of the blocks in full", r.skipped())
+		"the verification is not complete: it could not check %d of the blocks in full%s", r.skipped(), why)
 }
 
 // incomplete fails if a full verification has skipped a block, because a producer could hide false results there.

@@ -38,7 +38,7 @@ func Replay(ctx context.Context, r *ledger.Ledger, idPrefix string, cheap bool) 
 		return nil, err
 	}
 	p := replay{r: r, ctx: ctx, Found: f}
-	if p.txs, _, err = r.RecentBodies(f.Block); err != nil {
+	if p.txs, p.receipts, err = r.RecentBodies(f.Block); err != nil {
 		return nil, err
 	}
 	if p.merging() {
@@ -70,6 +70,7 @@ type replay struct {
 	parent    branch.Block
 	record    branch.MergeRecord // if the block is a merge
 	txs       []ledger.Body
+	receipts  []sqlcontract.Receipt
 	report    sqlcontract.Report
 }
 
@@ -124,6 +125,9 @@ func (p *replay) run() (_ *sqlcontract.Report, err error) {
 		return nil, err
 	}
 	defer func() { _ = s.Rollback() }() // the session is in memory and ends with the tree
+	if otherSQLite() {
+		s.TrustGas(p.receipts)
+	}
 	s.Observe(func(step sqlcontract.Step) {
 		if step.Transaction == p.Id {
 			p.report.Observe(step)
@@ -234,7 +238,7 @@ func (p *replay) compare(again sqlcontract.Receipt) error {
 
 func (p *replay) differs(what string, args ...any) error {
 	err := fmt.Errorf(what, args...)
-	if fault.Trouble(err) {
+	if err := undecided(p.Block, err); fault.Trouble(err) {
 		return err
 	}
 	return fault.New("AG0603", "Do not rely on this block. To check the whole ledger: aergo verify --full",

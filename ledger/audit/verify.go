@@ -55,6 +55,7 @@ type Report struct {
 	Unchecked    int // SQLite files that were kept because the repository must not be modified; they were not verified
 	Unexecuted   int // blocks that Options.Full could execute only in part, because arguments or rows were erased
 	WithoutEVM   int // blocks that Options.Full could not execute, because this machine lacks their EVM module; then Verify fails
+	WithoutGas   int // blocks whose rows and results were compared, but whose gas was not recomputed: see sqlcontract.CheckSQLite
 	Unjudged     int // merges and cherry-picks whose record was not checked: only the headers of their sources are here
 	DirBlocks    int
 	Unproven     []string              // contracts whose rows were changed by those transactions of Unexecuted that did not run; ascending
@@ -352,7 +353,7 @@ func (v *run) executed(b branch.Block, parent branch.Header, state dd.State, txs
 		v.report.Unjudged++
 		return nil
 	}
-	return err
+	return undecided(b, err)
 }
 
 // place notes in which block each transaction is, if the index does not have it. The index is

@@ -1,0 +1,52 @@
+package sqlcontract
+
+import (
+	"fmt"
+
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// engineSQLite is the source id of SQLite 3.54.1. Gas counts the steps of its query plans, so no other SQLite can run engine 1.
+const engineSQLite = "2026-10-16 14:45:20 555e07ef33f69a0957d24d8e555b702464a131d6f1607f4c3c1e4551e8e6ca76"
+
+// CheckSQLite fails with AG0940 if this program was built with another SQLite than that of engine 1. Such a program can read and
+// replicate ledgers, but it makes no blocks and cannot recompute gas. The error says nothing about any ledger or peer.
+func CheckSQLite() error {
+	if sqlite.Source == engineSQLite {
+		return nil
+	}
+	return fault.Mark(fmt.Errorf("this program was built with another SQLite (%.32s) than engine 1 needs (%.32s), so it computes other gas", sqlite.Source, engineSQLite),
+		"AG0940", "Use a release of aergo, or build the program with modernc.org/sqlite v1.61.1: see docs/how-to/embed.md.")
+}
+
+// gasMargin is how many times its recorded gas a transaction may use after TrustGas.
+const gasMargin = 16
+
+// TrustGas makes the session take the gas of transactions from the receipts of an existing block, and so their fees and whether
+// they run out of gas. All other results are computed. It lets a program for which CheckSQLite fails compare those results. Call it
+// before the first transaction, and never for a new block.
+func (s *Session) TrustGas(receipts []Receipt) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.trusted = make(map[objectstore.Hash]Receipt, len(receipts))
+	for _, r := range receipts {
+		s.trusted[r.Transaction] = r
+	}
+}
+
+// meterOf returns the meter for a run of a transaction.
+func (s *Session) meterOf(tx VerifiedTransaction) meter {
+	recorded := s.trusted[tx.id]
+	if recorded.Gas == 0 { // the gas is not trusted, or a merge did not run the transaction
+		return newMeter(tx.header.GasLimit)
+	}
+	gas := min(recorded.Gas, tx.header.GasLimit)
+	m := newMeter(gas * gasMargin)
+	if recorded.Code == "AG0420" {
+		m, gas = newMeter(0), tx.header.GasLimit
+	}
+	m.trusted = gas
+	return m
+}
