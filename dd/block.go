@@ -125,6 +125,9 @@ func Begin(genesis []byte, first SealedBlock) (State, error) {
 		return State{}, err
 	}
 	if string(data) != string(first.Data) {
+		if s.isFormat0(first) {
+			return State{}, fault.Format0("ledger " + ledger.Short())
+		}
 		return State{}, fault.New("AG0601", "take the directory from its producer, or from a copy that you trust", "directory block 0 of ledger %s does not follow from the genesis", ledger.Short())
 	}
 	var sl seals
@@ -138,6 +141,20 @@ func Begin(genesis []byte, first SealedBlock) (State, error) {
 		return State{}, fault.New("AG0601", "take the directory from its producer, or from a copy that you trust", "directory block 0 of ledger %s is not signed by the owner: %w", ledger.Short(), err)
 	}
 	return s, nil
+}
+
+// isFormat0 tells whether first is exactly the block 0 that format 0 derived from the genesis of s. It differs only in its state root.
+func (s State) isFormat0(first SealedBlock) bool {
+	h := s.block.Header
+	s, err := s.put([]record{{keyMember(s.Owner()), []uint64{0, 0, 1, 1}}}) // a member counted only readers, writers, producers and admins
+	if err == nil {
+		h.State, err = s.m.Format0Root()
+	}
+	if err != nil {
+		return false
+	}
+	data, err := h.encode()
+	return err == nil && string(data) == string(first.Data)
 }
 
 // nothing is an empty store, for states that are only in memory.

@@ -74,10 +74,10 @@ func verifyDirectoryFile(data []byte, ledger *objectstore.Hash) (rep Report, err
 	if err != nil {
 		return rep, err
 	}
-	if ledger != nil && *ledger != id {
+	s, err := DirectoryOf(f.Genesis, f.Directory, nil)
+	if ledger != nil && *ledger != id && !fault.Is(err, fault.Earlier) {
 		return rep, fmt.Errorf("it belongs to ledger %s, not to %s", id, *ledger)
 	}
-	s, err := DirectoryOf(f.Genesis, f.Directory, nil)
 	if err != nil {
 		return rep, err
 	}

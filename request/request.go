@@ -25,6 +25,9 @@ import (
 // Base64 (RFC 4648, with padding): docs/formats/request.md.
 const word = "aergo-request-v1 "
 
+// format0Words begin the lines of the files that format 0 had instead of requests.
+var format0Words = []string{"aergo-tx-v1", "aergo-op-v1", "aergo-proposal-v1", "aergo-partial-v1", "aergo-approval-v1"}
+
 // Kind is the kind of the bytes that a request asks others to sign.
 type Kind uint64
 
@@ -184,7 +187,9 @@ func Decode(file []byte) ([]Request, error) {
 			return nil, fault.New("AG0523", "Ask the author for a new file: aergo request -o FILE COMMAND…. To take the blocks of a bundle: aergo fetch FILE", "line %d is not a valid request: %w", n, err)
 		}
 		coded, ok := strings.CutPrefix(text, word)
-		if !ok {
+		if first, _, _ := strings.Cut(text, " "); slices.Contains(format0Words, first) {
+			return bad(fault.Format0(fmt.Sprintf("line %d of the file", n)))
+		} else if !ok {
 			return bad(fmt.Errorf("it does not begin with %q", word))
 		}
 		data, err := base64.StdEncoding.Strict().DecodeString(coded)

@@ -96,6 +96,8 @@ func verdict(failed error, full bool) string {
 		what = "THE VERIFICATION COULD NOT BE COMPLETED, because of trouble on this machine."
 	case fault.Is(failed, fault.Newer):
 		what = "THE LEDGER WAS NOT VERIFIED, because this program is too old for it."
+	case fault.Is(failed, fault.Earlier):
+		what = "THE LEDGER WAS NOT VERIFIED, because it is in an earlier format."
 	case fault.Trouble(failed):
 		what = "THIS COPY OF THE LEDGER IS DAMAGED."
 	}

@@ -33,12 +33,12 @@ type Error struct {
 // New makes an error from a code, what to do next (may be empty), and what happened. what
 // is a format; %w keeps a cause reachable. If an argument is trouble of this machine, the
 // error takes the code and the next step of that trouble. If an argument is an error of
-// Unknown, New returns that error, so that no caller calls newer data invalid.
+// Unknown or Format0, New returns that error, so that no caller calls such data invalid.
 func New(id, next, what string, args ...any) *Error {
 	e := fmt.Errorf(what, args...)
 	if t := troubleIn(e); t != nil {
 		id, next = t.id, t.next
-	} else if Is(e, Newer) {
+	} else if Is(e, Newer) || Is(e, Earlier) {
 		return Of(e)
 	}
 	return &Error{ID: id, What: e.Error(), Next: next, Err: e}
@@ -52,6 +52,15 @@ const Newer = "AG0611"
 func Unknown(what string, number any) error {
 	return New(Newer, "Upgrade the program that gave this error. If it is the newest version already, do not trust the data.",
 		"this was made by a newer version of aergo, and was not taken: %s %v is unknown here", what, number)
+}
+
+// Earlier is the code for data of format 0, which this version cannot read. The error accuses nobody.
+const Earlier = "AG0612"
+
+// Format0 returns the error for data of format 0, such as "the ledger in shop".
+func Format0(what string) error {
+	return New(Earlier, "Use the version of aergo that wrote it, commit 3b70cc67: see docs/how-to/upgrade.md. Nothing was changed.",
+		"%s is in format 0, an earlier format that this version cannot read", what)
 }
 
 func (e *Error) Error() string { return e.What }

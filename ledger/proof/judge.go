@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/council"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/format0"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -43,7 +44,7 @@ func Judge(data []byte, o Options) (Report, error) {
 			return Report{}, fault.New("AG0604", "Ask for a new one: aergo dd export -o FILE", "the directory is not valid: %w", err)
 		}
 		if _, ledger, err := dd.DecodeGenesis(f.Genesis); err != nil || ledger != rep.Ledger {
-			return Report{}, fault.New("AG0601", "Use the directory of the proof's ledger.", "the directory belongs to ledger %s, but the proof to %s", ledger.Short(), rep.Ledger.Short())
+			return Report{}, format0.Or(o.Directory, fault.New("AG0601", "Use the directory of the proof's ledger.", "the directory belongs to ledger %s, but the proof to %s", ledger.Short(), rep.Ledger.Short()))
 		}
 		if newest, err = dd.DirectoryOf(f.Genesis, f.Directory, nil); err != nil {
 			return Report{}, fault.New("AG0604", "Ask for a new one: aergo dd export -o FILE", "the directory is not valid: %w", err)

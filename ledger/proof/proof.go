@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/format0"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -217,7 +218,7 @@ func Verify(data []byte, ledger *objectstore.Hash) (Report, error) {
 func verifyProof(data []byte, ledger *objectstore.Hash) (Report, Proven, error) {
 	var rep Report
 	in := Proven{File: &ProofFile{}}
-	err := in.read(data, ledger, &rep)
+	err := format0.Or(data, in.read(data, ledger, &rep))
 	return rep, in, err
 }
 

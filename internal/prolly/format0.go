@@ -1,0 +1,47 @@
+package prolly
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// format0Group is the number of entries that format 0 hashed together, where format 1 hashes pairs.
+const format0Group = 8
+
+// Format0Root returns the root that format 0 gave the same entries. It reads the whole map, and serves to recognize data of that
+// format. Both formats divide the entries into the same nodes.
+func (m *Map) Format0Root() (objectstore.Hash, error) {
+	if m.IsEmpty() {
+		return m.id, nil
+	}
+	root, err := m.root()
+	if err != nil {
+		return objectstore.Hash{}, err
+	}
+	return m.format0ID(root)
+}
+
+func (m *Map) format0ID(n *node) (objectstore.Hash, error) {
+	var entries, groups []byte
+	for i, hash := range n.allHashes()[:n.count] {
+		if n.level > 0 {
+			kid, err := m.kid(n, i)
+			if err != nil {
+				return hash, err
+			}
+			id, err := m.format0ID(kid)
+			if err != nil {
+				return hash, err
+			}
+			_, idAndRows := n.value(i)
+			hash = hashEntry(n.level, n.appendKey(nil, i), append(id[:], idAndRows[len(id):]...))
+		}
+		entries = append(entries, hash[:]...)
+	}
+	for group := range slices.Chunk(entries, format0Group*objectstore.HashSize) {
+		hash := objectstore.Sum(objectstore.KindPair, group)
+		groups = append(groups, hash[:]...)
+	}
+	return nodeID(n.level, n.count, groups), nil
+}
