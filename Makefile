@@ -1,7 +1,7 @@
 # The longer jobs. A newcomer needs only: go test -timeout 30m ./...
 export CGO_ENABLED ?= 0
 
-.PHONY: build test race served judges evm languages starlark modules engines released freeze kills fuzz soak torture sabotage services corpus cross bench scale release newcomer abroad ci
+.PHONY: build test race served judges evm languages starlark modules engines released freeze other-sqlite kills fuzz soak torture sabotage services corpus cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -76,6 +76,13 @@ freeze: ## records what a new release promises: make freeze RELEASE=1.1 COMMIT=H
 	c=$$(git rev-parse --verify '$(COMMIT)^{commit}') && $(MAKE) $(COMMITS)/$$c/bin/aergo && \
 	  AERGO_FREEZE=$(COMMITS)/$$c AERGO_RELEASE='$(RELEASE)' go test -count=1 -run TestRecordRelease $(FROZEN)
 	go test -count=1 $(FROZEN)
+
+OTHER_SQLITE ?= v1.60.1
+other-sqlite: ## builds the command with another SQLite, which must make no block and accuse no ledger; the first build takes minutes
+	mkdir -p bin && cp go.mod bin/other-sqlite.mod && cp go.sum bin/other-sqlite.sum
+	go mod edit -replace modernc.org/sqlite=modernc.org/sqlite@$(OTHER_SQLITE) bin/other-sqlite.mod
+	go build -mod=mod -modfile bin/other-sqlite.mod -o bin/aergo-other-sqlite ./cmd/aergo
+	AERGO_OTHER_SQLITE=$(CURDIR)/bin/aergo-other-sqlite go test -count=1 -run TestAnotherSQLite -v $(FROZEN)
 
 KILLS ?= 1000
 kills: ## the machine that writes to an S3 engine is killed and replaced, KILLS times

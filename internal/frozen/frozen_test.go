@@ -111,7 +111,7 @@ func (s shell) start(ctx context.Context, line string, stdout, stderr io.Writer)
 		return cli.Run(ctx, args, strings.NewReader(""), stdout, stderr, s.env)
 	}
 	cmd := exec.CommandContext(ctx, s.program, args[1:]...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), "AERGO_KEY=", "AERGO_KEYS="+s.env("AERGO_KEYS")), stdout, stderr
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), asProgram+"=1", "AERGO_KEY=", "AERGO_KEYS="+s.env("AERGO_KEYS")), stdout, stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		fmt.Fprintln(stderr, err)

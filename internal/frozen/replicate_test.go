@@ -46,7 +46,7 @@ func replicate(first, second shell) {
 
 	// A server: clone, pull, and push of a request and of a branch
 	server := first.daemon("-C shop serve")
-	second.ok("clone " + server.url + " copy --key bob-new --verify full --ledger " + id)
+	second.ok("clone " + server.url + "/shop copy --key bob-new --verify full --ledger " + id)
 	second.ok("-C copy cat /paper.txt", "We pay 100.\n")
 	first.ok("-C shop call shop.add_item sku=rum price=900 stock=9")
 	second.ok("-C copy pull --verify full")
