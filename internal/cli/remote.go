@@ -23,6 +23,7 @@ type remote struct {
 	Followed bool   `json:"followed,omitempty"` // aergo follow keeps the two copies in sync
 
 	member bool // not in the file: one of the user's other machines, which perhaps lacks the ledger
+	chosen bool // not in the file: the user has chosen to follow it, so it is no peer from the directory
 }
 
 // usualRemote is the name of the copy from which a clone was made.
@@ -126,7 +127,7 @@ func (a *app) remoteSet(c *ucli.Context, _ *repo.Repository) error {
 		return err
 	}
 	a.done("%s is %s", name, clean(address))
-	return nil
+	return a.document(now)
 }
 
 func (a *app) remoteRemove(c *ucli.Context, _ *repo.Repository) error {

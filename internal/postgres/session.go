@@ -340,7 +340,7 @@ var states = map[string]string{
 	"AG0131": "25P01", "AG0132": "3B001", "AG0133": "25P02", "AG0134": "0A000", "AG0135": "40003",
 	"AG0106": "42601", "AG0107": "25006", "AG0203": "42P01", "AG0222": "42883", "AG0305": "42703", "AG0403": "22023", "AG0402": "42501",
 	"AG0410": "P0001", "AG0411": "23514", "AG0412": "23505", "AG0413": "23502", "AG0414": "23503", "AG0444": "40001", "AG0445": "0A000",
-	"AG0808": "40003", "AG0809": "57P03",
+	"AG0570": "53400", "AG0571": "53000", "AG0808": "40003", "AG0809": "57P03",
 	"AG01": "22023", "AG02": "3D000", "AG03": "42000", "AG04": "22000", "AG05": "42501", "AG07": "55000", "AG09": "58000",
 }
 
@@ -354,7 +354,7 @@ func (c *session) fail(err error) {
 		e.Detail = "What was written before this error is committed, and is not rolled back."
 	}
 	if f := fault.Public(err); f != nil {
-		e.Message, e.Hint = f.ID+" "+f.What, f.Next
+		e.Message, e.Hint = f.ID+" "+f.What, hintOf(f)
 		if e.Code = states[f.ID]; e.Code == "" {
 			e.Code = states[f.ID[:4]]
 		}
