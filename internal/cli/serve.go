@@ -282,8 +282,13 @@ func (s *serving) options() sync.Options {
 		Server: s.pin(),
 		Named:  s.named(),
 		Ending: s.ending,
-		Failed: func(place string, err error) { s.log.Error("an answer was cut", "place", place, "error", err) },
+		Failed: s.logFailure,
 	}
+}
+
+// logFailure logs an internal error of a request.
+func (s *serving) logFailure(place string, err error) {
+	s.log.Error("an answer was cut", "place", place, "error", err)
 }
 
 // one is a repository that is served alone.
@@ -427,7 +432,7 @@ func (s *serving) run(what served, socket *server.Socket) error {
 	s.ending = ending
 	s.failed = make(chan error, 3)
 	admit := what.gateway(s)
-	admit.Certificate, admit.Ending, admit.Failed = s.cert, ending.Done(), s.options().Failed
+	admit.Certificate, admit.Ending, admit.Failed = s.cert, ending.Done(), s.logFailure
 	s.gateway = gateway.New(admit)
 	if s.web != nil {
 		s.web.Handler, s.web.Healthy = what.handler(s), s.healthOf(what)
