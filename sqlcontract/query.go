@@ -110,11 +110,8 @@ func (o *opening) connect(names []string) error {
 }
 
 func (o *opening) openNew() (err error) {
-	if o.conn, err = sqlite.Open(":memory:", sqlite.Options{NoPreupdate: true}); err == nil {
+	if o.conn, err = sqlite.Open(":memory:", sqlite.Options{NoPreupdate: true, BoundTemporary: true}); err == nil {
 		err = sqlfunc.Files(o.conn)
-	}
-	if err == nil {
-		err = o.conn.Exec("PRAGMA temp_store=FILE") // a large sort goes to a temporary file
 	}
 	if err != nil {
 		return fmt.Errorf("opening a query: %w", err)
@@ -301,8 +298,9 @@ func bindQuery(st *sqlite.Stmt, args []any) error {
 		return wrong
 	}
 	bound := make([]bool, len(args)+1)
+	numbered := numberedParameters(st)
 	for i, v := range args {
-		at := i + 1
+		at := cmp.Or(numbered[i+1], i+1)
 		if named, ok := v.(Named); ok {
 			v, at = named.Value, 0
 			for _, sigil := range []string{":", "@", "$"} {

@@ -19,14 +19,16 @@ import (
 const module = "github.com/aergo-git/aergo-git/"
 
 // allowed lists, for each package, the packages of ours that it may import.
-// internal/fault, internal/durable and internal/lists are open to all. A package that is not listed fails the test:
+// internal/fault, internal/durable, internal/health, internal/jsontext and internal/lists are open to all. A package that is not listed fails the test:
 // a new room gets its place here first.
 var allowed = map[string]string{
 	"internal/fault":         "",
 	"internal/fair":          "",
 	"internal/durable":       "",
+	"internal/health":        "",
 	"internal/wake":          "",
 	"internal/lists":         "",
+	"internal/jsontext":      "",
 	"internal/seed":          "",
 	"internal/wire":          "",
 	"internal/consensus":     "",
@@ -39,6 +41,7 @@ var allowed = map[string]string{
 	"internal/sqlite":        "",
 	"internal/wasm":          "",
 	"internal/function":      "internal/wasm",
+	"internal/sqltype":       "internal/aergosql",
 	"internal/aergosql":      "",
 	"internal/sqlfunc":       "internal/sqlite",
 	"internal/ledgertest":    "internal/sign",
@@ -54,19 +57,21 @@ var allowed = map[string]string{
 	"ledger":                 "states merge sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
 	"internal/council":       "internal/consensus ledger dd branch objectstore internal/sign internal/wire",
 	"ledger/audit":           "internal/evm internal/council request ledger merge sqlcontract dd branch internal/prolly objectstore internal/wire",
-	"ledger/proof":           "internal/foreign files internal/council internal/consensus ledger sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
+	"internal/format0":       "dd",
+	"ledger/proof":           "internal/format0 internal/foreign files internal/council internal/consensus ledger sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
 	"ledger/history":         "ledger sqlcontract dd branch internal/prolly objectstore internal/wire",
 	"ledger/change":          "ledger sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
 	"sync":                   "dd branch objectstore internal/fair internal/sign internal/wire",
 	"request":                "ledger merge sqlcontract dd branch objectstore internal/fair internal/sign internal/wire",
 	"internal/seat":          "internal/council internal/consensus internal/evm internal/fair internal/wake sync request ledger/audit ledger sqlcontract dd branch objectstore internal/wire",
-	"repo":                   "files internal/seat internal/evm internal/council internal/wake internal/fair sync request ledger/change ledger/history ledger/proof ledger/audit ledger keys states merge sqlcontract dd branch internal/prolly objectstore internal/sign internal/aergosql internal/wire",
+	"repo":                   "internal/format0 files internal/seat internal/evm internal/council internal/wake internal/fair sync request ledger/change ledger/history ledger/proof ledger/audit ledger keys states merge sqlcontract dd branch internal/prolly objectstore internal/sign internal/aergosql internal/wire",
 	"aergofs":                "repo request ledger files sqlcontract internal/aergosql",
 	"internal/bridge":        "repo sync ledger/proof ledger sqlcontract objectstore",
 	"internal/sqltest":       "internal/foreign internal/prolly internal/sign internal/wire branch repo keys dd sqlcontract objectstore internal/aergosql",
 	"internal/csvfile":       "",
 	"internal/importer":      "internal/csvfile repo sqlcontract internal/aergosql internal/sqlite",
-	"sqldriver":              "repo sqlcontract keys",
+	"internal/sqlsession":    "repo sqlcontract objectstore internal/aergosql",
+	"sqldriver":              "internal/sqlsession repo sqlcontract keys",
 	"internal/record":        "repo request ledger/proof ledger/audit ledger sqlcontract dd objectstore",
 	"internal/token":         "",
 	"internal/hook":          "",
@@ -75,7 +80,7 @@ var allowed = map[string]string{
 	"internal/gateway":       "internal/preview internal/token internal/fair repo sync request ledger sqlcontract keys branch objectstore",
 	"internal/logintest":     "",
 	"internal/login":         "internal/token repo keys dd objectstore",
-	"internal/postgres":      "internal/gateway internal/preview internal/token internal/fair internal/record internal/sqlfunc internal/aergosql internal/sqlite repo request ledger sqlcontract keys branch objectstore",
+	"internal/postgres":      "internal/sqltype ledger/history internal/sqlsession internal/gateway internal/preview internal/token internal/fair internal/record internal/sqlfunc internal/aergosql internal/sqlite repo request ledger sqlcontract keys branch objectstore",
 	"internal/members":       "sync objectstore internal/fair internal/sign internal/wire",
 	"internal/server":        "internal/fair",
 	"internal/api":           "internal/gateway internal/council internal/preview internal/fair internal/record repo sync request ledger/proof ledger sqlcontract keys dd objectstore internal/sign",
@@ -150,7 +155,7 @@ func TestImportDirection(t *testing.T) {
 			t.Errorf("package %s has no place in the house yet: add it to allowed", pkg)
 			continue
 		}
-		may := map[string]bool{"internal/fault": true, "internal/durable": true, "internal/lists": true}
+		may := map[string]bool{"internal/fault": true, "internal/durable": true, "internal/health": true, "internal/jsontext": true, "internal/lists": true}
 		for _, p := range strings.Fields(rule) {
 			may[p] = true
 		}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -44,7 +45,7 @@ func (v *visit) write(w http.ResponseWriter, p page, err error) {
 	case v.format == ".csv":
 		var lines string
 		kind = "text/csv; charset=utf-8; header=present"
-		lines, err = csvOf(p.list)
+		lines, err = v.csvOf(p.list)
 		text.WriteString(lines)
 	case v.format == ".proof" && p.proof != nil:
 		var data []byte
@@ -99,6 +100,7 @@ func awaitBeat(began time.Time) {
 func (v *visit) problem(text *bytes.Buffer, kind *string, p page, err error) int {
 	refusal := v.Refuse(v.Place+v.Path, gateway.Client{}, err)
 	status, why := refusal.Status, record.Problem(refusal.Fault)
+	why.Next = fault.ForProtocol(why.Next, nil)
 	switch status {
 	case http.StatusUnauthorized: // a browser would ask for a password
 		status = http.StatusForbidden
