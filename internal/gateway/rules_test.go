@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/token"
 	"github.com/aergo-git/aergo-git/internal/gateway"
+	"github.com/aergo-git/aergo-git/internal/token"
 )
 
 // TestAccessRules runs each rule of access against each protocol. All clients are connected before the rule takes effect.
@@ -182,7 +182,7 @@ func (f follower) writers() map[string]func(context.Context, user, string) error
 		"aergo call":       command(func(sku string) []string { return []string{"call", "shop.sell", "sku=" + sku} }),
 		"aergo sql":        command(func(sku string) []string { return []string{"sql", "CALL shop.sell('" + sku + "')"} }),
 		"aergo put":        command(func(sku string) []string { return []string{"put", f.file("paper"), "/" + sku} }),
-		"aergo call --csv": command(func(sku string) []string { return []string{"call", "shop.sell", "--csv", f.file("sku\n"+sku+"\n")} }),
+		"aergo call --csv": command(func(sku string) []string { return []string{"call", "shop.sell", "--csv", f.file("sku\n" + sku + "\n")} }),
 		"HTTP":             writeByHTTP(f.server, f.till),
 		"HTTP, signed":     writeSigned(f.server, f.till),
 		"SQL":              writeBySQL(f.server, f.till),
