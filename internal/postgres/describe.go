@@ -181,6 +181,8 @@ func (c *session) parameters(w wordList, told []uint32) ([]uint32, error) {
 		w = w[at+1:]
 	case w.aboutBranches():
 		w = slices.Concat(words("SELECT"), w[5:len(w)-1])
+	case !w.hasData():
+		return nil, &sqlError{"42601", "only a query, INSERT, UPDATE, DELETE or CALL can have parameters", ""}
 	}
 	list, types := make([]uint32, n), make([]sqltype.Type, n)
 	for i, typ := range told[:min(n, len(told))] {
