@@ -19,7 +19,7 @@ import (
 const module = "github.com/aergo-git/aergo-git/"
 
 // allowed lists, for each package, the packages of ours that it may import.
-// internal/fault, internal/durable, internal/health and internal/lists are open to all. A package that is not listed fails the test:
+// internal/fault, internal/durable, internal/health, internal/jsontext and internal/lists are open to all. A package that is not listed fails the test:
 // a new room gets its place here first.
 var allowed = map[string]string{
 	"internal/fault":         "",
@@ -28,6 +28,7 @@ var allowed = map[string]string{
 	"internal/health":        "",
 	"internal/wake":          "",
 	"internal/lists":         "",
+	"internal/jsontext":      "",
 	"internal/seed":          "",
 	"internal/wire":          "",
 	"internal/consensus":     "",
@@ -56,13 +57,14 @@ var allowed = map[string]string{
 	"ledger":                 "states merge sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
 	"internal/council":       "internal/consensus ledger dd branch objectstore internal/sign internal/wire",
 	"ledger/audit":           "internal/evm internal/council request ledger merge sqlcontract dd branch internal/prolly objectstore internal/wire",
-	"ledger/proof":           "internal/foreign files internal/council internal/consensus ledger sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
+	"internal/format0":       "dd",
+	"ledger/proof":           "internal/format0 internal/foreign files internal/council internal/consensus ledger sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
 	"ledger/history":         "ledger sqlcontract dd branch internal/prolly objectstore internal/wire",
 	"ledger/change":          "ledger sqlcontract dd branch internal/prolly objectstore internal/sign internal/wire",
 	"sync":                   "dd branch objectstore internal/fair internal/sign internal/wire",
 	"request":                "ledger merge sqlcontract dd branch objectstore internal/fair internal/sign internal/wire",
 	"internal/seat":          "internal/council internal/consensus internal/evm internal/fair internal/wake sync request ledger/audit ledger sqlcontract dd branch objectstore internal/wire",
-	"repo":                   "files internal/seat internal/evm internal/council internal/wake internal/fair sync request ledger/change ledger/history ledger/proof ledger/audit ledger keys states merge sqlcontract dd branch internal/prolly objectstore internal/sign internal/aergosql internal/wire",
+	"repo":                   "internal/format0 files internal/seat internal/evm internal/council internal/wake internal/fair sync request ledger/change ledger/history ledger/proof ledger/audit ledger keys states merge sqlcontract dd branch internal/prolly objectstore internal/sign internal/aergosql internal/wire",
 	"aergofs":                "repo request ledger files sqlcontract internal/aergosql",
 	"internal/bridge":        "repo sync ledger/proof ledger sqlcontract objectstore",
 	"internal/sqltest":       "internal/foreign internal/prolly internal/sign internal/wire branch repo keys dd sqlcontract objectstore internal/aergosql",
@@ -153,7 +155,7 @@ func TestImportDirection(t *testing.T) {
 			t.Errorf("package %s has no place in the house yet: add it to allowed", pkg)
 			continue
 		}
-		may := map[string]bool{"internal/fault": true, "internal/durable": true, "internal/health": true, "internal/lists": true}
+		may := map[string]bool{"internal/fault": true, "internal/durable": true, "internal/health": true, "internal/jsontext": true, "internal/lists": true}
 		for _, p := range strings.Fields(rule) {
 			may[p] = true
 		}
