@@ -264,15 +264,6 @@ func (w wordList) decl() string {
 	return ""
 }
 
-// before gives the expression that ends before i.
-func (w wordList) before(i int) wordList {
-	from := i
-	for from > 0 && !keyword[w.upper(from-1)] && !w.op(from-1, ",") && !w.op(from-1, "(") {
-		from = w.operand(from)
-	}
-	return w[from:i]
-}
-
 // maxRewriting is how many words may be moved to rewrite a statement. Each replacement moves all words after it.
 const maxRewriting = 20_000_000
 
@@ -472,22 +463,6 @@ func members(array string) string {
 		}
 	}
 	return strings.Join(list, ", ")
-}
-
-// target returns the table that an INSERT, UPDATE or DELETE writes, with its contract if the statement names one.
-func (w wordList) target() wordList {
-	at := 1 + slices.IndexFunc(w, func(x word) bool { return x.is("INSERT") || x.is("UPDATE") || x.is("DELETE") })
-	if w.upper(at) == "OR" { // IGNORE
-		at += 2
-	}
-	if w.upper(at) == "INTO" || w.upper(at) == "FROM" {
-		at++
-	}
-	end := at + 1
-	if w.op(end, ".") {
-		end += 2
-	}
-	return w[min(at, len(w)):min(end, len(w))]
 }
 
 // arrays writes the quotes in an array as those of CSV.
