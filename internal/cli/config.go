@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/BurntSushi/toml"
 	ucli "github.com/urfave/cli/v2"
@@ -143,6 +144,9 @@ func (a *app) config(c *ucli.Context) error {
 			return nil
 		}
 		a.put(x, c.Args().Get(1))
+		if !utf8.ValidString(*x.value) {
+			return usage("AG0113", "", "the value %q is not UTF-8, so the configuration cannot store it", *x.value)
+		}
 		if err := durable.Replace(inRepository(dir, configFile), []byte(s.text()), 0o644); err != nil {
 			return fault.New("AG0220", "", "the configuration cannot be written: %w", err)
 		}

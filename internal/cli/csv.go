@@ -86,13 +86,25 @@ func (a *app) csvLines(c *ucli.Context, r *repo.Repository, in io.Reader, reread
 		if err != nil {
 			return 0, nil, err
 		}
-		if len(record.Fields) != len(head) {
-			return int(record.Line), []byte(strings.Join(record.Fields, string(records.Comma))), fault.New("AG0491", "",
-				"the line has %s, but the first line has %d", plural(len(record.Fields), "field"), len(head))
+		if err := checkLine(record, head); err != nil {
+			return int(record.Line), []byte(strings.Join(record.Fields, string(records.Comma))), err
 		}
 		line, err := json.Marshal(t.line(record))
 		return int(record.Line), line, err
 	}, unused, nil
+}
+
+// checkLine refuses a line that is no row of the table.
+func checkLine(record *csvfile.Record, head []string) error {
+	switch {
+	case len(record.Fields) != len(head):
+		return fault.New("AG0491", "", "the line has %s, but the first line has %d", plural(len(record.Fields), "field"), len(head))
+	case !slices.Contains(record.Null, false):
+		return fault.New("AG0491", "", "all fields of the line are empty")
+	case len(head) > 1 && slices.Equal(record.Fields, head):
+		return fault.New("AG0491", "", "the line repeats the names of the columns")
+	}
+	return nil
 }
 
 // readUTF8 reads the next record, and refuses one that is not UTF-8.

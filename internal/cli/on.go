@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	ucli "github.com/urfave/cli/v2"
 
@@ -148,6 +149,9 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 		}
 		if h.Folder, err = filepath.Abs(a.here(".")); err != nil {
 			return h, err
+		}
+		if line := h.Folder + ": " + strings.Join(h.Program, " "); !utf8.ValidString(line) {
+			return h, usage("AG0113", "", "a hook can store only a folder and a command in UTF-8, not %q", line)
 		}
 		path := target[0] // a name alone is looked up in PATH
 		if filepath.Base(path) != path && !filepath.IsAbs(path) {
