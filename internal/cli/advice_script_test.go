@@ -6,12 +6,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -39,18 +39,28 @@ func mainLoggingErrors() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop)
-	copied, err := os.CreateTemp("", "stderr") // unlike a buffer, a file takes concurrent writes
-	if err != nil {
-		Main()
-	}
-	status := Run(ctx, os.Args, os.Stdin, os.Stdout, io.MultiWriter(os.Stderr, copied), os.Getenv)
-	stderr, err := os.ReadFile(copied.Name())
-	if err = errors.Join(err, copied.Close(), os.Remove(copied.Name())); err == nil && status != 0 {
+	stderr := &copiedStderr{}
+	status := Run(ctx, os.Args, os.Stdin, os.Stdout, stderr, os.Getenv)
+	stderr.mu.Lock() // until the process ends
+	if status != 0 {
 		if f, err := os.OpenFile(log, os.O_APPEND|os.O_WRONLY, 0); err == nil { // the file is gone after the end of the script
-			_ = json.NewEncoder(f).Encode(failedCommand{os.Args[1:], string(stderr)})
+			_ = json.NewEncoder(f).Encode(failedCommand{os.Args[1:], stderr.text.String()})
 		}
 	}
 	os.Exit(status)
+}
+
+// copiedStderr writes to standard error, and keeps a copy.
+type copiedStderr struct {
+	mu   sync.Mutex // a server writes from several goroutines
+	text strings.Builder
+}
+
+func (c *copiedStderr) Write(p []byte) (int, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.text.Write(p)
+	return os.Stderr.Write(p)
 }
 
 // watchAdvice makes a script fail at its end if one of its errors has advised what the command line does not accept.

@@ -104,7 +104,7 @@ func peerAddresses(r *repo.Repository, given []string) ([]string, error) {
 	for i, text := range given {
 		address, about, _ := strings.Cut(text, "#")
 		if strings.HasPrefix(address, "http://") {
-			return nil, usage("AG0102", "A server that listens on more than localhost prints an https address: aergo serve --listen :PORT",
+			return nil, usage("AG0102", "write it like https://ledger.example.org:7070/shop. A server prints such an address if it listens on more than localhost: aergo serve --listen :PORT",
 				"%q is not a valid address of a peer, because peers connect to each other only with https", address)
 		}
 		if id, _, _ := strings.Cut(about, "."); id != "" && id != r.Ledger().ID().String() {
