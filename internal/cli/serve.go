@@ -28,6 +28,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/gateway"
 	"github.com/aergo-git/aergo-git/internal/gitgate"
+	"github.com/aergo-git/aergo-git/internal/health"
 	"github.com/aergo-git/aergo-git/internal/hook"
 	"github.com/aergo-git/aergo-git/internal/login"
 	"github.com/aergo-git/aergo-git/internal/members"
@@ -71,6 +72,7 @@ type serving struct {
 	set     settings
 	log     *slog.Logger
 	metrics *server.Metrics
+	health  *health.Board     // the problems of background work
 	dir     string            // the served folder
 	cert    *x509.Certificate // certificate that clients recognize by its key; nil if a known authority has signed the certificate, or a proxy has it
 	web     *server.Web       // nil if the server does not listen
@@ -142,6 +144,7 @@ func (a *app) serving(dir string, set settings) *serving {
 	if a.json {
 		s.log = slog.New(slog.NewJSONHandler(a.err, nil))
 	}
+	s.health = &health.Board{Log: s.log}
 	return s
 }
 
@@ -348,24 +351,21 @@ func (o one) work(ctx context.Context, s *serving) {
 		follows.Go(func() { o.door.Run(ctx) })
 	}
 	if s.sql != nil {
-		follows.Go(func() {
-			if err := o.serveSQL(ctx, s); err != nil {
-				s.log.Error("tools for PostgreSQL get no answers", "error", err)
-			}
-		})
+		follows.Go(func() { s.health.Report(sqlTask, o.serveSQL(ctx, s)) })
 	}
 	if s.git != nil {
 		follows.Go(func() { o.signTags(ctx, s) })
 	}
 	follows.Go(func() { o.watchDisk(ctx, s) })
+	follows.Go(func() { o.watchHealth(ctx, s) })
+	follows.Go(func() { o.retryFailed(ctx) })
 	follows.Go(func() { o.sweep(ctx, s) })
 	follows.Go(func() {
 		key := o.key
 		if s.web == nil { // nobody can fetch here, so the user can still undo blocks
 			key = nil
 		}
-		trouble := func(err error) { s.log.Warn("this copy does not follow its store", "error", err) }
-		if err := o.Node(key).FollowBucket(ctx, trouble); err != nil {
+		if err := o.Node(key).FollowBucket(ctx, nil); err != nil { // watchHealth reports the other errors
 			s.failed <- err
 		}
 	})
@@ -410,6 +410,7 @@ func (s *serving) serveSQL(ctx context.Context, opts postgres.Options) error {
 
 func (o one) run(ctx context.Context, s *serving, l *server.Link, signals <-chan os.Signal) int {
 	f := far{repo: o.With(repo.Options{Await: o.served(s).Await}), curl: o.curl, sql: s.sqlAddress(), follows: o.follows, hooks: o.hooks.Look, copies: s.copies}
+	f.problems = health.Of(s.health.Err())
 	if s.web != nil {
 		f.address = s.address(o.place, o.Ledger().ID())
 	}
@@ -429,7 +430,7 @@ func (s *serving) run(what served, socket *server.Socket) error {
 	admit.Certificate, admit.Ending, admit.Failed = s.cert, ending.Done(), s.options().Failed
 	s.gateway = gateway.New(admit)
 	if s.web != nil {
-		s.web.Handler, s.web.Healthy = what.handler(s), what.healthy
+		s.web.Handler, s.web.Healthy = what.handler(s), s.healthOf(what)
 		go func() { s.failed <- s.web.Serve(s.at) }()
 	}
 	if at := s.set.Serve.Metrics; at != "" {
@@ -497,15 +498,6 @@ func (s *serving) run(what served, socket *server.Socket) error {
 }
 
 func (o one) close(a *app) error { return a.close() }
-
-// healthy checks that the ledger is readable, and also writable unless another machine is its writer.
-func (o one) healthy() error {
-	if err := o.Ledger().Store().Writable(); err != nil && !fault.Is(err, "AG0910") {
-		return err
-	}
-	_, err := o.Ledger().Resolve("")
-	return err
-}
 
 type servingJSON struct {
 	Ledger string `json:"ledger,omitempty"`
