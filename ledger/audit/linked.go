@@ -19,5 +19,5 @@ func undecided(b branch.Block, err error) error {
 		return err
 	}
 	return fault.Mark(fmt.Errorf("block %s was not checked: its results differ here, but %s, and may compute other rows", b.ID.Short(), other.What),
-		"AG0941", other.Next+" To replicate the ledger without executing it, add --verify state.")
+		"AG0941", other.Next+" To replicate the ledger without executing it, add --verify state to aergo clone or aergo fetch.")
 }
