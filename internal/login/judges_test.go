@@ -183,7 +183,8 @@ func TestJudges(t *testing.T) {
 		o.wants("laptop")
 		change("cn=reader,", "userPassword", "reader")
 		o.starts(c, o.Dir, o.Repository)
-		again("writer on eu/*")
+		o.must(o.Again(ctx))
+		o.wants("laptop", "writer on eu/*")
 	}
 	// A directory that cannot be reached revokes nothing yet.
 	trouble := func(c Config) {

@@ -71,12 +71,25 @@ func (d *directory) again(ctx context.Context, p *person) error {
 	if err != nil {
 		return err
 	}
-	if is == nil || left(is) {
+	if is == nil {
+		return cmp.Or(d.seesPeople(c), errGone)
+	}
+	if left(is) {
 		return errGone
 	}
 	now, err := d.read(c, is)
 	p.groups = now.groups
 	return err
+}
+
+// seesPeople fails if the reader account finds no user at all. LDAP reports an unreadable entry as missing, so the operator has to
+// learn that the reader may have lost its rights.
+func (d *directory) seesPeople(c *ldap.Conn) error {
+	found, err := c.Search(ldap.NewSearchRequest(d.People, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, 1, 0, false, "(|(uid=*)(sAMAccountName=*))", []string{"1.1"}, nil))
+	if ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded) || err == nil && len(found.Entries) > 0 {
+		return nil
+	}
+	return refusal{cmp.Or(err, fmt.Errorf("%s finds no user below %s", d.Reader, d.People))}
 }
 
 // connect returns a connection that is bound as the reader. Only connections to this machine may be unencrypted.
