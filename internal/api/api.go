@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"maps"
 	"net/http"
@@ -154,7 +153,7 @@ func config() huma.Config {
 	c.CreateHooks = nil // no "$schema" in each answer
 	c.DocsPath, c.SchemasPath, c.OpenAPIPath = "", "", ""
 	c.RejectUnknownQueryParameters = true
-	json := huma.Format{Marshal: record.Write, Unmarshal: json.Unmarshal}
+	json := huma.Format{Marshal: record.Write, Unmarshal: unmarshal}
 	c.Formats = map[string]huma.Format{
 		"application/json":                  json,
 		"application/x-www-form-urlencoded": json, // the default content type of curl -d
@@ -218,7 +217,7 @@ func (c *call) problem(err error) *problem {
 	}
 	r := c.gateway.Refuse(c.path, c.client, err)
 	f := r.Fault
-	return &problem{status: r.Status, after: r.RetryAfter, Code: f.ID, What: f.Error(), Next: cmp.Or(f.Next, "To learn more about the error: aergo explain "+f.ID)}
+	return &problem{status: r.Status, after: r.RetryAfter, Code: f.ID, What: f.Error(), Next: adviceOf(f)}
 }
 
 func writeError(w http.ResponseWriter, p *problem) {

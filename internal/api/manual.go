@@ -9,7 +9,7 @@ INTEGER is a number of 64 bits. JavaScript reads it exactly up to 2^53; for larg
 
 The log comes in pages: an answer with the field next has more, and you get them with page=NEXT. A query and a diff give all their rows in one answer, each on a line of its own, even a million. The server sends them as it finds them, so a program can read them line by line. If something fails on the way, the connection breaks.
 
-You can send 1 MB of JSON, or 2 MB of signed requests, at once. Members of the ledger who use a token or a key can send 32 MB of requests. The server runs 8 operations of one address at a time, and the next ones wait. Signed requests and calls do not wait for them.
+You can send 1 MB of JSON, or 2 MB of signed requests, at once. Members of the ledger who use a token or a key can send 32 MB of requests. The server runs 16 operations of one address at a time, over all protocols together, and the next ones wait. Signed requests and calls do not wait for them.
 
 Who reads a public ledger needs no name. Otherwise use a token, with curl -u NAME:SECRET; the clients for Python and JavaScript use a key. What you may not read looks as if it did not exist.
 
@@ -43,7 +43,7 @@ var manual = map[string]entry{
 	"query": {"Read", `curl URL/query -d '{"sql": "SELECT * FROM TABLE WHERE COLUMN = ?1", "params": [VALUE]}'`,
 		"A query may also read log(), txs(), events(), history(), blame() and diff(), which tell how the rows came about. For pages, end the query with LIMIT 100 OFFSET 200, and send the block of the first answer as at: so all pages are of one block."},
 	"query-table": {"Read", `curl -G URL/query --data-urlencode 'sql=SELECT * FROM TABLE' -d format=csv`,
-		"A table of a million rows goes straight into a spreadsheet, DuckDB or pandas. In CSV an empty field is NULL, and \"\" the empty text. With one column, NULL is an empty line: pandas needs skip_blank_lines=False."},
+		"A table of a million rows goes straight into a spreadsheet, DuckDB or pandas. In CSV an empty field is NULL, and \"\" the empty text. With one column, NULL is an empty line: pandas needs skip_blank_lines=False. A text that a spreadsheet would run as a formula gets a leading apostrophe; programs add raw=1 to get it unchanged."},
 	"events": {"Follow", `curl -N 'URL/events?since=0'`,
 		"Server-sent events: one message for each block, with the block as its id. Store the id together with what you make of a message, and you get each event once, also after a restart. After an undo or a rebase, one message leads to the new head. A host of many ledgers has no streams."},
 	"submit": {"Write", `curl --data-binary @requests.txt URL/transactions`,

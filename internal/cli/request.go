@@ -80,6 +80,9 @@ func (a *app) makeRequest(r *repo.Repository, what repo.Matter) (request.Status,
 	if err != nil {
 		return request.Status{}, err
 	}
+	if _, ok := what.(repo.Call); ok {
+		r = r.Ahead() // the call will wait, so it must record what it relies on
+	}
 	return r.Ask(a.ctx, key, what, as)
 }
 
@@ -106,6 +109,7 @@ func (a *app) asks() (key crypto.Signer, as objectstore.Account, err error) {
 // leave writes requests to a file or stores them, and prints who must act next.
 func (a *app) leave(r *repo.Repository, out string, list ...request.Status) (err error) {
 	text, ready := "", true
+	a.requested = true
 	for i, st := range list {
 		if out == "" {
 			list[i], err = r.Keep(st.Request)

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/format0"
 	"github.com/aergo-git/aergo-git/internal/prolly"
 	"github.com/aergo-git/aergo-git/internal/wire"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -201,7 +202,7 @@ func addHeaders(r *ledger.Ledger, p *ProofFile, head, at objectstore.Hash) (bran
 			return b, nil
 		}
 		if len(p.Headers) == maxChain {
-			return b, fault.New("AG0704", "Create a branch at the block (aergo branch NAME REV), switch to it, and make the proof there.", "block %s is more than %d blocks older than the head", at.Short(), maxChain)
+			return b, fault.New("AG0704", "Make the proof on a registered branch that ends at the block; the proof then names that branch: aergo branch NAME "+at.Short()+" && aergo branch --register NAME && aergo switch NAME", "block %s is more than %d blocks older than the head", at.Short(), maxChain)
 		}
 		head = ledger.ParentOf(b)
 	}
@@ -217,7 +218,7 @@ func Verify(data []byte, ledger *objectstore.Hash) (Report, error) {
 func verifyProof(data []byte, ledger *objectstore.Hash) (Report, Proven, error) {
 	var rep Report
 	in := Proven{File: &ProofFile{}}
-	err := in.read(data, ledger, &rep)
+	err := format0.Or(data, in.read(data, ledger, &rep))
 	return rep, in, err
 }
 
