@@ -57,6 +57,9 @@ func (s *serving) doors(copies *sync.Server, follows *following, door *login.Doo
 // named returns sync.Options.Named. The server has the port that it prints. It has the host name that it prints or, without --address, those
 // of its certificate. A wildcard does not count, because it also stands for the servers of others.
 func (s *serving) named() func(*url.URL) bool {
+	if s.web == nil { // the server does not listen, so it has no URL
+		return nil
+	}
 	own, err := url.Parse(s.url())
 	if err != nil || own.Scheme == "http" {
 		return nil
