@@ -20,6 +20,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/fair"
@@ -36,7 +37,7 @@ type Web struct {
 	Log     *slog.Logger
 	Metrics *Metrics
 
-	server *http.Server
+	made atomic.Pointer[http.Server] // see server
 }
 
 const (
@@ -63,18 +64,25 @@ func (w *Web) Serve(l net.Listener) error {
 		_, _ = out.Write([]byte("ok\n"))
 	})
 	mux.Handle("/", w.Handler)
-	w.server = &http.Server{
-		Handler: w.watched(mux), ReadHeaderTimeout: headerWait, IdleTimeout: idleWait, MaxHeaderBytes: maxHeader,
-		ErrorLog: slog.NewLogLogger(w.Log.Handler(), slog.LevelDebug), // errors of clients, such as bad handshakes
-	}
+	server := w.server()
+	server.Handler = w.watched(mux)
 	l = &sharing{l, fair.Places{Limit: maxConnections}}
 	if w.TLS != nil {
 		l = tls.NewListener(l, w.TLS)
 	}
-	if err := w.server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 		return fmt.Errorf("answering at %s: %w", l.Addr(), err)
 	}
 	return nil
+}
+
+// server returns the HTTP server. Stop may need it first, if a signal comes just after the start.
+func (w *Web) server() *http.Server {
+	w.made.CompareAndSwap(nil, &http.Server{
+		ReadHeaderTimeout: headerWait, IdleTimeout: idleWait, MaxHeaderBytes: maxHeader,
+		ErrorLog: slog.NewLogLogger(w.Log.Handler(), slog.LevelDebug), // errors of clients, such as bad handshakes
+	})
+	return w.made.Load()
 }
 
 // sharing is a listener whose clients share a limited number of connections.
@@ -110,8 +118,8 @@ func (s *shared) Close() error {
 
 // Stop refuses new requests, and waits until the running ones end or ctx ends.
 func (w *Web) Stop(ctx context.Context) {
-	if w.server.Shutdown(ctx) != nil {
-		_ = w.server.Close()
+	if w.server().Shutdown(ctx) != nil {
+		_ = w.server().Close()
 	}
 }
 
