@@ -210,6 +210,13 @@ const watchEvery = 500 * time.Millisecond
 // Watch keeps a copy of the problems of a source on the board, until ctx ends. Then it removes them without a log line, because
 // nobody knows whether they have ended.
 func (b *Board) Watch(ctx context.Context, source func() error) {
+	always := make(chan struct{})
+	close(always)
+	b.WatchOn(ctx, always, source)
+}
+
+// WatchOn is Watch for a source that is expensive to ask. It asks at the start, and after a signal on changed.
+func (b *Board) WatchOn(ctx context.Context, changed <-chan struct{}, source func() error) {
 	copied := map[key]bool{}
 	for ctx.Err() == nil {
 		gone := copied
@@ -224,6 +231,10 @@ func (b *Board) Watch(ctx context.Context, source func() error) {
 		}
 		select {
 		case <-time.After(watchEvery):
+		case <-ctx.Done():
+		}
+		select {
+		case <-changed:
 		case <-ctx.Done():
 		}
 	}

@@ -101,7 +101,7 @@ func (f *follower) run(ctx context.Context) {
 			return
 		}
 	}
-	f.unchanged.Store(false)
+	f.noteChange()
 	var pause time.Time // until then the hook gets no new messages
 	for ctx.Err() == nil {
 		due := f.retry(ctx)

@@ -41,13 +41,15 @@ func Failing(dir string) error {
 // watch keeps the problems of the hooks on the health board until ctx ends. It reads their files only after a change.
 func (s *Runner) watch(ctx context.Context) {
 	board := cmp.Or(s.Health, &health.Board{Log: s.Log})
-	var failing error
-	board.Watch(ctx, func() error {
-		if !s.unchanged.Swap(true) {
-			failing = Failing(s.Dir)
-		}
-		return health.In(s.Place, errors.Join(failing, s.unsaved.Err()))
-	})
+	board.WatchOn(ctx, s.changed, func() error { return health.In(s.Place, errors.Join(Failing(s.Dir), s.unsaved.Err())) })
+}
+
+// noteChange tells watch that the files of a hook have changed.
+func (s *Runner) noteChange() {
+	select {
+	case s.changed <- struct{}{}:
+	default: // a notification is already pending
+	}
 }
 
 // noteSaved records the result of storing the state of a hook.
@@ -56,5 +58,5 @@ func (f *follower) noteSaved(err error) {
 		err = fmt.Errorf("messages may be delivered twice: %w", err)
 	}
 	f.unsaved.Report("storing the state of hook "+f.hook.Name, err)
-	f.unchanged.Store(false)
+	f.noteChange()
 }

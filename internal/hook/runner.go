@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/http"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/health"
@@ -51,12 +50,13 @@ type Runner struct {
 	places  chan struct{} // of the programs that run
 	modules chan struct{} // of the modules that run
 
-	unchanged atomic.Bool  // watch knows the present state of all hooks
-	unsaved   health.Board // states that cannot be stored
+	changed chan struct{} // see noteChange
+	unsaved health.Board  // states that cannot be stored
 }
 
 func (s *Runner) begin() {
 	s.once.Do(func() {
+		s.changed = make(chan struct{}, 1)
 		s.look, s.places, s.modules = make(chan struct{}, 1), make(chan struct{}, together), make(chan struct{}, mostOwn)
 	})
 }
@@ -83,7 +83,7 @@ func (s *Runner) Run(ctx context.Context) {
 	running := map[string]started{}
 	for {
 		list, err := List(s.Dir)
-		s.unchanged.Store(false)
+		s.noteChange()
 		var again <-chan time.Time
 		if err != nil { // watch reports it
 			again = time.After(shortest)
