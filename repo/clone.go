@@ -82,7 +82,7 @@ func openCloning(dir string, ledger objectstore.Hash, o Options) (*Repository, e
 // clone fetches a ledger into an empty store.
 func (r *Repository) clone(ctx context.Context, ledger objectstore.Hash, from Source, o FetchOptions) (did Fetched, err error) {
 	defer r.eraseAfter(&err)
-	_, o.folder = from.(folder)
+	o.folder = isFolder(from)
 	answer, err := from.Fetch(ctx, sync.Request{Ledger: ledger, Branches: o.Branches, Shallow: o.shallow()})
 	if err != nil {
 		return did, err
@@ -153,6 +153,14 @@ func OpenFolder(path string, key crypto.Signer, o Options) (_ Source, err error)
 type folder struct {
 	Node
 	key []byte
+}
+
+// IsFolder marks the Source of a local folder. Another Source that reads one, for example through its daemon, has the method too.
+func (folder) IsFolder() {}
+
+func isFolder(from Source) bool {
+	_, is := from.(interface{ IsFolder() })
+	return is
 }
 
 func (f folder) Fetch(ctx context.Context, q sync.Request) (sync.Answer, error) {

@@ -34,7 +34,7 @@ func TestNoHeadWithoutAQuorum(t *testing.T) {
 		broken[len(broken)-5] ^= 1
 		for what, false := range map[string][]byte{"the certificate of an older block": old, "a changed certificate": broken, "none": {}} {
 			mallory.certificate(id, false)
-			if did, err := s.Fetch(ctx, s.asks(mallory.serveAs(nil), s.key), full); err != nil || len(did.Branches) != 1 || did.Branches[0].Refused == nil {
+			if did, err := s.Fetch(ctx, s.asks(mallory.serveAs(nil), s.key), full); err != nil || len(did.Branches) != 1 || did.Branches[0].Refused == nil || did.Err() == nil {
 				t.Errorf("%s: the owner takes %+v, %v", what, did.Branches, err)
 			}
 			if s.query("", stockOf) != "99\n" {

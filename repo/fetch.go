@@ -97,7 +97,7 @@ type FetchedBranch struct {
 // Fetched.Err returns its error.
 func (r *Repository) Fetch(ctx context.Context, from Source, o FetchOptions) (did Fetched, err error) {
 	defer r.eraseAfter(&err)
-	_, o.folder = from.(folder)
+	o.folder = isFolder(from)
 	q, err := r.asking(o)
 	if err != nil {
 		return did, err

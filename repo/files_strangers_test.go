@@ -151,10 +151,13 @@ func TestDraftsOpenNoFiles(t *testing.T) {
 		_, _, err = his.Read(secret.Name, secret.Name)
 		return err
 	}
-	if _, did, err := home.push(struct{ repo.Target }{home.asks(at, bob)}, "bob/x"); err != nil || len(did.Sent) != 1 || code(did.Sent[0].Err) != "AG0228" || !errors.Is(reads(), objectstore.ErrNotFound) {
+	if _, did, err := home.push(struct{ repo.Target }{home.asks(at, bob)}, "bob/x"); err != nil || len(did.Sent) != 1 || code(did.Sent[0].Err) != "AG0228" || code(did.Err()) != "AG0228" || !errors.Is(reads(), objectstore.ErrNotFound) {
 		t.Errorf("a hash opens a file: %v %v, %v", did.Sent, err, reads())
 	}
-	if _, did, err := home.push(home.asks(at, bob), "bob/x"); err != nil || len(did.Sent) != 1 || did.Sent[0].Err != nil || reads() != nil {
+	if plan, err := home.PlanPush(ctx, home.key, home.asks(at, bob), []string{"bob/x"}); err != nil || len(plan.Branches) != 1 || plan.Files != 1 {
+		t.Errorf("the plan lacks the branch or its file: %+v, %v", plan, err)
+	}
+	if _, did, err := home.push(home.asks(at, bob), "bob/x"); err != nil || did.Err() != nil || len(did.Sent) != 1 || did.Sent[0].Err != nil || reads() != nil {
 		t.Errorf("who has the file cannot push it: %v %v, %v", did.Sent, err, reads())
 	}
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -14,22 +15,21 @@ import (
 
 // revoking runs a command that revokes something, and then reports the access that the account has in the resulting state.
 func (a *app) revoking(r *repo.Repository, account objectstore.Account, revoke func() error) error {
-	var did record.Revoked
 	a.requested = false
-	if err := a.extended(func() (any, error) {
-		err := revoke()
-		if err == nil {
-			did, err = a.revoked(r, account)
+	return a.extended(func() (any, error) {
+		failed := revoke()
+		if failed != nil && !fault.Is(failed, "AG0203") { // with AG0203 the role was granted with another pattern, if at all
+			return nil, failed
 		}
+		did, err := a.revoked(r, account)
 		if err != nil {
-			return nil, err
+			return nil, errors.Join(failed, err)
 		}
-		return did, nil
-	}); err != nil || a.asking != nil && a.asking.output == "-" { // standard output has the request
-		return err
-	}
-	a.sayAccess(account, did)
-	return nil
+		if a.asking == nil || a.asking.output != "-" { // otherwise standard output has the request
+			a.sayAccess(account, did)
+		}
+		return did, failed
+	})
 }
 
 func (a *app) revoked(r *repo.Repository, account objectstore.Account) (did record.Revoked, err error) {

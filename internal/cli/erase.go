@@ -54,6 +54,8 @@ func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 		a.done("Erased here. Other copies erase it when they fetch the directory.")
+	} else {
+		a.say("Dry run: nothing was erased.")
 	}
 	return a.document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying)})
 }

@@ -95,6 +95,9 @@ func (a *app) standIn(dir string, key crypto.Signer) (path string, done func(), 
 	return r.Dir(), done, nil
 }
 
+// IsFolder tells package repo that the heads come from a local folder, and may lack head statements.
+func (relayed) IsFolder() {}
+
 // Close implements repo.Source.
 func (relayed) Close() {}
 
