@@ -184,7 +184,7 @@ func TestTheBinaryHasNoEthereum(t *testing.T) {
 }
 
 // drawn is a line of the table in docs/ARCHITECTURE.md.
-var drawn = regexp.MustCompile(`(?m)^    ([a-z/-]+) +-> (.*)$`)
+var drawn = regexp.MustCompile(`(?m)^    ([a-z0-9/-]+) +-> (.*)$`)
 
 // TestArchitectureTellsImports holds that the page for newcomers has the table above.
 func TestArchitectureTellsImports(t *testing.T) {
