@@ -58,7 +58,7 @@ engines: ## ledgers on other S3 engines, behind a proxy that spoils requests
 # See docs/reference/compatibility.md. The package is found by a file of its own, so it may move.
 FROZEN = ./$(dir $(shell find internal -name frozen_test.go))
 RELEASED ?= 8e4403e7
-COMMITS ?= $(CURDIR)/bin/commits
+COMMITS ?= $(HOME)/.cache/aergo/commits
 
 # The source of a commit with its program. This needs the Git history.
 $(COMMITS)/%/bin/aergo:

@@ -49,7 +49,7 @@ func TestFormat0IsNamedAndLeftAlone(t *testing.T) {
 	} {
 		s.refuses(line, "AG0612")
 	}
-	s.ok("-C shop key list", "bob")
+	s.ok("-C shop key new carl")
 	if _, err := repo.OpenOrInit(s.path("shop"), owner, repo.Options{}); err == nil || !strings.Contains(err.Error(), "earlier format") {
 		t.Errorf("the library: %v", err)
 	}

@@ -27,7 +27,7 @@ func replicate(first, second shell) {
 	id := first.field("-C shop dd verify", "ledger")
 	agree := func(dir string) {
 		first.Helper()
-		if want, got := first.field("-C shop show main", "id"), second.field("-C "+dir+" show main", "id"); got != want {
+		if want, got := first.field("-C shop show main", "block"), second.field("-C "+dir+" show main", "block"); got != want {
 			first.Errorf("main is at %s in %s, but at %s in the original", got, dir, want)
 		}
 		second.ok("-C " + dir + " verify --full --ledger " + id)
@@ -61,7 +61,7 @@ func replicate(first, second shell) {
 	first.ok("-C shop branch producer bob/work bob --yes")
 	second.ok("-C copy pull")
 	second.ok("-C copy call shop.sell sku=rum n=2 --branch bob/work")
-	second.ok("-C copy push")
+	second.ok("-C copy push origin bob/work")
 	first.ok("-C shop merge bob/work")
 	first.ok("-C shop "+items, "rum,900,6,")
 	second.ok("-C copy pull --verify full")
