@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -9,7 +10,9 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/health"
 	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -22,20 +25,27 @@ func (a *app) statusCommand() *ucli.Command {
 }
 
 func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
+	if a.far != nil { // otherwise opening the repository has just read the store
+		r.Ledger().Store().Probe(a.ctx)
+	}
 	s, err := r.Status()
 	if err != nil {
 		return err
 	}
 	account := a.account()
-	next := nextSteps(s, account != "")
+	next := nextSteps(s, account != "", account == "" || producesMain(r, account))
 	links, transfers, err := a.linkStatus(r, s, account)
 	if err != nil {
 		return err
 	}
+	problems, storeProblems := a.problems(r), health.Of(r.Ledger().Store().Failed())
 	if a.json {
 		j := record.StatusOf(s)
 		j.Key, j.Account, j.Next = a.chosenKey(), string(account), next
-		return a.emit(statusJSON{j, transfers})
+		if j.Store != nil && len(storeProblems) > 0 {
+			j.Store.Problem = cmp.Or(j.Store.Problem, storeProblems[0].Code, "AG0911")
+		}
+		return a.emit(statusJSON{j, transfers, problems})
 	}
 	dir := s.Dir
 	if filepath.Base(dir) == ".aergo" {
@@ -88,8 +98,9 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	}
 	lines = append(lines, []string{"  size", fmt.Sprintf("%s: blocks %s, states %s, working trees %s", size(s.Size.Blocks+s.Size.States+s.Size.Trees), size(s.Size.Blocks), size(s.Size.States), size(s.Size.Trees))})
 	if s.Elsewhere != nil {
-		lines = append(lines, []string{"  store", storeText(s.Elsewhere)})
+		lines = append(lines, []string{"  store", storeText(s.Elsewhere, storeProblems)})
 	}
+	lines = append(lines, a.problemLines(problems)...)
 	if s.Shallow != nil {
 		lines = append(lines, []string{"  shallow", shallowText(s.Shallow) + ": aergo fetch --unshallow"})
 	}
@@ -157,7 +168,7 @@ func (a *app) conductLines(t *repo.Together) (lines [][]string) {
 }
 
 // nextSteps returns the most likely next commands.
-func nextSteps(s repo.Status, hasKey bool) []string {
+func nextSteps(s repo.Status, hasKey, mayMerge bool) []string {
 	var next []string
 	if !hasKey {
 		next = append(next, "choose a key: aergo key list · aergo key new NAME, then --key NAME")
@@ -167,6 +178,8 @@ func nextSteps(s repo.Status, hasKey bool) []string {
 		next = append(next, "aergo conflicts · aergo resolve · aergo merge --abort")
 	case len(s.Contracts) == 0:
 		next = append(next, "aergo contract new NAME · aergo deploy FILE.sql")
+	case s.Branch.Name != "main" && !mayMerge:
+		next = append(next, "aergo diff main..."+s.Branch.Name+" · aergo request merge "+s.Branch.Name+" --into main")
 	case s.Branch.Name != "main":
 		next = append(next, "aergo diff main..."+s.Branch.Name+" · aergo switch main && aergo merge "+s.Branch.Name)
 	default:
@@ -174,4 +187,14 @@ func nextSteps(s repo.Status, hasKey bool) []string {
 		next = append(next, "aergo contract show "+name+" · aergo call "+name+".ACTION name=value… · aergo log")
 	}
 	return next
+}
+
+// producesMain reports whether an account can make a block of main alone, which a merge needs.
+func producesMain(r *repo.Repository, account objectstore.Account) bool {
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return false
+	}
+	main, err := r.Ledger().Record("main")
+	return err == nil && r.Ledger().MayProduce(state, account, main) == nil
 }

@@ -24,9 +24,11 @@ var statuses = map[string]int{
 	"AG05": http.StatusForbidden, "AG06": http.StatusUnprocessableEntity, "AG07": http.StatusConflict, "AG08": http.StatusBadGateway,
 	"AG09": http.StatusServiceUnavailable,
 
-	"AG0401": http.StatusNotFound,     // there is no such contract or action
-	"AG0523": http.StatusBadRequest,   // the body is not a request
-	"AG0803": http.StatusUnauthorized, // the credentials are not valid
+	"AG0401": http.StatusNotFound,            // there is no such contract or action
+	"AG0523": http.StatusBadRequest,          // the body is not a request
+	"AG0570": http.StatusUnprocessableEntity, // a query needs too much temporary disk space
+	"AG0571": http.StatusServiceUnavailable,  // other queries are using that space
+	"AG0803": http.StatusUnauthorized,        // the credentials are not valid
 }
 
 // Refuse converts an error for a client. An internal error goes to [Options.Failed], and the client gets no details.

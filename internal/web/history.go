@@ -1,11 +1,13 @@
 package web
 
 import (
+	"cmp"
 	"crypto"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/internal/record"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -19,8 +21,8 @@ type Log struct {
 }
 
 func historyPage(v *visit) (page, error) {
-	l, err := v.log(v.r.PathValue("branch"), v.r.FormValue("from"), logLines)
-	return page{name: "history", Title: "History", Data: l, list: l.Blocks}, err
+	l, err := v.log(v.r.PathValue("branch"), v.r.FormValue("from"), v.lines(logLines))
+	return page{name: "history", Title: "History", Data: l, list: l.Blocks}, cmp.Or(err, v.whole(len(l.Blocks) == csvLines && l.Next != ""))
 }
 
 // log reads up to lines blocks of a branch, or of all branches. from has the ids of the blocks where it begins.
@@ -81,7 +83,9 @@ func blockPage(v *visit) (page, error) {
 	if data.Merge != nil {
 		p.list = data.Merge.Verdicts
 		over, err := v.OverwrittenIn(b.ID)
-		if err != nil {
+		if fault.Is(err, "AG0205") {
+			data.Merge.OverwrittenUnknown, p.forever = err.Error(), false
+		} else if err != nil {
 			return p, err
 		}
 		data.Merge.Overwritten = overwritten(over)
