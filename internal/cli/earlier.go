@@ -18,6 +18,8 @@ type earlierForm struct {
 	drop bool   // the equivalent does not take the flag
 	add  string // a flag of the equivalent; the user's own flags override it
 
+	othersSign bool // the form is valid only for a change that others must sign, too
+
 	// The error:
 	why, next string
 }
@@ -33,7 +35,8 @@ var earlierForms = []earlierForm{
 	{commands: signedCommands, flags: "sign-only", now: "request *", drop: true, add: "--output=-"},
 	{commands: signedCommands + ",approve", flags: "unsigned", now: "request *", add: "--output=-"},
 	{commands: signedCommands + ",approve", flags: "as", now: "request *"},
-	{commands: directoryCommands + ",approve", flags: "output o", now: "request *"},
+	{commands: directoryCommands, flags: "output o", now: "request *", othersSign: true},
+	{commands: "approve", flags: "output o", now: "request *"},
 	{commands: "call,deploy", flags: "output o", why: "only a request is written to a file", next: "aergo request call CONTRACT.ACTION NAME=VALUE -o FILE · aergo request deploy FILE.sql -o FILE"},
 
 	{commands: "dd sign", flags: "detached signature", why: "a key that only SSH can reach signs through ssh-agent", next: "aergo request sign ID --key agent:COMMENT"},
@@ -63,7 +66,7 @@ var earlierForms = []earlierForm{
 }
 
 // fromEarlier translates a command line of the release of format 0. It returns any other line unchanged.
-func fromEarlier(global []ucli.Flag, verbs []*ucli.Command, args []string) ([]string, error) {
+func (a *app) fromEarlier(global []ucli.Flag, verbs []*ucli.Command, args []string) ([]string, error) {
 	valued := arity(global, verbs)
 	valued["lifetime"], valued["detached"], valued["signature"] = true, true, true
 	for _, form := range earlierForms {
@@ -81,6 +84,7 @@ func fromEarlier(global []ucli.Flag, verbs []*ucli.Command, args []string) ([]st
 		} else if form.now == "" {
 			return nil, usage("AG0111", form.next, "aergo %s no longer has the flag %s: %s", name, dashed(flagName(args[flags[at]])), form.why)
 		}
+		a.othersSign = a.othersSign || form.othersSign
 		line := strings.Fields(strings.Replace(form.now, "*", name, 1))
 		var rest []string
 		for i, s := range args {

@@ -38,6 +38,8 @@ func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Acc
 		return true, a.document(map[string]any{"unchanged": f.What})
 	case err != nil:
 		return false, err
+	case a.othersSign && st.Ready:
+		return false, usage("AG0111", "Leave out -o, or write request before the command.", "nobody else has to sign this change, so -o has nothing to write")
 	case a.asking != nil:
 		return true, a.leave(r, a.asking.output, st)
 	case !st.Ready:

@@ -144,6 +144,8 @@ func TestAliasesOfFormat0(t *testing.T) {
 	s.ok("-C shop query SELECT~stock~FROM~shop.item --format csv", "stock\n7\n")
 	server.stop()
 
+	s.refuses("-C shop tag v0 -o ../tag", "AG0111") // nobody else has to sign
+	s.ok("-C shop request tag v0 -o ../tag")
 	id := s.field("-C shop dd propose tag v1", "id")
 	s.ok("-C shop dd pending", id[:7])
 	s.ok("-C shop dd drop " + id)
