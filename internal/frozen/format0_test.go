@@ -49,7 +49,7 @@ func TestFormat0IsNamedAndLeftAlone(t *testing.T) {
 	} {
 		s.refuses(line, "AG0612")
 	}
-	s.ok("-C shop key list", "bob")
+	s.ok("-C shop key new carl")
 	if _, err := repo.OpenOrInit(s.path("shop"), owner, repo.Options{}); err == nil || !strings.Contains(err.Error(), "earlier format") {
 		t.Errorf("the library: %v", err)
 	}
@@ -144,6 +144,8 @@ func TestAliasesOfFormat0(t *testing.T) {
 	s.ok("-C shop query SELECT~stock~FROM~shop.item --format csv", "stock\n7\n")
 	server.stop()
 
+	s.refuses("-C shop tag v0 -o ../tag", "AG0111") // nobody else has to sign
+	s.ok("-C shop request tag v0 -o ../tag")
 	id := s.field("-C shop dd propose tag v1", "id")
 	s.ok("-C shop dd pending", id[:7])
 	s.ok("-C shop dd drop " + id)
