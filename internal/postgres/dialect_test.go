@@ -102,6 +102,17 @@ func TestNoClauseIsIgnored(t *testing.T) {
 	m.is(last(c, "SET TRANSACTION READ WRITE", write), "25006")
 	m.is(last(c, "BEGIN READ WRITE", write, "COMMIT", count), "2")
 	m.is(last(c, "DISCARD ALL", write), "INSERT 0 1")
+	for setting, want := range map[string]string{
+		"search_path=db": "0A000", "options=-c%20role%3Dadmin": "0A000", "options=-S%201": "42601", "options=--application-name%3Da%5C%20b&client_encoding=SQL_ASCII": "",
+	} {
+		c, err := pgx.Connect(ctx, "postgres://excel:open%20sesame@"+m.address+"/market?sslmode=disable&"+setting)
+		if err == nil {
+			_ = c.Close(ctx)
+		}
+		if (err == nil) != (want == "") || err != nil && state(err) != want {
+			t.Errorf("%s: %v", setting, err)
+		}
+	}
 	for _, setting := range []string{"default_transaction_read_only=on", "options=-c%20default_transaction_read_only%3Don"} {
 		c, err := pgx.Connect(ctx, "postgres://excel:open%20sesame@"+m.address+"/market?sslmode=disable&"+setting)
 		if err != nil {

@@ -15,7 +15,6 @@ import (
 	"io"
 	"log/slog"
 	"net"
-	"regexp"
 	"runtime/debug"
 	"sync"
 	"time"
@@ -123,8 +122,6 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 	}
 }
 
-var asksReadOnly = regexp.MustCompile(`(?i)default[-_]transaction[-_]read[-_]only[:=](\w+)`)
-
 // answer serves one client. A panic ends only this session.
 func (s *Server) answer(ctx context.Context, conn net.Conn) (err error) {
 	defer func() {
@@ -164,14 +161,12 @@ func (s *Server) answer(ctx context.Context, conn net.Conn) (err error) {
 	if err == nil {
 		err = c.open(database, user)
 	}
+	if err == nil {
+		err = c.during(ctx, func() error { return c.applyStartup(start.Parameters) })
+	}
 	if err != nil {
 		c.fail(err)
 		return errors.Join(err, c.Flush())
-	}
-	if m := asksReadOnly.FindStringSubmatch(fmt.Sprintln(start.Parameters)); m != nil { // a parameter of its own, or in "options"
-		on, known := truth(m[1])
-		c.began = on || !known
-		c.reader = c.began
 	}
 	s.join(c)
 	defer s.leave(c)

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -120,6 +121,37 @@ func (c *session) assign(setting, value string, local bool) error {
 	default:
 		return &sqlError{"0A000", "a ledger has no setting " + setting, ""}
 	}
+	return nil
+}
+
+// startupOption matches one setting in the parameter "options": -c name=value or --name=value. A backslash escapes a space.
+var startupOption = regexp.MustCompile(`^\s*(?:-c\s*|--)([\w.-]+)=((?:\\.|[^\s\\])*)`)
+
+// applyStartup applies the settings with which a client connects, as SET does.
+func (c *session) applyStartup(parameters map[string]string) error {
+	var list [][2]string
+	for options := parameters["options"]; strings.TrimSpace(options) != ""; {
+		m := startupOption.FindStringSubmatch(options)
+		if m == nil {
+			return &sqlError{"42601", "the connection's options cannot be read at " + strings.TrimSpace(options), "Write each as -c name=value."}
+		}
+		list = append(list, [2]string{strings.ReplaceAll(m[1], "-", "_"), strings.ReplaceAll(m[2], `\ `, " ")})
+		options = options[len(m[0]):]
+	}
+	for _, name := range slices.Sorted(maps.Keys(parameters)) {
+		if name != "user" && name != "database" && name != "options" {
+			list = append(list, [2]string{name, parameters[name]})
+		}
+	}
+	for _, setting := range list {
+		if strings.EqualFold(setting[0], "client_encoding") { // the server announces UTF8 next, and clients adopt that
+			continue
+		}
+		if err := c.assign(setting[0], setting[1], false); err != nil {
+			return err
+		}
+	}
+	c.began = c.reader
 	return nil
 }
 

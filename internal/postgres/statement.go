@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/sqlsession"
 )
 
@@ -102,7 +103,13 @@ func (w wordList) isQuery() bool {
 // target tells the shared session where the client's statements run.
 func (c *session) target() sqlsession.Target {
 	t := sqlsession.Target{Repository: c.sees, Revision: c.branch, Account: c.account, ReadOnly: c.reader, More: c.more, Submit: c.commit, Alter: c.alter}
-	t.Authorize = func(contract string) error { return c.user.May(contract, ";") } // COMMIT signs all statements as one
+	t.Authorize = func(contract string) error {
+		err := c.user.May(contract, ";") // COMMIT signs all statements as one
+		if f := fault.Of(err); f != nil {
+			return fault.New(f.ID, "Send each statement by itself, with autocommit. Or: "+f.Next, "a transaction or a batch needs the right to write the contract's tables: %w", f)
+		}
+		return err
+	}
 	if c.past {
 		t.Unwritable = &sqlError{"25006", c.database + " is the past, and nobody can write it", ""}
 	}
