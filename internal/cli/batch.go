@@ -136,7 +136,11 @@ func (a *app) callBatch(c *ucli.Context) error {
 		sum: batchJSON{Branch: branch, Unused: unused}, refused: &refusedFile{disk: a.disk, path: refused},
 		bar: a.progress("lines", total),
 	}
-	_ = a.disk.RemoveAll(refused) // remove the file of an earlier run
+	if info, err := a.disk.Stat(refused); err == nil && info.Mode().IsRegular() { // it has the refused lines of an earlier run
+		if err := a.disk.RemoveAll(refused); err != nil {
+			return fault.New("AG0220", "", "%s has the refused lines of an earlier run, and cannot be removed: %w", refused, err)
+		}
+	}
 	return b.run(key, next, c.Int("block-size"))
 }
 
@@ -149,6 +153,9 @@ func (a *app) refusedPath(c *ucli.Context, batch string) (string, error) {
 	path, err := a.output(path)
 	if err == nil && a.disk.Same(path, a.path(batch)) {
 		err = usage("AG0113", "", "the file for refused lines (--refused) is the batch itself and would overwrite it")
+	}
+	if info, e := a.disk.Stat(path); err == nil && e == nil && info.IsDir() {
+		err = usage("AG0113", "", "the file for refused lines (--refused) cannot be %s, which is a folder", path)
 	}
 	return path, err
 }

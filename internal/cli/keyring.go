@@ -79,14 +79,17 @@ func (a *app) chosenKey() string {
 	return a.chosenKeyIn("")
 }
 
+// namedKey returns the key that --key or AERGO_KEY names, or "".
+func (a *app) namedKey() string {
+	if a.cmd != nil && a.cmd.String("key") != "" {
+		return a.cmd.String("key")
+	}
+	return a.env("AERGO_KEY")
+}
+
 // chosenKeyIn is chosenKey for the repository in dir. dir is "" outside of a repository.
 func (a *app) chosenKeyIn(dir string) string {
-	if a.cmd != nil {
-		if k := a.cmd.String("key"); k != "" {
-			return k
-		}
-	}
-	if k := a.env("AERGO_KEY"); k != "" {
+	if k := a.namedKey(); k != "" {
 		return k
 	}
 	if dir != "" {
@@ -120,6 +123,11 @@ func inRepository(dir, name string) string {
 
 // key opens the key to sign with. It asks for a passphrase once.
 func (a *app) key() (crypto.Signer, error) {
+	if a.repo != nil && a.namedKey() == "" { // chosenKey would go on to another key
+		if _, err := os.ReadFile(recordedKey(a.repo.Dir())); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, fault.New("AG0220", "", "the name of this folder's key cannot be read: %w", err)
+		}
+	}
 	name := a.chosenKey()
 	if key := a.keyed[name]; key != nil {
 		return key, nil
