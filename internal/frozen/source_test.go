@@ -39,6 +39,18 @@ func sourceLines(module []*packages.Package) (lines []string) {
 			}
 			return ""
 		}
+		wordsOf := func(value ast.Expr) []string {
+			words := fieldsOf("", p.TypesInfo.TypeOf(value), nil)
+			if literal, ok := value.(*ast.CompositeLit); ok && slices.Contains(words, ":object") {
+				for _, e := range literal.Elts {
+					if pair, ok := e.(*ast.KeyValueExpr); ok && text(pair.Key) != "" {
+						words = slices.DeleteFunc(words, func(w string) bool { return strings.HasPrefix(w, ".*") })
+						words = append(append(words, "."+text(pair.Key)+"!"), fieldsOf("."+text(pair.Key), p.TypesInfo.TypeOf(pair.Value), nil)...)
+					}
+				}
+			}
+			return words
+		}
 		for _, file := range p.Syntax {
 			function := ""
 			ast.Inspect(file, func(n ast.Node) bool {
@@ -49,6 +61,10 @@ func sourceLines(module []*packages.Package) (lines []string) {
 					if t := p.TypesInfo.TypeOf(n.Name); strings.Contains(t.Underlying().String(), `"json:`) {
 						add(p.Name+"."+n.Name.Name, fieldsOf("", t, nil)...)
 					}
+				case *ast.AssignStmt: // a map may be printed later
+					if literal, ok := n.Rhs[0].(*ast.CompositeLit); ok && p.Name == "cli" && len(literal.Elts) > 0 && p.TypesInfo.TypeOf(literal).String() == "map[string]any" {
+						add(function, wordsOf(literal)...)
+					}
 				case *ast.BasicLit:
 					if p.Name == "sync" && strings.HasPrefix(text(n), "/v1/") && text(n) != "/v1/" {
 						add("route", text(n))
@@ -58,17 +74,7 @@ func sourceLines(module []*packages.Package) (lines []string) {
 					switch {
 					case f == nil || f.Pkg() == nil || len(n.Args) == 0:
 					case p.Name == "cli" && slices.Contains(printers, f.Name()), slices.Contains(printers, f.FullName()):
-						value := n.Args[len(n.Args)-1]
-						words := fieldsOf("", p.TypesInfo.TypeOf(value), nil)
-						if literal, ok := value.(*ast.CompositeLit); ok && slices.Contains(words, ":object") {
-							for _, e := range literal.Elts {
-								if pair, ok := e.(*ast.KeyValueExpr); ok && text(pair.Key) != "" {
-									words = slices.DeleteFunc(words, func(w string) bool { return strings.HasPrefix(w, ".*") })
-									words = append(append(words, "."+text(pair.Key)+"!"), fieldsOf("."+text(pair.Key), p.TypesInfo.TypeOf(pair.Value), nil)...)
-								}
-							}
-						}
-						add(function, words...)
+						add(function, wordsOf(n.Args[len(n.Args)-1])...)
 					case strings.HasPrefix(f.FullName(), "(*net/http.ServeMux).Handle") && strings.Contains(text(n.Args[0]), "/-/"):
 						add("route", strings.ReplaceAll(text(n.Args[0]), " ", ","))
 					case f.Pkg().Path() == "flag" && len(n.Args) >= 3:
