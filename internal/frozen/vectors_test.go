@@ -25,15 +25,6 @@ func golden(t *testing.T, name string, v any) {
 	}
 }
 
-// firstCall returns the id of the first transaction of a block.
-func (s shell) firstCall(dir, rev string) (id objectstore.Hash) {
-	s.inside(dir, func(l *ledger.Ledger) {
-		txs := must(l.History().Leaves(must(l.History().Read(must(l.Resolve(rev)))), objectstore.KindTransactionList))
-		id = objectstore.Sum(objectstore.KindTransaction, txs[0].Data)
-	})
-	return id
-}
-
 func TestFileVectors(t *testing.T) {
 	type file struct {
 		Size int    `json:"size"`
