@@ -67,7 +67,11 @@ func (a *app) ban(c *ucli.Context, r *repo.Repository) error {
 		a.far.follows.refresh()
 	}
 	a.done(text, a.who(who))
-	return nil
+	state, err := r.Ledger().DD().Head()
+	if err == nil && state.Public() && !c.Bool("end") {
+		a.say("  The ledger is public, so anybody can still read it without a key.")
+	}
+	return err
 }
 
 func (a *app) followCommand() *ucli.Command {

@@ -339,7 +339,7 @@ func (a *app) undoWaiting(r *repo.Repository, branch string, n int) (done bool, 
 		return false, err
 	}
 	for _, w := range waiting[len(waiting)-n:] {
-		if err := r.Drop(w.Summary.Transaction); err != nil {
+		if err := a.dropRequest(r, w.Summary.Transaction); err != nil {
 			return false, err
 		}
 		a.done("Call %s is deleted from this copy: %s", w.Summary.Transaction.Short(), clean(w.Summary.Text))

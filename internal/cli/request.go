@@ -369,7 +369,7 @@ func (a *app) requestDrop(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if err := r.Drop(p.ID); err != nil {
+	if err := a.dropRequest(r, p.ID); err != nil {
 		return err
 	}
 	if a.json {
@@ -377,4 +377,16 @@ func (a *app) requestDrop(c *ucli.Context, r *repo.Repository) error {
 	}
 	a.done("Request %s is deleted from this copy.", p.ID.Short())
 	return nil
+}
+
+// dropRequest deletes a stored request, and warns if a server still has it.
+func (a *app) dropRequest(r *repo.Repository, id objectstore.Hash) error {
+	sent, err := request.Sent(r.Ledger(), id)
+	if err != nil {
+		return err
+	}
+	if sent {
+		a.note("A server has %s already, so its producer can still run it.", id.Short())
+	}
+	return r.Drop(id)
 }

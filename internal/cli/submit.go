@@ -107,7 +107,7 @@ func (a *app) answered(answers []repo.Answer, dry bool) error {
 	case dry && refused == 0:
 		a.done("%s, all valid. Dry run: nothing was executed.", plural(n, "request"))
 	case dry:
-		a.done("%s, %d not valid. Dry run: nothing was executed.", plural(n, "request"), refused)
+		a.say("%s, %d not valid. Dry run: nothing was executed.", plural(n, "request"), refused)
 	case sum.Block != "":
 		where := "Block " + sum.Block[:7]
 		if blocks > 1 {
