@@ -63,7 +63,7 @@ func (a *app) bisect(c *ucli.Context) error {
 		return err
 	}
 	a.say("")
-	a.next("aergo show %s · to take it back: aergo revert %s", id, id)
+	a.next("aergo show %s · to take it back: aergo revert --tx %s", id, id)
 	return nil
 }
 

@@ -75,7 +75,7 @@ func (a *app) threshold(c *ucli.Context) error {
 func (a *app) setEngine(c *ucli.Context) error {
 	n, err := strconv.ParseUint(c.Args().First(), 10, 53)
 	if err != nil {
-		return usage("AG0112", "aergo dd engine 2", "the engine must be a number, not %q", c.Args().First())
+		return usage("AG0112", "aergo help dd engine", "the engine must be a number, not %q", c.Args().First())
 	}
 	r, err := a.open()
 	if err != nil {
