@@ -175,7 +175,7 @@ func (a *app) clone(c *ucli.Context) error {
 	}
 	if given == "" {
 		at, _, _ := strings.Cut(address, "#")
-		if given = strings.TrimSuffix(path.Base(filepath.ToSlash(at)), ".bundle"); a.path(given) == at || given == "." || given == "/" {
+		if given = strings.TrimSuffix(path.Base(filepath.ToSlash(at)), ".bundle"); a.disk.Same(a.path(given), at) || given == "." || given == "/" {
 			return usage("AG0113", "aergo clone SOURCE DIR", "the clone needs a folder of its own")
 		}
 	}

@@ -61,7 +61,7 @@ const configFile = "config.toml"
 
 // readSettings reads the file of a repository; without one all settings are empty.
 func readSettings(dir string) (s settings, err error) {
-	return s, readConfig(inRepository(dir, configFile), "Correct the file in an editor, or delete it. If a newer version of aergo wrote the file, use that version.", &s)
+	return s, readConfig(inRepository(dir, configFile), "Correct the file in an editor, or delete it. If a newer version has written the file, use that version.", &s)
 }
 
 // readConfig reads a TOML file into a struct. A missing file changes nothing.

@@ -75,7 +75,7 @@ func (o one) handler(s *serving) http.Handler {
 // absent is the answer for a path without a ledger. It does the same reads as for a hidden ledger, so that timing does not
 // reveal the difference.
 func (o one) absent(key []byte) error {
-	_, _ = gateway.Identify(o.Repository, key) // only its duration matters
+	_, _ = gateway.Attach(gateway.Ledger{Repository: o.Repository}, gateway.Client{Key: key}) // only its duration matters
 	return sync.Denied()
 }
 

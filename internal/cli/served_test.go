@@ -94,7 +94,6 @@ var notServed = map[string]string{
 	"report":         "a daemon writes, so --read-only is refused",
 	"members":        "it starts its own daemons",
 	"push":           "it starts its own daemon",
-	"follow_team":    "the same",
 	"follow":         "the same",
 	"functions":      "the same",
 	"cluster":        "the same",
@@ -121,6 +120,9 @@ func TestScriptsServed(t *testing.T) {
 		name := strings.TrimPrefix(filepath.Base(e.WorkDir), "script-")
 		if why, ok := notServed[name]; ok {
 			e.T().Skip("no daemon here: " + why)
+		}
+		if strings.HasPrefix(name, "follow_") {
+			e.T().Skip("no daemon here: the stories about advice start their own, and TestScripts plays them")
 		}
 		if os.Getenv("AERGO_SOAK") == "" && !slices.Contains(quickServed, name) {
 			e.T().Skip("make served plays it")

@@ -286,13 +286,14 @@ func (s *scene) picture() picture {
 	return p
 }
 
+// restore puts the files back as a snapshot of the whole disk would, so that no ledger takes itself for a restored backup.
 func (s *scene) restore(p picture) {
 	s.check(os.RemoveAll(s.dir))
 	s.check(os.Mkdir(s.dir, 0o700))
 	for _, path := range slices.Sorted(maps.Keys(p)) {
 		if strings.HasSuffix(path, "/") {
 			s.check(os.MkdirAll(filepath.Join(s.dir, path), 0o700))
-		} else {
+		} else if filepath.Base(path) != "PLACE" {
 			s.check(os.WriteFile(filepath.Join(s.dir, path), p[path], 0o600))
 		}
 	}

@@ -12,8 +12,8 @@ func TestFollowerCountsRows(t *testing.T) {
 	f.check(os.WriteFile(f.path("shop.sql"), []byte(shop+"ROLE (clerk) MAY WRITE;\n"), 0o600))
 	f.ok("shop", "deploy", f.path("shop.sql"), "--yes")
 	f.ok("shop", "grant", "clerk", "--contract", "shop", "--to", "till")
+	f.stock("milk") // so the follower has the new version, too
 	f.ok("replica", "token", "edit", "till", "--call", "shop.*")
-	f.stock("milk")
 	const unchanged = "UPDATE shop.item SET stock = stock"
 	conn, err := f.connect(t.Context(), f.till, "main")
 	f.check(err)

@@ -51,13 +51,16 @@ func (m *Module) StartOrStop(prepare func(*Call) error, stop func() error) (*Ima
 	for _, g := range c.globals {
 		im.globals = append(im.globals, g.Get())
 	}
-	runtime.AddCleanup(im, func(idle chan *Call) {
-		for len(idle) > 0 {
-			(<-idle).close()
-		}
-	}, im.idle)
+	runtime.AddCleanup(im, closeIdle, im.idle)
 	im.release(c)
 	return im, nil
+}
+
+// closeIdle closes the idle instances of an image that nobody uses any more.
+func closeIdle(idle chan *Call) {
+	for len(idle) > 0 {
+		(<-idle).close()
+	}
 }
 
 // Steps returns the steps that the start has used.

@@ -79,6 +79,7 @@ func try(probes []probe) error {
 	} else if err != nil {
 		return err
 	}
+	defer func() { closeIdle(image.idle) }()
 	for i, p := range valid {
 		var results []uint64
 		_, err := image.Run(Budget{Steps: StartSteps}, func(c *Call) (err error) {
