@@ -49,7 +49,7 @@ func Load(path string, passphrase func() ([]byte, error)) (crypto.Signer, error)
 	var locked *sign.PassphraseError
 	if !errors.As(err, &locked) {
 		if err != nil {
-			return nil, fault.New("AG0102", "To make a key: aergo key new", "key %s cannot be used: %w", path, err)
+			return nil, fault.New("AG0102", "To make a key: aergo key new NAME", "key %s cannot be used: %w", path, err)
 		}
 		return undamaged(path, key)
 	}

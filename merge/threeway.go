@@ -160,7 +160,7 @@ func (m *threeWay) table(key []byte) (*layout, error) {
 	}
 	c, err := m.Contract(contract)
 	if f := fault.Of(err); f != nil && f.ID == "AG0401" {
-		return nil, fault.New("AG0713", "Deploy the contract here, or merge automatically: aergo merge SRC --automatic",
+		return nil, fault.New("AG0713", "Merge automatically: aergo merge SRC --automatic",
 			"the source has rows of contract %s, but the target lacks the contract: its deploy is not permitted here, or was excluded", contract)
 	}
 	if err != nil {

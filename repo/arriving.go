@@ -336,7 +336,7 @@ func adopt(batch objectstore.Batch, list []chain, own bool) error {
 			return err
 		}
 		if !c.begins() {
-			return fault.New("AG0805", "A bundle of --since has only what is new. Run this in a copy that has the earlier blocks: aergo fetch FILE", "the beginning of the ledger is missing")
+			return fault.New("AG0805", "This bundle may have only the new blocks. Run this in a copy that has the earlier blocks: aergo fetch FILE", "the beginning of the ledger is missing")
 		}
 		take := dd.AdoptOrigin
 		if own && i == 0 {

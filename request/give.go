@@ -87,7 +87,7 @@ func originBranch(l *ledger.Ledger, head dd.State, name string) (dd.Branch, erro
 	}
 	to, ok, err := head.BranchNamed(name)
 	if err == nil && !ok {
-		err = fault.New("AG0202", "Use a branch that the origin had when this private branch was created: aergo log", "the origin's directory has no branch %s", name)
+		err = fault.New("AG0202", "Use a branch that the origin had when this private branch was created. To list the branches of the origin: aergo -C ORIGIN branch", "the origin's directory has no branch %s", name)
 	}
 	return to, err
 }
