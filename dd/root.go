@@ -177,7 +177,7 @@ func (c SetEngine) records(s State, _ Operation) ([]record, error) {
 		return nil, err
 	}
 	if c.Engine != now+1 || c.Engine > MaxTime {
-		return nil, fault.New("AG0102", fmt.Sprintf("aergo dd engine %d", now+1), "engine %d cannot follow engine %d, which is in force: the number goes up by one", c.Engine, now)
+		return nil, fault.New("AG0102", fmt.Sprintf("With a program that has the next engine: aergo dd engine %d", now+1), "engine %d cannot follow engine %d, which is in force: the number goes up by one", c.Engine, now)
 	}
 	return []record{{keyEngine(), c.Engine}}, nil
 }

@@ -39,7 +39,7 @@ func (e *Engine) Typed(state objectstore.Hash, sql string, after int, args ...an
 	}
 	t := Typed{Contract: w.contract.Name, Text: w.out.String(), Args: w.args}
 	if len(t.Args) > maxArguments {
-		return t, fault.New("AG0306", "Load many rows with aergo import, or split the statement.", "the statement has %d values, but a transaction can have at most %d", len(t.Args), maxArguments)
+		return t, fault.New("AG0306", "Split the statement, or load the rows into a new contract: aergo import FILE", "the statement has %d values, but a transaction can have at most %d", len(t.Args), maxArguments)
 	}
 	with, err := e.typed(w.contract, t.Text, maxWork)
 	if err != nil {

@@ -126,7 +126,7 @@ func (c *session) fetch(w wordList) (*answer, error) {
 func (c *session) copy(w wordList) (*answer, error) {
 	to := slices.IndexFunc(w, func(x word) bool { return x.is("TO") })
 	if to < 0 || to+1 >= len(w) || !w[to+1].is("STDOUT") {
-		return nil, &sqlError{"0A000", "COPY can only go TO STDOUT", "To load rows: aergo import FILE"}
+		return nil, &sqlError{"0A000", "COPY can only go TO STDOUT", "To load rows with an action: aergo call CONTRACT.ACTION --csv FILE. To load them into a new contract: aergo import FILE"}
 	}
 	format, header, err := copyOptions(w[to+2:])
 	if err != nil {

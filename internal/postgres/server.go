@@ -284,7 +284,7 @@ func (c *session) admit() error {
 		return err
 	}
 	if !known || !bytes.Equal(user.Login.StoredKey, c.user.Login.StoredKey) {
-		return c.refuse("28000", "the token "+c.name+" is no longer valid", "aergo token new NAME")
+		return c.refuse("28000", "the token "+c.name+" is no longer valid", "Connect again with its new secret. If it was revoked, make a token with another name: aergo token new NAME")
 	}
 	c.user = user
 	client, err := user.client()

@@ -182,7 +182,7 @@ func (c *session) receive() (pgproto3.FrontendMessage, error) {
 		return nil, c.refuse("25P03", "nobody has read the rows of an open query for "+readingTime.String(), "")
 	}
 	if _, long := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); long {
-		return nil, c.refuse("54000", fmt.Sprintf("a message can have at most %d bytes", maxMessage), "Split the statement, or load rows with aergo import.")
+		return nil, c.refuse("54000", fmt.Sprintf("a message can have at most %d bytes", maxMessage), "Split the statement, or load the rows into a new contract: aergo import FILE")
 	}
 	return m, err
 }
