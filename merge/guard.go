@@ -256,7 +256,7 @@ func (g *Guard) changesOf(s *sqlcontract.Session, tx objectstore.Hash) ([]sqlcon
 }
 
 // wrongRow names a moved row whose old key a call has used, or returns "". A call that has found the row under its new
-// key, for example by a name, is right.
+// key, for example by a name, is right, unless an argument also leads it to the old key.
 func (g *Guard) wrongRow(t sqlcontract.VerifiedTransaction, now []sqlcontract.ContractVersion, moved []movedRow, written []sqlcontract.RowChange) (string, error) {
 	refers, err := g.refs.Of(now, t.Header(), t.Arguments(), written)
 	if err != nil {
@@ -276,7 +276,8 @@ func (g *Guard) wrongRow(t sqlcontract.VerifiedTransaction, now []sqlcontract.Co
 			return "", err
 		}
 		named := slices.ContainsFunc(old, func(cell any) bool { return hasValue(t.Arguments(), cell) && !slices.ContainsFunc(key, sameAs(cell)) })
-		if !refers[string(row.now)] && (named || refers[string(row.Key)]) {
+		usesOld, usesNew := refers[string(row.Key)], refers[string(row.now)]
+		if named && usesOld || !usesNew && (named || usesOld) {
 			return cause + ", but here that row has the key " + keyText(key), nil
 		}
 	}

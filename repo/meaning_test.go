@@ -96,6 +96,7 @@ func replayCases() []replayCase {
 
 		{"a deletion by key", steps(ann, "CALL app.remove(1)"), steps(ben), key, moved, customers, both},
 		{"a statement with a key", steps(ann, "UPDATE app.customer SET name = 'Ann' WHERE id = 1"), steps(ben), key, moved, customers, both},
+		{"a key in a change of all rows", steps(ann, "UPDATE app.customer SET name = name || (id = 1)"), steps(ben), key, moved, customers, both},
 		{"a foreign key", steps(ann, "CALL app.bill(1)"), steps(ben), key, moved, "SELECT * FROM app.invoice", ""},
 		{"an undeclared foreign key", steps(ann, "CALL app.remark(1)"), steps(ben), key, moved, "SELECT * FROM app.note", ""},
 		{"a row that is only read", steps(ann, "CALL app.write_to(1)"), steps(ben), key, moved, "SELECT * FROM app.letter", ""},

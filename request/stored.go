@@ -104,7 +104,7 @@ func Waiting(l *ledger.Ledger, branch objectstore.Hash) (list []sqlcontract.Tran
 		if err != nil {
 			return err
 		}
-		h, err := sqlcontract.DecodeHeader(t.Data)
+		h, err := sqlcontract.DecodeHeader(r.transaction().Data) // t is empty unless the request is quick
 		if err != nil || !bytes.Equal(h.Branch, branch[:]) {
 			return err
 		}

@@ -417,7 +417,7 @@ func (h *Server) push(w http.ResponseWriter, a *asked) {
 		_ = a.conn.Flush() // without a flush the verdicts only arrive later
 		return nil
 	})
-	if fault.Is(err, "AG0910") { // in place of the next verdict
+	if fault.Is(err, "AG0910") || fault.Is(err, "AG0557") { // in place of the next verdict
 		err = refuse(w, fault.Public(err))
 	} else if err == nil {
 		err = write(w, kindEnd)

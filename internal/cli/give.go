@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -76,7 +77,7 @@ func (a *app) pullOrigin(c *ucli.Context) error {
 	from.Ledger = &was
 	var did repo.Copied
 	err = a.fromOrigin(from, key, func(from repo.From) (err error) {
-		a.repo, did, err = repo.Renew(a.ctx, dir, key, from, repo.Options{})
+		a.repo, did, err = repo.Renew(a.ctx, dir, key, from, repo.Options{Bucket: bucket.Open})
 		return err
 	})
 	if err != nil {

@@ -284,3 +284,13 @@ func TestDriverTypes(t *testing.T) {
 		m.is(one(c, "CALL shop.sell(n => $2, sku => $1)", mode, "tea", 0), "10")
 	}
 }
+
+// A text column would store the numeric 12.00 as 12.
+func TestNumericIsNotStoredAsText(t *testing.T) {
+	t.Parallel()
+	c := open(t).user("excel", "market")
+	res := c.PgConn().ExecParams(ctx, "INSERT INTO item (sku, price) VALUES ($1, 1)", [][]byte{[]byte("12.00")}, []uint32{pgtype.NumericOID}, nil, nil).Read()
+	if state(res.Err) != "42883" {
+		t.Errorf("got %v", res.Err)
+	}
+}

@@ -95,7 +95,7 @@ func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) 
 		}
 		return Result{}, t.Alter(st.Text)
 	}
-	return s.control(t, st)
+	return s.control(ctx, t, st)
 }
 
 // Revision returns the revision that the next statement reads.
@@ -130,7 +130,9 @@ func (s *Session) query(ctx context.Context, t Target, st Statement, args []any)
 	}
 	if s.tx != nil && (s.tx.writes > 0 || s.mayWrite(t) == nil) { // COMMIT must check the answer
 		res.Rows, err = s.tx.Query(ctx, t.Repository, st.Text, args...)
-		s.tx.keepReads()
+		if err == nil && len(s.tx.savepoints) > 0 {
+			s.tx.reads = append(s.tx.reads, read{st.Text, args})
+		}
 	} else {
 		res.Rows, err = t.Repository.Query(ctx, s.Revision(t), st.Text, args...)
 	}

@@ -302,18 +302,20 @@ CREATE ACTION size() PUBLIC READONLY RETURNS (n INTEGER) AS BEGIN RETURN SELECT 
 // ROLLBACK TO does not make a client forget what it has read.
 func TestReadsOutlastARollbackToASavepoint(t *testing.T) {
 	t.Parallel()
-	db := open(t).db()
-	must(t, db, schema+"INSERT INTO item VALUES (1, 5, 'tea')")
-	tx, err := db.Begin()
-	if err != nil {
-		t.Fatal(err)
-	}
-	must(t, tx, "SAVEPOINT a")
-	gives(t, tx, "5", "SELECT qty FROM item")
-	must(t, tx, "DELETE FROM item; ROLLBACK TO a; UPDATE item SET qty = 4")
-	must(t, db, "UPDATE item SET qty = 9")
-	if err := tx.Commit(); !fault.Is(err, "AG0444") {
-		t.Errorf("an update was lost: %v", err)
+	for _, before := range []string{"SAVEPOINT a", "SAVEPOINT a; INSERT INTO item VALUES (2, 0, 'scratch')"} {
+		db := open(t).db()
+		must(t, db, schema+"INSERT INTO item VALUES (1, 5, 'tea')")
+		tx, err := db.Begin()
+		if err != nil {
+			t.Fatal(err)
+		}
+		must(t, tx, before)
+		gives(t, tx, "5", "SELECT qty FROM item WHERE id = 1")
+		must(t, tx, "DELETE FROM item; ROLLBACK TO a; UPDATE item SET qty = 4")
+		must(t, db, "UPDATE item SET qty = 9")
+		if err := tx.Commit(); !fault.Is(err, "AG0444") {
+			t.Errorf("after %s, an update was lost: %v", before, err)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package sqlsession
 
 import (
+	"context"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/fault"
@@ -14,6 +15,7 @@ type transaction struct {
 	failed     bool // see Session.Fail
 	used       bool // a statement has read or written in it
 	savepoints []savepoint
+	reads      []read // the queries since the first savepoint
 }
 
 // progress is the part of a transaction that ROLLBACK TO restores.
@@ -26,6 +28,13 @@ type progress struct {
 type savepoint struct {
 	name string
 	progress
+	reads int // the length of transaction.reads
+}
+
+// read is a query whose answer the client has seen.
+type read struct {
+	text string
+	args []any
 }
 
 // InTransaction reports whether a transaction is open, also an implicit one.
@@ -70,7 +79,7 @@ func (s *Session) EndBatch(t Target) error {
 }
 
 // control runs a statement that controls the transaction.
-func (s *Session) control(t Target, st Statement) (Result, error) {
+func (s *Session) control(ctx context.Context, t Target, st Statement) (Result, error) {
 	switch {
 	case st.Kind == Begin && s.tx != nil && !s.tx.implicit:
 		return Result{}, fault.New("AG0113", "COMMIT; or ROLLBACK;", "%w", ErrInTransaction)
@@ -95,7 +104,7 @@ func (s *Session) control(t Target, st Statement) (Result, error) {
 	case s.tx == nil || s.tx.implicit:
 		return Result{}, fault.New("AG0131", "Begin a transaction first.", "a savepoint needs a transaction")
 	}
-	return Result{}, s.tx.savepoint(st)
+	return Result{}, s.tx.savepoint(ctx, t.Repository, st)
 }
 
 func (s *Session) begin(t Target) error {
@@ -134,18 +143,26 @@ func (s *Session) commit(t Target) (Result, error) {
 	return Result{Submitted: err == nil}, err
 }
 
-// keepReads moves the savepoints after which nothing was written behind the last query. The client still knows its answer after a
-// ROLLBACK TO, so COMMIT must still check it.
-func (tx *transaction) keepReads() {
-	for i := len(tx.savepoints) - 1; i >= 0 && tx.savepoints[i].writes == tx.writes; i-- {
-		tx.savepoints[i].Transaction = tx.Transaction
+// repeatReads adds queries to the transaction again after a ROLLBACK TO has removed them. The client still knows their answers, so
+// COMMIT must still check that nobody else has changed what they read. If that is not possible, the transaction fails.
+func (tx *transaction) repeatReads(ctx context.Context, r *repo.Repository, reads []read) error {
+	for _, q := range reads {
+		rows, err := tx.Query(ctx, r, q.text, q.args...)
+		if err == nil {
+			err = rows.Close()
+		}
+		if err != nil {
+			tx.failed = true
+			return err
+		}
 	}
+	return nil
 }
 
 // savepoint runs SAVEPOINT, RELEASE or ROLLBACK TO. A name means the latest savepoint that has it.
-func (tx *transaction) savepoint(st Statement) error {
+func (tx *transaction) savepoint(ctx context.Context, r *repo.Repository, st Statement) error {
 	if st.Kind == Savepoint {
-		tx.savepoints = append(tx.savepoints, savepoint{st.name, tx.progress})
+		tx.savepoints = append(tx.savepoints, savepoint{st.name, tx.progress, len(tx.reads)})
 		return nil
 	}
 	for i, saved := range slices.Backward(tx.savepoints) {
@@ -156,6 +173,7 @@ func (tx *transaction) savepoint(st Statement) error {
 			tx.savepoints = tx.savepoints[:i]
 		default:
 			tx.progress, tx.failed, tx.savepoints = saved.progress, false, tx.savepoints[:i+1]
+			return tx.repeatReads(ctx, r, tx.reads[saved.reads:])
 		}
 		return nil
 	}

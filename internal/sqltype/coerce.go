@@ -98,7 +98,7 @@ func (b *binder) requireAll(values []value, t Type) {
 
 // assign binds a value that is stored in a column or passed to an action. The ledger refuses a value that it cannot convert.
 func (b *binder) assign(v value, t Type) value {
-	if v.typ == Bool && t == Text { // SQLite would store 1 for true
+	if (v.typ == Bool || v.typ == Real) && t == Text { // SQLite would store 1 for true, and 12 for 12.00
 		b.require(v, t)
 	}
 	return value{typ: b.settle(v, t).typ}
