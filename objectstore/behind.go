@@ -58,14 +58,16 @@ func (r *remote) behind() (n int, err error) {
 
 // ship sends the queue to the bucket as long as the store is open.
 func (r *remote) ship() {
-	for pause := time.Second; r.writable() == nil; {
-		r.sending.Lock()
-		err := r.drain(r.ctx)
-		r.sending.Unlock()
-		r.noteWrite(writeTask, err)
+	for {
 		var again <-chan time.Time
-		if err != nil {
-			again = time.After(pause)
+		if r.writable() == nil { // otherwise this machine may become the writer later, by Take
+			r.sending.Lock()
+			err := r.drain(r.ctx)
+			r.sending.Unlock()
+			r.noteWrite(writeTask, err)
+			if err != nil {
+				again = time.After(time.Second)
+			}
 		}
 		select {
 		case <-r.ctx.Done():
