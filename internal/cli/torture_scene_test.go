@@ -270,7 +270,8 @@ func (s *scene) ended(a act, status int, said string) {
 
 func (a act) status() int { return strings.Count(a.mark, "!") }
 
-// A picture has the bytes of all files of a scene by their paths. The path of a folder ends with a slash.
+// A picture has the bytes of all files of a scene by their paths. The path of a folder ends with a slash. It lacks the record by which
+// a ledger recognizes a restored backup, so restoring a picture is like restoring a snapshot of the whole disk.
 type picture map[string][]byte
 
 func (s *scene) picture() picture {
@@ -278,7 +279,7 @@ func (s *scene) picture() picture {
 	s.check(fs.WalkDir(os.DirFS(s.dir), ".", func(path string, e fs.DirEntry, err error) error {
 		if err == nil && e.IsDir() {
 			p[path+"/"] = nil
-		} else if err == nil && e.Type().IsRegular() {
+		} else if err == nil && e.Type().IsRegular() && e.Name() != "PLACE" {
 			p[path], err = os.ReadFile(filepath.Join(s.dir, path))
 		}
 		return err
@@ -286,14 +287,13 @@ func (s *scene) picture() picture {
 	return p
 }
 
-// restore puts the files back as a snapshot of the whole disk would, so that no ledger takes itself for a restored backup.
 func (s *scene) restore(p picture) {
 	s.check(os.RemoveAll(s.dir))
 	s.check(os.Mkdir(s.dir, 0o700))
 	for _, path := range slices.Sorted(maps.Keys(p)) {
 		if strings.HasSuffix(path, "/") {
 			s.check(os.MkdirAll(filepath.Join(s.dir, path), 0o700))
-		} else if filepath.Base(path) != "PLACE" {
+		} else {
 			s.check(os.WriteFile(filepath.Join(s.dir, path), p[path], 0o600))
 		}
 	}
