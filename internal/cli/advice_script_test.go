@@ -136,13 +136,17 @@ func followAdvice(ts *testscript.TestScript, neg bool, args []string) {
 	if advice == "" {
 		ts.Fatalf("no advice matches %s", args[0])
 	}
+	// The name of the temporary folder may contain a placeholder by chance, so it is hidden while they are replaced.
+	work := ts.Getenv("WORK")
+	advice = strings.ReplaceAll(advice, work, "\x00")
 	for _, pair := range args[1:] {
-		placeholder, value, _ := strings.Cut(pair, "=")
+		placeholder, value, _ := strings.Cut(strings.ReplaceAll(pair, work, "\x00"), "=")
 		if !strings.Contains(advice, placeholder) {
 			ts.Fatalf("the advice %s has no %s", advice, placeholder)
 		}
 		advice = strings.ReplaceAll(advice, placeholder, value)
 	}
+	advice = strings.ReplaceAll(advice, "\x00", work)
 	if isFlag(advice) {
 		failed, err := readErrorLog(ts.Getenv(errorLog))
 		if err != nil || len(failed) == 0 {
