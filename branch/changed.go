@@ -84,6 +84,25 @@ func (h *History) Changed(scan func(prefix []byte, fn func(key, value []byte) er
 	return nil
 }
 
+// ChangedAfter is Changed for one row and for the blocks whose numbers are greater than after. It reads no older entry of the index.
+func (h *History) ChangedAfter(scan func(prefix []byte, fn func(key, value []byte) error) error, head objectstore.Hash,
+	row []byte, after Number, fn func(Block) (bool, error)) error {
+
+	older := errors.New("the remaining entries are older")
+	return h.Changed(func(prefix []byte, entry func(key, value []byte) error) error {
+		err := scan(prefix, func(key, value []byte) error {
+			if end := key[len(prefix):]; len(end) == numberSize+idSize && Number(^binary.BigEndian.Uint64(end)) <= after {
+				return older
+			}
+			return entry(key, value)
+		})
+		if errors.Is(err, older) {
+			return nil
+		}
+		return err
+	}, head, row, false, fn)
+}
+
 // ChangedNumbers returns the numbers of the blocks that changed a row of some tables, newest first. prefix begins the state
 // keys of all rows of these tables. The blocks may be of any branch.
 func ChangedNumbers(scan func(prefix []byte, fn func(key, value []byte) error) error, prefix []byte) ([]Number, error) {

@@ -1,10 +1,12 @@
 package merge
 
 import (
+	"hash/crc32"
 	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -18,30 +20,47 @@ type insertion struct {
 }
 
 // insertionsOf gives the numbered rows that a transaction inserted.
-func insertionsOf(t sqlcontract.Transaction, position int, rows []sqlcontract.RowChange) (list []insertion, err error) {
-	var id objectstore.Hash
+func insertionsOf(t sqlcontract.Transaction, position int, changes []sqlcontract.RowChange) ([]insertion, error) {
+	rows, err := insertedRows(changes)
+	if len(rows) == 0 {
+		return nil, err
+	}
+	id := t.ID()
+	return lists.Map(rows, func(row sqlcontract.NewRow) insertion {
+		row.By = id
+		return insertion{row: row, call: t, position: position}
+	}), nil
+}
+
+// insertedRows selects the numbered rows that the changes of one transaction insert.
+func insertedRows(changes []sqlcontract.RowChange) (list []sqlcontract.NewRow, err error) {
 	counts, tables := map[string]int{}, []string(nil)
-	for _, r := range rows {
-		if len(r.Old) > 0 || r.Derived() {
+	for _, r := range changes {
+		if len(r.Old) > 0 || len(r.New) == 0 || r.Derived() {
 			continue
 		}
 		table, key, err := tableOfRow(r.Key)
 		if err != nil {
 			return nil, err
 		}
-		if counts[table]++; !numbered(key) {
-			continue
+		if counts[table]++; numbered(key) {
+			tables = append(tables, table)
+			list = append(list, sqlcontract.NewRow{Key: r.Key, Index: counts[table] - 1, Value: crc32.ChecksumIEEE(r.New)})
 		}
-		if id.IsZero() {
-			id = t.ID()
-		}
-		tables = append(tables, table)
-		list = append(list, insertion{row: sqlcontract.NewRow{Key: r.Key, By: id, Index: counts[table] - 1}, call: t, position: position})
 	}
 	for i, table := range tables {
-		list[i].row.Count = counts[table]
+		list[i].Count = counts[table]
 	}
 	return list, nil
+}
+
+// noteFirstChanges records for each row that changes for the first time whether it existed before.
+func noteFirstChanges(existed map[string]bool, changes []sqlcontract.RowChange) {
+	for _, c := range changes {
+		if _, known := existed[string(c.Key)]; !known && !c.Derived() {
+			existed[string(c.Key)] = len(c.Old) > 0
+		}
+	}
 }
 
 // numbered tells whether a key may be the result of counting: it has an integer, or a text that ends with a digit, such as INV-7.
@@ -53,41 +72,53 @@ func numbered(key []any) bool {
 	})
 }
 
-// newRows gives the rows to which a call refers and for which find returns an insertion.
+// newRows gives the rows to which a call refers and which it inserts itself, or for which find returns an insertion.
 func (g *Guard) newRows(versions []sqlcontract.ContractVersion, h sqlcontract.Header, args map[string]any, written []sqlcontract.RowChange, find func(key string) (insertion, bool, error)) (list []sqlcontract.NewRow, err error) {
 	refers, err := g.refs.Of(versions, h, args, written)
 	if err != nil {
 		return nil, err
 	}
-	for _, key := range slices.Sorted(maps.Keys(refers)) {
-		in, ok, err := find(key)
-		if err != nil {
-			return nil, err
+	own, err := insertedRows(written)
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range own {
+		if _, refersToIt := refers[string(row.Key)]; refersToIt && namedBy(args, row.Key) {
+			list = append(list, row)
 		}
-		if !ok {
+	}
+	for _, key := range slices.Sorted(maps.Keys(refers)) {
+		if !refers[key] {
 			continue
 		}
-		_, cells, err := tableOfRow(in.row.Key)
+		in, ok, err := find(key)
+		if err == nil && ok && namedBy(args, in.row.Key) {
+			in.row.Generated, err = generatedNumber(versions, in, args)
+		}
 		if err != nil {
 			return nil, err
 		}
-		if slices.ContainsFunc(cells, func(cell any) bool { return hasValue(args, cell) }) {
-			by, given, err := in.call.Read()
-			if err != nil {
-				return nil, err
-			}
-			numbers, err := sqlcontract.GeneratedIn(versions, in.row.Key, by, given)
-			if err != nil {
-				return nil, err
-			}
-			if by.Kind != sqlcontract.KindCall || given == nil { // a patch copies keys, and erased arguments tell nothing
-				numbers = nil
-			}
-			in.row.Generated = slices.ContainsFunc(numbers, func(n int64) bool { return hasValue(args, n) })
+		if ok {
+			list = append(list, in.row)
 		}
-		list = append(list, in.row)
 	}
 	return list, nil
+}
+
+// namedBy tells whether an argument equals a cell of a state key.
+func namedBy(args map[string]any, key []byte) bool {
+	_, cells, err := tableOfRow(key)
+	return err == nil && slices.ContainsFunc(cells, func(cell any) bool { return hasValue(args, cell) })
+}
+
+// generatedNumber tells whether an insertion has computed a number of its key that is among the arguments of a later call.
+func generatedNumber(versions []sqlcontract.ContractVersion, in insertion, args map[string]any) (bool, error) {
+	by, given, err := in.call.Read()
+	if err != nil || by.Kind != sqlcontract.KindCall || given == nil { // a patch copies keys, and erased arguments tell nothing
+		return false, err
+	}
+	numbers, err := sqlcontract.GeneratedIn(versions, in.row.Key, by, given)
+	return slices.ContainsFunc(numbers, func(n int64) bool { return hasValue(args, n) }), err
 }
 
 // BasisFor gives the basis for a new call that will wait behind the transactions of a session. q must have been completed by
@@ -96,7 +127,10 @@ func (g *Guard) BasisFor(s *sqlcontract.Session, q sqlcontract.Request) (b sqlco
 	if b.Versions, err = s.Versions(q.Contract); err != nil {
 		return b, err
 	}
-	if err := g.index(s); err != nil || len(g.inserted) == 0 {
+	if b.Seen, err = g.past.History.Number(g.past.Target); err != nil {
+		return b, err
+	}
+	if err := g.index(s); err != nil || len(g.inserted) == 0 && !sqlcontract.IsTyped(q.Action) {
 		return b, err
 	}
 	written, err := s.Written(q)
@@ -134,7 +168,9 @@ func (g *Guard) index(s *sqlcontract.Session) error {
 	for ; g.indexed < s.Len(); g.indexed++ {
 		t := s.Transaction(g.indexed)
 		g.positions[t.ID()] = g.indexed
-		list, err := insertionsOf(t, g.indexed, s.Changes(g.indexed))
+		changes := s.Changes(g.indexed)
+		noteFirstChanges(g.existed, changes)
+		list, err := insertionsOf(t, g.indexed, changes)
 		if err != nil {
 			return err
 		}
@@ -199,6 +235,7 @@ type origin struct {
 	contracts objectstore.Hash // a state with the contracts after the block; zero until it is needed
 	deploys   []deployAt
 	inserted  map[string][]insertion // by state key, newest first
+	existed   map[string]bool        // for each row that the block changed, whether it existed before
 }
 
 type deployAt struct {
@@ -218,7 +255,7 @@ func (g *Guard) origin(block objectstore.Hash) (*origin, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &origin{number: b.Number, inserted: map[string][]insertion{}}
+	o := &origin{number: b.Number, inserted: map[string][]insertion{}, existed: map[string]bool{}}
 	for i, leaf := range leaves {
 		rows, err := g.rows.of(block, i)
 		if err != nil {
@@ -233,6 +270,7 @@ func (g *Guard) origin(block objectstore.Hash) (*origin, error) {
 		if err != nil {
 			return nil, err
 		}
+		noteFirstChanges(o.existed, rows)
 		list, err := insertionsOf(t, i, rows)
 		if err != nil {
 			return nil, err

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/fault"
 	"github.com/aergo-git/aergo-git/internal/lists"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -19,6 +20,7 @@ import (
 //   - The call depends on a part of a contract that has changed, see sqlcontract.Session.MeaningChanged.
 //   - The call refers to a row that an earlier call inserted. Here the earlier call gave the row another key, or did not insert
 //     it, and the call would still use the old key.
+//   - The call refers to a row by its number. Here that row was deleted, and the number was generated again for a new row.
 //
 // A call that fails gets its usual receipt. The guard changes no verdict, so a verifier needs none. A Guard serves one session,
 // in one goroutine.
@@ -35,6 +37,7 @@ type Guard struct {
 	indexed   int
 	positions map[objectstore.Hash]int
 	inserted  map[string]insertion
+	existed   map[string]bool                             // for each changed row, whether it existed before the session
 	effects   map[objectstore.Hash]map[string]tableEffect // cache of effectOf
 
 	// About the blocks from which calls come:
@@ -42,6 +45,8 @@ type Guard struct {
 	origins    map[objectstore.Hash]*origin
 	versions   map[versionsKey][]sqlcontract.ContractVersion
 	insertions map[string]rowHistory
+
+	histories map[string]targetHistory // see targetChanges
 }
 
 // Sources are the functions with which a Guard reads the ledger.
@@ -67,6 +72,7 @@ func NewGuard(past *Past, sources Sources) *Guard {
 		past: past, sources: sources, rows: sourceRows{Past: past}, causes: map[string]string{},
 		positions: map[objectstore.Hash]int{}, inserted: map[string]insertion{}, effects: map[objectstore.Hash]map[string]tableEffect{},
 		origins: map[objectstore.Hash]*origin{}, versions: map[versionsKey][]sqlcontract.ContractVersion{}, insertions: map[string]rowHistory{},
+		existed: map[string]bool{}, histories: map[string]targetHistory{},
 	}
 }
 
@@ -78,7 +84,7 @@ func (g *Guard) Run(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction) (
 		g.Stopped = append(g.Stopped, Stop{t, sqlcontract.CodeMeaningChanged, err.Error()})
 		return sqlcontract.Receipt{}, sqlcontract.ErrDeclined
 	}
-	return g.run(s, t, b, objectstore.Hash{}, nil)
+	return g.run(s, &checkedCall{VerifiedTransaction: t, basis: b, from: viewpoint{number: branch.Number(b.Seen)}}, nil)
 }
 
 // replay is Session.RunIf for a transaction that ran at a position of a block before. g may be nil.
@@ -97,38 +103,49 @@ func (g *Guard) replay(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction
 	if err != nil {
 		return sqlcontract.Receipt{}, err
 	}
-	return g.run(s, t, b, state, accept)
+	return g.run(s, &checkedCall{VerifiedTransaction: t, basis: b, state: state, from: viewpoint{block: block}}, accept)
 }
 
 const unknownPosition = -1
 
-// run runs a call unless its basis does not hold. state has the versions of the basis; it is zero for a basis from a header.
-func (g *Guard) run(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, b sqlcontract.Basis, state objectstore.Hash, accept func([]sqlcontract.RowChange) string) (sqlcontract.Receipt, error) {
-	now, err := s.Versions(t.Header().Contract)
-	if err != nil {
-		return sqlcontract.Receipt{}, err
+// checkedCall is a call with all that the guard compares.
+type checkedCall struct {
+	sqlcontract.VerifiedTransaction
+	basis    sqlcontract.Basis
+	state    objectstore.Hash // has the versions of the basis; zero for a basis from a header
+	from     viewpoint
+	versions []sqlcontract.ContractVersion // on the target
+	moved    []movedRow
+}
+
+// run runs a call unless its basis does not hold.
+func (g *Guard) run(s *sqlcontract.Session, c *checkedCall, accept func([]sqlcontract.RowChange) string) (receipt sqlcontract.Receipt, err error) {
+	t := c.VerifiedTransaction
+	if c.versions, err = s.Versions(t.Header().Contract); err != nil {
+		return receipt, err
 	}
 	stop := Stop{Transaction: t, Code: sqlcontract.CodeMeaningChanged}
-	var moved []movedRow
-	if stop.Cause, err = g.meaningChanged(s, t, b.Versions, now, state); err == nil && stop.Cause == "" {
+	if stop.Cause, err = g.meaningChanged(s, t, c.basis.Versions, c.versions, c.state); err != nil {
+		return receipt, err
+	}
+	if stop.Cause == "" {
+		if len(c.basis.Rows) == 0 && !slices.ContainsFunc(slices.Collect(maps.Values(t.Arguments())), isNumber) {
+			return s.RunIf(t, accept)
+		}
 		stop.Code = sqlcontract.CodeKeyChanged
-		moved, err = g.moved(s, b.Rows, state.IsZero())
-	}
-	if err != nil {
-		return sqlcontract.Receipt{}, err
-	}
-	if stop.Cause == "" && len(moved) == 0 {
-		return s.RunIf(t, accept)
+		if c.moved, err = g.moved(s, c); err != nil {
+			return receipt, err
+		}
 	}
 	var failed error
-	receipt, err := s.RunIf(t, func(written []sqlcontract.RowChange) string {
+	receipt, err = s.RunIf(t, func(written []sqlcontract.RowChange) string {
 		if accept != nil {
 			if code := accept(written); code != "" {
 				return code
 			}
 		}
 		if stop.Cause == "" {
-			if stop.Cause, failed = g.wrongRow(t, now, moved, written); stop.Cause == "" && failed == nil {
+			if stop.Cause, failed = g.wrongRow(c, written); stop.Cause == "" && failed == nil {
 				return ""
 			}
 		}
@@ -167,11 +184,17 @@ type movedRow struct {
 	now []byte // its state key here; nil if the earlier call did not insert it
 }
 
-// moved selects the rows that have another key here, or none. If the earlier call has not inserted a row, later calls may
-// still use a key that their sender chose, such as the name of an account that exists already. A generated key matters if
-// another row has it, or, for a waiting call, if the earlier call may still arrive.
-func (g *Guard) moved(s *sqlcontract.Session, rows []sqlcontract.NewRow, waiting bool) (list []movedRow, err error) {
-	for _, row := range rows {
+// moved selects the rows of a call's basis that have another key here, or none. If the earlier call has not inserted a row, a
+// generated key matters if another row has it, or, for a waiting call, if the earlier call may still arrive. A key that the
+// sender chose matters if the target has inserted a different row with it.
+func (g *Guard) moved(s *sqlcontract.Session, c *checkedCall) (list []movedRow, err error) {
+	if err := g.index(s); err != nil {
+		return nil, err
+	}
+	for _, row := range c.basis.Rows {
+		if row.By.IsZero() { // known only after the call has run, see ownMoved
+			continue
+		}
 		effect, err := g.effectOf(s, row)
 		if err != nil {
 			return nil, err
@@ -181,14 +204,46 @@ func (g *Guard) moved(s *sqlcontract.Session, rows []sqlcontract.NewRow, waiting
 			if now := effect.inserted[row.Index]; !bytes.Equal(now, row.Key) {
 				list = append(list, movedRow{row, now})
 			}
-		case row.Generated && !effect.changed[string(row.Key)]:
+		case effect.changed[string(row.Key)]:
+		case row.Generated:
 			taken, err := s.HasRow(row.Key)
 			if err != nil {
 				return nil, err
 			}
-			if taken || waiting || len(effect.inserted) > 0 {
+			if taken || c.state.IsZero() || len(effect.inserted) > 0 {
 				list = append(list, movedRow{NewRow: row})
 			}
+		case namedBy(c.Arguments(), row.Key):
+			u, err := g.unseen(c.from, string(row.Key))
+			if err != nil {
+				return nil, err
+			}
+			if u.inserted != nil && u.inserted.row.Value != row.Value {
+				list = append(list, movedRow{NewRow: row})
+			}
+		}
+	}
+	return list, nil
+}
+
+// ownMoved selects the rows that a call has inserted itself, and to which it has given other keys than when it was made.
+func ownMoved(rows []sqlcontract.NewRow, written []sqlcontract.RowChange) (list []movedRow, err error) {
+	var effects map[string]tableEffect
+	for _, row := range rows {
+		if !row.By.IsZero() {
+			continue
+		}
+		if effects == nil {
+			if effects, err = effectsOf(written); err != nil {
+				return nil, err
+			}
+		}
+		table, _, err := tableOfRow(row.Key)
+		if err != nil {
+			return nil, err
+		}
+		if now := effects[table].inserted; len(now) == row.Count && !bytes.Equal(now[row.Index], row.Key) {
+			list = append(list, movedRow{row, now[row.Index]})
 		}
 	}
 	return list, nil
@@ -213,30 +268,32 @@ func (g *Guard) effectOf(s *sqlcontract.Session, row sqlcontract.NewRow) (tableE
 	if err != nil || len(changes) == 0 { // the call may still run in this block
 		return tableEffect{}, err
 	}
+	g.effects[row.By], err = effectsOf(changes)
+	return g.effects[row.By][table], err
+}
+
+// effectsOf groups the changes of a transaction by table.
+func effectsOf(changes []sqlcontract.RowChange) (map[string]tableEffect, error) {
 	effects := map[string]tableEffect{}
 	for _, c := range changes {
 		name, _, err := tableOfRow(c.Key)
 		if err != nil {
-			return tableEffect{}, err
+			return nil, err
 		}
 		e := effects[name]
 		if e.changed == nil {
 			e.changed = map[string]bool{}
 		}
-		if e.changed[string(c.Key)] = true; len(c.Old) == 0 {
+		if e.changed[string(c.Key)] = true; len(c.Old) == 0 && len(c.New) > 0 {
 			e.inserted = append(e.inserted, c.Key)
 		}
 		effects[name] = e
 	}
-	g.effects[row.By] = effects
-	return effects[table], nil
+	return effects, nil
 }
 
 // changesOf gives the rows that a transaction changed on the target, or none if it has no effect there.
 func (g *Guard) changesOf(s *sqlcontract.Session, tx objectstore.Hash) ([]sqlcontract.RowChange, error) {
-	if err := g.index(s); err != nil {
-		return nil, err
-	}
 	if i, ok := g.positions[tx]; ok {
 		return s.Changes(i), nil
 	}
@@ -257,17 +314,25 @@ func (g *Guard) changesOf(s *sqlcontract.Session, tx objectstore.Hash) ([]sqlcon
 
 // wrongRow names a moved row whose old key a call has used, or returns "". A call that has found the row under its new
 // key, for example by a name, is right, unless an argument also leads it to the old key.
-func (g *Guard) wrongRow(t sqlcontract.VerifiedTransaction, now []sqlcontract.ContractVersion, moved []movedRow, written []sqlcontract.RowChange) (string, error) {
-	refers, err := g.refs.Of(now, t.Header(), t.Arguments(), written)
+func (g *Guard) wrongRow(c *checkedCall, written []sqlcontract.RowChange) (string, error) {
+	refers, err := g.refs.Of(c.versions, c.Header(), c.Arguments(), written)
 	if err != nil {
 		return "", err
 	}
-	for _, row := range moved {
+	own, err := ownMoved(c.basis.Rows, written)
+	if err != nil {
+		return "", err
+	}
+	for _, row := range slices.Concat(own, c.moved) {
 		table, old, err := tableOfRow(row.Key)
 		if err != nil {
 			return "", err
 		}
-		cause := fmt.Sprintf("it refers to the row of %s that the earlier call %s inserted with the key %s", table, row.By.Short(), keyText(old))
+		by := "the earlier call " + row.By.Short()
+		if row.By.IsZero() {
+			by = "it has"
+		}
+		cause := fmt.Sprintf("it refers to the row of %s that %s inserted with the key %s", table, by, keyText(old))
 		if row.now == nil {
 			return cause + ", but that call has not inserted this row here", nil
 		}
@@ -275,13 +340,14 @@ func (g *Guard) wrongRow(t sqlcontract.VerifiedTransaction, now []sqlcontract.Co
 		if err != nil {
 			return "", err
 		}
-		named := slices.ContainsFunc(old, func(cell any) bool { return hasValue(t.Arguments(), cell) && !slices.ContainsFunc(key, sameAs(cell)) })
-		usesOld, usesNew := refers[string(row.Key)], refers[string(row.now)]
+		named := slices.ContainsFunc(old, func(cell any) bool { return hasValue(c.Arguments(), cell) && !slices.ContainsFunc(key, sameAs(cell)) })
+		_, usesOld := refers[string(row.Key)]
+		_, usesNew := refers[string(row.now)]
 		if named && usesOld || !usesNew && (named || usesOld) {
 			return cause + ", but here that row has the key " + keyText(key), nil
 		}
 	}
-	return "", nil
+	return g.reusedKey(c, refers)
 }
 
 // tableOfRow splits a state key into "contract.table" and the primary key.

@@ -133,7 +133,7 @@ func TestCrashChild(t *testing.T) {
 		id := func(i int) string { return fmt.Sprintf("%d-%d-%d", seed, step, i) }
 		switch k := rng.IntN(10); {
 		case k == 0:
-			m, err := r.Merge(ctx, key, map[string]string{"main": "eu", "eu": "main"}[branch], repo.MergeOptions{Into: branch})
+			m, err := r.AllowChanged().Merge(ctx, key, map[string]string{"main": "eu", "eu": "main"}[branch], repo.MergeOptions{Into: branch}) // the branches migrate apart
 			if err != nil {
 				t.Fatal(err)
 			}

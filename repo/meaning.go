@@ -140,27 +140,37 @@ func (r *Repository) basisOf(ctx context.Context, s dd.State, by signer, q sqlco
 	if q.Kind != sqlcontract.KindCall {
 		return nil, nil
 	}
-	var b sqlcontract.Basis
-	if r.ahead {
-		waiting, err := request.Waiting(r.ledger, by.record.ID)
-		if err != nil {
+	if !r.ahead {
+		if here, err := r.producesFor(s, by); here || err != nil {
 			return nil, err
 		}
-		if len(waiting) > 0 {
-			_, err = r.runAhead(ctx, string(by.record.Name), func(d *draft) (err error) {
-				b, err = d.replayGuard().BasisFor(d.session, q)
-				return err
-			})
-			if !fault.Is(err, branch.ShallowCode) { // without the rows, the sender has not seen any results either
-				return &b, err
-			}
-		}
-	} else if here, err := r.producesFor(s, by); here || err != nil {
+		return by.basisAtHead(q.Contract)
+	}
+	waiting, err := request.Waiting(r.ledger, by.record.ID)
+	if err != nil {
 		return nil, err
 	}
-	var err error
-	b.Versions, err = r.ledger.Engine().VersionsAt(by.state, q.Contract, nil)
-	return &b, err
+	if len(waiting) > 0 || sqlcontract.IsTyped(q.Action) {
+		var b sqlcontract.Basis
+		_, err = r.runAhead(ctx, string(by.record.Name), func(d *draft) (err error) {
+			b, err = d.replayGuard().BasisFor(d.session, q)
+			return err
+		})
+		if !fault.Is(err, branch.ShallowCode) { // without the rows, the sender has not seen any results either
+			return &b, err
+		}
+	}
+	return by.basisAtHead(q.Contract)
+}
+
+// basisAtHead returns the basis of a call that relies on no waiting call.
+func (s signer) basisAtHead(contract string) (*sqlcontract.Basis, error) {
+	head, err := s.r.ledger.History().ReadHead(s.r.ledger.Store(), s.record.ID)
+	if err != nil {
+		return nil, err
+	}
+	versions, err := s.r.ledger.Engine().VersionsAt(s.state, contract, nil)
+	return &sqlcontract.Basis{Versions: versions, Seen: uint64(head.Number)}, err
 }
 
 // producesFor tells whether the signer, or Options.Sealer, makes the blocks of the signer's branch.

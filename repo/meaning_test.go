@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -91,6 +92,8 @@ func replayCases() []replayCase {
 				"  INSERT INTO pay", "  REQUIRE :amount > 0;\n  -- in euros\n  insert  into pay", "DEFAULT 1", "DEFAULT 9", "stock - :n", "stock - 2 * :n").Replace(replayApp) +
 				`CREATE TABLE more (id INTEGER PRIMARY KEY); CREATE ACTION other() PUBLIC AS BEGIN DELETE FROM more; END;
 				CREATE TRIGGER gone AFTER DELETE ON pay BEGIN DELETE FROM more; END;`), "", "", pay, "ann|7\n"},
+		{"a migration that only copies the rows", steps(book), steps(appWith("who TEXT PRIMARY KEY,", "who TEXT PRIMARY KEY, memo TEXT,") +
+			"MIGRATION FROM 1 AS BEGIN INSERT INTO pay (who, amount) SELECT who, amount FROM old.pay; END;"), "", "", pay, "ann|7\n"},
 		{"a migration of another table", steps(book), steps(replayApp + "MIGRATION FROM 1 AS BEGIN UPDATE item SET stock = 0; END;"), "", "", pay, "ann|7\n"},
 		{"the site's own migration", steps(book, toCents, "CALL app.book('cy', 300)"), steps("CALL app.book('ben', 5)"), "", "", pay, "ann|700\nben|500\ncy|300\n"},
 
@@ -102,6 +105,7 @@ func replayCases() []replayCase {
 		{"a row that is only read", steps(ann, "CALL app.write_to(1)"), steps(ben), key, moved, "SELECT * FROM app.letter", ""},
 		{"a key that nobody has", steps(ann, "CALL app.remove(1)"), steps("INSERT INTO app.customer VALUES (7, 'ben')"), key, "has the key 8", customers, "7|ben\n8|ann\n"},
 		{"the key of a failed sale", steps("CALL app.sell(7)", "CALL app.refund(1)"), steps("CALL app.sell(5)"), key, "has not inserted this row", "SELECT * FROM app.sale", "1|5\n"},
+		{"a chosen key that the office has used", steps("INSERT INTO app.customer VALUES (1, 'ann')", "CALL app.remove(1)"), steps(ben), key, "has not inserted this row", customers, "1|ben\n"},
 
 		{"a key that stays", steps(ann, "CALL app.remove(1)"), steps(book), "", "", customers, ""},
 		{"a deletion by name", steps(ann, "CALL app.remove_named('ann')"), steps(ben), "", "", customers, "1|ben\n"},
@@ -288,6 +292,77 @@ func TestReplayInBothDirections(t *testing.T) {
 	if code(err) != sqlcontract.CodeMeaningChanged || !strings.Contains(err.Error(), "has not run here") {
 		t.Errorf("cents among euros: %v", err)
 	}
+}
+
+// TestReusedKey: the office deletes a customer, and a new one gets the same number. The site's call was meant for the old one.
+func TestReusedKey(t *testing.T) {
+	t.Parallel()
+	const ann, remove = "CALL app.enroll('ann')", "CALL app.remove(1)"
+	for _, c := range []replayCase{
+		{"a generated key", []string{remove}, []string{remove, "CALL app.enroll('ben')"}, sqlcontract.CodeKeyChanged, "has given the key to a new row", "SELECT * FROM app.customer", "1|ben\n"},
+		{"the same row again", []string{remove}, []string{remove, "INSERT INTO app.customer VALUES (1, 'Ann')"}, "", "", "SELECT * FROM app.customer", ""},
+		{"an updated row", []string{remove}, []string{"UPDATE app.customer SET name = 'Ann'"}, "", "", "SELECT * FROM app.customer", ""},
+	} {
+		t.Run(c.name+", merged", func(t *testing.T) {
+			s := begin(t, repo.Options{})
+			s.does("", replayApp, ann)
+			if _, err := s.CreateBranch("site", "main", s.key, false); err != nil {
+				t.Fatal(err)
+			}
+			s.does("site", c.site...)
+			s.does("main", c.office...)
+			c.ended(s, second(s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"})))
+		})
+		t.Run(c.name+", waiting", func(t *testing.T) {
+			s := begin(t, repo.Options{})
+			site, to := siteOf(s)
+			s.does("main", ann)
+			site.fetch(to)
+			if _, _, err := site.CallAhead(ctx, site.key, site.typedCall(c.site[0])); err != nil {
+				t.Fatal(err)
+			}
+			s.does("main", c.office...)
+			answers, _, err := site.push(to)
+			if err != nil || len(answers) != 1 {
+				t.Fatal(answers, err)
+			}
+			c.ended(s, answers[0].Err)
+		})
+	}
+
+	// The site's own customer came to the office in an earlier merge.
+	s := branched(t)
+	s.does("site", ann)
+	if _, err := s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main", NoFF: true}); err != nil {
+		t.Fatal(err)
+	}
+	s.does("main", remove, "CALL app.enroll('ben')")
+	s.does("site", remove)
+	if _, err := s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"}); code(err) != sqlcontract.CodeKeyChanged {
+		t.Errorf("ben has the number of ann: %v", err)
+	}
+}
+
+// TestKeyWithinATransaction: one transaction enrolls a customer, and then uses the number that it has seen.
+func TestKeyWithinATransaction(t *testing.T) {
+	t.Parallel()
+	s := branched(t)
+	tx, err := s.Begin("site", keys.Account(s.key))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, sql := range []string{"CALL app.enroll('ann')", "UPDATE app.customer SET name = 'Ann' WHERE id = 1"} {
+		rows, err := tx.Query(ctx, s.Repository, sql)
+		if err != nil || rows.Close() != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := tx.Commit(ctx, s.Repository, s.key); err != nil {
+		t.Fatal(err)
+	}
+	s.does("main", "CALL app.enroll('ben')")
+	c := replayCase{stops: sqlcontract.CodeKeyChanged, cause: "that it has inserted with the key 1, but here that row has the key 2", query: "SELECT * FROM app.customer", want: "1|ben\n"}
+	c.ended(s, second(s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"})))
 }
 
 // TestCallBeforeADeployInItsBlock: a merge block has a call and then a migration. The call was made for the old version.

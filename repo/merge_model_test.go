@@ -359,7 +359,7 @@ func (s *story) drawMerges(rng *rand.Rand, steps int, start modelState, next fun
 			from := names[rng.IntN(len(names))]
 			strict := rng.IntN(4) == 0
 			want, ff, verdicts := head.merge(heads[from], strict)
-			got, err := s.Merge(ctx, s.key, from, repo.MergeOptions{Into: name, Strict: strict})
+			got, err := s.AllowChanged().Merge(ctx, s.key, from, repo.MergeOptions{Into: name, Strict: strict}) // the model has the verdicts, and the guard is none
 			if err != nil {
 				s.Fatalf("step %d: merge %s into %s: %v", step, from, name, err)
 			}

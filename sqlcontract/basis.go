@@ -15,6 +15,7 @@ import (
 type Basis struct {
 	Versions []ContractVersion `cbor:"1,keyasint,omitempty"` // the called contract first, then all that it USEs
 	Rows     []NewRow          `cbor:"2,keyasint,omitempty"`
+	Seen     uint64            `cbor:"3,keyasint,omitempty"` // number of the branch's last block that the signer had
 }
 
 // ContractVersion identifies one version of a contract.
@@ -37,11 +38,12 @@ func (v ContractVersion) Same(o ContractVersion) bool {
 type NewRow struct {
 	_   struct{}         `cbor:",toarray"`
 	Key []byte           // state key
-	By  objectstore.Hash // the earlier call
+	By  objectstore.Hash // the earlier call; zero for the call itself
 	// The earlier call inserted Count rows into the table. In key order, this row has the position Index.
 	Index, Count int
 	// Generated is set if the earlier call computed a number of the key, and the later call has this number as an argument.
 	Generated bool
+	Value     uint32 // CRC-32 of the inserted value
 }
 
 // Codes of a call that is not run, because its basis does not hold any more. No receipt has them.

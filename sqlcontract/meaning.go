@@ -81,8 +81,9 @@ func (e *Engine) migratedBetween(name string, was, now []version, call *dependen
 			if c.Migration(from) == nil {
 				continue
 			}
-			text := bodyText(c.Migration(from).Body)
-			for _, w := range writesIn(wordsOf(text)) {
+			body := c.Migration(from).Body
+			text := bodyText(body)
+			for _, w := range writesIn(wordsOfBody(slices.DeleteFunc(slices.Clone(body), copiesRows))) {
 				if call.tables[[2]string{name, w.table}] {
 					ran[side] = append(ran[side], migration{from, w.table, text})
 					break
@@ -100,6 +101,17 @@ func (e *Engine) migratedBetween(name string, was, now []version, call *dependen
 		return fmt.Sprintf("it was made after MIGRATION FROM %d changed table %s.%s, and that MIGRATION has not run here", ran[0][0].from, name, ran[0][0].table), nil
 	}
 	return "", nil
+}
+
+// copiesRows tells whether a statement of a MIGRATION only carries rows over to a new layout: INSERT INTO t (a, b) SELECT a, b FROM old.t.
+func copiesRows(st Statement) bool {
+	if st.Query == nil {
+		return false
+	}
+	w := wordsOf(st.Query.SQL)
+	columns, _ := w.list(3)
+	list := strings.Join(columns, " , ")
+	return columns != nil && strings.Join(w, " ") == fmt.Sprintf("insert into %[1]s ( %[2]s ) select %[2]s from old . %[1]s", w.at(2), list)
 }
 
 // dependencies has the parts of contracts that decide the effect of a call. It finds them by their names in the SQL text, so it

@@ -32,8 +32,8 @@ type tableLink struct {
 // argumentLookup says that a statement compares a parameter with the key of a table, or with a column that holds this key.
 type argumentLookup struct{ param, table string }
 
-// Of gives the state keys of the rows to which a call refers, apart from the rows that it inserts itself. These are the rows that
-// it updates or deletes, the rows whose keys it stores in other rows, and the rows whose keys it compares with an argument.
+// Of gives the state keys of the rows to which a call refers: the rows that it updates or deletes, the rows whose keys it stores in
+// other rows, and the rows whose keys it compares with an argument. A key maps to false if the call inserts that row itself.
 // written are the rows that the call wrote under the given versions.
 func (r *References) Of(versions []ContractVersion, h Header, args map[string]any, written []RowChange) (map[string]bool, error) {
 	keys := map[string]bool{}
@@ -82,8 +82,8 @@ func (r *References) Of(versions []ContractVersion, h Header, args map[string]an
 		}
 	}
 	for _, row := range written {
-		if len(row.Old) == 0 {
-			delete(keys, string(row.Key))
+		if len(row.Old) == 0 && keys[string(row.Key)] {
+			keys[string(row.Key)] = false
 		}
 	}
 	return keys, nil

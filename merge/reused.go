@@ -1,0 +1,196 @@
+package merge
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A key can name another row on the target than it did for the sender of a call, because the target has inserted a row with
+// this key which the sender has not seen. This file finds such rows.
+
+// A viewpoint says which blocks of the target the sender of a call had seen.
+type viewpoint struct {
+	block  objectstore.Hash // the block of a replayed call: its ancestors were seen
+	number branch.Number    // for a waiting call: the target's blocks up to this number were seen; 0 if that is unknown
+}
+
+// unseenChanges is what the target has done to a row without the knowledge of a call's sender.
+type unseenChanges struct {
+	existed  bool       // the row existed before these changes
+	inserted *insertion // its last insertion, if any
+}
+
+// unseen reads the changes of a numbered row on the target, in the session and before it, that a viewpoint does not include.
+// The session must have been indexed.
+func (g *Guard) unseen(from viewpoint, key string) (u unseenChanges, err error) {
+	if from == (viewpoint{}) {
+		return u, nil
+	}
+	stored, err := g.unseenInBlocks(from, key)
+	if err != nil {
+		return u, err
+	}
+	if stored != nil {
+		u = *stored
+	} else {
+		u.existed = g.existed[key]
+	}
+	if in, ok := g.inserted[key]; ok {
+		u.inserted = &in
+	}
+	return u, nil
+}
+
+// unseenInBlocks is unseen for the blocks before the session. It returns nil if none of them has changed the row.
+func (g *Guard) unseenInBlocks(from viewpoint, key string) (*unseenChanges, error) {
+	if from.block.IsZero() {
+		if top, err := g.past.History.Number(g.past.Target); err != nil || branch.Number(top) <= from.number {
+			return nil, err
+		}
+	}
+	changes, err := g.targetChanges(from, key)
+	if err != nil {
+		return nil, err
+	}
+	var u *unseenChanges
+	for _, c := range changes {
+		if seen, err := g.hasSeen(from, c.block); seen || err != nil {
+			return u, err
+		}
+		if u == nil {
+			u = &unseenChanges{}
+		}
+		if u.existed = c.existed; u.inserted == nil {
+			u.inserted = c.inserted
+		}
+	}
+	return u, nil
+}
+
+func (g *Guard) hasSeen(from viewpoint, b blockAt) (bool, error) {
+	if from.block.IsZero() {
+		return b.number <= from.number, nil
+	}
+	return g.past.History.IsAncestor(b.id, from.block)
+}
+
+type blockAt struct {
+	id     objectstore.Hash
+	number branch.Number
+}
+
+// blockChange is what one block of the target has done to a row.
+type blockChange struct {
+	block blockAt
+	unseenChanges
+}
+
+// targetHistory caches the changes of a row that one viewpoint has not seen.
+type targetHistory struct {
+	from    viewpoint
+	changes []blockChange
+}
+
+// targetChanges lists the blocks of the target that changed a row, newest first, at least as far back as from has not seen them.
+// Of a run of blocks that only update the row, it keeps the oldest.
+func (g *Guard) targetChanges(from viewpoint, key string) ([]blockChange, error) {
+	if known, ok := g.histories[key]; ok {
+		if covered, err := g.includes(from, known.from); covered || err != nil {
+			return known.changes, err
+		}
+	}
+	if g.sources.Stored != nil {
+		if err := g.sources.Stored(); err != nil {
+			return nil, err
+		}
+	}
+	var changes []blockChange
+	err := g.past.History.ChangedAfter(g.sources.Scan, g.past.Target, []byte(key), from.number, func(b branch.Block) (bool, error) {
+		at := blockAt{b.ID, b.Number}
+		if seen, err := g.hasSeen(from, at); seen || err != nil {
+			return false, err
+		}
+		c, err := g.changeIn(at, key)
+		if n := len(changes); n > 0 && changes[n-1].inserted == nil && c.inserted == nil {
+			changes = changes[:n-1]
+		}
+		changes = append(changes, c)
+		return true, err
+	})
+	if fault.Is(err, branch.ShallowCode) { // this replica has only the headers of older blocks, so the guard cannot look further
+		changes, err = changes[:max(len(changes)-1, 0)], nil
+	}
+	g.histories[key] = targetHistory{from, changes}
+	return changes, err
+}
+
+// includes tells whether a viewpoint has seen all that an earlier one has.
+func (g *Guard) includes(later, earlier viewpoint) (bool, error) {
+	if later.block.IsZero() || earlier.block.IsZero() {
+		return later.block == earlier.block && later.number >= earlier.number, nil
+	}
+	return g.past.History.IsAncestor(earlier.block, later.block)
+}
+
+func (g *Guard) changeIn(b blockAt, key string) (blockChange, error) {
+	c := blockChange{block: b}
+	o, err := g.origin(b.id)
+	if err != nil {
+		return c, err
+	}
+	if c.existed = o.existed[key]; len(o.inserted[key]) > 0 {
+		c.inserted = &o.inserted[key][0]
+	}
+	return c, nil
+}
+
+// reusedKey names a row that a call has found by a number among its arguments, although the row that had this number for the
+// sender is deleted and the number was generated again. It returns "" if there is none. The calls of basis are the sender's own.
+func (g *Guard) reusedKey(c *checkedCall, refers map[string]bool) (string, error) {
+	for _, key := range slices.Sorted(maps.Keys(refers)) {
+		table, cells, err := tableOfRow([]byte(key))
+		if err != nil {
+			return "", err
+		}
+		if !refers[key] || !slices.ContainsFunc(cells, func(cell any) bool { return isNumber(cell) && hasValue(c.Arguments(), cell) }) {
+			continue
+		}
+		u, err := g.unseen(c.from, key)
+		if err != nil {
+			return "", err
+		}
+		if u.inserted == nil || slices.ContainsFunc(c.basis.Rows, func(r sqlcontract.NewRow) bool { return r.By == u.inserted.row.By }) {
+			continue
+		}
+		if !u.existed && !g.senderInserted(c, table, key) {
+			continue
+		}
+		if generated, err := generatedNumber(c.versions, *u.inserted, c.Arguments()); err != nil {
+			return "", err
+		} else if generated {
+			return fmt.Sprintf("it refers to the row of %s with the key %s, but here that row was deleted, and call %s has given the key to a new row",
+				table, keyText(cells), u.inserted.row.By.Short()), nil
+		}
+	}
+	return "", nil
+}
+
+// senderInserted tells whether an earlier call of a basis has inserted a row on the target with the key that the sender knows.
+// Guard.moved has read the effects of these calls.
+func (g *Guard) senderInserted(c *checkedCall, table, key string) bool {
+	return slices.ContainsFunc(c.basis.Rows, func(r sqlcontract.NewRow) bool {
+		inserted := g.effects[r.By][table].inserted
+		return string(r.Key) == key && len(inserted) == r.Count && string(inserted[r.Index]) == key
+	})
+}
+
+func isNumber(cell any) bool {
+	_, ok := cell.(int64)
+	return ok
+}
