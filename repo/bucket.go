@@ -185,7 +185,7 @@ func (s Node) grant(at Kept) (g grant, err error) {
 	}
 	if at.Hosts != "" {
 		if hex.EncodeToString(signature.Key) != at.Hosts {
-			return g, fault.New("AG0501", "Run the command while aergo serve --root runs.", "this ledger belongs to a host of many, and only the key of the hosts lets a machine write")
+			return g, fault.New("AG0501", "Start aergo serve --root, which takes over the store when it writes.", "this ledger belongs to a host of many, and only the key of the hosts lets a machine write")
 		}
 		return grant{Account: keys.Account(s.key), Seal: signature.Bytes}, nil
 	}

@@ -295,7 +295,7 @@ func (j *judge) lacksFile(q request.Request) error {
 			return err
 		}
 	}
-	return fault.New("AG0228", "Send the file first, with aergo push.", "the call names a file whose bytes are not here")
+	return fault.New("AG0228", "Send the call with its file, from a clone that has the file: aergo submit REQUEST && aergo push", "the call names a file whose bytes are not here")
 }
 
 // mayName fails if a pushed block of an unregistered branch names a file that the pushing account
