@@ -12,8 +12,8 @@ test:
 # Only code that runs at once can race, so the race detector gets the tests of such code. SQLite is 40 times slower under
 # it, so of repo it gets a few short ones.
 race: ## the tests of what runs at once, with the race detector
-	CGO_ENABLED=1 go test -vet=off -race -short ./internal/members ./internal/hook ./objectstore
-	CGO_ENABLED=1 go test -vet=off -race -short -run 'Batch|ReadersWhileEditing' ./internal/sign ./internal/prolly
+	CGO_ENABLED=1 go test -vet=off -race -short ./internal/server/gossip ./internal/server/hook ./objectstore
+	CGO_ENABLED=1 go test -vet=off -race -short -run 'Batch|ReadersWhileEditing' ./internal/base/sign ./internal/base/prolly
 	CGO_ENABLED=1 go test -vet=off -race -short -run 'TheSameStock|TestSubmit|TestObserve|ManyAtOnce|CallersShare|WatchWaits' ./repo
 
 served: ## all stories of the command once more, with a daemon in each repository
@@ -21,22 +21,22 @@ served: ## all stories of the command once more, with a daemon in each repositor
 
 judges: engines languages evm ## PostgreSQL's tools, rclone and Firefox read and write a ledger, OpenLDAP lets people in, Varnish caches and Mosquitto carries messages; says which program is missing
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestDocs/use-a-cache' -v ./internal/cli
-	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/postgres ./internal/login ./internal/dav
+	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/server/pgwire ./internal/server/sso ./internal/server/webdav
 
 languages: starlark modules ## the pages on functions, with Go, npm, clang and rustc; the whole WebAssembly test suite
 	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestDocs/write-a-function' -v ./internal/cli
-	AERGO_SOAK=1s go test -count=1 -run 'TestSpecification|TestGolden' -v ./internal/wasm ./internal/function
+	AERGO_SOAK=1s go test -count=1 -run 'TestSpecification|TestGolden' -v ./internal/engine/wasm ./internal/engine/function
 
 # Every byte of this module decides gas, so the version of Go is fixed. UPDATE=1 embeds another module: that makes a new engine.
 starlark: ## builds the interpreter of scripts from its source, and compares it with the embedded one
-	cd internal/function/starlark && GOTOOLCHAIN=go1.26.8 GOOS=wasip1 GOARCH=wasm GOWASM= GOEXPERIMENT= GOFLAGS=-mod=readonly \
+	cd internal/engine/function/starlark && GOTOOLCHAIN=go1.26.8 GOOS=wasip1 GOARCH=wasm GOWASM= GOEXPERIMENT= GOFLAGS=-mod=readonly \
 	  go build -buildmode=c-shared -trimpath -buildvcs=false -ldflags='-s -w -buildid=' -o $(CURDIR)/bin/starlark.wasm
-	$(if $(UPDATE),gzip -9n < bin/starlark.wasm > internal/function/starlark.wasm.gz)
-	gzip -dc internal/function/starlark.wasm.gz | cmp - bin/starlark.wasm
-	grep "$$(sha256sum < bin/starlark.wasm | cut -c1-64)" internal/function/script.go
+	$(if $(UPDATE),gzip -9n < bin/starlark.wasm > internal/engine/function/starlark.wasm.gz)
+	gzip -dc internal/engine/function/starlark.wasm.gz | cmp - bin/starlark.wasm
+	grep "$$(sha256sum < bin/starlark.wasm | cut -c1-64)" internal/engine/function/script.go
 
 modules: ## assembles the modules of the tests with wabt, and compares them; UPDATE=1 writes them
-	for f in internal/wasm/testdata/hostile internal/function/testdata/sample; do \
+	for f in internal/engine/wasm/testdata/hostile internal/engine/function/testdata/sample; do \
 	  wat2wasm $$f.wat -o $(if $(UPDATE),$$f.wasm,/dev/stdout | cmp - $$f.wasm) || exit 1; \
 	done
 
@@ -45,14 +45,14 @@ evm: ## installs the EVM module, and runs OpenZeppelin's tokens, hostile contrac
 	go -C evm run ./install
 	go -C evm test ./...
 	cd evm/solidity && npm install --silent --no-package-lock && npx solcjs --standard-json --base-path . --include-path node_modules <input.json >output.json
-	AERGO_SOLIDITY=$(CURDIR)/evm/solidity/output.json go test -count=1 -p 1 -timeout 1h -run 'TestSolidity|TestDocs/run-solidity' ./internal/evm ./internal/cli ./internal/frozen
+	AERGO_SOLIDITY=$(CURDIR)/evm/solidity/output.json go test -count=1 -p 1 -timeout 1h -run 'TestSolidity|TestDocs/run-solidity' ./internal/engine/evm ./internal/cli ./internal/testing/compat
 	ETHEREUM_TESTS=$(abspath $(ETHEREUM_TESTS)) go -C evm/statetest test -count=1 -timeout 2h -v
 
 # The programs of Versity, SeaweedFS and Ceph. The usual tests take MinIO.
 ENGINES ?= versitygw weed radosgw
 engines: ## ledgers on other S3 engines, behind a proxy that spoils requests
 	for e in $(ENGINES); do \
-	  AERGO_ENGINE=$$e go test -count=1 -p 1 -timeout 1h -run '(S3|NoVersionIsLeft|TestRemote|ShareAStore)$$/s3' ./objectstore/... ./repo ./internal/host || exit 1; \
+	  AERGO_ENGINE=$$e go test -count=1 -p 1 -timeout 1h -run '(S3|NoVersionIsLeft|TestRemote|ShareAStore)$$/s3' ./objectstore/... ./repo ./internal/server/tenant || exit 1; \
 	done
 
 # See docs/reference/compatibility.md. The package is found by a file of its own, so it may move.
@@ -100,39 +100,39 @@ fuzz: ## every decoder, FUZZTIME each
 SOAK ?= 2m
 soak: ## random histories and contracts, for SOAK each
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TakenBackLater' ./repo
-	AERGO_SOAK=$(SOAK) AERGO_WORLDS=100000 go test -count=1 -timeout 6h -run 'Worlds|Planted' ./internal/consensus
+	AERGO_SOAK=$(SOAK) AERGO_WORLDS=100000 go test -count=1 -timeout 6h -run 'Worlds|Planted' ./internal/bft/simplex
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomContracts' ./sqlcontract
-	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'SameAsSQLite' ./internal/sqlsession
-	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomModules' ./internal/wasm
+	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'SameAsSQLite' ./internal/server/sqlsession
+	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomModules' ./internal/engine/wasm
 
 # See docs/explanation/reliability.md. The pattern leaves the results and the counts on the screen.
 TORTURE = Torture|Killed|Kills|Power|Crash|Damage|Disk|MakeRoom|Clock|TimesThatJump|Partition|IsCut|CopiesSettle|Storm|TestWorlds|Chaos
 torture: ## kills, power cuts, bad disks, bit rot, wrong clocks, limits and partitions, for SOAK each; all output is in bin/torture.log
 	@mkdir -p bin
 	AERGO_SOAK=$(SOAK) go test -count=1 -p 1 -timeout 0 -v -run '$(TORTURE)' ./keys ./objectstore ./files ./dd ./sync ./repo \
-	  ./internal/consensus ./internal/members ./internal/hook ./internal/api ./internal/gitgate ./internal/cli 2>&1 | tee bin/torture.log | grep --line-buffered -E '^(--- |ok|FAIL|panic)|counted:'
+	  ./internal/bft/simplex ./internal/server/gossip ./internal/server/hook ./internal/server/httpapi ./internal/server/gitbridge ./internal/cli 2>&1 | tee bin/torture.log | grep --line-buffered -E '^(--- |ok|FAIL|panic)|counted:'
 	@! grep -q '^FAIL' bin/torture.log
 
 sabotage: ## breaks each promise of that page on purpose, and wants its tests to fail
-	AERGO_SABOTAGE=1 go test -count=1 -timeout 0 -v -run TestSabotage ./internal/archtest
+	AERGO_SABOTAGE=1 go test -count=1 -timeout 0 -v -run TestSabotage ./internal/testing/archtest
 
 services: ## 20 hooks on two hosts that fail, for SOAK (1h has the end of summer time); ten nodes with 1,000 ledgers
-	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'TestHookOnTwoHosts|TestHorde' -v ./internal/cli ./internal/horde
+	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'TestHookOnTwoHosts|TestHorde' -v ./internal/cli ./internal/server/horde
 
 corpus: ## every record of SQLite's own test corpus: some minutes; SLT_DIR=… for another
 	AERGO_SOAK=1s go test -count=1 -timeout 6h -run 'SQLLogic' -v ./sqlcontract
 
-CROSS = -count=1 -run 'Vectors|Golden' ./internal/wire ./internal/prolly ./internal/sign ./internal/wasm ./internal/function ./dd ./sqlcontract ./repo ./internal/gitgate ./internal/bridge
+CROSS = -count=1 -run 'Vectors|Golden' ./internal/base/wire ./internal/base/prolly ./internal/base/sign ./internal/engine/wasm ./internal/engine/function ./dd ./sqlcontract ./repo ./internal/server/gitbridge ./internal/tool/bridge
 cross: ## golden vectors on other processors, a big-endian one too; needs qemu-user, takes some minutes
 	GOOS=linux GOARCH=s390x go test -exec qemu-s390x $(CROSS)
 	GOOS=linux GOARCH=arm64 go test -exec qemu-aarch64 $(CROSS)
-	GOOS=linux GOARCH=arm64 AERGO_SOAK=1s go test -exec qemu-aarch64 -count=1 -timeout 1h -run 'Golden|Specification' ./internal/function ./internal/wasm
+	GOOS=linux GOARCH=arm64 AERGO_SOAK=1s go test -exec qemu-aarch64 -count=1 -timeout 1h -run 'Golden|Specification' ./internal/engine/function ./internal/engine/wasm
 
 bench: ## figures, with ratios against named alternatives of the same run
 	go run ./bench
 
 scale: ## new cost tables for aergo-sim, and the real run that checks them; Linux, some minutes
-	AERGO_TABLES=internal/sim/tables.json go run ./bench costs scale 10000
+	AERGO_TABLES=internal/tool/sim/tables.json go run ./bench costs scale 10000
 
 # packaging/README.md has the steps of a release.
 release: ## archives, Debian packages, SBOMs and signed checksums in dist/: make release VERSION=1.0.0 KEY=FILE

@@ -17,8 +17,8 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/files"
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -42,20 +42,20 @@ func Start(ctx context.Context, r *repo.Repository, key crypto.Signer, branch st
 		return err
 	}
 	_, err := r.Deploy(ctx, key, branch, ledger.FilesContract, filesSource)
-	if !fault.Is(err, "AG0502") {
+	if !fault.Is(err, fault.NotProducer) {
 		return err
 	}
 	if r.IsAhead() {
 		_, _, err := r.CallAhead(ctx, key, repo.Deploy{Branch: branch, Contract: ledger.FilesContract, Source: filesSource})
 		return err
 	}
-	return fault.New("AG0502", "Ask the producer of the branch to put the first file there.", "the branch has no files yet, and only its producer can store the first file: %w", err)
+	return fault.New(fault.NotProducer, "Ask the producer of the branch to put the first file there.", "the branch has no files yet, and only its producer can store the first file: %w", err)
 }
 
 // hasFiles tells whether there is a table of files at a revision.
 func hasFiles(ctx context.Context, r *repo.Repository, rev string) (bool, error) {
 	rows, err := r.Query(ctx, rev, "SELECT path, version FROM aergofs.file LIMIT 0")
-	if fault.Is(err, "AG0203") {
+	if fault.Is(err, fault.NoSuchEntry) {
 		return false, nil
 	}
 	if err != nil {
@@ -73,7 +73,7 @@ func Put(r *repo.Repository, branch string, f File, was File) (*repo.Call, error
 	if erased, err := r.Ledger().ErasedFile(f.Name); err != nil {
 		return nil, err
 	} else if erased {
-		return nil, fault.New("AG0226", "Put another version of the file.", "%s was erased from this ledger, and the same bytes cannot be stored again", f.Path)
+		return nil, fault.New(fault.Erased, "Put another version of the file.", "%s was erased from this ledger, and the same bytes cannot be stored again", f.Path)
 	}
 	args := map[string]any{"path": f.Path, "version": version(f)}
 	if !was.Name.IsZero() {
@@ -97,7 +97,7 @@ func Find(ctx context.Context, r *repo.Repository, rev, path string) (File, erro
 	}
 	list, err := listFiles(ctx, r, rev, path, path+"\x01")
 	if err == nil && (len(list) == 0 || list[0].Path != path) {
-		err = fault.New("AG0227", "", "there is no file %s", path)
+		err = fault.New(fault.NoSuchPath, "", "there is no file %s", path)
 	}
 	if err != nil {
 		return File{}, err
@@ -116,7 +116,7 @@ func cellFile(ctx context.Context, r *repo.Repository, rev, path string) (File, 
 	}
 	t := is.Table(c.Table)
 	if t == nil || c.Column == "" {
-		return File{}, fault.New("AG0105", "Name the contract, the table, the key and the column: shop.deal[7].paper", "there is no cell %s", path)
+		return File{}, fault.New(fault.InvalidChoice, "Name the contract, the table, the key and the column: shop.deal[7].paper", "there is no cell %s", path)
 	}
 	key, err := t.ParseKey(c.Key, true)
 	if err != nil {
@@ -137,7 +137,7 @@ func cellFile(ctx context.Context, r *repo.Repository, rev, path string) (File, 
 			return File{path, f.Type, files.Info{Name: f.Name, Size: f.Size}}, nil
 		}
 	}
-	return File{}, errors.Join(rows.Err(), fault.New("AG0227", "", "there is no file in %s", path))
+	return File{}, errors.Join(rows.Err(), fault.New(fault.NoSuchPath, "", "there is no file in %s", path))
 }
 
 // Below returns the files in a folder and its subfolders, sorted by path. "/" and "" mean all files.
@@ -218,18 +218,18 @@ func Open(r *repo.Repository, f File) (*files.File, error) {
 	if erased, err := r.Ledger().ErasedFile(f.Name); err != nil {
 		return nil, err
 	} else if erased {
-		return nil, fault.New("AG0226", "The row and its proofs stay valid.", "%s was erased from this ledger", f.Path)
+		return nil, fault.New(fault.Erased, "The row and its proofs stay valid.", "%s was erased from this ledger", f.Path)
 	}
 	missing, err := r.Files().Lacks(f.Name)
 	if err == nil && len(missing) > 0 {
-		err = fault.New("AG0228", "To get the files that are missing: aergo fetch --files", "the bytes of %s are not in this copy", f.Path)
+		err = fault.New(fault.FileIncomplete, "To get the files that are missing: aergo fetch --files", "the bytes of %s are not in this copy", f.Path)
 	}
 	if err != nil {
 		return nil, err
 	}
 	in, err := r.Files().Open(f.Name)
 	if err == nil && in.Size != f.Size {
-		err = fault.New("AG0603", "Ask the person who stored the file for the original.", "the stored file %s is damaged: it has %d bytes, not %d", f.Path, in.Size, f.Size)
+		err = fault.New(fault.VerificationFailed, "Ask the person who stored the file for the original.", "the stored file %s is damaged: it has %d bytes, not %d", f.Path, in.Size, f.Size)
 	}
 	return in, err
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/tetratelabs/wazero/api"
 	"github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
 
-	"github.com/aergo-git/aergo-git/internal/evm"
-	"github.com/aergo-git/aergo-git/internal/wasm"
-	encoding "github.com/aergo-git/aergo-git/internal/wire"
+	encoding "github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
+	"github.com/aergo-git/aergo-git/internal/engine/wasm"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -38,7 +38,7 @@ func solidity(b *bench) {
 
 	r, owner := b.ledger()
 	defer r.Close()
-	must(r.Deploy(ctx, owner, "", "coin", string(must(os.ReadFile("internal/cli/templates/coin.sql")))))
+	must(r.Deploy(ctx, owner, "", "coin", string(must(os.ReadFile("internal/tool/templates/coin.sql")))))
 	must(r.Deploy(ctx, owner, "", "token", must(evm.Source(must(evm.ReadArtifact(compiled, "Token")), hash, map[string]string{"supply": "1000000000000000000000000"}, nil))))
 	var holders []string
 	for range 100 {

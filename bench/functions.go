@@ -11,8 +11,8 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
 
-	"github.com/aergo-git/aergo-git/internal/function"
-	"github.com/aergo-git/aergo-git/internal/wasm"
+	"github.com/aergo-git/aergo-git/internal/engine/function"
+	"github.com/aergo-git/aergo-git/internal/engine/wasm"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -34,7 +34,7 @@ CREATE ACTION by_sql(:id INTEGER) PUBLIC AS BEGIN INSERT INTO parcel VALUES (:id
 // functions measures calls of a small module and of a script, and what the metering costs. Run it in the root of the repository,
 // which has the module.
 func functions(b *bench) {
-	code := must(os.ReadFile("internal/function/testdata/sample.wasm"))
+	code := must(os.ReadFile("internal/engine/function/testdata/sample.wasm"))
 	fare := function.Signature{Name: "fare", Params: []string{"INTEGER", "INTEGER"}, Returns: "INTEGER"}
 	var steps uint64
 	call := func(l *function.Library, kg int64) func() {

@@ -25,7 +25,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/host"
+	"github.com/aergo-git/aergo-git/internal/server/tenant"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -188,4 +188,4 @@ func perSecond(n int, d time.Duration) string {
 }
 
 // size gives the total size of the files below dir.
-func size(dir string) int64 { return host.SizeOf(dir) }
+func size(dir string) int64 { return tenant.SizeOf(dir) }

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/gateway"
-	"github.com/aergo-git/aergo-git/internal/web"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/webui"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -38,7 +38,7 @@ func pages(b *bench) {
 		l.edit("", i%100, 1)
 	}
 	check(l.Change(l.ctx, key, dd.SetVisibility{Public: true}))
-	show := web.New(web.Options{
+	show := webui.New(webui.Options{
 		Gateway: gateway.New(gateway.Options{
 			Find: func(path string, _ []byte) (gateway.Ledger, string, error) {
 				return gateway.Ledger{Repository: r, Producer: key}, strings.TrimPrefix(path, "shop"), nil

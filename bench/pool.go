@@ -21,8 +21,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/api"
-	"github.com/aergo-git/aergo-git/internal/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/httpapi"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -85,7 +85,7 @@ type money struct {
 func serveMoney(ctx context.Context, b *bench) *money {
 	r, key := b.ledger()
 	m := &money{r: r, key: key, dir: b.dir}
-	m.server = httptest.NewServer(api.Handler(gateway.New(gateway.Options{
+	m.server = httptest.NewServer(httpapi.Handler(gateway.New(gateway.Options{
 		Find: func(path string, _ []byte) (gateway.Ledger, string, error) {
 			return gateway.Ledger{Repository: r, Producer: key}, strings.TrimPrefix(path, "money"), nil
 		},

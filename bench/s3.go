@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/sim"
+	"github.com/aergo-git/aergo-git/internal/tool/sim"
 )
 
 // countingS3 is a bucket in memory that counts what hosts ask of it. It speaks as much of S3 as these hosts need.

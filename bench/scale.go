@@ -22,9 +22,9 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/cli/templates"
-	"github.com/aergo-git/aergo-git/internal/host"
-	"github.com/aergo-git/aergo-git/internal/sim"
+	"github.com/aergo-git/aergo-git/internal/server/tenant"
+	"github.com/aergo-git/aergo-git/internal/tool/sim"
+	"github.com/aergo-git/aergo-git/internal/tool/templates"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -34,7 +34,7 @@ const tablesFile = "AERGO_TABLES"
 
 // costs measures each operation of the simulation alone, on one host with a few ledgers. It needs Linux, and the folder of the module.
 func costs(b *bench) {
-	const sleeping = host.MostOpen + 8
+	const sleeping = tenant.MostOpen + 8
 	f := newFleet(b, 1, 2*sleeping+4)
 	defer f.close()
 	t := sim.Tables{Measured: sim.Measured{Machine: fmt.Sprintf("%s/%s, %s", runtime.GOOS, runtime.GOARCH, time.Now().Format(time.DateOnly)), Costs: map[string]sim.Cost{}}}
@@ -115,7 +115,7 @@ func costs(b *bench) {
 	c["pause"] = sim.Cost{sim.Writes: c["pause"][sim.Writes]} // one push is too little to measure CPU time
 	t.Yard = f.yard()
 
-	test := exec.Command("go", "test", "-vet=off", "-count=1", "-v", "-run", "TestManyMachines", "./internal/members")
+	test := exec.Command("go", "test", "-vet=off", "-count=1", "-v", "-run", "TestManyMachines", "./internal/server/gossip")
 	test.Env = append(os.Environ(), "AERGO_SOAK=1s")
 	for line := range strings.Lines(string(must(test.Output()))) {
 		var g sim.Gossip

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/aergo-git/aergo-git/internal/sim"
+	"github.com/aergo-git/aergo-git/internal/tool/sim"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/objectstore/storetest"

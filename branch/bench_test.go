@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 

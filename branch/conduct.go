@@ -1,6 +1,6 @@
 package branch
 
-// Conduct is a block's record of how the producers of a council have behaved. Package internal/council makes and checks it.
+// Conduct is a block's record of how the producers of a council have behaved. Package internal/bft/validatorset makes and checks it.
 type Conduct struct {
 	// Missed is how many turns just before the turn of the block have passed without a proposal. A quorum has agreed to skip them.
 	Missed uint64 `cbor:"1,keyasint,omitempty"`

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -74,7 +74,7 @@ const Main Name = "main"
 // revision syntax (~ ^ @ # : ..).
 func ParseName(s string) (Name, error) {
 	bad := func(why string) (Name, error) {
-		return "", fault.New("AG0101", "choose a name like eu, eu/berlin or prices-2027",
+		return "", fault.New(fault.InvalidRefName, "choose a name like eu, eu/berlin or prices-2027",
 			"%q is not a valid branch name: %s", s, why)
 	}
 	if s == "" {

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -38,7 +38,7 @@ func Create(b objectstore.Batch, refs objectstore.Refs, r Record) error {
 		return err
 	}
 	if _, err := Lookup(refs, r.Name); err == nil {
-		return fault.New("AG0702", "switch to it with: aergo switch "+string(r.Name), "branch %s exists already", r.Name)
+		return fault.New(fault.BranchChanged, "switch to it with: aergo switch "+string(r.Name), "branch %s exists already", r.Name)
 	} else if !fault.Is(err, notFoundCode) {
 		return err
 	}
@@ -55,7 +55,7 @@ func Create(b objectstore.Batch, refs objectstore.Refs, r Record) error {
 	return Advance(b, r.ID, objectstore.Hash{}, r.From)
 }
 
-const notFoundCode = "AG0202"
+const notFoundCode = fault.NoSuchBranch
 
 // Lookup returns the branch with a name, or fails with AG0202.
 func Lookup(refs objectstore.Refs, name Name) (Record, error) {
@@ -102,14 +102,14 @@ func Rename(b objectstore.Batch, refs objectstore.Refs, from, to Name) error {
 		return err
 	}
 	if from == Main {
-		return fault.New("AG0704", "", "main cannot be renamed: every ledger has a branch main")
+		return fault.New(fault.NotForThisBranch, "", "main cannot be renamed: every ledger has a branch main")
 	}
 	r, err := Lookup(refs, from)
 	if err != nil {
 		return err
 	}
 	if _, err := Lookup(refs, to); err == nil {
-		return fault.New("AG0702", "choose another name", "branch %s exists already", to)
+		return fault.New(fault.BranchChanged, "choose another name", "branch %s exists already", to)
 	} else if !fault.Is(err, notFoundCode) {
 		return err
 	}
@@ -171,7 +171,7 @@ func change(b objectstore.Batch, refs objectstore.Refs, name Name, set func(*Rec
 // and the current branch cannot be deleted.
 func Delete(b objectstore.Batch, refs objectstore.Refs, name Name) error {
 	if name == Main {
-		return fault.New("AG0704", "Delete another branch with: aergo branch -d NAME", "main cannot be deleted: every ledger has a branch main")
+		return fault.New(fault.NotForThisBranch, "Delete another branch with: aergo branch -d NAME", "main cannot be deleted: every ledger has a branch main")
 	}
 	r, err := Lookup(refs, name)
 	if err != nil {
@@ -182,7 +182,7 @@ func Delete(b objectstore.Batch, refs objectstore.Refs, name Name) error {
 		return err
 	}
 	if current == name {
-		return fault.New("AG0704", "switch to another branch first, with: aergo switch main", "%s is the current branch", name)
+		return fault.New(fault.NotForThisBranch, "switch to another branch first, with: aergo switch main", "%s is the current branch", name)
 	}
 	old, err := wire.Marshal(r)
 	if err != nil {
@@ -247,7 +247,7 @@ func headRef(id ID) string { return refHead + id.String() }
 // CheckPolicy fails if a policy is neither automatic nor consistent.
 func CheckPolicy(policy string) error {
 	if policy != Automatic.String() && policy != Consistent.String() {
-		return fault.New("AG0102", "automatic runs the source's transactions again; consistent merges rows by cell", "%q is not a merge policy: write automatic or consistent", policy)
+		return fault.New(fault.InvalidValue, "automatic runs the source's transactions again; consistent merges rows by cell", "%q is not a merge policy: write automatic or consistent", policy)
 	}
 	return nil
 }

@@ -3,7 +3,7 @@ package branch
 import (
 	"errors"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -15,7 +15,7 @@ const shallowPrefix = "shallow/"
 func shallowKey(id objectstore.Hash) []byte { return append([]byte(shallowPrefix), id[:]...) }
 
 // ShallowCode is the error code for an operation that needs the lists of a shallow block.
-const ShallowCode = "AG0205"
+const ShallowCode = fault.Shallow
 
 // Shallow reports whether only the header of a block is here.
 func (h *History) Shallow(id objectstore.Hash) (bool, error) {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"iter"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -90,7 +90,7 @@ func (h *History) AtNumber(head objectstore.Hash, number Number) (objectstore.Ha
 		return objectstore.Hash{}, err
 	}
 	if uint64(number) > n.number {
-		return objectstore.Hash{}, fault.New("AG0201", "use a number up to "+fmt.Sprint(n.number),
+		return objectstore.Hash{}, fault.New(fault.NoSuchObject, "use a number up to "+fmt.Sprint(n.number),
 			"there is no block #%d: the last one is #%d", number, n.number)
 	}
 	id, _, err := h.ancestor(head, func(n uint64, _ int64) bool { return n > uint64(number) })
@@ -149,7 +149,7 @@ func (h *History) Fork(a, b objectstore.Hash) (objectstore.Hash, error) {
 func (h *History) AtTime(head objectstore.Hash, ms int64) (objectstore.Hash, error) {
 	id, n, err := h.ancestor(head, func(_ uint64, time int64) bool { return time > ms })
 	if err == nil && n.time > ms {
-		return objectstore.Hash{}, fault.New("AG0201", "To see when its blocks were made: aergo log",
+		return objectstore.Hash{}, fault.New(fault.NoSuchObject, "To see when its blocks were made: aergo log",
 			"the branch had no block yet at that time")
 	}
 	return id, err

@@ -23,12 +23,12 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/api"
-	"github.com/aergo-git/aergo-git/internal/dav"
-	"github.com/aergo-git/aergo-git/internal/gateway"
-	"github.com/aergo-git/aergo-git/internal/ledgertest"
-	"github.com/aergo-git/aergo-git/internal/server"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/server/control"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/httpapi"
+	"github.com/aergo-git/aergo-git/internal/server/webdav"
+	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -299,7 +299,7 @@ func TestPrice(t *testing.T) {
 			r, err := repo.InMemory(alice, repo.Options{})
 			must(nil, err)
 			t.Cleanup(func() { _ = r.Close() })
-			coin, err := os.ReadFile("../internal/cli/templates/coin.sql")
+			coin, err := os.ReadFile("../internal/tool/templates/coin.sql")
 			must(nil, err)
 			must(r.Deploy(t.Context(), alice, "", "coin", string(coin)))
 			must(r.Deploy(t.Context(), alice, "", "shop", shop))
@@ -355,7 +355,7 @@ func serve(t *testing.T, r *repo.Repository, key crypto.Signer, own bool) string
 	t.Helper()
 	s, address := httptest.NewUnstartedServer(nil), sync.Address{Ledger: r.Ledger().ID()}
 	if own {
-		cert, config, err := server.OwnCertificate(key)
+		cert, config, err := control.OwnCertificate(key)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -378,9 +378,9 @@ func serve(t *testing.T, r *repo.Repository, key crypto.Signer, own bool) string
 		Ending: ending,
 		Failed: func(path string, err error) { t.Errorf("%s: %v", path, err) },
 	})
-	answers := api.Handler(o)
+	answers := httpapi.Handler(o)
 	mux := http.NewServeMux()
-	mux.Handle(dav.Prefix, dav.NewServer(o, o.Authenticate))
+	mux.Handle(webdav.Prefix, webdav.NewServer(o, o.Authenticate))
 	mux.Handle("/", copies)
 	mux.Handle("/api/v1/", answers)
 	var calls, streams atomic.Int64

@@ -8,10 +8,10 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -87,7 +87,7 @@ func (h Header) encode() ([]byte, error) {
 		return nil, err
 	}
 	if len(data) > MaxBlock {
-		return nil, fault.New("AG0103", "Spread the changes over several blocks.", "a directory block of %d bytes, at most %d are allowed", len(data), MaxBlock)
+		return nil, fault.New(fault.AlreadyExists, "Spread the changes over several blocks.", "a directory block of %d bytes, at most %d are allowed", len(data), MaxBlock)
 	}
 	return data, nil
 }
@@ -128,7 +128,7 @@ func Begin(genesis []byte, first SealedBlock) (State, error) {
 		if s.isFormat0(first) {
 			return State{}, fault.Format0("ledger " + ledger.Short())
 		}
-		return State{}, fault.New("AG0601", "take the directory from its producer, or from a copy that you trust", "directory block 0 of ledger %s does not follow from the genesis", ledger.Short())
+		return State{}, fault.New(fault.BadSignature, "take the directory from its producer, or from a copy that you trust", "directory block 0 of ledger %s does not follow from the genesis", ledger.Short())
 	}
 	var sl seals
 	if err = wire.UnmarshalLimit(first.Seal, &sl, MaxSeals); err == nil {
@@ -138,7 +138,7 @@ func Begin(genesis []byte, first SealedBlock) (State, error) {
 		err = fmt.Errorf("it has seals for operations but no operations")
 	}
 	if err != nil {
-		return State{}, fault.New("AG0601", "take the directory from its producer, or from a copy that you trust", "directory block 0 of ledger %s is not signed by the owner: %w", ledger.Short(), err)
+		return State{}, fault.New(fault.BadSignature, "take the directory from its producer, or from a copy that you trust", "directory block 0 of ledger %s is not signed by the owner: %w", ledger.Short(), err)
 	}
 	return s, nil
 }
@@ -208,7 +208,7 @@ func (s State) next(sealed SealedBlock, v *signatures) (State, error) {
 		return State{}, err
 	}
 	bad := func(what string, args ...any) (State, error) {
-		return State{}, fault.New("AG0601", "take the directory from its producer, or from a copy that you trust", "directory block %d of ledger %s: "+what,
+		return State{}, fault.New(fault.BadSignature, "take the directory from its producer, or from a copy that you trust", "directory block %d of ledger %s: "+what,
 			append([]any{b.Number, s.Ledger().Short()}, args...)...)
 	}
 	last := s.block
@@ -296,7 +296,7 @@ func (s State) Make(now int64, ops []SignedOperation, descriptor []byte, signers
 		return SealedBlock{}, State{}, err
 	}
 	if len(ops) == 0 {
-		return SealedBlock{}, State{}, fault.New("AG0103", "", "a directory block needs at least one operation")
+		return SealedBlock{}, State{}, fault.New(fault.AlreadyExists, "", "a directory block needs at least one operation")
 	}
 	var v signatures
 	next, err := s.perform(ops, max(now, s.block.Time), &v)

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -33,9 +33,9 @@ func (c RegisterBranch) records(s State, op Operation) ([]record, error) {
 	if known, ok, err := s.Branch(id); err != nil {
 		return nil, err
 	} else if ok {
-		code := "AG0703"
+		code := fault.StateConflict
 		if known.Name == c.Name && known.Producer == c.Producer {
-			code = "AG0707"
+			code = fault.NoChange
 		}
 		return nil, fault.New(code, "", "branch %s is registered already, as %s", id.Short(), known.Name)
 	}
@@ -74,7 +74,7 @@ func (c UpdateBranch) records(s State, op Operation) ([]record, error) {
 		return nil, err
 	}
 	if !ok {
-		return nil, fault.New("AG0202", "List the branches with: aergo branch. Register a local branch before you change its entry.", "branch %s is not registered", c.ID.Short())
+		return nil, fault.New(fault.NoSuchBranch, "List the branches with: aergo branch. Register a local branch before you change its entry.", "branch %s is not registered", c.ID.Short())
 	}
 	if err := Decide(s, Question{Account: op.Account, Right: RightAdmin, Name: b.Name}); err != nil {
 		return nil, err
@@ -82,7 +82,7 @@ func (c UpdateBranch) records(s State, op Operation) ([]record, error) {
 	var list []record
 	if c.Name != "" {
 		if b.Name == mainBranch {
-			return nil, fault.New("AG0704", "", "main cannot be renamed: every ledger has a branch main")
+			return nil, fault.New(fault.NotForThisBranch, "", "main cannot be renamed: every ledger has a branch main")
 		}
 		if err := s.freeName(c.Name); err != nil {
 			return nil, err
@@ -121,12 +121,12 @@ func (c AddTag) records(s State, op Operation) ([]record, error) {
 		return nil, fmt.Errorf("tag: %w", err)
 	}
 	if c.Block.IsZero() || len(c.Message) > MaxMessage || !utf8.ValidString(c.Message) {
-		return nil, fault.New("AG0102", "", "a tag needs a block, and a message of at most %d bytes of UTF-8", MaxMessage)
+		return nil, fault.New(fault.InvalidValue, "", "a tag needs a block, and a message of at most %d bytes of UTF-8", MaxMessage)
 	}
 	if _, ok, err := s.Branch(c.Branch); err != nil {
 		return nil, err
 	} else if !ok {
-		return nil, fault.New("AG0202", "Register the branch first: aergo branch --register NAME", "tag %s: branch %s is not registered", c.Name, c.Branch.Short())
+		return nil, fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register NAME", "tag %s: branch %s is not registered", c.Name, c.Branch.Short())
 	}
 	if err := Decide(s, Question{Account: op.Account, Right: RightTag, Branch: c.Branch}); err != nil {
 		return nil, err
@@ -134,7 +134,7 @@ func (c AddTag) records(s State, op Operation) ([]record, error) {
 	if t, ok, err := s.Tag(c.Name); err != nil {
 		return nil, err
 	} else if ok {
-		return nil, fault.New("AG0703", "A tag never moves. Choose another name.", "tag %s exists already, at block %s", c.Name, t.Block.Short())
+		return nil, fault.New(fault.StateConflict, "A tag never moves. Choose another name.", "tag %s exists already, at block %s", c.Name, t.Block.Short())
 	}
 	t := Tag{Name: c.Name, Block: c.Block, Branch: c.Branch, Tagger: op.Account, Message: c.Message, Time: op.Created}
 	return []record{{keyTag(c.Name), t}}, nil
@@ -173,14 +173,14 @@ func (c Grant) records(s State, op Operation) ([]record, error) {
 		if over, err := s.overrules(op.Account, given); over || err != nil {
 			return []record{{keyRole(c.Role, c.Pattern, c.Account), r}}, err
 		}
-		return nil, fault.New("AG0707", "", "%s is %s on %s already", s.who(c.Account), c.Role, c.Pattern)
+		return nil, fault.New(fault.NoChange, "", "%s is %s on %s already", s.who(c.Account), c.Role, c.Pattern)
 	}
 	m, known, err := get[member](s, keyMember(c.Account))
 	if err != nil {
 		return nil, err
 	}
 	if known && (m.Machine > 0) != (c.Role == Machine) || c.Role == Machine && c.Account == s.Owner() {
-		return nil, fault.New("AG0102", "Use another key for the machine.", "an account with the role machine cannot have other roles, and %s would get one", s.who(c.Account))
+		return nil, fault.New(fault.InvalidValue, "Use another key for the machine.", "an account with the role machine cannot have other roles, and %s would get one", s.who(c.Account))
 	}
 	return s.grantRecords(r)
 }
@@ -208,7 +208,7 @@ func (c Revoke) records(s State, op Operation) ([]record, error) {
 		return nil, err
 	}
 	if c.Account == s.Owner() {
-		return nil, fault.New("AG0501", "", "%s owns the ledger, and the owner always has every right", s.who(c.Account))
+		return nil, fault.New(fault.PermissionDenied, "", "%s owns the ledger, and the owner always has every right", s.who(c.Account))
 	}
 	if c.Role == Admin && c.Pattern == "*" {
 		if err := s.spares(c.Account); err != nil {
@@ -216,7 +216,7 @@ func (c Revoke) records(s State, op Operation) ([]record, error) {
 		}
 	}
 	if !had {
-		return nil, fault.New("AG0203", "Revoke a role with the same pattern with which it was granted.", "%s has no role %s on %s", s.who(c.Account), c.Role, c.Pattern)
+		return nil, fault.New(fault.NoSuchEntry, "Revoke a role with the same pattern with which it was granted.", "%s has no role %s on %s", s.who(c.Account), c.Role, c.Pattern)
 	}
 	return s.revokeRecords(c.Role, c.Pattern, c.Account)
 }
@@ -264,14 +264,14 @@ func (c AddIdentity) records(s State, op Operation) ([]record, error) {
 	if known, ok, err := s.Identity(c.Name); err != nil {
 		return nil, err
 	} else if ok && known.Account == account {
-		return nil, fault.New("AG0707", "", "%s is the name of %s already", c.Name, account)
+		return nil, fault.New(fault.NoChange, "", "%s is the name of %s already", c.Name, account)
 	} else if ok {
-		return nil, fault.New("AG0703", "Choose another name. To change the keys of "+c.Name+": aergo identity rotate "+c.Name+" KEY, or add-key", "%s is the name of %s already", c.Name, known.Account)
+		return nil, fault.New(fault.StateConflict, "Choose another name. To change the keys of "+c.Name+": aergo identity rotate "+c.Name+" KEY, or add-key", "%s is the name of %s already", c.Name, known.Account)
 	}
 	if name, ok, err := s.NameOf(account); err != nil {
 		return nil, err
 	} else if ok {
-		return nil, fault.New("AG0703", "An account keeps its name. Use "+name+".", "%s has the name %s already", account, name)
+		return nil, fault.New(fault.StateConflict, "An account keeps its name. Use "+name+".", "%s has the name %s already", account, name)
 	}
 	list := []record{
 		{keyIdentity(c.Name), Identity{Name: c.Name, Account: account, Descriptor: c.Descriptor, Added: op.Created}},
@@ -309,7 +309,7 @@ func checkPolicy(policy string) error {
 	case "", "automatic", "consistent":
 		return nil
 	}
-	return fault.New("AG0102", "use automatic or consistent", "%q is not a merge policy", policy)
+	return fault.New(fault.InvalidValue, "use automatic or consistent", "%q is not a merge policy", policy)
 }
 
 // DeleteBranch removes a branch from the directory. The name becomes free, but the id
@@ -348,18 +348,18 @@ func (c DeleteBranch) records(s State, op Operation) ([]record, error) {
 		if err := s.notDeleted(c.ID); err != nil {
 			return nil, err
 		}
-		return nil, fault.New("AG0202", "Delete a local branch with: aergo branch -d NAME", "branch %s is not registered", c.ID.Short())
+		return nil, fault.New(fault.NoSuchBranch, "Delete a local branch with: aergo branch -d NAME", "branch %s is not registered", c.ID.Short())
 	}
 	if err := Decide(s, Question{Account: op.Account, Right: RightAdmin, Name: b.Name}); err != nil {
 		return nil, err
 	}
 	switch {
 	case b.Name == mainBranch:
-		return nil, fault.New("AG0704", "", "main cannot be deleted: every ledger has a branch main")
+		return nil, fault.New(fault.NotForThisBranch, "", "main cannot be deleted: every ledger has a branch main")
 	case b.Name != c.Name:
-		return nil, fault.New("AG0533", "If you still want to delete the branch, sign a new request.", "branch %s is now called %s, not %s", b.ID.Short(), b.Name, c.Name)
+		return nil, fault.New(fault.BranchLocked, "If you still want to delete the branch, sign a new request.", "branch %s is now called %s, not %s", b.ID.Short(), b.Name, c.Name)
 	case b.Protection != nil:
-		return nil, fault.New("AG0533", "End the protection first: aergo branch unprotect "+b.Name, "branch %s is protected", b.Name)
+		return nil, fault.New(fault.BranchLocked, "End the protection first: aergo branch unprotect "+b.Name, "branch %s is protected", b.Name)
 	}
 	gone := Deleted{ID: b.ID, Name: b.Name, By: op.Account, Since: s.block.Number + 1, Time: op.Created}
 	return []record{{keyBranch(b.ID), nil}, {keyName(b.Name), nil}, {keyDeleted(b.ID), gone}}, nil
@@ -369,7 +369,7 @@ func (c DeleteBranch) records(s State, op Operation) ([]record, error) {
 func (s State) notDeleted(id objectstore.Hash) error {
 	d, ok, err := s.Deleted(id)
 	if err == nil && ok {
-		return fault.New("AG0532", "Continue on a new branch from its head: aergo switch -c NAME",
+		return fault.New(fault.BranchDeleted, "Continue on a new branch from its head: aergo switch -c NAME",
 			"branch %s (id %s) was deleted in directory block %d by %s", d.Name, id.Short(), d.Since, s.who(d.By))
 	}
 	return err

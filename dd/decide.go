@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -123,7 +123,7 @@ func Decide(s State, q Question) error {
 	switch q.Right {
 	case RightDirect:
 		if q.Account != s.Producer() {
-			return fault.New("AG0503", "Send a request to "+s.who(s.Producer())+".",
+			return fault.New(fault.NotDirectoryProducer, "Send a request to "+s.who(s.Producer())+".",
 				"%s may not make directory blocks: only %s may", s.who(q.Account), s.who(s.Producer()))
 		}
 		return nil
@@ -188,10 +188,10 @@ func (s State) find(q Question) (target, error) {
 		}
 		id, err := s.branchID(q.Creator, q.Salt)
 		if err != nil {
-			return target{}, fault.New("AG0202", "", "the rights on branch %s cannot be checked, because the branch is not registered and its creator is unknown: %w", q.Branch.Short(), err)
+			return target{}, fault.New(fault.NoSuchBranch, "", "the rights on branch %s cannot be checked, because the branch is not registered and its creator is unknown: %w", q.Branch.Short(), err)
 		}
 		if id != q.Branch {
-			return target{}, fault.New("AG0601", "Name the account that created the branch.", "%[2]s is not the creator of branch %[1]s, because the id of the branch does not match this account", q.Branch.Short(), s.who(q.Creator))
+			return target{}, fault.New(fault.BadSignature, "Name the account that created the branch.", "%[2]s is not the creator of branch %[1]s, because the id of the branch does not match this account", q.Branch.Short(), s.who(q.Creator))
 		}
 		if err := checkName(q.Name); err != nil {
 			return target{}, err
@@ -201,13 +201,13 @@ func (s State) find(q Question) (target, error) {
 			return target{}, err
 		}
 		if ok {
-			return target{}, fault.New("AG0504", "Give this branch another name: aergo branch -m NEW",
+			return target{}, fault.New(fault.BranchNameTaken, "Give this branch another name: aergo branch -m NEW",
 				"the name %s is registered for the branch with the id %s, and this branch has the id %s", q.Name, other.ID.Short(), q.Branch.Short())
 		}
 		return target{q.Name, nil}, nil
 	}
 	if q.Name == "" {
-		return target{}, fault.New("AG0102", "", "the right to %s cannot be checked, because no branch or pattern was given", q.Right)
+		return target{}, fault.New(fault.InvalidValue, "", "the right to %s cannot be checked, because no branch or pattern was given", q.Right)
 	}
 	if err := CheckPattern(q.Name); err != nil {
 		return target{}, err
@@ -226,7 +226,7 @@ func (s State) need(q Question, t target, roles ...Role) error {
 		return err
 	}
 	who := s.who(q.Account)
-	return fault.New("AG0501",
+	return fault.New(fault.PermissionDenied,
 		fmt.Sprintf("ask an admin for: aergo grant %s --to %s --branch '%s'", roles[0], who, t.name),
 		"%s may not %s %s: that needs the role %s there; %s may", who, q.Right, t.name, either(roles), s.holders(t.name, roles...))
 }
@@ -246,10 +246,10 @@ func either(roles []Role) string {
 func (s State) mayProduce(q Question, t target) error {
 	if t.branch == nil {
 		if q.Branch.IsZero() {
-			return fault.New("AG0102", "", "an unregistered branch must be named by its id")
+			return fault.New(fault.InvalidValue, "", "an unregistered branch must be named by its id")
 		}
 		if q.Account != q.Creator {
-			return fault.New("AG0502", "Register the branch first: aergo branch --register NAME", "%s may not make blocks of %s: the branch is not registered, so only its creator %s may",
+			return fault.New(fault.NotProducer, "Register the branch first: aergo branch --register NAME", "%s may not make blocks of %s: the branch is not registered, so only its creator %s may",
 				s.who(q.Account), t.name, s.who(q.Creator))
 		}
 		return s.need(q, t, Writer, Producer)
@@ -262,7 +262,7 @@ func (s State) mayProduce(q Question, t target) error {
 		if p := t.branch.Protection; p != nil && slices.Contains(p.Standbys, q.Account) {
 			next = "You are its stand-by: aergo branch takeover " + t.name
 		}
-		return fault.New("AG0502", next, "%s may not make blocks of %s: its producer is %s",
+		return fault.New(fault.NotProducer, next, "%s may not make blocks of %s: its producer is %s",
 			s.who(q.Account), t.name, s.who(t.branch.Producer))
 	}
 	return s.need(q, t, Producer, Machine)
@@ -418,5 +418,5 @@ func (s State) isOwn(q Question) (bool, error) {
 // deniedRead returns the same error for everybody who may not read, whether the subject
 // exists or not.
 func deniedRead() error {
-	return fault.New("AG0501", "Ask the owner for the role reader.", "you may not read this, or it does not exist")
+	return fault.New(fault.PermissionDenied, "Ask the owner for the role reader.", "you may not read this, or it does not exist")
 }

@@ -3,7 +3,7 @@ package dd
 import (
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 )
 
 // TestNamesOfBranches checks who may rename and delete branches, and what remains of a

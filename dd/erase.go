@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -39,7 +39,7 @@ func ParseReason(name string) (Reason, error) {
 	if i := slices.Index(Reasons, name); i >= 0 {
 		return Reason(i + 1), nil
 	}
-	return 0, fault.New("AG0102", "Use "+strings.Join(Reasons, ", ")+".", "%q is not a reason for erasing something", name)
+	return 0, fault.New(fault.InvalidValue, "Use "+strings.Join(Reasons, ", ")+".", "%q is not a reason for erasing something", name)
 }
 
 // Erase erases the arguments and answers of transactions, values of rows, and files. Every copy deletes them, and a copy is
@@ -96,16 +96,16 @@ func (c Erase) records(s State, op Operation) ([]record, error) {
 		return nil, err
 	}
 	if c.Reason < 1 || int(c.Reason) > len(Reasons) {
-		return nil, fault.New("AG0102", "", "%d is not a reason for erasing something", uint64(c.Reason))
+		return nil, fault.New(fault.InvalidValue, "", "%d is not a reason for erasing something", uint64(c.Reason))
 	}
 	if n := len(c.Transactions) + len(c.Values) + len(c.Files); n == 0 || n > MaxErased {
-		return nil, fault.New("AG0102", "", "one operation erases from 1 to %d values, not %d", MaxErased, n)
+		return nil, fault.New(fault.InvalidValue, "", "one operation erases from 1 to %d values, not %d", MaxErased, n)
 	}
 	var list []record
 	for _, ids := range [][]objectstore.Hash{c.Transactions, c.Values, c.Files} {
 		for i, id := range ids {
 			if i > 0 && bytes.Compare(ids[i-1][:], id[:]) >= 0 {
-				return nil, fault.New("AG0102", "", "the ids of the values to erase must be in ascending order")
+				return nil, fault.New(fault.InvalidValue, "", "the ids of the values to erase must be in ascending order")
 			}
 			if known, err := s.Erased(id); err != nil {
 				return nil, err
@@ -115,7 +115,7 @@ func (c Erase) records(s State, op Operation) ([]record, error) {
 		}
 	}
 	if len(list) == 0 {
-		return nil, fault.New("AG0707", "", "this is erased already")
+		return nil, fault.New(fault.NoChange, "", "this is erased already")
 	}
 	return list, nil
 }

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -76,7 +76,7 @@ func (d *Directory) PutEvidence(b objectstore.Batch, e Evidence, local Question)
 		seal []byte
 	}{{e.A, e.SealA}, {e.B, e.SealB}} {
 		if ok, err := head.Includes(one.st.Directory); err != nil || !ok {
-			return errors.Join(err, fault.New("AG0601", "Fetch the directory first.", "the evidence names directory block %s, which is not part of this chain", one.st.Directory.Short()))
+			return errors.Join(err, fault.New(fault.BadSignature, "Fetch the directory first.", "the evidence names directory block %s, which is not part of this chain", one.st.Directory.Short()))
 		}
 		s, err := d.At(one.st.Directory)
 		if err != nil {
@@ -137,7 +137,7 @@ func (d *Directory) CheckContested(s State, branch objectstore.Hash) error {
 		if done, err := s.Settled(e); err != nil {
 			return err
 		} else if !done {
-			return fault.New("AG0606", "An admin of the branch must choose the block to keep, or appoint another producer.",
+			return fault.New(fault.BranchEquivocation, "An admin of the branch must choose the block to keep, or appoint another producer.",
 				"producer %s published two heads of branch %s as number %d: %s and %s", s.who(e.A.Producer), branch.Short(), e.A.Sequence, e.A.Block.Short(), e.B.Block.Short())
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -50,7 +50,7 @@ func ReportOf(s State) Report {
 func VerifyFile(data []byte, ledger *objectstore.Hash) (Report, error) {
 	rep, err := verifyDirectoryFile(data, ledger)
 	if err != nil {
-		return Report{}, fault.New("AG0604", "Ask for a new file. This one proves nothing.", "the directory file is not valid: %w", err)
+		return Report{}, fault.New(fault.InvalidProof, "Ask for a new file. This one proves nothing.", "the directory file is not valid: %w", err)
 	}
 	return rep, nil
 }
@@ -75,7 +75,7 @@ func verifyDirectoryFile(data []byte, ledger *objectstore.Hash) (rep Report, err
 		return rep, err
 	}
 	s, err := DirectoryOf(f.Genesis, f.Directory, nil)
-	if ledger != nil && *ledger != id && !fault.Is(err, fault.Earlier) {
+	if ledger != nil && *ledger != id && !fault.Is(err, fault.EarlierFormat) {
 		return rep, fmt.Errorf("it belongs to ledger %s, not to %s", id, *ledger)
 	}
 	if err != nil {
@@ -127,7 +127,7 @@ func PartingOf(chain, other []SealedBlock) (int, error) {
 			return i + 1, nil
 		}
 	}
-	return 0, fault.New("AG0608", "", "the second chain in the file does not branch off from the first chain: it follows block %s", first.Parent.Short())
+	return 0, fault.New(fault.InvalidEvidence, "", "the second chain in the file does not branch off from the first chain: it follows block %s", first.Parent.Short())
 }
 
 // MaxDirectory is the largest size of an exported directory: some 80,000 blocks with one
@@ -198,7 +198,7 @@ func (p pinned) Refs(string, func(name string, value []byte) error) error { retu
 // private branch names the chain, and OpenAt opens it.
 func AdoptOrigin(b objectstore.Batch, ledger objectstore.Hash, genesis []byte, chain []SealedBlock) (State, error) {
 	if got := objectstore.Sum(objectstore.KindGenesis, genesis); got != ledger {
-		return State{}, fault.New("AG0601", "Compare the ledger id with one that you got in another way.", "this is the genesis of ledger %s, not of %s", got, ledger)
+		return State{}, fault.New(fault.BadSignature, "Compare the ledger id with one that you got in another way.", "this is the genesis of ledger %s, not of %s", got, ledger)
 	}
 	if len(chain) == 0 {
 		return State{}, errors.New("the directory has no blocks")

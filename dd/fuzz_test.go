@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/ledgertest"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 

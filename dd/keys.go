@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -83,7 +83,7 @@ func (s State) signsBy(a objectstore.Account, descriptor []byte) error {
 	if r, gone, err := s.Revoked(a, nil); err != nil {
 		return err
 	} else if gone {
-		return fault.New("AG0509", "", "%s was revoked in directory block %d and can no longer sign", s.who(a), r.Since)
+		return fault.New(fault.KeyRevoked, "", "%s was revoked in directory block %d and can no longer sign", s.who(a), r.Since)
 	}
 	k, ok, err := s.Keys(a)
 	if err != nil {
@@ -96,14 +96,14 @@ func (s State) signsBy(a objectstore.Account, descriptor []byte) error {
 		if enough, err := s.stillEnough(a, descriptor, k.Descriptor); enough || err != nil {
 			return err
 		}
-		return fault.New("AG0506", fmt.Sprintf("Sign with the present keys of %s.", s.who(a)),
+		return fault.New(fault.KeyRotated, fmt.Sprintf("Sign with the present keys of %s.", s.who(a)),
 			"the keys of %s were changed in directory block %d", s.who(a), k.Since)
 	case len(descriptor) == 0:
 		return nil
 	}
 	first, err := isFirst(a, descriptor)
 	if err == nil && !first {
-		err = fault.New("AG0506", "", "these are not the keys of %s", s.who(a))
+		err = fault.New(fault.KeyRotated, "", "these are not the keys of %s", s.who(a))
 	}
 	return err
 }
@@ -227,7 +227,7 @@ func (s State) signing(d sign.Descriptor, alone bool) (found objectstore.Account
 			return nil
 		}
 		if found != "" {
-			return fault.New("AG0507", "Name the account with its descriptor.", "the key belongs to both %s and %s", s.who(found), s.who(a))
+			return fault.New(fault.AmbiguousKey, "Name the account with its descriptor.", "the key belongs to both %s and %s", s.who(found), s.who(a))
 		}
 		found, by = a, present
 		return nil
@@ -320,7 +320,7 @@ func (s State) signsForNoOther(a objectstore.Account, key []byte) error {
 		}
 		present, err := sign.ParseDescriptor(data)
 		if err == nil && present.Threshold() == 1 {
-			err = fault.New("AG0507", "Make a new key.", "key %x signs for %s already, and a key can be the sole signer of only one account", sign.Point(key)[:4], s.who(other))
+			err = fault.New(fault.AmbiguousKey, "Make a new key.", "key %x signs for %s already, and a key can be the sole signer of only one account", sign.Point(key)[:4], s.who(other))
 		}
 		return err
 	})
@@ -358,7 +358,7 @@ func (c SetKeys) change(s State, op Operation, l *ledgerRecord) ([]record, error
 		return nil, err
 	}
 	if d.Kind() == sign.KindContract {
-		return nil, fault.New("AG0102", "", "the descriptor of a contract has no keys")
+		return nil, fault.New(fault.InvalidValue, "", "the descriptor of a contract has no keys")
 	}
 	if err := s.notGone(c.Account); err != nil {
 		return nil, err
@@ -372,12 +372,12 @@ func (c SetKeys) change(s State, op Operation, l *ledgerRecord) ([]record, error
 		}
 	}
 	if c.Account == s.Owner() && op.Account != c.Account && s.ledger.Threshold < 2 {
-		return nil, fault.New("AG0501", "", "%s owns the ledger: only the owner, or several admins together, can change the owner's keys", s.who(c.Account))
+		return nil, fault.New(fault.PermissionDenied, "", "%s owns the ledger: only the owner, or several admins together, can change the owner's keys", s.who(c.Account))
 	}
 	if had, err := s.Had(c.Account, c.Descriptor); err != nil {
 		return nil, err
 	} else if had {
-		return nil, fault.New("AG0703", "Make a new key.", "these are the present or earlier keys of %s, and an account cannot return to earlier keys", s.who(c.Account))
+		return nil, fault.New(fault.StateConflict, "Make a new key.", "these are the present or earlier keys of %s, and an account cannot return to earlier keys", s.who(c.Account))
 	}
 	if err := s.checkAlone(c.Account, d); err != nil {
 		return nil, err
@@ -452,7 +452,7 @@ func KeysWithout(s State, i Identity, key []byte, instead string) ([]byte, error
 	}
 	if !d.HasPoint(key) {
 		if instead != "" {
-			return nil, fault.New("AG0510", "Leave --replace out. To change the present keys: aergo identity rotate", "--replace is not possible, because %s does not sign with the revoked key any more", i.Name)
+			return nil, fault.New(fault.LastKey, "Leave --replace out. To change the present keys: aergo identity rotate", "--replace is not possible, because %s does not sign with the revoked key any more", i.Name)
 		}
 		return nil, nil
 	}
@@ -460,12 +460,12 @@ func KeysWithout(s State, i Identity, key []byte, instead string) ([]byte, error
 	if instead != "" {
 		pub, _, err := sign.ParsePublicKey(instead)
 		if err != nil {
-			return nil, fault.New("AG0102", "Give an ed25519 key, as printed by: aergo key show NAME --public", "this is not a public key: %w", err)
+			return nil, fault.New(fault.InvalidValue, "Give an ed25519 key, as printed by: aergo key show NAME --public", "this is not a public key: %w", err)
 		}
 		keys = append(keys, pub)
 	}
 	if len(keys) < d.Threshold() {
-		return nil, fault.New("AG0510", "Replace the key in the same step: aergo identity revoke "+i.Name+" KEY --replace NEWKEY", "%s would have too few keys without this one", i.Name)
+		return nil, fault.New(fault.LastKey, "Replace the key in the same step: aergo identity revoke "+i.Name+" KEY --replace NEWKEY", "%s would have too few keys without this one", i.Name)
 	}
 	next, err := sign.MofNDescriptor(d.Threshold(), keys...)
 	if err == nil && len(keys) == 1 {
@@ -480,7 +480,7 @@ func KeysWithout(s State, i Identity, key []byte, instead string) ([]byte, error
 		}
 	}
 	if err != nil {
-		return nil, fault.New("AG0102", "", "%s cannot have this key: %w", i.Name, err)
+		return nil, fault.New(fault.InvalidValue, "", "%s cannot have this key: %w", i.Name, err)
 	}
 	return next.Bytes(), nil
 }

@@ -3,8 +3,8 @@ package dd
 import (
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 )
 
 // TestKeysAskedForNoLess checks that signatures by earlier keys count as long as the

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/ledgertest"
-	"github.com/aergo-git/aergo-git/internal/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
 )
 
 // ruleModel is an independent model of root matters: persons with a present key, admins,

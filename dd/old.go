@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -68,17 +68,17 @@ func (c SetPeer) records(s State, op Operation) ([]record, error) {
 	}
 	if c.Off {
 		if len(c.Descriptor) > 0 || len(c.Addresses) > 0 || c.Mirror {
-			return nil, fault.New("AG0102", "", "to remove a peer, give only its name")
+			return nil, fault.New(fault.InvalidValue, "", "to remove a peer, give only its name")
 		}
 		if !ok {
-			return nil, fault.New("AG0203", "List the peers with: aergo peers", "there is no peer %s", c.Name)
+			return nil, fault.New(fault.NoSuchEntry, "List the peers with: aergo peers", "there is no peer %s", c.Name)
 		}
 		return []record{{keyPeer(c.Name), nil}}, nil
 	}
 	p := Peer{Name: c.Name, Descriptor: c.Descriptor, Addresses: c.Addresses, Mirror: c.Mirror, By: op.Account, Since: op.Created}
 	if moved {
 		if slices.Equal(c.Addresses, known.Addresses) {
-			return nil, fault.New("AG0707", "", "peer %s has these addresses already", c.Name)
+			return nil, fault.New(fault.NoChange, "", "peer %s has these addresses already", c.Name)
 		}
 		if op.Account == known.Account {
 			p.By, p.Since = known.By, known.Since // a peer cannot confirm itself
@@ -118,7 +118,7 @@ func (s State) peerAccount(descriptor []byte) (objectstore.Account, error) {
 		}
 	}
 	if d.Threshold() != 1 || slices.ContainsFunc(d.Keys(), func(k []byte) bool { return len(k) != len(sign.Point(k)) }) {
-		return "", fault.New("AG0102", "Make a key for the machine: aergo key new NAME", "a peer needs a plain key that signs alone, but %s needs several keys or has a hardware key", s.who(account))
+		return "", fault.New(fault.InvalidValue, "Make a key for the machine: aergo key new NAME", "a peer needs a plain key that signs alone, but %s needs several keys or has a hardware key", s.who(account))
 	}
 	return account, nil
 }
@@ -132,11 +132,11 @@ func (s State) roomForPeer(p Peer, known bool) error {
 	}
 	for _, other := range list {
 		if other.Account == p.Account && other.Name != p.Name {
-			return fault.New("AG0703", "aergo peers remove "+other.Name, "%s is the peer %s already", s.who(p.Account), other.Name)
+			return fault.New(fault.StateConflict, "aergo peers remove "+other.Name, "%s is the peer %s already", s.who(p.Account), other.Name)
 		}
 	}
 	if !known && len(list) >= MaxPeers {
-		return fault.New("AG0102", "Remove an unused peer: aergo peers remove NAME", "there are %d peers already, which is the limit", MaxPeers)
+		return fault.New(fault.InvalidValue, "Remove an unused peer: aergo peers remove NAME", "there are %d peers already, which is the limit", MaxPeers)
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ func (s State) mayMove(q Question) error {
 	}
 	if err := Decide(s, Question{Account: q.Account, Right: RightAdmin, Name: "*"}); err != nil {
 		if ok {
-			return fault.New("AG0501", "Ask "+s.who(p.Account)+" or an admin of all branches.", "%s may not change the addresses of peer %s: only its account %s and admins on * may", s.who(q.Account), q.Name, s.who(p.Account))
+			return fault.New(fault.PermissionDenied, "Ask "+s.who(p.Account)+" or an admin of all branches.", "%s may not change the addresses of peer %s: only its account %s and admins on * may", s.who(q.Account), q.Name, s.who(p.Account))
 		}
 		return err
 	}
@@ -158,14 +158,14 @@ func (s State) mayMove(q Question) error {
 
 func checkAddresses(list []string) error {
 	if len(list) > MaxAddresses {
-		return fault.New("AG0102", "", "%d addresses, but a peer may have at most %d", len(list), MaxAddresses)
+		return fault.New(fault.InvalidValue, "", "%d addresses, but a peer may have at most %d", len(list), MaxAddresses)
 	}
 	for i, a := range list {
 		if err := CheckAddress(a); err != nil {
 			return err
 		}
 		if slices.Contains(list[:i], a) {
-			return fault.New("AG0102", "", "address %s is listed twice", a)
+			return fault.New(fault.InvalidValue, "", "address %s is listed twice", a)
 		}
 	}
 	return nil
@@ -183,7 +183,7 @@ func CheckAddress(text string) error {
 	if len(text) > MaxAddress {
 		text = text[:MaxAddress] + "…"
 	}
-	return fault.New("AG0102", "write it like https://ledger.example.org:7070/shop or https://[2001:db8::7]:7070/shop, in lower case and with its port",
+	return fault.New(fault.InvalidValue, "write it like https://ledger.example.org:7070/shop or https://[2001:db8::7]:7070/shop, in lower case and with its port",
 		"%q is not a valid address of a peer", text)
 }
 

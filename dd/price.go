@@ -3,7 +3,7 @@ package dd
 import (
 	"regexp"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -43,19 +43,19 @@ func (c SetPrice) records(s State, op Operation) ([]record, error) {
 	l := s.ledger
 	switch {
 	case !ok:
-		return nil, fault.New("AG0202", "Register the branch first: aergo branch --register NAME", "branch %s is not registered", c.ID.Short())
+		return nil, fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register NAME", "branch %s is not registered", c.ID.Short())
 	case c == SetPrice{ID: c.ID} && b.Price == nil:
-		return nil, fault.New("AG0707", "", "branch %s has no price", b.Name)
+		return nil, fault.New(fault.NoChange, "", "branch %s has no price", b.Name)
 	case c == SetPrice{ID: c.ID}:
 		b.Price = nil
 		return []record{{keyBranch(b.ID), b}}, nil
 	case c.PerMillion == 0 || c.PerMillion > MaxPrice || !contractName.MatchString(c.Coin) || checkAccount("owner", c.Owner) != nil:
-		return nil, fault.New("AG0102", "", "a price is above 0 and at most a million coins, and names a contract and its owner")
+		return nil, fault.New(fault.InvalidValue, "", "a price is above 0 and at most a million coins, and names a contract and its owner")
 	case l.Coin != "" && (l.Coin != c.Coin || l.CoinOwner != c.Owner):
-		return nil, fault.New("AG0594", "Leave out --coin, and merge the coin into the branch if it is missing there.",
+		return nil, fault.New(fault.WrongCoin, "Leave out --coin, and merge the coin into the branch if it is missing there.",
 			"the coin of this ledger is the contract %s of %s, for ever", l.Coin, s.who(l.CoinOwner))
 	case c.Stake && !b.Together():
-		return nil, fault.New("AG0102", "Name the candidates first: aergo branch protect --producers A,B,C,D --standby E", "one producer makes the blocks of %s, so stake has nobody to elect", b.Name)
+		return nil, fault.New(fault.InvalidValue, "Name the candidates first: aergo branch protect --producers A,B,C,D --standby E", "one producer makes the blocks of %s, so stake has nobody to elect", b.Name)
 	}
 	l.Coin, l.CoinOwner = c.Coin, c.Owner
 	b.Price = &Price{PerMillion: c.PerMillion, Payee: op.Account, Stake: c.Stake}

@@ -4,8 +4,8 @@ import (
 	"crypto"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -49,7 +49,7 @@ func (p Proposal) Sign(s State, account objectstore.Account, key crypto.Signer) 
 		return p, err
 	}
 	if op.Ledger != s.Ledger() {
-		return p, fault.New("AG0601", "To see the id of this ledger: aergo status", "the request is for another ledger, %s", op.Ledger.Short())
+		return p, fault.New(fault.BadSignature, "To see the id of this ledger: aergo status", "the request is for another ledger, %s", op.Ledger.Short())
 	}
 	if account == "" {
 		if account, _, err = s.signer(nil, []crypto.Signer{key}); err != nil {
@@ -139,7 +139,7 @@ func (p Proposal) Complete(s State) (SignedOperation, error) {
 		return SignedOperation{}, err
 	}
 	if !st.Ready {
-		return SignedOperation{}, fault.New("AG0505", "These accounts can still sign: "+s.names(st.Missing),
+		return SignedOperation{}, fault.New(fault.SignaturesMissing, "These accounts can still sign: "+s.names(st.Missing),
 			"request %s needs the signatures of %d accounts, but has %d", st.ID.Short(), st.Needed, len(st.Signed))
 	}
 	o := SignedOperation{Data: p.Operation, Seal: sealed[st.Operation.Account]}

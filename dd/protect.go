@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -61,7 +61,7 @@ func (c ProtectBranch) records(s State, op Operation) ([]record, error) {
 		return nil, err
 	}
 	if !ok {
-		return nil, fault.New("AG0202", "Register the branch first: aergo branch --register NAME", "branch %s is not registered", c.ID.Short())
+		return nil, fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register NAME", "branch %s is not registered", c.ID.Short())
 	}
 	if err := Decide(s, Question{Account: op.Account, Right: RightAdmin, Name: b.Name}); err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func (c ProtectBranch) records(s State, op Operation) ([]record, error) {
 		}
 	}
 	if slices.Contains(c.Standbys, b.Producer) {
-		return nil, fault.New("AG0102", "", "%s is the producer of %s and cannot be a stand-by too", s.who(b.Producer), b.Name)
+		return nil, fault.New(fault.InvalidValue, "", "%s is the producer of %s and cannot be a stand-by too", s.who(b.Producer), b.Name)
 	}
 	if err := b.anchor(s, op, Anchor{Block: c.From, Number: c.Number}, false); err != nil {
 		return nil, err
@@ -100,10 +100,10 @@ func (b Branch) Together() bool { return b.Protection != nil && len(b.Protection
 
 func (c ProtectBranch) off(b Branch) ([]record, error) {
 	if !c.From.IsZero() || c.Number > 0 || c.Producer != "" || len(c.Standbys) > 0 || c.Invariants || c.Approvals > 0 || c.Policy != "" || len(c.Council) > 0 || c.Crash {
-		return nil, fault.New("AG0102", "", "to end a protection, give only the branch")
+		return nil, fault.New(fault.InvalidValue, "", "to end a protection, give only the branch")
 	}
 	if b.Protection == nil {
-		return nil, fault.New("AG0707", "", "branch %s is not protected", b.Name)
+		return nil, fault.New(fault.NoChange, "", "branch %s is not protected", b.Name)
 	}
 	b.Protection = nil
 	return []record{{keyBranch(b.ID), b}}, nil
@@ -117,7 +117,7 @@ func (c ProtectBranch) check(s State, name string) error {
 		return err
 	}
 	if c.Approvals > MaxApprovals || len(c.Standbys) > MaxStandbys {
-		return fault.New("AG0102", "", "at most %d approvals and %d stand-bys are allowed", MaxApprovals, MaxStandbys)
+		return fault.New(fault.InvalidValue, "", "at most %d approvals and %d stand-bys are allowed", MaxApprovals, MaxStandbys)
 	}
 	if c.Producer != "" {
 		if err := s.mayBeProducer(c.Producer, name); err != nil {
@@ -125,11 +125,11 @@ func (c ProtectBranch) check(s State, name string) error {
 		}
 	}
 	if n := len(c.Council); n > MaxCouncil || n == 1 || n == 0 && c.Crash {
-		return fault.New("AG0102", "", "a council has 2 to %d producers", MaxCouncil)
+		return fault.New(fault.InvalidValue, "", "a council has 2 to %d producers", MaxCouncil)
 	}
 	for i, a := range c.Council {
 		if i > 0 && c.Council[i-1] >= a {
-			return fault.New("AG0102", "", "the producers of a council must be in ascending order, each once")
+			return fault.New(fault.InvalidValue, "", "the producers of a council must be in ascending order, each once")
 		}
 		if err := s.mayBeProducer(a, name); err != nil {
 			return err
@@ -137,7 +137,7 @@ func (c ProtectBranch) check(s State, name string) error {
 	}
 	for i, a := range c.Standbys {
 		if slices.Contains(c.Standbys[:i], a) || slices.Contains(c.Council, a) {
-			return fault.New("AG0102", "", "%s is listed twice", s.who(a))
+			return fault.New(fault.InvalidValue, "", "%s is listed twice", s.who(a))
 		}
 		if err := s.mayBeProducer(a, name); err != nil {
 			return err
@@ -182,14 +182,14 @@ func (a SignedApproval) Encode() ([]byte, error) { return wire.Marshal(a) }
 func DecodeApproval(data []byte) (SignedApproval, error) {
 	var a SignedApproval
 	if err := wire.UnmarshalLimit(data, &a, MaxApproval); err != nil {
-		return a, fault.New("AG0553", "", "these bytes are not an approval: %w", err)
+		return a, fault.New(fault.InvalidApproval, "", "these bytes are not an approval: %w", err)
 	}
 	return a, a.Approval.check()
 }
 
 func (a Approval) check() error {
 	bad := func(what string, args ...any) error {
-		return fault.New("AG0553", "", "approval: "+what, args...)
+		return fault.New(fault.InvalidApproval, "", "approval: "+what, args...)
 	}
 	switch {
 	case a.Version != 1:
@@ -212,7 +212,7 @@ func CheckApproval(s State, p Approval) error {
 		return err
 	}
 	if p.Ledger != s.Ledger() {
-		return fault.New("AG0553", "", "the approval belongs to another ledger, %s", p.Ledger.Short())
+		return fault.New(fault.InvalidApproval, "", "the approval belongs to another ledger, %s", p.Ledger.Short())
 	}
 	return Decide(s, Question{Account: p.Account, Right: RightApprove, Branch: p.Branch})
 }
@@ -275,7 +275,7 @@ func VerifyApproval(s State, a SignedApproval) error {
 		return err
 	}
 	if err := s.checkSeal(a.Seal, p.Account, sign.PurposeApproval, id); err != nil {
-		return fault.New("AG0601", "Ask this account to approve again, with its present keys.", "the approval of block %s is not signed by %s: %w", p.Source.Short(), s.who(p.Account), err)
+		return fault.New(fault.BadSignature, "Ask this account to approve again, with its present keys.", "the approval of block %s is not signed by %s: %w", p.Source.Short(), s.who(p.Account), err)
 	}
 	return nil
 }

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -126,7 +126,7 @@ func ParseRole(s string) (Role, error) {
 	case Reader, Writer, Producer, Admin, Machine, Registrar:
 		return r, nil
 	}
-	return "", fault.New("AG0102", "Use reader, writer, producer, admin, machine or registrar. To grant a role of a contract, add --contract.",
+	return "", fault.New(fault.InvalidValue, "Use reader, writer, producer, admin, machine or registrar. To grant a role of a contract, add --contract.",
 		"%q is not a role of the directory", s)
 }
 
@@ -137,7 +137,7 @@ func CheckPattern(pattern string) error {
 		return nil
 	}
 	if err := checkName(strings.TrimSuffix(pattern, "/*")); err != nil {
-		return fault.New("AG0102", "use a branch name, eu/* or *", "%q is not a valid pattern of branches: %w", pattern, err)
+		return fault.New(fault.InvalidValue, "use a branch name, eu/* or *", "%q is not a valid pattern of branches: %w", pattern, err)
 	}
 	return nil
 }
@@ -160,7 +160,7 @@ func covering(target string) []string {
 // without "/". It must not look like an account.
 func checkIdentityName(name string) error {
 	if err := checkName(name); err != nil || strings.Contains(name, "/") || strings.HasPrefix(name, "ag1") {
-		return fault.New("AG0102", "use a name like bob or berlin-till-2",
+		return fault.New(fault.InvalidValue, "use a name like bob or berlin-till-2",
 			"%q is not a valid name for an identity: only a-z, 0-9 and . _ - are allowed, beginning with a letter or digit, but not with ag1", name)
 	}
 	return nil
@@ -215,7 +215,7 @@ func checkName(name string) error {
 			!strings.HasSuffix(part, ".") && !strings.HasSuffix(part, ".lock")
 	}
 	if !good {
-		return fault.New("AG0101", "choose a name like eu, eu/berlin or prices-2027",
+		return fault.New(fault.InvalidRefName, "choose a name like eu, eu/berlin or prices-2027",
 			"%q is not a valid name for a branch or tag: use a-z 0-9 . _ - and parts divided by /, each beginning with a letter or digit", name)
 	}
 	return nil

@@ -1,8 +1,8 @@
 package dd
 
 import (
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -18,12 +18,12 @@ func (s State) mayEnroll(q Question, t target) error {
 		return err
 	}
 	if q.By != "" && q.By != q.Account {
-		return fault.New("AG0501", "Ask an admin to revoke it.", "%s may revoke only the roles that it has granted, and %s granted this role", s.who(q.Account), s.who(q.By))
+		return fault.New(fault.PermissionDenied, "Ask an admin to revoke it.", "%s may revoke only the roles that it has granted, and %s granted this role", s.who(q.Account), s.who(q.By))
 	}
 	// A role for an account without a name could change for whom a key signs (State.Signer).
 	_, named, err := s.NameOf(q.Whom)
 	if err == nil && !named {
-		err = fault.New("AG0501", "Give the account a name first: aergo identity add NAME KEY", "%s may give roles only to accounts that have a name, and %s has none", s.who(q.Account), q.Whom)
+		err = fault.New(fault.PermissionDenied, "Give the account a name first: aergo identity add NAME KEY", "%s may give roles only to accounts that have a name, and %s has none", s.who(q.Account), q.Whom)
 	}
 	return err
 }
@@ -55,7 +55,7 @@ func (s State) mayName(q Question) error {
 		return err
 	}
 	if part || changed || d.Kind() != sign.KindKey {
-		return fault.New("AG0501", "Ask an admin for: aergo identity add NAME KEY",
+		return fault.New(fault.PermissionDenied, "Ask an admin for: aergo identity add NAME KEY",
 			"%s may name only new accounts, which have one key, no role and no earlier keys; %s is not such an account", s.who(q.Account), account)
 	}
 	return s.signsForNoOther(account, d.Keys()[0])

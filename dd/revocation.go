@@ -7,8 +7,8 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -69,7 +69,7 @@ func (s State) CheckRevokedAs(own objectstore.Account) error {
 		if err != nil || objectstore.Account(sign.AccountOf(d)) != own {
 			return nil //nolint:nilerr // a hardware key: its 32 bytes do not give the account
 		}
-		return fault.New("AG0509", "Sign with the present keys of "+s.who(r.Account),
+		return fault.New(fault.KeyRevoked, "Sign with the present keys of "+s.who(r.Account),
 			"this key of %s was revoked in directory block %d and can no longer sign", s.who(r.Account), r.Since)
 	})
 }
@@ -118,7 +118,7 @@ func (s State) checkRevoked(a objectstore.Account, seal []byte, branch objectsto
 	if err != nil || r == nil {
 		return err
 	}
-	return fault.New("AG0509", "Use the branch only up to the last block that stays valid.",
+	return fault.New(fault.KeyRevoked, "Use the branch only up to the last block that stays valid.",
 		"%s was revoked in directory block %d, and this signature comes after the last block that stays valid on branch %s", s.what(a, r.Key), r.Since, branch.Short())
 }
 
@@ -202,10 +202,10 @@ func (c RevokeKey) records(s State, op Operation) ([]record, error) {
 		return nil, err
 	}
 	if len(c.Key) != 0 && len(c.Key) != ed25519.PublicKeySize || len(c.Reason) > MaxMessage || !utf8.ValidString(c.Reason) || len(c.Last) > MaxLast {
-		return nil, fault.New("AG0102", "", "a revocation may have a key of 32 bytes, at most %d branches, and a reason of at most %d bytes", MaxLast, MaxMessage)
+		return nil, fault.New(fault.InvalidValue, "", "a revocation may have a key of 32 bytes, at most %d branches, and a reason of at most %d bytes", MaxLast, MaxMessage)
 	}
 	if len(c.Key) == 0 && c.Account == s.Owner() {
-		return nil, fault.New("AG0501", "Change the owner's keys and revoke the old ones.", "the account of the owner cannot be revoked")
+		return nil, fault.New(fault.PermissionDenied, "Change the owner's keys and revoke the old ones.", "the account of the owner cannot be revoked")
 	}
 	l := s.ledger
 	if err := s.rekeyed(c.Account, &l); err != nil {
@@ -224,19 +224,19 @@ func (c RevokeKey) records(s State, op Operation) ([]record, error) {
 		l.Revoked++
 		list = append(list, record{keyRevoked(c.Account, key), Revocation{Account: c.Account, Key: c.Key, Since: s.block.Number + 1, Reason: c.Reason}})
 	} else if len(c.Last) == 0 {
-		return nil, fault.New("AG0707", "", "%s is revoked already", s.what(c.Account, key))
+		return nil, fault.New(fault.NoChange, "", "%s is revoked already", s.what(c.Account, key))
 	}
 	if l != s.ledger {
 		list = append(list, record{keyLedger(), l})
 	}
 	for i, last := range c.Last {
 		if last.Branch.IsZero() || last.Block.IsZero() || i > 0 && bytes.Compare(c.Last[i-1].Branch[:], last.Branch[:]) >= 0 {
-			return nil, fault.New("AG0102", "", "the last accepted blocks must be sorted by branch, each branch once")
+			return nil, fault.New(fault.InvalidValue, "", "the last accepted blocks must be sorted by branch, each branch once")
 		}
 		if _, listed, err := s.LastOf(c.Account, key, last.Branch); err != nil {
 			return nil, err
 		} else if listed {
-			return nil, fault.New("AG0703", "", "an earlier revocation has set the last accepted block of %s on branch %s", s.what(c.Account, key), last.Branch.Short())
+			return nil, fault.New(fault.StateConflict, "", "an earlier revocation has set the last accepted block of %s on branch %s", s.what(c.Account, key), last.Branch.Short())
 		}
 		list = append(list, record{keyLast(c.Account, key, last.Branch), last.Block})
 	}
@@ -249,7 +249,7 @@ func (c RevokeKey) records(s State, op Operation) ([]record, error) {
 func (c RevokeKey) takeOut(s State, op Operation, l *ledgerRecord) ([]record, error) {
 	if len(c.Key) == 0 {
 		if len(c.Keys) > 0 {
-			return nil, fault.New("AG0102", "", "an account that is revoked as a whole cannot get new keys")
+			return nil, fault.New(fault.InvalidValue, "", "an account that is revoked as a whole cannot get new keys")
 		}
 		if err := s.spares(c.Account); err != nil {
 			return nil, err
@@ -273,11 +273,11 @@ func (c RevokeKey) takeOut(s State, op Operation, l *ledgerRecord) ([]record, er
 	}
 	next := "Give the account another key in the same step: aergo identity revoke NAME KEY --replace NEWKEY"
 	if data == nil {
-		return nil, fault.New("AG0510", next, "%s still has this key: its keys were never changed", s.who(c.Account))
+		return nil, fault.New(fault.LastKey, next, "%s still has this key: its keys were never changed", s.who(c.Account))
 	}
 	d, err := sign.ParseDescriptor(data)
 	if err == nil && d.HasPoint(c.Key) {
-		err = fault.New("AG0510", next, "%s would still have this key", s.who(c.Account))
+		err = fault.New(fault.LastKey, next, "%s would still have this key", s.who(c.Account))
 	}
 	return list, err
 }
@@ -286,7 +286,7 @@ func (c RevokeKey) takeOut(s State, op Operation, l *ledgerRecord) ([]record, er
 func (s State) notGone(a objectstore.Account) error {
 	r, gone, err := s.Revoked(a, nil)
 	if err == nil && gone {
-		err = fault.New("AG0525", "Make a new key, which gives a new account.", "%s was revoked in directory block %d and cannot get keys, names or roles", s.who(a), r.Since)
+		err = fault.New(fault.AccountRevoked, "Make a new key, which gives a new account.", "%s was revoked in directory block %d and cannot get keys, names or roles", s.who(a), r.Since)
 	}
 	return err
 }
@@ -298,7 +298,7 @@ func (s State) checkNotRevoked(a objectstore.Account, d sign.Descriptor) error {
 		if r, ok, err := s.Revoked(a, key); err != nil {
 			return err
 		} else if ok {
-			return fault.New("AG0509", "Make a new key.", "%s was revoked in directory block %d", s.what(a, key), r.Since)
+			return fault.New(fault.KeyRevoked, "Make a new key.", "%s was revoked in directory block %d", s.what(a, key), r.Since)
 		}
 	}
 	return nil

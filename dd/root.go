@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -32,7 +32,7 @@ func (s State) isRoot(op Operation, c Change) (bool, error) {
 		}
 		admin, err := s.hasRecord(keyRole(Admin, "*", c.Account))
 		if err == nil && !admin {
-			err = fault.New("AG0501", "Ask an admin for: aergo identity rotate "+s.who(c.Account)+" KEY",
+			err = fault.New(fault.PermissionDenied, "Ask an admin for: aergo identity rotate "+s.who(c.Account)+" KEY",
 				"%s makes the directory or is a stand-by for that, so only admins can change its keys", s.who(c.Account))
 		}
 		return true, err
@@ -65,7 +65,7 @@ func (s State) spares(a objectstore.Account) error {
 	if err != nil || !slices.Contains(admins, a) || uint64(len(admins)) > s.ledger.Threshold {
 		return err
 	}
-	return fault.New("AG0505", "Grant admin on * to somebody else first, or lower the threshold.",
+	return fault.New(fault.SignaturesMissing, "Grant admin on * to somebody else first, or lower the threshold.",
 		"there are only %d admins, and root matters need %d", len(admins), s.ledger.Threshold)
 }
 
@@ -89,22 +89,22 @@ func (s State) mayRoot(q Question) error {
 			return err
 		}
 		if !ok {
-			return fault.New("AG0501", "Collect the signatures of admins of the whole ledger.",
+			return fault.New(fault.PermissionDenied, "Collect the signatures of admins of the whole ledger.",
 				"%s may not decide this; only the admins of all branches may: %s", s.who(a), s.holders("*", Admin))
 		}
 		if slices.Contains(all[:i], a) {
-			return fault.New("AG0505", "Each admin must sign once.", "%s has signed twice", s.who(a))
+			return fault.New(fault.SignaturesMissing, "Each admin must sign once.", "%s has signed twice", s.who(a))
 		}
 	}
 	if len(all) != needed {
-		return fault.New("AG0505", "Collect the signatures with aergo request.",
+		return fault.New(fault.SignaturesMissing, "Collect the signatures with aergo request.",
 			"this needs the signatures of exactly %d admins, but has %d: %s", needed, len(all), s.names(all))
 	}
 	return nil
 }
 
 func (s State) names(list []objectstore.Account) string {
-	return strings.Join(lists.Map(list, s.who), ", ")
+	return strings.Join(slicesx.Map(list, s.who), ", ")
 }
 
 // checkConsents checks the consents of other admins to an operation. A root matter needs
@@ -116,14 +116,14 @@ func (s State) checkConsents(o SignedOperation, op Operation, c Change, v *signa
 	}
 	if !root {
 		if len(o.Consents) > 0 {
-			return fault.New("AG0601", "Remove these signatures.", "only a root matter can have signatures of other admins")
+			return fault.New(fault.BadSignature, "Remove these signatures.", "only a root matter can have signatures of other admins")
 		}
 		return nil
 	}
 	q := Question{Account: op.Account, Right: RightRoot}
 	for i, a := range o.Consents {
 		if i > 0 && o.Consents[i-1].Account >= a.Account {
-			return fault.New("AG0505", "Each admin must sign once.", "the signatures of the admins must be sorted by account, each account once")
+			return fault.New(fault.SignaturesMissing, "Each admin must sign once.", "the signatures of the admins must be sorted by account, each account once")
 		}
 		q.With = append(q.With, a.Account)
 	}
@@ -132,7 +132,7 @@ func (s State) checkConsents(o SignedOperation, op Operation, c Change, v *signa
 	}
 	for _, a := range o.Consents {
 		if err := s.addSeal(v, a.Seal, a.Account, sign.PurposeConsent, o.ID(), func(err error) error {
-			return fault.New("AG0601", "Ask the admins to sign again with their present keys.", "the signature is not by admin %s: %w", s.who(a.Account), err)
+			return fault.New(fault.BadSignature, "Ask the admins to sign again with their present keys.", "the signature is not by admin %s: %w", s.who(a.Account), err)
 		}); err != nil {
 			return err
 		}
@@ -154,7 +154,7 @@ func (c SetThreshold) records(s State, _ Operation) ([]record, error) {
 		return nil, err
 	}
 	if c.Threshold == 0 || c.Threshold > MaxThreshold || c.Threshold > uint64(len(admins)) {
-		return nil, fault.New("AG0102", "First make more accounts admins of all branches: aergo grant admin --to WHO", "%d of %d admins: the threshold must be 1 to %d, and at most the number of admins",
+		return nil, fault.New(fault.InvalidValue, "First make more accounts admins of all branches: aergo grant admin --to WHO", "%d of %d admins: the threshold must be 1 to %d, and at most the number of admins",
 			c.Threshold, len(admins), MaxThreshold)
 	}
 	l := s.ledger
@@ -177,7 +177,7 @@ func (c SetEngine) records(s State, _ Operation) ([]record, error) {
 		return nil, err
 	}
 	if c.Engine != now+1 || c.Engine > MaxTime {
-		return nil, fault.New("AG0102", fmt.Sprintf("With a program that has the next engine: aergo dd engine %d", now+1), "engine %d cannot follow engine %d, which is in force: the number goes up by one", c.Engine, now)
+		return nil, fault.New(fault.InvalidValue, fmt.Sprintf("With a program that has the next engine: aergo dd engine %d", now+1), "engine %d cannot follow engine %d, which is in force: the number goes up by one", c.Engine, now)
 	}
 	return []record{{keyEngine(), c.Engine}}, nil
 }
@@ -206,10 +206,10 @@ func (c SetProducer) records(s State, _ Operation) ([]record, error) {
 		return nil, err
 	}
 	if !c.After.IsZero() && c.After != s.block.ID {
-		return nil, fault.New("AG0601", "Make a new request.", "the request is out of date: it was signed when directory block %s was the newest, and now %s is", c.After.Short(), s.block.ID.Short())
+		return nil, fault.New(fault.BadSignature, "Make a new request.", "the request is out of date: it was signed when directory block %s was the newest, and now %s is", c.After.Short(), s.block.ID.Short())
 	}
 	if c.Account == s.Producer() && c.After.IsZero() {
-		return nil, fault.New("AG0707", "", "%s is the directory's producer already", s.who(c.Account))
+		return nil, fault.New(fault.NoChange, "", "%s is the directory's producer already", s.who(c.Account))
 	}
 	standbys, err := c.standbys(s)
 	if err != nil {
@@ -222,7 +222,7 @@ func (c SetProducer) records(s State, _ Operation) ([]record, error) {
 // 1970). It is enough to check the last block of a chain, because times never fall.
 func (b Block) CheckClock(now int64) error {
 	if b.Time > now+MaxBlockAhead {
-		return fault.New("AG0508", "Compare the clocks. If the block's clock was wrong, the admins can drop the block: aergo dd producer WHO --after BLOCK",
+		return fault.New(fault.ClockSkew, "Compare the clocks. If the block's clock was wrong, the admins can drop the block: aergo dd producer WHO --after BLOCK",
 			"directory block %d, %s, is dated %s, ahead of this machine's clock, %s", b.Number, b.ID.Short(), clockText(b.Time), clockText(now))
 	}
 	return nil

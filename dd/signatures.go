@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -257,7 +257,7 @@ func (s State) descriptorOf(a objectstore.Account, key []byte) (sign.Descriptor,
 			return d, err
 		}
 		if !d.Has(key) || data == nil && objectstore.Account(sign.AccountOf(d)) != a {
-			return d, fault.New("AG0506", "Sign with a present key of "+s.who(a)+".", "key %x does not belong to %s", key, s.who(a))
+			return d, fault.New(fault.KeyRotated, "Sign with a present key of "+s.who(a)+".", "key %x does not belong to %s", key, s.who(a))
 		}
 		return d, nil
 	})

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -299,7 +299,7 @@ func (s State) with(o SignedOperation, at int64, v *signatures) (State, error) {
 		return State{}, err
 	}
 	if err := s.addSeal(v, o.Seal, op.Account, sign.PurposeDirectory, id, func(err error) error {
-		return s.refusal(op, id, "AG0601", "Ask the author to sign again, with the present keys.", "it is not signed by its account: %w", err)
+		return s.refusal(op, id, fault.BadSignature, "Ask the author to sign again, with the present keys.", "it is not signed by its account: %w", err)
 	}); err != nil {
 		return State{}, err
 	}
@@ -329,11 +329,11 @@ func (s State) refusal(op Operation, id objectstore.Hash, code, next, what strin
 // fits checks that an operation belongs to this ledger and this chain.
 func (s State) fits(op Operation, id objectstore.Hash) error {
 	if op.Ledger != s.Ledger() {
-		return s.refusal(op, id, "AG0601", "aergo status shows the id of this ledger. The author must make a new request for it.", "it is for another ledger, %s", op.Ledger.Short())
+		return s.refusal(op, id, fault.BadSignature, "aergo status shows the id of this ledger. The author must make a new request for it.", "it is for another ledger, %s", op.Ledger.Short())
 	}
 	ok, err := s.Includes(op.Base)
 	if err == nil && !ok {
-		err = s.refusal(op, id, "AG0601", "Fetch the directory and try again.", "it is based on directory block %s, which is not part of this chain", op.Base.Short())
+		err = s.refusal(op, id, fault.BadSignature, "Fetch the directory and try again.", "it is based on directory block %s, which is not part of this chain", op.Base.Short())
 	}
 	return err
 }
@@ -345,10 +345,10 @@ func (s State) fresh(op Operation, id objectstore.Hash, at int64) error {
 		return err
 	}
 	if seen {
-		return s.refusal(op, id, "AG0705", "To list the changes: aergo dd log. To make the same change again, make a new request.", "it is in force already, or another change has used its salt")
+		return s.refusal(op, id, fault.RequestDone, "To list the changes: aergo dd log. To make the same change again, make a new request.", "it is in force already, or another change has used its salt")
 	}
 	if op.Created > at+maxAhead || op.Created < at-MaxOperationLife {
-		return s.refusal(op, id, "AG0508", "Check the clock and make a new request.", "it is dated %d ms before its block; the limit is %d days", at-op.Created, MaxOperationLife/day)
+		return s.refusal(op, id, fault.ClockSkew, "Check the clock and make a new request.", "it is dated %d ms before its block; the limit is %d days", at-op.Created, MaxOperationLife/day)
 	}
 	return nil
 }
@@ -360,7 +360,7 @@ func (s State) freeName(name string) error {
 	}
 	b, ok, err := s.BranchNamed(name)
 	if err == nil && ok {
-		return fault.New("AG0703", "choose another name", "the name %s belongs to branch %s, registered by %s", name, b.ID.Short(), s.who(b.Creator))
+		return fault.New(fault.StateConflict, "choose another name", "the name %s belongs to branch %s, registered by %s", name, b.ID.Short(), s.who(b.Creator))
 	}
 	return err
 }
@@ -375,7 +375,7 @@ func (s State) mayBeProducer(a objectstore.Account, name string) error {
 	}
 	ok, err := s.holds(a, name, Producer, Machine)
 	if err == nil && !ok {
-		return fault.New("AG0501", fmt.Sprintf("aergo grant producer --to %s --branch %s", s.who(a), name),
+		return fault.New(fault.PermissionDenied, fmt.Sprintf("aergo grant producer --to %s --branch %s", s.who(a), name),
 			"%s cannot produce %s: the role producer is missing", s.who(a), name)
 	}
 	return err

@@ -11,9 +11,9 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -90,7 +90,7 @@ func DecodeStatement(data []byte) (Statement, error) {
 // statement is still valid and the newest.
 func VerifyStatement(s State, st Statement, seal []byte, local Question) error {
 	bad := func(what string, args ...any) error {
-		return fault.New("AG0601", "Ask the branch's producer for a new head statement.", "head statement %d of branch %s: "+what, append([]any{st.Sequence, st.Branch.Short()}, args...)...)
+		return fault.New(fault.BadSignature, "Ask the branch's producer for a new head statement.", "head statement %d of branch %s: "+what, append([]any{st.Sequence, st.Branch.Short()}, args...)...)
 	}
 	if st.Ledger != s.Ledger() {
 		return bad("it belongs to another ledger, %s", st.Ledger.Short())
@@ -112,7 +112,7 @@ func VerifyStatement(s State, st Statement, seal []byte, local Question) error {
 		return bad("it says that main begins at block %s, but main begins with the genesis", st.Begin.Short())
 	}
 	if a := b.Anchor; a != nil && b.Fixed() && (st.Number < a.Number || st.Number == a.Number && st.Block != a.Block) {
-		return fault.New("AG0511", "The producer has an outdated copy of the ledger and must copy it again. This is not evidence of fraud.",
+		return fault.New(fault.AnchorMissing, "The producer has an outdated copy of the ledger and must copy it again. This is not evidence of fraud.",
 			"head statement %d of branch %s publishes block %d, %s, but the branch was already anchored at block %d, %s", st.Sequence, b.Name, st.Number, st.Block.Short(), a.Number, a.Block.Short())
 	}
 	local.Account, local.Right, local.Branch = st.Producer, RightProduce, st.Branch
@@ -145,12 +145,12 @@ func (st Statement) Follows(known Statement) error {
 		return fmt.Errorf("head statements of the branches %s and %s are not comparable", st.Branch.Short(), known.Branch.Short())
 	}
 	if Equivocation(st, known) {
-		return fault.New("AG0606", "Keep both statements and ask an admin of the ledger.",
+		return fault.New(fault.BranchEquivocation, "Keep both statements and ask an admin of the ledger.",
 			"producer %s published two heads of branch %s as number %d: %s and %s",
 			st.Producer, st.Branch.Short(), st.Sequence, known.Block.Short(), st.Block.Short())
 	}
 	if st.Epoch < known.Epoch || st.Epoch == known.Epoch && st.Sequence < known.Sequence {
-		return fault.New("AG0605", "Fetch from another peer.", "the head of branch %s was rolled back: statement %d of epoch %d came after statement %d of epoch %d",
+		return fault.New(fault.StaleBranch, "Fetch from another peer.", "the head of branch %s was rolled back: statement %d of epoch %d came after statement %d of epoch %d",
 			st.Branch.Short(), st.Sequence, st.Epoch, known.Sequence, known.Epoch)
 	}
 	return nil
@@ -354,7 +354,7 @@ func (d *Directory) TakeStatement(b objectstore.Batch, st Statement, seal []byte
 	if ok, err := head.Includes(st.Directory); err != nil {
 		return nil, err
 	} else if !ok {
-		return nil, fault.New("AG0601", "Fetch the directory first. If the error stays, the statement belongs to a dropped chain and is not valid.", "head statement %d of branch %s names directory block %s, which is not part of this chain",
+		return nil, fault.New(fault.BadSignature, "Fetch the directory first. If the error stays, the statement belongs to a dropped chain and is not valid.", "head statement %d of branch %s names directory block %s, which is not part of this chain",
 			st.Sequence, st.Branch.Short(), st.Directory.Short())
 	}
 	s, err := d.At(st.Directory)
@@ -365,7 +365,7 @@ func (d *Directory) TakeStatement(b objectstore.Batch, st Statement, seal []byte
 		return nil, err
 	}
 	if st.Time > now+MaxBlockAhead {
-		return nil, fault.New("AG0508", "Compare the clocks.", "head statement %d of branch %s is %d ms ahead of this machine's clock", st.Sequence, st.Branch.Short(), st.Time-now)
+		return nil, fault.New(fault.ClockSkew, "Compare the clocks.", "head statement %d of branch %s is %d ms ahead of this machine's clock", st.Sequence, st.Branch.Short(), st.Time-now)
 	}
 	if err := head.notDeleted(st.Branch); err != nil {
 		return nil, err
@@ -378,13 +378,13 @@ func (d *Directory) TakeStatement(b objectstore.Batch, st Statement, seal []byte
 	if record, _, err := head.Branch(st.Branch); err != nil {
 		return nil, err
 	} else if record.Epoch > st.Epoch {
-		return nil, fault.New("AG0605", "Fetch from the present producer.", "head statement %d of branch %s belongs to epoch %d, but %s is the producer since epoch %d",
+		return nil, fault.New(fault.StaleBranch, "Fetch from the present producer.", "head statement %d of branch %s belongs to epoch %d, but %s is the producer since epoch %d",
 			st.Sequence, record.Name, st.Epoch, head.who(record.Producer), record.Epoch)
 	}
 	if binds, err := head.Binds(st); err != nil {
 		return nil, err
 	} else if !binds {
-		return nil, fault.New("AG0605", "Ask the branch's producer for a new head statement.", "head statement %d of branch %s is older than the branch's last anchor",
+		return nil, fault.New(fault.StaleBranch, "Ask the branch's producer for a new head statement.", "head statement %d of branch %s is older than the branch's last anchor",
 			st.Sequence, st.Branch.Short())
 	}
 	if known && same.Block == st.Block && same.Time == st.Time {

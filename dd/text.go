@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -292,7 +292,7 @@ func (o Entry) Fields() []Field {
 		add("standbys", accountsText(c.Standbys))
 	case RevokeKey:
 		add("account", string(c.Account), "key", hex.EncodeToString(c.Key))
-		last := lists.Map(c.Last, func(l Last) string { return l.Branch.String() + "=" + l.Block.String() })
+		last := slicesx.Map(c.Last, func(l Last) string { return l.Branch.String() + "=" + l.Block.String() })
 		add("last", strings.Join(last, " "), "reason", c.Reason, "descriptor", hex.EncodeToString(c.Keys))
 	case BeginEpoch:
 		add("branch", c.Branch.String(), "producer", string(c.Producer), "block", c.Block.String(), "number", c.Number)
@@ -307,11 +307,11 @@ func (o Entry) Fields() []Field {
 }
 
 func accountsText(list []objectstore.Account) string {
-	return strings.Join(lists.Map(list, func(a objectstore.Account) string { return string(a) }), " ")
+	return strings.Join(slicesx.Map(list, func(a objectstore.Account) string { return string(a) }), " ")
 }
 
 func hashesText(ids []objectstore.Hash) string {
-	return strings.Join(lists.Map(ids, objectstore.Hash.String), " ")
+	return strings.Join(slicesx.Map(ids, objectstore.Hash.String), " ")
 }
 
 func HashText(h objectstore.Hash) string {

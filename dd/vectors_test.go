@@ -8,7 +8,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 

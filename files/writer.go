@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -34,7 +34,7 @@ func (w *Writer) Write(from io.Reader) (Info, error) {
 	work.SetLimit(runtime.GOMAXPROCS(0))
 	err := cut(from, func(data []byte) error {
 		if len(list) == MaxChunks {
-			return fault.New("AG0105", "Cut it into several files.", "%w", errTooLong)
+			return fault.New(fault.InvalidChoice, "Cut it into several files.", "%w", errTooLong)
 		}
 		c := &Chunk{Length: uint32(len(data))}
 		list = append(list, c)
@@ -83,7 +83,7 @@ func (w *Writer) Flush() error {
 	defer w.s.mu.Unlock()
 	if w.s.failed != w.failed {
 		w.failed = w.s.failed
-		return fault.Mark(errLost, fault.Refused, "Run the command again. What is stored already is not written again.")
+		return fault.Mark(errLost, fault.DiskUnwritable, "Run the command again. What is stored already is not written again.")
 	}
 	return w.s.flush()
 }

@@ -13,9 +13,9 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/durable"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -33,35 +33,35 @@ func New(random io.Reader) (crypto.Signer, error) {
 // only if the file is encrypted. A nil passphrase means that there is no user to ask.
 func Load(path string, passphrase func() ([]byte, error)) (crypto.Signer, error) {
 	if info, err := os.Stat(path); err == nil && runtime.GOOS != "windows" && info.Mode().IsRegular() && info.Mode().Perm()&0o077 != 0 {
-		return nil, fault.New("AG0102", "Protect the key with: chmod 600 "+path, "key %s has mode %04o: other users of this machine can read or change it, so it was not used", path, info.Mode().Perm())
+		return nil, fault.New(fault.InvalidValue, "Protect the key with: chmod 600 "+path, "key %s has mode %04o: other users of this machine can read or change it, so it was not used", path, info.Mode().Perm())
 	}
 	pem, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fault.New("AG0201", "List your keys with aergo key list, or make one with aergo key new.", "there is no key file %s: %w", path, err)
+		return nil, fault.New(fault.NoSuchObject, "List your keys with aergo key list, or make one with aergo key new.", "there is no key file %s: %w", path, err)
 	}
 	if err != nil {
-		return nil, fault.New("AG0220", "", "key %s cannot be read: %w", path, err)
+		return nil, fault.New(fault.FileAccess, "", "key %s cannot be read: %w", path, err)
 	}
 	if sign.IsHardwareFile(pem) {
-		return nil, fault.New("AG0530", "Add the key with ssh-add "+path+", then use --key agent:… (see aergo key list).", "key %s is in a hardware device, which signs only through ssh-agent", path)
+		return nil, fault.New(fault.HardwareKeyMisuse, "Add the key with ssh-add "+path+", then use --key agent:… (see aergo key list).", "key %s is in a hardware device, which signs only through ssh-agent", path)
 	}
 	key, err := sign.ParsePrivateKey(pem, nil)
 	var locked *sign.PassphraseError
 	if !errors.As(err, &locked) {
 		if err != nil {
-			return nil, fault.New("AG0102", "To make a key: aergo key new NAME", "key %s cannot be used: %w", path, err)
+			return nil, fault.New(fault.InvalidValue, "To make a key: aergo key new NAME", "key %s cannot be used: %w", path, err)
 		}
 		return undamaged(path, key)
 	}
 	if passphrase == nil {
-		return nil, fault.New("AG0501", "Run this on a terminal, or use a key without a passphrase.", "key %s has a passphrase, but there is no terminal to ask for it", path)
+		return nil, fault.New(fault.PermissionDenied, "Run this on a terminal, or use a key without a passphrase.", "key %s has a passphrase, but there is no terminal to ask for it", path)
 	}
 	phrase, err := passphrase()
 	if err != nil {
 		return nil, fmt.Errorf("asking for the passphrase of %s: %w", path, err)
 	}
 	if key, err = sign.ParsePrivateKey(pem, phrase); err != nil {
-		return nil, fault.New("AG0501", "Try again with the right passphrase.", "key %s cannot be unlocked: %w", path, err)
+		return nil, fault.New(fault.PermissionDenied, "Try again with the right passphrase.", "key %s cannot be unlocked: %w", path, err)
 	}
 	return undamaged(path, key)
 }
@@ -70,7 +70,7 @@ func Load(path string, passphrase func() ([]byte, error)) (crypto.Signer, error)
 // would put invalid signatures into a ledger.
 func undamaged(path string, key ed25519.PrivateKey) (crypto.Signer, error) {
 	if !key.Equal(ed25519.NewKeyFromSeed(key.Seed())) {
-		return nil, fault.New("AG0102", "Copy the key file from your backup.", "key %s is damaged: its private half does not match its public half", path)
+		return nil, fault.New(fault.InvalidValue, "Copy the key file from your backup.", "key %s is damaged: its private half does not match its public half", path)
 	}
 	return key, nil
 }
@@ -89,9 +89,9 @@ func Save(path string, key crypto.Signer, comment string, passphrase []byte) err
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return fmt.Errorf("saving key %s: %w", path, err)
 	}
-	err = durable.Create(path, pem, 0o600)
+	err = atomicfile.Create(path, pem, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return fault.New("AG0103", "Choose another name; keys are never overwritten.", "key %s exists already", path)
+		return fault.New(fault.AlreadyExists, "Choose another name; keys are never overwritten.", "key %s exists already", path)
 	}
 	if err != nil {
 		return fmt.Errorf("saving key %s: %w", path, err)
@@ -132,7 +132,7 @@ func PublicKey(key crypto.Signer) ([]byte, error) {
 		return nil, err
 	}
 	if err != nil {
-		return nil, fault.New("AG0102", "Make an ed25519 key with aergo key new NAME, or ssh-keygen -t ed25519.", "this key cannot be used: %w", err)
+		return nil, fault.New(fault.InvalidValue, "Make an ed25519 key with aergo key new NAME, or ssh-keygen -t ed25519.", "this key cannot be used: %w", err)
 	}
 	return pub, nil
 }
@@ -142,11 +142,11 @@ func PublicKey(key crypto.Signer) ([]byte, error) {
 func Descriptor(line string) ([]byte, objectstore.Account, error) {
 	pub, _, err := sign.ParsePublicKey(line)
 	if err != nil {
-		return nil, "", fault.New("AG0102", "Give an ed25519 key, as printed by: aergo key show NAME --public", "this is not a public key: %w", err)
+		return nil, "", fault.New(fault.InvalidValue, "Give an ed25519 key, as printed by: aergo key show NAME --public", "this is not a public key: %w", err)
 	}
 	d, err := sign.KeyDescriptor(pub)
 	if err != nil {
-		return nil, "", fault.New("AG0102", "Give an ed25519 key, as printed by: aergo key show NAME --public", "this key cannot be used: %w", err)
+		return nil, "", fault.New(fault.InvalidValue, "Give an ed25519 key, as printed by: aergo key show NAME --public", "this key cannot be used: %w", err)
 	}
 	return d.Bytes(), objectstore.Account(sign.AccountOf(d)), nil
 }
@@ -176,7 +176,7 @@ func (p Public) Sign(io.Reader, []byte, crypto.SignerOpts) ([]byte, error) {
 // threshold of the keys must sign together.
 func Joint(threshold int, lines []string) ([]byte, objectstore.Account, error) {
 	bad := func(err error) ([]byte, objectstore.Account, error) {
-		return nil, "", fault.New("AG0102", "Give ed25519 keys, as printed by: aergo key show NAME --public", "these keys cannot form an account: %w", err)
+		return nil, "", fault.New(fault.InvalidValue, "Give ed25519 keys, as printed by: aergo key show NAME --public", "these keys cannot form an account: %w", err)
 	}
 	keys := make([][]byte, len(lines))
 	for i, line := range lines {
@@ -200,11 +200,11 @@ func Joint(threshold int, lines []string) ([]byte, objectstore.Account, error) {
 // has no such key, or several.
 func Agent(socket, which string) (crypto.Signer, error) {
 	if socket == "" {
-		return nil, fault.New("AG0520", "Start one: eval $(ssh-agent)", "no ssh-agent is running for this shell: SSH_AUTH_SOCK is not set")
+		return nil, fault.New(fault.AgentNotRunning, "Start one: eval $(ssh-agent)", "no ssh-agent is running for this shell: SSH_AUTH_SOCK is not set")
 	}
 	keys, err := sign.Agent{Socket: socket}.Keys()
 	if err != nil {
-		return nil, fault.New("AG0520", "Start one: eval $(ssh-agent)", "ssh-agent gave no list of keys: %w", err)
+		return nil, fault.New(fault.AgentNotRunning, "Start one: eval $(ssh-agent)", "ssh-agent gave no list of keys: %w", err)
 	}
 	which, verified := strings.CutPrefix(which, "verify-required ")
 	var found []sign.AgentKey
@@ -226,7 +226,7 @@ func Agent(socket, which string) (crypto.Signer, error) {
 	if len(found) == 1 && verified {
 		key, ok := found[0].Verified()
 		if !ok {
-			return nil, fault.New("AG0530", "Leave out verify-required.", "key %s is not a hardware key, so it has no PIN", which)
+			return nil, fault.New(fault.HardwareKeyMisuse, "Leave out verify-required.", "key %s is not a hardware key, so it has no PIN", which)
 		}
 		return key, nil
 	}
@@ -238,7 +238,7 @@ func Agent(socket, which string) (crypto.Signer, error) {
 		has = "It has: " + strings.Join(names, ", ")
 	}
 	if len(found) > 1 {
-		return nil, fault.New("AG0521", "Name the key by its fingerprint. "+has, "ssh-agent has %d keys called %s", len(found), which)
+		return nil, fault.New(fault.AgentKeyMissing, "Name the key by its fingerprint. "+has, "ssh-agent has %d keys called %s", len(found), which)
 	}
-	return nil, fault.New("AG0521", has+"  Add one: ssh-add FILE", "ssh-agent has no ed25519 key %s", which)
+	return nil, fault.New(fault.AgentKeyMissing, has+"  Add one: ssh-add FILE", "ssh-agent has no ed25519 key %s", which)
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -173,7 +173,7 @@ func (r *Ledger) Tags() ([]Tag, error) {
 	if err != nil {
 		return nil, err
 	}
-	return lists.Map(tags, tagOf), nil
+	return slicesx.Map(tags, tagOf), nil
 }
 
 func tagOf(t dd.Tag) Tag {

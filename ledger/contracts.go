@@ -7,9 +7,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -54,7 +54,7 @@ func (r *Ledger) Contract(rev, name string) (*sqlcontract.Contract, ContractInfo
 	version := current
 	if versioned {
 		if version, err = strconv.Atoi(number); err != nil || version < 1 {
-			return nil, ContractInfo{}, fault.New("AG0104", "", "%s@%s is not a version: write a number from 1 after @", name, number)
+			return nil, ContractInfo{}, fault.New(fault.InvalidRevision, "", "%s@%s is not a version: write a number from 1 after @", name, number)
 		}
 		v, err := t.Version(name, version)
 		if err != nil {
@@ -149,7 +149,7 @@ func NeedEngine(n uint64, what string) error {
 	if n == sqlcontract.EngineNumber {
 		return nil
 	}
-	return fault.New("AG0560", "Update the program. You can still read and verify the ledger, and change its directory.",
+	return fault.New(fault.NewerEngine, "Update the program. You can still read and verify the ledger, and change its directory.",
 		"%s needs engine %d, and this program has engine %d", what, n, sqlcontract.EngineNumber)
 }
 

@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/states"
@@ -184,7 +184,7 @@ func laidAnew(old, new *sqlcontract.Tree) ([]newLayout, error) {
 			return nil, err
 		}
 		y, _, _, err := new.Contract(was.Name)
-		if fault.Is(err, "AG0401") {
+		if fault.Is(err, fault.NotDeployed) {
 			continue
 		}
 		if err != nil {
@@ -221,7 +221,7 @@ func (r *Ledger) MergeBase(a, b string) (objectstore.Hash, error) {
 	}
 	bases, err := r.history.MergeBases(x, y)
 	if err == nil && len(bases) == 0 {
-		err = fault.New("AG0201", "", "%s and %s have no common block", a, b)
+		err = fault.New(fault.NoSuchObject, "", "%s and %s have no common block", a, b)
 	}
 	if err != nil {
 		return objectstore.Hash{}, err

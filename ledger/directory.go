@@ -11,9 +11,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -315,11 +315,11 @@ func (r *Ledger) DirectoryBlock(text string) (dd.Block, error) {
 	}
 	switch len(found) {
 	case 0:
-		return dd.Block{}, fault.New("AG0201", "To list the directory blocks: aergo dd log", "there is no directory block %s in this copy", text)
+		return dd.Block{}, fault.New(fault.NoSuchObject, "To list the directory blocks: aergo dd log", "there is no directory block %s in this copy", text)
 	case 1:
 		return found[0], nil
 	}
-	return dd.Block{}, fault.New("AG0201", "Write more digits.", "%[2]d directory blocks begin with %[1]s", text, len(found))
+	return dd.Block{}, fault.New(fault.NoSuchObject, "Write more digits.", "%[2]d directory blocks begin with %[1]s", text, len(found))
 }
 
 // StateFor returns the state on which a change of the directory is applied: the state after the
@@ -331,7 +331,7 @@ func (r *Ledger) StateFor(s dd.State, change dd.Change) (dd.State, error) {
 	}
 	at, err := r.directory.At(c.After)
 	if errors.Is(err, objectstore.ErrNotFound) {
-		err = fault.New("AG0601", "Import the directory from a copy that has the block: aergo dd export there, aergo dd import FILE here.", "directory block %s is not in this copy", c.After.Short())
+		err = fault.New(fault.BadSignature, "Import the directory from a copy that has the block: aergo dd export there, aergo dd import FILE here.", "directory block %s is not in this copy", c.After.Short())
 	}
 	return at, err
 }
@@ -378,7 +378,7 @@ func (r *Ledger) deletedHere(s dd.State, registered []DirectoryBranch) (list []N
 			return nil, err
 		}
 		if ok {
-			list = append(list, Notice{"AG0532", "branch " + string(rec.Name) + " was deleted by " + r.Called(d.By) + "; this copy keeps its blocks",
+			list = append(list, Notice{fault.BranchDeleted, "branch " + string(rec.Name) + " was deleted by " + r.Called(d.By) + "; this copy keeps its blocks",
 				"aergo switch -c NAME " + string(rec.Name) + " continues with these blocks; aergo branch -D " + string(rec.Name) + " deletes them"})
 		}
 	}

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -152,7 +152,7 @@ func (r *Ledger) FilesIn(state objectstore.Hash, from, to string, fn func(path s
 		last, err2 = wire.AppendKey(nil, FilesContract, FilesTable, to)
 	}
 	if err := errors.Join(err1, err2); err != nil {
-		return fault.New("AG0227", "A path has up to 900 bytes.", "there is no file with this path: %w", err)
+		return fault.New(fault.NoSuchPath, "A path has up to 900 bytes.", "there is no file with this path: %w", err)
 	}
 	none := prolly.Load(r.nodes, prolly.EmptyRoot())
 	return prolly.Diff(none, prolly.Load(r.nodes, state), first, last, func(key, _, value []byte) error {

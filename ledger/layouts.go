@@ -3,7 +3,7 @@ package ledger
 import (
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -121,7 +121,7 @@ func Remember(find bothSides) bothSides {
 // tableIn finds a table of a state. It returns nil if the table does not exist.
 func tableIn(state contracts, contract, table string) (*sqlcontract.Table, error) {
 	c, _, _, err := state.Contract(contract)
-	if fault.Is(err, "AG0401") {
+	if fault.Is(err, fault.NotDeployed) {
 		return nil, nil
 	}
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -96,7 +96,7 @@ func (r *Ledger) Pins(s dd.State, id branch.ID) ([]Pin, error) {
 	}
 	var list []Pin
 	if a := known.Anchor; a != nil {
-		list = append(list, Pin{a.Block, a.Number, fmt.Sprintf("was anchored by directory block %d", a.Since), "AG0511"})
+		list = append(list, Pin{a.Block, a.Number, fmt.Sprintf("was anchored by directory block %d", a.Since), fault.AnchorMissing})
 	}
 	st, _, err := r.directory.LatestStatement(id)
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -108,7 +108,7 @@ func (r *Ledger) Pins(s dd.State, id branch.ID) ([]Pin, error) {
 	if binds, err := s.Binds(st); err != nil || !binds {
 		return list, err
 	}
-	return append(list, Pin{st.Block, st.Number, "was published", "AG0512"}), nil
+	return append(list, Pin{st.Block, st.Number, "was published", fault.BranchBehind}), nil
 }
 
 // Speaker returns the head of a branch, if this copy may show the head to others. An outdated copy
@@ -171,7 +171,7 @@ func (r *Ledger) checkDirectory(s dd.State, b branch.Block, next string) error {
 	}
 	on, err := s.Includes(b.Directory)
 	if err == nil && !on {
-		err = fault.New("AG0513", next, "block %s names directory block %s, which is not part of the directory's chain any more", b.ID.Short(), b.Directory.Short())
+		err = fault.New(fault.DirectoryBlockDropped, next, "block %s names directory block %s, which is not part of the directory's chain any more", b.ID.Short(), b.Directory.Short())
 	}
 	return err
 }
@@ -213,7 +213,7 @@ func (r *Ledger) MayContinue(s dd.State, rec branch.Record, at branch.Block) err
 		if ok, err := Keeps(r.history, p.Block, at.ID, Begin(known, rec)); err != nil {
 			return err
 		} else if !ok {
-			return fault.New("AG0512", "This copy may be an old backup. Clone the ledger from a machine that has the block. If only this copy has some calls, submit them in the clone.",
+			return fault.New(fault.BranchBehind, "This copy may be an old backup. Clone the ledger from a machine that has the block. If only this copy has some calls, submit them in the clone.",
 				"block %s of branch %s %s, but the branch does not have this block here", p.Block.Short(), rec.Name, p.Why)
 		}
 	}
@@ -283,6 +283,6 @@ func (r *Ledger) PublishedBy(block objectstore.Hash, has func(h *branch.History,
 	if deleted != nil {
 		return fail(deleted)
 	}
-	return fail(fault.New("AG0201", "To prove the results of the block itself, create a branch at it: aergo branch NAME "+block.Short(),
+	return fail(fault.New(fault.NoSuchObject, "To prove the results of the block itself, create a branch at it: aergo branch NAME "+block.Short(),
 		"block %s belongs to no branch here; a merge has run its calls again, perhaps with other results", block.Short()))
 }

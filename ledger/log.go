@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -105,7 +105,7 @@ func (r *Ledger) span(rev string) (heads []objectstore.Hash, only map[objectstor
 		return nil, nil, err
 	}
 	ids, err := r.history.Only(head, without)
-	only = lists.Set(ids)
+	only = slicesx.Set(ids)
 	return []objectstore.Hash{head}, only, err
 }
 
@@ -233,7 +233,7 @@ func (r *Ledger) Block(rev string) (BlockInfo, error) {
 // PutChanged adds the rows that a transaction of a block changed to the index, and the files in them. It reads the transaction only
 // if there may be files.
 func PutChanged(batch objectstore.Batch, b branch.Block, by func() (sqlcontract.Transaction, error), rows []sqlcontract.RowChange) error {
-	keys := lists.Map(rows, func(r sqlcontract.RowChange) []byte { return r.Key })
+	keys := slicesx.Map(rows, func(r sqlcontract.RowChange) []byte { return r.Key })
 	return errors.Join(branch.PutChanged(batch, b, keys), putFiles(batch, b, by, rows))
 }
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -94,7 +94,7 @@ func ChoiceRef(id branch.ID, c merge.Choice) string {
 // cannot be read, the error is AG0714, and AbortMerge removes the refs.
 func (r *Ledger) Opened(id branch.ID) (open OpenMerge, choices []merge.Choice, ok bool, err error) {
 	unreadable := func(why error) error {
-		return fault.New("AG0714", "Give the merge up with aergo merge --abort, and merge again. The branch itself is not affected.",
+		return fault.New(fault.OpenMergeDamaged, "Give the merge up with aergo merge --abort, and merge again. The branch itself is not affected.",
 			"the stored data of the open merge cannot be read: %w", why)
 	}
 	err = r.db.Refs(OpenRef(id), func(name string, value []byte) error {
@@ -136,7 +136,7 @@ func (r *Ledger) Opened(id branch.ID) (open OpenMerge, choices []merge.Choice, o
 }
 
 func NoMerge(name branch.Name) error {
-	return fault.New("AG0712", "Start one: aergo merge SRC --consistent", "there is no open merge on branch %s", name)
+	return fault.New(fault.NoOpenMerge, "Start one: aergo merge SRC --consistent", "there is no open merge on branch %s", name)
 }
 
 // OpenMerge returns the source block of the open merge into a branch. ok is false if no merge is
@@ -152,7 +152,7 @@ func (r *Ledger) OpenMerge(into string) (source objectstore.Hash, ok bool, err e
 
 // PickedAgain returns the transactions of a picked block in the form in which they were picked.
 func (p *Part) PickedAgain(rec branch.MergeRecord, txs []Body) ([]merge.Pick, error) {
-	raw := lists.Map(txs, func(t Body) sqlcontract.Transaction { return t.Raw })
+	raw := slicesx.Map(txs, func(t Body) sqlcontract.Transaction { return t.Raw })
 	verified, errs := p.Verifier.VerifyAll(raw)
 	picks := make([]merge.Pick, len(txs))
 	for i, t := range verified {

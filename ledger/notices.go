@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -25,7 +25,7 @@ func (r *Ledger) notices(s dd.State, info DirectoryInfo) ([]Notice, error) {
 		return nil, err
 	}
 	if err := NeedEngine(info.Engine, "a block"); err != nil {
-		list = append(list, Notice{"AG0560", err.Error(), fault.Of(err).Next})
+		list = append(list, Notice{fault.NewerEngine, err.Error(), fault.Of(err).Next})
 	}
 	if f := fault.Shown(sqlcontract.CheckSQLite()); f != nil {
 		list = append(list, Notice{f.ID, f.What + ", and makes no blocks", f.Next})
@@ -51,14 +51,14 @@ func (r *Ledger) notices(s dd.State, info DirectoryInfo) ([]Notice, error) {
 	}
 	for _, b := range info.Branches {
 		if b.Local != "" && b.Local != b.Name {
-			list = append(list, Notice{"AG0504", fmt.Sprintf("branch %s is called %s here", b.Name, b.Local),
+			list = append(list, Notice{fault.BranchNameTaken, fmt.Sprintf("branch %s is called %s here", b.Name, b.Local),
 				fmt.Sprintf("aergo branch -m %s %s", b.Local, b.Name)})
 		}
 		if b.Statement == nil {
 			continue
 		}
 		if expiry := time.UnixMilli(b.Statement.Expiry); r.now().After(expiry) {
-			list = append(list, Notice{"AG0605", fmt.Sprintf("the head statement of %s expired on %s, so others cannot tell whether they have the newest head", b.Name, expiry.UTC().Format("2006-01-02")),
+			list = append(list, Notice{fault.StaleBranch, fmt.Sprintf("the head statement of %s expired on %s, so others cannot tell whether they have the newest head", b.Name, expiry.UTC().Format("2006-01-02")),
 				"The producer of the branch must publish the head again, for example with aergo proof."})
 		}
 		if b.Statement.Epoch < b.Epoch {
@@ -67,8 +67,8 @@ func (r *Ledger) notices(s dd.State, info DirectoryInfo) ([]Notice, error) {
 		if !slices.ContainsFunc(evidence, func(e dd.Evidence) bool { return e.A.Branch == b.ID }) {
 			continue
 		}
-		if err := r.directory.CheckContested(s, b.ID); fault.Is(err, "AG0606") {
-			list = append(list, Notice{"AG0606", err.Error(), "aergo dd resolve " + b.Name + " BLOCK chooses the head that stays"})
+		if err := r.directory.CheckContested(s, b.ID); fault.Is(err, fault.BranchEquivocation) {
+			list = append(list, Notice{fault.BranchEquivocation, err.Error(), "aergo dd resolve " + b.Name + " BLOCK chooses the head that stays"})
 		} else if err != nil {
 			return nil, err
 		}
@@ -80,9 +80,9 @@ func (r *Ledger) notices(s dd.State, info DirectoryInfo) ([]Notice, error) {
 // urgency orders notices. Notices about something that stops work come first.
 func urgency(n Notice) int {
 	switch n.Code {
-	case "AG0607", "AG0606", "AG0560", "AG0940":
+	case fault.DirectoryFork, fault.BranchEquivocation, fault.NewerEngine, fault.WrongSQLite:
 		return 0
-	case "AG0509":
+	case fault.KeyRevoked:
 		return 2
 	}
 	return 1
@@ -103,7 +103,7 @@ func (r *Ledger) trustNotices(s dd.State) (list []Notice, err error) {
 		if v.Reason != "" {
 			what += " (" + v.Reason + ")"
 		}
-		list = append(list, Notice{"AG0509", fmt.Sprintf("%s was revoked in directory block %d", what, v.Since), ""})
+		list = append(list, Notice{fault.KeyRevoked, fmt.Sprintf("%s was revoked in directory block %d", what, v.Since), ""})
 	}
 	return list, nil
 }
@@ -115,8 +115,8 @@ func (r *Ledger) Behind(s dd.State) (list []Notice, err error) {
 		return nil, err
 	}
 	for _, rec := range records {
-		if _, err := r.Speaker(s, rec); fault.Is(err, "AG0512") {
-			list = append(list, Notice{"AG0512", err.Error(), fault.Of(err).Next})
+		if _, err := r.Speaker(s, rec); fault.Is(err, fault.BranchBehind) {
+			list = append(list, Notice{fault.BranchBehind, err.Error(), fault.Of(err).Next})
 		} else if err != nil && fault.Of(err) == nil {
 			return nil, err
 		}

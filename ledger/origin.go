@@ -6,8 +6,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -31,7 +31,7 @@ func partsFrom(store objectstore.Store, d *dd.Directory, newest objectstore.Hash
 	var list []*Part
 	for {
 		if len(list) > maxOrigins {
-			return nil, fault.New("AG0541", "", "the ledger is a private branch of a private branch, and so on, more than %d times; this program does not open it", maxOrigins)
+			return nil, fault.New(fault.OriginsTooDeep, "", "the ledger is a private branch of a private branch, and so on, more than %d times; this program does not open it", maxOrigins)
 		}
 		head, err := d.Head()
 		if err != nil && len(list) > 0 {
@@ -73,7 +73,7 @@ func (r *Ledger) PartOf(ledger objectstore.Hash) (*Part, error) {
 
 // Origins are the ids of this ledger's origins.
 func (r *Ledger) Origins() []objectstore.Hash {
-	return lists.Map(r.parts[1:], func(p *Part) objectstore.Hash { return p.Ledger })
+	return slicesx.Map(r.parts[1:], func(p *Part) objectstore.Hash { return p.Ledger })
 }
 
 // Stands checks that a block may be the head of a ledger or a parent of its blocks. The block must

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -75,7 +75,7 @@ func (r *Ledger) OverwrittenAgain(bases []objectstore.Hash, target objectstore.H
 	}
 	err := r.PastOf(target).Compare(outcomes, at, func(contract, table string, position int) (*sqlcontract.Table, error) {
 		before, _, err := l.Tables(contract, table, position)
-		if fault.Is(err, "AG0401") {
+		if fault.Is(err, fault.NotDeployed) {
 			err = nil
 		}
 		return before, err
@@ -234,7 +234,7 @@ func (r *Ledger) knownRows(bases []objectstore.Hash, d RowDiff) ([]map[string]an
 // rowByName returns the row of d in a state, by column name, or nil if the row does not exist.
 func (r *Ledger) rowByName(state objectstore.Hash, d RowDiff) (map[string]any, error) {
 	c, err := r.engine.ContractAt(state, d.Contract)
-	if fault.Is(err, "AG0401") {
+	if fault.Is(err, fault.NotDeployed) {
 		return nil, nil
 	}
 	if err != nil || c.Table(d.Table) == nil {

@@ -3,7 +3,7 @@ package ledger
 import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -75,7 +75,7 @@ func (r *Ledger) sees(block objectstore.Hash) (bool, error) {
 		return true, nil
 	}
 	err := r.CheckRead(*r.asks, block)
-	if IsDenial(err) || fault.Is(err, "AG0202") {
+	if IsDenial(err) || fault.Is(err, fault.NoSuchBranch) {
 		return false, nil
 	}
 	return err == nil, err

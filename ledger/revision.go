@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -64,7 +64,7 @@ func (r *Ledger) resolveBase(base string) (objectstore.Hash, error) {
 		return r.history.AtTime(head, t.UnixMilli())
 	}
 	id, err := r.resolveName(base)
-	if fault.Is(err, "AG0201") {
+	if fault.Is(err, fault.NoSuchObject) {
 		if _, t, e := r.Period(base); e == nil {
 			if id, err = r.resolveName(""); err == nil {
 				return r.history.AtTime(id, t.UnixMilli())
@@ -97,12 +97,12 @@ func (r *Ledger) step(rev string, id objectstore.Hash, steps string) (objectstor
 			return id, rest, nil
 		}
 		if n > len(b.Parents) {
-			return id, "", fault.New("AG0201", "aergo log --graph", "%s: block %s has %d parents", rev, id.Short(), len(b.Parents))
+			return id, "", fault.New(fault.NoSuchObject, "aergo log --graph", "%s: block %s has %d parents", rev, id.Short(), len(b.Parents))
 		}
 		return b.Parents[n-1], rest, nil
 	}
 	if uint64(n) > uint64(b.Number) {
-		return id, "", fault.New("AG0201", "aergo log", "%s does not exist: block %s has number %d, so there are fewer than %d blocks before it", rev, id.Short(), b.Number, n)
+		return id, "", fault.New(fault.NoSuchObject, "aergo log", "%s does not exist: block %s has number %d, so there are fewer than %d blocks before it", rev, id.Short(), b.Number, n)
 	}
 	id, err = r.history.AtNumber(id, b.Number-branch.Number(n))
 	return id, rest, err
@@ -120,11 +120,11 @@ func (r *Ledger) resolveName(name string) (objectstore.Hash, error) {
 		rec, err := r.lookup(n)
 		if err == nil {
 			if _, err := r.Tag(name); err == nil { // a copied directory can have a tag with the name of a local branch
-				return objectstore.Hash{}, fault.New("AG0201", "Give the branch another name: aergo branch -m "+name+" NEW", "%s is the name of a branch and of a tag", name)
+				return objectstore.Hash{}, fault.New(fault.NoSuchObject, "Give the branch another name: aergo branch -m "+name+" NEW", "%s is the name of a branch and of a tag", name)
 			}
 			return branch.Head(r.db, rec.ID)
 		}
-		if !fault.Is(err, "AG0202") {
+		if !fault.Is(err, fault.NoSuchBranch) {
 			return objectstore.Hash{}, err
 		}
 	}
@@ -145,7 +145,7 @@ func (r *Ledger) checkTagged(name string, block objectstore.Hash) error {
 	if here, err := r.history.Whole(block); here || err != nil {
 		return err
 	}
-	return fault.New("AG0201", "Fetch the branch that has the block: aergo fetch. If it does not come, ask an admin for the role reader on that branch.",
+	return fault.New(fault.NoSuchObject, "Fetch the branch that has the block: aergo fetch. If it does not come, ask an admin for the role reader on that branch.",
 		"tag %s names block %s, which is on no branch of this copy", name, block.Short())
 }
 
@@ -162,7 +162,7 @@ func (r *Ledger) idPrefix(prefix string, want objectstore.Kind) (objectstore.Has
 		if _, err := strconv.ParseUint(prefix, 10, 53); err == nil {
 			next = "To name a block by its number write '#" + prefix + "'."
 		}
-		return objectstore.Hash{}, fault.New("AG0201", next, "there is no branch, tag or block %q", prefix)
+		return objectstore.Hash{}, fault.New(fault.NoSuchObject, next, "there is no branch, tag or block %q", prefix)
 	}
 	if len(prefix) < 4 || strings.Trim(prefix, "0123456789abcdef") != "" || len(prefix) > 2*objectstore.HashSize {
 		return none()
@@ -194,7 +194,7 @@ func (r *Ledger) idPrefix(prefix string, want objectstore.Kind) (objectstore.Has
 	case 1:
 		return found[0], nil
 	}
-	return objectstore.Hash{}, fault.New("AG0201", "Write more digits.", "%d blocks begin with %s", len(found), prefix)
+	return objectstore.Hash{}, fault.New(fault.NoSuchObject, "Write more digits.", "%d blocks begin with %s", len(found), prefix)
 }
 
 // Free refuses the name of a new branch or tag that would hide another revision: a branch name that a
@@ -202,10 +202,10 @@ func (r *Ledger) idPrefix(prefix string, want objectstore.Kind) (objectstore.Has
 func (r *Ledger) Free(name string, forTag bool) error {
 	_, _, err := r.Period(name)
 	if err == nil {
-		return fault.New("AG0702", "Choose another name.", "%s is a time, so it cannot be a name", name)
+		return fault.New(fault.BranchChanged, "Choose another name.", "%s is a time, so it cannot be a name", name)
 	}
 	if _, err = r.idPrefix(name, objectstore.KindBlock); err == nil && len(name) >= shortID {
-		return fault.New("AG0702", "Choose another name.", "%s is the id of a block", name)
+		return fault.New(fault.BranchChanged, "Choose another name.", "%s is the id of a block", name)
 	}
 	what := "tag"
 	if forTag {
@@ -214,20 +214,20 @@ func (r *Ledger) Free(name string, forTag bool) error {
 	} else {
 		_, err = r.Tag(name)
 	}
-	if errors.Is(err, errNoTag) || fault.Is(err, "AG0202") {
+	if errors.Is(err, errNoTag) || fault.Is(err, fault.NoSuchBranch) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	return fault.New("AG0702", "Choose another name.", "%s %s exists already", what, name)
+	return fault.New(fault.BranchChanged, "Choose another name.", "%s %s exists already", what, name)
 }
 
 // shortID is how many digits of a block's id are printed.
 const shortID = 7
 
 func BadRevision(rev, why string) error {
-	return fault.New("AG0104", "Forms: main, a tag, 51d7a0e, main~3, x^2, #1234, @2026-11-01T12:00.", "%q is not a revision: %s", rev, why)
+	return fault.New(fault.InvalidRevision, "Forms: main, a tag, 51d7a0e, main~3, x^2, #1234, @2026-11-01T12:00.", "%q is not a revision: %s", rev, why)
 }
 
 // Period parses a time: now, today, yesterday, "2 days ago", a day, a minute of today such as 12:00, or a time to the

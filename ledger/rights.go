@@ -9,7 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -26,7 +26,7 @@ func (r *Ledger) MayProduce(s dd.State, a objectstore.Account, rec branch.Record
 
 // NotAlone returns the error for a block that a single producer makes on a branch with several producers.
 func NotAlone(rec branch.Record) error {
-	return fault.New("AG0502", "Send calls, deploys and reverts to the producers with aergo push. For a merge: aergo request merge SRC, then aergo push. A cherry-pick must run on the server of a producer.", "%w", Together(rec.Name))
+	return fault.New(fault.NotProducer, "Send calls, deploys and reverts to the producers with aergo push. For a merge: aergo request merge SRC, then aergo push. A cherry-pick must run on the server of a producer.", "%w", Together(rec.Name))
 }
 
 // Together is the cause in the error of NotAlone. It is the name of the branch.
@@ -50,7 +50,7 @@ func MaySign(s dd.State, a objectstore.Account, keys []byte) error {
 // the current keys of the account signed it.
 func (r *Ledger) MayRun(s dd.State, a objectstore.Account, keys []byte, rec branch.Record) error {
 	if err := r.MayWrite(s, a, rec); err != nil {
-		if fault.Is(err, "AG0501") {
+		if fault.Is(err, fault.PermissionDenied) {
 			err = cmp.Or(s.CheckRevokedAs(a), err)
 		}
 		return err
@@ -150,7 +150,7 @@ func (r *Ledger) CheckRead(account objectstore.Account, block objectstore.Hash) 
 	if err := MayRead(state, "", nil); err != nil {
 		return err // the same denial as for a reader without any permission
 	}
-	return fault.New("AG0202", "", "no branch has block %s", block.Short())
+	return fault.New(fault.NoSuchBranch, "", "no branch has block %s", block.Short())
 }
 
 // MayRead checks the right to read a branch. A nil branch stands for the directory and general

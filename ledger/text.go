@@ -9,8 +9,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -32,7 +32,7 @@ func CallText(contract, action string, a *sqlcontract.Action, args map[string]an
 	if len(names) != len(args) {
 		names = slices.Sorted(maps.Keys(args))
 	}
-	parts := lists.Map(names, func(n string) string { return n + "=" + cellText(args[n]) })
+	parts := slicesx.Map(names, func(n string) string { return n + "=" + cellText(args[n]) })
 	return contract + "." + action + "(" + strings.Join(parts, ", ") + ")"
 }
 
@@ -148,10 +148,10 @@ func KindName(k sqlcontract.TransactionKind) string {
 func NoTable(c *sqlcontract.Contract, table string) error {
 	next := "It has no tables."
 	if len(c.Tables) > 0 {
-		names := lists.Map(c.Tables, func(t *sqlcontract.Table) string { return t.Name })
+		names := slicesx.Map(c.Tables, func(t *sqlcontract.Table) string { return t.Name })
 		next = "Its tables: " + strings.Join(names, ", ")
 	}
-	return fault.New("AG0203", next, "contract %s has no table %s", c.Name, table)
+	return fault.New(fault.NoSuchEntry, next, "contract %s has no table %s", c.Name, table)
 }
 
 func revertText(b Body) string {
@@ -168,16 +168,16 @@ func revertText(b Body) string {
 // Failed turns the error of a check into a failed verification, and adds where it happened. A local failure or a clock
 // difference (AG0508) only stops the verification.
 func Failed(where string, err error) error {
-	if fault.Trouble(err) || fault.Is(err, "AG0508") {
+	if fault.Trouble(err) || fault.Is(err, fault.ClockSkew) {
 		return fmt.Errorf("verification stopped at %s: %w", where, err)
 	}
 	next := "Fetch the ledger again from somebody you trust. This copy was not changed."
 	if f := fault.Of(err); f != nil && f.ID[:4] == "AG06" && f.Next != "" {
 		next = f.Next
-	} else if f != nil && f.ID == "AG0509" {
+	} else if f != nil && f.ID == fault.KeyRevoked {
 		next = "Merge the branch up to the last valid block, then delete it: aergo branch -D NAME"
 	}
-	return fault.New("AG0603", next, "verification failed at %s: %w", where, err)
+	return fault.New(fault.VerificationFailed, next, "verification failed at %s: %w", where, err)
 }
 
 // Rank returns 1 for true and 0 for false.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -81,7 +81,7 @@ func (r *Ledger) PastFor(directory dd.State, target objectstore.Hash) *merge.Pas
 			if err != nil {
 				return false, err
 			}
-			gone = lists.Set(ids)
+			gone = slicesx.Set(ids)
 		}
 		return gone[id], nil
 	}
@@ -105,7 +105,7 @@ func (r *Ledger) revertsOf(id objectstore.Hash) ([]objectstore.Hash, error) {
 // BlocksOf returns the blocks that list a transaction.
 func (r *Ledger) BlocksOf(tx objectstore.Hash) ([]objectstore.Hash, error) {
 	places, err := r.Appearances(tx)
-	return lists.Map(places, func(p branch.Place) objectstore.Hash { return p.Block }), err
+	return slicesx.Map(places, func(p branch.Place) objectstore.Hash { return p.Block }), err
 }
 
 // Bodies reads a block's transactions and receipts.
@@ -193,9 +193,9 @@ func (r *Ledger) TransactionID(prefix string) (objectstore.Hash, error) {
 		}
 	case 0:
 	default:
-		return objectstore.Hash{}, fault.New("AG0201", "Write more digits.", "%d transactions begin with %s", len(found), prefix)
+		return objectstore.Hash{}, fault.New(fault.NoSuchObject, "Write more digits.", "%d transactions begin with %s", len(found), prefix)
 	}
-	return objectstore.Hash{}, fault.New("AG0201", "To list the transactions of a block: aergo show BLOCK", "there is no transaction %q here", prefix)
+	return objectstore.Hash{}, fault.New(fault.NoSuchObject, "To list the transactions of a block: aergo show BLOCK", "there is no transaction %q here", prefix)
 }
 
 // wholeID returns the full id of a transaction, given the first half that the index stores.
@@ -251,7 +251,7 @@ func (r *Ledger) FindOn(head, id objectstore.Hash, status sqlcontract.Status) (F
 		return Found{}, err
 	}
 	if len(places) == 0 {
-		return Found{}, fault.New("AG0201", "", "there is no transaction %s here", id.Short())
+		return Found{}, fault.New(fault.NoSuchObject, "", "there is no transaction %s here", id.Short())
 	}
 	list, err := r.Nearest(places, head)
 	if err != nil {
@@ -269,7 +269,7 @@ func (r *Ledger) FindOn(head, id objectstore.Hash, status sqlcontract.Status) (F
 			return Found{places: places, At: p.Place, Block: p.Block, Body: txs[p.Position], Receipt: receipts[p.Position]}, nil
 		}
 	}
-	return Found{}, fault.New("AG0731", "Use a copy with the full history.", "transaction %s was %s in a block that this copy does not have", id.Short(), status)
+	return Found{}, fault.New(fault.HistoryMissing, "Use a copy with the full history.", "transaction %s was %s in a block that this copy does not have", id.Short(), status)
 }
 
 // recent caches the transactions and the changes of the last block that was read, because a reader of one

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -47,7 +47,7 @@ type Compared struct {
 func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 	verifier *sqlcontract.Verifier, candidates []Candidate, o Options) ([]Outcome, error) {
 
-	raw := lists.Map(candidates, func(c Candidate) sqlcontract.Transaction { return c.Transaction })
+	raw := slicesx.Map(candidates, func(c Candidate) sqlcontract.Transaction { return c.Transaction })
 	verified, errs := verifier.VerifyAll(raw)
 	for i, err := range errs {
 		if err != nil {
@@ -146,7 +146,7 @@ func tryOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c Candida
 func tableOf(s *sqlcontract.Session) func(contract, table string) (*sqlcontract.Table, error) {
 	return func(contract, table string) (*sqlcontract.Table, error) {
 		c, _, _, err := s.Contract(contract)
-		if fault.Is(err, "AG0401") {
+		if fault.Is(err, fault.NotDeployed) {
 			return nil, nil
 		}
 		if err != nil {
@@ -158,9 +158,9 @@ func tableOf(s *sqlcontract.Session) func(contract, table string) (*sqlcontract.
 
 // Codes of transactions that the merge itself excludes.
 const (
-	StaleCode  = "AG0436" // a revert of something that the target does not have
-	StrictCode = "AG0437" // Strict: it would change values in another way than on the source
-	StaysCode  = "AG0438" // made on a scratch branch, and bound to it
+	StaleCode  = fault.PatchNotApplicable  // a revert of something that the target does not have
+	StrictCode = fault.StrictMergeExcluded // Strict: it would change values in another way than on the source
+	StaysCode  = fault.ScratchOnly         // made on a scratch branch, and bound to it
 )
 
 // reason gives the number in a code. A merge record keeps the number.

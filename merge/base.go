@@ -7,9 +7,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -28,7 +28,7 @@ func (l *layout) row(value []byte) ([]any, error) {
 	}
 	row, err := l.DecodeRow(value)
 	if errors.Is(err, sqlcontract.ErrColumns) {
-		return nil, fault.New("AG0713", joinNext,
+		return nil, fault.New(fault.NotMergeableByCell, joinNext,
 			"a row of %s.%s has more columns than the target's version of the contract", l.contract, l.Name)
 	}
 	if err != nil {

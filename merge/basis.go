@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -26,7 +26,7 @@ func insertionsOf(t sqlcontract.Transaction, position int, changes []sqlcontract
 		return nil, err
 	}
 	id := t.ID()
-	return lists.Map(rows, func(row sqlcontract.NewRow) insertion {
+	return slicesx.Map(rows, func(row sqlcontract.NewRow) insertion {
 		row.By = id
 		return insertion{row: row, call: t, position: position}
 	}), nil

@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -83,7 +83,7 @@ func (s *sourceRows) sameTable(here *sqlcontract.Table, state objectstore.Hash, 
 		return nil, nil
 	}
 	there, err := s.Engine.ContractAt(state, contract)
-	if fault.Is(err, "AG0401") {
+	if fault.Is(err, fault.NotDeployed) {
 		return nil, nil
 	}
 	if err != nil {
@@ -300,5 +300,5 @@ func errCompare(tx objectstore.Hash, err error) error {
 	if !errors.Is(err, wire.ErrErased) {
 		return err
 	}
-	return fault.New("AG0435", "Merge without --strict.", "--strict cannot compare the changes of transaction %s on the source: %w", tx.Short(), err)
+	return fault.New(fault.ArgumentsErased, "Merge without --strict.", "--strict cannot compare the changes of transaction %s on the source: %w", tx.Short(), err)
 }

@@ -7,9 +7,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -60,7 +60,7 @@ func (in Input) sameMeaning(base, ours, theirs *prolly.Map) error {
 			continue
 		}
 		if names[name].Owner != other.Owner {
-			return fault.New("AG0728", "Merge automatically: aergo merge SRC --automatic. It excludes the calls of the source's contract.",
+			return fault.New(fault.ContractOwnerChanged, "Merge automatically: aergo merge SRC --automatic. It excludes the calls of the source's contract.",
 				"contract %s has one owner on the target and another one on the source", name)
 		}
 		if _, ok := known[name]; !ok {
@@ -70,7 +70,7 @@ func (in Input) sameMeaning(base, ours, theirs *prolly.Map) error {
 				return err
 			}
 			if a.Code != b.Code {
-				return fault.New("AG0713", joinNext, "each branch deployed a different contract called %s", name)
+				return fault.New(fault.NotMergeableByCell, joinNext, "each branch deployed a different contract called %s", name)
 			}
 			continue
 		}
@@ -80,7 +80,7 @@ func (in Input) sameMeaning(base, ours, theirs *prolly.Map) error {
 				return err
 			}
 			if migrated {
-				return fault.New("AG0713", "Merge automatically: aergo merge SRC --automatic. After a rebase of the source, merges by cell work again.",
+				return fault.New(fault.NotMergeableByCell, "Merge automatically: aergo merge SRC --automatic. After a rebase of the source, merges by cell work again.",
 					"contract %s ran a MIGRATION since the merge base, so its cells cannot be compared", name)
 			}
 		}
@@ -98,7 +98,7 @@ func (in Input) sameColumns(s *sqlcontract.Session, theirs *prolly.Map) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(there)) {
 		merged, _, _, err := s.Contract(name)
-		if f := fault.Of(err); f != nil && f.ID == "AG0401" {
+		if f := fault.Of(err); f != nil && f.ID == fault.NotDeployed {
 			continue // the target lacks the contract; threeWay.table refuses its rows, if there are any
 		}
 		if err != nil {
@@ -113,7 +113,7 @@ func (in Input) sameColumns(s *sqlcontract.Session, theirs *prolly.Map) error {
 		}
 		for _, was := range source.Tables {
 			if is := merged.Table(was.Name); is != nil && !begins(is, was) {
-				return fault.New("AG0713", joinNext,
+				return fault.New(fault.NotMergeableByCell, joinNext,
 					"table %s.%s has different columns on the two branches", name, was.Name)
 			}
 		}
@@ -127,7 +127,7 @@ const joinNext = "aergo merge SRC --automatic keeps the target's version, and wr
 // begins reports whether the columns of was are a prefix of the columns of is. Then the layout is can read the rows of was.
 func begins(is, was *sqlcontract.Table) bool {
 	stored := func(t *sqlcontract.Table, columns []int) []sqlcontract.Column {
-		return lists.Map(columns, func(c int) sqlcontract.Column { return t.Columns[c] })
+		return slicesx.Map(columns, func(c int) sqlcontract.Column { return t.Columns[c] })
 	}
 	same := func(a, b sqlcontract.Column) bool {
 		return a.Name == b.Name && a.Type == b.Type && equalCell(a.Default, b.Default)

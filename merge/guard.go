@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -303,7 +303,7 @@ func (g *Guard) changesOf(s *sqlcontract.Session, tx objectstore.Hash) ([]sqlcon
 		}
 	}
 	block, position, err := g.past.Execution(tx)
-	if fault.Is(err, "AG0731") { // this replica has only the header of the block, so the guard cannot confirm the key
+	if fault.Is(err, fault.HistoryMissing) { // this replica has only the header of the block, so the guard cannot confirm the key
 		return nil, nil
 	}
 	if err != nil || block.IsZero() {
@@ -365,7 +365,7 @@ func hasValue(args map[string]any, cell any) bool {
 }
 
 func keyText(key []any) string {
-	text := strings.Join(lists.Map(key, func(cell any) string {
+	text := strings.Join(slicesx.Map(key, func(cell any) string {
 		switch cell.(type) {
 		case string:
 			return fmt.Sprintf("%q", cell)

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -14,7 +14,7 @@ import (
 // on these calls (docs/decisions/0067), and where it would mix the storage of a Solidity contract (docs/decisions/0072).
 
 func runAgain(why string, args ...any) error {
-	return fault.New("AG0713", "Merge automatically, which runs the calls again: aergo merge SRC --automatic", why, args...)
+	return fault.New(fault.NotMergeableByCell, "Merge automatically, which runs the calls again: aergo merge SRC --automatic", why, args...)
 }
 
 // sameTaken refuses a source that has taken other rows of other ledgers than the merge base. Such a call was judged by the time,

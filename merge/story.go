@@ -6,8 +6,8 @@ import (
 	"math"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -292,7 +292,7 @@ func (p *Past) tables(state objectstore.Hash) func(key []byte) (*layout, error) 
 			return nil, err
 		}
 		in, err := p.Engine.ContractAt(state, contract)
-		if fault.Is(err, "AG0401") {
+		if fault.Is(err, fault.NotDeployed) {
 			return nil, nil
 		}
 		if err != nil || in.Table(table) == nil {

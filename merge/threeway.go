@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -159,8 +159,8 @@ func (m *threeWay) table(key []byte) (*layout, error) {
 		return l, nil
 	}
 	c, err := m.Contract(contract)
-	if f := fault.Of(err); f != nil && f.ID == "AG0401" {
-		return nil, fault.New("AG0713", "Merge automatically: aergo merge SRC --automatic",
+	if f := fault.Of(err); f != nil && f.ID == fault.NotDeployed {
+		return nil, fault.New(fault.NotMergeableByCell, "Merge automatically: aergo merge SRC --automatic",
 			"the source has rows of contract %s, but the target lacks the contract: its deploy is not permitted here, or was excluded", contract)
 	}
 	if err != nil {
@@ -168,7 +168,7 @@ func (m *threeWay) table(key []byte) (*layout, error) {
 	}
 	t := c.Table(table)
 	if t == nil {
-		return nil, fault.New("AG0713", joinNext,
+		return nil, fault.New(fault.NotMergeableByCell, joinNext,
 			"the source has rows in table %[2]s of contract %[1]s, but the target's version has no such table", contract, table)
 	}
 	l := &layout{contract: contract, Table: t}

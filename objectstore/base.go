@@ -14,9 +14,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
 // base is the header of a snapshot: all files of the store as they were after an entry. A machine that lacks the earlier entries
@@ -200,7 +200,7 @@ func (r *remote) newestBase(ctx context.Context) (name string, stored map[Hash]b
 	}
 	name = names[len(names)-1]
 	b, _, err := r.readBase(ctx, name)
-	if fault.Is(err, "AG0912") {
+	if fault.Is(err, fault.StoreDamaged) {
 		return name, stored, nil
 	}
 	if err != nil {
@@ -218,7 +218,7 @@ func (r *remote) newestBase(ctx context.Context) (name string, stored map[Hash]b
 // objects returns the names of the objects that have files.
 func (r *remote) objects(ctx context.Context) (map[string]bool, error) {
 	names, err := r.list(ctx, filePrefix, "")
-	there := lists.Set(names)
+	there := slicesx.Set(names)
 	return there, err
 }
 

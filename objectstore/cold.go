@@ -14,8 +14,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
 // Pebble never changes a table or a blob file, and a base has the large ones as objects. So a store can be larger than its disk:
@@ -346,5 +346,5 @@ func (c *coldFS) unread(f baseFile, cause error) error {
 		c.missed.Store(true)
 		next = "Run the command again: the machine that writes may have replaced the object."
 	}
-	return fault.Mark(fmt.Errorf("%w, and %s in %s cannot be read: %v", errCold, f.Object, c.remote.Name, cause), "AG0920", next)
+	return fault.Mark(fmt.Errorf("%w, and %s in %s cannot be read: %v", errCold, f.Object, c.remote.Name, cause), fault.ColdDataUnreadable, next)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/batchrepr"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
 // entry is the header of an object in the log of a bucket. The payload after it has the changes of one or several

@@ -10,8 +10,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	tasks "github.com/aergo-git/aergo-git/internal/health"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	tasks "github.com/aergo-git/aergo-git/internal/base/health"
 )
 
 // The tasks of a store with a bucket.
@@ -84,7 +84,7 @@ func (r *remote) probe(ctx context.Context) bool {
 			err = r.silent(err)
 		}
 	}
-	if current := len(names) == 1 && names[0] == entryName(last); err != nil || current && r.writable() == nil || current && fault.Is(r.writable(), "AG0910") {
+	if current := len(names) == 1 && names[0] == entryName(last); err != nil || current && r.writable() == nil || current && fault.Is(r.writable(), fault.Fenced) {
 		r.noteRead(err)
 	}
 	return err == nil
@@ -104,10 +104,10 @@ func (r *remote) noteWrite(task string, err error) {
 
 // unanswered rewords an error of silent, which is written for the caller of a commit.
 func (r *remote) unanswered(err error, what string) error {
-	if !fault.Is(err, "AG0911") {
+	if !fault.Is(err, fault.StoreUnreachable) {
 		return err
 	}
-	return fault.New("AG0911", "Check the network and the credentials.", "%s %s: %w", r.Name, what, cmp.Or(errors.Unwrap(fault.Of(err).Err), err))
+	return fault.New(fault.StoreUnreachable, "Check the network and the credentials.", "%s %s: %w", r.Name, what, cmp.Or(errors.Unwrap(fault.Of(err).Err), err))
 }
 
 // noteCold records a failed read of a cold file, and how to repeat it.

@@ -3,7 +3,7 @@ package objectstore
 import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // spaceFormat0Seal, with a hash, is the key of a seal in format 0. No key of format 1 begins with it.
@@ -28,5 +28,5 @@ func isFormat0(dir string, o Options) bool {
 	if err == nil {
 		err = db.Close()
 	}
-	return fault.Is(err, fault.Earlier)
+	return fault.Is(err, fault.EarlierFormat)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // TestOpenOnAFullDisk opens a store that must first flush its log. Open must report the
@@ -114,7 +114,7 @@ func TestCrowdedDisk(t *testing.T) {
 	before, _ := mem.List("d")
 	for range 3 {
 		err := write(crowded{mem, 1 << 20})
-		if f := fault.Shown(err); f == nil || f.ID != fault.Refused || !strings.Contains(err.Error(), "writing needs 3 MB") {
+		if f := fault.Shown(err); f == nil || f.ID != fault.DiskUnwritable || !strings.Contains(err.Error(), "writing needs 3 MB") {
 			t.Errorf("on a full disk: %v", err)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/transparency-dev/merkle/proof"
 	"github.com/transparency-dev/merkle/rfc6962"
 
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
 // Leaf is one element of a list object.
@@ -118,7 +118,7 @@ func VerifyLeaf(root Hash, data []byte, index, size uint64, path []Hash) error {
 	if size > MaxListLeaves {
 		return fmt.Errorf("a list of %d leaves, at most %d are allowed", size, MaxListLeaves)
 	}
-	raw := lists.Map(path, func(h Hash) []byte { return h[:] })
+	raw := slicesx.Map(path, func(h Hash) []byte { return h[:] })
 	h := rfc6962.DefaultHasher
 	if err := proof.VerifyInclusion(h, index, size, h.HashLeaf(data), raw, root[:]); err != nil {
 		return fmt.Errorf("leaf %d of list %s is not proven: %w", index, root.Short(), err)

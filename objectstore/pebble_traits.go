@@ -5,7 +5,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // pebbleTraits is what the linked Pebble decides about stored bytes. Earlier releases must be able to read them: the files of a
@@ -43,5 +43,5 @@ func checkPebble(want pebbleTraits) error {
 		return nil
 	}
 	return fault.Mark(fmt.Errorf("this program was built with a Pebble that stores ledgers differently, so it opens none: %v", err),
-		"AG0943", "Use a release of aergo, or build the program with github.com/cockroachdb/pebble/v2 v2.1.7: see docs/how-to/embed.md.")
+		fault.WrongPebble, "Use a release of aergo, or build the program with github.com/cockroachdb/pebble/v2 v2.1.7: see docs/how-to/embed.md.")
 }

@@ -3,7 +3,7 @@ package objectstore
 import (
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 func TestAPebbleThatStoresOtherBytesIsRefused(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
 // Remote keeps a store in a bucket. Each commit is one object there: a log entry, which is created only if no object has its
@@ -189,7 +189,7 @@ func (r *remote) join(db *DB, restored bool) error {
 		return err
 	}
 	if r.at.Entry == 0 && !r.New {
-		return fault.New("AG0914", "If aergo store attach was cut off, run it again. Otherwise run aergo store detach, and attach the ledger under another name.", "the ledger here is not the one that %s has", r.Name)
+		return fault.New(fault.StoreInUse, "If aergo store attach was cut off, run it again. Otherwise run aergo store detach, and attach the ledger under another name.", "the ledger here is not the one that %s has", r.Name)
 	}
 	r.replaced = fresh
 	at := r.at
@@ -233,7 +233,7 @@ func (r *remote) catchUp(restored bool) error {
 			err = ErrReplaced
 		}
 		cancel()
-		if !fault.Is(err, "AG0911") || r.at.Entry == before {
+		if !fault.Is(err, fault.StoreUnreachable) || r.at.Entry == before {
 			return err
 		}
 	}
@@ -242,7 +242,7 @@ func (r *remote) catchUp(restored bool) error {
 // stand decides whether this machine may write after it has read the log. The caller holds sending.
 func (r *remote) stand(err error) {
 	switch own := bytes.Equal(r.at.Host, r.Host); {
-	case fault.Is(err, "AG0912"), fault.Is(err, "AG0915"), fault.Is(err, fault.Newer):
+	case fault.Is(err, fault.StoreDamaged), fault.Is(err, fault.StoreLostWrites), fault.Is(err, fault.NewerFormat):
 		r.refuse(err)
 	case !own:
 		r.refuse(r.other())
@@ -272,7 +272,7 @@ func (r *remote) vacant(ctx context.Context) error {
 			return r.Bucket.Delete(ctx, names...)
 		}
 	}
-	return fault.New("AG0914", "Choose another name there. To get the ledger that is there: aergo clone "+r.Name, "%s has a ledger already", r.Name)
+	return fault.New(fault.StoreInUse, "Choose another name there. To get the ledger that is there: aergo clone "+r.Name, "%s has a ledger already", r.Name)
 }
 
 // store writes the changes of an entry to the local disk, together with the new place. number is the number of the batch, or 0

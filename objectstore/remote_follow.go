@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // followed is the progress of DB.Follow. Only Follow and Refresh use it.
@@ -20,7 +20,7 @@ type followed struct {
 func (db *DB) Follow(ctx context.Context) (err error) {
 	defer guard(&err)
 	r := db.remote
-	if r == nil || fault.Is(r.writable(), "AG0915") {
+	if r == nil || fault.Is(r.writable(), fault.StoreLostWrites) {
 		return nil
 	}
 	if at := r.shown.Load(); at != r.followed.at && r.writable() == nil && !r.cold.missed.Load() { // so nobody else has written

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // read applies the entries that this machine lacks. The caller holds sending, or nobody else has the store yet.
@@ -72,7 +72,7 @@ func (r *remote) gap(ctx context.Context, number uint64) error {
 	case number > r.at.Entry:
 		return r.damaged(entryName(number), ErrNotFound)
 	}
-	return fault.New("AG0912", "On the copy with the newest blocks, run aergo store detach. Then attach that copy under another name.",
+	return fault.New(fault.StoreDamaged, "On the copy with the newest blocks, run aergo store detach. Then attach that copy under another name.",
 		"%s has lost %s, which this copy has read. Nothing was changed here", r.Name, entryName(number))
 }
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // Take begins the turn of this machine. Call it before any other use of the store, because it may apply entries of other
@@ -34,7 +34,7 @@ func (r *remote) take(grant []byte) error {
 		return err
 	}
 	err := errLate
-	for began := time.Now(); errors.Is(err, errLate) || fault.Is(err, "AG0910") && time.Since(began) < r.Patience; {
+	for began := time.Now(); errors.Is(err, errLate) || fault.Is(err, fault.Fenced) && time.Since(began) < r.Patience; {
 		if err = r.more(); err == nil {
 			err = r.put(entry{Grant: grant}, nil) // the other machine may be quicker, for a while
 		}
@@ -103,17 +103,17 @@ func (r *remote) writable() error {
 func (r *remote) refuse(why error) { r.why.Store(&why) }
 
 func (r *remote) other() error {
-	return fault.New("AG0910", "To go on here: aergo store take. Then the other machine is refused.",
+	return fault.New(fault.Fenced, "To go on here: aergo store take. Then the other machine is refused.",
 		"another machine writes this ledger now, in %s. Nothing was written", r.Name)
 }
 
 func (r *remote) parted(n int) error {
-	return fault.New("AG0915", "This machine still has these writes. To use them: aergo store detach, then copy the ledger from the store to another folder and fetch from that copy.",
+	return fault.New(fault.StoreLostWrites, "This machine still has these writes. To use them: aergo store detach, then copy the ledger from the store to another folder and fetch from that copy.",
 		"another machine has taken over the store %s, which lacks the last writes of this machine (%d)", r.Name, n)
 }
 
 func (r *remote) silent(err error) error {
-	return fault.New("AG0911", "Reading still works. Before you repeat a command that writes, look with aergo log whether it succeeded.",
+	return fault.New(fault.StoreUnreachable, "Reading still works. Before you repeat a command that writes, look with aergo log whether it succeeded.",
 		"%s does not answer, so it is unknown whether the last write was stored: %w", r.Name, err)
 }
 
@@ -122,6 +122,6 @@ func (r *remote) damaged(what string, err error) error {
 	if strings.HasPrefix(what, "log/") {
 		next += ". If no such machine is left: delete this object and all later ones of log/ in the store. Their blocks are lost, and the rest can be read again."
 	}
-	return fault.New("AG0912", next,
+	return fault.New(fault.StoreDamaged, next,
 		"%s in %s is damaged or forged, and was not taken: %w", what, r.Name, err)
 }

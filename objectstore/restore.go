@@ -14,8 +14,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
 // oldDir is the suffix of the folder that keeps the replaced files during a restore, until the new store is open.
@@ -27,9 +27,9 @@ func (r *remote) restore(fs vfs.FS, dir string) error {
 	if err != nil {
 		return err
 	}
-	err = fault.New("AG0204", "To keep a ledger there: aergo store attach "+r.Name, "there is no ledger in %s", r.Name)
+	err = fault.New(fault.NoLedger, "To keep a ledger there: aergo store attach "+r.Name, "there is no ledger in %s", r.Name)
 	for _, name := range slices.Backward(names) {
-		if err = r.download(name, fs, dir+".new"); err == nil || fault.Is(err, fault.Newer) {
+		if err = r.download(name, fs, dir+".new"); err == nil || fault.Is(err, fault.NewerFormat) {
 			break
 		}
 	}

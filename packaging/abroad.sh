@@ -30,8 +30,8 @@ for target in ${TARGETS:-windows/amd64 linux/arm64}; do
     wine --version 2>/dev/null | grep -E '^wine-[1-9][0-9]' || { echo "This needs Wine 10, which Debian 13 has. Wine 8 lacks calls that Go makes." >&2; exit 1; }
     mkdir "$WINEPREFIX" && wineserver -p && wine wineboot >/dev/null 2>&1
     tests=(env GOOS=windows go -C "$source" test -count=1 -trimpath -vet=off -exec wine) # of the code that only Windows runs
-    "${tests[@]}" ./internal/server ./internal/durable
-    "${tests[@]}" -run OnWindows ./internal/hook ./internal/cli
+    "${tests[@]}" ./internal/server/control ./internal/base/atomicfile
+    "${tests[@]}" -run OnWindows ./internal/server/hook ./internal/cli
     run=(wine "$work"/*_windows_amd64/aergo.exe)
   else
     tar -xzf "$source"/dist/*_linux_arm64.tar.gz

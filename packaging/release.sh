@@ -83,7 +83,7 @@ pack() (
 
 # program builds the command for GOOS and GOARCH.
 program() {
-  local name=aergo-git_${VERSION}_${GOOS}_$GOARCH cli scripts=internal/web/static/libraries.js
+  local name=aergo-git_${VERSION}_${GOOS}_$GOARCH cli scripts=internal/server/webui/static/libraries.js
   local to=$work/$name file=aergo kind=tar.gz
   [ "$GOOS" != windows ] || file=aergo.exe kind=zip
   cli=$(go list ./internal/cli)
@@ -92,7 +92,7 @@ program() {
   cp --parents clients/aergo.* bench/RESULTS.md evm/README.md packaging/README.md "$to" # the docs link to them
 
   # The command also embeds the interpreter of scripts, and JavaScript for the browser, whose first comment names its parts.
-  { linked cmd/aergo; GOOS=wasip1 GOARCH=wasm linked internal/function/starlark; } >"$work/linked"
+  { linked cmd/aergo; GOOS=wasip1 GOARCH=wasm linked internal/engine/function/starlark; } >"$work/linked"
   { notices <"$work/linked"; printf '\n======== JavaScript of the pages\n\n'; sed -n '2,/\*\//p' $scripts; } >"$to/THIRD-PARTY-NOTICES"
   {
     awk '{print "golang", $1, $2}' "$work/linked"

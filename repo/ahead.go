@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -194,7 +194,7 @@ func (r *Repository) runAhead(ctx context.Context, name string, more func(*draft
 		if errors.Is(err, sqlcontract.ErrFull) {
 			err = tooManyWait()
 		}
-		if err != nil && (fault.Is(err, "AG0423") || sqlcontract.NotAdmitted(err)) {
+		if err != nil && (fault.Is(err, fault.MergeBlockFull) || sqlcontract.NotAdmitted(err)) {
 			a.answers[i].Err = err
 			continue
 		}
@@ -228,7 +228,7 @@ func (r *Repository) runAhead(ctx context.Context, name string, more func(*draft
 }
 
 func tooManyWait() error {
-	return fault.New("AG0423", "Send the waiting calls first: aergo push", "this call could not be tried here, because the calls that wait for the producer fill a block already")
+	return fault.New(fault.MergeBlockFull, "Send the waiting calls first: aergo push", "this call could not be tried here, because the calls that wait for the producer fill a block already")
 }
 
 // read is like Repository.read, but reads the state after the waiting transactions.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -17,7 +17,7 @@ import (
 // transaction. If changes is nil, the answer has neither row changes nor the earlier answer of CallAhead.
 func answered(l *ledger.Ledger, q request.Request, changes func(ledger.Found) ([]ledger.RowDiff, error)) (a Answer, ok bool, err error) {
 	st, err := request.Look(l, q)
-	if err != nil || !fault.Is(st.Problem, "AG0705") || q.Kind == request.Approval {
+	if err != nil || !fault.Is(st.Problem, fault.RequestDone) || q.Kind == request.Approval {
 		return a, false, err
 	}
 	a.Summary = ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(l.Called)}
@@ -42,7 +42,7 @@ func answered(l *ledger.Ledger, q request.Request, changes func(ledger.Found) ([
 		return a, false, err
 	}
 	a.Result = Result{Transaction: st.ID, Block: found.Block.ID, Branch: st.Branch, Receipt: found.Receipt}
-	if a.Final, err = council.Final(l, rec.ID, found.Block.ID); err != nil {
+	if a.Final, err = validatorset.Final(l, rec.ID, found.Block.ID); err != nil {
 		return a, false, err
 	}
 	if h := found.Header; h.Kind == sqlcontract.KindCall {

@@ -9,9 +9,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -92,7 +92,7 @@ func (a *arriving) readErased() error {
 	if err != nil || len(ids) == 0 {
 		return err
 	}
-	a.erased = lists.Set(ids)
+	a.erased = slicesx.Set(ids)
 	return a.db.Update(mayErase)
 }
 
@@ -336,7 +336,7 @@ func adopt(batch objectstore.Batch, list []chain, own bool) error {
 			return err
 		}
 		if !c.begins() {
-			return fault.New("AG0805", "A bundle from aergo bundle create --since has only what is new. Run this in a copy that has the earlier blocks: aergo fetch FILE", "the beginning of the ledger is missing")
+			return fault.New(fault.ProtocolViolation, "A bundle from aergo bundle create --since has only what is new. Run this in a copy that has the earlier blocks: aergo fetch FILE", "the beginning of the ledger is missing")
 		}
 		take := dd.AdoptOrigin
 		if own && i == 0 {

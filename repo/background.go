@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/aergo-git/aergo-git/internal/health"
+	"github.com/aergo-git/aergo-git/internal/base/health"
 )
 
 // The background tasks of a repository.

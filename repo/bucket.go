@@ -14,10 +14,10 @@ import (
 	"path/filepath"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/durable"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -45,7 +45,7 @@ func keptIn(dir string) (at Kept, ok bool, err error) {
 		err = json.Unmarshal(data, &at)
 	}
 	if err != nil {
-		return at, false, fault.Mark(fmt.Errorf("reading .aergo/store, which says where the ledger is kept: %w", err), fault.Broken, "Correct the file, or copy it from a backup.")
+		return at, false, fault.Mark(fmt.Errorf("reading .aergo/store, which says where the ledger is kept: %w", err), fault.LocalFailure, "Correct the file, or copy it from a backup.")
 	}
 	return at, true, nil
 }
@@ -53,7 +53,7 @@ func keptIn(dir string) (at Kept, ok bool, err error) {
 func (at Kept) note(dir string) error {
 	data, err := json.Marshal(at)
 	if err == nil {
-		err = durable.Replace(filepath.Join(dir, metaDir, keptName), append(data, '\n'), 0o600)
+		err = atomicfile.Replace(filepath.Join(dir, metaDir, keptName), append(data, '\n'), 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("noting where the ledger is kept: %w", err)
@@ -78,7 +78,7 @@ func (r *Repository) remote(o Options) (_ *objectstore.Remote, kept bool, err er
 		return cold, true, nil
 	}
 	if o.Bucket == nil {
-		return nil, true, fault.New("AG0113", "Set Options.Bucket to bucket.Open, or Options.ReadOnly.", "the ledger in %s is kept in %s, and this program cannot write there", r.dir, at.Address)
+		return nil, true, fault.New(fault.InvalidArgument, "Set Options.Bucket to bucket.Open, or Options.ReadOnly.", "the ledger in %s is kept in %s, and this program cannot write there", r.dir, at.Address)
 	}
 	b, err := o.Bucket(at.Address)
 	if err != nil {
@@ -185,7 +185,7 @@ func (s Node) grant(at Kept) (g grant, err error) {
 	}
 	if at.Hosts != "" {
 		if hex.EncodeToString(signature.Key) != at.Hosts {
-			return g, fault.New("AG0501", "Start aergo serve --root, which takes over the store when it writes.", "this ledger belongs to a host of many, and only the key of the hosts lets a machine write")
+			return g, fault.New(fault.PermissionDenied, "Start aergo serve --root, which takes over the store when it writes.", "this ledger belongs to a host of many, and only the key of the hosts lets a machine write")
 		}
 		return grant{Account: keys.Account(s.key), Seal: signature.Bytes}, nil
 	}
@@ -224,7 +224,7 @@ func Attach(dir string, at Kept, key crypto.Signer, o Options) (_ *Repository, e
 		}
 		kept = false
 	}
-	already := fault.New("AG0914", "aergo status shows the state of the store.", "the ledger is kept in %s already", was.Address)
+	already := fault.New(fault.StoreInUse, "aergo status shows the state of the store.", "the ledger is kept in %s already", was.Address)
 	if at.Ledger, at.Cache = was.Ledger, cmp.Or(at.Cache, was.Cache); kept && was != at {
 		return nil, already
 	}
@@ -254,7 +254,7 @@ func Attach(dir string, at Kept, key crypto.Signer, o Options) (_ *Repository, e
 	if !kept {
 		return nil, errors.Join(err, forgetBucket(dir, o))
 	}
-	if fault.Is(err, "AG0914") { // the bucket holds more than an interrupted Attach
+	if fault.Is(err, fault.StoreInUse) { // the bucket holds more than an interrupted Attach
 		err = already
 	}
 	return nil, err
@@ -278,7 +278,7 @@ func forgetBucket(dir string, o Options) error {
 }
 
 func noBucket() error {
-	return fault.New("AG0914", "aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
+	return fault.New(fault.StoreInUse, "aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
 }
 
 // SetCache sets Kept.Cache of the ledger in dir, and drops what is beyond that from this disk. With zero, it reads all cold parts
@@ -340,7 +340,7 @@ func Restore(dir string, at Kept, ledger objectstore.Hash, o Options) (_ *Reposi
 	}
 	meta := filepath.Join(dir, metaDir)
 	if has, err := hasStore(dir); err != nil || has {
-		return nil, cmp.Or[error](err, fault.New("AG0103", "Choose another folder.", "%s has a ledger already", dir))
+		return nil, cmp.Or[error](err, fault.New(fault.AlreadyExists, "Choose another folder.", "%s has a ledger already", dir))
 	}
 	if err := os.MkdirAll(meta, 0o700); err != nil {
 		return nil, fmt.Errorf("making a copy: %w", err)
@@ -355,7 +355,7 @@ func Restore(dir string, at Kept, ledger objectstore.Hash, o Options) (_ *Reposi
 	if err == nil {
 		at.Ledger = r.ledger.ID().String()
 		if err = at.note(dir); err == nil && !ledger.IsZero() && r.ledger.ID() != ledger {
-			err = fault.New("AG0603", "Compare the ledger id with one that you got in another way.", "%s has ledger %s, not %s", at.Address, r.ledger.ID(), ledger)
+			err = fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got in another way.", "%s has ledger %s, not %s", at.Address, r.ledger.ID(), ledger)
 		}
 		if err != nil {
 			err = errors.Join(err, r.Close())

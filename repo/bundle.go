@@ -8,8 +8,8 @@ import (
 	"io"
 	"os"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -27,7 +27,7 @@ func (r *Repository) WriteBundle(ctx context.Context, to io.Writer, key crypto.S
 		return err
 	}
 	q := sync.Request{Branches: branches}
-	if err := checkNamed(branches, lists.Map(what.Heads, func(h sync.Head) string { return h.Name })); err != nil {
+	if err := checkNamed(branches, slicesx.Map(what.Heads, func(h sync.Head) string { return h.Name })); err != nil {
 		return err
 	}
 	if after != "" {
@@ -60,7 +60,7 @@ func (r *Repository) WriteBundle(ctx context.Context, to io.Writer, key crypto.S
 func OpenBundle(path string) (Source, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, fault.New("AG0220", "", "the bundle cannot be read: %w", err)
+		return nil, fault.New(fault.FileAccess, "", "the bundle cannot be read: %w", err)
 	}
 	return bundle{f}, nil
 }
@@ -82,7 +82,7 @@ type unended struct{ io.Reader }
 func (u unended) Read(p []byte) (int, error) {
 	n, err := u.Reader.Read(p)
 	if err == io.EOF {
-		err = fault.New("AG0801", "Copy the file again, or ask for a new one.", "the end of the bundle is missing")
+		err = fault.New(fault.Unreachable, "Copy the file again, or ask for a new one.", "the end of the bundle is missing")
 	}
 	return n, err
 }

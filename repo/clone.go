@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
@@ -49,7 +49,7 @@ func Clone(ctx context.Context, dir string, ledger objectstore.Hash, from Source
 		err = r.cloned(did, f.Branches)
 	}
 	if err != nil {
-		if err = errors.Join(err, r.Close()); fault.Is(err, "AG0202") { // there is no branch with which to continue
+		if err = errors.Join(err, r.Close()); fault.Is(err, fault.NoSuchBranch) { // there is no branch with which to continue
 			undo()
 		}
 		return nil, did, err
@@ -63,7 +63,7 @@ func openCloning(dir string, ledger objectstore.Hash, o Options) (*Repository, e
 		return nil, nil
 	}
 	r, err := openOn(nil, dir, o)
-	if fault.Is(err, "AG0204") {
+	if fault.Is(err, fault.NoLedger) {
 		return nil, nil // the clone was interrupted before the directory arrived
 	}
 	if err != nil {
@@ -74,7 +74,7 @@ func openCloning(dir string, ledger objectstore.Hash, o Options) (*Repository, e
 		return r, nil
 	}
 	if err == nil || errors.Is(err, objectstore.ErrNotFound) {
-		err = fault.New("AG0103", "To fetch its new blocks: aergo -C "+dir+" fetch", "%s has a ledger already", dir)
+		err = fault.New(fault.AlreadyExists, "To fetch its new blocks: aergo -C "+dir+" fetch", "%s has a ledger already", dir)
 	}
 	return nil, errors.Join(err, r.Close())
 }
@@ -118,9 +118,9 @@ func (r *Repository) cloned(did Fetched, wanted []string) error {
 			}
 		}
 		if len(wanted) > 0 {
-			return fault.New("AG0202", "Check the pattern, or leave out --branch to get all branches that you can read.", "the source has no branch %s that you can read", strings.Join(wanted, " or "))
+			return fault.New(fault.NoSuchBranch, "Check the pattern, or leave out --branch to get all branches that you can read.", "the source has no branch %s that you can read", strings.Join(wanted, " or "))
 		}
-		return fault.New("AG0202", "Ask the owner which branches you may read.", "the source has no branch that you can read")
+		return fault.New(fault.NoSuchBranch, "Ask the owner which branches you may read.", "the source has no branch that you can read")
 	}
 	current := records[0].Name
 	if _, err := branch.Lookup(r.ledger.Store(), branch.Main); err == nil {

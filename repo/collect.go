@@ -13,8 +13,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/files"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -94,7 +94,7 @@ func (r *Repository) collectBlocks(ctx context.Context, at int64, now, dry bool,
 	if err != nil {
 		return nil, err
 	}
-	next := lists.Map(from, func(f reach) objectstore.Hash { return f.block })
+	next := slicesx.Map(from, func(f reach) objectstore.Hash { return f.block })
 	for len(next) > 0 {
 		id := next[len(next)-1]
 		next = next[:len(next)-1]

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/request"

@@ -6,8 +6,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
@@ -53,7 +53,7 @@ func (r *Repository) mayProduce(state dd.State, account objectstore.Account, rec
 	if err := r.ledger.MayProduce(state, account, rec); err != nil {
 		return err
 	}
-	if together, err := council.Shared(r.ledger, rec.ID); err != nil {
+	if together, err := validatorset.Shared(r.ledger, rec.ID); err != nil {
 		return err
 	} else if together { // the directory names one producer, but the council has not handed the branch over yet
 		return ledger.NotAlone(rec)
@@ -77,7 +77,7 @@ func (r *Repository) mayDirect(head dd.State) error {
 }
 
 func mayBeOld(what, name string, number uint64, id objectstore.Hash) error {
-	return fault.New("AG0557", fmt.Sprintf("Fetch the newest blocks from a server: aergo fetch ADDRESS\nIf no other copy has newer blocks or will make any: aergo branch restore %s\nIf you only moved the folder, and no longer use the old one: aergo branch restore --all", name),
+	return fault.New(fault.RestoredFolder, fmt.Sprintf("Fetch the newest blocks from a server: aergo fetch ADDRESS\nIf no other copy has newer blocks or will make any: aergo branch restore %s\nIf you only moved the folder, and no longer use the old one: aergo branch restore --all", name),
 		"%s was copied up to block #%d %s, and the other copy may have newer blocks. If you make a second block #%d here, the two blocks contradict each other, and anybody can prove it", what, number, id.Short(), number+1)
 }
 

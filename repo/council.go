@@ -9,9 +9,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/seat"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/validator"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -57,7 +57,7 @@ func (r *Repository) sit(ctx context.Context, sitting *sync.WaitGroup, key crypt
 		return err
 	}
 	for _, rec := range records {
-		run, err := r.seats.Take(r.ledger, rec, seat.Producer{Account: by.account, Key: key, Send: send, Log: log}, seated{r, key, rec})
+		run, err := r.seats.Take(r.ledger, rec, validator.Producer{Account: by.account, Key: key, Send: send, Log: log}, seated{r, key, rec})
 		if err != nil {
 			return err
 		}
@@ -71,7 +71,7 @@ func (r *Repository) sit(ctx context.Context, sitting *sync.WaitGroup, key crypt
 // Hear implements sync.Repository. With a nil message it only checks whether the key may send messages.
 func (s Node) Hear(key []byte, message []byte) error {
 	if key == nil {
-		return seat.Stranger()
+		return validator.Stranger()
 	}
 	state, err := s.ledger.DD().Head()
 	if err != nil {
@@ -89,7 +89,7 @@ func (r *Repository) sits(id branch.ID) (bool, error) {
 	if !r.seats.Has(id) {
 		return false, nil
 	}
-	return council.Shared(r.ledger, id)
+	return validatorset.Shared(r.ledger, id)
 }
 
 // mayBegin refuses a single producer's block on parent while an earlier council may still make its first block there.
@@ -98,9 +98,9 @@ func (r *Repository) mayBegin(state dd.State, rec branch.Record, parent branch.B
 	if err != nil || p == nil || p.From != parent.ID {
 		return err
 	}
-	c, together, err := council.Next(r.ledger, rec.ID, parent)
+	c, together, err := validatorset.Next(r.ledger, rec.ID, parent)
 	if err == nil && together {
-		err = fault.New("AG0502", "Wait until then.", "the previous producers of %s may still make its next block until %s", rec.Name, time.UnixMilli(c.Until).UTC().Format(time.RFC3339))
+		err = fault.New(fault.NotProducer, "Wait until then.", "the previous producers of %s may still make its next block until %s", rec.Name, time.UnixMilli(c.Until).UTC().Format(time.RFC3339))
 	}
 	return err
 }
@@ -177,12 +177,12 @@ func (r *Repository) callTogether(ctx context.Context, t sqlcontract.VerifiedTra
 		defer cancel()
 		a, err = r.final(soon, q)
 	}
-	if err == nil && fault.Is(a.Err, "AG0434") { // another call used the idempotency key first, perhaps elsewhere
+	if err == nil && fault.Is(a.Err, fault.IdempotencyKeyReused) { // another call used the idempotency key first, perhaps elsewhere
 		j := &judge{Node: Node{Repository: r}, sees: r.ledger.For(t.Header().Account)}
 		err = j.first(q, &a)
 	}
 	if err == nil && a.Waiting {
-		err = fault.New("AG0808", "aergo status shows which producers do not answer. The call is stored and runs when enough of them answer again.", "the producers of the branch have not agreed on a block with the call in %v", finalWait)
+		err = fault.New(fault.OutcomeUnknown, "aergo status shows which producers do not answer. The call is stored and runs when enough of them answer again.", "the producers of the branch have not agreed on a block with the call in %v", finalWait)
 	}
 	if err = errors.Join(err, a.Err); err != nil {
 		return Result{Transaction: t.ID()}, err
@@ -208,7 +208,7 @@ type Together struct {
 
 // Together returns nil if one producer makes the blocks of a branch alone.
 func (s Node) Together(id branch.ID) (*Together, error) {
-	list, err := council.Producers(s.ledger, id)
+	list, err := validatorset.Producers(s.ledger, id)
 	if err != nil || len(list) == 0 {
 		return nil, err
 	}
@@ -216,7 +216,7 @@ func (s Node) Together(id branch.ID) (*Together, error) {
 	if err != nil {
 		return nil, err
 	}
-	now, ok, err := council.Next(s.ledger, id, b)
+	now, ok, err := validatorset.Next(s.ledger, id, b)
 	if err != nil {
 		return nil, err
 	}
@@ -230,7 +230,7 @@ func (s Node) Together(id branch.ID) (*Together, error) {
 	for _, account := range t.Members {
 		t.Missed = append(t.Missed, now.Missed(account))
 	}
-	lies, err := council.Lies(s.ledger, id)
+	lies, err := validatorset.Lies(s.ledger, id)
 	if err != nil {
 		return nil, err
 	}
@@ -240,7 +240,7 @@ func (s Node) Together(id branch.ID) (*Together, error) {
 		}
 	}
 	if b.Together(id) {
-		if t.Signed, err = council.Signed(s.ledger, b); err != nil {
+		if t.Signed, err = validatorset.Signed(s.ledger, b); err != nil {
 			return nil, err
 		}
 	}

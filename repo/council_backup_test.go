@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/consensus"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -37,7 +37,7 @@ func TestAnOldFolderSignsNothingAgain(t *testing.T) {
 					}
 				}
 				var mu sync.Mutex
-				var signed []consensus.Ballot
+				var signed []simplex.Ballot
 				c.mu.Lock()
 				c.says = func(name string, message []byte) []byte {
 					var m said
@@ -53,7 +53,7 @@ func TestAnOldFolderSignsNothingAgain(t *testing.T) {
 						if v.By != 2 || slices.Contains(signed, v.Ballot) {
 							continue
 						}
-						if i := slices.IndexFunc(signed, func(b consensus.Ballot) bool { return consensus.Contradict(b, v.Ballot) }); i >= 0 {
+						if i := slices.IndexFunc(signed, func(b simplex.Ballot) bool { return simplex.Contradict(b, v.Ballot) }); i >= 0 {
 							t.Errorf("%s has signed %v, and now %v", name, signed[i], v.Ballot)
 						}
 						signed = append(signed, v.Ballot)

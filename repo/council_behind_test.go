@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/consensus"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -62,7 +62,7 @@ func TestNobodyIsKeptBehind(t *testing.T) {
 				time.Sleep(100 * time.Millisecond) // acme is faster
 			case to == dock && len(m.Final) > 0:
 				defer func() {
-					x := consensus.Certificate{Ballot: consensus.Ballot{Kind: consensus.Final, Epoch: 9, Round: 9, Block: consensus.ID{byte(rubbish.Load()), 1}}}
+					x := simplex.Certificate{Ballot: simplex.Ballot{Kind: simplex.Final, Epoch: 9, Round: 9, Block: simplex.ID{byte(rubbish.Load()), 1}}}
 					data, err := wire.Marshal(x)
 					if err != nil {
 						t.Error(err)

@@ -3,8 +3,8 @@ package repo_test
 import (
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/evm"
-	"github.com/aergo-git/aergo-git/internal/evm/evmtest"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
+	"github.com/aergo-git/aergo-git/internal/testing/evmtest"
 	"github.com/aergo-git/aergo-git/repo"
 )
 

@@ -12,7 +12,7 @@ import (
 // TestSeveralProducersDeployAModule deploys a module that is larger than any call. The other producers get it with the block.
 func TestSeveralProducersDeployAModule(t *testing.T) {
 	_, _, machines := gatherLate(t, repo.Options{}, func(*story) {}, "acme", "bolt", "cargo", "dock")
-	code := append(sure(os.ReadFile("../internal/function/testdata/sample.wasm")), 0, 0x80, 0x80, 0x50) // a custom section
+	code := append(sure(os.ReadFile("../internal/engine/function/testdata/sample.wasm")), 0, 0x80, 0x80, 0x50) // a custom section
 	code = append(code, make([]byte, 0x50<<14)...)
 	source, modules, err := sqlcontract.PinModules("post", `DIALECT 1;
 		CREATE FUNCTION fare(:kg INTEGER, :km INTEGER) RETURNS INTEGER LANGUAGE WASM AS 'sample.wasm';

@@ -20,9 +20,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/consensus"
-	rules "github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/simplex"
+	rules "github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -317,25 +317,25 @@ func (l *deceiver) answers(m said) {
 	if err != nil || !ok || place < 0 || by.Epoch != m.Message.Epoch {
 		return
 	}
-	signed := func(b consensus.Ballot) consensus.Signed {
+	signed := func(b simplex.Ballot) simplex.Signed {
 		seal, err := by.Sign(b, l.me, keyOf("dock"))
 		if err != nil {
 			l.Fatal(err)
 		}
-		return consensus.Signed{Ballot: b, By: place, Sig: seal}
+		return simplex.Signed{Ballot: b, By: place, Sig: seal}
 	}
 	for _, v := range m.Message.Votes {
-		for _, kind := range []consensus.Kind{consensus.Vote, consensus.Skip, consensus.Final} {
-			x := consensus.Ballot{Kind: kind, Epoch: v.Epoch, Round: v.Round, Block: v.Block}
-			if kind == consensus.Skip {
-				x.Block = consensus.ID{}
-			} else if x.Block == (consensus.ID{}) || rand.IntN(2) == 0 {
+		for _, kind := range []simplex.Kind{simplex.Vote, simplex.Skip, simplex.Final} {
+			x := simplex.Ballot{Kind: kind, Epoch: v.Epoch, Round: v.Round, Block: v.Block}
+			if kind == simplex.Skip {
+				x.Block = simplex.ID{}
+			} else if x.Block == (simplex.ID{}) || rand.IntN(2) == 0 {
 				continue
 			}
-			l.tells(said{Branch: m.Branch, Message: &consensus.Message{Epoch: v.Epoch, Votes: []consensus.Signed{signed(x)}}})
+			l.tells(said{Branch: m.Branch, Message: &simplex.Message{Epoch: v.Epoch, Votes: []simplex.Signed{signed(x)}}})
 		}
 		if rand.IntN(8) == 0 { // a certificate that nobody else has signed
-			x := consensus.Certificate{Ballot: consensus.Ballot{Kind: consensus.Final, Epoch: v.Epoch, Round: v.Round, Block: consensus.ID(head)}}
+			x := simplex.Certificate{Ballot: simplex.Ballot{Kind: simplex.Final, Epoch: v.Epoch, Round: v.Round, Block: simplex.ID(head)}}
 			for p := range by.Members {
 				x.Who[0] |= 1 << p
 				x.Sigs = append(x.Sigs, signed(x.Ballot).Sig)
@@ -344,7 +344,7 @@ func (l *deceiver) answers(m said) {
 			if err != nil {
 				l.Fatal(err)
 			}
-			l.tells(said{Branch: m.Branch, Message: &consensus.Message{Epoch: v.Epoch, Certs: []consensus.Certificate{x}}})
+			l.tells(said{Branch: m.Branch, Message: &simplex.Message{Epoch: v.Epoch, Certs: []simplex.Certificate{x}}})
 			l.tells(said{Branch: m.Branch, Final: data})
 		}
 	}
@@ -352,7 +352,7 @@ func (l *deceiver) answers(m said) {
 	if p := m.Message.Proposal; p != nil && by.Leader(p.Round+1) == place {
 		again := *p
 		again.Round, again.ParentRound = p.Round+1, p.Round
-		x := consensus.Ballot{Kind: consensus.Vote, Epoch: by.Epoch, Round: again.Round, Block: p.Block}
-		l.tells(said{Branch: m.Branch, Message: &consensus.Message{Epoch: by.Epoch, Votes: []consensus.Signed{signed(x)}, Proposal: &again}})
+		x := simplex.Ballot{Kind: simplex.Vote, Epoch: by.Epoch, Round: again.Round, Block: p.Block}
+		l.tells(said{Branch: m.Branch, Message: &simplex.Message{Epoch: by.Epoch, Votes: []simplex.Signed{signed(x)}, Proposal: &again}})
 	}
 }

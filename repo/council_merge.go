@@ -10,9 +10,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/seat"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/validator"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
@@ -49,9 +49,9 @@ func (r *Repository) mergeTogether(ctx context.Context, key crypto.Signer, by si
 	}
 	res, err := r.askMerge(ctx, key, by, Merge{Source: source, MergeOptions: o})
 	switch {
-	case fault.Is(err, "AG0705"):
+	case fault.Is(err, fault.RequestDone):
 		return r.hasMerged(source, by.record)
-	case fault.Is(err, "AG0710"): // Ask has opened the merge
+	case fault.Is(err, fault.OpenConflicts): // Ask has opened the merge
 		res, err = r.Conflicts(ctx, key, o.Into)
 	}
 	res.Policy = policy
@@ -61,8 +61,8 @@ func (r *Repository) mergeTogether(ctx context.Context, key crypto.Signer, by si
 // askMerge signs the request for a merge, and waits for the producers' answer.
 func (r *Repository) askMerge(ctx context.Context, key crypto.Signer, by signer, m Merge) (MergeResult, error) {
 	st, err := r.Ask(ctx, key, m, by.account)
-	if f := fault.Of(err); f != nil && f.ID == "AG0735" { // no confirmation helps here
-		err = fault.New("AG0550", f.Next, "several producers never take calls back: %s", f)
+	if f := fault.Of(err); f != nil && f.ID == fault.ExcludedCallsLost { // no confirmation helps here
+		err = fault.New(fault.WrongMergeKind, f.Next, "several producers never take calls back: %s", f)
 	}
 	if err == nil {
 		err = st.Whole(r.ledger)
@@ -86,7 +86,7 @@ func (r *Repository) settleTogether(ctx context.Context, key crypto.Signer, by s
 	if res.Kind != upToDate {
 		res, err = r.askMerge(ctx, key, by, Merge{MergeOptions: MergeOptions{Into: into}})
 	}
-	if err != nil && !fault.Is(err, "AG0808") {
+	if err != nil && !fault.Is(err, fault.OutcomeUnknown) {
 		return res, err
 	}
 	return res, errors.Join(err, r.update(func(b objectstore.Batch) error { return r.dropMerge(b, by.record.ID) }))
@@ -96,7 +96,7 @@ func (r *Repository) settleTogether(ctx context.Context, key crypto.Signer, by s
 func mayMergeTogether(state dd.State, account objectstore.Account, rec branch.Record) error {
 	err := dd.Decide(state, ledger.Question(dd.RightMerge, account, rec))
 	if ledger.IsDenial(err) {
-		err = fault.New("AG0501", "Ask an account with the role producer or admin there to merge.", "%s may write on %s, but may not merge there", nameOf(state, account), rec.Name)
+		err = fault.New(fault.PermissionDenied, "Ask an account with the role producer or admin there to merge.", "%s may write on %s, but may not merge there", nameOf(state, account), rec.Name)
 	}
 	return err
 }
@@ -119,7 +119,7 @@ func (r *Repository) isApproved(by signer, st request.Status) error {
 	if err != nil {
 		return err
 	}
-	ask.choose, ask.turn = []objectstore.Account{st.Account}, &seat.Turn{Onto: head}
+	ask.choose, ask.turn = []objectstore.Account{st.Account}, &validator.Turn{Onto: head}
 	d, err := r.begin(ask, r.ledger.Now(), automatic)
 	if err != nil {
 		return err
@@ -149,7 +149,7 @@ func (r *Repository) askTogether(ctx context.Context, st request.Status) (MergeR
 	defer patience.Stop()
 	res, done, err := r.merged(soon, st, since, func() { patience.Reset(finalWait) })
 	if err == nil && !done {
-		err = fault.New("AG0808", "aergo status shows which producers do not answer. The request is stored, and they merge when enough of them answer again.", "the producers of %s have not agreed on the merge in %v", st.Branch, finalWait)
+		err = fault.New(fault.OutcomeUnknown, "aergo status shows which producers do not answer. The request is stored, and they merge when enough of them answer again.", "the producers of %s have not agreed on the merge in %v", st.Branch, finalWait)
 	}
 	return res, err
 }
@@ -183,7 +183,7 @@ func (r *Repository) merged(ctx context.Context, st request.Status, since object
 			if done, err = r.ledger.History().IsAncestor(m.Source, head); err != nil {
 				return false, err
 			}
-			done = done || fault.Is(refusal, "AG0705") // the rest of the source changes nothing
+			done = done || fault.Is(refusal, fault.RequestDone) // the rest of the source changes nothing
 		}
 		switch {
 		case done:
@@ -230,7 +230,7 @@ func (r *Repository) mergedIn(ctx context.Context, st request.Status, b branch.B
 	if err != nil {
 		return res, err
 	}
-	by.choose, by.asked, by.turn = []objectstore.Account{st.Account}, &st, &seat.Turn{Onto: b.Parents[0]}
+	by.choose, by.asked, by.turn = []objectstore.Account{st.Account}, &st, &validator.Turn{Onto: b.Parents[0]}
 	m, at := st.Merging(), time.UnixMilli(b.Time)
 	if len(m.Picks) > 0 {
 		res, err = r.pickAsked(ctx, by, m, at)
@@ -273,7 +273,7 @@ func (r *Repository) mergeAsked(ctx context.Context, by signer, st request.Statu
 		err = outdated(res, st)
 	}
 	if err == nil && res.Block.IsZero() {
-		err = fault.New("AG0705", "", "branch %s already has all that block %s would bring", st.Branch, m.Source.Short())
+		err = fault.New(fault.RequestDone, "", "branch %s already has all that block %s would bring", st.Branch, m.Source.Short())
 	}
 	return res.Block, err
 }
@@ -343,7 +343,7 @@ func (r *Repository) pickTogether(ctx context.Context, key crypto.Signer, by sig
 	case res.Included == 0 && !o.Empty:
 		return res, nil
 	case res.Included == 0:
-		return res, fault.New("AG0105", "Leave --allow-empty out.", "--allow-empty is not possible, because several producers make the blocks of %s", by.record.Name)
+		return res, fault.New(fault.InvalidChoice, "Leave --allow-empty out.", "--allow-empty is not possible, because several producers make the blocks of %s", by.record.Name)
 	}
 	data, err := wire.Marshal(m)
 	if err != nil {
@@ -362,7 +362,7 @@ func (r *Repository) pickTogether(ctx context.Context, key crypto.Signer, by sig
 }
 
 func pickLess(rec branch.Record) error {
-	return fault.New("AG0701", "Pick fewer at once: aergo cherry-pick --tx ID", "the transactions are too many for one block, and several producers make only one block of a cherry-pick into %s", rec.Name)
+	return fault.New(fault.MergeTooLarge, "Pick fewer at once: aergo cherry-pick --tx ID", "the transactions are too many for one block, and several producers make only one block of a cherry-pick into %s", rec.Name)
 }
 
 // pickAsked runs the transactions of a requested cherry-pick in one block. For a preview it does not store the block.

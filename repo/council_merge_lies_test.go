@@ -12,9 +12,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/consensus"
-	voting "github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/simplex"
+	voting "github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -29,9 +29,9 @@ type lyingLeader struct {
 	*story
 	mu     sync.Mutex
 	left   []func(c *cells)
-	false  map[consensus.ID]consensus.Proposal // by the honest block
-	votes  int                                 // that others gave him
-	merges int                                 // that he proposed
+	false  map[simplex.ID]simplex.Proposal // by the honest block
+	votes  int                             // that others gave him
+	merges int                             // that he proposed
 }
 
 // says is council.says.
@@ -45,7 +45,7 @@ func (l *lyingLeader) says(name string, message []byte) []byte {
 	if name != "dock" {
 		for _, v := range m.votes() {
 			for _, p := range l.false {
-				if v.Kind == consensus.Vote && v.Block == p.Block {
+				if v.Kind == simplex.Vote && v.Block == p.Block {
 					l.votes++
 				}
 			}
@@ -79,14 +79,14 @@ func (l *lyingLeader) says(name string, message []byte) []byte {
 	return data
 }
 
-func (m said) votes() []consensus.Signed {
+func (m said) votes() []simplex.Signed {
 	if m.Message == nil {
 		return nil
 	}
 	return m.Message.Votes
 }
 
-func (l *lyingLeader) sign(b consensus.Ballot) []byte {
+func (l *lyingLeader) sign(b simplex.Ballot) []byte {
 	id := l.head("main")
 	head, err := l.Ledger().History().Read(id.Head)
 	if err != nil {
@@ -104,7 +104,7 @@ func (l *lyingLeader) sign(b consensus.Ballot) []byte {
 }
 
 // lie makes another block of a merge.
-func (l *lyingLeader) lie(p consensus.Proposal) {
+func (l *lyingLeader) lie(p simplex.Proposal) {
 	honest, err := l.Ledger().History().Read(objectstore.Hash(p.Block))
 	if err != nil {
 		l.T.Fatal(err)
@@ -134,7 +134,7 @@ func (l *lyingLeader) lie(p consensus.Proposal) {
 	what.Heads = []syncing.Head{{Name: "main", Descriptor: descriptor, Block: made}}
 	var body bytes.Buffer
 	f.must(syncing.Send(ctx, &body, what, syncing.Request{Directory: []objectstore.Hash{honest.Directory}, Blocks: honest.Parents}))
-	l.false[p.Block] = consensus.Proposal{Round: p.Round, Block: consensus.ID(made), Parent: p.Parent, ParentRound: p.ParentRound, Body: body.Bytes()}
+	l.false[p.Block] = simplex.Proposal{Round: p.Round, Block: simplex.ID(made), Parent: p.Parent, ParentRound: p.ParentRound, Body: body.Bytes()}
 }
 
 // TestALyingLeaderMerges: a producer merges with other results than the rules give. Nobody votes for his blocks, and the others go on.
@@ -143,7 +143,7 @@ func TestALyingLeaderMerges(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		dock := machines["dock"]
 		dock.works(s, "eu", "main", 10, 20)
-		l := &lyingLeader{T: t, story: dock, false: map[consensus.ID]consensus.Proposal{}, left: []func(c *cells){
+		l := &lyingLeader{T: t, story: dock, false: map[simplex.ID]simplex.Proposal{}, left: []func(c *cells){
 			func(c *cells) { // he leaves a sale out
 				c.record.Verdicts, c.txs, c.receipts, c.rows = c.record.Verdicts[:1], c.txs[:1], c.receipts[:1], c.rows[:1]
 			},

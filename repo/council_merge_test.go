@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/consensus"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -199,7 +199,7 @@ func TestBranchesOfSeveralProducersMeet(t *testing.T) {
 				t.Error(err)
 			}
 			if m.Message != nil {
-				m.Message.Votes = slices.DeleteFunc(m.Message.Votes, func(v consensus.Signed) bool { return v.Kind == consensus.Final })
+				m.Message.Votes = slices.DeleteFunc(m.Message.Votes, func(v simplex.Signed) bool { return v.Kind == simplex.Final })
 				message, _ = wire.Marshal(m)
 			}
 			return message

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/consensus"
-	seats "github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/simplex"
+	seats "github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -90,7 +90,7 @@ func TestAStrangerChecksWhatIsFinal(t *testing.T) {
 			"nobody":                     func(p *proof.ProofFile) { p.Final.Certificate.Who, p.Final.Certificate.Sigs = [2]uint64{}, nil },
 			"another epoch":              func(p *proof.ProofFile) { p.Final.Certificate.Epoch++ },
 			"another round":              func(p *proof.ProofFile) { p.Final.Certificate.Round++ },
-			"votes, which end nothing":   func(p *proof.ProofFile) { p.Final.Certificate.Kind = consensus.Vote },
+			"votes, which end nothing":   func(p *proof.ProofFile) { p.Final.Certificate.Kind = simplex.Vote },
 			"another appointment":        func(p *proof.ProofFile) { p.Final.Since-- },
 			"another parent":             func(p *proof.ProofFile) { p.Final.Parents = [][]byte{p.Headers[0]} },
 			"no block before the parent": func(p *proof.ProofFile) { p.Final.Parents = p.Final.Parents[:1] },
@@ -187,7 +187,7 @@ func signs(p *proof.ProofFile, by seats.Council, names ...string) {
 	h.Epoch = by.Epoch
 	h.Producer = by.Members[by.Leader(h.Round)]
 	data := sure(h.Encode())
-	x := consensus.Certificate{Ballot: consensus.Ballot{Kind: consensus.Final, Epoch: h.Epoch, Round: h.Round, Block: consensus.ID(sure(h.ID()))}}
+	x := simplex.Certificate{Ballot: simplex.Ballot{Kind: simplex.Final, Epoch: h.Epoch, Round: h.Round, Block: simplex.ID(sure(h.ID()))}}
 	keys := map[objectstore.Account]crypto.Signer{}
 	for _, name := range names {
 		keys[accountsOf(name)[0]] = keyOf(name)

@@ -10,8 +10,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/consensus"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -80,15 +80,15 @@ func TestNobodyTakesAFinalBlockBack(t *testing.T) {
 
 // said is a message between producers, as package repo writes it.
 type said struct {
-	Branch   objectstore.Hash   `cbor:"1,keyasint"`
-	Message  *consensus.Message `cbor:"2,keyasint,omitempty"`
-	Requests [][]byte           `cbor:"3,keyasint,omitempty"`
-	Want     objectstore.Hash   `cbor:"4,keyasint,omitzero"`
-	Has      objectstore.Hash   `cbor:"5,keyasint,omitzero"`
-	Blocks   []byte             `cbor:"6,keyasint,omitempty"`
-	Final    []byte             `cbor:"7,keyasint,omitempty"`
-	Lie      []byte             `cbor:"8,keyasint,omitempty"`
-	Listens  bool               `cbor:"9,keyasint,omitempty"`
+	Branch   objectstore.Hash `cbor:"1,keyasint"`
+	Message  *simplex.Message `cbor:"2,keyasint,omitempty"`
+	Requests [][]byte         `cbor:"3,keyasint,omitempty"`
+	Want     objectstore.Hash `cbor:"4,keyasint,omitzero"`
+	Has      objectstore.Hash `cbor:"5,keyasint,omitzero"`
+	Blocks   []byte           `cbor:"6,keyasint,omitempty"`
+	Final    []byte           `cbor:"7,keyasint,omitempty"`
+	Lie      []byte           `cbor:"8,keyasint,omitempty"`
+	Listens  bool             `cbor:"9,keyasint,omitempty"`
 }
 
 func (s *story) hears(from string, m said) error {

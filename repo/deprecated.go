@@ -4,7 +4,7 @@ import (
 	"crypto"
 	"io"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -38,5 +38,5 @@ func VerifyProof(data []byte, of any) (proof.Report, error) {
 			return proof.Verify(data, &id)
 		}
 	}
-	return proof.Report{}, fault.New("AG0113", "Call proof.Verify with a pointer to the id of the ledger.", "this %T does not name a ledger", of)
+	return proof.Report{}, fault.New(fault.InvalidArgument, "Call proof.Verify with a pointer to the id of the ledger.", "this %T does not name a ledger", of)
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/consensus"
+	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -156,7 +156,7 @@ func TestNobodyVotesForAnErasedCall(t *testing.T) {
 		}, "acme", "bolt", "cargo", "dock")
 		dock := machines["dock"]
 		dock.works(s, "eu", "main", 10)
-		l := &lyingLeader{T: t, story: dock, false: map[consensus.ID]consensus.Proposal{}, left: []func(c *cells){func(c *cells) {
+		l := &lyingLeader{T: t, story: dock, false: map[simplex.ID]simplex.Proposal{}, left: []func(c *cells){func(c *cells) {
 			c.record, c.h.Parents = nil, c.h.Parents[:1]
 			c.h.Number, c.h.Generation = branch.Child(c.parent.Header)
 			c.txs[0], c.receipts[0] = tx.Bare(), sqlcontract.Receipt{Transaction: tx.ID(), Status: sqlcontract.StatusOK}

@@ -6,7 +6,7 @@ import (
 	"errors"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/seat"
+	"github.com/aergo-git/aergo-git/internal/bft/validator"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -25,7 +25,7 @@ func (r *Repository) MergeCarelessly(key crypto.Signer, q request.Request) (obje
 	if o.seen, err = branch.Head(r.ledger.Store(), by.record.ID); err != nil {
 		return objectstore.Hash{}, err
 	}
-	by.choose, by.asked, by.turn, o.Disclose = []objectstore.Account{st.Account}, &st, &seat.Turn{Epoch: 1, Round: 1000, Onto: o.seen}, true
+	by.choose, by.asked, by.turn, o.Disclose = []objectstore.Account{st.Account}, &st, &validator.Turn{Epoch: 1, Round: 1000, Onto: o.seen}, true
 	res, err := r.mergePart(context.Background(), by, st.Merging().Source, "", r.ledger.Now(), o)
 	return res.Block, err
 }
@@ -42,9 +42,9 @@ func (r *Repository) TakeFrom(other *Repository, proposed bool) error {
 	if err := errors.Join(err, err1, err2); err != nil {
 		return err
 	}
-	as := seat.Missed
+	as := validator.Missed
 	if proposed {
-		as = seat.Proposal
+		as = validator.Proposal
 	}
 	return seated{r: r, rec: rec}.Take(context.Background(), last, body, as)
 }

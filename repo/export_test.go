@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/seat"
+	"github.com/aergo-git/aergo-git/internal/bft/validator"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -35,10 +35,10 @@ func ReplaceStore(dir, next string) error { return replaceStore(dir, next) }
 // RoundTime is how long the producers of a branch wait for one of them in most tests.
 const RoundTime = 300 * time.Millisecond
 
-func init() { seat.RoundTime = RoundTime }
+func init() { validator.RoundTime = RoundTime }
 
 // SetRoundTime changes that until the test ends.
-func SetRoundTime(t *testing.T, round time.Duration) { set(t, &seat.RoundTime, round) }
+func SetRoundTime(t *testing.T, round time.Duration) { set(t, &validator.RoundTime, round) }
 
 // SetFinalWait changes how long callers wait for the producers of a branch, until the test ends.
 func SetFinalWait(t *testing.T, wait time.Duration) { set(t, &finalWait, wait) }

@@ -10,9 +10,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -132,7 +132,7 @@ func (r *Repository) receive(ctx context.Context, from *sync.Reader, did *Fetche
 		return blame(ctx, errors.New("there is no ledger in it"))
 	}
 	if got := list[0].ledger; !ledger.IsZero() && got != ledger {
-		return fault.New("AG0603", "Compare the ledger id with one that you got in another way.", "this copy is of ledger %s, not %s", got, ledger)
+		return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got in another way.", "this copy is of ledger %s, not %s", got, ledger)
 	}
 	if err := take(list); err != nil {
 		return blame(ctx, err)
@@ -152,7 +152,7 @@ func (r *Repository) receive(ctx context.Context, from *sync.Reader, did *Fetche
 	if err := r.compare(from, did); err != nil {
 		return err
 	}
-	return checkNamed(o.Branches, lists.Map(did.Branches, func(b FetchedBranch) string { return b.offered }))
+	return checkNamed(o.Branches, slicesx.Map(did.Branches, func(b FetchedBranch) string { return b.offered }))
 }
 
 // keepFor stores the requests that waited in the other copy for this producer.
@@ -253,14 +253,14 @@ func blame(ctx context.Context, err error) error {
 		return ctx.Err()
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return fault.New("AG0801", "Try again. Verified blocks are stored already.", "the answer was cut off")
+		return fault.New(fault.Unreachable, "Try again. Verified blocks are stored already.", "the answer was cut off")
 	}
 	var refused *sync.Refused
 	f := fault.Of(err)
 	if fault.Trouble(err) || fault.Local(err) || errors.As(err, &refused) || f != nil && f.ID[:4] == "AG08" {
 		return err
 	}
-	return fault.New("AG0805", "Fetch from another copy. Only verified blocks were stored.", "the received data is not valid: %w", err)
+	return fault.New(fault.ProtocolViolation, "Fetch from another copy. Only verified blocks were stored.", "the received data is not valid: %w", err)
 }
 
 // heads takes the branches of an answer with their blocks.
@@ -296,7 +296,7 @@ func (r *Repository) heads(ctx context.Context, did *Fetched, next any, from *sy
 		}
 		var is FetchedBranch
 		is, next, err = r.takeBranch(in, h, from, o)
-		if !o.wants(h) || o.may == nil && fault.Is(is.Refused, "AG0532") { // a bundle has all branches, and an older server offers deleted ones
+		if !o.wants(h) || o.may == nil && fault.Is(is.Refused, fault.BranchDeleted) { // a bundle has all branches, and an older server offers deleted ones
 			continue
 		}
 		did.Branches, all = append(did.Branches, is), append(all, h)
@@ -367,7 +367,7 @@ func (r *Repository) takeBranch(in *arriving, h sync.Head, from *sync.Reader, o 
 		}
 		if e := in.block(b, from); e != nil {
 			var lie *sync.Lie
-			if fault.Trouble(e) || fault.Local(e) || errors.As(e, &lie) || fault.Is(e, "AG0801") || fault.Is(e, "AG0804") {
+			if fault.Trouble(e) || fault.Local(e) || errors.As(e, &lie) || fault.Is(e, fault.Unreachable) || fault.Is(e, fault.TooManyRequests) {
 				return is, nil, e
 			}
 			bad = e
@@ -422,7 +422,7 @@ func (r *Repository) moveOr(in *arriving, h sync.Head, is *FetchedBranch) error 
 // saveBranch saves the received blocks and the head of a branch.
 func (r *Repository) saveBranch(in *arriving, is *FetchedBranch) error {
 	if is.Refused != nil && fault.Of(is.Refused) == nil {
-		is.Refused = fault.New("AG0603", "Fetch from another copy. If every copy gives this error, ask the branch's producer.", "%w", is.Refused)
+		is.Refused = fault.New(fault.VerificationFailed, "Fetch from another copy. If every copy gives this error, ask the branch's producer.", "%w", is.Refused)
 	}
 	if is.Refused == nil {
 		in.tips = nil
@@ -479,7 +479,9 @@ func (r *Repository) move(in *arriving, h sync.Head, is *FetchedBranch) error {
 	if len(given) > 0 {
 		since = given[len(given)-1].Parents[0]
 	}
-	if err := in.db.Update(func(batch objectstore.Batch) error { return council.SetCertificate(l, batch, rec.ID, h.Certificate) }); err != nil {
+	if err := in.db.Update(func(batch objectstore.Batch) error {
+		return validatorset.SetCertificate(l, batch, rec.ID, h.Certificate)
+	}); err != nil {
 		return err
 	}
 	if err := in.audit.Head(rec, since, h.Block); err != nil {

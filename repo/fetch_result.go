@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -47,7 +47,7 @@ func checkNamed(wanted, offered []string) error {
 		if name == "*" || strings.HasSuffix(name, "/*") || slices.Contains(offered, name) {
 			continue
 		}
-		return fault.New("AG0202", "Check the name, or leave out --branch to get all branches that you can read.", "the source has no branch %q that you can read", name)
+		return fault.New(fault.NoSuchBranch, "Check the name, or leave out --branch to get all branches that you can read.", "the source has no branch %q that you can read", name)
 	}
 	return nil
 }

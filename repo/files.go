@@ -7,8 +7,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/files"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -34,7 +34,7 @@ func (r *Repository) stored(args map[string]any) error {
 		if len(missing) == 0 || len(blocks) > 0 {
 			continue
 		}
-		return fault.New("AG0228", "Give the path of a file on this machine as the argument. The command then stores the file.", "the bytes of argument %s are not here", name)
+		return fault.New(fault.FileIncomplete, "Give the path of a file on this machine as the argument. The command then stores the file.", "the bytes of argument %s are not here", name)
 	}
 	return nil
 }
@@ -53,7 +53,7 @@ func (r *Repository) collectFiles(ctx context.Context, dry bool) (files.Garbage,
 		if erased, err = r.ledger.ErasedIDs(); err == nil {
 			named, err = r.namedFiles()
 		}
-		gone := lists.Set(erased)
+		gone := slicesx.Set(erased)
 		return slices.DeleteFunc(named, func(name objectstore.Hash) bool { return gone[name] }), erased, err
 	}, dry)
 }

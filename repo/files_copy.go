@@ -9,7 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/files"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -369,7 +369,7 @@ func (r *Repository) giveWanted(ctx context.Context, to Target, its []objectstor
 // wantedParts returns the parts that another copy asks for, that it may have as reader, and that are here and not among sent.
 func (r *Repository) wantedParts(ctx context.Context, target fileTarget, reader *sharedFiles, sent map[objectstore.Hash]bool) ([]sync.Parts, error) {
 	lacks, err := target.FilesLacking(ctx, nil)
-	if fault.Is(err, "AG0501") { // the server takes no files from this key
+	if fault.Is(err, fault.PermissionDenied) { // the server takes no files from this key
 		return nil, nil
 	}
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/files"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -123,7 +123,7 @@ func (f *sharedFiles) has(file, chunk objectstore.Hash) (bool, error) {
 			f.chunks[id] = true
 		}
 		if f.lists += len(parts); f.lists > mostListed {
-			return false, fault.New("AG0804", "Ask for fewer files at a time.", "these files have too many chunks")
+			return false, fault.New(fault.TooManyRequests, "Ask for fewer files at a time.", "these files have too many chunks")
 		}
 	}
 	return f.chunks[chunk], nil
@@ -217,7 +217,7 @@ const (
 func (f *sharedFiles) Write(kind objectstore.Kind, data []byte) error {
 	id, err := files.ID(kind, data)
 	if err != nil {
-		return fault.New("AG0805", "Try again.", "a part of a file is not valid: %w", err)
+		return fault.New(fault.ProtocolViolation, "Try again.", "a part of a file is not valid: %w", err)
 	}
 	if err := f.w.Put(id, kind, data); err != nil {
 		return err
@@ -295,7 +295,7 @@ func (j *judge) lacksFile(q request.Request) error {
 			return err
 		}
 	}
-	return fault.New("AG0228", "Send the call with its file, from a clone that has the file: aergo submit REQUEST && aergo push", "the call names a file whose bytes are not here")
+	return fault.New(fault.FileIncomplete, "Send the call with its file, from a clone that has the file: aergo submit REQUEST && aergo push", "the call names a file whose bytes are not here")
 }
 
 // mayName fails if a pushed block of an unregistered branch names a file that the pushing account
@@ -316,7 +316,7 @@ func (s Node) mayName(account objectstore.Account, b branch.Block, file objectst
 	if knows, err := j.knows([]sqlcontract.File{{Name: file}}); err != nil || knows {
 		return err
 	}
-	return fault.New("AG0228", "Send the file first, with aergo push. If this copy lacks it, get it: aergo fetch --files", "block %s names a file whose bytes are not here", b.ID.Short())
+	return fault.New(fault.FileIncomplete, "Send the file first, with aergo push. If this copy lacks it, get it: aergo fetch --files", "block %s names a file whose bytes are not here", b.ID.Short())
 }
 
 // knows tells whether the sender has uploaded, or may read, each part of the named files.

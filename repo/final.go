@@ -5,7 +5,7 @@ import (
 	"crypto"
 	"errors"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/request"
 )
 
@@ -28,7 +28,7 @@ func (r *Repository) CallFinal(ctx context.Context, key crypto.Signer, call Call
 		}
 	}
 	if cut == nil {
-		cut = fault.New("AG0808", "The server keeps it. Its block comes with: aergo fetch", "the producers have not agreed on a block with the call yet")
+		cut = fault.New(fault.OutcomeUnknown, "The server keeps it. Its block comes with: aergo fetch", "the producers have not agreed on a block with the call yet")
 	}
 	return st, res, cut
 }

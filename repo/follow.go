@@ -9,7 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -169,7 +169,7 @@ func (p *pair) take(ctx context.Context, there *sync.News, anew bool) error {
 	if err == nil {
 		lacks, err = p.lacks(*there)
 	}
-	why := fault.New("AG0805", "Follow another copy, too: aergo follow ADDRESS", "the other copy announced %d more blocks, but did not send them", len(lacks))
+	why := fault.New(fault.ProtocolViolation, "Follow another copy, too: aergo follow ADDRESS", "the other copy announced %d more blocks, but did not send them", len(lacks))
 	for _, id := range lacks {
 		if slices.ContainsFunc(there.Heads, func(h sync.NewHead) bool { return h.Block == id }) {
 			p.untaken.refuse(id, why)
@@ -353,7 +353,7 @@ func (p *pair) giveBlocks(ctx context.Context, there *sync.News) error {
 			return err
 		}
 		if p.given[here] > 2 && !said[here] { // once or twice, the news was older than the blocks
-			p.untaken.refuse(here, fault.New("AG0805", "Follow another copy, too: aergo follow ADDRESS", "the other copy accepted block %s, but now reports an older head", here.Short()))
+			p.untaken.refuse(here, fault.New(fault.ProtocolViolation, "Follow another copy, too: aergo follow ADDRESS", "the other copy accepted block %s, but now reports an older head", here.Short()))
 			continue
 		}
 		old, err := ledger.Before(l.History(), h.Block, here)
@@ -503,7 +503,7 @@ func (p *pair) giveRequests(ctx context.Context, there *sync.News) error {
 	showed(there, did.Fetched)
 	for i, a := range did.Answers {
 		// With AG0806 the block comes later, or the other copy is about to drop it.
-		if fault.Is(a.Err, "AG0806") || p.untaken.refused(a.Summary.Transaction) {
+		if fault.Is(a.Err, fault.BlockWithheld) || p.untaken.refused(a.Summary.Transaction) {
 			did.Answers[i].Waiting, did.Answers[i].Err = true, nil
 		}
 	}

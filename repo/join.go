@@ -7,7 +7,8 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -33,7 +34,7 @@ func (d *draft) join(outcomes []merge.Outcome) ([]Joined, error) {
 	last := map[string]objectstore.Hash{} // the last block with a deploy of the contract on the other side
 	var names []string
 	for _, o := range outcomes {
-		if h := o.Transaction.Header(); o.Code == branch.Excluded && o.Receipt.Code == "AG0729" {
+		if h := o.Transaction.Header(); o.Code == branch.Excluded && o.Receipt.Code == fault.DeployOutdated {
 			if last[h.Contract].IsZero() {
 				names = append(names, h.Contract)
 			}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
 )
 
 // TestJoinLines joins random texts that consist of parts between lines of their own.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -50,7 +50,7 @@ func (s Node) Judge(key []byte) (sync.Judge, error) {
 			}
 			verdicts := make([]sync.Verdict, len(answers))
 			for i, a := range answers {
-				if fault.Is(unread[i], fault.Newer) {
+				if fault.Is(unread[i], fault.NewerFormat) {
 					a.Err = unread[i]
 				}
 				verdicts[i] = verdictOf(a)
@@ -92,7 +92,7 @@ func (s Node) Accept(ctx context.Context, account objectstore.Account, list []re
 		j := &judge{Node: s, account: by, sees: s.ledger.For(by), stranger: account == ""}
 		more, err := j.all(ctx, list[:n])
 		for i := range more {
-			if err == nil && fault.Is(more[i].Err, "AG0434") {
+			if err == nil && fault.Is(more[i].Err, fault.IdempotencyKeyReused) {
 				if err = j.first(list[i], &more[i]); fault.Of(err) != nil && !fault.Trouble(err) {
 					more[i].Err, err = err, nil
 				}
@@ -125,7 +125,7 @@ func (s Node) isMember(account objectstore.Account) error {
 	}
 	member, err := state.IsMember(account)
 	if err == nil && !member {
-		err = fault.New("AG0501", "Ask the owner for the role writer.", "you may not write here")
+		err = fault.New(fault.PermissionDenied, "Ask the owner for the role writer.", "you may not write here")
 	}
 	return err
 }
@@ -213,7 +213,7 @@ func (j *judge) quick(ctx context.Context, list []request.Request) ([]Answer, er
 		txs = txs[:1+i]
 	}
 	answers, err := j.submit(ctx, j.key, on, txs)
-	if fault.Is(err, "AG0502") || fault.Is(err, "AG0503") { // another producer, or none
+	if fault.Is(err, fault.NotProducer) || fault.Is(err, fault.NotDirectoryProducer) { // another producer, or none
 		return nil, nil
 	}
 	return answers, err
@@ -249,7 +249,7 @@ func (j *judge) one(ctx context.Context, q request.Request) (Answer, error) {
 
 func (j *judge) careful(ctx context.Context, q request.Request) (a Answer, err error) {
 	if q.Version == 0 {
-		return a, fault.New("AG0523", "Make a new request.", "this is not a valid request")
+		return a, fault.New(fault.InvalidRequest, "Make a new request.", "this is not a valid request")
 	}
 	if q.Refused != nil {
 		return a, j.hear(q)
@@ -260,7 +260,7 @@ func (j *judge) careful(ctx context.Context, q request.Request) (a Answer, err e
 			return a, err
 		}
 		if !slices.Contains(st.Signed, st.Account) { // do not say more about the ledger
-			return a, fault.New("AG0602", "Sign the request again.", "the signature of account %s is not valid", st.Account)
+			return a, fault.New(fault.MalformedTransaction, "Sign the request again.", "the signature of account %s is not valid", st.Account)
 		}
 	}
 	if a, ok, err := answered(j.sees, q, nil); ok || err != nil {
@@ -317,7 +317,7 @@ func (j *judge) careful(ctx context.Context, q request.Request) (a Answer, err e
 		if err == nil {
 			return answers[0], nil
 		}
-		if !fault.Is(err, "AG0502") && !fault.Is(err, "AG0503") {
+		if !fault.Is(err, fault.NotProducer) && !fault.Is(err, fault.NotDirectoryProducer) {
 			return a, err
 		}
 	}
@@ -368,7 +368,7 @@ func (j *judge) hear(q request.Request) error {
 		return err
 	}
 	if err := q.Refused.Verify(state, q); err != nil {
-		return fault.New("AG0501", "Only its producer can refuse a request.", "%w", err)
+		return fault.New(fault.PermissionDenied, "Only its producer can refuse a request.", "%w", err)
 	}
 	if err := j.update(func(b objectstore.Batch) error { return request.Refuse(j.ledger, b, q.ID(), q.Refused) }); err != nil {
 		return err
@@ -516,7 +516,7 @@ func (j *judge) first(q request.Request, a *Answer) error {
 	if err == nil && (Call{Contract: h.Contract, Action: h.Action, Args: args}).asks(f.Header.Contract, f.Header.Action, f.Args) {
 		a.Summary.Transaction = id
 		a.Result, a.Err = Result{Transaction: id, Block: f.Block.ID, Branch: string(rec.Name), Receipt: f.Receipt, Repeated: true}, nil
-		a.Final, err = council.Final(j.sees, rec.ID, f.Block.ID)
+		a.Final, err = validatorset.Final(j.sees, rec.ID, f.Block.ID)
 	}
 	return err
 }
@@ -525,7 +525,7 @@ func verdictOf(a Answer) sync.Verdict {
 	switch {
 	case a.Err != nil:
 		if fault.Of(a.Err) == nil {
-			a.Err = fault.New("AG0523", "Make a new request.", "the request is not valid: %w", a.Err)
+			a.Err = fault.New(fault.InvalidRequest, "Make a new request.", "the request is not valid: %w", a.Err)
 		}
 		return sync.Verdict{Word: sync.NotAdmitted, Err: a.Err}
 	case a.Waiting:

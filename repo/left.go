@@ -7,7 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -278,7 +278,7 @@ func (in *arriving) parted(rec branch.Record, ours, theirs objectstore.Hash) err
 	if err != nil {
 		return err
 	}
-	return fault.New("AG0733", fmt.Sprintf("Remove the new blocks of this copy, fetch, and submit their calls again. To remove them: aergo undo --into %s %s", rec.Name, base.Short()),
+	return fault.New(fault.Diverged, fmt.Sprintf("Remove the new blocks of this copy, fetch, and submit their calls again. To remove them: aergo undo --into %s %s", rec.Name, base.Short()),
 		"branch %s has new blocks in both copies since block %s: its head is %s here, and %s there", rec.Name, base.Short(), ours.Short(), theirs.Short())
 }
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/seat"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/validator"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -45,7 +45,7 @@ type locks struct {
 	branches  map[branch.ID]*openBranch
 	trees     []*openBranch // branches with a working tree, most recently used first; see trees.go
 	aheads    aheads
-	seats     seat.Seats
+	seats     validator.Seats
 	boot      boot         // of the promises
 	settled   bool         // this process has checked the folder of the working trees
 	temporary string       // folder of the working trees of an untouched repository; empty: none yet
@@ -219,5 +219,5 @@ func (r *Repository) atHead(id branch.ID) (*sqlcontract.Tree, branch.Block, erro
 // refused tells whether the disk has no room for a working tree. Then queries read the state map.
 func refused(err error) bool {
 	f := fault.Shown(fault.Here(err))
-	return f != nil && f.ID == fault.Refused
+	return f != nil && f.ID == fault.DiskUnwritable
 }

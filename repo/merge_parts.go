@@ -7,7 +7,7 @@ import (
 	"sort"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -133,5 +133,5 @@ func (d *draft) tooMuch(source objectstore.Hash) error {
 	if part.ID != source && steps > 0 {
 		next = fmt.Sprintf("Merge a part first: aergo merge %s --consistent", part.ID.Short())
 	}
-	return fault.New("AG0701", next, "this merge by cell changes more rows than one block can hold")
+	return fault.New(fault.MergeTooLarge, next, "this merge by cell changes more rows than one block can hold")
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -31,13 +31,13 @@ func refuseGivenUp(lost []Conflict, source objectstore.Hash) error {
 	if len(lost) == 0 {
 		return nil
 	}
-	return fault.New("AG0732", "To keep both changes run the calls again: aergo merge --abort, then aergo merge "+source.Short()+" --automatic. Or set the correct value: aergo resolve --set",
+	return fault.New(fault.DeltaDiscarded, "To keep both changes run the calls again: aergo merge --abort, then aergo merge "+source.Short()+" --automatic. Or set the correct value: aergo resolve --set",
 		"%s has MERGE RULE DELTA, so taking one side discards what the other side added (%d such conflicts)", choiceAt(lost[0]), len(lost))
 }
 
 // takesBack refuses a merge by cell that would take back calls of the target, see
 // MergeOptions.Keep.
 func takesBack(lost []ledger.Verdict, source objectstore.Hash, into branch.Record) error {
-	return fault.New("AG0735", "To keep these calls, merge by running the source's calls again: aergo merge "+source.Short()+" --automatic",
+	return fault.New(fault.ExcludedCallsLost, "To keep these calls, merge by running the source's calls again: aergo merge "+source.Short()+" --automatic",
 		"the merge by cell would take back %d calls that count on %s, because the source has excluded them; the first is %s in block %s", len(lost), into.Name, lost[0].Text, lost[0].From.Short())
 }

@@ -3,7 +3,7 @@ package repo
 import (
 	"crypto"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // Node is a repository together with the key with which this machine makes blocks. It has the methods
@@ -50,7 +50,7 @@ func (s Node) mayQueue(name string) error {
 	if validates, err := s.sits(rec.ID); err != nil || validates {
 		return err
 	}
-	return fault.New("AG0809", "Try again when this server is connected to the producer, or write to the producer's server.",
+	return fault.New(fault.ProducerNotConnected, "Try again when this server is connected to the producer, or write to the producer's server.",
 		"nothing was written, because this server does not make the blocks of %s and is not connected to their producer", rec.Name)
 }
 

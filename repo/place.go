@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/durable"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -129,7 +129,7 @@ func (r *Repository) markIfRestored() (valid bool, err error) {
 
 // read reports whether there is a record, and whether it describes the stamp.
 func (p *place) read() (recorded, valid bool, err error) {
-	record, err := durable.Read(filepath.Join(p.dir, stampRecord))
+	record, err := atomicfile.Read(filepath.Join(p.dir, stampRecord))
 	if recorded = err == nil; recorded {
 		name, _, _ := strings.Cut(string(record), " ")
 		if !strings.HasPrefix(name, stampPrefix) || strings.ContainsAny(name, "/\\\x00") || len(name) > 64 {
@@ -163,7 +163,7 @@ func (p *place) stamp() error {
 		record, err = p.describe(name)
 	}
 	if err == nil {
-		err = durable.Replace(filepath.Join(p.dir, stampRecord), []byte(record), 0o600)
+		err = atomicfile.Replace(filepath.Join(p.dir, stampRecord), []byte(record), 0o600)
 	}
 	if err != nil {
 		return fault.Here(fmt.Errorf("stamping the folder of the ledger: %w", err))

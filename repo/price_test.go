@@ -16,9 +16,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/consensus"
-	rules "github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/seed"
+	"github.com/aergo-git/aergo-git/internal/bft/simplex"
+	rules "github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
@@ -35,7 +35,7 @@ const (
 
 func (s *story) deployTemplate(name string) {
 	s.Helper()
-	source, err := os.ReadFile("../internal/cli/templates/" + name + ".sql")
+	source, err := os.ReadFile("../internal/tool/templates/" + name + ".sql")
 	if err != nil {
 		s.Fatal(err)
 	}
@@ -252,7 +252,7 @@ func TestAMergeByCellLeavesNoFeeUncovered(t *testing.T) {
 // A coin that fails stops all calls without a trace, and its owner can repair it.
 func TestABrokenCoin(t *testing.T) {
 	s := priced(t, fixed(6803))
-	data, err := os.ReadFile("../internal/cli/templates/coin.sql")
+	data, err := os.ReadFile("../internal/tool/templates/coin.sql")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -474,7 +474,7 @@ func stakeElects(t *testing.T) {
 	// echo signs two ballots that contradict each other.
 	now, lie := next(), rules.Lie{By: accountsOf("echo")[0]}
 	for i := range lie.Ballots {
-		lie.Ballots[i] = consensus.Ballot{Kind: consensus.Vote, Epoch: now.Epoch, Round: 1, Block: [32]byte{byte(1 + i)}}
+		lie.Ballots[i] = simplex.Ballot{Kind: simplex.Vote, Epoch: now.Epoch, Round: 1, Block: [32]byte{byte(1 + i)}}
 		var err error
 		if lie.Seals[i], err = now.Sign(lie.Ballots[i], lie.By, keyOf("echo")); err != nil {
 			t.Fatal(err)

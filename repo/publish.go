@@ -7,8 +7,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -79,7 +79,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 		return word, err
 	}
 	if rec.Scratch { // a server signs its blocks, but whoever tests there chooses contracts and rows
-		return word, fault.New("AG0438", "Make the proof on another branch.", "%s is a scratch branch, so nobody vouches for its rows", rec.Name)
+		return word, fault.New(fault.ScratchOnly, "Make the proof on another branch.", "%s is a scratch branch, so nobody vouches for its rows", rec.Name)
 	}
 	if r.reader != nil { // a reader publishes no more than by a fetch: a published block of a draft cannot be undone
 		state, err := r.ledger.DD().Head()
@@ -96,12 +96,12 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 	if b, err := r.ledger.History().Read(head); err != nil {
 		return word, err
 	} else if b.Together(rec.ID) {
-		word.Certificate, err = council.Above(r.ledger, rec.ID, at)
+		word.Certificate, err = validatorset.Above(r.ledger, rec.ID, at)
 		return word, err
-	} else if together, err := council.Shared(r.ledger, rec.ID); err != nil {
+	} else if together, err := validatorset.Shared(r.ledger, rec.ID); err != nil {
 		return word, err
 	} else if together && key != nil {
-		return word, fault.New("AG0502", "Make the proof after their first block.", "several producers make the next block of %s, and have signed none yet", rec.Name)
+		return word, fault.New(fault.NotProducer, "Make the proof after their first block.", "several producers make the next block of %s, and have signed none yet", rec.Name)
 	}
 	if key == nil {
 		word.Statement, word.Seal, err = r.published(rec, at)
@@ -133,7 +133,7 @@ func (r *Repository) published(rec branch.Record, at objectstore.Hash) (dd.State
 		has, err = r.notGivenUp(st, at)
 	}
 	if errors.Is(err, objectstore.ErrNotFound) || err == nil && !has {
-		err = fault.New("AG0502", "Try again after the producer has pushed the branch, or has served it to somebody.", "the producer of branch %s has not published block %s yet", rec.Name, at.Short())
+		err = fault.New(fault.NotProducer, "Try again after the producer has pushed the branch, or has served it to somebody.", "the producer of branch %s has not published block %s yet", rec.Name, at.Short())
 	}
 	return st, seal, err
 }
@@ -201,6 +201,6 @@ func (r *Repository) mayShow(key crypto.Signer, block objectstore.Hash) error {
 
 // ofTheOrigin refuses to prove blocks that only the producer of another ledger can publish.
 func ofTheOrigin(what string, ledger objectstore.Hash) error {
-	return fault.New("AG0545", "Make the proof in the origin: aergo -C ORIGIN proof … You can prove the present rows of this ledger here.",
+	return fault.New(fault.OriginNotProvable, "Make the proof in the origin: aergo -C ORIGIN proof … You can prove the present rows of this ledger here.",
 		"%s belongs to the origin: only the producers of ledger %s can prove it", what, ledger.Short())
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -60,7 +60,7 @@ type SentBranch struct {
 // connection breaks, Push returns the error and the results so far. Pushed.Err returns the errors of single branches and requests.
 func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions) (did Pushed, err error) {
 	o.compare = true
-	if did.Fetched, err = r.Fetch(ctx, to, o); fault.Is(err, "AG0501") {
+	if did.Fetched, err = r.Fetch(ctx, to, o); fault.Is(err, fault.PermissionDenied) {
 		return r.settle(ctx, key, to, branches, err)
 	} else if err != nil {
 		return did, err
@@ -210,7 +210,7 @@ func (r *Repository) settle(ctx context.Context, key crypto.Signer, to Target, n
 	if err != nil {
 		return did, err
 	}
-	if did.Sent, did.SentFiles, err = r.give(ctx, to, out); fault.Is(err, "AG0501") && len(did.Sent) == 0 {
+	if did.Sent, did.SentFiles, err = r.give(ctx, to, out); fault.Is(err, fault.PermissionDenied) && len(did.Sent) == 0 {
 		return did, denied
 	}
 	return did, err
@@ -262,7 +262,7 @@ func (r *Repository) give(ctx context.Context, to Target, out outgoing) (sent []
 	if len(out.heads) > 0 || !slices.Contains(out.known.Directory, state.Block().ID) {
 		what := readable(r.ledger, out.heads...)
 		verdicts, err := to.Give(ctx, what, out.known)
-		if slices.ContainsFunc(verdicts, func(v sync.Verdict) bool { return fault.Is(v.Err, "AG0228") }) {
+		if slices.ContainsFunc(verdicts, func(v sync.Verdict) bool { return fault.Is(v.Err, fault.FileIncomplete) }) {
 			if err = r.giveNamed(ctx, to, out.heads, out.known.Blocks); err == nil {
 				verdicts, err = to.Give(ctx, what, out.known)
 			}
@@ -295,7 +295,7 @@ func (r *Repository) hasBranch(state dd.State, rec branch.Record, head objectsto
 }
 
 func heads(list []sync.Head) []objectstore.Hash {
-	return lists.Map(list, func(h sync.Head) objectstore.Hash { return h.Block })
+	return slicesx.Map(list, func(h sync.Head) objectstore.Hash { return h.Block })
 }
 
 // sourceOf returns the branch on which the source of a merge was made, with this block as its head. It returns
@@ -363,7 +363,7 @@ func (r *Repository) believe(st request.Status, v sync.Verdict, e *effects) (a A
 		a.Result = Result{Transaction: st.ID, Block: v.Block, Branch: st.Branch, Receipt: sqlcontract.Receipt{Status: sqlcontract.StatusOK}}
 		a.Err, done = v.Err, true
 	case st.Request.Kind == request.Transaction || st.Request.Kind == request.Change:
-		a.Err = fault.New("AG0806", "Fetch again: aergo fetch. The request is stored until the block arrives.", "the server says that block %s has the request, but this copy did not get that block", v.Block.Short())
+		a.Err = fault.New(fault.BlockWithheld, "Fetch again: aergo fetch. The request is stored until the block arrives.", "the server says that block %s has the request, but this copy did not get that block", v.Block.Short())
 	default: // a merge or an approval, whose verdict names no block
 		done = true
 		if a.Receipt.Status = sqlcontract.StatusOK; st.Request.Kind == request.Approval {

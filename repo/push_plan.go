@@ -8,8 +8,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
@@ -29,7 +29,7 @@ type PushPlan struct {
 // here or there.
 func (r *Repository) PlanPush(ctx context.Context, key crypto.Signer, to Target, branches []string) (plan PushPlan, err error) {
 	has, err := r.survey(ctx, to)
-	if plan.New = fault.Is(err, "AG0501"); plan.New {
+	if plan.New = fault.Is(err, fault.PermissionDenied); plan.New {
 		branches, err = r.wholeLedger(key, branches, err)
 	}
 	if err != nil {
@@ -152,11 +152,11 @@ func (r *Repository) outgoing(key, publisher crypto.Signer, named []string, read
 
 // describeHeads counts the blocks that are sent with each head to a copy that has the known blocks.
 func (r *Repository) describeHeads(list []sync.Head, known []objectstore.Hash) (branches []SentBranch, err error) {
-	has := lists.Set(known)
+	has := slicesx.Set(known)
 	for _, h := range list {
 		b := SentBranch{Name: h.Name, Head: h.Block, id: objectstore.Sum(objectstore.KindBranch, h.Descriptor)}
 		if h.Block.IsZero() {
-			return nil, fault.New("AG0606", "To see why, and what to do: aergo dd show", "branch %s has no valid head in this copy, so it cannot be pushed", h.Name)
+			return nil, fault.New(fault.BranchEquivocation, "To see why, and what to do: aergo dd show", "branch %s has no valid head in this copy, so it cannot be pushed", h.Name)
 		}
 		ids, err := r.ledger.History().Unknown(h.Block, has)
 		if err != nil {
@@ -184,7 +184,7 @@ func (r *Repository) wholeLedger(key crypto.Signer, named []string, denied error
 		return nil, err
 	}
 	shared, err := r.Node(nil).sharedHeads(state, r.ledger.Owner())
-	return lists.Map(shared, func(h sync.Head) string { return h.Name }), err
+	return slicesx.Map(shared, func(h sync.Head) string { return h.Name }), err
 }
 
 // changesAfter lists the changes of the directory after one of its blocks, oldest first. Zero stands for the beginning.

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fair"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fairshare"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	answers "github.com/aergo-git/aergo-git/sync"
@@ -23,7 +23,7 @@ import (
 
 // line is the queue of entries for the blocks that one key signs on a branch.
 type line struct {
-	waiting *fair.Queue[queued]
+	waiting *fairshare.Queue[queued]
 	open    atomic.Int64  // entries without an answer
 	busy    bool          // a goroutine makes blocks; guarded by Repository.mu
 	each    atomic.Int64  // ns that the last block took for each entry
@@ -69,13 +69,13 @@ func (r *Repository) bring(b *brought) (answered int, err error) {
 	r.mu.Lock()
 	l := on.lines[by]
 	if l == nil {
-		l = &line{waiting: fair.NewQueue[queued](maxWaiting), arrived: make(chan struct{}, 1)}
+		l = &line{waiting: fairshare.NewQueue[queued](maxWaiting), arrived: make(chan struct{}, 1)}
 		on.lines[by] = l
 	}
 	if !l.waiting.Add(string(b.account), entries...) {
 		r.mu.Unlock()
 		after := time.Duration(l.each.Load()*l.open.Load()).Round(time.Millisecond) + time.Millisecond // before the first block, each is 0
-		return 0, &answers.Busy{After: after, Why: fault.New("AG0804", fmt.Sprintf("Try again in %v.", after), "too many calls wait for branch %s", b.by.record.Name)}
+		return 0, &answers.Busy{After: after, Why: fault.New(fault.TooManyRequests, fmt.Sprintf("Try again in %v.", after), "too many calls wait for branch %s", b.by.record.Name)}
 	}
 	l.open.Add(int64(b.n))
 	if b.by.r.ordered != nil {

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -38,7 +38,7 @@ func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Opti
 		}
 	}()
 	if at, kept, err := keptIn(r.dir); kept || err != nil { // the new ledger would not continue the old one there
-		return nil, did, cmp.Or[error](err, fault.New("AG0914", "Run aergo store detach first. Afterwards attach the ledger under another name.", "the ledger is kept in %s", at.Address))
+		return nil, did, cmp.Or[error](err, fault.New(fault.StoreInUse, "Run aergo store detach first. Afterwards attach the ledger under another name.", "the ledger is kept in %s", at.Address))
 	}
 	if err := r.renewable(); err != nil {
 		return nil, did, err
@@ -105,7 +105,7 @@ func hasStore(dir string) (bool, error) {
 // renewable checks that a private branch has nothing but calls on main.
 func (r *Repository) renewable() error {
 	if len(r.ledger.Parts()) < 2 {
-		return fault.New("AG0546", "A private branch is made with: aergo init NAME --origin PATH", "this ledger is not a private branch of another ledger")
+		return fault.New(fault.NotForOrigin, "A private branch is made with: aergo init NAME --origin PATH", "this ledger is not a private branch of another ledger")
 	}
 	state, err := r.ledger.DD().Head()
 	if err != nil {
@@ -116,7 +116,7 @@ func (r *Repository) renewable() error {
 		return err
 	}
 	if len(branches) > 1 || state.Block().Number > 0 {
-		return fault.New("AG0541", "Make another private branch: aergo init NAME --origin PATH", "this private branch has %d branches and %d changes of its directory, which would be lost", len(branches), state.Block().Number)
+		return fault.New(fault.OriginsTooDeep, "Make another private branch: aergo init NAME --origin PATH", "this private branch has %d branches and %d changes of its directory, which would be lost", len(branches), state.Block().Number)
 	}
 	return nil
 }
@@ -205,9 +205,9 @@ func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Bod
 	h := t.Header
 	switch {
 	case h.Account != keys.Account(key):
-		return Result{}, fault.New("AG0546", "Its signer can call again.", "somebody else signed the call")
+		return Result{}, fault.New(fault.NotForOrigin, "Its signer can call again.", "somebody else signed the call")
 	case t.Args == nil:
-		return Result{}, fault.New("AG0546", "", "its arguments are erased")
+		return Result{}, fault.New(fault.NotForOrigin, "", "its arguments are erased")
 	case h.Kind == sqlcontract.KindDeploy:
 		source, _ := t.Args["source"].(string)
 		_, modules := sqlcontract.SplitModules(t.Args)
@@ -215,5 +215,5 @@ func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Bod
 	case h.Kind == sqlcontract.KindCall:
 		return r.Call(ctx, key, Call{Contract: h.Contract, Action: h.Action, Args: t.Args, GasLimit: h.GasLimit, provenance: t.First(), basis: basis})
 	}
-	return Result{}, fault.New("AG0546", "Revert the calls again.", "a revert cannot be repeated on the new private branch, which has other rows")
+	return Result{}, fault.New(fault.NotForOrigin, "Revert the calls again.", "a revert cannot be repeated on the new private branch, which has other rows")
 }

@@ -7,8 +7,8 @@ import (
 	"io"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
@@ -79,7 +79,7 @@ func (c Call) ask(ctx context.Context, r *Repository, s dd.State, as objectstore
 
 func (d Deploy) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
 	if d.DryRun {
-		return request.Request{}, fault.New("AG0105", "Call Deploy with DryRun.", "a dry run cannot be requested")
+		return request.Request{}, fault.New(fault.InvalidChoice, "Call Deploy with DryRun.", "a dry run cannot be requested")
 	}
 	q, err := r.deployRequest(d.Branch, d.Contract, d.Source, d.With)
 	if err != nil {
@@ -128,7 +128,7 @@ func (a Approve) ask(_ context.Context, r *Repository, s dd.State, as objectstor
 	if _, registered, err := s.Branch(rec.ID); err != nil {
 		return request.Request{}, err
 	} else if !registered {
-		return request.Request{}, fault.New("AG0553", "", "branch %s is not registered, so its merges need no approvals", rec.Name)
+		return request.Request{}, fault.New(fault.InvalidApproval, "", "branch %s is not registered, so its merges need no approvals", rec.Name)
 	}
 	data, err := wire.Marshal(dd.Approval{Version: 1, Ledger: r.ledger.ID(), Branch: rec.ID, Source: block, Account: as, Created: r.ledger.Now().UnixMilli()})
 	return request.New(request.Approval, data), err

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -47,7 +47,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 		res, choices, err = r.withChoices(ctx, by, res, m.Choices)
 	}
 	if err == nil && res.Kind == upToDate {
-		err = fault.New("AG0705", "aergo log "+string(by.record.Name), "branch %s already has block %s with all its ancestors", by.record.Name, res.Source.Short())
+		err = fault.New(fault.RequestDone, "aergo log "+string(by.record.Name), "branch %s already has block %s with all its ancestors", by.record.Name, res.Source.Short())
 	}
 	if err != nil {
 		return request.Request{}, err
@@ -57,7 +57,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 		return request.Request{}, err
 	}
 	if len(res.Conflicts) > 0 && m.Choices != nil {
-		return request.Request{}, fault.New("AG0710", "Choose a value for each conflict. Where values break a rule of the contract together, choose other ones.",
+		return request.Request{}, fault.New(fault.OpenConflicts, "Choose a value for each conflict. Where values break a rule of the contract together, choose other ones.",
 			"the merge of %s into %s has %s", res.Source.Short(), by.record.Name, openConflicts(res.Conflicts))
 	}
 	if len(res.Conflicts) > 0 {
@@ -67,7 +67,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 			}
 		}
 		if err == nil {
-			err = fault.New("AG0710", "Settle the conflicts with aergo resolve. Then: aergo request merge --continue",
+			err = fault.New(fault.OpenConflicts, "Settle the conflicts with aergo resolve. Then: aergo request merge --continue",
 				"the merge of %s into %s has %s", res.Source.Short(), by.record.Name, openConflicts(res.Conflicts))
 		}
 		return request.Request{}, err
@@ -158,10 +158,10 @@ func outdated(res MergeResult, st request.Status) (err error) {
 				return err
 			}
 		}
-		return fault.New("AG0734", again, "branch %s has changed since the request was made: %s", st.Branch, paths(gone))
+		return fault.New(fault.MergeRequestOutdated, again, "branch %s has changed since the request was made: %s", st.Branch, paths(gone))
 	}
 	if len(res.Conflicts) > 0 {
-		return fault.New("AG0734", again, "branch %s has changed since the request was made: the merge has %s", st.Branch, openConflicts(res.Conflicts))
+		return fault.New(fault.MergeRequestOutdated, again, "branch %s has changed since the request was made: the merge has %s", st.Branch, openConflicts(res.Conflicts))
 	}
 	return nil
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -72,7 +72,7 @@ func (d *draft) notReverted(named objectstore.Hash, of []objectstore.Hash) error
 	if err != nil {
 		return err
 	}
-	return fault.New("AG0721", "To restore its changes, revert the revert: aergo revert --tx "+by.Short(),
+	return fault.New(fault.NothingToPick, "To restore its changes, revert the revert: aergo revert --tx "+by.Short(),
 		"%s was reverted already, by transaction %s in block %s", named.Short(), by.Short(), block.Short())
 }
 
@@ -120,7 +120,7 @@ func (d *draft) inForce(b branch.Block, of []objectstore.Hash) error {
 				read = block
 			}
 			if !slices.EqualFunc(sqlcontract.WithoutDerived(there[i]), sqlcontract.WithoutDerived(here[position]), sameStep) {
-				return fault.New("AG0721", "To revert its changes on this branch: aergo revert --tx "+id.Short(),
+				return fault.New(fault.NothingToPick, "To revert its changes on this branch: aergo revert --tx "+id.Short(),
 					"transaction %s ran again on branch %s, with another effect than in block %s", id.Short(), d.record.Name, b.ID.Short())
 			}
 			continue
@@ -132,7 +132,7 @@ func (d *draft) inForce(b branch.Block, of []objectstore.Hash) error {
 		if f.Header.OfMerge() && len(f.Args) == 0 {
 			continue // a merge by cell without choices, which no merge lists
 		}
-		return fault.New("AG0721", "To revert other transactions of the block: aergo revert --tx ID",
+		return fault.New(fault.NothingToPick, "To revert other transactions of the block: aergo revert --tx ID",
 			"there is nothing to revert: transaction %s of block %s has no effect on branch %s", id.Short(), b.ID.Short(), d.record.Name)
 	}
 	return nil

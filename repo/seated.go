@@ -15,9 +15,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/seat"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/validator"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -67,7 +67,7 @@ func (r *Repository) votesHere() (string, error) {
 }
 
 // maker returns the signer of a block in a turn.
-func (s seated) maker(turn seat.Turn) (signer, error) {
+func (s seated) maker(turn validator.Turn) (signer, error) {
 	state, err := s.r.ledger.DD().Head()
 	if err != nil {
 		return signer{}, err
@@ -76,15 +76,15 @@ func (s seated) maker(turn seat.Turn) (signer, error) {
 	return signer{r: s.r, party: by, sealer: by, record: s.rec, turn: &turn}, err
 }
 
-func (s seated) Merge(ctx context.Context, turn seat.Turn, st request.Status) (objectstore.Hash, error) {
+func (s seated) Merge(ctx context.Context, turn validator.Turn, st request.Status) (objectstore.Hash, error) {
 	by, err := s.maker(turn)
 	if err != nil {
-		return objectstore.Hash{}, fault.Mark(err, "AG0502", "") // this producer's trouble is no verdict on the merge
+		return objectstore.Hash{}, fault.Mark(err, fault.NotProducer, "") // this producer's trouble is no verdict on the merge
 	}
 	return s.r.mergeAsked(ctx, by, st)
 }
 
-func (s seated) Run(ctx context.Context, turn *seat.Turn, calls []sqlcontract.Transaction) (ran seat.Ran, err error) {
+func (s seated) Run(ctx context.Context, turn *validator.Turn, calls []sqlcontract.Transaction) (ran validator.Ran, err error) {
 	var by signer
 	if turn == nil {
 		by, err = s.r.previewer(string(s.rec.Name))
@@ -101,7 +101,7 @@ func (s seated) Run(ctx context.Context, turn *seat.Turn, calls []sqlcontract.Tr
 		return ran, err
 	}
 	defer d.abandon()
-	until := time.Now().Add(seat.RoundTime / 4)
+	until := time.Now().Add(validator.RoundTime / 4)
 	_, err = d.runAll(0, len(calls), func(d *draft, i int) error {
 		if invalid[i] != nil || time.Now().After(until) {
 			return nil
@@ -115,7 +115,7 @@ func (s seated) Run(ctx context.Context, turn *seat.Turn, calls []sqlcontract.Tr
 	if err != nil {
 		return ran, err
 	}
-	ran = seat.Ran{OnHead: d.parent.ID == d.head, Invalid: invalid, Refused: refused}
+	ran = validator.Ran{OnHead: d.parent.ID == d.head, Invalid: invalid, Refused: refused}
 	if turn == nil || d.session.Len() == 0 {
 		return ran, nil
 	}
@@ -128,8 +128,8 @@ func (s seated) Run(ctx context.Context, turn *seat.Turn, calls []sqlcontract.Tr
 type short struct{ bytes.Buffer }
 
 func (b *short) Write(data []byte) (int, error) {
-	if b.Len()+len(data) > seat.MaxBlocks {
-		return 0, seat.ErrLong
+	if b.Len()+len(data) > validator.MaxBlocks {
+		return 0, validator.ErrLong
 	}
 	return b.Buffer.Write(data)
 }
@@ -162,11 +162,11 @@ func (s seated) Encode(ctx context.Context, id objectstore.Hash, has ...objectst
 	return body.Bytes(), err
 }
 
-func (s seated) Take(ctx context.Context, last objectstore.Hash, body []byte, as seat.Purpose) error {
+func (s seated) Take(ctx context.Context, last objectstore.Hash, body []byte, as validator.Purpose) error {
 	for {
-		blocks, err := s.takeOnce(ctx, last, body, as == seat.Proposal)
-		if err == nil && as != seat.Missed {
-			if blocks, err = s.execute(ctx, blocks); as == seat.Proposal && len(blocks) > 0 { // its leader may have put false rows beside an erased call
+		blocks, err := s.takeOnce(ctx, last, body, as == validator.Proposal)
+		if err == nil && as != validator.Missed {
+			if blocks, err = s.execute(ctx, blocks); as == validator.Proposal && len(blocks) > 0 { // its leader may have put false rows beside an erased call
 				err = errors.New("it cannot be executed in full, because something that it needs was erased or is not in this copy")
 			}
 		}
@@ -223,7 +223,7 @@ func (s seated) takeOnce(ctx context.Context, last objectstore.Hash, body []byte
 				return nil, err
 			}
 			if b.Is.Branch == s.rec.ID {
-				if err := seat.CheckSteps(in.ledger.History(), b.Is.Parents[1], b.Is.Parents[0]); err != nil {
+				if err := validator.CheckSteps(in.ledger.History(), b.Is.Parents[1], b.Is.Parents[0]); err != nil {
 					return nil, err
 				}
 			}
@@ -257,7 +257,7 @@ func (s seated) hasSource(in *arriving, b syncing.Block) error {
 		}
 	}
 	if err == nil && !here {
-		err = &seat.Lacking{Source: source}
+		err = &validator.Lacking{Source: source}
 	}
 	return err
 }
@@ -362,8 +362,8 @@ func (s seated) CheckMerge(ctx context.Context, b branch.Block) error {
 	if err := s.r.ledger.MayMerge(source); err != nil {
 		return err
 	}
-	if err := council.CheckMerge(s.r.ledger, source, target); err != nil {
-		return fault.Mark(err, "AG0801", "") // perhaps its certificate has not come yet
+	if err := validatorset.CheckMerge(s.r.ledger, source, target); err != nil {
+		return fault.Mark(err, fault.Unreachable, "") // perhaps its certificate has not come yet
 	}
 	if err := audit.Unrevoked(s.r.ledger, source, target); err != nil {
 		return err
@@ -387,7 +387,7 @@ func (s seated) Advance(id objectstore.Hash, certificate []byte, then func(befor
 	}
 	b := r.ledger.Store().NewBatch()
 	defer b.Close()
-	if err := council.SetCertificate(r.ledger, b, s.rec.ID, certificate); err != nil {
+	if err := validatorset.SetCertificate(r.ledger, b, s.rec.ID, certificate); err != nil {
 		return err
 	}
 	if err := branch.Advance(b, s.rec.ID, head, id); err != nil {

@@ -9,9 +9,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -82,7 +82,7 @@ func (s Node) sharedHeads(state dd.State, account objectstore.Account) (list []s
 
 // readable offers the directories of a ledger and of its origins, and the given heads.
 func readable(l *ledger.Ledger, heads ...sync.Head) sync.Readable {
-	directories := lists.Map(l.Parts(), func(p *ledger.Part) *dd.Directory { return p.Directory })
+	directories := slicesx.Map(l.Parts(), func(p *ledger.Part) *dd.Directory { return p.Directory })
 	return sync.Readable{Store: l.Store(), History: l.History(), Directories: directories, Heads: heads}
 }
 
@@ -152,7 +152,7 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 	if now, h.Certificate, err = certified(l, state, rec); err == nil {
 		err = l.MayContinue(state, rec, now)
 	}
-	if fault.Is(err, "AG0512") { // show the head, so that a copy with the missing blocks sends them
+	if fault.Is(err, fault.BranchBehind) { // show the head, so that a copy with the missing blocks sends them
 		h.Block = now.ID
 		return h, nil
 	}
@@ -199,7 +199,7 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 // certified returns the head of a branch with the certificate for that head, although the producers may move both meanwhile.
 func certified(l *ledger.Ledger, state dd.State, rec branch.Record) (head branch.Block, certificate []byte, err error) {
 	for read := false; ; read = true {
-		newest, err := council.Certificate(l, rec.ID)
+		newest, err := validatorset.Certificate(l, rec.ID)
 		if err != nil || read && bytes.Equal(newest, certificate) {
 			return head, newest, err
 		}
@@ -234,7 +234,7 @@ func (s Node) Take(key []byte) (sync.Take, error) {
 			err = s.update(func(b objectstore.Batch) error { return request.Settle(s.ledger, b) })
 		}
 		if _, ok := errors.AsType[*objectstore.ConflictError](err); ok {
-			err = fault.New("AG0801", "Push again.", "somebody else pushed the same branch at the same time")
+			err = fault.New(fault.Unreachable, "Push again.", "somebody else pushed the same branch at the same time")
 		}
 		return did.verdicts(), err
 	}, nil
@@ -264,7 +264,7 @@ func (f Fetched) verdicts() (list []sync.Verdict) {
 func (s Node) mayPush(account objectstore.Account, h sync.Head) error {
 	d, err := branch.DecodeDescriptor(h.Descriptor)
 	if err != nil {
-		return fault.New("AG0805", "Try again.", "the branch is not valid: %w", err)
+		return fault.New(fault.ProtocolViolation, "Try again.", "the branch is not valid: %w", err)
 	}
 	state, err := s.ledger.DD().Head()
 	if err != nil {
@@ -287,7 +287,7 @@ func (s Node) mayPush(account objectstore.Account, h sync.Head) error {
 	if !registered && own {
 		return s.fewDrafts(state, d.Creator, id)
 	}
-	return fault.New("AG0502", "Push your calls instead: the producer will make the blocks.", "you are not the producer of branch %s", printable(h.Name))
+	return fault.New(fault.NotProducer, "Push your calls instead: the producer will make the blocks.", "you are not the producer of branch %s", printable(h.Name))
 }
 
 // fewDrafts fails if a new unregistered branch would exceed the account's limit, maxDrafts. The limit exists
@@ -311,7 +311,7 @@ func (s Node) fewDrafts(state dd.State, account objectstore.Account, id branch.I
 	if n < maxDrafts {
 		return nil
 	}
-	return fault.New("AG0105", "Ask an admin to register the branches that others need, and the person who runs the server to delete the rest.", "you have %d unregistered branches here, which is the limit", n)
+	return fault.New(fault.InvalidChoice, "Ask an admin to register the branches that others need, and the person who runs the server to delete the rest.", "you have %d unregistered branches here, which is the limit", n)
 }
 
 // pushed is the stream of blocks that a client sends.

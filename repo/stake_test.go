@@ -9,7 +9,7 @@ import (
 // A backer gets no fees from a time without backers: neither before the first stake nor after the last unstake.
 func TestFeesWithoutBackersGoToTheProducer(t *testing.T) {
 	s := priced(t, fixed(6807))
-	source, err := os.ReadFile("../internal/cli/templates/coin.sql")
+	source, err := os.ReadFile("../internal/tool/templates/coin.sql")
 	if err != nil {
 		t.Fatal(err)
 	}

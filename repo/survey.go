@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -124,7 +124,7 @@ func (r *Repository) compareHead(b *FetchedBranch, shared []objectstore.Hash) er
 		}
 	}
 	if b.Head = ours; !behind {
-		b.Refused = fault.New("AG0733", "To see what can be done: aergo fetch", "branch %s has diverged: each copy has blocks that the other lacks", b.Name)
+		b.Refused = fault.New(fault.Diverged, "To see what can be done: aergo fetch", "branch %s has diverged: each copy has blocks that the other lacks", b.Name)
 	}
 	return nil
 }

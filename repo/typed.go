@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -41,7 +41,7 @@ func (r *Repository) Typed(ctx context.Context, branch, sql string, args ...any)
 func (r *Repository) Exec(ctx context.Context, key crypto.Signer, branch, sql string, args ...any) (Result, error) {
 	if sqlcontract.Reshapes(sql) {
 		if len(args) > 0 {
-			return Result{}, fault.New("AG0403", "", "CREATE, ALTER and DROP take no arguments, but got %d", len(args))
+			return Result{}, fault.New(fault.ArgumentMismatch, "", "CREATE, ALTER and DROP take no arguments, but got %d", len(args))
 		}
 		contract, source, err := r.ledger.Reshape(branch, sql)
 		if err != nil || contract == "" {
@@ -98,7 +98,7 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 	typed, err := r.ledger.Engine().Typed(at.State, sql, len(t.args), args...)
 	if err != nil || !typed.Writes && (!t.writes || t.contract != typed.Contract) {
 		rows, e := r.Query(ctx, t.Block.String(), sql, args...)
-		if err != nil && (typed.Writes || fault.Is(e, "AG0107") || called != nil) {
+		if err != nil && (typed.Writes || fault.Is(e, fault.ReadOnlyQuery) || called != nil) {
 			return nil, err // the statement writes, so report why Typed refused it
 		}
 		if e != nil || !rows.Present() {
@@ -114,7 +114,7 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 		return rows, nil
 	}
 	if t.contract != "" && t.contract != typed.Contract {
-		return nil, fault.New("AG0445", "Commit first. Or write the other contract through an action that the first one may CALL.", "a transaction writes the tables of one contract, and this one has used %s", t.contract)
+		return nil, fault.New(fault.NotInTransaction, "Commit first. Or write the other contract through an action that the first one may CALL.", "a transaction writes the tables of one contract, and this one has used %s", t.contract)
 	}
 	if t.unsigned != "" {
 		return nil, t.cannotRepeat(t.unsigned)
@@ -167,7 +167,7 @@ func (t *Transaction) apart(sql string) error {
 }
 
 func (t *Transaction) cannotRepeat(sql string) error {
-	return fault.New("AG0445", "Run the query before BEGIN or after COMMIT. Inside the transaction, a query can read only the contract that is written, and use only functions that contracts have: sum and count, but not avg.",
+	return fault.New(fault.NotInTransaction, "Run the query before BEGIN or after COMMIT. Inside the transaction, a query can read only the contract that is written, and use only functions that contracts have: sum and count, but not avg.",
 		"this query cannot be part of a transaction that writes, because COMMIT could not check whether its answer is still true: %s", sql)
 }
 
@@ -188,7 +188,7 @@ func (t *Transaction) try(r *Repository, at branch.Block, more bool) (sqlcontrac
 	if err == nil && strings.Contains(t.text, "@") { // @time, for instance
 		var later sqlcontract.Answer
 		if later, err = t.tryAt(r, at, more, now.Add(time.Second)); err == nil && later.Hash != answer.Hash {
-			err = fault.New("AG0445", "Statements may store the time, but must not return it.", "COMMIT could not check an answer that depends on the time")
+			err = fault.New(fault.NotInTransaction, "Statements may store the time, but must not return it.", "COMMIT could not check an answer that depends on the time")
 		}
 	}
 	return answer, err

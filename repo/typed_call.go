@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -19,7 +19,7 @@ func (r *Repository) called(ctx context.Context, c *sqlcontract.CallStatement, b
 	}
 	action := contract.Action(c.Action)
 	if action == nil {
-		return Call{}, fault.New("AG0222", "aergo contract show "+c.Contract+" lists its actions.", "contract %s has no action %s", c.Contract, c.Action)
+		return Call{}, fault.New(fault.NoSuchAction, "aergo contract show "+c.Contract+" lists its actions.", "contract %s has no action %s", c.Contract, c.Action)
 	}
 	args, err := r.arguments(ctx, c, branch, action, params...)
 	return Call{Contract: c.Contract, Action: c.Action, Args: args, Branch: branch}, err
@@ -33,18 +33,18 @@ func (r *Repository) arguments(ctx context.Context, c *sqlcontract.CallStatement
 	for i, name := range c.Names {
 		if name == "" {
 			if i >= len(action.Params) {
-				return nil, fault.New("AG0403", form, "%s takes %d arguments, but got %d", action.Name, len(action.Params), len(c.Names))
+				return nil, fault.New(fault.ArgumentMismatch, form, "%s takes %d arguments, but got %d", action.Name, len(action.Params), len(c.Names))
 			}
 			name = action.Params[i].Name
 			c.Names[i] = name
 		}
 		if _, twice := args[name]; twice {
-			return nil, fault.New("AG0113", form, "argument %s is given twice", name)
+			return nil, fault.New(fault.InvalidArgument, form, "argument %s is given twice", name)
 		}
 		args[name] = nil
 	}
 	if len(args) == 0 && len(params) > 0 {
-		return nil, fault.New("AG0403", form, "the statement has no parameters, but got %d values", len(params))
+		return nil, fault.New(fault.ArgumentMismatch, form, "the statement has no parameters, but got %d values", len(params))
 	}
 	if len(args) == 0 {
 		return args, action.CheckArgs(args)
@@ -55,11 +55,11 @@ func (r *Repository) arguments(ctx context.Context, c *sqlcontract.CallStatement
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
 	if len(rows.Columns()) != len(c.Names) || !rows.Next() {
-		return nil, errors.Join(rows.Err(), fault.New("AG0113", form, "each argument must be a single expression"))
+		return nil, errors.Join(rows.Err(), fault.New(fault.InvalidArgument, form, "each argument must be a single expression"))
 	}
 	row := rows.Values()
 	if rows.Next() {
-		return nil, fault.New("AG0113", form, "each argument must be a single expression")
+		return nil, fault.New(fault.InvalidArgument, form, "each argument must be a single expression")
 	}
 	for i, v := range row {
 		args[c.Names[i]] = v
@@ -73,7 +73,7 @@ func (r *Repository) arguments(ctx context.Context, c *sqlcontract.CallStatement
 
 // callForm shows how to write a call.
 func callForm(c *sqlcontract.CallStatement, action *sqlcontract.Action) string {
-	parts := lists.Map(action.Params, func(p sqlcontract.Param) string { return p.Name + " => " + p.Type })
+	parts := slicesx.Map(action.Params, func(p sqlcontract.Param) string { return p.Name + " => " + p.Type })
 	return fmt.Sprintf("CALL %s.%s(%s);", c.Contract, action.Name, strings.Join(parts, ", "))
 }
 

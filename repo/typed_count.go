@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -22,7 +22,7 @@ func (r *Repository) RowsAffected(ctx context.Context, res Result) (int, error) 
 	}
 	n, err := r.replayedCount(ctx, res)
 	if err != nil {
-		return 0, fault.New("AG0135", "Do not repeat the statement. To see its rows: aergo show "+res.Transaction.Short(),
+		return 0, fault.New(fault.RowCountUnknown, "Do not repeat the statement. To see its rows: aergo show "+res.Transaction.Short(),
 			"the statement is committed, but the number of its rows is unknown: %v", err)
 	}
 	return n, nil

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -61,7 +61,7 @@ func (d *draft) execute(ctx context.Context, source objectstore.Hash, byCell, in
 	}
 	skipped, err := audit.Execute(ctx, d.r.ledger, d.tree, blocks)
 	if err := errors.Join(err, d.open()); err != nil {
-		return fault.New("AG0603", "Merge only the blocks before it, and do not trust the account that made it.", "the source is not merged: %w", err)
+		return fault.New(fault.VerificationFailed, "Merge only the blocks before it, and do not trust the account that made it.", "the source is not merged: %w", err)
 	}
 	if !d.nobody && d.r.ledger.Store().Writable() == nil {
 		err = d.r.executed(blocks, skipped)
@@ -73,7 +73,7 @@ func (d *draft) execute(ctx context.Context, source objectstore.Hash, byCell, in
 func mayRely(skipped []objectstore.Hash, relied map[objectstore.Hash]bool) error {
 	for _, id := range skipped {
 		if relied[id] {
-			return fault.New("AG0713", "Run the calls again: aergo merge SRC --automatic. After a rebase of the source, merges by cell work again.",
+			return fault.New(fault.NotMergeableByCell, "Run the calls again: aergo merge SRC --automatic. After a rebase of the source, merges by cell work again.",
 				"the rows of block %s may be false: it cannot be executed again, because something that it needs was erased or is not in this copy", id.Short())
 		}
 	}

@@ -4,9 +4,9 @@ import (
 	"errors"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fair"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fairshare"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -59,12 +59,12 @@ func (x *Box) Keep(b objectstore.Batch, r Request) (Status, error) {
 	x.old = nil
 	by, _, _, err := r.sender()
 	if err != nil {
-		return Status{}, fault.New("AG0523", "Make a new request.", "this is not a valid request: %w", err)
+		return Status{}, fault.New(fault.InvalidRequest, "Make a new request.", "this is not a valid request: %w", err)
 	}
 	return keep(x.l, b, r, func() error {
 		has, more := x.of[by], load{1, len(r.Data) + len(r.Arguments)}
-		if has.requests+1 > fair.Share(has.requests, x.total.requests, MaxKept) || has.bytes+more.bytes > fair.Share(has.bytes, x.total.bytes, maxKeptSize) {
-			return fault.New("AG0523", "Push again after the producer has run the waiting requests.", "%d of your requests, with %d KB, wait here for a producer, and there is no room for more", has.requests, has.bytes/1000)
+		if has.requests+1 > fairshare.Share(has.requests, x.total.requests, MaxKept) || has.bytes+more.bytes > fairshare.Share(has.bytes, x.total.bytes, maxKeptSize) {
+			return fault.New(fault.InvalidRequest, "Push again after the producer has run the waiting requests.", "%d of your requests, with %d KB, wait here for a producer, and there is no room for more", has.requests, has.bytes/1000)
 		}
 		x.add(by, more)
 		return nil

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/jsontext"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/jsontext"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -47,7 +47,7 @@ func (w Choice) String() string {
 // ParsePath parses the path of a choice: shop.item[tea,1].price, or a shorter path such as shop.item.
 func ParsePath(path string) (Choice, error) {
 	bad := func() (Choice, error) {
-		return Choice{}, fault.New("AG0105", "aergo conflicts", "%q is not a path such as shop.item[tea].price", path)
+		return Choice{}, fault.New(fault.InvalidChoice, "aergo conflicts", "%q is not a path such as shop.item[tea].price", path)
 	}
 	var c Choice
 	names, rest, keyed := strings.Cut(path, "[")
@@ -127,7 +127,7 @@ func SetPath(l *ledger.Ledger, into, path string, text *string) (Choice, error) 
 	}
 	choice.Take = merge.Value
 	if choice.Column == "" || choice.Key == nil {
-		return choice, fault.New("AG0105", "aergo resolve --set 'shop.item[tea].price=475'", "%s does not name a single cell", path)
+		return choice, fault.New(fault.InvalidChoice, "aergo resolve --set 'shop.item[tea].price=475'", "%s does not name a single cell", path)
 	}
 	contract, _, err := l.Contract(into, choice.Contract)
 	if err != nil {
@@ -140,7 +140,7 @@ func SetPath(l *ledger.Ledger, into, path string, text *string) (Choice, error) 
 			}
 			if text == nil {
 				if column.NotNull {
-					err = fault.New("AG0403", "aergo conflicts", "%s cannot be set to NULL, because the column is NOT NULL", path)
+					err = fault.New(fault.ArgumentMismatch, "aergo conflicts", "%s cannot be set to NULL, because the column is NOT NULL", path)
 				}
 				return choice, err
 			}
@@ -151,5 +151,5 @@ func SetPath(l *ledger.Ledger, into, path string, text *string) (Choice, error) 
 			return choice, err
 		}
 	}
-	return choice, fault.New("AG0105", "aergo conflicts", "%s.%s has no column %s", choice.Contract, choice.Table, choice.Column)
+	return choice, fault.New(fault.InvalidChoice, "aergo conflicts", "%s.%s has no column %s", choice.Contract, choice.Table, choice.Column)
 }

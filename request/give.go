@@ -5,7 +5,7 @@ import (
 	"crypto/rand"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -20,7 +20,7 @@ import (
 // If a transaction is given twice, it counts once in the origin, because its salt depends on it.
 func Give(l *ledger.Ledger, key crypto.Signer, branchName string, ids []string) ([]Request, error) {
 	if len(l.Parts()) < 2 {
-		return nil, fault.New("AG0546", "To create a private branch: aergo init NAME --origin PATH", "this ledger has no origin, because it is not a private branch")
+		return nil, fault.New(fault.NotForOrigin, "To create a private branch: aergo init NAME --origin PATH", "this ledger has no origin, because it is not a private branch")
 	}
 	there, err := l.Parts()[1].Directory.Head()
 	if err != nil {
@@ -49,7 +49,7 @@ func Give(l *ledger.Ledger, key crypto.Signer, branchName string, ids []string) 
 			return nil, err
 		}
 		if taken[id] {
-			return nil, fault.New("AG0102", "", "transaction %s is listed twice", id.Short())
+			return nil, fault.New(fault.InvalidValue, "", "transaction %s is listed twice", id.Short())
 		}
 		taken[id] = true
 		f, err := l.Find(id)
@@ -87,7 +87,7 @@ func originBranch(l *ledger.Ledger, head dd.State, name string) (dd.Branch, erro
 	}
 	to, ok, err := head.BranchNamed(name)
 	if err == nil && !ok {
-		err = fault.New("AG0202", "Use a branch that the origin had when this private branch was created. To list the branches of the origin: aergo -C ORIGIN branch", "the origin's directory has no branch %s", name)
+		err = fault.New(fault.NoSuchBranch, "Use a branch that the origin had when this private branch was created. To list the branches of the origin: aergo -C ORIGIN branch", "the origin's directory has no branch %s", name)
 	}
 	return to, err
 }
@@ -95,7 +95,7 @@ func originBranch(l *ledger.Ledger, head dd.State, name string) (dd.Branch, erro
 // mayGive returns an error that says why a transaction cannot be given to the origin, or nil.
 func mayGive(l *ledger.Ledger, f ledger.Found, account objectstore.Account) error {
 	no := func(next, what string, args ...any) error {
-		return fault.New("AG0546", next, "transaction %s cannot be given to the origin: "+what, append([]any{f.Id.Short()}, args...)...)
+		return fault.New(fault.NotForOrigin, next, "transaction %s cannot be given to the origin: "+what, append([]any{f.Id.Short()}, args...)...)
 	}
 	switch {
 	case f.Header.Ledger != l.ID():

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -221,13 +221,13 @@ func (s *Status) mayMerge(l *ledger.Ledger) (problem, err error) {
 		if here, err := l.History().Whole(id); err != nil { // a cherry-pick can bring a block without its ancestors
 			return nil, err
 		} else if !here {
-			return fault.New("AG0202", "Merge on a copy that has the block.", "block %s is not in this copy", id.Short()), nil
+			return fault.New(fault.NoSuchBranch, "Merge on a copy that has the block.", "block %s is not in this copy", id.Short()), nil
 		}
 	}
 	if problem, err := s.mayShow(l, s.merging.Source); problem != nil || err != nil {
 		return problem, err
 	}
-	if err := l.MayMerge(s.merging.Source); fault.Is(err, "AG0513") {
+	if err := l.MayMerge(s.merging.Source); fault.Is(err, fault.DirectoryBlockDropped) {
 		return err, nil
 	} else if err != nil {
 		return nil, err
@@ -238,7 +238,7 @@ func (s *Status) mayMerge(l *ledger.Ledger) (problem, err error) {
 	}
 	done, err := l.History().IsAncestor(s.merging.Source, b.Head)
 	if done {
-		problem = fault.New("AG0705", "", "branch %s already has block %s", s.Branch, s.merging.Source.Short())
+		problem = fault.New(fault.RequestDone, "", "branch %s already has block %s", s.Branch, s.merging.Source.Short())
 	}
 	return problem, err
 }
@@ -251,7 +251,7 @@ func (s *Status) mayPick(l *ledger.Ledger) (problem, err error) {
 			return nil, err
 		}
 		if len(places) == 0 {
-			return fault.New("AG0202", "Pick on a copy that has the transaction.", "transaction %s is not in this copy", id.Short()), nil
+			return fault.New(fault.NoSuchBranch, "Pick on a copy that has the transaction.", "transaction %s is not in this copy", id.Short()), nil
 		}
 		var problem error
 		for _, p := range places { // any readable block will do; nobody may read a block that was only proposed

@@ -8,8 +8,8 @@ import (
 	"unicode"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -96,7 +96,7 @@ func (f *Refusal) Fault() error { return fault.New(f.Code, f.Next, "%s", f.Text)
 // (a problem of this machine), the branch or the source of a merge has not arrived yet, or this program is too old.
 func RefusalOf(err error) *Refusal {
 	why := fault.Of(err)
-	if why == nil || why.ID == "AG0202" || why.ID == fault.Newer {
+	if why == nil || why.ID == fault.NoSuchBranch || why.ID == fault.NewerFormat {
 		return nil
 	}
 	plain := func(s string) string {

@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -184,7 +184,7 @@ func Decode(file []byte) ([]Request, error) {
 			continue
 		}
 		bad := func(err error) ([]Request, error) {
-			return nil, fault.New("AG0523", "Ask the author for a new file: aergo request -o FILE COMMAND…. To take the blocks of a bundle: aergo fetch FILE", "line %d is not a valid request: %w", n, err)
+			return nil, fault.New(fault.InvalidRequest, "Ask the author for a new file: aergo request -o FILE COMMAND…. To take the blocks of a bundle: aergo fetch FILE", "line %d is not a valid request: %w", n, err)
 		}
 		coded, ok := strings.CutPrefix(text, word)
 		if first, _, _ := strings.Cut(text, " "); slices.Contains(format0Words, first) {
@@ -208,7 +208,7 @@ func Decode(file []byte) ([]Request, error) {
 			return bad(fmt.Errorf("this line and the lines before it have more than %d signatures", maxSignatures))
 		}
 		if len(list) > MaxRequests {
-			return nil, fault.New("AG0105", "Split the file.", "the file has more than %d requests", MaxRequests)
+			return nil, fault.New(fault.InvalidChoice, "Split the file.", "the file has more than %d requests", MaxRequests)
 		}
 	}
 	return list, nil
@@ -276,7 +276,7 @@ func Sign(l *ledger.Ledger, key crypto.Signer, r Request, account objectstore.Ac
 		if !st.Root {
 			who = "The keys of " + l.Called(st.Account) + " can sign it"
 		}
-		return st, fault.New("AG0522", who+". To see which signatures are missing: aergo request", "request %s does not need the signature of %s", st.ID.Short(), l.Called(account))
+		return st, fault.New(fault.SignatureNotNeeded, who+". To see which signatures are missing: aergo request", "request %s does not need the signature of %s", st.ID.Short(), l.Called(account))
 	}
 	sig, err := s.SignFor(account, purpose(account), st.ID, key)
 	if err != nil {
@@ -325,5 +325,5 @@ func signsFor(s dd.State, key crypto.Signer, asked []objectstore.Account) (objec
 	case 1:
 		return found[0], nil
 	}
-	return "", fault.New("AG0507", "Name the account: --as NAME", "the key belongs to %d accounts that can sign this request", len(found))
+	return "", fault.New(fault.AmbiguousKey, "Name the account: --as NAME", "the key belongs to %d accounts that can sign this request", len(found))
 }

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -118,7 +118,7 @@ func Look(l *ledger.Ledger, r Request) (Status, error) {
 	}
 	if err != nil {
 		if st.Problem = err; fault.Of(err) == nil {
-			st.Problem = fault.New("AG0523", "Ask the author for a new request.", "this is not a valid request of this ledger: %w", err)
+			st.Problem = fault.New(fault.InvalidRequest, "Ask the author for a new request.", "this is not a valid request of this ledger: %w", err)
 		}
 		return st, nil
 	}
@@ -137,9 +137,9 @@ func Look(l *ledger.Ledger, r Request) (Status, error) {
 // settle says whether the request can run. signed tells whether it came with signatures.
 func (s *Status) settle(signed bool) {
 	if s.Problem == nil && signed && len(s.Request.Signatures) == 0 {
-		s.Problem = fault.New("AG0523", "Ask the author to sign a new request with his present keys.", "request %s has no valid signature", s.ID.Short())
+		s.Problem = fault.New(fault.InvalidRequest, "Ask the author to sign a new request with his present keys.", "request %s has no valid signature", s.ID.Short())
 	}
-	if s.Request.Refused != nil && !fault.Is(s.Problem, "AG0705") { // AG0705: it ran despite the refusal
+	if s.Request.Refused != nil && !fault.Is(s.Problem, fault.RequestDone) { // AG0705: it ran despite the refusal
 		s.Problem = s.Request.Refused.Fault()
 	}
 	s.Ready = s.Ready && s.Problem == nil
@@ -244,7 +244,7 @@ func (s *Status) lookAtChange(l *ledger.Ledger, state dd.State) error {
 	if done, err := p.Done(state); err != nil {
 		return err
 	} else if done {
-		s.Problem = fault.New("AG0705", "To list the changes: aergo dd log", "the change that request %s asks for is in force already", s.ID.Short())
+		s.Problem = fault.New(fault.RequestDone, "To list the changes: aergo dd log", "the change that request %s asks for is in force already", s.ID.Short())
 	} else {
 		s.Problem = p.Check(state, l.Now().UnixMilli())
 	}
@@ -317,11 +317,11 @@ func (s *Status) mayRun(l *ledger.Ledger, state dd.State, keys []byte) (problem,
 	}
 	switch {
 	case ran:
-		return fault.New("AG0705", "aergo show "+s.ID.Short(), "transaction %s has run already", s.ID.Short()), nil
+		return fault.New(fault.RequestDone, "aergo show "+s.ID.Short(), "transaction %s has run already", s.ID.Short()), nil
 	case l.Now().After(s.Expires):
-		return fault.New("AG0431", "Make a new request.", "%s %s has expired, %s", s.Kind, s.ID.Short(), s.Expires.Format(time.RFC3339)), nil
+		return fault.New(fault.Expired, "Make a new request.", "%s %s has expired, %s", s.Kind, s.ID.Short(), s.Expires.Format(time.RFC3339)), nil
 	case s.Branch == "":
-		return fault.New("AG0202", "Run the request on a copy that has the branch.", "branch %s is not in this copy", on.Short()), nil
+		return fault.New(fault.NoSuchBranch, "Run the request on a copy that has the branch.", "branch %s is not in this copy", on.Short()), nil
 	}
 	rec, err := l.Record(s.Branch)
 	if err != nil {
@@ -334,7 +334,7 @@ func (s *Status) mayRun(l *ledger.Ledger, state dd.State, keys []byte) (problem,
 		if by, err := state.By(s.Account); err != nil {
 			return nil, err
 		} else if by != s.header.By {
-			return fault.New("AG0506", "Make a new request.", "the keys of %s were changed after the request was made", l.Called(s.Account)), nil
+			return fault.New(fault.KeyRotated, "Make a new request.", "the keys of %s were changed after the request was made", l.Called(s.Account)), nil
 		}
 	}
 	if s.Request.Kind == Merge {
@@ -348,7 +348,7 @@ func (s *Status) mayRun(l *ledger.Ledger, state dd.State, keys []byte) (problem,
 			if data, err := s.Request.Bytes(); err != nil {
 				return nil, err
 			} else if len(data) > MaxMerge {
-				return fault.New("AG0701", "Merge an earlier block of the source first, which has fewer conflicts.", "the request has %d bytes, and several producers take a merge of at most %d", len(data), MaxMerge), nil
+				return fault.New(fault.MergeTooLarge, "Merge an earlier block of the source first, which has fewer conflicts.", "the request has %d bytes, and several producers take a merge of at most %d", len(data), MaxMerge), nil
 			}
 		}
 		return s.mayMerge(l)
@@ -363,23 +363,23 @@ func (s Status) Whole(l *ledger.Ledger) error {
 	case s.Problem != nil || s.Ready:
 		return s.Problem
 	case s.Needed == 1:
-		return fault.New("AG0505", "The other keys must sign, too: aergo request sign "+s.ID.Short(), "%d of %d keys of %s have signed", s.Keys, max(s.KeysNeeded, 1), l.Called(s.Account))
+		return fault.New(fault.SignaturesMissing, "The other keys must sign, too: aergo request sign "+s.ID.Short(), "%d of %d keys of %s have signed", s.Keys, max(s.KeysNeeded, 1), l.Called(s.Account))
 	}
 	names := make([]string, len(s.Missing))
 	for i, a := range s.Missing {
 		names[i] = l.Called(a)
 	}
 	slices.Sort(names)
-	return fault.New("AG0505", "These accounts can still sign: "+strings.Join(names, ", "), "request %s needs the signatures of %d accounts, but has %d", s.ID.Short(), s.Needed, len(s.Signed))
+	return fault.New(fault.SignaturesMissing, "These accounts can still sign: "+strings.Join(names, ", "), "request %s needs the signatures of %d accounts, but has %d", s.ID.Short(), s.Needed, len(s.Signed))
 }
 
 // LacksSource reports whether only the source of a merge is missing in this copy. It can still arrive.
 func (s Status) LacksSource() bool {
-	return s.Request.Kind == Merge && s.Branch != "" && len(s.Missing) == 0 && fault.Is(s.Problem, "AG0202")
+	return s.Request.Kind == Merge && s.Branch != "" && len(s.Missing) == 0 && fault.Is(s.Problem, fault.NoSuchBranch)
 }
 
 // Ran reports whether a block of the branch has the request, or the directory the change.
-func (s Status) Ran() bool { return fault.Is(s.Problem, "AG0705") }
+func (s Status) Ran() bool { return fault.Is(s.Problem, fault.RequestDone) }
 
 // Seal returns the signatures of a complete request. A change of the directory has none here.
 func (s Status) Seal() []byte { return s.seal }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -98,7 +98,7 @@ func Waiting(l *ledger.Ledger, branch objectstore.Hash) (list []sqlcontract.Tran
 			return err
 		}
 		t, quick, err := r.Quick(state)
-		if fault.Is(err, "AG0506") { // the account has changed its keys; this must not block other calls
+		if fault.Is(err, fault.KeyRotated) { // the account has changed its keys; this must not block other calls
 			return nil
 		}
 		if err != nil {
@@ -158,14 +158,14 @@ func keep(l *ledger.Ledger, b objectstore.Batch, r Request, mayAdd func() error)
 		return st, st.Problem
 	}
 	if len(st.Request.Signatures) == 0 {
-		return st, fault.New("AG0527", "Write it to a file with -o FILE, and send the file to the signers.", "request %s cannot be stored, because nobody has signed it", st.ID.Short())
+		return st, fault.New(fault.RequestNotStorable, "Write it to a file with -o FILE, and send the file to the signers.", "request %s cannot be stored, because nobody has signed it", st.ID.Short())
 	}
 	data, err := st.Request.Bytes()
 	if err != nil {
 		return st, err
 	}
 	if len(data) > objectstore.MaxRef {
-		return st, fault.New("AG0527", "Write it to a file with -o FILE, and send the file from one signer to the next.", "request %s is too large to be stored while it waits for signatures", st.ID.Short())
+		return st, fault.New(fault.RequestNotStorable, "Write it to a file with -o FILE, and send the file from one signer to the next.", "request %s is too large to be stored while it waits for signatures", st.ID.Short())
 	}
 	return st, b.SetRef(name, old, data)
 }
@@ -232,7 +232,7 @@ func For(l *ledger.Ledger, account objectstore.Account) (list []Status, err erro
 func Settle(l *ledger.Ledger, b objectstore.Batch) error {
 	kept, err := Kept(l)
 	for _, st := range kept {
-		if err == nil && fault.Is(st.Problem, "AG0705") {
+		if err == nil && fault.Is(st.Problem, fault.RequestDone) {
 			err = Drop(l, b, st.ID)
 		}
 	}
@@ -267,7 +267,7 @@ func put(b objectstore.Batch, list []Request) error {
 	for _, r := range list {
 		data, err := r.Bytes()
 		if err == nil && len(data) > objectstore.MaxRef {
-			err = fault.New("AG0527", "Make the call with shorter arguments.", "request %s is too large to be stored", r.ID().Short())
+			err = fault.New(fault.RequestNotStorable, "Make the call with shorter arguments.", "request %s is too large to be stored", r.ID().Short())
 		}
 		if err == nil {
 			err = b.SetRef(refRequest+r.ID().String(), nil, data)
@@ -284,7 +284,7 @@ func room(l *ledger.Ledger, more int) error {
 	n, size := 0, 0
 	err := l.Store().Refs(refRequest, func(_ string, data []byte) error { n++; size += len(data); return nil })
 	if err == nil && (n+more > MaxKept || size >= maxKeptSize) {
-		err = fault.New("AG0523", "To list the requests: aergo request. To delete one: aergo request drop ID", "this copy has %d waiting requests, which is the limit", n)
+		err = fault.New(fault.InvalidRequest, "To list the requests: aergo request. To delete one: aergo request drop ID", "this copy has %d waiting requests, which is the limit", n)
 	}
 	return err
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // ABI describes a contract for programs and people: its actions, tables, invariants and merge

@@ -16,10 +16,10 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/jsontext"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/jsontext"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 )
 
 // ParseArgs converts text arguments to the types of the action's parameters: INTEGER in decimal,
@@ -47,7 +47,7 @@ func (a *Action) JSONArgs(raw json.RawMessage) (map[string]any, error) {
 		d := json.NewDecoder(bytes.NewReader(raw))
 		d.UseNumber()
 		if err := cmp.Or(jsontext.Check(raw), d.Decode(&args)); err != nil {
-			return nil, fault.New("AG0403", "Arguments are a JSON object, for example {\"sku\": \"tea\"}.", "the arguments of %s cannot be read: %w", a.Name, err)
+			return nil, fault.New(fault.ArgumentMismatch, "Arguments are a JSON object, for example {\"sku\": \"tea\"}.", "the arguments of %s cannot be read: %w", a.Name, err)
 		}
 	}
 	for name, v := range args {
@@ -101,7 +101,7 @@ func (a *Action) param(name string) (Param, error) {
 		}
 		names = append(names, p.Name)
 	}
-	return Param{}, fault.New("AG0403", "", "%s has no argument %q; its arguments: %s", a.Name, name, cmp.Or(strings.Join(names, ", "), "none"))
+	return Param{}, fault.New(fault.ArgumentMismatch, "", "%s has no argument %q; its arguments: %s", a.Name, name, cmp.Or(strings.Join(names, ", "), "none"))
 }
 
 // likeAccount matches an account, also with a few characters too many or too few.
@@ -112,8 +112,8 @@ var likeAccount = regexp.MustCompile(`^ag1[0-9A-Za-z]{56,62}$`)
 func checkAccounts(action string, args map[string]any) error {
 	for name, v := range args {
 		if text, _ := v.(string); likeAccount.MatchString(text) {
-			if _, _, err := sign.ParseAccount(text); err != nil && !fault.Is(err, fault.Newer) {
-				return fault.New("AG0403", "Copy the account again from its source.", "argument %s of %s looks like an account, but it is mistyped: %s", name, action, text)
+			if _, _, err := sign.ParseAccount(text); err != nil && !fault.Is(err, fault.NewerFormat) {
+				return fault.New(fault.ArgumentMismatch, "Copy the account again from its source.", "argument %s of %s looks like an account, but it is mistyped: %s", name, action, text)
 			}
 		}
 	}
@@ -131,11 +131,11 @@ func (a *Action) complete(args map[string]any) error {
 	if len(missing) == 0 {
 		return checkAccounts(a.Name, args)
 	}
-	return fault.New("AG0403", "", "%s needs %s", a.Name, strings.Join(missing, " "))
+	return fault.New(fault.ArgumentMismatch, "", "%s needs %s", a.Name, strings.Join(missing, " "))
 }
 
 func (a *Action) badArgument(p Param, v string) error {
-	return fault.New("AG0403", "", "argument %s of %s is %s (%s), not %q", p.Name, a.Name, p.Type, forms[p.Type], v)
+	return fault.New(fault.ArgumentMismatch, "", "argument %s of %s is %s (%s), not %q", p.Name, a.Name, p.Type, forms[p.Type], v)
 }
 
 // forms say how to write a value of a type.
@@ -144,10 +144,10 @@ var forms = map[string]string{"INTEGER": "a whole number of 64 bits", "BLOB": "0
 // ParseKey reads the first values of a row's key, or all, from texts: digits for an INTEGER, 0x and hexadecimal digits for
 // a BLOB. A text may begin with the name of its column, as in sku=tea. With whole, no value may be missing.
 func (t *Table) ParseKey(text []string, whole bool) ([]any, error) {
-	form := lists.Map(t.Key, func(at int) string { return t.Columns[at].Name + " " + t.Columns[at].Type })
+	form := slicesx.Map(t.Key, func(at int) string { return t.Columns[at].Name + " " + t.Columns[at].Type })
 	next := "Its key: " + strings.Join(form, ", ")
 	if len(text) > len(t.Key) || whole && len(text) < len(t.Key) {
-		return nil, fault.New("AG0113", next, "the key of table %s has %d values, not %d", t.Name, len(t.Key), len(text))
+		return nil, fault.New(fault.InvalidArgument, next, "the key of table %s has %d values, not %d", t.Name, len(t.Key), len(text))
 	}
 	key := make([]any, len(text))
 	for i, s := range text {
@@ -155,7 +155,7 @@ func (t *Table) ParseKey(text []string, whole bool) ([]any, error) {
 		s = strings.TrimPrefix(s, c.Name+"=")
 		var ok bool
 		if key[i], ok = parseCell(c.Type, s); !ok {
-			return nil, fault.New("AG0113", next, "%q does not fit %s, which must be %s", s, c.Name, forms[c.Type])
+			return nil, fault.New(fault.InvalidArgument, next, "%q does not fit %s, which must be %s", s, c.Name, forms[c.Type])
 		}
 	}
 	return key, nil
@@ -195,7 +195,7 @@ func (p Param) Value(v any) (any, error) {
 		"BLOB":    "It takes a []byte.",
 		FileType:  "It takes the text of a File, such as repo.StoreFile returns.",
 	}[p.Type]
-	return nil, fault.New("AG0403", remedy, "argument %s is %s and cannot hold %#v (%T)", p.Name, p.Type, v, v)
+	return nil, fault.New(fault.ArgumentMismatch, remedy, "argument %s is %s and cannot hold %#v (%T)", p.Name, p.Type, v, v)
 }
 
 // fromGo gives v as nil, int64, string or []byte. It gives v itself if none of them can hold v.
@@ -244,7 +244,7 @@ func (e *Engine) convert(from get, r *Request) error {
 	var action *Action
 	for name, v := range r.Args {
 		if text, ok := v.(string); ok && !utf8.ValidString(text) {
-			return fault.New("AG0403", "Convert the text to UTF-8.", "argument %s is not UTF-8", name)
+			return fault.New(fault.ArgumentMismatch, "Convert the text to UTF-8.", "argument %s is not UTF-8", name)
 		}
 		switch v.(type) {
 		case nil, int64, string, []byte:
@@ -284,11 +284,11 @@ func (e *Engine) convert(from get, r *Request) error {
 // column, as database/sql does. Into a *time.Time it reads milliseconds or RFC 3339.
 func (r *Rows) Scan(dest ...any) error {
 	if len(dest) != len(r.columns) {
-		return fault.New("AG0102", "Give Scan a pointer for each column.", "the query gives %d columns, and Scan got %d pointers", len(r.columns), len(dest))
+		return fault.New(fault.InvalidValue, "Give Scan a pointer for each column.", "the query gives %d columns, and Scan got %d pointers", len(r.columns), len(dest))
 	}
 	for i, v := range r.Values() {
 		if err := scan(dest[i], v); err != nil {
-			return fault.New("AG0102", "Scan into the column's type, or into any. For a column with NULL, scan into a pointer to a pointer.", "column %s is %#v, which %T cannot hold: %w", r.columns[i], v, dest[i], err)
+			return fault.New(fault.InvalidValue, "Scan into the column's type, or into any. For a column with NULL, scan into a pointer to a pointer.", "column %s is %#v, which %T cannot hold: %w", r.columns[i], v, dest[i], err)
 		}
 	}
 	return nil

@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -48,8 +49,8 @@ type NewRow struct {
 
 // Codes of a call that is not run, because its basis does not hold any more. No receipt has them.
 const (
-	CodeMeaningChanged = "AG0750" // a contract has changed in a way that changes the effect of the call
-	CodeKeyChanged     = "AG0751" // a row to which the call refers has another key
+	CodeMeaningChanged = fault.MeaningChanged // a contract has changed in a way that changes the effect of the call
+	CodeKeyChanged     = fault.RowKeyChanged  // a row to which the call refers has another key
 )
 
 // basisExtension is the key of a Basis in Header.Extensions. It is odd, so programs that do not know it ignore it.

@@ -9,7 +9,7 @@ import (
 
 	_ "modernc.org/sqlite" // the driver that a Go program would use instead
 
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 const money = `DIALECT 1;

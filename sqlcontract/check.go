@@ -7,8 +7,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // mostErrors is how many errors of a source Check looks for.

@@ -7,13 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // TestCheckTellsOneMistakeOnce leaves a word out of real contracts. Most times that is
 // one error, and nothing is told that only follows from it.
 func TestCheckTellsOneMistakeOnce(t *testing.T) {
-	files, err := filepath.Glob("../internal/cli/templates/*.sql")
+	files, err := filepath.Glob("../internal/tool/templates/*.sql")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sqlfunc"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -19,9 +19,9 @@ import (
 const (
 	codeSyntax  = aergosql.CodeSyntax
 	codeFence   = aergosql.CodeFence
-	codeLater   = "AG0303"
+	codeLater   = fault.NotSupportedYet
 	codeSchema  = aergosql.CodeSchema
-	codeUnknown = "AG0305"
+	codeUnknown = fault.UnknownName
 	codeLimit   = aergosql.CodeLimit
 )
 

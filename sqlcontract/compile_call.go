@@ -5,8 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // accountStart begins the text of every account. No contract name may begin with it, so a @caller is
@@ -185,7 +186,7 @@ func brokenCalls(c *Contract, find func(name string) (*deployed, error)) ([]brok
 }
 
 func actionNames(c *Contract) []string {
-	return lists.Map(c.Actions, func(a *Action) string { return a.Name })
+	return slicesx.Map(c.Actions, func(a *Action) string { return a.Name })
 }
 
 // fault gives an error that points at the broken USE or CALL in the source of c.
@@ -198,7 +199,7 @@ func (b brokenCall) fault(c *Contract) error {
 }
 
 // codeCalls refuses a deploy whose USEs or CALLs do not match the contracts in force.
-const codeCalls = "AG0443"
+const codeCalls = fault.DeployCallMismatch
 
 // callers adds the calls by other contracts in force that work now and would fail after the deploy of
 // next.

@@ -5,9 +5,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 )
 
 // queries prepares every query of the actions and invariants in source order, so that a FOR comes
@@ -237,7 +237,7 @@ func (c *compiler) column(t *Table, name string, at int) (*Column, error) {
 	if col := t.column(name); col != nil {
 		return col, nil
 	}
-	names := lists.Map(t.Columns, func(col Column) string { return col.Name })
+	names := slicesx.Map(t.Columns, func(col Column) string { return col.Name })
 	return nil, c.Fail(codeUnknown, at, t.Name+" has "+strings.Join(names, ", "), "no such column: %s.%s%s", t.Name, name, aergosql.DidYouMean(name, names))
 }
 
@@ -256,7 +256,7 @@ func (c *compiler) rules() error {
 		if len(covered) == 0 {
 			covered = t.Names(t.Values)
 		} else {
-			names = lists.Map(covered, func(col string) string { return r.Table + "." + col })
+			names = slicesx.Map(covered, func(col string) string { return r.Table + "." + col })
 		}
 		for _, n := range names {
 			if whole[n] {

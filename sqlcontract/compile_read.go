@@ -4,10 +4,10 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/sqlfunc"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // textAsName finds a 'text' that SQLite uses as a name, and gives its offset or -1. SQLite accepts

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // typeOrder is the canonical order for creating objects.
@@ -102,7 +102,7 @@ func (c *compiler) rows(sql string, columns ...int) ([][]any, error) {
 		if err != nil || !ok {
 			return rows, err
 		}
-		rows = append(rows, lists.Map(columns, st.Column))
+		rows = append(rows, slicesx.Map(columns, st.Column))
 	}
 }
 
@@ -338,7 +338,7 @@ func (c *compiler) tableDML(table string) []string {
 // triggerOf is the trigger that the statement fires on o, or nil.
 func (c *compiler) triggerOf(o *object, sql string) *object {
 	event, _, _ := strings.Cut(sql, " ")
-	return lists.Find(c.objects, func(t *object) bool { return t.Type == "trigger" && t.Table == o.Name && t.event == event })
+	return slicesx.Find(c.objects, func(t *object) bool { return t.Type == "trigger" && t.Table == o.Name && t.event == event })
 }
 
 // triggerDML is a statement that fires trigger o.

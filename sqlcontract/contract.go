@@ -3,8 +3,8 @@ package sqlcontract
 import (
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -59,7 +59,7 @@ type Table struct {
 
 // Names gives the names of the columns at some places, such as those of Key or Values.
 func (t *Table) Names(places []int) []string {
-	return lists.Map(places, func(i int) string { return t.Columns[i].Name })
+	return slicesx.Map(places, func(i int) string { return t.Columns[i].Name })
 }
 
 // KeyNames gives the names of the key columns.
@@ -259,7 +259,7 @@ type Compare struct {
 
 // Action finds an action by name, or nil.
 func (c *Contract) Action(name string) *Action {
-	return lists.Find(c.Actions, func(a *Action) bool { return a.Name == name })
+	return slicesx.Find(c.Actions, func(a *Action) bool { return a.Name == name })
 }
 
 func (c *Contract) use(alias string) *Use {
@@ -273,5 +273,5 @@ func (c *Contract) use(alias string) *Use {
 
 // Table finds a table by name, or nil.
 func (c *Contract) Table(name string) *Table {
-	return lists.Find(c.Tables, func(t *Table) bool { return t.Name == name })
+	return slicesx.Find(c.Tables, func(t *Table) bool { return t.Name == name })
 }

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sqlfunc"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -41,14 +41,14 @@ func (d *deploy) do() error {
 	s := d.s
 	source, ok := d.args["source"].(string)
 	if !ok || !goodText(source) {
-		return fail("AG0403", "source")
+		return fail(fault.ArgumentMismatch, "source")
 	}
 	d.meter.add(uint64(len(source)) * gasSource)
 	if d.meter.over() {
-		return fail("AG0420", "")
+		return fail(fault.OutOfGas, "")
 	}
 	if IsSystem(d.name) {
-		return fail("AG0402", "system contract")
+		return fail(fault.CallerNotAllowed, "system contract")
 	}
 	var err error
 	if d.old, err = s.find(d.name); err != nil {
@@ -64,7 +64,7 @@ func (d *deploy) do() error {
 	delete(d.args, "source") // the other arguments belong to the CONSTRUCTOR
 	if origin, ok := d.args[OriginArg]; ok {
 		if d.origin, ok = origin.(string); !ok || d.origin == "" || len(d.origin) > maxOrigin || strings.ContainsFunc(d.origin, func(c rune) bool { return c <= ' ' || c == 0x7f }) || !goodText(d.origin) {
-			return fail("AG0403", OriginArg)
+			return fail(fault.ArgumentMismatch, OriginArg)
 		}
 		delete(d.args, OriginArg)
 	}
@@ -84,10 +84,10 @@ func (d *deploy) do() error {
 			return refusedSource(err)
 		}
 		if d.plan.Forbidden() != nil {
-			return fail("AG0441", "")
+			return fail(fault.DeployLosesRows, "")
 		}
 		if len(d.args) > 0 {
-			return fail("AG0403", slices.Min(slices.Collect(maps.Keys(d.args)))) // the CONSTRUCTOR runs at the first deploy only
+			return fail(fault.ArgumentMismatch, slices.Min(slices.Collect(maps.Keys(d.args)))) // the CONSTRUCTOR runs at the first deploy only
 		}
 	}
 	if s.block.Invariants {
@@ -107,7 +107,7 @@ func (d *deploy) do() error {
 	if broken, err := brokenCalls(c, s.find); err != nil {
 		return err
 	} else if len(broken) > 0 {
-		return fail("AG0443", broken[0].which())
+		return fail(fault.DeployCallMismatch, broken[0].which())
 	}
 	if c.EVM != nil {
 		if _, err := d.loadEVM(c); err != nil {
@@ -138,9 +138,9 @@ func (d *deploy) meetsVersion(c *Contract) error {
 	case d.old == nil && was == nil:
 		return nil
 	case d.old == nil:
-		return fail("AG0401", d.name)
+		return fail(fault.NotDeployed, d.name)
 	case was == nil || was.Code != d.old.contract.Code || c.Migration(int(was.Version)) != c.Migration(int(d.old.version)):
-		return fail("AG0729", fmt.Sprintf("%s@%d", d.name, d.old.version))
+		return fail(fault.DeployOutdated, fmt.Sprintf("%s@%d", d.name, d.old.version))
 	}
 	return nil
 }
@@ -169,7 +169,7 @@ func (r *run) compiled(c *Contract, err error) error {
 		r.meter.add(c.work * gasUnit)
 	}
 	if r.meter.over() {
-		return fail("AG0420", "")
+		return fail(fault.OutOfGas, "")
 	}
 	return refusedSource(err)
 }
@@ -180,7 +180,7 @@ func refusedSource(err error) error {
 	if f == nil || fault.Trouble(err) {
 		return err
 	}
-	return fail("AG0440", f.ID)
+	return fail(fault.DeployDoesNotCompile, f.ID)
 }
 
 // build creates the new database with the rows of the old one, and checks all constraints of the
@@ -297,27 +297,27 @@ func (d *deploy) checkReferences() error {
 	table := dangling.ColumnText(0)
 	dangling.Finalize()
 	if d.meter.spent(err) {
-		return fail("AG0420", "")
+		return fail(fault.OutOfGas, "")
 	}
 	if err != nil {
 		return err
 	}
 	if row {
-		return fail("AG0442", table)
+		return fail(fault.DeployBreaksConstraint, table)
 	}
 	return nil
 }
 
 // mustBeEmpty refuses to drop a table that has rows. Only a MIGRATION may drop such a table.
 func (db *database) mustBeEmpty(l *layout) error {
-	return db.each("SELECT 1 FROM "+aergosql.Name(l.Name)+" LIMIT 1", func(*sqlite.Stmt) error { return fail("AG0441", l.Name) })
+	return db.each("SELECT 1 FROM "+aergosql.Name(l.Name)+" LIMIT 1", func(*sqlite.Stmt) error { return fail(fault.DeployLosesRows, l.Name) })
 }
 
 // refused turns the violation of a constraint by a stored row into AG0442.
 func (d *deploy) refused(err error) error {
 	var f *failure
 	if err = failureOf(err); errors.As(err, &f) {
-		return fail("AG0442", f.text)
+		return fail(fault.DeployBreaksConstraint, f.text)
 	}
 	return err
 }
@@ -348,7 +348,7 @@ func (d *deploy) copyRows(from *database, l *layout, schema string) error {
 		_, err := write.Step()
 		d.meter.add(gasRowBuilt + uint64(size)*gasByteWritten + uint64(write.Steps(true))*weight[tierOf(size)])
 		if d.meter.spent(err) {
-			return fail("AG0420", "")
+			return fail(fault.OutOfGas, "")
 		}
 		if err != nil {
 			d.trace.brokenStored(l, stored)
@@ -376,7 +376,7 @@ func (d *deploy) totalTable(l *layout, totals []*sums) error {
 	cells := make([]any, len(l.Columns))
 	return d.fresh.each(l.selectSQL(), func(row *sqlite.Stmt) error {
 		if d.meter.add(gasRowRead); d.meter.over() {
-			return fail("AG0420", "")
+			return fail(fault.OutOfGas, "")
 		}
 		for i, c := range l.stored() {
 			cells[c] = row.Column(i)
@@ -446,19 +446,19 @@ func (d *deploy) rebuildInvariants(c *Contract, totals []*sums) error {
 // refusedInvariant turns a violated INVARIANT into AG0442. AG0421 stays, since the next tier may
 // allow the long row.
 func (d *deploy) refusedInvariant(err error) error {
-	if f, ok := errors.AsType[*failure](err); ok && f.code != "AG0420" && (f != tooLong || d.meter.last()) {
-		return fail("AG0442", f.text)
+	if f, ok := errors.AsType[*failure](err); ok && f.code != fault.OutOfGas && (f != tooLong || d.meter.last()) {
+		return fail(fault.DeployBreaksConstraint, f.text)
 	}
 	return err
 }
 
 // eachKey gives the state keys of a table's rows in the new database.
 func (d *deploy) eachKey(l *layout, fn func(key []byte) error) error {
-	names := lists.Map(l.Key, func(c int) string { return aergosql.Name(l.Columns[c].Name) })
+	names := slicesx.Map(l.Key, func(c int) string { return aergosql.Name(l.Columns[c].Name) })
 	var key []byte
 	return d.db.each("SELECT "+strings.Join(names, ",")+" FROM "+aergosql.Name(l.Name), func(row *sqlite.Stmt) (err error) {
 		if d.meter.add(gasRowRead); d.meter.over() {
-			return fail("AG0420", "")
+			return fail(fault.OutOfGas, "")
 		}
 		key = append(key[:0], l.prefix...)
 		for i := range l.Key {
@@ -529,7 +529,7 @@ func (d *deploy) construct(c *Contract) error {
 		return d.action(a)
 	}
 	if len(d.args) > 0 {
-		return fail("AG0403", slices.Min(slices.Collect(maps.Keys(d.args))))
+		return fail(fault.ArgumentMismatch, slices.Min(slices.Collect(maps.Keys(d.args))))
 	}
 	return nil
 }

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/function"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/wasm"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/function"
+	"github.com/aergo-git/aergo-git/internal/engine/wasm"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -169,7 +169,7 @@ func (l loader) start(f *Function, code []byte) (*function.Library, error) {
 	m := l.meter
 	if f.Path != "" {
 		if m.add(uint64(len(code)) * gasModule); m.over() {
-			return nil, fail("AG0420", "")
+			return nil, fail(fault.OutOfGas, "")
 		}
 		work, err := function.Work(code)
 		if err != nil {
@@ -178,12 +178,12 @@ func (l loader) start(f *Function, code []byte) (*function.Library, error) {
 		m.add(uint64(work) * gasUnit)
 	}
 	if m.add(mostStart); m.over() {
-		return nil, fail("AG0420", "")
+		return nil, fail(fault.OutOfGas, "")
 	}
 	library, err := l.contract.library(f, func() ([]byte, error) { return code, nil }, m.until)
 	if err == function.ErrLate {
 		m.late = true
-		return nil, fail("AG0420", "")
+		return nil, fail(fault.OutOfGas, "")
 	}
 	if err == nil {
 		m.used -= mostStart - library.Steps()/stepsPerCost
@@ -198,7 +198,7 @@ func (c *Contract) checkModules(given map[string]any) error {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		code, ok := given[name].([]byte)
 		if sum := sha256.Sum256(code); !ok || name != moduleArgument(sum) || !c.uses(sum) {
-			return fail("AG0403", name)
+			return fail(fault.ArgumentMismatch, name)
 		}
 	}
 	return nil
@@ -253,10 +253,10 @@ func (e *Engine) CheckFunctions(state objectstore.Hash, c *Contract, modules Mod
 	var wrong *notLoaded
 	switch {
 	case m.late:
-		return fault.New("AG0439", "Deploy again: the producer keeps what it has compiled.", "loading the functions of %s took longer than %s, which is the limit of this producer", c.Name, patience)
+		return fault.New(fault.ExecutionTimeout, "Deploy again: the producer keeps what it has compiled.", "loading the functions of %s took longer than %s, which is the limit of this producer", c.Name, patience)
 	case errors.As(err, &wrong):
 	case m.used > m.limit && !fault.Trouble(err):
-		return fault.New("AG0420", "Split the contract, or do less at the start of its modules.", "loading the functions of %s needs more than %d gas", c.Name, MaxGas)
+		return fault.New(fault.OutOfGas, "Split the contract, or do less at the start of its modules.", "loading the functions of %s needs more than %d gas", c.Name, MaxGas)
 	default:
 		return err
 	}

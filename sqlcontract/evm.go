@@ -7,11 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/evm"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wasm"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
+	"github.com/aergo-git/aergo-git/internal/engine/wasm"
 )
 
 // The step EVM runs a Solidity contract. The engine knows neither Solidity's types nor the table of its storage: the module gets
@@ -81,7 +82,7 @@ func (r *run) loadEVM(c *Contract) (*evm.Module, error) {
 // evm runs a step EVM. The module and the actions that it calls draw on the same gas.
 func (r *run) evm(k *Call) error {
 	if r.forFees {
-		return fail("AG0402", "the coin runs no EVM for fees")
+		return fail(fault.CallerNotAllowed, "the coin runs no EVM for fees")
 	}
 	values, err := r.callValues(k)
 	if err != nil {
@@ -96,7 +97,7 @@ func (r *run) evm(k *Call) error {
 	count := func(steps uint64) { m.used = max(m.used, base+(steps+stepsPerCost-1)/stepsPerCost) }
 	steps, err := module.Run("run", wasm.Budget{Steps: budget, Stop: func() error {
 		if m.look() {
-			return fail("AG0420", "")
+			return fail(fault.OutOfGas, "")
 		}
 		return nil
 	}}, func(c *wasm.Call, question []any) ([]any, error) {
@@ -115,16 +116,16 @@ func (r *run) evm(k *Call) error {
 		return err
 	case stopped.Kind == wasm.OutOfGas:
 		m.used = max(m.used, m.limit+1)
-		return fail("AG0420", "")
+		return fail(fault.OutOfGas, "")
 	}
-	return fail("AG0410", "the EVM stopped: "+stopped.Reason)
+	return fail(fault.RequireFailed, "the EVM stopped: "+stopped.Reason)
 }
 
 // answerEVM answers a question of the module. values are those of the step.
 func (r *run) answerEVM(question, values []any) ([]any, error) {
 	c, args := r.contract.contract, question[1:]
 	if slices.ContainsFunc(args, func(v any) bool { return !goodCell(v) }) {
-		return nil, fail("AG0416", "")
+		return nil, fail(fault.UnstorableValue, "")
 	}
 	text := func(i int) (s string) {
 		if i < len(args) {
@@ -134,7 +135,7 @@ func (r *run) answerEVM(question, values []any) ([]any, error) {
 	}
 	switch what, _ := question[0].(string); {
 	case what == "request":
-		uses := strings.Join(lists.Map(c.Uses, func(u Use) string { return u.Contract }), " ")
+		uses := strings.Join(slicesx.Map(c.Uses, func(u Use) string { return u.Contract }), " ")
 		return append([]any{c.Name, uses, c.EVM.Declarations, r.caller, string(r.account), r.ledger[:], r.value("@height"), r.block.Time, truthOf(r.running.ReadOnly)}, values...), nil
 	case what == "knows":
 		r.meter.add(gasCall)
@@ -161,9 +162,9 @@ func (r *run) answerEVM(question, values []any) ([]any, error) {
 	case what == "return" && len(r.running.Returns) == 0:
 		return nil, nil
 	case what == "return":
-		return nil, fail("AG0403", c.Name+"."+r.running.Name+" RETURNS")
+		return nil, fail(fault.ArgumentMismatch, c.Name+"."+r.running.Name+" RETURNS")
 	case what == "fail":
-		return nil, fail("AG0410", text(0))
+		return nil, fail(fault.RequireFailed, text(0))
 	}
 	return nil, evm.Confused
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -131,15 +132,15 @@ func (r *run) callValues(k *Call) ([]any, error) {
 func (r *run) target(k *Call) (activation, error) {
 	inner := activation{place: r.place, caller: r.caller}
 	if len(r.outer)+2 > maxCalls {
-		return inner, fail("AG0405", r.contract.contract.Name+"."+k.Action)
+		return inner, fail(fault.CallsTooDeep, r.contract.contract.Name+"."+k.Action)
 	}
 	if u := k.Use; u != nil {
 		if r.forFees {
-			return inner, fail("AG0402", "the coin calls no other contract for fees")
+			return inner, fail(fault.CallerNotAllowed, "the coin calls no other contract for fees")
 		}
 		for _, f := range r.outer {
 			if f.contract.contract.Name == u.Contract {
-				return inner, fail("AG0404", u.Contract)
+				return inner, fail(fault.ReentrantCall, u.Contract)
 			}
 		}
 		d, err := r.find(u.Contract)
@@ -147,10 +148,10 @@ func (r *run) target(k *Call) (activation, error) {
 			return inner, err
 		}
 		if d == nil {
-			return inner, fail("AG0401", u.Contract)
+			return inner, fail(fault.NotDeployed, u.Contract)
 		}
 		if u.Version != 0 && d.version != int64(u.Version) {
-			return inner, fail("AG0406", fmt.Sprintf("%s@%d", u.Contract, u.Version))
+			return inner, fail(fault.PinnedVersion, fmt.Sprintf("%s@%d", u.Contract, u.Version))
 		}
 		inner.caller = r.contract.contract.Name
 		if inner.place, err = r.enter(d); err != nil {
@@ -161,11 +162,11 @@ func (r *run) target(k *Call) (activation, error) {
 	inner.running = inner.contract.contract.Action(k.Action)
 	switch a := inner.running; {
 	case a == nil:
-		return inner, fail("AG0401", name)
+		return inner, fail(fault.NotDeployed, name)
 	case (r.running.ReadOnly || k.onlyReads) && !a.ReadOnly:
-		return inner, fail("AG0402", "readonly")
+		return inner, fail(fault.CallerNotAllowed, "readonly")
 	case k.Into != "" && len(a.Returns) != 1:
-		return inner, fail("AG0403", name+" RETURNS")
+		return inner, fail(fault.ArgumentMismatch, name+" RETURNS")
 	}
 	return inner, nil
 }
@@ -174,7 +175,7 @@ func (r *run) target(k *Call) (activation, error) {
 func (f *activation) take(k *Call, values []any) error {
 	args, err := k.match(f.running)
 	if wrong, ok := errors.AsType[*argumentError](err); ok {
-		return fail("AG0403", wrong.name)
+		return fail(fault.ArgumentMismatch, wrong.name)
 	}
 	f.vars = map[string]any{}
 	for i, p := range f.running.Params {
@@ -184,7 +185,7 @@ func (f *activation) take(k *Call, values []any) error {
 				values[x] = p.narrowed(values[x])
 			}
 			if !p.takes(values[x]) {
-				return fail("AG0403", p.Name)
+				return fail(fault.ArgumentMismatch, p.Name)
 			}
 			f.vars[p.Name] = values[x]
 		}

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sqlfunc"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // failure says why a transaction failed; its receipt has the code and text. It is the same on every
@@ -53,9 +53,9 @@ func failureOf(err error) error {
 	case errors.Is(err, sqlfunc.ErrTooBig):
 		return tooLong
 	case errors.Is(err, sqlfunc.ErrReal):
-		return fail("AG0417", "")
+		return fail(fault.NumericOverflow, "")
 	case errors.Is(err, sqlfunc.ErrPattern), errors.Is(err, sqlfunc.ErrEscape):
-		return fail("AG0429", "")
+		return fail(fault.StatementFailed, "")
 	}
 	var e *sqlite.Error
 	if !errors.As(err, &e) || e.Err != nil {
@@ -65,33 +65,33 @@ func failureOf(err error) error {
 	case sqlite.CodeConstraint:
 		switch e.Code {
 		case sqlite.CodeConstraintCheck:
-			return fail("AG0411", after(e.Message, ": "))
+			return fail(fault.CheckViolation, after(e.Message, ": "))
 		case sqlite.CodeConstraintUnique, sqlite.CodeConstraintPrimaryKey:
-			return fail("AG0412", after(e.Message, ": "))
+			return fail(fault.UniqueViolation, after(e.Message, ": "))
 		case sqlite.CodeConstraintNotNull:
-			return fail("AG0413", after(e.Message, ": "))
+			return fail(fault.NotNullViolation, after(e.Message, ": "))
 		case sqlite.CodeConstraintForeignKey:
-			return fail("AG0414", "")
+			return fail(fault.ForeignKeyViolation, "")
 		case sqlite.CodeConstraintTrigger:
-			return fail("AG0410", e.Message)
+			return fail(fault.RequireFailed, e.Message)
 		case sqlite.CodeConstraintDatatype:
-			return fail("AG0416", after(e.Message, " column "))
+			return fail(fault.UnstorableValue, after(e.Message, " column "))
 		}
-		return fail("AG0429", "constraint")
+		return fail(fault.StatementFailed, "constraint")
 	case sqlite.CodeMismatch:
-		return fail("AG0416", "")
+		return fail(fault.UnstorableValue, "")
 	case sqlite.CodeTooBig:
 		return tooLong
 	case sqlite.CodeError:
 		switch {
 		case e.Message == "integer overflow":
-			return fail("AG0417", "")
+			return fail(fault.NumericOverflow, "")
 		case strings.Contains(e.Message, "JSON"): // invalid JSON, or an invalid path
-			return fail("AG0424", "")
+			return fail(fault.InvalidJSON, "")
 		}
-		return fail("AG0429", "")
+		return fail(fault.StatementFailed, "")
 	case sqlite.CodeRange, sqlite.CodeAuth:
-		return fail("AG0429", "")
+		return fail(fault.StatementFailed, "")
 	}
 	return fmt.Errorf("the working tree failed: %w", err)
 }

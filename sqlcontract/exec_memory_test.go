@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/sqlfunc"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // What a FOR has read is in memory until its body has run for each row, and

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -42,10 +42,10 @@ const (
 	// maxPayer bounds the name of a payer in a receipt, in bytes.
 	maxPayer = 128
 
-	codeUnderbid = "AG0590" // the price is higher than the signer agreed to
-	codePoor     = "AG0591" // nobody can pay for the gas limit
-	codeNoCoin   = "AG0592" // the coin is missing, or fails
-	codeSpent    = "AG0593" // the transaction spent the coins for its own fee
+	codeUnderbid = fault.PriceTooHigh      // the price is higher than the signer agreed to
+	codePoor     = fault.InsufficientFunds // nobody can pay for the gas limit
+	codeNoCoin   = fault.CoinUnusable      // the coin is missing, or fails
+	codeSpent    = fault.FeeSpent          // the transaction spent the coins for its own fee
 )
 
 // unpaid is the failure of a transaction whose fee the coin has refused. The transaction leaves no trace.
@@ -128,7 +128,7 @@ func (s *Session) onCoin() (*run, error) {
 func (r *run) callCoin(action string, readOnly bool, args ...any) (any, error) {
 	a := r.contract.contract.Action(action)
 	if a == nil || len(a.Params) != len(args) || a.ReadOnly != readOnly {
-		return nil, fail("AG0401", r.contract.contract.Name+"."+action)
+		return nil, fail(fault.NotDeployed, r.contract.contract.Name+"."+action)
 	}
 	r.vars, r.said = make(map[string]any, len(args)), Said{}
 	for i, v := range args {

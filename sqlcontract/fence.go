@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sqlfunc"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // A fence decides which SQL a contract may use. It is the authorizer of the connection that
@@ -107,7 +107,7 @@ func (f *fence) migrate(tables []string) {
 	if tables == nil {
 		return
 	}
-	f.old, f.read, f.filled, f.written = lists.Set(tables), map[string]bool{}, map[string]bool{}, map[string]bool{}
+	f.old, f.read, f.filled, f.written = slicesx.Set(tables), map[string]bool{}, map[string]bool{}, map[string]bool{}
 }
 
 // readsOld tells whether a table belongs to the previous version, and notes the read.

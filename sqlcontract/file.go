@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 

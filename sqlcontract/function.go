@@ -7,18 +7,18 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/function"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/wasm"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/function"
+	"github.com/aergo-git/aergo-git/internal/engine/wasm"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // Error codes about functions.
 const (
-	codeFunction       = "AG0309" // for the author: a module or script cannot be loaded
-	codeFunctionFailed = "AG0425" // text: the function, and why
-	codeNotLoaded      = "AG0426" // of a deploy; text: the function
+	codeFunction       = fault.InvalidFunction   // for the author: a module or script cannot be loaded
+	codeFunctionFailed = fault.FunctionFailed    // text: the function, and why
+	codeNotLoaded      = fault.FunctionNotLoaded // of a deploy; text: the function
 )
 
 // stepsPerCost converts between the steps of a module and the meter's 1/64 units.
@@ -110,14 +110,14 @@ func (db *database) callFunction(f *Function, args []any) (any, error) {
 	null := false
 	for i, v := range args {
 		if null = null || v == nil; v != nil && !fits(v, f.Params[i].Type) {
-			return nil, fail("AG0416", f.Name+"(:"+f.Params[i].Name+")")
+			return nil, fail(fault.UnstorableValue, f.Name+"(:"+f.Params[i].Name+")")
 		}
 	}
 	if null {
 		return nil, nil
 	}
 	if m.over() {
-		return nil, fail("AG0420", "")
+		return nil, fail(fault.OutOfGas, "")
 	}
 	library, err := db.library(f)
 	if err != nil {
@@ -134,16 +134,16 @@ func (db *database) callFunction(f *Function, args []any) (any, error) {
 	var mistake *function.Mistake
 	switch {
 	case m.over():
-		return nil, fail("AG0420", "")
+		return nil, fail(fault.OutOfGas, "")
 	case errors.As(err, &refusal):
-		return nil, fail("AG0410", string(refusal))
+		return nil, fail(fault.RequireFailed, string(refusal))
 	case errors.As(err, &mistake) && mistake.Line > 0:
 		line := 1 + strings.Count(db.contract.Source[:db.contract.placeOf(f, mistake)], "\n")
 		return nil, fail(codeFunctionFailed, fmt.Sprintf("%s, line %d: %v", f.Name, line, err))
 	case err != nil:
 		return nil, fail(codeFunctionFailed, f.Name+": "+err.Error())
 	case v != nil && !fits(v, f.Returns):
-		return nil, fail("AG0416", f.Name+"()")
+		return nil, fail(fault.UnstorableValue, f.Name+"()")
 	}
 	return v, nil
 }
@@ -186,7 +186,7 @@ func (c *Contract) library(f *Function, read func() ([]byte, error), until time.
 	if f.Path != "" {
 		return function.Module(f.Module, read, until)
 	}
-	return function.Scripts(lists.Map(c.scriptFunctions(), func(f *Function) function.Script { return function.Script{Signature: f.signature, Source: f.Script} }), until)
+	return function.Scripts(slicesx.Map(c.scriptFunctions(), func(f *Function) function.Script { return function.Script{Signature: f.signature, Source: f.Script} }), until)
 }
 
 // scriptFunctions returns the functions of LANGUAGE SCRIPT.

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 )
 
 const postSource = `DIALECT 1;
@@ -35,7 +35,7 @@ CREATE ACTION work(:n INTEGER) PUBLIC AS BEGIN UPDATE parcel SET price = price +
 
 // sampleModule returns the module of package function's tests, made longer by a custom section.
 func sampleModule(t *testing.T, padding int) []byte {
-	code, err := os.ReadFile("../internal/function/testdata/sample.wasm")
+	code, err := os.ReadFile("../internal/engine/function/testdata/sample.wasm")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sqlfunc"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -80,7 +80,7 @@ func tierOf(n int) int {
 }
 
 // tooLong is the failure of a value that is too long for the tier.
-var tooLong = fail("AG0421", "")
+var tooLong = fail(fault.TransactionLimit, "")
 
 // meter counts one transaction's gas in 1/64 units.
 //
@@ -287,17 +287,17 @@ var ErrFull = errors.New("the block is full: the transaction waits for the next 
 
 // Error codes about the budget.
 const (
-	tooLargeCode = "AG0422" // the changes of one transaction do not fit any block
+	tooLargeCode = fault.ChangesTooLarge // the changes of one transaction do not fit any block
 	// FullCode excludes a transaction from a merge because it does not fit the merge block, and the
 	// merge cannot be split.
-	FullCode = "AG0423"
+	FullCode = fault.MergeBlockFull
 )
 
 // full is the failure that undoes a transaction before Run gives ErrFull.
 var full = fail(FullCode, "")
 
 // late is the failure of a transaction that took longer than Session.SetPatience allows.
-var late = fail("AG0439", "")
+var late = fail(fault.ExecutionTimeout, "")
 
 // SetBudget makes blocks smaller than BlockGas and BlockBytes allow, to test work that needs several
 // blocks. Other nodes accept these blocks.
@@ -328,7 +328,7 @@ func costOf(tx Transaction, answer objectstore.Leaf, receipt Receipt, rows []Row
 	if receipt.Status == StatusExcluded && receipt.Code == FullCode {
 		return cost{} // must be free, or a full block could not exclude a transaction
 	}
-	c := cost{gas: receipt.Gas, rows: uint64(len(rows)), stopped: receipt.Code == "AG0420" || receipt.Code == tooLargeCode}
+	c := cost{gas: receipt.Gas, rows: uint64(len(rows)), stopped: receipt.Code == fault.OutOfGas || receipt.Code == tooLargeCode}
 	for _, r := range rows {
 		c.changes += uint64(changeSize(r.Key, r.Old, r.New))
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // judge runs actions on plain SQLite, with the contract's schema and nothing of

@@ -6,9 +6,10 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // check checks the constraints of all contracts in use after the transaction's action, in the order
@@ -20,7 +21,7 @@ func (r *run) check() error {
 			return err
 		}
 		if r.meter.over() {
-			return fail("AG0420", "")
+			return fail(fault.OutOfGas, "")
 		}
 	}
 	r.place = first
@@ -30,7 +31,7 @@ func (r *run) check() error {
 // checkPlace checks one contract: deferred foreign keys, then every INVARIANT on the changed rows.
 func (r *run) checkPlace() error {
 	if r.db.conn.DeferredFKs() {
-		return fail("AG0414", "")
+		return fail(fault.ForeignKeyViolation, "")
 	}
 	c := r.contract.contract
 	if len(c.Invariants) == 0 {
@@ -99,7 +100,7 @@ func (r *run) checkPlace() error {
 
 // layoutOf finds the table of a state key, or nil.
 func (db *database) layoutOf(key []byte) *layout {
-	return lists.Find(db.plain, func(l *layout) bool { return bytes.HasPrefix(key, l.prefix) })
+	return slicesx.Find(db.plain, func(l *layout) bool { return bytes.HasPrefix(key, l.prefix) })
 }
 
 // checkRow checks a FOR EACH invariant on one row. NULL passes, as in a CHECK.
@@ -118,7 +119,7 @@ func (r *run) checkRow(v *Invariant, l *layout, key []byte) error {
 	return r.step(st, func(st *statement) error {
 		if st.ColumnType(0) != sqlite.Null && st.ColumnFloat(0) == 0 {
 			r.trace.brokenRow(v, l, key)
-			return fail("AG0415", v.Name)
+			return fail(fault.InvariantViolation, v.Name)
 		}
 		return nil
 	})
@@ -140,7 +141,7 @@ type total struct {
 }
 
 func newSums(v *Invariant, l *layout) *sums {
-	s := &sums{v: v, l: l, column: -1, by: lists.Map(v.By, l.index), totals: map[string]*total{}}
+	s := &sums{v: v, l: l, column: -1, by: slicesx.Map(v.By, l.index), totals: map[string]*total{}}
 	if !v.Count {
 		s.column = l.index(v.Column)
 	}
@@ -163,11 +164,11 @@ func (s *sums) add(cells []any, sign int64) error {
 	by := []byte{}
 	for _, c := range s.by {
 		if cells[c] == nil {
-			return fail("AG0413", s.l.Name+"."+s.l.Columns[c].Name)
+			return fail(fault.NotNullViolation, s.l.Name+"."+s.l.Columns[c].Name)
 		}
 		var err error
 		if by, err = wire.AppendKey(by, cells[c]); err != nil {
-			return fail("AG0421", s.l.Name)
+			return fail(fault.TransactionLimit, s.l.Name)
 		}
 	}
 	t := s.totals[string(by)]
@@ -197,7 +198,7 @@ func totalKey(contract, invariant, by string) ([]byte, error) {
 func (s *Session) readTotal(contract, invariant, by string) (count, sum int64, err error) {
 	key, err := totalKey(contract, invariant, by)
 	if err != nil {
-		return 0, 0, fail("AG0421", invariant)
+		return 0, 0, fail(fault.TransactionLimit, invariant)
 	}
 	value, ok, err := s.get(key)
 	if err != nil || !ok {
@@ -229,11 +230,11 @@ func (r *run) applyTotals(v *Invariant, s *sums) (map[string]bool, error) {
 		}
 		next, ok := wide(sum).add(d.sum).int64()
 		if !ok {
-			return nil, fail("AG0417", v.Name)
+			return nil, fail(fault.NumericOverflow, v.Name)
 		}
 		key, err := totalKey(name, v.Name, by)
 		if err != nil {
-			return nil, fail("AG0421", v.Name)
+			return nil, fail(fault.TransactionLimit, v.Name)
 		}
 		var value []byte
 		if count += d.count; count > 0 {
@@ -271,7 +272,7 @@ func (r *run) compareTotals(v *Invariant, keys map[string]bool) error {
 		}
 		if !v.Compare.holds(have, want) {
 			r.trace.brokenTotal(v, by, have, want)
-			return fail("AG0415", v.Name)
+			return fail(fault.InvariantViolation, v.Name)
 		}
 	}
 	return nil

@@ -10,10 +10,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/foreign"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/lightclient"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -26,13 +27,13 @@ const LinkContract = "aergo_link"
 
 // Codes of transactions that a link refuses.
 const (
-	codeNoLink       = "AG0470" // text: the link, or link.contract.table
-	codeFrozen       = "AG0471" // text: the link, and why
-	codeNotPublished = "AG0472" // text: why
-	codeNoHead       = "AG0473" // text: the number of the block
-	codeNotProven    = "AG0474" // text: the parameter, and why
-	codeOtherVersion = "AG0475" // text: link.contract
-	codeDayLimit     = "AG0476" // text: link.contract.table
+	codeNoLink       = fault.NoLink                // text: the link, or link.contract.table
+	codeFrozen       = fault.LinkFrozen            // text: the link, and why
+	codeNotPublished = fault.LinkBlockNotPublished // text: why
+	codeNoHead       = fault.LinkBlockUnknown      // text: the number of the block
+	codeNotProven    = fault.LinkRowNotProven      // text: the parameter, and why
+	codeOtherVersion = fault.LinkVersionChanged    // text: link.contract
+	codeDayLimit     = fault.LinkDailyLimit        // text: link.contract.table
 )
 
 // A Pin lets the rows of one table of another ledger count.
@@ -57,11 +58,11 @@ func (c *Contract) Pins(version int) (list []Pin, err error) {
 		if !t.AppendOnly {
 			continue
 		}
-		defaults, err := wire.AppendRow(nil, lists.Map(t.Values, func(i int) any { return t.Columns[i].Default }))
+		defaults, err := wire.AppendRow(nil, slicesx.Map(t.Values, func(i int) any { return t.Columns[i].Default }))
 		if err != nil {
 			return nil, err
 		}
-		columns := lists.Map(slices.Concat(t.Key, t.Values), func(i int) string { return t.Columns[i].Name + " " + t.Columns[i].Type })
+		columns := slicesx.Map(slices.Concat(t.Key, t.Values), func(i int) string { return t.Columns[i].Name + " " + t.Columns[i].Type })
 		list = append(list, Pin{Contract: c.Name, Table: t.Name, Version: int64(version), Code: c.Code.String(),
 			Columns: strings.Join(columns, ","), Keys: int64(len(t.Key)), Defaults: hex.EncodeToString(defaults)})
 	}
@@ -148,7 +149,7 @@ func (r *run) guardLink() error {
 	switch r.called {
 	case "add":
 		if !goodName(r.args["name"].(string)) {
-			return fail("AG0403", "name")
+			return fail(fault.ArgumentMismatch, "name")
 		}
 		_, err := r.hashArgument("ledger")
 		if err == nil {
@@ -165,7 +166,7 @@ func (r *run) guardLink() error {
 func (r *run) hashArgument(name string) (objectstore.Hash, error) {
 	h, err := objectstore.ParseHash(r.args[name].(string))
 	if err != nil || h.String() != r.args[name] {
-		return h, fail("AG0403", name)
+		return h, fail(fault.ArgumentMismatch, name)
 	}
 	return h, nil
 }
@@ -186,9 +187,9 @@ func (r *run) guardHead() error {
 	}
 	proof := r.args["proof"].([]byte)
 	if r.meter.add(uint64(len(proof)) * gasByteOfHead); r.meter.over() {
-		return fail("AG0420", "")
+		return fail(fault.OutOfGas, "")
 	}
-	b, err := foreign.Terms{Ledger: ledger, Branch: branch, Signers: strings.Split(l.signers, ","), Quorum: l.quorum, Epoch: l.epoch, Began: l.began}.Check(proof)
+	b, err := lightclient.Terms{Ledger: ledger, Branch: branch, Signers: strings.Split(l.signers, ","), Quorum: l.quorum, Epoch: l.epoch, Began: l.began}.Check(proof)
 	switch {
 	case err != nil:
 		return fail(codeNotPublished, err.Error())
@@ -217,9 +218,9 @@ func (r *run) proveRow(p Param) error {
 	data, _ := r.vars[p.Name].([]byte)
 	unproven := func(why string) error { return fail(codeNotProven, p.Name+": "+why) }
 	if r.meter.add(gasProvenRow + uint64(len(data))*gasByteOfPath); r.meter.over() {
-		return fail("AG0420", "")
+		return fail(fault.OutOfGas, "")
 	}
-	row, err := foreign.DecodeRow(data)
+	row, err := lightclient.DecodeRow(data)
 	if err != nil {
 		return unproven(err.Error())
 	}

@@ -3,8 +3,8 @@ package sqlcontract
 import (
 	"fmt"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -18,7 +18,7 @@ func CheckSQLite() error {
 		return nil
 	}
 	return fault.Mark(fmt.Errorf("this program was built with another SQLite (%.32s) than engine 1 needs (%.32s), so it computes other gas", sqlite.Source, engineSQLite),
-		"AG0940", "Use a release of aergo, or build the program with modernc.org/sqlite v1.61.1: see docs/how-to/embed.md.")
+		fault.WrongSQLite, "Use a release of aergo, or build the program with modernc.org/sqlite v1.61.1: see docs/how-to/embed.md.")
 }
 
 // gasMargin is how many times its recorded gas a transaction may use after TrustGas.
@@ -44,7 +44,7 @@ func (s *Session) meterOf(tx VerifiedTransaction) meter {
 	}
 	gas := min(recorded.Gas, tx.header.GasLimit)
 	m := newMeter(gas * gasMargin)
-	if recorded.Code == "AG0420" {
+	if recorded.Code == fault.OutOfGas {
 		m, gas = newMeter(0), tx.header.GasLimit
 	}
 	m.trusted = gas

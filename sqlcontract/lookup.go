@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -58,7 +58,7 @@ func (e *Engine) ContractAt(state objectstore.Hash, name string) (*Contract, err
 func (s *Session) IDs() []objectstore.Hash {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return lists.Map(s.done, func(r recorded) objectstore.Hash { return r.tx.id })
+	return slicesx.Map(s.done, func(r recorded) objectstore.Hash { return r.tx.id })
 }
 
 // Transaction gives the i-th transaction recorded so far.

@@ -5,9 +5,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // Migration is a MIGRATION FROM block. It converts the rows of version From if the new version has
@@ -24,7 +25,7 @@ type Migration struct {
 
 // Migration finds the block for a version, or nil.
 func (c *Contract) Migration(from int) *Migration {
-	return lists.Find(c.Migrations, func(m *Migration) bool { return m.From == from })
+	return slicesx.Find(c.Migrations, func(m *Migration) bool { return m.From == from })
 }
 
 // action gives a stand-in for code that needs the action of a body.
@@ -103,7 +104,7 @@ func longestLiteral(c *Contract) (longest int) {
 }
 
 func tableNames(c *Contract) []string {
-	return lists.Map(c.Tables, func(t *Table) string { return t.Name })
+	return slicesx.Map(c.Tables, func(t *Table) string { return t.Name })
 }
 
 // attachOld creates empty tables of the old version in an attached database.
@@ -181,7 +182,7 @@ func (d *deploy) removeRows(from *database, l *layout) error {
 	c := &d.s.capture
 	return from.each(l.selectSQL(), func(row *sqlite.Stmt) error {
 		if d.meter.add(gasRowWritten); d.meter.over() {
-			return fail("AG0420", "")
+			return fail(fault.OutOfGas, "")
 		}
 		key, value, ok := c.encode(from, l, func(i int) any { return row.Column(at[i]) })
 		if !ok {

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -20,7 +20,7 @@ const (
 
 // codeAppendOnly is the code of a transaction that would change or delete a row of an APPEND ONLY
 // table (text: the table).
-const codeAppendOnly = "AG0418"
+const codeAppendOnly = fault.AppendOnlyViolation
 
 // OwnerMay tells whether the contract leaves a right to its owner: "DEPLOY", "WRITE", or "GRANT
 // role".
@@ -231,7 +231,7 @@ func (d *deployed) of(owner objectstore.Account) error {
 	if d == nil || d.version == 0 || d.owner == owner {
 		return nil
 	}
-	return fail("AG0728", d.contract.Name)
+	return fail(fault.ContractOwnerChanged, d.contract.Name)
 }
 
 // Complete fills in the parts of a request that depend on the state: the owners of the named
@@ -310,7 +310,7 @@ func (e *Engine) named(r *Request) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		return lists.Map(c.Uses, func(u Use) string { return u.Contract }), nil
+		return slicesx.Map(c.Uses, func(u Use) string { return u.Contract }), nil
 	case r.Kind == KindPatch && r.Contract != systemMerge:
 		rows, err := PatchOf(r.Args)
 		if err != nil {

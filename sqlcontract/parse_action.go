@@ -4,7 +4,7 @@ import (
 	"encoding/hex"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // action parses the rest of a CREATE ACTION. start is the token CREATE.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // block parses statements up to one of the words in ends, which stays the next token. The word ""

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // use reads USE contract[@version] AS alias;
@@ -67,7 +67,7 @@ func (p *parser) call(into string) (*Call, error) {
 	}
 	if p.takeOp(".") {
 		if k.Use = p.contract.use(name); k.Use == nil {
-			aliases := lists.Map(p.contract.Uses, func(u Use) string { return u.Alias })
+			aliases := slicesx.Map(p.contract.Uses, func(u Use) string { return u.Alias })
 			return nil, p.Fail(codeUnknown, at, "write this before the action: USE contract AS "+name+";", "there is no USE … AS %s%s", name, aergosql.DidYouMean(name, aliases))
 		}
 		if name, err = p.ownName("the action"); err != nil {

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/function"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/function"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -42,11 +42,11 @@ func (f *Function) Language() string {
 
 // Function finds a function by name, or returns nil.
 func (c *Contract) Function(name string) *Function {
-	return lists.Find(c.Functions, func(f *Function) bool { return f.Name == name })
+	return slicesx.Find(c.Functions, func(f *Function) bool { return f.Name == name })
 }
 
 func (c *Contract) functionNames() []string {
-	return lists.Map(c.Functions, func(f *Function) string { return f.Name })
+	return slicesx.Map(c.Functions, func(f *Function) string { return f.Name })
 }
 
 // function parses the rest of a CREATE FUNCTION. start is the token CREATE.
@@ -81,7 +81,7 @@ func (p *parser) function(start int) (err error) {
 	if f.Returns, err = p.typeName(); err != nil {
 		return err
 	}
-	f.signature = function.Signature{Name: f.Name, Params: lists.Map(f.Params, func(x Param) string { return x.Type }), Returns: f.Returns}
+	f.signature = function.Signature{Name: f.Name, Params: slicesx.Map(f.Params, func(x Param) string { return x.Type }), Returns: f.Returns}
 	switch {
 	case p.take("LANGUAGE", "WASM", "AS"):
 		err = p.module(f)

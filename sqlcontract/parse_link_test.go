@@ -3,7 +3,7 @@ package sqlcontract
 import (
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 func TestRowsOfOtherLedgersInTheSource(t *testing.T) {

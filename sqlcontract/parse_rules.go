@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // mergeRule reads MERGE RULE ON t [(cols)] BY … | USING ACTION f [RESOLVE ROLE (r)];

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // PlanClass says how a change affects the users of the contract.
@@ -122,13 +122,13 @@ func (p Plan) Forbidden() error {
 		}
 	}
 	if broken != nil {
-		return fault.New("AG0308", "Keep the guarantee, or deploy the new contract under another name.", "the deploy of %s would remove a permanent guarantee of version %d: %s", p.Contract, p.From, strings.Join(broken, "; "))
+		return fault.New(fault.GuaranteeRemoved, "Keep the guarantee, or deploy the new contract under another name.", "the deploy of %s would remove a permanent guarantee of version %d: %s", p.Contract, p.From, strings.Join(broken, "; "))
 	}
 	if list == nil {
 		return nil
 	}
 	next := fmt.Sprintf("add only new tables, and new columns at the end of a table. Or write a MIGRATION FROM %d AS BEGIN … END; that changes the rows: docs/how-to/evolve-a-contract.md", p.From)
-	return fault.New("AG0307", next, "the deploy of %s would change stored rows: %s", p.Contract, strings.Join(list, "; "))
+	return fault.New(fault.MigrationNeeded, next, "the deploy of %s would change stored rows: %s", p.Contract, strings.Join(list, "; "))
 }
 
 // String formats the plan for the command, one line for each entry. For a new contract it only
@@ -326,7 +326,7 @@ func wider(old, new *Action) bool {
 
 func (p *Plan) invariants(old, new *Contract) {
 	find := func(c *Contract, name string) *Invariant {
-		return lists.Find(c.Invariants, func(v *Invariant) bool { return v.Name == name })
+		return slicesx.Find(c.Invariants, func(v *Invariant) bool { return v.Name == name })
 	}
 	for _, v := range new.Invariants {
 		was := find(old, v.Name)
@@ -363,13 +363,13 @@ func (p *Plan) differ(noun string, before, after []string) {
 }
 
 func textsOf[T fmt.Stringer](list []T) []string {
-	return lists.Map(list, func(x T) string { return x.String() })
+	return slicesx.Map(list, func(x T) string { return x.String() })
 }
 
 // Codes of a failed deploy if Block.Invariants is set.
 const (
-	codeKept     = "AG0554" // the deploy drops or changes an INVARIANT in force (text: its name)
-	codeDeclared = "AG0555" // a new contract has tables but no INVARIANT (text: the contract's name)
+	codeKept     = fault.InvariantProtected // the deploy drops or changes an INVARIANT in force (text: its name)
+	codeDeclared = fault.InvariantRequired  // a new contract has tables but no INVARIANT (text: the contract's name)
 )
 
 // KeepInvariants adapts a plan to a branch that keeps its INVARIANTs. It forbids dropping or

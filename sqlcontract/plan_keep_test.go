@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // On a branch that keeps its INVARIANTs a deploy adds some and takes none away,

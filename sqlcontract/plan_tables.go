@@ -3,7 +3,7 @@ package sqlcontract
 import (
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 )
 
 func (p *Plan) tables(old, new *Contract) {
@@ -149,10 +149,10 @@ func onlyColumnsAdded(oldSQL, newSQL string, old, new *Table) bool {
 }
 
 func (t *Table) keyTypes() []string {
-	return lists.Map(t.Key, func(k int) string { return t.Columns[k].Type })
+	return slicesx.Map(t.Key, func(k int) string { return t.Columns[k].Type })
 }
 
 // stored gives the columns that a row's key and value hold.
 func (t *Table) stored() []Column {
-	return lists.Map(t.Values, func(v int) Column { return t.Columns[v] })
+	return slicesx.Map(t.Values, func(v int) Column { return t.Columns[v] })
 }

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/sqlfunc"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -219,7 +219,7 @@ func (o *opening) attach(name string) error {
 		return nil
 	}
 	if len(o.attached) == maxAttached {
-		return fault.New("AG0306", "Split the query.", "a query can read at most %d contracts", maxAttached)
+		return fault.New(fault.ContractTooLarge, "Split the query.", "a query can read at most %d contracts", maxAttached)
 	}
 	ok, err := o.on.attach(o.conn, name)
 	if err != nil {
@@ -293,7 +293,7 @@ type Named struct {
 
 // bindQuery gives each parameter exactly one value.
 func bindQuery(st *sqlite.Stmt, args []any) error {
-	wrong := fault.New("AG0403", "", "the query has %d parameters, but got %d values", st.ParamCount(), len(args))
+	wrong := fault.New(fault.ArgumentMismatch, "", "the query has %d parameters, but got %d values", st.ParamCount(), len(args))
 	if len(args) != st.ParamCount() {
 		return wrong
 	}
@@ -307,7 +307,7 @@ func bindQuery(st *sqlite.Stmt, args []any) error {
 				at = max(at, st.ParamIndex(sigil+named.Name))
 			}
 			if at == 0 {
-				return fault.New("AG0403", "", "the query has no parameter :%s", named.Name)
+				return fault.New(fault.ArgumentMismatch, "", "the query has no parameter :%s", named.Name)
 			}
 		}
 		if bound[at] {
@@ -324,8 +324,8 @@ func bindQuery(st *sqlite.Stmt, args []any) error {
 // Codes of failed queries. They differ from the codes AG03… of contracts, so that a script can tell
 // a failed query from a refused contract.
 const (
-	codeQuery     = "AG0106"
-	codeQueryOnly = "AG0107"
+	codeQuery     = fault.InvalidQuery
+	codeQueryOnly = fault.ReadOnlyQuery
 )
 
 func errNotRead() error {
@@ -411,7 +411,7 @@ func noTable(table string) error {
 	if strings.HasPrefix(table, "dolt_") {
 		next = "The functions log(), txs(), history('CONTRACT.TABLE'), blame() and diff() read the past."
 	}
-	return fault.New("AG0203", next, "there is no table %s", table)
+	return fault.New(fault.NoSuchEntry, next, "there is no table %s", table)
 }
 
 // owner finds the only contract that has a table.
@@ -422,9 +422,9 @@ func owner(on queried, table string) (string, error) {
 	}
 	if contract, name, ok := strings.Cut(table, "."); ok {
 		if slices.Contains(names, contract) {
-			return "", fault.New("AG0203", "To see its tables: aergo contract show "+contract, "contract %s has no table %s", contract, name)
+			return "", fault.New(fault.NoSuchEntry, "To see its tables: aergo contract show "+contract, "contract %s has no table %s", contract, name)
 		}
-		return "", fault.New("AG0203", "To list the contracts: aergo contract list", "there is no contract %s, so there is no table %s", contract, table)
+		return "", fault.New(fault.NoSuchEntry, "To list the contracts: aergo contract list", "there is no contract %s, so there is no table %s", contract, table)
 	}
 	var found []string
 	for _, name := range names {
@@ -445,7 +445,7 @@ func owner(on queried, table string) (string, error) {
 	case 1:
 		return found[0], nil
 	}
-	return "", fault.New("AG0203", fmt.Sprintf("Write %s.%s, for instance.", found[0], table), "table %s is in several contracts: %s", table, strings.Join(found, ", "))
+	return "", fault.New(fault.NoSuchEntry, fmt.Sprintf("Write %s.%s, for instance.", found[0], table), "table %s is in several contracts: %s", table, strings.Join(found, ", "))
 }
 
 func namesOf(state *prolly.Map) ([]string, error) {
@@ -548,7 +548,7 @@ func (t *Tree) CallReadOnly(c ReadCall) (Receipt, error) {
 		return Receipt{}, errNoContract(c.Contract)
 	}
 	if a := d.contract.Action(c.Action); a != nil && !a.ReadOnly {
-		return Receipt{}, fault.New("AG0402", "Call it by a transaction.", "%s.%s is not READONLY", c.Contract, c.Action)
+		return Receipt{}, fault.New(fault.CallerNotAllowed, "Call it by a transaction.", "%s.%s is not READONLY", c.Contract, c.Action)
 	}
 	q := Request{Contract: c.Contract, Action: c.Action, Args: c.Args}
 	if err := t.engine.convert(t.state.Get, &q); err != nil {

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -83,7 +83,7 @@ func (o *opening) tablesAsOf(e *Engine, past Past) error {
 		if n < 0 {
 			n = len(opened)
 			if n == maxAsOf {
-				return fail(first, fault.New("AG0306", "Split the query.", "a query can read at most %d tables AS OF other revisions", maxAsOf))
+				return fail(first, fault.New(fault.ContractTooLarge, "Split the query.", "a query can read at most %d tables AS OF other revisions", maxAsOf))
 			}
 			if o.conn == nil {
 				if err := o.openNew(); err != nil {

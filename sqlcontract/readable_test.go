@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 const readableTable = "DIALECT 1;\nCREATE TABLE t (k INTEGER PRIMARY KEY, n INTEGER, s TEXT DEFAULT 'x');\nCREATE INDEX tn ON t(n);\n" +

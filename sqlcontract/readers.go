@@ -4,8 +4,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // maxReaders is how many connections a contract's file keeps for queries.

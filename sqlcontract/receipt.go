@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sqlfunc"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -181,53 +181,53 @@ func checkCells(cells []any) error {
 
 // reasons explains the codes of receipts. %s stands for Text.
 var reasons = map[string]string{
-	"AG0401":       "there is no such contract or action: %s",
-	"AG0402":       "this account cannot call the action: %s",
-	"AG0403":       "the arguments do not fit: %s",
-	"AG0404":       "contract %s was called again while it was running",
-	"AG0405":       "actions call each other more than 16 levels deep: %s",
-	"AG0406":       "this version of a contract is not in force: %s",
-	"AG0410":       "%s",
-	"AG0411":       "CHECK would break: %s",
-	"AG0412":       "this key is taken: %s",
-	"AG0413":       "a value is missing: %s",
-	"AG0414":       "a referenced row is missing, or still referenced: %s",
-	"AG0415":       "INVARIANT %s would break",
-	"AG0416":       "a value has the wrong type: %s",
-	"AG0417":       "an integer is larger than 64 bits, or the result is a REAL: %s",
-	codeAppendOnly: "the table %s is APPEND ONLY, so its rows can never be changed or deleted",
-	"AG0420":       "out of gas",
-	"AG0421":       "a limit is exceeded: %s", // see exceeded
-	"AG0422":       "it changes more rows than the 64 MiB of one block can hold: only %s of them fit",
-	"AG0423":       "the merge block was full",
-	"AG0424":       "a text is not valid JSON, or a JSON path is not valid",
-	"AG0425":       "a function failed: %s",
-	"AG0426":       "the code of a function cannot be loaded: %s",
-	"AG0429":       "SQLite refused a statement",
-	"AG0430":       "a precondition is false",
-	"AG0431":       "it has expired",
-	"AG0432":       "it ran on this branch already",
-	"AG0433":       "it was signed for another branch",
-	"AG0434":       "another transaction with the same idempotency key ran before",
-	"AG0435":       "its arguments were erased",
-	"AG0436":       "it is a patch, but the rows here have other values than it expects: %s",
-	"AG0437":       "it would have another effect here than on its own branch (--strict)",
-	"AG0438":       "it was made on a scratch branch",
-	"AG0440":       "the contract does not compile: %s",
-	"AG0441":       "the new version would delete or change stored rows, or remove a permanent guarantee: %s",
-	"AG0443":       "a CALL or USE does not fit the contracts in force: %s",
-	"AG0506":       "the keys of its signer were changed later, so it must be signed again",
-	"AG0509":       "the key of its signer was revoked",
-	"AG0554":       "the branch protects its INVARIANTs, and this one would be removed or changed: %s",
-	"AG0555":       "the branch requires an INVARIANT, but this contract has none: %s",
-	codeStale:      "its statements return other rows, or change another number of rows, than between its BEGIN and COMMIT",
-	codeUnderbid:   "the price on this branch is higher than its signer agreed to",
-	codePoor:       "neither its signer nor a sponsor has the coins for its gas limit",
-	codeNoCoin:     "the coin of this branch cannot take fees",
-	codeSpent:      "it would leave too few coins for its own fee",
-	"AG0728":       "on this branch the contract %s belongs to another owner",
-	"AG0729":       "it was made for an older version than the one in force, %s",
-	"AG0442":       "the stored rows break the new contract: %s",
+	fault.NotDeployed:            "there is no such contract or action: %s",
+	fault.CallerNotAllowed:       "this account cannot call the action: %s",
+	fault.ArgumentMismatch:       "the arguments do not fit: %s",
+	fault.ReentrantCall:          "contract %s was called again while it was running",
+	fault.CallsTooDeep:           "actions call each other more than 16 levels deep: %s",
+	fault.PinnedVersion:          "this version of a contract is not in force: %s",
+	fault.RequireFailed:          "%s",
+	fault.CheckViolation:         "CHECK would break: %s",
+	fault.UniqueViolation:        "this key is taken: %s",
+	fault.NotNullViolation:       "a value is missing: %s",
+	fault.ForeignKeyViolation:    "a referenced row is missing, or still referenced: %s",
+	fault.InvariantViolation:     "INVARIANT %s would break",
+	fault.UnstorableValue:        "a value has the wrong type: %s",
+	fault.NumericOverflow:        "an integer is larger than 64 bits, or the result is a REAL: %s",
+	codeAppendOnly:               "the table %s is APPEND ONLY, so its rows can never be changed or deleted",
+	fault.OutOfGas:               "out of gas",
+	fault.TransactionLimit:       "a limit is exceeded: %s", // see exceeded
+	fault.ChangesTooLarge:        "it changes more rows than the 64 MiB of one block can hold: only %s of them fit",
+	fault.MergeBlockFull:         "the merge block was full",
+	fault.InvalidJSON:            "a text is not valid JSON, or a JSON path is not valid",
+	fault.FunctionFailed:         "a function failed: %s",
+	fault.FunctionNotLoaded:      "the code of a function cannot be loaded: %s",
+	fault.StatementFailed:        "SQLite refused a statement",
+	fault.PreconditionFailed:     "a precondition is false",
+	fault.Expired:                "it has expired",
+	fault.AlreadyIncluded:        "it ran on this branch already",
+	fault.WrongBranch:            "it was signed for another branch",
+	fault.IdempotencyKeyReused:   "another transaction with the same idempotency key ran before",
+	fault.ArgumentsErased:        "its arguments were erased",
+	fault.PatchNotApplicable:     "it is a patch, but the rows here have other values than it expects: %s",
+	fault.StrictMergeExcluded:    "it would have another effect here than on its own branch (--strict)",
+	fault.ScratchOnly:            "it was made on a scratch branch",
+	fault.DeployDoesNotCompile:   "the contract does not compile: %s",
+	fault.DeployLosesRows:        "the new version would delete or change stored rows, or remove a permanent guarantee: %s",
+	fault.DeployCallMismatch:     "a CALL or USE does not fit the contracts in force: %s",
+	fault.KeyRotated:             "the keys of its signer were changed later, so it must be signed again",
+	fault.KeyRevoked:             "the key of its signer was revoked",
+	fault.InvariantProtected:     "the branch protects its INVARIANTs, and this one would be removed or changed: %s",
+	fault.InvariantRequired:      "the branch requires an INVARIANT, but this contract has none: %s",
+	codeStale:                    "its statements return other rows, or change another number of rows, than between its BEGIN and COMMIT",
+	codeUnderbid:                 "the price on this branch is higher than its signer agreed to",
+	codePoor:                     "neither its signer nor a sponsor has the coins for its gas limit",
+	codeNoCoin:                   "the coin of this branch cannot take fees",
+	codeSpent:                    "it would leave too few coins for its own fee",
+	fault.ContractOwnerChanged:   "on this branch the contract %s belongs to another owner",
+	fault.DeployOutdated:         "it was made for an older version than the one in force, %s",
+	fault.DeployBreaksConstraint: "the stored rows break the new contract: %s",
 
 	codeNoLink:       "no link lets this count: %s",
 	codeFrozen:       "the link is frozen: %s",
@@ -241,7 +241,7 @@ var reasons = map[string]string{
 // ExplainCall is Explain for a call of this contract. If ad-hoc statements did not compile, the receipt has only the code of
 // the compiler's error, so ExplainCall compiles them again to name the cause.
 func (c *Contract) ExplainCall(r Receipt, action string) string {
-	if r.Code == "AG0440" && IsTyped(action) {
+	if r.Code == fault.DeployDoesNotCompile && IsTyped(action) {
 		_, err := compileTyped(c, action, maxWork)
 		if place, ok := errors.AsType[*aergosql.Place](err); ok && fault.Is(err, r.Text) {
 			return "its statements do not fit contract " + c.Name + ": " + place.What
@@ -261,13 +261,13 @@ func Explain(r Receipt) string {
 		return "its signer has no right to write on this branch"
 	case !ok:
 		return "refused with " + r.Code
-	case r.Code == "AG0402" && r.Text == "typed":
+	case r.Code == fault.CallerNotAllowed && r.Text == "typed":
 		return "this account cannot write these rows with SQL"
-	case r.Code == "AG0420" && r.Gas > 0:
+	case r.Code == fault.OutOfGas && r.Gas > 0:
 		return fmt.Sprintf("%s: the limit is %d", form, r.Gas)
-	case r.Code == "AG0421" && !r.Erased():
+	case r.Code == fault.TransactionLimit && !r.Erased():
 		return fmt.Sprintf(form, exceeded(r.Text))
-	case r.Code == "AG0410" && r.Text == "":
+	case r.Code == fault.RequireFailed && r.Text == "":
 		return "a REQUIRE of the contract is false"
 	case !strings.Contains(form, "%s"):
 		return form

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -77,7 +77,7 @@ func (r *References) Of(versions []ContractVersion, h Header, args map[string]an
 		}
 		for _, l := range links {
 			if len(row.Old) == 0 || slices.ContainsFunc(l.columns, func(i int) bool { return !SameCell(before[i], after[i]) }) {
-				add(contract, l.parent, lists.Map(l.columns, func(i int) any { return after[i] })...)
+				add(contract, l.parent, slicesx.Map(l.columns, func(i int) any { return after[i] })...)
 			}
 		}
 	}
@@ -113,7 +113,7 @@ func (r *References) linksOf(c *Contract, t *Table) []tableLink {
 	}
 	declared := map[string]bool{}
 	for _, k := range t.foreign {
-		maps.Copy(declared, lists.Set(k.from))
+		maps.Copy(declared, slicesx.Set(k.from))
 		key, to := c.Table(k.parent).KeyNames(), k.to
 		if len(to) == 0 {
 			to = key
@@ -265,7 +265,7 @@ func (w words) comparedWith(i int) (params []string) {
 
 func innermostWith(scopes [][]*Table, column string) *Table {
 	for _, tables := range slices.Backward(scopes) {
-		if t := lists.Find(tables, func(t *Table) bool { return t.columnAt(column) >= 0 }); t != nil {
+		if t := slicesx.Find(tables, func(t *Table) bool { return t.columnAt(column) >= 0 }); t != nil {
 			return t
 		}
 	}

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -193,7 +193,7 @@ func (s *reshaping) find() error {
 	case len(names) == 1:
 		s.contract = names[0]
 	case len(names) > 1:
-		return fault.New("AG0203", fmt.Sprintf("Write %s.%s, for instance.", names[0], s.object), "it is not clear which contract is meant: %s", strings.Join(names, ", "))
+		return fault.New(fault.NoSuchEntry, fmt.Sprintf("Write %s.%s, for instance.", names[0], s.object), "it is not clear which contract is meant: %s", strings.Join(names, ", "))
 	case s.verb == "CREATE" && s.kind == "table":
 		s.contract = firstContract
 	case !s.maybe || s.verb == "CREATE":
@@ -205,7 +205,7 @@ func (s *reshaping) find() error {
 // missing returns the error for an object that the statement needs.
 func (s *reshaping) missing(name string) error {
 	if s.verb == "DROP" && s.kind != "table" {
-		return fault.New("AG0203", "To see what a contract has: aergo contract show NAME", "there is no %s %s", s.kind, name)
+		return fault.New(fault.NoSuchEntry, "To see what a contract has: aergo contract show NAME", "there is no %s %s", s.kind, name)
 	}
 	return noTable(name)
 }

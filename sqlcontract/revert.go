@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -69,7 +69,7 @@ func (p revert) permit(account objectstore.Account, rows []PatchRow) error {
 		if err != nil {
 			return err
 		}
-		columns := lists.Map(r.Cells, func(c PatchCell) string { return c.Column })
+		columns := slicesx.Map(r.Cells, func(c PatchCell) string { return c.Column })
 		if r.Op != RowUpdate {
 			columns = append(columns, "")
 			d, err := p.find(contract)
@@ -94,13 +94,13 @@ func (p revert) permit(account objectstore.Account, rows []PatchRow) error {
 			}
 			if !ok {
 				if d, err := p.find(contract); err == nil && d != nil && !d.contract.OwnerMay(mayWrite) {
-					return fault.New("AG0501", "Correct the rows with a call.", "%s says OWNER MAY NOT (WRITE), so only accounts with a role from RESOLVE ROLE can revert its rows", contract)
+					return fault.New(fault.PermissionDenied, "Correct the rows with a call.", "%s says OWNER MAY NOT (WRITE), so only accounts with a role from RESOLVE ROLE can revert its rows", contract)
 				}
 				what := contract + "." + table
 				if column != "" {
 					what += "." + column
 				}
-				return fault.New("AG0501", "Ask the contract's owner to revert it, or an account with a role of the column's RESOLVE ROLE.",
+				return fault.New(fault.PermissionDenied, "Ask the contract's owner to revert it, or an account with a role of the column's RESOLVE ROLE.",
 					"%s may not set %s to another value", account, what)
 			}
 		}
@@ -122,7 +122,7 @@ func (p revert) changes(rows []PatchRow) ([]RowChange, error) {
 			return nil, err
 		}
 		if d == nil || d.contract.Table(table) == nil || IsFeeTable(table) {
-			return nil, fail("AG0401", contract+"."+table)
+			return nil, fail(fault.NotDeployed, contract+"."+table)
 		}
 		l := newLayout(contract, d.contract.Table(table))
 		old, _, err := p.get(r.Key)
@@ -140,12 +140,12 @@ func (p revert) changes(rows []PatchRow) ([]RowChange, error) {
 
 // patched gives the new value of a row, or nil if the patch deletes it.
 func (l *layout) patched(r PatchRow, old []byte) ([]byte, error) {
-	stale := fail("AG0436", l.contract+"."+l.Name)
+	stale := fail(fault.PatchNotApplicable, l.contract+"."+l.Name)
 	if (r.Op == RowInsert) != (old == nil) {
 		return nil, stale
 	}
 	if !l.hasKey(r.Key) {
-		return nil, fail("AG0416", l.Name)
+		return nil, fail(fault.UnstorableValue, l.Name)
 	}
 	k, err := wire.DecodeKey(r.Key[len(l.prefix):])
 	if err != nil {
@@ -153,7 +153,7 @@ func (l *layout) patched(r PatchRow, old []byte) ([]byte, error) {
 	}
 	for i, c := range l.Key {
 		if !fits(k[i], l.Columns[c].Type) {
-			return nil, fail("AG0416", l.Name+"."+l.Columns[c].Name)
+			return nil, fail(fault.UnstorableValue, l.Name+"."+l.Columns[c].Name)
 		}
 	}
 	row := make([]any, len(l.Columns)) // by column; key columns stay nil
@@ -170,11 +170,11 @@ func (l *layout) patched(r PatchRow, old []byte) ([]byte, error) {
 		i := l.index(cell.Column)
 		switch {
 		case !slices.Contains(l.Values, i):
-			return nil, fail("AG0401", l.contract+"."+l.Name+"."+cell.Column)
+			return nil, fail(fault.NotDeployed, l.contract+"."+l.Name+"."+cell.Column)
 		case r.Op != RowInsert && !SameCell(row[i], cell.Old):
 			return nil, stale
 		case r.Op != RowDelete && cell.New != nil && !fits(cell.New, l.Columns[i].Type):
-			return nil, fail("AG0416", l.Name+"."+cell.Column)
+			return nil, fail(fault.UnstorableValue, l.Name+"."+cell.Column)
 		}
 		named[i] = true
 		row[i] = cell.New
@@ -187,10 +187,10 @@ func (l *layout) patched(r PatchRow, old []byte) ([]byte, error) {
 		}
 		return nil, nil
 	}
-	cells := lists.Map(l.Values, func(c int) any { return row[c] })
+	cells := slicesx.Map(l.Values, func(c int) any { return row[c] })
 	value, err := l.AppendRow(nil, cells)
 	if err == nil && len(value) > maxRowValue {
-		err = fail("AG0421", l.Name)
+		err = fail(fault.TransactionLimit, l.Name)
 	}
 	return value, err
 }
@@ -239,7 +239,7 @@ func (s *Session) revert(r *run, tx VerifiedTransaction) error {
 		p.touched = append(p.touched, row.Key) // in ascending order
 	}
 	if r.meter.over() {
-		return fail("AG0420", "")
+		return fail(fault.OutOfGas, "")
 	}
 	for len(rows) > 0 {
 		name, _, _, err := RowKey(rows[0].Key)
@@ -298,7 +298,7 @@ func (p *patch) revert(r *run, rows []RowChange) error {
 // orphans finds rows of a table whose parent row the revert deletes or changes. It reads the whole
 // table and charges gas for that.
 func (p *patch) orphans(r *run, l *layout, gone map[*layout]bool) error {
-	names := lists.Map(l.Key, func(i int) string { return "child." + aergosql.Name(l.Columns[i].Name) })
+	names := slicesx.Map(l.Key, func(i int) string { return "child." + aergosql.Name(l.Columns[i].Name) })
 	key := strings.Join(names, ", ")
 	for _, k := range r.db.parentKeys(l) {
 		if !gone[k.parent] {
@@ -307,7 +307,7 @@ func (p *patch) orphans(r *run, l *layout, gone map[*layout]bool) error {
 		sql := "SELECT " + k.missing + ", " + key + " FROM " + aergosql.Name(l.Name) + " AS child WHERE " + k.set + " ORDER BY " + key
 		err := r.db.each(sql, func(row *sqlite.Stmt) (err error) {
 			if r.meter.add(gasRowRead); r.meter.over() {
-				return fail("AG0420", "")
+				return fail(fault.OutOfGas, "")
 			}
 			if row.ColumnInt64(0) == 0 {
 				return nil
@@ -319,7 +319,7 @@ func (p *patch) orphans(r *run, l *layout, gone map[*layout]bool) error {
 				}
 			}
 			if _, known := slices.BinarySearchFunc(p.touched, child, bytes.Compare); !known { // otherwise references has found it
-				p.violated("AG0414", l.Name, l, child)
+				p.violated(fault.ForeignKeyViolation, l.Name, l, child)
 			}
 			return nil
 		})
@@ -408,7 +408,7 @@ func RevertArguments(rows []PatchRow, of []objectstore.Hash) (map[string]any, er
 		return nil, err
 	}
 	if size := len(data) + len(of)*objectstore.HashSize; size > MaxPatch {
-		return nil, fault.New("AG0723", "Correct the rows with a new call. If nobody else has the block, remove it: aergo undo",
+		return nil, fault.New(fault.RevertTooLarge, "Correct the rows with a new call. If nobody else has the block, remove it: aergo undo",
 			"the revert would need %[2]d bytes for %[1]d rows, but a transaction can have only %[3]d bytes", len(rows), size, MaxPatch)
 	}
 	return map[string]any{PatchRowsArgument: data}, nil

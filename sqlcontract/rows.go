@@ -3,7 +3,7 @@ package sqlcontract
 import (
 	"context"
 
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // Rows is the result of a query, read row by row. It has its own connection and always shows the

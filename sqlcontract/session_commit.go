@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"errors"
 
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 )
 
 // Commit makes the sealed state the tree's state. Call it after the store has written the block;

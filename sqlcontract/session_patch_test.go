@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
 // Rows that each side may have, and whose merge no CHECK can look at, are a

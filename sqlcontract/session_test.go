@@ -16,9 +16,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // sltFiles are the files of the corpus: of the tree SLT_DIR, else the sample

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // TableFunction is a function that a query can read like a table:
@@ -99,7 +99,7 @@ type functionTable struct {
 }
 
 func (f *functionTable) Connect(string, []string) (string, sqlite.Table, error) {
-	columns := lists.Map(f.Columns, func(c Param) string { return aergosql.Name(c.Name) + " " + c.Type })
+	columns := slicesx.Map(f.Columns, func(c Param) string { return aergosql.Name(c.Name) + " " + c.Type })
 	for _, p := range f.Params {
 		columns = append(columns, aergosql.Name(p.Name)+" HIDDEN")
 	}

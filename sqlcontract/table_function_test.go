@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // TestTableFunctions: a query reads what its functions give, no more than it

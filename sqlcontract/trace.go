@@ -7,7 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -261,7 +262,7 @@ func (r *Report) Observe(s Step) {
 		if s.Again {
 			return // the lines already have the statements of this run, and the next run adds them again
 		}
-		if r.Refusal != nil && r.Refusal.Code == "AG0420" {
+		if r.Refusal != nil && r.Refusal.Code == fault.OutOfGas {
 			r.Refusal.outOfGas(r)
 		}
 		r.sort()

@@ -6,8 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -59,7 +60,7 @@ func (r Refusal) String() string {
 		lines = append(lines, r.Rule)
 	}
 	if len(r.Values) > 0 {
-		parts := lists.Map(r.Values, func(v NamedValue) string { return v.Name + " = " + show(v.Value) })
+		parts := slicesx.Map(r.Values, func(v NamedValue) string { return v.Name + " = " + show(v.Value) })
 		lines = append(lines, "with "+strings.Join(parts, ", "))
 	}
 	for _, l := range r.Looked {
@@ -132,12 +133,12 @@ func (s Step) Refusal() Refusal {
 		f.outside(l)
 	case s.Statement.Call != nil:
 		f.called(l, s.Statement.Call)
-	case s.Statement.Require != nil && s.Code == "AG0410":
+	case s.Statement.Require != nil && s.Code == fault.RequireFailed:
 		q := s.Statement.Require.Cond
 		f.place(c, q.Offset)
 		looked, values := l.subqueries(q.SQL)
 		f.Looked, f.Values = looked, append(l.values(q), values...)
-	case s.Statement.query() != nil && s.Code != "AG0420":
+	case s.Statement.query() != nil && s.Code != fault.OutOfGas:
 		q := s.Statement.query()
 		f.Values = l.values(q)
 		f.constraint(l, q)
@@ -182,7 +183,7 @@ func (f *Refusal) place(c *Contract, off int) {
 func (f *Refusal) constraint(l looker, q *Query) {
 	w, written := parseWrite(l.contract, q.SQL)
 	switch f.Code {
-	case "AG0411":
+	case fault.CheckViolation:
 		t, check, off := findCheck(l.contract, f.Text)
 		if t == nil {
 			return
@@ -192,7 +193,7 @@ func (f *Refusal) constraint(l looker, q *Query) {
 		if written && w.table == t {
 			f.Looked = l.found(t.Name+" would have", w.breaks(check))
 		}
-	case "AG0412":
+	case fault.UniqueViolation:
 		table, columns := keyNames(f.Text)
 		if table == "" {
 			return
@@ -201,14 +202,14 @@ func (f *Refusal) constraint(l looker, q *Query) {
 		if written && w.table.Name == table {
 			f.Looked = l.found(table+" has", w.taken(columns))
 		}
-	case "AG0413":
+	case fault.NotNullViolation:
 		f.Rule = f.Text + " is NOT NULL"
 		if name, column, _ := strings.Cut(f.Text, "."); written && w.table.Name == name && len(w.table.Key) == 1 {
 			if key := w.table.Columns[w.table.Key[0]]; key.Name == column && key.Type == "INTEGER" {
 				f.Notes = append(f.Notes, "a key does not count by itself, because two branches would count alike: give a number, or use a TEXT key and @txid")
 			}
 		}
-	case "AG0414":
+	case fault.ForeignKeyViolation:
 		if written {
 			f.foreignKeys(l, w)
 		}
@@ -240,7 +241,7 @@ func keyNames(text string) (table string, columns []string) {
 func (f *Refusal) outside(l looker) {
 	r := l.run
 	switch f.Code {
-	case "AG0402":
+	case fault.CallerNotAllowed:
 		f.Owner = r.contract.owner
 		if IsTyped(r.called) {
 			f.typist(l.contract)
@@ -249,17 +250,17 @@ func (f *Refusal) outside(l looker) {
 			f.Line = a.Line
 			f.permission(l.contract, a)
 		}
-	case "AG0403":
+	case fault.ArgumentMismatch:
 		if a := l.contract.Action(r.called); a != nil {
 			f.Action = a.Name
 			f.Rule = a.signature()
 			f.argument(r, a)
 		}
-	case "AG0414":
+	case fault.ForeignKeyViolation:
 		f.dangling(l)
-	case "AG0415":
+	case fault.InvariantViolation:
 		f.invariant(l)
-	case "AG0442":
+	case fault.DeployBreaksConstraint:
 		f.stored(l)
 	}
 }
@@ -282,21 +283,21 @@ func (f *Refusal) called(l looker, k *Call) {
 		return
 	}
 	switch f.Code {
-	case "AG0402":
+	case fault.CallerNotAllowed:
 		f.Contract, f.Action, f.Owner = d.contract.Name, a.Name, d.owner
 		f.permission(d.contract, a)
 		if k.Use != nil {
 			f.Caller = l.contract.Name
 			f.Notes = append(f.Notes, "the contract "+f.Caller+" called the action, so the rights of this contract count, not those of the signer")
 		}
-	case "AG0403":
+	case fault.ArgumentMismatch:
 		f.Rule = d.contract.Name + "." + a.signature()
 	}
 }
 
 // grantable returns the first of the roles that the owner may grant, or "".
 func (c *Contract) grantable(roles []string) string {
-	return lists.Find(roles, func(role string) bool { return c.OwnerMay(mayGrant + role) })
+	return slicesx.Find(roles, func(role string) bool { return c.OwnerMay(mayGrant + role) })
 }
 
 // typist says who may write with typed statements.

@@ -3,8 +3,8 @@ package sqlcontract
 import (
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // write is a simple INSERT … VALUES, UPDATE or DELETE, for which a SELECT can compute the resulting
@@ -155,7 +155,7 @@ func (w *write) insert(t *tokens) bool {
 		if !t.take("(") {
 			return false
 		}
-		values := lists.Map(w.table.Columns, func(col Column) string { return sqlLiteral(col.Default) })
+		values := slicesx.Map(w.table.Columns, func(col Column) string { return sqlLiteral(col.Default) })
 		for k, i := range into {
 			if k > 0 && !t.take(",") {
 				return false
@@ -176,7 +176,7 @@ func (w *write) insert(t *tokens) bool {
 
 // set reads "column = expr, …".
 func (w *write) set(t *tokens) bool {
-	values := lists.Map(w.table.Columns, func(col Column) string { return aergosql.Name(col.Name) })
+	values := slicesx.Map(w.table.Columns, func(col Column) string { return aergosql.Name(col.Name) })
 	for {
 		i := w.table.index(t.name())
 		if i < 0 || !t.take("=") {

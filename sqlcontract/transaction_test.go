@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -98,7 +98,7 @@ func TestForgedTransactions(t *testing.T) {
 		"by another key":         {change(func(h *Header) {}), "AG0601"},
 		"other action":           {change(func(h *Header) { h.Action = "steal" }), "AG0601"},
 		"other ledger":           {change(func(h *Header) { mallory(h); h.Ledger = hashOf("x") }), "AG0602"},
-		"version":                {change(func(h *Header) { mallory(h); h.Version = 2 }), fault.Newer},
+		"version":                {change(func(h *Header) { mallory(h); h.Version = 2 }), fault.NewerFormat},
 		"kind":                   {change(func(h *Header) { mallory(h); h.Kind = 9 }), "AG0602"},
 		"branch":                 {change(func(h *Header) { mallory(h); h.Branch = []byte("some") }), "AG0602"},
 		"a call without action":  {change(func(h *Header) { mallory(h); h.Action = "" }), "AG0602"},
@@ -121,7 +121,7 @@ func TestForgedTransactions(t *testing.T) {
 			mallory(h)
 			h.Kind, h.Action, h.Reverts = KindPatch, "", make([]byte, MaxPatch+maxTransaction)
 		}), "AG0602"},
-		"extension":               {change(func(h *Header) { mallory(h); h.Extensions = wire.Extensions{2: {1}} }), fault.Newer},
+		"extension":               {change(func(h *Header) { mallory(h); h.Extensions = wire.Extensions{2: {1}} }), fault.NewerFormat},
 		"unknown precondition":    {change(func(h *Header) { mallory(h); h.Preconditions = []Precondition{{Kind: 9}} }), "AG0602"},
 		"the answer of an action": {change(func(h *Header) { mallory(h); h.Preconditions = []Precondition{{Kind: 4, Hash: h.Salt[:]}} }), "AG0602"},
 		"malformed precondition":  {change(func(h *Header) { mallory(h); h.Preconditions = []Precondition{{Kind: RowIs, Key: []byte{1}}} }), "AG0602"},

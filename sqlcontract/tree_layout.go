@@ -8,10 +8,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // layout converts the rows of one table to entries of the state map and back.
@@ -80,7 +80,7 @@ func (l *layout) insertInto(schema string) string {
 
 // selectSQL gives a SELECT of the stored columns of all rows.
 func (l *layout) selectSQL() string {
-	names := lists.Map(l.stored(), func(c int) string { return aergosql.Name(l.Columns[c].Name) })
+	names := slicesx.Map(l.stored(), func(c int) string { return aergosql.Name(l.Columns[c].Name) })
 	return "SELECT " + strings.Join(names, ",") + " FROM " + aergosql.Name(l.Name)
 }
 

@@ -1,8 +1,8 @@
 package sqlcontract
 
 import (
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // begin opens the block's SQLite transaction.

@@ -6,8 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -20,7 +21,7 @@ import (
 func IsTyped(action string) bool { return strings.HasSuffix(action, ";") }
 
 // codeStale is the code of typed statements that return other rows than their signer saw.
-const codeStale = "AG0444"
+const codeStale = fault.SerializationFailure
 
 // stale refuses such statements: no block has them. A merge excludes them instead.
 var stale = fail(codeStale, "")
@@ -160,14 +161,14 @@ func (c *Contract) typist(text string) *Action {
 func (r *run) typed(text string) error {
 	d := *r.contract
 	if d.version == 0 || !d.contract.OwnerMay(mayWrite) || r.s == nil {
-		return fail("AG0402", "typed")
+		return fail(fault.CallerNotAllowed, "typed")
 	}
 	if err := r.permit(d.contract.typist(text)); err != nil {
 		return err
 	}
 	r.meter.add(uint64(len(text)) * gasSource)
 	if r.meter.add(uint64(len(d.contract.Schema)) * gasObject); r.meter.over() {
-		return fail("AG0420", "")
+		return fail(fault.OutOfGas, "")
 	}
 	with, err := r.s.tree.engine.typed(d.contract, text, (r.meter.limit-r.meter.used)/gasUnit)
 	if err := r.compiled(with, err); err != nil {
@@ -204,7 +205,7 @@ func (r *run) answer(q *Query) error {
 			return r.grow(row)
 		}
 		if r.looped += loopBytes(row); r.looped > maxLoopRows {
-			return fail("AG0421", "answer")
+			return fail(fault.TransactionLimit, "answer")
 		}
 		return hash(row...)
 	})

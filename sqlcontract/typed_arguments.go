@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
 // parameter returns the parameter of the signed text for token i: ?, ?2, $2, :name, @name or $name. A value that every action
@@ -25,7 +25,7 @@ func (w *typedText) parameter(i int) (string, error) {
 			return typed, nil
 		}
 		if w.hasParameter(":"+typed[1:]) || w.hasParameter("$"+typed[1:]) {
-			return "", w.Fail("AG0403", w.Offset(i), "give the argument another name", "%s may mean the argument %s or the value of the system", typed, typed[1:])
+			return "", w.Fail(fault.ArgumentMismatch, w.Offset(i), "give the argument another name", "%s may mean the argument %s or the value of the system", typed, typed[1:])
 		}
 	}
 	position, err := strconv.Atoi(typed[1:])
@@ -39,7 +39,7 @@ func (w *typedText) parameter(i int) (string, error) {
 		}
 	}
 	if k < 0 {
-		return "", w.Fail("AG0403", w.Offset(i), "", "the parameter %s has no value", typed)
+		return "", w.Fail(fault.ArgumentMismatch, w.Offset(i), "", "the parameter %s has no value", typed)
 	}
 	v := w.given[k]
 	if n, named := v.(Named); named {
@@ -77,7 +77,7 @@ func (w *typedText) allUsed() error {
 		return nil
 	}
 	if n, named := w.given[k].(Named); named {
-		return fault.New("AG0403", "", "no parameter of the statement takes the argument %s, or it is given twice", n.Name)
+		return fault.New(fault.ArgumentMismatch, "", "no parameter of the statement takes the argument %s, or it is given twice", n.Name)
 	}
-	return fault.New("AG0403", "", "the statement got %d values, but has no parameter for value %d", len(w.given), k+1)
+	return fault.New(fault.ArgumentMismatch, "", "the statement got %d values, but has no parameter for value %d", len(w.given), k+1)
 }

@@ -3,8 +3,8 @@ package sqlcontract
 import (
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // CallStatement is a parsed statement CALL contract.action(name => expression, …), which a shell or a tool for SQL
@@ -31,7 +31,7 @@ func ParseCall(text string) (*CallStatement, error) {
 	}
 	c := &CallStatement{Text: text}
 	wrong := func(what string) (*CallStatement, error) {
-		return nil, fault.New("AG0113", "CALL shop.sell(sku => 'tea', n => 2);", "%s", what)
+		return nil, fault.New(fault.InvalidArgument, "CALL shop.sell(sku => 'tea', n => 2);", "%s", what)
 	}
 	last := len(toks)
 	for last > 0 && word(last-1) == ";" {

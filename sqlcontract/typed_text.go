@@ -7,10 +7,10 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -39,7 +39,7 @@ func (e *Engine) Typed(state objectstore.Hash, sql string, after int, args ...an
 	}
 	t := Typed{Contract: w.contract.Name, Text: w.out.String(), Args: w.args}
 	if len(t.Args) > maxArguments {
-		return t, fault.New("AG0306", "Split the statement, or load the rows into a new contract: aergo import FILE", "the statement has %d values, but a transaction can have at most %d", len(t.Args), maxArguments)
+		return t, fault.New(fault.ContractTooLarge, "Split the statement, or load the rows into a new contract: aergo import FILE", "the statement has %d values, but a transaction can have at most %d", len(t.Args), maxArguments)
 	}
 	with, err := e.typed(w.contract, t.Text, maxWork)
 	if err != nil {
@@ -298,7 +298,7 @@ type fromTable struct {
 // of that name.
 func (w *typedText) columnsOf(name string) (names []string) {
 	if t := w.contract.Table(name); t != nil {
-		return lists.Map(t.Columns, func(c Column) string { return aergosql.Name(c.Name) })
+		return slicesx.Map(t.Columns, func(c Column) string { return aergosql.Name(c.Name) })
 	}
 	if !w.contract.hasObject(name) {
 		return nil

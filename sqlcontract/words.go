@@ -3,7 +3,7 @@ package sqlcontract
 import (
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // words are the tokens of SQL text. Names and keywords are in lower case and without quotes.

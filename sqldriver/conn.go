@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sqlsession"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -41,7 +41,7 @@ func (c *conn) run(ctx context.Context, st sqlsession.Statement, args ...any) (s
 	if c.key == nil {
 		t.Unwritable = errWrite()
 	} else if t.Account = keys.Account(c.key); c.rev != c.branch {
-		t.Unwritable = fault.New("AG0107", "Leave Options.At empty.", "this DB can only read, because it shows the revision %s", c.rev)
+		t.Unwritable = fault.New(fault.ReadOnlyQuery, "Leave Options.At empty.", "this DB can only read, because it shows the revision %s", c.rev)
 	}
 	return c.session.Run(ctx, t, st, args...)
 }
@@ -70,7 +70,7 @@ func (c *conn) BeginTx(ctx context.Context, o driver.TxOptions) (driver.Tx, erro
 		return nil, err
 	}
 	if level := sql.IsolationLevel(o.Isolation); level < sql.LevelDefault || level > sql.LevelLinearizable {
-		return nil, fault.New("AG0134", "", "there is no isolation level %d", o.Isolation)
+		return nil, fault.New(fault.UnsupportedTransactionControl, "", "there is no isolation level %d", o.Isolation)
 	}
 	begin := sqlsession.Statement{Kind: sqlsession.Begin}
 	if o.ReadOnly {
@@ -109,7 +109,7 @@ func (c *conn) ExecContext(ctx context.Context, query string, args []driver.Name
 		return nil, errWrite()
 	}
 	if len(list) > 1 && len(args) > 0 {
-		return nil, fault.New("AG0403", "Run the statements one by one.", "a script that changes tables or controls a transaction takes no arguments")
+		return nil, fault.New(fault.ArgumentMismatch, "Run the statements one by one.", "a script that changes tables or controls a transaction takes no arguments")
 	}
 	inTransaction := c.session.InTransaction()
 	var res sqlsession.Result
@@ -142,13 +142,13 @@ func (c *conn) parse(query string) ([]sqlsession.Statement, error) {
 			begun = true
 		case sqlsession.Commit, sqlsession.Rollback:
 			if !begun {
-				return nil, fault.New("AG0134", "Call Tx.Commit or Tx.Rollback.", "COMMIT and ROLLBACK can only end a transaction that the same script has begun")
+				return nil, fault.New(fault.UnsupportedTransactionControl, "Call Tx.Commit or Tx.Rollback.", "COMMIT and ROLLBACK can only end a transaction that the same script has begun")
 			}
 			begun = false
 		}
 	}
 	if begun {
-		return nil, fault.New("AG0134", "Call DB.Begin.", "BEGIN needs its COMMIT or ROLLBACK in the same script")
+		return nil, fault.New(fault.UnsupportedTransactionControl, "Call DB.Begin.", "BEGIN needs its COMMIT or ROLLBACK in the same script")
 	}
 	return list, nil
 }
@@ -182,7 +182,7 @@ func (c *conn) QueryContext(ctx context.Context, query string, args []driver.Nam
 		return nil, err
 	}
 	if len(list) > 1 {
-		return nil, fault.New("AG0106", "Use Exec.", "a script that changes tables or controls a transaction returns no rows")
+		return nil, fault.New(fault.InvalidQuery, "Use Exec.", "a script that changes tables or controls a transaction returns no rows")
 	}
 	res, err := c.run(ctx, list[0], arguments(args)...)
 	if err != nil {
@@ -197,7 +197,7 @@ func (c *conn) QueryContext(ctx context.Context, query string, args []driver.Nam
 // CheckNamedValue converts an argument to a type that a ledger has.
 func (c *conn) CheckNamedValue(v *driver.NamedValue) (err error) {
 	if v.Value, err = driver.DefaultParameterConverter.ConvertValue(v.Value); err != nil {
-		return fault.New("AG0403", "Pass an integer, float64, string, []byte, bool, time.Time or nil.", "argument %d has a type that a ledger cannot store: %w", v.Ordinal, err)
+		return fault.New(fault.ArgumentMismatch, "Pass an integer, float64, string, []byte, bool, time.Time or nil.", "argument %d has a type that a ledger cannot store: %w", v.Ordinal, err)
 	}
 	if on, ok := v.Value.(bool); ok { // the session converts a time.Time
 		if v.Value = int64(0); on {

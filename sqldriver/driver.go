@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -78,17 +78,17 @@ func parse(source string) (*connector, error) {
 	dir, query, _ := strings.Cut(source, "?")
 	form := `"/path/to/ledger?branch=eu", "?at=main~10", "?wait=2s", "?key=/path/to/key"`
 	if dir == "" {
-		return nil, fault.New("AG0130", form, "a data source must begin with the folder of a ledger")
+		return nil, fault.New(fault.InvalidDataSource, form, "a data source must begin with the folder of a ledger")
 	}
 	values, err := url.ParseQuery(query)
 	if err != nil {
-		return nil, fault.New("AG0130", form, "the data source cannot be read: %w", err)
+		return nil, fault.New(fault.InvalidDataSource, form, "the data source cannot be read: %w", err)
 	}
 	c := &connector{dir: dir}
 	var o Options
 	for name, v := range values {
 		if len(v) > 1 {
-			return nil, fault.New("AG0130", form, "the data source has the option %s twice", name)
+			return nil, fault.New(fault.InvalidDataSource, form, "the data source has the option %s twice", name)
 		}
 		switch name {
 		case "branch":
@@ -101,15 +101,15 @@ func parse(source string) (*connector, error) {
 			}
 		case "wait":
 			if c.wait, err = time.ParseDuration(v[0]); err != nil {
-				return nil, fault.New("AG0130", form, "the data source cannot be read: %w", err)
+				return nil, fault.New(fault.InvalidDataSource, form, "the data source cannot be read: %w", err)
 			}
 		default:
-			return nil, fault.New("AG0130", form, "there is no option %q for a data source", name)
+			return nil, fault.New(fault.InvalidDataSource, form, "there is no option %q for a data source", name)
 		}
 	}
 	c.rev, c.branch = o.revision(), o.Branch
 	if c.key != nil && o.At != "" {
-		return nil, fault.New("AG0130", form, "a data source cannot have both key= and at=, because an older state cannot be written")
+		return nil, fault.New(fault.InvalidDataSource, form, "a data source cannot have both key= and at=, because an older state cannot be written")
 	}
 	return c, nil
 }
@@ -155,5 +155,5 @@ func (c *connector) Close() error {
 }
 
 func errWrite() error {
-	return fault.New("AG0107", "Give it a key: Options.Key, or ?key=/path/to/key in the data source.", "this DB can only read, because it has no key to sign with")
+	return fault.New(fault.ReadOnlyQuery, "Give it a key: Options.Key, or ?key=/path/to/key in the data source.", "this DB can only read, because it has no key to sign with")
 }

@@ -18,8 +18,8 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -231,7 +231,7 @@ func (s *Store) Close() error {
 		return nil
 	}
 	err := s.save(false, true)
-	if fault.Is(err, "AG0910") || fault.Is(err, "AG0911") { // another machine writes the bucket, or it does not answer; no block is lost
+	if fault.Is(err, fault.Fenced) || fault.Is(err, fault.StoreUnreachable) { // another machine writes the bucket, or it does not answer; no block is lost
 		return nil
 	}
 	return err

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -223,7 +223,7 @@ func (s *Store) remove(keep []objectstore.Hash, spare []stored, dry bool) (Store
 		batch, size = s.db.NewBatch(), 0
 		return err
 	}
-	drop := lists.Map(spare, func(one stored) objectstore.Hash { return one.root })
+	drop := slicesx.Map(spare, func(one stored) objectstore.Hash { return one.root })
 	large := map[objectstore.Hash]bool{}
 	err := s.db.ScanIndex([]byte(largeKey), func(key, _ []byte) error {
 		large[objectstore.Hash(key[len(largeKey):])] = true

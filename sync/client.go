@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // Client asks one server for one ledger. Several goroutines can use it.
@@ -149,7 +149,7 @@ func (c *Client) greet(ctx context.Context) (string, error) {
 	if status != http.StatusOK {
 		var refused *Refused
 		if _, err = a.Next(); !errors.As(err, &refused) {
-			err = fault.New("AG0803", "Use the address that aergo serve prints.", "%s does not answer like a server of ledgers", u.Host)
+			err = fault.New(fault.Unauthenticated, "Use the address that aergo serve prints.", "%s does not answer like a server of ledgers", u.Host)
 		}
 		return "", err
 	}
@@ -253,13 +253,13 @@ func (c *Client) cut(ctx context.Context, err error) error {
 		return why
 	}
 	if errors.Is(err, errOtherKey) {
-		return fault.New("AG0802", "Somebody may be listening between you and the server. Ask the person who runs the server for the new address, for example by telephone.", "%s is not the server of this address: %w", c.Address.URL, err)
+		return fault.New(fault.ServerKeyMismatch, "Somebody may be listening between you and the server. Ask the person who runs the server for the new address, for example by telephone.", "%s is not the server of this address: %w", c.Address.URL, err)
 	}
 	if u := (*url.Error)(nil); errors.As(err, &u) { // its text repeats the address
 		err = u.Err
 	}
 	if e := (*tls.CertificateVerificationError)(nil); errors.As(err, &e) {
-		return fault.New("AG0801", "If the server made its own certificate, the address needs the part after # that aergo serve prints.", "the certificate of %s is not accepted: %w", c.Address.URL, e.Err)
+		return fault.New(fault.Unreachable, "If the server made its own certificate, the address needs the part after # that aergo serve prints.", "the certificate of %s is not accepted: %w", c.Address.URL, e.Err)
 	}
-	return fault.New("AG0801", "Try again. Blocks that have arrived are stored.", "%s does not answer: %w", c.Address.URL, err)
+	return fault.New(fault.Unreachable, "Try again. Blocks that have arrived are stored.", "%s does not answer: %w", c.Address.URL, err)
 }

@@ -7,8 +7,8 @@ import (
 	"io"
 	"net/http"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -186,7 +186,7 @@ func (h *Server) fileDoors(what string) func(http.ResponseWriter, *asked) {
 		}
 		list, err := decodeParts(body)
 		if err != nil {
-			h.refuse(w, http.StatusBadRequest, fault.New("AG0805", "", "the request cannot be read"))
+			h.refuse(w, http.StatusBadRequest, fault.New(fault.ProtocolViolation, "", "the request cannot be read"))
 			return
 		}
 		if what == "files" {
@@ -215,7 +215,7 @@ func (h *Server) upload(w http.ResponseWriter, a *asked, to Files) {
 	if err != nil {
 		why := fault.Of(err)
 		if why == nil {
-			why = fault.New("AG0805", "Try again. What has arrived is stored.", "the files did not arrive completely, or are not valid")
+			why = fault.New(fault.ProtocolViolation, "Try again. What has arrived is stored.", "the files did not arrive completely, or are not valid")
 		}
 		h.refuse(w, http.StatusBadRequest, why)
 		return

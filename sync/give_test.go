@@ -6,7 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // A push of the directory alone, such as a revocation, gets no verdict. The client must still learn that the server did not store it.

@@ -10,7 +10,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // NamesPath is where a domain lists its ledgers.
@@ -54,11 +54,11 @@ func resolve(ctx context.Context, via http.RoundTripper, text string) (Address, 
 		answer, err = client.Do(r)
 	}
 	if err != nil {
-		return Address{}, fault.New("AG0801", "Check the name, or use the whole address that aergo serve prints.", "there is no folder %s, and the domain %s does not answer: %w", text, domain, err)
+		return Address{}, fault.New(fault.Unreachable, "Check the name, or use the whole address that aergo serve prints.", "there is no folder %s, and the domain %s does not answer: %w", text, domain, err)
 	}
 	defer func() { _ = answer.Body.Close() }()
 	bad := func(why string, args ...any) (Address, error) {
-		return Address{}, fault.New("AG0624", "Ask the owner of the domain for the address. A private ledger has a name only if its owner writes this file.", "%s "+why, append([]any{domain + NamesPath}, args...)...)
+		return Address{}, fault.New(fault.LedgerNameUnknown, "Ask the owner of the domain for the address. A private ledger has a name only if its owner writes this file.", "%s "+why, append([]any{domain + NamesPath}, args...)...)
 	}
 	var names Names
 	if answer.StatusCode != http.StatusOK {

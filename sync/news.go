@@ -10,9 +10,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -93,7 +93,7 @@ func (n News) since(old News) (change News, any bool) {
 	}
 	change = n
 	change.Heads = nil
-	told := lists.Set(old.Refused)
+	told := slicesx.Set(old.Refused)
 	change.Refused = slices.DeleteFunc(slices.Clone(n.Refused), func(id objectstore.Hash) bool { return told[id] })
 	for _, h := range n.Heads {
 		if at := was[h.Branch]; at.Block != h.Block || at.Epoch != h.Epoch {
@@ -239,7 +239,7 @@ func (c *Client) Watch(ctx context.Context, tell func(News)) error {
 			}
 			return f.asFault()
 		case k == kindEnd:
-			return fault.New("AG0801", "Wait until the server runs again.", "the server %s has shut down", c.Address.URL)
+			return fault.New(fault.Unreachable, "Wait until the server runs again.", "the server %s has shut down", c.Address.URL)
 		default:
 			return lie("it sent other data than news")
 		}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // TestPace says how slow the other side may be: nobody holds a connection with single bytes.

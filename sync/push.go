@@ -6,8 +6,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -126,7 +126,7 @@ func (c *Client) Push(ctx context.Context, list [][]byte, fn func(Verdict) error
 			n++
 		}
 		if n == 0 {
-			return fault.New("AG0105", "", "a request is larger than %d bytes", maxPushSize)
+			return fault.New(fault.InvalidChoice, "", "a request is larger than %d bytes", maxPushSize)
 		}
 		if err := c.push(ctx, list[:n], fn); err != nil {
 			return err

@@ -4,7 +4,7 @@ import (
 	"context"
 	"io"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // Bytes encodes a request for Relay.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -37,7 +37,7 @@ type SendState func(has branch.Block, after []byte, contract string, emit func(d
 // Send answers a request: first the directory, then each branch with its blocks. It finds blocks
 // only by following parents from the heads.
 func Send(ctx context.Context, to io.Writer, what Readable, q Request) error {
-	s := sender{ctx: ctx, to: to, what: what, known: lists.Set(q.Blocks), side: map[objectstore.Hash]Part{}, branches: map[objectstore.Hash]bool{}}
+	s := sender{ctx: ctx, to: to, what: what, known: slicesx.Set(q.Blocks), side: map[objectstore.Hash]Part{}, branches: map[objectstore.Hash]bool{}}
 	for i, d := range what.Directories {
 		if i > 0 && len(q.Directory) > 0 {
 			break // the client has all older blocks, too
@@ -336,7 +336,7 @@ func ReadBundle(from io.Reader) (*Reader, error) {
 		return nil, fault.Unknown("bundle version", head[n]-'0')
 	}
 	if err != nil || string(head) != bundleHead {
-		return nil, fault.New("AG0604", "To create a bundle: aergo bundle create FILE. To run a file of calls: aergo submit FILE", "the file is not a bundle")
+		return nil, fault.New(fault.InvalidProof, "To create a bundle: aergo bundle create FILE. To run a file of calls: aergo submit FILE", "the file is not a bundle")
 	}
 	return NewReader(from), nil
 }

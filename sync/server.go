@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fair"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fairshare"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -95,7 +95,7 @@ func Handler(o Options) *Server {
 	if o.Failed == nil {
 		o.Failed = func(string, error) {}
 	}
-	return &Server{Options: o, sessions: sessions{server: o.Server, random: o.Random, secret: o.Secret}, answers: crowd{most: maxAnswers}, watchers: crowd{most: maxWatchers}, room: fair.Places{Limit: maxHeld}}
+	return &Server{Options: o, sessions: sessions{server: o.Server, random: o.Random, secret: o.Secret}, answers: crowd{most: maxAnswers}, watchers: crowd{most: maxWatchers}, room: fairshare.Places{Limit: maxHeld}}
 }
 
 // Server is the handler that [Handler] returns.
@@ -104,7 +104,7 @@ type Server struct {
 	sessions sessions
 	answers  crowd // answers in progress
 	watchers crowd
-	room     fair.Places // for the bytes of unfinished requests
+	room     fairshare.Places // for the bytes of unfinished requests
 
 	followers followers
 }
@@ -122,7 +122,7 @@ func (b *Busy) Unwrap() error { return b.Why }
 func Denied() error { return denied }
 
 // denied is the answer both if a ledger does not exist and if the client cannot read it.
-var denied = fault.New("AG0501", "Ask the owner of the ledger for the role reader.", "there is no such ledger on this host, or you may not read it")
+var denied = fault.New(fault.PermissionDenied, "Ask the owner of the ledger for the role reader.", "there is no such ledger on this host, or you may not read it")
 
 func (h *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/octet-stream")
@@ -202,14 +202,14 @@ func (h *Server) session(w http.ResponseWriter, r *http.Request) {
 // the greeting is invalid.
 func (h *Server) Greeted(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	if h.Server == (Pin{}) && !h.Named(&url.URL{Host: r.Host}) { // the sender writes this header
-		return nil, fault.New("AG0803", "Use the address that aergo serve prints. Behind a proxy or another port, or with a wildcard certificate, the server needs: aergo serve --address https://HOST", "this server does not have the name %q", r.Host)
+		return nil, fault.New(fault.Unauthenticated, "Use the address that aergo serve prints. Behind a proxy or another port, or with a wildcard certificate, the server needs: aergo serve --address https://HOST", "this server does not have the name %q", r.Host)
 	}
 	body, err := readBody(w, r, http.NewResponseController(w), maxGreeting)
 	if err == nil {
 		body, err = h.sessions.token(body, r.Host, h.Now())
 	}
-	if err != nil && !fault.Is(err, "AG0803") && !fault.Is(err, fault.Newer) { // keep the more specific errors
-		err = fault.New("AG0803", "Use the address that aergo serve prints.", "your key signed a greeting that is not valid for this server")
+	if err != nil && !fault.Is(err, fault.Unauthenticated) && !fault.Is(err, fault.NewerFormat) { // keep the more specific errors
+		err = fault.New(fault.Unauthenticated, "Use the address that aergo serve prints.", "your key signed a greeting that is not valid for this server")
 	}
 	return body, err
 }
@@ -243,7 +243,7 @@ func (a *asked) close() {
 
 // stream is the body of a request that may be long. The caller has to close it.
 func (a *asked) stream() *incoming {
-	return &incoming{Reader: bufio.NewReaderSize(&paced{a.Body, pace{left: frameWait, pause: frameWait}, deadlines(a.conn), endless(a.conn)}, MaxFrame), h: a.h, from: fair.Sender(a.Request)}
+	return &incoming{Reader: bufio.NewReaderSize(&paced{a.Body, pace{left: frameWait, pause: frameWait}, deadlines(a.conn), endless(a.conn)}, MaxFrame), h: a.h, from: fairshare.Sender(a.Request)}
 }
 
 // Key returns the key whose holder has sent a request with a token of this server, or nil if the request
@@ -255,7 +255,7 @@ func (h *Server) Key(r *http.Request) ([]byte, error) {
 	}
 	key, ok := h.sessions.key(token, h.Now())
 	if !ok {
-		return nil, fault.New("AG0803", "Connect again.", "the session has expired")
+		return nil, fault.New(fault.Unauthenticated, "Connect again.", "the session has expired")
 	}
 	return key, nil
 }
@@ -277,7 +277,7 @@ func (i *incoming) hold(bytes int) error {
 		return nil
 	}
 	if !i.h.room.Hold(i.from, more) {
-		return fault.New("AG0804", "Try again in a moment.", "the server has too little free memory for your request")
+		return fault.New(fault.TooManyRequests, "Try again in a moment.", "the server has too little free memory for your request")
 	}
 	i.held = bytes
 	return nil
@@ -294,7 +294,7 @@ func (a *asked) ends(from *incoming) {
 
 // answer finds the client's key and the ledger, and calls do.
 func (h *Server) answer(w http.ResponseWriter, r *http.Request, conn *http.ResponseController, place string, room *crowd, do func(http.ResponseWriter, *asked)) {
-	from := fair.Sender(r)
+	from := fairshare.Sender(r)
 	who := "nobody at " + from
 	key, err := h.Key(r)
 	if err != nil {
@@ -305,7 +305,7 @@ func (h *Server) answer(w http.ResponseWriter, r *http.Request, conn *http.Respo
 		who = hex.EncodeToString(key)
 	}
 	if !room.begin(who, from) {
-		h.refuse(w, http.StatusTooManyRequests, fault.New("AG0804", "Try again when some of your requests are finished.", "you have too many requests running on this server"))
+		h.refuse(w, http.StatusTooManyRequests, fault.New(fault.TooManyRequests, "Try again when some of your requests are finished.", "you have too many requests running on this server"))
 		return
 	}
 	defer room.end(who, from)
@@ -344,7 +344,7 @@ func (h *Server) fails(w http.ResponseWriter, a *asked, err error) {
 		return
 	}
 	h.Failed(a.place, err)
-	h.refuse(w, http.StatusInternalServerError, fault.New("AG0801", "Try again later.", "the server has a problem with its disk or memory"))
+	h.refuse(w, http.StatusInternalServerError, fault.New(fault.Unreachable, "Try again later.", "the server has a problem with its disk or memory"))
 }
 
 func (h *Server) fetch(w http.ResponseWriter, a *asked) {
@@ -358,7 +358,7 @@ func (h *Server) fetch(w http.ResponseWriter, a *asked) {
 		return
 	}
 	q, bad := decodeRequest(body)
-	if fault.Is(bad, fault.Newer) { // the client can ask again in version 1
+	if fault.Is(bad, fault.NewerFormat) { // the client can ask again in version 1
 		h.fails(w, a, bad)
 		return
 	}
@@ -384,7 +384,7 @@ func (h *Server) hear(w http.ResponseWriter, a *asked) {
 		err = a.repository.Hear(a.key, message)
 	}
 	if err != nil {
-		h.refuse(w, http.StatusBadRequest, fault.New("AG0805", "", "the message did not arrive completely, or cannot be read"))
+		h.refuse(w, http.StatusBadRequest, fault.New(fault.ProtocolViolation, "", "the message did not arrive completely, or cannot be read"))
 		return
 	}
 	h.completes(a, write(w, kindEnd))
@@ -399,12 +399,12 @@ func (h *Server) push(w http.ResponseWriter, a *asked) {
 	from := a.stream()
 	defer from.close()
 	list, err := readRequests(from)
-	if fault.Is(err, "AG0804") {
+	if fault.Is(err, fault.TooManyRequests) {
 		h.refuse(w, http.StatusTooManyRequests, fault.Of(err))
 		return
 	}
 	if err != nil {
-		h.refuse(w, http.StatusBadRequest, fault.New("AG0805", "Try again.", "the requests did not arrive completely"))
+		h.refuse(w, http.StatusBadRequest, fault.New(fault.ProtocolViolation, "Try again.", "the requests did not arrive completely"))
 		return
 	}
 	a.ends(from)
@@ -417,7 +417,7 @@ func (h *Server) push(w http.ResponseWriter, a *asked) {
 		_ = a.conn.Flush() // without a flush the verdicts only arrive later
 		return nil
 	})
-	if fault.Is(err, "AG0910") || fault.Is(err, "AG0557") { // in place of the next verdict
+	if fault.Is(err, fault.Fenced) || fault.Is(err, fault.RestoredFolder) { // in place of the next verdict
 		err = refuse(w, fault.Public(err))
 	} else if err == nil {
 		err = write(w, kindEnd)
@@ -476,7 +476,7 @@ type crowd struct {
 func (c *crowd) begin(who, from string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.by[who] >= maxStreams || c.by[from] >= fair.Share(c.by[from], c.all, c.most) {
+	if c.by[who] >= maxStreams || c.by[from] >= fairshare.Share(c.by[from], c.all, c.most) {
 		return false
 	}
 	if c.by == nil {

@@ -12,9 +12,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -82,7 +82,7 @@ func (s *sessions) token(body []byte, host string, now time.Time) ([]byte, error
 	case g.Version != 1 || g.Host != host || g.Server != s.server:
 		return nil, lie("the greeting was made for another server, %q", g.Host)
 	case off > clockAhead || off < -clockAhead:
-		return nil, fault.New("AG0803", "Set the clock of the machine that is wrong.", "the clock of your machine differs from the server's by %v", off.Abs().Round(time.Second))
+		return nil, fault.New(fault.Unauthenticated, "Set the clock of the machine that is wrong.", "the clock of your machine differs from the server's by %v", off.Abs().Round(time.Second))
 	}
 	id := objectstore.Sum(objectstore.KindGreeting, signed.Greeting)
 	if err := sign.Verify(signed.Signature, sign.PurposeSession, objectstore.Hash{}, id); err != nil {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // busy is a ledger that answers nobody before the end of the test.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/aergo-git/aergo-git/internal/sim"
+	"github.com/aergo-git/aergo-git/internal/tool/sim"
 )
 
 func main() {

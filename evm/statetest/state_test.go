@@ -27,8 +27,8 @@ import (
 	"github.com/holiman/uint256"
 
 	"github.com/aergo-git/aergo-git/evm/machine"
-	"github.com/aergo-git/aergo-git/internal/evm"
-	"github.com/aergo-git/aergo-git/internal/wasm"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
+	"github.com/aergo-git/aergo-git/internal/engine/wasm"
 )
 
 // knownToFail has the tests that go-ethereum leaves out, too. They create a contract where an account has storage but neither code

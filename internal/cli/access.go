@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -18,7 +18,7 @@ func (a *app) revoking(r *repo.Repository, account objectstore.Account, revoke f
 	a.requested = false
 	return a.extended(func() (any, error) {
 		failed := revoke()
-		if failed != nil && !fault.Is(failed, "AG0203") { // with AG0203 the role was granted with another pattern, if at all
+		if failed != nil && !fault.Is(failed, fault.NoSuchEntry) { // with AG0203 the role was granted with another pattern, if at all
 			return nil, failed
 		}
 		did, err := a.revoked(r, account)
@@ -32,8 +32,8 @@ func (a *app) revoking(r *repo.Repository, account objectstore.Account, revoke f
 	})
 }
 
-func (a *app) revoked(r *repo.Repository, account objectstore.Account) (did record.Revoked, err error) {
-	did = record.Revoked{Pending: a.requested, Unpushed: []string{}}
+func (a *app) revoked(r *repo.Repository, account objectstore.Account) (did jsonview.Revoked, err error) {
+	did = jsonview.Revoked{Pending: a.requested, Unpushed: []string{}}
 	if did.Remaining, err = a.accessOf(r, account); err != nil || !a.unpushed {
 		return did, err
 	}
@@ -47,8 +47,8 @@ func (a *app) revoked(r *repo.Repository, account objectstore.Account) (did reco
 }
 
 // accessOf reads the roles of an account from the directory and from the heads of all branches.
-func (a *app) accessOf(r *repo.Repository, account objectstore.Account) (record.Access, error) {
-	is := record.Access{Roles: []record.BranchRole{}, ContractRoles: []record.ContractRole{}}
+func (a *app) accessOf(r *repo.Repository, account objectstore.Account) (jsonview.Access, error) {
+	is := jsonview.Access{Roles: []jsonview.BranchRole{}, ContractRoles: []jsonview.ContractRole{}}
 	state, err := r.Ledger().DD().Head()
 	if err != nil {
 		return is, err
@@ -62,7 +62,7 @@ func (a *app) accessOf(r *repo.Repository, account objectstore.Account) (record.
 		return is, err
 	}
 	for _, g := range grants {
-		is.Roles = append(is.Roles, record.BranchRole{Role: string(g.Role), Branches: g.Pattern})
+		is.Roles = append(is.Roles, jsonview.BranchRole{Role: string(g.Role), Branches: g.Pattern})
 	}
 	branches, err := r.Ledger().Branches()
 	if err != nil {
@@ -79,7 +79,7 @@ func (a *app) accessOf(r *repo.Repository, account objectstore.Account) (record.
 			return is, err
 		}
 		for _, role := range roles {
-			i := slices.IndexFunc(is.ContractRoles, func(c record.ContractRole) bool { return c.Contract == role.Contract && c.Role == role.Role })
+			i := slices.IndexFunc(is.ContractRoles, func(c jsonview.ContractRole) bool { return c.Contract == role.Contract && c.Role == role.Role })
 			if i < 0 {
 				i, is.ContractRoles = len(is.ContractRoles), append(is.ContractRoles, role)
 			}
@@ -90,7 +90,7 @@ func (a *app) accessOf(r *repo.Repository, account objectstore.Account) (record.
 }
 
 // contractRoles reads the roles of an account from the state of a block, without building a working tree.
-func (a *app) contractRoles(l *ledger.Ledger, block objectstore.Hash, account objectstore.Account) (list []record.ContractRole, err error) {
+func (a *app) contractRoles(l *ledger.Ledger, block objectstore.Hash, account objectstore.Account) (list []jsonview.ContractRole, err error) {
 	state, err := l.StateOf(block.String())
 	if err != nil {
 		return nil, err
@@ -106,7 +106,7 @@ func (a *app) contractRoles(l *ledger.Ledger, block objectstore.Hash, account ob
 	}
 	defer rows.Close()
 	for rows.Next() {
-		var c record.ContractRole
+		var c jsonview.ContractRole
 		if err := rows.Scan(&c.Contract, &c.Role); err != nil {
 			return nil, err
 		}
@@ -115,7 +115,7 @@ func (a *app) contractRoles(l *ledger.Ledger, block objectstore.Hash, account ob
 	return list, rows.Err()
 }
 
-func (a *app) sayAccess(account objectstore.Account, did record.Revoked) {
+func (a *app) sayAccess(account objectstore.Account, did jsonview.Revoked) {
 	is, who := did.Remaining, a.who(account)
 	var left []string
 	if !is.Revoked {

@@ -17,9 +17,9 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/aergo-git/aergo-git/internal/hook"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 )
 
 // errorLog is the variable that names the file in which the commands of a script record their errors.
@@ -95,7 +95,7 @@ var excerptLine = regexp.MustCompile(`(?m)^ *\d* \|.*$`)
 
 // advice returns what the command printed below its error.
 func (c failedCommand) advice() string {
-	var document record.ErrorDocument
+	var document jsonview.ErrorDocument
 	if json.Unmarshal([]byte(c.Stderr), &document) == nil {
 		return document.Error.Next
 	}
@@ -152,7 +152,7 @@ func followAdvice(ts *testscript.TestScript, neg bool, args []string) {
 		if err != nil || len(failed) == 0 {
 			ts.Fatalf("no command has failed: %v", err)
 		}
-		advice = "aergo " + strings.Join(lists.Map(failed[len(failed)-1].Args, shellWord), " ") + " " + advice
+		advice = "aergo " + strings.Join(slicesx.Map(failed[len(failed)-1].Args, shellWord), " ") + " " + advice
 	}
 	ts.Logf("following: %s", advice)
 	ts.Check(ts.Exec("sh", "-c", advice))

@@ -128,7 +128,7 @@ func sourceTexts(t *testing.T) (list []sourceText) {
 			return err
 		}
 		name := filepath.ToSlash(strings.TrimPrefix(path, filepath.FromSlash(root+"/")))
-		if d.IsDir() && (d.Name() == "testdata" || slices.Contains([]string{".git", "bench", "evm", "examples", "internal/sim", "cmd/aergo-sim"}, name)) {
+		if d.IsDir() && (d.Name() == "testdata" || slices.Contains([]string{".git", "bench", "evm", "examples", "internal/tool/sim", "cmd/aergo-sim"}, name)) {
 			return filepath.SkipDir
 		}
 		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
 
-	"github.com/aergo-git/aergo-git/internal/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 )
 
 // moodyAgent is an ssh-agent with keys in memory that does something else at one

@@ -7,7 +7,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 )
 
 // invocation is a parsed command line: the command, its flags and the global flags under their
@@ -21,7 +22,7 @@ type invocation struct {
 }
 
 func (v invocation) name() string {
-	names := lists.Map(v.path, func(c *ucli.Command) string { return c.Name })
+	names := slicesx.Map(v.path, func(c *ucli.Command) string { return c.Name })
 	return strings.Join(names, " ")
 }
 
@@ -72,11 +73,11 @@ func arrange(global []ucli.Flag, verbs []*ucli.Command, args []string) (invocati
 				if err := flagHabit(v.name(), s); err != nil {
 					return v, err
 				}
-				return v, usage("AG0112", "aergo help "+v.name(), "flag %s needs a value", s)
+				return v, usage(fault.InvalidFlagValue, "aergo help "+v.name(), "flag %s needs a value", s)
 			}
 			f.value, f.hasValue = args[i], true
 		case known && !takes && f.hasValue && f.value != "true" && f.value != "false":
-			return v, usage("AG0112", "", "flag %s is a switch and takes no value", f.text)
+			return v, usage(fault.InvalidFlagValue, "", "flag %s is a switch and takes no value", f.text)
 		}
 		flags = append(flags, f)
 	}
@@ -147,7 +148,7 @@ func shortNumber(s string) (name, number string, ok bool) {
 }
 
 func findCommand(list []*ucli.Command, name string) *ucli.Command {
-	return lists.Find(list, func(c *ucli.Command) bool { return c.HasName(name) })
+	return slicesx.Find(list, func(c *ucli.Command) bool { return c.HasName(name) })
 }
 
 // isFlag tells whether a word is a flag. These words are arguments: "-" (standard input), "-5" and
@@ -205,7 +206,7 @@ func unknownFlag(verb, text, name string, flags []ucli.Flag) error {
 	if verb == "call" {
 		hint = "Arguments of an action have no dashes: " + name + "=VALUE.  " + hint
 	}
-	return usage("AG0111", strings.TrimSpace(hint), "%s has no flag %s", strings.TrimSpace("aergo "+verb), text)
+	return usage(fault.UnknownFlag, strings.TrimSpace(hint), "%s has no flag %s", strings.TrimSpace("aergo "+verb), text)
 }
 
 // checkArguments compares the number of arguments with the command's usage line.
@@ -214,13 +215,13 @@ func checkArguments(name string, c *ucli.Context) error {
 	next := strings.ReplaceAll(formsOf(name, c.Command, " · "), " [FLAGS]", "")
 	switch n := c.NArg(); {
 	case n < least:
-		return usage("AG0113", next, "an argument is missing after %s", name)
+		return usage(fault.InvalidArgument, next, "an argument is missing after %s", name)
 	case n > most && name == "aergo sql":
-		return usage("AG0113", `aergo sql "SELECT …" · aergo sql < QUERY.sql`, "aergo sql takes its statements as one argument: put them in quotes")
+		return usage(fault.InvalidArgument, `aergo sql "SELECT …" · aergo sql < QUERY.sql`, "aergo sql takes its statements as one argument: put them in quotes")
 	case n > most && name == "aergo verify":
-		return usage("AG0113", "aergo -C FOLDER verify · aergo bundle verify FILE · aergo proof verify FILE", "unexpected argument %q: verify checks the ledger of the current folder", c.Args().First())
+		return usage(fault.InvalidArgument, "aergo -C FOLDER verify · aergo bundle verify FILE · aergo proof verify FILE", "unexpected argument %q: verify checks the ledger of the current folder", c.Args().First())
 	case n > most:
-		return usage("AG0113", next, "unexpected argument %q", c.Args().Get(most))
+		return usage(fault.InvalidArgument, next, "unexpected argument %q", c.Args().Get(most))
 	}
 	return nil
 }

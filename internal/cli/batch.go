@@ -17,8 +17,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -90,15 +90,15 @@ func (a *app) callBatch(c *ucli.Context) error {
 	if c.IsSet("csv") {
 		file = c.String("csv")
 	} else if c.NArg() > 0 {
-		return usage("AG0113", "aergo call --batch FILE.jsonl", "--batch takes all calls from its file, so leave out %q", c.Args().First())
+		return usage(fault.InvalidArgument, "aergo call --batch FILE.jsonl", "--batch takes all calls from its file, so leave out %q", c.Args().First())
 	}
 	for _, f := range []string{"args", "gas", "scratch", "who", "final"} {
 		if c.IsSet(f) {
-			return usage("AG0111", "aergo call CONTRACT.ACTION …", "--%s cannot be used with --batch or --csv: it is for a single call", f)
+			return usage(fault.UnknownFlag, "aergo call CONTRACT.ACTION …", "--%s cannot be used with --batch or --csv: it is for a single call", f)
 		}
 	}
 	if c.Int("block-size") < 1 {
-		return usage("AG0112", "", "--block-size must be 1 or more")
+		return usage(fault.InvalidFlagValue, "", "--block-size must be 1 or more")
 	}
 	in, name, total, err := a.openBatch(file)
 	if err != nil {
@@ -138,7 +138,7 @@ func (a *app) callBatch(c *ucli.Context) error {
 	}
 	if info, err := a.disk.Stat(refused); err == nil && info.Mode().IsRegular() { // it has the refused lines of an earlier run
 		if err := a.disk.RemoveAll(refused); err != nil {
-			return fault.New("AG0220", "", "%s has the refused lines of an earlier run, and cannot be removed: %w", refused, err)
+			return fault.New(fault.FileAccess, "", "%s has the refused lines of an earlier run, and cannot be removed: %w", refused, err)
 		}
 	}
 	return b.run(key, next, c.Int("block-size"))
@@ -152,10 +152,10 @@ func (a *app) refusedPath(c *ucli.Context, batch string) (string, error) {
 	}
 	path, err := a.output(path)
 	if err == nil && a.disk.Same(path, a.path(batch)) {
-		err = usage("AG0113", "", "the file for refused lines (--refused) is the batch itself and would overwrite it")
+		err = usage(fault.InvalidArgument, "", "the file for refused lines (--refused) is the batch itself and would overwrite it")
 	}
 	if info, e := a.disk.Stat(path); err == nil && e == nil && info.IsDir() {
-		err = usage("AG0113", "", "the file for refused lines (--refused) cannot be %s, which is a folder", path)
+		err = usage(fault.InvalidArgument, "", "the file for refused lines (--refused) cannot be %s, which is a folder", path)
 	}
 	return path, err
 }
@@ -209,12 +209,12 @@ func (a *app) openBatch(file string) (io.ReadCloser, string, int, error) {
 	}
 	f, err := a.disk.Open(a.path(file))
 	if err != nil {
-		return nil, "", 0, fault.New("AG0220", "", "the batch %s cannot be read: %w", file, err)
+		return nil, "", 0, fault.New(fault.FileAccess, "", "the batch %s cannot be read: %w", file, err)
 	}
 	info, err := f.Stat()
 	if err == nil && info.IsDir() {
 		_ = f.Close()
-		return nil, "", 0, fault.New("AG0220", "aergo call --batch FILE.jsonl", "the batch %s is a folder", file)
+		return nil, "", 0, fault.New(fault.FileAccess, "aergo call --batch FILE.jsonl", "the batch %s is a folder", file)
 	}
 	if err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
 		return f, file, -1, nil
@@ -228,7 +228,7 @@ func (a *app) openBatch(file string) (io.ReadCloser, string, int, error) {
 		}
 	}
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
-		return nil, "", 0, fault.New("AG0220", "", "the batch %s cannot be read: %w", file, errors.Join(err, f.Close()))
+		return nil, "", 0, fault.New(fault.FileAccess, "", "the batch %s cannot be read: %w", file, errors.Join(err, f.Close()))
 	}
 	return f, file, total, nil
 }
@@ -246,7 +246,7 @@ func jsonLines(in io.Reader) lines {
 		line, err := readLine(from)
 		switch {
 		case n == 1 && (bytes.HasPrefix(line, []byte("\xff\xfe")) || bytes.HasPrefix(line, []byte("\xfe\xff"))):
-			err = fault.New("AG0122", "Convert it: iconv -f UTF-16 -t UTF-8 OLD > NEW", "the batch is UTF-16, not UTF-8")
+			err = fault.New(fault.ImportRefused, "Convert it: iconv -f UTF-16 -t UTF-8 OLD > NEW", "the batch is UTF-16, not UTF-8")
 		case err != nil && err != io.EOF && err != errLongLine:
 			err = fmt.Errorf("reading line %d of the batch: %w", n, err)
 		}
@@ -260,7 +260,7 @@ func (b *batch) read(ctx context.Context, next lines, send func(context.Context,
 		if err == io.EOF {
 			return nil
 		}
-		if err != nil && !fault.Is(err, "AG0491") {
+		if err != nil && !fault.Is(err, fault.InvalidBatchLine) {
 			return err
 		}
 		if err := ctx.Err(); err != nil {
@@ -302,7 +302,7 @@ func (b *batch) stopped() bool {
 	return b.failed != nil || b.stop && b.sum.Refused > 0
 }
 
-var errLongLine = fault.New("AG0491", "", "the line is longer than %d bytes", maxBatchLine)
+var errLongLine = fault.New(fault.InvalidBatchLine, "", "the line is longer than %d bytes", maxBatchLine)
 
 // readLine reads a line without its line end. For a line over the limit it returns the beginning
 // and errLongLine.
@@ -333,9 +333,9 @@ func readLine(r *bufio.Reader) ([]byte, error) {
 
 func (b *batch) parse(line []byte) (repo.Call, error) {
 	bad := func(what string, args ...any) (repo.Call, error) {
-		return repo.Call{}, fault.New("AG0491", "A line is {\"call\":\"bank.post\",\"args\":{…}}", what, args...)
+		return repo.Call{}, fault.New(fault.InvalidBatchLine, "A line is {\"call\":\"bank.post\",\"args\":{…}}", what, args...)
 	}
-	if err := record.Check(line); err != nil {
+	if err := jsonview.Check(line); err != nil {
 		return bad("the line is not a call: %w", err)
 	}
 	var l batchLine
@@ -440,7 +440,7 @@ func (b *batch) refuse(n int, line []byte, err error) {
 // finish prints the sum and turns refused lines into the error of the command.
 func (b *batch) finish(err error) error {
 	if head, e := b.r.Ledger().Resolve(b.branch); e == nil {
-		b.sum.Head = record.ID(head)
+		b.sum.Head = jsonview.ID(head)
 	}
 	if b.sum.Refused > 0 {
 		b.sum.File = b.refused.path
@@ -466,7 +466,7 @@ func (b *batch) finish(err error) error {
 	case err != nil:
 		return fmt.Errorf("the batch ended after %s: %w", plural(b.sum.Applied+b.sum.Repeated+b.sum.Refused, "line"), err)
 	case b.sum.Refused > 0:
-		sum := fault.New("AG0490", "The refused lines are in this file, each with its line number and error: "+b.refused.path, "%s of %d %s refused", plural(b.sum.Refused, "line"), b.sum.Lines, were(b.sum.Refused))
+		sum := fault.New(fault.BatchPartlyRefused, "The refused lines are in this file, each with its line number and error: "+b.refused.path, "%s of %d %s refused", plural(b.sum.Refused, "line"), b.sum.Lines, were(b.sum.Refused))
 		if b.first.error != nil {
 			return refused{sum, b.first.why, strings.TrimRight("  first, "+b.first.Error()+"\n"+b.first.text, " \n")}
 		}
@@ -487,7 +487,7 @@ func (f *refusedFile) write(r refusedLine) error {
 	if f.file == nil {
 		file, err := f.disk.Create(f.path)
 		if err != nil {
-			return fault.New("AG0220", "aergo call --batch … --refused FILE", "the refused lines cannot be written to a file: %w", err)
+			return fault.New(fault.FileAccess, "aergo call --batch … --refused FILE", "the refused lines cannot be written to a file: %w", err)
 		}
 		f.file, f.out = file, bufio.NewWriter(file)
 	}

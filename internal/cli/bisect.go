@@ -7,7 +7,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/history"
 )
 
@@ -25,7 +26,7 @@ func (a *app) bisectCommand() *ucli.Command {
 func (a *app) bisect(c *ucli.Context) error {
 	sql := strings.Join(c.Args().Slice(), " ")
 	if first, _, _ := strings.Cut(strings.ToLower(strings.TrimSpace(sql)), " "); first != "select" && first != "with" { // git bisect start
-		return usage("AG0113", `aergo bisect "SELECT stock FROM shop.item WHERE sku = 'tea'"`, "bisect needs a query, whose answer it compares")
+		return usage(fault.InvalidArgument, `aergo bisect "SELECT stock FROM shop.item WHERE sku = 'tea'"`, "bisect needs a query, whose answer it compares")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -36,10 +37,10 @@ func (a *app) bisect(c *ucli.Context) error {
 		return err
 	}
 	if a.json {
-		j := record.Bisect{Good: record.ID(t.Good.ID), Bad: record.ID(t.Bad.ID), Before: answerRecord(t.Before), After: answerRecord(t.After)}
+		j := jsonview.Bisect{Good: jsonview.ID(t.Good.ID), Bad: jsonview.ID(t.Bad.ID), Before: answerRecord(t.Before), After: answerRecord(t.After)}
 		if !t.Same {
-			j.Call, j.Transaction, j.Account = t.Call.Text, record.ID(t.Call.Transaction), string(t.Call.Account)
-			j.Block, j.Number, j.Time = record.ID(t.Block.ID), uint64(t.Block.Number), record.Time(time.UnixMilli(t.Block.Time))
+			j.Call, j.Transaction, j.Account = t.Call.Text, jsonview.ID(t.Call.Transaction), string(t.Call.Account)
+			j.Block, j.Number, j.Time = jsonview.ID(t.Block.ID), uint64(t.Block.Number), jsonview.Time(time.UnixMilli(t.Block.Time))
 		}
 		return a.emit(j)
 	}
@@ -76,8 +77,8 @@ func (a *app) showAnswer(n history.Answer) error {
 	return a.printRows(n.Columns, n.Rows)
 }
 
-func answerRecord(n history.Answer) record.Answered {
-	j := record.Answered{Columns: n.Columns, Rows: record.Objects(n.Columns, n.Rows)}
+func answerRecord(n history.Answer) jsonview.Answered {
+	j := jsonview.Answered{Columns: n.Columns, Rows: jsonview.Objects(n.Columns, n.Rows)}
 	if n.Refused != nil {
 		j.Refused = n.Refused.Error()
 	}

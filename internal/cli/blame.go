@@ -10,7 +10,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -29,7 +30,7 @@ func (a *app) blame(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	contract, table, ok := strings.Cut(name, ".")
 	if !ok {
-		return usage("AG0113", "aergo blame "+cmp.Or(tableNamed(r, c.String("at"), name), "CONTRACT.TABLE [KEY…]"), "%q does not name a table: write CONTRACT.TABLE", name)
+		return usage(fault.InvalidArgument, "aergo blame "+cmp.Or(tableNamed(r, c.String("at"), name), "CONTRACT.TABLE [KEY…]"), "%q does not name a table: write CONTRACT.TABLE", name)
 	}
 	key, err := a.keyBegin(r, c.String("at"), contract, table, c.Args().Tail(), false)
 	if err != nil {
@@ -41,12 +42,12 @@ func (a *app) blame(c *ucli.Context, r *repo.Repository) error {
 	for i := range key {
 		marks += ", ?" + strconv.Itoa(i+2)
 	}
-	list := []record.Blame{}
+	list := []jsonview.Blame{}
 	l := &lister{
 		a: a,
 		document: func(row []any) error {
-			list = append(list, record.Blame{Key: json.RawMessage(row[0].(string)), Number: row[1].(int64), Block: row[2].(string),
-				Time: record.Time(time.UnixMilli(row[3].(int64))), Transaction: row[4].(string), Account: row[5].(string)})
+			list = append(list, jsonview.Blame{Key: json.RawMessage(row[0].(string)), Number: row[1].(int64), Block: row[2].(string),
+				Time: jsonview.Time(time.UnixMilli(row[3].(int64))), Transaction: row[4].(string), Account: row[5].(string)})
 			return nil
 		},
 		text: func(row []any) []string {

@@ -10,10 +10,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/durable"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
@@ -43,7 +43,7 @@ func (a *app) branch(c *ucli.Context, r *repo.Repository) error {
 	args := c.Args().Slice()
 	edits := slices.ContainsFunc([]string{"delete", "force-delete", "move", "register"}, c.IsSet)
 	if c.IsSet("merge") && (len(args) == 0 || edits) {
-		return usage("AG0113", "aergo branch NAME --merge consistent", "--merge works only while a new branch is made")
+		return usage(fault.InvalidArgument, "aergo branch NAME --merge consistent", "--merge works only while a new branch is made")
 	}
 	if err := checkBranchFlags(c, edits); err != nil {
 		return err
@@ -62,7 +62,7 @@ func (a *app) branch(c *ucli.Context, r *repo.Repository) error {
 			old, name = r.Ledger().Current(), old
 		}
 		if len(args) > 1 {
-			return usage("AG0113", "aergo branch -m [OLD] NEW", "unexpected argument %q", args[1])
+			return usage(fault.InvalidArgument, "aergo branch -m [OLD] NEW", "unexpected argument %q", args[1])
 		}
 		return a.renameBranch(r, old, name)
 	case c.IsSet("register"):
@@ -78,15 +78,15 @@ func checkBranchFlags(c *ucli.Context, edits bool) error {
 	deletes, lists := c.IsSet("delete") || c.IsSet("force-delete"), !edits && (c.NArg() == 0 || c.NArg() == 1 && c.Args().First() == "list")
 	switch {
 	case deletes && c.IsSet("move"), c.IsSet("register") && (deletes || c.IsSet("move")):
-		return usage("AG0113", "Run one command for each.", "give only one of -d, -m and --register")
+		return usage(fault.InvalidArgument, "Run one command for each.", "give only one of -d, -m and --register")
 	case c.IsSet("register") && c.NArg() > 0:
-		return usage("AG0113", "aergo branch --register NAME", "unexpected argument %q", c.Args().First())
+		return usage(fault.InvalidArgument, "aergo branch --register NAME", "unexpected argument %q", c.Args().First())
 	case c.Bool("local") && !deletes:
-		return usage("AG0113", "aergo branch -d NAME --local", "--local works only with -d or -D")
+		return usage(fault.InvalidArgument, "aergo branch -d NAME --local", "--local works only with -d or -D")
 	case c.Bool("scratch") && (edits || lists):
-		return usage("AG0113", "aergo branch NAME --scratch", "--scratch works only while a new branch is made")
+		return usage(fault.InvalidArgument, "aergo branch NAME --scratch", "--scratch works only while a new branch is made")
 	case c.Bool("all") && !lists:
-		return usage("AG0113", "aergo branch --all", "--all works only for the list of branches")
+		return usage(fault.InvalidArgument, "aergo branch --all", "--all works only for the list of branches")
 	}
 	return nil
 }
@@ -96,7 +96,7 @@ func (a *app) newBranch(c *ucli.Context, r *repo.Repository, args []string) erro
 		args = args[1:]
 	}
 	if len(args) > 2 {
-		return usage("AG0113", "aergo branch NAME [START]", "unexpected argument %q", args[2])
+		return usage(fault.InvalidArgument, "aergo branch NAME [START]", "unexpected argument %q", args[2])
 	}
 	b, err := a.createBranch(r, c, args)
 	if err != nil {
@@ -104,7 +104,7 @@ func (a *app) newBranch(c *ucli.Context, r *repo.Repository, args []string) erro
 	}
 	a.done("Branch %s at block %s%s.", b.Name, b.Head.Short(), branchNote(b))
 	a.next("aergo switch %s", b.Name)
-	return a.document(record.BranchOf(b))
+	return a.document(jsonview.BranchOf(b))
 }
 
 func (a *app) registerBranch(r *repo.Repository, name string) error {
@@ -163,7 +163,7 @@ func (a *app) listBranches(c *ucli.Context, r *repo.Repository) error {
 func (a *app) deleteBranches(c *ucli.Context, r *repo.Repository) error {
 	force := c.IsSet("force-delete")
 	if c.IsSet("delete") && force {
-		return usage("AG0113", "aergo branch -d NAME, or -D NAME", "-d and -D cannot be used together")
+		return usage(fault.InvalidArgument, "aergo branch -d NAME, or -D NAME", "-d and -D cannot be used together")
 	}
 	waiting := false
 	for _, name := range append([]string{c.String("delete") + c.String("force-delete")}, c.Args().Slice()...) {
@@ -202,7 +202,7 @@ func (a *app) deleteBranch(r *repo.Repository, name string, force, local bool) (
 	if done, err := a.change(r, edit); done || err != nil {
 		return done, err
 	}
-	if err := r.DeleteBranch(name, force); err != nil && !fault.Is(err, "AG0202") { // the branch may exist only in the directory
+	if err := r.DeleteBranch(name, force); err != nil && !fault.Is(err, fault.NoSuchBranch) { // the branch may exist only in the directory
 		return false, err
 	}
 	a.done("Branch %s deleted for everybody. Other copies keep the blocks that they have.", name)
@@ -214,7 +214,7 @@ func (a *app) nothingToSign() error {
 	if a.asking == nil {
 		return nil
 	}
-	return usage("AG0113", "Run the command without the word request.", "only changes of the directory can be requested, and this command does not change it")
+	return usage(fault.InvalidArgument, "Run the command without the word request.", "only changes of the directory can be requested, and this command does not change it")
 }
 
 // renameBranch renames a branch. The name of a registered branch is changed in the directory.
@@ -255,7 +255,7 @@ func (a *app) branchPolicy(c *ucli.Context) error {
 		return err
 	}
 	a.done("Branch %s%s.", b.Name, branchNote(b))
-	return a.document(record.BranchOf(b))
+	return a.document(jsonview.BranchOf(b))
 }
 
 // branchNote describes the special properties of a new branch.
@@ -282,7 +282,7 @@ func (a *app) branchesJSON(r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	list := lists.Map(branches, record.BranchOf)
+	list := slicesx.Map(branches, jsonview.BranchOf)
 	return a.emit(list)
 }
 
@@ -315,7 +315,7 @@ func (a *app) branchError(r *repo.Repository, name string, err error) error {
 		return err
 	}
 	list, _ := r.Ledger().Branches() // without them there is no hint
-	return suggest(err, name, lists.Map(list, func(b ledger.Branch) string { return b.Name }))
+	return suggest(err, name, slicesx.Map(list, func(b ledger.Branch) string { return b.Name }))
 }
 
 // suggest adds to a fault the name that the user probably meant.
@@ -340,13 +340,13 @@ func (a *app) switchCommand() *ucli.Command {
 
 func (a *app) switchTo(c *ucli.Context) error {
 	if c.NArg() > 1 && !c.Bool("create") {
-		return usage("AG0113", "aergo switch -c NAME START", "START works only with -c")
+		return usage(fault.InvalidArgument, "aergo switch -c NAME START", "START works only with -c")
 	}
 	if c.Bool("scratch") && !c.Bool("create") {
-		return usage("AG0113", "aergo switch -c --scratch NAME", "--scratch works only with -c: an existing branch cannot become a scratch branch")
+		return usage(fault.InvalidArgument, "aergo switch -c --scratch NAME", "--scratch works only with -c: an existing branch cannot become a scratch branch")
 	}
 	if c.IsSet("merge") && !c.Bool("create") {
-		return usage("AG0113", "aergo switch -c --merge consistent NAME", "--merge works only with -c")
+		return usage(fault.InvalidArgument, "aergo switch -c --merge consistent NAME", "--merge works only with -c")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -357,7 +357,7 @@ func (a *app) switchTo(c *ucli.Context) error {
 	if name == "-" {
 		last, err := os.ReadFile(inRepository(r.Dir(), "previous"))
 		if err != nil {
-			return usage("AG0113", "aergo branch lists the branches.", "there is no previous branch: %s is the only one used in this folder so far", before)
+			return usage(fault.InvalidArgument, "aergo branch lists the branches.", "there is no previous branch: %s is the only one used in this folder so far", before)
 		}
 		name = strings.TrimSpace(string(last))
 	}
@@ -371,7 +371,7 @@ func (a *app) switchTo(c *ucli.Context) error {
 		return a.branchError(r, name, err)
 	}
 	if name != before { // for switch -
-		if err := durable.Replace(inRepository(r.Dir(), "previous"), []byte(before+"\n"), 0o644); err != nil {
+		if err := atomicfile.Replace(inRepository(r.Dir(), "previous"), []byte(before+"\n"), 0o644); err != nil {
 			return fault.Here(err)
 		}
 	}
@@ -380,5 +380,5 @@ func (a *app) switchTo(c *ucli.Context) error {
 		return err
 	}
 	a.done("%s %s, block %s (number %d)%s.", how, b.Name, b.Head.Short(), b.Number, branchNote(b))
-	return a.document(record.BranchOf(b))
+	return a.document(jsonview.BranchOf(b))
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 )
 
 // browser is a person's browser, with a profile of its own.
@@ -217,7 +217,7 @@ func TestBrowser(t *testing.T) {
 	proof := filepath.Join(t.TempDir(), "tea.proof")
 	aergo("proof", "row", "shop.item", "tea", "-o", proof)
 	owner.does("the owner checks a proof", chromedp.Navigate(host+"/shop/trust"), chooses("input[name=proof]", proof), clicks("form[method=post] button"), sees(".good", "The proof is good"))
-	picture, err := filepath.Abs("../web/static/icon.svg")
+	picture, err := filepath.Abs("../server/webui/static/icon.svg")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -236,7 +236,7 @@ func TestBrowser(t *testing.T) {
 
 // sold returns the id of the only call of a block.
 func sold(block string) string {
-	var b record.Block
+	var b jsonview.Block
 	if json.Unmarshal([]byte(block), &b) != nil || len(b.Calls) == 0 {
 		return ""
 	}

@@ -11,8 +11,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -51,7 +51,7 @@ func (a *app) bundleCreate(c *ucli.Context) error {
 	}
 	if c.Args().First() == "-" {
 		if a.outTerminal {
-			return usage("AG0113", "aergo bundle create FILE", "a bundle is binary data and cannot be printed on a terminal")
+			return usage(fault.InvalidArgument, "aergo bundle create FILE", "a bundle is binary data and cannot be printed on a terminal")
 		}
 		return write(a.out)
 	}
@@ -61,10 +61,10 @@ func (a *app) bundleCreate(c *ucli.Context) error {
 	}
 	f, err := a.disk.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return fault.New("AG0117", "Choose another name, or move the file away.", "%s exists already", name)
+		return fault.New(fault.OutputExists, "Choose another name, or move the file away.", "%s exists already", name)
 	}
 	if err != nil {
-		return fault.New("AG0220", "", "the bundle cannot be written: %w", err)
+		return fault.New(fault.FileAccess, "", "the bundle cannot be written: %w", err)
 	}
 	err = write(f)
 	if err == nil {
@@ -115,16 +115,16 @@ func (a *app) bundleVerify(c *ucli.Context) error {
 		return err
 	}
 	defer r.Close()
-	if err := a.document(record.FetchedOf(r.Ledger().ID(), did)); err != nil {
+	if err := a.document(jsonview.FetchedOf(r.Ledger().ID(), did)); err != nil {
 		return err
 	}
 	a.sayFetched(did)
 	if did.Err() != nil {
-		return fault.New("AG0603", "Ask for another copy.", "the bundle is not valid as a whole")
+		return fault.New(fault.VerificationFailed, "Ask for another copy.", "the bundle is not valid as a whole")
 	}
 	if err := did.Incomplete(); err != nil {
 		return err
 	}
-	a.done("The bundle has ledger %s: %s, %s re-executed.  id %s", r.Ledger().ID().Short(), plural(did.Blocks, "block"), plural(did.Executed, "transaction"), record.ID(r.Ledger().ID()))
+	a.done("The bundle has ledger %s: %s, %s re-executed.  id %s", r.Ledger().ID().Short(), plural(did.Blocks, "block"), plural(did.Executed, "transaction"), jsonview.ID(r.Ledger().ID()))
 	return nil
 }

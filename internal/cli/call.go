@@ -8,10 +8,10 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -46,27 +46,27 @@ func (a *app) callCommand() *ucli.Command {
 
 func (a *app) call(c *ucli.Context) error {
 	if c.IsSet("batch") && c.IsSet("csv") {
-		return usage("AG0111", "", "--batch and --csv cannot be used together")
+		return usage(fault.UnknownFlag, "", "--batch and --csv cannot be used together")
 	}
 	if c.IsSet("batch") || c.IsSet("csv") {
 		if a.asking != nil {
-			return usage("AG0111", "Request each call by itself: aergo request call CONTRACT.ACTION …", "a batch cannot be requested from others")
+			return usage(fault.UnknownFlag, "Request each call by itself: aergo request call CONTRACT.ACTION …", "a batch cannot be requested from others")
 		}
 		return a.callBatch(c)
 	}
 	if c.NArg() == 0 {
-		return usage("AG0113", "aergo call CONTRACT.ACTION NAME=VALUE · aergo call CONTRACT", "the action is missing; with a contract alone, call lists the actions")
+		return usage(fault.InvalidArgument, "aergo call CONTRACT.ACTION NAME=VALUE · aergo call CONTRACT", "the action is missing; with a contract alone, call lists the actions")
 	}
 	for _, f := range []string{"refused", "stop-on-error", "block-size", "map"} {
 		if c.IsSet(f) {
-			return usage("AG0111", "aergo call --batch FILE.jsonl", "--%s works only with --batch or --csv", f)
+			return usage(fault.UnknownFlag, "aergo call --batch FILE.jsonl", "--%s works only with --batch or --csv", f)
 		}
 	}
 	if c.Bool("final") && c.Bool("create") {
-		return usage("AG0111", "aergo call … -c", "--final cannot be used with -c: only blocks of several producers become final, and a new branch has one producer")
+		return usage(fault.UnknownFlag, "aergo call … -c", "--final cannot be used with -c: only blocks of several producers become final, and a new branch has one producer")
 	}
 	if c.Bool("scratch") && !c.Bool("create") || c.Bool("create") && c.String("branch") == "" {
-		return usage("AG0113", "aergo call … --branch NAME -c [--scratch]", "-c needs the name of the new branch, and --scratch needs -c")
+		return usage(fault.InvalidArgument, "aergo call … --branch NAME -c [--scratch]", "-c needs the name of the new branch, and --scratch needs -c")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -97,12 +97,12 @@ func (a *app) call(c *ucli.Context) error {
 	}
 	if a.asking != nil {
 		if action.ReadOnly || c.Bool("create") || c.Bool("final") {
-			return usage("AG0111", "aergo call …", "this call cannot be requested: a request cannot create a branch, call a READONLY action, or wait for its block")
+			return usage(fault.UnknownFlag, "aergo call …", "this call cannot be requested: a request cannot create a branch, call a READONLY action, or wait for its block")
 		}
 		return a.ask(r, call)
 	}
 	if c.Bool("final") {
-		if err := council.Finalizes(r.Ledger(), branch); err != nil {
+		if err := validatorset.Finalizes(r.Ledger(), branch); err != nil {
 			return err
 		}
 	}
@@ -179,9 +179,9 @@ func (a *app) runCall(r *repo.Repository, key crypto.Signer, call repo.Call) (re
 		}
 	}
 	if a.json && !res.Transaction.IsZero() {
-		j := record.ResultOf(res)
+		j := jsonview.ResultOf(res)
 		j.Call, j.Waiting = ledger.ActionName(call.Contract, call.Action), err == nil && res.Block.IsZero()
-		if fault.Is(err, "AG0808") { // the call is stored, and has no receipt yet
+		if fault.Is(err, fault.OutcomeUnknown) { // the call is stored, and has no receipt yet
 			j.Waiting, j.Status = true, "waiting"
 		}
 		if e := a.emit(j); e != nil {
@@ -218,23 +218,23 @@ func ranIn(res repo.Result) string {
 
 // askProducer says how to request a command that only the producer of the branch may run.
 func (a *app) askProducer(err error, command string) error {
-	if err = a.serverDown(err); !fault.Is(err, "AG0502") {
+	if err = a.serverDown(err); !fault.Is(err, fault.NotProducer) {
 		return err
 	}
 	if b, e := a.branchNamed(a.repo, a.cmd.String("into")); e == nil && b.Protection != nil && len(b.Protection.Council) > 0 {
 		return err // none of its producers can run the command for the user
 	}
 	if a.pushes() {
-		return fault.New("AG0502", "aergo request "+command+", then aergo push. Or work on a branch of your own: aergo switch -c NAME", "%w", err)
+		return fault.New(fault.NotProducer, "aergo request "+command+", then aergo push. Or work on a branch of your own: aergo switch -c NAME", "%w", err)
 	}
-	return fault.New("AG0502", "Ask its producer: aergo request "+command+" -o FILE, and send FILE to the producer, who runs: aergo submit FILE. Or work on a branch of your own: aergo switch -c NAME", "%w", err)
+	return fault.New(fault.NotProducer, "Ask its producer: aergo request "+command+" -o FILE, and send FILE to the producer, who runs: aergo submit FILE. Or work on a branch of your own: aergo switch -c NAME", "%w", err)
 }
 
 // callFailed adds to the error of a refused call the name of the action and the block that records
 // the attempt.
 func (a *app) callFailed(name string, res repo.Result, err error) error {
 	f := fault.Of(err)
-	if fault.Is(err, "AG0502") {
+	if fault.Is(err, fault.NotProducer) {
 		command := "call " + name + " …"
 		if !strings.Contains(name, ".") { // for a typed statement, name is only the contract
 			command = `sql "…"`
@@ -260,10 +260,10 @@ func (a *app) findAction(r *repo.Repository, rev, full string) (string, *sqlcont
 		list, _ := inForce(r, rev) // on an error the advice shows the general form
 		for _, k := range list {
 			if k.Action(full) != nil {
-				next = strings.Join(append([]string{"aergo call " + k.Name + "." + full}, lists.Map(a.cmd.Args().Tail(), shellWord)...), " ")
+				next = strings.Join(append([]string{"aergo call " + k.Name + "." + full}, slicesx.Map(a.cmd.Args().Tail(), shellWord)...), " ")
 			}
 		}
-		return "", nil, usage("AG0113", next, "%q does not name an action: write CONTRACT.ACTION", full)
+		return "", nil, usage(fault.InvalidArgument, next, "%q does not name an action: write CONTRACT.ACTION", full)
 	}
 	contract, err := a.contract(r, rev, name)
 	if err != nil {
@@ -282,7 +282,7 @@ func (a *app) findAction(r *repo.Repository, rev, full string) (string, *sqlcont
 	if best := closest(action, names); best != "" {
 		hint = "Did you mean " + name + "." + best + "?  " + hint
 	}
-	return "", nil, fault.New("AG0222", hint, "contract %s has no action %s", name, action)
+	return "", nil, fault.New(fault.NoSuchAction, hint, "contract %s has no action %s", name, action)
 }
 
 // contract finds a contract at a revision. If there is none, the error suggests a similar name.
@@ -291,7 +291,7 @@ func (a *app) contract(r *repo.Repository, rev, name string) (*sqlcontract.Contr
 	if err == nil {
 		return contract, nil
 	}
-	if !fault.Is(err, "AG0401") && exitStatus(err) != 3 {
+	if !fault.Is(err, fault.NotDeployed) && exitStatus(err) != 3 {
 		return nil, err
 	}
 	if _, e := r.Ledger().Resolve(rev); e != nil {
@@ -313,7 +313,7 @@ func (a *app) contract(r *repo.Repository, rev, name string) (*sqlcontract.Contr
 	} else if best := closest(name, names); best != "" {
 		hint = "Did you mean " + best + "?  " + hint
 	}
-	return nil, fault.New("AG0222", hint, "there is no contract %s", name)
+	return nil, fault.New(fault.NoSuchAction, hint, "there is no contract %s", name)
 }
 
 // callArgs reads --args or name=value arguments by the types that the action
@@ -323,7 +323,7 @@ func (a *app) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontract.
 	for _, w := range c.StringSlice("who") {
 		name, who, ok := strings.Cut(w, "=")
 		if !ok || name == "" || who == "" {
-			return nil, usage("AG0113", "aergo call … --who owner=bob", "--who takes ARGUMENT=WHO, not %q", w)
+			return nil, usage(fault.InvalidArgument, "aergo call … --who owner=bob", "--who takes ARGUMENT=WHO, not %q", w)
 		}
 		account, err := a.accountOf(who)
 		if err != nil {
@@ -340,11 +340,11 @@ func (a *app) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontract.
 	}
 	if c.IsSet("args") {
 		if len(given) > 0 {
-			return nil, usage("AG0113", "Write all arguments as name=value, or all in --args.", "--args cannot be combined with %s", given[0])
+			return nil, usage(fault.InvalidArgument, "Write all arguments as name=value, or all in --args.", "--args cannot be combined with %s", given[0])
 		}
 		raw := []byte(c.String("args"))
-		if err := record.Check(raw); err != nil {
-			return nil, usage("AG0113", `Write the arguments as a JSON object: --args '{"sku":"tea"}'`, "--args: %w", err)
+		if err := jsonview.Check(raw); err != nil {
+			return nil, usage(fault.InvalidArgument, `Write the arguments as a JSON object: --args '{"sku":"tea"}'`, "--args: %w", err)
 		}
 		return a.jsonArguments(r, action, raw, false)
 	}
@@ -359,13 +359,13 @@ func (a *app) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontract.
 					next += " " + action.Params[i].Name + "=" + shellWord(v)
 				}
 			}
-			return nil, usage("AG0113", "aergo call "+c.Args().First()+" "+strings.TrimSpace(next), "an argument is written name=value, not %q", g)
+			return nil, usage(fault.InvalidArgument, "aergo call "+c.Args().First()+" "+strings.TrimSpace(next), "an argument is written name=value, not %q", g)
 		}
 		if _, twice := text[name]; twice {
-			return nil, usage("AG0113", "", "argument %s is given twice", name)
+			return nil, usage(fault.InvalidArgument, "", "argument %s is given twice", name)
 		}
 		if !utf8.ValidString(g) {
-			return nil, usage("AG0113", "To pass a BLOB write hexadecimal digits: name=0x00ff", "argument %s is not UTF-8", clean(name))
+			return nil, usage(fault.InvalidArgument, "To pass a BLOB write hexadecimal digits: name=0x00ff", "argument %s is not UTF-8", clean(name))
 		}
 		text[name] = value
 	}
@@ -408,9 +408,9 @@ func (a *app) callReadOnly(r *repo.Repository, rev string, call repo.Call) error
 		return a.explained(a.callFailed(ledger.ActionName(call.Contract, call.Action), repo.Result{}, err), report.Refusal, a.account())
 	}
 	if a.json {
-		return a.emit(record.Result{
+		return a.emit(jsonview.Result{
 			Call: ledger.ActionName(call.Contract, call.Action), Status: sqlcontract.StatusOK.String(), Gas: receipt.Gas,
-			Columns: receipt.Columns, Rows: record.Objects(receipt.Columns, receipt.Rows), Changes: []record.Row{},
+			Columns: receipt.Columns, Rows: jsonview.Objects(receipt.Columns, receipt.Rows), Changes: []jsonview.Row{},
 		})
 	}
 	return a.printRows(receipt.Columns, receipt.Rows)

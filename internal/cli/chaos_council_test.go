@@ -20,8 +20,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/seat"
-	"github.com/aergo-git/aergo-git/internal/seed"
+	"github.com/aergo-git/aergo-git/internal/bft/validator"
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
 )
 
 // These variables tell a process of TestChaosOfProducers about its machine.
@@ -203,7 +203,7 @@ func (p *producers) episode() {
 			w.cut(how)
 		}
 		p.load()
-		time.Sleep(10 * seat.RoundTime) // a half would have to skip the rounds of the other one
+		time.Sleep(10 * validator.RoundTime) // a half would have to skip the rounds of the other one
 		p.look()
 	case "one cable cut":
 		wires = wires[:2]

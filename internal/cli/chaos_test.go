@@ -21,7 +21,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
 )
 
 // chaos is a ledger on machines that follow each other. The first machine is the owner's. The next ones are mirrors, which

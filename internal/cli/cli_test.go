@@ -14,8 +14,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/aergo-git/aergo-git/internal/evm/evmtest"
-	"github.com/aergo-git/aergo-git/internal/hook/wasmtest"
+	"github.com/aergo-git/aergo-git/internal/testing/evmtest"
+	"github.com/aergo-git/aergo-git/internal/testing/wasmtest"
 )
 
 func TestMain(m *testing.M) {

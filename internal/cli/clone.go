@@ -16,9 +16,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/durable"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -66,14 +66,14 @@ func fetchOptions(c *ucli.Context, execute int) (o repo.FetchOptions, err error)
 	case "headers":
 		o.Headers = true
 	default:
-		return o, usage("AG0112", "--verify full", "--verify is headers, state or full, not %q", how)
+		return o, usage(fault.InvalidFlagValue, "--verify full", "--verify is headers, state or full, not %q", how)
 	}
 	o.Branches, o.Contract, o.Unshallow, o.Depth = c.StringSlice("branch"), c.String("contract"), c.Bool("unshallow"), c.Int("depth")
 	if o.Depth < 0 || o.Depth == 0 && c.IsSet("depth") {
-		return o, usage("AG0112", "--depth 10", "--depth must be 1 or more")
+		return o, usage(fault.InvalidFlagValue, "--depth 10", "--depth must be 1 or more")
 	}
 	if o.NoFiles, o.AllFiles = c.Bool("no-files"), c.Bool("files"); o.NoFiles && o.AllFiles {
-		return o, usage("AG0113", "aergo help fetch", "--files and --no-files cannot be used together")
+		return o, usage(fault.InvalidArgument, "aergo help fetch", "--files and --no-files cannot be used together")
 	}
 	ways := 0
 	for _, is := range []bool{o.Depth > 0, c.Bool("state-only"), o.Contract != "", o.Headers, o.Unshallow} {
@@ -82,7 +82,7 @@ func fetchOptions(c *ucli.Context, execute int) (o repo.FetchOptions, err error)
 		}
 	}
 	if ways > 1 {
-		return o, usage("AG0113", "aergo help clone", "give only one of --depth, --state-only, --contract, --verify headers and --unshallow")
+		return o, usage(fault.InvalidArgument, "aergo help clone", "give only one of --depth, --state-only, --contract, --verify headers and --unshallow")
 	}
 	if c.Bool("state-only") || o.Contract != "" {
 		o.Depth = repo.StateOnly
@@ -94,7 +94,7 @@ func fetchOptions(c *ucli.Context, execute int) (o repo.FetchOptions, err error)
 func noFetchFlags(c *ucli.Context, why string) error {
 	for _, f := range fetchFlags() {
 		if name := f.Names()[0]; c.IsSet(name) {
-			return usage("AG0113", "Run the command without --"+name+".", "--%s has no effect here: %s", name, why)
+			return usage(fault.InvalidArgument, "Run the command without --"+name+".", "--%s has no effect here: %s", name, why)
 		}
 	}
 	return nil
@@ -129,7 +129,7 @@ func (a *app) source(given string, key crypto.Signer) (from repo.Source, address
 // reader returns the key for reading a ledger, or nil if the user has no key. Only public ledgers can be read without a key.
 func (a *app) reader() (crypto.Signer, error) {
 	key, err := a.key()
-	if fault.Is(err, "AG0221") && a.cmd.String("key") == "" {
+	if fault.Is(err, fault.NoSuchKey) && a.cmd.String("key") == "" {
 		return nil, nil
 	}
 	return key, err
@@ -169,20 +169,20 @@ func (a *app) clone(c *ucli.Context) error {
 	defer from.Close()
 	if !id.IsZero() {
 		if !ledger.IsZero() && ledger != id {
-			return fault.New("AG0603", "Compare the ledger id with one that you got in another way.", "this is the address of ledger %s, not %s", ledger, id)
+			return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got in another way.", "this is the address of ledger %s, not %s", ledger, id)
 		}
 		ledger = id
 	}
 	if given == "" {
 		at, _, _ := strings.Cut(address, "#")
 		if given = strings.TrimSuffix(path.Base(filepath.ToSlash(at)), ".bundle"); a.disk.Same(a.path(given), at) || given == "." || given == "/" {
-			return usage("AG0113", "aergo clone SOURCE DIR", "the clone needs a folder of its own")
+			return usage(fault.InvalidArgument, "aergo clone SOURCE DIR", "the clone needs a folder of its own")
 		}
 	}
 	if is, err := serves(a.path(given)); err != nil {
 		return err
 	} else if is {
-		return fault.New("AG0103", "To take what is new there: aergo -C "+shellWord(given)+" fetch", "there is a ledger in %s already", given)
+		return fault.New(fault.AlreadyExists, "To take what is new there: aergo -C "+shellWord(given)+" fetch", "there is a ledger in %s already", given)
 	}
 	bar := a.progress("blocks", -1)
 	o.Progress = func(_ string, done, total int) { bar.set(done, total) }
@@ -208,13 +208,13 @@ func (a *app) clone(c *ucli.Context) error {
 		a.note("The clone in %s is incomplete. To try the missing branches again: aergo -C %s fetch", given, shellWord(given))
 	}
 	if a.json || did.Err() != nil {
-		return a.document(record.FetchedOf(r.Ledger().ID(), did))
+		return a.document(jsonview.FetchedOf(r.Ledger().ID(), did))
 	}
 	executed := plural(did.Transactions, "transaction")
 	if did.Executed > 0 {
 		executed += fmt.Sprintf(", %d of them re-executed", did.Executed)
 	}
-	a.done("Ledger %s cloned into %s: %s, %s.  id %s", r.Ledger().ID().Short(), given, plural(did.Blocks, "block"), executed, record.ID(r.Ledger().ID()))
+	a.done("Ledger %s cloned into %s: %s, %s.  id %s", r.Ledger().ID().Short(), given, plural(did.Blocks, "block"), executed, jsonview.ID(r.Ledger().ID()))
 	if err := a.sayShallow(); err != nil {
 		return err
 	}
@@ -248,16 +248,16 @@ func shallowText(s *ledger.Shallow) string {
 
 // stranger adds to an access error the command with which the owner grants the role.
 func (a *app) stranger(key crypto.Signer, role dd.Role, err error) error {
-	if !fault.Is(err, "AG0501") {
+	if !fault.Is(err, fault.PermissionDenied) {
 		return err
 	}
 	if key == nil && a.keyChoice() != "" {
-		return fault.New("AG0501", "To read a private ledger, name one of your keys: "+a.keyChoice(), "%w", err)
+		return fault.New(fault.PermissionDenied, "To read a private ledger, name one of your keys: "+a.keyChoice(), "%w", err)
 	}
 	if key == nil {
-		return fault.New("AG0501", "To read a private ledger you need a key: aergo key new default. Then run this command again.", "%w", err)
+		return fault.New(fault.PermissionDenied, "To read a private ledger you need a key: aergo key new default. Then run this command again.", "%w", err)
 	}
-	return fault.New("AG0501", "If the ledger exists, send this command to its owner, who can let you in:\naergo grant "+string(role)+" --to "+string(keys.Account(key))+" --branch main\n"+
+	return fault.New(fault.PermissionDenied, "If the ledger exists, send this command to its owner, who can let you in:\naergo grant "+string(role)+" --to "+string(keys.Account(key))+" --branch main\n"+
 		"To list you under a name, the owner also runs: aergo identity add NAME "+shellWord(strings.TrimSpace(keys.PublicLine(key, ""))), "%w", err)
 }
 
@@ -273,7 +273,7 @@ func (a *app) recordKey(dir string) error {
 			return fmt.Errorf("finding the key %s: %w", name, err)
 		}
 	}
-	if err := durable.Replace(recordedKey(dir), []byte(name+"\n"), 0o644); err != nil {
+	if err := atomicfile.Replace(recordedKey(dir), []byte(name+"\n"), 0o644); err != nil {
 		return fmt.Errorf("recording the key's name: %w", err)
 	}
 	return nil
@@ -284,11 +284,11 @@ func (a *app) fetch(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := a.document(record.FetchedOf(a.repo.Ledger().ID(), did)); err != nil || a.status != 0 {
+	if err := a.document(jsonview.FetchedOf(a.repo.Ledger().ID(), did)); err != nil || a.status != 0 {
 		return err
 	}
 	if c.Bool("files") && did.NoFiles > 0 {
-		return fault.New("AG0228", "Fetch them from another copy: aergo fetch --files SOURCE", "the source did not send the bytes of %s", plural(did.NoFiles, "file"))
+		return fault.New(fault.FileIncomplete, "Fetch them from another copy: aergo fetch --files SOURCE", "the source did not send the bytes of %s", plural(did.NoFiles, "file"))
 	}
 	switch {
 	case c.Bool("unshallow"):
@@ -403,7 +403,7 @@ func (a *app) pull(c *ucli.Context) error {
 	}
 	l := a.repo.Ledger()
 	if a.status != 0 {
-		return a.document(record.FetchedOf(l.ID(), did))
+		return a.document(jsonview.FetchedOf(l.ID(), did))
 	}
 	here, err := l.Branch("")
 	if err != nil {
@@ -419,7 +419,7 @@ func (a *app) pull(c *ucli.Context) error {
 	if did.Blocks+did.Shallow == 0 {
 		a.sayNoBlocks(did)
 	}
-	return a.document(record.FetchedOf(l.ID(), did))
+	return a.document(jsonview.FetchedOf(l.ID(), did))
 }
 
 // upstream is the branch on which a branch began: main itself for main.

@@ -10,7 +10,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -31,7 +32,7 @@ func (a *app) completionCommand() *ucli.Command {
 		Action: func(c *ucli.Context) error {
 			name := c.Args().First()
 			if !slices.Contains(shells[:], name) {
-				return usage("AG0113", joinHints(didYouMean(name, shells[:]), "aergo completion bash|zsh|fish|powershell"), "completion does not support the shell %s", name)
+				return usage(fault.InvalidArgument, joinHints(didYouMean(name, shells[:]), "aergo completion bash|zsh|fish|powershell"), "completion does not support the shell %s", name)
 			}
 			script, err := completionScripts.ReadFile("completion/" + name)
 			if err != nil {
@@ -159,7 +160,7 @@ func readTyped(global []ucli.Flag, verbs []*ucli.Command, words []string) typed 
 // candidates returns the words that can follow at the cursor. If there are none, files is ":files"
 // or ":dirs" and tells the shell what to offer.
 func (a *app) candidates(global []ucli.Flag, verbs []*ucli.Command, t typed) (list []candidate, files string) {
-	names := lists.Map(t.path, func(c *ucli.Command) string { return c.Name })
+	names := slicesx.Map(t.path, func(c *ucli.Command) string { return c.Name })
 	verb := strings.Join(names, " ")
 	switch {
 	case t.flag != "":
@@ -230,7 +231,7 @@ func (a *app) arguments(t typed, verb string, verbs []*ucli.Command) (list []can
 	case "call":
 		w := a.ledgerWords(t)
 		if n == 0 {
-			return lists.Map(w.Actions, func(x actionWord) candidate { return candidate{x.Name, x.Form} }), ""
+			return slicesx.Map(w.Actions, func(x actionWord) candidate { return candidate{x.Name, x.Form} }), ""
 		}
 		for _, arg := range w.arguments(t.args[0], "=") {
 			if !slices.ContainsFunc(t.args[1:], func(s string) bool { return strings.HasPrefix(s, arg) }) {
@@ -262,19 +263,19 @@ func (a *app) arguments(t typed, verb string, verbs []*ucli.Command) (list []can
 }
 
 func plainWords(words []string) []candidate {
-	return lists.Map(words, func(w string) candidate { return candidate{word: w} })
+	return slicesx.Map(words, func(w string) candidate { return candidate{word: w} })
 }
 
 func verbWords(verbs []*ucli.Command) []candidate {
-	return lists.Map(verbs, func(c *ucli.Command) candidate { return candidate{c.Name, c.Usage} })
+	return slicesx.Map(verbs, func(c *ucli.Command) candidate { return candidate{c.Name, c.Usage} })
 }
 
 func branchWords(w words) []candidate {
-	return lists.Map(w.Branches, func(name string) candidate { return candidate{name, "branch"} })
+	return slicesx.Map(w.Branches, func(name string) candidate { return candidate{name, "branch"} })
 }
 
 func (a *app) keyNames() []candidate {
-	list := lists.Map(a.keys(), func(k publicKey) candidate { return candidate{k.Name, shortAccount(k.Account)} })
+	list := slicesx.Map(a.keys(), func(k publicKey) candidate { return candidate{k.Name, shortAccount(k.Account)} })
 	slices.SortFunc(list, func(x, y candidate) int { return cmp.Compare(x.word, y.word) })
 	return list
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/BurntSushi/toml"
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/durable"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -66,12 +66,12 @@ func readSettings(dir string) (s settings, err error) {
 
 // readConfig reads a TOML file into a struct. A missing file changes nothing.
 func readConfig(file, next string, into any) error {
-	text, err := durable.Read(file)
+	text, err := atomicfile.Read(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
-		return fault.New("AG0220", "", "the configuration cannot be read: %w", err)
+		return fault.New(fault.FileAccess, "", "the configuration cannot be read: %w", err)
 	}
 	return parseConfig(file, text, next, into)
 }
@@ -82,7 +82,7 @@ func parseConfig(file string, text []byte, next string, into any) error {
 		err = fmt.Errorf("there is no setting %s", known.Undecoded()[0])
 	}
 	if err != nil {
-		return fault.New("AG0102", next, "%s is not valid: %w", file, err)
+		return fault.New(fault.InvalidValue, next, "%s is not valid: %w", file, err)
 	}
 	return nil
 }
@@ -145,15 +145,15 @@ func (a *app) config(c *ucli.Context) error {
 		}
 		a.put(x, c.Args().Get(1))
 		if !utf8.ValidString(*x.value) {
-			return usage("AG0113", "", "the value %q is not UTF-8, so the configuration cannot store it", *x.value)
+			return usage(fault.InvalidArgument, "", "the value %q is not UTF-8, so the configuration cannot store it", *x.value)
 		}
-		if err := durable.Replace(inRepository(dir, configFile), []byte(s.text()), 0o644); err != nil {
-			return fault.New("AG0220", "", "the configuration cannot be written: %w", err)
+		if err := atomicfile.Replace(inRepository(dir, configFile), []byte(s.text()), 0o644); err != nil {
+			return fault.New(fault.FileAccess, "", "the configuration cannot be written: %w", err)
 		}
 		a.done("%s is set. It counts when aergo serve starts again.", name)
 		return nil
 	}
-	return usage("AG0113", joinHints(didYouMean(c.Args().First(), names), "aergo config"), "there is no setting %q", c.Args().First())
+	return usage(fault.InvalidArgument, joinHints(didYouMean(c.Args().First(), names), "aergo config"), "there is no setting %q", c.Args().First())
 }
 
 // text returns the file: each setting with its explanation, as a comment if it has no value.

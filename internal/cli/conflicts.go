@@ -8,7 +8,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
@@ -182,7 +183,7 @@ func (a *app) openState(m repo.MergeResult) error {
 		a.status = 1
 	}
 	if a.json {
-		return a.emit(record.MergeOf(m))
+		return a.emit(jsonview.MergeOf(m))
 	}
 	a.conflictLines(m.Conflicts)
 	if len(m.Conflicts) == 0 {
@@ -227,7 +228,7 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 	side := merge.Side(0)
 	switch {
 	case c.Bool("ours") && c.Bool("theirs"):
-		return usage("AG0105", "aergo resolve --ours PATH", "--ours and --theirs cannot be used together")
+		return usage(fault.InvalidChoice, "aergo resolve --ours PATH", "--ours and --theirs cannot be used together")
 	case c.Bool("ours"):
 		side = merge.Ours
 	case c.Bool("theirs"):
@@ -246,12 +247,12 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 			choices = append(choices, request.Choice{Take: side})
 		}
 	} else if c.NArg() > 0 {
-		return usage("AG0105", "aergo resolve --theirs "+c.Args().First(), "PATH needs a choice: --ours or --theirs, or use --set PATH=VALUE")
+		return usage(fault.InvalidChoice, "aergo resolve --theirs "+c.Args().First(), "PATH needs a choice: --ours or --theirs, or use --set PATH=VALUE")
 	}
 	for _, text := range c.StringSlice("set") {
 		path, value, ok := cutPath(text)
 		if !ok {
-			return usage("AG0105", "aergo resolve --set 'shop.item[tea].price=475'", "--set %s has no value", text)
+			return usage(fault.InvalidChoice, "aergo resolve --set 'shop.item[tea].price=475'", "--set %s has no value", text)
 		}
 		choice, err := request.SetPath(r.Ledger(), into, path, &value)
 		if err != nil {
@@ -312,7 +313,7 @@ func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error
 func (a *app) endMerge(c *ucli.Context) error {
 	for _, flag := range []string{"automatic", "consistent", "disclose", "dry-run", "no-ff", "strict"} {
 		if c.NArg() > 0 || c.Bool(flag) || c.Bool("abort") && c.Bool("continue") {
-			return usage("AG0105", "aergo merge --abort", "--abort and --continue can be combined only with --into")
+			return usage(fault.InvalidChoice, "aergo merge --abort", "--abort and --continue can be combined only with --into")
 		}
 	}
 	r, err := a.open()

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -17,7 +17,7 @@ func TestConflictPaths(t *testing.T) {
 		{"tea"}, {""}, {"a,b", "c"}, {"a", "b,c"}, {"x]y", int64(-1)}, {"].price", int64(1)}, {`o"q`}, {`"q"`}, {`a\b,`}, {"a=b"}, {" a "},
 		{"nl\nx", "\u202e,"}, {"zü€ 日本"}, {[]byte{0, 255}}, {"it's", "["},
 	} {
-		path := record.ConflictPath(repo.Conflict{Contract: "shop", Table: "item", Key: key, Column: "price"})
+		path := jsonview.ConflictPath(repo.Conflict{Contract: "shop", Table: "item", Key: key, Column: "price"})
 		if seen[path] {
 			t.Errorf("%s names two rows", path)
 		}

@@ -3,7 +3,7 @@ package cli
 import (
 	"fmt"
 
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -29,7 +29,7 @@ func (a *app) confirmSums(m repo.MergeResult, choices []request.Choice, command 
 		return err
 	}
 	for _, c := range lost[:min(len(lost), mostSums)] {
-		a.note("%s has MERGE RULE DELTA: %s. Taking one side discards the change of the other side.", clean(record.ConflictPath(c)), sumText(c))
+		a.note("%s has MERGE RULE DELTA: %s. Taking one side discards the change of the other side.", clean(jsonview.ConflictPath(c)), sumText(c))
 	}
 	if len(lost) > mostSums {
 		a.note("and %s more", grouped(len(lost)-mostSums))

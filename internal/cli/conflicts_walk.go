@@ -8,8 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
@@ -20,7 +21,7 @@ import (
 // q. It returns the choices made so far.
 func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflict) ([]request.Choice, error) {
 	if !a.inTerminal || a.json {
-		return nil, usage("AG0114", "aergo resolve --theirs", "this command asks about each conflict, but there is no terminal")
+		return nil, usage(fault.ConfirmationNeeded, "aergo resolve --theirs", "this command asks about each conflict, but there is no terminal")
 	}
 	open := slices.DeleteFunc(slices.Clone(list), func(c repo.Conflict) bool { return !c.Open() })
 	chosen := make([]*request.Choice, len(open))
@@ -37,7 +38,7 @@ func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflic
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil, fmt.Errorf("reading the answer: %w", err)
 		}
-		path := record.ConflictPath(open[i])
+		path := jsonview.ConflictPath(open[i])
 		choice, err2 := request.ParsePath(path)
 		if err2 != nil {
 			return nil, err2
@@ -94,14 +95,14 @@ func (a *app) showConflict(c repo.Conflict, chosen *request.Choice, n, of int) {
 		return strings.TrimSpace(rowCells(c.Columns, cells))
 	}
 	by := func(list []ledger.CallSummary) string {
-		parts := lists.Map(list, func(x ledger.CallSummary) string { return clean(x.Text) + " by " + a.who(x.Account) })
+		parts := slicesx.Map(list, func(x ledger.CallSummary) string { return clean(x.Text) + " by " + a.who(x.Account) })
 		return strings.Join(parts, ", ")
 	}
 	base := side(c.InBase, c.Base)
 	if c.BaseUnknown {
 		base = "?"
 	}
-	head := fmt.Sprintf("%d/%d  %s  %s", n, of, clean(record.ConflictPath(c)), c.Kind)
+	head := fmt.Sprintf("%d/%d  %s  %s", n, of, clean(jsonview.ConflictPath(c)), c.Kind)
 	if c.Rule != "" {
 		head += "  (MERGE RULE " + c.Rule + ")"
 	}

@@ -7,7 +7,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -44,10 +44,10 @@ func (a *app) contractList(c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 	}
-	list := []record.Contract{}
+	list := []jsonview.Contract{}
 	var lines [][]string
 	for _, k := range contracts {
-		list = append(list, record.ContractOf(k))
+		list = append(list, jsonview.ContractOf(k))
 		lines = append(lines, []string{nameVersion(k), a.date(k.Created), "owner " + a.who(k.Owner), k.Code.Short()})
 	}
 	if len(lines) == 0 {
@@ -98,9 +98,9 @@ func (a *app) contractShow(c *ucli.Context, r *repo.Repository) error {
 	}
 	if a.json {
 		return a.emit(struct {
-			record.Contract
+			jsonview.Contract
 			Source string `json:"source"`
-		}{record.ContractOf(info), k.Source})
+		}{jsonview.ContractOf(info), k.Source})
 	}
 	source := k.Source
 	if a.outTerminal {

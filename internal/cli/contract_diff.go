@@ -7,8 +7,8 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -36,7 +36,7 @@ func (a *app) contractDiff(c *ucli.Context, r *repo.Repository) error {
 	first, second := c.Args().Get(0), c.Args().Get(1)
 	name, _, _ := strings.Cut(first, "@")
 	if isSourceFile(first) {
-		return usage("AG0113", form, "the first argument must be a deployed contract such as shop or shop@2, not the file %s", first)
+		return usage(fault.InvalidArgument, form, "the first argument must be a deployed contract such as shop or shop@2, not the file %s", first)
 	}
 	to, err := a.contractSide(r, c.String("at"), first)
 	if err != nil {
@@ -45,7 +45,7 @@ func (a *app) contractDiff(c *ucli.Context, r *repo.Repository) error {
 	var from side
 	if second == "" {
 		if to.version < 2 {
-			return fault.New("AG0201", "To compare it with a file: aergo contract diff "+name+" FILE.sql", "%s is the first version, so there is no earlier one to compare it with", to.title)
+			return fault.New(fault.NoSuchObject, "To compare it with a file: aergo contract diff "+name+" FILE.sql", "%s is the first version, so there is no earlier one to compare it with", to.title)
 		}
 		if from, err = a.contractSide(r, c.String("at"), fmt.Sprintf("%s@%d", name, to.version-1)); err != nil {
 			return err
@@ -53,7 +53,7 @@ func (a *app) contractDiff(c *ucli.Context, r *repo.Repository) error {
 	} else {
 		from = to
 		if other, _, _ := strings.Cut(second, "@"); other != name && !isSourceFile(second) {
-			return usage("AG0113", form, "%s and %s are different contracts", first, second)
+			return usage(fault.InvalidArgument, form, "%s and %s are different contracts", first, second)
 		}
 		if to, err = a.contractSide(r, c.String("at"), second); err != nil {
 			return err
@@ -102,7 +102,7 @@ func (a *app) compareSources(name string, from, to side, exitCode bool) error {
 		a.status = 1
 	}
 	if a.json {
-		return a.emit(record.ContractDiff{Contract: name, From: from.title, To: to.title, Plan: planLines(plan), Class: plan.Summary(), Diff: lines})
+		return a.emit(jsonview.ContractDiff{Contract: name, From: from.title, To: to.title, Plan: planLines(plan), Class: plan.Summary(), Diff: lines})
 	}
 	if lines == "" {
 		a.say("%s and %s are identical.", from.title, to.title)

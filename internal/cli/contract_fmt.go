@@ -6,8 +6,8 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/durable"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -36,7 +36,7 @@ func (a *app) contractFmt(c *ucli.Context) error {
 	list := []formatJSON{}
 	for _, file := range files {
 		if file == "-" && c.Bool("write") {
-			return usage("AG0113", "aergo contract fmt -w FILE.sql", "-w needs the names of files, not standard input")
+			return usage(fault.InvalidArgument, "aergo contract fmt -w FILE.sql", "-w needs the names of files, not standard input")
 		}
 		text, err := a.readText(file, maxSource)
 		if err != nil {
@@ -79,10 +79,10 @@ func (a *app) contractFmt(c *ucli.Context) error {
 func replaceFile(path, text string) error {
 	info, err := os.Stat(path)
 	if err == nil {
-		err = durable.Replace(path, []byte(text), info.Mode().Perm())
+		err = atomicfile.Replace(path, []byte(text), info.Mode().Perm())
 	}
 	if err != nil {
-		return fault.New("AG0220", "", "%s cannot be written: %w", path, err)
+		return fault.New(fault.FileAccess, "", "%s cannot be written: %w", path, err)
 	}
 	return nil
 }

@@ -12,9 +12,9 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
-	"github.com/aergo-git/aergo-git/internal/sqltest"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -34,29 +34,29 @@ func (a *app) contractGet(c *ucli.Context) error {
 	from, pin, _ := strings.Cut(c.Args().First(), "#")
 	u, err := url.Parse(from)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" {
-		return usage("AG0113", "aergo contract get https://example.org/contracts/bank.sql", "%q is not the URL of a contract", from)
+		return usage(fault.InvalidArgument, "aergo contract get https://example.org/contracts/bank.sql", "%q is not the URL of a contract", from)
 	}
 	name, ok := strings.CutSuffix(path.Base(u.Path), ".sql")
 	if !ok || !contractName.MatchString(name) {
-		return usage("AG0113", "aergo contract get https://example.org/contracts/bank.sql", "the URL has to end with the name of a contract and .sql")
+		return usage(fault.InvalidArgument, "aergo contract get https://example.org/contracts/bank.sql", "the URL has to end with the name of a contract and .sql")
 	}
 	source, err := download(a.ctx, nil, u)
 	if err != nil {
 		return err
 	}
 	if strings.HasPrefix(strings.TrimSpace(source), "<") {
-		return fault.New("AG0301", "On GitHub or GitLab, open the file, click Raw, and use that address.", "%s is a web page, not the source of a contract", u.Redacted())
+		return fault.New(fault.ContractSyntax, "On GitHub or GitLab, open the file, click Raw, and use that address.", "%s is a web page, not the source of a contract", u.Redacted())
 	}
 	contract, err := sqlcontract.Compile(name, source)
 	if err != nil {
 		return err
 	}
-	code := record.ID(contract.Code)
+	code := jsonview.ID(contract.Code)
 	origin := (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path, RawPath: u.RawPath, Fragment: code}).String() // no password or token: a deploy keeps it for ever
 	if pin != "" && pin != code {
-		return fault.New("AG0601", "Compare the new source with the one that you know, before you use it: aergo contract get "+shellWord(from), "the contract at %s has changed: its code is %s, not %s", u.Redacted(), code, pin)
+		return fault.New(fault.BadSignature, "Compare the new source with the one that you know, before you use it: aergo contract get "+shellWord(from), "the contract at %s has changed: its code is %s, not %s", u.Redacted(), code, pin)
 	}
-	u.Path = strings.TrimSuffix(u.Path, ".sql") + sqltest.Suffix
+	u.Path = strings.TrimSuffix(u.Path, ".sql") + contracttest.Suffix
 	tests, err := download(a.ctx, nil, u)
 	if err != nil {
 		return fmt.Errorf("the contract has no tests that can be run: %w", err)
@@ -74,7 +74,7 @@ func (a *app) contractGet(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	reports := a.runTests(list, sqltest.Options{})
+	reports := a.runTests(list, contracttest.Options{})
 	if !a.json {
 		if err := a.reportTests(reports, false, false); err != nil {
 			return err
@@ -92,7 +92,7 @@ func download(ctx context.Context, via http.RoundTripper, u *url.URL) (string, e
 	}
 	client := http.Client{Transport: via, Timeout: 30 * time.Second, CheckRedirect: func(to *http.Request, before []*http.Request) error {
 		if to.URL.Scheme != "https" && before[len(before)-1].URL.Scheme == "https" {
-			return fault.New("AG0220", "Ask the author of the contract for an address with https.", "%s leads to an address without https, where others could change the contract", u.Redacted())
+			return fault.New(fault.FileAccess, "Ask the author of the contract for an address with https.", "%s leads to an address without https, where others could change the contract", u.Redacted())
 		}
 		if len(before) > 10 {
 			return http.ErrUseLastResponse
@@ -104,18 +104,18 @@ func download(ctx context.Context, via http.RoundTripper, u *url.URL) (string, e
 		return "", f
 	}
 	if err != nil {
-		return "", fault.New("AG0801", "Try again.", "%s cannot be read: %w", u.Redacted(), err)
+		return "", fault.New(fault.Unreachable, "Try again.", "%s cannot be read: %w", u.Redacted(), err)
 	}
 	defer func() { _ = answer.Body.Close() }()
 	if answer.StatusCode != http.StatusOK {
-		return "", fault.New("AG0220", "Check the address.", "%s cannot be read: the server answered %s", u.Redacted(), clean(answer.Status))
+		return "", fault.New(fault.FileAccess, "Check the address.", "%s cannot be read: the server answered %s", u.Redacted(), clean(answer.Status))
 	}
 	text, err := io.ReadAll(io.LimitReader(answer.Body, maxSource+1))
 	if err != nil {
-		return "", fault.New("AG0801", "Try again.", "%s cannot be read: %w", u.Redacted(), err)
+		return "", fault.New(fault.Unreachable, "Try again.", "%s cannot be read: %w", u.Redacted(), err)
 	}
 	if len(text) > maxSource {
-		return "", usage("AG0119", "", "%s is larger than %d bytes", u.Redacted(), maxSource)
+		return "", usage(fault.FileTooLarge, "", "%s is larger than %d bytes", u.Redacted(), maxSource)
 	}
 	return string(text), nil
 }

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // Somebody takes a contract from a colleague's site, and later gets the same one or none.

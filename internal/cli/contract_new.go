@@ -11,8 +11,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sqltest"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
 )
 
 //go:embed templates/*.sql
@@ -44,7 +44,7 @@ var contractName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}$`)
 func (a *app) contractNew(c *ucli.Context) error {
 	name := c.Args().First()
 	if !contractName.MatchString(name) || strings.HasPrefix(name, "aergo_") || strings.HasSuffix(name, "_test") {
-		return usage("AG0113", "aergo contract new shop", "%q cannot be the name of a contract: use small letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", name)
+		return usage(fault.InvalidArgument, "aergo contract new shop", "%q cannot be the name of a contract: use small letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", name)
 	}
 	template := c.String("template")
 	switch {
@@ -54,10 +54,10 @@ func (a *app) contractNew(c *ucli.Context) error {
 		template = templateNames[0]
 	case !slices.Contains(templateNames[:], template):
 		hint := "Templates: " + strings.Join(templateNames[:], ", ")
-		return usage("AG0112", joinHints(didYouMean(template, templateNames[:]), hint), "there is no template %q", template)
+		return usage(fault.InvalidFlagValue, joinHints(didYouMean(template, templateNames[:]), hint), "there is no template %q", template)
 	}
 	var texts [2][]byte
-	for i, suffix := range []string{".sql", sqltest.Suffix} {
+	for i, suffix := range []string{".sql", contracttest.Suffix} {
 		var err error
 		if texts[i], err = templates.ReadFile("templates/" + template + suffix); err != nil {
 			return fmt.Errorf("reading template %s: %w", template, err)
@@ -71,7 +71,7 @@ func (a *app) contractNew(c *ucli.Context) error {
 			return err
 		}
 	} else if c.IsSet("supply") || c.IsSet("split") {
-		return usage("AG0113", "aergo contract new "+name+" --template coin", "--supply and --split are for a coin, and this is the template %s", template)
+		return usage(fault.InvalidArgument, "aergo contract new "+name+" --template coin", "--supply and --split are for a coin, and this is the template %s", template)
 	}
 	files, err := a.writeContract(name, []byte(source), []byte(tests))
 	if err != nil {
@@ -87,21 +87,21 @@ func (a *app) contractNew(c *ucli.Context) error {
 
 // writeContract writes a contract and its tests, or none of them if one of the files exists.
 func (a *app) writeContract(name string, source, tests []byte) ([]string, error) {
-	files := []string{name + ".sql", name + sqltest.Suffix}
+	files := []string{name + ".sql", name + contracttest.Suffix}
 	for _, f := range files {
 		path, err := a.output(f)
 		if err != nil {
 			return nil, err
 		}
 		if _, err := a.disk.Lstat(path); err == nil {
-			return nil, usage("AG0117", "Work in another folder, or move the file away.", "%s exists already", f)
+			return nil, usage(fault.OutputExists, "Work in another folder, or move the file away.", "%s exists already", f)
 		} else if !errors.Is(err, fs.ErrNotExist) {
-			return nil, fault.New("AG0220", "", "%s cannot be written: %w", f, err)
+			return nil, fault.New(fault.FileAccess, "", "%s cannot be written: %w", f, err)
 		}
 	}
 	for i, text := range [][]byte{source, tests} {
 		if err := a.disk.WriteNew(a.path(files[i]), text); err != nil {
-			return nil, fault.New("AG0220", "", "%s cannot be written: %w", files[i], err)
+			return nil, fault.New(fault.FileAccess, "", "%s cannot be written: %w", files[i], err)
 		}
 	}
 	return files, nil

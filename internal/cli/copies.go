@@ -8,8 +8,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -34,7 +34,7 @@ func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	all := []record.Copy{}
+	all := []jsonview.Copy{}
 	linked := map[string]bool{}
 	if a.far != nil {
 		if all, err = connections(r.Ledger(), a.far.follows, a.far.copies, a.who); err != nil {
@@ -88,12 +88,12 @@ func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
 }
 
 // connections compares a copy with those that it follows, and with those that follow it. who names an account.
-func connections(l *ledger.Ledger, follows *following, copies *sync.Server, who func(objectstore.Account) string) ([]record.Copy, error) {
-	all := []record.Copy{}
+func connections(l *ledger.Ledger, follows *following, copies *sync.Server, who func(objectstore.Account) string) ([]jsonview.Copy, error) {
+	all := []jsonview.Copy{}
 	if follows != nil {
 		for _, link := range follows.all() {
 			state := link.State()
-			if link.member && !state.Connected && fault.Is(state.Problem, "AG0501") {
+			if link.member && !state.Connected && fault.Is(state.Problem, fault.PermissionDenied) {
 				continue // it does not have the ledger
 			}
 			c, err := copyOf(l, link.remote, state)
@@ -140,7 +140,7 @@ func (a *app) askOnce(r remote) (s sync.LinkState, err error) {
 		end()
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
-		err = fault.New("AG0801", "Check that the server runs, and try again.", "the server %s did not answer within %s", at.URL, askWait)
+		err = fault.New(fault.Unreachable, "Check that the server runs, and try again.", "the server %s did not answer within %s", at.URL, askWait)
 	}
 	if !s.Connected {
 		s.Problem = err
@@ -149,8 +149,8 @@ func (a *app) askOnce(r remote) (s sync.LinkState, err error) {
 }
 
 // copyOf compares a copy with this one.
-func copyOf(l *ledger.Ledger, r remote, s sync.LinkState) (record.Copy, error) {
-	c := record.Copy{Name: r.Name, Address: r.Address, Followed: r.Followed, Connected: s.Connected, Problem: record.Problem(s.Problem), Branches: []record.CopyBranch{}}
+func copyOf(l *ledger.Ledger, r remote, s sync.LinkState) (jsonview.Copy, error) {
+	c := jsonview.Copy{Name: r.Name, Address: r.Address, Followed: r.Followed, Connected: s.Connected, Problem: jsonview.Problem(s.Problem), Branches: []jsonview.CopyBranch{}}
 	if !s.Since.IsZero() {
 		c.Since = &s.Since
 	}
@@ -162,7 +162,7 @@ func copyOf(l *ledger.Ledger, r remote, s sync.LinkState) (record.Copy, error) {
 		return c, err
 	}
 	for _, h := range s.There.Heads {
-		b := record.CopyBranch{Name: h.Branch.Short(), There: h.Number}
+		b := jsonview.CopyBranch{Name: h.Branch.Short(), There: h.Number}
 		for _, is := range here {
 			if is.ID != h.Branch {
 				continue
@@ -185,12 +185,12 @@ func copyOf(l *ledger.Ledger, r remote, s sync.LinkState) (record.Copy, error) {
 }
 
 // directoryOf compares the directory with the newest directory block of another copy. There is 0 if that block is unknown here.
-func directoryOf(l *ledger.Ledger, there objectstore.Hash) (*record.CopyBranch, error) {
+func directoryOf(l *ledger.Ledger, there objectstore.Hash) (*jsonview.CopyBranch, error) {
 	state, err := l.DD().Head()
 	if err != nil {
 		return nil, err
 	}
-	d := &record.CopyBranch{Name: "directory", Here: state.Block().Number, Same: state.Block().ID == there}
+	d := &jsonview.CopyBranch{Name: "directory", Here: state.Block().Number, Same: state.Block().ID == there}
 	older, err := state.Includes(there)
 	if d.Diverged = !older; err != nil || !older {
 		return d, err
@@ -200,7 +200,7 @@ func directoryOf(l *ledger.Ledger, there objectstore.Hash) (*record.CopyBranch, 
 	return d, err
 }
 
-func (a *app) sayCopy(c record.Copy) {
+func (a *app) sayCopy(c jsonview.Copy) {
 	state := "reached now, not followed: aergo follow " + c.Name
 	switch {
 	case c.Follower:

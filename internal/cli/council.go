@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -102,7 +102,7 @@ func (v *voices) connect(to objectstore.Account, client **sync.Client) error {
 	}
 	i := slices.IndexFunc(peers, func(p dd.Peer) bool { return p.Account == to })
 	if i < 0 {
-		return fault.New("AG0203", "An admin can add the address: aergo peers add NAME WHO https://HOST:PORT/PATH", "the directory has no address for this producer")
+		return fault.New(fault.NoSuchEntry, "An admin can add the address: aergo peers add NAME WHO https://HOST:PORT/PATH", "the directory has no address for this producer")
 	}
 	at, err := addressOf(peers[i], v.repo)
 	if err == nil {
@@ -119,7 +119,7 @@ func partners(r *repo.Repository, own ...objectstore.Account) (list []objectstor
 			break
 		}
 		var all []objectstore.Account
-		if all, err = council.Producers(r.Ledger(), b.ID); slices.ContainsFunc(own, func(a objectstore.Account) bool { return slices.Contains(all, a) }) {
+		if all, err = validatorset.Producers(r.Ledger(), b.ID); slices.ContainsFunc(own, func(a objectstore.Account) bool { return slices.Contains(all, a) }) {
 			list = append(list, all...)
 		}
 	}

@@ -11,10 +11,10 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/preview"
-	"github.com/aergo-git/aergo-git/internal/record"
-	"github.com/aergo-git/aergo-git/internal/token"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/preview"
+	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -36,7 +36,7 @@ func (a *app) dbCommand() *ucli.Command {
 const previewToken = "previews"
 
 type previewJSON struct {
-	record.Branch
+	jsonview.Branch
 	Ends   time.Time `json:"ends"`
 	SQL    string    `json:"sql,omitempty"` // for psql
 	API    string    `json:"api,omitempty"` // for curl
@@ -46,7 +46,7 @@ type previewJSON struct {
 
 func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 	if a.far == nil || a.far.follows == nil {
-		return fault.New("AG0113", "aergo serve --sql localhost:5432, in the folder of the ledger", "a preview needs a server for this ledger alone")
+		return fault.New(fault.InvalidArgument, "aergo serve --sql localhost:5432, in the folder of the ledger", "a preview needs a server for this ledger alone")
 	}
 	t, err := a.previewToken(r)
 	if err != nil || t.Name == "" {
@@ -66,7 +66,7 @@ func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 	}
-	j := previewJSON{Branch: record.BranchOf(b), Ends: preview.Ends(rec).UTC(), API: a.far.curl, Token: t.Name, Secret: secret}
+	j := previewJSON{Branch: jsonview.BranchOf(b), Ends: preview.Ends(rec).UTC(), API: a.far.curl, Token: t.Name, Secret: secret}
 	user := t.Name + ":" + cmp.Or(secret, "SECRET")
 	if a.far.sql != "" {
 		j.SQL = fmt.Sprintf("postgres://%s@%s/%s", user, a.far.sql, b.Name)

@@ -9,8 +9,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -27,7 +27,7 @@ type createdJSON struct {
 func (a *app) dbCreate(c *ucli.Context) error {
 	name := c.Args().First()
 	if !c.IsSet("on") || filepath.Base(name) != name {
-		return usage("AG0113", "aergo db create shop --on https://HOST:7070/OWNER", "db create needs a name for the ledger, and --on with the address of your folder on a host")
+		return usage(fault.InvalidArgument, "aergo db create shop --on https://HOST:7070/OWNER", "db create needs a name for the ledger, and --on with the address of your folder on a host")
 	}
 	at, err := sync.ParseAddress(c.String("on"))
 	if err != nil {
@@ -43,9 +43,9 @@ func (a *app) dbCreate(c *ucli.Context) error {
 		return err
 	}
 	if err := os.Mkdir(dir, 0o755); errors.Is(err, fs.ErrExist) {
-		return usage("AG0117", "aergo -C "+shellWord(name)+" push "+at.String(), "there is a folder %s already. If it has the ledger, push it", name)
+		return usage(fault.OutputExists, "aergo -C "+shellWord(name)+" push "+at.String(), "there is a folder %s already. If it has the ledger, push it", name)
 	} else if err != nil {
-		return fault.New("AG0220", "", "the folder of the ledger cannot be made: %w", err)
+		return fault.New(fault.FileAccess, "", "the folder of the ledger cannot be made: %w", err)
 	}
 	if a.repo, err = repo.Init(dir, key, repo.Options{Threshold: 1}); err == nil {
 		err = a.recordKey(dir)
@@ -66,7 +66,7 @@ func (a *app) dbCreate(c *ucli.Context) error {
 		return err
 	}
 	at.Ledger = a.repo.Ledger().ID()
-	j := createdJSON{Ledger: record.ID(at.Ledger), Dir: dir, Clone: at.String()}
+	j := createdJSON{Ledger: jsonview.ID(at.Ledger), Dir: dir, Clone: at.String()}
 	if u, err := url.Parse(at.URL); err == nil {
 		u.Path = "/api/v1" + u.Path
 		j.API = u.String()
@@ -74,7 +74,7 @@ func (a *app) dbCreate(c *ucli.Context) error {
 	psql := "aergo serve --sql localhost:5432, in the folder " + name
 	if j.SQL, err = newPassword(a.ctx, at, key); err == nil {
 		psql = j.SQL + "  (it only reads; the password is shown only now)"
-	} else if !fault.Is(err, "AG0745") {
+	} else if !fault.Is(err, fault.PasswordNotAccepted) {
 		a.note("The ledger has no password for psql yet: %s. To try again: aergo db password", err)
 	}
 	a.done("Ledger %s is on the host, and in the folder %[1]s.", name)

@@ -10,7 +10,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // demoScript is the first five minutes, as a user would type them, each with the
@@ -93,12 +93,12 @@ func newFolder(dir string) error {
 	entries, err := os.ReadDir(dir)
 	switch {
 	case err == nil && len(entries) > 0:
-		return usage("AG0117", "Name a new or empty folder.", "%s is not empty", dir)
+		return usage(fault.OutputExists, "Name a new or empty folder.", "%s is not empty", dir)
 	case err != nil && !errors.Is(err, os.ErrNotExist):
-		return fault.New("AG0220", "", "the demo cannot use %s: %w", dir, err)
+		return fault.New(fault.FileAccess, "", "the demo cannot use %s: %w", dir, err)
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return fault.New("AG0220", "", "the demo cannot use %s: %w", dir, err)
+		return fault.New(fault.FileAccess, "", "the demo cannot use %s: %w", dir, err)
 	}
 	return nil
 }
@@ -137,7 +137,7 @@ func (a *app) playDemo(dir string) error {
 		}
 		code := Run(a.ctx, args, strings.NewReader(""), out, out, env)
 		if code != step.exit {
-			return fault.New("AG0999", "", "the demo's command %q ended with status %d, not %d", step.line, code, step.exit)
+			return fault.New(fault.Bug, "", "the demo's command %q ended with status %d, not %d", step.line, code, step.exit)
 		}
 		if a.ctx.Err() != nil {
 			return a.ctx.Err()

@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/aergofs"
-	"github.com/aergo-git/aergo-git/internal/gateway"
-	"github.com/aergo-git/aergo-git/internal/server"
+	"github.com/aergo-git/aergo-git/internal/server/control"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -38,7 +38,7 @@ func TestStrangersAtEveryDoor(t *testing.T) {
 	must(err)
 	defer r.Close()
 	must(aergofs.Start(context.Background(), r, owner, ""))
-	s := &serving{a: &app{ctx: context.Background()}, ending: context.Background(), log: slog.New(slog.NewTextHandler(io.Discard, nil)), tcp: &net.TCPAddr{}, web: &server.Web{}}
+	s := &serving{a: &app{ctx: context.Background()}, ending: context.Background(), log: slog.New(slog.NewTextHandler(io.Discard, nil)), tcp: &net.TCPAddr{}, web: &control.Web{}}
 	shop := one{Repository: r, place: "shop", key: owner, follows: &following{}}
 	s.gateway = gateway.New(shop.gateway(s))
 	at := httptest.NewServer(shop.handler(s))

@@ -12,10 +12,10 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/evm"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -43,15 +43,15 @@ func (a *app) deploy(c *ucli.Context) error {
 		return a.deploySolidity(c, file, cmp.Or(name, evm.Name(solidityName(file))))
 	}
 	if c.NArg() > 1 || c.IsSet("use") {
-		return usage("AG0113", "aergo deploy FILE.sql", "only the JSON of a Solidity contract takes further arguments and --use")
+		return usage(fault.InvalidArgument, "aergo deploy FILE.sql", "only the JSON of a Solidity contract takes further arguments and --use")
 	}
 	if name == "" {
 		if file == "-" {
-			return usage("AG0113", "aergo deploy - --name N", "a contract from standard input needs --name")
+			return usage(fault.InvalidArgument, "aergo deploy - --name N", "a contract from standard input needs --name")
 		}
 		var ok bool
 		if name, ok = strings.CutSuffix(filepath.Base(file), ".sql"); !ok {
-			return usage("AG0113", "aergo deploy "+shellWord(file)+" --name NAME; for a CSV file or an SQLite database: aergo import "+shellWord(file), "%s does not end in .sql, so the contract cannot be named after the file", file)
+			return usage(fault.InvalidArgument, "aergo deploy "+shellWord(file)+" --name NAME; for a CSV file or an SQLite database: aergo import "+shellWord(file), "%s does not end in .sql, so the contract cannot be named after the file", file)
 		}
 	}
 	source, modules, err := a.readContract(name, file)
@@ -77,7 +77,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, module
 	if now, info, err := r.Ledger().Contract(branch, name); err == nil {
 		if now.Source == source {
 			a.done("Nothing to deploy: %s@%d has the same source and is in force.", name, info.Version)
-			return a.document(record.Result{Contract: name, Version: info.Version, Status: "unchanged", Plan: []string{}, Changes: []record.Row{}})
+			return a.document(jsonview.Result{Contract: name, Version: info.Version, Status: "unchanged", Plan: []string{}, Changes: []jsonview.Row{}})
 		}
 		if err := outdated(); err != nil {
 			return err
@@ -95,7 +95,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, module
 			return a.explained(err, report.Refusal, a.account())
 		}
 		a.done("Dry run: the deploy would succeed, and all stored rows fit the contract. Nothing was changed.")
-		return a.document(record.Result{Contract: name, Plan: planLines(plan), Class: plan.Summary(), Status: "planned", Changes: []record.Row{}})
+		return a.document(jsonview.Result{Contract: name, Plan: planLines(plan), Class: plan.Summary(), Status: "planned", Changes: []jsonview.Row{}})
 	}
 	if command != "" {
 		if err := a.confirm("Deploy?", command); err != nil {
@@ -129,7 +129,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, module
 	}
 	_, info, infoErr := r.Ledger().Contract(res.Branch, name)
 	if a.json {
-		j := record.ResultOf(res)
+		j := jsonview.ResultOf(res)
 		j.Contract, j.Version, j.Plan, j.Class = name, info.Version, planLines(plan), plan.Summary()
 		return cmp.Or(a.emit(j), err)
 	}
@@ -160,7 +160,7 @@ func (a *app) confirm(question, command string) error {
 		return nil
 	}
 	if !a.inTerminal || a.json {
-		return usage("AG0114", command, "this command needs a confirmation, but there is no terminal")
+		return usage(fault.ConfirmationNeeded, command, "this command needs a confirmation, but there is no terminal")
 	}
 	_ = a.out.Flush()
 	fmt.Fprintf(a.err, "%s [y/N] ", question)
@@ -176,7 +176,7 @@ func (a *app) confirm(question, command string) error {
 		return fmt.Errorf("reading the answer: %w", err)
 	}
 	if s := strings.ToLower(strings.TrimSpace(line)); s != "y" && s != "yes" {
-		return usage("AG0118", "", "the answer was no, so nothing was changed")
+		return usage(fault.Declined, "", "the answer was no, so nothing was changed")
 	}
 	return nil
 }
@@ -206,7 +206,7 @@ func (a *app) readContract(name, file string) (string, sqlcontract.Modules, erro
 		return "", nil, err
 	}
 	if strings.HasPrefix(source, "\xff\xfe") || strings.HasPrefix(source, "\xfe\xff") {
-		return "", nil, fault.New("AG0301", "Save it as UTF-8. The > of Windows PowerShell writes UTF-16; that of cmd and of PowerShell 7 does not.", "%s is UTF-16, but a contract is UTF-8", file)
+		return "", nil, fault.New(fault.ContractSyntax, "Save it as UTF-8. The > of Windows PowerShell writes UTF-16; that of cmd and of PowerShell 7 does not.", "%s is UTF-16, but a contract is UTF-8", file)
 	}
 	// Git for Windows checks files out with CRLF. The contract must be the same on every machine.
 	return sqlcontract.PinModules(name, strings.ReplaceAll(source, "\r\n", "\n"), func(path string) ([]byte, error) {
@@ -221,24 +221,24 @@ func (a *app) readText(file string, limit int64) (string, error) {
 	if file != "-" {
 		f, err := a.disk.Open(a.path(file))
 		if errors.Is(err, fs.ErrNotExist) {
-			return "", fault.New("AG0220", "", "there is no file %s", file)
+			return "", fault.New(fault.FileAccess, "", "there is no file %s", file)
 		}
 		if err != nil {
-			return "", fault.New("AG0220", "", "%s cannot be read: %w", file, err)
+			return "", fault.New(fault.FileAccess, "", "%s cannot be read: %w", file, err)
 		}
 		defer func() { _ = f.Close() }()
 		in = f
 	}
 	b, err := io.ReadAll(io.LimitReader(in, limit+1))
 	if err != nil {
-		return "", fault.New("AG0220", "", "%s cannot be read: %w", file, err)
+		return "", fault.New(fault.FileAccess, "", "%s cannot be read: %w", file, err)
 	}
 	if int64(len(b)) > limit {
-		return "", usage("AG0119", "", "%s is larger than %d bytes", file, limit)
+		return "", usage(fault.FileTooLarge, "", "%s is larger than %d bytes", file, limit)
 	}
 	return string(b), nil
 }
 
 func planLines(p sqlcontract.Plan) []string {
-	return lists.Map(p.Entries, func(e sqlcontract.PlanEntry) string { return e.String() })
+	return slicesx.Map(p.Entries, func(e sqlcontract.PlanEntry) string { return e.String() })
 }

@@ -6,8 +6,9 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/evm"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -29,7 +30,7 @@ func (a *app) deploySolidity(c *ucli.Context, file, name string) error {
 	if err != nil {
 		return err
 	}
-	again := lists.Map(c.Args().Slice(), shellWord)
+	again := slicesx.Map(c.Args().Slice(), shellWord)
 	for _, use := range c.StringSlice("use") {
 		again = append(again, "--use", shellWord(use))
 	}
@@ -53,14 +54,14 @@ func (a *app) soliditySource(c *ucli.Context, r *repo.Repository, file, name str
 	for _, arg := range c.Args().Tail() {
 		key, value, ok := strings.Cut(arg, "=")
 		if !ok {
-			return "", usage("AG0113", "aergo deploy "+shellWord(file)+" name=value…", "an argument of the constructor is written name=value, not %q", arg)
+			return "", usage(fault.InvalidArgument, "aergo deploy "+shellWord(file)+" name=value…", "an argument of the constructor is written name=value, not %q", arg)
 		}
 		args[key] = value
 	}
 	for _, use := range c.StringSlice("use") {
 		switch contract, face, ok := strings.Cut(use, "="); {
 		case !ok:
-			err = usage("AG0113", "--use bank=IBank, or --use bank=IBank.json", "--use needs a contract and its Solidity interface, not %q", use)
+			err = usage(fault.InvalidArgument, "--use bank=IBank, or --use bank=IBank.json", "--use needs a contract and its Solidity interface, not %q", use)
 		case isSolidity(face):
 			uses[contract], err = read(face, solidityName(face))
 		default:

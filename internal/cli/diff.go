@@ -5,8 +5,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -42,8 +42,8 @@ func (a *app) diff(c *ucli.Context) error {
 		}
 	}
 	x, err := r.Ledger().Resolve(from)
-	if full := tableNamed(r, "", from); fault.Is(err, "AG0201") && full != "" {
-		return fault.New("AG0201", "For the changes of a table: aergo log "+full, "%w", err)
+	if full := tableNamed(r, "", from); fault.Is(err, fault.NoSuchObject) && full != "" {
+		return fault.New(fault.NoSuchObject, "For the changes of a table: aergo log "+full, "%w", err)
 	}
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func (a *app) diff(c *ucli.Context) error {
 	}
 	switch {
 	case a.json:
-		return a.emit(record.Diff{From: record.ID(x), To: record.ID(y), Changes: record.Rows(rows)})
+		return a.emit(jsonview.Diff{From: jsonview.ID(x), To: jsonview.ID(y), Changes: jsonview.Rows(rows)})
 	case format != "table":
 		return a.diffTable(rows)
 	case len(rows) == 0 && c.Bool("files"):

@@ -4,7 +4,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -61,14 +61,14 @@ func (a *app) directoryVerify(c *ucli.Context) error {
 		}
 	}
 	a.done("%s, %s: all signatures, rights and states are valid.", plural(rep.Blocks, "directory block"), plural(rep.Operations, "change"))
-	a.columns([][]string{{"  ledger", record.ID(rep.Ledger)}, {"  owner", a.whoFull(rep.Owner)}, {"  last", "block " + rep.Block.Short() + ", " + a.date(rep.Time)}})
+	a.columns([][]string{{"  ledger", jsonview.ID(rep.Ledger)}, {"  owner", a.whoFull(rep.Owner)}, {"  last", "block " + rep.Block.Short() + ", " + a.date(rep.Time)}})
 	if rep.Fork != nil {
 		a.say("  %s AG0607 %s. The admins have not decided yet which chain counts.", a.paint("33", "!"), clean(a.forkText(*rep.Fork)))
 	}
 	if ledger == nil {
 		a.say("  Ask somebody you trust for the ledger id and compare it, or add --ledger ID.")
 	}
-	return a.document(record.DirectoryReportOf(rep, ledger != nil))
+	return a.document(jsonview.DirectoryReportOf(rep, ledger != nil))
 }
 
 func (a *app) directoryExport(_ *ucli.Context, r *repo.Repository) error {
@@ -81,6 +81,6 @@ func (a *app) directoryExport(_ *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	a.done("Directory in %s, %d bytes.", out, len(data))
-	a.next("aergo dd verify %s --ledger %s", out, record.ID(r.Ledger().ID()))
-	return a.document(map[string]any{"file": out, "bytes": len(data), "ledger": record.ID(r.Ledger().ID())})
+	a.next("aergo dd verify %s --ledger %s", out, jsonview.ID(r.Ledger().ID()))
+	return a.document(map[string]any{"file": out, "bytes": len(data), "ledger": jsonview.ID(r.Ledger().ID())})
 }

@@ -9,8 +9,8 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -31,24 +31,24 @@ func (a *app) directoryImport(c *ucli.Context) error {
 	}
 	t, err := r.TakeDirectory(a.ctx, []byte(data))
 	if err != nil && t.Fork != nil { // the directory was taken, the head statement was not
-		return fault.New("AG0607", "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this copy follows one of the chains until the admins choose. The rest of the proof was not imported: %w", a.forkText(*t.Fork), err)
+		return fault.New(fault.DirectoryFork, "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this copy follows one of the chains until the admins choose. The rest of the proof was not imported: %w", a.forkText(*t.Fork), err)
 	}
 	if err != nil {
 		return err
 	}
 	a.names = nil
-	j := record.DirectoryImportOf(t)
+	j := jsonview.DirectoryImportOf(t)
 	var contested error
 	if f := t.Fork; f != nil {
-		contested = fault.New("AG0607", "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this copy follows one of the chains until the admins choose", a.forkText(*f))
+		contested = fault.New(fault.DirectoryFork, "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this copy follows one of the chains until the admins choose", a.forkText(*f))
 	}
 	if e := t.Contested; e != nil {
 		other := e.A.Block
 		if other == t.Statement.Block {
 			other = e.B.Block
 		}
-		j.Contested = record.ID(other)
-		contested = fault.New("AG0606", "An admin chooses one of them: aergo dd resolve BRANCH BLOCK",
+		j.Contested = jsonview.ID(other)
+		contested = fault.New(fault.BranchEquivocation, "An admin chooses one of them: aergo dd resolve BRANCH BLOCK",
 			"%s published two heads of one branch with the same number %d: %s and %s. Both are stored as evidence, and the branch takes no more blocks",
 			a.who(t.Statement.Producer), t.Statement.Sequence, other.Short(), t.Statement.Block.Short())
 	}

@@ -6,13 +6,14 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 )
 
 func (a *app) directoryLog(c *ucli.Context) error {
 	limit := c.Int("limit")
 	if limit < 0 || limit == 0 && c.IsSet("limit") {
-		return usage("AG0112", "aergo dd log -n 5", "-n must be 1 or more")
+		return usage(fault.InvalidFlagValue, "aergo dd log -n 5", "-n must be 1 or more")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -38,7 +39,7 @@ func (a *app) directoryLog(c *ucli.Context) error {
 
 func (a *app) showOperation(o dd.Entry) error {
 	if a.json {
-		return a.emitLine(record.OperationOf(o))
+		return a.emitLine(jsonview.OperationOf(o))
 	}
 	a.say("%s  %s  %s  %s  %s", a.paint("33", o.Block.Short()), "#"+strconv.FormatUint(o.Number, 10), a.date(o.Time), a.who(o.Account), clean(o.Text(a.who)))
 	return nil

@@ -7,7 +7,8 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -57,13 +58,13 @@ func (a *app) changeAndTellBy(r *repo.Repository, key crypto.Signer, as objectst
 	}
 	a.names = nil
 	a.done("In force, directory block #%d: %s.", last.Number, clean(last.Text(a.who)))
-	return a.document(record.OperationOf(last))
+	return a.document(jsonview.OperationOf(last))
 }
 
 func (a *app) threshold(c *ucli.Context) error {
 	n, err := strconv.ParseUint(c.Args().First(), 10, 8)
 	if err != nil {
-		return usage("AG0112", "aergo dd threshold 2", "the threshold must be a number of admins, not %q", c.Args().First())
+		return usage(fault.InvalidFlagValue, "aergo dd threshold 2", "the threshold must be a number of admins, not %q", c.Args().First())
 	}
 	r, err := a.open()
 	if err != nil {
@@ -75,7 +76,7 @@ func (a *app) threshold(c *ucli.Context) error {
 func (a *app) setEngine(c *ucli.Context) error {
 	n, err := strconv.ParseUint(c.Args().First(), 10, 53)
 	if err != nil {
-		return usage("AG0112", "aergo help dd engine", "the engine must be a number, not %q", c.Args().First())
+		return usage(fault.InvalidFlagValue, "aergo help dd engine", "the engine must be a number, not %q", c.Args().First())
 	}
 	r, err := a.open()
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -35,7 +35,7 @@ func (a *app) directoryShow(c *ucli.Context, r *repo.Repository) error {
 	}
 	d.Notices = append(d.Notices, waiting...)
 	if a.json {
-		return a.emit(record.DirectoryOf(d))
+		return a.emit(jsonview.DirectoryOf(d))
 	}
 	access := "private"
 	if d.Public {
@@ -49,7 +49,7 @@ func (a *app) directoryShow(c *ucli.Context, r *repo.Repository) error {
 		producer += ", stand-by " + a.whoAll(d.Standbys)
 	}
 	a.columns([][]string{
-		{"ledger", record.ID(d.Ledger)},
+		{"ledger", jsonview.ID(d.Ledger)},
 		{"owner", a.whoFull(d.Owner)},
 		{"producer", producer},
 		{"directory", fmt.Sprintf("block #%d %s, %s, engine %d", d.Number, d.Block.Short(), a.date(d.Time), d.Engine)},

@@ -12,14 +12,14 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/aergo-git/aergo-git/internal/importer"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/server"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/control"
+	"github.com/aergo-git/aergo-git/internal/tool/importer"
 )
 
 // disk accesses the files that the command line names. If a daemon runs the verb, the client process opens, reads and writes the
 // files for the daemon, see answerer. The methods are like those of package os.
-type disk struct{ link *server.Link } // nil: the files of this process
+type disk struct{ link *control.Link } // nil: the files of this process
 
 // file is an open file of a disk.
 type file interface {
@@ -37,7 +37,7 @@ func (d disk) OpenFile(name string, flag int, mode fs.FileMode) (file, error) {
 		}
 		return f, nil
 	}
-	m, err := d.link.Ask(server.Message{Do: "open", Name: name, N: int64(flag), M: int64(mode)})
+	m, err := d.link.Ask(control.Message{Do: "open", Name: name, N: int64(flag), M: int64(mode)})
 	if err != nil {
 		return nil, err
 	}
@@ -81,23 +81,23 @@ func (d disk) Stat(name string) (fs.FileInfo, error) {
 	if d.link == nil {
 		return os.Stat(name)
 	}
-	return d.stat(server.Message{Do: "stat", Name: name})
+	return d.stat(control.Message{Do: "stat", Name: name})
 }
 
 func (d disk) Lstat(name string) (fs.FileInfo, error) {
 	if d.link == nil {
 		return os.Lstat(name)
 	}
-	return d.stat(server.Message{Do: "lstat", Name: name})
+	return d.stat(control.Message{Do: "lstat", Name: name})
 }
 
-func (d disk) stat(m server.Message) (fs.FileInfo, error) {
+func (d disk) stat(m control.Message) (fs.FileInfo, error) {
 	var info fileInfo
 	return &info, d.ask(m, &info)
 }
 
 // ask decodes the answer's JSON into v.
-func (d disk) ask(m server.Message, v any) error {
+func (d disk) ask(m control.Message, v any) error {
 	m, err := d.link.Ask(m)
 	if err != nil {
 		return err
@@ -108,7 +108,7 @@ func (d disk) ask(m server.Message, v any) error {
 // Same reports whether two names mean the same file.
 func (d disk) Same(x, y string) bool {
 	if d.link != nil {
-		m, err := d.link.Ask(server.Message{Do: "same", Name: x, Data: []byte(y)})
+		m, err := d.link.Ask(control.Message{Do: "same", Name: x, Data: []byte(y)})
 		return err == nil && m.N == 1
 	}
 	a, err := os.Stat(x)
@@ -124,17 +124,17 @@ func (d disk) ReadDir(name string) ([]fs.DirEntry, error) {
 		return os.ReadDir(name)
 	}
 	var infos []*fileInfo
-	if err := d.ask(server.Message{Do: "readdir", Name: name}, &infos); err != nil {
+	if err := d.ask(control.Message{Do: "readdir", Name: name}, &infos); err != nil {
 		return nil, err
 	}
-	return lists.Map(infos, func(info *fileInfo) fs.DirEntry { return fs.FileInfoToDirEntry(info) }), nil
+	return slicesx.Map(infos, func(info *fileInfo) fs.DirEntry { return fs.FileInfoToDirEntry(info) }), nil
 }
 
 func (d disk) Mkdir(name string, mode fs.FileMode) error {
 	if d.link == nil {
 		return os.Mkdir(name, mode)
 	}
-	_, err := d.link.Ask(server.Message{Do: "mkdir", Name: name, M: int64(mode)})
+	_, err := d.link.Ask(control.Message{Do: "mkdir", Name: name, M: int64(mode)})
 	return err
 }
 
@@ -149,7 +149,7 @@ func (d disk) RemoveAll(name string) error {
 			_ = d.RemoveAll(filepath.Join(name, f.Name())) // what stays makes the last step fail
 		}
 	}
-	_, err := d.link.Ask(server.Message{Do: "remove", Name: name})
+	_, err := d.link.Ask(control.Message{Do: "remove", Name: name})
 	return err
 }
 
@@ -230,7 +230,7 @@ func (d disk) beside(name string, write func(path string) error) (path string, d
 
 // farFile is an open file on the command's side. Numbers 0, 1 and 2 are its standard streams.
 type farFile struct {
-	link *server.Link
+	link *control.Link
 	n    int64
 }
 
@@ -238,36 +238,36 @@ type farFile struct {
 const farChunk = 256 << 10
 
 func (f *farFile) Read(p []byte) (int, error) {
-	m, err := f.link.Ask(server.Message{Do: "read", N: f.n, M: int64(min(len(p), farChunk))})
+	m, err := f.link.Ask(control.Message{Do: "read", N: f.n, M: int64(min(len(p), farChunk))})
 	return copy(p, m.Data), err
 }
 
 func (f *farFile) Write(p []byte) (n int, err error) {
 	for err == nil && n < len(p) {
-		var m server.Message
-		m, err = f.link.Ask(server.Message{Do: "write", N: f.n, Data: p[n:min(len(p), n+farChunk)]})
+		var m control.Message
+		m, err = f.link.Ask(control.Message{Do: "write", N: f.n, Data: p[n:min(len(p), n+farChunk)]})
 		n += int(m.N)
 	}
 	return n, err
 }
 
 func (f *farFile) Seek(offset int64, whence int) (int64, error) {
-	m, err := f.link.Ask(server.Message{Do: "seek", N: f.n, M: offset, Data: []byte{byte(whence)}})
+	m, err := f.link.Ask(control.Message{Do: "seek", N: f.n, M: offset, Data: []byte{byte(whence)}})
 	return m.N, err
 }
 
 func (f *farFile) Sync() error {
-	_, err := f.link.Ask(server.Message{Do: "sync", N: f.n})
+	_, err := f.link.Ask(control.Message{Do: "sync", N: f.n})
 	return err
 }
 
 func (f *farFile) Close() error {
-	_, err := f.link.Ask(server.Message{Do: "close", N: f.n})
+	_, err := f.link.Ask(control.Message{Do: "close", N: f.n})
 	return err
 }
 
 func (f *farFile) Stat() (fs.FileInfo, error) {
-	return disk{f.link}.stat(server.Message{Do: "fstat", N: f.n})
+	return disk{f.link}.stat(control.Message{Do: "fstat", N: f.n})
 }
 
 // fileInfo is an fs.FileInfo that can be sent.

@@ -7,41 +7,41 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/api"
-	"github.com/aergo-git/aergo-git/internal/dav"
-	"github.com/aergo-git/aergo-git/internal/gitgate"
-	"github.com/aergo-git/aergo-git/internal/login"
-	"github.com/aergo-git/aergo-git/internal/record"
-	"github.com/aergo-git/aergo-git/internal/web"
+	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
+	"github.com/aergo-git/aergo-git/internal/server/httpapi"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/sso"
+	"github.com/aergo-git/aergo-git/internal/server/webdav"
+	"github.com/aergo-git/aergo-git/internal/server/webui"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
 // doors returns the handler for sync, the API and browsers. follows and door are nil on a host of many ledgers.
-func (s *serving) doors(copies *sync.Server, follows *following, door *login.Door) http.Handler {
+func (s *serving) doors(copies *sync.Server, follows *following, door *sso.Door) http.Handler {
 	s.copies = copies
 	g := s.gateway
 	server := ""
 	if s.cert != nil {
 		server = s.pin().String()
 	}
-	s.pages = web.New(web.Options{
+	s.pages = webui.New(webui.Options{
 		Gateway: g, Greeted: copies.Greeted, Server: server, Clone: s.address, Login: door,
-		Copies: func(l *ledger.Ledger, who func(objectstore.Account) string) ([]record.Copy, error) {
+		Copies: func(l *ledger.Ledger, who func(objectstore.Account) string) ([]jsonview.Copy, error) {
 			return connections(l, follows, copies, who)
 		},
 	})
-	s.git = gitgate.NewServer(g)
+	s.git = gitbridge.NewServer(g)
 	mux := http.NewServeMux()
-	mux.Handle("/v1/session", api.AnyOrigin(copies))
-	mux.Handle("/api/v1/", api.Handler(g))
+	mux.Handle("/v1/session", httpapi.AnyOrigin(copies))
+	mux.Handle("/api/v1/", httpapi.Handler(g))
 	mux.Handle("/-/", s.pages)
 	mux.Handle(sync.NamesPath, s.names(g))
-	mux.Handle(dav.Prefix, dav.NewServer(g, s.pages.Visitor)) // so pages can show files
+	mux.Handle(webdav.Prefix, webdav.NewServer(g, s.pages.Visitor)) // so pages can show files
 	replication := g.LimitReplication(copies)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		if gitgate.Is(r) {
+		if gitbridge.Is(r) {
 			s.git.ServeHTTP(w, r)
 			return
 		}

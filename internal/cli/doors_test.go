@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/server"
+	"github.com/aergo-git/aergo-git/internal/server/control"
 )
 
 // A server takes no login that was meant for its neighbour: on another port, or under the same wildcard.
@@ -18,7 +18,7 @@ func TestOwnNames(t *testing.T) {
 		"":                     {"books.example:7070": true, "192.0.2.1:7070": true, "books.example:7071": false, "books.example": false, "evil.example:7070": false},
 		"https://shop.example": {"SHOP.example": true, "shop.example:443": true, "shop.example:7070": false, "books.example": false},
 	} {
-		s := &serving{web: &server.Web{TLS: config}, tcp: &net.TCPAddr{IP: net.IPv4zero, Port: 7070}}
+		s := &serving{web: &control.Web{TLS: config}, tcp: &net.TCPAddr{IP: net.IPv4zero, Port: 7070}}
 		s.set.Serve.Certificate, s.set.Serve.Address = "fullchain.pem", address
 		for host, own := range hosts {
 			if s.named()(&url.URL{Host: host}) != own {

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // earlierForm is a command, or a flag of commands, of the release of format 0 that help no longer lists. It either has an
@@ -80,9 +82,9 @@ func (a *app) fromEarlier(global []ucli.Flag, verbs []*ucli.Command, args []stri
 		}
 		name := strings.Join(command, " ")
 		if form.now == "" && form.flags == "" {
-			return nil, usage("AG0110", form.next, "aergo no longer has the command %s: %s", name, form.why)
+			return nil, usage(fault.UnknownCommand, form.next, "aergo no longer has the command %s: %s", name, form.why)
 		} else if form.now == "" {
-			return nil, usage("AG0111", form.next, "aergo %s no longer has the flag %s: %s", name, dashed(flagName(args[flags[at]])), form.why)
+			return nil, usage(fault.UnknownFlag, form.next, "aergo %s no longer has the flag %s: %s", name, dashed(flagName(args[flags[at]])), form.why)
 		}
 		a.othersSign = a.othersSign || form.othersSign
 		line := strings.Fields(strings.Replace(form.now, "*", name, 1))
@@ -92,7 +94,7 @@ func (a *app) fromEarlier(global []ucli.Flag, verbs []*ucli.Command, args []stri
 				if file, has := strings.CutPrefix(s, "--add="); has {
 					rest = append(rest, file)
 				} else if _, value, has := strings.Cut(s, "="); has && value != "true" {
-					return nil, usage("AG0112", "", "flag %s is a switch and takes no value", s)
+					return nil, usage(fault.InvalidFlagValue, "", "flag %s is a switch and takes no value", s)
 				}
 			} else if !slices.Contains(words[:len(command)], i) {
 				rest = append(rest, s)

@@ -6,7 +6,8 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
@@ -33,7 +34,7 @@ type eraseJSON struct {
 func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
 	const form = "erase --reason WHY TX | CONTRACT.TABLE KEY… | /PATH | CELL"
 	if !c.IsSet("reason") {
-		return usage("AG0113", "aergo "+form, "--reason is missing: %s", strings.Join(dd.Reasons, ", "))
+		return usage(fault.InvalidArgument, "aergo "+form, "--reason is missing: %s", strings.Join(dd.Reasons, ", "))
 	}
 	reason, err := dd.ParseReason(c.String("reason"))
 	if err != nil {
@@ -65,7 +66,7 @@ func (a *app) erasure(r *repo.Repository, reason dd.Reason, args []string) (chan
 	contract, table, row := strings.Cut(args[0], ".")
 	if !row {
 		if len(args) > 1 {
-			return change.Erasure{}, usage("AG0113", "aergo erase --reason WHY CONTRACT.TABLE KEY…", "%q is neither one transaction nor a table", args[0])
+			return change.Erasure{}, usage(fault.InvalidArgument, "aergo erase --reason WHY CONTRACT.TABLE KEY…", "%q is neither one transaction nor a table", args[0])
 		}
 		id, err := r.Ledger().TransactionID(args[0])
 		if err != nil {
@@ -97,5 +98,5 @@ func (a *app) tellErasure(e change.Erasure) {
 }
 
 func heldTexts(rows []ledger.HeldRow) []string {
-	return lists.Map(rows, func(row ledger.HeldRow) string { return clean(row.Text()) })
+	return slicesx.Map(rows, func(row ledger.HeldRow) string { return clean(row.Text()) })
 }

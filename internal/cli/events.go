@@ -9,8 +9,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -30,8 +30,8 @@ func (a *app) events(c *ucli.Context) error {
 	l := &lister{
 		a: a,
 		document: func(row []any) error {
-			return a.emitLine(record.EmittedEvent{Contract: row[0].(string), Name: row[1].(string), Fields: json.RawMessage(row[2].(string)), Transaction: row[3].(string), Block: row[4].(string),
-				Number: row[5].(int64), Time: record.Time(time.UnixMilli(row[6].(int64)))})
+			return a.emitLine(jsonview.EmittedEvent{Contract: row[0].(string), Name: row[1].(string), Fields: json.RawMessage(row[2].(string)), Transaction: row[3].(string), Block: row[4].(string),
+				Number: row[5].(int64), Time: jsonview.Time(time.UnixMilli(row[6].(int64)))})
 		},
 		text: func(row []any) []string {
 			return []string{"#" + strconv.FormatInt(row[5].(int64), 10), row[4].(string)[:7], a.date(time.UnixMilli(row[6].(int64))),
@@ -61,7 +61,7 @@ func (a *app) events(c *ucli.Context) error {
 		switch {
 		case a.ctx.Err() != nil:
 			return l.flush() // an interrupt is the normal end
-		case fault.Is(err, "AG0901"): // another command uses the ledger: try again later
+		case fault.Is(err, fault.LedgerLocked): // another command uses the ledger: try again later
 		case err != nil:
 			return err
 		default:

@@ -8,7 +8,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -60,7 +60,7 @@ func (a *app) explain(c *ucli.Context) error {
 	code := fullCode(c.Args().First())
 	e, ok := codes[code]
 	if !ok {
-		return fault.New("AG0225", joinHints(didYouMean(code, sortedNames(codes)), "aergo explain lists them."), "there is no error code %q", c.Args().First())
+		return fault.New(fault.NoSuchCode, joinHints(didYouMean(code, sortedNames(codes)), "aergo explain lists them."), "there is no error code %q", c.Args().First())
 	}
 	a.say("%s  (exit status %d)\n%s\n%s", code, e.Exit, e.Means, e.Do)
 	if e.Example != "" {
@@ -115,7 +115,7 @@ func (a *app) why(f sqlcontract.Refusal, caller objectstore.Account) string {
 	if text := cleanLines(f.String()); text != "" {
 		lines = append(lines, text)
 	}
-	if f.Code == "AG0402" && f.Owner != "" {
+	if f.Code == fault.CallerNotAllowed && f.Owner != "" {
 		lines = append(lines, "its owner is "+a.whoFull(f.Owner))
 		if f.Grantable != "" {
 			who := string(caller)
@@ -127,7 +127,7 @@ func (a *app) why(f sqlcontract.Refusal, caller objectstore.Account) string {
 			lines = append(lines, "the owner can grant the role: aergo grant "+f.Grantable+" --contract "+f.Contract+" --to "+shellWord(who))
 		}
 	}
-	if f.Code == "AG0420" {
+	if f.Code == fault.OutOfGas {
 		lines = append(lines, a.gasAdvice())
 	}
 	return "  " + strings.ReplaceAll(strings.Join(lines, "\n"), "\n", "\n  ")

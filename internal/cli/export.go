@@ -9,11 +9,11 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/importer"
-	"github.com/aergo-git/aergo-git/internal/sqlfunc"
-	"github.com/aergo-git/aergo-git/internal/sqlite"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/tool/importer"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -59,16 +59,16 @@ func (a *app) export(c *ucli.Context) (err error) {
 		return err
 	}
 	if _, err := a.disk.Lstat(path); err == nil {
-		return usage("AG0117", "", "%s exists already", name)
+		return usage(fault.OutputExists, "", "%s exists already", name)
 	}
 	write := a.disk.exportCSV
 	switch ending := strings.ToLower(strings.TrimPrefix(filepath.Ext(name), ".")); {
 	case slices.Contains([]string{"sqlite", "sqlite3", "db", "db3"}, ending):
 		write = a.disk.exportSQLite
 	case name == "-":
-		return usage("AG0113", `aergo query "SELECT …" --format csv`, "export writes several tables, so it cannot write to standard output")
+		return usage(fault.InvalidArgument, `aergo query "SELECT …" --format csv`, "export writes several tables, so it cannot write to standard output")
 	case slices.Contains(otherFormats, ending):
-		return usage("AG0113", "aergo export out.sqlite · aergo export DIR", "the file name %s does not end in .sqlite; tables are exported to an SQLite database, or as CSV files to a folder", name)
+		return usage(fault.InvalidArgument, "aergo export out.sqlite · aergo export DIR", "the file name %s does not end in .sqlite; tables are exported to an SQLite database, or as CSV files to a folder", name)
 	}
 	r, err := a.open()
 	if err != nil {
@@ -110,7 +110,7 @@ func (a *app) export(c *ucli.Context) (err error) {
 			return errors.Join(err, e)
 		}
 		if fault.Of(err) == nil {
-			return fault.New("AG0220", "", "%s cannot be written: %w", name, err)
+			return fault.New(fault.FileAccess, "", "%s cannot be written: %w", name, err)
 		}
 		return err
 	}
@@ -124,7 +124,7 @@ func (a *app) exported(r *repo.Repository, at, only string) (list []*sqlcontract
 		return []*sqlcontract.Contract{c}, err
 	}
 	if list, err = inForce(r, at); err == nil && len(list) == 0 {
-		return nil, fault.New("AG0224", "aergo log", "there are no tables to export, because no contract is deployed")
+		return nil, fault.New(fault.NoSuchTable, "aergo log", "there are no tables to export, because no contract is deployed")
 	}
 	return list, err
 }
@@ -177,7 +177,7 @@ func exportSQLite(path string, list []*sqlcontract.Contract, read reader) (err e
 	for _, c := range list {
 		for _, o := range c.Schema {
 			if other, ok := of[o.Name]; ok {
-				return usage("AG0113", "aergo export FILE.sqlite --contract "+c.Name+" · aergo export DIR", "contracts %s and %s both have a %s named %s, and a database can have a name only once", other, c.Name, o.Type, o.Name)
+				return usage(fault.InvalidArgument, "aergo export FILE.sqlite --contract "+c.Name+" · aergo export DIR", "contracts %s and %s both have a %s named %s, and a database can have a name only once", other, c.Name, o.Type, o.Name)
 			}
 			of[o.Name] = c.Name
 		}

@@ -16,9 +16,9 @@ import (
 
 	"github.com/peterh/liner"
 
-	"github.com/aergo-git/aergo-git/internal/health"
-	"github.com/aergo-git/aergo-git/internal/server"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -44,7 +44,7 @@ type far struct {
 }
 
 // runFar runs the command line of a link against the daemon's open ledger. It is the core of a server.Runner.
-func runFar(ctx context.Context, f far, l *server.Link, signals <-chan os.Signal) int {
+func runFar(ctx context.Context, f far, l *control.Link, signals <-chan os.Signal) int {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if f.failed == nil && len(l.Args) >= 4 && l.Args[1] == relayVerb {
@@ -110,7 +110,7 @@ func zoneOf(tz string) *time.Location {
 // farKeys asks the command for public keys. which is one of the questions that answerer.keys knows.
 func (a *app) farKeys(which, name string) ([]publicKey, error) {
 	var list []publicKey
-	return list, a.disk.ask(server.Message{Do: "keys", Name: which, Data: []byte(name)}, &list)
+	return list, a.disk.ask(control.Message{Do: "keys", Name: which, Data: []byte(name)}, &list)
 }
 
 func (a *app) farKey(which, name string) (publicKey, error) {
@@ -137,7 +137,7 @@ func (a *app) farSigner(name string) (crypto.Signer, error) {
 
 // farSigner signs with a key of the command. It implements sign.Deputy.
 type farSigner struct {
-	link   *server.Link
+	link   *control.Link
 	name   string
 	public crypto.PublicKey
 }
@@ -150,21 +150,21 @@ func (s *farSigner) Sign(io.Reader, []byte, crypto.SignerOpts) ([]byte, error) {
 }
 
 func (s *farSigner) SignFor(p sign.Purpose, ledger, hash [32]byte) ([]byte, error) {
-	m, err := s.link.Ask(server.Message{Do: "sign", Name: s.name, Data: slices.Concat(ledger[:], hash[:], []byte(p))})
+	m, err := s.link.Ask(control.Message{Do: "sign", Name: s.name, Data: slices.Concat(ledger[:], hash[:], []byte(p))})
 	return m.Data, err
 }
 
 func (s *farSigner) SignText(namespace string, text []byte) ([]byte, error) {
-	m, err := s.link.Ask(server.Message{Do: "signtext", Name: s.name, Data: slices.Concat([]byte(namespace), []byte{0}, text)})
+	m, err := s.link.Ask(control.Message{Do: "signtext", Name: s.name, Data: slices.Concat([]byte(namespace), []byte{0}, text)})
 	return m.Data, err
 }
 
 // farLine edits lines on the terminal of the command.
-type farLine struct{ link *server.Link }
+type farLine struct{ link *control.Link }
 
 // farLine returns nil if that terminal does not support editing.
 func (a *app) farLine() lineEditor {
-	if m, err := a.disk.link.Ask(server.Message{Do: "edit"}); err != nil || m.N == 0 {
+	if m, err := a.disk.link.Ask(control.Message{Do: "edit"}); err != nil || m.N == 0 {
 		return nil
 	}
 	return farLine{a.disk.link}
@@ -176,7 +176,7 @@ func (f farLine) Prompt(prompt string, w words) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	m, err := f.link.Ask(server.Message{Do: "prompt", Name: prompt, Data: known})
+	m, err := f.link.Ask(control.Message{Do: "prompt", Name: prompt, Data: known})
 	if err == nil && m.N == aborted {
 		err = liner.ErrPromptAborted
 	}
@@ -188,7 +188,7 @@ const aborted = 1
 
 func (f farLine) Remember(lines []string) {
 	for _, l := range lines {
-		_, _ = f.link.Ask(server.Message{Do: "remember", Data: []byte(l)}) // the history is optional
+		_, _ = f.link.Ask(control.Message{Do: "remember", Data: []byte(l)}) // the history is optional
 	}
 }
 

@@ -19,8 +19,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -94,7 +94,7 @@ func onePath(path string) string {
 func (a *app) putFiles(c *ucli.Context) error {
 	from, to := c.Args().Slice()[:c.NArg()-1], onePath(c.Args().Get(c.NArg()-1))
 	if !strings.HasPrefix(to, "/") {
-		return usage("AG0113", "aergo put "+shellWord(from[0])+" /"+path.Base(filepath.ToSlash(from[0])), "%q is not a path in the ledger, because it does not begin with /", to)
+		return usage(fault.InvalidArgument, "aergo put "+shellWord(from[0])+" /"+path.Base(filepath.ToSlash(from[0])), "%q is not a path in the ledger, because it does not begin with /", to)
 	}
 	list, total, err := a.sources(from, to)
 	if err != nil {
@@ -122,7 +122,7 @@ func (a *app) putFiles(c *ucli.Context) error {
 		}
 	} else if f, err := aergofs.Find(a.ctx, r, branch, list[0].path); err == nil {
 		was[f.Path] = f
-	} else if !fault.Is(err, "AG0227") {
+	} else if !fault.Is(err, fault.NoSuchPath) {
 		return err
 	}
 	stored, err := a.store(r, list, total)
@@ -141,7 +141,7 @@ func (a *app) sources(from []string, to string) (list []local, total int64, err 
 	walk = func(file, to string, given bool) error {
 		info, err := a.disk.Stat(file)
 		if err != nil {
-			return fault.New("AG0220", "", "%s cannot be read: %w", file, err)
+			return fault.New(fault.FileAccess, "", "%s cannot be read: %w", file, err)
 		}
 		switch {
 		case info.Mode().IsRegular():
@@ -151,11 +151,11 @@ func (a *app) sources(from []string, to string) (list []local, total int64, err 
 			a.note("%s is left out, because it is no regular file.", file)
 			return nil
 		case !a.cmd.Bool("recursive"):
-			return usage("AG0113", "aergo put -r "+shellWord(from[0])+" "+shellWord(to), "%s is a folder", file)
+			return usage(fault.InvalidArgument, "aergo put -r "+shellWord(from[0])+" "+shellWord(to), "%s is a folder", file)
 		}
 		entries, err := a.disk.ReadDir(file)
 		if err != nil {
-			return fault.New("AG0220", "", "%s cannot be read: %w", file, err)
+			return fault.New(fault.FileAccess, "", "%s cannot be read: %w", file, err)
 		}
 		for _, e := range entries {
 			if given && e.Name() == ".aergo" { // the ledger itself
@@ -184,7 +184,7 @@ func (a *app) sources(from []string, to string) (list []local, total int64, err 
 		}
 	}
 	if len(list) == 0 {
-		return nil, 0, fault.New("AG0103", "", "there is no file in %s", strings.Join(from, ", "))
+		return nil, 0, fault.New(fault.AlreadyExists, "", "there is no file in %s", strings.Join(from, ", "))
 	}
 	return list, total, nil
 }
@@ -199,7 +199,7 @@ func (a *app) store(r *repo.Repository, list []local, total int64) (stored []aer
 		in := io.NopCloser(a.stdin)
 		if l.from != "-" {
 			if in, err = a.disk.Open(l.from); err != nil {
-				return nil, fault.New("AG0220", "", "%s cannot be read: %w", l.from, err)
+				return nil, fault.New(fault.FileAccess, "", "%s cannot be read: %w", l.from, err)
 			}
 		}
 		info, err := w.Write(readerFunc(func(p []byte) (int, error) {
@@ -300,7 +300,7 @@ func (a *app) fileArgument(r *repo.Repository, text string) (string, error) {
 	}
 	info, err := a.disk.Stat(a.path(text))
 	if err != nil {
-		return "", fault.New("AG0220", "Write the path of a file on this machine, or the text that a query shows of a file in the ledger.", "%s cannot be read: %w", text, err)
+		return "", fault.New(fault.FileAccess, "Write the path of a file on this machine, or the text that a query shows of a file in the ledger.", "%s cannot be read: %w", text, err)
 	}
 	stored, err := a.store(r, []local{{from: a.path(text)}}, info.Size())
 	if err != nil {
@@ -317,7 +317,7 @@ func (a *app) fileArgument(r *repo.Repository, text string) (string, error) {
 // must not get keys or other files of this machine.
 func (a *app) inSight(file string) error {
 	if !filepath.IsLocal(file) {
-		return fault.New("AG0113", "Run the command in a folder above the files, and write their paths from there.", "a batch can name only files in this folder and below it, not %s", file)
+		return fault.New(fault.InvalidArgument, "Run the command in a folder above the files, and write their paths from there.", "a batch can name only files in this folder and below it, not %s", file)
 	}
 	at := ""
 	keys, _ := a.keyFolder() // its name has no dot on Windows and macOS
@@ -325,13 +325,13 @@ func (a *app) inSight(file string) error {
 		at = filepath.Join(at, name)
 		info, err := a.disk.Lstat(a.path(at))
 		if a.disk.Same(filepath.Dir(a.path(at)), keys) {
-			return fault.New("AG0113", "Run the command in another folder.", "a batch can name no key, and %s is in the folder of keys", at)
+			return fault.New(fault.InvalidArgument, "Run the command in another folder.", "a batch can name no key, and %s is in the folder of keys", at)
 		}
 		if long, err := filepath.EvalSymlinks(a.here(at)); err == nil && !strings.HasPrefix(name, ".") {
 			name = filepath.Base(long) // Windows has a second name for .ssh, such as SSH~1
 		}
 		if name != "." && strings.HasPrefix(name, ".") || err == nil && !info.IsDir() && !info.Mode().IsRegular() {
-			return fault.New("AG0113", "If others may read the file, copy it into this folder.", "a batch can name no hidden file and no link, and %s is one", at)
+			return fault.New(fault.InvalidArgument, "If others may read the file, copy it into this folder.", "a batch can name no hidden file and no link, and %s is one", at)
 		}
 	}
 	return nil
@@ -372,7 +372,7 @@ func (a *app) atRevision(r *repo.Repository, given string) (at *repo.Repository,
 	given = onePath(given)
 	path = given
 	if i := strings.LastIndexByte(given, '@'); i > 0 {
-		if _, err := aergofs.Find(a.ctx, r, "", given); fault.Is(err, "AG0227") {
+		if _, err := aergofs.Find(a.ctx, r, "", given); fault.Is(err, fault.NoSuchPath) {
 			path, rev = given[:i], given[i+1:]
 			if strings.HasSuffix(path, "@") { // a time, such as @2026-11-01
 				path, rev = path[:len(path)-1], "@"+rev
@@ -382,7 +382,7 @@ func (a *app) atRevision(r *repo.Repository, given string) (at *repo.Repository,
 		}
 	}
 	if !strings.HasPrefix(path, "/") && !strings.Contains(path, "[") {
-		return r, "", "", usage("AG0113", "aergo ls /", "%q is neither a path in the ledger, which begins with /, nor a cell such as shop.deal[7].paper", path)
+		return r, "", "", usage(fault.InvalidArgument, "aergo ls /", "%q is neither a path in the ledger, which begins with /, nor a cell such as shop.deal[7].paper", path)
 	}
 	return a.ahead(r, rev), rev, path, nil
 }
@@ -400,7 +400,7 @@ func (a *app) ls(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	lines := lists.Map(folders, func(name string) []string { return []string{clean(name) + "/"} })
+	lines := slicesx.Map(folders, func(name string) []string { return []string{clean(name) + "/"} })
 	if len(lines)+len(list) == 0 && strings.Trim(folder, "/") != "" {
 		one, err := aergofs.Find(a.ctx, r, rev, folder)
 		if err != nil {
@@ -424,7 +424,7 @@ func (a *app) lsJSON(r *repo.Repository, rev, folder string) error {
 	if err != nil {
 		return err
 	}
-	return a.emit(lists.Map(list, fileOf))
+	return a.emit(slicesx.Map(list, fileOf))
 }
 
 func (a *app) rm(c *ucli.Context) error {
@@ -440,17 +440,17 @@ func (a *app) rm(c *ucli.Context) error {
 	listed := map[string]bool{}
 	for _, path := range c.Args().Slice() {
 		if path = onePath(path); !strings.HasPrefix(path, "/") {
-			return usage("AG0113", "aergo ls /", "%q is not a path in the ledger, because it does not begin with /", path)
+			return usage(fault.InvalidArgument, "aergo ls /", "%q is not a path in the ledger, because it does not begin with /", path)
 		}
 		f, err := aergofs.Find(a.ctx, r, branch, path)
 		found := []aergofs.File{f}
-		if fault.Is(err, "AG0227") {
+		if fault.Is(err, fault.NoSuchPath) {
 			below, e := aergofs.Below(a.ctx, r, branch, path)
 			if e != nil {
 				return e
 			}
 			if len(below) > 0 && !c.Bool("recursive") {
-				return usage("AG0113", "aergo rm -r "+shellWord(path), "%s is a folder", clean(path))
+				return usage(fault.InvalidArgument, "aergo rm -r "+shellWord(path), "%s is a folder", clean(path))
 			}
 			if found = below; len(below) > 0 {
 				err = nil

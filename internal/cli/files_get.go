@@ -11,7 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/files"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -34,7 +34,7 @@ func (a *app) cat(c *ucli.Context, r *repo.Repository) error {
 // openFile opens the contents of a file. If this copy lacks them, it fetches them from the origin.
 func (a *app) openFile(r *repo.Repository, f aergofs.File) (*files.File, error) {
 	in, missing := aergofs.Open(r, f)
-	if !fault.Is(missing, "AG0228") {
+	if !fault.Is(missing, fault.FileIncomplete) {
 		return in, missing
 	}
 	given, err := a.remoteOr("")
@@ -65,7 +65,7 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().Get(1)
 	if name == "" {
 		if name = filepath.Base(path); name == string(filepath.Separator) || name == "." {
-			return usage("AG0113", "aergo get -r / DIR", "the copy needs a folder of its own")
+			return usage(fault.InvalidArgument, "aergo get -r / DIR", "the copy needs a folder of its own")
 		}
 		if f.Type != "" { // a file in a table cell has its own type
 			name = name[strings.LastIndexByte(name, '.')+1:] + "." + f.Type
@@ -76,12 +76,12 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if _, err := a.disk.Lstat(to); err == nil {
-		return usage("AG0117", "Name another file: aergo get "+shellWord(c.Args().First())+" FILE", "%s exists already", name)
+		return usage(fault.OutputExists, "Name another file: aergo get "+shellWord(c.Args().First())+" FILE", "%s exists already", name)
 	}
 	list, err := []aergofs.File{f}, missing
-	if c.Bool("recursive") && fault.Is(err, "AG0227") {
+	if c.Bool("recursive") && fault.Is(err, fault.NoSuchPath) {
 		if list, err = aergofs.Below(a.ctx, r, rev, path); err == nil && len(list) == 0 {
-			err = fault.New("AG0227", "", "there is no folder %s", path)
+			err = fault.New(fault.NoSuchPath, "", "there is no folder %s", path)
 		}
 	}
 	if err != nil {
@@ -106,11 +106,11 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 	for _, f := range list {
 		below := filepath.FromSlash(strings.TrimPrefix(f.Path, strings.TrimRight(path, "/")+"/"))
 		if !filepath.IsLocal(below) { // somebody may have changed the rules of the contract
-			err = fault.New("AG0220", "", "%s cannot be written as a file of this machine", f.Path)
+			err = fault.New(fault.FileAccess, "", "%s cannot be written as a file of this machine", f.Path)
 		} else if err = a.makeFolders(filepath.Dir(filepath.Join(to, below)), to, made); err == nil {
 			err = a.writeFile(r, f, filepath.Join(to, below), wrote)
 		}
-		if fault.Is(err, "AG0226") || fault.Is(err, "AG0220") && !fault.DiskFull(err) {
+		if fault.Is(err, fault.Erased) || fault.Is(err, fault.FileAccess) && !fault.DiskFull(err) {
 			left++
 			a.note("Left out: %s", clean(fault.Of(err).What))
 		} else if err != nil {
@@ -118,7 +118,7 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 		}
 	}
 	if left > 0 {
-		return fault.New("AG0220", "To get a file under another name: aergo get PATH FILE", "%d of %d files are not in %s", left, len(list), name)
+		return fault.New(fault.FileAccess, "To get a file under another name: aergo get PATH FILE", "%d of %d files are not in %s", left, len(list), name)
 	}
 	if a.json {
 		return a.emit(map[string]any{"file": name, "files": max(1, len(list)), "bytes": total})
@@ -143,7 +143,7 @@ func (a *app) makeFolders(dir, top string, made map[string]bool) error {
 	}
 	made[filepath.Clean(dir)] = true // the user may have written top as ./out or out/
 	if err := a.disk.Mkdir(dir, 0o777); err != nil {
-		return fault.New("AG0220", "", "the folder %s cannot be made: %w", dir, err)
+		return fault.New(fault.FileAccess, "", "the folder %s cannot be made: %w", dir, err)
 	}
 	return nil
 }
@@ -156,7 +156,7 @@ func (a *app) writeFile(r *repo.Repository, f aergofs.File, to string, wrote fun
 	}
 	out, err := a.disk.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 	if err != nil {
-		return fault.New("AG0220", "", "%s cannot be written: %w", to, err)
+		return fault.New(fault.FileAccess, "", "%s cannot be written: %w", to, err)
 	}
 	_, err = in.WriteTo(writerFunc(func(p []byte) (int, error) {
 		if err := a.ctx.Err(); err != nil {
@@ -169,7 +169,7 @@ func (a *app) writeFile(r *repo.Repository, f aergofs.File, to string, wrote fun
 	if err = errors.Join(err, out.Close()); err != nil {
 		_ = a.disk.RemoveAll(to) // return the first error, not this one
 		if _, ok := errors.AsType[*fs.PathError](err); ok {
-			err = fault.New("AG0220", "", "%s cannot be written: %w", to, err)
+			err = fault.New(fault.FileAccess, "", "%s cannot be written: %w", to, err)
 		}
 	}
 	return err

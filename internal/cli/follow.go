@@ -16,12 +16,12 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/gateway"
-	"github.com/aergo-git/aergo-git/internal/health"
-	"github.com/aergo-git/aergo-git/internal/members"
-	"github.com/aergo-git/aergo-git/internal/record"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/gossip"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -92,7 +92,7 @@ func (a *app) follow(c *ucli.Context, r *repo.Repository) error {
 	}
 	if a.far != nil {
 		if a.far.follows == nil {
-			return usage("AG0113", "aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers follows no other copies")
+			return usage(fault.InvalidArgument, "aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers follows no other copies")
 		}
 		if a.far.follows.refresh(); !c.Bool("end") {
 			a.done("This copy follows %s.", is.Name)
@@ -127,7 +127,7 @@ func (a *app) followed(given string, follow bool) (is remote, err error) {
 	i := slices.IndexFunc(list, func(r remote) bool { return r.Name == given || r.Address == given })
 	if i < 0 {
 		if !follow || !strings.Contains(given, "://") {
-			return is, fault.New("AG0229", "aergo remote lists the copies. To follow another one: aergo follow ADDRESS", "there is no copy %s", clean(given))
+			return is, fault.New(fault.NoRemote, "aergo remote lists the copies. To follow another one: aergo follow ADDRESS", "there is no copy %s", clean(given))
 		}
 		at, err := sync.ParseAddress(given)
 		if err != nil {
@@ -144,7 +144,7 @@ func (a *app) followed(given string, follow bool) (is remote, err error) {
 		i, list = len(list), append(list, remote{Name: name, Address: at.String()})
 	}
 	if follow && !strings.Contains(list[i].Address, "://") {
-		return is, fault.New("AG0229", "Run there: aergo serve. Then: aergo remote add "+list[i].Name+" ADDRESS", "only a server can be followed, and %s is a folder or a file", clean(list[i].Address))
+		return is, fault.New(fault.NoRemote, "Run there: aergo serve. Then: aergo remote add "+list[i].Name+" ADDRESS", "only a server can be followed, and %s is a folder or a file", clean(list[i].Address))
 	}
 	list[i].Followed = follow
 	return list[i], a.setRemotes(list)
@@ -155,7 +155,7 @@ type following struct {
 	repo *repo.Repository
 	key  crypto.Signer // nil: anonymous
 	own  sync.Pin      // of this server
-	near *members.List // the user's other machines
+	near *gossip.List  // the user's other machines
 	log  *slog.Logger
 	ctx  context.Context
 
@@ -317,7 +317,7 @@ func (f *following) wanted() (map[string]remote, error) {
 // addressOf gives the address of a peer with the pin of its key.
 func addressOf(p dd.Peer, r *repo.Repository) (at sync.Address, err error) {
 	if len(p.Addresses) == 0 {
-		return at, fault.New("AG0203", "", "peer %s has no address, so this copy cannot connect to it", p.Name)
+		return at, fault.New(fault.NoSuchEntry, "", "peer %s has no address, so this copy cannot connect to it", p.Name)
 	}
 	if at, err = sync.ParseAddress(p.Addresses[0]); err != nil {
 		return at, err
@@ -353,7 +353,7 @@ func (f *following) tell(name string, did repo.Pushed) {
 		case !answer.Block.IsZero() && answer.Receipt.Status != sqlcontract.StatusOK:
 			f.log.Warn("a call failed", "call", answer.Summary.Text, "error", sqlcontract.Explain(answer.Receipt), "block", answer.Block.Short())
 		case answer.Ahead != nil:
-			f.log.Warn("the answer to a call changed", "call", answer.Summary.Text, "answer", differsText(record.DiffersOf(*answer.Ahead, answer.Receipt.Said)), "block", answer.Block.Short())
+			f.log.Warn("the answer to a call changed", "call", answer.Summary.Text, "answer", differsText(jsonview.DiffersOf(*answer.Ahead, answer.Receipt.Said)), "block", answer.Block.Short())
 		}
 	}
 }

@@ -5,7 +5,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -43,7 +43,7 @@ func (a *app) gcCommand() *ucli.Command {
 			if g.Waiting > 0 {
 				a.next("%s that nothing needs will go after 14 days. To remove them now: aergo gc --now", plural(g.Waiting, "more block"))
 			}
-			return a.document(record.GarbageOf(g))
+			return a.document(jsonview.GarbageOf(g))
 		}),
 	}
 }

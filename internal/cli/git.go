@@ -13,10 +13,10 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/gateway"
-	"github.com/aergo-git/aergo-git/internal/gitgate"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -37,15 +37,15 @@ func (a *app) gitCommand() *ucli.Command {
 }
 
 // gate opens the git view of the ledger.
-func (a *app) gate(r *repo.Repository) (g *gitgate.Gate, done func() error, err error) {
+func (a *app) gate(r *repo.Repository) (g *gitbridge.Gate, done func() error, err error) {
 	if !a.cmd.Bool("read-only") {
-		return gitgate.Use(r)
+		return gitbridge.Use(r)
 	}
 	dir, err := os.MkdirTemp("", "aergo-git-")
 	if err != nil {
 		return nil, nil, fault.Here(err)
 	}
-	g, err = gitgate.Open(r.Ledger(), dir)
+	g, err = gitbridge.Open(r.Ledger(), dir)
 	return g, func() error { return errors.Join(g.Close(), os.RemoveAll(dir)) }, err
 }
 
@@ -64,12 +64,12 @@ func (a *app) gitExport(c *ucli.Context) (err error) {
 	var had []byte
 	if err == nil {
 		if !strings.Contains(string(there), ours) {
-			return fault.New("AG0117", "Name a new folder.", "%s is a git repository already, and not an export of this ledger", c.Args().First())
+			return fault.New(fault.OutputExists, "Name a new folder.", "%s is a git repository already, and not an export of this ledger", c.Args().First())
 		}
 		had, err = a.disk.ReadFile(filepath.Join(dir, "packed-refs"))
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fault.New("AG0220", "", "%s cannot be read: %w", c.Args().First(), err)
+		return fault.New(fault.FileAccess, "", "%s cannot be read: %w", c.Args().First(), err)
 	}
 	g, done, err := a.gate(r)
 	if err != nil {
@@ -83,12 +83,12 @@ func (a *app) gitExport(c *ucli.Context) (err error) {
 	var config []byte
 	if isNew {
 		if err := a.disk.Mkdir(dir, 0o755); err != nil {
-			return fault.New("AG0117", "Name a new folder, or one that aergo git export has made.", "%s cannot be made: %w", c.Args().First(), err)
+			return fault.New(fault.OutputExists, "Name a new folder, or one that aergo git export has made.", "%s cannot be made: %w", c.Args().First(), err)
 		}
 		config = []byte("[core]\n\trepositoryformatversion = 0\n\tbare = true\n" + ours)
 	}
 	if err := a.writeMirror(dir, m, config); err != nil {
-		return fault.New("AG0220", "", "%s cannot be written: %w", c.Args().First(), err)
+		return fault.New(fault.FileAccess, "", "%s cannot be written: %w", c.Args().First(), err)
 	}
 	if isNew {
 		a.done("%s has %s.", c.Args().First(), plural(m.Commits, "commit"))
@@ -101,7 +101,7 @@ func (a *app) gitExport(c *ucli.Context) (err error) {
 
 // writeMirror writes the files of a bare repository. config is the config file of a new repository, or nil. The refs are written
 // last, so that they never point to missing objects.
-func (a *app) writeMirror(dir string, m gitgate.Mirror, config []byte) error {
+func (a *app) writeMirror(dir string, m gitbridge.Mirror, config []byte) error {
 	packs := filepath.Join(dir, "objects", "pack")
 	if config != nil {
 		for _, sub := range []string{"objects", filepath.Join("objects", "pack"), "refs"} {
@@ -176,7 +176,7 @@ func (a *app) gitVerify(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	from, err := gitgate.OpenClone(a.ctx, a.path(c.Args().First()))
+	from, err := gitbridge.OpenClone(a.ctx, a.path(c.Args().First()))
 	if err != nil {
 		return err
 	}
@@ -201,15 +201,15 @@ func (a *app) gitVerify(c *ucli.Context) error {
 	if err := from.Check(a.ctx, r, filepath.Join(dir, "git")); err != nil {
 		return err
 	}
-	a.done("Every commit is what its block says: %s, %s, all signatures and rights.  id %s", plural(did.Blocks, "block"), plural(did.Transactions, "transaction"), record.ID(r.Ledger().ID()))
+	a.done("Every commit is what its block says: %s, %s, all signatures and rights.  id %s", plural(did.Blocks, "block"), plural(did.Transactions, "transaction"), jsonview.ID(r.Ledger().ID()))
 	if id.IsZero() {
 		a.say("  Ask somebody you trust for the id of the ledger, and compare it.")
 	}
-	return a.document(record.FetchedOf(r.Ledger().ID(), did))
+	return a.document(jsonview.FetchedOf(r.Ledger().ID(), did))
 }
 
 func (a *app) gitSigners(_ *ucli.Context, r *repo.Repository) error {
-	text, err := gitgate.AllowedSigners(r.Ledger())
+	text, err := gitbridge.AllowedSigners(r.Ledger())
 	if err == nil {
 		_, err = a.out.WriteString(text)
 	}

@@ -9,8 +9,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -57,7 +57,7 @@ func (a *app) fromOrigin(from repo.From, key crypto.Signer, do func(repo.From) e
 // pullOrigin rebases a private branch onto the newest block of its origin.
 func (a *app) pullOrigin(c *ucli.Context) error {
 	if a.far != nil {
-		return fault.New("AG0901", "End aergo serve, and run this command again.", "a private branch cannot be created again while aergo serve has it open")
+		return fault.New(fault.LedgerLocked, "End aergo serve, and run this command again.", "a private branch cannot be created again while aergo serve has it open")
 	}
 	key, err := a.key()
 	if err != nil {
@@ -83,13 +83,13 @@ func (a *app) pullOrigin(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := a.answered(did.Answers, false); err != nil && !fault.Is(err, "AG0490") {
+	if err := a.answered(did.Answers, false); err != nil && !fault.Is(err, fault.BatchPartlyRefused) {
 		return err
 	}
 	if slices.ContainsFunc(did.Answers, func(s repo.Answer) bool { return repo.MeaningChanged(s.Err) }) {
 		a.status = 1
 	}
-	a.done("The private branch begins at block %s (number %d) of its origin now.  id %s", did.Block.Short(), did.Number, record.ID(a.repo.Ledger().ID()))
+	a.done("The private branch begins at block %s (number %d) of its origin now.  id %s", did.Block.Short(), did.Number, jsonview.ID(a.repo.Ledger().ID()))
 	a.say("  The old one is in .aergo/before until the next aergo pull.")
 	return nil
 }
@@ -101,7 +101,7 @@ func (a *app) sayTaken(t repo.Copied, name string, known bool) {
 	if t.Executed {
 		executed = plural(v.Executed, "transaction") + " re-executed"
 	}
-	a.done("Private branch %s of ledger %s, from block %s (number %d).  id %s", name, t.Ledger.Short(), t.Block.Short(), t.Number, record.ID(a.repo.Ledger().ID()))
+	a.done("Private branch %s of ledger %s, from block %s (number %d).  id %s", name, t.Ledger.Short(), t.Block.Short(), t.Number, jsonview.ID(a.repo.Ledger().ID()))
 	a.say("  verified: %s, %s, %s", plural(v.Blocks, "block"), plural(v.Signatures, "signature"), executed)
 	if !t.Public {
 		a.say("  The origin is private. You can read it because your key has a role there; think before you pass it on.")
@@ -110,7 +110,7 @@ func (a *app) sayTaken(t repo.Copied, name string, known bool) {
 		a.say("  The origin is long, so only its states and signatures were verified. To execute all transactions again: aergo verify --full")
 	}
 	if !known {
-		a.say("  Ask somebody you trust for the id of the origin's ledger. It must be %s", record.ID(t.Ledger))
+		a.say("  Ask somebody you trust for the id of the origin's ledger. It must be %s", jsonview.ID(t.Ledger))
 	}
 }
 
@@ -139,7 +139,7 @@ type giftJSON struct {
 func (a *app) give(c *ucli.Context) error {
 	const form = "give TX… -o FILE"
 	if !c.IsSet("output") {
-		return usage("AG0113", "aergo "+form, "give needs a file for the calls: -o FILE")
+		return usage(fault.InvalidArgument, "aergo "+form, "give needs a file for the calls: -o FILE")
 	}
 	r, key, err := a.openSigning()
 	if err != nil {
@@ -161,7 +161,7 @@ func (a *app) give(c *ucli.Context) error {
 			return err
 		}
 		text += line
-		sum.Given = append(sum.Given, giftJSON{record.ID(t.ID()), record.ID(was.ID), was.Text})
+		sum.Given = append(sum.Given, giftJSON{jsonview.ID(t.ID()), jsonview.ID(was.ID), was.Text})
 	}
 	if sum.File == "-" {
 		_, err := a.out.WriteString(text)

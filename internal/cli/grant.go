@@ -7,10 +7,10 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -47,11 +47,11 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 	directory := unknown == nil
 	switch {
 	case name == "":
-		return usage("AG0113", "aergo "+form, "--%s WHO is missing", who)
+		return usage(fault.InvalidArgument, "aergo "+form, "--%s WHO is missing", who)
 	case contract == "" && !directory:
-		return usage("AG0113", "aergo "+form, "%s is not a role on branches (reader, writer, producer, admin, machine, registrar); for a role of a contract add --contract", role)
+		return usage(fault.InvalidArgument, "aergo "+form, "%s is not a role on branches (reader, writer, producer, admin, machine, registrar); for a role of a contract add --contract", role)
 	case contract != "" && directory && role != string(dd.Machine) && role != string(dd.Registrar): // contracts may have roles of these names
-		return usage("AG0113", "Run the command without --contract.", "%s is a role on branches, not of a contract", role)
+		return usage(fault.InvalidArgument, "Run the command without --contract.", "%s is a role on branches, not of a contract", role)
 	case contract == "":
 		return a.changeDirectoryRole(c, verb, role, name)
 	}
@@ -88,7 +88,7 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 			has, already = "has", " already"
 		}
 		a.say("%s the role %s of %s%s%s. Nothing to do.", a.whoDoes(account, has), role, contract, already, a.onBranch(branch))
-		return a.document(record.Result{Call: roleContract + "." + verb, Status: sqlcontract.StatusOK.String(), Changes: []record.Row{}})
+		return a.document(jsonview.Result{Call: roleContract + "." + verb, Status: sqlcontract.StatusOK.String(), Changes: []jsonview.Row{}})
 	}
 	if verb == "grant" && !slices.Contains(roles, role) {
 		hint := "It has no roles."
@@ -107,10 +107,10 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 	}
 	res, done, err := a.runCall(r, key, call)
 	command := strings.Join([]string{verb, role, "--contract", contract, "--" + who, name}, " ")
-	if fault.Is(err, "AG0502") {
+	if fault.Is(err, fault.NotProducer) {
 		return a.askProducer(err, command)
 	}
-	if fault.Is(err, "AG0728") {
+	if fault.Is(err, fault.ContractOwnerChanged) {
 		_, info, e := r.Ledger().Contract(branch, contract)
 		if e != nil {
 			return e
@@ -119,7 +119,7 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 		if strings.HasSuffix(owner, "…") {
 			owner = string(info.Owner)
 		}
-		return fault.New("AG0728", "Only its owner, "+owner+", gives and takes its roles. If your key is one of the owner's keys: aergo request --as "+owner+" "+command, "%s %s: %w", verb, role, err)
+		return fault.New(fault.ContractOwnerChanged, "Only its owner, "+owner+", gives and takes its roles. If your key is one of the owner's keys: aergo request --as "+owner+" "+command, "%s %s: %w", verb, role, err)
 	}
 	if done || err != nil {
 		return a.callFailed(verb+" "+role, res, err)
@@ -171,7 +171,7 @@ func (a *app) changeRoleOn(r *repo.Repository, verb, role, pattern string, accou
 	if newcomer {
 		a.note("  Now visible to %s: all blocks below the heads there, also merged ones, and the names and rights of all people and branches.", a.who(account))
 	}
-	return a.document(record.RoleChange{Role: role, Account: string(account), Branches: pattern, Granted: verb == "grant"})
+	return a.document(jsonview.RoleChange{Role: role, Account: string(account), Branches: pattern, Granted: verb == "grant"})
 }
 
 // holderOf finds the account that gets a role. who is an account, the name of a key, or a contract
@@ -185,7 +185,7 @@ func (a *app) holderOf(r *repo.Repository, branch, who string) (objectstore.Acco
 	case err != nil:
 		return objectstore.Account(who), nil
 	}
-	return "", usage("AG0113", "If you mean the key, write its account: "+string(account)+". If you mean the contract: aergo call aergo_role.grant contract=… role=… account="+who,
+	return "", usage(fault.InvalidArgument, "If you mean the key, write its account: "+string(account)+". If you mean the contract: aergo call aergo_role.grant contract=… role=… account="+who,
 		"%s is both one of your keys and a contract", who)
 }
 
@@ -220,13 +220,13 @@ func (a *app) accountOf(who string) (objectstore.Account, error) {
 	}
 	switch {
 	case own.Account != "" && named != "" && own.Account != named:
-		return "", usage("AG0113", "Write the whole account (ag1…).", "the name %s is ambiguous: it is your key %s, but in the directory it is account %s", who, own.Account, named)
+		return "", usage(fault.InvalidArgument, "Write the whole account (ag1…).", "the name %s is ambiguous: it is your key %s, but in the directory it is account %s", who, own.Account, named)
 	case own.Account != "":
 		return own.Account, nil
 	case named != "":
 		return named, nil
 	}
-	names := lists.Map(a.keys(), func(k publicKey) string { return k.Name })
+	names := slicesx.Map(a.keys(), func(k publicKey) string { return k.Name })
 	if a.repo != nil {
 		known, err := a.repo.Ledger().Identities()
 		if err != nil {
@@ -236,6 +236,6 @@ func (a *app) accountOf(who string) (objectstore.Account, error) {
 			names = append(names, i.Name)
 		}
 	}
-	return "", fault.New("AG0221", joinHints(didYouMean(who, names), "These commands list keys and names: aergo key list · aergo identity list"),
+	return "", fault.New(fault.NoSuchKey, joinHints(didYouMean(who, names), "These commands list keys and names: aergo key list · aergo identity list"),
 		"%s is not an account, not one of your keys, and not a name in the directory", who)
 }

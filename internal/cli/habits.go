@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // habits are words from Git, Dolt, psql and sqlite3 that are not commands of aergo. Each has an
@@ -96,7 +96,7 @@ func sqlHabit(text string) error {
 	}
 	for _, h := range sqlHabits {
 		if h.answers(words[0]) {
-			return usage("AG0110", h.next, "the shell has no %s: %s", strings.ToUpper(words[0]), h.why)
+			return usage(fault.UnknownCommand, h.next, "the shell has no %s: %s", strings.ToUpper(words[0]), h.why)
 		}
 	}
 	return nil
@@ -120,7 +120,7 @@ var sqlDialects = []struct {
 // advised adds the equivalent in SQLite's SQL to an error that another database's syntax caused.
 func advised(text string, err error) error {
 	f := fault.Of(err)
-	if f == nil || !slices.Contains([]string{"AG0106", "AG0301", "AG0302", "AG0305", "AG0403"}, f.ID) {
+	if f == nil || !slices.Contains([]string{fault.InvalidQuery, fault.ContractSyntax, fault.NotDeterministic, fault.UnknownName, fault.ArgumentMismatch}, f.ID) {
 		return err
 	}
 	for _, d := range sqlDialects {
@@ -143,7 +143,7 @@ func wordHabit(where, given string) error {
 	word := strings.ToLower(strings.Trim(given, `\.;`))
 	for _, h := range habits {
 		if h.answers(word) {
-			return usage("AG0110", h.next, "%s has no %s: %s", where, given, h.why)
+			return usage(fault.UnknownCommand, h.next, "%s has no %s: %s", where, given, h.why)
 		}
 	}
 	return nil
@@ -166,7 +166,7 @@ func flagHabit(verb, flag string) error {
 	flag, _, _ = strings.Cut(flag, "=")
 	for _, h := range flagHabits[verb] {
 		if h.answers(flag) {
-			return usage("AG0111", h.next, "%s has no flag %s: %s", strings.TrimSpace("aergo "+verb), flag, h.why)
+			return usage(fault.UnknownFlag, h.next, "%s has no flag %s: %s", strings.TrimSpace("aergo "+verb), flag, h.why)
 		}
 	}
 	return nil

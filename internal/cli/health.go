@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/health"
-	"github.com/aergo-git/aergo-git/internal/hook"
-	"github.com/aergo-git/aergo-git/internal/login"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/sso"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -27,7 +27,7 @@ func (s *serving) healthOf(what served) func() error {
 
 // healthy checks that the ledger is readable, and also writable unless another machine is its writer.
 func (o one) healthy() error {
-	if err := o.Ledger().Store().Writable(); err != nil && !fault.Is(err, "AG0910") {
+	if err := o.Ledger().Store().Writable(); err != nil && !fault.Is(err, fault.Fenced) {
 		return err
 	}
 	_, err := o.Ledger().Resolve("")
@@ -76,7 +76,7 @@ func (a *app) problems(r *repo.Repository) []health.Problem {
 	dir := inRepository(r.Dir(), "")
 	err := errors.Join(r.Node(nil).Failed(), hook.Failing(dir))
 	if _, e := os.Stat(inRepository(r.Dir(), "login.toml")); e == nil {
-		err = errors.Join(err, login.Failed(dir))
+		err = errors.Join(err, sso.Failed(dir))
 	}
 	list := health.Of(err)
 	if a.far != nil {

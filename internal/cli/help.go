@@ -8,7 +8,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 )
 
 // everyday are the ten verbs that `aergo help` shows.
@@ -207,7 +207,7 @@ func flagLines(flags []ucli.Flag) [][]string {
 // describeFlag reads a flag's value name from the back quotes of its usage, as
 // package flag does.
 func describeFlag(f ucli.Flag) flagJSON {
-	j := flagJSON{Names: lists.Map(f.Names(), dashed)}
+	j := flagJSON{Names: slicesx.Map(f.Names(), dashed)}
 	if d, ok := f.(ucli.DocGenerationFlag); ok {
 		j.Usage = d.GetUsage()
 		if d.TakesValue() {
@@ -221,7 +221,7 @@ func describeFlag(f ucli.Flag) flagJSON {
 }
 
 func describe(name, family string, c *ucli.Command) commandJSON {
-	return commandJSON{strings.TrimPrefix(name, "aergo "), formsOf(name, c, " · "), c.Usage, c.Description, family, lists.Map(c.Flags, describeFlag)}
+	return commandJSON{strings.TrimPrefix(name, "aergo "), formsOf(name, c, " · "), c.Usage, c.Description, family, slicesx.Map(c.Flags, describeFlag)}
 }
 
 // describeAll lists every command that can be run.

@@ -13,12 +13,12 @@ import (
 	gosync "sync"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/durable"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/gateway"
-	"github.com/aergo-git/aergo-git/internal/host"
-	"github.com/aergo-git/aergo-git/internal/postgres"
-	"github.com/aergo-git/aergo-git/internal/server"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/control"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/pgwire"
+	"github.com/aergo-git/aergo-git/internal/server/tenant"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -27,7 +27,7 @@ import (
 // hostSettings are in .aergo/config.toml of a host's folder.
 type hostSettings struct {
 	settings
-	host.Settings
+	tenant.Settings
 }
 
 // hostConfig is the file of a new host.
@@ -64,7 +64,7 @@ func (a *app) serveMany(root string) error {
 		return err
 	}
 	if at, err := repo.Find(root); err == nil {
-		return usage("AG0113", "aergo serve --root DIR", "--root needs a folder that is not in a ledger, and %s is one", at)
+		return usage(fault.InvalidArgument, "aergo serve --root DIR", "--root needs a folder that is not in a ledger, and %s is one", at)
 	}
 	file := inRepository(root, configFile)
 	if err := makeHostConfig(file, hostConfig); err != nil {
@@ -76,14 +76,14 @@ func (a *app) serveMany(root string) error {
 	}
 	s := a.serving(root, set.settings)
 	if s.set.Serve.SQL != "" && set.Store.Address != "" {
-		return usage("AG0113", "Clone the ledger, and there: aergo serve --sql ADDR", "--sql does not work with [store]: a new password would not end the old one on the other hosts")
+		return usage(fault.InvalidArgument, "Clone the ledger, and there: aergo serve --sql ADDR", "--sql does not work with [store]: a new password would not end the old one on the other hosts")
 	}
 	if a.cmd.Bool("systemd") {
 		return a.unit("--root", root, s.set)
 	}
 	for {
 		err := s.start(func() (served, error) {
-			h, err := host.Open(root, set.Settings, s.log)
+			h, err := tenant.Open(root, set.Settings, s.log)
 			return many{h, root, set.Settings, make(chan struct{}, 1)}, err
 		})
 		if !errors.Is(err, errStuck) {
@@ -99,11 +99,11 @@ func (a *app) serveMany(root string) error {
 // makeHostConfig writes the file of a new host.
 func makeHostConfig(file, text string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-		return fault.New("AG0220", "", "the folder of the host cannot be made: %w", err)
+		return fault.New(fault.FileAccess, "", "the folder of the host cannot be made: %w", err)
 	}
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
-		if err := durable.Replace(file, []byte(text), 0o600); err != nil {
-			return fault.New("AG0220", "", "the configuration cannot be written: %w", err)
+		if err := atomicfile.Replace(file, []byte(text), 0o600); err != nil {
+			return fault.New(fault.FileAccess, "", "the configuration cannot be written: %w", err)
 		}
 	}
 	return nil
@@ -111,9 +111,9 @@ func makeHostConfig(file, text string) error {
 
 // readHost reads the settings of a host.
 func readHost(file string) (set hostSettings, err error) {
-	text, err := durable.Read(file)
+	text, err := atomicfile.Read(file)
 	if err != nil {
-		return set, fault.New("AG0220", "", "the configuration cannot be read: %w", err)
+		return set, fault.New(fault.FileAccess, "", "the configuration cannot be read: %w", err)
 	}
 	if err := parseConfig(file, text, "Correct the file.", &set); err != nil {
 		return set, err
@@ -126,10 +126,10 @@ func readHost(file string) (set hostSettings, err error) {
 
 // many is a host of many ledgers.
 type many struct {
-	*host.Host
+	*tenant.Host
 	root string
-	set  host.Settings // when the server started
-	look chan struct{} // a hook has changed; nil on a node
+	set  tenant.Settings // when the server started
+	look chan struct{}   // a hook has changed; nil on a node
 }
 
 func (m many) gateway(s *serving) gateway.Options {
@@ -162,8 +162,8 @@ func (m many) work(ctx context.Context, s *serving) {
 	beside.Go(func() { m.runHooks(ctx, s.log) })
 	if s.sql != nil {
 		beside.Go(func() {
-			find := func(place string) postgres.Hosted { return &hosted{many: m, place: place} }
-			s.health.Report(sqlTask, s.serveSQL(ctx, postgres.Options{Host: find, Log: s.log}))
+			find := func(place string) pgwire.Hosted { return &hosted{many: m, place: place} }
+			s.health.Report(sqlTask, s.serveSQL(ctx, pgwire.Options{Host: find, Log: s.log}))
 		})
 	}
 	m.reload(ctx, s)
@@ -202,7 +202,7 @@ func (m many) tell(s *serving) error {
 
 func (m many) close(*app) error { return m.Close() }
 
-func (m many) run(ctx context.Context, s *serving, l *server.Link, signals <-chan os.Signal) int {
+func (m many) run(ctx context.Context, s *serving, l *control.Link, signals <-chan os.Signal) int {
 	r, done, err := m.Use(m.Place(l.Repository))
 	if err == nil {
 		defer done()

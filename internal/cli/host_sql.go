@@ -20,11 +20,11 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/durable"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/gateway"
-	"github.com/aergo-git/aergo-git/internal/postgres"
-	"github.com/aergo-git/aergo-git/internal/token"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/pgwire"
+	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -58,7 +58,7 @@ func (m many) setPassword(s *serving, w http.ResponseWriter, q *http.Request) {
 		return
 	}
 	text, _ := json.Marshal(p) // it has only plain fields
-	if err := durable.Replace(inRepository(r.Dir(), passwordFile), text, 0o600); err != nil {
+	if err := atomicfile.Replace(inRepository(r.Dir(), passwordFile), text, 0o600); err != nil {
 		s.log.Error("a password is not stored", "error", err)
 		http.Error(w, "", http.StatusInternalServerError)
 		return
@@ -80,13 +80,13 @@ type hosted struct {
 
 func (h *hosted) Name() string { return path.Base(h.place) }
 
-func (h *hosted) User(name string) (u postgres.User, ok bool, err error) {
+func (h *hosted) User(name string) (u pgwire.User, ok bool, err error) {
 	dir := filepath.Join(h.root, h.place)
 	if h.Place(dir) != h.place || name != passwordUser {
 		return u, false, nil
 	}
 	var p storedPassword
-	text, err := durable.Read(inRepository(dir, passwordFile))
+	text, err := atomicfile.Read(inRepository(dir, passwordFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return u, false, nil
 	}
@@ -94,8 +94,8 @@ func (h *hosted) User(name string) (u postgres.User, ok bool, err error) {
 		err = json.Unmarshal(text, &p)
 	}
 	h.key = p.Key
-	return postgres.User{Login: p.Login, Key: keys.Public(p.Key), May: func(string, string) error {
-		return fault.New("AG0502", "Write in your own copy, and then: aergo push. For a database that psql can write: aergo serve --sql ADDR", "a host of many ledgers has no key, so psql can only read here")
+	return pgwire.User{Login: p.Login, Key: keys.Public(p.Key), May: func(string, string) error {
+		return fault.New(fault.NotProducer, "Write in your own copy, and then: aergo push. For a database that psql can write: aergo serve --sql ADDR", "a host of many ledgers has no key, so psql can only read here")
 	}}, err == nil, err
 }
 
@@ -153,7 +153,7 @@ func newPassword(ctx context.Context, at sync.Address, key crypto.Signer) (strin
 	defer func() { _ = answer.Body.Close() }()
 	var port uint16
 	if _, err := fmt.Fscan(io.LimitReader(answer.Body, 10), &port); err != nil || answer.StatusCode != http.StatusOK {
-		return "", fault.New("AG0745", "Only the ledger's owner can set it, on a host that runs with: aergo serve --root DIR --sql :5432", "%s does not take a password for psql", at.URL)
+		return "", fault.New(fault.PasswordNotAccepted, "Only the ledger's owner can set it, on a host that runs with: aergo serve --root DIR --sql :5432", "%s does not take a password for psql", at.URL)
 	}
 	return fmt.Sprintf("postgres://%s:%s@%s%s", passwordUser, secret, net.JoinHostPort(u.Hostname(), fmt.Sprint(port)), u.Path), nil
 }

@@ -10,10 +10,10 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -57,7 +57,7 @@ func (a *app) identityAdd(c *ucli.Context, r *repo.Repository) error {
 	if c.Int("threshold") < 2 {
 		a.next("aergo grant writer --to %s", name)
 	}
-	return a.document(record.IdentityOf(i))
+	return a.document(jsonview.IdentityOf(i))
 }
 
 // descriptorOf returns the descriptor of an account with one key or, with --threshold, with several
@@ -73,7 +73,7 @@ func (a *app) descriptorOf(c *ucli.Context, r *repo.Repository, given string) ([
 	var lines []string
 	for _, key := range c.Args().Tail() {
 		line, err := a.publicLine(key)
-		if fault.Is(err, "AG0221") {
+		if fault.Is(err, fault.NoSuchKey) {
 			if i, ok, e := r.Ledger().Identity(key); e == nil && ok {
 				if _, known, _, e := r.Ledger().KeysOf(i); e == nil && len(known) == 1 {
 					line, err = known[0], nil
@@ -104,7 +104,7 @@ func (a *app) publicLine(given string) (string, error) {
 				return k.Line, nil
 			}
 		}
-		return "", fault.New("AG0221", "Its owner prints the public key with aergo key show NAME --public. Then: aergo identity add NAME 'ssh-ed25519 AAAA…'",
+		return "", fault.New(fault.NoSuchKey, "Its owner prints the public key with aergo key show NAME --public. Then: aergo identity add NAME 'ssh-ed25519 AAAA…'",
 			"the directory needs the public key of account %s, which is not in your key folder", given)
 	}
 	if strings.HasPrefix(given, agentPrefix) {
@@ -126,9 +126,9 @@ func (a *app) publicLine(given string) (string, error) {
 	case !strings.HasSuffix(given, ".pub"):
 		k, err = a.findKey(given)
 	case errors.Is(err, fs.ErrNotExist):
-		err = fault.New("AG0220", "aergo key show NAME --public > "+shellWord(given)+" writes the file, on the machine that has the key.", "there is no file %s", given)
+		err = fault.New(fault.FileAccess, "aergo key show NAME --public > "+shellWord(given)+" writes the file, on the machine that has the key.", "there is no file %s", given)
 	default:
-		err = fault.New("AG0102", "A public key is one line, as aergo key show NAME --public prints it and ssh-keygen writes it.", "%s is not a public key: %w", given, err)
+		err = fault.New(fault.InvalidValue, "A public key is one line, as aergo key show NAME --public prints it and ssh-keygen writes it.", "%s is not a public key: %w", given, err)
 	}
 	return k.Line, err
 }
@@ -145,7 +145,7 @@ func (a *app) identityList(c *ucli.Context, r *repo.Repository) error {
 	}
 	a.columns(lines)
 	a.more(left, "aergo identity list --all")
-	return a.document(record.IdentitiesOf(list))
+	return a.document(jsonview.IdentitiesOf(list))
 }
 
 func (a *app) identityDocument(r *repo.Repository, i dd.Identity) error {
@@ -157,7 +157,7 @@ func (a *app) identityDocument(r *repo.Repository, i dd.Identity) error {
 	if err != nil {
 		return err
 	}
-	return a.emit(record.IdentityDetails{Identity: record.IdentityOf(i), Threshold: threshold, Keys: lines, Changes: changes, Grants: lists.Map(grants, record.GrantOf)})
+	return a.emit(jsonview.IdentityDetails{Identity: jsonview.IdentityOf(i), Threshold: threshold, Keys: lines, Changes: changes, Grants: slicesx.Map(grants, jsonview.GrantOf)})
 }
 
 func (a *app) identityShow(c *ucli.Context, r *repo.Repository) error {
@@ -194,7 +194,7 @@ func (a *app) identityShow(c *ucli.Context, r *repo.Repository) error {
 		return nil
 	}
 	a.say("roles")
-	a.columns(lists.Map(grants, func(g dd.RoleRecord) []string {
+	a.columns(slicesx.Map(grants, func(g dd.RoleRecord) []string {
 		return []string{"  " + string(g.Role), clean(g.Pattern), "by " + a.who(g.By), a.date(time.UnixMilli(g.Since))}
 	}))
 	return nil
@@ -217,7 +217,7 @@ func (a *app) visibility(c *ucli.Context, r *repo.Repository) error {
 	switch {
 	case want == "":
 	case want != "public" && want != "private":
-		return usage("AG0113", "aergo visibility public, or private", "the visibility is public or private, not %q", want)
+		return usage(fault.InvalidArgument, "aergo visibility public, or private", "the visibility is public or private, not %q", want)
 	case want != words[d.Public]:
 		if done, err := a.change(r, dd.SetVisibility{Public: want == "public"}); done || err != nil {
 			return err
@@ -229,7 +229,7 @@ func (a *app) visibility(c *ucli.Context, r *repo.Repository) error {
 	} else {
 		a.done("The ledger is %s.", words[d.Public])
 	}
-	return a.document(map[string]any{"ledger": record.ID(d.Ledger), "visibility": words[d.Public]})
+	return a.document(map[string]any{"ledger": jsonview.ID(d.Ledger), "visibility": words[d.Public]})
 }
 
 // nameOf returns the name of an account for this user: "you", or its name in the directory, or the

@@ -10,9 +10,9 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/durable"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -33,13 +33,13 @@ func (a *app) change(r *repo.Repository, change dd.Change) (done bool, err error
 func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Account, change dd.Change) (done bool, err error) {
 	st, err := r.Ask(a.ctx, key, repo.Change{Change: change}, as)
 	switch f := fault.Of(err); {
-	case f != nil && f.ID == "AG0707":
+	case f != nil && f.ID == fault.NoChange:
 		a.done("Nothing to do: %s.", clean(f.What))
 		return true, a.document(map[string]any{"unchanged": f.What})
 	case err != nil:
 		return false, err
 	case a.othersSign && st.Ready:
-		return false, usage("AG0111", "Leave out -o, or write request before the command.", "nobody else has to sign this change, so -o has nothing to write")
+		return false, usage(fault.UnknownFlag, "Leave out -o, or write request before the command.", "nobody else has to sign this change, so -o has nothing to write")
 	case a.asking != nil:
 		return true, a.leave(r, a.asking.output, st)
 	case !st.Ready:
@@ -50,11 +50,11 @@ func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Acc
 		err = answers[0].Err
 		a.unpushed = err == nil
 	}
-	if fault.Is(err, "AG0503") && a.pushes() {
+	if fault.Is(err, fault.NotDirectoryProducer) && a.pushes() {
 		return true, a.leave(r, "", st)
 	}
-	if fault.Is(err, "AG0503") {
-		err = fault.New("AG0503", "Ask the directory's producer: put aergo request -o FILE in front of the command and send FILE. The producer runs: aergo submit FILE", "%w", err)
+	if fault.Is(err, fault.NotDirectoryProducer) {
+		err = fault.New(fault.NotDirectoryProducer, "Ask the directory's producer: put aergo request -o FILE in front of the command and send FILE. The producer runs: aergo submit FILE", "%w", err)
 	}
 	return false, err
 }
@@ -118,7 +118,7 @@ func (a *app) tellUnsettled(r *repo.Repository, i dd.Identity) (waits bool, err 
 		a.note("Calls of %s on %s are not merged into main yet. A later merge will exclude them, because these keys are no longer valid then (AG0506).", who, some(branches))
 	}
 	if n := len(approvals); n > 0 {
-		blocks := lists.Map(approvals, func(p request.KeptApproval) string { return p.Source.Short() + " into " + clean(p.Branch) })
+		blocks := slicesx.Map(approvals, func(p request.KeptApproval) string { return p.Source.Short() + " into " + clean(p.Branch) })
 		a.note("The merges that %s approved are not made yet: %s. These approvals will no longer be valid.", who, some(blocks))
 	}
 	return true, nil
@@ -152,8 +152,8 @@ func (a *app) useKey(r *repo.Repository, name string) error {
 		a.next("sign with the new key from now on: --key K, or set AERGO_KEY")
 		return nil
 	}
-	if err := durable.Replace(file, []byte(name+"\n"), 0o644); err != nil {
-		return fault.New("AG0220", "From now on add --key "+name, "the default key of this repository cannot be changed: %w", err)
+	if err := atomicfile.Replace(file, []byte(name+"\n"), 0o644); err != nil {
+		return fault.New(fault.FileAccess, "From now on add --key "+name, "the default key of this repository cannot be changed: %w", err)
 	}
 	a.say("  This repository now signs with key %s, no longer with %s.", name, clean(strings.TrimSpace(string(old))))
 	return nil
@@ -172,5 +172,5 @@ func (a *app) identity(r *repo.Repository, who string) (dd.Identity, error) {
 		}
 		names = append(names, i.Name)
 	}
-	return dd.Identity{}, fault.New("AG0221", joinHints(didYouMean(who, names), "aergo identity list"), "there is no identity %s in the directory", who)
+	return dd.Identity{}, fault.New(fault.NoSuchKey, joinHints(didYouMean(who, names), "aergo identity list"), "there is no identity %s in the directory", who)
 }

@@ -7,6 +7,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
@@ -38,14 +39,14 @@ func (a *app) identityRevoke(c *ucli.Context, r *repo.Repository) error {
 	for _, text := range c.StringSlice("last") {
 		branch, block, ok := strings.Cut(text, "=")
 		if !ok || branch == "" || block == "" {
-			return usage("AG0112", "aergo identity revoke bob 3de3f1fa --last main=51d7af0", "--last takes BRANCH=BLOCK, not %q", text)
+			return usage(fault.InvalidFlagValue, "aergo identity revoke bob 3de3f1fa --last main=51d7af0", "--last takes BRANCH=BLOCK, not %q", text)
 		}
 		last[branch] = block
 	}
 	w := change.Revoking{Key: key, Last: last, Reason: c.String("reason")}
 	if c.IsSet("replace") {
 		if key == "" {
-			return usage("AG0113", "To revoke one key: aergo identity revoke "+shellWord(name)+" KEY --replace NEWKEY", "--replace needs the key that it replaces; without a key the whole account is revoked")
+			return usage(fault.InvalidArgument, "To revoke one key: aergo identity revoke "+shellWord(name)+" KEY --replace NEWKEY", "--replace needs the key that it replaces; without a key the whole account is revoked")
 		}
 		if w.Instead, err = a.publicLine(c.String("replace")); err != nil {
 			return err

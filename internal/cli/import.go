@@ -9,11 +9,11 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/importer"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/importer"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -59,7 +59,7 @@ func (a *app) importCommand() *ucli.Command {
 func (a *app) importFile(c *ucli.Context) error {
 	name := c.Args().First()
 	if as := c.String("as"); as != "" && (!contractName.MatchString(as) || strings.HasPrefix(as, "aergo_") || strings.HasSuffix(as, "_test")) {
-		return usage("AG0113", "aergo import "+name+" --as shop", "%q cannot be the name of a contract: use small letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", as)
+		return usage(fault.InvalidArgument, "aergo import "+name+" --as shop", "%q cannot be the name of a contract: use small letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", as)
 	}
 	o := importer.Options{Contract: c.String("as"), Tables: c.StringSlice("table")}
 	if k := c.String("primary-key"); k != "" {
@@ -92,7 +92,7 @@ func (a *app) importFile(c *ucli.Context) error {
 }
 
 func importTables(d *importer.Draft) []importTableJSON {
-	return lists.Map(d.Tables, func(t *importer.Table) importTableJSON { return importTableJSON{t.Name, t.From, t.Rows, t.Key} })
+	return slicesx.Map(d.Tables, func(t *importer.Table) importTableJSON { return importTableJSON{t.Name, t.From, t.Rows, t.Key} })
 }
 
 // importDraft prints the contract, or writes it.
@@ -125,17 +125,17 @@ func (a *app) writeDraft(file *importer.File, output string) ([]string, error) {
 		return []string{}, nil
 	}
 	if !strings.HasSuffix(output, ".sql") {
-		return nil, usage("AG0113", "-o shop.sql", "the name of a contract's file must end in .sql")
+		return nil, usage(fault.InvalidArgument, "-o shop.sql", "the name of a contract's file must end in .sql")
 	}
 	path, err := a.output(output)
 	if err != nil {
 		return nil, err
 	}
 	if _, err := a.disk.Lstat(path); err == nil {
-		return nil, usage("AG0117", "", "%s exists already", output)
+		return nil, usage(fault.OutputExists, "", "%s exists already", output)
 	}
 	if err := a.disk.WriteNew(path, []byte(file.Draft.Source())); err != nil {
-		return nil, fault.New("AG0220", "", "%s cannot be written: %w", output, err)
+		return nil, fault.New(fault.FileAccess, "", "%s cannot be written: %w", output, err)
 	}
 	return []string{output}, nil
 }
@@ -161,7 +161,7 @@ func (a *app) importLoad(c *ucli.Context, file *importer.File, j importJSON) err
 	other := importer.Refuse
 	switch {
 	case c.Bool("skip") && c.Bool("update"):
-		return usage("AG0111", "", "--skip and --update cannot be used together")
+		return usage(fault.UnknownFlag, "", "--skip and --update cannot be used together")
 	case c.Bool("skip"):
 		other = importer.Skip
 	case c.Bool("update"):
@@ -195,7 +195,7 @@ func (a *app) importLoad(c *ucli.Context, file *importer.File, j importJSON) err
 		j.Status = "unchanged"
 	}
 	if head, e := r.Ledger().Resolve(branch); e == nil {
-		j.Head = record.ID(head)
+		j.Head = jsonview.ID(head)
 	}
 	if err != nil {
 		if loaded.Rows > 0 && errors.Is(err, context.Canceled) {

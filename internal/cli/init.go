@@ -12,8 +12,8 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -26,7 +26,7 @@ type initJSON struct {
 	Branch  string `json:"branch"`
 	Private bool   `json:"private"`
 
-	Origin *record.Copied `json:"origin,omitempty"`
+	Origin *jsonview.Copied `json:"origin,omitempty"`
 }
 
 func (a *app) initCommand() *ucli.Command {
@@ -46,10 +46,10 @@ func (a *app) initCommand() *ucli.Command {
 func (a *app) init(c *ucli.Context) error {
 	threshold := c.Uint64("threshold")
 	if threshold == 0 || threshold > dd.MaxThreshold {
-		return usage("AG0112", "aergo init NAME --threshold 2", "--threshold is %d, but it must be from 1 to %d", threshold, dd.MaxThreshold)
+		return usage(fault.InvalidFlagValue, "aergo init NAME --threshold 2", "--threshold is %d, but it must be from 1 to %d", threshold, dd.MaxThreshold)
 	}
 	if c.Bool("final") && !c.IsSet("origin") {
-		return usage("AG0113", "aergo init NAME --origin PATH --final", "--final needs --origin")
+		return usage(fault.InvalidArgument, "aergo init NAME --origin PATH --final", "--final needs --origin")
 	}
 	given := cmp.Or(c.Args().First(), ".")
 	dir, err := filepath.Abs(a.path(given))
@@ -65,7 +65,7 @@ func (a *app) init(c *ucli.Context) error {
 	_, noPublic := readPublic(path) // a hardware key may have only its .pub file
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) && noPublic != nil && !strings.HasPrefix(name, agentPrefix) && !strings.ContainsAny(name, `/\`) {
 		if _, err := os.Stat(filepath.Join(dir, ".aergo")); err == nil {
-			return fault.New("AG0103", "aergo -C "+shellWord(given)+" status", "%s holds a ledger already", dir)
+			return fault.New(fault.AlreadyExists, "aergo -C "+shellWord(given)+" status", "%s holds a ledger already", dir)
 		}
 		if err := checkKeyName(name); err != nil {
 			return err
@@ -84,7 +84,7 @@ func (a *app) init(c *ucli.Context) error {
 	if c.IsSet("origin") {
 		r, taken, err = a.initPrivate(c, dir, key, threshold)
 	} else if c.IsSet("ledger") {
-		return usage("AG0113", "aergo init NAME --origin PATH --ledger ID", "--ledger works only with --origin")
+		return usage(fault.InvalidArgument, "aergo init NAME --origin PATH --ledger ID", "--ledger works only with --origin")
 	} else {
 		r, err = repo.Init(dir, key, repo.Options{Threshold: threshold})
 	}
@@ -107,7 +107,7 @@ func (a *app) init(c *ucli.Context) error {
 		r = a.repo
 	}
 	if a.json {
-		return a.emit(initJSON{dir, record.ID(r.Ledger().ID()), string(r.Ledger().Owner()), name, made, r.Ledger().Current(), true, record.CopiedOf(taken)})
+		return a.emit(initJSON{dir, jsonview.ID(r.Ledger().ID()), string(r.Ledger().Owner()), name, made, r.Ledger().Current(), true, jsonview.CopiedOf(taken)})
 	}
 	if made {
 		a.done("Key %s made, account %s", name, r.Ledger().Owner())
@@ -122,7 +122,7 @@ func (a *app) init(c *ucli.Context) error {
 		}
 		return nil
 	}
-	a.done("Empty private ledger %s, branch %s.  id %s", filepath.Base(dir), r.Ledger().Current(), record.ID(r.Ledger().ID()))
+	a.done("Empty private ledger %s, branch %s.  id %s", filepath.Base(dir), r.Ledger().Current(), jsonview.ID(r.Ledger().ID()))
 	if kept != "" {
 		a.done("The ledger is kept in %s, too.", kept)
 	}

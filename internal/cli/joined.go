@@ -10,21 +10,21 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 // joined handles contracts of which both sides of a merge deployed a new version. It writes a file
 // with both changes for each, and prints how to deploy it.
-func (a *app) joined(m repo.MergeResult, into string) ([]record.Joined, error) {
-	var list []record.Joined
+func (a *app) joined(m repo.MergeResult, into string) ([]jsonview.Joined, error) {
+	var list []jsonview.Joined
 	for _, j := range m.Joined {
 		file, how, err := a.writeJoined(j, into)
 		if err != nil {
 			return list, err
 		}
-		list = append(list, record.Joined{Contract: j.Contract, File: file, Open: j.Open})
+		list = append(list, jsonview.Joined{Contract: j.Contract, File: file, Open: j.Open})
 		a.say("Both branches have deployed a new version of %s. %s keeps its own version, %s@%d. To apply the other change as well, these lines would differ:", j.Contract, into, j.Contract, j.Version)
 		a.lines(fmt.Sprintf("%s@%d", j.Contract, j.Version), j.Ours, file, j.Source)
 		a.next("%s", how)
@@ -71,7 +71,7 @@ func (a *app) outdated(c *ucli.Context, r *repo.Repository, file, name, source s
 	}
 	if n := c.Int("replaces"); c.IsSet("replaces") {
 		if n != j.Version {
-			return fault.New("AG0729", fmt.Sprintf("To see the version in force: aergo contract show %s", name), "the version in force is %s@%d, not %s@%d", name, j.Version, name, n)
+			return fault.New(fault.DeployOutdated, fmt.Sprintf("To see the version in force: aergo contract show %s", name), "the version in force is %s@%d, not %s@%d", name, j.Version, name, n)
 		}
 		return nil
 	}
@@ -89,5 +89,5 @@ func (a *app) outdated(c *ucli.Context, r *repo.Repository, file, name, source s
 	}
 	a.say("%s lacks these changes, made after %s@%d:", file, name, j.From)
 	a.lines(file, source, fmt.Sprintf("%s@%d", name, j.Version), j.Source)
-	return fault.New("AG0729", next, "%s was edited from %s@%d, but %s@%d is in force, so the deploy would undo newer changes", file, name, j.From, name, j.Version)
+	return fault.New(fault.DeployOutdated, next, "%s was edited from %s@%d, but %s@%d is in force, so the deploy would undo newer changes", file, name, j.From, name, j.Version)
 }

@@ -6,8 +6,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -79,14 +79,14 @@ func (a *app) newPassphrase(name string) ([]byte, error) {
 	}
 	ask := a.passphrase("New passphrase of key " + name + ": ")
 	if ask == nil {
-		return nil, usage("AG0115", "aergo key new "+name+" --passphrase-file FILE", "a new key needs a passphrase, but there is no terminal to enter it")
+		return nil, usage(fault.PassphraseNeeded, "aergo key new "+name+" --passphrase-file FILE", "a new key needs a passphrase, but there is no terminal to enter it")
 	}
 	phrase, err := ask()
 	if err != nil {
 		return nil, err
 	}
 	if len(phrase) == 0 {
-		return nil, usage("AG0115", "For a key without a passphrase leave --passphrase out.", "the passphrase is empty")
+		return nil, usage(fault.PassphraseNeeded, "For a key without a passphrase leave --passphrase out.", "the passphrase is empty")
 	}
 	if a.cmd.String("passphrase-file") == "" {
 		again, err := a.passphrase("Repeat the passphrase: ")()
@@ -94,7 +94,7 @@ func (a *app) newPassphrase(name string) ([]byte, error) {
 			return nil, err
 		}
 		if !bytes.Equal(phrase, again) {
-			return nil, usage("AG0115", "Try again.", "the two passphrases differ")
+			return nil, usage(fault.PassphraseNeeded, "Try again.", "the two passphrases differ")
 		}
 	}
 	return phrase, nil
@@ -104,7 +104,7 @@ func (a *app) keyList(c *ucli.Context) error {
 	a.openQuietly()
 	own := a.account()
 	keys := append(a.keys(), a.agentKeys()...)
-	list := lists.Map(keys, func(k publicKey) keyJSON { return k.record(own) })
+	list := slicesx.Map(keys, func(k publicKey) keyJSON { return k.record(own) })
 	if len(keys) == 0 {
 		a.say("There are no keys yet.")
 		a.next("aergo key new NAME")
@@ -167,9 +167,9 @@ func (a *app) findKey(name string) (publicKey, error) {
 	if k, err := readPublic(path); err == nil {
 		return k, nil
 	}
-	names := lists.Map(a.keys(), func(p publicKey) string { return p.Name })
+	names := slicesx.Map(a.keys(), func(p publicKey) string { return p.Name })
 	if _, err := os.Stat(path); err != nil {
-		return publicKey{}, fault.New("AG0221", joinHints(didYouMean(name, names), "aergo key list"), "there is no key %s", name)
+		return publicKey{}, fault.New(fault.NoSuchKey, joinHints(didYouMean(name, names), "aergo key list"), "there is no key %s", name)
 	}
 	key, err := keys.Load(path, a.passphrase("Passphrase of key "+name+": "))
 	if err != nil {

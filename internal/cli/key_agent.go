@@ -4,8 +4,8 @@ import (
 	"crypto"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/keys"
 )
 
@@ -27,7 +27,7 @@ func (a *app) agentKeys() []publicKey {
 	if err != nil {
 		return nil
 	}
-	list := lists.Map(held, func(k sign.AgentKey) publicKey {
+	list := slicesx.Map(held, func(k sign.AgentKey) publicKey {
 		return publicKey{agentPrefix + k.Comment, "", keys.Account(k), keys.PublicLine(k, k.Comment)}
 	})
 	return list

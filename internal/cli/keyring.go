@@ -13,10 +13,10 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/aergo-git/aergo-git/internal/durable"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -40,14 +40,14 @@ func (a *app) keyFolder() (string, error) {
 	}
 	dir, err := os.UserConfigDir()
 	if err != nil {
-		return "", fault.New("AG0221", "Set AERGO_KEYS to a folder.", "no folder for keys can be found: %w", err)
+		return "", fault.New(fault.NoSuchKey, "Set AERGO_KEYS to a folder.", "no folder for keys can be found: %w", err)
 	}
 	return filepath.Join(dir, "aergo-git", "keys"), nil
 }
 
 func checkKeyName(name string) error {
 	if len(name) > maxKeyName || !keyName.MatchString(name) || strings.HasSuffix(name, ".pub") {
-		return usage("AG0113", "Use letters, digits, '.', '_', '-' and '@', for example: aergo key new alice", "%q cannot be the name of a key", name)
+		return usage(fault.InvalidArgument, "Use letters, digits, '.', '_', '-' and '@', for example: aergo key new alice", "%q cannot be the name of a key", name)
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func (a *app) chosenKeyIn(dir string) string {
 
 // keyChoice lists the flags that name the user's keys. It returns "" if the user has no key.
 func (a *app) keyChoice() string {
-	return strings.Join(lists.Map(a.keys(), func(p publicKey) string { return "--key " + p.Name }), ", ")
+	return strings.Join(slicesx.Map(a.keys(), func(p publicKey) string { return "--key " + p.Name }), ", ")
 }
 
 // recordedKey returns the file with the name of a repository's default key.
@@ -125,7 +125,7 @@ func inRepository(dir, name string) string {
 func (a *app) key() (crypto.Signer, error) {
 	if a.repo != nil && a.namedKey() == "" { // chosenKey would go on to another key
 		if _, err := os.ReadFile(recordedKey(a.repo.Dir())); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, fault.New("AG0220", "", "the name of this folder's key cannot be read: %w", err)
+			return nil, fault.New(fault.FileAccess, "", "the name of this folder's key cannot be read: %w", err)
 		}
 	}
 	name := a.chosenKey()
@@ -157,7 +157,7 @@ func (a *app) openKey(k string) (crypto.Signer, error) {
 		return keys.Agent(a.agentSocket(), pub.Line) // a hardware key
 	}
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		return nil, fault.New("AG0221", a.missingKeyAdvice(k, path), "there is no key %s (no file %s)", k, path)
+		return nil, fault.New(fault.NoSuchKey, a.missingKeyAdvice(k, path), "there is no key %s (no file %s)", k, path)
 	}
 	if private, ok := strings.CutSuffix(path, ".pub"); ok {
 		if _, err := readPublic(private); err == nil {
@@ -165,11 +165,11 @@ func (a *app) openKey(k string) (crypto.Signer, error) {
 			if _, err := os.Stat(private); err == nil {
 				next = "Name the private key: --key " + shellWord(strings.TrimSuffix(k, ".pub"))
 			}
-			return nil, fault.New("AG0102", next, "%s is a public key, which cannot sign", k)
+			return nil, fault.New(fault.InvalidValue, next, "%s is a public key, which cannot sign", k)
 		}
 	}
 	key, err := keys.Load(path, nil)
-	if !fault.Is(err, "AG0501") {
+	if !fault.Is(err, fault.PermissionDenied) {
 		return key, err
 	}
 	// The key is encrypted, but ssh-agent may have it (ssh-add).
@@ -180,7 +180,7 @@ func (a *app) openKey(k string) (crypto.Signer, error) {
 	}
 	phrase := a.passphrase("Passphrase of key " + k + ": ")
 	key, err = keys.Load(path, phrase)
-	if f := fault.Of(err); f != nil && f.ID == "AG0501" && phrase == nil {
+	if f := fault.Of(err); f != nil && f.ID == fault.PermissionDenied && phrase == nil {
 		f.Next = "Run the command on a terminal, add --passphrase-file FILE, or load the key into ssh-agent: ssh-add " + shellWord(path)
 	}
 	return key, err
@@ -191,7 +191,7 @@ func (a *app) missingKeyAdvice(k, path string) string {
 	if _, err := readPublic(path); err == nil {
 		return "Only its public half is there. Restore the file from a backup. If ssh-agent has the key, aergo key list shows its name: --key agent:COMMENT"
 	}
-	names := lists.Map(a.keys(), func(p publicKey) string { return p.Name })
+	names := slicesx.Map(a.keys(), func(p publicKey) string { return p.Name })
 	hint := "aergo key list · aergo key new " + filepath.Base(k)
 	if best := closest(k, names); best != "" {
 		return "Did you mean --key " + best + "?  " + hint
@@ -209,7 +209,7 @@ func (a *app) passphrase(prompt string) func() ([]byte, error) {
 		return func() ([]byte, error) {
 			b, err := os.ReadFile(a.path(file))
 			if err != nil {
-				return nil, fault.New("AG0220", "", "the passphrase file cannot be read: %w", err)
+				return nil, fault.New(fault.FileAccess, "", "the passphrase file cannot be read: %w", err)
 			}
 			line, _, _ := bytes.Cut(b, []byte("\n"))
 			return bytes.TrimSuffix(line, []byte("\r")), nil
@@ -347,7 +347,7 @@ func (a *app) makeKey(name string, passphrase []byte) (publicKey, error) {
 		return publicKey{}, err
 	}
 	line := strings.TrimSpace(keys.PublicLine(key, name))
-	if err := durable.Replace(path+".pub", []byte(line+"\n"), 0o644); err != nil {
+	if err := atomicfile.Replace(path+".pub", []byte(line+"\n"), 0o644); err != nil {
 		return publicKey{}, fmt.Errorf("writing the public key %s.pub: %w", path, err)
 	}
 	return publicKey{name, path, keys.Account(key), line}, nil

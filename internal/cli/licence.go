@@ -6,7 +6,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 )
 
@@ -51,7 +52,7 @@ func (a *app) licenceCheck(c *ucli.Context) error {
 		return err
 	}
 	if ledger.IsZero() || c.String("offer") == "" {
-		return usage("AG0113", "aergo licence check FILE CHALLENGE ANSWER --ledger ID --offer ID", "--ledger and --offer are needed, because anybody can write licences into a ledger or for an offer of his own")
+		return usage(fault.InvalidArgument, "aergo licence check FILE CHALLENGE ANSWER --ledger ID --offer ID", "--ledger and --offer are needed, because anybody can write licences into a ledger or for an offer of his own")
 	}
 	file, err := a.readText(c.Args().First(), maxProof)
 	if err != nil {
@@ -59,7 +60,7 @@ func (a *app) licenceCheck(c *ucli.Context) error {
 	}
 	answer, err := hex.DecodeString(c.Args().Get(2))
 	if err != nil {
-		return usage("AG0112", "aergo licence answer FILE CHALLENGE prints the answer.", "the answer is not in hex digits")
+		return usage(fault.InvalidFlagValue, "aergo licence answer FILE CHALLENGE prints the answer.", "the answer is not in hex digits")
 	}
 	terms := proof.Terms{Ledger: ledger, Offer: c.String("offer"), Contract: c.String("contract"), Branch: c.String("branch")}
 	l, err := proof.CheckLicence([]byte(file), []byte(c.Args().Get(1)), answer, terms, time.Now())
@@ -67,5 +68,5 @@ func (a *app) licenceCheck(c *ucli.Context) error {
 		return err
 	}
 	a.done("Licence %s for %s: %s of %s, until %s. This file counts until %s.", clean(l.ID), clean(l.Offer), plural(int(l.Seats), "seat"), shortAccount(l.Holder), a.date(l.Until), a.date(l.Renew))
-	return a.document(map[string]any{"licence": l.ID, "offer": l.Offer, "holder": l.Holder, "seats": l.Seats, "until": record.Time(l.Until), "renew": record.Time(l.Renew)})
+	return a.document(map[string]any{"licence": l.ID, "offer": l.Offer, "holder": l.Holder, "seats": l.Seats, "until": jsonview.Time(l.Until), "renew": jsonview.Time(l.Renew)})
 }

@@ -13,10 +13,10 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/bridge"
-	"github.com/aergo-git/aergo-git/internal/durable"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/tool/bridge"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
@@ -30,11 +30,11 @@ import (
 
 // linkAdvice has the next step after a refusal by a link.
 var linkAdvice = map[string]string{
-	"AG0470": "The owner of this ledger makes links: aergo link add NAME SOURCE",
-	"AG0471": "The owner of this ledger decides whether to trust the other one again: aergo link add NAME SOURCE",
-	"AG0472": "If the other ledger has new producers, the owner of this one must agree: aergo link add NAME SOURCE",
-	"AG0475": "The owner of this ledger reads the new version, and agrees to it: aergo link add NAME SOURCE",
-	"AG0476": "Try again tomorrow. aergo link shows the limit.",
+	fault.NoLink:                "The owner of this ledger makes links: aergo link add NAME SOURCE",
+	fault.LinkFrozen:            "The owner of this ledger decides whether to trust the other one again: aergo link add NAME SOURCE",
+	fault.LinkBlockNotPublished: "If the other ledger has new producers, the owner of this one must agree: aergo link add NAME SOURCE",
+	fault.LinkVersionChanged:    "The owner of this ledger reads the new version, and agrees to it: aergo link add NAME SOURCE",
+	fault.LinkDailyLimit:        "Try again tomorrow. aergo link shows the limit.",
 }
 
 func (a *app) linkCommand() *ucli.Command {
@@ -68,7 +68,7 @@ func (a *app) linkList(_ *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 		a.say("%s  ledger %s", l.Name, l.Ledger)
-		signers := lists.Map(l.Signers, func(s string) objectstore.Account { return objectstore.Account(clean(s)) })
+		signers := slicesx.Map(l.Signers, func(s string) objectstore.Account { return objectstore.Account(clean(s)) })
 		lines := append([][]string{{"  trusts", a.signersText(signers, int(l.Quorum))}}, pinLines(l.Pins, coins)...)
 		if l.Frozen != "" {
 			lines = append(lines, []string{"  frozen", clean(l.Frozen)})
@@ -83,7 +83,7 @@ func (a *app) linkList(_ *ucli.Context, r *repo.Repository) error {
 }
 
 func (a *app) signersText(signers []objectstore.Account, needed int) string {
-	all := strings.Join(lists.Map(signers, a.whoFull), ", ")
+	all := strings.Join(slicesx.Map(signers, a.whoFull), ", ")
 	if needed == 0 {
 		return all + ", who makes the blocks alone, and could prove rows that no call wrote"
 	}
@@ -92,7 +92,7 @@ func (a *app) signersText(signers []objectstore.Account, needed int) string {
 
 // pinLines describes pins. The amounts of the contracts in coins are shown in whole coins.
 func pinLines(pins []sqlcontract.Pin, coins []string) [][]string {
-	return lists.Map(pins, func(p sqlcontract.Pin) []string {
+	return slicesx.Map(pins, func(p sqlcontract.Pin) []string {
 		text := fmt.Sprintf("%s.%s, as version %d writes it (code %.7s)", p.Contract, p.Table, p.Version, p.Code)
 		switch {
 		case p.ADay == nil:
@@ -108,7 +108,7 @@ func pinLines(pins []sqlcontract.Pin, coins []string) [][]string {
 func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	if !contractName.MatchString(name) {
-		return usage("AG0113", "aergo link add home SOURCE", "%q cannot be the name of a link: use small letters, digits and _, and begin with a letter", name)
+		return usage(fault.InvalidArgument, "aergo link add home SOURCE", "%q cannot be the name of a link: use small letters, digits and _, and begin with a letter", name)
 	}
 	links, err := bridge.Side{Repository: r}.Links(a.ctx)
 	if err != nil {
@@ -125,7 +125,7 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	}
 	decides := a.asking != nil || account == r.Ledger().Owner()
 	if !known && !decides {
-		return fault.New("AG0402", "Ask its owner to run this command. If the owner is an account of several keys: aergo request --as OWNER link add …", "only the owner of a ledger makes links")
+		return fault.New(fault.CallerNotAllowed, "Ask its owner to run this command. If the owner is an account of several keys: aergo request --as OWNER link add …", "only the owner of a ledger makes links")
 	}
 	want, err := givenLedger(c)
 	if err != nil {
@@ -152,7 +152,7 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	if a.asking != nil {
 		return errors.Join(a.ask(r, call), a.keepAddress(r, name, address))
 	}
-	if err := a.confirm("Trust them?", "aergo "+strings.Join(lists.Map(a.args[1:], shellWord), " ")+" --yes"); err != nil {
+	if err := a.confirm("Trust them?", "aergo "+strings.Join(slicesx.Map(a.args[1:], shellWord), " ")+" --yes"); err != nil {
 		return err
 	}
 	res, done, err := a.runCall(r, key, call)
@@ -181,7 +181,7 @@ func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want obje
 			return nil, "", err
 		}
 		if on = cmp.Or(on, "main"); p.Branch != on && p.BranchID.String() != old.Branch {
-			return nil, "", usage("AG0113", "If that branch is to count: --branch "+shellWord(p.Branch), "the proof is about branch %s, not %s", p.Branch, on)
+			return nil, "", usage(fault.InvalidArgument, "If that branch is to count: --branch "+shellWord(p.Branch), "the proof is about branch %s, not %s", p.Branch, on)
 		}
 		list = []proof.Parts{p}
 	} else {
@@ -195,7 +195,7 @@ func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want obje
 				return nil, "", err
 			}
 		} else if len(only) == 0 {
-			only = lists.Map(old.Pins, func(p sqlcontract.Pin) string { return p.Contract })
+			only = slicesx.Map(old.Pins, func(p sqlcontract.Pin) string { return p.Contract })
 		}
 		there, done, err := a.reach(r, name, address, old, on)
 		if err != nil {
@@ -206,7 +206,7 @@ func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want obje
 			return nil, "", err
 		}
 		if len(list) > 0 && list[0].Branch != there.Branch {
-			return nil, "", fault.New("AG0102", "Link to main, or to a protected branch.", "branch %s is not registered, so its producer could rebase it", there.Branch)
+			return nil, "", fault.New(fault.InvalidValue, "Link to main, or to a protected branch.", "branch %s is not registered, so its producer could rebase it", there.Branch)
 		}
 	}
 	list = slices.DeleteFunc(list, func(p proof.Parts) bool {
@@ -214,9 +214,9 @@ func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want obje
 	})
 	switch {
 	case len(list) == 0:
-		err = fault.New("AG0224", "Its owner declares one: CREATE TABLE … (…) APPEND ONLY;", "the other ledger has no APPEND ONLY table, and other rows could be taken back behind a proof")
+		err = fault.New(fault.NoSuchTable, "Its owner declares one: CREATE TABLE … (…) APPEND ONLY;", "the other ledger has no APPEND ONLY table, and other rows could be taken back behind a proof")
 	case !want.IsZero() && list[0].Ledger != want:
-		err = fault.New("AG0603", "Compare the ledger id with one that you got in another way.", "this is ledger %s, not %s", list[0].Ledger, want)
+		err = fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got in another way.", "this is ledger %s, not %s", list[0].Ledger, want)
 	}
 	return list, address, err
 }
@@ -259,7 +259,7 @@ func (a *app) pinsOf(offers []proof.Parts, old bridge.Link, keep bool) (pins []s
 			return p.Contract == contract && p.Table == table && (column == "" || slices.Contains(strings.Split(p.Columns, ","), column+" INTEGER"))
 		})
 		if i < 0 || err != nil || n < 0 {
-			return nil, usage("AG0112", "--limit coin.sent.amount=500 · --limit notes.delivery=20", "--limit takes an APPEND ONLY table or one of its INTEGER columns, and a number, not %q", limit)
+			return nil, usage(fault.InvalidFlagValue, "--limit coin.sent.amount=500 · --limit notes.delivery=20", "--limit takes an APPEND ONLY table or one of its INTEGER columns, and a number, not %q", limit)
 		}
 		pins[i].Counts, pins[i].ADay = column, &n
 	}
@@ -315,7 +315,7 @@ func (a *app) keepAddress(r *repo.Repository, name, address string) error {
 	}
 	err := os.MkdirAll(linkFolder(r, name), 0o700)
 	if err == nil {
-		err = durable.Replace(filepath.Join(linkFolder(r, name), "address"), []byte(address+"\n"), 0o644)
+		err = atomicfile.Replace(filepath.Join(linkFolder(r, name), "address"), []byte(address+"\n"), 0o644)
 	}
 	if err != nil {
 		return fmt.Errorf("noting where the linked ledger is: %w", err)
@@ -327,7 +327,7 @@ func (a *app) keepAddress(r *repo.Repository, name, address string) error {
 func (a *app) there(r *repo.Repository, l bridge.Link) (bridge.Side, func(), error) {
 	address, err := os.ReadFile(filepath.Join(linkFolder(r, l.Name), "address"))
 	if errors.Is(err, fs.ErrNotExist) {
-		err = fault.New("AG0229", "aergo link add "+l.Name+" ADDRESS", "this machine does not know where ledger %s is", l.Name)
+		err = fault.New(fault.NoRemote, "aergo link add "+l.Name+" ADDRESS", "this machine does not know where ledger %s is", l.Name)
 	}
 	if err != nil {
 		return bridge.Side{}, nil, err
@@ -362,7 +362,7 @@ func (a *app) reach(r *repo.Repository, name, address string, l bridge.Link, bra
 	}
 	s.Branch = cmp.Or(branch, "main")
 	if id := s.Ledger().ID().String(); l.Name != "" && id != l.Ledger {
-		err = fault.New("AG0603", "A link leads to one ledger for ever. Correct the address, or choose another name.", "%s has ledger %.7s, but the link %s leads to %.7s", clean(address), id, l.Name, l.Ledger)
+		err = fault.New(fault.VerificationFailed, "A link leads to one ledger for ever. Correct the address, or choose another name.", "%s has ledger %.7s, but the link %s leads to %.7s", clean(address), id, l.Name, l.Ledger)
 	} else if id, e := objectstore.ParseHash(l.Branch); e == nil && branch == "" {
 		if rec, e := s.Ledger().BranchByID(id); e == nil {
 			s.Branch = string(rec.Name)
@@ -394,11 +394,11 @@ func openLinked(r *repo.Repository, dir string) (*repo.Repository, error) {
 	at, err := repo.Find(dir)
 	switch {
 	case err != nil || at != dir:
-		return nil, fault.New("AG0220", "Name the address that aergo serve prints, the folder of a ledger, or a proof file.", "there is no ledger in %s", dir)
+		return nil, fault.New(fault.FileAccess, "Name the address that aergo serve prints, the folder of a ledger, or a proof file.", "there is no ledger in %s", dir)
 	case at == r.Dir():
-		return nil, usage("AG0113", "Name another ledger.", "a ledger needs no link to itself")
+		return nil, usage(fault.InvalidArgument, "Name another ledger.", "a ledger needs no link to itself")
 	case isServed(dir):
-		return nil, fault.New("AG0901", "Use the address that it prints: aergo link add NAME ADDRESS", "aergo serve has the ledger in %s open", dir)
+		return nil, fault.New(fault.LedgerLocked, "Use the address that it prints: aergo link add NAME ADDRESS", "aergo serve has the ledger in %s open", dir)
 	}
 	return repo.Open(dir, repo.Options{Bucket: bucket.Open})
 }
@@ -408,7 +408,7 @@ func (a *app) rowArgument(r *repo.Repository, action *sqlcontract.Action, given 
 	name, value, _ := strings.Cut(given, "=")
 	i := slices.IndexFunc(action.Params, func(p sqlcontract.Param) bool { return p.Name == name && p.Of != nil })
 	if i < 0 || value == "" {
-		return "", usage("AG0113", action.Name+" "+form(action), "--row takes ARGUMENT=KEY or ARGUMENT=@FILE for a parameter ROW OF or NO ROW OF, not %q", given)
+		return "", usage(fault.InvalidArgument, action.Name+" "+form(action), "--row takes ARGUMENT=KEY or ARGUMENT=@FILE for a parameter ROW OF or NO ROW OF, not %q", given)
 	}
 	here := bridge.Side{Repository: r}
 	if !a.cmd.Bool("create") {
@@ -418,12 +418,12 @@ func (a *app) rowArgument(r *repo.Repository, action *sqlcontract.Action, given 
 	if err != nil {
 		return "", err
 	}
-	row := clean(p.Contract + "." + p.Table + " " + strings.Join(lists.Map(p.Key, cell), " "))
+	row := clean(p.Contract + "." + p.Table + " " + strings.Join(slicesx.Map(p.Key, cell), " "))
 	switch absent := action.Params[i].Of.Absent; {
 	case absent && p.Kind != "absent":
-		return "", fault.New("AG0474", "", "%s needs the absence of a row, but the other ledger has the row %s", action.Name, row)
+		return "", fault.New(fault.LinkRowNotProven, "", "%s needs the absence of a row, but the other ledger has the row %s", action.Name, row)
 	case !absent && p.Kind == "absent":
-		return "", fault.New("AG0474", "Check the key, or try again when the row is there.", "the other ledger has no row %s", row)
+		return "", fault.New(fault.LinkRowNotProven, "Check the key, or try again when the row is there.", "the other ledger has no row %s", row)
 	}
 	return fmt.Sprintf("%s=0x%x", name, p.Argument), a.bringHead(here, p)
 }
@@ -444,9 +444,9 @@ func (a *app) provenRow(here bridge.Side, of *sqlcontract.RowOf, value string) (
 	l, _ := linkNamed(links, name)
 	pin, ok := l.Pin(of.Contract, of.Table)
 	if !ok && of.Link == sqlcontract.AnyLink {
-		return p, fault.New("AG0470", "The parameter takes rows of every link, so write LINK:KEY. aergo link lists the links.", "no link %s lets %s.%s count", clean(name), of.Contract, of.Table)
+		return p, fault.New(fault.NoLink, "The parameter takes rows of every link, so write LINK:KEY. aergo link lists the links.", "no link %s lets %s.%s count", clean(name), of.Contract, of.Table)
 	} else if !ok {
-		return p, fault.New("AG0470", "aergo link add "+name+" SOURCE --contract "+of.Contract, "no link %s lets %s.%s count", name, of.Contract, of.Table)
+		return p, fault.New(fault.NoLink, "aergo link add "+name+" SOURCE --contract "+of.Contract, "no link %s lets %s.%s count", name, of.Contract, of.Table)
 	}
 	key, err := pin.Layout().ParseKey(strings.SplitN(value, ",", int(pin.Keys)), true)
 	if err != nil {
@@ -478,7 +478,7 @@ func (a *app) bringHead(here bridge.Side, p proof.Parts) error {
 		return a.callFailed("aergo_link.head", res, err)
 	}
 	for _, e := range res.Receipt.Events {
-		return fault.New("AG0471", "Keep the proof, and tell the owner of this ledger.", "the link %v is frozen now, because %v", e.Values[0], e.Values[1])
+		return fault.New(fault.LinkFrozen, "Keep the proof, and tell the owner of this ledger.", "the link %v is frozen now, because %v", e.Values[0], e.Values[1])
 	}
 	return nil
 }

@@ -9,9 +9,9 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -43,12 +43,12 @@ func (a *app) log(c *ucli.Context) error {
 	if len(args) > 0 && strings.HasPrefix(args[0], "-") { // log -5
 		n, err := strconv.Atoi(args[0])
 		if err != nil {
-			return usage("AG0113", "aergo log -5", "%q is not a number", args[0])
+			return usage(fault.InvalidArgument, "aergo log -5", "%q is not a number", args[0])
 		}
 		limit, args = -n, args[1:]
 	}
 	if limit < 0 || limit == 0 && (c.IsSet("limit") || len(args) < c.NArg()) {
-		return usage("AG0112", "aergo log -n 5", "-n must be 1 or more")
+		return usage(fault.InvalidFlagValue, "aergo log -n 5", "-n must be 1 or more")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -59,9 +59,9 @@ func (a *app) log(c *ucli.Context) error {
 	}
 	if len(args) > 1 {
 		if full := tableNamed(r, "", args[0]); full != "" {
-			return usage("AG0113", "aergo log "+full+" "+strings.Join(lists.Map(args[1:], shellWord), " "), "%q does not name a table: write CONTRACT.TABLE", args[0])
+			return usage(fault.InvalidArgument, "aergo log "+full+" "+strings.Join(slicesx.Map(args[1:], shellWord), " "), "%q does not name a table: write CONTRACT.TABLE", args[0])
 		}
-		return usage("AG0113", "aergo log [REV|A..B] [--graph] [-n N] · aergo log CONTRACT.TABLE [KEY…]", "unexpected argument %q", args[1])
+		return usage(fault.InvalidArgument, "aergo log [REV|A..B] [--graph] [-n N] · aergo log CONTRACT.TABLE [KEY…]", "unexpected argument %q", args[1])
 	}
 	return a.logBlocks(c, r, strings.Join(args, ""), limit)
 }
@@ -70,7 +70,7 @@ func (a *app) log(c *ucli.Context) error {
 func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit int) (err error) {
 	if c.Bool("all") {
 		if rev != "" {
-			return usage("AG0113", "aergo log --all", "--all shows all branches, so it cannot be combined with the revision %s", rev)
+			return usage(fault.InvalidArgument, "aergo log --all", "--all shows all branches, so it cannot be combined with the revision %s", rev)
 		}
 		rev = "--all"
 	}
@@ -112,9 +112,9 @@ func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit i
 	if err == nil && l.shown == 0 {
 		a.note("No block fits.")
 	}
-	if fault.Is(err, "AG0201") {
+	if fault.Is(err, fault.NoSuchObject) {
 		if full := tableNamed(r, "", rev); full != "" {
-			return fault.New("AG0201", "For the changes of a table: aergo log "+full, "%w", err)
+			return fault.New(fault.NoSuchObject, "For the changes of a table: aergo log "+full, "%w", err)
 		}
 	}
 	return err
@@ -173,7 +173,7 @@ func (l *blockLog) block(e ledger.Entry) error {
 		}
 		return nil
 	case l.json:
-		err = l.emitLine(record.EntryOf(e))
+		err = l.emitLine(jsonview.EntryOf(e))
 	default:
 		l.logEntry(e, node, margin, below, l.full)
 		l.shallow = l.shallow || e.Shallow
@@ -215,7 +215,7 @@ func (f *logFilter) since(since, rev string) (string, error) {
 			return before + "..", nil // the log can stop at this block
 		}
 	case rev == "--all" || strings.Contains(rev, ".."):
-		return "", usage("AG0113", "aergo log A..B", "--since %s cannot be combined with the range %s", since, rev)
+		return "", usage(fault.InvalidArgument, "aergo log A..B", "--since %s cannot be combined with the range %s", since, rev)
 	default:
 		return since + ".." + rev, nil
 	}

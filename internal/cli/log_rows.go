@@ -6,7 +6,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -35,7 +36,7 @@ func (a *app) namesTable(r *repo.Repository, args []string) bool {
 func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit int) error {
 	for _, flag := range []string{"graph", "all", "stat", "first-parent", "since"} {
 		if c.IsSet(flag) {
-			return usage("AG0113", "aergo log "+args[0], "--%s applies to blocks, but %s is a table", flag, args[0])
+			return usage(fault.InvalidArgument, "aergo log "+args[0], "--%s applies to blocks, but %s is a table", flag, args[0])
 		}
 	}
 	contract, table, _ := strings.Cut(args[0], ".")
@@ -55,7 +56,7 @@ func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit 
 			return nil
 		}
 		if a.json {
-			if err := a.emitLine(record.RowChange{Cause: causeOf(e), Row: record.Row(e.Change)}); err != nil {
+			if err := a.emitLine(jsonview.RowChange{Cause: causeOf(e), Row: jsonview.Row(e.Change)}); err != nil {
 				return err
 			}
 		} else {
@@ -80,6 +81,6 @@ func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit 
 	return err
 }
 
-func causeOf(e history.RowEntry) record.Cause {
-	return record.Cause{Block: record.ID(e.Block), Number: e.Number, Time: record.Time(e.Time), Call: record.CallOf(e.Call)}
+func causeOf(e history.RowEntry) jsonview.Cause {
+	return jsonview.Cause{Block: jsonview.ID(e.Block), Number: e.Number, Time: jsonview.Time(e.Time), Call: jsonview.CallOf(e.Call)}
 }

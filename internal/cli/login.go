@@ -16,9 +16,9 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/login"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/sso"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -49,14 +49,14 @@ func (a *app) login(c *ucli.Context) error {
 	}
 	server := &sync.Client{Address: at, Key: key}
 	defer server.Close()
-	var step login.Step
+	var step sso.Step
 	if _, err := a.asksDoor(server, "begin", map[string]bool{"terminal": true}, &step); err != nil {
 		return err
 	}
-	answer := login.Answer{State: step.State}
+	answer := sso.Answer{State: step.State}
 	if step.Password {
 		if answer.User = c.String("user"); answer.User == "" {
-			return usage("AG0113", "aergo login "+c.Args().First()+" --user NAME", "the server needs the user name and password of your company account")
+			return usage(fault.InvalidArgument, "aergo login "+c.Args().First()+" --user NAME", "the server needs the user name and password of your company account")
 		}
 		if answer.Password, err = a.password(answer.User); err != nil {
 			return err
@@ -68,7 +68,7 @@ func (a *app) login(c *ucli.Context) error {
 			return err
 		}
 	}
-	var w login.Welcome
+	var w sso.Welcome
 	for waits := true; waits; {
 		if waits, err = a.asksDoor(server, "end", answer, &w); err != nil {
 			return err
@@ -113,10 +113,10 @@ func (a *app) asksDoor(server *sync.Client, step string, what, into any) (waits 
 	}
 	defer answer.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(answer.Body, 1<<20))
-	var no record.Error
+	var no jsonview.Error
 	switch {
 	case err != nil:
-		return false, fault.New("AG0801", "Try again.", "the server has stopped in the middle of its answer: %w", err)
+		return false, fault.New(fault.Unreachable, "Try again.", "the server has stopped in the middle of its answer: %w", err)
 	case answer.StatusCode == http.StatusAccepted:
 		return true, nil
 	case answer.StatusCode == http.StatusOK && json.Unmarshal(text, into) == nil:
@@ -124,17 +124,17 @@ func (a *app) asksDoor(server *sync.Client, step string, what, into any) (waits 
 	case json.Unmarshal(text, &no) == nil && no.Code != "":
 		return false, fault.New(no.Code, clean(no.Next), "%s", clean(no.What))
 	}
-	return false, fault.New("AG0807", "Ask the person who runs the server for the role reader or writer.", "%s offers no login with a company account", u.Host)
+	return false, fault.New(fault.LoginRefused, "Ask the person who runs the server for the role reader or writer.", "%s offers no login with a company account", u.Host)
 }
 
 // door sets up the company login that .aergo/login.toml configures. It returns nil without that file. A server that does not
 // listen on the network accepts no logins, but still checks the earlier ones.
-func (s *serving) door(r *repo.Repository, producer crypto.Signer) (*login.Door, error) {
+func (s *serving) door(r *repo.Repository, producer crypto.Signer) (*sso.Door, error) {
 	path := inRepository(s.dir, "login.toml")
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	o := login.Options{Dir: inRepository(s.dir, ""), Repository: r, Producer: producer, Log: s.log}
+	o := sso.Options{Dir: inRepository(s.dir, ""), Repository: r, Producer: producer, Log: s.log}
 	if s.web != nil {
 		o.URL = s.url()
 	}
@@ -148,11 +148,11 @@ func (s *serving) door(r *repo.Repository, producer crypto.Signer) (*login.Door,
 	if o.Registrar, err = repo.RegistrarKey(s.dir); err != nil {
 		return nil, err
 	}
-	return login.Open(o)
+	return sso.Open(o)
 }
 
 // tellDoor says what an admin has to do before people can log in.
-func (a *app) tellDoor(d *login.Door) error {
+func (a *app) tellDoor(d *sso.Door) error {
 	if d == nil || d.URL == "" || a.json {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/aergo-git/aergo-git/internal/logintest"
+	"github.com/aergo-git/aergo-git/internal/testing/ssotest"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -25,7 +25,7 @@ func acme() {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	company := logintest.New()
+	company := ssotest.New()
 	company.URL = fmt.Sprintf("http://localhost:%d", l.Addr().(*net.TCPAddr).Port)
 	fmt.Println(company.URL)
 	_ = http.Serve(l, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -41,12 +41,12 @@ func acme() {
 // TestLoginInBrowser: Chris has an account of the company, and a browser. Nobody has to know its key.
 func TestLoginInBrowser(t *testing.T) {
 	laptop, phone := newBrowser(t), newBrowser(t)
-	company := logintest.New("sales")
+	company := ssotest.New("sales")
 	server := httptest.NewServer(company)
 	defer server.Close()
 	company.URL = server.URL
 	aergo, invited, _ := shopInBrowsers(t, func(aergo func(args ...string) string, dir string) {
-		text := fmt.Sprintf("issuer = %q\nclient = %q\n[rights]\nsales = \"writer on main\"\n", company.URL, logintest.Client)
+		text := fmt.Sprintf("issuer = %q\nclient = %q\n[rights]\nsales = \"writer on main\"\n", company.URL, ssotest.Client)
 		if err := os.WriteFile(filepath.Join(dir, ".aergo", "login.toml"), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -32,7 +32,7 @@ func (a *app) serverDown(err error) error {
 	if e != nil || e2 != nil || b.Protection == nil || !slices.Contains(b.Protection.Council, machine) {
 		return err
 	}
-	return fault.New("AG0808", "Start the server: aergo serve. Then run the command again.", "this copy is one of the producers of %s, but its server does not run. Nothing was stored", string(name))
+	return fault.New(fault.OutcomeUnknown, "Start the server: aergo serve. Then run the command again.", "this copy is one of the producers of %s, but its server does not run. Nothing was stored", string(name))
 }
 
 // appointMachine appoints the key of a repository's folder to make the blocks that the user's key
@@ -80,7 +80,7 @@ func (a *app) dismissMachine(dir string) error {
 		return err
 	}
 	if len(list) == 0 {
-		return fault.New("AG0707", "", "this machine does not make any blocks")
+		return fault.New(fault.NoChange, "", "this machine does not make any blocks")
 	}
 	a.plan(list)
 	if err := a.confirm("Make these blocks with your key again?", "aergo serve --revoke --yes"); err != nil {

@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/members"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/gossip"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -14,7 +15,7 @@ func (s *serving) meet() error {
 	a, set := s.a, s.set.Serve
 	if set.GossipKey == "" {
 		if set.Join != "" || set.Gossip != "" {
-			return usage("AG0113", "aergo serve --join HOST --gossip-key FILE", "--join and --gossip need --gossip-key, the file with the key that your machines share")
+			return usage(fault.InvalidArgument, "aergo serve --join HOST --gossip-key FILE", "--join and --gossip need --gossip-key, the file with the key that your machines share")
 		}
 		return nil
 	}
@@ -22,8 +23,8 @@ func (s *serving) meet() error {
 	if err != nil {
 		return err
 	}
-	o := members.Options{
-		Member: members.Member{Account: keys.Account(machine), Version: thisVersion().Version},
+	o := gossip.Options{
+		Member: gossip.Member{Account: keys.Account(machine), Version: thisVersion().Version},
 		Listen: set.Gossip, KeyFile: a.path(set.GossipKey), Log: s.log,
 	}
 	if s.web != nil {
@@ -33,11 +34,11 @@ func (s *serving) meet() error {
 	}
 	if set.Join != "" {
 		o.Join = strings.Split(set.Join, ",")
-	} else if made, err := members.MakeKeys(o.KeyFile); err != nil {
+	} else if made, err := gossip.MakeKeys(o.KeyFile); err != nil {
 		return err
 	} else if made {
 		a.done("A new key for your machines is in %s. Copy the file to each of them.", o.KeyFile)
 	}
-	s.members, err = members.Join(o)
+	s.members, err = gossip.Join(o)
 	return err
 }

@@ -9,9 +9,9 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -39,10 +39,10 @@ func (a *app) merge(c *ucli.Context) error {
 		return a.endMerge(c)
 	}
 	if c.Bool("automatic") && c.Bool("consistent") || c.Bool("strict") && c.Bool("consistent") {
-		return usage("AG0105", "aergo merge SRC --consistent", "--consistent cannot be used with --automatic or --strict")
+		return usage(fault.InvalidChoice, "aergo merge SRC --consistent", "--consistent cannot be used with --automatic or --strict")
 	}
 	if c.Args().First() == "" {
-		return usage("AG0113", "aergo merge SRC", "the name of the branch to merge is empty")
+		return usage(fault.InvalidArgument, "aergo merge SRC", "the name of the branch to merge is empty")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -71,7 +71,7 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	}
 	o.Keep = true
 	m, err := r.Merge(a.ctx, key, source, o)
-	if fault.Is(err, "AG0735") {
+	if fault.Is(err, fault.ExcludedCallsLost) {
 		a.takenBack(m, into)
 		question := fmt.Sprintf("%s of %s will no longer count. Continue?", plural(len(m.TakenBack), "call"), into)
 		if err := a.confirm(question, "aergo merge "+shellWord(source)+" --into "+shellWord(into)+" --consistent --yes"); err != nil {
@@ -121,7 +121,7 @@ func (a *app) doneVerdicts(block, into string, m repo.MergeResult) {
 
 // emitMerge prints a completed merge as JSON.
 func (a *app) emitMerge(m repo.MergeResult, into string) error {
-	j := record.MergeOf(m)
+	j := jsonview.MergeOf(m)
 	var err error
 	if j.Joined, err = a.joined(m, into); err != nil {
 		return err
@@ -146,7 +146,7 @@ func (a *app) mergeNotes(m repo.MergeResult, source string, dry bool) {
 	if len(m.Shown) == 0 {
 		return
 	}
-	names := lists.Map(m.Shown, a.who)
+	names := slicesx.Map(m.Shown, a.who)
 	if who := strings.Join(names, ", "); dry {
 		a.say("This merge would show %s to %s, who cannot read it now. To allow that add --disclose.", source, who)
 	} else {
@@ -166,7 +166,7 @@ func (a *app) shortVerdicts(m repo.MergeResult) {
 	a.verdicts(m)
 	counts := map[string]int{}
 	for _, v := range rest {
-		what := record.VerdictWord(v)
+		what := jsonview.VerdictWord(v)
 		if what == "different" {
 			what = "included, with another effect"
 		}
@@ -175,7 +175,7 @@ func (a *app) shortVerdicts(m repo.MergeResult) {
 		}
 		counts[what]++
 	}
-	parts := lists.Map(slices.Sorted(maps.Keys(counts)), func(what string) string { return fmt.Sprintf("%d %s", counts[what], what) })
+	parts := slicesx.Map(slices.Sorted(maps.Keys(counts)), func(what string) string { return fmt.Sprintf("%d %s", counts[what], what) })
 	a.say("  … and %d more: %s", len(rest), strings.Join(parts, ", "))
 	if !m.Block.IsZero() {
 		a.next("to list all: aergo show %s", m.Block.Short())
@@ -198,7 +198,7 @@ func (a *app) renumbered(list []ledger.Verdict) {
 
 // verdicts prints for each transaction of a merge whether it was included.
 func (a *app) verdicts(m repo.MergeResult) {
-	a.columns(lists.Map(m.Verdicts, func(v ledger.Verdict) []string { return []string{"  " + clean(v.Text), verdictText(v)} }))
+	a.columns(slicesx.Map(m.Verdicts, func(v ledger.Verdict) []string { return []string{"  " + clean(v.Text), verdictText(v)} }))
 }
 
 func verdictText(v ledger.Verdict) string {

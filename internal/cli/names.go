@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/gateway"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -39,7 +39,7 @@ func (a *app) named(name string, accepted objectstore.Hash) (at sync.Address, re
 	file := filepath.Join(dir, knownNames)
 	text, err := os.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return at, nil, fault.New("AG0220", "", "the ids of the ledgers that you have cloned cannot be read: %w", err)
+		return at, nil, fault.New(fault.FileAccess, "", "the ids of the ledgers that you have cloned cannot be read: %w", err)
 	}
 	was := ""
 	for line := range strings.Lines(string(text)) {
@@ -49,7 +49,7 @@ func (a *app) named(name string, accepted objectstore.Hash) (at sync.Address, re
 	}
 	now := at.Ledger.String()
 	if was != "" && was != now && accepted != at.Ledger {
-		return at, nil, fault.New("AG0623", "Ask the company in another way, for example by telephone. If it confirms the new id: aergo clone "+name+" --ledger ID",
+		return at, nil, fault.New(fault.LedgerNameChanged, "Ask the company in another way, for example by telephone. If it confirms the new id: aergo clone "+name+" --ledger ID",
 			"%s IS ANOTHER LEDGER NOW. Somebody may have taken over the domain, or replaced the history. Nothing was cloned.\n  before  %s\n  now     %s", name, was, now)
 	}
 	return at, func() error {
@@ -71,7 +71,7 @@ func appendLine(file, line string) error {
 		err = errors.Join(err, f.Close())
 	}
 	if err != nil {
-		return fault.New("AG0220", "", "%s cannot be written: %w", file, err)
+		return fault.New(fault.FileAccess, "", "%s cannot be written: %w", file, err)
 	}
 	return nil
 }

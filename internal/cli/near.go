@@ -20,10 +20,10 @@ import (
 
 	"github.com/peterh/liner"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/host"
-	"github.com/aergo-git/aergo-git/internal/server"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/server/control"
+	"github.com/aergo-git/aergo-git/internal/server/tenant"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -56,10 +56,10 @@ func (a *app) forward(name, dir string) (done bool, err error) {
 		return false, err
 	}
 	if a.cmd != nil && a.cmd.Bool("read-only") {
-		return false, errors.Join(c.Close(), usage("AG0111", "Leave --read-only out, or run the command on a copy.", "--read-only is not possible: aergo serve has the ledger open, and writes to its folder"))
+		return false, errors.Join(c.Close(), usage(fault.UnknownFlag, "Leave --read-only out, or run the command on a copy.", "--read-only is not possible: aergo serve has the ledger open, and writes to its folder"))
 	}
 	a.status, err = a.hand(c, name, found)
-	if errors.Is(err, server.ErrNobody) {
+	if errors.Is(err, control.ErrNobody) {
 		a.status = 0
 		return false, nil
 	}
@@ -82,9 +82,9 @@ func isServed(dir string) bool {
 
 // dial connects to the daemon that has the repository in a folder. Without one it gives nil.
 func dial(dir string) (net.Conn, error) {
-	c, err := server.Dial(filepath.Dir(inRepository(dir, "socket")))
-	if root := filepath.Join(dir, "..", ".."); c == nil && err == nil && host.Is(root) {
-		c, err = server.Dial(filepath.Dir(inRepository(root, "socket")))
+	c, err := control.Dial(filepath.Dir(inRepository(dir, "socket")))
+	if root := filepath.Join(dir, "..", ".."); c == nil && err == nil && tenant.Is(root) {
+		c, err = control.Dial(filepath.Dir(inRepository(root, "socket")))
 	}
 	return c, err
 }
@@ -95,7 +95,7 @@ func (a *app) hand(c net.Conn, name, repository string) (status int, err error) 
 	if err != nil {
 		return 0, err
 	}
-	start := server.Start{Version: build(), Args: a.args, Folder: folder, Repository: repository, Environment: map[string]string{}, Terminals: [3]bool{a.inTerminal, a.outTerminal, a.errTerminal}}
+	start := control.Start{Version: build(), Args: a.args, Folder: folder, Repository: repository, Environment: map[string]string{}, Terminals: [3]bool{a.inTerminal, a.outTerminal, a.errTerminal}}
 	for _, v := range environment {
 		if value := a.env(v); value != "" {
 			start.Environment[v] = value
@@ -110,7 +110,7 @@ func (a *app) hand(c net.Conn, name, repository string) (status int, err error) 
 	}
 	n := &answerer{a: a, verb: name, files: map[int64]file{}, last: 2, keys: map[string]crypto.Signer{}}
 	defer n.close()
-	return server.Run(c, start, signals, n.answer, a.hangs(repository))
+	return control.Run(c, start, signals, n.answer, a.hangs(repository))
 }
 
 // hangs returns a function that says which daemon does not answer.
@@ -136,7 +136,7 @@ type answerer struct {
 }
 
 // answer answers a question of disk, farFile or farSigner.
-func (n *answerer) answer(m server.Message) (server.Message, error) {
+func (n *answerer) answer(m control.Message) (control.Message, error) {
 	switch m.Do {
 	case "read", "write", "seek", "sync", "close", "fstat":
 		return n.stream(m)
@@ -153,16 +153,16 @@ func (n *answerer) answer(m server.Message) (server.Message, error) {
 		n.mu.Unlock()
 		namespace, text, _ := strings.Cut(string(m.Data), "\x00")
 		if key == nil || texts[n.verb] != namespace {
-			return server.Message{}, fault.New("AG0501", "", "aergo serve asked for the signature of a text, which does not belong to this command")
+			return control.Message{}, fault.New(fault.PermissionDenied, "", "aergo serve asked for the signature of a text, which does not belong to this command")
 		}
 		signature, err := sign.SignText(key, namespace, []byte(text))
-		return server.Message{Data: signature}, err
+		return control.Message{Data: signature}, err
 	}
 	const onlyNew = os.O_CREATE | os.O_EXCL
 	if !n.named(m.Name, m.Do == "remove" || m.Do == "open" && int(m.N)&(os.O_WRONLY|os.O_RDWR|os.O_TRUNC) != 0 && int(m.N)&onlyNew != onlyNew) {
-		return m, fault.New("AG0501", "", "aergo serve asked for %s, which is not a file of this command line", m.Name)
+		return m, fault.New(fault.PermissionDenied, "", "aergo serve asked for %s, which is not a file of this command line", m.Name)
 	}
-	var none server.Message
+	var none control.Message
 	switch m.Do {
 	case "open":
 		f, err := n.a.disk.OpenFile(m.Name, int(m.N), fs.FileMode(m.M))
@@ -173,14 +173,14 @@ func (n *answerer) answer(m server.Message) (server.Message, error) {
 		defer n.mu.Unlock()
 		n.last++
 		n.files[n.last] = f
-		return server.Message{N: n.last}, nil
+		return control.Message{N: n.last}, nil
 	case "stat":
 		return infoJSON(os.Stat(m.Name))
 	case "lstat":
 		return infoJSON(os.Lstat(m.Name))
 	case "same":
 		if n.named(string(m.Data), false) && n.a.disk.Same(m.Name, string(m.Data)) {
-			return server.Message{N: 1}, nil
+			return control.Message{N: 1}, nil
 		}
 		return none, nil
 	case "readdir":
@@ -214,17 +214,17 @@ func (n *answerer) answer(m server.Message) (server.Message, error) {
 	return none, fmt.Errorf("aergo serve asked for %q, which this version does not know", m.Do)
 }
 
-func inJSON(v any, err error) (server.Message, error) {
+func inJSON(v any, err error) (control.Message, error) {
 	if err != nil {
-		return server.Message{}, err
+		return control.Message{}, err
 	}
 	data, err := json.Marshal(v)
-	return server.Message{Data: data}, err
+	return control.Message{Data: data}, err
 }
 
-func infoJSON(info fs.FileInfo, err error) (server.Message, error) {
+func infoJSON(info fs.FileInfo, err error) (control.Message, error) {
 	if err != nil {
-		return server.Message{}, err
+		return control.Message{}, err
 	}
 	return inJSON(infoOf(info), nil)
 }
@@ -297,7 +297,7 @@ func (n *answerer) got(word, path string) bool {
 }
 
 // stream reads or writes an open file.
-func (n *answerer) stream(m server.Message) (server.Message, error) {
+func (n *answerer) stream(m control.Message) (control.Message, error) {
 	var f any
 	switch m.N {
 	case 0:
@@ -319,31 +319,31 @@ func (n *answerer) stream(m server.Message) (server.Message, error) {
 			if got > 0 && errors.Is(err, io.EOF) {
 				err = nil // the next read returns the error again
 			}
-			return server.Message{Data: p[:got]}, err
+			return control.Message{Data: p[:got]}, err
 		}
 	case "write":
 		if w, ok := f.(io.Writer); ok {
 			wrote, err := w.Write(m.Data)
-			return server.Message{N: int64(wrote)}, err
+			return control.Message{N: int64(wrote)}, err
 		}
 	}
 	open, ok := f.(file)
 	if !ok || m.N <= 2 {
-		return server.Message{}, fs.ErrInvalid
+		return control.Message{}, fs.ErrInvalid
 	}
 	switch m.Do {
 	case "seek":
 		at, err := open.Seek(m.M, int(m.Data[0]))
-		return server.Message{N: at}, err
+		return control.Message{N: at}, err
 	case "sync":
-		return server.Message{}, open.Sync()
+		return control.Message{}, open.Sync()
 	case "fstat":
 		return infoJSON(open.Stat())
 	}
 	n.mu.Lock()
 	delete(n.files, m.N)
 	n.mu.Unlock()
-	return server.Message{}, open.Close()
+	return control.Message{}, open.Close()
 }
 
 // publicKeys answers questions about public keys, with the functions of the same names in
@@ -380,9 +380,9 @@ func (n *answerer) publicKeys(which, name string) ([]publicKey, error) {
 
 // sign signs for one ledger, and only for a purpose that this program knows. So a daemon cannot get
 // a signature for anything else. what has the ledger id, the hash and the purpose.
-func (n *answerer) sign(name string, what []byte) (server.Message, error) {
+func (n *answerer) sign(name string, what []byte) (control.Message, error) {
 	if len(what) < 64 {
-		return server.Message{}, fs.ErrInvalid
+		return control.Message{}, fs.ErrInvalid
 	}
 	ledger, hash, purpose := [32]byte(what[:32]), [32]byte(what[32:64]), sign.Purpose(what[64:])
 	n.mu.Lock()
@@ -396,10 +396,10 @@ func (n *answerer) sign(name string, what []byte) (server.Message, error) {
 	}
 	n.mu.Unlock()
 	if key == nil || other || !purpose.Known() {
-		return server.Message{}, fault.New("AG0501", "", "aergo serve asked for a signature that does not belong to this command (%q for ledger %x)", string(purpose), ledger[:4])
+		return control.Message{}, fault.New(fault.PermissionDenied, "", "aergo serve asked for a signature that does not belong to this command (%q for ledger %x)", string(purpose), ledger[:4])
 	}
 	s, err := sign.Sign(key, purpose, ledger, hash)
-	return server.Message{Data: s.Bytes}, err
+	return control.Message{Data: s.Bytes}, err
 }
 
 // linked tells whether the command also works on a linked ledger.
@@ -408,8 +408,8 @@ func (n *answerer) linked() bool {
 }
 
 // edit reads lines for the SQL shell.
-func (n *answerer) edit(m server.Message) (server.Message, error) {
-	var none server.Message
+func (n *answerer) edit(m control.Message) (control.Message, error) {
+	var none control.Message
 	if m.Do == "edit" {
 		if n.line = n.a.terminalLine(); n.line != nil {
 			none.N = 1
@@ -429,9 +429,9 @@ func (n *answerer) edit(m server.Message) (server.Message, error) {
 	}
 	line, err := n.line.Prompt(m.Name, w)
 	if errors.Is(err, liner.ErrPromptAborted) {
-		return server.Message{N: aborted}, nil
+		return control.Message{N: aborted}, nil
 	}
-	return server.Message{Data: []byte(line)}, err
+	return control.Message{Data: []byte(line)}, err
 }
 
 func (n *answerer) close() {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/server"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/control"
 )
 
 func TestDaemonGetsOnlyTheFilesOfTheCommand(t *testing.T) {
@@ -33,7 +33,7 @@ func TestDaemonGetsOnlyTheFilesOfTheCommand(t *testing.T) {
 		{"status", "bin/aergo status", "bin/aergo", os.O_RDWR, true},
 	} {
 		n := &answerer{a: &app{args: strings.Fields(filepath.FromSlash(c.line))}, verb: "aergo " + c.verb, files: map[int64]file{}}
-		_, err := n.answer(server.Message{Do: "open", Name: filepath.FromSlash(c.path), N: int64(c.flag)})
+		_, err := n.answer(control.Message{Do: "open", Name: filepath.FromSlash(c.path), N: int64(c.flag)})
 		if fault.Is(err, "AG0501") != c.refused {
 			t.Errorf("%s: opening %s with flags %#x gives %v; refused should be %v", c.line, c.path, c.flag, err, c.refused)
 		}

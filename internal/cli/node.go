@@ -18,10 +18,10 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/hook"
-	"github.com/aergo-git/aergo-git/internal/horde"
-	"github.com/aergo-git/aergo-git/internal/host"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/horde"
+	"github.com/aergo-git/aergo-git/internal/server/tenant"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -67,7 +67,7 @@ func parseSize(c *ucli.Context, flag string) (int64, error) {
 	text := c.String(flag)
 	m := sizeForm.FindStringSubmatch(strings.ToUpper(text))
 	if m == nil {
-		return 0, usage("AG0112", "--"+flag+" 200GB", "--%s takes a size in MB, GB or TB, not %q", flag, text)
+		return 0, usage(fault.InvalidFlagValue, "--"+flag+" 200GB", "--%s takes a size in MB, GB or TB, not %q", flag, text)
 	}
 	n, err := strconv.ParseInt(m[1], 10, 64)
 	return n * map[string]int64{"M": 1e6, "G": 1e9, "T": 1e12}[m[2]], err
@@ -100,10 +100,10 @@ func (a *app) nodeJoin(c *ucli.Context) error {
 	}
 	if _, err := os.Stat(inRepository(root, "machine")); err != nil {
 		if entries, _ := os.ReadDir(root); len(entries) > 0 {
-			return usage("AG0113", "mkdir node && cd node", "a node needs an empty folder, because it makes and deletes ledgers there")
+			return usage(fault.InvalidArgument, "mkdir node && cd node", "a node needs an empty folder, because it makes and deletes ledgers there")
 		}
 	} else if dir, err := repo.Find(root); err == nil {
-		return usage("AG0113", "mkdir node && cd node", "a node needs a folder that is not in a ledger, and %s is one", dir)
+		return usage(fault.InvalidArgument, "mkdir node && cd node", "a node needs a folder that is not in a ledger, and %s is one", dir)
 	}
 	file := inRepository(root, configFile)
 	if err := makeHostConfig(file, fmt.Sprintf(nodeConfig, store)); err != nil {
@@ -118,21 +118,21 @@ func (a *app) nodeJoin(c *ucli.Context) error {
 		return err
 	}
 	if set.Store.Address != "" {
-		return usage("AG0113", "Remove [store] from "+file, "a node keeps its ledgers on its own disk, and cannot share a store")
+		return usage(fault.InvalidArgument, "Remove [store] from "+file, "a node keeps its ledgers on its own disk, and cannot share a store")
 	}
 	s := a.serving(root, set.settings)
 	if s.set.Serve.Listen == "off" || s.set.Serve.SQL != "" {
-		return usage("AG0113", "aergo node join URL --listen :7070", "a node has to answer other machines, and has no port for SQL")
+		return usage(fault.InvalidArgument, "aergo node join URL --listen :7070", "a node has to answer other machines, and has no port for SQL")
 	}
 	return s.start(func() (served, error) {
 		hub, err := horde.OpenHub(a.ctx, inRepository(root, "hub"), &sync.Client{Address: at, Key: key}, repo.Options{})
-		if fault.Is(err, "AG0501") {
+		if fault.Is(err, fault.PermissionDenied) {
 			err = horde.NotAdmitted(keys.Account(key))
 		}
 		if err != nil {
 			return nil, err
 		}
-		h, err := host.Open(root, set.Settings, s.log)
+		h, err := tenant.Open(root, set.Settings, s.log)
 		if err != nil {
 			return nil, errors.Join(err, hub.Close())
 		}
@@ -209,7 +209,7 @@ func (a *app) atHub(key crypto.Signer, role dd.Role, fn func(horde.Hub, horde.Ta
 
 func (a *app) nodeLeave(*ucli.Context) error {
 	if _, err := os.Stat(inRepository(a.path("."), "lockbox")); err != nil {
-		return fault.New("AG0743", "Run the command in the folder where aergo node join runs.", "this folder is not that of a node")
+		return fault.New(fault.NotANode, "Run the command in the folder where aergo node join runs.", "this folder is not that of a node")
 	}
 	key, err := repo.MachineKey(a.path("."))
 	if err != nil {
@@ -231,7 +231,7 @@ func (a *app) nodeLeave(*ucli.Context) error {
 func (a *app) nodeAdmit(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	if name == "" || unnamed.MatchString(name) {
-		return usage("AG0102", "aergo node admit acme-1 ACCOUNT", "%q cannot be the name of a node: use a-z 0-9 . _ -", name)
+		return usage(fault.InvalidValue, "aergo node admit acme-1 ACCOUNT", "%q cannot be the name of a node: use a-z 0-9 . _ -", name)
 	}
 	account, err := a.accountOf(c.Args().Get(1))
 	if err != nil {

@@ -11,12 +11,12 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/files"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/hook"
-	"github.com/aergo-git/aergo-git/internal/horde"
-	"github.com/aergo-git/aergo-git/internal/host"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/token"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/horde"
+	"github.com/aergo-git/aergo-git/internal/server/tenant"
+	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -40,7 +40,7 @@ func (a *app) nodeUse(c *ucli.Context, r *repo.Repository) error {
 	}
 	id, copies := r.Ledger().ID(), c.Int("copies")
 	if copies < 0 || copies > horde.MostCopies || c.Bool("failover") && copies < 2 {
-		return usage("AG0112", "--copies 3", "--copies must be from 0 to %d, and at least 2 with --failover", horde.MostCopies)
+		return usage(fault.InvalidFlagValue, "--copies 3", "--copies must be from 0 to %d, and at least 2 with --failover", horde.MostCopies)
 	}
 	return a.atHub(key, dd.Writer, func(hub horde.Hub, t horde.Tables) error {
 		if copies == 0 {
@@ -93,35 +93,35 @@ func (a *app) isClient(hub horde.Hub) error {
 	if is, err := a.holdsRole(hub.Repository, "main", horde.Contract, "client", account); is || err != nil {
 		return err
 	}
-	return fault.New("AG0741", "Send these commands to the owner of the hub:\naergo grant writer --to "+string(account)+" --branch main\naergo grant client --contract horde --to "+string(account), "you are not a client of this hub")
+	return fault.New(fault.NodeNotAdmitted, "Send these commands to the owner of the hub:\naergo grant writer --to "+string(account)+" --branch main\naergo grant client --contract horde --to "+string(account), "you are not a client of this hub")
 }
 
 // namedNodes returns the nodes of --nodes.
 func namedNodes(c *ucli.Context, r *repo.Repository, t horde.Tables) (list []horde.Member, err error) {
 	joined := slices.DeleteFunc(slices.Clone(t.Members), func(m horde.Member) bool { return m.Address == "" })
-	names := lists.Map(joined, func(m horde.Member) string { return clean(m.Name) })
+	names := slicesx.Map(joined, func(m horde.Member) string { return clean(m.Name) })
 	if !c.IsSet("nodes") {
 		d, err := r.Ledger().DirectoryHead()
 		if err == nil && (!d.Public || c.Bool("failover") || c.Bool("hooks")) {
-			err = fault.New("AG0742", "Name those that you trust: --nodes "+strings.Join(names, ","), "a private ledger, a stand-by and hooks go only to nodes that you name")
+			err = fault.New(fault.InvalidJob, "Name those that you trust: --nodes "+strings.Join(names, ","), "a private ledger, a stand-by and hooks go only to nodes that you name")
 		}
 		return nil, err
 	}
 	for _, name := range slices.Compact(slices.Sorted(strings.SplitSeq(c.String("nodes"), ","))) {
 		i := slices.Index(names, name)
 		if i < 0 {
-			return nil, fault.New("AG0742", "Its nodes: "+strings.Join(names, ", "), "no node %q has joined this hub", name)
+			return nil, fault.New(fault.InvalidJob, "Its nodes: "+strings.Join(names, ", "), "no node %q has joined this hub", name)
 		}
 		list = append(list, joined[i])
 	}
 	if c.Bool("failover") && len(list) > dd.MaxStandbys {
-		return nil, fault.New("AG0742", "Name fewer nodes.", "a branch has at most %d stand-bys", dd.MaxStandbys)
+		return nil, fault.New(fault.InvalidJob, "Name fewer nodes.", "a branch has at most %d stand-bys", dd.MaxStandbys)
 	}
 	return list, nil
 }
 
 func accountsOfNodes(list []horde.Member) []objectstore.Account {
-	return lists.Map(list, func(m horde.Member) objectstore.Account { return m.Account })
+	return slicesx.Map(list, func(m horde.Member) objectstore.Account { return m.Account })
 }
 
 // job returns the arguments of horde.offer.
@@ -131,14 +131,14 @@ func (a *app) job(c *ucli.Context, r *repo.Repository, named []horde.Member) (ar
 		address = a.far.address
 	}
 	if address == "" && c.Bool("failover") {
-		return nil, nil, fault.New("AG0742", "Start aergo serve here, and run the command again.", "a stand-by watches the server that makes the blocks, and none runs in this folder")
+		return nil, nil, fault.New(fault.InvalidJob, "Start aergo serve here, and run the command again.", "a stand-by watches the server that makes the blocks, and none runs in this folder")
 	}
 	if address == "" {
 		if address, _ = a.remoteOr(""); !strings.Contains(address, "://") { // a missing remote gets this message, too
-			return nil, nil, fault.New("AG0742", "Start aergo serve here, or push the ledger to a host.", "the nodes have no address from which they could fetch this ledger")
+			return nil, nil, fault.New(fault.InvalidJob, "Start aergo serve here, or push the ledger to a host.", "the nodes have no address from which they could fetch this ledger")
 		}
 	}
-	bytes := max(leastReserved, 4*host.SizeOf(inRepository(r.Dir(), "")))
+	bytes := max(leastReserved, 4*tenant.SizeOf(inRepository(r.Dir(), "")))
 	if c.IsSet("reserve") {
 		if bytes, err = parseSize(c, "reserve"); err != nil {
 			return nil, nil, err
@@ -173,7 +173,7 @@ func handedHooks(r *repo.Repository) (list []horde.Handed, err error) {
 		}
 		in, err := os.Open(h.Module())
 		if err != nil {
-			return nil, fault.New("AG0220", "", "the module of hook %s cannot be read: %w", h.Name, err)
+			return nil, fault.New(fault.FileAccess, "", "the module of hook %s cannot be read: %w", h.Name, err)
 		}
 		module, err := files.NameOf(in)
 		if err = errors.Join(err, in.Close()); err != nil {
@@ -182,7 +182,7 @@ func handedHooks(r *repo.Repository) (list []horde.Handed, err error) {
 		if ok, err := r.As(objectstore.Account(h.Account)).Node(nil).Names(module.Name); err != nil {
 			return nil, err
 		} else if !ok {
-			return nil, fault.New("AG0742", "aergo put "+shellWord(h.Program[0])+" /hooks/", "the nodes get the module of hook %s from the ledger, and the ledger does not have this file", h.Name)
+			return nil, fault.New(fault.InvalidJob, "aergo put "+shellWord(h.Program[0])+" /hooks/", "the nodes get the module of hook %s from the ledger, and the ledger does not have this file", h.Name)
 		}
 		if s := hook.StateOf(dir, h); s.Failures == 0 { // the nodes need not look at what is done
 			h.After = s.Last
@@ -191,7 +191,7 @@ func handedHooks(r *repo.Repository) (list []horde.Handed, err error) {
 		list = append(list, horde.Handed{Ledger: r.Ledger().ID(), Hook: h, Module: module.Name.String(), Calls: t.Calls, Seed: t.Key.Seed()})
 	}
 	if len(list) == 0 {
-		return nil, fault.New("AG0742", "aergo on EVENT --call CONTRACT.ACTION -- FILE.wasm", "this ledger has no hook that is a WebAssembly module and makes calls")
+		return nil, fault.New(fault.InvalidJob, "aergo on EVENT --call CONTRACT.ACTION -- FILE.wasm", "this ledger has no hook that is a WebAssembly module and makes calls")
 	}
 	return list, nil
 }
@@ -264,7 +264,7 @@ func (a *app) trustNodes(r *repo.Repository, t horde.Tables, named []horde.Membe
 
 // sayPlaced prints where a ledger goes.
 func (a *app) sayPlaced(t horde.Tables, id objectstore.Hash, handed []horde.Handed) error {
-	j := usedJSON{Nodes: []string{}, Hooks: lists.Map(handed, func(h horde.Handed) string { return h.Hook.Name })}
+	j := usedJSON{Nodes: []string{}, Hooks: slicesx.Map(handed, func(h horde.Handed) string { return h.Hook.Name })}
 	var lines [][]string
 	for rank, account := range horde.Place(t.Members, t.Jobs)[id] {
 		m, does := t.Member(account), "copy"

@@ -16,10 +16,10 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/hook"
-	"github.com/aergo-git/aergo-git/internal/record"
-	"github.com/aergo-git/aergo-git/internal/token"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -60,16 +60,16 @@ func (a *app) on(c *ucli.Context, r *repo.Repository) error {
 	case c.NArg() == 0:
 		return a.hooks(c, r)
 	case c.NArg() == 1:
-		return usage("AG0113", fmt.Sprintf("aergo on %q -- PROGRAM · aergo on %[1]q URL", c.Args().First()), "there is no program and no URL after the event")
+		return usage(fault.InvalidArgument, fmt.Sprintf("aergo on %q -- PROGRAM · aergo on %[1]q URL", c.Args().First()), "there is no program and no URL after the event")
 	case a.far != nil && a.far.hooks == nil:
-		return usage("AG0113", "In the owner's copy: aergo on …, then aergo node use", "a node runs only the hooks that owners hand to it")
+		return usage(fault.InvalidArgument, "In the owner's copy: aergo on …, then aergo node use", "a node runs only the hooks that owners hand to it")
 	}
 	h, err := a.newHook(c, r)
 	if err != nil {
 		return err
 	}
 	if h.URL == "" && !h.Sandboxed() && a.far != nil && a.far.follows == nil {
-		return usage("AG0113", "Compile the program to FILE.wasm. Or run it on a machine of yours: aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers runs only WebAssembly modules")
+		return usage(fault.InvalidArgument, "Compile the program to FILE.wasm. Or run it on a machine of yours: aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers runs only WebAssembly modules")
 	}
 	done, err := a.allow(r, &h, c.StringSlice("call"))
 	if done || err != nil {
@@ -123,17 +123,17 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 	if err != nil {
 		return h, err
 	}
-	h.After = record.ID(b.Head)
+	h.After = jsonview.ID(b.Head)
 	if err := a.checkEvent(r, h); err != nil {
 		return h, err
 	}
 	if h.Rows && h.On != hook.Block {
-		return h, usage("AG0111", "aergo on block URL --rows", "--rows works only with the event block")
+		return h, usage(fault.UnknownFlag, "aergo on block URL --rows", "--rows works only with the event block")
 	}
 	name, target := "", c.Args().Tail()
 	if len(target) == 1 && strings.Contains(target[0], "://") {
 		if c.IsSet("call") {
-			return h, usage("AG0111", "aergo on EVENT --call CONTRACT.ACTION -- PROGRAM", "--call works only with a program, because a URL cannot make calls")
+			return h, usage(fault.UnknownFlag, "aergo on EVENT --call CONTRACT.ACTION -- PROGRAM", "--call works only with a program, because a URL cannot make calls")
 		}
 		h.URL = target[0]
 		if u, err := url.Parse(h.URL); err == nil {
@@ -141,17 +141,17 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 		}
 	} else {
 		if c.IsSet("call") && h.On == hook.Block {
-			return h, usage("AG0111", "aergo on CONTRACT.EVENT --call CONTRACT.ACTION -- PROGRAM", "--call does not work with the event block: each call makes a block, and the program would never end")
+			return h, usage(fault.UnknownFlag, "aergo on CONTRACT.EVENT --call CONTRACT.ACTION -- PROGRAM", "--call does not work with the event block: each call makes a block, and the program would never end")
 		}
 		h.Program, h.Seconds = slices.Clone(target), int(c.Duration("timeout").Seconds())
 		if h.Seconds < 1 {
-			return h, usage("AG0112", "aergo on … --timeout 10m", "--timeout must be 1s or more")
+			return h, usage(fault.InvalidFlagValue, "aergo on … --timeout 10m", "--timeout must be 1s or more")
 		}
 		if h.Folder, err = filepath.Abs(a.here(".")); err != nil {
 			return h, err
 		}
 		if line := h.Folder + ": " + strings.Join(h.Program, " "); !utf8.ValidString(line) {
-			return h, usage("AG0113", "", "a hook can store only a folder and a command in UTF-8, not %q", line)
+			return h, usage(fault.InvalidArgument, "", "a hook can store only a folder and a command in UTF-8, not %q", line)
 		}
 		path := target[0] // a name alone is looked up in PATH
 		if filepath.Base(path) != path && !filepath.IsAbs(path) {
@@ -159,20 +159,20 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 		}
 		if h.Sandboxed() {
 			if _, err := hook.ReadModule(h.Module()); err != nil {
-				return h, fault.New("AG0220", "", "the module cannot be used: %w", err)
+				return h, fault.New(fault.FileAccess, "", "the module cannot be used: %w", err)
 			}
 		} else if _, err := exec.LookPath(path); errors.Is(err, fs.ErrPermission) {
-			return h, fault.New("AG0220", "chmod +x "+target[0], "%s is not executable", path)
+			return h, fault.New(fault.FileAccess, "chmod +x "+target[0], "%s is not executable", path)
 		} else if err != nil {
-			return h, fault.New("AG0220", "", "there is no program %s", path)
+			return h, fault.New(fault.FileAccess, "", "there is no program %s", path)
 		}
 		name = strings.TrimSuffix(filepath.Base(target[0]), filepath.Ext(target[0]))
 	}
 	if h.Fetch = c.StringSlice("fetch"); len(h.Fetch) > 0 && !h.Sandboxed() {
-		return h, usage("AG0111", "aergo on EVENT --fetch HOST -- FILE.wasm", "--fetch works only with a WebAssembly module, because other programs can reach any host")
+		return h, usage(fault.UnknownFlag, "aergo on EVENT --fetch HOST -- FILE.wasm", "--fetch works only with a WebAssembly module, because other programs can reach any host")
 	}
 	if i := slices.IndexFunc(h.Fetch, func(host string) bool { return host == "" || strings.ContainsAny(host, "/, *") }); i >= 0 {
-		return h, usage("AG0112", "--fetch api.example.org", "--fetch takes HOST or HOST:PORT, not %q", h.Fetch[i])
+		return h, usage(fault.InvalidFlagValue, "--fetch api.example.org", "--fetch takes HOST or HOST:PORT, not %q", h.Fetch[i])
 	}
 	if h.Name == "" {
 		h.Name = strings.Trim(unnamed.ReplaceAllString(strings.ToLower(name), "-"), ".-_")
@@ -213,7 +213,7 @@ func (a *app) checkEvent(r *repo.Repository, h hook.Hook) error {
 	} else if best := closest(event, events); best != "" {
 		hint = "Did you mean " + contract + "." + best + "?  " + hint
 	}
-	return fault.New("AG0222", hint, "contract %s has no event %s", contract, event)
+	return fault.New(fault.NoSuchAction, hint, "contract %s has no event %s", contract, event)
 }
 
 // allow gives a hook a key of its own, if its program makes calls. If others must sign first, it returns done.
@@ -231,7 +231,7 @@ func (a *app) allow(r *repo.Repository, h *hook.Hook, names []string) (done bool
 		return false, err
 	}
 	if t.Hash != nil {
-		return false, fault.New("AG0103", "aergo on … --name NAME", "the name %s belongs to a token, and a hook needs another name", h.Name)
+		return false, fault.New(fault.AlreadyExists, "aergo on … --name NAME", "the name %s belongs to a token, and a hook needs another name", h.Name)
 	}
 	if done, err := a.admit(r, t, h.Branch, true); done || err != nil {
 		return done, err

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/hook"
+	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/repo"
 )
 

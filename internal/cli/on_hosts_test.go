@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
 )
 
 const orders = `DIALECT 1;

@@ -13,12 +13,12 @@ import (
 	gosync "sync"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/api"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/gateway"
-	"github.com/aergo-git/aergo-git/internal/hook"
-	"github.com/aergo-git/aergo-git/internal/record"
-	"github.com/aergo-git/aergo-git/internal/token"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/httpapi"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -102,7 +102,7 @@ func (l *hookLedger) Follow(ctx context.Context, h hook.Hook, after string, send
 				return err
 			}
 			taken := slices.IndexFunc(list, func(m hook.Message) bool { return m.ID == last })
-			for _, m := range append(list[taken+1:], hook.Message{At: record.ID(u.Block)}) {
+			for _, m := range append(list[taken+1:], hook.Message{At: jsonview.ID(u.Block)}) {
 				if err := send(m); err != nil {
 					return err
 				}
@@ -123,8 +123,8 @@ func messages(h hook.Hook, from objectstore.Hash, u ledger.Update) (list []hook.
 		if !h.Rows {
 			u.Rows = nil
 		}
-		text, err := record.Line(record.UpdateOf(u))
-		return []hook.Message{{ID: record.ID(u.Block), At: record.ID(u.Block), Text: []byte(text)}}, err
+		text, err := jsonview.Line(jsonview.UpdateOf(u))
+		return []hook.Message{{ID: jsonview.ID(u.Block), At: jsonview.ID(u.Block), Text: []byte(text)}}, err
 	}
 	for i, n := 0, 0; i < len(u.Events); i, n = i+1, n+1 {
 		e := u.Events[i]
@@ -134,16 +134,16 @@ func messages(h hook.Hook, from objectstore.Hash, u ledger.Update) (list []hook.
 		if e.Contract+"."+e.Name != h.On || h.Signs && string(e.Account) == h.Account { // its own events could cause a loop
 			continue
 		}
-		fields, err := json.Marshal(record.Object(e.Fields, e.Values))
+		fields, err := json.Marshal(jsonview.Object(e.Fields, e.Values))
 		if err != nil {
 			return nil, err
 		}
-		text, err := record.Line(record.EmittedEvent{Contract: e.Contract, Name: e.Name, Fields: fields, Transaction: record.ID(e.Transaction), Block: record.ID(e.Block), Number: int64(u.Number), Time: record.Time(u.Time)})
+		text, err := jsonview.Line(jsonview.EmittedEvent{Contract: e.Contract, Name: e.Name, Fields: fields, Transaction: jsonview.ID(e.Transaction), Block: jsonview.ID(e.Block), Number: int64(u.Number), Time: jsonview.Time(u.Time)})
 		if err != nil {
 			return nil, err
 		}
 		id := fmt.Sprintf("%s.%d", e.Transaction, n)
-		list = append(list, hook.Message{ID: id, At: record.ID(from) + "/" + id, Text: []byte(text)})
+		list = append(list, hook.Message{ID: id, At: jsonview.ID(from) + "/" + id, Text: []byte(text)})
 	}
 	return list, nil
 }
@@ -156,7 +156,7 @@ func countWaiting(ctx context.Context, l *ledger.Ledger, h hook.Hook, after stri
 	at, last, _ := strings.Cut(after, "/")
 	from, err := objectstore.ParseHash(at)
 	if err != nil {
-		return 0, fault.Mark(fmt.Errorf("the position of hook %s is damaged: %w", h.Name, err), fault.Broken, "Remove the hook, and add it again: aergo on remove "+h.Name)
+		return 0, fault.Mark(fmt.Errorf("the position of hook %s is damaged: %w", h.Name, err), fault.LocalFailure, "Remove the hook, and add it again: aergo on remove "+h.Name)
 	}
 	blocks := 0
 	err = l.Updates(ctx, h.Branch, from, func(u ledger.Update) error {
@@ -207,7 +207,7 @@ func printedCall(text []byte) (line batchLine, err error) {
 // requests signs the calls for a message.
 func (l *hookLedger) requests(ctx context.Context, h hook.Hook, id string, calls []json.RawMessage) (t token.Token, list []request.Request, err error) {
 	if !h.Signs {
-		return t, nil, fault.New("AG0501", "aergo on … --call CONTRACT.ACTION", "%s printed a call, but the hook may not make calls: %s", h.Program[0], calls[0])
+		return t, nil, fault.New(fault.PermissionDenied, "aergo on … --call CONTRACT.ACTION", "%s printed a call, but the hook may not make calls: %s", h.Program[0], calls[0])
 	}
 	if t, err = l.token(h); err != nil {
 		return t, nil, err
@@ -221,7 +221,7 @@ func (l *hookLedger) requests(ctx context.Context, h hook.Hook, id string, calls
 		if err := t.May(contract, action); err != nil {
 			return t, nil, fmt.Errorf("%s printed the call %s: %w", h.Program[0], line.Call, err)
 		}
-		call, err := api.CallRequest{Contract: contract, Action: action, Args: line.Args, Branch: h.Branch, Key: hookKey(id, i, len(calls))}.Read(l.Ledger())
+		call, err := httpapi.CallRequest{Contract: contract, Action: action, Args: line.Args, Branch: h.Branch, Key: hookKey(id, i, len(calls))}.Read(l.Ledger())
 		if err != nil {
 			return t, nil, fmt.Errorf("%s printed the call %s: %w", h.Program[0], line.Call, err)
 		}
@@ -251,7 +251,7 @@ func (l *hookLedger) Make(ctx context.Context, h hook.Hook, id string, calls []j
 	}
 	for i, a := range answers {
 		switch {
-		case fault.Is(a.Err, "AG0434"): // another host ran the hook first, and the program printed other calls there
+		case fault.Is(a.Err, fault.IdempotencyKeyReused): // another host ran the hook first, and the program printed other calls there
 			err = errors.Join(err, l.Drop(list[i].ID()))
 		case a.Err != nil:
 			return refused, a.Err

@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -54,14 +54,14 @@ func (a *app) takenBack(m repo.MergeResult, into string) {
 	a.say("  To keep what they did, run the calls of the source again: aergo merge %s --automatic", m.Source.Short())
 }
 
-func (a *app) overwrittenRecords(m repo.MergeResult) ([]record.Overwritten, error) {
-	list := make([]record.Overwritten, len(m.Overwritten))
+func (a *app) overwrittenRecords(m repo.MergeResult) ([]jsonview.Overwritten, error) {
+	list := make([]jsonview.Overwritten, len(m.Overwritten))
 	for i, row := range m.Overwritten {
 		by, known, err := history.LastSet(a.ctx, a.repo.Ledger(), m.Target.String(), row)
 		if err != nil {
 			return nil, err
 		}
-		list[i].Row = record.Row(row)
+		list[i].Row = jsonview.Row(row)
 		if known {
 			cause := causeOf(by)
 			list[i].OldBy = &cause

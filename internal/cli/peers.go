@@ -8,9 +8,9 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -51,8 +51,8 @@ func (a *app) peers(c *ucli.Context, r *repo.Repository) error {
 		a.say("There are no peers in the directory.")
 		a.next("aergo peers add NAME KEY https://HOST:PORT/PATH")
 	}
-	a.columns(lists.Map(list, a.peerLine))
-	return a.document(record.PeersOf(list))
+	a.columns(slicesx.Map(list, a.peerLine))
+	return a.document(jsonview.PeersOf(list))
 }
 
 func (a *app) peersAdd(c *ucli.Context, r *repo.Repository) error {
@@ -77,7 +77,7 @@ func (a *app) peersAdd(c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 	case !there:
-		return usage("AG0113", "aergo peers add NAME KEY ADDRESS…", "there is no peer %s yet, and a new peer needs a key", clean(name))
+		return usage(fault.InvalidArgument, "aergo peers add NAME KEY ADDRESS…", "there is no peer %s yet, and a new peer needs a key", clean(name))
 	}
 	if c.IsSet("mirror") {
 		change.Mirror = c.Bool("mirror")
@@ -94,7 +94,7 @@ func (a *app) peersAdd(c *ucli.Context, r *repo.Repository) error {
 	if !there && r.Ledger().CheckRead(p.Account, objectstore.Hash{}) != nil {
 		a.next("the peer cannot read the ledger yet: aergo grant reader --to %s", p.Account)
 	}
-	return a.document(record.PeersOf([]dd.Peer{p})[0])
+	return a.document(jsonview.PeersOf([]dd.Peer{p})[0])
 }
 
 // peerAddresses converts addresses as aergo serve prints them to the form of the directory. That form has no part after #,
@@ -104,11 +104,11 @@ func peerAddresses(r *repo.Repository, given []string) ([]string, error) {
 	for i, text := range given {
 		address, about, _ := strings.Cut(text, "#")
 		if strings.HasPrefix(address, "http://") {
-			return nil, usage("AG0102", "write it like https://ledger.example.org:7070/shop. A server prints such an address if it listens on more than localhost: aergo serve --listen :PORT",
+			return nil, usage(fault.InvalidValue, "write it like https://ledger.example.org:7070/shop. A server prints such an address if it listens on more than localhost: aergo serve --listen :PORT",
 				"%q is not a valid address of a peer, because peers connect to each other only with https", address)
 		}
 		if id, _, _ := strings.Cut(about, "."); id != "" && id != r.Ledger().ID().String() {
-			return nil, fault.New("AG0601", "Copy the address from the server of this ledger.", "%s serves the ledger %s, not %s", address, id, r.Ledger().ID())
+			return nil, fault.New(fault.BadSignature, "Copy the address from the server of this ledger.", "%s serves the ledger %s, not %s", address, id, r.Ledger().ID())
 		}
 		addresses[i] = address
 	}
@@ -119,7 +119,7 @@ func peerAddresses(r *repo.Repository, given []string) ([]string, error) {
 // a key.
 func (a *app) descriptorFor(r *repo.Repository, given string) ([]byte, error) {
 	account, err := a.accountOf(given)
-	if err != nil && !fault.Is(err, "AG0221") {
+	if err != nil && !fault.Is(err, fault.NoSuchKey) {
 		return nil, err
 	}
 	if i, ok, err := r.Ledger().Identity(r.Ledger().NameOf(account)); err != nil || ok {
@@ -136,9 +136,9 @@ func (a *app) descriptorFor(r *repo.Repository, given string) ([]byte, error) {
 func (a *app) peersRemove(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	if done, err := a.change(r, dd.SetPeer{Name: name, Off: true}); done || err != nil {
-		if fault.Is(err, "AG0203") {
+		if fault.Is(err, fault.NoSuchEntry) {
 			list, _ := r.Ledger().Peers() // without them there is no hint
-			return suggest(err, name, lists.Map(list, func(p dd.Peer) string { return p.Name }))
+			return suggest(err, name, slicesx.Map(list, func(p dd.Peer) string { return p.Name }))
 		}
 		return err
 	}

@@ -6,7 +6,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -45,10 +46,10 @@ func (a *app) cherryPick(c *ucli.Context) error {
 	o := repo.PickOptions{Into: c.String("into"), Transactions: c.StringSlice("tx"), Contract: c.String("contract"),
 		DryRun: c.Bool("dry-run"), Empty: c.Bool("allow-empty"), Disclose: c.Bool("disclose"), SkipChanged: c.Bool("skip-changed")}
 	if o.SkipChanged && c.Bool("allow-changed") {
-		return usage("AG0105", "aergo cherry-pick ..SRC --skip-changed", "--skip-changed cannot be used with --allow-changed")
+		return usage(fault.InvalidChoice, "aergo cherry-pick ..SRC --skip-changed", "--skip-changed cannot be used with --allow-changed")
 	}
 	if rev == "" && len(o.Transactions) == 0 {
-		return usage("AG0113", "aergo cherry-pick eu", "cherry-pick needs a revision, or --tx ID")
+		return usage(fault.InvalidArgument, "aergo cherry-pick eu", "cherry-pick needs a revision, or --tx ID")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -123,7 +124,7 @@ func (a *app) revertCommand() *ucli.Command {
 		},
 		Action: func(c *ucli.Context) error {
 			if c.NArg() == 0 && c.String("tx") == "" {
-				return usage("AG0113", "aergo revert main", "revert needs a revision, or --tx ID")
+				return usage(fault.InvalidArgument, "aergo revert main", "revert needs a revision, or --tx ID")
 			}
 			r, key, err := a.openSigning()
 			if err != nil {
@@ -147,7 +148,7 @@ func (a *app) reverted(res repo.RevertResult, into string, dry bool) error {
 		a.status = 1
 	}
 	if a.json {
-		return a.emit(record.RevertOf(res))
+		return a.emit(jsonview.RevertOf(res))
 	}
 	if len(res.Conflicts) > 0 {
 		a.conflictLines(res.Conflicts)
@@ -192,7 +193,7 @@ func (a *app) undoCommand() *ucli.Command {
 			}
 			a.undone(res)
 			a.done("The head of %s is now block %s; before it was %s. To bring the blocks back: aergo branch NAME %s", res.Branch, res.To.Short(), res.From.Short(), res.From.Short())
-			return a.document(record.UndoOf(res))
+			return a.document(jsonview.UndoOf(res))
 		},
 	}
 }
@@ -247,7 +248,7 @@ func (a *app) rebase(c *ucli.Context) error {
 	}
 	switch {
 	case a.json:
-		j := record.RebaseOf(res)
+		j := jsonview.RebaseOf(res)
 		if j.Merge.Overwritten, err = a.overwrittenRecords(res.MergeResult); err != nil {
 			return err
 		}

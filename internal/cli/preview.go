@@ -6,7 +6,7 @@ import (
 
 	"github.com/mattn/go-runewidth"
 
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -21,7 +21,7 @@ func (a *app) preview(r *repo.Repository, source string, o repo.MergeOptions) er
 		a.status = 1
 	}
 	if a.json {
-		j := record.PreviewOf(p)
+		j := jsonview.PreviewOf(p)
 		if j.Overwritten, err = a.overwrittenRecords(p); err != nil {
 			return err
 		}

@@ -9,8 +9,8 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -33,7 +33,7 @@ func (a *app) price(c *ucli.Context, r *repo.Repository) error {
 	}
 	amount, ok := billionths(c.Args().Get(1))
 	if !ok {
-		return usage("AG0112", "aergo branch price "+b.Name+" 0.5", "%q is not a number of coins with at most 9 decimals", c.Args().Get(1))
+		return usage(fault.InvalidFlagValue, "aergo branch price "+b.Name+" 0.5", "%q is not a number of coins with at most 9 decimals", c.Args().Get(1))
 	}
 	change := dd.SetPrice{ID: b.ID, PerMillion: uint64(amount)}
 	if amount > 0 {
@@ -55,7 +55,7 @@ func (a *app) price(c *ucli.Context, r *repo.Repository) error {
 	} else {
 		a.done("On %s, %s.", b.Name, a.priceText(b.Price))
 	}
-	return a.document(record.BranchOf(b))
+	return a.document(jsonview.BranchOf(b))
 }
 
 // nameCoin fills in the coin of a change, after checking that the branch has a contract that can take fees.
@@ -71,7 +71,7 @@ func nameCoin(r *repo.Repository, b ledger.Branch, given string, change *dd.SetP
 		return err
 	}
 	if err != nil || coin.Action("payer") == nil || coin.Action("charge") == nil {
-		return fault.New("AG0592", "aergo contract new coin · aergo deploy coin.sql", "branch %s has no contract %s that can take fees", b.Name, change.Coin)
+		return fault.New(fault.CoinUnusable, "aergo contract new coin · aergo deploy coin.sql", "branch %s has no contract %s that can take fees", b.Name, change.Coin)
 	}
 	change.Owner = info.Owner
 	return nil

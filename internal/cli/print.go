@@ -15,8 +15,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -83,7 +83,7 @@ func (a *app) extended(fn func() (more any, err error)) error {
 	a.held = nil
 	for _, v := range held {
 		if more != nil {
-			extended, failed := record.Extend(v, more)
+			extended, failed := jsonview.Extend(v, more)
 			if failed != nil {
 				return errors.Join(err, failed)
 			}
@@ -103,14 +103,14 @@ func (a *app) document(v any) error {
 }
 
 func (a *app) writeJSON(w io.Writer, v any) {
-	if err := record.Write(w, v); err != nil {
+	if err := jsonview.Write(w, v); err != nil {
 		fmt.Fprintf(a.err, "{\"error\":{\"what\":%q}}\n", err.Error())
 	}
 }
 
 // emitLine prints one line of a JSON stream.
 func (a *app) emitLine(v any) error {
-	line, err := record.Line(v)
+	line, err := jsonview.Line(v)
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func cell(v any) string {
 // like another line.
 func clean(s string) string {
 	return strings.Map(func(r rune) rune {
-		if record.Steers(r) {
+		if jsonview.Steers(r) {
 			return '\uFFFD'
 		}
 		return r
@@ -154,7 +154,7 @@ func withoutPasswords(text string) string { return password.ReplaceAllString(tex
 
 // cleanLines is like clean, but keeps line ends and tabs.
 func cleanLines(s string) string {
-	return strings.Join(lists.Map(strings.Split(strings.ReplaceAll(s, "\t", "    "), "\n"), clean), "\n")
+	return strings.Join(slicesx.Map(strings.Split(strings.ReplaceAll(s, "\t", "    "), "\n"), clean), "\n")
 }
 
 // who returns the name of an account for this user (see nameOf), or its first characters.
@@ -322,7 +322,7 @@ func (a *app) rowValues(r ledger.RowDiff) (mark, values string) {
 
 // known makes a stored value readable: an account as its name, and milliseconds in a column of times as a time.
 func (a *app) known(column string, v any) (text string, ok bool) {
-	if t, ok := record.TimeIn(column, v); ok {
+	if t, ok := jsonview.TimeIn(column, v); ok {
 		return a.date(t), true
 	}
 	if s, isText := v.(string); isText && strings.HasPrefix(s, "ag1") {

@@ -7,8 +7,8 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -29,7 +29,7 @@ func (a *app) proofPromise(c *ucli.Context) error {
 		return err
 	}
 	if len(file.List) == 0 {
-		return fault.New("AG0604", "To get a promise, send a call to the API with until=ordered, and save the promise of its answer.", "the file has no promise")
+		return fault.New(fault.InvalidProof, "To get a promise, send a call to the API with until=ordered, and save the promise of its answer.", "the file has no promise")
 	}
 	var l *ledger.Ledger
 	if r, err := a.open(); err == nil && r.Ledger().ID() == file.List[0].Ledger {
@@ -56,7 +56,7 @@ func (a *app) proofPromise(c *ucli.Context) error {
 	}
 	p := file.List[0]
 	if evidence != "" {
-		return fault.New("AG0610", "Anybody can check this: aergo proof promise FILE. To write a file with all that is needed, add -o FILE.", "%s broke a promise: transaction %s was to be in block %s, number %d", a.whoFull(p.By), p.Transaction.Short(), p.Block.Short(), p.Header.Number)
+		return fault.New(fault.PromiseBroken, "Anybody can check this: aergo proof promise FILE. To write a file with all that is needed, add -o FILE.", "%s broke a promise: transaction %s was to be in block %s, number %d", a.whoFull(p.By), p.Transaction.Short(), p.Block.Short(), p.Header.Number)
 	}
 	if len(file.List) > 1 && !a.json {
 		a.done("The %d promises do not contradict each other. The first one:", len(file.List))
@@ -68,11 +68,11 @@ func (a *app) proofPromise(c *ucli.Context) error {
 	a.done("Promised: transaction %s, %s", p.Transaction.Short(), p.Receipt.Status)
 	a.columns([][]string{
 		{"  place", "number " + strconv.FormatUint(p.Position+1, 10) + " in block " + p.Block.Short() + " (number " + strconv.FormatUint(uint64(p.Header.Number), 10) + ")"},
-		{"  promised by", a.whoFull(p.By) + ", " + a.date(p.When())}, {"  ledger", record.ID(p.Ledger)}, {"  kept", map[string]string{
+		{"  promised by", a.whoFull(p.By) + ", " + a.date(p.When())}, {"  ledger", jsonview.ID(p.Ledger)}, {"  kept", map[string]string{
 			"yes": "yes, a branch has the block", "no": "not yet, or the server died before it could store the block", "": "unknown here: run the command in a copy of the ledger",
 		}[kept]},
 	})
-	return a.document(record.PromiseOf(p, kept))
+	return a.document(jsonview.PromiseOf(p, kept))
 }
 
 // keptPromise tells whether a branch here has the promised block: "yes", "no", or "" if l is nil.

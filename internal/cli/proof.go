@@ -12,9 +12,9 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -54,7 +54,7 @@ func (a *app) proofCommand() *ucli.Command {
 func (a *app) proofRow(c *ucli.Context, r *repo.Repository) error {
 	name, table, ok := strings.Cut(c.Args().First(), ".")
 	if !ok {
-		return usage("AG0113", "aergo proof row "+cmp.Or(tableNamed(r, c.String("at"), c.Args().First()), "CONTRACT.TABLE")+" KEY… -o FILE", "%q does not name a table: write CONTRACT.TABLE", c.Args().First())
+		return usage(fault.InvalidArgument, "aergo proof row "+cmp.Or(tableNamed(r, c.String("at"), c.Args().First()), "CONTRACT.TABLE")+" KEY… -o FILE", "%q does not name a table: write CONTRACT.TABLE", c.Args().First())
 	}
 	key, err := a.rowKey(r, c.String("at"), name, table, c.Args().Tail())
 	if err != nil {
@@ -81,7 +81,7 @@ func (a *app) prove(r *repo.Repository, with func(*repo.Repository, crypto.Signe
 		return nil, err
 	}
 	data, err := with(r, key)
-	if !fault.Is(err, "AG0501") && !fault.Is(err, "AG0502") {
+	if !fault.Is(err, fault.PermissionDenied) && !fault.Is(err, fault.NotProducer) {
 		return data, err
 	}
 	account, e := r.Ledger().AccountFor(key)
@@ -104,8 +104,8 @@ func (a *app) keyBegin(r *repo.Repository, rev, contract, table string, text []s
 	}
 	t := k.Table(table)
 	if t == nil {
-		names := lists.Map(k.Tables, func(t *sqlcontract.Table) string { return t.Name })
-		return nil, fault.New("AG0224", joinHints(didYouMean(table, names), "Its tables: "+strings.Join(names, ", ")), "contract %s has no table %s", contract, table)
+		names := slicesx.Map(k.Tables, func(t *sqlcontract.Table) string { return t.Name })
+		return nil, fault.New(fault.NoSuchTable, joinHints(didYouMean(table, names), "Its tables: "+strings.Join(names, ", ")), "contract %s has no table %s", contract, table)
 	}
 	return t.ParseKey(text, whole)
 }
@@ -126,8 +126,8 @@ func (a *app) writeProof(proof []byte, what string) error {
 		return err
 	}
 	a.done("Proof of %s in %s, %d bytes.", clean(what), out, len(proof))
-	a.next("aergo proof verify %s --ledger %s", out, record.ID(a.repo.Ledger().ID()))
-	return a.document(map[string]any{"file": out, "bytes": len(proof), "ledger": record.ID(a.repo.Ledger().ID())})
+	a.next("aergo proof verify %s --ledger %s", out, jsonview.ID(a.repo.Ledger().ID()))
+	return a.document(map[string]any{"file": out, "bytes": len(proof), "ledger": jsonview.ID(a.repo.Ledger().ID())})
 }
 
 // writeBinary writes data to the file of --output. Without that flag it writes to standard output and returns done.
@@ -135,7 +135,7 @@ func (a *app) writeBinary(data []byte, form, what, it string) (out string, done 
 	out = a.cmd.String("output")
 	if out == "" || out == "-" {
 		if a.outTerminal {
-			return out, true, usage("AG0113", form, "%s is binary data and cannot be printed on a terminal", what)
+			return out, true, usage(fault.InvalidArgument, form, "%s is binary data and cannot be printed on a terminal", what)
 		}
 		_, err := a.out.Write(data)
 		return out, true, err
@@ -145,7 +145,7 @@ func (a *app) writeBinary(data []byte, form, what, it string) (out string, done 
 		return out, false, err
 	}
 	if err := a.disk.WriteFile(path, data, 0o644); err != nil {
-		return out, false, fault.New("AG0220", "", "%s cannot be written: %w", it, err)
+		return out, false, fault.New(fault.FileAccess, "", "%s cannot be written: %w", it, err)
 	}
 	return out, false, nil
 }
@@ -169,14 +169,14 @@ func (a *app) proofVerify(c *ucli.Context) error {
 		return err
 	}
 	if c.Bool("final") && len(p.Quorum) == 0 {
-		return fault.New("AG0736", "Ask for a proof from a branch of several producers. To trust this one producer, leave --final out.",
+		return fault.New(fault.NotFinal, "Ask for a proof from a branch of several producers. To trust this one producer, leave --final out.",
 			"the proof is valid, but block %s is not final: one producer has signed it, who could sign another history", p.Block.Short())
 	}
 	if err := a.judgeFile(c, p, part.Part, isPart); err != nil {
 		return err
 	}
 	if a.json {
-		return a.emit(record.ProofOf(p, ledger != nil))
+		return a.emit(jsonview.ProofOf(p, ledger != nil))
 	}
 	a.done("%s", proofText(p))
 	at := "block " + p.Block.Short() + " (number " + strconv.FormatUint(p.Number, 10) + ", " + a.date(p.Time) + ")"
@@ -188,9 +188,9 @@ func (a *app) proofVerify(c *ucli.Context) error {
 	if len(p.Producers) > 0 {
 		published = []string{"  final", fmt.Sprintf("block %s, signed by %d of %d producers: %s", p.Published.Short(), len(p.Quorum), len(p.Producers), a.whoAll(p.Quorum))}
 	}
-	lines = append(lines, []string{"  at", at + " of branch " + clean(p.Branch)}, []string{"  block made by", a.whoFull(p.Producer)}, published, []string{"  ledger", record.ID(p.Ledger)})
+	lines = append(lines, []string{"  at", at + " of branch " + clean(p.Branch)}, []string{"  block made by", a.whoFull(p.Producer)}, published, []string{"  ledger", jsonview.ID(p.Ledger)})
 	if !p.Origin.IsZero() {
-		lines = append(lines, []string{"  origin", "ledger " + record.ID(p.Origin) + ", which did not sign this proof"})
+		lines = append(lines, []string{"  origin", "ledger " + jsonview.ID(p.Origin) + ", which did not sign this proof"})
 	}
 	lines = append(lines, []string{"  rights checked at", fmt.Sprintf("directory block #%d %s, %s", p.DirectoryNumber, p.Directory.Short(), a.age(p.DirectoryTime))})
 	a.columns(lines)
@@ -263,14 +263,14 @@ func (a *app) expectedLedger(c *ucli.Context) (*objectstore.Hash, error) {
 func givenLedger(c *ucli.Context) (h objectstore.Hash, err error) {
 	if text := c.String("ledger"); text != "" {
 		if h, err = objectstore.ParseHash(text); err != nil {
-			return h, usage("AG0112", "Write all 64 digits of the ledger id: aergo status --json prints them.", "--ledger: %w", err)
+			return h, usage(fault.InvalidFlagValue, "Write all 64 digits of the ledger id: aergo status --json prints them.", "--ledger: %w", err)
 		}
 	}
 	return h, nil
 }
 
 func proofText(p proof.Report) string {
-	key := lists.Map(p.Key, cell)
+	key := slicesx.Map(p.Key, cell)
 	row := fmt.Sprintf("%s.%s %s", p.Contract, p.Table, strings.Join(key, " "))
 	switch p.Kind {
 	case "transaction":
@@ -280,7 +280,7 @@ func proofText(p proof.Report) string {
 		}
 		if p.Receipt != nil {
 			s += ", " + p.Receipt.Status.String()
-			if why := record.ReasonOf(*p.Receipt); why != "" {
+			if why := jsonview.ReasonOf(*p.Receipt); why != "" {
 				s += ": " + clean(why) + " [" + p.Receipt.Code + "]"
 			}
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/files"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/repo"
@@ -48,7 +48,7 @@ func (a *app) proofFile(c *ucli.Context, r *repo.Repository) error {
 	}
 	part, err := in.Part(c.Int64("part"))
 	if err != nil {
-		return usage("AG0112", "", "--part: %w", err)
+		return usage(fault.InvalidFlagValue, "", "--part: %w", err)
 	}
 	if data, err = (proof.FilePart{Row: data, Part: part}).Encode(); err != nil {
 		return err
@@ -61,7 +61,7 @@ func (a *app) judgeFile(c *ucli.Context, p proof.Report, part files.Part, isPart
 	given, output := c.String("file"), c.String("output")
 	if given == "" && !isPart {
 		if output != "" {
-			return usage("AG0113", "aergo proof file PATH --part N -o FILE", "the proof has no part of a file that --output could write")
+			return usage(fault.InvalidArgument, "aergo proof file PATH --part N -o FILE", "the proof has no part of a file that --output could write")
 		}
 		return nil
 	}
@@ -77,7 +77,7 @@ func (a *app) judgeFile(c *ucli.Context, p proof.Report, part files.Part, isPart
 			}
 		}
 		if err != nil {
-			return fault.New("AG0604", "Ask for a new proof. This one proves nothing.", "the proof is not valid: %w", err)
+			return fault.New(fault.InvalidProof, "Ask for a new proof. This one proves nothing.", "the proof is not valid: %w", err)
 		}
 		a.done("Proven: bytes %d to %d of the %d bytes of the file.", part.Offset, part.Offset+uint64(len(part.Data)), part.Size)
 	}
@@ -87,7 +87,7 @@ func (a *app) judgeFile(c *ucli.Context, p proof.Report, part files.Part, isPart
 			err = a.disk.WriteNew(path, part.Data)
 		}
 		if err != nil {
-			return fault.New("AG0220", "", "the part cannot be written: %w", err)
+			return fault.New(fault.FileAccess, "", "the part cannot be written: %w", err)
 		}
 	}
 	if given == "" {
@@ -95,15 +95,15 @@ func (a *app) judgeFile(c *ucli.Context, p proof.Report, part files.Part, isPart
 	}
 	in, err := a.disk.Open(a.path(given))
 	if err != nil {
-		return fault.New("AG0220", "", "%s cannot be read: %w", given, err)
+		return fault.New(fault.FileAccess, "", "%s cannot be read: %w", given, err)
 	}
 	defer func() { _ = in.Close() }()
 	is, err := files.NameOf(in)
 	if err != nil {
-		return fault.New("AG0220", "", "%s cannot be read: %w", given, err)
+		return fault.New(fault.FileAccess, "", "%s cannot be read: %w", given, err)
 	}
 	if !slices.Contains(names, is.Name) {
-		return fault.New("AG0604", "Ask for the file, or for a proof of this version.", "%s is not the file of the proof: it has other bytes", given)
+		return fault.New(fault.InvalidProof, "Ask for the file, or for a proof of this version.", "%s is not the file of the proof: it has other bytes", given)
 	}
 	a.done("%s is the file of the proof, byte by byte.", given)
 	return nil

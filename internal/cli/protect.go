@@ -9,8 +9,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -60,7 +61,7 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 		p = *b.Protection
 	}
 	if c.IsSet("producer") && c.IsSet("producers") {
-		return usage("AG0113", "aergo branch protect NAME --producers A,B,C", "--producer and --producers cannot be used together")
+		return usage(fault.InvalidArgument, "aergo branch protect NAME --producers A,B,C", "--producer and --producers cannot be used together")
 	}
 	p.Producer, p.Policy = "", ""
 	if c.IsSet("producer") {
@@ -109,7 +110,7 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if a.json {
-		return a.emit(record.BranchOf(b))
+		return a.emit(jsonview.BranchOf(b))
 	}
 	a.done("Branch %s is protected: %s.", b.Name, a.protection(b))
 	if c.IsSet("standby") && len(p.Council) == 0 {
@@ -144,7 +145,7 @@ func (a *app) branchDocument(r *repo.Repository, name string) error {
 	if err != nil {
 		return err
 	}
-	return a.document(record.BranchOf(b))
+	return a.document(jsonview.BranchOf(b))
 }
 
 func (a *app) appoint(c *ucli.Context, r *repo.Repository) error {
@@ -188,7 +189,7 @@ func (a *app) restoreHead(c *ucli.Context) error {
 		return a.document(did)
 	}
 	if c.NArg() > 0 {
-		return usage("AG0113", "aergo branch restore --all", "give either --all or the name of a branch")
+		return usage(fault.InvalidArgument, "aergo branch restore --all", "give either --all or the name of a branch")
 	}
 	records, err := branch.Branches(r.Ledger().Store())
 	if err != nil {
@@ -209,7 +210,7 @@ func (a *app) restoreBranch(r *repo.Repository, name string) (map[string]any, er
 	if err != nil {
 		return nil, a.branchError(r, name, err)
 	}
-	did := map[string]any{"branch": name, "from": record.ID(from), "head": record.ID(to)}
+	did := map[string]any{"branch": name, "from": jsonview.ID(from), "head": jsonview.ID(to)}
 	if from == to {
 		b, err := r.Ledger().Branch(name)
 		if err != nil {
@@ -256,12 +257,12 @@ func (a *app) protection(b ledger.Branch) string {
 }
 
 func (a *app) whoAll(accounts []objectstore.Account) string {
-	return strings.Join(lists.Map(accounts, a.who), ", ")
+	return strings.Join(slicesx.Map(accounts, a.who), ", ")
 }
 
 // approvers lists the names of accounts in alphabetical order.
 func (a *app) approvers(accounts []objectstore.Account) string {
-	names := lists.Map(accounts, a.who)
+	names := slicesx.Map(accounts, a.who)
 	slices.Sort(names)
 	return strings.Join(names, ", ")
 }
@@ -296,5 +297,5 @@ func (a *app) approve(c *ucli.Context, r *repo.Repository) error {
 	p := *answers[0].Approval
 	a.done("Block %s approved for %s by %s.", p.Source.Short(), p.Branch, a.who(p.Account))
 	a.next("aergo merge %s --into %s", source, p.Branch)
-	return a.document(record.ApprovalOf(p))
+	return a.document(jsonview.ApprovalOf(p))
 }

@@ -15,8 +15,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -52,8 +52,8 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 	if len(did.Sent)+len(did.Answers) == 0 {
 		err = a.unlisted(r, key, given, err)
 	}
-	if fault.Is(err, "AG0801") && len(keptIn(r)) > 0 {
-		err = fault.New("AG0801", "Your requests wait in this copy: push again later. To send them without a network: aergo request -o FILE", "%w", err)
+	if fault.Is(err, fault.Unreachable) && len(keptIn(r)) > 0 {
+		err = fault.New(fault.Unreachable, "Your requests wait in this copy: push again later. To send them without a network: aergo request -o FILE", "%w", err)
 	}
 	fetched := did.Fetched // without the branches that the error of the push names
 	fetched.Branches = slices.DeleteFunc(slices.Clone(did.Branches), func(f repo.FetchedBranch) bool {
@@ -75,9 +75,9 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	stuck := a.sayStuck(keptIn(r))
-	refused := a.pushAnswers(did.Answers, false, record.Push{
-		Branches: record.PushedBranches(did.Sent), Directory: did.Rights, Files: did.SentFiles, Unsent: did.Unsent,
-		Fetched: record.FetchedOf(r.Ledger().ID(), did.Fetched).Branches,
+	refused := a.pushAnswers(did.Answers, false, jsonview.Push{
+		Branches: jsonview.PushedBranches(did.Sent), Directory: did.Rights, Files: did.SentFiles, Unsent: did.Unsent,
+		Fetched: jsonview.FetchedOf(r.Ledger().ID(), did.Fetched).Branches,
 	})
 	a.sayUnsent(c, did.Unsent)
 	if err := errors.Join(err, notPushed(did.Sent, "was not")); err != nil {
@@ -94,7 +94,7 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 }
 
 // pushAnswers prints the answers to the requests of a push. With --json, their record also has the rest of the push.
-func (a *app) pushAnswers(answers []repo.Answer, dry bool, rest record.Push) error {
+func (a *app) pushAnswers(answers []repo.Answer, dry bool, rest jsonview.Push) error {
 	if len(answers) == 0 && !a.json {
 		return nil
 	}
@@ -135,7 +135,7 @@ func (a *app) target(given string, key crypto.Signer) (repo.Target, string, erro
 	to, ok := from.(repo.Target)
 	if !ok {
 		from.Close()
-		return nil, "", fault.New("AG0229", "To send your calls in a file: "+byFile+". Or let the producer run aergo serve, and then: aergo remote add origin ADDRESS", "push needs the address of a server, and %s is a folder or a file", clean(given))
+		return nil, "", fault.New(fault.NoRemote, "To send your calls in a file: "+byFile+". Or let the producer run aergo serve, and then: aergo remote add origin ADDRESS", "push needs the address of a server, and %s is a folder or a file", clean(given))
 	}
 	return to, address, nil
 }
@@ -158,14 +158,14 @@ func (a *app) unlisted(r *repo.Repository, key crypto.Signer, address string, er
 	address, _, _ = strings.Cut(address, "#")
 	at, e := url.Parse(address)
 	account, e2 := r.Ledger().AccountFor(key)
-	if errors.Join(e, e2) != nil || !fault.Is(err, "AG0501") || account != r.Ledger().Owner() {
+	if errors.Join(e, e2) != nil || !fault.Is(err, fault.PermissionDenied) || account != r.Ledger().Owner() {
 		return a.stranger(key, dd.Writer, err) // only its owner can store a ledger
 	}
 	if path.Dir(at.Path) == "/" {
 		at.Path = "/OWNER" + at.Path
-		return fault.New("AG0501", "The host has a folder name for your account, and takes new ledgers only there. Write that name instead of OWNER: aergo push "+at.String(), "%w", err)
+		return fault.New(fault.PermissionDenied, "The host has a folder name for your account, and takes new ledgers only there. Write that name instead of OWNER: aergo push "+at.String(), "%w", err)
 	}
-	return fault.New("AG0501", fmt.Sprintf("The host takes new ledgers only from accounts that it lists, each in its own folder. If the host does not list you yet, send this line to the person who runs the host, for [accounts] in .aergo/config.toml:\n%s = %q", path.Base(path.Dir(at.Path)), keys.Account(key)), "%w", err)
+	return fault.New(fault.PermissionDenied, fmt.Sprintf("The host takes new ledgers only from accounts that it lists, each in its own folder. If the host does not list you yet, send this line to the person who runs the host, for [accounts] in .aergo/config.toml:\n%s = %q", path.Base(path.Dir(at.Path)), keys.Account(key)), "%w", err)
 }
 
 // nothingToPush says so, unless there are unsent branches, and prints which requests are not ready.
@@ -349,4 +349,4 @@ func (a *app) undoWaiting(r *repo.Repository, branch string, n int) (done bool, 
 
 // waits reports whether an error means that another machine produces the branch, so that the
 // request can be pushed.
-func (a *app) waits(err error) bool { return fault.Is(err, "AG0502") && a.queues() }
+func (a *app) waits(err error) bool { return fault.Is(err, fault.NotProducer) && a.queues() }

@@ -8,9 +8,9 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -25,7 +25,7 @@ func (a *app) pushDry(c *ucli.Context, r *repo.Repository, key crypto.Signer) er
 	plan, unreached := a.planPush(c, r, key)
 	if unreached != nil {
 		plan = repo.PushPlan{Requests: slices.DeleteFunc(slices.Clone(kept), func(st request.Status) bool { return !st.Ready })}
-		if len(plan.Requests) == 0 || !fault.Is(unreached, "AG0801") && !fault.Is(unreached, "AG0229") {
+		if len(plan.Requests) == 0 || !fault.Is(unreached, fault.Unreachable) && !fault.Is(unreached, fault.NoRemote) {
 			return unreached
 		}
 		a.say("  Only the requests are listed. Blocks, files and changes of the directory were not compared: %s", cleanLines(unreached.Error()))
@@ -49,9 +49,9 @@ func (a *app) pushDry(c *ucli.Context, r *repo.Repository, key crypto.Signer) er
 		a.say("  %s would be sent.", plural(plan.Files, "file"))
 	}
 	failed := cmp.Or(notPushed(plan.Branches, "would not be"), a.sayStuck(kept))
-	err = a.pushAnswers(answers, true, record.Push{
-		Branches: record.PushedBranches(plan.Branches), Directory: len(plan.Directory) > 0, Changes: lists.Map(plan.Directory, record.OperationOf),
-		Files: plan.Files, Unsent: plan.Unsent, Unreached: record.Problem(unreached),
+	err = a.pushAnswers(answers, true, jsonview.Push{
+		Branches: jsonview.PushedBranches(plan.Branches), Directory: len(plan.Directory) > 0, Changes: slicesx.Map(plan.Directory, jsonview.OperationOf),
+		Files: plan.Files, Unsent: plan.Unsent, Unreached: jsonview.Problem(unreached),
 	})
 	switch {
 	case len(answers) > 0 || failed != nil:

@@ -13,9 +13,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/gitgate"
-	"github.com/aergo-git/aergo-git/internal/server"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/control"
+	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
@@ -40,8 +40,8 @@ func (a *app) folder(dir string, key crypto.Signer) (repo.Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !is && gitgate.IsClone(dir) {
-		return gitgate.OpenClone(a.ctx, dir)
+	if !is && gitbridge.IsClone(dir) {
+		return gitbridge.OpenClone(a.ctx, dir)
 	}
 	if !is {
 		return repo.OpenFolder(dir, key, repo.Options{Bucket: bucket.Open})
@@ -151,20 +151,20 @@ func (f relayed) Files(ctx context.Context, list []sync.Parts, fn func(objectsto
 func (f relayed) ask(ctx context.Context, args ...string) (answer io.Reader, done func(), err error) {
 	c, err := dial(f.dir)
 	if c == nil {
-		return nil, nil, cmp.Or(err, error(fault.New("AG0906", "Run the command again.", "aergo serve in %s has just ended", f.dir)))
+		return nil, nil, cmp.Or(err, error(fault.New(fault.DaemonEnded, "Run the command again.", "aergo serve in %s has just ended", f.dir)))
 	}
 	from, to := io.Pipe()
 	stop := context.AfterFunc(ctx, func() { _ = from.CloseWithError(ctx.Err()) })
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		start := server.Start{Version: build(), Args: append([]string{"aergo", relayVerb, hex.EncodeToString(f.key)}, args...), Folder: f.dir, Repository: f.dir}
-		_, err := server.Run(c, start, nil, func(m server.Message) (server.Message, error) {
+		start := control.Start{Version: build(), Args: append([]string{"aergo", relayVerb, hex.EncodeToString(f.key)}, args...), Folder: f.dir, Repository: f.dir}
+		_, err := control.Run(c, start, nil, func(m control.Message) (control.Message, error) {
 			if m.Do != "write" || m.N != 1 {
-				return server.Message{}, fs.ErrInvalid
+				return control.Message{}, fs.ErrInvalid
 			}
 			n, err := to.Write(m.Data)
-			return server.Message{N: int64(n)}, err
+			return control.Message{N: int64(n)}, err
 		}, f.slow)
 		if told := fault.Of(err); told != nil { // a local error, not a fault of the received data
 			err = fault.Mark(err, told.ID, told.Next)
@@ -175,7 +175,7 @@ func (f relayed) ask(ctx context.Context, args ...string) (answer io.Reader, don
 }
 
 // relay is the daemon's side of relayed.
-func relay(ctx context.Context, r *repo.Repository, l *server.Link) int {
+func relay(ctx context.Context, r *repo.Repository, l *control.Link) int {
 	key, err := hex.DecodeString(l.Args[2])
 	asked, e := hex.DecodeString(l.Args[3])
 	if err = errors.Join(err, e); err != nil {

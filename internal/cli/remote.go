@@ -10,8 +10,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/durable"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -43,7 +43,7 @@ func (a *app) remoteCommand() *ucli.Command {
 func (a *app) readRemotes() (list []remote, err error) { return readRemotes(a.repo.Dir()) }
 
 func readRemotes(dir string) (list []remote, err error) {
-	data, err := durable.Read(inRepository(dir, "remotes"))
+	data, err := atomicfile.Read(inRepository(dir, "remotes"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -64,7 +64,7 @@ func (a *app) setRemotes(list []remote) error {
 		}
 		text += r.Name + " " + r.Address + "\n"
 	}
-	if err := durable.Replace(inRepository(a.repo.Dir(), "remotes"), []byte(text), 0o644); err != nil {
+	if err := atomicfile.Replace(inRepository(a.repo.Dir(), "remotes"), []byte(text), 0o644); err != nil {
 		return fmt.Errorf("noting where the copies are: %w", err)
 	}
 	return nil
@@ -84,7 +84,7 @@ func (a *app) remoteOr(given string) (string, error) {
 		}
 	}
 	if name == usualRemote {
-		return "", fault.New("AG0229", "aergo remote add origin SOURCE · to join a branch of this copy: aergo merge BRANCH", "this ledger was not cloned, so it has no remote to ask")
+		return "", fault.New(fault.NoRemote, "aergo remote add origin SOURCE · to join a branch of this copy: aergo merge BRANCH", "this ledger was not cloned, so it has no remote to ask")
 	}
 	return given, nil
 }
@@ -108,7 +108,7 @@ func (a *app) remotes(c *ucli.Context, _ *repo.Repository) error {
 func (a *app) remoteSet(c *ucli.Context, _ *repo.Repository) error {
 	name := c.Args().First()
 	if err := checkKeyName(name); err != nil {
-		return usage("AG0113", "aergo remote add backup SOURCE", "%q cannot be the name of a copy", name)
+		return usage(fault.InvalidArgument, "aergo remote add backup SOURCE", "%q cannot be the name of a copy", name)
 	}
 	from, address, _, err := a.source(c.Args().Get(1), nil)
 	if err != nil {
@@ -137,7 +137,7 @@ func (a *app) remoteRemove(c *ucli.Context, _ *repo.Repository) error {
 	}
 	left := slices.DeleteFunc(slices.Clone(list), func(r remote) bool { return r.Name == c.Args().First() })
 	if len(left) == len(list) {
-		return fault.New("AG0229", "aergo remote", "there is no copy %s", clean(c.Args().First()))
+		return fault.New(fault.NoRemote, "aergo remote", "there is no copy %s", clean(c.Args().First()))
 	}
 	return a.setRemotes(left)
 }

@@ -11,9 +11,9 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -100,7 +100,7 @@ func (a *app) asks() (key crypto.Signer, as objectstore.Account, err error) {
 	}
 	if as == "" {
 		if as = a.account(); as == "" {
-			return nil, "", usage("AG0113", "--as WHO", "--unsigned needs an account: add --as WHO, or choose a key that exists (there is no key %s)", a.chosenKey())
+			return nil, "", usage(fault.InvalidArgument, "--as WHO", "--unsigned needs an account: add --as WHO, or choose a key that exists (there is no key %s)", a.chosenKey())
 		}
 	}
 	return nil, as, nil
@@ -176,22 +176,22 @@ func (a *app) appendFile(path, line string) error {
 		err = errors.Join(err, f.Close())
 	}
 	if err != nil {
-		return fault.New("AG0220", "", "%s cannot be written: %w", path, err)
+		return fault.New(fault.FileAccess, "", "%s cannot be written: %w", path, err)
 	}
 	return nil
 }
 
 func (a *app) emitRequests(list []request.Status) error {
-	all := lists.Map(list, func(p request.Status) record.Request { return record.RequestOf(p, a.who) })
+	all := slicesx.Map(list, func(p request.Status) jsonview.Request { return jsonview.RequestOf(p, a.who) })
 	return a.emit(all)
 }
 
 func (a *app) requestList(c *ucli.Context) error {
 	const form = "request [--as WHO] [-o FILE] COMMAND…"
 	if c.NArg() > 0 {
-		return usage("AG0110", "aergo "+form+" · aergo request show FILE", "there is no command %q", c.Args().First())
+		return usage(fault.UnknownCommand, "aergo "+form+" · aergo request show FILE", "there is no command %q", c.Args().First())
 	}
-	noCommand := usage("AG0113", "aergo "+form, "request needs the command that others must sign or run")
+	noCommand := usage(fault.InvalidArgument, "aergo "+form, "request needs the command that others must sign or run")
 	if c.IsSet("as") || c.IsSet("unsigned") {
 		return noCommand
 	}
@@ -221,7 +221,7 @@ func (a *app) sayStuck(kept []request.Status) (err error) {
 		if st.Problem != nil && !st.Ran() && st.Account == a.account() {
 			a.note("  ✗ %s  not sent: %s. To delete it: aergo request drop %s", clean(st.Text(a.who)), clean(st.Problem.Error()), st.ID.Short())
 			n++
-			err = fault.New("AG0490", "The lines above give the reason for each, and the remedy.", "%s cannot run, and %s not sent", plural(n, "request"), were(n))
+			err = fault.New(fault.BatchPartlyRefused, "The lines above give the reason for each, and the remedy.", "%s cannot run, and %s not sent", plural(n, "request"), were(n))
 		}
 	}
 	return err
@@ -309,7 +309,7 @@ func (a *app) requests(r *repo.Repository, what string) ([]request.Request, erro
 	}
 	list, err := request.Decode([]byte(data))
 	if err == nil && len(list) == 0 {
-		err = fault.New("AG0523", "To write a request: aergo request -o FILE COMMAND…", "%s holds no request", what)
+		err = fault.New(fault.InvalidRequest, "To write a request: aergo request -o FILE COMMAND…", "%s holds no request", what)
 	}
 	return list, err
 }
@@ -333,11 +333,11 @@ func (a *app) keptRequest(r *repo.Repository, prefix string) (request.Status, er
 	kept = slices.DeleteFunc(kept, func(p request.Status) bool { return !strings.HasPrefix(p.ID.String(), prefix) })
 	switch len(kept) {
 	case 0:
-		return request.Status{}, fault.New("AG0524", "To list the requests: aergo request", "there is no request %s in this copy", prefix)
+		return request.Status{}, fault.New(fault.NoSuchRequest, "To list the requests: aergo request", "there is no request %s in this copy", prefix)
 	case 1:
 		return kept[0], nil
 	}
-	return request.Status{}, fault.New("AG0524", "Write more digits of the id: aergo request --json prints it in full.", "%d requests begin with %s", len(kept), prefix)
+	return request.Status{}, fault.New(fault.NoSuchRequest, "Write more digits of the id: aergo request --json prints it in full.", "%d requests begin with %s", len(kept), prefix)
 }
 
 func (a *app) requestSign(c *ucli.Context, r *repo.Repository) error {

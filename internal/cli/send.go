@@ -11,10 +11,10 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/bridge"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/health"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/bridge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -35,7 +35,7 @@ func parseCoins(text string) (int64, error) {
 	if n, ok := billionths(text); ok {
 		return n, nil
 	}
-	return 0, usage("AG0112", "Write 50 or 0.25, with at most 9 decimals.", "%q is no amount of coins", text)
+	return 0, usage(fault.InvalidFlagValue, "Write 50 or 0.25, with at most 9 decimals.", "%q is no amount of coins", text)
 }
 
 // coinsText is the reverse of parseCoins.
@@ -67,7 +67,7 @@ func (a *app) send(c *ucli.Context, r *repo.Repository) error {
 	}
 	name, who, ok := strings.Cut(c.String("to"), ":")
 	if !ok {
-		return usage("AG0113", "aergo send 50 coin --to shop:ag1… · within this ledger: aergo call "+shellWord(coin)+".transfer", "--to names a link and an account")
+		return usage(fault.InvalidArgument, "aergo send 50 coin --to shop:ag1… · within this ledger: aergo call "+shellWord(coin)+".transfer", "--to names a link and an account")
 	}
 	to, err := a.accountOf(who)
 	if err != nil {
@@ -88,7 +88,7 @@ func (a *app) send(c *ucli.Context, r *repo.Repository) error {
 		if err := a.mayArrive(here, there, l, coin); err != nil {
 			return err
 		}
-	} else if !fault.Is(away, "AG0801") && !fault.Is(away, "AG0229") && !fault.Is(away, "AG0501") {
+	} else if !fault.Is(away, fault.Unreachable) && !fault.Is(away, fault.NoRemote) && !fault.Is(away, fault.PermissionDenied) {
 		return away
 	}
 	account, err := r.Ledger().AccountFor(here.Key)
@@ -98,7 +98,7 @@ func (a *app) send(c *ucli.Context, r *repo.Repository) error {
 	reference := rand.Text()
 	if err := here.All(a.ctx, repo.Call{Contract: coin, Action: "send", Args: map[string]any{
 		"ledger": l.Ledger, "to": string(to), "amount": amount, "seconds": int64(c.Duration("within") / time.Second), "reference": reference,
-	}}); fault.Is(err, "AG0801") || fault.Is(err, "AG0808") {
+	}}); fault.Is(err, fault.Unreachable) || fault.Is(err, fault.OutcomeUnknown) {
 		return fault.New(fault.Of(err).ID, "Before you send again, see whether the coins have left: aergo fetch && aergo status", "%w", err)
 	} else if err != nil {
 		return a.callFailed(coin+".send", repo.Result{}, err)
@@ -106,7 +106,7 @@ func (a *app) send(c *ucli.Context, r *repo.Repository) error {
 	id := string(account) + ":" + reference
 	list, err := here.Transfers(a.ctx, coin, "id = ?", id)
 	if len(list) == 0 {
-		return cmp.Or(err, error(fault.New("AG0806", "Before you send again: aergo fetch && aergo status", "the server has taken the call, but this copy did not get its block")))
+		return cmp.Or(err, error(fault.New(fault.BlockWithheld, "Before you send again: aergo fetch && aergo status", "the server has taken the call, but this copy did not get its block")))
 	}
 	if away == nil { // from here on the coins have left, so the command must not fail: somebody might run it again
 		var moved []bridge.Transfer
@@ -136,15 +136,15 @@ func (a *app) coinLink(here bridge.Side, name, coin string) (l bridge.Link, err 
 	}
 	l, ok := linkNamed(links, name)
 	if !ok {
-		return l, fault.New("AG0470", "aergo link lists the links. "+linkAdvice["AG0470"], "there is no link %s", clean(name))
+		return l, fault.New(fault.NoLink, "aergo link lists the links. "+linkAdvice[fault.NoLink], "there is no link %s", clean(name))
 	}
 	coins, err := here.Coins(l)
 	switch {
 	case err != nil:
 	case l.Frozen != "":
-		err = fault.New("AG0471", linkAdvice["AG0471"], "the link %s is frozen, because %s", name, l.Frozen)
+		err = fault.New(fault.LinkFrozen, linkAdvice[fault.LinkFrozen], "the link %s is frozen, because %s", name, l.Frozen)
 	case !slices.Contains(coins, coin):
-		err = fault.New("AG0470", "Both ledgers deploy the template coin as "+coin+". Then: aergo link add "+name+" SOURCE --contract "+coin, "the link %s does not know a coin %s, so nothing could come back", name, coin)
+		err = fault.New(fault.NoLink, "Both ledgers deploy the template coin as "+coin+". Then: aergo link add "+name+" SOURCE --contract "+coin, "the link %s does not know a coin %s, so nothing could come back", name, coin)
 	}
 	return l, err
 }
@@ -165,17 +165,17 @@ func (a *app) mayArrive(here, there bridge.Side, l bridge.Link, coin string) err
 	agree := "Its owner runs there: aergo link add " + cmp.Or(back.Name, "NAME") + " SOURCE --contract " + coin
 	switch {
 	case !linked || sent.Version == 0:
-		return fault.New("AG0470", agree, "nothing was sent: %s has no link to %s of this ledger", l.Name, coin)
+		return fault.New(fault.NoLink, agree, "nothing was sent: %s has no link to %s of this ledger", l.Name, coin)
 	case back.Branch != b.ID.String():
-		return fault.New("AG0472", "aergo switch main", "nothing was sent: %s counts another branch of this ledger than %s", l.Name, b.Name)
+		return fault.New(fault.LinkBlockNotPublished, "aergo switch main", "nothing was sent: %s counts another branch of this ledger than %s", l.Name, b.Name)
 	case back.Frozen != "":
-		return fault.New("AG0471", agree, "nothing was sent: %s has frozen its link to this ledger, because %s", l.Name, back.Frozen)
+		return fault.New(fault.LinkFrozen, agree, "nothing was sent: %s has frozen its link to this ledger, because %s", l.Name, back.Frozen)
 	case sent.Version != int64(ours.Version):
-		return fault.New("AG0475", agree, "nothing was sent: %s has not agreed to version %d of %s", l.Name, ours.Version, coin)
+		return fault.New(fault.LinkVersionChanged, agree, "nothing was sent: %s has not agreed to version %d of %s", l.Name, ours.Version, coin)
 	case received.Version != int64(theirs.Version):
-		return fault.New("AG0475", linkAdvice["AG0475"], "nothing was sent: this ledger has not agreed to version %d of %s in %s", theirs.Version, coin, l.Name)
+		return fault.New(fault.LinkVersionChanged, linkAdvice[fault.LinkVersionChanged], "nothing was sent: this ledger has not agreed to version %d of %s in %s", theirs.Version, coin, l.Name)
 	case home != other:
-		return fault.New("AG0410", "If its coin is to hold this one, its owner runs there: aergo call "+coin+".guest_of home="+home, "nothing was sent: %s of %s is another coin", coin, l.Name)
+		return fault.New(fault.RequireFailed, "If its coin is to hold this one, its owner runs there: aergo call "+coin+".guest_of home="+home, "nothing was sent: %s of %s is another coin", coin, l.Name)
 	}
 	return nil
 }
@@ -254,7 +254,7 @@ func (a *app) relayLink(here bridge.Side, l bridge.Link) (all []bridge.Transfer,
 }
 
 type statusJSON struct {
-	record.Status
+	jsonview.Status
 	Transfers []bridge.Transfer `json:"transfers,omitempty"` // see linkStatus
 	Problems  []health.Problem  `json:"problems,omitempty"`  // background work that fails
 }

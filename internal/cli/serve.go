@@ -20,14 +20,14 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/gateway"
-	"github.com/aergo-git/aergo-git/internal/gitgate"
-	"github.com/aergo-git/aergo-git/internal/health"
-	"github.com/aergo-git/aergo-git/internal/members"
-	"github.com/aergo-git/aergo-git/internal/postgres"
-	"github.com/aergo-git/aergo-git/internal/server"
-	"github.com/aergo-git/aergo-git/internal/web"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/server/control"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
+	"github.com/aergo-git/aergo-git/internal/server/gossip"
+	"github.com/aergo-git/aergo-git/internal/server/pgwire"
+	"github.com/aergo-git/aergo-git/internal/server/webui"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -61,22 +61,22 @@ type serving struct {
 	a       *app
 	set     settings
 	log     *slog.Logger
-	metrics *server.Metrics
+	metrics *control.Metrics
 	health  *health.Board     // the problems of background work
 	dir     string            // the served folder
 	cert    *x509.Certificate // certificate that clients recognize by its key; nil if a known authority has signed the certificate, or a proxy has it
-	web     *server.Web       // nil if the server does not listen
+	web     *control.Web      // nil if the server does not listen
 	at      net.Listener
-	tcp     *net.TCPAddr     // the address of at
-	sql     net.Listener     // for PostgreSQL's protocol; nil without --sql
-	gateway *gateway.Gateway // admits the clients of all protocols
-	pages   *web.Pages       // for browsers
-	members *members.List    // the user's other machines; nil without --gossip-key
-	git     *gitgate.Server  // answers git clone; nil if the server does not listen
-	copies  *sync.Server     // answers other machines; nil if the server does not listen
-	follows string           // name of the copy for which aergo follow runs; "" for aergo serve
-	failed  chan error       // ends the run
-	ending  context.Context  // streams end with it
+	tcp     *net.TCPAddr      // the address of at
+	sql     net.Listener      // for PostgreSQL's protocol; nil without --sql
+	gateway *gateway.Gateway  // admits the clients of all protocols
+	pages   *webui.Pages      // for browsers
+	members *gossip.List      // the user's other machines; nil without --gossip-key
+	git     *gitbridge.Server // answers git clone; nil if the server does not listen
+	copies  *sync.Server      // answers other machines; nil if the server does not listen
+	follows string            // name of the copy for which aergo follow runs; "" for aergo serve
+	failed  chan error        // ends the run
+	ending  context.Context   // streams end with it
 }
 
 // served is a single ledger, or a folder with many, that aergo serve serves.
@@ -85,7 +85,7 @@ type served interface {
 	handler(*serving) http.Handler    // answers clone, fetch and push
 	healthy() error
 	tell(*serving) error // prints how clients connect
-	run(ctx context.Context, s *serving, l *server.Link, signals <-chan os.Signal) int
+	run(ctx context.Context, s *serving, l *control.Link, signals <-chan os.Signal) int
 	work(ctx context.Context, s *serving) // runs background work until ctx ends
 	close(*app) error
 }
@@ -130,7 +130,7 @@ func (s *serving) key() crypto.Signer {
 
 func (a *app) serving(dir string, set settings) *serving {
 	a.given(&set)
-	s := &serving{a: a, dir: dir, set: set, metrics: server.NewMetrics(), log: slog.New(slog.NewTextHandler(a.err, nil))}
+	s := &serving{a: a, dir: dir, set: set, metrics: control.NewMetrics(), log: slog.New(slog.NewTextHandler(a.err, nil))}
 	if a.json {
 		s.log = slog.New(slog.NewJSONHandler(a.err, nil))
 	}
@@ -142,7 +142,7 @@ func (a *app) serving(dir string, set settings) *serving {
 func (s *serving) start(open func() (served, error)) (err error) {
 	if at := s.set.Serve.SQL; at != "" {
 		if s.sql, err = net.Listen("tcp", at); err != nil {
-			return fault.New("AG0907", "aergo serve --sql localhost:5433", "the address %s cannot be used: %w", at, err)
+			return fault.New(fault.AddressUnusable, "aergo serve --sql localhost:5433", "the address %s cannot be used: %w", at, err)
 		}
 		defer func() { _ = s.sql.Close() }()
 	}
@@ -154,7 +154,7 @@ func (s *serving) start(open func() (served, error)) (err error) {
 	if err := s.listen(); err != nil {
 		return err
 	}
-	socket, err := server.Listen(filepath.Dir(inRepository(s.dir, "socket")))
+	socket, err := control.Listen(filepath.Dir(inRepository(s.dir, "socket")))
 	if err != nil {
 		return err
 	}
@@ -181,13 +181,13 @@ func placeOf(dir string) string {
 func (s *serving) listen() (err error) {
 	set := s.set.Serve
 	if (set.Certificate == "") != (set.Key == "") {
-		return usage("AG0113", "aergo serve --tls-cert FILE --tls-key FILE", "--tls-cert and --tls-key belong together")
+		return usage(fault.InvalidArgument, "aergo serve --tls-cert FILE --tls-key FILE", "--tls-cert and --tls-key belong together")
 	}
 	if set.Listen == "off" {
 		return nil
 	}
 	if s.at, err = net.Listen("tcp", set.Listen); err != nil {
-		return fault.New("AG0907", "Choose another port: aergo serve --listen :7071. For the commands of this machine only: --listen off", "the address %s cannot be used: %w", set.Listen, err)
+		return fault.New(fault.AddressUnusable, "Choose another port: aergo serve --listen :7071. For the commands of this machine only: --listen off", "the address %s cannot be used: %w", set.Listen, err)
 	}
 	s.tcp = s.at.Addr().(*net.TCPAddr)
 	return s.certify()
@@ -197,18 +197,18 @@ func (s *serving) listen() (err error) {
 func (s *serving) certify() (err error) {
 	set := s.set.Serve
 	if strings.Contains(strings.TrimRight(strings.TrimPrefix(set.Address, "https://"), "/"), "/") {
-		return usage("AG0113", "Give the server a host name of its own: aergo serve --address https://ledger.example.org",
+		return usage(fault.InvalidArgument, "Give the server a host name of its own: aergo serve --address https://ledger.example.org",
 			"%s cannot be the address of the server: write HOST:PORT or https://HOST, without a path", set.Address)
 	}
-	s.web = &server.Web{Log: s.log, Metrics: s.metrics}
+	s.web = &control.Web{Log: s.log, Metrics: s.metrics}
 	switch {
 	case set.Certificate != "":
-		s.web.TLS, err = server.FileCertificate(s.a.path(set.Certificate), s.a.path(set.Key))
+		s.web.TLS, err = control.FileCertificate(s.a.path(set.Certificate), s.a.path(set.Key))
 	case s.tcp.IP.IsLoopback() || strings.HasPrefix(set.Address, "https://"): // a proxy has the certificate
 	default:
 		var key crypto.Signer
 		if key, err = repo.MachineKey(s.dir); err == nil {
-			s.cert, s.web.TLS, err = server.OwnCertificate(key)
+			s.cert, s.web.TLS, err = control.OwnCertificate(key)
 		}
 	}
 	return err
@@ -284,7 +284,7 @@ func (s *serving) logFailure(place string, err error) {
 // handshake returns the key for which the replication protocol has given a request its token, or nil.
 func (s *serving) handshake(r *http.Request) ([]byte, error) { return s.copies.Key(r) }
 
-func (s *serving) serveSQL(ctx context.Context, opts postgres.Options) error {
+func (s *serving) serveSQL(ctx context.Context, opts pgwire.Options) error {
 	opts.Gateway = s.gateway
 	key, err := repo.MachineKey(s.dir)
 	if err == nil { // ed25519 gives the same signature each time
@@ -296,15 +296,15 @@ func (s *serving) serveSQL(ctx context.Context, opts postgres.Options) error {
 	if !s.sql.Addr().(*net.TCPAddr).IP.IsLoopback() {
 		if s.web != nil && s.web.TLS != nil {
 			opts.TLS = s.web.TLS
-		} else if _, opts.TLS, err = server.OwnCertificate(key); err != nil {
+		} else if _, opts.TLS, err = control.OwnCertificate(key); err != nil {
 			return err
 		}
 	}
-	return postgres.New(opts).Serve(ctx, s.sql)
+	return pgwire.New(opts).Serve(ctx, s.sql)
 }
 
 // run answers commands and other machines until an interrupt. Then it ends the running commands.
-func (s *serving) run(what served, socket *server.Socket) error {
+func (s *serving) run(what served, socket *control.Socket) error {
 	a := s.a
 	running, stop := context.WithCancel(context.WithoutCancel(a.ctx))
 	defer stop()
@@ -322,7 +322,7 @@ func (s *serving) run(what served, socket *server.Socket) error {
 	if at := s.set.Serve.Metrics; at != "" {
 		l, err := net.Listen("tcp", at)
 		if err != nil {
-			return fault.New("AG0907", "aergo serve --metrics localhost:7072", "the address %s cannot be used: %w", at, err)
+			return fault.New(fault.AddressUnusable, "aergo serve --metrics localhost:7072", "the address %s cannot be used: %w", at, err)
 		}
 		mux := http.NewServeMux()
 		mux.Handle("GET /metrics", s.metrics.Handler())
@@ -346,7 +346,7 @@ func (s *serving) run(what served, socket *server.Socket) error {
 	commands := make(chan struct{})
 	go func() {
 		defer close(commands)
-		socket.Serve(running, build(), func(ctx context.Context, l *server.Link, signals <-chan os.Signal) int {
+		socket.Serve(running, build(), func(ctx context.Context, l *control.Link, signals <-chan os.Signal) int {
 			began := time.Now()
 			status := what.run(ctx, s, l, signals)
 			s.metrics.Command(status, time.Since(began))
@@ -395,7 +395,7 @@ func (s *serving) tell(id, what, text, place string, ledger objectstore.Hash) er
 	if s.web != nil {
 		j.Clone = s.address(place, ledger)
 		if at, _, _ := strings.Cut(j.Clone, "#"); strings.HasPrefix(at, "https://") && dd.CheckAddress(withPort(at)) != nil {
-			return usage("AG0113", "aergo serve --address HOST:PORT", "others cannot reach a server at %s", at)
+			return usage(fault.InvalidArgument, "aergo serve --address HOST:PORT", "others cannot reach a server at %s", at)
 		}
 	}
 	if s.members != nil {

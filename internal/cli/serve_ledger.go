@@ -12,15 +12,15 @@ import (
 	"strings"
 	gosync "sync"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/gateway"
-	"github.com/aergo-git/aergo-git/internal/health"
-	"github.com/aergo-git/aergo-git/internal/hook"
-	"github.com/aergo-git/aergo-git/internal/login"
-	"github.com/aergo-git/aergo-git/internal/postgres"
-	"github.com/aergo-git/aergo-git/internal/record"
-	"github.com/aergo-git/aergo-git/internal/server"
-	"github.com/aergo-git/aergo-git/internal/token"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/server/control"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/pgwire"
+	"github.com/aergo-git/aergo-git/internal/server/sso"
+	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -33,7 +33,7 @@ type one struct {
 	curl    string        // see serving.curl
 	key     crypto.Signer // see serving.key
 	follows *following
-	door    *login.Door // company login; nil if none is configured
+	door    *sso.Door // company login; nil if none is configured
 	hooks   *hook.Runner
 }
 
@@ -115,18 +115,18 @@ func (o one) work(ctx context.Context, s *serving) {
 
 // serveSQL answers tools for PostgreSQL until ctx ends.
 func (o one) serveSQL(ctx context.Context, s *serving) error {
-	opts := postgres.Options{Ledger: o.served(s), Name: o.place, Log: s.log, User: func(name string) (u postgres.User, ok bool, err error) {
+	opts := pgwire.Options{Ledger: o.served(s), Name: o.place, Log: s.log, User: func(name string) (u pgwire.User, ok bool, err error) {
 		list, err := token.List(inRepository(o.Dir(), ""))
 		i := slices.IndexFunc(list, func(t token.Token) bool { return t.Name == name && t.Hash != nil && t.Sender == "" })
 		if i < 0 || err != nil {
 			return u, false, err
 		}
-		return postgres.User{Login: list[i].Login, Key: list[i].Key, May: list[i].May}, true, nil
+		return pgwire.User{Login: list[i].Login, Key: list[i].Key, May: list[i].May}, true, nil
 	}}
 	return s.serveSQL(ctx, opts)
 }
 
-func (o one) run(ctx context.Context, s *serving, l *server.Link, signals <-chan os.Signal) int {
+func (o one) run(ctx context.Context, s *serving, l *control.Link, signals <-chan os.Signal) int {
 	f := far{repo: o.With(repo.Options{Await: o.served(s).Await}), curl: o.curl, sql: s.sqlAddress(), follows: o.follows, hooks: o.hooks.Look, copies: s.copies}
 	f.problems = health.Of(s.health.Err())
 	if s.web != nil {
@@ -139,13 +139,13 @@ func (o one) close(a *app) error { return a.close() }
 
 func (o one) tell(s *serving) error {
 	if s.a.cmd.Bool("open") && s.web == nil {
-		return usage("AG0113", "aergo serve --open", "a browser cannot reach a server with --listen off")
+		return usage(fault.InvalidArgument, "aergo serve --open", "a browser cannot reach a server with --listen off")
 	}
 	what, text := o.Dir(), "Serving %s. Other commands work here as before. To end: Ctrl-C"
 	if s.follows != "" {
 		what, text = s.follows, "This copy follows %s. Other commands work here as before. To end: Ctrl-C"
 	}
-	if err := s.tell(record.ID(o.Ledger().ID()), what, text, o.place, o.Ledger().ID()); err != nil {
+	if err := s.tell(jsonview.ID(o.Ledger().ID()), what, text, o.place, o.Ledger().ID()); err != nil {
 		return err
 	}
 	if s.sql != nil {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/aergo-git/aergo-git/internal/server"
+	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -47,7 +47,7 @@ func startServing(list string) error {
 		return nil
 	}
 	meta := filepath.Join(found, ".aergo")
-	if c, _ := server.Dial(meta); c != nil {
+	if c, _ := control.Dial(meta); c != nil {
 		return c.Close()
 	}
 	cmd := exec.Command(os.Args[0], "serve", "--listen", "off", "--repo", found)
@@ -63,7 +63,7 @@ func startServing(list string) error {
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
 	for {
-		if c, _ := server.Dial(meta); c != nil {
+		if c, _ := control.Dial(meta); c != nil {
 			return c.Close()
 		}
 		select {

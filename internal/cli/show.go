@@ -7,9 +7,9 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -29,7 +29,7 @@ func (a *app) showCommand() *ucli.Command {
 
 func (a *app) show(c *ucli.Context, r *repo.Repository) error {
 	if c.Bool("trace") && c.Bool("no-trace") {
-		return usage("AG0111", "", "--trace and --no-trace cannot be used together")
+		return usage(fault.UnknownFlag, "", "--trace and --no-trace cannot be used together")
 	}
 	name := c.Args().First()
 	block, err := r.Ledger().Block(name)
@@ -50,7 +50,7 @@ func (a *app) show(c *ucli.Context, r *repo.Repository) error {
 		if _, notNumber := strconv.ParseUint(name, 10, 53); notNumber == nil {
 			next = fault.Of(err).Next
 		}
-		return fault.New("AG0223", next, "there is no branch, tag, block or transaction %q", name)
+		return fault.New(fault.NoSuchRevision, next, "there is no branch, tag, block or transaction %q", name)
 	}
 	return txErr
 }
@@ -68,7 +68,7 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 		}
 	}
 	if a.json {
-		j := record.BlockOf(b)
+		j := jsonview.BlockOf(b)
 		if b.Merge != nil {
 			var err error
 			j.Merge.OverwrittenUnknown = unknown
@@ -79,15 +79,15 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 		return a.emit(j)
 	}
 	lines := [][]string{
-		{"block", record.ID(b.ID)},
+		{"block", jsonview.ID(b.ID)},
 		{"number", strconv.FormatUint(b.Number, 10) + " on " + clean(b.Branch)},
 		{"time", a.date(b.Time)},
 		{"producer", a.whoFull(b.Producer)},
 	}
 	for _, p := range b.Parents {
-		lines = append(lines, []string{"parent", record.ID(p)})
+		lines = append(lines, []string{"parent", jsonview.ID(p)})
 	}
-	lines = append(lines, []string{"state", record.ID(b.State)}, []string{"directory", record.ID(b.Directory)})
+	lines = append(lines, []string{"state", jsonview.ID(b.State)}, []string{"directory", jsonview.ID(b.Directory)})
 	if b.Shallow {
 		a.columns(lines)
 		a.say("  %s, not here: aergo fetch --unshallow", plural(b.Transactions, "transaction"))
@@ -127,7 +127,7 @@ func chosenText(c ledger.Chosen) string {
 	if c.Take == merge.Value {
 		what += " to " + shortCell(c.Value)
 	}
-	return clean(record.ChoiceOf(c).Path) + "  " + what
+	return clean(jsonview.ChoiceOf(c).Path) + "  " + what
 }
 
 // whoFull returns an account in full, with its name for this user.

@@ -9,8 +9,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -28,9 +28,9 @@ func (a *app) replay(c *ucli.Context, r *repo.Repository, t ledger.TransactionIn
 	switch f := fault.Of(err); {
 	case errors.Is(err, audit.ErrCostly):
 		return nil, "The steps of this transaction are not shown, because it takes long to execute it again: aergo show " + t.ID.Short() + " --trace", nil
-	case f != nil && f.ID == "AG0436":
+	case f != nil && f.ID == fault.PatchNotApplicable:
 		return nil, "This is the patch of a merge by cell. To see who chose which value: aergo show " + t.Block.Short(), nil
-	case f != nil && f.ID == "AG0435" && !c.Bool("trace"):
+	case f != nil && f.ID == fault.ArgumentsErased && !c.Bool("trace"):
 		return nil, "The steps of this transaction cannot be shown: " + f.What + ".", nil
 	}
 	return trace, "", err
@@ -43,22 +43,22 @@ func (a *app) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.Tran
 	}
 	rc := t.Receipt
 	if a.json {
-		return a.emit(record.TransactionOf(t, trace))
+		return a.emit(jsonview.TransactionOf(t, trace))
 	}
 	status := rc.Status.String()
 	if rc.Status != sqlcontract.StatusOK {
-		status += ": " + record.ReasonOf(rc) + " [" + rc.Code + "]"
+		status += ": " + jsonview.ReasonOf(rc) + " [" + rc.Code + "]"
 	}
-	lines := [][]string{{"transaction", record.ID(t.ID)}, {"what", clean(t.Kind + " " + strings.TrimPrefix(t.Text, t.Kind+" "))},
+	lines := [][]string{{"transaction", jsonview.ID(t.ID)}, {"what", clean(t.Kind + " " + strings.TrimPrefix(t.Text, t.Kind+" "))},
 		{"by", a.whoFull(t.Account)}, {"created", a.date(t.Created)}, {"expires", a.date(t.Expiry)}}
 	if !t.Provenance.IsZero() {
-		lines = append(lines, []string{"provenance", record.ID(t.Provenance) + "  of a private branch"})
+		lines = append(lines, []string{"provenance", jsonview.ID(t.Provenance) + "  of a private branch"})
 	}
 	if !t.Origin.IsZero() {
-		lines = append(lines, []string{"ledger", record.ID(t.Origin) + "  the origin"})
+		lines = append(lines, []string{"ledger", jsonview.ID(t.Origin) + "  the origin"})
 	}
 	for _, b := range t.Blocks {
-		where := record.ID(b)
+		where := jsonview.ID(b)
 		if b == t.Block {
 			where += fmt.Sprintf("  number %d, position %d", t.Number, t.Position)
 		}

@@ -13,10 +13,10 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sqlsession"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -211,7 +211,7 @@ func (s *sqlShell) setFormat(f string) error {
 		}
 	case "table", "csv", "md", "json":
 	default:
-		return usage("AG0116", joinHints(didYouMean(f, []string{"table", "csv", "json"}), ".format table|csv|md|json"), "%q is not a format", f)
+		return usage(fault.UnsupportedFormat, joinHints(didYouMean(f, []string{"table", "csv", "json"}), ".format table|csv|md|json"), "%q is not a format", f)
 	}
 	s.a.rowsAs, s.a.json = f, f == "json"
 	return nil
@@ -222,12 +222,12 @@ func (s *sqlShell) setBranch(r *repo.Repository, name string) error {
 	if err != nil {
 		return err
 	}
-	names := lists.Map(list, func(b ledger.Branch) string { return b.Name })
+	names := slicesx.Map(list, func(b ledger.Branch) string { return b.Name })
 	if slices.Contains(names, name) {
 		s.branch, s.at, s.block = name, "", ""
 		return nil
 	}
-	return fault.New("AG0202", joinHints(didYouMean(name, names), "To list the branches: .branch"), "there is no branch %s", name)
+	return fault.New(fault.NoSuchBranch, joinHints(didYouMean(name, names), "To list the branches: .branch"), "there is no branch %s", name)
 }
 
 // setAt resolves a revision to a block once, so that all queries see the same state.
@@ -294,7 +294,7 @@ func (s *statements) next() (statement, error) {
 			}
 		}
 		if s.pending += line + "\n"; len(s.pending) > maxSource {
-			return statement{}, usage("AG0119", "Each statement must end with a semicolon.", "a statement is longer than %d bytes", maxSource)
+			return statement{}, usage(fault.FileTooLarge, "Each statement must end with a semicolon.", "a statement is longer than %d bytes", maxSource)
 		}
 		if strings.Contains(line, ";") {
 			s.cut()
@@ -337,7 +337,7 @@ func (a *app) newScript(in io.Reader) *statements {
 		}
 		switch err := lines.Err(); {
 		case errors.Is(err, bufio.ErrTooLong):
-			return "", usage("AG0119", "", "a line is longer than %d bytes", maxSource)
+			return "", usage(fault.FileTooLarge, "", "a line is longer than %d bytes", maxSource)
 		case err != nil:
 			return "", err
 		case !more:
@@ -369,7 +369,7 @@ func (a *app) query(c *ucli.Context) (err error) {
 		}
 	}
 	if strings.TrimSpace(sql) == "" {
-		return usage("AG0113", `aergo query "SELECT * FROM shop.item"`, "query needs an SQL statement")
+		return usage(fault.InvalidArgument, `aergo query "SELECT * FROM shop.item"`, "query needs an SQL statement")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -378,7 +378,7 @@ func (a *app) query(c *ucli.Context) (err error) {
 	at := c.String("at")
 	a.noteBlock(r, at)
 	rows, err := a.ahead(r, at).Query(a.ctx, at, sql)
-	if begin := strings.ToLower(strings.TrimSpace(sql)); fault.Is(err, "AG0106") && !strings.HasPrefix(begin, "select") && !strings.HasPrefix(begin, "with") {
+	if begin := strings.ToLower(strings.TrimSpace(sql)); fault.Is(err, fault.InvalidQuery) && !strings.HasPrefix(begin, "select") && !strings.HasPrefix(begin, "with") {
 		err = cmp.Or(wordHabit("aergo query", sql), err) // SHOW TABLES, \dt
 	}
 	if err != nil {

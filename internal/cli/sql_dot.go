@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -90,17 +90,17 @@ func (s *sqlShell) dot(line string) error {
 		if best := cmp.Or(psqlCommands[args[0]], closest(args[0], names)); best != "" {
 			hint = "Did you mean ." + best + "?  .help"
 		}
-		return usage("AG0110", hint, "the shell has no command .%s", args[0])
+		return usage(fault.UnknownCommand, hint, "the shell has no command .%s", args[0])
 	}
 	d := found[0]
 	if len(args)-1 > d.most {
-		return usage("AG0113", strings.TrimSpace("."+d.name+" "+d.args), "unexpected argument %q", args[1+d.most])
+		return usage(fault.InvalidArgument, strings.TrimSpace("."+d.name+" "+d.args), "unexpected argument %q", args[1+d.most])
 	}
 	return d.run(s, args[1:])
 }
 
 func (s *sqlShell) dotHelp([]string) error {
-	lines := lists.Map(dotCommands(), func(d dotCommand) []string { return []string{"  ." + strings.TrimSpace(d.name+" "+d.args), d.usage} })
+	lines := slicesx.Map(dotCommands(), func(d dotCommand) []string { return []string{"  ." + strings.TrimSpace(d.name+" "+d.args), d.usage} })
 	s.a.columns(lines)
 	s.a.say("\nA statement ends with a semicolon: SELECT * FROM shop.item;")
 	s.a.say("CALL shop.sell(sku => 'tea', n => 2);  runs an action, signed by your key. INSERT, UPDATE and DELETE are signed, too.")
@@ -132,7 +132,7 @@ func (s *sqlShell) dotTables(args []string) error {
 			}
 		}
 		if rows == nil {
-			return fault.New("AG0203", ".tables", "there is no table %s", args[0])
+			return fault.New(fault.NoSuchEntry, ".tables", "there is no table %s", args[0])
 		}
 		return s.a.printRows([]string{"table", "column", "type", "null", "key"}, rows)
 	}
@@ -143,7 +143,7 @@ func (s *sqlShell) dotTables(args []string) error {
 			}
 			var columns []string
 			if t := c.Table(o.Name); t != nil {
-				columns = lists.Map(t.Columns, func(c sqlcontract.Column) string { return c.Name })
+				columns = slicesx.Map(t.Columns, func(c sqlcontract.Column) string { return c.Name })
 			}
 			rows = append(rows, []any{c.Name + "." + o.Name, o.Type, strings.Join(columns, ", ")})
 		}

@@ -15,9 +15,9 @@ import (
 
 	"github.com/peterh/liner"
 
-	"github.com/aergo-git/aergo-git/internal/aergosql"
-	"github.com/aergo-git/aergo-git/internal/durable"
-	"github.com/aergo-git/aergo-git/internal/lists"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -123,7 +123,7 @@ func (t *terminalLine) save() {
 	}
 	var text bytes.Buffer
 	if _, err := t.state.WriteHistory(&text); err == nil {
-		_ = durable.Replace(t.history, text.Bytes(), 0o600)
+		_ = atomicfile.Replace(t.history, text.Bytes(), 0o600)
 	}
 }
 
@@ -255,10 +255,10 @@ type actionWord struct{ Name, Form string } // shop.sell, sku=TEXT [n=INTEGER]
 func wordsOf(r *repo.Repository, rev string) words {
 	w := words{Columns: map[string][]string{}}
 	if list, err := r.Ledger().Branches(); err == nil {
-		w.Branches = lists.Map(list, func(b ledger.Branch) string { return b.Name })
+		w.Branches = slicesx.Map(list, func(b ledger.Branch) string { return b.Name })
 	}
 	if list, err := r.Ledger().Tags(); err == nil {
-		w.Tags = lists.Map(list, func(t ledger.Tag) string { return t.Name })
+		w.Tags = slicesx.Map(list, func(t ledger.Tag) string { return t.Name })
 	}
 	contracts, _ := inForce(r, rev)
 	for _, c := range contracts {
@@ -306,7 +306,7 @@ func (w words) complete(line string, pos int) (head string, found []string, tail
 	case dot:
 		candidates = w.dotCandidates(strings.Fields(head))
 	case strings.EqualFold(strings.TrimSpace(head), "call"):
-		candidates = lists.Map(w.Actions, func(x actionWord) string { return inSQL(x.Name)[0] + "(" })
+		candidates = slicesx.Map(w.Actions, func(x actionWord) string { return inSQL(x.Name)[0] + "(" })
 	default:
 		candidates = w.sqlCandidates(head, word)
 	}
@@ -321,7 +321,7 @@ func (w words) complete(line string, pos int) (head string, found []string, tail
 
 func (w words) dotCandidates(given []string) []string {
 	if len(given) == 0 {
-		return lists.Map(dotCommands(), func(d dotCommand) string { return "." + d.name + " " })
+		return slicesx.Map(dotCommands(), func(d dotCommand) string { return "." + d.name + " " })
 	}
 	switch given[0] {
 	case ".branch":
@@ -351,7 +351,7 @@ func (w words) arguments(action, sign string) (names []string) {
 func (w words) sqlCandidates(head, word string) []string {
 	if dot := strings.LastIndex(word, "."); dot >= 0 { // shop.item.sku, item.sku, shop.item
 		table := word[:dot]
-		list := lists.Map(w.Columns[strings.ToLower(strings.ReplaceAll(table, `"`, ""))], func(c string) string { return table + "." + aergosql.Name(c) })
+		list := slicesx.Map(w.Columns[strings.ToLower(strings.ReplaceAll(table, `"`, ""))], func(c string) string { return table + "." + aergosql.Name(c) })
 		return append(list, inSQL(w.Tables...)...)
 	}
 	var list []string
@@ -374,5 +374,7 @@ func (w words) sqlCandidates(head, word string) []string {
 
 // inSQL writes names such as shop.order in SQL: shop."order".
 func inSQL(names ...string) []string {
-	return lists.Map(names, func(name string) string { return strings.Join(lists.Map(strings.Split(name, "."), aergosql.Name), ".") })
+	return slicesx.Map(names, func(name string) string {
+		return strings.Join(slicesx.Map(strings.Split(name, "."), aergosql.Name), ".")
+	})
 }

@@ -3,8 +3,8 @@ package cli
 import (
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sqlsession"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -65,7 +65,7 @@ func (s *sqlShell) target(r *repo.Repository) sqlsession.Target {
 		},
 	}
 	if s.at != "" {
-		t.Unwritable = usage("AG0113", ".at now", "the shell shows an older state, %s, but a statement writes at the head of branch %s; go there first", s.at, s.branch)
+		t.Unwritable = usage(fault.InvalidArgument, ".at now", "the shell shows an older state, %s, but a statement writes at the head of branch %s; go there first", s.at, s.branch)
 	}
 	return t
 }
@@ -117,7 +117,7 @@ func (s *sqlShell) alter(r *repo.Repository, sql string) error {
 // mayMove fails in a transaction, which stays on the branch and the block at which it began.
 func (s *sqlShell) mayMove() error {
 	if s.session.InTransaction() {
-		return usage("AG0113", "COMMIT; or ROLLBACK;", "the shell cannot go to another branch or block within a transaction; end it first")
+		return usage(fault.InvalidArgument, "COMMIT; or ROLLBACK;", "the shell cannot go to another branch or block within a transaction; end it first")
 	}
 	return nil
 }
@@ -127,5 +127,5 @@ func (s *sqlShell) unfinished() error {
 	if !s.session.InTransaction() {
 		return nil
 	}
-	return fault.New("AG0113", "End it with COMMIT;", "the transaction was not committed, so it changed nothing")
+	return fault.New(fault.InvalidArgument, "End it with COMMIT;", "the transaction was not committed, so it changed nothing")
 }

@@ -9,9 +9,9 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/health"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -40,10 +40,10 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	}
 	problems, storeProblems := a.problems(r), health.Of(r.Ledger().Store().Failed())
 	if a.json {
-		j := record.StatusOf(s)
+		j := jsonview.StatusOf(s)
 		j.Key, j.Account, j.Next = a.chosenKey(), string(account), next
 		if j.Store != nil && len(storeProblems) > 0 {
-			j.Store.Problem = cmp.Or(j.Store.Problem, storeProblems[0].Code, "AG0911")
+			j.Store.Problem = cmp.Or(j.Store.Problem, storeProblems[0].Code, fault.StoreUnreachable)
 		}
 		return a.emit(statusJSON{j, transfers, problems})
 	}

@@ -13,9 +13,9 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/health"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -107,7 +107,7 @@ func (a *app) storeAttach(c *ucli.Context) error {
 }
 
 func servedAlready() error {
-	return fault.New("AG0901", "End aergo serve, run this command, and start aergo serve again.", "aergo serve has the ledger open")
+	return fault.New(fault.LedgerLocked, "End aergo serve, run this command, and start aergo serve again.", "aergo serve has the ledger open")
 }
 
 // attach checks a store and attaches it to the ledger in dir.
@@ -155,7 +155,7 @@ func (a *app) cloneStore(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	a.done("Ledger %s copied from %s into %s.  id %s", r.Ledger().ID().Short(), address, given, record.ID(r.Ledger().ID()))
+	a.done("Ledger %s copied from %s into %s.  id %s", r.Ledger().ID().Short(), address, given, jsonview.ID(r.Ledger().ID()))
 	if id.IsZero() {
 		a.say("  Ask somebody you trust for the id of the ledger, and compare it.")
 	}
@@ -164,7 +164,7 @@ func (a *app) cloneStore(c *ucli.Context) error {
 		a.say("  This machine needs the right to do that. Where the ledger is written now, its owner runs:")
 		a.say("  aergo store standby '%s'", keys.PublicLine(machine, ""))
 	}
-	return a.document(map[string]any{"ledger": record.ID(r.Ledger().ID()), "dir": r.Dir(), "machine": keys.PublicLine(machine, "")})
+	return a.document(map[string]any{"ledger": jsonview.ID(r.Ledger().ID()), "dir": r.Dir(), "machine": keys.PublicLine(machine, "")})
 }
 
 // taker returns the key that authorizes this machine to write: the user's key or the machine's key.
@@ -191,7 +191,7 @@ func (a *app) taker(r *repo.Repository) (key crypto.Signer, err error) {
 	if slices.Contains(may, keys.Account(machine)) {
 		return machine, nil
 	}
-	return nil, fault.New("AG0501", "Run this on the machine that writes the ledger now, or with the owner's key: aergo store standby '"+keys.PublicLine(machine, "")+"'",
+	return nil, fault.New(fault.PermissionDenied, "Run this on the machine that writes the ledger now, or with the owner's key: aergo store standby '"+keys.PublicLine(machine, "")+"'",
 		"neither your key nor this machine may write the ledger")
 }
 
@@ -210,7 +210,7 @@ func (a *app) storeTake(c *ucli.Context) error {
 		return err
 	}
 	if at == nil {
-		return fault.New("AG0914", "aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
+		return fault.New(fault.StoreInUse, "aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
 	}
 	key, err := a.taker(r)
 	if err != nil {
@@ -250,7 +250,7 @@ func (a *app) storeCache(c *ucli.Context) error {
 	dir := a.repoDir()
 	bytes, ok := cacheSize(c.Args().First())
 	if !ok {
-		return usage("AG0113", "aergo store cache 50GB", "%q is not a size: write a number with MB, GB or TB, or all", c.Args().First())
+		return usage(fault.InvalidArgument, "aergo store cache 50GB", "%q is not a size: write a number with MB, GB or TB, or all", c.Args().First())
 	}
 	if isServed(dir) {
 		return servedAlready()
@@ -353,7 +353,7 @@ func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if at == nil {
-		return fault.New("AG0914", "aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
+		return fault.New(fault.StoreInUse, "aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
 	}
 	if err := r.Node(nil).MendStore(a.ctx); err != nil {
 		return err
@@ -369,7 +369,7 @@ func storeText(at *repo.Elsewhere, problems []health.Problem) string {
 		address += " (" + size(at.Cold) + " only there)"
 	}
 	switch {
-	case fault.Is(at.Refused, "AG0912"), fault.Is(at.Refused, "AG0915"), fault.Is(at.Refused, fault.Newer):
+	case fault.Is(at.Refused, fault.StoreDamaged), fault.Is(at.Refused, fault.StoreLostWrites), fault.Is(at.Refused, fault.NewerFormat):
 		return address + ": " + clean(at.Refused.Error())
 	case len(problems) > 0 && at.Waiting == 0:
 		return address + ": " + problems[0].Task + " fails"

@@ -9,8 +9,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -71,7 +71,7 @@ func (a *app) submit(c *ucli.Context, r *repo.Repository) (err error) {
 // were only tried.
 func (a *app) answered(answers []repo.Answer, dry bool) error {
 	a.names = nil // a request may have given an account a name
-	sum := record.Submission{Verdicts: make([]record.Answer, len(answers))}
+	sum := jsonview.Submission{Verdicts: make([]jsonview.Answer, len(answers))}
 	blocks, on := 0, ""
 	for i, s := range answers {
 		v := a.answer(s, dry)
@@ -94,7 +94,7 @@ func (a *app) answered(answers []repo.Answer, dry bool) error {
 		case "not admitted":
 			sum.NotAdmitted++
 		}
-		if b := record.ID(s.Block); b != "" && b != sum.Block {
+		if b := jsonview.ID(s.Block); b != "" && b != sum.Block {
 			sum.Block, on = b, s.Branch
 			blocks++
 		}
@@ -116,16 +116,16 @@ func (a *app) answered(answers []repo.Answer, dry bool) error {
 		a.done("%s%s: %d included, %d failed, %d not admitted.", where, a.onBranch(on), sum.Included, sum.Failed, sum.NotAdmitted)
 	}
 	if refused > 0 {
-		return fault.New("AG0490", "The lines above give the reason for each, and the remedy.", "%d of %s %s refused", refused, plural(n, "request"), were(refused))
+		return fault.New(fault.BatchPartlyRefused, "The lines above give the reason for each, and the remedy.", "%d of %s %s refused", refused, plural(n, "request"), were(refused))
 	}
 	return nil
 }
 
 // answer prints the result of one request and returns its record.
-func (a *app) answer(s repo.Answer, dry bool) record.Answer {
-	j := record.Answer{
-		Verdict: "included", Request: record.ID(s.Summary.Transaction), Call: s.Summary.Text, Account: string(s.Summary.Account),
-		Gas: s.Receipt.Gas, Changes: record.Rows(s.Changes), Directory: s.Operation.Number,
+func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
+	j := jsonview.Answer{
+		Verdict: "included", Request: jsonview.ID(s.Summary.Transaction), Call: s.Summary.Text, Account: string(s.Summary.Account),
+		Gas: s.Receipt.Gas, Changes: jsonview.Rows(s.Changes), Directory: s.Operation.Number,
 	}
 	ok, where := s.Receipt.Status == sqlcontract.StatusOK, changed(s.Changes)
 	if s.Approval != nil {
@@ -145,11 +145,11 @@ func (a *app) answer(s repo.Answer, dry bool) record.Answer {
 	case dry && s.Receipt.Status == 0:
 		j.Verdict, where = "signed", ""
 	case !ok:
-		j.Verdict, j.Code, j.Reason = "failed", s.Receipt.Code, record.ReasonOf(s.Receipt)
-		if j.Code == "AG0403" && s.Call != nil {
+		j.Verdict, j.Code, j.Reason = "failed", s.Receipt.Code, jsonview.ReasonOf(s.Receipt)
+		if j.Code == fault.ArgumentMismatch && s.Call != nil {
 			j.Next = a.argumentsNow(s.Branch, *s.Call)
 		}
-		if j.Code == "AG0440" && s.Call != nil {
+		if j.Code == fault.DeployDoesNotCompile && s.Call != nil {
 			if k, _, err := a.repo.Ledger().Contract(s.Branch, s.Call.Contract); err == nil { // otherwise the code has to suffice
 				j.Reason = k.ExplainCall(s.Receipt, s.Call.Action)
 			}
@@ -161,11 +161,11 @@ func (a *app) answer(s repo.Answer, dry bool) record.Answer {
 	what := "a request whose signature is not valid"
 	if j.Account != "" {
 		what = clean(j.Call) + " by " + a.who(s.Summary.Account)
-	} else if j.Code == fault.Newer {
+	} else if j.Code == fault.NewerFormat {
 		what = "a request"
 	}
 	if s.Ahead != nil {
-		j.Differs = record.DiffersOf(*s.Ahead, s.Receipt.Said)
+		j.Differs = jsonview.DiffersOf(*s.Ahead, s.Receipt.Said)
 	}
 	if j.Code == "" {
 		a.say("%s", strings.TrimRight("  "+a.paint("32", "✓")+" "+what+"  "+where, " "))
@@ -197,7 +197,7 @@ func (a *app) argumentsNow(branch string, call repo.Call) string {
 }
 
 // differsText lists the values in an answer that differ from this copy's earlier answer.
-func differsText(list []record.Differs) string {
+func differsText(list []jsonview.Differs) string {
 	value := func(v any) string {
 		if v == nil {
 			return "nothing"

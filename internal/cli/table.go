@@ -8,8 +8,9 @@ import (
 	"github.com/mattn/go-runewidth"
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 )
 
 // rowWriter prints rows in one of the formats of --format. Close ends the output and prints the
@@ -40,11 +41,11 @@ func (a *app) format() (string, error) {
 		return "table", nil
 	case "table", "csv", "md", "json":
 		if a.json && f != "json" {
-			return "", usage("AG0116", "", "--json and --format %s cannot be used together", f)
+			return "", usage(fault.UnsupportedFormat, "", "--json and --format %s cannot be used together", f)
 		}
 		return f, nil
 	}
-	return "", usage("AG0116", joinHints(didYouMean(f, []string{"table", "csv", "json"}), "--format table, csv, md or json"), "%q is not a format", f)
+	return "", usage(fault.UnsupportedFormat, joinHints(didYouMean(f, []string{"table", "csv", "json"}), "--format table, csv, md or json"), "%q is not a format", f)
 }
 
 func (a *app) rows(columns []string) (*rowWriter, error) {
@@ -55,10 +56,10 @@ func (a *app) rows(columns []string) (*rowWriter, error) {
 	w := &rowWriter{a: a, format: format, columns: columns}
 	switch format {
 	case "csv":
-		names := lists.Map(columns, func(c string) any { return c })
+		names := slicesx.Map(columns, func(c string) any { return c })
 		return w, w.csvRow(names)
 	case "md":
-		names, rule := lists.Map(columns, markdown), slices.Repeat([]string{"---"}, len(columns))
+		names, rule := slicesx.Map(columns, markdown), slices.Repeat([]string{"---"}, len(columns))
 		fmt.Fprintf(a.out, "| %s |\n| %s |\n", strings.Join(names, " | "), strings.Join(rule, " | "))
 	case "json":
 		w.columns = distinct(columns)
@@ -142,11 +143,11 @@ func (w *rowWriter) jsonRow(values []any) error {
 		if i > 0 {
 			b.WriteString(", ")
 		}
-		name, err := record.Line(w.columns[i])
+		name, err := jsonview.Line(w.columns[i])
 		if err != nil {
 			return err
 		}
-		value, err := record.Line(record.Cell(v))
+		value, err := jsonview.Line(jsonview.Cell(v))
 		if err != nil {
 			return fmt.Errorf("writing column %s as JSON: %w", w.columns[i], err)
 		}
@@ -167,7 +168,7 @@ func (w *rowWriter) csvRow(values []any) error {
 			}
 		}
 	}
-	_, err := w.a.out.WriteString(record.CSV(values))
+	_, err := w.a.out.WriteString(jsonview.CSV(values))
 	return err
 }
 
@@ -196,8 +197,8 @@ func (w *rowWriter) begin() {
 			w.widths[i] = max(w.widths[i], runewidth.StringWidth(c))
 		}
 	}
-	w.line(lists.Map(w.columns, clean))
-	w.line(lists.Map(w.widths, func(width int) string { return strings.Repeat("─", width) }))
+	w.line(slicesx.Map(w.columns, clean))
+	w.line(slicesx.Map(w.widths, func(width int) string { return strings.Repeat("─", width) }))
 	for _, r := range w.sample {
 		w.line(r)
 	}

@@ -3,7 +3,8 @@ package cli
 import (
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -31,10 +32,10 @@ func (a *app) tag(c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 		a.done("Tag %s at block %s.", t.Name, t.Block.Short())
-		return a.document(record.TagOf(t))
+		return a.document(jsonview.TagOf(t))
 	}
 	if c.IsSet("message") {
-		return usage("AG0113", "aergo tag NAME -m TEXT", "the name of the tag is missing")
+		return usage(fault.InvalidArgument, "aergo tag NAME -m TEXT", "the name of the tag is missing")
 	}
 	if err := a.nothingToSign(); err != nil {
 		return err
@@ -43,10 +44,10 @@ func (a *app) tag(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	list := make([]record.Tag, len(tags))
+	list := make([]jsonview.Tag, len(tags))
 	var lines [][]string
 	for i, t := range tags {
-		list[i] = record.TagOf(t)
+		list[i] = jsonview.TagOf(t)
 		lines = append(lines, []string{clean(t.Name), t.Block.Short(), a.date(t.Time), a.who(t.Tagger), clean(t.Message)})
 	}
 	a.columns(lines)

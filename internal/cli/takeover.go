@@ -9,8 +9,8 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -94,7 +94,7 @@ func (a *app) sayEpoch(r *repo.Repository, name string, epoch dd.BeginEpoch) err
 	if b.Head != epoch.Block {
 		a.say("  Block #%d %s is the anchor, but --at removes no block: this copy keeps the later ones. To undo their changes: aergo revert BLOCK", epoch.Number, epoch.Block.Short())
 	}
-	return a.document(record.BranchOf(b))
+	return a.document(jsonview.BranchOf(b))
 }
 
 // directoryProducer appoints the producer of the directory. A stand-by can appoint himself.
@@ -162,7 +162,7 @@ func (a *app) nextStandby(r *repo.Repository, b ledger.Branch) error {
 	if len(standbys) == n {
 		return nil
 	}
-	flags := lists.Map(standbys, func(s objectstore.Account) string { return "--standby " + shellWord(a.who(s)) })
+	flags := slicesx.Map(standbys, func(s objectstore.Account) string { return "--standby " + shellWord(a.who(s)) })
 	a.say("  The same key makes the directory. A stand-by that takes over needs both.")
 	a.next("aergo dd producer %s", strings.Join(flags, " "))
 	return nil

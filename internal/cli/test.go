@@ -16,10 +16,10 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
-	"github.com/aergo-git/aergo-git/internal/sqltest"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
 )
 
 func (a *app) testCommand() *ucli.Command {
@@ -52,12 +52,12 @@ type coverageJSON struct {
 }
 
 type testFileJSON struct {
-	File       string              `json:"file"`
-	Contract   string              `json:"contract"`
-	Error      *record.Error       `json:"error"` // null: it could be run
-	Tests      []testJSON          `json:"tests"`
-	Actions    []testActionJSON    `json:"actions"`
-	Conditions []sqltest.Condition `json:"conditions"`
+	File       string                   `json:"file"`
+	Contract   string                   `json:"contract"`
+	Error      *jsonview.Error          `json:"error"` // null: it could be run
+	Tests      []testJSON               `json:"tests"`
+	Actions    []testActionJSON         `json:"actions"`
+	Conditions []contracttest.Condition `json:"conditions"`
 }
 
 type testJSON struct {
@@ -126,11 +126,11 @@ func (a *app) sqlFiles(args []string) string {
 
 // testOnce runs the tests and reports them.
 func (a *app) testOnce(c *ucli.Context) error {
-	var o sqltest.Options
+	var o contracttest.Options
 	if re := c.String("run"); re != "" {
 		var err error
 		if o.Match, err = regexp.Compile(re); err != nil {
-			return usage("AG0112", "", "--run: %v", err)
+			return usage(fault.InvalidFlagValue, "", "--run: %v", err)
 		}
 	}
 	files, err := a.testFiles(c.Args().Slice())
@@ -141,8 +141,8 @@ func (a *app) testOnce(c *ucli.Context) error {
 	if a.ctx.Err() != nil {
 		return a.ctx.Err()
 	}
-	if o.Match != nil && !slices.ContainsFunc(reports, func(f sqltest.File) bool { return len(f.Tests) > 0 || f.Err != nil }) {
-		return usage("AG0121", "aergo test -v lists them.", "no test has a name that matches %s", c.String("run"))
+	if o.Match != nil && !slices.ContainsFunc(reports, func(f contracttest.File) bool { return len(f.Tests) > 0 || f.Err != nil }) {
+		return usage(fault.NoMatchingTest, "aergo test -v lists them.", "no test has a name that matches %s", c.String("run"))
 	}
 	if file := c.String("junit"); file != "" {
 		if err := a.writeJUnit(file, reports); err != nil {
@@ -170,40 +170,40 @@ func (a *app) testFiles(args []string) ([]testFile, error) {
 		path := a.path(arg)
 		info, err := a.disk.Stat(path)
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fault.New("AG0220", "", "there is no file or folder %s", arg)
+			return nil, fault.New(fault.FileAccess, "", "there is no file or folder %s", arg)
 		} else if err != nil {
-			return nil, fault.New("AG0220", "", "%s cannot be read: %w", arg, err)
+			return nil, fault.New(fault.FileAccess, "", "%s cannot be read: %w", arg, err)
 		}
 		if !info.IsDir() {
 			name, ok := strings.CutSuffix(filepath.Base(path), ".sql")
 			if !ok {
-				return nil, usage("AG0113", "aergo test [FILE|DIR…]", "%s is neither a folder nor a .sql file", arg)
+				return nil, usage(fault.InvalidArgument, "aergo test [FILE|DIR…]", "%s is neither a folder nor a .sql file", arg)
 			}
 			name = strings.TrimSuffix(name, "_test") // for shop.sql run its test file
-			add(testFile{filepath.Dir(path), name + sqltest.Suffix})
+			add(testFile{filepath.Dir(path), name + contracttest.Suffix})
 			continue
 		}
 		entries, err := a.disk.ReadDir(path)
 		if err != nil {
-			return nil, fault.New("AG0220", "", "%s cannot be read: %w", arg, err)
+			return nil, fault.New(fault.FileAccess, "", "%s cannot be read: %w", arg, err)
 		}
 		found := false
 		for _, e := range entries {
-			if strings.HasSuffix(e.Name(), sqltest.Suffix) && !e.IsDir() {
+			if strings.HasSuffix(e.Name(), contracttest.Suffix) && !e.IsDir() {
 				add(testFile{path, e.Name()})
 				found = true
 			}
 		}
 		if !found {
-			return nil, fault.New("AG0220", "To test another folder: aergo test DIR. To write a contract with a test: aergo contract new NAME", "there is no file *%s in %s", sqltest.Suffix, arg)
+			return nil, fault.New(fault.FileAccess, "To test another folder: aergo test DIR. To write a contract with a test: aergo contract new NAME", "there is no file *%s in %s", contracttest.Suffix, arg)
 		}
 	}
 	return list, nil
 }
 
 // runTests runs files side by side; the reports are in the files' order.
-func (a *app) runTests(files []testFile, o sqltest.Options) []sqltest.File {
-	reports := make([]sqltest.File, len(files))
+func (a *app) runTests(files []testFile, o contracttest.Options) []contracttest.File {
+	reports := make([]contracttest.File, len(files))
 	var wait sync.WaitGroup
 	var bug atomic.Value // a panic in a goroutine, raised again for Run
 	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
@@ -216,7 +216,7 @@ func (a *app) runTests(files []testFile, o sqltest.Options) []sqltest.File {
 				}
 				<-slots
 			}()
-			reports[i] = sqltest.Run(a.ctx, a.disk.Dir(f.dir), f.name, o)
+			reports[i] = contracttest.Run(a.ctx, a.disk.Dir(f.dir), f.name, o)
 		})
 	}
 	wait.Wait()
@@ -227,7 +227,7 @@ func (a *app) runTests(files []testFile, o sqltest.Options) []sqltest.File {
 }
 
 // testsOf sums up the test results of the files.
-func testsOf(reports []sqltest.File) testsJSON {
+func testsOf(reports []contracttest.File) testsJSON {
 	j := testsJSON{Files: []testFileJSON{}}
 	for _, f := range reports {
 		j.Passed, j.Failed = j.Passed+f.Passed(), j.Failed+f.Failed()
@@ -239,7 +239,7 @@ func testsOf(reports []sqltest.File) testsJSON {
 	return j
 }
 
-func (a *app) reportTests(reports []sqltest.File, verbose, cover bool) error {
+func (a *app) reportTests(reports []contracttest.File, verbose, cover bool) error {
 	j := testsOf(reports)
 	for _, f := range reports {
 		for _, t := range f.Tests {
@@ -280,7 +280,7 @@ func (c *coverageJSON) add(covered, total int) { c.Covered, c.Total = c.Covered+
 func (c coverageJSON) String() string { return fmt.Sprintf("%d/%d", c.Covered, c.Total) }
 
 // reportCover prints which lines of the contract the tests reach.
-func (a *app) reportCover(f sqltest.File) {
+func (a *app) reportCover(f contracttest.File) {
 	if f.Err != nil {
 		return
 	}
@@ -289,7 +289,7 @@ func (a *app) reportCover(f sqltest.File) {
 		line, yes, no int
 		what          string
 	}
-	list := lists.Map(f.Actions, func(x sqltest.Action) reached {
+	list := slicesx.Map(f.Actions, func(x contracttest.Action) reached {
 		return reached{x.Called > 0, x.Line, x.Called - x.Refused, x.Refused, x.Name}
 	})
 	for _, c := range f.Conditions {
@@ -324,10 +324,10 @@ func cut(s string, n int) string {
 	return s
 }
 
-func testFileOf(f sqltest.File) testFileJSON {
-	j := testFileJSON{File: f.Name, Contract: f.Contract, Tests: []testJSON{}, Actions: []testActionJSON{}, Conditions: append([]sqltest.Condition{}, f.Conditions...)}
+func testFileOf(f contracttest.File) testFileJSON {
+	j := testFileJSON{File: f.Name, Contract: f.Contract, Tests: []testJSON{}, Actions: []testActionJSON{}, Conditions: append([]contracttest.Condition{}, f.Conditions...)}
 	if f.Err != nil {
-		j.Error = &record.Error{What: f.Err.Error(), Exit: exitStatus(f.Err)}
+		j.Error = &jsonview.Error{What: f.Err.Error(), Exit: exitStatus(f.Err)}
 		if e := fault.Shown(f.Err); e != nil {
 			j.Error.Code, j.Error.Next = e.ID, e.Next
 		}
@@ -345,24 +345,24 @@ func testFileOf(f sqltest.File) testFileJSON {
 	return j
 }
 
-func (a *app) writeJUnit(file string, reports []sqltest.File) error {
+func (a *app) writeJUnit(file string, reports []contracttest.File) error {
 	path, err := a.output(file)
 	if err != nil {
 		return err
 	}
 	f, err := a.disk.Create(path)
 	if err == nil {
-		err = errors.Join(sqltest.WriteJUnit(f, reports), f.Close())
+		err = errors.Join(contracttest.WriteJUnit(f, reports), f.Close())
 	}
 	if err != nil {
-		return fault.New("AG0220", "", "the report %s cannot be written: %w", file, err)
+		return fault.New(fault.FileAccess, "", "the report %s cannot be written: %w", file, err)
 	}
 	return nil
 }
 
 // verdict decides the exit status. If files could not be run, it returns their errors, worst
 // first. Otherwise the status is 1 if a test failed.
-func (a *app) verdict(reports []sqltest.File) error {
+func (a *app) verdict(reports []contracttest.File) error {
 	var errs []error
 	for _, f := range reports {
 		if f.Err != nil {

@@ -7,26 +7,26 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/sqltest"
+	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
 )
 
 // TestContracts runs the tests of all templates and examples. These are copied,
 // so they reach every action and every REQUIRE, and ask for the order they need.
 func TestContracts(t *testing.T) {
-	files, err := filepath.Glob("../../examples/*/*" + sqltest.Suffix)
+	files, err := filepath.Glob("../../examples/*/*" + contracttest.Suffix)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range templateNames {
-		files = append(files, filepath.Join("templates", name+sqltest.Suffix))
+		files = append(files, filepath.Join("templates", name+contracttest.Suffix))
 	}
 	if len(files) < len(templateNames)+2 {
 		t.Fatalf("only %d files: %s", len(files), files)
 	}
 	for _, file := range files {
 		dir, name := filepath.Split(file)
-		t.Run(strings.TrimSuffix(name, sqltest.Suffix), func(t *testing.T) {
-			f := sqltest.Run(context.Background(), os.DirFS(dir), name, sqltest.Options{})
+		t.Run(strings.TrimSuffix(name, contracttest.Suffix), func(t *testing.T) {
+			f := contracttest.Run(context.Background(), os.DirFS(dir), name, contracttest.Options{})
 			if f.Err != nil {
 				t.Fatal(f.Err)
 			}

@@ -11,9 +11,9 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/token"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -65,7 +65,7 @@ func (a *app) tokens(c *ucli.Context, r *repo.Repository) error {
 		if err != nil {
 			return err
 		}
-		roles := lists.Map(grants, func(g dd.RoleRecord) string { return string(g.Role) + " of " + clean(g.Pattern) })
+		roles := slicesx.Map(grants, func(g dd.RoleRecord) string { return string(g.Role) + " of " + clean(g.Pattern) })
 		lines = append(lines, []string{clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing")})
 	}
 	a.columns(lines)
@@ -91,7 +91,7 @@ func (a *app) tokenNew(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if t.Hash != nil {
-		return fault.New("AG0103", fmt.Sprintf("To change what it may call: aergo token edit %s --call CONTRACT.ACTION\nFor a new secret: aergo token edit %[1]s --new-secret", name), "there is a token %s already", name)
+		return fault.New(fault.AlreadyExists, fmt.Sprintf("To change what it may call: aergo token edit %s --call CONTRACT.ACTION\nFor a new secret: aergo token edit %[1]s --new-secret", name), "there is a token %s already", name)
 	}
 	err = a.issueToken(r, t, actions, true)
 	if _, known, e := r.Ledger().Identity(name); err != nil && e == nil && !known {
@@ -107,7 +107,7 @@ func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if !c.IsSet("call") && !c.Bool("new-secret") && !c.IsSet("sender") {
-		return usage("AG0113", "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --new-secret or --sender")
+		return usage(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --new-secret or --sender")
 	}
 	if c.IsSet("sender") {
 		if t, err = token.SignedBy(inRepository(r.Dir(), ""), name, c.String("sender")); err != nil {
@@ -151,7 +151,7 @@ func (a *app) tokenActions(r *repo.Repository, names []string) (list []tokenActi
 				return nil, err
 			}
 			if len(contract.Writers) == 0 {
-				return nil, fault.New("AG0402", "Save the contract: aergo contract show "+name+" > "+name+".sql. Add the line ROLE (clerk) MAY WRITE; to the file. Then: aergo deploy "+name+".sql", "only the owner of %s can write with SQL, and no token can be the owner", name)
+				return nil, fault.New(fault.CallerNotAllowed, "Save the contract: aergo contract show "+name+" > "+name+".sql. Add the line ROLE (clerk) MAY WRITE; to the file. Then: aergo deploy "+name+".sql", "only the owner of %s can write with SQL, and no token can be the owner", name)
 			}
 			list = append(list, tokenAction{name, &sqlcontract.Action{Name: "*", Visibility: sqlcontract.Role, Roles: contract.Writers}})
 			continue
@@ -161,7 +161,7 @@ func (a *app) tokenActions(r *repo.Repository, names []string) (list []tokenActi
 			return nil, err
 		}
 		if action.Visibility != sqlcontract.Public && action.Visibility != sqlcontract.Role {
-			return nil, fault.New("AG0402", "Choose an action that is PUBLIC or has a ROLE: aergo contract show "+contract, "no token can call %s, because it is %s", full, strings.ToUpper(action.Visibility.String()))
+			return nil, fault.New(fault.CallerNotAllowed, "Choose an action that is PUBLIC or has a ROLE: aergo contract show "+contract, "no token can call %s, because it is %s", full, strings.ToUpper(action.Visibility.String()))
 		}
 		list = append(list, tokenAction{contract, action})
 	}
@@ -264,7 +264,7 @@ func (a *app) admit(r *repo.Repository, t token.Token, branch string, calls bool
 	case !known:
 		list = append(list, dd.AddIdentity{Name: t.Name, Descriptor: descriptor})
 	case i.Account != account:
-		return false, fault.New("AG0703", "Choose another name. If the token is on another server of yours, copy the file .aergo/tokens.json from that server.", "the name %s belongs to the account %s, and this server has no token for it", t.Name, i.Account)
+		return false, fault.New(fault.StateConflict, "Choose another name. If the token is on another server of yours, copy the file .aergo/tokens.json from that server.", "the name %s belongs to the account %s, and this server has no token for it", t.Name, i.Account)
 	}
 	grants, err := grantsOf(r, account)
 	if err != nil {
@@ -295,7 +295,7 @@ func (a *app) curl() (string, error) {
 		return "", nil
 	}
 	if s.tcp, err = net.ResolveTCPAddr("tcp", s.set.Serve.Listen); err != nil {
-		return "", usage("AG0113", "aergo config serve.listen :7070", "the server cannot answer at %s: %w", s.set.Serve.Listen, err)
+		return "", usage(fault.InvalidArgument, "aergo config serve.listen :7070", "the server cannot answer at %s: %w", s.set.Serve.Listen, err)
 	}
 	if s.tcp.IP == nil {
 		s.tcp.IP = net.IPv6unspecified
@@ -319,7 +319,7 @@ func (a *app) removeToken(r *repo.Repository, t token.Token) error {
 	if err != nil {
 		return err
 	}
-	list := lists.Map(grants, func(g dd.RoleRecord) dd.Change {
+	list := slicesx.Map(grants, func(g dd.RoleRecord) dd.Change {
 		return dd.Revoke{Role: g.Role, Pattern: g.Pattern, Account: g.Account}
 	})
 	if done, err := a.changes(r, list); done || err != nil {

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
 )
 
 // TestTortureBitRot damages one file of a folder with a ledger, its keys, its store, a bundle and a proof. Then each question gets the

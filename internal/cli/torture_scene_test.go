@@ -19,8 +19,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/logintest"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/ssotest"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
@@ -218,7 +218,7 @@ func (s *scene) prepare(line string) {
 			}
 		}
 	case "company":
-		company := logintest.New("sales")
+		company := ssotest.New("sales")
 		server := httptest.NewServer(company)
 		s.Cleanup(server.Close)
 		company.URL, s.names["COMPANY"] = server.URL, server.URL

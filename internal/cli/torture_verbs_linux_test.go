@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/seed"
 )
 
 // plagues are the faults of TestTortureVerbs. Each begins at a change of a file.

@@ -3,6 +3,7 @@ package cli
 import (
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -10,7 +11,7 @@ import (
 // unsettle is resolve --undo: it removes choices.
 func (a *app) unsettle(c *ucli.Context, r *repo.Repository) error {
 	if c.NArg() > 0 || c.Bool("ours") || c.Bool("theirs") || c.IsSet("set") || c.IsSet("set-null") {
-		return usage("AG0105", "aergo resolve --undo shop.item[tea].price", "--undo cannot be combined with new choices")
+		return usage(fault.InvalidChoice, "aergo resolve --undo shop.item[tea].price", "--undo cannot be combined with new choices")
 	}
 	total := 0
 	for _, p := range c.StringSlice("undo") {

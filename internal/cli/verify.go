@@ -7,8 +7,8 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -58,7 +58,7 @@ func (a *app) verify(c *ucli.Context) error {
 		return err
 	}
 	if a.json {
-		j := record.VerificationOf(r.Ledger().ID(), report, c.Bool("full"))
+		j := jsonview.VerificationOf(r.Ledger().ID(), report, c.Bool("full"))
 		j.Report = c.String("report")
 		return cmp.Or(a.emit(j), failed)
 	}
@@ -109,7 +109,7 @@ func skipped(report audit.Report) (lines []string) {
 }
 
 func otherLedger(r *repo.Repository, expected fmt.Stringer) error {
-	return fault.New("AG0601", "aergo status shows the ledger of this folder.", "this folder holds ledger %s, not %s", r.Ledger().ID(), expected)
+	return fault.New(fault.BadSignature, "aergo status shows the ledger of this folder.", "this folder holds ledger %s, not %s", r.Ledger().ID(), expected)
 }
 
 // notExecuted warns that blocks have arrived which should have been executed again, and were not.

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -33,7 +33,7 @@ func (a *app) newReport(name string) (*signedReport, error) {
 	}
 	for _, suffix := range []string{"", ".sig"} {
 		if _, err := a.disk.Lstat(path + suffix); err == nil {
-			return nil, usage("AG0117", "Choose another name.", "%s exists already", name+suffix)
+			return nil, usage(fault.OutputExists, "Choose another name.", "%s exists already", name+suffix)
 		}
 	}
 	key, err := a.key()
@@ -50,10 +50,10 @@ func (s *signedReport) write(text string, err error) error {
 		return err
 	}
 	if err := s.disk.WriteNew(s.path, []byte(text)); err != nil {
-		return fault.New("AG0220", "", "the report cannot be written: %w", err)
+		return fault.New(fault.FileAccess, "", "the report cannot be written: %w", err)
 	}
 	if err := s.disk.WriteNew(s.path+".sig", signature); err != nil {
-		return fault.New("AG0220", "", "the signature of the report cannot be written: %w", errors.Join(err, s.disk.RemoveAll(s.path)))
+		return fault.New(fault.FileAccess, "", "the signature of the report cannot be written: %w", errors.Join(err, s.disk.RemoveAll(s.path)))
 	}
 	return nil
 }
@@ -95,9 +95,9 @@ func verdict(failed error, full bool) string {
 	switch {
 	case exitStatus(failed) != 6:
 		what = "THE VERIFICATION COULD NOT BE COMPLETED, because of trouble on this machine."
-	case fault.Is(failed, fault.Newer):
+	case fault.Is(failed, fault.NewerFormat):
 		what = "THE LEDGER WAS NOT VERIFIED, because this program is too old for it."
-	case fault.Is(failed, fault.Earlier):
+	case fault.Is(failed, fault.EarlierFormat):
 		what = "THE LEDGER WAS NOT VERIFIED, because it is in an earlier format."
 	case fault.Trouble(failed):
 		what = "THIS COPY OF THE LEDGER IS DAMAGED."
@@ -131,7 +131,7 @@ func (a *app) reportText(r *ledger.Ledger, found audit.Report, failed error, out
 	}
 	version, file := thisVersion(), shellWord(filepath.Base(out.path))
 
-	t.say("Verification of ledger %s", record.ID(r.ID()))
+	t.say("Verification of ledger %s", jsonview.ID(r.ID()))
 	t.say("All times are in UTC.\n")
 	t.WriteString(verdict(failed, full))
 	if fault.Is(failed, audit.IncompleteCode) { // it went through all blocks
@@ -148,14 +148,14 @@ func (a *app) reportText(r *ledger.Ledger, found audit.Report, failed error, out
 		{"verified", utc(r.Now()) + " with aergo-git " + strings.TrimSpace(version.Version+" "+version.Revision) + ", engine " + strconv.FormatUint(version.Engine, 10)},
 		{"period", utc(done.First) + " to " + utc(done.Last)},
 		{"content", content},
-		{"directory", fmt.Sprintf("block #%d %s", directory.Number, record.ID(directory.Block))},
+		{"directory", fmt.Sprintf("block #%d %s", directory.Number, jsonview.ID(directory.Block))},
 		{"owner", called(r, directory.Owner)},
 		{"signed by", called(r, account)},
 		{"with key", sign.Fingerprint(key)},
 		{"to check", "ssh-keygen -Y check-novalidate -n " + sign.FileNamespace + " -s " + file + ".sig < " + file},
 	}
 	if origin != nil {
-		facts = append(facts, []string{"origin", fmt.Sprintf("ledger %s, up to its block #%d %s", record.ID(origin.Ledger), origin.Number, record.ID(origin.Block))})
+		facts = append(facts, []string{"origin", fmt.Sprintf("ledger %s, up to its block #%d %s", jsonview.ID(origin.Ledger), origin.Number, jsonview.ID(origin.Block))})
 	}
 	for _, line := range aligned(facts) {
 		t.say("%s", line)
@@ -209,7 +209,7 @@ func (t *reportWriter) heads(branches []ledger.Branch, failed bool, verified map
 		if !h.Registered {
 			name, local = name+" *", true
 		}
-		row := []string{name, strconv.FormatUint(h.Number, 10), utc(h.Time), record.ID(h.Head)}
+		row := []string{name, strconv.FormatUint(h.Number, 10), utc(h.Time), jsonview.ID(h.Head)}
 		if failed {
 			row = append(row, verifiedUpTo(t.r, h.Head, verified))
 		}
@@ -235,7 +235,7 @@ func (t *reportWriter) activity(done *audit.Activity) {
 		if d.Migrated {
 			migrated = "yes"
 		}
-		rows = append(rows, []string{utc(d.Time), clean(d.Branch), clean(d.Contract) + "@" + strconv.Itoa(d.Version), migrated, clean(t.r.Called(d.Account)), record.ID(d.Transaction)})
+		rows = append(rows, []string{utc(d.Time), clean(d.Branch), clean(d.Contract) + "@" + strconv.Itoa(d.Version), migrated, clean(t.r.Called(d.Account)), jsonview.ID(d.Transaction)})
 	}
 	t.list("DEPLOYED CONTRACTS", "none", rows)
 }
@@ -256,7 +256,7 @@ func (t *reportWriter) edits(edits []audit.Edit, partial bool) {
 		if e.Replayed {
 			what = "replayed by a merge, cherry-pick or rebase: " + what
 		}
-		table = append(table, []string{"  " + utc(e.Time), clean(e.Branch), strconv.Itoa(len(e.Rows)), clean(t.r.Called(e.Account)), record.ID(e.Transaction), what})
+		table = append(table, []string{"  " + utc(e.Time), clean(e.Branch), strconv.Itoa(len(e.Rows)), clean(t.r.Called(e.Account)), jsonview.ID(e.Transaction), what})
 	}
 	lines := aligned(table)
 	t.say("%s", lines[0])
@@ -273,11 +273,11 @@ func (t *reportWriter) edits(edits []audit.Edit, partial bool) {
 
 // keyLiterals formats a primary key in full. Texts are quoted, so that two keys never look alike.
 func keyLiterals(key []any) string {
-	return strings.Join(lists.Map(key, func(v any) string {
+	return strings.Join(slicesx.Map(key, func(v any) string {
 		if text, ok := v.(string); ok {
 			return strconv.Quote(text)
 		}
-		return fmt.Sprint(record.Cell(v))
+		return fmt.Sprint(jsonview.Cell(v))
 	}), ",")
 }
 

@@ -7,8 +7,9 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/record"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -44,7 +45,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 	}
 	const next = "aergo whatif --contract shop=new.sql --since yesterday · aergo whatif --without TX"
 	if with.Contract == "" && c.String("without") == "" || since == "" && with.Contract != "" || c.NArg() > 0 {
-		return usage("AG0113", next, "whatif needs --contract with --since, or --without")
+		return usage(fault.InvalidArgument, next, "whatif needs --contract with --since, or --without")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -68,7 +69,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 	}
 	switch {
 	case a.json:
-		return a.emit(record.WhatIfOf(w))
+		return a.emit(jsonview.WhatIfOf(w))
 	case format != "table":
 		return a.diffTable(w.Rows)
 	}
@@ -84,7 +85,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 			now += ", not with " + g.Was
 		}
 		a.say("\n%s %s:", plural(g.Count, "call"), now)
-		lines := lists.Map(g.First, func(t audit.OtherAnswer) []string {
+		lines := slicesx.Map(g.First, func(t audit.OtherAnswer) []string {
 			return []string{"  " + t.Transaction.Short(), clean(t.Text), a.who(t.Account), otherText(t)}
 		})
 		a.columns(lines)
@@ -103,7 +104,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 
 // otherText tells in a few words what a call would answer: why it would fail, or "total=400 → total=4000".
 func otherText(t audit.OtherAnswer) string {
-	if reason := record.ReasonOf(t.Now); reason != "" {
+	if reason := jsonview.ReasonOf(t.Now); reason != "" {
 		return clean(reason)
 	}
 	was, now := saidText(t.Said), saidText(t.Now.Said)

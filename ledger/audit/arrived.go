@@ -6,8 +6,8 @@ import (
 	"math"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/evm"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -212,7 +212,7 @@ func (v *run) sure() error {
 			err = unrevokedBlock(v.r, v.verified[b.Ledger], b)
 		}
 		if err != nil {
-			return fault.New("AG0509", "", "block %s is not valid: %w", id.Short(), err)
+			return fault.New(fault.KeyRevoked, "", "block %s is not valid: %w", id.Short(), err)
 		}
 	}
 	clear(v.unsure)

@@ -3,7 +3,7 @@ package audit
 import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -51,7 +51,7 @@ func ClaimsOf(history *branch.History, from, to, ledger objectstore.Hash, rec br
 			if kept, err := history.OnLine(id, to); err != nil {
 				return in, err
 			} else if !kept {
-				return in, fault.New("AG0552", "", "a fast-forward cannot bring block %s back to branch %s, because a merge on another branch ran its calls again, perhaps with other results; use a merge", id.Short(), rec.Name)
+				return in, fault.New(fault.FastForwardForbidden, "", "a fast-forward cannot bring block %s back to branch %s, because a merge on another branch ran its calls again, perhaps with other results; use a merge", id.Short(), rec.Name)
 			}
 		}
 		needs(claim{dd.RightProduce, b.Producer})
@@ -65,7 +65,7 @@ func ClaimsOf(history *branch.History, from, to, ledger objectstore.Hash, rec br
 				return in, err
 			}
 			if h.Stays {
-				return in, fault.New("AG0552", "", "block %s has a call that was made on a scratch branch, and such a call cannot leave its branch", id.Short())
+				return in, fault.New(fault.FastForwardForbidden, "", "block %s has a call that was made on a scratch branch, and such a call cannot leave its branch", id.Short())
 			}
 			needs(claim{dd.RightWrite, h.Account})
 		}
@@ -79,16 +79,16 @@ func (in Claims) Allowed(state dd.State, may func(dd.State, dd.Right, objectstor
 	if p, err := state.Protection(in.branch.ID); err != nil {
 		return err
 	} else if p != nil {
-		return fault.New("AG0552", "", "branch %s is protected, so it takes blocks of other branches only by a merge", in.branch.Name)
+		return fault.New(fault.FastForwardForbidden, "", "branch %s is protected, so it takes blocks of other branches only by a merge", in.branch.Name)
 	}
 	if known, _, err := state.Branch(in.branch.ID); err != nil {
 		return err
 	} else if known.Price != nil {
-		return fault.New("AG0552", "", "calls on branch %s pay a fee, so it takes blocks of other branches only by a merge", in.branch.Name)
+		return fault.New(fault.FastForwardForbidden, "", "calls on branch %s pay a fee, so it takes blocks of other branches only by a merge", in.branch.Name)
 	} else if machine, err := state.IsMachine(known.Producer); err != nil {
 		return err
 	} else if machine {
-		return fault.New("AG0552", "", "the head of branch %s cannot be moved to blocks of another branch, because a machine makes its blocks: merge them", in.branch.Name)
+		return fault.New(fault.FastForwardForbidden, "", "the head of branch %s cannot be moved to blocks of another branch, because a machine makes its blocks: merge them", in.branch.Name)
 	}
 	for _, c := range in.rights {
 		if err := may(state, c.Right, c.Account, in.branch); err != nil {

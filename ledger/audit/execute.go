@@ -9,9 +9,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/evm"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -19,7 +19,7 @@ import (
 )
 
 // IncompleteCode is the code of a full verification that has found nothing false, but could not check all blocks in full.
-const IncompleteCode = "AG0746"
+const IncompleteCode = fault.VerificationIncomplete
 
 // spare is the key in run.trees of a tree in memory, for a run that was given the tree of a branch.
 var spare objectstore.Hash

@@ -8,8 +8,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -32,7 +32,7 @@ func MayStand(ctx context.Context, r *ledger.Ledger, rec branch.Record, was, now
 }
 
 func badHead(rec branch.Record, now objectstore.Hash, why error) error {
-	return fault.New("AG0556", "Keep the present head, and ask the branch's producer.", "the head of branch %s cannot be block %s: %w", rec.Name, now.Short(), why)
+	return fault.New(fault.HeadMovedExternally, "Keep the present head, and ask the branch's producer.", "the head of branch %s cannot be block %s: %w", rec.Name, now.Short(), why)
 }
 
 // standing starts a verification of heads only. It uses the index, because its cost must not grow
@@ -81,7 +81,7 @@ func (v *run) mayStand(rec branch.Record, was, now objectstore.Hash) error {
 // final checks that a quorum has signed the head of a branch with several producers.
 func (v *run) final(rec branch.Record, known dd.Branch, b branch.Block) error {
 	if b.Together(rec.ID) {
-		_, err := council.Signed(v.r, b)
+		_, err := validatorset.Signed(v.r, b)
 		return err
 	}
 	p := known.Protection
@@ -91,7 +91,7 @@ func (v *run) final(rec branch.Record, known dd.Branch, b branch.Block) error {
 	if after, err := v.history.IsAncestor(p.From, b.ID); err != nil || !after {
 		return err // the head is older than the council
 	}
-	return fault.New("AG0556", "Fetch from a producer of the branch.", "several producers make the blocks of %s after block %s, and no quorum has signed block %s", rec.Name, p.From.Short(), b.ID.Short())
+	return fault.New(fault.HeadMovedExternally, "Fetch from a producer of the branch.", "several producers make the blocks of %s after block %s, and no quorum has signed block %s", rec.Name, p.From.Short(), b.ID.Short())
 }
 
 // wentOn checks that a branch did not lose calls when its head moved from was to now. If was is an

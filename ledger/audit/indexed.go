@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -27,5 +27,5 @@ func (i indexed) SetIndex(key, value []byte) error {
 		return nil
 	}
 	return fault.Mark(fmt.Errorf("the index of this copy lacks something of block %s, so queries of the history can lack it, too. The blocks themselves are good", i.of.Short()),
-		"AG0609", "Make a copy, which gets an index of its own: aergo clone . ../COPY")
+		fault.Damaged, "Make a copy, which gets an index of its own: aergo clone . ../COPY")
 }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -131,7 +131,7 @@ func (v *run) anchors(known dd.Branch) error {
 			if ok, err := ledger.MayHave(before)(v.history, before.Anchor.Block, a.Block); err != nil {
 				return err
 			} else if !ok {
-				return fault.New("AG0511", "An admin must choose the block from which the branch continues: aergo branch producer NAME WHO --at REV", "directory block %d anchored branch %s at block %d, %s, which does not descend from the previous anchor, block %d, %s",
+				return fault.New(fault.AnchorMissing, "An admin must choose the block from which the branch continues: aergo branch producer NAME WHO --at REV", "directory block %d anchored branch %s at block %d, %s, which does not descend from the previous anchor, block %d, %s",
 					a.Since, known.Name, a.Number, a.Block.Short(), before.Anchor.Number, before.Anchor.Block.Short())
 			}
 		}
@@ -159,7 +159,7 @@ func (v *run) aboveAnchor(part *ledger.Part, b branch.Block, parents []branch.He
 	}
 	ok, err := ledger.MayHave(known)(v.history, anchor, b.Parents[0])
 	if err == nil && !ok {
-		err = fault.New("AG0511", "Fetch the branch from another peer.", "the block does not descend from the anchor of its branch: since directory block %d, branch %s is anchored at block %d, %s",
+		err = fault.New(fault.AnchorMissing, "Fetch the branch from another peer.", "the block does not descend from the anchor of its branch: since directory block %d, branch %s is anchored at block %d, %s",
 			state.Block().Number, known.Name, known.Anchor.Number, anchor.Short())
 	}
 	return err

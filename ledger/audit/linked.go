@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -19,5 +19,5 @@ func undecided(b branch.Block, err error) error {
 		return err
 	}
 	return fault.Mark(fmt.Errorf("block %s was not checked: its results differ here, but %s, and may compute other rows", b.ID.Short(), other.What),
-		"AG0941", other.Next+" To replicate the ledger without executing it, add --verify state to aergo clone or aergo fetch.")
+		fault.UnverifiableWithThisSQLite, other.Next+" To replicate the ledger without executing it, add --verify state to aergo clone or aergo fetch.")
 }

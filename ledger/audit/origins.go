@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -49,7 +50,7 @@ func (v *run) heads() ([]objectstore.Hash, error) {
 			return nil, err
 		}
 		if v.outdated[b.ID] {
-			v.report.Notices = append(v.report.Notices, ledger.Notice{Code: "AG0513", Text: "branch " + b.Name + " was not verified: it stands on blocks that were given up for another producer",
+			v.report.Notices = append(v.report.Notices, ledger.Notice{Code: fault.DirectoryBlockDropped, Text: "branch " + b.Name + " was not verified: it stands on blocks that were given up for another producer",
 				Next: "Make its calls again on a new branch, and delete it: aergo branch -D " + b.Name})
 			continue
 		}

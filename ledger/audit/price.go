@@ -5,7 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/council"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -40,7 +40,7 @@ func priceIn(history *branch.History, part *ledger.Part, state dd.State, b branc
 	if b.Round == 0 {
 		return PriceOf(state, b.Branch, nil)
 	}
-	by, err := council.By(b, history.Read, part.Directory.At)
+	by, err := validatorset.By(b, history.Read, part.Directory.At)
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -55,7 +55,7 @@ func Guard(state dd.State, b branch.Header, rec branch.MergeRecord) error {
 		}
 	}
 	if n := uint64(len(rec.Approvals)); n < need { // the accounts are in ascending order, so none appears twice
-		return fault.New("AG0551", "", "a merge into branch %s needs %d approvals, but its merge record has %d", known.Name, need, n)
+		return fault.New(fault.ApprovalsMissing, "", "a merge into branch %s needs %d approvals, but its merge record has %d", known.Name, need, n)
 	}
 	return nil
 }
@@ -97,10 +97,10 @@ func GuardKind(known dd.Branch, kind branch.MergeKind) error {
 		return nil
 	case kind == branch.Picked:
 		if p.Approvals > 0 {
-			return fault.New("AG0552", "Cherry-pick on a new branch (aergo switch -c NAME), and merge that branch after its approval.", "branch %s does not allow cherry-picks, because its merges need %d approvals", known.Name, p.Approvals)
+			return fault.New(fault.FastForwardForbidden, "Cherry-pick on a new branch (aergo switch -c NAME), and merge that branch after its approval.", "branch %s does not allow cherry-picks, because its merges need %d approvals", known.Name, p.Approvals)
 		}
 	case known.Policy != "" && kind.String() != known.Policy:
-		return fault.New("AG0550", "Leave the flag out, or ask an admin to change the rule: aergo branch protect "+known.Name+" --merge "+kind.String(),
+		return fault.New(fault.WrongMergeKind, "Leave the flag out, or ask an admin to change the rule: aergo branch protect "+known.Name+" --merge "+kind.String(),
 			"the protected branch %s allows only merges of the kind %s, and this merge is %s", known.Name, known.Policy, kind)
 	}
 	return nil
@@ -157,7 +157,7 @@ func (v *run) deploys(b branch.Block) (bool, error) {
 // the protection has rules, it must name a directory block with the protection.
 func (v *run) since(p dd.Protection, b branch.Block, rec branch.Record) error {
 	if b.Branch != rec.ID {
-		return fault.New("AG0552", "", "the block was made on another branch, but branch %s is protected since block %s and takes blocks of other branches only by a merge", rec.Name, p.From.Short())
+		return fault.New(fault.FastForwardForbidden, "", "the block was made on another branch, but branch %s is protected since block %s and takes blocks of other branches only by a merge", rec.Name, p.From.Short())
 	}
 	if v.states[b.Directory].Block().Number >= p.Since || b.Round > 0 { // a council goes on until one of its blocks names the directory block
 		return nil
@@ -170,7 +170,7 @@ func (v *run) since(p dd.Protection, b branch.Block, rec branch.Record) error {
 		}
 	}
 	if bad {
-		return fault.New("AG0552", "", "the block avoids the protection of branch %s: it is a merge, cherry-pick or deploy that uses the rights from before the branch was protected", rec.Name)
+		return fault.New(fault.FastForwardForbidden, "", "the block avoids the protection of branch %s: it is a merge, cherry-pick or deploy that uses the rights from before the branch was protected", rec.Name)
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -136,7 +136,7 @@ func (p *replay) run() (_ *sqlcontract.Report, err error) {
 	var again sqlcontract.Receipt
 	switch {
 	case p.Header.Kind == sqlcontract.KindPatch:
-		return nil, fault.New("AG0436", "aergo show "+b.ID.Short()+" shows the choices of the merge. To compute the merge again: aergo verify --full",
+		return nil, fault.New(fault.PatchNotApplicable, "aergo show "+b.ID.Short()+" shows the choices of the merge. To compute the merge again: aergo verify --full",
 			"transaction %s is the patch of a merge by cell, which has no statements to execute", p.Id.Short())
 	case p.merging():
 		again, err = p.merge(s)
@@ -174,7 +174,7 @@ func (p *replay) plain(s *sqlcontract.Session) (again sqlcontract.Receipt, err e
 }
 
 func (p *replay) erased(id objectstore.Hash) error {
-	return fault.New("AG0435", "", "block %s cannot be executed again, because the arguments of its transaction %s were erased", p.Block.ID.Short(), id.Short())
+	return fault.New(fault.ArgumentsErased, "", "block %s cannot be executed again, because the arguments of its transaction %s were erased", p.Block.ID.Short(), id.Short())
 }
 
 // merge runs the merge and returns the receipt of the wanted transaction.
@@ -241,6 +241,6 @@ func (p *replay) differs(what string, args ...any) error {
 	if err := undecided(p.Block, err); fault.Trouble(err) {
 		return err
 	}
-	return fault.New("AG0603", "Do not rely on this block. To check the whole ledger: aergo verify --full",
+	return fault.New(fault.VerificationFailed, "Do not rely on this block. To check the whole ledger: aergo verify --full",
 		"executing block %s again gives another result for transaction %s: %w", p.Block.ID.Short(), p.Id.Short(), err)
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -136,7 +136,7 @@ func Unrevoked(r *ledger.Ledger, source, target objectstore.Hash) error {
 			continue
 		}
 		if err := unrevokedBlock(r, newest, b); err != nil {
-			return fault.New("AG0509", "Merge only up to the block before it. Later calls can be submitted again.", "block %s of the source is not valid: %w", id.Short(), err)
+			return fault.New(fault.KeyRevoked, "Merge only up to the block before it. Later calls can be submitted again.", "block %s of the source is not valid: %w", id.Short(), err)
 		}
 	}
 	return nil

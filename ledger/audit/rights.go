@@ -6,8 +6,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -31,7 +31,7 @@ func MayChoose(engine *sqlcontract.Engine, state *prolly.Map, account objectstor
 			return err
 		}
 		if !ok {
-			return fault.New("AG0501", "Take a side with aergo resolve --ours or --theirs. Or ask the contract's owner, or an account with a role that RESOLVE ROLE names, to set the value.",
+			return fault.New(fault.PermissionDenied, "Take a side with aergo resolve --ours or --theirs. Or ask the contract's owner, or an account with a role that RESOLVE ROLE names, to set the value.",
 				"%s may not set %s.%s.%s to a new value", account, contract, table, c.Column)
 		}
 	}

@@ -10,11 +10,11 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/evm"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -93,7 +93,7 @@ func (v *run) all(o Options) error {
 		return err
 	}
 	if v.ahead > 0 {
-		v.report.Notices = append(v.report.Notices, ledger.Notice{Code: "AG0508", Text: fmt.Sprintf("the newest blocks are dated up to %v ahead of this machine's clock", v.ahead), Next: "Compare the clocks. Other machines take these blocks when their clocks get there."})
+		v.report.Notices = append(v.report.Notices, ledger.Notice{Code: fault.ClockSkew, Text: fmt.Sprintf("the newest blocks are dated up to %v ahead of this machine's clock", v.ahead), Next: "Compare the clocks. Other machines take these blocks when their clocks get there."})
 	}
 	if err := v.lines(); err != nil {
 		return err
@@ -218,7 +218,7 @@ func (v *run) block(id objectstore.Hash) error {
 	}
 	if ahead := time.UnixMilli(b.Time).Sub(r.Now()).Round(time.Second); ahead > HeadAhead { // a cherry-pick can name a source block with a later time, but such blocks are not checked here
 		if v.arriving {
-			return fault.New("AG0508", "Compare the clocks of both machines.", "its time is %v ahead of this machine's clock", ahead)
+			return fault.New(fault.ClockSkew, "Compare the clocks of both machines.", "its time is %v ahead of this machine's clock", ahead)
 		}
 		v.ahead = max(v.ahead, ahead)
 	}
@@ -301,7 +301,7 @@ func (v *run) rebuild(b branch.Block, parent branch.Header, txs []ledger.Body, r
 	if err != nil {
 		return err
 	}
-	raw := lists.Map(txs, func(t ledger.Body) sqlcontract.Transaction { return t.Raw })
+	raw := slicesx.Map(txs, func(t ledger.Body) sqlcontract.Transaction { return t.Raw })
 	rebuilt, err := v.r.Engine().Rebuild(parent.State, b.Time, raw, receipts, changes)
 	if err != nil {
 		return err
@@ -477,7 +477,7 @@ func (v *run) mayMake(part *ledger.Part, b branch.Block, rec branch.Record, stat
 	} else if err != nil {
 		return err
 	}
-	by, together, err := council.After(v.history.Read, b.Branch, parent, b.Directory, func(id objectstore.Hash) (dd.State, error) { return v.stateAt(part, id) }, func() int64 { return b.Time })
+	by, together, err := validatorset.After(v.history.Read, b.Branch, parent, b.Directory, func(id objectstore.Hash) (dd.State, error) { return v.stateAt(part, id) }, func() int64 { return b.Time })
 	switch {
 	case err != nil:
 		return err

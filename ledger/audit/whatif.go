@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/evm"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -71,7 +71,7 @@ func WhatIf(ctx context.Context, r *ledger.Ledger, since, head string, with If) 
 	if ok, err := r.History().OnLine(res.Since.ID, res.Head.ID); err != nil {
 		return res, err
 	} else if !ok {
-		return res, fault.New("AG0201", "To see the blocks of the line: aergo log --first-parent", "block %s is not on the line of block %s", res.Since.ID.Short(), res.Head.ID.Short())
+		return res, fault.New(fault.NoSuchObject, "To see the blocks of the line: aergo log --first-parent", "block %s is not on the line of block %s", res.Since.ID.Short(), res.Head.ID.Short())
 	}
 	tree, err := r.TreeOf(res.Since.State)
 	if err != nil {
@@ -130,7 +130,7 @@ func (w *whatIf) begin() error {
 		return err // return the full error; a receipt would have only its code
 	}
 	_, owner, _, err := w.run.Contract(w.Contract)
-	if fault.Is(err, "AG0401") {
+	if fault.Is(err, fault.NotDeployed) {
 		return nil // see deployed
 	}
 	q := sqlcontract.Request{Ledger: w.r.ID(), Kind: sqlcontract.KindDeploy, Contract: w.Contract, Account: owner, Created: time.UnixMilli(w.Since.Time)}
@@ -147,7 +147,7 @@ func (w *whatIf) begin() error {
 // nothing.
 func (w *whatIf) deployed(b ranBlock, tx sqlcontract.VerifiedTransaction) error {
 	h := tx.Header()
-	if _, _, _, err := w.run.Contract(h.Contract); !fault.Is(err, "AG0401") {
+	if _, _, _, err := w.run.Contract(h.Contract); !fault.Is(err, fault.NotDeployed) {
 		return err
 	}
 	return w.deploy(sqlcontract.Request{Ledger: w.r.ID(), Kind: sqlcontract.KindDeploy, Price: h.Price, Contract: h.Contract, Account: h.Account, Owners: h.Owners,
@@ -208,7 +208,7 @@ func (w *whatIf) read(number branch.Number) (blocks []ranBlock, err error) {
 			return nil, err
 		}
 		if b.Ledger != w.r.ID() {
-			return nil, fault.New("AG0201", "Begin at the first block of this ledger.", "block %s belongs to the origin of this ledger", id.Short())
+			return nil, fault.New(fault.NoSuchObject, "Begin at the first block of this ledger.", "block %s belongs to the origin of this ledger", id.Short())
 		}
 		if !b.MergeRecord.IsZero() {
 			record, err := branch.ReadMergeRecord(w.r.Store(), b.MergeRecord)

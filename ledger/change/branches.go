@@ -8,7 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -46,7 +46,7 @@ func contained(r *ledger.Ledger, rec branch.Record) error {
 			return err
 		}
 	}
-	return fault.New("AG0703", fmt.Sprintf("Merge the branch first. To delete it anyway: aergo branch -D %s", rec.Name),
+	return fault.New(fault.StateConflict, fmt.Sprintf("Merge the branch first. To delete it anyway: aergo branch -D %s", rec.Name),
 		"no other branch or tag has the blocks of %s", rec.Name)
 }
 
@@ -113,7 +113,7 @@ func registered(r *ledger.Ledger, name string) (rec branch.Record, known dd.Bran
 	}
 	known, ok, err := s.Branch(rec.ID)
 	if err == nil && !ok {
-		err = fault.New("AG0202", "Register the branch first: aergo branch --register "+string(rec.Name), "branch %s is not registered", rec.Name)
+		err = fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register "+string(rec.Name), "branch %s is not registered", rec.Name)
 	}
 	return rec, known, s, err
 }
@@ -144,7 +144,7 @@ func Epoch(r *ledger.Ledger, name string, producer objectstore.Account, rev stri
 		return change, "", err
 	}
 	refuse := func(why string) error {
-		return fault.New("AG0703", fmt.Sprintf("Continue from the head of the branch: aergo branch producer %s WHO --at %s. To undo the changes of a block: aergo revert.", rec.Name, rec.Name),
+		return fault.New(fault.StateConflict, fmt.Sprintf("Continue from the head of the branch: aergo branch producer %s WHO --at %s. To undo the changes of a block: aergo revert.", rec.Name, rec.Name),
 			"branch %s cannot continue from block #%d %s: %s", rec.Name, b.Number, at.Short(), why)
 	}
 	if on, err := ledger.OnLine(r.History(), at, head); err != nil {
@@ -160,7 +160,7 @@ func Epoch(r *ledger.Ledger, name string, producer objectstore.Account, rev stri
 	// it.
 	st, _, err := r.DD().LatestStatement(rec.ID)
 	if err == nil && known.Anchor != nil && st.Epoch == known.Epoch && st.Number > known.Anchor.Number {
-		pins = append(pins, ledger.Pin{Block: st.Block, Number: st.Number, Why: "was published", Code: "AG0512"})
+		pins = append(pins, ledger.Pin{Block: st.Block, Number: st.Number, Why: "was published", Code: fault.BranchBehind})
 	} else if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 		return change, "", err
 	}
@@ -176,7 +176,7 @@ func Epoch(r *ledger.Ledger, name string, producer objectstore.Account, rev stri
 			return change, "", refuse(fmt.Sprintf("the later block %s %s", p.Block.Short(), p.Why))
 		}
 		if rev == "" && known.Anchor != nil && p.Block == known.Anchor.Block {
-			return change, "", fault.New("AG0512", fmt.Sprintf("Fetch a newer copy. If there is none, an admin chooses the block from which the branch continues: aergo branch producer %s WHO --at REV", rec.Name),
+			return change, "", fault.New(fault.BranchBehind, fmt.Sprintf("Fetch a newer copy. If there is none, an admin chooses the block from which the branch continues: aergo branch producer %s WHO --at REV", rec.Name),
 				"block #%d %s of branch %s %s, but the branch does not have this block here", p.Number, p.Block.Short(), rec.Name, p.Why)
 		}
 		lost = fmt.Sprintf("Block #%d %s, which %s", p.Number, p.Block.Short(), p.Why)
@@ -205,7 +205,7 @@ func Resolution(r *ledger.Ledger, name, block string) (dd.Change, error) {
 		return nil, err
 	}
 	if !ok {
-		return nil, fault.New("AG0202", "aergo dd show lists the branches with two published heads.", "no branch %s is registered", name)
+		return nil, fault.New(fault.NoSuchBranch, "aergo dd show lists the branches with two published heads.", "no branch %s is registered", name)
 	}
 	if id, err := r.Resolve(block); err == nil {
 		block = id.String() // a revision can name one of the two heads; the other head may be missing here
@@ -225,7 +225,7 @@ func Resolution(r *ledger.Ledger, name, block string) (dd.Change, error) {
 		}
 		first, second := strings.HasPrefix(e.A.Block.String(), block), strings.HasPrefix(e.B.Block.String(), block)
 		if first == second {
-			return nil, fault.New("AG0201", "aergo dd resolve "+b.Name+" BLOCK", "%q is not one of the two blocks %s and %s", block, e.A.Block.Short(), e.B.Block.Short())
+			return nil, fault.New(fault.NoSuchObject, "aergo dd resolve "+b.Name+" BLOCK", "%q is not one of the two blocks %s and %s", block, e.A.Block.Short(), e.B.Block.Short())
 		}
 		kept := e.A
 		if second {
@@ -233,7 +233,7 @@ func Resolution(r *ledger.Ledger, name, block string) (dd.Change, error) {
 		}
 		return dd.BeginEpoch{Branch: b.ID, Producer: b.Producer, Block: kept.Block, Number: kept.Number}, nil
 	}
-	return nil, fault.New("AG0202", "aergo dd show lists the branches with two published heads.", "branch %s does not have two published heads to choose from", b.Name)
+	return nil, fault.New(fault.NoSuchBranch, "aergo dd show lists the branches with two published heads.", "branch %s does not have two published heads to choose from", b.Name)
 }
 
 // The directory has the name of a registered branch, for everybody. The name of another branch is
@@ -259,7 +259,7 @@ func Renaming(r *ledger.Ledger, old, new string) (dd.Change, error) {
 		return nil, err
 	}
 	if _, err := branch.Lookup(r.Store(), to); err == nil {
-		return nil, fault.New("AG0702", "Choose another name.", "branch %s exists already", to)
+		return nil, fault.New(fault.BranchChanged, "Choose another name.", "branch %s exists already", to)
 	}
 	return dd.UpdateBranch{ID: rec.ID, Name: new}, nil
 }
@@ -273,13 +273,13 @@ func Deletion(r *ledger.Ledger, name string, force bool) (dd.Change, error) {
 		return nil, err
 	}
 	rec, err := r.Record(name)
-	if fault.Is(err, "AG0202") {
+	if fault.Is(err, fault.NoSuchBranch) {
 		known, ok, e := s.BranchNamed(name)
 		switch {
 		case e != nil || !ok:
 			return nil, err
 		case !force:
-			return nil, fault.New("AG0703", "To delete it anyway: aergo branch -D "+name, "branch %s is not in this copy, so the command cannot check whether another branch has its blocks", name)
+			return nil, fault.New(fault.StateConflict, "To delete it anyway: aergo branch -D "+name, "branch %s is not in this copy, so the command cannot check whether another branch has its blocks", name)
 		}
 		return dd.DeleteBranch{ID: known.ID, Name: known.Name}, nil
 	}
@@ -317,7 +317,7 @@ func Protection(r *ledger.Ledger, name string, p ledger.Protection) (dd.Change, 
 		return nil, err
 	}
 	if p.Approvals < 0 || p.Approvals > dd.MaxApprovals {
-		return nil, fault.New("AG0102", "", "%d approvals are not possible: give a number from 0 to %d", p.Approvals, dd.MaxApprovals)
+		return nil, fault.New(fault.InvalidValue, "", "%d approvals are not possible: give a number from 0 to %d", p.Approvals, dd.MaxApprovals)
 	}
 	s, err := r.DD().Head()
 	if err != nil {

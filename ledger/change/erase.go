@@ -7,9 +7,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -37,7 +37,7 @@ func EraseTransaction(r *ledger.Ledger, reason dd.Reason, id objectstore.Hash) (
 		return Erasure{}, err
 	}
 	if f.Header.Kind == sqlcontract.KindDeploy {
-		return Erasure{}, fault.New("AG0102", "Deploy a version without the text, then erase the rows that the transaction wrote.", "transaction %s cannot be erased, because it deploys a contract and every copy needs the source", id.Short())
+		return Erasure{}, fault.New(fault.InvalidValue, "Deploy a version without the text, then erase the rows that the transaction wrote.", "transaction %s cannot be erased, because it deploys a contract and every copy needs the source", id.Short())
 	}
 	e.transactions[id] = true
 	places, err := r.BlocksOf(id)
@@ -71,9 +71,9 @@ func EraseRow(r *ledger.Ledger, reason dd.Reason, key []byte) (Erasure, error) {
 	}
 	switch {
 	case sqlcontract.IsSystem(contract):
-		return Erasure{}, fault.New("AG0102", "", "the rows of %s cannot be erased, because every copy needs them", contract)
+		return Erasure{}, fault.New(fault.InvalidValue, "", "the rows of %s cannot be erased, because every copy needs them", contract)
 	case len(blocks) == 0:
-		return Erasure{}, fault.New("AG0203", "aergo blame "+contract+"."+table+" lists the present rows.", "%s.%s has never had a row with this key", contract, table)
+		return Erasure{}, fault.New(fault.NoSuchEntry, "aergo blame "+contract+"."+table+" lists the present rows.", "%s.%s has never had a row with this key", contract, table)
 	}
 	for _, at := range blocks {
 		if err := e.changes(at, func(tx ledger.Body, c sqlcontract.RowChange) {
@@ -281,7 +281,7 @@ func (e *eraser) meets(b branch.Block, rows map[string]bool) (bool, error) {
 		}
 		seen[name] = true
 		c, err := e.r.Engine().ContractIn(state.Get, name)
-		if fault.Is(err, "AG0401") {
+		if fault.Is(err, fault.NotDeployed) {
 			return false, nil
 		}
 		if err != nil {

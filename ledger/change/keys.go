@@ -9,8 +9,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -20,7 +20,7 @@ import (
 func NewKeys(r *ledger.Ledger, i dd.Identity, line string, add bool) (dd.Change, error) {
 	pub, _, err := sign.ParsePublicKey(line)
 	if err != nil {
-		return nil, fault.New("AG0102", "Give an ed25519 key, as printed by: aergo key show NAME --public", "this is not a public key: %w", err)
+		return nil, fault.New(fault.InvalidValue, "Give an ed25519 key, as printed by: aergo key show NAME --public", "this is not a public key: %w", err)
 	}
 	next, err := sign.KeyDescriptor(pub)
 	if err != nil {
@@ -36,21 +36,21 @@ func NewKeys(r *ledger.Ledger, i dd.Identity, line string, add bool) (dd.Change,
 			return nil, err
 		}
 		if d.Has(pub) {
-			return nil, fault.New("AG0703", "", "%s has this key already", i.Name)
+			return nil, fault.New(fault.StateConflict, "", "%s has this key already", i.Name)
 		}
 		if next, err = sign.MofNDescriptor(d.Threshold(), append(d.Keys(), pub)...); err != nil {
-			return nil, fault.New("AG0102", "", "%s cannot have this key: %w", i.Name, err)
+			return nil, fault.New(fault.InvalidValue, "", "%s cannot have this key: %w", i.Name, err)
 		}
 	}
 	if _, revoked, err := s.Revoked(i.Account, sign.Point(pub)); err != nil {
 		return nil, err
 	} else if revoked {
-		return nil, fault.New("AG0509", "Make a new key.", "this key of %s was revoked and cannot be used again", i.Name)
+		return nil, fault.New(fault.KeyRevoked, "Make a new key.", "this key of %s was revoked and cannot be used again", i.Name)
 	}
 	if had, err := s.Had(i.Account, next.Bytes()); err != nil {
 		return nil, err
 	} else if had {
-		return nil, fault.New("AG0703", "Make a new key.", "these are the present or earlier keys of %s, and an account cannot return to earlier keys", i.Name)
+		return nil, fault.New(fault.StateConflict, "Make a new key.", "these are the present or earlier keys of %s, and an account cannot return to earlier keys", i.Name)
 	}
 	return dd.SetKeys{Account: i.Account, Descriptor: next.Bytes()}, nil
 }
@@ -125,7 +125,7 @@ func Revocation(r *ledger.Ledger, i dd.Identity, w Revoking) (dd.RevokeKey, []Ke
 		}
 		if b.Local == "" {
 			if given {
-				return fail(fault.New("AG0202", "", "branch %s is not in this copy", b.Name))
+				return fail(fault.New(fault.NoSuchBranch, "", "branch %s is not in this copy", b.Name))
 			}
 			continue
 		}
@@ -143,10 +143,10 @@ func Revocation(r *ledger.Ledger, i dd.Identity, w Revoking) (dd.RevokeKey, []Ke
 		c.Last = append(c.Last, dd.Last{Branch: b.ID, Block: block})
 	}
 	if seen < len(last) {
-		return fail(fault.New("AG0202", "To list the branches: aergo branch", "--last names a branch that is neither registered nor in this copy"))
+		return fail(fault.New(fault.NoSuchBranch, "To list the branches: aergo branch", "--last names a branch that is neither registered nor in this copy"))
 	}
 	if len(c.Last) > dd.MaxLast {
-		return fail(fault.New("AG0102", "Merge these branches into main first. Then delete them: aergo branch -D NAME",
+		return fail(fault.New(fault.InvalidValue, "Merge these branches into main first. Then delete them: aergo branch -D NAME",
 			"the account signed blocks or transactions on %d branches that main does not have, but a revocation can list only %d branches", len(c.Last), dd.MaxLast))
 	}
 	slices.SortFunc(c.Last, func(a, b dd.Last) int { return bytes.Compare(a.Branch[:], b.Branch[:]) })
@@ -213,7 +213,7 @@ func keptOf(r *ledger.Ledger, b ledger.DirectoryBranch, last objectstore.Hash, a
 			return k, err
 		}
 		if uint64(x.Number) <= k.Number || len(x.Parents) == 0 {
-			return k, fault.New("AG0201", "To list the blocks of the branch: aergo log "+b.Name, "block %s is not on the line of branch %s", last.Short(), b.Name)
+			return k, fault.New(fault.NoSuchObject, "To list the blocks of the branch: aergo log "+b.Name, "block %s is not on the line of branch %s", last.Short(), b.Name)
 		}
 		if x.Producer == account {
 			k.Lost++
@@ -256,7 +256,7 @@ func keyEver(r *ledger.Ledger, i dd.Identity, key string) ([]byte, error) {
 			}
 		}
 	}
-	return nil, fault.New("AG0221", "aergo identity show "+i.Name+" shows the present keys, aergo dd log the earlier ones.", "%s never had the key %s", i.Name, key)
+	return nil, fault.New(fault.NoSuchKey, "aergo identity show "+i.Name+" shows the present keys, aergo dd log the earlier ones.", "%s never had the key %s", i.Name, key)
 }
 
 // Unmerged returns the sorted names of the branches with transactions of an account that main does not have. If the

@@ -12,8 +12,8 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -87,7 +87,7 @@ func bisect(ctx context.Context, r *ledger.Ledger, good, bad, sql string) (Turn,
 		return t, err
 	}
 	if len(steps) == 0 {
-		return t, fault.New("AG0106", "Leave out random() and the current time.", "the query gives another answer each time, even for the same rows")
+		return t, fault.New(fault.InvalidQuery, "Leave out random() and the current time.", "the query gives another answer each time, even for the same rows")
 	}
 	block, after, err := s.narrow(steps, high.ID, r.Engine().Snapshot(high.State))
 	if err != nil {
@@ -144,7 +144,7 @@ func (s *search) ask(at sqlcontract.Snapshot) (a Answer, err error) {
 		}
 		err = rows.Err()
 	}
-	if fault.Is(err, "AG0203") || fault.Is(err, "AG0106") { // a table or column that is not there yet
+	if fault.Is(err, fault.NoSuchEntry) || fault.Is(err, fault.InvalidQuery) { // a table or column that is not there yet
 		return Answer{Refused: fault.Of(err)}, nil
 	}
 	if err == nil && s.prefixes == nil {
@@ -157,7 +157,7 @@ func (s *search) ask(at sqlcontract.Snapshot) (a Answer, err error) {
 func (s *search) reading(contracts []string) error {
 	for _, name := range append([]string{"aergo_contract"}, contracts...) { // a deploy can change the columns and views
 		if name == "aergo_seen" || name == "aergo_total" {
-			return fault.New("AG0106", "SELECT * FROM txs()", "%s is a list of transactions, and has no history. To read transactions, use txs()", name)
+			return fault.New(fault.InvalidQuery, "SELECT * FROM txs()", "%s is a list of transactions, and has no history. To read transactions, use txs()", name)
 		}
 		prefix, err := wire.AppendKey(nil, name)
 		if err != nil {
@@ -178,7 +178,7 @@ func (s *search) begin(good string, bad branch.Block) (branch.Block, error) {
 		}
 		if ok, err := h.OnLine(id, bad.ID); err != nil || !ok || id == bad.ID {
 			if err == nil {
-				err = fault.New("AG0201", "To see the blocks of the line: aergo log --first-parent", "%s is not before block %s on its branch", good, bad.ID.Short())
+				err = fault.New(fault.NoSuchObject, "To see the blocks of the line: aergo log --first-parent", "%s is not before block %s on its branch", good, bad.ID.Short())
 			}
 			return branch.Block{}, err
 		}

@@ -8,9 +8,9 @@ import (
 	"sync"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -326,7 +326,7 @@ var errEnough = errors.New("enough")
 func diffRows(ctx context.Context, r *ledger.Ledger, head objectstore.Hash, args map[string]any, yield func(cellOf) bool) error {
 	from, ok := args["from_revision"].(string)
 	if !ok {
-		return fault.New("AG0106", "diff('shop.item', 'main~5', 'main')", "diff() needs a table and a revision")
+		return fault.New(fault.InvalidQuery, "diff('shop.item', 'main~5', 'main')", "diff() needs a table and a revision")
 	}
 	old, err := r.StateOf(from)
 	if err != nil {

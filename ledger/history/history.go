@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -32,7 +32,7 @@ type past struct {
 func pastOf(r *ledger.Ledger, head objectstore.Hash, arg any) (past, error) {
 	text, isText := arg.(string)
 	if arg != nil && !isText {
-		return past{}, fault.New("AG0106", "log('main'), log('v1..main')", "a revision must be a TEXT, not %v", arg)
+		return past{}, fault.New(fault.InvalidQuery, "log('main'), log('v1..main')", "a revision must be a TEXT, not %v", arg)
 	}
 	from, to, ranged := strings.Cut(text, "..")
 	if !ranged {

@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -58,10 +58,10 @@ func newTableRows(r *ledger.Ledger, state objectstore.Hash, args map[string]any)
 	full, _ := args["relation"].(string)
 	name, table, ok := strings.Cut(strings.ToLower(full), ".")
 	if !ok {
-		return nil, fault.New("AG0106", "history('shop.item'), blame('shop.item'), diff('shop.item', 'main~5')", "%q does not name a table: write CONTRACT.TABLE", full)
+		return nil, fault.New(fault.InvalidQuery, "history('shop.item'), blame('shop.item'), diff('shop.item', 'main~5')", "%q does not name a table: write CONTRACT.TABLE", full)
 	}
 	if name == "aergo_seen" {
-		return nil, fault.New("AG0106", "SELECT * FROM txs()", "%s is a list of transactions, and has no history. To read transactions, use txs()", full)
+		return nil, fault.New(fault.InvalidQuery, "SELECT * FROM txs()", "%s is a list of transactions, and has no history. To read transactions, use txs()", full)
 	}
 	tree, err := r.TreeOf(state)
 	if err != nil {
@@ -69,7 +69,7 @@ func newTableRows(r *ledger.Ledger, state objectstore.Hash, args map[string]any)
 	}
 	defer tree.Close()
 	c, _, _, err := tree.Contract(name)
-	if err != nil && !fault.Is(err, "AG0401") {
+	if err != nil && !fault.Is(err, fault.NotDeployed) {
 		return nil, err
 	}
 	var t *sqlcontract.Table
@@ -78,7 +78,7 @@ func newTableRows(r *ledger.Ledger, state objectstore.Hash, args map[string]any)
 	}
 	switch {
 	case c == nil:
-		return nil, fault.New("AG0203", "To list the contracts: aergo contract list --at REV", "there is no table %s, because there is no contract %s at this revision", full, name)
+		return nil, fault.New(fault.NoSuchEntry, "To list the contracts: aergo contract list --at REV", "there is no table %s, because there is no contract %s at this revision", full, name)
 	case t == nil:
 		return nil, ledger.NoTable(c, table)
 	}
@@ -95,7 +95,7 @@ func newTableRows(r *ledger.Ledger, state objectstore.Hash, args map[string]any)
 			break
 		}
 		if i > len(t.Key) || !fits(v, t.Columns[t.Key[i-1]].Type) {
-			return nil, fault.New("AG0106", "", "%v cannot be a key value of %s; its key is %s", v, full, rows.keyForm())
+			return nil, fault.New(fault.InvalidQuery, "", "%v cannot be a key value of %s; its key is %s", v, full, rows.keyForm())
 		}
 		rows.given = append(rows.given, v)
 	}
@@ -221,7 +221,7 @@ func fits(v any, kind string) bool {
 
 // keyForm describes the key: "region TEXT, id INTEGER".
 func (t *tableRows) keyForm() string {
-	parts := lists.Map(t.table.Key, func(i int) string { return t.table.Columns[i].Name + " " + t.table.Columns[i].Type })
+	parts := slicesx.Map(t.table.Key, func(i int) string { return t.table.Columns[i].Name + " " + t.table.Columns[i].Type })
 	return strings.Join(parts, ", ")
 }
 
@@ -392,7 +392,7 @@ func cellsJSON(names []string, values []any) string {
 // argumentsJSON formats arguments as a JSON object, sorted by name.
 func argumentsJSON(args map[string]any) string {
 	names := slices.Sorted(maps.Keys(args))
-	return cellsJSON(names, lists.Map(names, func(n string) any { return args[n] }))
+	return cellsJSON(names, slicesx.Map(names, func(n string) any { return args[n] }))
 }
 
 func hashesJSON(ids []objectstore.Hash) string {

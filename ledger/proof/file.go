@@ -2,8 +2,8 @@ package proof
 
 import (
 	"github.com/aergo-git/aergo-git/files"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -34,7 +34,7 @@ func (rep Report) Files() (names []objectstore.Hash, err error) {
 		}
 	}
 	if len(names) == 0 {
-		return nil, fault.New("AG0604", "Ask for a proof of the file: aergo proof file PATH -o FILE", "the proof is not about a file")
+		return nil, fault.New(fault.InvalidProof, "Ask for a proof of the file: aergo proof file PATH -o FILE", "the proof is not about a file")
 	}
 	return names, nil
 }

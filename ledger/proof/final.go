@@ -5,24 +5,24 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/consensus"
-	"github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/simplex"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // finality proves that the first block of a proof is final, on a branch with several producers. It replaces the head statement.
 type finality struct {
-	_           struct{}              `cbor:",toarray"`
-	Since       uint64                // number of the directory block that appointed the producers
-	Parents     [][]byte              // headers of the parent and, if a council made both, the grandparent; they give the seats
-	Certificate consensus.Certificate // the votes of a quorum of the producers
+	_           struct{}            `cbor:",toarray"`
+	Since       uint64              // number of the directory block that appointed the producers
+	Parents     [][]byte            // headers of the parent and, if a council made both, the grandparent; they give the seats
+	Certificate simplex.Certificate // the votes of a quorum of the producers
 }
 
 // addFinal adds the certificate of a block of several producers.
 func addFinal(r *ledger.Ledger, p *ProofFile, certificate []byte) (block objectstore.Hash, err error) {
-	x, err := council.Decode(certificate)
+	x, err := validatorset.Decode(certificate)
 	if err != nil {
 		return block, err
 	}
@@ -31,7 +31,7 @@ func addFinal(r *ledger.Ledger, p *ProofFile, certificate []byte) (block objects
 	if err != nil {
 		return block, err
 	}
-	by, err := council.For(r, b)
+	by, err := validatorset.For(r, b)
 	if err != nil {
 		return block, err
 	}
@@ -70,7 +70,7 @@ func (in *Proven) final(d branch.Descriptor, states map[objectstore.Hash]dd.Stat
 	if p.Statement != nil || p.Seal != nil || d.Ledger != in.state.Ledger() || b.Branch != id {
 		return fmt.Errorf("its certificate is about another branch, or stands beside a head statement")
 	}
-	by, err := council.By(b, func(block objectstore.Hash) (branch.Block, error) {
+	by, err := validatorset.By(b, func(block objectstore.Hash) (branch.Block, error) {
 		parent, ok := parents[block]
 		if !ok {
 			return parent, fmt.Errorf("the header of block %s is missing", block.Short())
@@ -118,7 +118,7 @@ func (p Proven) notRevoked(s dd.State, within func(objectstore.Hash) (bool, erro
 		if err == nil {
 			continue
 		}
-		if gone++; gone >= p.council.Shared() || !fault.Is(err, "AG0509") {
+		if gone++; gone >= p.council.Shared() || !fault.Is(err, fault.KeyRevoked) {
 			return err
 		}
 	}
@@ -138,7 +138,7 @@ func (p Proven) agrees(r *ledger.Ledger) (here bool, err error) {
 	}
 	at, err := r.History().AtNumber(id, branch.Number(p.Statement.Number))
 	if err == nil && at != p.Statement.Block {
-		err = fault.New("AG0606", "Keep the proof, and ask an admin of the ledger.", "producers have signed two final blocks with the same number %d: this copy has %s, the proof has %s", p.Statement.Number, at.Short(), p.Statement.Block.Short())
+		err = fault.New(fault.BranchEquivocation, "Keep the proof, and ask an admin of the ledger.", "producers have signed two final blocks with the same number %d: this copy has %s, the proof has %s", p.Statement.Number, at.Short(), p.Statement.Block.Short())
 	}
 	return err == nil, err
 }

@@ -7,10 +7,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/council"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/format0"
-	"github.com/aergo-git/aergo-git/internal/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/format0"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -41,13 +41,13 @@ func Judge(data []byte, o Options) (Report, error) {
 	if o.Directory != nil {
 		f, err := dd.DecodeDirectoryFile(o.Directory)
 		if err != nil {
-			return Report{}, fault.New("AG0604", "Ask for a new one: aergo dd export -o FILE", "the directory is not valid: %w", err)
+			return Report{}, fault.New(fault.InvalidProof, "Ask for a new one: aergo dd export -o FILE", "the directory is not valid: %w", err)
 		}
 		if _, ledger, err := dd.DecodeGenesis(f.Genesis); err != nil || ledger != rep.Ledger {
-			return Report{}, format0.Or(o.Directory, fault.New("AG0601", "Use the directory of the proof's ledger.", "the directory belongs to ledger %s, but the proof to %s", ledger.Short(), rep.Ledger.Short()))
+			return Report{}, format0.Or(o.Directory, fault.New(fault.BadSignature, "Use the directory of the proof's ledger.", "the directory belongs to ledger %s, but the proof to %s", ledger.Short(), rep.Ledger.Short()))
 		}
 		if newest, err = dd.DirectoryOf(f.Genesis, f.Directory, nil); err != nil {
-			return Report{}, fault.New("AG0604", "Ask for a new one: aergo dd export -o FILE", "the directory is not valid: %w", err)
+			return Report{}, fault.New(fault.InvalidProof, "Ask for a new one: aergo dd export -o FILE", "the directory is not valid: %w", err)
 		}
 	}
 	return p.judged(rep, newest, nil, o.Now)
@@ -69,7 +69,7 @@ func JudgeHere(r *ledger.Ledger, data []byte) (Report, error) {
 }
 
 func notGood(err error) error {
-	return fault.New("AG0604", "Ask for a new proof. This one proves nothing.", "the proof is not valid: %w", err)
+	return fault.New(fault.InvalidProof, "Ask for a new proof. This one proves nothing.", "the proof is not valid: %w", err)
 }
 
 // Proven is the verified content of a proof file.
@@ -77,8 +77,8 @@ type Proven struct {
 	File      *ProofFile
 	state     dd.State // state after the last directory block of the proof
 	Statement dd.Statement
-	headers   []branch.Block  // from the published head backwards
-	council   council.Council // the council whose quorum signed the published head; empty for a single producer
+	headers   []branch.Block       // from the published head backwards
+	council   validatorset.Council // the council whose quorum signed the published head; empty for a single producer
 
 	// of a row
 	engine   *sqlcontract.Engine // compiles the contract; nil: a new one
@@ -114,10 +114,10 @@ func (p Proven) judged(rep Report, newest dd.State, r *ledger.Ledger, now time.T
 		return rep, nil
 	}
 	if rep.Expired = p.Statement.Expired(now.UnixMilli()); rep.Expired {
-		rep.notice("AG0605", "the head statement of the proof expired on %s by this machine's clock, so there may be newer heads", rep.Expires.Format("2006-01-02"))
+		rep.notice(fault.StaleBranch, "the head statement of the proof expired on %s by this machine's clock, so there may be newer heads", rep.Expires.Format("2006-01-02"))
 	}
 	if p.Statement.Time > now.UnixMilli()+dd.MaxBlockAhead {
-		rep.notice("AG0508", "the head statement of the proof has the time %s, which is ahead of this machine's clock: compare the clocks", time.UnixMilli(p.Statement.Time).UTC().Format("2006-01-02 15:04"))
+		rep.notice(fault.ClockSkew, "the head statement of the proof has the time %s, which is ahead of this machine's clock: compare the clocks", time.UnixMilli(p.Statement.Time).UTC().Format("2006-01-02 15:04"))
 	}
 	return rep, nil
 }
@@ -137,7 +137,7 @@ func (p Proven) newest(other dd.State) (dd.State, error) {
 	if p.state.Better(other) {
 		return p.state, nil
 	}
-	return other, fault.New("AG0513", "Ask for a new proof.", "the proof names directory block %s, which is not part of the directory's chain any more", p.state.Block().ID.Short())
+	return other, fault.New(fault.DirectoryBlockDropped, "Ask for a new proof.", "the proof names directory block %s, which is not part of the directory's chain any more", p.state.Block().ID.Short())
 }
 
 // counts checks the proof against the newest directory: revoked keys, the anchor and decided
@@ -145,8 +145,8 @@ func (p Proven) newest(other dd.State) (dd.State, error) {
 func (p Proven) counts(s dd.State, r *ledger.Ledger, rep *Report) error {
 	st := p.Statement
 	again := func(err error) error {
-		if fault.Is(err, "AG0509") {
-			return fault.New("AG0509", "Ask the branch's present producer for a new proof.", "the proof is no longer valid: %w", err)
+		if fault.Is(err, fault.KeyRevoked) {
+			return fault.New(fault.KeyRevoked, "Ask the branch's present producer for a new proof.", "the proof is no longer valid: %w", err)
 		}
 		return err
 	}
@@ -170,7 +170,7 @@ func (p Proven) counts(s dd.State, r *ledger.Ledger, rep *Report) error {
 		}
 		a := known.Anchor
 		if left {
-			return fault.New("AG0511", "Ask the branch's present producer for a new proof.", "the proof is not valid: its head, block %d, %s, does not descend from block %d, %s, at which directory block %d anchored branch %s",
+			return fault.New(fault.AnchorMissing, "Ask the branch's present producer for a new proof.", "the proof is not valid: its head, block %d, %s, does not descend from block %d, %s, at which directory block %d anchored branch %s",
 				p.headers[0].Number, p.headers[0].ID.Short(), a.Number, a.Block.Short(), a.Since, known.Name)
 		}
 		if !told && state.Block().ID == s.Block().ID && (a.Epoch == st.Epoch || st.Number <= a.Number) {
@@ -250,6 +250,6 @@ func (p Proven) undisputed(s dd.State, r *ledger.Ledger) error {
 	if binds, err := s.Binds(p.Statement); err != nil || !binds {
 		return err // a newer anchor has decided
 	}
-	return fault.New("AG0606", "To store both as evidence: aergo dd import FILE", "the producer published two heads with the same number %d: this copy has %s, the proof has %s",
+	return fault.New(fault.BranchEquivocation, "To store both as evidence: aergo dd import FILE", "the producer published two heads with the same number %d: this copy has %s, the proof has %s",
 		p.Statement.Sequence, other.Block.Short(), p.Statement.Block.Short())
 }

@@ -7,9 +7,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/lists"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -150,7 +150,7 @@ func producersIn(id objectstore.Hash, log []dd.Change, b ledger.Branch) []KnownP
 
 // TableSince describes a table of a contract that was deployed in a block.
 func TableSince(number uint64, contract string, t *sqlcontract.Table) (KnownTable, error) {
-	defaults := lists.Map(t.Values, func(i int) any { return t.Columns[i].Default })
+	defaults := slicesx.Map(t.Values, func(i int) any { return t.Columns[i].Default })
 	data, err := wire.AppendRow(nil, defaults)
 	return KnownTable{Table: contract + "." + t.Name, Since: number, Columns: ledger.ColumnsOf(t), Key: len(t.Key), Defaults: data}, err
 }

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/foreign"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/lightclient"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -30,7 +30,7 @@ type Parts struct {
 	Version int                   // of InForce
 	Owner   objectstore.Account   // of InForce
 
-	terms foreign.Terms
+	terms lightclient.Terms
 	fixed bool // see dd.Branch.Fixed
 }
 
@@ -49,11 +49,11 @@ func Split(data []byte, ledger *objectstore.Hash) (Parts, error) {
 	if err != nil {
 		return Parts{}, err
 	}
-	if rep.Kind == "transaction" || sqlcontract.IsSystem(rep.Contract) || rep.FromOrigin || len(in.headers) > foreign.MaxHeaders {
-		return Parts{}, fault.New("AG0604", "Make one at the head of the branch: aergo proof row CONTRACT.TABLE KEY -o FILE",
-			"another ledger takes only the proof of a row of a deployed contract, in one of the newest %d blocks", foreign.MaxHeaders)
+	if rep.Kind == "transaction" || sqlcontract.IsSystem(rep.Contract) || rep.FromOrigin || len(in.headers) > lightclient.MaxHeaders {
+		return Parts{}, fault.New(fault.InvalidProof, "Make one at the head of the branch: aergo proof row CONTRACT.TABLE KEY -o FILE",
+			"another ledger takes only the proof of a row of a deployed contract, in one of the newest %d blocks", lightclient.MaxHeaders)
 	}
-	p := Parts{Report: rep, terms: foreign.Terms{Ledger: rep.Ledger, Branch: rep.BranchID}}
+	p := Parts{Report: rep, terms: lightclient.Terms{Ledger: rep.Ledger, Branch: rep.BranchID}}
 	if err := p.head(in); err != nil {
 		return Parts{}, err
 	}
@@ -67,7 +67,7 @@ func (p *Parts) head(in Proven) error {
 		return err
 	}
 	p.fixed = known.Fixed()
-	h := foreign.Head{Headers: in.File.Headers}
+	h := lightclient.Head{Headers: in.File.Headers}
 	if f := in.File.Final; f != nil {
 		h.Epoch, h.Round, h.Seals = f.Certificate.Epoch, f.Certificate.Round, f.Certificate.Sigs
 		p.Signers, p.Needed = slices.Concat(in.council.Members, in.council.Waiting), int(in.council.Quorum())
@@ -75,7 +75,7 @@ func (p *Parts) head(in Proven) error {
 	} else {
 		h.Statement, h.Seals = in.File.Statement, [][]byte{in.File.Seal}
 		p.Signers, p.terms.Epoch = []objectstore.Account{in.Statement.Producer}, int64(in.Statement.Epoch)
-		p.terms.Began = foreign.Began(in.Statement)
+		p.terms.Began = lightclient.Began(in.Statement)
 	}
 	for _, a := range p.Signers {
 		keys, err := presentKeys(in.state, a)
@@ -108,7 +108,7 @@ func (p *Parts) row(in Proven) error {
 		return err
 	}
 	p.InForce, p.Version, p.Owner = in.contract, int(cells[0].(int64)), objectstore.Account(cells[1].(string))
-	p.Argument, err = foreign.EncodeRow(p.Ledger, p.Number, in.File.Rows[0].Key, row, current)
+	p.Argument, err = lightclient.EncodeRow(p.Ledger, p.Number, in.File.Rows[0].Key, row, current)
 	return err
 }
 
@@ -116,7 +116,7 @@ func (p *Parts) row(in Proven) error {
 // a new link, and else 1 more than the present term. The error is AG0102 if the branch can be rebased.
 func (p Parts) Link(name string, term int64, pins []sqlcontract.Pin) (map[string]any, error) {
 	if !p.fixed {
-		return nil, fault.New("AG0102", "Link to main, or let its owner protect the branch: aergo branch protect "+p.Branch,
+		return nil, fault.New(fault.InvalidValue, "Link to main, or let its owner protect the branch: aergo branch protect "+p.Branch,
 			"branch %s is not protected, so its producer could rebase it and drop rows that he has proven", p.Branch)
 	}
 	list, err := sqlcontract.PinsArgument(pins)
@@ -131,5 +131,5 @@ func Argument(l *ledger.Ledger, block objectstore.Hash, contract, table string, 
 	if err != nil {
 		return nil, fmt.Errorf("proving a row of %s.%s: %w", contract, table, err)
 	}
-	return foreign.ProveRow(prolly.Load(l.Nodes(), b.State), l.ID(), uint64(b.Number), contract, table, pk)
+	return lightclient.ProveRow(prolly.Load(l.Nodes(), b.State), l.ID(), uint64(b.Number), contract, table, pk)
 }

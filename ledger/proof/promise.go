@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/sign"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -89,7 +89,7 @@ func MakePromises(w Word, b branch.Block, txs, receipts []objectstore.Leaf, key 
 func ReadPromise(data []byte) (Promise, error) {
 	p, err := readPromise(data)
 	if err != nil {
-		return p, fault.New("AG0604", "A promise comes from the server that took the call. This promise proves nothing.", "the promise is not valid: %w", err)
+		return p, fault.New(fault.InvalidProof, "A promise comes from the server that took the call. This promise proves nothing.", "the promise is not valid: %w", err)
 	}
 	return p, nil
 }
@@ -135,7 +135,7 @@ func Broken(p, later Promise, header func(objectstore.Hash) (branch.Block, error
 		p, later = later, p
 	}
 	if p.Ledger != later.Ledger || p.Branch != later.Branch || p.Boot != later.Boot || !bytes.Equal(p.key, later.key) {
-		return false, fault.New("AG0604", "Compare promises that one server gave for one branch without a restart between them.", "the promises cannot be compared, because the server was restarted between them, or two servers gave them")
+		return false, fault.New(fault.InvalidProof, "Compare promises that one server gave for one branch without a restart between them.", "the promises cannot be compared, because the server was restarted between them, or two servers gave them")
 	}
 	if p.Number == later.Number {
 		return p.Block != later.Block, nil
@@ -177,12 +177,12 @@ func ReadPromises(text string) (f Promises, err error) {
 		word, coded, _ := strings.Cut(line, " ")
 		data, err := base64.StdEncoding.Strict().DecodeString(coded)
 		if err != nil || word+" " != promiseWord && word+" " != headerWord {
-			return f, fault.New("AG0604", "A promise is a line that begins with aergo-promise-v1.", "the file has a line that is not a promise: %.20q", line)
+			return f, fault.New(fault.InvalidProof, "A promise is a line that begins with aergo-promise-v1.", "the file has a line that is not a promise: %.20q", line)
 		}
 		if word+" " == headerWord {
 			b, err := branch.DecodeBlock(data)
 			if err != nil {
-				return f, fault.New("AG0604", "", "a header in the file is not valid: %w", err)
+				return f, fault.New(fault.InvalidProof, "", "a header in the file is not valid: %w", err)
 			}
 			f.headers[b.ID] = b
 			continue
@@ -206,13 +206,13 @@ func (f Promises) Broken(history func(objectstore.Hash) (branch.Block, error)) (
 			broken, err := Broken(p, later, func(id objectstore.Hash) (b branch.Block, err error) {
 				b, ok := f.headers[id]
 				if !ok && history == nil {
-					return b, fault.New("AG0202", "Run the command in a copy of the ledger.", "the file does not have block %s, which lies between the two promises", id.Short())
+					return b, fault.New(fault.NoSuchBranch, "Run the command in a copy of the ledger.", "the file does not have block %s, which lies between the two promises", id.Short())
 				}
 				if !ok {
 					b, err = history(id)
 				}
 				if errors.Is(err, objectstore.ErrNotFound) {
-					return b, fault.New("AG0202", "Run aergo fetch, and this command again. If no copy has the block, the server stopped before it could store the block; then it broke no promise.", "this copy does not have block %s, which lies between the two promises", id.Short())
+					return b, fault.New(fault.NoSuchBranch, "Run aergo fetch, and this command again. If no copy has the block, the server stopped before it could store the block; then it broke no promise.", "this copy does not have block %s, which lies between the two promises", id.Short())
 				}
 				if err != nil {
 					return b, err

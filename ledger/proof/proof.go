@@ -9,10 +9,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
-	"github.com/aergo-git/aergo-git/internal/fault"
-	"github.com/aergo-git/aergo-git/internal/format0"
-	"github.com/aergo-git/aergo-git/internal/prolly"
-	"github.com/aergo-git/aergo-git/internal/wire"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/format0"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -117,7 +117,7 @@ func RowProof(r *ledger.Ledger, w HeadWord, at objectstore.Hash, contract, table
 		return nil, ledger.NoTable(c, table)
 	}
 	if len(t.Key) != len(pk) {
-		return nil, fault.New("AG0203", "Give a value for each, in this order: "+strings.Join(t.KeyNames(), ", "), "the key of %s.%s has %d columns, not %d", contract, table, len(t.Key), len(pk))
+		return nil, fault.New(fault.NoSuchEntry, "Give a value for each, in this order: "+strings.Join(t.KeyNames(), ", "), "the key of %s.%s has %d columns, not %d", contract, table, len(t.Key), len(pk))
 	}
 	return wire.Marshal(p)
 }
@@ -202,7 +202,7 @@ func addHeaders(r *ledger.Ledger, p *ProofFile, head, at objectstore.Hash) (bran
 			return b, nil
 		}
 		if len(p.Headers) == maxChain {
-			return b, fault.New("AG0704", "Make the proof on a registered branch that ends at the block; the proof then names that branch: aergo branch NAME "+at.Short()+" && aergo branch --register NAME && aergo switch NAME", "block %s is more than %d blocks older than the head", at.Short(), maxChain)
+			return b, fault.New(fault.NotForThisBranch, "Make the proof on a registered branch that ends at the block; the proof then names that branch: aergo branch NAME "+at.Short()+" && aergo branch --register NAME && aergo switch NAME", "block %s is more than %d blocks older than the head", at.Short(), maxChain)
 		}
 		head = ledger.ParentOf(b)
 	}

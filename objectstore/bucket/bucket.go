@@ -20,7 +20,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -30,7 +30,7 @@ func Open(address string) (objectstore.Bucket, error) {
 		return openS3(address)
 	}
 	if !filepath.IsAbs(address) || strings.Contains(address, "://") {
-		return nil, fault.New("AG0112", "aergo store check s3://BUCKET/PREFIX", "%q is neither an address like s3://bucket/books nor a folder", address)
+		return nil, fault.New(fault.InvalidFlagValue, "aergo store check s3://BUCKET/PREFIX", "%q is neither an address like s3://bucket/books nor a folder", address)
 	}
 	return Folder(address), nil
 }
@@ -88,13 +88,13 @@ func race(ctx context.Context, b objectstore.Bucket, name string) error {
 	got, err := b.Get(ctx, name)
 	switch {
 	case len(won) > 1:
-		return fault.New("AG0913", next, "%d of %d writers were told that they created the same object. Two machines could both write the ledger, and lose blocks", len(won), writers)
+		return fault.New(fault.StoreUnsafe, next, "%d of %d writers were told that they created the same object. Two machines could both write the ledger, and lose blocks", len(won), writers)
 	case len(won) == 0 && failed != nil:
 		return fmt.Errorf("%w: %w", errNoWinner, failed)
 	case err != nil:
 		return fmt.Errorf("reading an object that was just created: %w", err)
 	case len(won) == 0 || !bytes.Equal(got, []byte(won[0])):
-		return fault.New("AG0913", next, "the store confirmed one writer's object, but kept other bytes")
+		return fault.New(fault.StoreUnsafe, next, "the store confirmed one writer's object, but kept other bytes")
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/internal/durable"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -40,7 +40,7 @@ func (f Folder) Create(_ context.Context, name string, data []byte) (err error) 
 	} else if err != nil {
 		return err
 	}
-	return durable.SyncFolder(filepath.Dir(path))
+	return atomicfile.SyncFolder(filepath.Dir(path))
 }
 
 // unfinished is the name prefix of files that are being written.

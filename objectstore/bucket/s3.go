@@ -18,7 +18,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"gopkg.in/ini.v1"
 
-	"github.com/aergo-git/aergo-git/internal/fault"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -39,7 +39,7 @@ func openS3(address string) (objectstore.Bucket, error) {
 	if region == "" || endpoint == "" {
 		settings, err := configured()
 		if err != nil { // without the endpoint of the file, the requests would go to Amazon
-			return nil, fault.New("AG0102", "Correct the file, or name another one in AWS_CONFIG_FILE.", "the config file of AWS cannot be read: %w", err)
+			return nil, fault.New(fault.InvalidValue, "Correct the file, or name another one in AWS_CONFIG_FILE.", "the config file of AWS cannot be read: %w", err)
 		}
 		region, endpoint = cmp.Or(region, settings["region"]), cmp.Or(endpoint, settings["endpoint_url"])
 	}
@@ -51,7 +51,7 @@ func openS3(address string) (objectstore.Bucket, error) {
 	} else {
 		u, err := url.Parse(endpoint)
 		if err != nil || u.Host == "" {
-			return nil, fault.New("AG0112", "For example: AWS_ENDPOINT_URL=http://localhost:9000", "the endpoint %q is not the address of an S3 server", endpoint)
+			return nil, fault.New(fault.InvalidFlagValue, "For example: AWS_ENDPOINT_URL=http://localhost:9000", "the endpoint %q is not the address of an S3 server", endpoint)
 		}
 		host, o.Secure, o.BucketLookup, o.Region = u.Host, u.Scheme != "http", minio.BucketLookupPath, cmp.Or(region, "us-east-1")
 	}
@@ -117,9 +117,9 @@ func (s s3) told(err error) error {
 	case err == nil:
 		return nil
 	case e.Code == "NoSuchBucket":
-		return fault.New("AG0202", "Create it first, for example: aws s3 mb s3://"+s.bucket, "there is no bucket %s at %s", s.bucket, s.client.EndpointURL().Host)
+		return fault.New(fault.NoSuchBranch, "Create it first, for example: aws s3 mb s3://"+s.bucket, "there is no bucket %s at %s", s.bucket, s.client.EndpointURL().Host)
 	case e.StatusCode == http.StatusForbidden:
-		return fault.New("AG0501", "The credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from the profile AWS_PROFILE in ~/.aws/credentials.",
+		return fault.New(fault.PermissionDenied, "The credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from the profile AWS_PROFILE in ~/.aws/credentials.",
 			"%s does not let you use the bucket %s: %w", s.client.EndpointURL().Host, s.bucket, err)
 	}
 	return err
@@ -183,7 +183,7 @@ func (s s3) Delete(ctx context.Context, names ...string) error {
 	switch minio.ToErrorResponse(err).StatusCode {
 	case http.StatusNotImplemented, http.StatusMethodNotAllowed: // the engine has no versions
 	case http.StatusForbidden:
-		return fault.New("AG0501", "Allow s3:GetBucketVersioning. For a bucket with versions, also allow s3:ListBucketVersions and s3:DeleteObjectVersion.",
+		return fault.New(fault.PermissionDenied, "Allow s3:GetBucketVersioning. For a bucket with versions, also allow s3:ListBucketVersions and s3:DeleteObjectVersion.",
 			"%s does not say whether the bucket %s keeps old versions, so erased values could stay there: %w", s.client.EndpointURL().Host, s.bucket, err)
 	default:
 		if err != nil {

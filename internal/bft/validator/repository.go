@@ -1,0 +1,88 @@
+// Package validator is one machine's part in making the blocks of a branch together with other producers.
+//
+// Package consensus decides the next step. A seat sends and hears the messages, runs the timers, keeps what it has signed, and
+// chooses the requests for its next block. It makes no block and moves no head itself: for that it has a [Repository]. Proposed
+// blocks are stored like other blocks, but the head of the branch moves only to a final block.
+package validator
+
+import (
+	"context"
+	"errors"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+	syncing "github.com/aergo-git/aergo-git/sync"
+)
+
+// Repository makes, checks and stores the blocks of one branch for its seat. The seat calls it from several goroutines.
+type Repository interface {
+	// Changed returns a channel that is closed when a head, the directory or the stored requests change next.
+	Changed() <-chan struct{}
+	// Update commits a change of the stored requests.
+	Update(func(objectstore.Batch) error) error
+	// Approve verifies an approval and stores it. id is that of its request.
+	Approve(a dd.SignedApproval, id objectstore.Hash) error
+	// Place identifies the repository's folder. A copy of the folder has another place.
+	Place() (string, error)
+
+	// Run runs calls for up to a quarter of a round, and stores their block. With a nil turn it only tries them on the head.
+	Run(ctx context.Context, turn *Turn, calls []sqlcontract.Transaction) (Ran, error)
+	// Merge stores the next block of a requested merge or cherry-pick. It fails with AG0705 if the merge changes nothing.
+	Merge(ctx context.Context, turn Turn, st request.Status) (objectstore.Hash, error)
+	// Prepare executes in advance what a merge needs and what never ran here, so that the merge can be checked in one round.
+	Prepare(ctx context.Context, source, target objectstore.Hash, byCell bool) error
+	// CheckMerge checks a proposed merge, beyond the rules that any verifier can check later. Other blocks pass.
+	CheckMerge(ctx context.Context, b branch.Block) error
+
+	// Encode encodes block id and its ancestors in the format of a fetch, without the blocks in has and their ancestors.
+	// It fails with ErrLong if that takes more than MaxBlocks.
+	Encode(ctx context.Context, id objectstore.Hash, has ...objectstore.Hash) ([]byte, error)
+	// Take verifies and stores what another producer has encoded, up to block last. The error can be *Lacking.
+	Take(ctx context.Context, last objectstore.Hash, body []byte, as Purpose) error
+	// Advance moves the head to a final block, unless the branch has it. After a move it calls then with the head before, while nobody
+	// can change a head or a request. So then must not call the Repository.
+	Advance(id objectstore.Hash, certificate []byte, then func(before objectstore.Hash) error) error
+}
+
+// Turn is the round in which a member of a council makes a block, after a block that need not be final yet.
+type Turn struct {
+	Epoch, Round uint64
+	Onto         objectstore.Hash
+	Conduct      *branch.Conduct
+	Seats        *audit.Seats // nil in a preview
+	Most         int          // transactions that a merge should bring at once; 0: as many as fit
+}
+
+// Ran is the result of Repository.Run. The lists have an element for each call, or none if Run has failed before all had their turn.
+type Ran struct {
+	Block   objectstore.Hash // zero if no block was made
+	OnHead  bool             // the calls ran after the head, which is final
+	Invalid []error          // why the form or a signature of the call is wrong
+	Refused []error          // why the call is not admitted after its parent block; nil also if no time was left for it
+}
+
+// Purpose says why a seat takes blocks.
+type Purpose int
+
+const (
+	Proposal Purpose = iota // one block, which must execute in full
+	Source                  // the source of a merge, which is executed as far as possible
+	Missed                  // blocks that need no execution here, because they count only if a quorum has executed them
+)
+
+// MaxBlocks is how many bytes of blocks fit into a message.
+const MaxBlocks = syncing.MaxSpoken - messageLoad
+
+// ErrLong means that a member lacks too many blocks for one message. The member gets them by an ordinary fetch.
+var ErrLong = errors.New("the blocks do not fit into a message")
+
+// Lacking is the error of a merge block whose source is not here.
+type Lacking struct{ Source objectstore.Hash }
+
+func (l *Lacking) Error() string {
+	return "the source of the merge, " + l.Source.Short() + ", has not come"
+}

@@ -1,0 +1,50 @@
+package control
+
+import (
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+)
+
+// Metrics are counters of the daemon for Prometheus.
+type Metrics struct {
+	registry *prometheus.Registry
+	requests *prometheus.HistogramVec
+	sent     prometheus.Counter
+	commands *prometheus.HistogramVec
+}
+
+// NewMetrics begins to count.
+func NewMetrics() *Metrics {
+	m := &Metrics{
+		registry: prometheus.NewRegistry(),
+		requests: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "aergo_request_seconds", Help: "Time to answer requests of other machines.", Buckets: buckets}, []string{"status"}),
+		sent:     prometheus.NewCounter(prometheus.CounterOpts{Name: "aergo_sent_bytes_total", Help: "Bytes sent to other machines."}),
+		commands: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "aergo_command_seconds", Help: "Time to run commands of this machine.", Buckets: buckets}, []string{"status"}),
+	}
+	m.registry.MustRegister(m.requests, m.sent, m.commands, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	return m
+}
+
+// buckets are in seconds: a query takes a millisecond, a clone minutes.
+var buckets = []float64{.001, .005, .02, .1, .5, 2, 10, 60, 600}
+
+func (m *Metrics) request(status int, bytes int64, took time.Duration) {
+	m.requests.WithLabelValues(strconv.Itoa(status)).Observe(took.Seconds())
+	m.sent.Add(float64(bytes))
+}
+
+// Command counts a command by its exit status.
+func (m *Metrics) Command(status int, took time.Duration) {
+	m.commands.WithLabelValues(strconv.Itoa(status)).Observe(took.Seconds())
+}
+
+// Handler gives the metrics as text. They tell how much happens in private ledgers, so only the
+// operator may see them.
+func (m *Metrics) Handler() http.Handler {
+	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{})
+}

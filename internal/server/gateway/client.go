@@ -1,0 +1,50 @@
+package gateway
+
+import (
+	"crypto"
+	"crypto/ed25519"
+	"net/http"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/token"
+)
+
+// Client is an authenticated sender. The zero value is an anonymous client.
+type Client struct {
+	Key    []byte                              // public key
+	Signer crypto.Signer                       // for a token: the key with which the server signs
+	May    func(contract, action string) error // for a token: returns an error if the action is not allowed
+
+	// Signed is set for a token that accepts only signed messages. It fails if the sender's signature is missing or wrong.
+	Signed func(h http.Header, body []byte) error
+}
+
+// TokenClient returns the client that has proven to hold a token.
+func TokenClient(t token.Token) Client {
+	c := Client{Key: t.Key.Public().(ed25519.PublicKey), Signer: t.Key, May: t.May}
+	if t.Sender != "" {
+		c.Signed = func(h http.Header, body []byte) error { return t.Signed(h, body, time.Now()) }
+	}
+	return c
+}
+
+// Authenticator returns a function for [Options.Authenticate]. It accepts the tokens that are stored in the folder tokens,
+// and the keys for which handshake vouches. A host has no tokens: it passes an empty folder name.
+func Authenticator(tokens string, handshake func(*http.Request) (key []byte, err error)) func(*http.Request) (Client, error) {
+	return func(r *http.Request) (Client, error) {
+		name, secret, ok := r.BasicAuth()
+		if !ok || tokens == "" {
+			key, err := handshake(r)
+			return Client{Key: key}, err
+		}
+		if err := http.NewCrossOriginProtection().Check(r); err != nil { // a browser would add the token to the requests of any page
+			return Client{}, fault.New(fault.PermissionDenied, "", "a page of another site has sent this request")
+		}
+		t, err := token.Find(tokens, name, secret)
+		if err != nil {
+			return Client{}, err
+		}
+		return TokenClient(t), nil
+	}
+}

@@ -1,0 +1,66 @@
+package gateway
+
+import (
+	"crypto"
+	"crypto/x509"
+	"net/http"
+
+	"github.com/aergo-git/aergo-git/internal/base/fairshare"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// Options tell a Gateway which ledgers it serves, and how clients identify themselves.
+type Options struct {
+	// Find returns the ledger at the beginning of an escaped path, and the rest of the path, which begins with a slash. It
+	// fails with [sync.Denied] if there is none. It need not check rights; the key lets a host refuse without opening a ledger.
+	Find func(path string, key []byte) (l Ledger, rest string, err error)
+	// Authenticate identifies the sender of an HTTP request. If it is nil, every client is anonymous.
+	Authenticate func(r *http.Request) (Client, error)
+	// Certificate is the server's certificate, if no certificate authority has signed it.
+	Certificate *x509.Certificate
+	// Ending is closed when the server stops. Then streams end.
+	Ending <-chan struct{}
+	// Failed is called with an internal error. The client gets no details of the error.
+	Failed func(path string, err error)
+}
+
+// Ledger is an open ledger that a server offers.
+type Ledger struct {
+	*repo.Repository
+	Producer crypto.Signer // makes blocks from the clients' requests; nil: requests wait for their producer
+
+	// Connected reports whether a stored request reaches its producer at once, so that a client can wait for the result.
+	// nil means that it never does.
+	Connected func() bool
+
+	// These fields are set only by a host, which closes idle ledgers.
+	Upload func(bytes int) error // counts uploaded bytes against the quota, and fails if it is exceeded
+	Charge func() error          // counts one more request of a long session, and fails if the quota is used up
+	Done   func()                // releases the ledger; it is called by the same goroutine as Find, also if Find fails
+}
+
+func (l Ledger) connected() bool { return l.Connected != nil && l.Connected() }
+
+// Prove makes a proof. If the server does not produce the branch, the proof needs a head that the producer has published.
+func (l Ledger) Prove(with func(by crypto.Signer) ([]byte, error)) ([]byte, error) {
+	data, err := with(l.Producer)
+	if l.Producer != nil && ledger.IsDenial(err) {
+		data, err = with(nil)
+	}
+	return data, err
+}
+
+// Gateway admits the clients of one server. All protocols of the server share it. It is safe for concurrent use.
+type Gateway struct {
+	Options
+	slots *fairshare.Turns
+}
+
+// New returns a Gateway.
+func New(o Options) *Gateway {
+	if o.Authenticate == nil {
+		o.Authenticate = func(*http.Request) (Client, error) { return Client{}, nil }
+	}
+	return &Gateway{Options: o, slots: fairshare.NewTurns(Slots())}
+}

@@ -1,0 +1,74 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// Refusal is what a client may learn about an error.
+type Refusal struct {
+	Fault      *fault.Error
+	Status     int           // of HTTP
+	RetryAfter time.Duration // 0: not known
+}
+
+// statuses are the HTTP statuses by an error's code, or else by its first digits.
+var statuses = map[string]int{
+	"AG01": http.StatusBadRequest, "AG02": http.StatusNotFound, "AG03": http.StatusUnprocessableEntity, "AG04": http.StatusUnprocessableEntity,
+	"AG05": http.StatusForbidden, "AG06": http.StatusUnprocessableEntity, "AG07": http.StatusConflict, "AG08": http.StatusBadGateway,
+	"AG09": http.StatusServiceUnavailable,
+
+	fault.NotDeployed:        http.StatusNotFound,            // there is no such contract or action
+	fault.InvalidRequest:     http.StatusBadRequest,          // the body is not a request
+	fault.QuerySpaceExceeded: http.StatusUnprocessableEntity, // a query needs too much temporary disk space
+	fault.QuerySpaceInUse:    http.StatusServiceUnavailable,  // other queries are using that space
+	fault.Unauthenticated:    http.StatusUnauthorized,        // the credentials are not valid
+}
+
+// Refuse converts an error for a client. An internal error goes to [Options.Failed], and the client gets no details.
+func (g *Gateway) Refuse(path string, c Client, err error) Refusal {
+	f := fault.Public(err)
+	if busy, ok := errors.AsType[*sync.Busy](err); ok {
+		return Refusal{fault.Of(busy), http.StatusTooManyRequests, max(busy.After, 1)}
+	}
+	switch {
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
+		return Refusal{Fault: fault.New(fault.TooManyRequests, "Ask for less.", "the answer takes too long"), Status: http.StatusServiceUnavailable}
+	case f == nil || fault.Trouble(err) || len(f.ID) < 4 || statuses[f.ID[:4]] == 0:
+		g.Failed(path, err)
+		return Refusal{Fault: fault.New(fault.LocalFailure, "Try again later. The reason is in the log of the server.", "the server has a problem"), Status: http.StatusInternalServerError}
+	case f == sync.Denied() && c.Key == nil:
+		return Refusal{Fault: f, Status: http.StatusUnauthorized}
+	case f == sync.Denied():
+		return Refusal{Fault: f, Status: http.StatusNotFound}
+	case statuses[f.ID] != 0:
+		return Refusal{Fault: f, Status: statuses[f.ID]}
+	}
+	return Refusal{Fault: f, Status: statuses[f.ID[:4]]}
+}
+
+// Challenge makes an anonymous client that lacks a right send its credentials. Git and file managers ask their user for a
+// password only after the status 401.
+func (r Refusal) Challenge(c Client) Refusal {
+	if c.Key == nil && r.Status == http.StatusForbidden {
+		r.Status = http.StatusUnauthorized
+	}
+	return r
+}
+
+// SetHeaders sets the headers that belong to the status.
+func (r Refusal) SetHeaders(h http.Header) {
+	h.Set("Cache-Control", "no-store")
+	if r.RetryAfter > 0 {
+		h.Set("Retry-After", strconv.Itoa(int((r.RetryAfter+time.Second-1)/time.Second)))
+	}
+	if r.Status == http.StatusUnauthorized { // spreadsheets send a token only after this
+		h.Set("WWW-Authenticate", `Basic realm="aergo-git", charset="UTF-8"`)
+	}
+}

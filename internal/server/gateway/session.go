@@ -1,0 +1,118 @@
+package gateway
+
+import (
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// Session is one client's use of one ledger: for one HTTP request, or for one SQL connection.
+type Session struct {
+	Ledger
+	Client  Client
+	Account objectstore.Account // of the client; empty: anonymous
+	View    *repo.Repository    // shows only what the account may read
+	Member  bool                // the account has a role
+	Hidden  bool                // the account may read nothing; only [Gateway.Enter] returns such a session
+
+	// Slot is the slot that the client holds while it works in this session, or nil. A write releases it while it waits.
+	Slot *Slot
+}
+
+// Open starts a session on the ledger at the beginning of an escaped path, for a client that may read it. It also returns the
+// rest of the path. The caller must close the session.
+func (g *Gateway) Open(c Client, path string) (*Session, string, error) {
+	s, rest, err := g.Enter(c, path)
+	if err != nil {
+		return nil, "", err
+	}
+	if err := s.MayRead(); err != nil {
+		s.Close()
+		return nil, "", err
+	}
+	return s, rest, nil
+}
+
+// Enter is Open without [Session.MayRead]. It is for requests that carry their own signature.
+func (g *Gateway) Enter(c Client, path string) (*Session, string, error) {
+	l, rest, err := g.Find(path, c.Key)
+	s := &Session{Ledger: l, Client: c}
+	if err == nil {
+		err = s.identify()
+	}
+	if err != nil {
+		s.Close()
+		return nil, "", err
+	}
+	return s, rest, nil
+}
+
+// Attach is Open for a ledger that the caller has open already.
+func Attach(l Ledger, c Client) (*Session, error) {
+	s := &Session{Ledger: l, Client: c}
+	if err := s.identify(); err != nil {
+		return nil, err
+	}
+	return s, s.MayRead()
+}
+
+// identify finds the client's account and its rights in the newest directory block.
+func (s *Session) identify() (err error) {
+	if s.Account, err = Identify(s.Repository, s.Client.Key); err != nil {
+		return err
+	}
+	state, err := s.Repository.Ledger().DD().Head()
+	if err == nil && s.Account != "" {
+		s.Member, err = state.IsMember(s.Account)
+	}
+	if err != nil {
+		return err
+	}
+	err = ledger.MayRead(state, s.Account, nil)
+	if s.Hidden = err != nil; s.Hidden && !ledger.IsDenial(err) {
+		return err
+	}
+	if s.View == nil {
+		s.View = s.As(s.Account)
+	}
+	return nil
+}
+
+// MayRead fails unless the client may read some part of the ledger.
+func (s *Session) MayRead() error {
+	switch {
+	case s.Hidden:
+		return sync.Denied()
+	case s.Client.Signed != nil:
+		return fault.New(fault.PermissionDenied, "Use another token.", "this token is only for signed messages to /in")
+	}
+	return nil
+}
+
+// Renew repeats the checks of Open for a session that lasts longer than one request. c is the client as its credentials
+// identify it now. The session must end if Renew fails: its account was banned, lost its roles, or no longer has this key.
+func (s *Session) Renew(c Client) error {
+	now := Session{Ledger: s.Ledger, Client: c, View: s.View}
+	if err := now.identify(); err != nil {
+		return err
+	}
+	if now.Account != s.Account {
+		return sync.Denied()
+	}
+	if err := now.MayRead(); err != nil {
+		return err
+	}
+	if s.Client, s.Member = c, now.Member; s.Charge != nil {
+		return s.Charge()
+	}
+	return nil
+}
+
+// Close ends the session. The ledger stays open for other sessions.
+func (s *Session) Close() {
+	if s.Done != nil {
+		s.Done()
+	}
+}

@@ -1,0 +1,166 @@
+package gateway
+
+import (
+	"context"
+	"crypto"
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/preview"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+const (
+	// producerTimeout is how long a write waits for a remote producer. After that it is pending.
+	producerTimeout = 10 * time.Second
+
+	// maxRequests is how many requests a client may submit together.
+	maxRequests = 1000
+)
+
+// Submit runs signed requests, or stores them for their producer and waits for it if it is connected. Answer i belongs to request
+// i. It is pending if Waiting is set, and refused if it has an Err or a failed receipt. An anonymous client acts as the account
+// that signed each request. promised receives the promises of ordered transactions, and may be nil.
+func (s *Session) Submit(ctx context.Context, list []request.Request, promised func(repo.Ordered)) ([]repo.Answer, error) {
+	if s.Hidden && (len(list) == 0 || len(list) > maxRequests) { // no signature has identified the client
+		return nil, sync.Denied()
+	}
+	if len(list) > maxRequests {
+		return nil, fault.New(fault.InvalidArgument, "Send them in several parts.", "%d requests came together, and the limit is %d", len(list), maxRequests)
+	}
+	if s.Account == "" {
+		if err := CheckBan(s.Dir(), slicesx.Map(list, request.Request.Account)...); err != nil {
+			return nil, err
+		}
+	}
+	node := s.Node(s.Producer)
+	if s.Client.Signer != nil && len(list) == 1 {
+		if st, err := request.Look(s.View.Ledger(), list[0]); err == nil { // otherwise the answer says what is wrong
+			node = s.nodeFor(st.Branch)
+		}
+	}
+	if promised != nil {
+		node = node.WithPromises(promised)
+	}
+	return s.run(ctx, node, list)
+}
+
+// Call signs a call with the key of the client's token, and submits it.
+func (s *Session) Call(ctx context.Context, call repo.Call) (repo.Answer, error) {
+	return s.call(ctx, s.nodeFor(call.Branch), call)
+}
+
+// Commit is Call for protocols that know only success and failure. It succeeds only if a block has applied the call.
+//
+// If the producer is not connected, the call is not stored (AG0809): a client that gets an error must not find its write applied
+// hours later. If the producer has the call and does not answer in time, the outcome is unknown (AG0808).
+func (s *Session) Commit(ctx context.Context, call repo.Call) (repo.Result, error) {
+	node := s.nodeFor(call.Branch)
+	if !s.connected() {
+		node = node.WithoutQueue()
+	}
+	a, err := s.call(ctx, node, call)
+	id := a.Summary.Transaction.Short()
+	switch {
+	case err != nil:
+		return repo.Result{}, err
+	case a.Err != nil:
+		return repo.Result{}, a.Err
+	case a.Waiting:
+		return repo.Result{}, fault.New(fault.OutcomeUnknown, "Do not repeat the write before you have read whether it was applied.",
+			"the producer has not answered in time, so the outcome is unknown: transaction %s is stored, and may still be applied", id)
+	case a.Receipt.Status != sqlcontract.StatusOK:
+		return a.Result, fault.New(a.Receipt.Code, "No row changed. The ledger records the attempt: aergo show "+id, "%s", sqlcontract.Explain(a.Receipt))
+	}
+	return a.Result, nil
+}
+
+func (s *Session) call(ctx context.Context, node repo.Node, call repo.Call) (repo.Answer, error) {
+	if err := s.Client.May(call.Contract, call.Action); err != nil {
+		return repo.Answer{}, err
+	}
+	st, err := s.Ask(ctx, s.Client.Signer, call, "")
+	if err != nil {
+		return repo.Answer{}, err
+	}
+	answers, err := s.run(ctx, node, []request.Request{st.Request})
+	if err != nil {
+		return repo.Answer{}, err
+	}
+	return answers[0], nil
+}
+
+// nodeFor returns the node that makes the blocks when the client's token writes on a branch.
+func (s *Session) nodeFor(name string) repo.Node {
+	return s.Node(preview.Producer(s.Repository, s.Producer, s.Client.Signer, name))
+}
+
+func (s *Session) run(ctx context.Context, node repo.Node, list []request.Request) ([]repo.Answer, error) {
+	if s.Upload != nil {
+		size := 0
+		for _, q := range list {
+			size += len(q.Data) + len(q.Arguments)
+		}
+		if err := s.Upload(size); err != nil && s.Hidden {
+			return nil, sync.Denied()
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	defer s.Slot.yield(ctx)()
+	answers, err := node.Accept(context.WithoutCancel(ctx), s.Account, list)
+	if err != nil {
+		return nil, err
+	}
+	if s.Hidden && !slices.ContainsFunc(answers, func(a repo.Answer) bool { return !fault.Is(a.Err, fault.PermissionDenied) }) {
+		return nil, answers[0].Err // no signer is allowed to know that the ledger exists
+	}
+	if err := s.Await(ctx, list, answers); err != nil {
+		return nil, err
+	}
+	for i := range answers {
+		if answers[i].Waiting {
+			answers[i].Summary.Transaction = list[i].ID()
+		}
+	}
+	return answers, nil
+}
+
+// Await replaces the pending answers by those of the producer, if it is connected and answers in time. The commands that a server
+// runs use it as [repo.Options.Await].
+func (l Ledger) Await(ctx context.Context, list []request.Request, answers []repo.Answer) error {
+	if !slices.ContainsFunc(answers, func(a repo.Answer) bool { return a.Waiting }) || !l.connected() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, producerTimeout)
+	defer cancel()
+	return l.Node(nil).Carried(ctx, list, answers)
+}
+
+// ProducerFollows reports whether one of the replicas that follow this server makes the blocks of main in its place. That
+// replica runs stored requests at once, although this server has no connection of its own to it.
+func (l Ledger) ProducerFollows(followers []sync.Follower) bool {
+	return slices.ContainsFunc(followers, func(f sync.Follower) bool { return f.Key != nil && l.producesMain(keys.Public(f.Key)) }) &&
+		(l.Producer == nil || !l.producesMain(l.Producer))
+}
+
+func (l Ledger) producesMain(key crypto.Signer) bool {
+	r := l.Repository.Ledger()
+	state, err := r.DD().Head()
+	if err != nil {
+		return false // a write finds the same error
+	}
+	rec, err := r.Record(string(branch.Main))
+	if err != nil {
+		return false
+	}
+	account, _, err := state.Signer(nil, key)
+	return err == nil && r.MayProduce(state, account, rec) == nil
+}

@@ -1,0 +1,293 @@
+package gitbridge
+
+import (
+	"cmp"
+	"context"
+	"crypto"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// ref is a name that Git shows.
+type ref struct {
+	name   string
+	id     ID     // of the commit, or of an annotated tag
+	commit ID     // to which the tag points
+	to     string // of HEAD: the branch
+	block  objectstore.Hash
+}
+
+// refs returns the refs for a reader: HEAD first, then branches and tags. heads has the branches that the reader may read. key
+// signs heads, or is nil.
+func (g *Gate) refs(ctx context.Context, r *repo.Repository, heads []sync.Head, key crypto.Signer) ([]ref, error) {
+	var list []ref
+	add := func(name string, block objectstore.Hash) (*ref, error) {
+		commit, err := g.Commit(ctx, block)
+		list = append(list, ref{name: name, id: commit, commit: commit, block: block})
+		return &list[len(list)-1], err
+	}
+	for _, h := range heads {
+		if _, err := add("refs/heads/"+h.Name, h.Block); err != nil {
+			return nil, err
+		}
+		if len(h.Statement) == 0 {
+			continue
+		}
+		signed, err := g.signedTag(ctx, h)
+		if err != nil {
+			return nil, err
+		}
+		own, err := g.headTag(ctx, r, h, key)
+		if err != nil {
+			return nil, err
+		}
+		for _, tag := range []headTag{signed, own} { // of two with one name, the first stays
+			if tag.Name == "" { // there is none yet
+				continue
+			}
+			f, err := add("refs/tags/"+tag.Name, tag.Block)
+			if err != nil {
+				return nil, err
+			}
+			f.id = tag.ID
+		}
+	}
+	tags, err := g.tags(heads)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range tags {
+		if ok, err := g.reached(t.Block, heads); err != nil {
+			return nil, err
+		} else if !ok { // it names a block of another branch, or one that is not in this copy
+			continue
+		}
+		f, err := add("refs/tags/"+t.Name, t.Block)
+		if err == nil {
+			f.id, err = g.tag(textOfTag(f.commit, t))
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	list = withoutClashes(list)
+	if i := slices.IndexFunc(list, func(f ref) bool { return ledgerName(f.name) == "refs/heads/main" }); i >= 0 {
+		head := list[i]
+		head.name, head.to = "HEAD", head.name
+		list = slices.Insert(list, 0, head)
+	}
+	return list, nil
+}
+
+// besides is appended to a ref that is a path prefix of other refs: Git cannot have both eu and eu/dev, so eu becomes eu/_. No
+// name in a ledger has this suffix.
+const besides = "/_"
+
+func ledgerName(ref string) string { return strings.TrimSuffix(ref, besides) }
+
+// withoutClashes sorts refs, and renames those that would clash in Git.
+func withoutClashes(list []ref) []ref {
+	folders := map[string]bool{}
+	for _, f := range list {
+		for i, c := range f.name {
+			if c == '/' {
+				folders[f.name[:i]] = true
+			}
+		}
+	}
+	for i, f := range list {
+		if folders[f.name] {
+			list[i].name += besides
+		}
+	}
+	slices.SortStableFunc(list, func(a, b ref) int { return cmp.Compare(a.name, b.name) })
+	return slices.CompactFunc(list, func(a, b ref) bool { return a.name == b.name }) // a user's tag may be named head/main/3
+}
+
+// tags returns the tags of the newest directory block that the commits of the heads contain. A later tag appears with the commit
+// of the next block, which contains its proof.
+func (g *Gate) tags(heads []sync.Head) ([]dd.Tag, error) {
+	d := g.ledger.DD()
+	var newest dd.Block
+	for _, h := range heads {
+		b, err := g.ledger.History().Read(h.Block)
+		if err != nil {
+			return nil, err
+		}
+		if b.Ledger != d.Ledger() { // the block belongs to the origin
+			continue
+		}
+		at, err := d.Block(b.Directory)
+		if err != nil {
+			return nil, err
+		}
+		if newest.ID.IsZero() || at.Number > newest.Number {
+			newest = at
+		}
+	}
+	if newest.ID.IsZero() {
+		return nil, nil
+	}
+	state, err := d.At(newest.ID)
+	if err != nil {
+		return nil, err
+	}
+	return state.Tags()
+}
+
+func (g *Gate) reached(block objectstore.Hash, heads []sync.Head) (bool, error) {
+	for _, h := range heads {
+		if ok, err := g.ledger.History().IsAncestor(block, h.Block); ok || err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+			return ok, err
+		}
+	}
+	return false, nil
+}
+
+// tagText gives an annotated tag. Its tagger has no name: a later name would change the tag.
+func tagText(commit ID, name string, by objectstore.Account, seconds int64, message string) []byte {
+	return fmt.Appendf(nil, "object %s\ntype commit\ntag %s\ntagger %s <%s> %d +0000\n\n%s\n", commit, name, by, by, seconds, message)
+}
+
+func textOfTag(commit ID, t dd.Tag) []byte {
+	return tagText(commit, t.Name, t.Tagger, t.Time/1000, plain(t.Message, 0))
+}
+
+// textOfHead gives the annotated tag of a head. w is the head statement.
+func textOfHead(commit ID, branch string, w word) []byte {
+	return tagText(commit, nameOfHead(branch, w.Number), w.Producer, w.Time/1000, fmt.Sprintf("Head of %s\n\nLedger: %s\nBlock: %s\nStatement: %s\nSeal: %s", branch, w.Ledger, w.Block,
+		base64.StdEncoding.EncodeToString(w.data), base64.StdEncoding.EncodeToString(w.seal)))
+}
+
+// headTags is the ref prefix of the tags that vouch for heads.
+const headTags = "refs/tags/head/"
+
+func nameOfHead(branch string, number uint64) string {
+	return fmt.Sprintf("head/%s/%d", branch, number)
+}
+
+// tag stores an annotated tag.
+func (g *Gate) tag(text []byte) (ID, error) {
+	id, _, err := g.objects.put(kindTag, text, ID{})
+	return id, err
+}
+
+// signedEvery is how often the producer of a branch signs its head for Git.
+const signedEvery = time.Minute
+
+// headTag is the most recent tag of a branch's head.
+type headTag struct {
+	ID
+	Name  string
+	Block objectstore.Hash
+	Time  int64 // at which it was made, in ms
+}
+
+// headTag returns an annotated tag that vouches for a head and all its ancestors, such as head/main/1204. The tag has the head
+// statement and, if key is the producer's key, a signature. r passes a signed tag on to other copies.
+func (g *Gate) headTag(ctx context.Context, r *repo.Repository, h sync.Head, key crypto.Signer) (t headTag, err error) {
+	branch := objectstore.Sum(objectstore.KindBranch, h.Descriptor)
+	data, err := g.objects.get('h', branch[:])
+	if err == nil && data != nil {
+		err = json.Unmarshal(data, &t)
+	}
+	if err == nil && !t.Block.IsZero() {
+		if ok, err2 := g.reached(t.Block, []sync.Head{h}); err2 != nil || !ok { // the branch went on from an older block
+			t, err = headTag{}, err2
+		}
+	}
+	if err != nil {
+		return t, err
+	}
+	st, err := dd.DecodeStatement(h.Statement)
+	now := g.ledger.Now().UnixMilli()
+	if err != nil || t.Block == st.Block || now < t.Time+signedEvery.Milliseconds() {
+		return t, err
+	}
+	if ok, err := g.proves(st); err != nil || !ok {
+		return t, err
+	}
+	commit, err := g.Commit(ctx, st.Block)
+	if err != nil {
+		return t, err
+	}
+	if key != nil {
+		state, err := g.ledger.DD().Head()
+		if err != nil {
+			return t, err
+		}
+		if by, _, err := state.Signer(nil, key); err != nil || by != st.Producer {
+			key = nil
+		}
+	}
+	t = headTag{Name: nameOfHead(h.Name, st.Number), Block: st.Block, Time: now}
+	text := textOfHead(commit, h.Name, word{st, h.Statement, h.Seal})
+	if key != nil {
+		signature, err := sign.SignText(key, sign.GitNamespace, text)
+		if err != nil {
+			return t, err
+		}
+		text = append(text, signature...)
+		if err := r.Node(nil).KeepGitTag(branch, text); err != nil {
+			return t, err
+		}
+	}
+	if t.ID, err = g.tag(text); err != nil {
+		return t, err
+	}
+	if data, err = json.Marshal(t); err != nil {
+		return t, err
+	}
+	return t, g.objects.set('h', branch[:], data)
+}
+
+// signedTag returns the tag that the producer has signed, if one came with the head and fits the commits of this copy. It does
+// not fit after an erasure, for example.
+func (g *Gate) signedTag(ctx context.Context, h sync.Head) (t headTag, err error) {
+	w, err := wordIn(string(h.GitTag))
+	if err != nil || w.Branch != objectstore.Sum(objectstore.KindBranch, h.Descriptor) {
+		return t, nil
+	}
+	if ok, err := g.reached(w.Block, []sync.Head{h}); err != nil || !ok {
+		return t, err
+	}
+	name := nameOfHead(h.Name, w.Number)
+	if err := g.checkTag(ctx, name, h.GitTag); fault.Trouble(err) {
+		return t, err
+	} else if err != nil {
+		return t, nil
+	}
+	id, err := g.tag(h.GitTag)
+	return headTag{ID: id, Name: name, Block: w.Block}, err
+}
+
+// proves tells whether the commit of a head contains the directory block that authorizes the producer. If the directory has
+// changed since, only the commit of the next block contains it.
+func (g *Gate) proves(st dd.Statement) (bool, error) {
+	b, err := g.ledger.History().Read(st.Block)
+	if err != nil || b.Ledger != st.Ledger {
+		return false, err
+	}
+	part, err := g.ledger.PartOf(b.Ledger)
+	if err != nil {
+		return false, err
+	}
+	has, err := part.Directory.Block(b.Directory)
+	if err != nil {
+		return false, err
+	}
+	names, err := part.Directory.Block(st.Directory)
+	return err == nil && names.Number <= has.Number, err
+}

@@ -1,0 +1,93 @@
+package gossip
+
+import (
+	"log/slog"
+	"net"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// On a real network, a stranger cannot fill the memory, and the others still find each other.
+func TestSockets(t *testing.T) {
+	file := key(t)
+	begin := func(join ...string) *List {
+		l, err := Join(Options{Member: Member{Account: objectstore.Account(account(t)), URL: "https://:7070"}, Listen: "127.0.0.1:0", Join: join, KeyFile: file, Log: slog.New(slog.DiscardHandler)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(l.Leave)
+		return l
+	}
+	first := begin()
+	stranger, err := net.Dial("tcp", first.Address())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = stranger.Close() }()
+	sent := 0
+	_, err = stranger.Write([]byte{10, 1, 0x40, 0, 0}) // an encrypted list of 20 MB follows
+	for ; err == nil && sent < 18<<20; sent += 64 << 10 {
+		_, err = stranger.Write(make([]byte, 64<<10))
+	}
+	if err == nil {
+		t.Errorf("a stranger sent %d bytes", sent)
+	}
+	second := begin(first.Address())
+	for len(first.Living()) == 0 || len(second.Living()) == 0 {
+		time.Sleep(time.Millisecond)
+	}
+	if m := first.Living()[0]; m.URL != "https://127.0.0.1:7070" || m.Account != second.o.Account {
+		t.Error(m)
+	}
+	if _, err := Join(Options{Member: first.o.Member, Listen: first.Address(), KeyFile: file, Log: first.o.Log}); !fault.Is(err, "AG0907") {
+		t.Error(err)
+	}
+}
+
+func TestKeyFiles(t *testing.T) {
+	file := key(t)
+	if made, err := MakeKeys(file); made || err != nil {
+		t.Error("a key was made instead of the old one", err)
+	}
+	if keys, err := readKeys(file); err != nil || len(keys) != 1 {
+		t.Error(keys, err)
+	}
+	line := read(t, file)
+	if err := os.WriteFile(file, []byte(line+line), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	keys, err := readKeys(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ring, err := memberlist.NewKeyring(nil, keys[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if changed, err := install(ring, keys); changed || err != nil {
+		t.Error("the same key twice is another one", err)
+	}
+	if _, err := readKeys(file + "x"); !fault.Is(err, "AG0201") {
+		t.Error(err)
+	}
+	if err := os.Chmod(file, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := readKeys(file); !fault.Is(err, "AG0102") {
+		t.Error(err)
+	}
+	for _, text := range []string{"", "# only a comment\n", "c2hvcnQ=\n", "not base64\n"} {
+		if err := os.WriteFile(file+"y", []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := readKeys(file + "y"); !fault.Is(err, "AG0102") {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}

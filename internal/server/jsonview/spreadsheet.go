@@ -1,0 +1,35 @@
+package jsonview
+
+import (
+	"regexp"
+	"slices"
+)
+
+var (
+	// formulaStart matches the beginning of a text that a spreadsheet may run as a formula. Some programs trim spaces first, and
+	// some accept the full-width forms of the signs.
+	formulaStart = regexp.MustCompile(`^([\t\r\n]|[\s\pZ]*[-+=@＝＋－＠])`)
+	// harmless matches the exceptions: a dash alone, a negative number and a telephone number.
+	harmless = regexp.MustCompile(`^(-[0-9.]*|\+[-0-9 ().]*)$`)
+)
+
+// Download returns the function that formats the lines of a CSV file for a server's clients, who may open it in a
+// spreadsheet. Unless raw is set, it defuses formulas.
+func Download(raw bool) func(row []any) string {
+	if raw {
+		return CSV
+	}
+	return func(row []any) string { return CSV(defused(row)) }
+}
+
+// defused puts an apostrophe before each text that looks like a formula, because a formula that one writer has stored could leak
+// the other cells of every reader. Numbers stay unchanged.
+func defused(row []any) []any {
+	row = slices.Clone(row)
+	for i, cell := range row {
+		if text, ok := cell.(string); ok && formulaStart.MatchString(text) && !harmless.MatchString(text) {
+			row[i] = "'" + text
+		}
+	}
+	return row
+}

@@ -1,0 +1,254 @@
+package jsonview
+
+import (
+	"encoding/json"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Event is an event in the answer to a call.
+type Event struct {
+	Contract string         `json:"contract"`
+	Name     string         `json:"name"`
+	Fields   map[string]any `json:"fields" doc:"values by name"`
+}
+
+// Events gives events as records.
+func Events(events []sqlcontract.Event) []Event {
+	return slicesx.Map(events, func(e sqlcontract.Event) Event { return Event{e.Contract, e.Name, Object(e.Fields, e.Values)} })
+}
+
+// Result answers call and deploy.
+type Result struct {
+	Call        string           `json:"call,omitempty"`
+	Contract    string           `json:"contract,omitempty" doc:"of a deploy"`
+	Version     int              `json:"version,omitempty" doc:"of a deploy"`
+	Plan        []string         `json:"plan,omitempty" doc:"of a deploy: what it changes"`
+	Class       string           `json:"class,omitempty" doc:"of the plan"`
+	Status      string           `json:"status" doc:"ok, failed or excluded; waiting or not admitted: no block has it"`
+	Code        string           `json:"code,omitempty" doc:"why it is not ok; aergo explain CODE tells more"`
+	Reason      string           `json:"reason,omitempty" doc:"the same in words"`
+	Transaction string           `json:"transaction,omitempty" doc:"id"`
+	Block       string           `json:"block,omitempty" doc:"id of the block that has it"`
+	Stage       string           `json:"stage,omitempty" enum:"promised,sealed,final" doc:"promised: the producer has given his word for the block; sealed: it is on his disk; final: several producers have agreed on it, and nothing replaces it"`
+	Branch      string           `json:"branch,omitempty"`
+	Repeated    bool             `json:"repeated,omitempty" doc:"it ran before, and this is its first receipt"`
+	Waiting     bool             `json:"waiting,omitempty" doc:"it waits for the producer of the branch"`
+	Gas         uint64           `json:"gas" doc:"work that it took"`
+	Fee         uint64           `json:"fee,omitempty" doc:"in billionths of the ledger's coin"`
+	Payer       string           `json:"payer,omitempty" doc:"who paid the fee"`
+	Columns     []string         `json:"columns,omitempty" doc:"of the returned rows"`
+	Rows        []map[string]any `json:"rows,omitzero" doc:"what the action returned"`
+	Events      []Event          `json:"events,omitempty"`
+	Changes     []Row            `json:"changes" doc:"rows that changed; empty if repeated"`
+}
+
+func ResultOf(res repo.Result) Result {
+	r, stage := res.Receipt, ""
+	if res.Final {
+		stage = "final"
+	} else if !res.Block.IsZero() {
+		stage = "sealed"
+	}
+	return Result{
+		Status: r.Status.String(), Code: r.Code, Reason: ReasonOf(r), Transaction: ID(res.Transaction),
+		Block: ID(res.Block), Stage: stage, Branch: res.Branch, Repeated: res.Repeated, Gas: r.Gas, Fee: r.Fee, Payer: r.Payer, Columns: r.Columns,
+		Rows: Objects(r.Columns, r.Rows), Events: Events(r.Events), Changes: Rows(res.Changes),
+	}
+}
+
+// ReasonOf explains why a transaction was refused; it returns "" if it was not.
+func ReasonOf(r sqlcontract.Receipt) string {
+	if r.Status == sqlcontract.StatusOK || r.Status == 0 {
+		return ""
+	}
+	return sqlcontract.Explain(r)
+}
+
+// EmittedEvent is a line of events.
+type EmittedEvent struct {
+	Contract    string          `json:"contract"`
+	Name        string          `json:"name"`
+	Fields      json.RawMessage `json:"fields"`
+	Transaction string          `json:"transaction"`
+	Block       string          `json:"block"`
+	Number      int64           `json:"number"`
+	Time        string          `json:"time"`
+}
+
+// Bisect names the call that changed the answer of a query. Without a call, the answers at both ends are equal.
+type Bisect struct {
+	Call        string   `json:"call,omitempty"`
+	Transaction string   `json:"transaction,omitempty"`
+	Account     string   `json:"account,omitempty"`
+	Block       string   `json:"block,omitempty"`
+	Number      uint64   `json:"number,omitempty"`
+	Time        string   `json:"time,omitempty"`
+	Before      Answered `json:"before"`
+	After       Answered `json:"after"`
+	Good        string   `json:"good"` // the blocks at the ends of the search
+	Bad         string   `json:"bad"`
+}
+
+// Answered is the result of a query.
+type Answered struct {
+	Columns []string         `json:"columns"`
+	Rows    []map[string]any `json:"rows"`
+	Refused string           `json:"refused,omitempty"` // why it has no answer
+}
+
+// Transaction is a transaction with its receipt.
+type Transaction struct {
+	Transaction string           `json:"transaction" doc:"id"`
+	Call        string           `json:"call" doc:"the call in words"`
+	Kind        string           `json:"kind" doc:"call, deploy or patch"`
+	Contract    string           `json:"contract"`
+	Action      string           `json:"action,omitempty"`
+	Args        map[string]any   `json:"args" nullable:"true" doc:"null: erased"`
+	Account     string           `json:"account" doc:"who has signed it"`
+	Created     string           `json:"created"`
+	Expiry      string           `json:"expiry" doc:"after which no block may take it"`
+	GasLimit    uint64           `json:"gas_limit"`
+	Provenance  string           `json:"provenance,omitempty" doc:"id of the private transaction that this one repeats"`
+	Origin      string           `json:"origin,omitempty" doc:"id of the origin, if the transaction was signed there"`
+	Blocks      []string         `json:"blocks" doc:"all blocks that have it"`
+	Branches    []string         `json:"branches" doc:"all branches that have it"`
+	Block       string           `json:"block" doc:"the one whose receipt this is"`
+	Number      uint64           `json:"number" doc:"of the block"`
+	Position    int              `json:"position" doc:"in the block, from 0"`
+	Status      string           `json:"status" doc:"ok, failed or excluded"`
+	Code        string           `json:"code,omitempty" doc:"why it is not ok; aergo explain CODE tells more"`
+	Reason      string           `json:"reason,omitempty" doc:"the same in words"`
+	Why         *Refusal         `json:"why,omitempty"`
+	Gas         uint64           `json:"gas" doc:"work that it took"`
+	Fee         uint64           `json:"fee,omitempty" doc:"in billionths of the ledger's coin"`
+	Payer       string           `json:"payer,omitempty" doc:"who paid the fee"`
+	Columns     []string         `json:"columns,omitempty" doc:"of the returned rows"`
+	Rows        []map[string]any `json:"rows,omitzero" doc:"what the action returned"`
+	Events      []Event          `json:"events,omitempty"`
+	Changes     []Row            `json:"changes" doc:"rows that changed"`
+	Trace       *Trace           `json:"trace,omitempty"` // absent if the transaction was not executed again
+}
+
+// Trace describes what each statement did. Gas is in units of 1/64; the sum, rounded up, is the
+// gas of the transaction.
+type Trace struct {
+	Statements []Statement `json:"statements"`
+	Rest       uint64      `json:"rest_gas_64"` // gas that belongs to no statement
+}
+
+// Statement is what one statement of an action did.
+type Statement struct {
+	Contract string `json:"contract"`
+	Action   string `json:"action"`
+	Depth    int    `json:"depth"` // 0 for the called action, 1 for an action that it calls, and so on
+	Line     int    `json:"line"`
+	Text     string `json:"text"`
+	Runs     int    `json:"runs"`
+	Rows     int    `json:"rows"`
+	Changes  int    `json:"changes"`
+	True     int    `json:"true,omitempty"`
+	False    int    `json:"false,omitempty"`
+	Gas      uint64 `json:"gas_64"`
+	Failed   bool   `json:"failed,omitempty"`
+}
+
+func TraceOf(t *sqlcontract.Report) *Trace {
+	if t == nil {
+		return nil
+	}
+	j := Trace{Statements: make([]Statement, len(t.Lines)), Rest: t.Rest}
+	for i, l := range t.Lines {
+		j.Statements[i] = Statement{l.Contract, l.Action, l.Depth, l.Line, l.Text, l.Runs, l.Rows, l.Changes, l.True, l.False, l.Gas, l.Failed}
+	}
+	return &j
+}
+
+// Refusal explains why a contract refused a call.
+type Refusal struct {
+	Contract string   `json:"contract,omitempty"`
+	Action   string   `json:"action,omitempty"`
+	Line     int      `json:"line,omitempty"`
+	Rule     string   `json:"rule,omitempty"`
+	Values   []Value  `json:"values,omitempty"`
+	Looked   []Looked `json:"looked,omitempty"`
+	Notes    []string `json:"notes,omitempty"`
+	Owner    string   `json:"owner,omitempty"`
+	Roles    []string `json:"roles,omitempty"`
+	Excerpt  string   `json:"excerpt,omitempty"`
+}
+
+// Value is a named value that a refusal shows.
+type Value struct {
+	Name  string `json:"name"`
+	Value any    `json:"value"`
+}
+
+// Looked is a query of a refusal with the rows that it found.
+type Looked struct {
+	Title string           `json:"title"`
+	Rows  []map[string]any `json:"rows"` // empty: no row matched
+	More  bool             `json:"more,omitempty"`
+}
+
+func RefusalOf(f *sqlcontract.Refusal) *Refusal {
+	if f == nil {
+		return nil
+	}
+	j := Refusal{Contract: f.Contract, Action: f.Action, Line: f.Line, Rule: f.Rule, Notes: f.Notes,
+		Owner: string(f.Owner), Roles: f.Roles, Excerpt: f.Excerpt}
+	for _, v := range f.Values {
+		j.Values = append(j.Values, Value{v.Name, Cell(v.Value)})
+	}
+	for _, l := range f.Looked {
+		rows := Objects(l.Columns, l.Rows)
+		if rows == nil {
+			rows = []map[string]any{}
+		}
+		j.Looked = append(j.Looked, Looked{l.Title, rows, l.More})
+	}
+	return &j
+}
+
+// TransactionOf makes the record of a transaction; trace is nil if it was not executed again.
+func TransactionOf(t ledger.TransactionInfo, trace *sqlcontract.Report) Transaction {
+	rc := t.Receipt
+	j := Transaction{
+		Transaction: ID(t.ID), Call: t.Text, Kind: t.Kind, Contract: t.Contract, Action: t.Action, Args: Cells(t.Args),
+		Account: string(t.Account), Created: Time(t.Created), Expiry: Time(t.Expiry), GasLimit: t.GasLimit, Provenance: ID(t.Provenance), Origin: ID(t.Origin),
+		Blocks: IDs(t.Blocks), Branches: append([]string{}, t.Branches...), Block: ID(t.Block), Number: t.Number, Position: t.Position,
+		Status: rc.Status.String(), Code: rc.Code, Reason: ReasonOf(rc), Gas: rc.Gas, Fee: rc.Fee, Payer: rc.Payer, Columns: rc.Columns,
+		Rows: Objects(rc.Columns, rc.Rows), Events: Events(rc.Events), Changes: Rows(t.Changes), Trace: TraceOf(trace),
+	}
+	if trace != nil {
+		j.Why = RefusalOf(trace.Refusal)
+	}
+	return j
+}
+
+// Update is a move of a branch's head, usually by one new block.
+type Update struct {
+	Block  string       `json:"block" doc:"id of the new head"`
+	Number uint64       `json:"number" doc:"of the block"`
+	Time   string       `json:"time"`
+	Events []BlockEvent `json:"events"`
+	Rows   []Row        `json:"rows,omitempty" doc:"rows that changed"`
+}
+
+// BlockEvent is an event with the transaction that emitted it.
+type BlockEvent struct {
+	Event
+	Transaction string `json:"transaction"`
+}
+
+// UpdateOf makes the record of an update.
+func UpdateOf(u ledger.Update) Update {
+	j := Update{Block: ID(u.Block), Number: u.Number, Time: Time(u.Time), Events: []BlockEvent{}, Rows: Rows(u.Rows)}
+	for _, e := range u.Events {
+		j.Events = append(j.Events, BlockEvent{Event{e.Contract, e.Name, Object(e.Fields, e.Values)}, ID(e.Transaction)})
+	}
+	return j
+}

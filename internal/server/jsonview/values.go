@@ -1,0 +1,175 @@
+package jsonview
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"io"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// Cell converts a cell to its JSON value: a BLOB becomes "0x…", an infinite REAL a text, and other
+// values stay as they are.
+func Cell(v any) any {
+	switch x := v.(type) {
+	case []byte:
+		return "0x" + hex.EncodeToString(x)
+	case float64:
+		if math.IsInf(x, 0) || math.IsNaN(x) {
+			return strconv.FormatFloat(x, 'g', -1, 64)
+		}
+	}
+	return v
+}
+
+// Cells converts the values of a map, such as the arguments of a call.
+func Cells(args map[string]any) map[string]any {
+	if args == nil {
+		return nil
+	}
+	m := make(map[string]any, len(args))
+	for k, v := range args {
+		m[k] = Cell(v)
+	}
+	return m
+}
+
+// Objects gives rows as JSON objects by column name. If two columns have one name, the
+// later one wins, as in every JSON reader.
+func Objects(columns []string, rows [][]any) []map[string]any {
+	if len(columns) == 0 {
+		return nil
+	}
+	return slicesx.Map(rows, func(row []any) map[string]any { return Object(columns, row) })
+}
+
+// Object converts one row; nil stays nil.
+func Object(columns []string, row []any) map[string]any {
+	if row == nil {
+		return nil
+	}
+	m := make(map[string]any, len(row))
+	for j, v := range row {
+		if j < len(columns) {
+			m[columns[j]] = Cell(v)
+		}
+	}
+	return m
+}
+
+// CSV returns a record by RFC 4180, with \n at the end. NULL is an empty field, and the empty text is "". So
+// a single NULL is an empty line, as in PostgreSQL's COPY and in sqlite3.
+func CSV(values []any) string { return string(AppendCSV(nil, values)) }
+
+// AppendCSV appends the same to a text.
+func AppendCSV(to []byte, values []any) []byte {
+	for i, v := range values {
+		if i > 0 {
+			to = append(to, ',')
+		}
+		switch v := v.(type) {
+		case nil:
+		case int64:
+			to = strconv.AppendInt(to, v, 10)
+		case string:
+			if v != "" && !strings.ContainsAny(v, "\",\r\n") && v != `\N` && v[0] != ' ' && v[len(v)-1] != ' ' {
+				to = append(to, v...)
+				continue
+			}
+			to = append(to, '"')
+			to = append(to, strings.ReplaceAll(v, `"`, `""`)...)
+			to = append(to, '"')
+		default:
+			to = fmt.Append(to, Cell(v))
+		}
+	}
+	return append(to, '\n')
+}
+
+// Time converts a time to RFC 3339 in UTC.
+func Time(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
+
+// ID returns a hash in hex, and "" for the zero hash.
+func ID(h objectstore.Hash) string {
+	if h.IsZero() {
+		return ""
+	}
+	return h.String()
+}
+
+// IDs does the same with a list.
+func IDs(hs []objectstore.Hash) []string { return slicesx.Map(hs, ID) }
+
+// Accounts converts a list of accounts; the result is never null.
+func Accounts(accounts []objectstore.Account) []string {
+	return slicesx.Map(accounts, func(a objectstore.Account) string { return string(a) })
+}
+
+// Write writes a record as an indented JSON document, completely or not at all.
+func Write(w io.Writer, v any) error {
+	var b strings.Builder
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	e.SetIndent("", "  ")
+	if err := e.Encode(v); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, escapeControls(b.String()))
+	return err
+}
+
+// Line returns a record as one line of JSON, without the line end.
+func Line(v any) (string, error) {
+	var b strings.Builder
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	err := e.Encode(v)
+	return escapeControls(strings.TrimSuffix(b.String(), "\n")), err
+}
+
+// rawControl finds characters that the encoder does not escape although they control a
+// terminal. The encoder has escaped all below 0x7f.
+func rawControl(r rune) bool { return r >= 0x7f && Steers(r) }
+
+// escapeControls escapes these characters in JSON text: DEL, the C1 controls and the marks
+// of text direction.
+func escapeControls(s string) string {
+	if strings.IndexFunc(s, rawControl) < 0 {
+		return s
+	}
+	var b strings.Builder
+	for _, r := range s {
+		if rawControl(r) {
+			fmt.Fprintf(&b, `\u%04x`, r)
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}
+
+// Steers tells whether a character controls a terminal: control characters, line
+// separators and the marks of text direction.
+func Steers(r rune) bool {
+	return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) || r == '\u2028' || r == '\u2029'
+}
+
+// TimeIn reads a cell as a time if it is an INTEGER of milliseconds since 1970, in a column with a usual name for times.
+func TimeIn(column string, cell any) (t time.Time, ok bool) {
+	const from, to = 1_000_000_000_000, 4_000_000_000_000 // 2001 to 2096
+	ms, ok := cell.(int64)
+	if !ok || ms < from || ms >= to || !timeColumn.MatchString(column) {
+		return t, false
+	}
+	return time.UnixMilli(ms), true
+}
+
+var timeColumn = regexp.MustCompile(`(?i)^(.*_)?(at|time|timestamp|created|updated|changed|modified|expiry|expires|due|since|until|when)$`)

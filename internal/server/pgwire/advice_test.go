@@ -1,0 +1,24 @@
+package pgwire_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// TestHintAfterOutOfGas runs a statement that needs too much gas, and then does what the hint says.
+func TestHintAfterOutOfGas(t *testing.T) {
+	t.Parallel()
+	m := open(t)
+	c := m.user("excel", "market")
+	const rows = "WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c LIMIT 60000) INSERT INTO sale SELECT n, 'tea' FROM c"
+	_, err := c.Exec(ctx, rows)
+	if e, ok := errors.AsType[*pgconn.PgError](err); !ok || !strings.Contains(e.Message, "the limit is 1000000") || !strings.Contains(e.Hint, "a range of keys in WHERE") {
+		t.Errorf("got %#v", err)
+	}
+	if _, err := c.Exec(ctx, rows+" WHERE n <= 1000"); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,213 @@
+package pgwire
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+)
+
+// translation is a statement in SQLite's dialect, with its types and the values of its parameters.
+type translation struct {
+	sqltype.Description
+	args []any
+}
+
+// translate prepares a query, a write or a call for SQLite. args are the results of decode.
+func (c *session) translate(w wordList, args []any) (t translation, err error) {
+	types := make([]sqltype.Type, len(args))
+	t.args = slices.Clone(args)
+	for i, v := range args {
+		if x, ok := v.(argument); ok {
+			types[i], t.args[i] = x.typ, x.value
+		}
+	}
+	t.Description, err = c.infer(w, types)
+	return t, err
+}
+
+// typeStates are the SQLSTATEs of the errors of inference.
+var typeStates = map[sqltype.Cause]string{sqltype.InvalidLiteral: "22P02", sqltype.Ambiguous: "42P18", sqltype.Mismatch: "42883", sqltype.TooComplex: "54001"}
+
+// infer translates a statement to the dialect of the ledger or the catalog, and infers its types.
+func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Description, err error) {
+	if w.aboutCatalog() {
+		return c.inferQuestion(w, params)
+	}
+	sql, err := w.forLedger()
+	if err != nil {
+		return d, err
+	}
+	has, err := c.contractsOf()
+	if err != nil {
+		return d, err
+	}
+	schema := &ledgerSchema{ledger: c.sees.Ledger(), revision: c.revision(), present: has.list}
+	d, err = sqltype.Describe(sql, params, schema)
+	if e, ok := errors.AsType[*sqltype.Error](err); ok {
+		if err = (&sqlError{typeStates[e.Cause], e.What, e.Advice}); e.Cause == sqltype.TooComplex {
+			return d, err
+		}
+	}
+	if err = cmp.Or(schema.err, err); err != nil {
+		return d, cmp.Or(c.invalid(w, d), err)
+	}
+	return d, nil
+}
+
+// inferQuestion infers the types of a catalog query. The catalog only approximates PostgreSQL's types, so a query whose
+// types conflict here can be valid there. It runs as it is written.
+func (c *session) inferQuestion(w wordList, params []sqltype.Type) (d sqltype.Description, err error) {
+	if len(w) > maxQuestion {
+		return d, &sqlError{"54001", "the question about the catalog is too long", ""}
+	}
+	k, err := c.catalogOf()
+	if err != nil {
+		return d, err
+	}
+	d, err = sqltype.Describe(w.forCatalog(), params, k)
+	if e, ok := errors.AsType[*sqltype.Error](err); ok && e.Cause == sqltype.TooComplex {
+		return d, &sqlError{typeStates[e.Cause], e.What, e.Advice}
+	}
+	return d, nil
+}
+
+// invalid returns the error for which SQLite or the ledger refuses a statement, without running it. A misspelled name
+// leaves types unknown, and this error tells the client more than the one about types.
+func (c *session) invalid(w wordList, d sqltype.Description) (err error) {
+	t := translation{d, make([]any, len(d.Params))}
+	switch {
+	case w.isQuery():
+		_, err = c.queryColumns(w, t)
+	case w.verb() == "CALL":
+		contract, _, err := c.sees.Ledger().Contract(c.revision(), w[min(1, len(w)-1)].name())
+		if err == nil && len(w) > 3 && contract.Action(w[3].name()) == nil {
+			return &sqlError{"42883", "contract " + contract.Name + " has no action " + w[3].name(), ""}
+		}
+		return err
+	case w.hasData() && !w.aboutCatalog():
+		_, err = c.sees.Typed(c.life, c.revision(), t.SQL, t.args...)
+	}
+	return err
+}
+
+// queryColumns returns the columns of a query without running it.
+func (c *session) queryColumns(w wordList, t translation) ([]column, error) {
+	if w.aboutCatalog() {
+		st, columns, err := c.prepareQuestion(w, t)
+		if err != nil {
+			return nil, err
+		}
+		return columns, st.Finalize()
+	}
+	rows, err := c.sees.Query(c.life, c.revision(), t.SQL, t.args...)
+	if err != nil {
+		return nil, err
+	}
+	return t.columns(rows.Columns(), rows.Types()), rows.Close()
+}
+
+// columns returns the columns of the statement's result, given SQLite's names and declared types for them.
+func (t translation) columns(names, decls []string) (list []column) {
+	for i, name := range names {
+		list = append(list, column{called(name), columnType(t.Columns, len(names), i, decls[i])})
+	}
+	return list
+}
+
+// columnType returns the type of column i of n. If the columns could not be inferred, it is the declared type or text.
+func columnType(columns []sqltype.Column, n, i int, decl string) uint32 {
+	if len(columns) == n {
+		return inferred[columns[i].Type]
+	}
+	return cmp.Or(declared[strings.ToUpper(decl)], typeText)
+}
+
+// shape gives the columns of a prepared statement that has no values yet. It runs nothing.
+func (c *session) shape(st *statement) (*answer, error) {
+	w, a := words(st.text), said("")
+	switch {
+	case w.verb() == "SHOW":
+		return c.show(w)
+	case w.aboutBranches():
+		if w[3].is("MERGE") || w[3].is("REBASE") {
+			a.columns = leftOut
+		}
+		return a, nil
+	case !w.hasData():
+		return a, nil
+	}
+	t, err := c.translate(w, slicesx.Map(st.params, func(typ uint32) any { return argument{typ: cmp.Or(ledgerTypes[typ], sqltype.Text)} }))
+	if err != nil {
+		return nil, err
+	}
+	if w.isQuery() {
+		a.columns, err = c.queryColumns(w, t)
+		return a, err
+	}
+	if t.Columns == nil && (w.verb() == "CALL" || w.has("RETURNING")) {
+		return a, c.invalid(w, t.Description)
+	}
+	a.columns = t.columns(slicesx.Map(t.Columns, func(x sqltype.Column) string { return x.Name }), make([]string, len(t.Columns)))
+	return a, nil
+}
+
+// parameters returns the types of a statement's parameters: the type that the client has declared, or else the one that
+// the statement requires. It refuses the statement if a parameter has neither.
+func (c *session) parameters(w wordList, told []uint32) ([]uint32, error) {
+	if err := w.check(); err != nil {
+		return nil, err
+	}
+	n := 0
+	for _, x := range w {
+		if x.kind == number && x.text[0] == '$' {
+			at, err := strconv.ParseUint(x.text[1:], 10, 16)
+			if err != nil || at == 0 {
+				return nil, &sqlError{"42P02", fmt.Sprintf("there is no parameter %.20s", x.text), ""}
+			}
+			n = max(n, int(at))
+		}
+	}
+	if n == 0 {
+		return nil, nil
+	}
+	switch at := slices.IndexFunc(w, func(x word) bool { return x.is("FOR") }); {
+	case w.verb() == "DECLARE":
+		w = w[at+1:]
+	case w.aboutBranches():
+		w = slices.Concat(words("SELECT"), w[5:len(w)-1])
+	case !w.hasData():
+		return nil, &sqlError{"42601", "only a query, INSERT, UPDATE, DELETE or CALL can have parameters", ""}
+	}
+	list, types := make([]uint32, n), make([]sqltype.Type, n)
+	for i, typ := range told[:min(n, len(told))] {
+		if typ == 0 || typ == typeUnknown {
+			continue
+		}
+		if ledgerTypes[typ] == sqltype.Unknown && !w.aboutCatalog() {
+			return nil, &sqlError{"0A000", fmt.Sprintf("parameter $%d has the type with the OID %d, which a ledger does not have", i+1, typ),
+				"Declare it as bigint, text, bytea, float8 or boolean."}
+		}
+		list[i], types[i] = typ, cmp.Or(ledgerTypes[typ], sqltype.Text)
+	}
+	d, err := c.infer(w, types)
+	if err != nil {
+		return nil, err
+	}
+	for i := range list {
+		if list[i] != 0 {
+			continue
+		}
+		if i >= len(d.Params) || d.Params[i] == sqltype.Unknown {
+			return nil, cmp.Or[error](c.invalid(w, d), &sqlError{"42P18", fmt.Sprintf("could not determine the type of parameter $%d", i+1),
+				fmt.Sprintf("Cast it: $%d::bigint, $%[1]d::float8, $%[1]d::text or $%[1]d::bytea.", i+1)})
+		}
+		list[i] = inferred[d.Params[i]]
+	}
+	return list, nil
+}

@@ -1,0 +1,242 @@
+package pgwire
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/history"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// contracts has the contracts of a branch.
+type contracts struct {
+	state objectstore.Hash // the last state known to have these contracts
+	of    string
+	list  []*sqlcontract.Contract
+}
+
+// contractsOf returns the contracts of the branch. It reads them anew if one has changed.
+func (c *session) contractsOf() (*contracts, error) {
+	l, at := c.sees.Ledger(), c.revision()
+	state, err := l.StateOf(at)
+	if err != nil || c.has != nil && c.has.state == state {
+		return c.has, err
+	}
+	infos, err := l.Contracts(at)
+	if err != nil {
+		return nil, err
+	}
+	of := fmt.Sprint(infos)
+	if c.has != nil && c.has.of == of {
+		c.has.state = state
+		return c.has, nil
+	}
+	list, err := deployed(l, at, infos)
+	if err != nil {
+		return nil, err
+	}
+	c.has = &contracts{state, of, list}
+	return c.has, nil
+}
+
+// deployed reads the current versions of the contracts that users have deployed.
+func deployed(l *ledger.Ledger, revision string, infos []ledger.ContractInfo) (list []*sqlcontract.Contract, err error) {
+	for _, info := range infos {
+		if !info.Current || sqlcontract.IsSystem(info.Name) {
+			continue
+		}
+		contract, _, err := l.Contract(revision, info.Name)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, contract)
+	}
+	return list, nil
+}
+
+// ledgerSchema is the [sqltype.Schema] of one statement on the ledger.
+type ledgerSchema struct {
+	ledger   *ledger.Ledger
+	revision string
+	present  []*sqlcontract.Contract // at revision
+
+	past      map[string][]*sqlcontract.Contract // by the revisions after AS OF
+	system    map[string]*sqlcontract.Contract
+	functions []sqlcontract.TableFunction
+	first     *sqlcontract.Contract // of the first table, whose functions a write can call
+	err       error                 // the first failure to read a contract
+}
+
+// maxRevisions is how many revisions a query can read AS OF.
+const maxRevisions = 64
+
+// at returns the deployed contracts at a revision, or for "" those that the statement runs on.
+func (s *ledgerSchema) at(revision string) []*sqlcontract.Contract {
+	if revision == "" {
+		return s.present
+	}
+	if s.past == nil {
+		s.past = map[string][]*sqlcontract.Contract{}
+	}
+	if _, read := s.past[revision]; !read && s.err == nil && len(s.past) < maxRevisions {
+		var infos []ledger.ContractInfo
+		if infos, s.err = s.ledger.Contracts(revision); s.err == nil {
+			s.past[revision], s.err = deployed(s.ledger, revision, infos)
+		}
+	}
+	return s.past[revision]
+}
+
+// contract returns a deployed or system contract, or nil.
+func (s *ledgerSchema) contract(name, revision string) *sqlcontract.Contract {
+	if !slices.Contains(sqlcontract.SystemContracts(), name) {
+		list := s.at(revision)
+		if i := slices.IndexFunc(list, func(c *sqlcontract.Contract) bool { return c.Name == name }); i >= 0 {
+			return list[i]
+		}
+		return nil
+	}
+	if s.system == nil {
+		s.system = map[string]*sqlcontract.Contract{}
+	}
+	if s.system[name] == nil && s.err == nil {
+		s.system[name], _, s.err = s.ledger.Contract(s.revision, name)
+	}
+	return s.system[name]
+}
+
+// Table implements [sqltype.Schema]. The ledger itself refuses an unqualified name that several contracts have.
+func (s *ledgerSchema) Table(schema, name, revision string) *sqltype.Table {
+	if schema == sqlcontract.QuerySchema {
+		if f := s.tableFunction(schema, name); f != nil {
+			return &sqltype.Table{Schema: schema, Columns: f.Results}
+		}
+		return nil
+	}
+	if schema != "" {
+		return s.tableOf(s.contract(schema, revision), name)
+	}
+	for _, c := range s.at(revision) {
+		if t := s.tableOf(c, name); t != nil {
+			return t
+		}
+	}
+	for _, system := range sqlcontract.SystemContracts() {
+		if t := s.tableOf(s.contract(system, revision), name); t != nil && system != sqlcontract.LinkContract {
+			return t
+		}
+	}
+	return nil
+}
+
+// tableOf returns a table or view of a contract, or nil.
+func (s *ledgerSchema) tableOf(c *sqlcontract.Contract, name string) *sqltype.Table {
+	if c == nil {
+		return nil
+	}
+	found := &sqltype.Table{Schema: c.Name}
+	if t := c.Table(name); t != nil {
+		found.Columns = slicesx.Map(t.Columns, func(x sqlcontract.Column) sqltype.Column {
+			return sqltype.Column{Name: x.Name, Type: sqltype.Named(x.Type), Generated: x.Generated}
+		})
+		found.Key = slicesx.Map(t.Key, func(i int) sqltype.Column { return found.Columns[i] })
+	} else if i := slices.IndexFunc(c.Schema, func(o sqlcontract.Object) bool { return o.Type == "view" && o.Name == name }); i >= 0 {
+		found.View = c.Schema[i].SQL
+	} else {
+		return nil
+	}
+	s.first = cmp.Or(s.first, c)
+	return found
+}
+
+// variables are the values that every write can use.
+var variables = map[string]sqltype.Type{
+	"@caller": sqltype.Text, "@signer": sqltype.Text, "@contract": sqltype.Text, "@ledger": sqltype.Text, "@txid": sqltype.Text,
+	"@created": sqltype.Integer, "@time": sqltype.Integer, "@height": sqltype.Integer,
+}
+
+// Routine implements [sqltype.Schema].
+func (s *ledgerSchema) Routine(schema, name string) *sqltype.Routine {
+	if schema != "" {
+		if c := s.contract(schema, ""); c != nil && c.Action(name) != nil {
+			return &sqltype.Routine{Params: typedColumns(c.Action(name).Params), Results: typedColumns(c.Action(name).Returns)}
+		}
+		return nil
+	}
+	if t, ok := variables[name]; ok {
+		return &sqltype.Routine{Results: []sqltype.Column{{Type: t}}}
+	}
+	if f := s.tableFunction("", name); f != nil || s.first == nil {
+		return f
+	}
+	for _, f := range s.first.Functions {
+		if f.Name == name {
+			return &sqltype.Routine{Params: typedColumns(f.Params), Results: []sqltype.Column{{Type: sqltype.Named(f.Returns)}}}
+		}
+	}
+	return nil
+}
+
+// tableFunction returns a function on the history or a table of the directory, or nil.
+func (s *ledgerSchema) tableFunction(schema, name string) *sqltype.Routine {
+	if s.functions == nil {
+		s.functions = history.Of(s.ledger, objectstore.Hash{}).Functions
+	}
+	for _, f := range s.functions {
+		if f.Schema == schema && f.Name == name {
+			// The parameters without a type take the key of a row.
+			keyed := slices.ContainsFunc(f.Params, func(p sqlcontract.Param) bool { return p.Type == "" })
+			return &sqltype.Routine{Params: typedColumns(f.Params), Results: typedColumns(f.Columns), Keyed: keyed}
+		}
+	}
+	return nil
+}
+
+func typedColumns(params []sqlcontract.Param) []sqltype.Column {
+	return slicesx.Map(params, func(p sqlcontract.Param) sqltype.Column {
+		return sqltype.Column{Name: p.Name, Type: sqltype.Named(p.Type)}
+	})
+}
+
+// readTables reads the definitions of the catalog's own tables. A column of information_schema without a type has names.
+func (k *catalog) readTables() {
+	k.tables = map[string]*sqltype.Table{}
+	for _, x := range k.rows(k.Conn, "SELECT t.schema, t.name, c.name, c.type FROM pragma_table_list t, pragma_table_xinfo(t.name, t.schema) c") {
+		name := x[1].(string)
+		if k.tables[name] == nil {
+			k.tables[name] = &sqltype.Table{Schema: x[0].(string)}
+		}
+		typ := cmp.Or(ledgerTypes[declared[x[3].(string)]], sqltype.Text)
+		k.tables[name].Columns = append(k.tables[name].Columns, sqltype.Column{Name: x[2].(string), Type: typ})
+	}
+}
+
+// Table implements [sqltype.Schema].
+func (k *catalog) Table(schema, name, _ string) *sqltype.Table {
+	if t := k.tables[name]; t != nil && (schema == "" || schema == t.Schema) {
+		return t
+	}
+	return nil
+}
+
+// Routine implements [sqltype.Schema]. The catalog's functions read a number from a text as well.
+func (k *catalog) Routine(_, name string) *sqltype.Routine {
+	result := sqltype.Column{Type: sqltype.Text}
+	switch {
+	case name == "json_each": // of an array, see unfolded
+		return &sqltype.Routine{Params: []sqltype.Column{result}, Results: []sqltype.Column{{Name: "key", Type: sqltype.Integer}, {Name: "value"}}}
+	case name == "in_array", name == "pg_relation_is_publishable", truths.MatchString(name):
+		result.Type = sqltype.Bool
+	case slices.Contains([]string{"array_lower", "array_upper", "array_length", "pg_backend_pid", "pg_my_temp_schema", "pg_stat_get_numscans"}, name), strings.HasSuffix(name, "_size"):
+		result.Type = sqltype.Integer
+	case name == "regclass", name == "element", name == "pg_partition_ancestors":
+		result.Type = sqltype.Unknown
+	}
+	return &sqltype.Routine{Params: []sqltype.Column{{Type: sqltype.Text}}, Results: []sqltype.Column{result}}
+}

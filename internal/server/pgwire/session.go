@@ -1,0 +1,374 @@
+package pgwire
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// session is one connection of a client.
+type session struct {
+	*Server
+	Options // of the server, or of its ledger on a host
+	hosted  Hosted
+	*pgproto3.Backend
+	conn       net.Conn
+	out        *bufio.Writer
+	name       string // of the user
+	user       User
+	gate       *gateway.Session
+	Repository *repo.Repository
+	account    objectstore.Account
+	sees       *repo.Repository // the view that the account may read
+
+	database string
+	branch   string // or the id of a block
+	past     bool   // it is a block, which nobody can write
+	reader   bool   // READ ONLY is the default for the session
+	began    bool   // the client has asked for this default when it connected
+
+	sql       sqlsession.Session
+	more      bool // further statements may follow the running one before its batch ends
+	committed bool // a statement of this batch has had an effect that no error undoes
+
+	unread   []pgproto3.FrontendMessage // messages that were received ahead, see lookAhead
+	prepared map[string]*statement
+	portals  map[string]*portal
+	cursors  map[string]*answer
+	has      *contracts
+	about    *catalog // nil before the first catalog query
+
+	process uint32
+	key     [4]byte // with it, another connection can cancel a query
+
+	mu    sync.Mutex              // guards what follows
+	life  context.Context         // of the open rows
+	end   context.CancelCauseFunc // ends life
+	timer *time.Timer             // ends life if no row comes for too long
+}
+
+var (
+	errCancelled = &sqlError{"57014", "the statement was cancelled", ""}
+	errOpen      = &sqlError{"53200", fmt.Sprintf("%d queries have unread rows", mostOpen), "Close some of them."}
+	errSlow      = &sqlError{"57014", "no row came for " + statementTime.String(), "Ask for less, or by a key or an index."}
+)
+
+// interrupt ends the running statement and all open rows.
+func (c *session) interrupt() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.end != nil {
+		c.end(errCancelled)
+	}
+}
+
+// during runs fn so that a cancel request can interrupt it. Rows that fn opens can be read later.
+func (c *session) during(ctx context.Context, fn func() error) error {
+	c.mu.Lock()
+	if c.life == nil || c.life.Err() != nil {
+		c.life, c.end = context.WithCancelCause(ctx)
+	}
+	life, end := c.life, c.end
+	c.timer = time.AfterFunc(statementTime, func() { end(errSlow) })
+	c.mu.Unlock()
+	err := c.inSlot(life, fn)
+	c.timer.Stop()
+	if err != nil && life.Err() != nil {
+		return context.Cause(life)
+	}
+	return err
+}
+
+// speak begins the protocol on a connection.
+func (c *session) speak(conn net.Conn) {
+	c.conn, c.out = conn, bufio.NewWriterSize(patient{conn}, 128<<10)
+	c.Backend = pgproto3.NewBackend(conn, c.out)
+	c.SetMaxBodyLen(maxLogin)
+}
+
+// patient is a connection whose writes fail if the client does not read in time.
+type patient struct{ net.Conn }
+
+func (p patient) Write(data []byte) (int, error) {
+	_ = p.SetWriteDeadline(time.Now().Add(statementTime))
+	return p.Conn.Write(data)
+}
+
+// Send writes a message into a buffer of fixed size. The buffer of the Backend would grow until the client asks for it.
+func (c *session) Send(m pgproto3.BackendMessage) {
+	c.Backend.Send(m)
+	if c.Backend.Flush() != nil {
+		_ = c.conn.Close() // so the next read or Flush fails
+	}
+}
+
+// Flush sends the buffered messages.
+func (c *session) Flush() error { return c.out.Flush() }
+
+// push flushes the rows when enough are buffered, and renews the statement's timeout. size counts the buffered bytes.
+func (c *session) push(size *int, row [][]byte) error {
+	for _, v := range row {
+		*size += len(v) + 4
+	}
+	if *size < 64<<10 {
+		return nil
+	}
+	*size = 0
+	c.timer.Reset(statementTime)
+	return c.Flush()
+}
+
+// closeRows closes the portals and cursors at the end of a transaction. A cursor WITH HOLD stays open if its transaction commits.
+func (c *session) closeRows(commits bool) {
+	for name := range c.portals {
+		c.closePortal(name)
+	}
+	for name, a := range c.cursors {
+		if a.held = a.held || a.hold && commits; !a.held {
+			a.close()
+			delete(c.cursors, name)
+		}
+	}
+}
+
+func (c *session) close() {
+	c.closeCursors()
+	c.closeRows(false)
+	if c.about != nil {
+		_ = c.about.Close()
+	}
+}
+
+// endBatch commits the writes of a batch: of a simple query, or of the messages up to a Sync.
+func (c *session) endBatch() error { return c.sql.EndBatch(c.target()) }
+
+// ready tells the client that it can send the next statement.
+func (c *session) ready() error {
+	status := byte('T')
+	if c.sql.Err() != nil {
+		status = 'E'
+	} else if !c.sql.InTransaction() {
+		status = 'I'
+		c.closeRows(true)
+	}
+	c.committed = false
+	c.Send(&pgproto3.ReadyForQuery{TxStatus: status})
+	return c.Flush()
+}
+
+// receive reads the next message from the connection.
+func (c *session) receive() (pgproto3.FrontendMessage, error) {
+	until := time.Time{}
+	if len(c.portals)+len(c.cursors) > 0 {
+		until = time.Now().Add(readingTime)
+	}
+	_ = c.conn.SetReadDeadline(until)
+	m, err := c.Receive()
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return nil, c.refuse("25P03", "nobody has read the rows of an open query for "+readingTime.String(), "")
+	}
+	if _, long := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); long {
+		return nil, c.refuse("54000", fmt.Sprintf("a message can have at most %d bytes", maxMessage), "Split the statement, or load the rows into a new contract: aergo import FILE")
+	}
+	return m, err
+}
+
+// nextMessage returns the next message to answer.
+func (c *session) nextMessage() (m pgproto3.FrontendMessage, err error) {
+	if len(c.unread) > 0 {
+		m, c.unread = c.unread[0], c.unread[1:]
+	} else if m, err = c.receive(); err != nil {
+		return nil, err
+	}
+	if execute, ok := m.(*pgproto3.Execute); ok {
+		m = new(*execute) // the next Receive overwrites it
+		err = c.lookAhead(c.portals[execute.Portal])
+	}
+	return m, err
+}
+
+// lookAhead finds out whether an Execute is the last one of its batch. Such a write needs no transaction, so it cannot conflict with
+// other clients. Waiting is safe: a client that wants the answer must send Sync or Flush first.
+func (c *session) lookAhead(p *portal) error {
+	c.more = true
+	if p == nil || p.answer != nil || c.sql.InTransaction() {
+		return nil
+	}
+	for len(c.unread) < mostOpen {
+		m, err := c.receive()
+		if err != nil {
+			return err
+		}
+		closing, ok := m.(*pgproto3.Close)
+		if !ok {
+			_, ends := m.(*pgproto3.Sync)
+			c.unread, c.more = append(c.unread, m), !ends
+			break
+		}
+		c.unread = append(c.unread, new(*closing))
+	}
+	return nil
+}
+
+// works reports whether a message makes work. Such a message needs the user's rights, and counts against the quota.
+func (c *session) works(m pgproto3.FrontendMessage) bool {
+	switch m := m.(type) {
+	case *pgproto3.Bind:
+		st := c.prepared[m.PreparedStatement]
+		return st == nil || st.onlyReads
+	case *pgproto3.Execute:
+		p := c.portals[m.Portal]
+		return p == nil || p.executed || p.answer == nil // otherwise its Bind was admitted
+	case *pgproto3.Describe:
+		return m.ObjectType != 'P'
+	case *pgproto3.Sync:
+		return c.sql.InImplicitTransaction()
+	case *pgproto3.Flush, *pgproto3.Close, *pgproto3.Terminate:
+		return false
+	}
+	return true
+}
+
+// run answers messages until the client leaves.
+func (c *session) run(ctx context.Context) error {
+	c.Send(&pgproto3.AuthenticationOk{})
+	for _, p := range settings {
+		if p.told {
+			c.Send(&pgproto3.ParameterStatus{Name: p.name, Value: p.value})
+		}
+	}
+	c.Send(&pgproto3.BackendKeyData{ProcessID: c.process, SecretKey: c.key[:]})
+	if err := c.ready(); err != nil {
+		return err
+	}
+	skip := false // after an error, until Sync
+	for {
+		m, err := c.nextMessage()
+		if err != nil {
+			return err
+		}
+		if c.works(m) {
+			if err := c.admit(); err != nil {
+				return err
+			}
+		}
+		switch m := m.(type) {
+		case *pgproto3.Terminate:
+			return nil
+		case *pgproto3.Query:
+			if err := c.during(ctx, func() error { return c.simple(m.String) }); err != nil {
+				c.fail(err)
+			}
+			skip = false
+			if err := c.ready(); err != nil {
+				return err
+			}
+		case *pgproto3.Sync:
+			if c.sql.InImplicitTransaction() {
+				err = c.during(ctx, c.endBatch)
+			} else {
+				err = c.endBatch() // it commits nothing, so it needs no time limit
+			}
+			if skip = false; err != nil {
+				c.fail(err)
+			}
+			if err := c.ready(); err != nil {
+				return err
+			}
+		case *pgproto3.Flush:
+			if err := c.Flush(); err != nil {
+				return err
+			}
+		default:
+			if skip {
+				continue
+			}
+			if err := c.during(ctx, func() error { return c.extended(m) }); err != nil {
+				c.fail(err)
+				skip = true
+			}
+		}
+	}
+}
+
+// simple runs the statements of one message and sends their rows as text. If they write, all of them count or none, as
+// in PostgreSQL.
+func (c *session) simple(text string) error {
+	list := split(text)
+	if len(list) == 0 {
+		c.Send(&pgproto3.EmptyQueryResponse{})
+	}
+	for i, sql := range list {
+		c.more = i+1 < len(list)
+		a, err := c.execute(sql, nil)
+		if err != nil {
+			return err
+		}
+		if a.columns != nil && a.copy == "" {
+			c.Send(&pgproto3.RowDescription{Fields: fields(a.columns, nil)})
+		}
+		err = c.send(&portal{answer: a}, 0)
+		a.close()
+		if err != nil {
+			return err
+		}
+	}
+	return c.endBatch()
+}
+
+// sqlError is an error with a SQLSTATE of PostgreSQL.
+type sqlError struct{ state, what, next string }
+
+func (e *sqlError) Error() string { return e.what }
+
+// states maps error codes to the SQLSTATEs that programs check for. Other codes get the SQLSTATE of their class.
+var states = map[string]string{
+	fault.NoActiveTransaction: "25P01", fault.NoSuchSavepoint: "3B001", fault.TransactionAborted: "25P02", fault.UnsupportedTransactionControl: "0A000", fault.RowCountUnknown: "40003",
+	fault.InvalidQuery: "42601", fault.ReadOnlyQuery: "25006", fault.NoSuchEntry: "42P01", fault.NoSuchAction: "42883", fault.UnknownName: "42703", fault.ArgumentMismatch: "22023", fault.CallerNotAllowed: "42501",
+	fault.RequireFailed: "P0001", fault.CheckViolation: "23514", fault.UniqueViolation: "23505", fault.NotNullViolation: "23502", fault.ForeignKeyViolation: "23503", fault.SerializationFailure: "40001", fault.NotInTransaction: "0A000",
+	fault.QuerySpaceExceeded: "53400", fault.QuerySpaceInUse: "53000", fault.OutcomeUnknown: "40003", fault.ProducerNotConnected: "57P03",
+	"AG01": "22023", "AG02": "3D000", "AG03": "42000", "AG04": "22000", "AG05": "42501", "AG07": "55000", "AG09": "58000",
+}
+
+// fail tells the client of an error.
+func (c *session) fail(err error) {
+	if c.sql.Fail(); !c.sql.InTransaction() {
+		c.closeRows(false)
+	}
+	e := &pgproto3.ErrorResponse{Severity: "ERROR", SeverityUnlocalized: "ERROR", Code: "XX000"}
+	if c.committed {
+		e.Detail = "What was written before this error is committed, and is not rolled back."
+	}
+	if f := fault.Public(err); f != nil {
+		e.Message, e.Hint = f.ID+" "+f.What, hintOf(f)
+		if e.Code = states[f.ID]; e.Code == "" {
+			e.Code = states[f.ID[:4]]
+		}
+		e.Code = cmp.Or(e.Code, "XX000")
+	} else if known, ok := errors.AsType[*sqlError](err); ok {
+		e.Code, e.Message, e.Hint = known.state, known.what, known.next
+	} else {
+		c.Log.Error("a statement failed", "error", err)
+		e.Message = "the server could not do that; its log says why"
+	}
+	c.Send(e)
+}
+
+// warn sends a warning.
+func (c *session) warn(state, what string) {
+	c.Send(&pgproto3.NoticeResponse{Severity: "WARNING", SeverityUnlocalized: "WARNING", Code: state, Message: what})
+}

@@ -1,0 +1,264 @@
+package sqlsession
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Target says where a statement runs, and how its writes are committed.
+type Target struct {
+	Repository *repo.Repository
+	Revision   string              // what statements read, and the branch that they write unless Unwritable is set
+	Account    objectstore.Account // the value of @caller
+
+	// Unwritable is the error for every write, such as when Revision is a past state. It is nil if the client may write.
+	Unwritable error
+	// ReadOnly makes READ ONLY the default access mode.
+	ReadOnly bool
+	// More says that further statements of the same batch may follow. A write then begins an implicit transaction.
+	More bool
+
+	// Submit signs a call and commits it.
+	Submit func(repo.Call) (repo.Result, error)
+	// Alter runs a CREATE, ALTER or DROP.
+	Alter func(sql string) error
+	// Authorize is asked before a statement of a transaction writes a contract. It may be nil.
+	Authorize func(contract string) error
+	// CallReadOnly runs a READONLY action at a revision. If it is nil, the repository does.
+	CallReadOnly func(revision string, call repo.Call) (sqlcontract.Receipt, error)
+}
+
+// Result is the result of a statement.
+type Result struct {
+	// Rows is nil if the statement has no columns. Otherwise the caller closes it.
+	Rows *sqlcontract.Rows
+	// Submitted is set if Target.Submit has committed a call for the statement.
+	Submitted bool
+	// Withheld is set if an action has returned rows in a transaction. The client does not get them, because COMMIT could not check
+	// that they are still true.
+	Withheld bool
+	// RolledBack is set if a COMMIT has ended a failed transaction.
+	RolledBack bool
+
+	count func() (int, error) // nil: no rows were written
+}
+
+// RowsAffected returns the number of rows that an INSERT, UPDATE or DELETE has matched, like SQLite's changes(). It is 0 for other
+// statements. An error does not undo the statement, see [repo.Repository.RowsAffected].
+func (r Result) RowsAffected() (int, error) {
+	if r.count == nil {
+		return 0, nil
+	}
+	return r.count()
+}
+
+// Session is the state of one client between its statements. The zero value is a session without a transaction. It is not safe
+// for concurrent use.
+type Session struct {
+	tx     *transaction // nil outside a transaction
+	access Access       // set by SET TRANSACTION outside a transaction, until the end of the batch
+}
+
+// Run runs a statement. A statement that fails changes nothing, and an open transaction goes on unless the caller calls Fail.
+func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) (Result, error) {
+	if st.Kind != Commit && st.Kind != Rollback && st.Kind != RollbackTo {
+		if err := s.Err(); err != nil {
+			return Result{}, err
+		}
+	}
+	if !st.Kind.HasData() && len(args) > 0 {
+		return Result{}, fault.New(fault.ArgumentMismatch, "", "only a query, INSERT, UPDATE, DELETE or CALL takes arguments, but this statement got %d", len(args))
+	}
+	args, err := convertTimes(t.Repository, s.Revision(t), st, args)
+	if err != nil {
+		return Result{}, err
+	}
+	switch st.Kind {
+	case Query:
+		return s.query(ctx, t, st, args)
+	case Write:
+		return s.write(ctx, t, st, args)
+	case Call:
+		return s.call(ctx, t, st, args)
+	case Schema:
+		if s.tx != nil {
+			return Result{}, fault.New(fault.InvalidArgument, "COMMIT; or ROLLBACK;", "%w", ErrSchemaInTransaction)
+		}
+		if err := s.mayWrite(t); err != nil {
+			return Result{}, err
+		}
+		return Result{}, t.Alter(st.Text)
+	}
+	return s.control(ctx, t, st)
+}
+
+// Revision returns the revision that the next statement reads.
+func (s *Session) Revision(t Target) string {
+	if s.tx != nil {
+		return s.tx.Block.String()
+	}
+	return t.Revision
+}
+
+// IsReadOnly reports whether the access mode for the next statement is READ ONLY. byDefault is Target.ReadOnly.
+func (s *Session) IsReadOnly(byDefault bool) bool {
+	switch {
+	case s.tx != nil:
+		return s.tx.readOnly
+	case s.access != Unspecified:
+		return s.access == ReadOnly
+	}
+	return byDefault
+}
+
+func (s *Session) mayWrite(t Target) error {
+	if t.Unwritable == nil && s.IsReadOnly(t.ReadOnly) {
+		return fault.New(fault.ReadOnlyQuery, "End it, and begin a transaction that is READ WRITE.", "the transaction is READ ONLY")
+	}
+	return t.Unwritable
+}
+
+func (s *Session) query(ctx context.Context, t Target, st Statement, args []any) (res Result, err error) {
+	if s.tx != nil {
+		s.tx.used = true
+	}
+	if s.tx != nil && (s.tx.writes > 0 || s.mayWrite(t) == nil) { // COMMIT must check the answer
+		res.Rows, err = s.tx.Query(ctx, t.Repository, st.Text, args...)
+		if err == nil && len(s.tx.savepoints) > 0 {
+			s.tx.reads = append(s.tx.reads, read{st.Text, args})
+		}
+	} else {
+		res.Rows, err = t.Repository.Query(ctx, s.Revision(t), st.Text, args...)
+	}
+	return res, err
+}
+
+func (s *Session) write(ctx context.Context, t Target, st Statement, args []any) (Result, error) {
+	if err := s.mayWrite(t); err != nil {
+		return Result{}, err
+	}
+	if (s.tx != nil || t.More) && t.Authorize == nil {
+		return s.add(ctx, t, st, "", args)
+	}
+	call, err := t.Repository.Typed(ctx, s.Revision(t), st.Text, args...)
+	if err != nil {
+		return Result{}, err
+	}
+	if s.tx != nil || t.More {
+		return s.add(ctx, t, st, call.Contract, args)
+	}
+	done, err := t.Submit(call)
+	if err != nil {
+		return Result{}, err
+	}
+	count := func() (int, error) { return t.Repository.RowsAffected(context.WithoutCancel(ctx), done) }
+	return Result{Rows: rowsOf(ctx, done.Receipt, call.Args), Submitted: true, count: count}, nil
+}
+
+func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) (Result, error) {
+	parsed, err := sqlcontract.ParseCall(st.Text)
+	if err != nil {
+		return Result{}, err
+	}
+	revision, refusal := s.Revision(t), s.mayWrite(t)
+	contract, _, err := t.Repository.Ledger().Contract(revision, parsed.Contract)
+	if err != nil {
+		return Result{}, err
+	}
+	action := contract.Action(parsed.Action)
+	switch {
+	case action == nil: // Typed reports it
+	case !action.ReadOnly && refusal != nil:
+		return Result{}, refusal
+	case !action.ReadOnly && (s.tx != nil || t.More):
+		res, err := s.add(ctx, t, st, parsed.Contract, args)
+		res.Withheld = err == nil && len(action.Returns) > 0
+		return res, err
+	case s.tx != nil && (s.tx.writes > 0 || refusal == nil && len(action.Returns) > 0):
+		return s.query(ctx, t, st, args)
+	case s.tx != nil && refusal == nil && (t.Authorize == nil || t.Authorize(parsed.Contract) == nil): // a check that COMMIT repeats
+		return s.add(ctx, t, st, parsed.Contract, args)
+	}
+	call, err := t.Repository.Typed(ctx, revision, st.Text, args...)
+	if err != nil {
+		return Result{}, err
+	}
+	if !action.ReadOnly {
+		done, err := t.Submit(call)
+		if err != nil {
+			return Result{}, err
+		}
+		return Result{Rows: rowsOf(ctx, done.Receipt, nil), Submitted: true}, nil
+	}
+	var receipt sqlcontract.Receipt
+	if s.tx != nil {
+		s.tx.used = true
+	}
+	if t.CallReadOnly != nil {
+		receipt, err = t.CallReadOnly(revision, call)
+	} else {
+		receipt, err = t.Repository.CallReadOnly(ctx, revision, t.Account, call)
+	}
+	if err != nil {
+		return Result{}, err
+	}
+	return Result{Rows: rowsOf(ctx, receipt, nil)}, nil
+}
+
+// add runs a write in the open transaction, or in a new implicit one.
+func (s *Session) add(ctx context.Context, t Target, st Statement, contract string, args []any) (Result, error) {
+	if t.Authorize != nil {
+		if err := t.Authorize(contract); err != nil {
+			return Result{}, err
+		}
+	}
+	if s.tx == nil {
+		if err := s.begin(t); err != nil {
+			return Result{}, err
+		}
+		s.tx.implicit = true
+	}
+	rows, err := s.tx.Query(ctx, t.Repository, st.Text, args...)
+	if err != nil {
+		return Result{}, err
+	}
+	s.tx.used = true
+	s.tx.writes++
+	res := Result{count: func() (int, error) { return rows.Changed(), nil }}
+	if len(rows.Columns()) == 0 {
+		return res, rows.Close()
+	}
+	res.Rows = rows
+	return res, nil
+}
+
+// rowsOf returns the rows of a receipt, or nil if it has no columns. args are the values that Typed has moved out of the text.
+func rowsOf(ctx context.Context, r sqlcontract.Receipt, args map[string]any) *sqlcontract.Rows {
+	if len(r.Columns) == 0 {
+		return nil
+	}
+	return sqlcontract.Answer{Columns: sqlcontract.NamesWithValues(r.Columns, args), Rows: r.Rows}.Result(ctx)
+}
+
+// Drain reads and closes the rows of a result, so that the errors of a query are not lost.
+func (r Result) Drain() error {
+	if r.Rows == nil {
+		return nil
+	}
+	for r.Rows.Next() {
+	}
+	return cmp.Or(r.Rows.Err(), r.Rows.Close())
+}
+
+// These errors are wrapped with the code AG0113. Clients of PostgreSQL expect a warning for the first two.
+var (
+	ErrNoTransaction       = errors.New("no transaction has begun")
+	ErrInTransaction       = errors.New("a transaction has begun already")
+	ErrSchemaInTransaction = errors.New("tables cannot be changed within a transaction; end it first")
+)

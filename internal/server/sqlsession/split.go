@@ -1,0 +1,90 @@
+package sqlsession
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+)
+
+// Splitter finds the ends of statements in a sequence of tokens. The semicolons in the body of a trigger do not end its statement.
+// The zero value is ready for the first token.
+type Splitter struct {
+	tokens       int    // of the present statement so far
+	creates      bool   // the statement begins with CREATE, and its kind of object is not known yet
+	mayHaveBody  bool   // it creates a trigger or a similar object
+	inBody       bool   // after its BEGIN
+	before, last string // the last two tokens
+}
+
+// Ends takes the text of the next token, and reports whether it is the semicolon that ends a statement.
+func (s *Splitter) Ends(token string) bool {
+	is := func(word string) bool { return strings.EqualFold(token, word) }
+	closed := strings.EqualFold(s.last, "END") && (s.before == ";" || strings.EqualFold(s.before, "BEGIN"))
+	switch {
+	case token == ";" && (!s.inBody || closed):
+		*s = Splitter{}
+		return true
+	case s.tokens == 0:
+		s.creates = is("CREATE")
+	case s.creates && !slices.ContainsFunc([]string{"OR", "REPLACE", "TEMP", "TEMPORARY"}, is):
+		s.creates, s.mayHaveBody = false, slices.ContainsFunc([]string{"TRIGGER", "ACTION", "FUNCTION", "PROCEDURE"}, is)
+	case s.mayHaveBody && is("BEGIN"):
+		s.inBody = true
+	}
+	s.tokens++
+	s.before, s.last = s.last, token
+	return false
+}
+
+// Span is the place of a statement in a script, from its first token to the end of its semicolon.
+type Span struct{ Start, End int }
+
+// Split returns the complete statements of a script, without empty ones. rest is the offset after the last semicolon that ends a
+// statement. What follows it may be blank, or a last statement without a semicolon.
+func Split(script string) (complete []Span, rest int) {
+	var splitter Splitter
+	start := -1
+	for _, t := range aergosql.Split(script) {
+		switch ends := splitter.Ends(script[t.Start:t.End]); {
+		case ends:
+			if start >= 0 {
+				complete = append(complete, Span{start, t.End})
+			}
+			start, rest = -1, t.End
+		case start < 0:
+			start = t.Start
+		}
+	}
+	return complete, rest
+}
+
+// ParseScript parses all statements of a script. Neighbouring statements that read or write rows become one Write if one of them
+// writes, so that they are signed as one call and share the script's arguments.
+func ParseScript(script string) ([]Statement, error) {
+	spans, rest := Split(script)
+	if len(aergosql.Split(script[rest:])) > 0 {
+		spans = append(spans, Span{rest, len(script)})
+	}
+	if len(spans) <= 1 {
+		st, err := Parse(script)
+		return []Statement{st}, err
+	}
+	var list []Statement
+	start := 0 // of the last statement in list
+	for _, span := range spans {
+		st, err := Parse(script[span.Start:span.End])
+		if err != nil {
+			return nil, err
+		}
+		if len(list) == 0 || !st.Kind.HasData() || !list[len(list)-1].Kind.HasData() {
+			list, start = append(list, st), span.Start
+			continue
+		}
+		last := &list[len(list)-1]
+		if last.Text = script[start:span.End]; st.Kind != Query || last.Kind != Query {
+			last.Kind = Write
+		}
+	}
+	return list, nil
+}

@@ -1,0 +1,196 @@
+package sqlsession
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+)
+
+// Kind is the class of a statement.
+type Kind int
+
+// The kinds of statements.
+const (
+	Query  Kind = iota // also an unknown statement, for which SQLite reports the syntax error
+	Write              // INSERT, REPLACE, UPDATE, DELETE, or a step of an action such as REQUIRE
+	Call               // of an action
+	Schema             // CREATE, ALTER or DROP
+	Begin
+	Commit
+	Rollback
+	Savepoint
+	Release
+	RollbackTo
+	SetTransaction
+)
+
+// HasData reports whether statements of this kind read or write rows. Only these take arguments.
+func (k Kind) HasData() bool { return k <= Call }
+
+// Access is the access mode that a statement asks for.
+type Access int
+
+// The access modes.
+const (
+	Unspecified Access = iota
+	ReadOnly
+	ReadWrite
+)
+
+// Statement is a classified statement.
+type Statement struct {
+	Text   string
+	Kind   Kind
+	Access Access // of Begin and SetTransaction
+	name   string // of a savepoint
+}
+
+// Verb returns the word, in upper case, that tells what a statement does: its first token, or the INSERT, REPLACE, UPDATE or DELETE
+// after its WITH clause. token returns the text of a token, and "" after the last one.
+func Verb(token func(i int) string) string {
+	first := strings.ToUpper(token(0))
+	for i, depth := 1, 0; first == "WITH" && token(i) != ""; i++ {
+		switch word := token(i); {
+		case word == "(":
+			depth++
+		case word == ")":
+			depth--
+		case depth == 0 && token(i-1) == ")":
+			switch word = strings.ToUpper(word); word {
+			case "INSERT", "REPLACE", "UPDATE", "DELETE":
+				return word
+			case "SELECT", "VALUES":
+				return first
+			}
+		}
+	}
+	return first
+}
+
+// Parse classifies one statement. It reads a statement that controls the transaction to its end. The other kinds are read when
+// they run.
+func Parse(text string) (Statement, error) {
+	p := newParser(text)
+	st := Statement{Text: text}
+	switch verb := Verb(p.Val); verb {
+	case "INSERT", "REPLACE", "UPDATE", "DELETE", "REQUIRE", "LET", "IF", "ELSE", "ELSEIF", "FOR", "EMIT", "RETURN":
+		st.Kind = Write
+	case "CALL":
+		st.Kind = Call
+	case "CREATE", "ALTER", "DROP":
+		st.Kind = Schema
+	case "PRAGMA", "ATTACH", "DETACH", "VACUUM", "ANALYZE", "REINDEX":
+		return st, fault.New(fault.ReadOnlyQuery, "", "a ledger has no %s statement: it manages its own settings and files", verb)
+	case "BEGIN", "START", "COMMIT", "END", "ROLLBACK", "ABORT", "SAVEPOINT", "RELEASE", "SET":
+		if p.Has(0, "END", "IF") || p.Has(0, "END", "FOR") {
+			st.Kind = Write
+			break
+		}
+		err := p.control(&st)
+		return st, err
+	}
+	for i := range p.Tokens {
+		if strings.HasPrefix(p.Upper(i), "PRAGMA_") && p.Op(i+1, "(") && (p.Has(i-1, "FROM") || p.Has(i-1, "JOIN") || p.Op(i-1, ",")) && st.Kind == Query {
+			return st, fault.New(fault.ReadOnlyQuery, "", "a ledger has no pragma functions: the source of a contract declares its tables")
+		}
+	}
+	return st, nil
+}
+
+// parser reads the statements that control a transaction, in the forms of SQLite and of PostgreSQL.
+type parser struct {
+	*aergosql.Source
+	at int // the next token
+}
+
+func newParser(text string) *parser {
+	s := aergosql.PlainText("statement", text)
+	s.Tokens = aergosql.Split(text)
+	return &parser{Source: s}
+}
+
+// take reads these words if they come next.
+func (p *parser) take(words ...string) bool {
+	if !p.Has(p.at, words...) {
+		return false
+	}
+	p.at += len(words)
+	return true
+}
+
+// takeOne reads one of these phrases if it comes next.
+func (p *parser) takeOne(phrases ...string) bool {
+	return slices.ContainsFunc(phrases, func(phrase string) bool { return p.take(strings.Fields(phrase)...) })
+}
+
+func (p *parser) control(st *Statement) error {
+	verb := p.Upper(0)
+	switch {
+	case p.take("BEGIN"):
+		p.takeOne("DEFERRED", "IMMEDIATE", "EXCLUSIVE") // a transaction takes no lock: COMMIT checks what it has read
+		p.takeOne("TRANSACTION", "WORK")
+		st.Kind, st.Access = Begin, p.modes()
+	case p.take("START", "TRANSACTION"):
+		st.Kind, st.Access = Begin, p.modes()
+	case p.take("SET", "TRANSACTION"):
+		st.Kind, st.Access = SetTransaction, p.modes()
+	case p.take("SAVEPOINT"):
+		st.Kind = Savepoint
+	case p.takeOne("RELEASE SAVEPOINT", "RELEASE"):
+		st.Kind = Release
+	case p.takeOne("COMMIT", "END", "ROLLBACK", "ABORT"):
+		if st.Kind = Rollback; verb == "COMMIT" || verb == "END" {
+			st.Kind = Commit
+		}
+		p.takeOne("TRANSACTION", "WORK")
+		switch {
+		case verb == "ROLLBACK" && p.takeOne("TO SAVEPOINT", "TO"):
+			st.Kind = RollbackTo
+		case p.take("AND", "CHAIN"):
+			return fault.New(fault.UnsupportedTransactionControl, verb+"; BEGIN;", "a ledger has no %s AND CHAIN", verb)
+		case p.take("PREPARED"):
+			return fault.New(fault.UnsupportedTransactionControl, "", "a ledger has no prepared transactions")
+		default:
+			p.take("AND", "NO", "CHAIN")
+		}
+	case verb == "SET":
+		return fault.New(fault.UnsupportedTransactionControl, "", "a ledger has no settings, so SET can only be followed by TRANSACTION")
+	default:
+		return p.Fail(fault.InvalidQuery, p.Offset(1), "", "expected TRANSACTION after START")
+	}
+	if st.Kind == Savepoint || st.Kind == Release || st.Kind == RollbackTo {
+		if p.at >= len(p.Tokens) || !slices.Contains([]aergosql.Kind{aergosql.Word, aergosql.Quoted, aergosql.String}, p.Tokens[p.at].Kind) {
+			return p.Fail(fault.InvalidQuery, p.Offset(p.at), "", "expected the name of a savepoint")
+		}
+		st.name = aergosql.NameOf(strings.Trim(p.Val(p.at), "'"))
+		p.at++
+	}
+	for p.Op(p.at, ";") {
+		p.at++
+	}
+	if p.at < len(p.Tokens) {
+		return p.Fail(fault.InvalidQuery, p.Offset(p.at), "", "%s cannot be followed by %s", verb, p.Val(p.at))
+	}
+	return nil
+}
+
+// modes reads the modes of a transaction. Every transaction is serializable, which satisfies each isolation level.
+func (p *parser) modes() (access Access) {
+	for {
+		switch {
+		case p.take("READ", "ONLY"):
+			access = ReadOnly
+		case p.take("READ", "WRITE"):
+			access = ReadWrite
+		case p.takeOne("ISOLATION LEVEL SERIALIZABLE", "ISOLATION LEVEL REPEATABLE READ", "ISOLATION LEVEL READ COMMITTED", "ISOLATION LEVEL READ UNCOMMITTED",
+			"DEFERRABLE", "NOT DEFERRABLE", "WITH CONSISTENT SNAPSHOT"):
+		default:
+			return access
+		}
+		if p.Op(p.at, ",") && p.Upper(p.at+1) != "" {
+			p.at++
+		}
+	}
+}

@@ -1,0 +1,176 @@
+package sso
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+)
+
+// directory is a company with an LDAP server, such as OpenLDAP or Active Directory.
+type directory struct {
+	Config
+	at     *url.URL
+	secret string
+}
+
+// lasting are the attributes with a user's immutable id. OpenLDAP has the first one, Active Directory only the second.
+var lasting = []string{"entryUUID", "objectGUID"}
+
+func (d *directory) begin(context.Context, []byte, bool) (Step, error) {
+	return Step{Password: true}, nil
+}
+
+func (d *directory) end(ctx context.Context, _ []byte, a Answer) (p person, err error) {
+	no := refused("Try again.", "the company does not know this user with this password")
+	if a.User == "" || a.Password == "" { // many servers accept an empty password as an anonymous login
+		return p, no
+	}
+	c, err := d.connect(ctx)
+	if err != nil {
+		return p, err
+	}
+	defer c.Close()
+	is, err := d.person(c, fmt.Sprintf("(|(uid=%s)(sAMAccountName=%[1]s))", ldap.EscapeFilter(a.User)))
+	if err != nil || is == nil {
+		return p, errors.Join(err, no)
+	}
+	if p, err = d.read(c, is); err != nil {
+		return p, err
+	}
+	err = c.Bind(is.DN, a.Password)
+	if ldap.IsErrorWithCode(err, ldap.LDAPResultInvalidCredentials) || err == nil && left(is) {
+		return p, no
+	}
+	if err != nil {
+		return p, d.trouble(err)
+	}
+	return p, nil
+}
+
+func (d *directory) again(ctx context.Context, p *person) error {
+	if p.Issuer != d.People {
+		return errGone
+	}
+	c, err := d.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	is, err := d.person(c, p.Subject)
+	if err != nil {
+		return err
+	}
+	if is == nil {
+		return cmp.Or(d.seesPeople(c), errGone)
+	}
+	if left(is) {
+		return errGone
+	}
+	now, err := d.read(c, is)
+	p.groups = now.groups
+	return err
+}
+
+// seesPeople fails if the reader account finds no user at all. LDAP reports an unreadable entry as missing, so the operator has to
+// learn that the reader may have lost its rights.
+func (d *directory) seesPeople(c *ldap.Conn) error {
+	found, err := c.Search(ldap.NewSearchRequest(d.People, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, 1, 0, false, "(|(uid=*)(sAMAccountName=*))", []string{"1.1"}, nil))
+	if ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded) || err == nil && len(found.Entries) > 0 {
+		return nil
+	}
+	return refusal{cmp.Or(err, fmt.Errorf("%s finds no user below %s", d.Reader, d.People))}
+}
+
+// connect returns a connection that is bound as the reader. Only connections to this machine may be unencrypted.
+func (d *directory) connect(ctx context.Context) (*ldap.Conn, error) {
+	dialer := &net.Dialer{Timeout: patience}
+	if until, ok := ctx.Deadline(); ok {
+		dialer.Deadline = until
+	}
+	safe := &tls.Config{ServerName: d.at.Hostname(), MinVersion: tls.VersionTLS12}
+	c, err := ldap.DialURL(d.at.String(), ldap.DialWithDialer(dialer), ldap.DialWithTLSConfig(safe))
+	if err != nil {
+		return nil, d.trouble(err)
+	}
+	c.SetTimeout(patience)
+	if d.at.Scheme == "ldap" && !isLoopback(d.at) {
+		err = c.StartTLS(safe)
+	}
+	if err == nil {
+		err = c.Bind(d.Reader, d.secret)
+	}
+	if err != nil {
+		_ = c.Close()
+		return nil, d.trouble(err)
+	}
+	return c, nil
+}
+
+func (d *directory) trouble(err error) error {
+	if ldap.IsErrorAnyOf(err, ldap.LDAPResultInvalidCredentials, ldap.LDAPResultInsufficientAccessRights, ldap.LDAPResultNoSuchObject) {
+		err = refusal{err}
+	}
+	return fault.New(fault.Unreachable, "Try again later. The person who runs the server finds the reason in its log.", "the directory of the company does not answer as it should: %w", err)
+}
+
+// person returns the only entry of a person that a filter finds, or nil.
+func (d *directory) person(c *ldap.Conn, filter string) (*ldap.Entry, error) {
+	found, err := c.Search(ldap.NewSearchRequest(d.People, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, 2, 0, false, filter,
+		append([]string{"uid", "sAMAccountName", "userAccountControl", "accountExpires", "pwdAccountLockedTime", "nsAccountLock", "shadowExpire"}, lasting...), nil))
+	if err != nil {
+		return nil, d.trouble(err)
+	}
+	if len(found.Entries) > 1 {
+		return nil, d.trouble(fmt.Errorf("it has two people with %s", filter))
+	}
+	if len(found.Entries) == 0 {
+		return nil, nil
+	}
+	return found.Entries[0], nil
+}
+
+// left tells whether an account is disabled, or has expired.
+func left(e *ldap.Entry) bool {
+	flags, _ := strconv.Atoi(e.GetAttributeValue("userAccountControl")) // Active Directory
+	const disabled = 2
+	end, _ := strconv.ParseInt(e.GetAttributeValue("accountExpires"), 10, 64) // in steps of 100 ns since 1601; 0: never
+	const since1601 = 11_644_473_600
+	day, _ := strconv.ParseInt(e.GetAttributeValue("shadowExpire"), 10, 64) // days since 1970; absent or -1: never
+	return flags&disabled != 0 || end > 0 && end/10_000_000-since1601 < time.Now().Unix() ||
+		day > 0 && day <= time.Now().Unix()/(24*60*60) ||
+		e.GetAttributeValue("pwdAccountLockedTime") == "000001010000Z" || // OpenLDAP: until an admin unlocks it
+		strings.EqualFold(e.GetAttributeValue("nsAccountLock"), "true") // 389 Directory Server
+}
+
+// read finds the groups of a person.
+func (d *directory) read(c *ldap.Conn, e *ldap.Entry) (p person, err error) {
+	p = person{Issuer: d.People, name: cmp.Or(e.GetAttributeValue("uid"), e.GetAttributeValue("sAMAccountName"))}
+	for _, name := range lasting {
+		if id := e.GetRawAttributeValue(name); len(id) > 0 && p.Subject == "" {
+			p.Subject = fmt.Sprintf("(%s=%s)", name, ldap.EscapeFilter(string(id))) // the filter that finds this user
+		}
+	}
+	if p.Subject == "" || p.name == "" {
+		return p, d.trouble(refusal{fmt.Errorf("%s may not read entryUUID or objectGUID of %s", d.Reader, e.DN)})
+	}
+	filter := fmt.Sprintf("(|(member=%s)(uniqueMember=%[1]s)(memberUid=%s))", ldap.EscapeFilter(e.DN), ldap.EscapeFilter(p.name))
+	found, err := c.Search(ldap.NewSearchRequest(d.Groups, ldap.ScopeSingleLevel, ldap.NeverDerefAliases, 0, 0, false, filter, []string{"cn"}, nil))
+	if err != nil {
+		return p, d.trouble(err)
+	}
+	for _, g := range found.Entries {
+		p.groups = append(p.groups, g.GetAttributeValues("cn")...)
+	}
+	return p, nil
+}

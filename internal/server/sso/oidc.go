@@ -1,0 +1,217 @@
+package sso
+
+import (
+	"cmp"
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+)
+
+// issuer is a company with OpenID Connect. It identifies a user at login, and later by a refresh token.
+type issuer struct {
+	Config
+	secret string
+	back   string
+	proof  []byte // key of proofs; see prove
+	http   *http.Client
+
+	mu       sync.Mutex
+	provider *oidc.Provider // nil until the issuer has answered once
+}
+
+func newIssuer(c Config, secret, back string) *issuer {
+	return &issuer{Config: c, secret: secret, back: back, proof: []byte(rand.Text()), http: &http.Client{Timeout: patience}}
+}
+
+// prove returns a text that only this server can compute. The text depends on the key that began the login. So an attacker who
+// sends a user a login link, or who steals a code, cannot complete the login with another key.
+func (i *issuer) prove(key []byte, state, what string) string {
+	h := hmac.New(sha256.New, i.proof)
+	_, _ = fmt.Fprintf(h, "%x %s %s", key, what, state)
+	return base64.RawURLEncoding.EncodeToString(h.Sum(nil))
+}
+
+// connect discovers the issuer's endpoints.
+func (i *issuer) connect(ctx context.Context) (context.Context, *oidc.Provider, oauth2.Config, error) {
+	ctx = oidc.ClientContext(ctx, i.http)
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if i.provider == nil {
+		p, err := oidc.NewProvider(ctx, i.Issuer)
+		if err != nil {
+			return ctx, nil, oauth2.Config{}, i.trouble(err)
+		}
+		i.provider = p
+	}
+	var knows struct {
+		Scopes []string `json:"scopes_supported"`
+	}
+	if err := i.provider.Claims(&knows); err != nil {
+		return ctx, nil, oauth2.Config{}, i.trouble(err)
+	}
+	scopes := []string{oidc.ScopeOpenID}
+	for _, s := range []string{"profile", "groups", oidc.ScopeOfflineAccess} {
+		if slices.Contains(knows.Scopes, s) { // some issuers reject unknown scopes
+			scopes = append(scopes, s)
+		}
+	}
+	return ctx, i.provider, oauth2.Config{ClientID: i.Client, ClientSecret: i.secret, Endpoint: i.provider.Endpoint(), RedirectURL: i.back, Scopes: scopes}, nil
+}
+
+func (i *issuer) trouble(err error) error {
+	return fault.New(fault.Unreachable, "Try again later. The person who runs the server finds the reason in its log.", "the login server of the company does not answer as it should: %w", err)
+}
+
+func (i *issuer) begin(ctx context.Context, key []byte, terminal bool) (Step, error) {
+	ctx, _, config, err := i.connect(ctx)
+	if err != nil {
+		return Step{}, err
+	}
+	if !terminal {
+		state := rand.Text()
+		to := config.AuthCodeURL(state, oidc.Nonce(i.prove(key, state, "nonce")), oauth2.S256ChallengeOption(i.prove(key, state, "verifier")))
+		return Step{URL: to, State: state}, nil
+	}
+	var as []oauth2.AuthCodeOption
+	if i.secret != "" {
+		as = append(as, oauth2.SetAuthURLParam("client_secret", i.secret))
+	}
+	device, err := config.DeviceAuth(ctx, as...)
+	if err != nil {
+		return Step{}, i.trouble(err)
+	}
+	waits := deviceState{Code: device.DeviceCode, Every: device.Interval}
+	waits.Proof = i.prove(key, waits.Code, "device")
+	state, err := json.Marshal(waits)
+	step := Step{URL: device.VerificationURIComplete, Code: device.UserCode, State: string(state)}
+	step.URL = cmp.Or(step.URL, device.VerificationURI)
+	return step, err
+}
+
+// deviceState is the state of a login from a terminal.
+type deviceState struct {
+	Code  string `json:"code"`
+	Every int64  `json:"every"` // polling interval in seconds
+	Proof string `json:"proof"`
+}
+
+// deviceWait is how long a terminal waits for one answer. Then it asks again.
+const deviceWait = 20 * time.Second
+
+func (i *issuer) end(ctx context.Context, key []byte, a Answer) (p person, err error) {
+	ctx, provider, config, err := i.connect(ctx)
+	if err != nil {
+		return p, err
+	}
+	var t *oauth2.Token
+	nonce := ""
+	if a.Code != "" {
+		nonce = i.prove(key, a.State, "nonce")
+		t, err = config.Exchange(ctx, a.Code, oauth2.VerifierOption(i.prove(key, a.State, "verifier")))
+	} else {
+		var d deviceState
+		if json.Unmarshal([]byte(a.State), &d) != nil || !hmac.Equal([]byte(d.Proof), []byte(i.prove(key, d.Code, "device"))) {
+			return p, refused("Log in again.", "this login did not begin with this key, or the server has started again since")
+		}
+		wait, cancel := context.WithTimeout(ctx, deviceWait)
+		defer cancel()
+		t, err = config.DeviceAccessToken(wait, &oauth2.DeviceAuthResponse{DeviceCode: d.Code, Interval: d.Every})
+		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+			return p, ErrWaiting
+		}
+	}
+	if no := (*oauth2.RetrieveError)(nil); errors.As(err, &no) && no.ErrorCode != "" && no.ErrorCode != "invalid_client" {
+		return p, refused("Log in again.", "the login server of the company refuses this login: %s", no.ErrorCode)
+	}
+	if err != nil {
+		return p, i.trouble(err)
+	}
+	if t.RefreshToken == "" { // without it, the server could not notice that the user has left
+		return p, refused("Its admin has to allow the scope offline_access for "+i.Client+".", "the login server of the company gives no refresh token")
+	}
+	p.Issuer, p.Refresh, p.Public = i.Issuer, t.RefreshToken, a.Code == ""
+	is, err := i.read(ctx, provider, t, &p)
+	if err == nil && (is == nil || is.Nonce != nonce) {
+		err = errors.New("the answer belongs to another login")
+	}
+	if err != nil {
+		return p, i.trouble(err)
+	}
+	return p, nil
+}
+
+// read gets a user's identity and groups from the ID token, or else from the UserInfo endpoint. For a known user the subject
+// must not change. The returned ID token is nil if the issuer sends none, as some do for a refresh token.
+func (i *issuer) read(ctx context.Context, provider *oidc.Provider, t *oauth2.Token, p *person) (is *oidc.IDToken, err error) {
+	var says claims
+	if raw, ok := t.Extra("id_token").(string); ok {
+		if is, err = provider.VerifierContext(ctx, &oidc.Config{ClientID: i.Client}).Verify(ctx, raw); err != nil {
+			return nil, err
+		}
+		if err := is.Claims(&says); err != nil {
+			return nil, refusal{err}
+		}
+		p.Subject = cmp.Or(p.Subject, is.Subject)
+		if is.Subject != p.Subject || p.Subject == "" {
+			return nil, errors.New("the ID token is about somebody else")
+		}
+	}
+	if says.Groups == nil && says.Elsewhere["groups"] != "" {
+		return nil, refusal{errors.New("it does not tell the groups of people who are in many. Let it tell only those that have rights here")}
+	}
+	if says.Groups == nil && provider.UserInfoEndpoint() != "" {
+		info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(t))
+		if err != nil {
+			var status int
+			if _, e := fmt.Sscanf(err.Error(), "%d ", &status); e == nil && isDenial(status) { // the library gives the status only as text
+				err = refusal{err}
+			}
+			return nil, err
+		}
+		if info.Subject != p.Subject {
+			return nil, errors.New("it tells about somebody else")
+		}
+		if err := info.Claims(&says); err != nil {
+			return nil, refusal{err}
+		}
+	}
+	if says.Groups == nil && is == nil { // at login, the groups came from an ID token
+		return nil, refusal{errors.New("it does not tell the groups")}
+	}
+	p.groups, p.name = says.Groups, says.Name
+	return is, nil
+}
+
+// claims are what an issuer says of somebody.
+type claims struct {
+	Name      string            `json:"preferred_username"`
+	Groups    names             `json:"groups"`
+	Elsewhere map[string]string `json:"_claim_names"` // of claims that are too long
+}
+
+// names is a JSON list of strings, or a single string.
+type names []string
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (n *names) UnmarshalJSON(data []byte) error {
+	if strings.HasPrefix(string(data), `"`) {
+		*n = names{""}
+		return json.Unmarshal(data, &(*n)[0])
+	}
+	return json.Unmarshal(data, (*[]string)(n))
+}

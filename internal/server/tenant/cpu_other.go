@@ -1,0 +1,10 @@
+//go:build !linux
+
+package tenant
+
+import "time"
+
+var began = time.Now()
+
+// threadTime returns the elapsed time instead of CPU time: other systems have no simple clock for a thread.
+func threadTime() time.Duration { return time.Since(began) }

@@ -1,0 +1,140 @@
+package tenant
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// index records which keys may read which ledger. It is derived from the repositories, and is rebuilt if it is missing.
+type index struct{ db *objectstore.DB }
+
+// entry is what the index knows of a ledger.
+type entry struct {
+	Directory objectstore.Hash      `cbor:"1,keyasint"` // newest block of its directory; zero while a push has not brought all of it
+	Stamp     string                `cbor:"2,keyasint"` // see stampOf
+	Bytes     int64                 `cbor:"3,keyasint"`
+	Readers   []objectstore.Account `cbor:"4,keyasint,omitempty"` // accounts of single keys, sorted; "": everybody
+	Ledger    objectstore.Hash      `cbor:"5,keyasint,omitzero"`  // its id
+}
+
+// The index has an entry for each ledger, and a key for each of its readers, so that looking up a reader takes the same time for
+// any ledger.
+func placeKey(place string) []byte { return []byte("p" + place) }
+
+func readerKey(place string, who objectstore.Account) []byte {
+	return []byte("r" + place + "\x00" + string(who))
+}
+
+// accountOf gives the account that was made from a single key; "" for no key.
+func accountOf(key []byte) objectstore.Account {
+	if key == nil {
+		return ""
+	}
+	return keys.Account(keys.Public(key))
+}
+
+// readers tells whether the holder of a key may read a ledger, and whether everybody may. It always does both lookups.
+func (x index) readers(place string, key []byte) (he, all bool, err error) {
+	he, err1 := objectstore.Exists(x.db.Index(readerKey(place, accountOf(key))))
+	all, err2 := objectstore.Exists(x.db.Index(readerKey(place, "")))
+	return he && key != nil, all, cmp.Or(err2, err1)
+}
+
+func (x index) get(place string) (e entry, known bool, err error) {
+	data, err := x.db.Index(placeKey(place))
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return e, false, nil
+	}
+	if err == nil {
+		err = wire.Unmarshal(data, &e)
+	}
+	return e, err == nil, err
+}
+
+// put replaces the entry of a ledger; nil removes it.
+func (x index) put(place string, e *entry) error {
+	old, _, err := x.get(place)
+	if err != nil {
+		return err
+	}
+	b := x.db.NewBatch()
+	defer b.Close()
+	var now []objectstore.Account
+	var data []byte
+	if e != nil {
+		now = e.Readers
+		if data, err = wire.Marshal(*e); err != nil {
+			return err
+		}
+	}
+	for _, who := range old.Readers {
+		if !slices.Contains(now, who) {
+			err = errors.Join(err, b.SetIndex(readerKey(place, who), nil))
+		}
+	}
+	for _, who := range now {
+		err = errors.Join(err, b.SetIndex(readerKey(place, who), []byte{1}))
+	}
+	if err = errors.Join(err, b.SetIndex(placeKey(place), data)); err != nil {
+		return err
+	}
+	return b.Commit()
+}
+
+func (x index) each(fn func(place string, e entry)) error {
+	return x.db.ScanIndex(placeKey(""), func(key, value []byte) error {
+		var e entry
+		if err := wire.Unmarshal(value, &e); err != nil {
+			return fmt.Errorf("the index of the host is damaged. Delete its folder, and it is made anew: %w", err)
+		}
+		fn(string(key[1:]), e)
+		return nil
+	})
+}
+
+// readersOf returns the keys that may read any part of a ledger, as single-key accounts. Each member of a multi-key account
+// reads with the member's own key.
+func readersOf(state dd.State) ([]objectstore.Account, error) {
+	roles, err := state.Roles()
+	if err != nil {
+		return nil, err
+	}
+	members, found := map[objectstore.Account]bool{state.Owner(): true}, map[objectstore.Account]bool{}
+	for _, r := range roles {
+		members[r.Account] = true
+	}
+	if state.Public() {
+		found[""] = true
+	}
+	for a := range members {
+		data, err := state.Described(a)
+		if err != nil {
+			return nil, err
+		}
+		if data == nil { // the account still has its initial keys, and is their hash
+			found[a] = true
+			continue
+		}
+		d, err := sign.ParseDescriptor(data)
+		if err != nil {
+			return nil, err
+		}
+		for _, key := range d.Keys() {
+			if one, err := sign.KeyDescriptor(key); err != nil {
+				return nil, err
+			} else if d.Threshold() == 1 {
+				found[objectstore.Account(sign.AccountOf(one))] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(found)), nil
+}

@@ -1,0 +1,253 @@
+package tenant
+
+import (
+	"bytes"
+	"context"
+	"crypto"
+	"crypto/ed25519"
+	"crypto/hkdf"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/objectstore/bucket"
+)
+
+// Several hosts can share a store. Then each of them answers for every ledger there, and its folder is a cache. The hosts do not
+// know each other. docs/formats/bucket.md lists the objects, and docs/decisions/0063 has the reasons.
+
+const (
+	hostsName    = "hosts"    // the public key that the hosts share
+	placesPrefix = "places/"  // + place: the name of the ledger's log
+	logsPrefix   = "ledgers/" // + place + "/" + name of the log + "/": what an attached ledger has
+	readerPrefix = "readers/" // + place + "/" + account or everybody: the key may read something of the ledger
+	everybody    = "everybody"
+
+	// patience is how long the requests for one of these steps may take together.
+	patience = 15 * time.Second
+)
+
+// keyFile has the key that the hosts share, in the folder with the ledgers.
+var keyFile = filepath.Join(".aergo", "store.key")
+
+// store is the bucket that several hosts share. It is safe for concurrent use.
+type store struct {
+	address string
+	bucket  objectstore.Bucket
+	key     crypto.Signer // lets a host write a ledger's log
+	public  string        // of key, in hex
+	secret  []byte        // seals the tokens of clients
+}
+
+// openStore opens the store of a host. The first host checks the engine and makes the key; all others must have this key.
+func openStore(root, address string) (*store, error) {
+	address = strings.TrimRight(address, "/")
+	b, err := bucket.Open(address)
+	if err != nil {
+		return nil, err
+	}
+	s, path := &store{address: address, bucket: b}, filepath.Join(root, keyFile)
+	other := fault.New(fault.StoreKeyMismatch, "Copy the file "+keyFile+" from the folder of another host to "+path+".", "other hosts keep their ledgers in %s, and this host does not have their key", address)
+	_, err = s.get(hostsName)
+	first := errors.Is(err, objectstore.ErrNotFound)
+	if first {
+		ctx, cancel := context.WithTimeout(context.Background(), 20*patience)
+		defer cancel()
+		err = bucket.Check(ctx, b)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("opening the store %s: %w", address, err)
+	}
+	if _, err = os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		s.key, err = keys.Load(path, nil)
+	} else if !first {
+		return nil, other
+	} else if s.key, err = keys.New(nil); err == nil {
+		err = keys.Save(path, s.key, "hosts", nil)
+	}
+	if err != nil {
+		return nil, err
+	}
+	private, ok := s.key.(ed25519.PrivateKey)
+	if !ok {
+		return nil, other
+	}
+	public, err := sign.KeyOf(private)
+	if err != nil {
+		return nil, err
+	}
+	s.public = hex.EncodeToString(public)
+	if won, err := s.claim(hostsName, s.public); err != nil {
+		return nil, err
+	} else if !won {
+		return nil, other
+	}
+	s.secret, err = hkdf.Key(sha256.New, private.Seed(), nil, "aergo-git tokens of hosts", 32)
+	return s, err
+}
+
+// ask sends a request, up to three times because a network may lose it. A failure is trouble of this machine, so that no client
+// takes it for a denial.
+func (s *store) ask(request func(context.Context) error) (err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	for range 3 {
+		if err = request(ctx); err == nil || errors.Is(err, objectstore.ErrNotFound) || errors.Is(err, objectstore.ErrExists) {
+			return err
+		}
+	}
+	return fault.Mark(fmt.Errorf("%s does not answer: %w", s.address, err), fault.StoreUnreachable, "Check the address, the network and the credentials.")
+}
+
+func (s *store) get(name string) (data []byte, err error) {
+	err = s.ask(func(ctx context.Context) (err error) { data, err = s.bucket.Get(ctx, name); return err })
+	return data, err
+}
+
+// list returns the names below a prefix, without the prefix.
+func (s *store) list(prefix string) (names []string, err error) {
+	err = s.ask(func(ctx context.Context) (err error) { names, err = s.bucket.List(ctx, prefix, ""); return err })
+	for i := range names {
+		names[i] = strings.TrimPrefix(names[i], prefix)
+	}
+	return names, err
+}
+
+// claim creates an object, and reports whether the object has this text afterwards.
+func (s *store) claim(name, text string) (won bool, err error) {
+	err = s.ask(func(ctx context.Context) error { return s.bucket.Create(ctx, name, []byte(text)) })
+	if !errors.Is(err, objectstore.ErrExists) {
+		return err == nil, err
+	}
+	there, err := s.get(name)
+	return bytes.Equal(there, []byte(text)), err
+}
+
+// logName matches the name of a log.
+var logName = regexp.MustCompile(`^[a-z2-7]{26}$`)
+
+func newLogName() string { return strings.ToLower(rand.Text()[:26]) }
+
+// logOf returns the name of the log of the ledger at a place, or "" if the place is empty.
+func (s *store) logOf(place string) (string, error) {
+	data, err := s.get(placesPrefix + place)
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return "", nil
+	}
+	if err == nil && !logName.Match(data) {
+		err = fault.New(fault.StoreDamaged, "Write the name of the ledger's folder below "+logsPrefix+place+" into it.", "%s in %s is damaged", placesPrefix+place, s.address)
+	}
+	return string(data), err
+}
+
+// addressOf returns the address of a log.
+func (s *store) addressOf(place, log string) string {
+	return s.address + "/" + logsPrefix + place + "/" + log
+}
+
+// open is repo.Options.Bucket. All ledgers of the store share its connections.
+func (s *store) open(address string) (objectstore.Bucket, error) {
+	if rest, ok := strings.CutPrefix(address, s.address+"/"); ok {
+		return below{s.bucket, rest + "/"}, nil
+	}
+	return bucket.Open(address)
+}
+
+// discard deletes a log that no place names. What it cannot delete is only garbage.
+func (s *store) discard(place, log string) {
+	prefix := logsPrefix + place + "/" + log + "/"
+	if names, err := s.list(prefix); err == nil {
+		_ = s.ask(func(ctx context.Context) error { return below{s.bucket, prefix}.Delete(ctx, names...) })
+	}
+}
+
+func readerName(who objectstore.Account) string {
+	if who == "" {
+		return everybody
+	}
+	return string(who)
+}
+
+// readers is index.readers for a ledger that this host may not have seen yet, or not lately. It costs the same two requests for a
+// hidden ledger as for an empty place. A yes only allows to open the ledger: the directory decides.
+func (s *store) readers(place string, key []byte) (he, all bool, err error) {
+	has := func(who objectstore.Account) bool {
+		_, e := s.get(readerPrefix + place + "/" + readerName(who))
+		if e != nil && !errors.Is(e, objectstore.ErrNotFound) {
+			err = e
+		}
+		return e == nil
+	}
+	return key != nil && has(accountOf(key)), has(""), err
+}
+
+// publish notes the readers of a ledger. With only, it also removes all others; only the host that has the turn knows them all.
+func (s *store) publish(place string, readers []objectstore.Account, only bool) error {
+	prefix := readerPrefix + place + "/"
+	there, err := s.list(prefix)
+	if err != nil {
+		return err
+	}
+	wanted := map[string]bool{}
+	for _, who := range readers {
+		name := readerName(who)
+		wanted[name] = true
+		if _, found := slices.BinarySearch(there, name); !found {
+			if _, err := s.claim(prefix+name, "1"); err != nil {
+				return err
+			}
+		}
+	}
+	if there = slices.DeleteFunc(there, func(name string) bool { return wanted[name] }); !only || len(there) == 0 {
+		return nil
+	}
+	return s.ask(func(ctx context.Context) error { return below{s.bucket, prefix}.Delete(ctx, there...) })
+}
+
+// below is the part of a bucket below a prefix.
+type below struct {
+	all    objectstore.Bucket
+	prefix string
+}
+
+func (b below) Create(ctx context.Context, name string, data []byte) error {
+	return b.all.Create(ctx, b.prefix+name, data)
+}
+
+func (b below) Get(ctx context.Context, name string) ([]byte, error) {
+	return b.all.Get(ctx, b.prefix+name)
+}
+
+func (b below) Part(ctx context.Context, name string, offset, length int64) ([]byte, error) {
+	return b.all.Part(ctx, b.prefix+name, offset, length)
+}
+
+func (b below) List(ctx context.Context, prefix, after string) ([]string, error) {
+	if after != "" {
+		after = b.prefix + after
+	}
+	names, err := b.all.List(ctx, b.prefix+prefix, after)
+	for i := range names {
+		names[i] = strings.TrimPrefix(names[i], b.prefix)
+	}
+	return names, err
+}
+
+func (b below) Delete(ctx context.Context, names ...string) error {
+	whole := slicesx.Map(names, func(name string) string { return b.prefix + name })
+	return b.all.Delete(ctx, whole...)
+}

@@ -1,0 +1,119 @@
+package webui
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/history"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Compare is the preview of a merge.
+type Compare struct {
+	Into     string         `json:"into"`
+	Source   string         `json:"from"`
+	Merge    jsonview.Merge `json:"merge"`
+	Requests []Waiting      `json:"requests"` // requests for this merge, and approvals that wait for the producer
+	Rows     []jsonview.Row `json:"rows"`     // rows that the source has changed since the merge base
+	More     bool           `json:"more"`     // there are more of them
+}
+
+// comparePage shows the preview of a merge, and changes nothing.
+func comparePage(v *visit) (page, error) {
+	into, source, ok := strings.Cut(v.r.PathValue("sides"), "...")
+	if !ok {
+		return page{}, fault.New(fault.InvalidRevision, "Write compare/main...eu for what eu would bring to main.", "%q does not name two branches", v.r.PathValue("sides"))
+	}
+	c := Compare{Into: into, Source: source, Rows: []jsonview.Row{}}
+	kind := v.Asked("kind")
+	p, err := v.repo.Merge(v, nil, source, repo.MergeOptions{DryRun: true, Into: into, Automatic: kind == "automatic", Consistent: kind == "consistent"})
+	if err != nil {
+		return page{}, err
+	}
+	c.Merge = jsonview.PreviewOf(p)
+	c.Merge.Overwritten = overwritten(p.Overwritten)
+	for i, conflict := range p.Conflicts {
+		if !conflict.Open() {
+			continue
+		}
+		at := &c.Merge.Conflicts[i]
+		at.OursBy, err = v.setBy(p.Target, conflict)
+		if err == nil {
+			at.TheirsBy, err = v.setBy(p.Source, conflict)
+		}
+		if err != nil {
+			return page{}, err
+		}
+	}
+	approved, missing, err := request.Approved(v.repo.Ledger(), into, p.Source, "")
+	if err != nil {
+		return page{}, err
+	}
+	c.Merge.Approved, c.Merge.Missing = jsonview.Accounts(approved), missing
+	if c.Requests, err = v.waiting(); err != nil {
+		return page{}, err
+	}
+	c.Requests = slices.DeleteFunc(c.Requests, func(w Waiting) bool { return w.Branch != into || w.Source != c.Merge.Source })
+	base, err := v.MergeBase(into, source)
+	if err != nil {
+		return page{}, err
+	}
+	err = v.Diff(v, base.String(), source, func(d ledger.RowDiff) error {
+		if len(c.Rows) == rowLines {
+			c.More = true
+			return errEnough
+		}
+		c.Rows = append(c.Rows, jsonview.Row(d))
+		return v.take(d.Old, d.New)
+	})
+	return page{name: "compare", Title: "What " + source + " would bring to " + into, Data: c, list: c.Merge.Verdicts}, enough(err)
+}
+
+// setBy returns the call that last set a conflicting cell or row, as of a block.
+func (v *visit) setBy(block objectstore.Hash, c repo.Conflict) ([]jsonview.Call, error) {
+	row := ledger.RowDiff{Contract: c.Contract, Table: c.Table, Key: c.Key, Columns: slices.Concat(c.KeyNames, c.Columns)}
+	last, ok, err := history.LastSet(v, v.Ledger, block.String(), row)
+	if !ok || err != nil {
+		return []jsonview.Call{}, err
+	}
+	return []jsonview.Call{jsonview.CallOf(last.Call)}, nil
+}
+
+// MayBeNull tells whether the cell of a conflict can be without a value on a branch.
+func (v *visit) MayBeNull(branch string, c jsonview.Conflict) bool {
+	is, _, err := v.Contract(branch, c.Contract)
+	if err != nil || is.Table(c.Table) == nil {
+		return false
+	}
+	return slices.ContainsFunc(is.Table(c.Table).Columns, func(k sqlcontract.Column) bool { return k.Name == c.Column && !k.NotNull })
+}
+
+// Waits tells whether a request of an account waits here: its merge, or its approval.
+func (c Compare) Waits(kind string, account objectstore.Account) bool {
+	return slices.ContainsFunc(c.Requests, func(w Waiting) bool {
+		return w.Kind == kind && w.Account == string(account) && w.Problem == ""
+	})
+}
+
+// Chosen returns what somebody who asks for this merge has chosen for a conflict. Take is "null" for NULL.
+func (c Compare) Chosen(path string) jsonview.Choice {
+	for _, w := range c.Requests {
+		choices, _ := w.Change["choices"].([]jsonview.Choice)
+		if i := slices.IndexFunc(choices, func(x jsonview.Choice) bool { return x.Path == path }); i >= 0 {
+			if c := choices[i]; c.Value != nil {
+				return jsonview.Choice{Path: path, Take: c.Take, Value: fmt.Sprint(c.Value)}
+			} else if c.Take == "set" {
+				return jsonview.Choice{Path: path, Take: "null"}
+			}
+			return choices[i]
+		}
+	}
+	return jsonview.Choice{}
+}

@@ -1,0 +1,50 @@
+package webui
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/aergo-git/aergo-git/dd"
+)
+
+// TestDownloadsAreWhole downloads lists that are longer than their pages.
+func TestDownloadsAreWhole(t *testing.T) {
+	t.Parallel()
+	s := open(t)
+	s.change(dd.SetVisibility{Public: true})
+	const items = tableLines + 1
+	for i := range items {
+		s.call("", "add_item", map[string]any{"sku": fmt.Sprint(i), "stock": 1})
+	}
+	count := func(n int, column string) string {
+		return "/shop/sql.csv?q=" + url.QueryEscape(fmt.Sprintf("WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c LIMIT %d) SELECT %s FROM c", n, column))
+	}
+	for path, rows := range map[string]int{"/shop/tables/shop/item.csv": items, "/shop/history.csv": items + 2, count(csvLines+20, "n"): csvLines + 20} {
+		if status, text := s.get("", path); status != http.StatusOK || strings.Count(text, "\n") != rows+1 {
+			t.Errorf("%s: status %d with %d lines, want %d rows", path, status, strings.Count(text, "\n"), rows)
+		}
+	}
+	if _, text := s.get("", "/shop/tables/shop/item?page=2"); !strings.Contains(text, `href="/shop/tables/shop/item.csv"`) {
+		t.Error("the second page does not link to the whole table")
+	}
+	for _, path := range []string{"/shop/tables/shop/item.csv?page=2", "/shop/tables/shop/item.csv?raw=perhaps", count(9000, "json(iif(n < 9000, '1', '{'))")} {
+		if status, text := s.get("", path); status == http.StatusOK {
+			t.Errorf("%s is answered with %.100s", path, text)
+		}
+	}
+}
+
+func TestRawDownload(t *testing.T) {
+	t.Parallel()
+	s := open(t)
+	s.change(dd.SetVisibility{Public: true})
+	q := "/shop/sql.csv?q=" + url.QueryEscape(`SELECT '=1+1' AS "@a", -5 AS n`)
+	for path, want := range map[string]string{q: "'@a,n\n'=1+1,-5\n", q + "&raw=1": "@a,n\n=1+1,-5\n"} {
+		if _, got := s.get("", path); got != want {
+			t.Errorf("%s: got %q, want %q", path, got, want)
+		}
+	}
+}

@@ -1,0 +1,107 @@
+package webui
+
+import (
+	"cmp"
+	"crypto"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+)
+
+// Log is a part of the history, the newest blocks first.
+type Log struct {
+	Branch string           `json:"branch,omitempty"` // only what this branch has
+	Blocks []jsonview.Entry `json:"blocks"`
+	Next   string           `json:"next,omitempty"` // value of the parameter from for the older blocks
+}
+
+func historyPage(v *visit) (page, error) {
+	l, err := v.log(v.r.PathValue("branch"), v.r.FormValue("from"), v.lines(logLines))
+	return page{name: "history", Title: "History", Data: l, list: l.Blocks}, cmp.Or(err, v.whole(len(l.Blocks) == csvLines && l.Next != ""))
+}
+
+// log reads up to lines blocks of a branch, or of all branches. from has the ids of the blocks where it begins.
+func (v *visit) log(branch, from string, lines int) (l Log, err error) {
+	l = Log{Branch: branch, Blocks: []jsonview.Entry{}}
+	open := map[string]bool{} // blocks that follow
+	switch {
+	case from != "":
+		for _, id := range strings.Fields(from) {
+			open[id] = true
+		}
+	case branch != "":
+		b, err := v.Branch(branch)
+		if err != nil {
+			return l, err
+		}
+		open[b.Head.String()] = true
+	default:
+		all, err := v.Branches()
+		if err != nil {
+			return l, err
+		}
+		for _, b := range all {
+			open[b.Head.String()] = !b.Deleted
+		}
+	}
+	next := func() string {
+		return strings.Join(slices.DeleteFunc(slices.Sorted(maps.Keys(open)), func(id string) bool { return !open[id] }), " ")
+	}
+	shown := map[string]bool{}
+	err = v.Log(v, next(), false, lines, func(e ledger.Entry) error {
+		b := jsonview.EntryOf(e)
+		l.Blocks, shown[b.Block] = append(l.Blocks, b), true
+		for _, p := range b.Parents {
+			open[p] = true
+		}
+		return nil
+	})
+	for id := range shown {
+		delete(open, id)
+	}
+	l.Next = next()
+	return l, err
+}
+
+// blockPage shows a block with all its calls.
+func blockPage(v *visit) (page, error) {
+	rev := v.r.PathValue("block")
+	b, err := v.Block(rev)
+	if err != nil {
+		return page{}, err
+	}
+	data := jsonview.BlockOf(b)
+	p := page{name: "block", Title: "Block " + b.ID.Short(), Data: &data, list: data.Calls}
+	if p.forever = rev == data.Block; p.forever {
+		data.Refs = nil // refs can move, so they must not be cached
+	}
+	if data.Merge != nil {
+		p.list = data.Merge.Verdicts
+		over, err := v.OverwrittenIn(b.ID)
+		if fault.Is(err, fault.Shallow) {
+			data.Merge.OverwrittenUnknown, p.forever = err.Error(), false
+		} else if err != nil {
+			return p, err
+		}
+		data.Merge.Overwritten = overwritten(over)
+	}
+	return p, nil
+}
+
+func overwritten(rows []ledger.RowDiff) []jsonview.Overwritten {
+	return slicesx.Map(rows, func(row ledger.RowDiff) jsonview.Overwritten { return jsonview.Overwritten{Row: jsonview.Row(row)} })
+}
+
+// transactionPage shows a call with its answer and the rows that it changed.
+func transactionPage(v *visit) (page, error) {
+	t, err := v.Transaction(v.r.PathValue("transaction"))
+	data := jsonview.TransactionOf(t, nil)
+	p := page{name: "transaction", Title: "Transaction " + t.ID.Short(), Data: data, list: data.Changes}
+	p.proof = func(by crypto.Signer) ([]byte, error) { return v.repo.ProveTransaction(v, by, data.Transaction) }
+	return p, err
+}

@@ -1,0 +1,86 @@
+package webui
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// Person is an account with its name and its roles.
+type Person struct {
+	Name    string           `json:"name"` // "" if nobody has named the account
+	Account string           `json:"account"`
+	Added   string           `json:"added,omitempty"`
+	Grants  []jsonview.Grant `json:"grants"`
+}
+
+// people returns the accounts that have a name or a role.
+func (v *visit) people() (list []Person, err error) {
+	named, err := v.Identities()
+	if err != nil {
+		return nil, err
+	}
+	roles, err := v.Grants()
+	at := map[objectstore.Account]int{}
+	add := func(p Person) int {
+		list = append(list, p)
+		at[objectstore.Account(p.Account)] = len(list) - 1
+		return len(list) - 1
+	}
+	for _, i := range named {
+		r := jsonview.IdentityOf(i)
+		add(Person{Name: r.Name, Account: r.Account, Added: r.Added})
+	}
+	for _, g := range roles {
+		i, ok := at[g.Account]
+		if !ok {
+			i = add(Person{Account: string(g.Account)})
+		}
+		list[i].Grants = append(list[i].Grants, jsonview.GrantOf(g))
+	}
+	slices.SortStableFunc(list, func(a, b Person) int { return strings.Compare(a.Name, b.Name) })
+	return list, err
+}
+
+// IsAdmin tells whether the visitor decides who may do what on all branches.
+func (v *visit) IsAdmin() (bool, error) {
+	roles, err := v.Grants()
+	for _, g := range roles {
+		if g.Role == "admin" && g.Pattern == "*" && g.Account == v.Account {
+			return true, err
+		}
+	}
+	return false, err
+}
+
+// Keys returns the keys with which the visitor's account signs, if it has a name.
+func (v *visit) Keys() (lines []string, err error) {
+	named, err := v.Identities()
+	for _, i := range named {
+		if i.Account == v.Account {
+			_, lines, _, err = v.repo.Ledger().KeysOf(i)
+		}
+	}
+	return lines, err
+}
+
+func peoplePage(v *visit) (page, error) {
+	all, err := v.people()
+	return page{name: "people", Title: "People", Data: all, list: all}, err
+}
+
+func personPage(v *visit) (page, error) {
+	who := v.r.PathValue("who")
+	all, err := v.people()
+	if err != nil {
+		return page{}, err
+	}
+	i := slices.IndexFunc(all, func(p Person) bool { return p.Name == who || p.Account == who })
+	if i < 0 {
+		return page{}, fault.New(fault.NoSuchRevision, "The page People lists everybody with a name or a role.", "nobody here is called %s", who)
+	}
+	return page{name: "person", Title: who, Data: all[i], list: all[i].Grants}, nil
+}

@@ -1,0 +1,307 @@
+// Package archtest holds the rules of the house as tests: which package may
+// import which, and what an exported signature may name.
+package archtest
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"sort"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+const module = "github.com/aergo-git/aergo-git/"
+
+// allowed lists, for each package, the packages of ours that it may import.
+// internal/base/fault, internal/base/atomicfile, internal/base/health, internal/base/jsontext and internal/base/slicesx are open to all. A package that is not listed fails the test:
+// a new room gets its place here first.
+var allowed = map[string]string{
+	"internal/base/fault":         "",
+	"internal/base/fairshare":     "",
+	"internal/base/atomicfile":    "",
+	"internal/base/health":        "",
+	"internal/base/notify":        "",
+	"internal/base/slicesx":       "",
+	"internal/base/jsontext":      "",
+	"internal/testing/seed":       "",
+	"internal/base/wire":          "",
+	"internal/bft/simplex":        "",
+	"internal/base/sign":          "internal/base/wire",
+	"objectstore":                 "internal/base/wire",
+	"files":                       "objectstore",
+	"objectstore/bucket":          "objectstore",
+	"objectstore/storetest":       "objectstore",
+	"internal/base/prolly":        "objectstore internal/base/wire",
+	"internal/engine/sqlite":      "",
+	"internal/engine/wasm":        "",
+	"internal/engine/function":    "internal/engine/wasm",
+	"internal/engine/sqltype":     "internal/engine/aergosql",
+	"internal/engine/aergosql":    "",
+	"internal/engine/sqlfunc":     "internal/engine/sqlite",
+	"internal/testing/ledgertest": "internal/base/sign",
+	"branch":                      "objectstore internal/base/sign internal/base/wire",
+	"dd":                          "internal/base/prolly objectstore internal/base/sign internal/base/wire",
+	"internal/engine/evm":         "internal/engine/wasm internal/base/wire",
+	"internal/testing/evmtest":    "internal/engine/evm internal/base/wire",
+	"internal/bft/lightclient":    "internal/bft/simplex dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire",
+	"sqlcontract":                 "internal/engine/evm internal/engine/function internal/engine/wasm internal/bft/lightclient internal/base/prolly objectstore internal/base/sign internal/engine/sqlfunc internal/engine/aergosql internal/engine/sqlite internal/base/wire",
+	"merge":                       "sqlcontract branch internal/base/prolly objectstore internal/base/wire",
+	"states":                      "sqlcontract branch internal/base/prolly objectstore",
+	"keys":                        "objectstore internal/base/sign",
+	"ledger":                      "states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire",
+	"internal/bft/validatorset":   "internal/bft/simplex ledger dd branch objectstore internal/base/sign internal/base/wire",
+	"ledger/audit":                "internal/engine/evm internal/bft/validatorset request ledger merge sqlcontract dd branch internal/base/prolly objectstore internal/base/wire",
+	"internal/base/format0":       "dd",
+	"ledger/proof":                "internal/base/format0 internal/bft/lightclient files internal/bft/validatorset internal/bft/simplex ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire",
+	"ledger/history":              "ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/wire",
+	"ledger/change":               "ledger sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire",
+	"sync":                        "dd branch objectstore internal/base/fairshare internal/base/sign internal/base/wire",
+	"request":                     "ledger merge sqlcontract dd branch objectstore internal/base/fairshare internal/base/sign internal/base/wire",
+	"internal/bft/validator":      "internal/bft/validatorset internal/bft/simplex internal/engine/evm internal/base/fairshare internal/base/notify sync request ledger/audit ledger sqlcontract dd branch objectstore internal/base/wire",
+	"repo":                        "internal/base/format0 files internal/bft/validator internal/engine/evm internal/bft/validatorset internal/base/notify internal/base/fairshare sync request ledger/change ledger/history ledger/proof ledger/audit ledger keys states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/engine/aergosql internal/base/wire",
+	"aergofs":                     "repo request ledger files sqlcontract internal/engine/aergosql",
+	"internal/tool/bridge":        "repo sync ledger/proof ledger sqlcontract objectstore",
+	"internal/tool/contracttest":  "internal/bft/lightclient internal/base/prolly internal/base/sign internal/base/wire branch repo keys dd sqlcontract objectstore internal/engine/aergosql",
+	"internal/tool/csvfile":       "",
+	"internal/tool/importer":      "internal/tool/csvfile repo sqlcontract internal/engine/aergosql internal/engine/sqlite",
+	"internal/server/sqlsession":  "repo sqlcontract objectstore internal/engine/aergosql",
+	"sqldriver":                   "internal/server/sqlsession repo sqlcontract keys",
+	"internal/server/jsonview":    "repo request ledger/proof ledger/audit ledger sqlcontract dd objectstore",
+	"internal/server/token":       "",
+	"internal/server/hook":        "",
+	"internal/testing/wasmtest":   "",
+	"internal/server/preview":     "repo ledger branch objectstore",
+	"internal/server/gateway":     "internal/server/preview internal/server/token internal/base/fairshare repo sync request ledger sqlcontract keys branch objectstore",
+	"internal/testing/ssotest":    "",
+	"internal/server/sso":         "internal/server/token repo keys dd objectstore",
+	"internal/server/pgwire":      "internal/engine/sqltype ledger/history internal/server/sqlsession internal/server/gateway internal/server/preview internal/server/token internal/base/fairshare internal/server/jsonview internal/engine/sqlfunc internal/engine/aergosql internal/engine/sqlite repo request ledger sqlcontract keys branch objectstore",
+	"internal/server/gossip":      "sync objectstore internal/base/fairshare internal/base/sign internal/base/wire",
+	"internal/server/control":     "internal/base/fairshare",
+	"internal/server/httpapi":     "internal/server/gateway internal/bft/validatorset internal/server/preview internal/base/fairshare internal/server/jsonview repo sync request ledger/proof ledger sqlcontract keys dd objectstore internal/base/sign",
+	"internal/server/gitbridge":   "internal/server/gateway internal/base/fairshare internal/server/jsonview repo sync ledger sqlcontract keys dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire",
+	"internal/server/webui":       "internal/server/gateway internal/server/horde internal/bft/validatorset aergofs clients internal/server/sso internal/base/fairshare internal/server/jsonview repo sync request ledger/history ledger/proof ledger sqlcontract keys objectstore internal/engine/aergosql",
+	"clients":                     "",
+	"internal/server/webdav":      "aergofs files internal/server/gateway internal/base/fairshare internal/server/jsonview repo sync request ledger sqlcontract keys objectstore",
+	"internal/server/tenant":      "internal/server/gateway repo sync keys dd branch objectstore objectstore/bucket internal/base/fairshare internal/base/sign internal/base/wire",
+	"internal/server/horde":       "internal/server/tenant internal/server/hook internal/server/token internal/base/sign repo sync ledger/change ledger sqlcontract keys dd branch objectstore",
+	"internal/cli":                "*",
+	"internal/tool/templates":     "",
+	"internal/tool/sim":           "internal/server/horde internal/server/tenant internal/tool/bridge internal/tool/templates repo sync keys objectstore",
+	"cmd/aergo-sim":               "internal/tool/sim",
+	"cmd/aergo-git":               "internal/cli",
+	"cmd/aergo":                   "internal/cli",
+	"bench":                       "*",
+}
+
+// files yields every Go file of the module that is not a test, with its
+// package's path inside the module. It reads the tree in this process: a test
+// that shells out would be cached over changes.
+func files(t *testing.T) map[string][]*ast.File {
+	t.Helper()
+	root, err := filepath.Abs("../../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	found := map[string][]*ast.File{}
+	set := token.NewFileSet()
+	err = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		rel, _ := filepath.Rel(root, path)
+		if d.IsDir() {
+			if name := d.Name(); rel != "." && (strings.HasPrefix(name, ".") || name == "testdata") || rel == "examples" {
+				return filepath.SkipDir
+			}
+			if _, err := os.Stat(filepath.Join(path, "go.mod")); err == nil && rel != "." { // a module of its own
+				return filepath.SkipDir
+			}
+			return nil
+		}
+		if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+			return nil
+		}
+		src, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		f, err := parser.ParseFile(set, path, src, parser.SkipObjectResolution)
+		if err != nil {
+			return err
+		}
+		dir := filepath.ToSlash(filepath.Dir(rel))
+		found[dir] = append(found[dir], f)
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(found) < 5 {
+		t.Fatalf("found %d packages only: this test reads the wrong tree", len(found))
+	}
+	return found
+}
+
+func TestImportDirection(t *testing.T) {
+	for pkg, list := range files(t) {
+		rule, ok := allowed[pkg]
+		if !ok {
+			t.Errorf("package %s has no place in the house yet: add it to allowed", pkg)
+			continue
+		}
+		may := map[string]bool{"internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/slicesx": true}
+		for _, p := range strings.Fields(rule) {
+			may[p] = true
+		}
+		for _, f := range list {
+			for _, imp := range f.Imports {
+				path, err := strconv.Unquote(imp.Path.Value)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if path == "C" {
+					t.Errorf("%s imports C: the binary is free of cgo", pkg)
+				}
+				if path == module+"internal/tool/sim" && pkg != "cmd/aergo-sim" && pkg != "bench" {
+					t.Errorf("%s imports the simulator, which the command must not link", pkg)
+				}
+				if rest, ours := strings.CutPrefix(path, module); ours && !may["*"] && !may[rest] {
+					t.Errorf("%s imports %s, which the house does not allow", pkg, rest)
+				}
+			}
+		}
+	}
+}
+
+// go-ethereum has another licence, so only the folder evm may need it.
+func TestTheBinaryHasNoEthereum(t *testing.T) {
+	data, err := os.ReadFile("../../../go.mod")
+	if err != nil || strings.Contains(string(data), "ethereum") || strings.Contains(string(data), module+"evm") {
+		t.Errorf("go.mod requires the EVM, or cannot be read: %v", err)
+	}
+}
+
+// drawn is a line of the table in docs/ARCHITECTURE.md.
+var drawn = regexp.MustCompile(`(?m)^    ([a-z0-9/-]+) +-> (.*)$`)
+
+// TestArchitectureTellsImports holds that the page for newcomers has the table above.
+func TestArchitectureTellsImports(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/ARCHITECTURE.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	told := map[string]string{}
+	for _, m := range drawn.FindAllStringSubmatch(string(page), -1) {
+		told[m[1]] = strings.NewReplacer("nothing of ours", "", "everything", "*").Replace(m[2])
+	}
+	for pkg, list := range allowed {
+		if name := strings.TrimPrefix(pkg, "internal/"); strings.ReplaceAll(list, "internal/", "") != told[name] {
+			t.Errorf("docs/ARCHITECTURE.md says %s -> %s, the house allows %s", name, told[name], list)
+		}
+	}
+}
+
+// TestExportedSignaturesNameNoInternalType holds that a program outside this
+// module can name every type that the public packages hand out.
+func TestExportedSignaturesNameNoInternalType(t *testing.T) {
+	public := []string{"objectstore", "files", "branch", "dd", "sqlcontract", "states", "merge", "keys", "ledger", "ledger/audit", "ledger/proof", "ledger/history", "ledger/change", "sync", "request", "repo", "aergofs", "sqldriver"}
+	all := files(t)
+	for _, pkg := range public {
+		for _, f := range all[pkg] {
+			internal := map[string]string{}
+			for _, imp := range f.Imports {
+				path, _ := strconv.Unquote(imp.Path.Value)
+				if rest, ok := strings.CutPrefix(path, module+"internal/"); ok {
+					name := filepath.Base(rest)
+					if imp.Name != nil {
+						name = imp.Name.Name
+					}
+					internal[name] = rest
+				}
+			}
+			report := func(what string, n ast.Node) {
+				ast.Inspect(n, func(n ast.Node) bool {
+					if sel, ok := n.(*ast.SelectorExpr); ok {
+						if id, ok := sel.X.(*ast.Ident); ok && internal[id.Name] != "" && !excused[what] {
+							t.Errorf("%s: %s names %s.%s of an internal package", pkg, what, id.Name, sel.Sel.Name)
+						}
+					}
+					return true
+				})
+			}
+			for _, d := range f.Decls {
+				switch d := d.(type) {
+				case *ast.FuncDecl:
+					if d.Name.IsExported() && exportedReceiver(d) {
+						report(d.Name.Name, d.Type)
+					}
+				case *ast.GenDecl:
+					for _, s := range d.Specs {
+						ts, ok := s.(*ast.TypeSpec)
+						if !ok || !ts.Name.IsExported() {
+							continue
+						}
+						if st, ok := ts.Type.(*ast.StructType); ok {
+							for _, field := range st.Fields.List {
+								for _, n := range field.Names {
+									if n.IsExported() {
+										report(ts.Name.Name+"."+n.Name, field.Type)
+									}
+								}
+							}
+							continue
+						}
+						report(ts.Name.Name, ts.Type)
+					}
+				}
+			}
+		}
+	}
+}
+
+// excused are fields whose internal type behaves as the plain map it is, and what
+// only the packages beside use.
+var excused = map[string]bool{"Header.Extensions": true, "Genesis.Extensions": true, "Nodes": true, "MayChoose": true, "PresentKeys": true}
+
+func exportedReceiver(d *ast.FuncDecl) bool {
+	if d.Recv == nil {
+		return true
+	}
+	name := ""
+	ast.Inspect(d.Recv.List[0].Type, func(n ast.Node) bool {
+		if id, ok := n.(*ast.Ident); ok && name == "" {
+			name = id.Name
+		}
+		return true
+	})
+	return ast.IsExported(name)
+}
+
+// TestSizes keeps rooms readable: a file over 600 lines is two ideas.
+func TestSizes(t *testing.T) {
+	root, _ := filepath.Abs("../../..")
+	var long []string
+	for _, dir := range []string{"repo", "aergofs", "request", "ledger", "keys", "branch", "dd", "merge", "sqlcontract", "states", "objectstore", "sqldriver", "internal", "cmd"} {
+		_ = filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
+			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+				return nil
+			}
+			b, err := os.ReadFile(path)
+			if err == nil && strings.Count(string(b), "\n") > 600 {
+				rel, _ := filepath.Rel(root, path)
+				long = append(long, rel)
+			}
+			return nil
+		})
+	}
+	sort.Strings(long)
+	if len(long) > 0 {
+		t.Errorf("files over 600 lines: %s", strings.Join(long, " "))
+	}
+}

@@ -1,0 +1,193 @@
+package compat_test
+
+import (
+	"cmp"
+	"fmt"
+	"go/ast"
+	"go/constant"
+	"go/types"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/go/packages"
+	"golang.org/x/tools/go/types/typeutil"
+)
+
+// A running program shows only the fields that have a value, and some commands and routes need other machines. So the source is
+// read, too. A line of source.txt is a label, and the words that belong to it:
+//
+//	record.Tag: .name:string .name! .message:string     a type with JSON tags; ! marks a field that is never left out
+//	cli.tag(): …                                        what a function prints as JSON
+//	route: GET,/-/login                                 a route below /-/, or of replication
+//	aergo-sim: -seed:Uint64                             a flag of package flag
+
+// printers are the functions that print their last argument as JSON.
+var printers = []string{"emit", "emitLine", "document", "writeJSON", "(*encoding/json.Encoder).Encode"}
+
+func sourceLines(module []*packages.Package) (lines []string) {
+	add := func(label string, words ...string) {
+		if slices.Sort(words); len(words) > 0 {
+			lines = append(lines, label+": "+strings.Join(slices.Compact(words), " "))
+		}
+	}
+	for _, p := range module {
+		text := func(e ast.Expr) string {
+			if v := p.TypesInfo.Types[e].Value; v != nil && v.Kind() == constant.String {
+				return constant.StringVal(v)
+			}
+			return ""
+		}
+		wordsOf := func(value ast.Expr) []string {
+			words := fieldsOf("", p.TypesInfo.TypeOf(value), nil)
+			if literal, ok := value.(*ast.CompositeLit); ok && slices.Contains(words, ":object") {
+				for _, e := range literal.Elts {
+					if pair, ok := e.(*ast.KeyValueExpr); ok && text(pair.Key) != "" {
+						words = slices.DeleteFunc(words, func(w string) bool { return strings.HasPrefix(w, ".*") })
+						words = append(append(words, "."+text(pair.Key)+"!"), fieldsOf("."+text(pair.Key), p.TypesInfo.TypeOf(pair.Value), nil)...)
+					}
+				}
+			}
+			return words
+		}
+		for _, file := range p.Syntax {
+			function := ""
+			ast.Inspect(file, func(n ast.Node) bool {
+				switch n := n.(type) {
+				case *ast.FuncDecl:
+					function = p.Name + "." + n.Name.Name + "()"
+				case *ast.TypeSpec:
+					if t := p.TypesInfo.TypeOf(n.Name); strings.Contains(t.Underlying().String(), `"json:`) {
+						add(p.Name+"."+n.Name.Name, fieldsOf("", t, nil)...)
+					}
+				case *ast.AssignStmt: // a map may be printed later
+					if literal, ok := n.Rhs[0].(*ast.CompositeLit); ok && p.Name == "cli" && len(literal.Elts) > 0 && p.TypesInfo.TypeOf(literal).String() == "map[string]any" {
+						add(function, wordsOf(literal)...)
+					}
+				case *ast.BasicLit:
+					if p.Name == "sync" && strings.HasPrefix(text(n), "/v1/") && text(n) != "/v1/" {
+						add("route", text(n))
+					}
+				case *ast.CallExpr:
+					f, _ := typeutil.Callee(p.TypesInfo, n).(*types.Func)
+					switch {
+					case f == nil || f.Pkg() == nil || len(n.Args) == 0:
+					case p.Name == "cli" && slices.Contains(printers, f.Name()), slices.Contains(printers, f.FullName()):
+						add(function, wordsOf(n.Args[len(n.Args)-1])...)
+					case strings.HasPrefix(f.FullName(), "(*net/http.ServeMux).Handle") && strings.Contains(text(n.Args[0]), "/-/"):
+						add("route", strings.ReplaceAll(text(n.Args[0]), " ", ","))
+					case f.Pkg().Path() == "flag" && len(n.Args) >= 3:
+						add(p.PkgPath[strings.LastIndex(p.PkgPath, "/")+1:], "-"+text(n.Args[len(n.Args)-3])+":"+strings.TrimSuffix(f.Name(), "Var"))
+					}
+				}
+				return true
+			})
+		}
+	}
+	slices.Sort(lines)
+	return slices.Compact(lines)
+}
+
+// fieldsOf returns a word for the JSON type of a value at a path, and for everything in it. above has the types around the value.
+func fieldsOf(path string, t types.Type, above []types.Type) []string {
+	has := func(method string) bool {
+		found, _, _ := types.LookupFieldOrMethod(t, true, nil, method)
+		return found != nil
+	}
+	if slices.ContainsFunc(above, func(a types.Type) bool { return types.Identical(a, t) }) {
+		return []string{path + ":recursive"}
+	} else if has("MarshalJSON") {
+		return []string{path + ":any"}
+	} else if has("MarshalText") {
+		return []string{path + ":string"}
+	}
+	above = append(slices.Clip(above), t)
+	switch u := t.Underlying().(type) {
+	case *types.Pointer:
+		return fieldsOf(path, u.Elem(), above)
+	case *types.Basic:
+		for info, kind := range map[types.BasicInfo]string{types.IsBoolean: "boolean", types.IsInteger: "integer", types.IsFloat: "number", types.IsString: "string"} {
+			if u.Info()&info != 0 {
+				return []string{path + ":" + kind}
+			}
+		}
+	case *types.Slice:
+		if types.Identical(u.Elem(), types.Typ[types.Byte]) {
+			return []string{path + ":base64"}
+		}
+		return fieldsOf(path+"[]", u.Elem(), above)
+	case *types.Array:
+		return fieldsOf(path+"[]", u.Elem(), above)
+	case *types.Map:
+		return append(fieldsOf(path+".*", u.Elem(), above), path+":object")
+	case *types.Struct:
+		words := []string{path + ":object"}
+		for i := range u.NumFields() {
+			f := u.Field(i)
+			name, options, _ := strings.Cut(reflect.StructTag(u.Tag(i)).Get("json"), ",")
+			if f.Embedded() && name == "" {
+				words = append(words, fieldsOf(path, f.Type(), above)...)
+			} else if f.Exported() && name != "-" {
+				at := path + "." + cmp.Or(name, f.Name())
+				if !strings.Contains(options, "omit") {
+					words = append(words, at+"!")
+				}
+				if strings.Contains(options, "string") {
+					words = append(words, at+":string")
+				} else {
+					words = append(words, fieldsOf(at, f.Type(), above)...)
+				}
+			}
+		}
+		return words
+	}
+	return []string{path + ":any"}
+}
+
+// lostLines describes the released lines whose words no current line has. Labels are private names, which may change. So a line is
+// kept by one with the same label or by a new one, and by any line if its label is gone.
+func lostLines(released, now []string) (lost []string) {
+	type line struct {
+		label string
+		words []string // sorted
+		isNew bool
+	}
+	var current []line
+	for _, text := range now {
+		label, words, _ := strings.Cut(text, ": ")
+		current = append(current, line{label, strings.Fields(words), !slices.Contains(released, text)})
+	}
+	for _, text := range released {
+		label, words, _ := strings.Cut(text, ": ")
+		gone := !slices.ContainsFunc(current, func(c line) bool { return c.label == label })
+		fewest := strings.Fields(words)
+		for _, c := range current {
+			if len(fewest) > 0 && (gone || c.isNew || c.label == label) {
+				missing := slices.DeleteFunc(strings.Fields(words), func(w string) bool { _, has := slices.BinarySearch(c.words, w); return has })
+				if len(missing) < len(fewest) {
+					fewest = missing
+				}
+			}
+		}
+		if len(fewest) > 0 {
+			lost = append(lost, fmt.Sprintf("%s has lost %s", label, strings.Join(fewest, " ")))
+		}
+	}
+	return lost
+}
+
+func TestRecordsMayMoveAndGrow(t *testing.T) {
+	t.Parallel()
+	released := []string{"cli.tag: .id:string .name:string", "cli.user: .id:string .name:string"}
+	for now, want := range map[string]string{
+		"cli.tag: .id:string .more:integer .name:string": "",
+		"record.Tag: .id:string .name:string":            "",
+		"cli.tag: .id:integer .name:string":              "cli.tag has lost .id:string",
+		"cli.tag: .id:string .title:string":              "cli.tag has lost .name:string",
+	} {
+		if got := strings.Join(lostLines(released, []string{now, released[1]}), "; "); got != want {
+			t.Errorf("%s: got %q, want %q", now, got, want)
+		}
+	}
+}

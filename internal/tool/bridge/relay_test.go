@@ -1,0 +1,46 @@
+package bridge_test
+
+import (
+	"net/http/httptest"
+	"testing"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/tool/bridge"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// TestClaimsShareABlock: a relay makes one block for the head and one for all claims, and each claim has its own answer. A writer
+// who is not the producer sends the claims to the server.
+func TestClaimsShareABlock(t *testing.T) {
+	for _, who := range []string{"producer", "writer"} {
+		home, guest := pair(t, coin)
+		guest.link(home, new(int64(10)))
+		to := guest.Side
+		if who == "writer" {
+			to.Key = keyOf(who)
+			guest.ok(guest.Change(ctx, guest.Key, dd.Grant{Role: dd.Writer, Pattern: "main", Account: keys.Account(to.Key)}))
+			now := guest.Ledger().Now
+			server := httptest.NewServer(sync.Handler(sync.Options{Find: func(string, []byte) (sync.Repository, bool) { return guest.Node(guest.Key), true }}))
+			t.Cleanup(server.Close)
+			client := &sync.Client{Address: sync.Address{URL: server.URL + "/shop"}, Key: to.Key}
+			r, _, err := repo.Clone(ctx, t.TempDir(), guest.Ledger().ID(), client, repo.FetchOptions{}, repo.Options{Now: now})
+			guest.ok(err)
+			t.Cleanup(func() { _ = r.Close() })
+			to.Repository, to.Server = r, client
+		}
+		for _, amount := range []int64{1, 2, 50, 4} { // 50 is more than the link takes in a day
+			home.send("main", guest, amount)
+		}
+		before := sure(guest.Ledger().Branch("main")).Number
+		for _, is := range sure(bridge.Relay(ctx, home.Side, to, "coin")) {
+			if refused := is.Amount == 50; refused != (is.Refused != nil) || refused == (is.State == bridge.Arrived) {
+				t.Errorf("%s: %+v", who, is)
+			}
+		}
+		if blocks := sure(guest.Ledger().Branch("main")).Number - before; blocks != 2 || guest.held() != 7 {
+			t.Errorf("%s: the guest has %d more blocks, and holds %d", who, blocks, guest.held())
+		}
+	}
+}

@@ -1,0 +1,186 @@
+// Package csvfile reads tables that spreadsheets, databases and scripts save as text: RFC 4180
+// and its common variations. It detects the encoding and the separator of a file and does not
+// change the text of any field.
+//
+//	r, err := csvfile.NewReader(file, "orders.csv", 0)
+//	for {
+//		record, err := r.Read() // io.EOF at the end
+//	}
+//
+// Accepted beyond the RFC:
+//
+//	text        UTF-8, with or without a byte order mark; UTF-16 with one
+//	line ends   LF, CRLF and CR, also mixed; inside quotes they stay as they are
+//	separators  , ; tab and |, or the character that a first line "sep=;" names
+//	quotes      only at the beginning of a field: 5" is a field with a quote in it
+//
+// An empty field without quotes is NULL, with quotes it is the empty text. PostgreSQL's COPY and the exports of this project
+// follow the same rule. \N without quotes, which MySQL writes, is NULL too. So in a table of one column an empty line is a row.
+//
+// The standard library's encoding/csv cannot tell these two apart, changes CRLF inside quotes to
+// LF, and does not accept CR as a line end.
+package csvfile
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+)
+
+const (
+	// MaxRecord bounds a record in bytes. Without it, an unclosed quote would read the whole file
+	// into one record.
+	MaxRecord = 1 << 20
+	// sampled is how many bytes NewReader examines to find the separator.
+	sampled = 64 << 10
+)
+
+// A Record is one line of a table, valid until the next Read.
+type Record struct {
+	Line   int64 // line at which the record begins, from 1
+	Fields []string
+	Null   []bool // by field: NULL, whose text is empty
+}
+
+// A Reader reads records. It must not be used concurrently. Its errors are for people and name the
+// file and the line.
+type Reader struct {
+	Comma byte // what separates fields
+
+	name   string
+	in     *bufio.Reader
+	line   int64
+	width  int    // fields of the first record
+	last   byte   // the character before
+	text   []byte // of the record, without separators and quotes
+	record Record
+}
+
+// NewReader starts reading a table. name is the file's name in errors. comma separates the fields;
+// with 0 the first lines decide.
+func NewReader(from io.Reader, name string, comma byte) (*Reader, error) {
+	r := &Reader{Comma: comma, name: name, line: 1}
+	text, encoding, err := decode(from)
+	if err != nil {
+		return nil, r.unreadable(err)
+	}
+	r.in = bufio.NewReaderSize(text, sampled)
+	head, err := r.in.Peek(sampled)
+	if err != nil && err != io.EOF {
+		return nil, r.unreadable(err)
+	}
+	if err := foreign(name, head, encoding); err != nil {
+		return nil, err
+	}
+	if said := sepLine.Find(head); said != nil {
+		if comma == 0 {
+			r.Comma = said[len("sep=")]
+		}
+		head = head[len(said):]
+		_, _ = r.in.Discard(len(said))
+		r.line++
+	}
+	if r.Comma == 0 {
+		r.Comma, err = separator(name, head)
+		return r, err
+	}
+	return r, nil
+}
+
+func (r *Reader) unreadable(err error) error {
+	return fault.New(fault.FileAccess, "", "%s cannot be read: %w", r.name, err)
+}
+
+// Fail makes the error about a line.
+func (r *Reader) Fail(line int64, what string, args ...any) error {
+	return fault.New(fault.ImportRefused, "Correct the line; nothing was written.", "line %d of %s: %w", line, r.name, fmt.Errorf(what, args...))
+}
+
+// Errors in a record.
+var (
+	errQuote = errors.New("a quote is not closed")
+	errAfter = errors.New("text follows the closing quote of a field; a quote inside quotes is written twice")
+	errLong  = fmt.Errorf("the line is over %d bytes: perhaps a quote is not closed", MaxRecord)
+)
+
+// Read gives the next record. It skips empty lines, unless the first record has one field. At the end the error is io.EOF.
+func (r *Reader) Read() (*Record, error) {
+	for {
+		if err := r.read(); err != nil {
+			return nil, err
+		}
+		if len(r.record.Fields) > 1 || !r.record.Null[0] || r.width == 1 {
+			r.width = cmp.Or(r.width, len(r.record.Fields))
+			return &r.record, nil
+		}
+	}
+}
+
+// place is where the next character of a field stands.
+type place int
+
+const (
+	first    place = iota // at the beginning
+	unquoted              // in a field without quotes
+	quoted                // after an opening quote
+	closed                // after a quote in quotes: the closing one, or the first of two
+)
+
+// read reads a line into the record, also an empty one.
+func (r *Reader) read() error {
+	r.record = Record{Line: r.line, Fields: r.record.Fields[:0], Null: r.record.Null[:0]}
+	r.text = r.text[:0]
+	field, at := 0, first // where the field begins in the text
+	for {
+		c, err := r.in.ReadByte()
+		end := err == io.EOF
+		switch {
+		case err != nil && !end:
+			return r.unreadable(err)
+		case end && at == quoted:
+			return r.Fail(r.record.Line, "%w", errQuote)
+		case end && at == first && len(r.record.Fields) == 0:
+			return io.EOF
+		case c == '\n' && r.last == '\r' && at != quoted: // the CR has ended the line
+			r.last = c
+			continue
+		case c == '\r', c == '\n' && r.last != '\r':
+			r.line++
+		}
+		r.last = c
+		switch {
+		case at == quoted && c == '"':
+			at = closed
+			continue
+		case at == quoted:
+		case end, c == r.Comma, c == '\r', c == '\n':
+			text, null := string(r.text[field:]), at == first
+			if at == unquoted && text == `\N` {
+				text, null = "", true
+			}
+			r.record.Fields = append(r.record.Fields, text)
+			r.record.Null = append(r.record.Null, null)
+			if end || c != r.Comma {
+				return nil
+			}
+			field, at = len(r.text), first
+			continue
+		case at == first && c == '"':
+			at = quoted
+			continue
+		case at == closed && c == '"':
+			at = quoted
+		case at == closed:
+			return r.Fail(r.record.Line, "%w", errAfter)
+		default:
+			at = unquoted
+		}
+		if r.text = append(r.text, c); len(r.text) > MaxRecord {
+			return r.Fail(r.record.Line, "%w", errLong)
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package importer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"text/template"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+)
+
+// ownerActions writes the actions of a table's owner: three for one row, if it has no more columns than
+// an action may have parameters, and one for many rows.
+var ownerActions = template.Must(template.New("").Funcs(template.FuncMap{"list": list, "sql": aergosql.Name}).Parse(`
+{{- define "same"}}{{range $i, $key := .}}{{if $i}} AND {{end}}{{sql $key.Name}} = :{{$key.Name}}{{end}}{{end}}
+{{- if .OneRow}}
+-- Add, change or remove one row of {{.Name}}. What change_{{.Name}} is not given stays.
+CREATE ACTION add_{{.Name}}({{list 2 ":NAME TYPE OPTIONAL" .All}}) OWNER AS
+BEGIN
+  INSERT INTO {{sql .Name}} ({{list 4 "NAME" .All}})
+  VALUES ({{list 4 ":NAME" .All}});
+END;
+{{if .Others}}
+CREATE ACTION change_{{.Name}}({{list 2 ":NAME TYPE IFGIVEN" .All}}) OWNER AS
+BEGIN
+  REQUIRE EXISTS (SELECT 1 FROM {{sql .Name}} WHERE {{template "same" .Keys}}) ELSE 'there is no such row';
+  UPDATE {{sql .Name}} SET {{list 4 "NAME = coalesce(:NAME, NAME)" .Others}}
+  WHERE {{template "same" .Keys}};
+END;
+{{end}}
+CREATE ACTION remove_{{.Name}}({{list 2 ":NAME TYPE" .Keys}}) OWNER AS
+BEGIN
+  REQUIRE EXISTS (SELECT 1 FROM {{sql .Name}} WHERE {{template "same" .Keys}}) ELSE 'there is no such row';
+  DELETE FROM {{sql .Name}} WHERE {{template "same" .Keys}};
+END;
+{{end}}
+-- Add many rows of {{.Name}}: a JSON array of rows, each an array{{if .Blobs}}, BLOBs in hex{{end}}. Rows that are there stay, or change with update=1.
+CREATE ACTION load_{{.Name}}(:rows TEXT, :update INTEGER DEFAULT 0) OWNER AS
+BEGIN
+  INSERT INTO {{sql .Name}} ({{list 4 "NAME" .All}})
+  SELECT {{list 4 "CELL" .All}}
+  FROM json_each(:rows) WHERE true
+  ON CONFLICT ({{list 4 "NAME" .Keys}}) DO {{if .Others}}UPDATE SET {{list 4 "NAME = excluded.NAME" .Others}}
+  WHERE :update{{else}}NOTHING{{end}};
+END;
+`))
+
+// actions gives the actions of the table.
+func (t *Table) actions() string {
+	var keys, others []Column
+	for i := range t.Columns {
+		c := &t.Columns[i]
+		if c.inKey = slices.Contains(t.Key, c.Name); c.inKey {
+			keys = append(keys, *c)
+		} else {
+			others = append(others, *c)
+		}
+	}
+	var b strings.Builder
+	if err := ownerActions.Execute(&b, map[string]any{
+		"Name": t.Name, "All": t.Columns, "Keys": keys, "Others": others, "OneRow": len(t.Columns) <= maxParams,
+		"Blobs": slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Type == "BLOB" }),
+	}); err != nil {
+		panic(err) // the template does not fit its data
+	}
+	return b.String()
+}
+
+// list formats each column with text and joins the results with commas, in lines of about 100 characters.
+func list(indent int, text string, columns []Column) string {
+	var b strings.Builder
+	at := 0
+	for i, c := range columns {
+		cell, optional, ifGiven := fmt.Sprintf("value ->> %d", i), " DEFAULT NULL", " DEFAULT NULL"
+		if c.Type == "BLOB" {
+			cell = "unhex(" + cell + ")"
+		}
+		if c.inKey || c.NotNull {
+			optional = ""
+		}
+		if c.inKey {
+			ifGiven = ""
+		}
+		s := strings.NewReplacer(":NAME", ":"+c.Name, "NAME", aergosql.Name(c.Name), "TYPE", c.Type, "CELL", cell, " OPTIONAL", optional, " IFGIVEN", ifGiven).Replace(text)
+		switch {
+		case i > 0 && at+len(s) > 100:
+			b.WriteString(",\n" + strings.Repeat(" ", indent))
+			at = indent
+		case i > 0:
+			b.WriteString(", ")
+		}
+		b.WriteString(s)
+		at += len(s) + 2
+	}
+	return b.String()
+}

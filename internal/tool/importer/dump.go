@@ -1,0 +1,378 @@
+package importer
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+)
+
+var (
+	// dumpStart matches the beginning of what pg_dump writes, or, as its first group, dolt dump.
+	dumpStart    = regexp.MustCompile(`^--\r?\n-- PostgreSQL database dump\r?\n|(?m:^(SET FOREIGN_KEY_CHECKS=0;\r?\nSET UNIQUE_CHECKS=0;))`)
+	literalValue = regexp.MustCompile(`^(true|false|-?[0-9.]+(e[-+]?[0-9]+)?)$`)
+	numberType   = regexp.MustCompile(`^((tiny|small|medium|big)?int|integer|boolean|year|numeric|decimal|real|float|double)$`)
+	bytesType    = regexp.MustCompile(`^(bytea|(tiny|medium|long)?blob|(var)?binary)$`)
+)
+
+const notPlain = "Import the dump as pg_dump or dolt dump writes it without options; nothing was written."
+
+// dumpSource reads a dump of PostgreSQL or Dolt. It runs no SQL of the dump: it copies tables, keys and rows to a temporary SQLite
+// database, and reads that. Numbers are texts there, so that no digit is lost.
+type dumpSource struct {
+	*sqliteSource
+	lexer
+	dumped  map[string]*dumpTable
+	indexes []string            // SQL for SQLite
+	omitted map[string][]string // by kind, such as CHECK: the tables that have it, or the names
+}
+
+type dumpTable struct {
+	name    string
+	columns []dumpColumn
+	parts   []string // of CREATE TABLE, for SQLite
+}
+
+type dumpColumn struct {
+	name, kind string // kind is the first word of the type, or "array"
+	scale      int
+	bytes      bool
+}
+
+func (t *dumpTable) column(name string) dumpColumn {
+	return slicesx.Find(t.columns, func(c dumpColumn) bool { return c.name == name })
+}
+
+// openDump reads the dump twice: first the schema, because pg_dump writes the keys after the rows, and then the rows.
+func openDump(ctx context.Context, path string, dolt bool, o Options) (_ source, err error) {
+	if len(o.Key) > 0 || o.Separator != 0 {
+		return nil, fault.New(fault.InvalidArgument, "", "--primary-key and --separator are for CSV files only")
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, fault.New(fault.FileAccess, "", "%s cannot be read: %w", path, err)
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	s := &dumpSource{sqliteSource: &sqliteSource{name: filepath.Base(path), shows: filepath.Base(path), only: o.Tables}, dumped: map[string]*dumpTable{}, omitted: map[string][]string{}}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, s.close())
+		}
+	}()
+	if err = s.pass(ctx, file, dolt); err != nil {
+		return nil, err
+	}
+	if s.temp, err = os.MkdirTemp("", "aergo-import"); err != nil {
+		return nil, err
+	}
+	if s.conn, err = sqlite.Open(filepath.Join(s.temp, "db"), sqlite.Options{NoPreupdate: true, CacheKiB: 16 << 10}); err != nil {
+		return nil, err
+	}
+	s.conn.SetProgress(100, func() bool { return ctx.Err() != nil })
+	schema := []string{"PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; BEGIN"}
+	for _, name := range slices.Sorted(maps.Keys(s.dumped)) {
+		schema = append(schema, "CREATE TABLE "+aergosql.Name(name)+" ("+strings.Join(s.dumped[name].parts, ", ")+")")
+	}
+	if err = s.conn.Exec(strings.Join(append(schema, s.indexes...), ";\n")); err != nil {
+		return nil, cmp.Or(ctx.Err(), error(fault.New(fault.ImportRefused, "Leave the table out of the dump.", "the tables of %s cannot be made: %v", s.name, err)))
+	}
+	return s, s.pass(ctx, file, dolt)
+}
+
+// pass reads the whole dump: its schema if there is no database yet, and otherwise its rows.
+func (s *dumpSource) pass(ctx context.Context, file *os.File, dolt bool) error {
+	s.lexer = lexer{in: bufio.NewReader(io.NewSectionReader(file, 0, 1<<62)), file: s.name, dolt: dolt, line: 1}
+	for s.more() && ctx.Err() == nil {
+		line := s.line
+		switch ts := s.statement(); {
+		case dolt && program(ts): // Dolt writes these last, and their bodies cannot be told from other statements
+			if s.conn == nil {
+				s.omit("views, triggers and procedures", "from line "+strconv.Itoa(line)+" on")
+			}
+			return s.err
+		case ts.take("COPY"):
+			for s.read() != '\n' && s.err == nil {
+			}
+			s.rows(ctx, ts, true)
+		case ts.take("INSERT INTO"):
+			s.rows(ctx, ts, false)
+		case s.conn == nil && len(ts) > 0:
+			s.declare(ts)
+		}
+	}
+	if !dolt && !s.ended && ctx.Err() == nil {
+		s.read() // reports the missing end
+	}
+	return cmp.Or(ctx.Err(), s.err)
+}
+
+func (s *dumpSource) omit(kind, name string) {
+	if list := s.omitted[kind]; !slices.Contains(list, short(name)) && len(list) < maxObjects {
+		s.omitted[kind] = append(list, short(name))
+	}
+}
+
+// declare notes what a statement adds to the schema.
+func (s *dumpSource) declare(ts tokens) {
+	switch {
+	case ts.take("CREATE TABLE"), ts.take("CREATE UNLOGGED TABLE"):
+		t := &dumpTable{name: ts.name()}
+		if s.dumped[t.name] != nil || len(s.dumped) == maxSchemaRows {
+			s.fail(notPlain, "table %s is there twice, or the dump has too many tables", short(t.name))
+		}
+		s.dumped[t.name] = t
+		for _, item := range ts.list() {
+			if len(item) > 0 && item[0].quote == 0 && (s.dolt || item[0].is("CONSTRAINT")) {
+				s.constraint(t, item)
+			} else if len(item) > 1 {
+				s.column(t, item)
+			}
+		}
+		if ts.take("INHERITS") {
+			s.fail("Copy its rows into an ordinary table, or leave it out: pg_dump -T TABLE", "table %s inherits from another table", short(t.name))
+		}
+	case ts.take("ALTER TABLE"):
+		ts.take("ONLY")
+		switch t := s.dumped[ts.name()]; {
+		case t == nil: // a view or a sequence
+		case ts.take("ADD"):
+			s.constraint(t, ts)
+		default:
+			s.omitWords(t, ts)
+		}
+	case ts.take("CREATE"):
+		unique := ts.take("UNIQUE")
+		if !ts.take("INDEX") {
+			_ = ts.take("OR REPLACE") || ts.take("MATERIALIZED") || ts.take("CONSTRAINT") || ts.take("FOREIGN")
+			if kind := strings.ToLower(ts.name()); !slices.Contains([]string{"database", "schema", "sequence"}, kind) {
+				s.omit(short(kind), ts.name())
+			}
+			return
+		}
+		name := ts.name()
+		_ = ts.take("ON ONLY") || ts.take("ON")
+		if t := s.dumped[ts.name()]; t == nil || !ts.take("USING btree") || !s.index(t, unique, ts) {
+			s.omit("index", name)
+		}
+	case ts.take("SET client_encoding =") && !slices.Contains([]string{"UTF8", "SQL_ASCII"}, ts.name()):
+		s.fail("Make the dump with pg_dump -E UTF8.", "the dump is not in UTF-8")
+	case ts.take("SELECT pg_catalog . lo_create"):
+		s.omit("large objects", "all")
+	case ts.take("UPDATE"), ts.take("DELETE"), ts.take("REPLACE"), ts.take("INSERT"):
+		s.fail(notPlain, "a dump has no such statement")
+	}
+}
+
+// omitWords notes the rules of a column or table that the draft will not have.
+func (s *dumpSource) omitWords(t *dumpTable, ts tokens) {
+	for _, word := range []string{"DEFAULT", "COLLATE", "AUTO_INCREMENT", "IDENTITY", "DEFERRABLE", "PARTITION"} {
+		if ts.has(word) {
+			s.omit(word, t.name)
+		}
+	}
+}
+
+func (s *dumpSource) column(t *dumpTable, ts tokens) {
+	c := dumpColumn{name: ts[0].text, kind: strings.ToLower(ts[1].text)}
+	ts = ts[2:]
+	if size := ts.names(); len(size) == 2 {
+		c.scale, _ = strconv.Atoi(size[1]) // no number: no scale
+	}
+	sql := aergosql.Name(c.name) + " TEXT"
+	switch {
+	case len(t.columns) == maxDumpColumns:
+		s.fail("Leave the table out of the dump.", "table %s has too many columns", short(t.name))
+		return
+	case ts.has("GENERATED ALWAYS AS ("): // the dump has no values for it
+		s.omit("generated column", t.name+"."+c.name)
+		return
+	case ts.has("["):
+		c.kind = "array"
+	case c.kind == "bit" && s.dolt:
+		s.fail("Give the column the type INT on a branch, and dump that branch.", "%s.%s is BIT, whose values dolt dump does not write as SQL", short(t.name), short(c.name))
+	case bytesType.MatchString(c.kind):
+		c.bytes, sql = true, aergosql.Name(c.name)+" BLOB"
+	}
+	if ts.has("NOT NULL") {
+		sql += " NOT NULL"
+	}
+	s.omitWords(t, ts)
+	t.columns, t.parts = append(t.columns, c), append(t.parts, sql)
+}
+
+// own removes a list of columns of the table, and gives it as SQL. It gives "" if the list has anything else.
+func (t *dumpTable) own(ts *tokens) string {
+	names := ts.names()
+	if len(names) > maxColumns || slices.ContainsFunc(names, func(name string) bool { return t.column(name).kind == "" }) {
+		return ""
+	}
+	return aergosql.Names(names...)
+}
+
+// index adds an index on plain columns without a condition, and tells whether it is one.
+func (s *dumpSource) index(t *dumpTable, unique bool, ts tokens) bool {
+	switch columns := t.own(&ts); {
+	case columns == "" || ts.has("WHERE") || ts.has("NULLS"):
+		return false
+	case unique:
+		t.parts = append(t.parts, "UNIQUE ("+columns+")")
+	default:
+		name := rename("table", t.name)[0] + "_index_" + strconv.Itoa(len(s.indexes)+1)
+		s.indexes = append(s.indexes, "CREATE INDEX "+aergosql.Name(name)+" ON "+aergosql.Name(t.name)+" ("+columns+")")
+	}
+	return true
+}
+
+func (s *dumpSource) constraint(t *dumpTable, ts tokens) {
+	if ts.take("CONSTRAINT") {
+		ts.name()
+	}
+	s.omitWords(t, ts)
+	kind := strings.ToUpper(ts.name())
+	if keyed := ts.take("KEY"); kind == "KEY" || kind == "UNIQUE" && keyed {
+		ts.name()
+	}
+	if kind == "KEY" || kind == "UNIQUE" {
+		if !s.index(t, kind == "UNIQUE", ts) {
+			s.omit(kind, t.name)
+		}
+		return
+	}
+	switch columns := t.own(&ts); {
+	case columns != "" && kind == "PRIMARY":
+		t.parts = append(t.parts, "PRIMARY KEY ("+columns+")")
+	case columns != "" && kind == "FOREIGN" && ts.take("REFERENCES"):
+		sql := "FOREIGN KEY (" + columns + ") REFERENCES " + aergosql.Name(ts.name()) + " (" + aergosql.Names(ts.names()...) + ")"
+		for _, action := range []string{"ON DELETE CASCADE", "ON DELETE SET NULL", "ON DELETE RESTRICT", "ON UPDATE CASCADE", "ON UPDATE SET NULL", "ON UPDATE RESTRICT"} {
+			if ts.has(action) {
+				sql += " " + action
+			}
+		}
+		t.parts = append(t.parts, sql)
+	default:
+		s.omit(short(kind), t.name)
+	}
+}
+
+// rows reads the rows of a COPY or an INSERT, and stores them in the second pass.
+func (s *dumpSource) rows(ctx context.Context, ts tokens, isCopy bool) {
+	name := ts.name()
+	t := s.dumped[name]
+	if t == nil {
+		s.fail("Make a dump with both schema and rows.", "the dump has rows of %s, but not its CREATE TABLE", short(name))
+		return
+	}
+	columns := t.columns
+	if names := ts.names(); names != nil {
+		columns = slicesx.Map(names[:min(len(names), maxDumpColumns+1)], t.column)
+	}
+	var insert *sqlite.Stmt
+	if s.conn != nil && (len(s.only) == 0 || containsFold(s.only, name)) {
+		list := slicesx.Map(columns, func(c dumpColumn) string { return c.name })
+		var err error
+		if insert, _, err = s.conn.Prepare("INSERT INTO " + aergosql.Name(name) + " (" + aergosql.Names(list...) + ") VALUES (?" + strings.Repeat(", ?", max(len(list)-1, 0)) + ")"); err != nil {
+			s.fail(notPlain, "%v", err)
+			return
+		}
+		defer func() { _ = insert.Finalize() }()
+	}
+	for more := true; more && s.err == nil && ctx.Err() == nil; {
+		var row []cell
+		line := s.line
+		if !isCopy {
+			row, more = s.insertRow()
+		} else if row = s.copyRow(); row == nil {
+			return
+		}
+		if insert != nil && s.err == nil {
+			if err := s.store(insert, columns, row); err != nil {
+				s.line = line
+				s.fail("To import the other tables, name them with --table; nothing was written.", "a row of %s: %v", short(name), err)
+			}
+		}
+	}
+}
+
+func (s *dumpSource) store(insert *sqlite.Stmt, columns []dumpColumn, row []cell) error {
+	if len(row) != len(columns) {
+		return errors.New("it has " + aergosql.Plural(len(row), "value") + " for " + aergosql.Plural(len(columns), "column"))
+	}
+	for i, v := range row {
+		value, err := columns[i].value(v, s.dolt)
+		if err = cmp.Or(err, insert.Bind(i+1, value)); err != nil {
+			return err
+		}
+	}
+	_, err := insert.Step()
+	return cmp.Or(err, insert.Reset())
+}
+
+// value converts a value of the dump: bytes to a BLOB, a truth to 1 or 0, a number to its plain digits.
+func (c dumpColumn) value(v cell, dolt bool) (any, error) {
+	switch {
+	case v.kind == null:
+		return nil, nil
+	case len(v.text) == maxValueRead:
+		return nil, errors.New(short(c.name) + " is too long; store it as a file")
+	case v.kind == blob, c.bytes && !dolt && strings.HasPrefix(v.text, `\x`):
+		return hex.DecodeString(v.text[2:])
+	case c.bytes && dolt:
+		return []byte(v.text), nil
+	case c.bytes:
+		return nil, errors.New(short(c.name) + " is not written in hex: set bytea_output")
+	case c.kind == "boolean" && strings.HasPrefix(v.text, "t"):
+		return "1", nil
+	case c.kind == "boolean" && strings.HasPrefix(v.text, "f"):
+		return "0", nil
+	case c.kind == "real" || c.kind == "float" || c.kind == "double":
+		if f, err := strconv.ParseFloat(v.text, 64); err == nil && literalValue.MatchString(v.text) {
+			return written(f).text, nil
+		}
+	case c.kind == "numeric" && c.scale == 0 && strings.Contains(v.text, "."): // 1.5 and 1.50 are one number
+		return strings.TrimSuffix(strings.TrimRight(v.text, "0"), "."), nil
+	}
+	return v.text, nil
+}
+
+// scan reads the texts in columns of numbers as numbers.
+func (s *dumpSource) scan(t *Table, fn func(at int64, row []cell) error) error {
+	numbers := slicesx.Map(t.Columns, func(c Column) bool { return numberType.MatchString(s.dumped[t.From].column(c.From).kind) })
+	return s.sqliteSource.scan(t, func(at int64, row []cell) error {
+		for i, v := range row {
+			if numbers[i] && v.kind == text {
+				row[i] = read(v.text, false)
+			}
+		}
+		return fn(at, row)
+	})
+}
+
+// complete gives columns without values the type that the dump declares, and lists what the draft lacks.
+func (s *dumpSource) complete(ctx context.Context, d *Draft) error {
+	for _, t := range d.Tables {
+		for i := range t.Columns {
+			c := &t.Columns[i]
+			if declared := s.dumped[t.From].column(c.From); c.empty() && numberType.MatchString(declared.kind) && declared.scale <= maxScale {
+				c.Type, c.Scale = "INTEGER", declared.scale
+			}
+		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(s.omitted)) {
+		s.lacks = append(s.lacks, kind+" ("+strings.Join(s.omitted[kind], ", ")+")")
+	}
+	return s.sqliteSource.complete(ctx, d)
+}

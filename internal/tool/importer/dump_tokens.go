@@ -1,0 +1,292 @@
+package importer
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"io"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+)
+
+// token is a piece of the SQL in a dump.
+type token struct {
+	quote byte // ' for a text, " for a name in quotes, 0 for a word or a sign
+	text  string
+}
+
+func (t token) is(word string) bool { return t.quote == 0 && strings.EqualFold(t.text, word) }
+
+// tokens is the rest of a statement, or of a part of it.
+type tokens []token
+
+// take removes the words from the beginning, if they are all there.
+func (ts *tokens) take(words string) bool {
+	rest := *ts
+	for w := range strings.FieldsSeq(words) {
+		if len(rest) == 0 || !rest[0].is(w) {
+			return false
+		}
+		rest = rest[1:]
+	}
+	*ts = rest
+	return true
+}
+
+// has tells whether the words stand anywhere outside of parentheses.
+func (ts tokens) has(words string) bool {
+	for len(ts) > 0 {
+		if ts.take(words) {
+			return true
+		}
+		if ts.list() == nil && len(ts) > 0 {
+			ts = ts[1:]
+		}
+	}
+	return false
+}
+
+// name removes a name, with its schema unless that is public.
+func (ts *tokens) name() (name string) {
+	ts.take("public .")
+	for len(*ts) > 0 {
+		name, *ts = name+(*ts)[0].text, (*ts)[1:]
+		if !ts.take(".") {
+			break
+		}
+		name += "."
+	}
+	return name
+}
+
+// list removes a list in parentheses, and returns its items. It returns nil if no list begins here.
+func (ts *tokens) list() (items []tokens) {
+	if !ts.take("(") {
+		return nil
+	}
+	all, from, depth := *ts, 0, 0
+	*ts = nil
+	for i, t := range all {
+		switch {
+		case t.is("("):
+			depth++
+		case t.is(")") && depth > 0:
+			depth--
+		case t.is(")"):
+			*ts = all[i+1:]
+			return append(items, all[from:i])
+		case t.is(",") && depth == 0:
+			items, from = append(items, all[from:i]), i+1
+		}
+	}
+	return nil
+}
+
+// names removes a list in parentheses. It returns nil unless each item is one name.
+func (ts *tokens) names() (names []string) {
+	for _, item := range ts.list() {
+		if len(item) != 1 {
+			return nil
+		}
+		names = append(names, item[0].text)
+	}
+	return names
+}
+
+// lexer reads a dump. After its first error it reads nothing more.
+type lexer struct {
+	in    *bufio.Reader
+	file  string
+	dolt  bool // MySQL's quotes and escapes, not PostgreSQL's
+	line  int
+	ended bool // pg_dump's last comment was read
+	text  []byte
+	err   error
+}
+
+func (l *lexer) fail(next, format string, args ...any) {
+	l.err = cmp.Or(l.err, error(fault.New(fault.ImportRefused, next, "line %d of %s: "+format, append([]any{l.line, l.file}, args...)...)))
+}
+
+// peek tells whether the next bytes are s.
+func (l *lexer) peek(s string) bool {
+	b, _ := l.in.Peek(len(s)) // read reports an error
+	return string(b) == s
+}
+
+// read gives a byte that must be there.
+func (l *lexer) read() byte {
+	b, err := l.in.ReadByte()
+	switch {
+	case err == io.EOF:
+		l.fail("Copy the file again, or make a new dump; nothing was written.", "the end of the dump is missing")
+	case err != nil:
+		l.fail("", "%v", err)
+	case b == '\n':
+		l.line++
+	}
+	return b
+}
+
+// add appends a byte to the current text. A text is cut at maxValueRead bytes.
+func (l *lexer) add(b byte) {
+	if len(l.text) < maxValueRead {
+		l.text = append(l.text, b)
+	}
+}
+
+// unescape reads what follows a backslash. Each escape in pairs stands before its meaning.
+func (l *lexer) unescape(pairs string) byte {
+	b := l.read()
+	if i := strings.IndexByte(pairs, b); i >= 0 && i%2 == 0 {
+		return pairs[i+1]
+	}
+	return b
+}
+
+// more skips blanks, comments and the commands of psql, and tells whether a token follows.
+func (l *lexer) more() bool {
+	for l.err == nil {
+		b, err := l.in.Peek(1)
+		switch {
+		case err == io.EOF:
+			return false
+		case err != nil, bytes.ContainsAny(b, " \t\r\n"):
+			l.read()
+		case l.peek("--"), l.peek(`\`):
+			l.ended = l.ended || l.peek("-- PostgreSQL database dump complete")
+			for l.read() != '\n' && l.err == nil {
+			}
+		default:
+			return true
+		}
+	}
+	return false
+}
+
+func inWord(b byte) bool {
+	return b >= 0x80 || b == '_' || b >= '0' && b <= '9' || b|0x20 >= 'a' && b|0x20 <= 'z'
+}
+
+// next reads a token that must be there.
+func (l *lexer) next() token {
+	l.more()
+	first := l.read()
+	l.text = l.text[:0]
+	switch {
+	case first == '\'' || first == '"' || first == '`' && l.dolt:
+		for b := l.read(); l.err == nil && (b != first || l.peek(string(first))); b = l.read() {
+			if b == first {
+				l.read()
+			} else if b == '\\' && l.dolt && first != '`' {
+				b = l.unescape("0\x00b\bn\nr\rt\tZ\x1a")
+			}
+			l.add(b)
+		}
+		if first != '\'' {
+			first = '"'
+		}
+		return token{first, string(l.text)}
+	case first == '$' && !l.dolt && (l.peek("$") || l.peek("_")): // pg_dump quotes the body of a function with $$, $_$, $_X$ and so on
+		tag := ""
+		for !strings.HasSuffix(tag, "$") && len(tag) < 64 {
+			tag += string(l.read())
+		}
+		for (l.read() != '$' || !l.peek(tag)) && l.err == nil {
+		}
+		for range tag {
+			l.read()
+		}
+		return token{quote: '\''}
+	}
+	l.add(first)
+	for b, _ := l.in.Peek(1); inWord(first) && len(b) > 0 && (inWord(b[0]) || b[0] == '$'); b, _ = l.in.Peek(1) {
+		l.add(l.read())
+	}
+	return token{text: string(l.text)}
+}
+
+// statement reads up to a semicolon, or up to the first row of an INSERT.
+func (l *lexer) statement() (ts tokens) {
+	for depth, size, atomic := 0, 0, false; l.err == nil; {
+		t := l.next()
+		n := len(ts)
+		switch {
+		case t.is("("):
+			depth++
+		case t.is(")"):
+			depth--
+		case n > 0 && t.is("ATOMIC") && ts[n-1].is("BEGIN"): // a function, whose statements end with semicolons, too
+			atomic = true
+		case n > 0 && t.is("END") && (ts[n-1].is(";") || ts[n-1].is("ATOMIC")):
+			atomic = false
+		case t.is(";") && depth <= 0 && !atomic, n > 0 && t.is("VALUES") && ts[0].is("INSERT"):
+			return ts
+		}
+		if size += len(t.text) + 32; size > 4*maxValueRead {
+			l.fail("", "the statement is too long")
+		}
+		if ts = append(ts, t); l.dolt && n == 1 && program(ts) {
+			return ts
+		}
+	}
+	return nil
+}
+
+// program tells whether a statement of Dolt begins a view, trigger, procedure or event.
+func program(ts tokens) bool {
+	return ts.take("DELIMITER") || ts.take("CREATE") && !ts.take("TABLE") && !ts.take("DATABASE")
+}
+
+// copyRow reads a line of COPY. It returns nil after the last one.
+func (l *lexer) copyRow() (row []cell) {
+	if l.peek("\\.\n") || l.peek("\\.\r\n") {
+		l.read()
+		l.read()
+		return nil
+	}
+	for b := byte('\t'); b == '\t' && l.err == nil && len(row) <= maxDumpColumns; {
+		isNull := l.peek(`\N`)
+		l.text = l.text[:0]
+		for b = l.read(); b != '\t' && b != '\n' && l.err == nil; b = l.read() {
+			if b == '\\' {
+				l.add(l.unescape("b\bf\fn\nr\rt\tv\v"))
+			} else if b != '\r' { // Windows ends lines so; a CR in a value is escaped
+				l.add(b)
+			}
+		}
+		if row = append(row, cell{}); !isNull {
+			row[len(row)-1] = cell{text, string(l.text)}
+		}
+	}
+	return row
+}
+
+// insertRow reads a row of an INSERT, and tells whether another follows.
+func (l *lexer) insertRow() (row []cell, more bool) {
+	for t := l.next(); (t.is("(") || t.is(",")) && len(row) <= maxDumpColumns; {
+		first := l.next()
+		v := first.text
+		for t = l.next(); t.quote == 0 && !t.is(",") && !t.is(")") && l.err == nil && len(v) < 400; t = l.next() {
+			v += t.text // -1.5e-07 is several tokens
+		}
+		switch {
+		case first.is("NULL"):
+			row = append(row, cell{})
+		case first.quote == '\'' && v == first.text, first.quote == 0 && literalValue.MatchString(v):
+			row = append(row, cell{text, v})
+		case first.quote == 0 && strings.HasPrefix(v, "0x"):
+			row = append(row, cell{blob, v})
+		default:
+			l.fail(notPlain, "%q is not a plain value", short(v))
+		}
+		if t.is(")") {
+			if t = l.next(); t.is(",") || t.is(";") {
+				return row, t.is(",")
+			}
+		}
+	}
+	l.fail(notPlain, "this is not a row of plain values")
+	return nil, false
+}

@@ -1,0 +1,154 @@
+package importer
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+)
+
+// Options say how to read a file. The zero value is right for most files.
+type Options struct {
+	Contract  string           // contract name; empty: derived from the file name
+	Tables    []string         // SQLite: only these tables. CSV: the table's name
+	Key       []string         // CSV: columns of the primary key, by their names in the file
+	Separator byte             // CSV: separates the fields; 0: detect it
+	Progress  func(rows int64) // gets the number of rows read
+}
+
+// File is an open file with its draft.
+type File struct {
+	Draft  *Draft
+	source source
+
+	checkedFor *string // the source of the contract for which Prepare has checked the keys
+}
+
+// source is a file of one format.
+type source interface {
+	// tables adds the tables to the draft, with their columns.
+	tables(d *Draft) error
+	// scan reads the rows of a table, in the same order every time. at is the place of a row for people,
+	// such as its line.
+	scan(t *Table, fn func(at int64, row []cell) error) error
+	// complete adds the keys and the other parts that depend on the rows, after draft has read them.
+	complete(ctx context.Context, d *Draft) error
+	close() error
+}
+
+// Open reads a file once and drafts a contract for it. The file is a CSV with a line of names,
+// an SQLite database, or what pg_dump or dolt dump writes; its first bytes tell which. The error is AG0122 if a row or the schema cannot
+// be kept.
+func Open(ctx context.Context, path string, o Options) (*File, error) {
+	info, err := os.Stat(path)
+	if err := Readable(path, info, err); err != nil {
+		return nil, err
+	}
+	f := &File{Draft: &Draft{From: filepath.Base(path)}}
+	ext := filepath.Ext(path)
+	name := rename("contract", strings.TrimSuffix(f.Draft.From, ext))[0]
+	if strings.HasSuffix(name, "_test") { // the suffix marks files of tests
+		name += "s"
+	}
+	f.Draft.Contract = cmp.Or(o.Contract, name)
+	head := beginning(path)
+	if dump := dumpStart.FindSubmatch(head); dump != nil {
+		f.source, err = openDump(ctx, path, dump[1] != nil, o)
+	} else if bytes.HasPrefix(head, []byte(sqliteMagic)) || slices.Contains([]string{".sqlite", ".sqlite3", ".db", ".db3"}, strings.ToLower(ext)) {
+		f.source, err = openDatabase(ctx, path, o)
+	} else {
+		f.source, err = openCSV(path, o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := f.draft(ctx, o.Progress); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// Readable checks a file by its fs.FileInfo before Open.
+func Readable(path string, info fs.FileInfo, err error) error {
+	if err != nil {
+		return fault.New(fault.FileAccess, "", "%s cannot be read: %w", path, err)
+	}
+	if info.IsDir() {
+		return fault.New(fault.FileAccess, "Import one file: a CSV file, an SQLite database, or what pg_dump or dolt dump writes without options.", "%s is a folder", path)
+	}
+	if !info.Mode().IsRegular() {
+		return fault.New(fault.FileAccess, "Save the data in a file, because import reads it twice.", "%s is not a regular file", path)
+	}
+	return nil
+}
+
+// draft reads all rows to decide the columns, and checks them, so that an import of an unfit file
+// writes nothing.
+func (f *File) draft(ctx context.Context, progress func(rows int64)) error {
+	d := f.Draft
+	if err := f.source.tables(d); err != nil {
+		return err
+	}
+	if len(d.Tables) == 0 {
+		return fault.New(fault.ImportRefused, "Virtual tables are left out. If another program has the database open, copy the file "+d.From+"-wal, too.", "%s has no table to import", d.From)
+	}
+	for _, t := range d.Tables {
+		t.keys = map[uint64]bool{}
+		err := f.source.scan(t, func(at int64, row []cell) error {
+			if err := t.study(row); err != nil {
+				return fault.New(fault.ImportRefused, "Correct the file and import it again; nothing was written.", "%s: %w", t.place(at), err)
+			}
+			if progress != nil && t.Rows%4096 == 0 {
+				progress(f.Rows())
+			}
+			return ctx.Err()
+		})
+		if err != nil {
+			return err
+		}
+		t.keys = nil
+		for i := range t.Columns {
+			if note := t.Columns[i].settle(); note != "" {
+				d.note(t.Name+"."+t.Columns[i].Name, "%s", note)
+			}
+		}
+	}
+	if err := cmp.Or(f.source.complete(ctx, d), ctx.Err()); err != nil {
+		return err
+	}
+	return d.compile(ctx)
+}
+
+// rows reads the rows of a table as the contract stores them.
+func (f *File) rows(ctx context.Context, t *Table, fn func(at int64, row []any) error) error {
+	stored := make([]any, len(t.Columns))
+	return f.source.scan(t, func(at int64, row []cell) (err error) {
+		for i, v := range row {
+			if stored[i], err = t.Columns[i].store(v); err != nil {
+				return fault.New(fault.ImportRefused, "", "%s: %s: %w", t.place(at), t.Columns[i].Name, err)
+			}
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		return fn(at, stored)
+	})
+}
+
+// Rows gives the number of rows in all tables.
+func (f *File) Rows() (n int64) {
+	for _, t := range f.Draft.Tables {
+		n += t.Rows
+	}
+	return n
+}
+
+// Close closes the file.
+func (f *File) Close() error { return f.source.close() }
