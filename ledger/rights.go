@@ -199,8 +199,7 @@ func May(state dd.State, right dd.Right, account objectstore.Account, rec branch
 }
 
 func IsDenial(err error) bool {
-	f := fault.Of(err)
-	return f != nil && strings.HasPrefix(f.ID, "AG05")
+	return fault.Of(err).Class() == fault.ClassDenied
 }
 
 // Runs is May for a transaction. It also checks that the transaction was signed with the keys that

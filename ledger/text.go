@@ -172,7 +172,7 @@ func Failed(where string, err error) error {
 		return fmt.Errorf("verification stopped at %s: %w", where, err)
 	}
 	next := "Fetch the ledger again from somebody you trust. This copy was not changed."
-	if f := fault.Of(err); f != nil && f.ID[:4] == "AG06" && f.Next != "" {
+	if f := fault.Of(err); f.Class() == fault.ClassVerification && f.Next != "" {
 		next = f.Next
 	} else if f != nil && f.ID == fault.KeyRevoked {
 		next = "Merge the branch up to the last valid block, then delete it: aergo branch -D NAME"

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -354,6 +353,5 @@ func (s *sourceRows) wrote(into Cells, e execution, table func(key []byte) (*lay
 
 // denied tells whether an error means that a right is missing.
 func denied(err error) bool {
-	f := fault.Of(err)
-	return f != nil && strings.HasPrefix(f.ID, "AG05")
+	return fault.Of(err).Class() == fault.ClassDenied
 }

@@ -257,7 +257,7 @@ func blame(ctx context.Context, err error) error {
 	}
 	var refused *sync.Refused
 	f := fault.Of(err)
-	if fault.Trouble(err) || fault.Local(err) || errors.As(err, &refused) || f != nil && f.ID[:4] == "AG08" {
+	if fault.Trouble(err) || fault.Local(err) || errors.As(err, &refused) || f.Class() == fault.ClassNetwork {
 		return err
 	}
 	return fault.New(fault.ProtocolViolation, "Fetch from another copy. Only verified blocks were stored.", "the received data is not valid: %w", err)

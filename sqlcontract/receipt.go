@@ -257,7 +257,7 @@ func Explain(r Receipt) string {
 	switch {
 	case r.Status == StatusOK:
 		return "ok"
-	case !ok && strings.HasPrefix(r.Code, "AG05"):
+	case !ok && fault.ClassOf(r.Code) == fault.ClassDenied:
 		return "its signer has no right to write on this branch"
 	case !ok:
 		return "refused with " + r.Code

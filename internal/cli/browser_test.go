@@ -125,7 +125,7 @@ func shopServed(t *testing.T, flags []string, before ...func(aergo func(args ...
 		}
 		return string(out)
 	}
-	source, err := os.ReadFile("templates/shop.sql")
+	source, err := os.ReadFile("../tool/templates/shop.sql")
 	if err == nil {
 		err = os.Mkdir(filepath.Join(dir, "shop"), 0o700)
 	}

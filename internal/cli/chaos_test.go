@@ -450,7 +450,7 @@ func (c *chaos) end(patience time.Duration) {
 
 // prepare makes the first folder. When the test ends, it stops the servers and tells what has happened.
 func (c *chaos) prepare(seed uint64) {
-	source, err := os.ReadFile("templates/shop.sql")
+	source, err := os.ReadFile("../tool/templates/shop.sql")
 	if err == nil {
 		err = errors.Join(os.WriteFile(filepath.Join(c.dir, "shop.sql"), source, 0o600), os.Mkdir(filepath.Join(c.dir, "m0"), 0o700))
 	}

@@ -36,7 +36,7 @@ func scripts() testscript.Params {
 			e.Setenv("AERGO_KEYS", filepath.Join(e.WorkDir, "keys"))
 			e.Setenv("TZ", "UTC")
 			e.Setenv("NO_COLOR", "1")
-			for _, s := range [][2]string{{"SHOP", "templates/shop.sql"}, {"BANK", "../../examples/bank"}} {
+			for _, s := range [][2]string{{"SHOP", "../tool/templates/shop.sql"}, {"BANK", "../../examples/bank"}} {
 				p, err := filepath.Abs(s[1])
 				if err != nil {
 					return err

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"embed"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,13 +12,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
+	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
-
-//go:embed templates/*.sql
-var templates embed.FS
-
-// templateNames lists the templates, each a contract with its test.
-var templateNames = [...]string{"shop", "bank", "coin", "vote", "supply", "registry", "partners", "feed", "swap", "names", "market", "horde"}
 
 type newContractJSON struct {
 	Contract string   `json:"contract"`
@@ -48,18 +42,18 @@ func (a *app) contractNew(c *ucli.Context) error {
 	}
 	template := c.String("template")
 	switch {
-	case !c.IsSet("template") && slices.Contains(templateNames[:], name):
+	case !c.IsSet("template") && slices.Contains(templates.Names[:], name):
 		template = name
 	case !c.IsSet("template"):
-		template = templateNames[0]
-	case !slices.Contains(templateNames[:], template):
-		hint := "Templates: " + strings.Join(templateNames[:], ", ")
-		return usage(fault.InvalidFlagValue, joinHints(didYouMean(template, templateNames[:]), hint), "there is no template %q", template)
+		template = templates.Names[0]
+	case !slices.Contains(templates.Names[:], template):
+		hint := "Templates: " + strings.Join(templates.Names[:], ", ")
+		return usage(fault.InvalidFlagValue, joinHints(didYouMean(template, templates.Names[:]), hint), "there is no template %q", template)
 	}
 	var texts [2][]byte
 	for i, suffix := range []string{".sql", contracttest.Suffix} {
 		var err error
-		if texts[i], err = templates.ReadFile("templates/" + template + suffix); err != nil {
+		if texts[i], err = templates.Files.ReadFile(template + suffix); err != nil {
 			return fmt.Errorf("reading template %s: %w", template, err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
 
 // demoScript is the first five minutes, as a user would type them, each with the
@@ -70,7 +71,7 @@ func (a *app) demo(c *ucli.Context) error {
 	if err != nil {
 		return fmt.Errorf("finding the demo's folder: %w", err)
 	}
-	contract, err := templates.ReadFile("templates/shop.sql")
+	contract, err := templates.Files.ReadFile("shop.sql")
 	if err != nil {
 		return fmt.Errorf("reading the demo's contract: %w", err)
 	}

@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
 
 // A code may be written as people do.
@@ -31,7 +33,7 @@ func TestDescriptions(t *testing.T) {
 			level = c.Subcommands
 		}
 	}
-	if all := strings.Join(templateNames[:], ", "); !strings.Contains(described()["contract new"], all) {
+	if all := strings.Join(templates.Names[:], ", "); !strings.Contains(described()["contract new"], all) {
 		t.Errorf("the help of contract new does not list %s", all)
 	}
 }

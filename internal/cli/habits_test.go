@@ -42,7 +42,7 @@ func TestHabits(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	shop, err := os.ReadFile("templates/shop.sql")
+	shop, err := os.ReadFile("../tool/templates/shop.sql")
 	if err != nil {
 		t.Fatal(err)
 	}

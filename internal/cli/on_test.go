@@ -73,7 +73,7 @@ func TestWebhookThroughKills(t *testing.T) {
 		return out
 	}
 	aergo("init")
-	if err := os.CopyFS(filepath.Join(home, "source"), os.DirFS("templates")); err != nil {
+	if err := os.CopyFS(filepath.Join(home, "source"), os.DirFS("../tool/templates")); err != nil {
 		t.Fatal(err)
 	}
 	aergo("deploy", "source/shop.sql", "--yes")

@@ -35,7 +35,7 @@ func TestReadOnlyChangesNothing(t *testing.T) {
 	s, out := newShell(t), t.TempDir()
 	t.Setenv("TMPDIR", t.TempDir())
 	book := filepath.Join(s.dir, "book")
-	shop := mustAbs(t, "templates/shop.sql")
+	shop := mustAbs(t, "../tool/templates/shop.sql")
 	s.must("init", "book", "-q")
 	in := func(args ...string) { t.Helper(); s.must(append(args, "--repo", book)...) }
 	in("deploy", shop, "--yes")

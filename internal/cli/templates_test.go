@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
 
 // TestTemplates: what `contract new` writes passes `aergo test`, which calls
@@ -20,7 +22,7 @@ func TestTemplates(t *testing.T) {
 		code := Run(context.Background(), append([]string{"aergo", "-C", dir}, args...), strings.NewReader(""), &out, &out, env)
 		return code, out.String()
 	}
-	for _, name := range templateNames {
+	for _, name := range templates.Names {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()

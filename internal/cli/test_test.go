@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
+	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
 
 // TestContracts runs the tests of all templates and examples. These are copied,
@@ -17,10 +18,10 @@ func TestContracts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range templateNames {
-		files = append(files, filepath.Join("templates", name+contracttest.Suffix))
+	for _, name := range templates.Names {
+		files = append(files, filepath.Join("../tool/templates", name+contracttest.Suffix))
 	}
-	if len(files) < len(templateNames)+2 {
+	if len(files) < len(templates.Names)+2 {
 		t.Fatalf("only %d files: %s", len(files), files)
 	}
 	for _, file := range files {

@@ -135,7 +135,7 @@ type scene struct {
 func newScene(t *testing.T) *scene {
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	s := &scene{T: t, dir: dir, names: map[string]string{
-		"SHOP": mustAbs(t, "templates/shop.sql"), "PORT": strconv.Itoa(firstPort + int(portsUsed.Add(1))),
+		"SHOP": mustAbs(t, "../tool/templates/shop.sql"), "PORT": strconv.Itoa(firstPort + int(portsUsed.Add(1))),
 	}}
 	s.check(err)
 	s.restore(picture{"prices.csv": []byte("sku,price\na,1\nb,2\n"), "untidy.sql": []byte("DIALECT 1;create table t(id integer primary key);")})

@@ -1,24 +1,15 @@
-// Package fault defines errors for people: what happened, why, and what to do next, with
-// a stable code.
+// Package fault defines errors for people: what happened, why, and what to do next, with a stable code.
 //
-// Call New where the reason and the next step are known. Packages above only wrap the
-// error (fmt.Errorf with %w), and Of finds it again. The first two digits of the code
-// decide the exit status of the command:
+// Call New where the reason and the next step are known. Packages above only wrap the error (fmt.Errorf with %w), and Of
+// finds it again. codes.go names the codes, and status.go maps them to exit statuses, HTTP statuses and SQLSTATEs.
 //
-//	01 usage          2      06 verification    6
-//	02 not found      3      07 conflict        1
-//	03 contract text  7      08 network         5
-//	04 contract refused 7    09 this machine    8
-//	05 denied         4
-//
-// A code never gets another meaning. A failure of this machine, such as a full disk, is
-// not a fault but trouble. Mark it with Here or Mark where it happens.
+// A failure of this machine, such as a full disk, is never a verdict on a ledger or a request. Mark it with Here or Mark
+// where it happens.
 package fault
 
 import (
 	"errors"
 	"fmt"
-	"strings"
 )
 
 // Error is an error for people. The field What says in one sentence what happened and
@@ -38,28 +29,22 @@ func New(id, next, what string, args ...any) *Error {
 	e := fmt.Errorf(what, args...)
 	if t := troubleIn(e); t != nil {
 		id, next = t.id, t.next
-	} else if Is(e, Newer) || Is(e, Earlier) {
+	} else if Is(e, NewerFormat) || Is(e, EarlierFormat) {
 		return Of(e)
 	}
 	return &Error{ID: id, What: e.Error(), Next: next, Err: e}
 }
 
-// Newer is the code for data of a later version of a format. Anybody can claim such a version, so the data
-// is refused like invalid data. But the error accuses nobody.
-const Newer = "AG0611"
-
 // Unknown returns the error for a number that the formats keep for later versions, such as ("signature scheme", 3).
+// Anybody can claim such a version, so the data is refused like invalid data. But the error accuses nobody.
 func Unknown(what string, number any) error {
-	return New(Newer, "Upgrade the program that gave this error. If it is the newest version already, do not trust the data.",
+	return New(NewerFormat, "Upgrade the program that gave this error. If it is the newest version already, do not trust the data.",
 		"this was made by a newer version of aergo, and was not taken: %s %v is unknown here", what, number)
 }
 
-// Earlier is the code for data of format 0, which this version cannot read. The error accuses nobody.
-const Earlier = "AG0612"
-
 // Format0 returns the error for data of format 0, such as "the ledger in shop".
 func Format0(what string) error {
-	return New(Earlier, "Use the version of aergo that wrote it, commit 3b70cc67: see docs/how-to/upgrade.md. Nothing was changed.",
+	return New(EarlierFormat, "Use the version of aergo that wrote it, commit 3b70cc67: see docs/how-to/upgrade.md. Nothing was changed.",
 		"%s is in format 0, an earlier format that this version cannot read", what)
 }
 
@@ -71,6 +56,17 @@ func (e *Error) Unwrap() error { return e.Err }
 // Code returns the stable code. Programs outside this module call it through interface{
 // Code() string }.
 func (e *Error) Code() string { return e.ID }
+
+// Class returns the class of the code. A nil error has none.
+func (e *Error) Class() Class {
+	if e == nil {
+		return ""
+	}
+	return ClassOf(e.ID)
+}
+
+// Is makes [errors.Is] match the error with its [Class] and its [Code].
+func (e *Error) Is(target error) bool { return matches(e.ID, target) }
 
 // Hint returns what to do next.
 func (e *Error) Hint() string { return e.Next }
@@ -88,7 +84,7 @@ func Of(err error) *Error {
 // only the log gets it. The client learns only that it writes to the wrong server.
 func Public(err error) *Error {
 	switch f := Of(err); {
-	case Is(err, "AG0910"):
+	case Is(err, Fenced):
 		return New(f.ID, "Write to the server that writes the ledger.", "this server only reads: another machine writes the ledger. Nothing was written")
 	case Local(err):
 		return nil
@@ -99,8 +95,7 @@ func Public(err error) *Error {
 
 // Local reports whether err is a fault of this machine (AG09…). Like trouble, it is no verdict on a request or a block.
 func Local(err error) bool {
-	f := Of(err)
-	return f != nil && strings.HasPrefix(f.ID, "AG09")
+	return Of(err).Class() == ClassLocal
 }
 
 // Is reports whether err carries the given code.

@@ -19,13 +19,16 @@ func (t *trouble) Unwrap() error { return t.error }
 func (t *trouble) Code() string  { return t.id }
 func (t *trouble) Hint() string  { return t.next }
 
-// The codes of trouble.
-const (
-	Damaged = "AG0609" // bytes of this copy are damaged or missing
-	Refused = "AG0903" // the disk is full or read-only, or the folder belongs to another user
-	Broken  = "AG0904" // anything else that failed on this machine
-	Bug     = "AG0999"
-)
+func (t *trouble) Is(target error) bool { return matches(t.id, target) }
+
+// As lets [errors.As] find an [Error] with the code of the failure.
+func (t *trouble) As(target any) bool {
+	e, ok := target.(**Error)
+	if ok {
+		*e = Shown(t)
+	}
+	return ok
+}
 
 // Trouble reports whether err's tree has an error of this machine, or one that says that
 // the work was cancelled.
@@ -64,13 +67,13 @@ func ReaderGone(err error) bool {
 func Here(err error) error {
 	switch {
 	case DiskFull(err):
-		return Mark(err, Refused, "Free some space on this disk and try again. Everything that was confirmed is stored.")
+		return Mark(err, DiskUnwritable, "Free some space on this disk and try again. Everything that was confirmed is stored.")
 	case errors.Is(err, syscall.EROFS):
-		return Mark(err, Refused, "Copy the ledger to a folder that you can write to.")
+		return Mark(err, DiskUnwritable, "Copy the ledger to a folder that you can write to.")
 	case errors.Is(err, fs.ErrPermission):
-		return Mark(err, Refused, "Run this as the user who owns the folder, or work on a copy.")
+		return Mark(err, DiskUnwritable, "Run this as the user who owns the folder, or work on a copy.")
 	}
-	return Mark(err, Broken, "Check the disk and the memory of this machine and try again. Everything that was confirmed is stored.")
+	return Mark(err, LocalFailure, "Check the disk and the memory of this machine and try again. Everything that was confirmed is stored.")
 }
 
 // Shown returns the trouble or the fault in err in the form for people, or nil if there

@@ -19,7 +19,7 @@ import (
 func written(t testing.TB) []string {
 	t.Helper()
 	var files []string
-	for _, p := range []string{"../../tool/templates/*.sql", "../../examples/*/*.sql", "../../../sqlcontract/testdata/good/*.sql", "../../../sqlcontract/system/*.sql"} {
+	for _, p := range []string{"../../tool/templates/*.sql", "../../../examples/*/*.sql", "../../../sqlcontract/testdata/good/*.sql", "../../../sqlcontract/system/*.sql"} {
 		found, err := filepath.Glob(p)
 		if err != nil {
 			t.Fatal(err)

@@ -18,19 +18,6 @@ type Refusal struct {
 	RetryAfter time.Duration // 0: not known
 }
 
-// statuses are the HTTP statuses by an error's code, or else by its first digits.
-var statuses = map[string]int{
-	"AG01": http.StatusBadRequest, "AG02": http.StatusNotFound, "AG03": http.StatusUnprocessableEntity, "AG04": http.StatusUnprocessableEntity,
-	"AG05": http.StatusForbidden, "AG06": http.StatusUnprocessableEntity, "AG07": http.StatusConflict, "AG08": http.StatusBadGateway,
-	"AG09": http.StatusServiceUnavailable,
-
-	fault.NotDeployed:        http.StatusNotFound,            // there is no such contract or action
-	fault.InvalidRequest:     http.StatusBadRequest,          // the body is not a request
-	fault.QuerySpaceExceeded: http.StatusUnprocessableEntity, // a query needs too much temporary disk space
-	fault.QuerySpaceInUse:    http.StatusServiceUnavailable,  // other queries are using that space
-	fault.Unauthenticated:    http.StatusUnauthorized,        // the credentials are not valid
-}
-
 // Refuse converts an error for a client. An internal error goes to [Options.Failed], and the client gets no details.
 func (g *Gateway) Refuse(path string, c Client, err error) Refusal {
 	f := fault.Public(err)
@@ -40,17 +27,15 @@ func (g *Gateway) Refuse(path string, c Client, err error) Refusal {
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		return Refusal{Fault: fault.New(fault.TooManyRequests, "Ask for less.", "the answer takes too long"), Status: http.StatusServiceUnavailable}
-	case f == nil || fault.Trouble(err) || len(f.ID) < 4 || statuses[f.ID[:4]] == 0:
+	case f == nil || fault.Trouble(err) || fault.StatusOf(f.ID) == fault.Internal:
 		g.Failed(path, err)
 		return Refusal{Fault: fault.New(fault.LocalFailure, "Try again later. The reason is in the log of the server.", "the server has a problem"), Status: http.StatusInternalServerError}
 	case f == sync.Denied() && c.Key == nil:
 		return Refusal{Fault: f, Status: http.StatusUnauthorized}
 	case f == sync.Denied():
 		return Refusal{Fault: f, Status: http.StatusNotFound}
-	case statuses[f.ID] != 0:
-		return Refusal{Fault: f, Status: statuses[f.ID]}
 	}
-	return Refusal{Fault: f, Status: statuses[f.ID[:4]]}
+	return Refusal{Fault: f, Status: fault.StatusOf(f.ID).HTTP}
 }
 
 // Challenge makes an anonymous client that lacks a right send its credentials. Git and file managers ask their user for a

@@ -2,7 +2,6 @@ package pgwire
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -335,30 +334,17 @@ type sqlError struct{ state, what, next string }
 
 func (e *sqlError) Error() string { return e.what }
 
-// states maps error codes to the SQLSTATEs that programs check for. Other codes get the SQLSTATE of their class.
-var states = map[string]string{
-	fault.NoActiveTransaction: "25P01", fault.NoSuchSavepoint: "3B001", fault.TransactionAborted: "25P02", fault.UnsupportedTransactionControl: "0A000", fault.RowCountUnknown: "40003",
-	fault.InvalidQuery: "42601", fault.ReadOnlyQuery: "25006", fault.NoSuchEntry: "42P01", fault.NoSuchAction: "42883", fault.UnknownName: "42703", fault.ArgumentMismatch: "22023", fault.CallerNotAllowed: "42501",
-	fault.RequireFailed: "P0001", fault.CheckViolation: "23514", fault.UniqueViolation: "23505", fault.NotNullViolation: "23502", fault.ForeignKeyViolation: "23503", fault.SerializationFailure: "40001", fault.NotInTransaction: "0A000",
-	fault.QuerySpaceExceeded: "53400", fault.QuerySpaceInUse: "53000", fault.OutcomeUnknown: "40003", fault.ProducerNotConnected: "57P03",
-	"AG01": "22023", "AG02": "3D000", "AG03": "42000", "AG04": "22000", "AG05": "42501", "AG07": "55000", "AG09": "58000",
-}
-
 // fail tells the client of an error.
 func (c *session) fail(err error) {
 	if c.sql.Fail(); !c.sql.InTransaction() {
 		c.closeRows(false)
 	}
-	e := &pgproto3.ErrorResponse{Severity: "ERROR", SeverityUnlocalized: "ERROR", Code: "XX000"}
+	e := &pgproto3.ErrorResponse{Severity: "ERROR", SeverityUnlocalized: "ERROR", Code: fault.Internal.SQLState}
 	if c.committed {
 		e.Detail = "What was written before this error is committed, and is not rolled back."
 	}
 	if f := fault.Public(err); f != nil {
-		e.Message, e.Hint = f.ID+" "+f.What, hintOf(f)
-		if e.Code = states[f.ID]; e.Code == "" {
-			e.Code = states[f.ID[:4]]
-		}
-		e.Code = cmp.Or(e.Code, "XX000")
+		e.Code, e.Message, e.Hint = fault.StatusOf(f.ID).SQLState, f.ID+" "+f.What, hintOf(f)
 	} else if known, ok := errors.AsType[*sqlError](err); ok {
 		e.Code, e.Message, e.Hint = known.state, known.what, known.next
 	} else {

@@ -36,7 +36,7 @@ func (p *Pages) logins(mux *http.ServeMux) {
 			case errors.Is(err, sso.ErrWaiting):
 				w.WriteHeader(http.StatusAccepted)
 				return
-			case f == nil || f.ID == fault.Unreachable || f.ID[:4] == "AG09" || fault.Trouble(err): // details go only to the log
+			case f == nil || f.ID == fault.Unreachable || f.Class() == fault.ClassLocal || fault.Trouble(err): // details go only to the log
 				p.Failed(r.URL.Path, err)
 				err = fault.New(fault.Unreachable, "Try again later. The reason is in the log of the server.", "the login server of the company does not answer")
 				fallthrough

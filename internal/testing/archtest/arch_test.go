@@ -1,4 +1,4 @@
-// Package archtest holds the rules of the house as tests: which package may
+// Package archtest holds the rules of the architecture as tests: which package may
 // import which, and what an exported signature may name.
 package archtest
 
@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -20,7 +21,7 @@ const module = "github.com/aergo-git/aergo-git/"
 
 // allowed lists, for each package, the packages of ours that it may import.
 // internal/base/fault, internal/base/atomicfile, internal/base/health, internal/base/jsontext and internal/base/slicesx are open to all. A package that is not listed fails the test:
-// a new room gets its place here first.
+// a new package gets its rule here first.
 var allowed = map[string]string{
 	"internal/base/fault":         "",
 	"internal/base/fairshare":     "",
@@ -150,9 +151,13 @@ func files(t *testing.T) map[string][]*ast.File {
 
 func TestImportDirection(t *testing.T) {
 	for pkg, list := range files(t) {
-		rule, ok := allowed[pkg]
+		owner, _, _ := strings.Cut(pkg, "/internal/") // the parts of a package may import what it may, and each other
+		if strings.HasPrefix(pkg, "internal/cli/") {
+			owner = "internal/cli"
+		}
+		rule, ok := allowed[owner]
 		if !ok {
-			t.Errorf("package %s has no place in the house yet: add it to allowed", pkg)
+			t.Errorf("package %s has no import rule yet: add it to allowed", pkg)
 			continue
 		}
 		may := map[string]bool{"internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/slicesx": true}
@@ -171,8 +176,8 @@ func TestImportDirection(t *testing.T) {
 				if path == module+"internal/tool/sim" && pkg != "cmd/aergo-sim" && pkg != "bench" {
 					t.Errorf("%s imports the simulator, which the command must not link", pkg)
 				}
-				if rest, ours := strings.CutPrefix(path, module); ours && !may["*"] && !may[rest] {
-					t.Errorf("%s imports %s, which the house does not allow", pkg, rest)
+				if rest, ours := strings.CutPrefix(path, module); ours && !may["*"] && !may[rest] && !strings.HasPrefix(rest, owner+"/internal/") {
+					t.Errorf("%s imports %s, which its rule does not allow", pkg, rest)
 				}
 			}
 		}
@@ -187,22 +192,53 @@ func TestTheBinaryHasNoEthereum(t *testing.T) {
 	}
 }
 
-// drawn is a line of the table in docs/ARCHITECTURE.md.
-var drawn = regexp.MustCompile(`(?m)^    ([a-z0-9/-]+) +-> (.*)$`)
+// layers are the folders of internal, lowest first. The folder testing is for tests only.
+var layers = []string{"base", "engine", "bft", "server", "tool", "cli", "testing"}
 
-// TestArchitectureTellsImports holds that the page for newcomers has the table above.
-func TestArchitectureTellsImports(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/ARCHITECTURE.md")
+// TestLayers holds that internal has only the folders of its layers, that no layer imports a higher one, and that the page for
+// newcomers lists them in this order.
+func TestLayers(t *testing.T) {
+	layerOf := func(pkg string) int {
+		rest, _ := strings.CutPrefix(pkg, "internal/")
+		name, _, _ := strings.Cut(rest, "/")
+		return slices.Index(layers, name)
+	}
+	entries, err := os.ReadDir("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	told := map[string]string{}
-	for _, m := range drawn.FindAllStringSubmatch(string(page), -1) {
-		told[m[1]] = strings.NewReplacer("nothing of ours", "", "everything", "*").Replace(m[2])
+	for _, e := range entries {
+		if !slices.Contains(layers, e.Name()) {
+			t.Errorf("internal/%s is no layer", e.Name())
+		}
 	}
-	for pkg, list := range allowed {
-		if name := strings.TrimPrefix(pkg, "internal/"); strings.ReplaceAll(list, "internal/", "") != told[name] {
-			t.Errorf("docs/ARCHITECTURE.md says %s -> %s, the house allows %s", name, told[name], list)
+	for pkg, list := range files(t) {
+		for _, f := range list {
+			for _, imp := range f.Imports {
+				to, _ := strings.CutPrefix(strings.Trim(imp.Path.Value, `"`), module)
+				if strings.HasPrefix(pkg, "internal/") && strings.HasPrefix(to, "internal/") && layerOf(to) > layerOf(pkg) {
+					t.Errorf("%s imports %s of a higher layer", pkg, to)
+				}
+			}
+		}
+	}
+	page, err := os.ReadFile("../../../docs/ARCHITECTURE.md")
+	if order := "(?s)`internal/" + strings.Join(layers, "`.*`internal/") + "`"; err != nil || !regexp.MustCompile(order).Match(page) {
+		t.Errorf("docs/ARCHITECTURE.md does not list the layers %v: %v", layers, err)
+	}
+}
+
+// TestErrorCodesAreNamed holds that only package fault spells an error code, so that a typing error does not compile.
+func TestErrorCodesAreNamed(t *testing.T) {
+	code := regexp.MustCompile(`^"AG\d+"$`)
+	for pkg, list := range files(t) {
+		for _, f := range list {
+			ast.Inspect(f, func(n ast.Node) bool {
+				if text, ok := n.(*ast.BasicLit); ok && code.MatchString(text.Value) && pkg != "internal/base/fault" {
+					t.Errorf("%s spells the code %s: use its constant in package fault", pkg, text.Value)
+				}
+				return true
+			})
 		}
 	}
 }
@@ -283,7 +319,7 @@ func exportedReceiver(d *ast.FuncDecl) bool {
 	return ast.IsExported(name)
 }
 
-// TestSizes keeps rooms readable: a file over 600 lines is two ideas.
+// TestSizes keeps files readable: a file over 600 lines is two ideas.
 func TestSizes(t *testing.T) {
 	root, _ := filepath.Abs("../../..")
 	var long []string
