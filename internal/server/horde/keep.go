@@ -112,8 +112,9 @@ func (n *Node) keep(ctx context.Context, j Job, rank int, h *holding, online boo
 	return behind
 }
 
+// tooLarge has its advice in the message, because the log of a node shows only the message.
 func tooLarge(reserved int64) error {
-	return fault.New(fault.JobQuotaExceeded, "Its owner can reserve more: aergo node use URL --reserve SIZE", "the ledger needs more than the %d bytes that are reserved for it", reserved)
+	return fault.New(fault.JobQuotaExceeded, "", "the ledger needs more than the %d bytes that are reserved for it; its owner can reserve more: aergo node use URL --reserve SIZE", reserved)
 }
 
 // bounded returns a context that ends when the folder of a ledger is larger than its reserved bytes.

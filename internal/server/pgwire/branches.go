@@ -55,7 +55,7 @@ func (c *session) branches(w wordList, args []any) (*answer, error) {
 	case "revert":
 		res, err := r.Revert(c.life, key, id.String(), repo.RevertOptions{Into: c.branch})
 		if err == nil && len(res.Conflicts) > 0 {
-			err = &sqlError{"40001", "nothing was reverted, because later blocks have changed the same rows", "To see them: aergo revert " + id.Short() + " --dry-run"}
+			err = &sqlError{"40001", "nothing was reverted, because later blocks have changed the same rows", "To see their changes: aergo diff " + id.Short() + " " + c.branch}
 		}
 		return said("CALL"), err
 	case "merge":
