@@ -12,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	tasks "github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
 // The tasks of a store with a bucket.
@@ -62,6 +63,23 @@ func (db *DB) Failed() error {
 		return r.failures.reads.Err()
 	}
 	return errors.Join(r.failures.reads.Err(), r.failures.writes.Err())
+}
+
+// Lags reports whether a bucket has log entries that this disk has not applied. A store that is opened for reading only does not
+// catch up by itself.
+func (db *DB) Lags(ctx context.Context, in Remote) (bool, error) {
+	var at place
+	data, err := db.get([]byte{spacePlace})
+	if err == nil {
+		err = wire.Unmarshal(data, &at)
+	}
+	if err != nil {
+		return false, damage(Hash{}, err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(in.Patience, usualPatience))
+	defer cancel()
+	names, err := (&remote{Remote: in}).list(ctx, "log/", entryName(at.Entry))
+	return len(names) > 0, err
 }
 
 // Probe tests whether the bucket can be read now, so that Failed is current. It applies no entries.

@@ -131,13 +131,25 @@ func openRemote(dir string, o Options) (*DB, error) {
 	lost := o.Lost
 	o.Remote, o.Lost = nil, true // the log may have batches that this disk has lost
 	disk := o.FS
+	lock, unlocked := lockOpening(disk, dir)
+	if unlocked == nil {
+		defer lock.Close()
+	} else if isLocked(unlocked) {
+		return nil, fmt.Errorf("open %s: %w", dir, ErrLocked)
+	}
+	restore := func() error {
+		if unlocked != nil { // a store on a full disk can still be opened and read
+			return fault.Here(unlocked)
+		}
+		return r.restore(disk, dir)
+	}
 	_, size := sizes(disk, dir)
 	r.cold = newColdFS(disk, dir, &r.Remote)
 	o.FS, o.cold, r.failures = r.cold, r.cold, &r.cold.failures
 	_, noMark := disk.Stat(disk.PathJoin(dir, restoredName))
 	restored := (size == 0 || noMark == nil) && !r.New
 	if restored {
-		if err := r.restore(disk, dir); err != nil {
+		if err := restore(); err != nil {
 			return nil, err
 		}
 	}
@@ -164,7 +176,7 @@ func openRemote(dir string, o Options) (*DB, error) {
 		if restored && !again || r.New || !errors.Is(err, ErrReplaced) && (r.Behind || !errors.As(err, &damaged)) {
 			return nil, err
 		}
-		if e := r.restore(disk, dir); e != nil {
+		if e := restore(); e != nil {
 			return nil, fmt.Errorf("%w. Restoring it from %s: %w", err, r.Name, e)
 		}
 		restored = true

@@ -2,6 +2,7 @@ package objectstore_test
 
 import (
 	"bytes"
+	"context"
 	"crypto/ed25519"
 	"errors"
 	"fmt"
@@ -317,4 +318,35 @@ func TestMachinesComeAndGo(t *testing.T) {
 	}
 	t.Logf("%d acknowledged, %d there", len(acknowledged), len(there))
 	must(t, db.Close())
+}
+
+// listing runs a function once, when the bucket is first listed.
+type listing struct {
+	objectstore.Bucket
+	first func()
+}
+
+func (l *listing) List(ctx context.Context, prefix, after string) ([]string, error) {
+	if first := l.first; first != nil {
+		l.first = nil
+		first()
+	}
+	return l.Bucket.List(ctx, prefix, after)
+}
+
+func TestOnlyOneProcessRestores(t *testing.T) {
+	t.Parallel()
+	b, st, disk := &storetest.Memory{}, story{1}, vfs.NewMem()
+	one, err := attach(vfs.NewMem(), machine("one", b))
+	must(t, err)
+	must(t, st.commit(one, 0))
+	must(t, one.Close())
+	var second error
+	two, err := openFar(disk, machine("two", &listing{b, func() { _, second = openFar(disk, machine("two", b)) }}))
+	if !errors.Is(second, objectstore.ErrLocked) {
+		t.Errorf("opening during a restore: %v, want ErrLocked", second)
+	}
+	must(t, err)
+	must(t, st.check(two, 1, 1))
+	must(t, two.Close())
 }

@@ -21,6 +21,15 @@ import (
 // oldDir is the suffix of the folder that keeps the replaced files during a restore, until the new store is open.
 const oldDir = ".old"
 
+// lockOpening takes the lock that a process holds while it opens a store with a bucket. Pebble's own lock is inside the folder,
+// which a restore replaces.
+func lockOpening(fs vfs.FS, dir string) (io.Closer, error) {
+	if err := fs.MkdirAll(fs.PathDir(dir), 0o700); err != nil {
+		return nil, err
+	}
+	return fs.Lock(dir + ".lock")
+}
+
 // restore replaces the contents of a folder with the newest complete base.
 func (r *remote) restore(fs vfs.FS, dir string) error {
 	names, err := r.list(r.ctx, basePrefix, "")

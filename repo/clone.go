@@ -88,6 +88,7 @@ func (r *Repository) clone(ctx context.Context, ledger objectstore.Hash, from So
 		return did, err
 	}
 	defer answer.Close()
+	did.Stale = staleness(ctx, from)
 	err = r.receive(ctx, answer.Reader, &did, o, ledger, func(list []chain) error {
 		batch := r.ledger.Store().NewBatch()
 		defer batch.Close()
@@ -147,12 +148,35 @@ func OpenFolder(path string, key crypto.Signer, o Options) (_ Source, err error)
 	if err != nil {
 		return nil, err
 	}
-	return folder{Node{Repository: r, all: true}, pub}, nil
+	store, _, err := r.remote(Options{ReadOnly: true, Bucket: o.Bucket})
+	if err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	return folder{Node{Repository: r, all: true}, pub, store}, nil
 }
 
 type folder struct {
 	Node
-	key []byte
+	key   []byte
+	store *objectstore.Remote // nil if the ledger is not kept in a bucket
+}
+
+// staleness returns an error if a source is a folder that may lack blocks of its store.
+func staleness(ctx context.Context, from Source) error {
+	f, ok := from.(folder)
+	if !ok || f.store == nil {
+		return nil
+	}
+	next := "To update the folder, run aergo status in it. Then fetch again."
+	if f.store.Bucket == nil {
+		return fault.New(fault.StoreUnreachable, next, "%s may be behind its store, which cannot be opened", f.dir)
+	}
+	if lags, err := f.ledger.Store().Lags(ctx, *f.store); err != nil {
+		return fault.New(fault.StoreUnreachable, next, "%s may be behind its store, which cannot be read", f.dir)
+	} else if lags {
+		return fault.New(fault.StoreUnreachable, next, "%s is behind its store, which may have newer blocks", f.dir)
+	}
+	return nil
 }
 
 // IsFolder marks the Source of a local folder. Another Source that reads one, for example through its daemon, has the method too.

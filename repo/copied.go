@@ -1,6 +1,8 @@
 package repo
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -27,12 +29,39 @@ func copied(b objectstore.Batch, store *objectstore.DB, id objectstore.Hash) err
 	return b.SetRef(refCopied+id.String(), nil, []byte{1})
 }
 
+// refRestored accompanies a refCopied that was set because the folder was restored or copied. A clone is expected to sign
+// nothing, but a restored folder is not, so Node.CannotSign reports it.
+const refRestored = "restored/"
+
+// restored is copied for a folder that was restored or copied.
+func restored(b objectstore.Batch, store *objectstore.DB, id objectstore.Hash) error {
+	if is, err := isCopied(store, id); is || err != nil {
+		return err
+	}
+	return errors.Join(copied(b, store, id), setRestored(b, store, id, []byte{1}))
+}
+
+func setRestored(b objectstore.Batch, store *objectstore.DB, id objectstore.Hash, value []byte) error {
+	old, err := store.Ref(refRestored + id.String())
+	if _, err := objectstore.Exists(old, err); err != nil || bytes.Equal(old, value) {
+		return err
+	}
+	return b.SetRef(refRestored+id.String(), old, value)
+}
+
+func isRestored(store *objectstore.DB, id objectstore.Hash) (bool, error) {
+	if is, err := objectstore.Exists(store.Ref(refRestored + id.String())); !is || err != nil {
+		return false, err
+	}
+	return isCopied(store, id) // an earlier version removes only this ref
+}
+
 // goesOn notes that no other copy has newer blocks of a branch, or of the directory.
 func goesOn(b objectstore.Batch, store *objectstore.DB, id objectstore.Hash) error {
 	if is, err := isCopied(store, id); !is || err != nil {
 		return err
 	}
-	return b.SetRef(refCopied+id.String(), []byte{1}, nil)
+	return errors.Join(b.SetRef(refCopied+id.String(), []byte{1}, nil), setRestored(b, store, id, nil))
 }
 
 func isCopied(store *objectstore.DB, id objectstore.Hash) (bool, error) {
@@ -61,6 +90,10 @@ func (r *Repository) mayProduce(state dd.State, account objectstore.Account, rec
 	if is, err := r.mayBeBehind(rec.ID); !is || err != nil {
 		return err
 	}
+	return r.branchMayBeOld(rec)
+}
+
+func (r *Repository) branchMayBeOld(rec branch.Record) error {
 	head, err := r.ledger.History().ReadHead(r.ledger.Store(), rec.ID)
 	if err != nil {
 		return err

@@ -68,6 +68,9 @@ type Fetched struct {
 
 	Files, NoFiles int // files whose bytes came, and files whose bytes are not here
 
+	// Stale is nil, or says that the source is a folder that may lack blocks of its store. What was fetched is valid.
+	Stale error
+
 	directory objectstore.Hash // a directory block of this copy that the source has; set only with FetchOptions.compare
 }
 
@@ -110,6 +113,7 @@ func (r *Repository) Fetch(ctx context.Context, from Source, o FetchOptions) (di
 		return did, err
 	}
 	defer answer.Close()
+	did.Stale = staleness(ctx, from)
 	err = r.receive(ctx, answer.Reader, &did, o, r.ledger.ID(), func(list []chain) error {
 		if len(list[0].blocks)+len(list[0].other) == 0 {
 			return nil

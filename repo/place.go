@@ -119,11 +119,11 @@ func (r *Repository) markIfRestored() (valid bool, err error) {
 	}
 	return false, store.Update(func(b objectstore.Batch) error {
 		for _, rec := range records {
-			if err := copied(b, store, rec.ID); err != nil {
+			if err := restored(b, store, rec.ID); err != nil {
 				return err
 			}
 		}
-		return copied(b, store, r.ledger.ID())
+		return restored(b, store, r.ledger.ID())
 	})
 }
 

@@ -180,7 +180,11 @@ func (f refusal) asFault() error {
 	if len(f.Code) != 6 || f.Code[:2] != "AG" || strings.Trim(f.Code[2:], "0123456789") != "" {
 		return lie("it sent an error without a code")
 	}
-	return &Refused{fault.New(f.Code, plain(f.Next), "%s", plain(f.Text))}
+	next := strings.Split(f.Next, "\n") // each line is a step of its own
+	for i, line := range next {
+		next[i] = plain(line)
+	}
+	return &Refused{fault.New(f.Code, strings.Join(next, "\n"), "%s", plain(f.Text))}
 }
 
 // Reader reads the answer to a request. It limits and decodes the messages, but does not verify

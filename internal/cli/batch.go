@@ -85,7 +85,7 @@ type batch struct {
 	failed  error   // error while writing refused lines
 }
 
-func (a *app) callBatch(c *ucli.Context) error {
+func (a *app) callBatch(c *ucli.Context) (failed error) {
 	file := c.String("batch")
 	if c.IsSet("csv") {
 		file = c.String("csv")
@@ -128,6 +128,7 @@ func (a *app) callBatch(c *ucli.Context) error {
 		if _, err := r.CreateBranch(branch, r.Ledger().Current(), key, false); err != nil {
 			return err
 		}
+		defer func() { a.sayBranchRemains(c, failed) }()
 	}
 	branch = cmp.Or(branch, r.Ledger().Current())
 	b := &batch{

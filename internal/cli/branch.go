@@ -315,7 +315,11 @@ func (a *app) branchError(r *repo.Repository, name string, err error) error {
 		return err
 	}
 	list, _ := r.Ledger().Branches() // without them there is no hint
-	return suggest(err, name, slicesx.Map(list, func(b ledger.Branch) string { return b.Name }))
+	names := slicesx.Map(list, func(b ledger.Branch) string { return b.Name })
+	if end := strings.IndexAny(name, "~^@"); end > 0 && slices.Contains(names, name[:end]) { // the branch of the revision exists
+		return err
+	}
+	return suggest(err, name, names)
 }
 
 // suggest adds to a fault the name that the user probably meant.

@@ -119,7 +119,15 @@ func (a *app) call(c *ucli.Context) error {
 		}
 	}
 	_, err = a.submitCall(r, key, call)
+	a.sayBranchRemains(c, err)
 	return err
+}
+
+// sayBranchRemains says that the branch of -c exists although the command has failed with err.
+func (a *app) sayBranchRemains(c *ucli.Context, err error) {
+	if err != nil && c.Bool("create") {
+		a.note("Branch %s was created, and remains. To call on it again, leave out -c. To delete it with its calls: aergo branch -D %[1]s", c.String("branch"))
+	}
 }
 
 // submitCall signs and runs a call, and prints and returns the result.

@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -459,7 +460,7 @@ func (a *app) sayNoBlocks(did repo.Fetched) {
 	case did.Directory.Block != did.Directory.Before:
 		a.done("No new blocks. The directory has changed: aergo dd log")
 	case slices.ContainsFunc(did.Branches, func(b repo.FetchedBranch) bool { return b.Head != b.Before }): // a head moved to a known block
-	case did.Requests+did.Files == 0:
+	case did.Requests+did.Files == 0 && did.Stale == nil:
 		a.done("Nothing new.")
 	}
 }
@@ -472,12 +473,21 @@ func (a *app) sayFetched(did repo.Fetched) {
 		case b.Refused != nil:
 		case b.New:
 			lines = append(lines, []string{"  " + clean(b.Name), "new", b.Head.Short(), plural(b.Blocks, "block")})
+		case b.Head != b.Before && b.Blocks+did.Shallow == 0:
+			lines = append(lines, []string{"  " + clean(b.Name), b.Before.Short(), b.Head.Short(), "moved to a block that was here already"})
 		case b.Head != b.Before:
 			lines = append(lines, []string{"  " + clean(b.Name), b.Before.Short(), b.Head.Short(), plural(b.Blocks, "block")})
 		}
 	}
 	a.columns(lines)
 	a.notExecuted(did.Report)
+	if f := fault.Shown(did.Stale); f != nil { // also with --quiet and --json, as in warnOfStore
+		if what := withoutPasswords(did.Stale.Error()); a.json {
+			a.writeJSON(a.err, map[string]any{"problems": []health.Problem{{Task: "fetching", Code: f.ID, What: what, Next: f.Next}}})
+		} else {
+			fmt.Fprintf(a.err, "! %s\n  %s\n", clean(what), f.Next)
+		}
+	}
 	if did.Files > 0 {
 		a.say("  %s", plural(did.Files, "file"))
 	}

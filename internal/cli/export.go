@@ -61,10 +61,10 @@ func (a *app) export(c *ucli.Context) (err error) {
 	if _, err := a.disk.Lstat(path); err == nil {
 		return usage(fault.OutputExists, "", "%s exists already", name)
 	}
-	write := a.disk.exportCSV
+	write, where := a.disk.exportCSV, "CSV files in the folder "+name
 	switch ending := strings.ToLower(strings.TrimPrefix(filepath.Ext(name), ".")); {
 	case slices.Contains([]string{"sqlite", "sqlite3", "db", "db3"}, ending):
-		write = a.disk.exportSQLite
+		write, where = a.disk.exportSQLite, name
 	case name == "-":
 		return usage(fault.InvalidArgument, `aergo query "SELECT …" --format csv`, "export writes several tables, so it cannot write to standard output")
 	case slices.Contains(otherFormats, ending):
@@ -114,7 +114,7 @@ func (a *app) export(c *ucli.Context) (err error) {
 		}
 		return err
 	}
-	a.done("%s with %s exported to %s, as of block %s (number %d).", plural(len(j.Tables), "table"), plural(total, "row"), name, id.Short(), block.Number)
+	a.done("%s with %s exported to %s, as of block %s (number %d).", plural(len(j.Tables), "table"), plural(total, "row"), where, id.Short(), block.Number)
 	return a.document(j)
 }
 

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -36,8 +38,14 @@ func (o one) healthy() error {
 
 // watchHealth keeps the problems of the repository, of its logins and of following on the server's board, until ctx ends.
 func (o one) watchHealth(ctx context.Context, s *serving) {
+	var signers []objectstore.Account
+	if o.key != nil {
+		if account, err := o.Ledger().AccountFor(o.key); err == nil { // otherwise the key signs for no account
+			signers = append(signers, account)
+		}
+	}
 	s.health.Watch(ctx, func() error {
-		err := errors.Join(o.Node(nil).Failed(), o.follows.failed())
+		err := errors.Join(o.Node(nil).Failed(), o.Node(nil).CannotSign(signers...), o.follows.failed())
 		if o.door != nil {
 			err = errors.Join(err, o.door.Failed())
 		}
@@ -74,7 +82,7 @@ func (m many) problemsAt(s *serving, place string) []health.Problem {
 // problems returns the background work of a repository that fails. Without a daemon, that is what earlier processes have recorded.
 func (a *app) problems(r *repo.Repository) []health.Problem {
 	dir := inRepository(r.Dir(), "")
-	err := errors.Join(r.Node(nil).Failed(), hook.Failing(dir))
+	err := errors.Join(r.Node(nil).Failed(), r.Node(nil).CannotSign(a.account()), hook.Failing(dir))
 	if _, e := os.Stat(inRepository(r.Dir(), "login.toml")); e == nil {
 		err = errors.Join(err, sso.Failed(dir))
 	}
@@ -100,8 +108,8 @@ func (a *app) problemLines(list []health.Problem) (lines [][]string) {
 			text += ", since " + a.date(p.Since)
 		}
 		lines = append(lines, []string{"  failing", text + ": " + causeText(p)})
-		if p.Next != "" {
-			lines = append(lines, []string{"", "  " + clean(p.Next)})
+		for next := range strings.Lines(p.Next) {
+			lines = append(lines, []string{"", "  " + clean(strings.TrimSpace(next))})
 		}
 	}
 	return lines

@@ -50,6 +50,9 @@ func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Acc
 		err = answers[0].Err
 		a.unpushed = err == nil
 	}
+	if set, ok := change.(dd.SetProducer); ok && !set.After.IsZero() && fault.Is(err, fault.NotDirectoryProducer) {
+		return false, fault.New(fault.NotDirectoryProducer, "Ask the new producer: put aergo request -o FILE in front of the command and send FILE. The new producer runs: aergo submit FILE", "%w", err)
+	}
 	if fault.Is(err, fault.NotDirectoryProducer) && a.pushes() {
 		return true, a.leave(r, "", st)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -113,6 +114,11 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 		return a.emit(jsonview.BranchOf(b))
 	}
 	a.done("Branch %s is protected: %s.", b.Name, a.protection(b))
+	if len(p.Council) == 0 {
+		if err := a.sayHandover(r, b); err != nil {
+			return err
+		}
+	}
 	if c.IsSet("standby") && len(p.Council) == 0 {
 		return a.nextStandby(r, b)
 	}
@@ -127,15 +133,38 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 	return err
 }
 
+// sayHandover says if several producers still make the blocks of a branch for which the directory names only one.
+func (a *app) sayHandover(r *repo.Repository, b ledger.Branch) error {
+	pending, err := validatorset.Shared(r.Ledger(), b.ID)
+	if pending {
+		a.say("  The handover is pending: the previous producers make the blocks of %s until they have agreed on it. Keep their servers running.", b.Name)
+	}
+	return err
+}
+
 func (a *app) unprotect(c *ucli.Context, r *repo.Repository) error {
 	b, err := a.branchNamed(r, c.Args().First())
 	if err != nil {
 		return err
 	}
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	if _, registered, err := state.Branch(b.ID); err != nil {
+		return err
+	} else if !registered {
+		unchanged := "branch " + b.Name + " is not protected"
+		a.done("Nothing to do: %s.", unchanged)
+		return a.document(map[string]any{"unchanged": unchanged})
+	}
 	if done, err := a.change(r, dd.ProtectBranch{ID: b.ID, Off: true}); done || err != nil {
 		return err
 	}
 	a.done("Branch %s is no longer protected.", b.Name)
+	if err := a.sayHandover(r, b); err != nil {
+		return err
+	}
 	return a.branchDocument(r, b.Name)
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/tenant"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -161,9 +162,12 @@ func (a *app) unlisted(r *repo.Repository, key crypto.Signer, address string, er
 	if errors.Join(e, e2) != nil || !fault.Is(err, fault.PermissionDenied) || account != r.Ledger().Owner() {
 		return a.stranger(key, dd.Writer, err) // only its owner can store a ledger
 	}
-	if path.Dir(at.Path) == "/" {
+	if at.Path = strings.TrimSuffix(at.Path, "/"); path.Dir(at.Path) == "/" {
 		at.Path = "/OWNER" + at.Path
 		return fault.New(fault.PermissionDenied, "The host has a folder name for your account, and takes new ledgers only there. Write that name instead of OWNER: aergo push "+at.String(), "%w", err)
+	}
+	if place := path.Base(path.Dir(at.Path)) + "/" + path.Base(at.Path); !tenant.IsPlace(place) {
+		return fault.New(fault.InvalidValue, "Use lower-case letters, digits, dots, hyphens and underscores, and no dot at the end.", "%q cannot be the name of a ledger on a host", place)
 	}
 	return fault.New(fault.PermissionDenied, fmt.Sprintf("The host takes new ledgers only from accounts that it lists, each in its own folder. If the host does not list you yet, send this line to the person who runs the host, for [accounts] in .aergo/config.toml:\n%s = %q", path.Base(path.Dir(at.Path)), keys.Account(key)), "%w", err)
 }
@@ -255,6 +259,10 @@ func (a *app) waiting(r *repo.Repository, branch string) ([]repo.Answer, error) 
 	if err != nil {
 		return nil, err
 	}
+	state, err := r.Ledger().DD().Head()
+	if err != nil || r.Ledger().MayProduce(state, a.account(), rec) == nil {
+		return nil, err
+	}
 	own, err := request.For(r.Ledger(), a.account())
 	if err != nil || slices.ContainsFunc(own, func(st request.Status) bool { return st.Branch == string(rec.Name) }) {
 		return nil, err
@@ -268,7 +276,8 @@ func (a *app) ahead(r *repo.Repository, rev string) *repo.Repository {
 	if err != nil || len(waiting) == 0 || fault.Is(waiting[0].Err, branch.ShallowCode) { // an error means that rev is not a branch
 		return r
 	}
-	if !a.toldAhead {
+	waiting = slices.DeleteFunc(slices.Clone(waiting), func(w repo.Answer) bool { return w.Err != nil }) // these are not admitted
+	if !a.toldAhead && len(waiting) > 0 {
 		how, err := a.onTheWay(r, waiting)
 		if err != nil {
 			return r // the query finds the same error

@@ -289,7 +289,11 @@ func (a *app) signatures(p request.Status) string {
 		return signed
 	case len(p.Missing) > 0 && p.Missing[0] == author:
 		return fmt.Sprintf("%s; still missing: %s, who requested it", signed, a.who(author))
-	case left > 0:
+	case len(p.Signed)+len(p.Missing) == 0 && p.Problem != nil:
+		return "its signatures cannot be checked here"
+	case left > 0 && len(p.Missing) == 0 && p.Problem == nil:
+		return fmt.Sprintf("%s; still needs %d, but no other account may sign", signed, left)
+	case left > 0 && len(p.Missing) > 0:
 		return fmt.Sprintf("%s; still needs %d of %s", signed, left, a.approvers(p.Missing))
 	}
 	return signed

@@ -120,7 +120,11 @@ func (a *app) send(c *ucli.Context, r *repo.Repository) error {
 		if why != nil {
 			a.say("  It waits, because %s.", clean(why.Error()))
 		}
-		a.next("aergo link relay · aergo status")
+		if fault.Is(why, fault.NoRemote) { // the address is unknown
+			a.next("aergo link add %s ADDRESS · aergo link relay", l.Name)
+		} else {
+			a.next("aergo link relay · aergo status")
+		}
 	}
 	return a.document(t)
 }

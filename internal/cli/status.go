@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -115,7 +116,13 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		lines = append(lines, a.conductLines(s.Together)...)
 	}
 	if s.Branch.Protection != nil {
-		lines = append(lines, []string{"  protected", a.protection(s.Branch)})
+		text := a.protection(s.Branch)
+		if together, err := validatorset.Shared(r.Ledger(), s.Branch.ID); err != nil {
+			return err
+		} else if together && len(s.Branch.Protection.Council) == 0 {
+			text += " after the handover, which is pending"
+		}
+		lines = append(lines, []string{"  protected", text})
 	} else if s.Branch.Policy != "" {
 		lines = append(lines, []string{"  merges", s.Branch.Policy + " by default"})
 	}

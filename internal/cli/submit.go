@@ -34,8 +34,14 @@ func (a *app) submit(c *ucli.Context, r *repo.Repository) (err error) {
 		if err != nil {
 			return err
 		}
+		others, err := a.sayDraftRequests(r)
+		if err != nil {
+			return err
+		}
 		if len(own) == 0 {
-			a.done("No requests are waiting for you.")
+			if others == 0 {
+				a.done("No requests are waiting for you.")
+			}
 			return nil
 		}
 		for _, st := range own {
@@ -65,6 +71,36 @@ func (a *app) submit(c *ucli.Context, r *repo.Repository) (err error) {
 		return fmt.Errorf("%d of %s %s not run: %w", len(list)-len(answers), plural(len(list), "request"), were(len(list)-len(answers)), err)
 	}
 	return refused
+}
+
+// sayDraftRequests lists and counts the requests on the user's unregistered branches that run only when they are named, see request.For.
+func (a *app) sayDraftRequests(r *repo.Repository) (n int, err error) {
+	kept, err := request.Kept(r.Ledger())
+	if err != nil {
+		return 0, err
+	}
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return 0, err
+	}
+	account := a.account()
+	for _, st := range kept {
+		if !st.Ready || st.Request.Kind == request.Change || st.Request.Kind == request.Transaction && st.Account == account {
+			continue
+		}
+		rec, err := r.Ledger().Record(st.Branch)
+		if err != nil || rec.Creator != account { // after an error the branch was deleted meanwhile
+			continue
+		}
+		if _, registered, err := state.Branch(rec.ID); err != nil {
+			return 0, err
+		} else if !registered {
+			a.say("A request of %s waits on your unregistered branch, and is not run unless you name it: %s", a.who(st.Account), clean(st.Text(a.who)))
+			a.say("  To run it: aergo submit %s", st.ID.Short())
+			n++
+		}
+	}
+	return n, nil
 }
 
 // answered prints the results of requests. It returns an error if some were refused. dry means that they

@@ -94,7 +94,7 @@ func (a *app) tokenNew(c *ucli.Context, r *repo.Repository) error {
 		return fault.New(fault.AlreadyExists, fmt.Sprintf("To change what it may call: aergo token edit %s --call CONTRACT.ACTION\nFor a new secret: aergo token edit %[1]s --new-secret", name), "there is a token %s already", name)
 	}
 	err = a.issueToken(r, t, actions, true)
-	if _, known, e := r.Ledger().Identity(name); err != nil && e == nil && !known {
+	if i, known, e := r.Ledger().Identity(name); err != nil && e == nil && (!known || i.Account != keys.Account(t.Key)) {
 		err = errors.Join(err, token.Remove(dir, name))
 	}
 	return err
@@ -264,7 +264,15 @@ func (a *app) admit(r *repo.Repository, t token.Token, branch string, calls bool
 	case !known:
 		list = append(list, dd.AddIdentity{Name: t.Name, Descriptor: descriptor})
 	case i.Account != account:
-		return false, fault.New(fault.StateConflict, "Choose another name. If the token is on another server of yours, copy the file .aergo/tokens.json from that server.", "the name %s belongs to the account %s, and this server has no token for it", t.Name, i.Account)
+		roles, err := grantsOf(r, i.Account)
+		if err != nil {
+			return false, err
+		}
+		next := "Choose another name. If the token is on another server of yours, copy the file .aergo/tokens.json from that server."
+		if len(roles) == 0 {
+			next = "A name stays with its account, also after its token is revoked. Choose another name: aergo token new NAME"
+		}
+		return false, fault.New(fault.StateConflict, next, "the name %s belongs to the account %s, and this server has no token for it", t.Name, i.Account)
 	}
 	grants, err := grantsOf(r, account)
 	if err != nil {

@@ -176,7 +176,10 @@ func (s *search) begin(good string, bad branch.Block) (branch.Block, error) {
 		if err != nil {
 			return branch.Block{}, err
 		}
-		if ok, err := h.OnLine(id, bad.ID); err != nil || !ok || id == bad.ID {
+		if id == bad.ID {
+			return branch.Block{}, fault.New(fault.NoSuchObject, "Choose an earlier block as the good one: aergo log --first-parent", "the good and the bad revision are the same block, %s", id.Short())
+		}
+		if ok, err := h.OnLine(id, bad.ID); err != nil || !ok {
 			if err == nil {
 				err = fault.New(fault.NoSuchObject, "To see the blocks of the line: aergo log --first-parent", "%s is not before block %s on its branch", good, bad.ID.Short())
 			}

@@ -9,8 +9,10 @@ import (
 	"log/slog"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/rogpeppe/go-internal/robustio"
 )
 
@@ -77,6 +79,9 @@ func (t *Trial) fail(h Hook, err error) time.Time {
 	}
 	lasts := now.Sub(since)
 	t.Error, t.Resting = fmt.Sprintf("%.*s", mostWords, fmt.Sprint(err)), lasts >= patience
+	if f := fault.Of(err); f != nil && f.Next != "" {
+		t.Error += ". Next: " + strings.ReplaceAll(f.Next, "\n", " · ")
+	}
 	return now.Add(min(max(lasts, shortest), longest))
 }
 

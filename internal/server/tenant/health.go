@@ -31,7 +31,7 @@ func (h *Host) failed() error {
 	errs := []error{h.scanned}
 	for place, is := range h.open {
 		if is.loaded.Load() && is.closed == nil {
-			errs = append(errs, health.In(place, is.r.Node(nil).Failed()))
+			errs = append(errs, health.In(place, errors.Join(is.r.Node(nil).Failed(), is.r.Node(nil).CannotSign())))
 		}
 	}
 	return errors.Join(errs...)

@@ -188,6 +188,12 @@ func (h *Host) Stuck() bool { return h.index.db.Stuck() }
 // part matches each of the two parts of a place. It allows only lower case and no dot at the end, so that names mean the same on all file systems.
 var part = regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,98}[a-z0-9_-])?$`)
 
+// IsPlace reports whether a host accepts OWNER/NAME as the place of a ledger.
+func IsPlace(place string) bool {
+	_, _, ok := split(place)
+	return ok
+}
+
 // split gives the parts of a place; ok is false if it cannot be one.
 func split(place string) (owner, name string, ok bool) {
 	owner, name, ok = strings.Cut(place, "/")

@@ -65,6 +65,7 @@ func TestAnotherSQLite(t *testing.T) {
 	before := s.ok("-C town branch --json")
 	other.ok("version", "AG0940")
 	other.ok("-C town dd show", "AG0940")
+	other.ok("-C town status", "AG0940")
 	other.refuses("init village", "AG0940")
 	for _, line := range []string{
 		"call library.restock", "deploy ../library.sql --name second --yes", "sql UPDATE~library.book~SET~copies=9", "import ../towns.csv --yes",
