@@ -280,7 +280,7 @@ func TestExportedSignaturesNameNoInternalType(t *testing.T) {
 				case *ast.GenDecl:
 					for _, s := range d.Specs {
 						ts, ok := s.(*ast.TypeSpec)
-						if !ok || !ts.Name.IsExported() {
+						if !ok || !ts.Name.IsExported() || ts.Assign.IsValid() { // an alias is the public name of its type
 							continue
 						}
 						if st, ok := ts.Type.(*ast.StructType); ok {
