@@ -156,7 +156,7 @@ var methods = []method{
 
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
-	"it reads what is here, and who reads the folder asks nobody": `Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close Dir GitDir Inspect Ledger
+	"it reads what is here, and who reads the folder asks nobody": `Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly CannotSign Carried Close Dir GitDir Inspect Ledger
 		AllowChanged Failed RetryFailed Observe OnErase Outdated Plan PlanPush Query RowsAffected Status Together Typed Verify Watch With WithoutQueue WithPromises`,
 	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `Sit`,
 	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push`,
