@@ -1,12 +1,15 @@
-# The longer jobs. A newcomer needs only: go test -timeout 30m ./...
+# CONTRIBUTING.md says when to run which job. A newcomer needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: build test race served judges evm languages starlark modules engines released freeze other-sqlite kills fuzz soak torture sabotage services corpus cross bench scale release newcomer abroad ci
+.PHONY: build quick test race served limits judges evm languages starlark modules engines released freeze other-sqlite kills fuzz soak torture sabotage services corpus cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
 
-test:
+quick: ## the fast tests of all packages; starts no other program
+	go test -short ./...
+
+test: ## all tests
 	go test -timeout 30m ./...
 
 # Only code that runs at once can race, so the race detector gets the tests of such code. SQLite is 40 times slower under
@@ -18,6 +21,9 @@ race: ## the tests of what runs at once, with the race detector
 
 served: ## all stories of the command once more, with a daemon in each repository
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestScriptsServed' ./internal/cli
+
+limits: ## the stories that reach a large limit or a long timeout
+	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestLimits' ./internal/cli
 
 judges: engines languages evm ## PostgreSQL's tools, rclone and Firefox read and write a ledger, OpenLDAP lets people in, Varnish caches and Mosquitto carries messages; says which program is missing
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestDocs/use-a-cache' -v ./internal/cli

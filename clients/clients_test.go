@@ -29,6 +29,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/httpapi"
 	"github.com/aergo-git/aergo-git/internal/server/webdav"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -47,15 +48,11 @@ var languages = map[string]string{"python3": ".py", "node": ".mjs"}
 // play runs a script in testdata by its program. Without the program there is no judge.
 func play(t *testing.T, program, script string, args ...string) string {
 	t.Helper()
-	_, err := exec.LookPath(program)
-	if err == nil && program == "python3" {
-		err = exec.Command(program, "-c", "import cryptography").Run()
-	}
-	if err != nil {
-		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
-			t.Fatalf("%s is needed as a judge and not installed, or lacks a package: %v", program, err)
+	tier.Needs(t, program)
+	if program == "python3" {
+		if err := exec.Command(program, "-c", "import cryptography").Run(); err != nil {
+			tier.Missing(t, "the Python package cryptography")
 		}
-		t.Skipf("NOT JUDGED: %s, or its package cryptography, is not installed, so nobody runs its client", program)
 	}
 	c := exec.Command(program, append([]string{"testdata/" + script + languages[program]}, args...)...)
 	c.Env = append(os.Environ(), "PYTHONDONTWRITEBYTECODE=1")

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -167,10 +168,7 @@ func TestBerka(t *testing.T) {
 // sumsBySqlite lets stock sqlite3 compute the sums from the file.
 func sumsBySqlite(t *testing.T, path string) (string, bool) {
 	t.Helper()
-	if _, err := exec.LookPath("sqlite3"); err != nil {
-		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
-			t.Fatal("sqlite3 is required as a judge and is not here")
-		}
+	if !tier.Has(t, "sqlite3") {
 		t.Log("SKIPPED JUDGE: sqlite3 is not here")
 		return "", false
 	}

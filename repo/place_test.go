@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -23,6 +24,7 @@ func shell(t *testing.T, dir, line string) {
 }
 
 func TestARestoredFolderSignsNothing(t *testing.T) {
+	tier.Needs(t, "sh")
 	t.Parallel()
 	for name, c := range map[string]struct{ backup, restore string }{
 		"tar to the same path": {`tar -cf "$B" -C "$L" .`, `rm -r "$L/.aergo"; tar -xf "$B" -C "$L"`},
@@ -63,6 +65,7 @@ func TestARestoredFolderSignsNothing(t *testing.T) {
 }
 
 func TestTheSameFolderKeepsSigning(t *testing.T) {
+	tier.Needs(t, "sh")
 	t.Parallel()
 	s := begin(t, fixed(172))
 	s.tea(100)

@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // evolution is a contract of random tables that changes at random, with a model
@@ -355,15 +356,11 @@ func (e *evolution) judge(t *testing.T, before []*evoTable) string {
 // judged by the model and by sqlite3, changes by the states before and after,
 // gas and roots by a second node whose working tree suffers.
 func TestMigrationModel(t *testing.T) {
-	rounds := 5
+	rounds := tier.Rounds(1, 5)
 	if os.Getenv("AERGO_SOAK") != "" {
 		rounds = 100
 	}
-	_, err := exec.LookPath("sqlite3")
-	if err != nil && os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
-		t.Fatal(err)
-	}
-	judged := err == nil
+	judged := tier.Has(t, "sqlite3")
 	seed := seed.New(t)
 	for round := range rounds {
 		if !t.Run("", func(t *testing.T) { migrateAtRandom(t, seed+uint64(round), judged) }) {

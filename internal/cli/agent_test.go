@@ -9,25 +9,21 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestAgent: the key stays with a real ssh-agent, which signs what the ledger
 // takes as any other signature.
 func TestAgent(t *testing.T) {
-	program, err := exec.LookPath("ssh-agent")
-	if err != nil {
-		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
-			t.Fatal("ssh-agent is needed as a judge and not installed")
-		}
-		t.Skip("NOT JUDGED: ssh-agent is not installed, so signing through it is not tried; runs wherever ssh-agent is")
-	}
+	tier.Needs(t, "ssh-agent")
 	home, err := os.MkdirTemp("", "agent") // a socket's path is short
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = os.RemoveAll(home) }()
 	socket := filepath.Join(home, "s")
-	agent := exec.Command(program, "-D", "-a", socket)
+	agent := exec.Command("ssh-agent", "-D", "-a", socket)
 	if err := agent.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // browser is a person's browser, with a profile of its own.
@@ -28,6 +29,7 @@ type browser struct {
 
 func newBrowser(t *testing.T) browser {
 	t.Helper()
+	tier.Needs(t)
 	program, err := exec.LookPath("chromium")
 	if err != nil {
 		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
@@ -325,12 +327,7 @@ func TestCodeOnPaper(t *testing.T) {
 	t.Log("from the picture to the answer:", time.Since(began))
 	inspector.does("he reads the answer", sees(".good td", "400"), sees(".good", "the branch main of shop"), sees(".good", "block 2,"), sees(".good", "owner"))
 	inspector.does("another picture has no code", chromedp.Evaluate[chromedp.Void]("show('https://elsewhere')"), sees(".problem", "another kind of code"))
-	if _, err := exec.LookPath("zbarimg"); err != nil {
-		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
-			t.Fatal(err)
-		}
-		t.Skip("NOT JUDGED: zbarimg, which reads the code as the camera of a telephone does, is not installed. This runs where it is, as in CI")
-	}
+	tier.Needs(t, "zbarimg") // reads the code as a phone's camera does
 	address, err := exec.Command("zbarimg", "-q", "--raw", paper).Output()
 	if err != nil {
 		t.Fatal(err)

@@ -18,13 +18,42 @@ import (
 	"github.com/aergo-git/aergo-git/internal/testing/wasmtest"
 )
 
+// commandGC are the settings of the garbage collector for the thousands of commands that the tests start. Most commands end before
+// their first collection, which saves a quarter of their CPU time.
+var commandGC = map[string]string{"GOGC": "1600", "GOMEMLIMIT": "1GiB"}
+
 func TestMain(m *testing.M) {
+	for name, value := range commandGC {
+		_ = os.Setenv(name, value) // fails only for an invalid name
+	}
 	testscript.Main(m, map[string]func(){"aergo": mainServed, "acme": acme})
 }
 
+// quickScripts are the scripts of go test -short. They start no program but aergo.
+var quickScripts = []string{"first_five_minutes", "calls", "clone", "exit_codes", "json", "keys", "taken_back", "token"}
+
 // TestScripts plays the stories in testdata/script: alice, bob and mallory at
 // their shells.
-func TestScripts(t *testing.T) { testscript.Run(t, scripts()) }
+func TestScripts(t *testing.T) {
+	p := scripts()
+	if testing.Short() {
+		p.Dir = ""
+		for _, name := range quickScripts {
+			p.Files = append(p.Files, "testdata/script/"+name+".txtar")
+		}
+	}
+	testscript.Run(t, p)
+}
+
+// TestLimits plays the stories in testdata/limits. Each reaches a large limit or a long timeout, which takes many seconds.
+func TestLimits(t *testing.T) {
+	if os.Getenv("AERGO_SOAK") == "" {
+		t.Skip("make limits plays them")
+	}
+	p := scripts()
+	p.Dir = "testdata/limits"
+	testscript.Run(t, p)
+}
 
 func scripts() testscript.Params {
 	return testscript.Params{
@@ -36,6 +65,9 @@ func scripts() testscript.Params {
 			e.Setenv("AERGO_KEYS", filepath.Join(e.WorkDir, "keys"))
 			e.Setenv("TZ", "UTC")
 			e.Setenv("NO_COLOR", "1")
+			for name, value := range commandGC {
+				e.Setenv(name, value)
+			}
 			for _, s := range [][2]string{{"SHOP", "../tool/templates/shop.sql"}, {"BANK", "../../examples/bank"}} {
 				p, err := filepath.Abs(s[1])
 				if err != nil {

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // clockAhead sets how many seconds the clock of a program is ahead that skewed has built.
@@ -16,6 +18,7 @@ const clockAhead = "AERGO_TEST_CLOCK"
 // skewed builds the program with another time.Now, since a process cannot have a clock of its own.
 func skewed(t *testing.T) (program string) {
 	t.Helper()
+	tier.Needs(t)
 	dir := t.TempDir()
 	run := func(args ...string) string {
 		out, err := exec.Command("go", args...).CombinedOutput()

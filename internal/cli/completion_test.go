@@ -10,18 +10,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 // TestBashCompletes sources the script in bash and asks it as Tab does.
 func TestBashCompletes(t *testing.T) {
-	bash, err := exec.LookPath("bash")
-	if err != nil {
-		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
-			t.Fatal("bash is not installed, and judges are required")
-		}
-		t.Skip("NOT JUDGED: bash is not installed, so nobody completes with our script; runs wherever bash is")
-	}
+	tier.Needs(t, "bash")
 	home, dir := shopOnDisk(t)
 	for line, want := range map[string]string{
 		"aergo sta":                            "status",
@@ -43,7 +38,7 @@ func TestBashCompletes(t *testing.T) {
 			"complete -p aergo-git >/dev/null || exit 9\n" +
 			"COMP_LINE=$1 COMP_POINT=${#1}; shift\nCOMP_WORDS=(\"$@\") COMP_CWORD=$(($# - 1))\n" +
 			"_aergo aergo \"${COMP_WORDS[COMP_CWORD]}\" \"\"\necho \"${COMPREPLY[*]}\"\n"
-		c := exec.Command(bash, append([]string{"--norc", "-c", script, "bash", line}, words...)...)
+		c := exec.Command("bash", append([]string{"--norc", "-c", script, "bash", line}, words...)...)
 		c.Dir, c.Env = dir, aergo(t, home).Env
 		out, err := c.CombinedOutput()
 		if got := strings.TrimSpace(string(out)); err != nil || got != want {
@@ -57,6 +52,7 @@ func TestBashCompletes(t *testing.T) {
 
 // The scripts of the other shells are at least read by them, where they are.
 func TestOtherShellsReadTheirScript(t *testing.T) {
+	tier.Needs(t)
 	for shell, args := range map[string][]string{
 		"zsh": {"zsh", "-n"}, "fish": {"fish", "--no-execute"},
 	} {

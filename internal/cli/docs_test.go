@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestDocs runs the documents that teach the command. In a ```console block a
@@ -20,6 +22,7 @@ import (
 // a block whose info string names a file, as in ```sql shop.sql, is that file.
 // UPDATE=1 writes what is printed now into the document.
 func TestDocs(t *testing.T) {
+	tier.Needs(t)
 	played := 0
 	for _, dir := range []string{"docs", "examples"} {
 		err := filepath.WalkDir(filepath.Join("../..", dir), func(path string, d fs.DirEntry, err error) error {

@@ -11,16 +11,15 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 )
 
 // TestFinalScript runs the Python program that checks whether a block is final on a true proof and on forged ones.
 func TestFinalScript(t *testing.T) {
+	tier.Needs(t, "python3")
 	if err := exec.Command("python3", "-c", "import cryptography").Run(); err != nil {
-		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
-			t.Fatalf("python3 with cryptography is needed: %v", err)
-		}
-		t.Skip("NOT JUDGED: python3 lacks the package cryptography. This runs where it is there, as in CI")
+		tier.Missing(t, "the Python package cryptography")
 	}
 	document, err := os.ReadFile("../../docs/how-to/make-blocks-together.md")
 	if err != nil {

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // firefox is a person's Firefox, driven by its own protocol (https://firefox-source-docs.mozilla.org/testing/marionette/Protocol.html).
@@ -23,6 +25,7 @@ type firefox struct {
 }
 
 func newFirefox(t *testing.T) firefox {
+	tier.Needs(t)
 	if _, err := exec.LookPath("firefox"); os.Getenv("AERGO_REQUIRE_ALL_JUDGES") == "" {
 		t.Skip("NOT JUDGED: make judges runs Firefox")
 	} else if err != nil {

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 const habitLedger = `
@@ -32,6 +34,7 @@ var habitWords = strings.NewReplacer("CONTRACT.ACTION NAME=VALUE", "shop.sell sk
 // the answers with testdata/habits; UPDATE=1 writes them. It does what they say, too:
 // each command that an answer names has to work.
 func TestHabits(t *testing.T) {
+	tier.Needs(t)
 	t.Parallel()
 	home := t.TempDir()
 	for name, text := range map[string]string{

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 const orders = `DIALECT 1;
@@ -57,6 +58,7 @@ var schedules = map[string]string{"passing": "CRON_TZ=" + halfHour + " * * * * *
 //
 // AERGO_SOAK=1h runs 20 hooks for so long. Then the clocks differ, and summer time ends after a third of the run.
 func TestHookOnTwoHosts(t *testing.T) {
+	tier.Needs(t)
 	t.Parallel()
 	seed := seed.New(t)
 	c := &chaos{T: t, Rand: rand.New(rand.NewPCG(seed, 0)), dir: t.TempDir(), program: "aergo", listen: "localhost:0", began: time.Now()}

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // evidence lists every file and folder below a folder, with a hash of its bytes.
@@ -123,6 +125,7 @@ func TestReadOnlyChangesNothing(t *testing.T) {
 // TestReadOnlyMedium reads a ledger on a disk that is mounted for reading only, and one whose
 // files may not be written. Neither needs a flag.
 func TestReadOnlyMedium(t *testing.T) {
+	tier.Needs(t)
 	if out, err := exec.Command("unshare", "--user", "--map-root-user", "--mount", "true").CombinedOutput(); err != nil {
 		t.Skipf("NOT JUDGED: only Linux with user namespaces can mount a folder for reading only: %v %s", err, out)
 	}

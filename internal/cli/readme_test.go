@@ -7,11 +7,14 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestReadme does what the README says in its first five minutes, with the
 // contract that stands there.
 func TestReadme(t *testing.T) {
+	tier.Needs(t)
 	text, err := os.ReadFile("../../README.md")
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/aergo-git/aergo-git/internal/server/control"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -114,6 +115,7 @@ var quickServed = []string{"calls", "clone", "batch", "csv", "sql", "export", "f
 
 // TestScriptsServed plays the same stories while aergo serve has each repository.
 func TestScriptsServed(t *testing.T) {
+	tier.Slow(t)
 	p := scripts()
 	setup := p.Setup
 	p.Setup = func(e *testscript.Env) error {

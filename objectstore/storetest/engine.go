@@ -13,6 +13,8 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 const id, secret = "test", "test-secret"
@@ -129,6 +131,7 @@ const startWait = 5 * time.Minute
 // bucket, and sets the environment of the test as a user would.
 func Engine(t *testing.T) (address string) {
 	t.Helper()
+	tier.Needs(t)
 	name := os.Getenv("AERGO_ENGINE")
 	for _, usual := range []string{"minio", "versitygw"} {
 		if _, err := exec.LookPath(usual); name == "" && err == nil {

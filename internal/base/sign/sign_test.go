@@ -19,6 +19,8 @@ import (
 	"testing"
 
 	"github.com/btcsuite/btcd/btcutil/bech32"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 func testKey(n byte) ed25519.PrivateKey {
@@ -350,14 +352,8 @@ func TestKeyFiles(t *testing.T) {
 // sshKeygen runs ssh-keygen, the independent check of our key files.
 func sshKeygen(t *testing.T, args ...string) string {
 	t.Helper()
-	path, err := exec.LookPath("ssh-keygen")
-	if err != nil {
-		if os.Getenv("AERGO_REQUIRE_JUDGES") == "1" {
-			t.Fatal("ssh-keygen is needed as a judge and not installed")
-		}
-		t.Skip("NOT JUDGED: ssh-keygen is not installed, so our key files are not compared with its own")
-	}
-	out, err := exec.Command(path, args...).CombinedOutput()
+	tier.Needs(t, "ssh-keygen")
+	out, err := exec.Command("ssh-keygen", args...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("ssh-keygen %v: %v\n%s", args, err, out)
 	}

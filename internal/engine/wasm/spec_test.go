@@ -16,6 +16,8 @@ import (
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // specCommand is a command of the WebAssembly test suite, as wast2json writes it.
@@ -66,6 +68,7 @@ var leftOut = regexp.MustCompile(`SIMD|references|passive|changes of tables|must
 // leftOut, or gives the suite's results before and after the rewriting, in the compiler and the interpreter, in the same steps.
 // Without AERGO_SOAK, it takes only a part of the files.
 func TestSpecification(t *testing.T) {
+	tier.Needs(t, "go")
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/tetratelabs/wazero").Output()
 	if err != nil {
 		t.Fatal(err)

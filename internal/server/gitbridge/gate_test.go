@@ -28,6 +28,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -68,9 +69,7 @@ type world struct {
 }
 
 func newWorld(t *testing.T) *world {
-	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("NOT JUDGED: git is not installed. This runs where it is, as in CI")
-	}
+	tier.Needs(t, "git")
 	key := ed25519.NewKeyFromSeed([]byte(strings.Repeat("k", 32)))
 	w := &world{T: t, key: key, home: t.TempDir()}
 	r, err := repo.Init(filepath.Join(t.TempDir(), "shop"), key, repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(w.late.Load())) }})

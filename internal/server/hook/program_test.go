@@ -12,10 +12,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // A program that misbehaves is stopped and named. What it has printed does not count.
 func TestPrograms(t *testing.T) {
+	tier.Needs(t, "sh")
 	for _, c := range []struct{ script, want, said string }{
 		{`read event; echo '{"call": "a.b"}'; echo "got $event" >&2; printf '{"call": "c.d"}'`, "2 calls", "got {}"},
 		{`echo '{"call": "a.b"}'; echo no such address >&2; exit 3`, "sh ended with exit status 3", "no such address"},
@@ -106,6 +109,7 @@ func (dying) Make(context.Context, Hook, string, []json.RawMessage) (string, err
 
 // The calls of a program are made once, also if the server dies before it has made them.
 func TestCallsAfterADeath(t *testing.T) {
+	tier.Needs(t, "sh")
 	dir, folder := t.TempDir(), t.TempDir()
 	h, err := Set(dir, Hook{Name: "a", On: "x.y", Program: []string{"sh", "-c", `echo ran >> runs; echo '{"call": "a.b"}'`}, Folder: folder, Seconds: 10, Signs: true})
 	if err != nil {
@@ -131,6 +135,7 @@ func TestCallsAfterADeath(t *testing.T) {
 
 // If the disk is full, hooks go on. After a restart each message comes again, and its calls count once.
 func TestHookOnAFullDisk(t *testing.T) {
+	tier.Needs(t, "sh")
 	dir, folder := t.TempDir(), t.TempDir()
 	h, err := Set(dir, Hook{Name: "a", On: "x.y", Program: []string{"sh", "-c", `echo ran >> runs; echo '{"call": "a.b"}'`}, Folder: folder, Seconds: 10, Signs: true})
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -70,12 +71,7 @@ var varies = regexp.MustCompile(`ag1[a-z0-9]{50,}|[0-9a-f]{64}|[A-Za-z0-9+/]{40,
 // TestCurl plays the line for curl of each operation, and compares the answers with the examples of the
 // reference. UPDATE=1 writes them.
 func TestCurl(t *testing.T) {
-	if _, err := exec.LookPath("curl"); err != nil {
-		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
-			t.Fatal(err)
-		}
-		t.Skip("curl is missing, which plays the examples: apt-get install curl")
-	}
+	tier.Needs(t, "curl")
 	m, dir := open(t), t.TempDir()
 	o := m.options()
 	ending := make(chan struct{})
@@ -196,18 +192,12 @@ func TestReferencePage(t *testing.T) {
 
 // TestLinted lets Redocly judge the document, its examples too.
 func TestLinted(t *testing.T) {
-	linter, err := exec.LookPath("redocly")
-	if err != nil {
-		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
-			t.Fatal("npm install -g @redocly/cli:", err)
-		}
-		t.Skip("redocly is missing, which checks the OpenAPI document: npm install -g @redocly/cli")
-	}
+	tier.Needs(t, "redocly") // npm install -g @redocly/cli
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "openapi.json"), documented().json, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(linter, "lint", "--max-problems=1000", "--format=stylish", "openapi.json")
+	cmd := exec.Command("redocly", "lint", "--max-problems=1000", "--format=stylish", "openapi.json")
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "REDOCLY_TELEMETRY=off", "REDOCLY_SUPPRESS_UPDATE_NOTICE=true")
 	out, err := cmd.CombinedOutput()
 	if err != nil || strings.Contains(string(out), "warning ") {

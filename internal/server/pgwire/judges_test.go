@@ -7,11 +7,14 @@ import (
 	"os/user"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestJudges has the tools that people use read and write a ledger. make judges wants all of them, and says which one this
 // machine does not have.
 func TestJudges(t *testing.T) {
+	tier.Needs(t)
 	for _, j := range []struct{ name, wants, run, says string }{
 		{"psql", "psql --version", `psql -XA "$URL" -c '\d+ shop.item' -c '\d shop.sale' -c '\d shop.cheap' -c '\dt' -c '\di' -c '\df' -c '\df+' -c '\l'`, `
 sku|text||not null||extended|||

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // question is one to the catalog, with what a tool needs. In its file, a line "--$ x" gives a parameter as an expression, and the lines
@@ -104,6 +106,7 @@ func TestQuestions(t *testing.T) {
 
 // realPostgreSQL starts a server of PostgreSQL, and returns a connection to it and the folder of its socket.
 func realPostgreSQL(t *testing.T) (*pgx.Conn, string) {
+	tier.Needs(t)
 	if out, err := exec.Command("sh", "-c", "ls /usr/lib/postgresql/*/bin/initdb").CombinedOutput(); err != nil {
 		if os.Getenv("AERGO_REQUIRE_ALL_JUDGES") != "" {
 			t.Fatalf("this machine does not have PostgreSQL: %s", out)

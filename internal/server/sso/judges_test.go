@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/go-ldap/ldap/v3"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // people is a company in a real LDAP server. Dora is disabled, and Eve calls herself everybody.
@@ -33,6 +35,7 @@ access to * by dn.exact="cn=reader,dc=example,dc=org" read by anonymous auth by 
 // slapd starts a server with an empty company, which listens at a loopback address and, without encryption, at another one.
 func slapd(t *testing.T) (url string, admin *ldap.Conn) {
 	t.Helper()
+	tier.Needs(t)
 	program, err := exec.LookPath("slapd")
 	schema := ""
 	for _, dir := range []string{"/etc/ldap/schema", filepath.Join(filepath.Dir(program), "../etc/openldap/schema"), "/etc/openldap/schema"} {

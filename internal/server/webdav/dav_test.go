@@ -20,6 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -322,6 +323,7 @@ func TestCDN(t *testing.T) {
 
 // TestJudges has rclone copy a folder into a ledger, change it there, and read it back.
 func TestJudges(t *testing.T) {
+	tier.Needs(t)
 	if _, err := exec.LookPath("rclone"); err != nil && os.Getenv("AERGO_REQUIRE_ALL_JUDGES") == "" {
 		t.Skip("NOT JUDGED: rclone is not installed. This runs where it is, and make judges fails without it")
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -27,12 +28,7 @@ import (
 // both refuse codes that are
 // damaged, cut off or put together.
 func TestCodes(t *testing.T) {
-	if _, err := exec.LookPath("node"); err != nil {
-		if os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
-			t.Fatal(err)
-		}
-		t.Skip("NOT JUDGED: node, which runs the script of the page, is not installed. This runs where it is, as in CI")
-	}
+	tier.Needs(t, "node")
 	s := open(t)
 	s.change(dd.SetVisibility{Public: true})
 	deploy := func(source string) {

@@ -33,6 +33,7 @@ func documents(t *testing.T) map[string]string {
 	read("README.md")
 	read("CHANGELOG.md")
 	read("SECURITY.md")
+	read("CONTRIBUTING.md")
 	for _, dir := range []string{"docs", "examples"} {
 		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
 			if err == nil && strings.HasSuffix(path, ".md") {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/repo"
@@ -83,6 +84,7 @@ func TestDamageIsNotCalledFormat0(t *testing.T) {
 
 // TestExampleOfFormat0 runs the embedding example of commit 3b70cc67, unchanged.
 func TestExampleOfFormat0(t *testing.T) {
+	tier.Needs(t, "go")
 	t.Parallel()
 	out, err := exec.Command("go", "run", "./testdata/embed0").CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "[name n] = [front door 12]") {

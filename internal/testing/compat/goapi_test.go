@@ -14,12 +14,15 @@ import (
 	"golang.org/x/exp/apidiff"
 	"golang.org/x/tools/go/gcexportdata"
 	"golang.org/x/tools/go/packages"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 const modulePath = "github.com/aergo-git/aergo-git"
 
 // load type-checks the libraries and commands of the module in a folder.
 func load(t *testing.T, dir string) []*packages.Package {
+	tier.Needs(t, "go")
 	var paths []string
 	for _, p := range must(packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName}, "./...")) {
 		if p.Name != "main" || strings.HasPrefix(p.PkgPath, modulePath+"/cmd/") {
