@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -25,7 +26,7 @@ func (a *app) revoking(r *repo.Repository, account objectstore.Account, revoke f
 		if err != nil {
 			return nil, errors.Join(failed, err)
 		}
-		if a.asking == nil || a.asking.output != "-" { // otherwise standard output has the request
+		if a.request == nil || a.request.Output != "-" { // otherwise standard output has the request
 			a.sayAccess(account, did)
 		}
 		return did, failed
@@ -116,7 +117,7 @@ func (a *app) contractRoles(l *ledger.Ledger, block objectstore.Hash, account ob
 }
 
 func (a *app) sayAccess(account objectstore.Account, did jsonview.Revoked) {
-	is, who := did.Remaining, a.who(account)
+	is, who := did.Remaining, a.Who(account)
 	var left []string
 	if !is.Revoked {
 		if is.Owner {
@@ -128,7 +129,7 @@ func (a *app) sayAccess(account objectstore.Account, did jsonview.Revoked) {
 		for _, c := range is.ContractRoles {
 			on := "on " + strings.Join(c.Branches, ", ")
 			if len(c.Branches) > 3 {
-				on = "on " + strings.Join(c.Branches[:2], ", ") + " and " + plural(len(c.Branches)-2, "other branch")
+				on = "on " + strings.Join(c.Branches[:2], ", ") + " and " + human.Plural(len(c.Branches)-2, "other branch")
 			}
 			left = append(left, "role "+c.Role+" of contract "+c.Contract+" "+on)
 		}
@@ -138,21 +139,21 @@ func (a *app) sayAccess(account objectstore.Account, did jsonview.Revoked) {
 	}
 	switch {
 	case len(left) == 0:
-		a.say("  No access remains for %s.", who)
+		a.Say("  No access remains for %s.", who)
 	case did.Pending:
-		a.say("  Nothing is revoked until the request has run. Access that still remains for %s: %s.", who, clean(strings.Join(left, "; ")))
+		a.Say("  Nothing is revoked until the request has run. Access that still remains for %s: %s.", who, human.Clean(strings.Join(left, "; ")))
 	default:
-		a.say("  Access that still remains for %s: %s.", who, clean(strings.Join(left, "; ")))
+		a.Say("  Access that still remains for %s: %s.", who, human.Clean(strings.Join(left, "; ")))
 	}
 	if len(is.Unchecked) > 0 {
-		a.say("  This copy lacks the rows of %s, so roles of contracts may remain there.", clean(strings.Join(is.Unchecked, ", ")))
+		a.Say("  This copy lacks the rows of %s, so roles of contracts may remain there.", human.Clean(strings.Join(is.Unchecked, ", ")))
 	}
 	for _, name := range did.Unpushed {
 		if a.sends() {
-			a.say("  Remote %s grants the old access until this change reaches it. To check: aergo sync", name)
+			a.Say("  Remote %s grants the old access until this change reaches it. To check: aergo sync", name)
 		} else {
-			a.say("  Remote %s does not have this change yet, and grants the old access until you run: aergo push %[1]s", name)
-			a.toldNext = true
+			a.Say("  Remote %s does not have this change yet, and grants the old access until you run: aergo push %[1]s", name)
+			a.Advised = true
 		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"sync"
 
 	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
 // This file reads the commands and flags in an advice, and gives them to the parser of the command line.
@@ -67,53 +69,53 @@ func commandWords(text string) (words []string, rest string) {
 
 // parseAdvised parses an advised command, and returns the parser's objection. A word in capitals is a placeholder, and
 // lower-case words after the command may be prose.
-func parseAdvised(words []string) (invocation, error) {
+func parseAdvised(words []string) (cmdline.Invocation, error) {
 	words = slices.Clone(words)
 	for i, word := range words {
-		if flag := strings.Trim(word, "[]"); isFlag(flag) {
+		if flag := strings.Trim(word, "[]"); cmdline.IsFlag(flag) {
 			words[i], _, _ = strings.Cut(flag, "|")
 		}
 	}
-	words = slices.DeleteFunc(words, func(w string) bool { return isFlag(w) && strings.Contains(w, computed) })
-	v, err := arrange(globalFlags(), allCommands(), append(words, "…")) // the last word is the value of a flag that is only named
+	words = slices.DeleteFunc(words, func(w string) bool { return cmdline.IsFlag(w) && strings.Contains(w, computed) })
+	v, err := cmdline.ParseCommandLine(globalFlags(), allCommands(), append(words, "…")) // the last word is the value of a flag that is only named
 	open := func(w string) bool { return strings.Contains(w, computed) || strings.ContainsAny(w, "…|") }
-	if len(v.path) == 0 && slices.ContainsFunc(words, func(w string) bool { return open(w) || isFlag(w) || w == strings.ToUpper(w) }) && !plainWord.MatchString(words[0]) {
+	if len(v.Path) == 0 && slices.ContainsFunc(words, func(w string) bool { return open(w) || cmdline.IsFlag(w) || w == strings.ToUpper(w) }) && !plainWord.MatchString(words[0]) {
 		return v, nil // the command itself is a placeholder
 	}
-	if len(v.path) > 0 && len(v.path[len(v.path)-1].Subcommands) > 0 || v.name() == "request" {
-		if at := slices.Index(words, v.path[len(v.path)-1].Name); at >= 0 && at+1 < len(words) && open(words[at+1]) {
+	if len(v.Path) > 0 && len(v.Path[len(v.Path)-1].Subcommands) > 0 || v.Name() == "request" {
+		if at := slices.Index(words, v.Path[len(v.Path)-1].Name); at >= 0 && at+1 < len(words) && open(words[at+1]) {
 			return v, nil // the subcommand is a placeholder
 		}
 	}
-	if err != nil || v.help {
+	if err != nil || v.Help {
 		return v, err
 	}
-	command := v.path[len(v.path)-1]
-	arguments := v.argv[slices.Index(v.argv, "--")+1:]
+	command := v.Path[len(v.Path)-1]
+	arguments := v.Argv[slices.Index(v.Argv, "--")+1:]
 	if n := len(arguments); n > 0 && arguments[n-1] == "…" {
 		arguments = arguments[:n-1]
 	}
-	switch _, most := argumentsIn(command); {
-	case v.asking != nil && !slices.Contains(requested, strings.ReplaceAll(v.name(), " ", "_")):
-		return v, fmt.Errorf("aergo %s cannot be requested", v.name())
-	case isFamily(command) && len(arguments) > 0 && !strings.HasSuffix(arguments[0], "s"): // "aergo proof makes …" is prose
-		return v, unknownVerb(command.Subcommands, "aergo "+v.name(), arguments[0])
-	case !isFamily(command) && len(arguments) > most && !slices.ContainsFunc(arguments, func(w string) bool { return open(w) || plainWord.MatchString(w) }):
-		return v, fmt.Errorf("aergo %s takes at most %d arguments", v.name(), most)
+	switch _, most := cmdline.ArgumentsIn(command); {
+	case v.Request != nil && !slices.Contains(requested, strings.ReplaceAll(v.Name(), " ", "_")):
+		return v, fmt.Errorf("aergo %s cannot be requested", v.Name())
+	case cmdline.IsFamily(command) && len(arguments) > 0 && !strings.HasSuffix(arguments[0], "s"): // "aergo proof makes …" is prose
+		return v, cmdline.UnknownCommand(command.Subcommands, "aergo "+v.Name(), arguments[0])
+	case !cmdline.IsFamily(command) && len(arguments) > most && !slices.ContainsFunc(arguments, func(w string) bool { return open(w) || plainWord.MatchString(w) }):
+		return v, fmt.Errorf("aergo %s takes at most %d arguments", v.Name(), most)
 	}
 	return v, nil
 }
 
 // takesFlag reports whether the parser accepts a flag after the words of a command.
 func takesFlag(command []string, flag string) bool {
-	_, err := arrange(globalFlags(), allCommands(), append(slices.Clone(command), flag, "VALUE"))
+	_, err := cmdline.ParseCommandLine(globalFlags(), allCommands(), append(slices.Clone(command), flag, "VALUE"))
 	return err == nil
 }
 
 // commandOf returns the words that name the command of an invocation.
-func commandOf(v invocation) []string {
-	words := strings.Fields(v.name())
-	if v.asking != nil {
+func commandOf(v cmdline.Invocation) []string {
+	words := strings.Fields(v.Name())
+	if v.Request != nil {
 		return append([]string{"request"}, words...)
 	}
 	return words

@@ -18,7 +18,9 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 )
 
@@ -107,7 +109,7 @@ func (c failedCommand) advice() string {
 // checkAdvice parses the advised commands. A flag that is advised alone must exist on the command that failed, or on an advised one.
 func (c failedCommand) checkAdvice() error {
 	commands, flags := splitAdvice(c.advice())
-	failed, _ := arrange(globalFlags(), allCommands(), c.Args) // an invalid command line has its command, too
+	failed, _ := cmdline.ParseCommandLine(globalFlags(), allCommands(), c.Args) // an invalid command line has its command, too
 	candidates := [][]string{commandOf(failed)}
 	for _, words := range commands {
 		v, err := parseAdvised(words)
@@ -117,7 +119,7 @@ func (c failedCommand) checkAdvice() error {
 		candidates = append(candidates, commandOf(v))
 	}
 	for _, flag := range flags {
-		if len(failed.path) > 0 && !slices.ContainsFunc(candidates, func(command []string) bool { return takesFlag(command, flag) }) {
+		if len(failed.Path) > 0 && !slices.ContainsFunc(candidates, func(command []string) bool { return takesFlag(command, flag) }) {
 			return fmt.Errorf("aergo %s advises %s, which it does not have:\n%s", strings.Join(c.Args, " "), flag, c.Stderr)
 		}
 	}
@@ -147,12 +149,12 @@ func followAdvice(ts *testscript.TestScript, neg bool, args []string) {
 		advice = strings.ReplaceAll(advice, placeholder, value)
 	}
 	advice = strings.ReplaceAll(advice, "\x00", work)
-	if isFlag(advice) {
+	if cmdline.IsFlag(advice) {
 		failed, err := readErrorLog(ts.Getenv(errorLog))
 		if err != nil || len(failed) == 0 {
 			ts.Fatalf("no command has failed: %v", err)
 		}
-		advice = "aergo " + strings.Join(slicesx.Map(failed[len(failed)-1].Args, shellWord), " ") + " " + advice
+		advice = "aergo " + strings.Join(slicesx.Map(failed[len(failed)-1].Args, human.ShellWord), " ") + " " + advice
 	}
 	ts.Logf("following: %s", advice)
 	ts.Check(ts.Exec("sh", "-c", advice))

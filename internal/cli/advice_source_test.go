@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
 // advisedFlags is the file that says which commands can show a flag that an advice names without its command.
@@ -42,7 +44,7 @@ type sourceText struct {
 }
 
 // adviceArgument has the position of the advice among the arguments of the functions that take one.
-var adviceArgument = map[string]int{"fault.New": 1, "usage": 1, "fault.Mark": 2, "Mark": 2, "a.next": 0, "a.confirm": 1, "c.refuse": 2, "p.Fail": 2, "c.Fail": 2, "s.Fail": 2}
+var adviceArgument = map[string]int{"fault.New": 1, "fault.Mark": 2, "Mark": 2, "a.Next": 0, "a.confirm": 1, "c.refuse": 2, "p.Fail": 2, "c.Fail": 2, "s.Fail": 2}
 
 var formatVerb = regexp.MustCompile(`%(\[\d+\])?[-+#.\d]*[a-z]`)
 
@@ -85,7 +87,7 @@ func TestAdviceInSource(t *testing.T) {
 	}
 }
 
-var allDescribed = sync.OnceValue(func() []commandJSON { return describeAll(allCommands()) })
+var allDescribed = sync.OnceValue(func() []cmdline.CommandJSON { return cmdline.DescribeCommands(allCommands()) })
 
 // notCommands are the words after the program's name in texts that are no commands.
 var notCommands = []string{"command", "process", "that", "no longer", "bundle 1"}

@@ -15,6 +15,9 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 )
 
 func TestFlagsStandAnywhere(t *testing.T) {
@@ -34,8 +37,8 @@ func TestFlagsStandAnywhere(t *testing.T) {
 		{"-y", "aergo --yes --"},
 		{"--version", "aergo --version --"},
 	} {
-		v, err := arrange(globalFlags(), a.commands(), strings.Fields(c.line))
-		got := strings.Join(v.argv, " ")
+		v, err := cmdline.ParseCommandLine(globalFlags(), a.commands(), strings.Fields(c.line))
+		got := strings.Join(v.Argv, " ")
 		if strings.Contains(c.want, "proof --output") { // the family has no flag of its own
 			if !fault.Is(err, "AG0111") {
 				t.Errorf("%s: %v", c.line, err)
@@ -52,7 +55,7 @@ func TestFlagsStandAnywhere(t *testing.T) {
 		"query --json=maybe": "AG0112",
 		"init --branch x":    "AG0111",
 	} {
-		if _, err := arrange(globalFlags(), a.commands(), strings.Fields(line)); !fault.Is(err, code) {
+		if _, err := cmdline.ParseCommandLine(globalFlags(), a.commands(), strings.Fields(line)); !fault.Is(err, code) {
 			t.Errorf("%s: %v, not %s", line, err, code)
 		}
 	}
@@ -70,7 +73,7 @@ func TestOneArity(t *testing.T) {
 				}
 				takes[n] = !isSwitch
 			}
-			if d := describeFlag(f); !isSwitch && d.Value == "" {
+			if d := cmdline.DescribeFlag(f); !isSwitch && d.Value == "" {
 				t.Errorf("%s: %s does not name its value", where, d.Names)
 			}
 		}
@@ -81,7 +84,7 @@ func TestOneArity(t *testing.T) {
 		for _, s := range c.Subcommands {
 			check(c.Name+" "+s.Name, s.Flags)
 			for _, f := range s.Flags {
-				if find(globalFlags(), f.Names()[0]) != "" {
+				if cmdline.CanonicalFlag(globalFlags(), f.Names()[0]) != "" {
 					t.Errorf("%s %s: flag %s hides a global one", c.Name, s.Name, f.Names()[0])
 				}
 			}
@@ -95,7 +98,7 @@ func TestDidYouMean(t *testing.T) {
 		"stauts": "status", "qurey": "query", "depoly": "deploy", "merg": "merge", "brnach": "branch", "veri": "verify",
 		"cal": "call", "frobnicate": "", "x": "",
 	} {
-		if got := closest(typed, verbs); got != want {
+		if got := suggest.Closest(typed, verbs); got != want {
 			t.Errorf("%s: meant %q, not %q", typed, got, want)
 		}
 	}
@@ -151,7 +154,7 @@ func TestEveryCodeIsExplained(t *testing.T) {
 func TestTextCannotSteerATerminal(t *testing.T) {
 	var out bytes.Buffer
 	evil := "a\x1b[2Jb\rc\u202ed\x00\u0085"
-	for _, s := range []string{cell(evil), clean(evil), cleanLines("x\n" + evil)} {
+	for _, s := range []string{human.Cell(evil), human.Clean(evil), human.CleanLines("x\n" + evil)} {
 		if strings.ContainsAny(s, "\x1b\r\x00\u202e\u0085") {
 			t.Errorf("%q holds control characters", s)
 		}
@@ -163,7 +166,7 @@ func TestTextCannotSteerATerminal(t *testing.T) {
 }
 
 func TestSplitLine(t *testing.T) {
-	got := shellWords(`aergo query --at x "SELECT * FROM shop.item"`)
+	got := human.ShellWords(`aergo query --at x "SELECT * FROM shop.item"`)
 	if want := []string{"aergo", "query", "--at", "x", "SELECT * FROM shop.item"}; !reflect.DeepEqual(got, want) {
 		t.Errorf("%q", got)
 	}
@@ -176,7 +179,7 @@ func TestArgumentsIn(t *testing.T) {
 		"A B | A...B": {1, 2}, "SRC | --abort": {0, 1}, "ROLE [--contract=C] --to=WHO": {1, 1},
 		"TX…": {1, math.MaxInt}, "NAME [KEY] ADDRESS…": {2, math.MaxInt}, "[REV|TABLE [KEY…]]": {0, math.MaxInt},
 	} {
-		if least, most := argumentsIn(&ucli.Command{ArgsUsage: line, Subcommands: []*ucli.Command{list}}); least != want[0] || most != want[1] {
+		if least, most := cmdline.ArgumentsIn(&ucli.Command{ArgsUsage: line, Subcommands: []*ucli.Command{list}}); least != want[0] || most != want[1] {
 			t.Errorf("%s: %d to %d, want %v", line, least, most, want)
 		}
 	}

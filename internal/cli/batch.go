@@ -18,6 +18,9 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -72,7 +75,7 @@ type batch struct {
 	keyed   string // the field that holds the idempotency key, or ""
 	stop    bool
 	actions map[string]found
-	bar     *progress
+	bar     *render.ProgressBar
 	caller  objectstore.Account
 	seen    watched // used only by the goroutine that runs and reports calls
 
@@ -90,15 +93,15 @@ func (a *app) callBatch(c *ucli.Context) (failed error) {
 	if c.IsSet("csv") {
 		file = c.String("csv")
 	} else if c.NArg() > 0 {
-		return usage(fault.InvalidArgument, "aergo call --batch FILE.jsonl", "--batch takes all calls from its file, so leave out %q", c.Args().First())
+		return fault.New(fault.InvalidArgument, "aergo call --batch FILE.jsonl", "--batch takes all calls from its file, so leave out %q", c.Args().First())
 	}
 	for _, f := range []string{"args", "gas", "scratch", "who", "final"} {
 		if c.IsSet(f) {
-			return usage(fault.UnknownFlag, "aergo call CONTRACT.ACTION …", "--%s cannot be used with --batch or --csv: it is for a single call", f)
+			return fault.New(fault.UnknownFlag, "aergo call CONTRACT.ACTION …", "--%s cannot be used with --batch or --csv: it is for a single call", f)
 		}
 	}
 	if c.Int("block-size") < 1 {
-		return usage(fault.InvalidFlagValue, "", "--block-size must be 1 or more")
+		return fault.New(fault.InvalidFlagValue, "", "--block-size must be 1 or more")
 	}
 	in, name, total, err := a.openBatch(file)
 	if err != nil {
@@ -135,7 +138,7 @@ func (a *app) callBatch(c *ucli.Context) (failed error) {
 		a: a, r: r, branch: branch, keyed: c.String("idempotency-key"), stop: c.Bool("stop-on-error"),
 		actions: map[string]found{}, sent: map[int][]byte{}, caller: keys.Account(key), seen: watched{},
 		sum: batchJSON{Branch: branch, Unused: unused}, refused: &refusedFile{disk: a.disk, path: refused},
-		bar: a.progress("lines", total),
+		bar: a.Progress("lines", total),
 	}
 	if info, err := a.disk.Stat(refused); err == nil && info.Mode().IsRegular() { // it has the refused lines of an earlier run
 		if err := a.disk.RemoveAll(refused); err != nil {
@@ -153,10 +156,10 @@ func (a *app) refusedPath(c *ucli.Context, batch string) (string, error) {
 	}
 	path, err := a.output(path)
 	if err == nil && a.disk.Same(path, a.path(batch)) {
-		err = usage(fault.InvalidArgument, "", "the file for refused lines (--refused) is the batch itself and would overwrite it")
+		err = fault.New(fault.InvalidArgument, "", "the file for refused lines (--refused) is the batch itself and would overwrite it")
 	}
 	if info, e := a.disk.Stat(path); err == nil && e == nil && info.IsDir() {
-		err = usage(fault.InvalidArgument, "", "the file for refused lines (--refused) cannot be %s, which is a folder", path)
+		err = fault.New(fault.InvalidArgument, "", "the file for refused lines (--refused) cannot be %s, which is a folder", path)
 	}
 	return path, err
 }
@@ -186,7 +189,7 @@ func (b *batch) run(key crypto.Signer, next lines, size int) (err error) {
 		// Store the lines that were read, even if reading was interrupted.
 		err = w.Close(context.WithoutCancel(a.ctx))
 	}
-	b.bar.end()
+	b.bar.End()
 	if e := b.refused.close(); b.failed == nil {
 		b.failed = e
 	}
@@ -272,7 +275,7 @@ func (b *batch) read(ctx context.Context, next lines, send func(context.Context,
 		}
 		if err == nil && len(bytes.TrimSpace(line)) == 0 {
 			b.mu.Lock()
-			b.bar.add(1)
+			b.bar.Add(1)
 			b.mu.Unlock()
 			continue
 		}
@@ -364,7 +367,7 @@ func (b *batch) parse(line []byte) (repo.Call, error) {
 		return call, nil
 	}
 	if v, ok := args[b.keyed]; ok && v != nil {
-		call.IdempotencyKey = cell(v)
+		call.IdempotencyKey = human.Cell(v)
 	} else {
 		var fields map[string]json.RawMessage
 		if err := json.Unmarshal(line, &fields); err != nil {
@@ -399,7 +402,7 @@ func (b *batch) report(n int, res repo.Result, err error) {
 				b.sum.Blocks++
 			}
 		}
-		b.bar.add(1)
+		b.bar.Add(1)
 	}
 	b.mu.Unlock()
 	if err != nil {
@@ -432,7 +435,7 @@ func (b *batch) refuse(n int, line []byte, err error) {
 		b.first = refused{fmt.Errorf("line %d: %w", n, err), why.why, why.text}
 	}
 	b.sum.Refused++
-	b.bar.add(1)
+	b.bar.Add(1)
 	if e := b.refused.write(r); e != nil && b.failed == nil {
 		b.failed = e
 	}
@@ -446,28 +449,28 @@ func (b *batch) finish(err error) error {
 	if b.sum.Refused > 0 {
 		b.sum.File = b.refused.path
 	}
-	if b.a.json {
+	if b.a.JSON {
 		if e := b.a.emit(b.sum); e != nil {
 			return e
 		}
 	} else {
-		line := fmt.Sprintf("%s applied in %s%s", plural(b.sum.Applied, "call"), plural(b.sum.Blocks, "block"), b.a.onBranch(b.branch))
+		line := fmt.Sprintf("%s applied in %s%s", human.Plural(b.sum.Applied, "call"), human.Plural(b.sum.Blocks, "block"), b.a.onBranch(b.branch))
 		if b.sum.Repeated > 0 {
 			line += fmt.Sprintf(", %d skipped because they were applied before", b.sum.Repeated)
 		}
 		if b.sum.Applied > 0 && b.block.IsZero() {
-			line = plural(b.sum.Applied, "call") + " applied in this copy" + b.a.onBranch(b.branch)
+			line = human.Plural(b.sum.Applied, "call") + " applied in this copy" + b.a.onBranch(b.branch)
 			defer b.a.nextPush()
 		}
 		if b.sum.Applied+b.sum.Repeated > 0 || b.sum.Refused == 0 {
-			b.a.done("%s.", line)
+			b.a.Done("%s.", line)
 		}
 	}
 	switch {
 	case err != nil:
-		return fmt.Errorf("the batch ended after %s: %w", plural(b.sum.Applied+b.sum.Repeated+b.sum.Refused, "line"), err)
+		return fmt.Errorf("the batch ended after %s: %w", human.Plural(b.sum.Applied+b.sum.Repeated+b.sum.Refused, "line"), err)
 	case b.sum.Refused > 0:
-		sum := fault.New(fault.BatchPartlyRefused, "The refused lines are in this file, each with its line number and error: "+b.refused.path, "%s of %d %s refused", plural(b.sum.Refused, "line"), b.sum.Lines, were(b.sum.Refused))
+		sum := fault.New(fault.BatchPartlyRefused, "The refused lines are in this file, each with its line number and error: "+b.refused.path, "%s of %d %s refused", human.Plural(b.sum.Refused, "line"), b.sum.Lines, human.Were(b.sum.Refused))
 		if b.first.error != nil {
 			return refused{sum, b.first.why, strings.TrimRight("  first, "+b.first.Error()+"\n"+b.first.text, " \n")}
 		}
@@ -478,9 +481,9 @@ func (b *batch) finish(err error) error {
 
 // refusedFile is created when the first line is refused.
 type refusedFile struct {
-	disk disk
+	disk forward.Disk
 	path string
-	file file
+	file forward.File
 	out  *bufio.Writer
 }
 

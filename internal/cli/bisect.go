@@ -8,6 +8,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/history"
 )
@@ -26,7 +27,7 @@ func (a *app) bisectCommand() *ucli.Command {
 func (a *app) bisect(c *ucli.Context) error {
 	sql := strings.Join(c.Args().Slice(), " ")
 	if first, _, _ := strings.Cut(strings.ToLower(strings.TrimSpace(sql)), " "); first != "select" && first != "with" { // git bisect start
-		return usage(fault.InvalidArgument, `aergo bisect "SELECT stock FROM shop.item WHERE sku = 'tea'"`, "bisect needs a query, whose answer it compares")
+		return fault.New(fault.InvalidArgument, `aergo bisect "SELECT stock FROM shop.item WHERE sku = 'tea'"`, "bisect needs a query, whose answer it compares")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -36,7 +37,7 @@ func (a *app) bisect(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	if a.json {
+	if a.JSON {
 		j := jsonview.Bisect{Good: jsonview.ID(t.Good.ID), Bad: jsonview.ID(t.Bad.ID), Before: answerRecord(t.Before), After: answerRecord(t.After)}
 		if !t.Same {
 			j.Call, j.Transaction, j.Account = t.Call.Text, jsonview.ID(t.Call.Transaction), string(t.Call.Account)
@@ -45,36 +46,36 @@ func (a *app) bisect(c *ucli.Context) error {
 		return a.emit(j)
 	}
 	if t.Same {
-		a.say("The answer is the same at block #%d and at block #%d:", t.Good.Number, t.Bad.Number)
+		a.Say("The answer is the same at block #%d and at block #%d:", t.Good.Number, t.Bad.Number)
 		if err := a.showAnswer(t.Before); err != nil {
 			return err
 		}
-		a.next("aergo bisect --good REV --bad REV, with a block where the answer was another one")
+		a.Next("aergo bisect --good REV --bad REV, with a block where the answer was another one")
 		return nil
 	}
 	id := t.Call.Transaction.Short()
-	a.say("The answer changed with this call:")
-	a.columns([][]string{{"  " + id, clean(t.Call.Text), a.who(t.Call.Account), a.date(time.UnixMilli(t.Block.Time)), fmt.Sprintf("block #%d %s", t.Block.Number, t.Block.ID.Short())}})
-	a.say("\nbefore")
+	a.Say("The answer changed with this call:")
+	a.Columns([][]string{{"  " + id, human.Clean(t.Call.Text), a.Who(t.Call.Account), a.Date(time.UnixMilli(t.Block.Time)), fmt.Sprintf("block #%d %s", t.Block.Number, t.Block.ID.Short())}})
+	a.Say("\nbefore")
 	if err := a.showAnswer(t.Before); err != nil {
 		return err
 	}
-	a.say("\nafter")
+	a.Say("\nafter")
 	if err := a.showAnswer(t.After); err != nil {
 		return err
 	}
-	a.say("")
-	a.next("aergo show %s · to take it back: aergo revert --tx %s", id, id)
+	a.Say("")
+	a.Next("aergo show %s · to take it back: aergo revert --tx %s", id, id)
 	return nil
 }
 
 // showAnswer prints the result of a query, or its error.
 func (a *app) showAnswer(n history.Answer) error {
 	if n.Refused != nil {
-		a.say("no answer: %s", clean(n.Refused.Error()))
+		a.Say("no answer: %s", human.Clean(n.Refused.Error()))
 		return nil
 	}
-	return a.printRows(n.Columns, n.Rows)
+	return a.PrintRows(n.Columns, n.Rows)
 }
 
 func answerRecord(n history.Answer) jsonview.Answered {

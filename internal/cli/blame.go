@@ -11,6 +11,9 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/cli/shell"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -30,7 +33,7 @@ func (a *app) blame(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	contract, table, ok := strings.Cut(name, ".")
 	if !ok {
-		return usage(fault.InvalidArgument, "aergo blame "+cmp.Or(tableNamed(r, c.String("at"), name), "CONTRACT.TABLE [KEY…]"), "%q does not name a table: write CONTRACT.TABLE", name)
+		return fault.New(fault.InvalidArgument, "aergo blame "+cmp.Or(tableNamed(r, c.String("at"), name), "CONTRACT.TABLE [KEY…]"), "%q does not name a table: write CONTRACT.TABLE", name)
 	}
 	key, err := a.keyBegin(r, c.String("at"), contract, table, c.Args().Tail(), false)
 	if err != nil {
@@ -52,13 +55,13 @@ func (a *app) blame(c *ucli.Context, r *repo.Repository) error {
 		},
 		text: func(row []any) []string {
 			return []string{fieldsText(row[0].(string)), "#" + strconv.FormatInt(row[1].(int64), 10), row[2].(string)[:7],
-				a.date(time.UnixMilli(row[3].(int64))), a.who(objectstore.Account(row[5].(string))), row[4].(string)[:7]}
+				a.Date(time.UnixMilli(row[3].(int64))), a.Who(objectstore.Account(row[5].(string))), row[4].(string)[:7]}
 		},
 	}
 	if err := l.run(c.String("at"), "SELECT key, number, block, time, tx AS \"transaction\", account FROM blame("+marks+")", args...); err != nil {
 		return err
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(list)
 	}
 	return l.close()
@@ -67,7 +70,7 @@ func (a *app) blame(c *ucli.Context, r *repo.Repository) error {
 // tableNamed returns CONTRACT.TABLE for the name of a table, or for the name of a contract with
 // tables; otherwise "".
 func tableNamed(r *repo.Repository, rev, name string) string {
-	list, _ := inForce(r, rev) // after an error the hint may be missing
+	list, _ := shell.DeployedContracts(r, rev) // after an error the hint may be missing
 	for _, c := range list {
 		for _, t := range c.Tables {
 			if full := c.Name + "." + t.Name; t.Name == name || c.Name == name || full == name {
@@ -84,12 +87,12 @@ type lister struct {
 	a        *app
 	document func(row []any) error    // for --json
 	text     func(row []any) []string // a line for people, in columns
-	rows     *rowWriter               // for csv and md; nil before the first query
+	rows     *render.RowWriter        // for csv and md; nil before the first query
 }
 
 func (l *lister) run(rev, sql string, args ...any) (err error) {
 	a := l.a
-	format, err := a.format()
+	format, err := a.RowFormat()
 	if err != nil {
 		return err
 	}
@@ -103,7 +106,7 @@ func (l *lister) run(rev, sql string, args ...any) (err error) {
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
 	if l.rows == nil && (format == "csv" || format == "md") {
-		if l.rows, err = a.rows(rows.Columns()); err != nil {
+		if l.rows, err = a.Rows(rows.Columns()); err != nil {
 			return err
 		}
 	}
@@ -112,11 +115,11 @@ func (l *lister) run(rev, sql string, args ...any) (err error) {
 		switch {
 		case l.rows != nil:
 			err = l.rows.Row(rows.Values())
-		case a.json:
+		case a.JSON:
 			err = l.document(rows.Values())
 		default:
-			if lines = append(lines, l.text(rows.Values())); len(lines) == tableSample {
-				a.columns(lines)
+			if lines = append(lines, l.text(rows.Values())); len(lines) == render.TableSample {
+				a.Columns(lines)
 				lines = lines[:0]
 			}
 		}
@@ -124,11 +127,11 @@ func (l *lister) run(rev, sql string, args ...any) (err error) {
 			return err
 		}
 	}
-	a.columns(lines)
+	a.Columns(lines)
 	return rows.Err()
 }
 
-func (l *lister) flush() error { return l.a.out.Flush() }
+func (l *lister) flush() error { return l.a.Out.Flush() }
 
 func (l *lister) close() error {
 	if l.rows == nil {
@@ -156,7 +159,7 @@ func fieldsText(object string) string {
 			if n, ok := t.(json.Number); ok {
 				t = n.String()
 			}
-			parts, name = append(parts, clean(name)+cell(t)), ""
+			parts, name = append(parts, human.Clean(name)+human.Cell(t)), ""
 		}
 	}
 }

@@ -12,7 +12,10 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -43,7 +46,7 @@ func (a *app) branch(c *ucli.Context, r *repo.Repository) error {
 	args := c.Args().Slice()
 	edits := slices.ContainsFunc([]string{"delete", "force-delete", "move", "register"}, c.IsSet)
 	if c.IsSet("merge") && (len(args) == 0 || edits) {
-		return usage(fault.InvalidArgument, "aergo branch NAME --merge consistent", "--merge works only while a new branch is made")
+		return fault.New(fault.InvalidArgument, "aergo branch NAME --merge consistent", "--merge works only while a new branch is made")
 	}
 	if err := checkBranchFlags(c, edits); err != nil {
 		return err
@@ -62,7 +65,7 @@ func (a *app) branch(c *ucli.Context, r *repo.Repository) error {
 			old, name = r.Ledger().Current(), old
 		}
 		if len(args) > 1 {
-			return usage(fault.InvalidArgument, "aergo branch -m [OLD] NEW", "unexpected argument %q", args[1])
+			return fault.New(fault.InvalidArgument, "aergo branch -m [OLD] NEW", "unexpected argument %q", args[1])
 		}
 		return a.renameBranch(r, old, name)
 	case c.IsSet("register"):
@@ -78,15 +81,15 @@ func checkBranchFlags(c *ucli.Context, edits bool) error {
 	deletes, lists := c.IsSet("delete") || c.IsSet("force-delete"), !edits && (c.NArg() == 0 || c.NArg() == 1 && c.Args().First() == "list")
 	switch {
 	case deletes && c.IsSet("move"), c.IsSet("register") && (deletes || c.IsSet("move")):
-		return usage(fault.InvalidArgument, "Run one command for each.", "give only one of -d, -m and --register")
+		return fault.New(fault.InvalidArgument, "Run one command for each.", "give only one of -d, -m and --register")
 	case c.IsSet("register") && c.NArg() > 0:
-		return usage(fault.InvalidArgument, "aergo branch --register NAME", "unexpected argument %q", c.Args().First())
+		return fault.New(fault.InvalidArgument, "aergo branch --register NAME", "unexpected argument %q", c.Args().First())
 	case c.Bool("local") && !deletes:
-		return usage(fault.InvalidArgument, "aergo branch -d NAME --local", "--local works only with -d or -D")
+		return fault.New(fault.InvalidArgument, "aergo branch -d NAME --local", "--local works only with -d or -D")
 	case c.Bool("scratch") && (edits || lists):
-		return usage(fault.InvalidArgument, "aergo branch NAME --scratch", "--scratch works only while a new branch is made")
+		return fault.New(fault.InvalidArgument, "aergo branch NAME --scratch", "--scratch works only while a new branch is made")
 	case c.Bool("all") && !lists:
-		return usage(fault.InvalidArgument, "aergo branch --all", "--all works only for the list of branches")
+		return fault.New(fault.InvalidArgument, "aergo branch --all", "--all works only for the list of branches")
 	}
 	return nil
 }
@@ -96,14 +99,14 @@ func (a *app) newBranch(c *ucli.Context, r *repo.Repository, args []string) erro
 		args = args[1:]
 	}
 	if len(args) > 2 {
-		return usage(fault.InvalidArgument, "aergo branch NAME [START]", "unexpected argument %q", args[2])
+		return fault.New(fault.InvalidArgument, "aergo branch NAME [START]", "unexpected argument %q", args[2])
 	}
 	b, err := a.createBranch(r, c, args)
 	if err != nil {
 		return err
 	}
-	a.done("Branch %s at block %s%s.", b.Name, b.Head.Short(), branchNote(b))
-	a.next("aergo switch %s", b.Name)
+	a.Done("Branch %s at block %s%s.", b.Name, b.Head.Short(), branchNote(b))
+	a.Next("aergo switch %s", b.Name)
 	return a.document(jsonview.BranchOf(b))
 }
 
@@ -115,12 +118,12 @@ func (a *app) registerBranch(r *repo.Repository, name string) error {
 	if done, err := a.change(r, change); done || err != nil {
 		return err
 	}
-	a.done("Branch %s registered in the directory.", name)
+	a.Done("Branch %s registered in the directory.", name)
 	return a.branchesJSON(r)
 }
 
 func (a *app) listBranches(c *ucli.Context, r *repo.Repository) error {
-	if a.json {
+	if a.JSON {
 		return a.branchesJSON(r)
 	}
 	list, err := r.Ledger().Branches()
@@ -129,7 +132,7 @@ func (a *app) listBranches(c *ucli.Context, r *repo.Repository) error {
 	}
 	var lines [][]string
 	below := map[int]string{}
-	list, left := fewer(a, c, list, func(b ledger.Branch) bool { return b.Current })
+	list, left := render.Truncate(&a.Printer, c.Bool("all"), list, func(b ledger.Branch) bool { return b.Current })
 	for _, b := range list {
 		mark := " "
 		if b.Current {
@@ -152,10 +155,10 @@ func (a *app) listBranches(c *ucli.Context, r *repo.Repository) error {
 		if b.Price != nil {
 			below[len(lines)] = strings.TrimPrefix(below[len(lines)]+"; "+a.priceText(b.Price), "; ")
 		}
-		lines = append(lines, []string{mark + " " + b.Name, b.Head.Short(), "#" + strconv.FormatUint(b.Number, 10), a.date(b.Time), a.who(b.Creator), kind})
+		lines = append(lines, []string{mark + " " + b.Name, b.Head.Short(), "#" + strconv.FormatUint(b.Number, 10), a.Date(b.Time), a.Who(b.Creator), kind})
 	}
-	a.columnsAnd(lines, below)
-	a.more(left, "aergo branch --all")
+	a.ColumnsWithNotes(lines, below)
+	a.SayOmitted(left, "aergo branch --all")
 	return nil
 }
 
@@ -163,7 +166,7 @@ func (a *app) listBranches(c *ucli.Context, r *repo.Repository) error {
 func (a *app) deleteBranches(c *ucli.Context, r *repo.Repository) error {
 	force := c.IsSet("force-delete")
 	if c.IsSet("delete") && force {
-		return usage(fault.InvalidArgument, "aergo branch -d NAME, or -D NAME", "-d and -D cannot be used together")
+		return fault.New(fault.InvalidArgument, "aergo branch -d NAME, or -D NAME", "-d and -D cannot be used together")
 	}
 	waiting := false
 	for _, name := range append([]string{c.String("delete") + c.String("force-delete")}, c.Args().Slice()...) {
@@ -196,7 +199,7 @@ func (a *app) deleteBranch(r *repo.Repository, name string, force, local bool) (
 		if err := r.DeleteBranch(name, force); err != nil {
 			return false, err
 		}
-		a.done("Branch %s deleted.", name)
+		a.Done("Branch %s deleted.", name)
 		return false, nil
 	}
 	if done, err := a.change(r, edit); done || err != nil {
@@ -205,16 +208,16 @@ func (a *app) deleteBranch(r *repo.Repository, name string, force, local bool) (
 	if err := r.DeleteBranch(name, force); err != nil && !fault.Is(err, fault.NoSuchBranch) { // the branch may exist only in the directory
 		return false, err
 	}
-	a.done("Branch %s deleted for everybody. Other copies keep the blocks that they have.", name)
+	a.Done("Branch %s deleted for everybody. Other copies keep the blocks that they have.", name)
 	return false, nil
 }
 
 // nothingToSign refuses aergo request for a command that does not change the directory.
 func (a *app) nothingToSign() error {
-	if a.asking == nil {
+	if a.request == nil {
 		return nil
 	}
-	return usage(fault.InvalidArgument, "Run the command without the word request.", "only changes of the directory can be requested, and this command does not change it")
+	return fault.New(fault.InvalidArgument, "Run the command without the word request.", "only changes of the directory can be requested, and this command does not change it")
 }
 
 // renameBranch renames a branch. The name of a registered branch is changed in the directory.
@@ -234,7 +237,7 @@ func (a *app) renameBranch(r *repo.Repository, old, name string) error {
 	} else if err := r.RenameBranch(old, name); err != nil {
 		return a.branchError(r, old, err)
 	}
-	a.done("Branch %s is now called %s%s.", old, name, whose)
+	a.Done("Branch %s is now called %s%s.", old, name, whose)
 	return a.branchesJSON(r)
 }
 
@@ -254,7 +257,7 @@ func (a *app) branchPolicy(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	a.done("Branch %s%s.", b.Name, branchNote(b))
+	a.Done("Branch %s%s.", b.Name, branchNote(b))
 	return a.document(jsonview.BranchOf(b))
 }
 
@@ -275,7 +278,7 @@ func mergePolicyFlag() ucli.Flag {
 }
 
 func (a *app) branchesJSON(r *repo.Repository) error {
-	if !a.json {
+	if !a.JSON {
 		return nil
 	}
 	branches, err := r.Ledger().Branches()
@@ -319,13 +322,13 @@ func (a *app) branchError(r *repo.Repository, name string, err error) error {
 	if end := strings.IndexAny(name, "~^@"); end > 0 && slices.Contains(names, name[:end]) { // the branch of the revision exists
 		return err
 	}
-	return suggest(err, name, names)
+	return withSuggestion(err, name, names)
 }
 
-// suggest adds to a fault the name that the user probably meant.
-func suggest(err error, typed string, names []string) error {
-	if f, hint := fault.Of(err), didYouMean(typed, names); hint != "" {
-		return fault.New(f.ID, joinHints(hint, f.Next), "%w", err)
+// withSuggestion adds to a fault the name that the user probably meant.
+func withSuggestion(err error, typed string, names []string) error {
+	if f, hint := fault.Of(err), suggest.DidYouMean(typed, names); hint != "" {
+		return fault.New(f.ID, suggest.JoinHints(hint, f.Next), "%w", err)
 	}
 	return err
 }
@@ -344,13 +347,13 @@ func (a *app) switchCommand() *ucli.Command {
 
 func (a *app) switchTo(c *ucli.Context) error {
 	if c.NArg() > 1 && !c.Bool("create") {
-		return usage(fault.InvalidArgument, "aergo switch -c NAME START", "START works only with -c")
+		return fault.New(fault.InvalidArgument, "aergo switch -c NAME START", "START works only with -c")
 	}
 	if c.Bool("scratch") && !c.Bool("create") {
-		return usage(fault.InvalidArgument, "aergo switch -c --scratch NAME", "--scratch works only with -c: an existing branch cannot become a scratch branch")
+		return fault.New(fault.InvalidArgument, "aergo switch -c --scratch NAME", "--scratch works only with -c: an existing branch cannot become a scratch branch")
 	}
 	if c.IsSet("merge") && !c.Bool("create") {
-		return usage(fault.InvalidArgument, "aergo switch -c --merge consistent NAME", "--merge works only with -c")
+		return fault.New(fault.InvalidArgument, "aergo switch -c --merge consistent NAME", "--merge works only with -c")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -359,9 +362,9 @@ func (a *app) switchTo(c *ucli.Context) error {
 	name, before := c.Args().First(), r.Ledger().Current()
 	how := "On branch"
 	if name == "-" {
-		last, err := os.ReadFile(inRepository(r.Dir(), "previous"))
+		last, err := os.ReadFile(metadir.Path(r.Dir(), "previous"))
 		if err != nil {
-			return usage(fault.InvalidArgument, "aergo branch lists the branches.", "there is no previous branch: %s is the only one used in this folder so far", before)
+			return fault.New(fault.InvalidArgument, "aergo branch lists the branches.", "there is no previous branch: %s is the only one used in this folder so far", before)
 		}
 		name = strings.TrimSpace(string(last))
 	}
@@ -375,7 +378,7 @@ func (a *app) switchTo(c *ucli.Context) error {
 		return a.branchError(r, name, err)
 	}
 	if name != before { // for switch -
-		if err := atomicfile.Replace(inRepository(r.Dir(), "previous"), []byte(before+"\n"), 0o644); err != nil {
+		if err := atomicfile.Replace(metadir.Path(r.Dir(), "previous"), []byte(before+"\n"), 0o644); err != nil {
 			return fault.Here(err)
 		}
 	}
@@ -383,6 +386,6 @@ func (a *app) switchTo(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	a.done("%s %s, block %s (number %d)%s.", how, b.Name, b.Head.Short(), b.Number, branchNote(b))
+	a.Done("%s %s, block %s (number %d)%s.", how, b.Name, b.Head.Short(), b.Number, branchNote(b))
 	return a.document(jsonview.BranchOf(b))
 }

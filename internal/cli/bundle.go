@@ -12,6 +12,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -47,13 +48,13 @@ func (a *app) bundleCreate(c *ucli.Context) error {
 	if wanted, err := r.Ledger().WantedFiles(); err != nil {
 		return err
 	} else if len(wanted) > 0 && !c.Bool("no-files") {
-		a.note("This copy lacks the bytes of %s, so the bundle cannot have them. To get them first: aergo fetch --files", plural(len(wanted), "file"))
+		a.Note("This copy lacks the bytes of %s, so the bundle cannot have them. To get them first: aergo fetch --files", human.Plural(len(wanted), "file"))
 	}
 	if c.Args().First() == "-" {
-		if a.outTerminal {
-			return usage(fault.InvalidArgument, "aergo bundle create FILE", "a bundle is binary data and cannot be printed on a terminal")
+		if a.OutTerminal {
+			return fault.New(fault.InvalidArgument, "aergo bundle create FILE", "a bundle is binary data and cannot be printed on a terminal")
 		}
-		return write(a.out)
+		return write(a.Out)
 	}
 	name, err := a.output(c.Args().First())
 	if err != nil {
@@ -78,17 +79,17 @@ func (a *app) bundleCreate(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	a.done("%s written, %d KB.", c.Args().First(), (info.Size()+999)/1000)
+	a.Done("%s written, %d KB.", c.Args().First(), (info.Size()+999)/1000)
 	if n := len(keptIn(r)); n > 0 {
-		a.say("  A bundle has blocks only. To send the %s of this copy, too: aergo request -o FILE", plural(n, "request"))
+		a.Say("  A bundle has blocks only. To send the %s of this copy, too: aergo request -o FILE", human.Plural(n, "request"))
 	}
 	if err := a.document(map[string]any{"file": c.Args().First(), "bytes": info.Size()}); err != nil {
 		return err
 	}
 	if c.IsSet("since") {
-		a.next("aergo fetch %s, in a copy that has the earlier blocks", shellWord(c.Args().First()))
+		a.Next("aergo fetch %s, in a copy that has the earlier blocks", human.ShellWord(c.Args().First()))
 	} else {
-		a.next("aergo clone %s DIR", shellWord(c.Args().First()))
+		a.Next("aergo clone %s DIR", human.ShellWord(c.Args().First()))
 	}
 	return nil
 }
@@ -108,9 +109,9 @@ func (a *app) bundleVerify(c *ucli.Context) error {
 		return fault.Here(err)
 	}
 	defer os.RemoveAll(dir)
-	bar := a.progress("blocks", -1)
-	r, did, err := repo.Clone(a.ctx, filepath.Join(dir, "clone"), ledger, from, repo.FetchOptions{Execute: math.MaxInt, Progress: func(_ string, done, total int) { bar.set(done, total) }}, repo.Options{})
-	bar.end()
+	bar := a.Progress("blocks", -1)
+	r, did, err := repo.Clone(a.ctx, filepath.Join(dir, "clone"), ledger, from, repo.FetchOptions{Execute: math.MaxInt, Progress: func(_ string, done, total int) { bar.Set(done, total) }}, repo.Options{})
+	bar.End()
 	if err != nil {
 		return err
 	}
@@ -125,6 +126,6 @@ func (a *app) bundleVerify(c *ucli.Context) error {
 	if err := did.Incomplete(); err != nil {
 		return err
 	}
-	a.done("The bundle has ledger %s: %s, %s re-executed.  id %s", r.Ledger().ID().Short(), plural(did.Blocks, "block"), plural(did.Executed, "transaction"), jsonview.ID(r.Ledger().ID()))
+	a.Done("The bundle has ledger %s: %s, %s re-executed.  id %s", r.Ledger().ID().Short(), human.Plural(did.Blocks, "block"), human.Plural(did.Executed, "transaction"), jsonview.ID(r.Ledger().ID()))
 	return nil
 }

@@ -11,6 +11,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/cli/shell"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -46,27 +49,27 @@ func (a *app) callCommand() *ucli.Command {
 
 func (a *app) call(c *ucli.Context) error {
 	if c.IsSet("batch") && c.IsSet("csv") {
-		return usage(fault.UnknownFlag, "", "--batch and --csv cannot be used together")
+		return fault.New(fault.UnknownFlag, "", "--batch and --csv cannot be used together")
 	}
 	if c.IsSet("batch") || c.IsSet("csv") {
-		if a.asking != nil {
-			return usage(fault.UnknownFlag, "Request each call by itself: aergo request call CONTRACT.ACTION …", "a batch cannot be requested from others")
+		if a.request != nil {
+			return fault.New(fault.UnknownFlag, "Request each call by itself: aergo request call CONTRACT.ACTION …", "a batch cannot be requested from others")
 		}
 		return a.callBatch(c)
 	}
 	if c.NArg() == 0 {
-		return usage(fault.InvalidArgument, "aergo call CONTRACT.ACTION NAME=VALUE · aergo call CONTRACT", "the action is missing; with a contract alone, call lists the actions")
+		return fault.New(fault.InvalidArgument, "aergo call CONTRACT.ACTION NAME=VALUE · aergo call CONTRACT", "the action is missing; with a contract alone, call lists the actions")
 	}
 	for _, f := range []string{"refused", "stop-on-error", "block-size", "map"} {
 		if c.IsSet(f) {
-			return usage(fault.UnknownFlag, "aergo call --batch FILE.jsonl", "--%s works only with --batch or --csv", f)
+			return fault.New(fault.UnknownFlag, "aergo call --batch FILE.jsonl", "--%s works only with --batch or --csv", f)
 		}
 	}
 	if c.Bool("final") && c.Bool("create") {
-		return usage(fault.UnknownFlag, "aergo call … -c", "--final cannot be used with -c: only blocks of several producers become final, and a new branch has one producer")
+		return fault.New(fault.UnknownFlag, "aergo call … -c", "--final cannot be used with -c: only blocks of several producers become final, and a new branch has one producer")
 	}
 	if c.Bool("scratch") && !c.Bool("create") || c.Bool("create") && c.String("branch") == "" {
-		return usage(fault.InvalidArgument, "aergo call … --branch NAME -c [--scratch]", "-c needs the name of the new branch, and --scratch needs -c")
+		return fault.New(fault.InvalidArgument, "aergo call … --branch NAME -c [--scratch]", "-c needs the name of the new branch, and --scratch needs -c")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -95,9 +98,9 @@ func (a *app) call(c *ucli.Context) error {
 		Contract: contract, Action: action.Name, Args: args, Branch: branch,
 		GasLimit: c.Uint64("gas"), IdempotencyKey: c.String("idempotency-key"),
 	}
-	if a.asking != nil {
+	if a.request != nil {
 		if action.ReadOnly || c.Bool("create") || c.Bool("final") {
-			return usage(fault.UnknownFlag, "aergo call …", "this call cannot be requested: a request cannot create a branch, call a READONLY action, or wait for its block")
+			return fault.New(fault.UnknownFlag, "aergo call …", "this call cannot be requested: a request cannot create a branch, call a READONLY action, or wait for its block")
 		}
 		return a.ask(r, call)
 	}
@@ -126,13 +129,13 @@ func (a *app) call(c *ucli.Context) error {
 // sayBranchRemains says that the branch of -c exists although the command has failed with err.
 func (a *app) sayBranchRemains(c *ucli.Context, err error) {
 	if err != nil && c.Bool("create") {
-		a.note("Branch %s was created, and remains. To call on it again, leave out -c. To delete it with its calls: aergo branch -D %[1]s", c.String("branch"))
+		a.Note("Branch %s was created, and remains. To call on it again, leave out -c. To delete it with its calls: aergo branch -D %[1]s", c.String("branch"))
 	}
 }
 
 // submitCall signs and runs a call, and prints and returns the result.
 func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) (repo.Result, error) {
-	format, err := a.format()
+	format, err := a.RowFormat()
 	if err != nil {
 		return repo.Result{}, err
 	}
@@ -153,19 +156,19 @@ func (a *app) submitCall(r *repo.Repository, key crypto.Signer, call repo.Call) 
 	if res.Repeated {
 		repeated = "  (applied before; nothing was changed this time)"
 	}
-	tell := a.say
+	tell := a.Say
 	if format != "table" {
-		tell = a.note // standard output is for rows
+		tell = a.Note // standard output is for rows
 	}
-	tell("%s %s  %s%s  %s  gas %d%s", a.paint("32", "✓"), name, ranIn(res), a.onBranch(res.Branch), changed(res.Changes), res.Receipt.Gas, feeText(res.Receipt)+repeated)
+	tell("%s %s  %s%s  %s  gas %d%s", a.Paint("32", "✓"), name, ranIn(res), a.onBranch(res.Branch), human.ChangeSummary(res.Changes), res.Receipt.Gas, feeText(res.Receipt)+repeated)
 	for _, e := range res.Receipt.Events {
 		tell("  %s", eventText(e))
 	}
 	if res.Block.IsZero() {
 		defer a.nextPush()
 	}
-	if len(res.Receipt.Columns) > 0 && !a.json {
-		return res, a.printRows(res.Receipt.Columns, res.Receipt.Rows)
+	if len(res.Receipt.Columns) > 0 && !a.JSON {
+		return res, a.PrintRows(res.Receipt.Columns, res.Receipt.Rows)
 	}
 	return res, nil
 }
@@ -186,7 +189,7 @@ func (a *app) runCall(r *repo.Repository, key crypto.Signer, call repo.Call) (re
 			return res, true, a.leave(r, "", st)
 		}
 	}
-	if a.json && !res.Transaction.IsZero() {
+	if a.JSON && !res.Transaction.IsZero() {
 		j := jsonview.ResultOf(res)
 		j.Call, j.Waiting = ledger.ActionName(call.Contract, call.Action), err == nil && res.Block.IsZero()
 		if fault.Is(err, fault.OutcomeUnknown) { // the call is stored, and has no receipt yet
@@ -265,13 +268,13 @@ func (a *app) findAction(r *repo.Repository, rev, full string) (string, *sqlcont
 	name, action, ok := strings.Cut(full, ".")
 	if !ok || name == "" || action == "" {
 		next := "aergo call CONTRACT.ACTION name=value…"
-		list, _ := inForce(r, rev) // on an error the advice shows the general form
+		list, _ := shell.DeployedContracts(r, rev) // on an error the advice shows the general form
 		for _, k := range list {
 			if k.Action(full) != nil {
-				next = strings.Join(append([]string{"aergo call " + k.Name + "." + full}, slicesx.Map(a.cmd.Args().Tail(), shellWord)...), " ")
+				next = strings.Join(append([]string{"aergo call " + k.Name + "." + full}, slicesx.Map(a.cmd.Args().Tail(), human.ShellWord)...), " ")
 			}
 		}
-		return "", nil, usage(fault.InvalidArgument, next, "%q does not name an action: write CONTRACT.ACTION", full)
+		return "", nil, fault.New(fault.InvalidArgument, next, "%q does not name an action: write CONTRACT.ACTION", full)
 	}
 	contract, err := a.contract(r, rev, name)
 	if err != nil {
@@ -287,7 +290,7 @@ func (a *app) findAction(r *repo.Repository, rev, full string) (string, *sqlcont
 		}
 	}
 	hint := "Its actions: " + strings.Join(names, ", ")
-	if best := closest(action, names); best != "" {
+	if best := suggest.Closest(action, names); best != "" {
 		hint = "Did you mean " + name + "." + best + "?  " + hint
 	}
 	return "", nil, fault.New(fault.NoSuchAction, hint, "contract %s has no action %s", name, action)
@@ -318,7 +321,7 @@ func (a *app) contract(r *repo.Repository, rev, name string) (*sqlcontract.Contr
 	hint := "aergo contract list"
 	if len(names) == 0 {
 		hint = "No contract is deployed yet. To deploy one: aergo deploy FILE.sql"
-	} else if best := closest(name, names); best != "" {
+	} else if best := suggest.Closest(name, names); best != "" {
 		hint = "Did you mean " + best + "?  " + hint
 	}
 	return nil, fault.New(fault.NoSuchAction, hint, "there is no contract %s", name)
@@ -331,7 +334,7 @@ func (a *app) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontract.
 	for _, w := range c.StringSlice("who") {
 		name, who, ok := strings.Cut(w, "=")
 		if !ok || name == "" || who == "" {
-			return nil, usage(fault.InvalidArgument, "aergo call … --who owner=bob", "--who takes ARGUMENT=WHO, not %q", w)
+			return nil, fault.New(fault.InvalidArgument, "aergo call … --who owner=bob", "--who takes ARGUMENT=WHO, not %q", w)
 		}
 		account, err := a.accountOf(who)
 		if err != nil {
@@ -348,11 +351,11 @@ func (a *app) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontract.
 	}
 	if c.IsSet("args") {
 		if len(given) > 0 {
-			return nil, usage(fault.InvalidArgument, "Write all arguments as name=value, or all in --args.", "--args cannot be combined with %s", given[0])
+			return nil, fault.New(fault.InvalidArgument, "Write all arguments as name=value, or all in --args.", "--args cannot be combined with %s", given[0])
 		}
 		raw := []byte(c.String("args"))
 		if err := jsonview.Check(raw); err != nil {
-			return nil, usage(fault.InvalidArgument, `Write the arguments as a JSON object: --args '{"sku":"tea"}'`, "--args: %w", err)
+			return nil, fault.New(fault.InvalidArgument, `Write the arguments as a JSON object: --args '{"sku":"tea"}'`, "--args: %w", err)
 		}
 		return a.jsonArguments(r, action, raw, false)
 	}
@@ -360,20 +363,20 @@ func (a *app) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontract.
 	for _, g := range given {
 		name, value, ok := strings.Cut(g, "=")
 		if !ok || name == "" {
-			next := form(action)
+			next := human.ActionForm(action)
 			if len(given) <= len(action.Params) && !strings.Contains(strings.Join(given, ""), "=") {
 				next = ""
 				for i, v := range given {
-					next += " " + action.Params[i].Name + "=" + shellWord(v)
+					next += " " + action.Params[i].Name + "=" + human.ShellWord(v)
 				}
 			}
-			return nil, usage(fault.InvalidArgument, "aergo call "+c.Args().First()+" "+strings.TrimSpace(next), "an argument is written name=value, not %q", g)
+			return nil, fault.New(fault.InvalidArgument, "aergo call "+c.Args().First()+" "+strings.TrimSpace(next), "an argument is written name=value, not %q", g)
 		}
 		if _, twice := text[name]; twice {
-			return nil, usage(fault.InvalidArgument, "", "argument %s is given twice", name)
+			return nil, fault.New(fault.InvalidArgument, "", "argument %s is given twice", name)
 		}
 		if !utf8.ValidString(g) {
-			return nil, usage(fault.InvalidArgument, "To pass a BLOB write hexadecimal digits: name=0x00ff", "argument %s is not UTF-8", clean(name))
+			return nil, fault.New(fault.InvalidArgument, "To pass a BLOB write hexadecimal digits: name=0x00ff", "argument %s is not UTF-8", human.Clean(name))
 		}
 		text[name] = value
 	}
@@ -388,24 +391,9 @@ func (a *app) callArgs(c *ucli.Context, r *repo.Repository, action *sqlcontract.
 	}
 	args, err := action.ParseArgs(text)
 	if f := fault.Of(err); f != nil && f.Next == "" {
-		f.Next = action.Name + " " + form(action)
+		f.Next = action.Name + " " + human.ActionForm(action)
 	}
 	return args, err
-}
-
-// form shows how to write the arguments of an action: "sku=TEXT [stock=INTEGER]".
-func form(action *sqlcontract.Action) string {
-	parts := make([]string, len(action.Params))
-	for i, p := range action.Params {
-		parts[i] = p.Name + "=" + p.Type
-		if p.Of != nil {
-			parts[i] = "--row " + p.Name + "=KEY"
-		}
-		if p.HasDefault {
-			parts[i] = "[" + parts[i] + "]"
-		}
-	}
-	return strings.Join(parts, " ")
 }
 
 func (a *app) callReadOnly(r *repo.Repository, rev string, call repo.Call) error {
@@ -415,33 +403,20 @@ func (a *app) callReadOnly(r *repo.Repository, rev string, call repo.Call) error
 	if err != nil {
 		return a.explained(a.callFailed(ledger.ActionName(call.Contract, call.Action), repo.Result{}, err), report.Refusal, a.account())
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(jsonview.Result{
 			Call: ledger.ActionName(call.Contract, call.Action), Status: sqlcontract.StatusOK.String(), Gas: receipt.Gas,
 			Columns: receipt.Columns, Rows: jsonview.Objects(receipt.Columns, receipt.Rows), Changes: []jsonview.Row{},
 		})
 	}
-	return a.printRows(receipt.Columns, receipt.Rows)
-}
-
-func (a *app) printRows(columns []string, rows [][]any) error {
-	w, err := a.rows(columns)
-	if err != nil {
-		return err
-	}
-	for _, row := range rows {
-		if err := w.Row(row); err != nil {
-			return err
-		}
-	}
-	return w.Close()
+	return a.PrintRows(receipt.Columns, receipt.Rows)
 }
 
 func eventText(e sqlcontract.Event) string {
 	parts := make([]string, 0, len(e.Fields))
 	for i, f := range e.Fields {
 		if i < len(e.Values) {
-			parts = append(parts, f+"="+cell(e.Values[i]))
+			parts = append(parts, f+"="+human.Cell(e.Values[i]))
 		}
 	}
 	return "event " + e.Contract + "." + e.Name + "  " + strings.Join(parts, " ")

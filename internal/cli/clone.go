@@ -19,6 +19,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -67,14 +69,14 @@ func fetchOptions(c *ucli.Context, execute int) (o repo.FetchOptions, err error)
 	case "headers":
 		o.Headers = true
 	default:
-		return o, usage(fault.InvalidFlagValue, "--verify full", "--verify is headers, state or full, not %q", how)
+		return o, fault.New(fault.InvalidFlagValue, "--verify full", "--verify is headers, state or full, not %q", how)
 	}
 	o.Branches, o.Contract, o.Unshallow, o.Depth = c.StringSlice("branch"), c.String("contract"), c.Bool("unshallow"), c.Int("depth")
 	if o.Depth < 0 || o.Depth == 0 && c.IsSet("depth") {
-		return o, usage(fault.InvalidFlagValue, "--depth 10", "--depth must be 1 or more")
+		return o, fault.New(fault.InvalidFlagValue, "--depth 10", "--depth must be 1 or more")
 	}
 	if o.NoFiles, o.AllFiles = c.Bool("no-files"), c.Bool("files"); o.NoFiles && o.AllFiles {
-		return o, usage(fault.InvalidArgument, "aergo help fetch", "--files and --no-files cannot be used together")
+		return o, fault.New(fault.InvalidArgument, "aergo help fetch", "--files and --no-files cannot be used together")
 	}
 	ways := 0
 	for _, is := range []bool{o.Depth > 0, c.Bool("state-only"), o.Contract != "", o.Headers, o.Unshallow} {
@@ -83,7 +85,7 @@ func fetchOptions(c *ucli.Context, execute int) (o repo.FetchOptions, err error)
 		}
 	}
 	if ways > 1 {
-		return o, usage(fault.InvalidArgument, "aergo help clone", "give only one of --depth, --state-only, --contract, --verify headers and --unshallow")
+		return o, fault.New(fault.InvalidArgument, "aergo help clone", "give only one of --depth, --state-only, --contract, --verify headers and --unshallow")
 	}
 	if c.Bool("state-only") || o.Contract != "" {
 		o.Depth = repo.StateOnly
@@ -95,7 +97,7 @@ func fetchOptions(c *ucli.Context, execute int) (o repo.FetchOptions, err error)
 func noFetchFlags(c *ucli.Context, why string) error {
 	for _, f := range fetchFlags() {
 		if name := f.Names()[0]; c.IsSet(name) {
-			return usage(fault.InvalidArgument, "Run the command without --"+name+".", "--%s has no effect here: %s", name, why)
+			return fault.New(fault.InvalidArgument, "Run the command without --"+name+".", "--%s has no effect here: %s", name, why)
 		}
 	}
 	return nil
@@ -177,21 +179,21 @@ func (a *app) clone(c *ucli.Context) error {
 	if given == "" {
 		at, _, _ := strings.Cut(address, "#")
 		if given = strings.TrimSuffix(path.Base(filepath.ToSlash(at)), ".bundle"); a.disk.Same(a.path(given), at) || given == "." || given == "/" {
-			return usage(fault.InvalidArgument, "aergo clone SOURCE DIR", "the clone needs a folder of its own")
+			return fault.New(fault.InvalidArgument, "aergo clone SOURCE DIR", "the clone needs a folder of its own")
 		}
 	}
 	if is, err := serves(a.path(given)); err != nil {
 		return err
 	} else if is {
-		return fault.New(fault.AlreadyExists, "To take what is new there: aergo -C "+shellWord(given)+" fetch", "there is a ledger in %s already", given)
+		return fault.New(fault.AlreadyExists, "To take what is new there: aergo -C "+human.ShellWord(given)+" fetch", "there is a ledger in %s already", given)
 	}
-	bar := a.progress("blocks", -1)
-	o.Progress = func(_ string, done, total int) { bar.set(done, total) }
+	bar := a.Progress("blocks", -1)
+	o.Progress = func(_ string, done, total int) { bar.Set(done, total) }
 	var filesEnd func()
 	o.FileProgress, filesEnd = a.filesComing()
 	defer filesEnd()
 	r, did, err := repo.Clone(a.ctx, a.path(given), ledger, from, o, repo.Options{})
-	bar.end()
+	bar.End()
 	if err != nil {
 		return a.stranger(key, dd.Reader, err)
 	}
@@ -206,23 +208,23 @@ func (a *app) clone(c *ucli.Context) error {
 	}
 	a.sayFetched(did)
 	if a.failRefused(did) {
-		a.note("The clone in %s is incomplete. To try the missing branches again: aergo -C %s fetch", given, shellWord(given))
+		a.Note("The clone in %s is incomplete. To try the missing branches again: aergo -C %s fetch", given, human.ShellWord(given))
 	}
-	if a.json || did.Err() != nil {
+	if a.JSON || did.Err() != nil {
 		return a.document(jsonview.FetchedOf(r.Ledger().ID(), did))
 	}
-	executed := plural(did.Transactions, "transaction")
+	executed := human.Plural(did.Transactions, "transaction")
 	if did.Executed > 0 {
 		executed += fmt.Sprintf(", %d of them re-executed", did.Executed)
 	}
-	a.done("Ledger %s cloned into %s: %s, %s.  id %s", r.Ledger().ID().Short(), given, plural(did.Blocks, "block"), executed, jsonview.ID(r.Ledger().ID()))
+	a.Done("Ledger %s cloned into %s: %s, %s.  id %s", r.Ledger().ID().Short(), given, human.Plural(did.Blocks, "block"), executed, jsonview.ID(r.Ledger().ID()))
 	if err := a.sayShallow(); err != nil {
 		return err
 	}
 	if ledger.IsZero() {
-		a.say("  Ask somebody you trust for the id of the ledger, and compare it.")
+		a.Say("  Ask somebody you trust for the id of the ledger, and compare it.")
 	}
-	a.next("cd %s && aergo status", shellWord(given))
+	a.Next("cd %s && aergo status", human.ShellWord(given))
 	return nil
 }
 
@@ -230,7 +232,7 @@ func (a *app) clone(c *ucli.Context) error {
 func (a *app) sayShallow() error {
 	s, err := a.repo.Ledger().Shallow()
 	if err == nil && s != nil {
-		a.say("  %s: aergo fetch --unshallow", shallowText(s))
+		a.Say("  %s: aergo fetch --unshallow", shallowText(s))
 	}
 	return err
 }
@@ -240,7 +242,7 @@ func shallowText(s *ledger.Shallow) string {
 	text := fmt.Sprintf("Of block #%d and all before it, only the headers are here", s.Newest)
 	switch {
 	case s.Contract != "":
-		text += fmt.Sprintf(", and of the rows only those of contract %s", clean(s.Contract))
+		text += fmt.Sprintf(", and of the rows only those of contract %s", human.Clean(s.Contract))
 	case s.NoState:
 		text += ", and no rows"
 	}
@@ -252,24 +254,24 @@ func (a *app) stranger(key crypto.Signer, role dd.Role, err error) error {
 	if !fault.Is(err, fault.PermissionDenied) {
 		return err
 	}
-	if key == nil && a.keyChoice() != "" {
-		return fault.New(fault.PermissionDenied, "To read a private ledger, name one of your keys: "+a.keyChoice(), "%w", err)
+	if key == nil && keyring.Choices(a.keyring) != "" {
+		return fault.New(fault.PermissionDenied, "To read a private ledger, name one of your keys: "+keyring.Choices(a.keyring), "%w", err)
 	}
 	if key == nil {
 		return fault.New(fault.PermissionDenied, "To read a private ledger you need a key: aergo key new default. Then run this command again.", "%w", err)
 	}
 	return fault.New(fault.PermissionDenied, "If the ledger exists, send this command to its owner, who can let you in:\naergo grant "+string(role)+" --to "+string(keys.Account(key))+" --branch main\n"+
-		"To list you under a name, the owner also runs: aergo identity add NAME "+shellWord(strings.TrimSpace(keys.PublicLine(key, ""))), "%w", err)
+		"To list you under a name, the owner also runs: aergo identity add NAME "+human.ShellWord(strings.TrimSpace(keys.PublicLine(key, ""))), "%w", err)
 }
 
 // recordKey stores the name of the key that the repository uses.
 func (a *app) recordKey(dir string) error {
 	name := a.chosenKey()
-	path, err := a.keyPath(name)
+	path, err := a.keyFiles().File(name)
 	if err != nil {
 		return err
 	}
-	if folder, err := a.keyFolder(); !strings.HasPrefix(name, agentPrefix) && (err != nil || path != filepath.Join(folder, name)) { // the key is a file outside of the key folder
+	if folder, err := a.keyFiles().Folder(); !strings.HasPrefix(name, keyring.AgentPrefix) && (err != nil || path != filepath.Join(folder, name)) { // the key is a file outside of the key folder
 		if name, err = filepath.Abs(path); err != nil {
 			return fmt.Errorf("finding the key %s: %w", name, err)
 		}
@@ -289,7 +291,7 @@ func (a *app) fetch(c *ucli.Context) error {
 		return err
 	}
 	if c.Bool("files") && did.NoFiles > 0 {
-		return fault.New(fault.FileIncomplete, "Fetch them from another copy: aergo fetch --files SOURCE", "the source did not send the bytes of %s", plural(did.NoFiles, "file"))
+		return fault.New(fault.FileIncomplete, "Fetch them from another copy: aergo fetch --files SOURCE", "the source did not send the bytes of %s", human.Plural(did.NoFiles, "file"))
 	}
 	switch {
 	case c.Bool("unshallow"):
@@ -298,10 +300,10 @@ func (a *app) fetch(c *ucli.Context) error {
 		} else if s != nil && !c.IsSet("branch") {
 			return fault.New(branch.ShallowCode, "Fetch from a whole copy: aergo fetch --unshallow SOURCE", "this copy is still shallow: the source did not send the transactions of block #%d", s.Newest)
 		} else if s != nil {
-			a.done("%s arrived.", plural(did.Blocks, "block"))
+			a.Done("%s arrived.", human.Plural(did.Blocks, "block"))
 			return a.sayShallow()
 		}
-		a.done("This copy is complete now: %s arrived.", plural(did.Blocks, "block"))
+		a.Done("This copy is complete now: %s arrived.", human.Plural(did.Blocks, "block"))
 	case did.Blocks+did.Shallow == 0:
 		a.sayNoBlocks(did)
 	}
@@ -332,8 +334,8 @@ func (a *app) fetched(c *ucli.Context) (did repo.Fetched, err error) {
 		return did, err
 	}
 	defer from.Close()
-	bar := a.progress("blocks", -1)
-	o.Progress = func(_ string, done, total int) { bar.set(done, total) }
+	bar := a.Progress("blocks", -1)
+	o.Progress = func(_ string, done, total int) { bar.Set(done, total) }
 	var filesEnd func()
 	o.FileProgress, filesEnd = a.filesComing()
 	defer filesEnd()
@@ -341,10 +343,10 @@ func (a *app) fetched(c *ucli.Context) (did repo.Fetched, err error) {
 	for n := 0; n < 3 && errors.As(err, new(*objectstore.ConflictError)); n++ { // aergo follow has stored the same blocks
 		did, err = r.Fetch(a.ctx, from, o)
 	}
-	bar.end()
+	bar.End()
 	a.sayFetched(did)
 	a.failRefused(did)
-	if err == nil && did.Blocks > 0 && !a.json && !a.sends() {
+	if err == nil && did.Blocks > 0 && !a.JSON && !a.sends() {
 		err = a.sayRan(r)
 	}
 	return did, err
@@ -451,17 +453,17 @@ func (a *app) behindText(r *repo.Repository, b ledger.Branch) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("%s has %s more: aergo merge %s", up.Name, plural(int(there.Number-uint64(base.Number)), "block"), up.Name), nil
+	return fmt.Sprintf("%s has %s more: aergo merge %s", up.Name, human.Plural(int(there.Number-uint64(base.Number)), "block"), up.Name), nil
 }
 
 // sayNoBlocks prints the result of a fetch that brought no blocks. sayFetched has already printed the requests.
 func (a *app) sayNoBlocks(did repo.Fetched) {
 	switch {
 	case did.Directory.Block != did.Directory.Before:
-		a.done("No new blocks. The directory has changed: aergo dd log")
+		a.Done("No new blocks. The directory has changed: aergo dd log")
 	case slices.ContainsFunc(did.Branches, func(b repo.FetchedBranch) bool { return b.Head != b.Before }): // a head moved to a known block
 	case did.Requests+did.Files == 0 && did.Stale == nil:
-		a.done("Nothing new.")
+		a.Done("Nothing new.")
 	}
 }
 
@@ -472,27 +474,27 @@ func (a *app) sayFetched(did repo.Fetched) {
 		switch {
 		case b.Refused != nil:
 		case b.New:
-			lines = append(lines, []string{"  " + clean(b.Name), "new", b.Head.Short(), plural(b.Blocks, "block")})
+			lines = append(lines, []string{"  " + human.Clean(b.Name), "new", b.Head.Short(), human.Plural(b.Blocks, "block")})
 		case b.Head != b.Before && b.Blocks+did.Shallow == 0:
-			lines = append(lines, []string{"  " + clean(b.Name), b.Before.Short(), b.Head.Short(), "moved to a block that was here already"})
+			lines = append(lines, []string{"  " + human.Clean(b.Name), b.Before.Short(), b.Head.Short(), "moved to a block that was here already"})
 		case b.Head != b.Before:
-			lines = append(lines, []string{"  " + clean(b.Name), b.Before.Short(), b.Head.Short(), plural(b.Blocks, "block")})
+			lines = append(lines, []string{"  " + human.Clean(b.Name), b.Before.Short(), b.Head.Short(), human.Plural(b.Blocks, "block")})
 		}
 	}
-	a.columns(lines)
+	a.Columns(lines)
 	a.notExecuted(did.Report)
 	if f := fault.Shown(did.Stale); f != nil { // also with --quiet and --json, as in warnOfStore
-		if what := withoutPasswords(did.Stale.Error()); a.json {
-			a.writeJSON(a.err, map[string]any{"problems": []health.Problem{{Task: "fetching", Code: f.ID, What: what, Next: f.Next}}})
+		if what := human.WithoutPasswords(did.Stale.Error()); a.JSON {
+			a.writeJSON(a.Err, map[string]any{"problems": []health.Problem{{Task: "fetching", Code: f.ID, What: what, Next: f.Next}}})
 		} else {
-			fmt.Fprintf(a.err, "! %s\n  %s\n", clean(what), f.Next)
+			fmt.Fprintf(a.Err, "! %s\n  %s\n", human.Clean(what), f.Next)
 		}
 	}
 	if did.Files > 0 {
-		a.say("  %s", plural(did.Files, "file"))
+		a.Say("  %s", human.Plural(did.Files, "file"))
 	}
 	if did.NoFiles > 0 {
-		a.say("  The bytes of %s are not in this copy. To get them: aergo fetch --files", plural(did.NoFiles, "file"))
+		a.Say("  The bytes of %s are not in this copy. To get them: aergo fetch --files", human.Plural(did.NoFiles, "file"))
 	}
 	for _, b := range did.Branches {
 		if b.Left != nil {
@@ -500,19 +502,19 @@ func (a *app) sayFetched(did repo.Fetched) {
 		}
 	}
 	if did.Requests > 0 {
-		a.say("  %s for you to run: aergo submit", plural(did.Requests, "request"))
+		a.Say("  %s for you to run: aergo submit", human.Plural(did.Requests, "request"))
 	}
 	for _, b := range did.Branches {
-		if b.Refused == nil || a.json {
+		if b.Refused == nil || a.JSON {
 			continue
 		}
 		code, next := "", ""
 		if f := fault.Shown(b.Refused); f != nil {
 			code, next = f.ID+" ", f.Next
 		}
-		fmt.Fprintf(a.err, "✗ %sbranch %s did not move: %s\n", code, clean(b.Name), cleanLines(b.Refused.Error())) // also with --quiet
+		fmt.Fprintf(a.Err, "✗ %sbranch %s did not move: %s\n", code, human.Clean(b.Name), human.CleanLines(b.Refused.Error())) // also with --quiet
 		if next != "" {
-			a.note("  %s", cleanLines(next))
+			a.Note("  %s", human.CleanLines(next))
 		}
 	}
 }

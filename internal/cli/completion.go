@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"embed"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,11 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/cli/shell"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -32,13 +38,13 @@ func (a *app) completionCommand() *ucli.Command {
 		Action: func(c *ucli.Context) error {
 			name := c.Args().First()
 			if !slices.Contains(shells[:], name) {
-				return usage(fault.InvalidArgument, joinHints(didYouMean(name, shells[:]), "aergo completion bash|zsh|fish|powershell"), "completion does not support the shell %s", name)
+				return fault.New(fault.InvalidArgument, suggest.JoinHints(suggest.DidYouMean(name, shells[:]), "aergo completion bash|zsh|fish|powershell"), "completion does not support the shell %s", name)
 			}
 			script, err := completionScripts.ReadFile("completion/" + name)
 			if err != nil {
 				return fmt.Errorf("reading the script for %s: %w", name, err)
 			}
-			_, err = a.out.Write(script)
+			_, err = a.Out.Write(script)
 			return err
 		},
 	}
@@ -62,7 +68,7 @@ type typed struct {
 // Tab.
 func (a *app) complete(global []ucli.Flag, verbs []*ucli.Command, line string) error {
 	defer func() { _ = recover() }()
-	words := shellWords(line)
+	words := human.ShellWords(line)
 	for len(words) > 1 && strings.Contains(words[0], "=") { // A=b aergo …
 		words = words[1:]
 	}
@@ -74,54 +80,17 @@ func (a *app) complete(global []ucli.Flag, verbs []*ucli.Command, line string) e
 	list, files := a.candidates(global, verbs, t)
 	printed := false
 	for _, c := range list {
-		if !strings.HasPrefix(c.word, t.word) || strings.ContainsFunc(c.word, unsafeInShell) {
+		if !strings.HasPrefix(c.word, t.word) || strings.ContainsFunc(c.word, human.UnsafeInShell) {
 			continue
 		}
-		what, _, _ := strings.Cut(clean(c.what), "\n")
-		fmt.Fprintf(a.out, "%s%s\t%s\n", t.head, c.word, what)
+		what, _, _ := strings.Cut(human.Clean(c.what), "\n")
+		fmt.Fprintf(a.Out, "%s%s\t%s\n", t.head, c.word, what)
 		printed = true
 	}
 	if files != "" && !printed {
-		fmt.Fprintln(a.out, files)
+		fmt.Fprintln(a.Out, files)
 	}
 	return nil
-}
-
-// unsafeInShell tells whether a character needs quotes in a shell. Names with such characters are
-// not offered.
-func unsafeInShell(r rune) bool {
-	return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._/@:=+-~^#", r))
-}
-
-// shellWords splits a line as a shell does. The last word can be empty.
-func shellWords(line string) []string {
-	var words []string
-	var word strings.Builder
-	quote, begun := rune(0), false
-	escaped := false
-	for _, r := range line {
-		switch {
-		case escaped:
-			word.WriteRune(r)
-			escaped = false
-		case r == '\\' && quote != '\'':
-			escaped, begun = true, true
-		case quote != 0 && r == quote:
-			quote = 0
-		case quote == 0 && (r == '"' || r == '\''):
-			quote, begun = r, true
-		case quote == 0 && (r == ' ' || r == '\t' || r == '\n'):
-			if begun {
-				words = append(words, word.String())
-			}
-			word.Reset()
-			begun = false
-		default:
-			word.WriteRune(r)
-			begun = true
-		}
-	}
-	return append(words, word.String())
 }
 
 // readTyped parses the words before the cursor as arrange does, and ignores errors.
@@ -132,25 +101,25 @@ func readTyped(global []ucli.Flag, verbs []*ucli.Command, words []string) typed 
 	}
 	words, t.word = words[:len(words)-1], words[len(words)-1]
 	t.ended = slices.Contains(words, "--")
-	if n := len(words) - 1; n >= 0 && !t.ended && isFlag(words[n]) && arity(global, verbs)[strings.TrimLeft(words[n], "-")] {
+	if n := len(words) - 1; n >= 0 && !t.ended && cmdline.IsFlag(words[n]) && cmdline.ValuedFlags(global, verbs)[strings.TrimLeft(words[n], "-")] {
 		words, t.flag = words[:n], strings.TrimLeft(words[n], "-")
-	} else if name, value, has := strings.Cut(t.word, "="); has && isFlag(t.word) && !t.ended {
+	} else if name, value, has := strings.Cut(t.word, "="); has && cmdline.IsFlag(t.word) && !t.ended {
 		t.flag, t.head, t.word = strings.TrimLeft(name, "-"), name+"=", value
 	}
-	v, err := arrange(global, verbs, words)
-	if t.path = v.path; err != nil && len(t.path) == 0 {
+	v, err := cmdline.ParseCommandLine(global, verbs, words)
+	if t.path = v.Path; err != nil && len(t.path) == 0 {
 		t.args = words // there is no such command
 	}
 	if len(t.path) > 0 {
 		global = append(slices.Clone(t.path[len(t.path)-1].Flags), global...)
 	}
-	t.flag = cmp.Or(find(global, t.flag), t.flag)
-	for i, s := range v.argv {
+	t.flag = cmp.Or(cmdline.CanonicalFlag(global, t.flag), t.flag)
+	for i, s := range v.Argv {
 		if s == "--" {
-			t.args = v.argv[i+1:]
+			t.args = v.Argv[i+1:]
 			break
 		}
-		if name, value, _ := strings.Cut(s, "="); isFlag(s) {
+		if name, value, _ := strings.Cut(s, "="); cmdline.IsFlag(s) {
 			t.flags[strings.TrimLeft(name, "-")] = value
 		}
 	}
@@ -171,7 +140,7 @@ func (a *app) candidates(global []ucli.Flag, verbs []*ucli.Command, t typed) (li
 			own = append(append([]ucli.Flag{}, t.path[len(t.path)-1].Flags...), global...)
 		}
 		for _, f := range own {
-			d := describeFlag(f)
+			d := cmdline.DescribeFlag(f)
 			for _, n := range d.Names {
 				if strings.HasPrefix(n, "--") || t.word == "-" || n == t.word {
 					list = append(list, candidate{n, d.Usage})
@@ -179,7 +148,7 @@ func (a *app) candidates(global []ucli.Flag, verbs []*ucli.Command, t typed) (li
 			}
 		}
 		return list, ""
-	case len(t.path) == 0 || isFamily(t.path[len(t.path)-1]):
+	case len(t.path) == 0 || cmdline.IsFamily(t.path[len(t.path)-1]):
 		level := verbs
 		if len(t.path) > 0 {
 			level = t.path[len(t.path)-1].Subcommands
@@ -203,7 +172,7 @@ func (a *app) arguments(t typed, verb string, verbs []*ucli.Command) (list []can
 	case "help":
 		level := verbs
 		for _, s := range t.args {
-			c := findCommand(level, s)
+			c := cmdline.FindCommand(level, s)
 			if c == nil {
 				return nil, ""
 			}
@@ -217,7 +186,7 @@ func (a *app) arguments(t typed, verb string, verbs []*ucli.Command) (list []can
 	case "explain":
 		if n == 0 {
 			table := explanations()
-			for _, code := range sortedNames(table) {
+			for _, code := range slices.Sorted(maps.Keys(table)) {
 				means, _, _ := strings.Cut(table[code].Means, ". ")
 				list = append(list, candidate{code, means})
 			}
@@ -231,9 +200,9 @@ func (a *app) arguments(t typed, verb string, verbs []*ucli.Command) (list []can
 	case "call":
 		w := a.ledgerWords(t)
 		if n == 0 {
-			return slicesx.Map(w.Actions, func(x actionWord) candidate { return candidate{x.Name, x.Form} }), ""
+			return slicesx.Map(w.Actions, func(x shell.ActionWord) candidate { return candidate{x.Name, x.Form} }), ""
 		}
-		for _, arg := range w.arguments(t.args[0], "=") {
+		for _, arg := range w.Arguments(t.args[0], "=") {
 			if !slices.ContainsFunc(t.args[1:], func(s string) bool { return strings.HasPrefix(s, arg) }) {
 				list = append(list, candidate{arg, ""})
 			}
@@ -270,12 +239,12 @@ func verbWords(verbs []*ucli.Command) []candidate {
 	return slicesx.Map(verbs, func(c *ucli.Command) candidate { return candidate{c.Name, c.Usage} })
 }
 
-func branchWords(w words) []candidate {
+func branchWords(w shell.Words) []candidate {
 	return slicesx.Map(w.Branches, func(name string) candidate { return candidate{name, "branch"} })
 }
 
 func (a *app) keyNames() []candidate {
-	list := slicesx.Map(a.keys(), func(k publicKey) candidate { return candidate{k.Name, shortAccount(k.Account)} })
+	list := slicesx.Map(a.keyring.List(), func(k keyring.Key) candidate { return candidate{k.Name, human.ShortAccount(k.Account)} })
 	slices.SortFunc(list, func(x, y candidate) int { return cmp.Compare(x.word, y.word) })
 	return list
 }
@@ -291,7 +260,7 @@ func (a *app) flagValues(t typed) ([]candidate, string) {
 	case "branch", "delete", "force-delete", "move", "register", "into":
 		return branchWords(a.ledgerWords(t)), ""
 	case "at":
-		return plainWords(a.ledgerWords(t).revisions()), ""
+		return plainWords(a.ledgerWords(t).Revisions()), ""
 	case "contract":
 		return plainWords(a.ledgerWords(t).Contracts), ""
 	}
@@ -300,12 +269,12 @@ func (a *app) flagValues(t typed) ([]candidate, string) {
 
 // ledgerWords reads the names in the ledger of this command line. It writes nothing and does not
 // wait: if another process uses the ledger, it returns no names.
-func (a *app) ledgerWords(t typed) words {
+func (a *app) ledgerWords(t typed) shell.Words {
 	dir := cmp.Or(t.flags["repo"], ".")
-	found := make(chan words, 1)
+	found := make(chan shell.Words, 1)
 	go func() {
 		defer func() { _ = recover() }()
-		w := words{}
+		w := shell.Words{}
 		defer func() { found <- w }()
 		var r *repo.Repository
 		if a.far != nil {
@@ -323,7 +292,7 @@ func (a *app) ledgerWords(t typed) words {
 				return
 			}
 		}
-		w = wordsOf(r, id.String()) // read by the block's id, because that needs no working tree
+		w = shell.WordsOf(r, id.String()) // read by the block's id, because that needs no working tree
 	}()
 	select {
 	case w := <-found:
@@ -331,5 +300,5 @@ func (a *app) ledgerWords(t typed) words {
 	case <-time.After(completeWithin):
 	case <-a.ctx.Done():
 	}
-	return words{}
+	return shell.Words{}
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"context"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -130,11 +132,11 @@ func FuzzComplete(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, line string) {
-		a := &app{env: func(string) string { return "/nowhere" }, ctx: context.Background()}
+		a := newApp(context.Background(), nil, io.Discard, io.Discard, [3]bool{}, func(string) string { return "/nowhere" })
 		if strings.Contains(line, "-C") || strings.Contains(line, "repo") {
 			return // folders of this machine are not the test's business
 		}
-		typed := readTyped(globalFlags(), a.commands(), shellWords(line))
+		typed := readTyped(globalFlags(), a.commands(), human.ShellWords(line))
 		a.candidates(globalFlags(), a.commands(), typed)
 	})
 }

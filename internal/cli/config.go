@@ -17,6 +17,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -61,7 +64,7 @@ const configFile = "config.toml"
 
 // readSettings reads the file of a repository; without one all settings are empty.
 func readSettings(dir string) (s settings, err error) {
-	return s, readConfig(inRepository(dir, configFile), "Correct the file in an editor, or delete it. If a newer version has written the file, use that version.", &s)
+	return s, readConfig(metadir.Path(dir, configFile), "Correct the file in an editor, or delete it. If a newer version has written the file, use that version.", &s)
 }
 
 // readConfig reads a TOML file into a struct. A missing file changes nothing.
@@ -126,10 +129,10 @@ func (a *app) config(c *ucli.Context) error {
 		return err
 	}
 	if c.NArg() == 0 {
-		if a.json {
+		if a.JSON {
 			return a.emit(s)
 		}
-		_, err := a.out.WriteString(s.text())
+		_, err := a.Out.WriteString(s.text())
 		return err
 	}
 	var names []string
@@ -140,20 +143,20 @@ func (a *app) config(c *ucli.Context) error {
 			continue
 		}
 		if c.NArg() == 1 {
-			a.say("%s", clean(*x.value))
+			a.Say("%s", human.Clean(*x.value))
 			return nil
 		}
 		a.put(x, c.Args().Get(1))
 		if !utf8.ValidString(*x.value) {
-			return usage(fault.InvalidArgument, "", "the value %q is not UTF-8, so the configuration cannot store it", *x.value)
+			return fault.New(fault.InvalidArgument, "", "the value %q is not UTF-8, so the configuration cannot store it", *x.value)
 		}
-		if err := atomicfile.Replace(inRepository(dir, configFile), []byte(s.text()), 0o644); err != nil {
+		if err := atomicfile.Replace(metadir.Path(dir, configFile), []byte(s.text()), 0o644); err != nil {
 			return fault.New(fault.FileAccess, "", "the configuration cannot be written: %w", err)
 		}
-		a.done("%s is set. It counts when aergo serve starts again.", name)
+		a.Done("%s is set. It counts when aergo serve starts again.", name)
 		return nil
 	}
-	return usage(fault.InvalidArgument, joinHints(didYouMean(c.Args().First(), names), "aergo config"), "there is no setting %q", c.Args().First())
+	return fault.New(fault.InvalidArgument, suggest.JoinHints(suggest.DidYouMean(c.Args().First(), names), "aergo config"), "there is no setting %q", c.Args().First())
 }
 
 // text returns the file: each setting with its explanation, as a comment if it has no value.
@@ -191,11 +194,11 @@ func (a *app) unit(flag, dir string, s settings) error {
 		quoted, _ := json.Marshal(word)
 		command[i] = strings.NewReplacer("%", "%%", "$", "$$").Replace(string(quoted))
 	}
-	keys, err := a.keyFolder()
+	keys, err := a.keyFiles().Folder()
 	if err != nil {
 		return err
 	}
-	a.say(`# Save as ~/.config/systemd/user/aergo-%s.service, then: systemctl --user enable --now aergo-%[1]s
+	a.Say(`# Save as ~/.config/systemd/user/aergo-%s.service, then: systemctl --user enable --now aergo-%[1]s
 [Unit]
 Description=aergo serve %[2]s
 

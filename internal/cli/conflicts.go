@@ -9,6 +9,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -20,7 +21,7 @@ func (a *app) byCells(m repo.MergeResult, into string) error {
 	if len(m.Conflicts) > 0 {
 		a.status = 1
 	}
-	if a.json {
+	if a.JSON {
 		return a.emitMerge(m, into)
 	}
 	if len(m.Conflicts) > 0 {
@@ -35,12 +36,12 @@ func (a *app) byCells(m repo.MergeResult, into string) error {
 		return err
 	}
 	if len(m.Conflicts) == 0 {
-		a.done("Merge block %s on %s: %s by cell, %s.", m.Block.Short(), into, plural(m.Rows, "row"), changed(m.Changes))
+		a.Done("Merge block %s on %s: %s by cell, %s.", m.Block.Short(), into, human.Plural(m.Rows, "row"), human.ChangeSummary(m.Changes))
 		_, err := a.joined(m, into)
 		return err
 	}
 	a.conflictLines(m.Conflicts)
-	a.say("%s. The merge waits until they are settled; the branch is unchanged.", plural(len(m.Conflicts), "conflict"))
+	a.Say("%s. The merge waits until they are settled; the branch is unchanged.", human.Plural(len(m.Conflicts), "conflict"))
 	a.conflictNext(m)
 	return nil
 }
@@ -56,19 +57,19 @@ func mergeCommand(m repo.MergeResult) string {
 func (a *app) conflictNext(m repo.MergeResult) {
 	list := m.Conflicts
 	if slices.ContainsFunc(list, repo.Conflict.Sum) {
-		a.next("to keep the changes of both sides, run the calls again: aergo merge --abort, then %s %s --automatic. To choose values: aergo resolve", mergeCommand(m), m.Source.Short())
+		a.Next("to keep the changes of both sides, run the calls again: aergo merge --abort, then %s %s --automatic. To choose values: aergo resolve", mergeCommand(m), m.Source.Short())
 		return
 	}
 	i := slices.IndexFunc(list, repo.Conflict.Open)
 	if i < 0 {
-		a.next("give the merge up with aergo merge --abort, correct the rows with a call on one of the branches, and merge again.")
+		a.Next("give the merge up with aergo merge --abort, correct the rows with a call on one of the branches, and merge again.")
 		return
 	}
 	path := list[i].Contract + "." + list[i].Table
 	if list[i].Column != "" {
 		path += "." + list[i].Column
 	}
-	a.next("aergo resolve · aergo resolve --theirs %s · aergo merge --abort", shellWord(path))
+	a.Next("aergo resolve · aergo resolve --theirs %s · aergo merge --abort", human.ShellWord(path))
 }
 
 // conflictLines prints each conflict: where, base → ours | base → theirs, and
@@ -76,7 +77,7 @@ func (a *app) conflictNext(m repo.MergeResult) {
 func (a *app) conflictLines(list []repo.Conflict) {
 	var lines [][]string
 	for _, c := range list {
-		where := []string{"  " + c.Contract + "." + c.Table, keyBy(ledger.RowDiff{Columns: c.KeyNames, Key: c.Key}, shortCell), c.Column}
+		where := []string{"  " + c.Contract + "." + c.Table, human.KeyTextWith(ledger.RowDiff{Columns: c.KeyNames, Key: c.Key}, human.ShortCell), c.Column}
 		if c.Open() {
 			what := a.sideText(c, c.InOurs, c.Ours) + " | " + a.sideText(c, c.InTheirs, c.Theirs)
 			lines = append(lines, append(where, what, a.conflictWord(c), a.byText(c)))
@@ -84,7 +85,7 @@ func (a *app) conflictLines(list []repo.Conflict) {
 		}
 		lines = append(lines, append(where, strings.TrimSpace(rowCells(c.Columns, c.Merged)), a.conflictWord(c), a.byText(c)))
 	}
-	a.columns(lines)
+	a.Columns(lines)
 }
 
 func (a *app) conflictWord(c repo.Conflict) string {
@@ -93,7 +94,7 @@ func (a *app) conflictWord(c repo.Conflict) string {
 	case !c.Open():
 		word = strings.ToUpper(c.Kind)
 		if c.Text != "" {
-			word += " " + clean(c.Text)
+			word += " " + human.Clean(c.Text)
 		}
 	case c.Kind != "cell":
 		word += " (" + c.Kind + ")"
@@ -124,23 +125,15 @@ func (a *app) sideText(c repo.Conflict, in bool, cells []any) string {
 
 func cellsText(c repo.Conflict, cells []any) string {
 	if c.Column != "" && len(cells) == 1 {
-		return shortCell(cells[0])
+		return human.ShortCell(cells[0])
 	}
 	return "present"
-}
-
-// sideCell prints a cell so that NULL, the text 'NULL' and the empty text look different.
-func sideCell(v any) string {
-	if text, ok := v.(string); ok && (text == "" || text == "NULL") {
-		return "'" + text + "'"
-	}
-	return cell(v)
 }
 
 func rowCells(names []string, cells []any) string {
 	var b strings.Builder
 	for i, v := range cells {
-		fmt.Fprintf(&b, " %s=%s", names[i], shortCell(v))
+		fmt.Fprintf(&b, " %s=%s", names[i], human.ShortCell(v))
 	}
 	return b.String()
 }
@@ -151,7 +144,7 @@ func (a *app) byText(c repo.Conflict) string {
 			return "-"
 		}
 		last := list[len(list)-1]
-		s := fmt.Sprintf("%s by %s", clean(last.Text), a.who(last.Account))
+		s := fmt.Sprintf("%s by %s", human.Clean(last.Text), a.Who(last.Account))
 		if len(list) > 1 {
 			s += fmt.Sprintf(" and %d more", len(list)-1)
 		}
@@ -182,16 +175,16 @@ func (a *app) openState(m repo.MergeResult) error {
 	if len(m.Conflicts) > 0 {
 		a.status = 1
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(jsonview.MergeOf(m))
 	}
 	a.conflictLines(m.Conflicts)
 	if len(m.Conflicts) == 0 {
-		a.say("All conflicts are settled.")
-		a.next("%s --continue", mergeCommand(m))
+		a.Say("All conflicts are settled.")
+		a.Next("%s --continue", mergeCommand(m))
 		return nil
 	}
-	a.say("%s in the merge of %s.", plural(len(m.Conflicts), "conflict"), m.Source.Short())
+	a.Say("%s in the merge of %s.", human.Plural(len(m.Conflicts), "conflict"), m.Source.Short())
 	a.conflictNext(m)
 	return nil
 }
@@ -228,7 +221,7 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 	side := merge.Side(0)
 	switch {
 	case c.Bool("ours") && c.Bool("theirs"):
-		return usage(fault.InvalidChoice, "aergo resolve --ours PATH", "--ours and --theirs cannot be used together")
+		return fault.New(fault.InvalidChoice, "aergo resolve --ours PATH", "--ours and --theirs cannot be used together")
 	case c.Bool("ours"):
 		side = merge.Ours
 	case c.Bool("theirs"):
@@ -247,12 +240,12 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 			choices = append(choices, request.Choice{Take: side})
 		}
 	} else if c.NArg() > 0 {
-		return usage(fault.InvalidChoice, "aergo resolve --theirs "+c.Args().First(), "PATH needs a choice: --ours or --theirs, or use --set PATH=VALUE")
+		return fault.New(fault.InvalidChoice, "aergo resolve --theirs "+c.Args().First(), "PATH needs a choice: --ours or --theirs, or use --set PATH=VALUE")
 	}
 	for _, text := range c.StringSlice("set") {
 		path, value, ok := cutPath(text)
 		if !ok {
-			return usage(fault.InvalidChoice, "aergo resolve --set 'shop.item[tea].price=475'", "--set %s has no value", text)
+			return fault.New(fault.InvalidChoice, "aergo resolve --set 'shop.item[tea].price=475'", "--set %s has no value", text)
 		}
 		choice, err := request.SetPath(r.Ledger(), into, path, &value)
 		if err != nil {
@@ -275,7 +268,7 @@ func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
 	if side != 0 { // walkConflicts shows the sums at each conflict, so it needs no further question
 		command := "aergo resolve --" + side.String()
 		for _, path := range c.Args().Slice() {
-			command += " " + shellWord(path)
+			command += " " + human.ShellWord(path)
 		}
 		if err := a.confirmSums(open, choices, command+" --yes"); err != nil {
 			return err
@@ -295,17 +288,17 @@ func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error
 		return a.openState(m)
 	}
 	into = cmp.Or(into, r.Ledger().Current())
-	if a.json {
+	if a.JSON {
 		return a.emitMerge(m, into)
 	}
 	if done {
-		a.done("%s has all these changes already. The merge is closed without a block.", into)
+		a.Done("%s has all these changes already. The merge is closed without a block.", into)
 		return nil
 	}
 	if err := a.overwritten(m, "This merge overwrites", into, "aergo diff "+m.Target.Short()+" "+m.Block.Short()); err != nil {
 		return err
 	}
-	a.done("Checks pass. Merge block %s on %s.", m.Block.Short(), into)
+	a.Done("Checks pass. Merge block %s on %s.", m.Block.Short(), into)
 	return nil
 }
 
@@ -313,7 +306,7 @@ func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error
 func (a *app) endMerge(c *ucli.Context) error {
 	for _, flag := range []string{"automatic", "consistent", "disclose", "dry-run", "no-ff", "strict"} {
 		if c.NArg() > 0 || c.Bool(flag) || c.Bool("abort") && c.Bool("continue") {
-			return usage(fault.InvalidChoice, "aergo merge --abort", "--abort and --continue can be combined only with --into")
+			return fault.New(fault.InvalidChoice, "aergo merge --abort", "--abort and --continue can be combined only with --into")
 		}
 	}
 	r, err := a.open()
@@ -325,10 +318,10 @@ func (a *app) endMerge(c *ucli.Context) error {
 		if err := r.AbortMerge(into); err != nil {
 			return err
 		}
-		a.done("The merge is aborted. The branch is unchanged.")
+		a.Done("The merge is aborted. The branch is unchanged.")
 		return a.document(map[string]any{"aborted": true})
 	}
-	if a.asking != nil { // the request closes the open merge, as a merge block does
+	if a.request != nil { // the request closes the open merge, as a merge block does
 		if err := a.ask(r, repo.Merge{MergeOptions: repo.MergeOptions{Into: into}}); err != nil {
 			return err
 		}

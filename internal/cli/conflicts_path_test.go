@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -32,7 +33,7 @@ func TestConflictPaths(t *testing.T) {
 			if text, is := v.(string); is {
 				want = append(want, text)
 			} else {
-				want = append(want, cell(v))
+				want = append(want, human.Cell(v))
 			}
 		}
 		if err != nil || c.Contract != "shop" || c.Table != "item" || c.Column != "price" || !slices.Equal(c.Key, want) {

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -14,7 +15,7 @@ func sumText(c repo.Conflict) string {
 		now, ok1 := cells[0].(int64)
 		was, ok2 := c.Base[0].(int64)
 		if !ok1 || !ok2 || c.BaseUnknown {
-			return name + " " + cell(cells[0])
+			return name + " " + human.Cell(cells[0])
 		}
 		return fmt.Sprintf("%s %d (%+d)", name, now, now-was)
 	}
@@ -29,13 +30,13 @@ func (a *app) confirmSums(m repo.MergeResult, choices []request.Choice, command 
 		return err
 	}
 	for _, c := range lost[:min(len(lost), mostSums)] {
-		a.note("%s has MERGE RULE DELTA: %s. Taking one side discards the change of the other side.", clean(jsonview.ConflictPath(c)), sumText(c))
+		a.Note("%s has MERGE RULE DELTA: %s. Taking one side discards the change of the other side.", human.Clean(jsonview.ConflictPath(c)), sumText(c))
 	}
 	if len(lost) > mostSums {
-		a.note("and %s more", grouped(len(lost)-mostSums))
+		a.Note("and %s more", human.Grouped(len(lost)-mostSums))
 	}
-	a.note("  To keep both changes run the calls again: aergo merge --abort, then %s %s --automatic", mergeCommand(m), m.Source.Short())
-	if err := a.confirm("Take a side of "+plural(len(lost), "sum")+"?", command); err != nil {
+	a.Note("  To keep both changes run the calls again: aergo merge --abort, then %s %s --automatic", mergeCommand(m), m.Source.Short())
+	if err := a.confirm("Take a side of "+human.Plural(len(lost), "sum")+"?", command); err != nil {
 		return err
 	}
 	for i := range choices {

@@ -9,7 +9,9 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
@@ -20,8 +22,8 @@ import (
 // walkConflicts shows each conflict and asks what to take. The user can go back, and can stop with
 // q. It returns the choices made so far.
 func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflict) ([]request.Choice, error) {
-	if !a.inTerminal || a.json {
-		return nil, usage(fault.ConfirmationNeeded, "aergo resolve --theirs", "this command asks about each conflict, but there is no terminal")
+	if !a.inTerminal || a.JSON {
+		return nil, fault.New(fault.ConfirmationNeeded, "aergo resolve --theirs", "this command asks about each conflict, but there is no terminal")
 	}
 	open := slices.DeleteFunc(slices.Clone(list), func(c repo.Conflict) bool { return !c.Open() })
 	chosen := make([]*request.Choice, len(open))
@@ -32,9 +34,9 @@ func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflic
 		if open[i].Column == "" {
 			values = ""
 		}
-		fmt.Fprint(a.err, "[o]urs, [t]heirs, "+values+"[s]kip, [b]ack, [q]uit: ")
+		fmt.Fprint(a.Err, "[o]urs, [t]heirs, "+values+"[s]kip, [b]ack, [q]uit: ")
 		var line string
-		err := a.await(func() (err error) { line, err = in.ReadString('\n'); return err }, func() {})
+		err := notify.Await(a.ctx, func() (err error) { line, err = in.ReadString('\n'); return err }, func() {})
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil, fmt.Errorf("reading the answer: %w", err)
 		}
@@ -60,7 +62,7 @@ func (a *app) walkConflicts(r *repo.Repository, into string, list []repo.Conflic
 			}
 			set, err := request.SetPath(r.Ledger(), into, path, value)
 			if err != nil {
-				a.note("%v", err)
+				a.Note("%v", err)
 				continue
 			}
 			chosen[i] = &set
@@ -95,28 +97,28 @@ func (a *app) showConflict(c repo.Conflict, chosen *request.Choice, n, of int) {
 		return strings.TrimSpace(rowCells(c.Columns, cells))
 	}
 	by := func(list []ledger.CallSummary) string {
-		parts := slicesx.Map(list, func(x ledger.CallSummary) string { return clean(x.Text) + " by " + a.who(x.Account) })
+		parts := slicesx.Map(list, func(x ledger.CallSummary) string { return human.Clean(x.Text) + " by " + a.Who(x.Account) })
 		return strings.Join(parts, ", ")
 	}
 	base := side(c.InBase, c.Base)
 	if c.BaseUnknown {
 		base = "?"
 	}
-	head := fmt.Sprintf("%d/%d  %s  %s", n, of, clean(jsonview.ConflictPath(c)), c.Kind)
+	head := fmt.Sprintf("%d/%d  %s  %s", n, of, human.Clean(jsonview.ConflictPath(c)), c.Kind)
 	if c.Rule != "" {
 		head += "  (MERGE RULE " + c.Rule + ")"
 	}
-	a.say("%s", head)
-	a.columns([][]string{{"  base", base}, {"  ours", side(c.InOurs, c.Ours), by(c.OursBy)}, {"  theirs", side(c.InTheirs, c.Theirs), by(c.TheirsBy)}})
+	a.Say("%s", head)
+	a.Columns([][]string{{"  base", base}, {"  ours", side(c.InOurs, c.Ours), by(c.OursBy)}, {"  theirs", side(c.InTheirs, c.Theirs), by(c.TheirsBy)}})
 	if c.Sum() {
-		a.say("  Taking one side discards the change of the other side: %s. To keep both: aergo merge SRC --automatic", sumText(c))
+		a.Say("  Taking one side discards the change of the other side: %s. To keep both: aergo merge SRC --automatic", sumText(c))
 	}
 	if chosen != nil {
 		what := chosen.Take.String()
 		if chosen.Take == merge.Value {
-			what += " " + shortCell(chosen.Value)
+			what += " " + human.ShortCell(chosen.Value)
 		}
-		a.say("  chosen: %s", what)
+		a.Say("  chosen: %s", what)
 	}
-	_ = a.out.Flush()
+	_ = a.Out.Flush()
 }

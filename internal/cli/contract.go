@@ -1,12 +1,12 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -48,27 +48,14 @@ func (a *app) contractList(c *ucli.Context, r *repo.Repository) error {
 	var lines [][]string
 	for _, k := range contracts {
 		list = append(list, jsonview.ContractOf(k))
-		lines = append(lines, []string{nameVersion(k), a.date(k.Created), "owner " + a.who(k.Owner), k.Code.Short()})
+		lines = append(lines, []string{nameVersion(k), a.Date(k.Created), "owner " + a.Who(k.Owner), k.Code.Short()})
 	}
 	if len(lines) == 0 {
-		a.say("No contract is deployed yet.")
-		a.next("aergo contract new NAME · aergo deploy FILE.sql")
+		a.Say("No contract is deployed yet.")
+		a.Next("aergo contract new NAME · aergo deploy FILE.sql")
 	}
-	a.columns(lines)
+	a.Columns(lines)
 	return a.document(list)
-}
-
-// inForce returns the contracts at a revision. With an error it returns those that can be read.
-func inForce(r *repo.Repository, rev string) (list []*sqlcontract.Contract, err error) {
-	infos, err := r.Ledger().Contracts(rev)
-	for _, info := range infos {
-		if c, _, e := r.Ledger().Contract(rev, info.Name); e == nil {
-			list = append(list, c)
-		} else {
-			err = cmp.Or(err, e)
-		}
-	}
-	return list, err
 }
 
 // versions lists every version of the given contracts, newest first.
@@ -96,19 +83,19 @@ func (a *app) contractShow(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(struct {
 			jsonview.Contract
 			Source string `json:"source"`
 		}{jsonview.ContractOf(info), k.Source})
 	}
 	source := k.Source
-	if a.outTerminal {
-		source = cleanLines(source)
+	if a.OutTerminal {
+		source = human.CleanLines(source)
 	}
-	if _, err = a.out.WriteString(source); err == nil && info.Origin != "" {
-		err = a.out.Flush()
-		a.note("%s@%d came from %s", info.Name, info.Version, clean(info.Origin))
+	if _, err = a.Out.WriteString(source); err == nil && info.Origin != "" {
+		err = a.Out.Flush()
+		a.Note("%s@%d came from %s", info.Name, info.Version, human.Clean(info.Origin))
 	}
 	return err
 }
@@ -129,10 +116,10 @@ func (a *app) printActions(contracts ...*sqlcontract.Contract) error {
 			if x.ReadOnly {
 				does = "reads"
 			}
-			rows = append(rows, []any{c.Name + "." + x.Name, form(x), who, does})
+			rows = append(rows, []any{c.Name + "." + x.Name, human.ActionForm(x), who, does})
 		}
 	}
-	return a.printRows([]string{"action", "arguments", "who", "does"}, rows)
+	return a.PrintRows([]string{"action", "arguments", "who", "does"}, rows)
 }
 
 func (a *app) contractABI(c *ucli.Context, r *repo.Repository) error {

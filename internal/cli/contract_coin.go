@@ -38,7 +38,7 @@ func (a *app) shapeCoin(c *ucli.Context, source, tests string) (string, string, 
 	if c.IsSet("supply") {
 		var ok bool
 		if supply, ok = billionths(c.String("supply")); !ok || supply == 0 {
-			return "", "", usage(fault.InvalidFlagValue, "--supply 500000000", "--supply is a number of coins, above 0 and at most 9 billion")
+			return "", "", fault.New(fault.InvalidFlagValue, "--supply 500000000", "--supply is a number of coins, above 0 and at most 9 billion")
 		}
 	}
 	var parts []part
@@ -48,7 +48,7 @@ func (a *app) shapeCoin(c *ucli.Context, source, tests string) (string, string, 
 			return "", "", err
 		}
 		if parts, err = readParts(text, supply); err != nil {
-			return "", "", usage(fault.InvalidFlagValue, "Write the line account,coins,until, and below it lines such as ag1…,20%,2030-01-01 or ag1…,5000,", "%s: %w", file, err)
+			return "", "", fault.New(fault.InvalidFlagValue, "Write the line account,coins,until, and below it lines such as ag1…,20%,2030-01-01 or ag1…,5000,", "%s: %w", file, err)
 		}
 	}
 	total, left := strconv.FormatInt(supply, 10), supply

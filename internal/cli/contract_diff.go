@@ -8,6 +8,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -36,7 +37,7 @@ func (a *app) contractDiff(c *ucli.Context, r *repo.Repository) error {
 	first, second := c.Args().Get(0), c.Args().Get(1)
 	name, _, _ := strings.Cut(first, "@")
 	if isSourceFile(first) {
-		return usage(fault.InvalidArgument, form, "the first argument must be a deployed contract such as shop or shop@2, not the file %s", first)
+		return fault.New(fault.InvalidArgument, form, "the first argument must be a deployed contract such as shop or shop@2, not the file %s", first)
 	}
 	to, err := a.contractSide(r, c.String("at"), first)
 	if err != nil {
@@ -53,7 +54,7 @@ func (a *app) contractDiff(c *ucli.Context, r *repo.Repository) error {
 	} else {
 		from = to
 		if other, _, _ := strings.Cut(second, "@"); other != name && !isSourceFile(second) {
-			return usage(fault.InvalidArgument, form, "%s and %s are different contracts", first, second)
+			return fault.New(fault.InvalidArgument, form, "%s and %s are different contracts", first, second)
 		}
 		if to, err = a.contractSide(r, c.String("at"), second); err != nil {
 			return err
@@ -101,18 +102,18 @@ func (a *app) compareSources(name string, from, to side, exitCode bool) error {
 	if exitCode && lines != "" {
 		a.status = 1
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(jsonview.ContractDiff{Contract: name, From: from.title, To: to.title, Plan: planLines(plan), Class: plan.Summary(), Diff: lines})
 	}
 	if lines == "" {
-		a.say("%s and %s are identical.", from.title, to.title)
+		a.Say("%s and %s are identical.", from.title, to.title)
 		return nil
 	}
-	a.say("%s", strings.TrimSpace(cleanLines(plan.String())))
-	a.say("")
-	if a.outTerminal {
-		lines = cleanLines(lines)
+	a.Say("%s", strings.TrimSpace(human.CleanLines(plan.String())))
+	a.Say("")
+	if a.OutTerminal {
+		lines = human.CleanLines(lines)
 	}
-	_, err = a.out.WriteString(lines)
+	_, err = a.Out.WriteString(lines)
 	return err
 }

@@ -36,7 +36,7 @@ func (a *app) contractFmt(c *ucli.Context) error {
 	list := []formatJSON{}
 	for _, file := range files {
 		if file == "-" && c.Bool("write") {
-			return usage(fault.InvalidArgument, "aergo contract fmt -w FILE.sql", "-w needs the names of files, not standard input")
+			return fault.New(fault.InvalidArgument, "aergo contract fmt -w FILE.sql", "-w needs the names of files, not standard input")
 		}
 		text, err := a.readText(file, maxSource)
 		if err != nil {
@@ -59,13 +59,13 @@ func (a *app) contractFmt(c *ucli.Context) error {
 			if j.Changed {
 				a.status = 1
 			}
-			if j.Changed && !a.json {
-				_, err = a.out.Write(diff.Diff(file, []byte(text), file+" formatted", []byte(laid)))
+			if j.Changed && !a.JSON {
+				_, err = a.Out.Write(diff.Diff(file, []byte(text), file+" formatted", []byte(laid)))
 			}
-		case a.json:
+		case a.JSON:
 			j.Text = laid
 		default:
-			_, err = a.out.WriteString(laid)
+			_, err = a.Out.WriteString(laid)
 		}
 		if err != nil {
 			return err

@@ -13,6 +13,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -34,11 +35,11 @@ func (a *app) contractGet(c *ucli.Context) error {
 	from, pin, _ := strings.Cut(c.Args().First(), "#")
 	u, err := url.Parse(from)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" {
-		return usage(fault.InvalidArgument, "aergo contract get https://example.org/contracts/bank.sql", "%q is not the URL of a contract", from)
+		return fault.New(fault.InvalidArgument, "aergo contract get https://example.org/contracts/bank.sql", "%q is not the URL of a contract", from)
 	}
 	name, ok := strings.CutSuffix(path.Base(u.Path), ".sql")
 	if !ok || !contractName.MatchString(name) {
-		return usage(fault.InvalidArgument, "aergo contract get https://example.org/contracts/bank.sql", "the URL has to end with the name of a contract and .sql")
+		return fault.New(fault.InvalidArgument, "aergo contract get https://example.org/contracts/bank.sql", "the URL has to end with the name of a contract and .sql")
 	}
 	source, err := download(a.ctx, nil, u)
 	if err != nil {
@@ -54,7 +55,7 @@ func (a *app) contractGet(c *ucli.Context) error {
 	code := jsonview.ID(contract.Code)
 	origin := (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path, RawPath: u.RawPath, Fragment: code}).String() // no password or token: a deploy keeps it for ever
 	if pin != "" && pin != code {
-		return fault.New(fault.BadSignature, "Compare the new source with the one that you know, before you use it: aergo contract get "+shellWord(from), "the contract at %s has changed: its code is %s, not %s", u.Redacted(), code, pin)
+		return fault.New(fault.BadSignature, "Compare the new source with the one that you know, before you use it: aergo contract get "+human.ShellWord(from), "the contract at %s has changed: its code is %s, not %s", u.Redacted(), code, pin)
 	}
 	u.Path = strings.TrimSuffix(u.Path, ".sql") + contracttest.Suffix
 	tests, err := download(a.ctx, nil, u)
@@ -65,8 +66,8 @@ func (a *app) contractGet(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	a.done("%s and %s.", files[0], files[1])
-	a.say("  To get exactly this source again: aergo contract get %s", shellWord(origin))
+	a.Done("%s and %s.", files[0], files[1])
+	a.Say("  To get exactly this source again: aergo contract get %s", human.ShellWord(origin))
 	if err := a.document(gotContractJSON{name, code, origin, files}); err != nil {
 		return err
 	}
@@ -75,11 +76,11 @@ func (a *app) contractGet(c *ucli.Context) error {
 		return err
 	}
 	reports := a.runTests(list, contracttest.Options{})
-	if !a.json {
+	if !a.JSON {
 		if err := a.reportTests(reports, false, false); err != nil {
 			return err
 		}
-		a.next("read %s · aergo deploy %[1]s --origin %s", files[0], shellWord(origin))
+		a.Next("read %s · aergo deploy %[1]s --origin %s", files[0], human.ShellWord(origin))
 	}
 	return a.verdict(reports)
 }
@@ -108,14 +109,14 @@ func download(ctx context.Context, via http.RoundTripper, u *url.URL) (string, e
 	}
 	defer func() { _ = answer.Body.Close() }()
 	if answer.StatusCode != http.StatusOK {
-		return "", fault.New(fault.FileAccess, "Check the address.", "%s cannot be read: the server answered %s", u.Redacted(), clean(answer.Status))
+		return "", fault.New(fault.FileAccess, "Check the address.", "%s cannot be read: the server answered %s", u.Redacted(), human.Clean(answer.Status))
 	}
 	text, err := io.ReadAll(io.LimitReader(answer.Body, maxSource+1))
 	if err != nil {
 		return "", fault.New(fault.Unreachable, "Try again.", "%s cannot be read: %w", u.Redacted(), err)
 	}
 	if len(text) > maxSource {
-		return "", usage(fault.FileTooLarge, "", "%s is larger than %d bytes", u.Redacted(), maxSource)
+		return "", fault.New(fault.FileTooLarge, "", "%s is larger than %d bytes", u.Redacted(), maxSource)
 	}
 	return string(text), nil
 }

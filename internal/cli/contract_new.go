@@ -11,6 +11,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
@@ -38,7 +39,7 @@ var contractName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}$`)
 func (a *app) contractNew(c *ucli.Context) error {
 	name := c.Args().First()
 	if !contractName.MatchString(name) || strings.HasPrefix(name, "aergo_") || strings.HasSuffix(name, "_test") {
-		return usage(fault.InvalidArgument, "aergo contract new shop", "%q cannot be the name of a contract: use small letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", name)
+		return fault.New(fault.InvalidArgument, "aergo contract new shop", "%q cannot be the name of a contract: use small letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", name)
 	}
 	template := c.String("template")
 	switch {
@@ -48,7 +49,7 @@ func (a *app) contractNew(c *ucli.Context) error {
 		template = templates.Names[0]
 	case !slices.Contains(templates.Names[:], template):
 		hint := "Templates: " + strings.Join(templates.Names[:], ", ")
-		return usage(fault.InvalidFlagValue, joinHints(didYouMean(template, templates.Names[:]), hint), "there is no template %q", template)
+		return fault.New(fault.InvalidFlagValue, suggest.JoinHints(suggest.DidYouMean(template, templates.Names[:]), hint), "there is no template %q", template)
 	}
 	var texts [2][]byte
 	for i, suffix := range []string{".sql", contracttest.Suffix} {
@@ -65,17 +66,17 @@ func (a *app) contractNew(c *ucli.Context) error {
 			return err
 		}
 	} else if c.IsSet("supply") || c.IsSet("split") {
-		return usage(fault.InvalidArgument, "aergo contract new "+name+" --template coin", "--supply and --split are for a coin, and this is the template %s", template)
+		return fault.New(fault.InvalidArgument, "aergo contract new "+name+" --template coin", "--supply and --split are for a coin, and this is the template %s", template)
 	}
 	files, err := a.writeContract(name, []byte(source), []byte(tests))
 	if err != nil {
 		return err
 	}
-	a.done("%s and %s, from template %s.", files[0], files[1], template)
+	a.Done("%s and %s, from template %s.", files[0], files[1], template)
 	if _, err := a.disk.Lstat(a.path("coin.sql")); err != nil && strings.Contains(source, "\nUSE coin ") {
-		a.say("  It pays with the contract coin, which its tests need in this folder: aergo contract new coin")
+		a.Say("  It pays with the contract coin, which its tests need in this folder: aergo contract new coin")
 	}
-	a.next("aergo test · aergo deploy %s", files[0])
+	a.Next("aergo test · aergo deploy %s", files[0])
 	return a.document(newContractJSON{name, template, files})
 }
 
@@ -88,7 +89,7 @@ func (a *app) writeContract(name string, source, tests []byte) ([]string, error)
 			return nil, err
 		}
 		if _, err := a.disk.Lstat(path); err == nil {
-			return nil, usage(fault.OutputExists, "Work in another folder, or move the file away.", "%s exists already", f)
+			return nil, fault.New(fault.OutputExists, "Work in another folder, or move the file away.", "%s exists already", f)
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return nil, fault.New(fault.FileAccess, "", "%s cannot be written: %w", f, err)
 		}

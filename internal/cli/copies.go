@@ -9,6 +9,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -37,7 +38,7 @@ func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
 	all := []jsonview.Copy{}
 	linked := map[string]bool{}
 	if a.far != nil {
-		if all, err = connections(r.Ledger(), a.far.follows, a.far.copies, a.who); err != nil {
+		if all, err = connections(r.Ledger(), a.far.follows, a.far.copies, a.Who); err != nil {
 			return err
 		}
 		for _, c := range all {
@@ -59,17 +60,17 @@ func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
 		}
 		all = append(all, c)
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(all)
 	}
 	for _, c := range all {
 		a.sayCopy(c)
 	}
 	if len(all) == 0 && a.far != nil && a.far.copies != nil {
-		a.say("Nobody follows this copy now, and it follows no other one.")
+		a.Say("Nobody follows this copy now, and it follows no other one.")
 	} else if len(all) == 0 {
-		a.say("This copy knows no other one that a server has.")
-		a.next("aergo follow ADDRESS · to let others follow this one: aergo serve")
+		a.Say("This copy knows no other one that a server has.")
+		a.Next("aergo follow ADDRESS · to let others follow this one: aergo serve")
 	}
 	kept, err := request.Kept(r.Ledger())
 	refused := 0
@@ -79,10 +80,10 @@ func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
 		}
 	}
 	if n := len(kept) - refused; n > 0 {
-		a.say("Waiting here for a producer or a signature: %s. To see them: aergo request", plural(n, "request"))
+		a.Say("Waiting here for a producer or a signature: %s. To see them: aergo request", human.Plural(n, "request"))
 	}
 	if refused > 0 {
-		a.say("Refused: %s. To see why: aergo request", plural(refused, "request"))
+		a.Say("Refused: %s. To see why: aergo request", human.Plural(refused, "request"))
 	}
 	return err
 }
@@ -204,18 +205,18 @@ func (a *app) sayCopy(c jsonview.Copy) {
 	state := "reached now, not followed: aergo follow " + c.Name
 	switch {
 	case c.Follower:
-		state = "follows this copy since " + a.date(*c.Since)
+		state = "follows this copy since " + a.Date(*c.Since)
 	case c.Connected && c.Followed:
-		state = "connected since " + a.date(*c.Since)
+		state = "connected since " + a.Date(*c.Since)
 	case !c.Connected && c.Since != nil:
-		state = "not connected since " + a.date(*c.Since)
+		state = "not connected since " + a.Date(*c.Since)
 	case !c.Connected && c.Followed:
 		state = "not connected yet"
 	case !c.Connected:
 		state = "not reached"
 	}
 	at, _, _ := strings.Cut(c.Address, "#")
-	a.say("%s  %s  %s", clean(c.Name), clean(at), state)
+	a.Say("%s  %s  %s", human.Clean(c.Name), human.Clean(at), state)
 	var lines [][]string
 	same, fetch, push := 0, "", ""
 	if !c.Followed && !c.Follower { // so nothing syncs automatically
@@ -230,19 +231,19 @@ func (a *app) sayCopy(c jsonview.Copy) {
 		case b.Diverged:
 			text = "other blocks there"
 		case b.There > b.Here:
-			text = plural(int(b.There-b.Here), "block") + " more there" + fetch
+			text = human.Plural(int(b.There-b.Here), "block") + " more there" + fetch
 		case b.There < b.Here:
-			text = plural(int(b.Here-b.There), "block") + " more here" + push
+			text = human.Plural(int(b.Here-b.There), "block") + " more here" + push
 		default:
 			text = "other blocks there"
 		}
-		lines = append(lines, []string{"  " + clean(b.Name), text})
+		lines = append(lines, []string{"  " + human.Clean(b.Name), text})
 	}
 	differs := c.Directory != nil && !c.Directory.Same
 	if d := c.Directory; differs && d.Diverged {
 		lines = append(lines, []string{"  the directory", "has changes there that are not here" + fetch})
 	} else if differs {
-		lines = append(lines, []string{"  the directory", plural(int(d.Here-d.There), "block") + " more here, so other rights apply there" + push})
+		lines = append(lines, []string{"  the directory", human.Plural(int(d.Here-d.There), "block") + " more here, so other rights apply there" + push})
 	}
 	if same > 0 {
 		text := "the same in both copies"
@@ -252,16 +253,16 @@ func (a *app) sayCopy(c jsonview.Copy) {
 		if !c.Connected {
 			text = "the same when it was last connected"
 		}
-		lines = append(lines, []string{"  " + plural(same, "branch"), text})
+		lines = append(lines, []string{"  " + human.Plural(same, "branch"), text})
 	}
-	a.columns(lines)
+	a.Columns(lines)
 	if p := c.Problem; p != nil {
-		a.say("  ✗ %s", strings.TrimSpace(p.Code+" "+cleanLines(p.What)))
+		a.Say("  ✗ %s", strings.TrimSpace(p.Code+" "+human.CleanLines(p.What)))
 		if p.Next != "" {
-			a.say("    %s", strings.ReplaceAll(cleanLines(p.Next), "\n", "\n    "))
+			a.Say("    %s", strings.ReplaceAll(human.CleanLines(p.Next), "\n", "\n    "))
 		}
 		if c.Again != nil {
-			a.say("    The next try is in %s.", max(time.Second, time.Until(*c.Again).Round(time.Second)))
+			a.Say("    The next try is in %s.", max(time.Second, time.Until(*c.Again).Round(time.Second)))
 		}
 	}
 }

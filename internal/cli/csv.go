@@ -15,6 +15,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -26,7 +28,7 @@ const csvForm = "aergo call CONTRACT.ACTION --csv FILE [--map ARG=COLUMN] [name=
 // one action. If the input can be read twice, a file that is not a valid table in UTF-8 is refused before any call is signed.
 func (a *app) csvLines(c *ucli.Context, r *repo.Repository, in io.Reader, rereadable bool) (next lines, unused []string, err error) {
 	if c.NArg() == 0 {
-		return nil, nil, usage(fault.InvalidArgument, csvForm, "--csv needs the action that it calls for each line")
+		return nil, nil, fault.New(fault.InvalidArgument, csvForm, "--csv needs the action that it calls for each line")
 	}
 	at := c.String("branch")
 	if c.Bool("create") {
@@ -52,7 +54,7 @@ func (a *app) csvLines(c *ucli.Context, r *repo.Repository, in io.Reader, reread
 	}
 	first, err := readUTF8(records, name)
 	if err == io.EOF {
-		return nil, nil, usage(fault.InvalidArgument, csvForm, "%s is empty: the first line must name the columns", name)
+		return nil, nil, fault.New(fault.InvalidArgument, csvForm, "%s is empty: the first line must name the columns", name)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -66,14 +68,14 @@ func (a *app) csvLines(c *ucli.Context, r *repo.Repository, in io.Reader, reread
 		if t.beside, err = column(head, t.key); err != nil {
 			return nil, nil, err
 		} else if t.beside < 0 {
-			return nil, nil, usage(fault.InvalidArgument, joinHints(didYouMean(t.key, head), "Its columns: "+strings.Join(head, ", ")), "there is no column %q for the idempotency key", t.key)
+			return nil, nil, fault.New(fault.InvalidArgument, suggest.JoinHints(suggest.DidYouMean(t.key, head), "Its columns: "+strings.Join(head, ", ")), "there is no column %q for the idempotency key", t.key)
 		}
 	}
 	if unused, err = t.unused(head); err != nil {
 		return nil, nil, err
 	}
 	if len(unused) > 0 {
-		a.note("No argument of %s takes these columns, so they are left out: %s.", t.call, clean(strings.Join(slicesx.Map(unused, strconv.Quote), ", ")))
+		a.Note("No argument of %s takes these columns, so they are left out: %s.", t.call, human.Clean(strings.Join(slicesx.Map(unused, strconv.Quote), ", ")))
 	}
 	return func() (int, []byte, error) {
 		record, err := readUTF8(records, name)
@@ -98,7 +100,7 @@ func (a *app) csvLines(c *ucli.Context, r *repo.Repository, in io.Reader, reread
 func checkLine(record *csvfile.Record, head []string) error {
 	switch {
 	case len(record.Fields) != len(head):
-		return fault.New(fault.InvalidBatchLine, "", "the line has %s, but the first line has %d", plural(len(record.Fields), "field"), len(head))
+		return fault.New(fault.InvalidBatchLine, "", "the line has %s, but the first line has %d", human.Plural(len(record.Fields), "field"), len(head))
 	case !slices.Contains(record.Null, false):
 		return fault.New(fault.InvalidBatchLine, "", "all fields of the line are empty")
 	case len(head) > 1 && slices.Equal(record.Fields, head):
@@ -135,7 +137,7 @@ func separator(c *ucli.Context) (byte, error) {
 		s = "\t"
 	}
 	if len(s) > 1 || s == "\"" || s == "\n" || s == "\r" {
-		return 0, usage(fault.InvalidArgument, "--separator ';'", "--separator takes one character that can separate fields, not %q", s)
+		return 0, fault.New(fault.InvalidArgument, "--separator ';'", "--separator takes one character that can separate fields, not %q", s)
 	}
 	if s == "" {
 		return 0, nil
@@ -171,7 +173,7 @@ func column(head []string, name string) (int, error) {
 			continue
 		}
 		if again := slices.IndexFunc(head[at+1:], same); again >= 0 {
-			return 0, usage(fault.InvalidArgument, "Rename or delete one of them.", "columns %d and %d are both named %q", at+1, at+again+2, name)
+			return 0, fault.New(fault.InvalidArgument, "Rename or delete one of them.", "columns %d and %d are both named %q", at+1, at+again+2, name)
 		}
 		return at, nil
 	}
@@ -195,12 +197,12 @@ func (t *csvTable) unused(head []string) (names []string, err error) {
 		}
 		plain := strings.ToLower(strings.TrimSpace(name))
 		words := strings.FieldsFunc(plain, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) })
-		if meant := cmp.Or(closest(plain, defaults), slicesx.Find(defaults, func(arg string) bool { return slices.Contains(words, arg) })); meant != "" {
-			return nil, usage(fault.InvalidArgument, "To use the column, add --map "+shellWord(meant+"="+name)+". Otherwise delete the column, or add "+meant+"=VALUE.",
+		if meant := cmp.Or(suggest.Closest(plain, defaults), slicesx.Find(defaults, func(arg string) bool { return slices.Contains(words, arg) })); meant != "" {
+			return nil, fault.New(fault.InvalidArgument, "To use the column, add --map "+human.ShellWord(meant+"="+name)+". Otherwise delete the column, or add "+meant+"=VALUE.",
 				"no argument is named like the column %q, and the argument %s would get its default in every call", name, meant)
 		}
 		if at, ok := t.columns[plain]; ok && !t.mapped[plain] {
-			return nil, usage(fault.InvalidArgument, "Choose one of them: add --map "+shellWord(plain+"="+head[at]), "the columns %q and %q both fit the argument %s", head[at], name, plain)
+			return nil, fault.New(fault.InvalidArgument, "Choose one of them: add --map "+human.ShellWord(plain+"="+head[at]), "the columns %q and %q both fit the argument %s", head[at], name, plain)
 		}
 		names = append(names, name)
 	}
@@ -218,13 +220,13 @@ func (t *csvTable) arrange(action *sqlcontract.Action, head, mappings, constants
 		p := t.param(name)
 		switch {
 		case !ok:
-			return usage(fault.InvalidArgument, csvForm, "write NAME=VALUE, not %q", g)
+			return fault.New(fault.InvalidArgument, csvForm, "write NAME=VALUE, not %q", g)
 		case p == nil:
-			return usage(fault.InvalidArgument, joinHints(didYouMean(name, names), action.Name+" "+form(action)), "%s has no argument %q", action.Name, name)
+			return fault.New(fault.InvalidArgument, suggest.JoinHints(suggest.DidYouMean(name, names), action.Name+" "+human.ActionForm(action)), "%s has no argument %q", action.Name, name)
 		case !utf8.ValidString(value):
-			return usage(fault.InvalidArgument, "To pass a BLOB write hexadecimal digits: name=0x00ff", "argument %s is not UTF-8", name)
+			return fault.New(fault.InvalidArgument, "To pass a BLOB write hexadecimal digits: name=0x00ff", "argument %s is not UTF-8", name)
 		case given[name] != "":
-			return usage(fault.InvalidArgument, "", "argument %s is given twice: %s and %s", name, given[name], g)
+			return fault.New(fault.InvalidArgument, "", "argument %s is given twice: %s and %s", name, given[name], g)
 		}
 		given[name] = g
 		if i >= len(mappings) {
@@ -235,7 +237,7 @@ func (t *csvTable) arrange(action *sqlcontract.Action, head, mappings, constants
 		if t.columns[name], err = column(head, value); err != nil {
 			return err
 		} else if t.columns[name] < 0 {
-			return usage(fault.InvalidArgument, joinHints(didYouMean(value, head), "Its columns: "+strings.Join(head, ", ")), "there is no column %q", value)
+			return fault.New(fault.InvalidArgument, suggest.JoinHints(suggest.DidYouMean(value, head), "Its columns: "+strings.Join(head, ", ")), "there is no column %q", value)
 		}
 	}
 	for _, p := range t.params {
@@ -248,7 +250,7 @@ func (t *csvTable) arrange(action *sqlcontract.Action, head, mappings, constants
 		case at >= 0:
 			t.columns[p.Name] = at
 		case !p.HasDefault:
-			return usage(fault.InvalidArgument, "aergo call "+t.call+" --csv FILE --map "+p.Name+"=COLUMN.  Its columns: "+strings.Join(head, ", "), "no column is named %s, and %s needs this argument", p.Name, t.call)
+			return fault.New(fault.InvalidArgument, "aergo call "+t.call+" --csv FILE --map "+p.Name+"=COLUMN.  Its columns: "+strings.Join(head, ", "), "no column is named %s, and %s needs this argument", p.Name, t.call)
 		}
 	}
 	return nil

@@ -12,6 +12,8 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/preview"
 	"github.com/aergo-git/aergo-git/internal/server/token"
@@ -62,7 +64,7 @@ func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 	}
 	secret := ""
 	if t.Hash == nil { // no secret was issued yet
-		if secret, err = token.Issue(inRepository(r.Dir(), ""), t.Name); err != nil {
+		if secret, err = token.Issue(metadir.Path(r.Dir(), ""), t.Name); err != nil {
 			return err
 		}
 	}
@@ -71,26 +73,26 @@ func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 	if a.far.sql != "" {
 		j.SQL = fmt.Sprintf("postgres://%s@%s/%s", user, a.far.sql, b.Name)
 	}
-	a.done("Database %s has the rows of main at block %s. It is deleted on %s.", b.Name, b.Head.Short(), a.date(j.Ends))
+	a.Done("Database %s has the rows of main at block %s. It is deleted on %s.", b.Name, b.Head.Short(), a.Date(j.Ends))
 	if j.SQL != "" {
-		a.say("  psql %s", j.SQL)
+		a.Say("  psql %s", j.SQL)
 	} else {
-		a.say("  For psql and drivers of PostgreSQL: aergo serve --sql localhost:5432")
+		a.Say("  For psql and drivers of PostgreSQL: aergo serve --sql localhost:5432")
 	}
 	if j.API != "" {
-		a.say("  curl -u %s %s/contracts -G -d at=%s", user, j.API, b.Name)
-		a.say("  In your CI, for pull request N: curl -f -X POST -u %s %s/previews/pr-N", user, j.API)
+		a.Say("  curl -u %s %s/contracts -G -d at=%s", user, j.API, b.Name)
+		a.Say("  In your CI, for pull request N: curl -f -X POST -u %s %s/previews/pr-N", user, j.API)
 	}
 	if secret == "" {
-		a.say("  The secret was shown when the first preview was made. For a new one: aergo token edit %s --new-secret", t.Name)
+		a.Say("  The secret was shown when the first preview was made. For a new one: aergo token edit %s --new-secret", t.Name)
 	}
-	a.say("  To delete it now: aergo branch -D %s · To keep it: aergo branch -m %[1]s NAME", b.Name)
+	a.Say("  To delete it now: aergo branch -D %s · To keep it: aergo branch -m %[1]s NAME", b.Name)
 	return a.document(j)
 }
 
 // previewToken returns the token for previews, and makes it the first time. The token has no name if others must sign first.
 func (a *app) previewToken(r *repo.Repository) (token.Token, error) {
-	dir := inRepository(r.Dir(), "")
+	dir := metadir.Path(r.Dir(), "")
 	t, err := token.Make(dir, previewToken)
 	if err != nil || t.Hash != nil {
 		return t, err
@@ -127,7 +129,7 @@ func (o one) sweep(ctx context.Context, s *serving) {
 		if s.health.Report("deleting old previews", err); err != nil {
 			pause = retryEvery
 		}
-		if !sleep(ctx, pause) {
+		if !notify.Sleep(ctx, pause) {
 			return
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -27,7 +28,7 @@ type createdJSON struct {
 func (a *app) dbCreate(c *ucli.Context) error {
 	name := c.Args().First()
 	if !c.IsSet("on") || filepath.Base(name) != name {
-		return usage(fault.InvalidArgument, "aergo db create shop --on https://HOST:7070/OWNER", "db create needs a name for the ledger, and --on with the address of your folder on a host")
+		return fault.New(fault.InvalidArgument, "aergo db create shop --on https://HOST:7070/OWNER", "db create needs a name for the ledger, and --on with the address of your folder on a host")
 	}
 	at, err := sync.ParseAddress(c.String("on"))
 	if err != nil {
@@ -43,7 +44,7 @@ func (a *app) dbCreate(c *ucli.Context) error {
 		return err
 	}
 	if err := os.Mkdir(dir, 0o755); errors.Is(err, fs.ErrExist) {
-		return usage(fault.OutputExists, "aergo -C "+shellWord(name)+" push "+at.String(), "there is a folder %s already. If it has the ledger, push it", name)
+		return fault.New(fault.OutputExists, "aergo -C "+human.ShellWord(name)+" push "+at.String(), "there is a folder %s already. If it has the ledger, push it", name)
 	} else if err != nil {
 		return fault.New(fault.FileAccess, "", "the folder of the ledger cannot be made: %w", err)
 	}
@@ -75,10 +76,10 @@ func (a *app) dbCreate(c *ucli.Context) error {
 	if j.SQL, err = newPassword(a.ctx, at, key); err == nil {
 		psql = j.SQL + "  (it only reads; the password is shown only now)"
 	} else if !fault.Is(err, fault.PasswordNotAccepted) {
-		a.note("The ledger has no password for psql yet: %s. To try again: aergo db password", err)
+		a.Note("The ledger has no password for psql yet: %s. To try again: aergo db password", err)
 	}
-	a.done("Ledger %s is on the host, and in the folder %[1]s.", name)
-	a.say("  aergo clone %s\n  API   %s\n  psql  %s", j.Clone, j.API, psql)
-	a.next("cd %s && aergo deploy FILE.sql && aergo push", shellWord(name))
+	a.Done("Ledger %s is on the host, and in the folder %[1]s.", name)
+	a.Say("  aergo clone %s\n  API   %s\n  psql  %s", j.Clone, j.API, psql)
+	a.Next("cd %s && aergo deploy FILE.sql && aergo push", human.ShellWord(name))
 	return a.document(j)
 }

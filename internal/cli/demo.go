@@ -11,6 +11,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
 
@@ -82,10 +83,10 @@ func (a *app) demo(c *ucli.Context) error {
 		return err
 	}
 	if c.IsSet("keep") {
-		a.done("Kept in %s. Try it: cd %s && aergo status", dir, shellWord(filepath.Join(c.String("keep"), "shop")))
-		a.say("  Its key lies in %s: export AERGO_KEYS=%s", filepath.Join(dir, "keys"), shellWord(filepath.Join(dir, "keys")))
+		a.Done("Kept in %s. Try it: cd %s && aergo status", dir, human.ShellWord(filepath.Join(c.String("keep"), "shop")))
+		a.Say("  Its key lies in %s: export AERGO_KEYS=%s", filepath.Join(dir, "keys"), human.ShellWord(filepath.Join(dir, "keys")))
 	} else {
-		a.done("The demo is over and its folder is deleted. To keep the folder: aergo demo --keep DIR")
+		a.Done("The demo is over and its folder is deleted. To keep the folder: aergo demo --keep DIR")
 	}
 	return nil
 }
@@ -94,7 +95,7 @@ func newFolder(dir string) error {
 	entries, err := os.ReadDir(dir)
 	switch {
 	case err == nil && len(entries) > 0:
-		return usage(fault.OutputExists, "Name a new or empty folder.", "%s is not empty", dir)
+		return fault.New(fault.OutputExists, "Name a new or empty folder.", "%s is not empty", dir)
 	case err != nil && !errors.Is(err, os.ErrNotExist):
 		return fault.New(fault.FileAccess, "", "the demo cannot use %s: %w", dir, err)
 	}
@@ -120,11 +121,11 @@ func (a *app) playDemo(dir string) error {
 	var steps []demoJSON
 	for _, step := range demoScript {
 		if step.remark != "" {
-			a.say("%s", a.paint("2", "# "+step.remark))
+			a.Say("%s", a.Paint("2", "# "+step.remark))
 		}
-		a.say("%s", a.paint("1", "$ "+step.line))
-		_ = a.out.Flush()
-		args := shellWords(step.line)
+		a.Say("%s", a.Paint("1", "$ "+step.line))
+		_ = a.Out.Flush()
+		args := human.ShellWords(step.line)
 		if args[0] == "cd" {
 			at = filepath.Join(at, args[1])
 			continue
@@ -133,7 +134,7 @@ func (a *app) playDemo(dir string) error {
 		// The demo shows errors together with the other output.
 		var told strings.Builder
 		var out io.Writer = &told
-		if !a.json {
+		if !a.JSON {
 			out = a.stdout
 		}
 		code := Run(a.ctx, args, strings.NewReader(""), out, out, env)
@@ -144,7 +145,7 @@ func (a *app) playDemo(dir string) error {
 			return a.ctx.Err()
 		}
 		steps = append(steps, demoJSON{step.line, code, told.String()})
-		a.say("")
+		a.Say("")
 	}
 	return a.document(steps)
 }

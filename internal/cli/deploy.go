@@ -13,8 +13,10 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/evm"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
@@ -43,15 +45,15 @@ func (a *app) deploy(c *ucli.Context) error {
 		return a.deploySolidity(c, file, cmp.Or(name, evm.Name(solidityName(file))))
 	}
 	if c.NArg() > 1 || c.IsSet("use") {
-		return usage(fault.InvalidArgument, "aergo deploy FILE.sql", "only the JSON of a Solidity contract takes further arguments and --use")
+		return fault.New(fault.InvalidArgument, "aergo deploy FILE.sql", "only the JSON of a Solidity contract takes further arguments and --use")
 	}
 	if name == "" {
 		if file == "-" {
-			return usage(fault.InvalidArgument, "aergo deploy - --name N", "a contract from standard input needs --name")
+			return fault.New(fault.InvalidArgument, "aergo deploy - --name N", "a contract from standard input needs --name")
 		}
 		var ok bool
 		if name, ok = strings.CutSuffix(filepath.Base(file), ".sql"); !ok {
-			return usage(fault.InvalidArgument, "aergo deploy "+shellWord(file)+" --name NAME; for a CSV file or an SQLite database: aergo import "+shellWord(file), "%s does not end in .sql, so the contract cannot be named after the file", file)
+			return fault.New(fault.InvalidArgument, "aergo deploy "+human.ShellWord(file)+" --name NAME; for a CSV file or an SQLite database: aergo import "+human.ShellWord(file), "%s does not end in .sql, so the contract cannot be named after the file", file)
 		}
 	}
 	source, modules, err := a.readContract(name, file)
@@ -76,14 +78,14 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, module
 	}
 	if now, info, err := r.Ledger().Contract(branch, name); err == nil {
 		if now.Source == source {
-			a.done("Nothing to deploy: %s@%d has the same source and is in force.", name, info.Version)
+			a.Done("Nothing to deploy: %s@%d has the same source and is in force.", name, info.Version)
 			return a.document(jsonview.Result{Contract: name, Version: info.Version, Status: "unchanged", Plan: []string{}, Changes: []jsonview.Row{}})
 		}
 		if err := outdated(); err != nil {
 			return err
 		}
 	}
-	a.say("%s", strings.TrimSpace(cleanLines(plan.String())))
+	a.Say("%s", strings.TrimSpace(human.CleanLines(plan.String())))
 	if err := plan.Forbidden(); err != nil {
 		return err
 	}
@@ -94,7 +96,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, module
 		if _, err := r.Deploy(a.ctx, nil, branch, name, source, with); err != nil {
 			return a.explained(err, report.Refusal, a.account())
 		}
-		a.done("Dry run: the deploy would succeed, and all stored rows fit the contract. Nothing was changed.")
+		a.Done("Dry run: the deploy would succeed, and all stored rows fit the contract. Nothing was changed.")
 		return a.document(jsonview.Result{Contract: name, Plan: planLines(plan), Class: plan.Summary(), Status: "planned", Changes: []jsonview.Row{}})
 	}
 	if command != "" {
@@ -102,7 +104,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, module
 			return err
 		}
 	}
-	if a.asking != nil {
+	if a.request != nil {
 		return a.ask(r, repo.Deploy{Branch: branch, Contract: name, Source: source, With: with})
 	}
 	key, err := a.key()
@@ -128,7 +130,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, module
 		err = a.explained(err, report.Refusal, keys.Account(key))
 	}
 	_, info, infoErr := r.Ledger().Contract(res.Branch, name)
-	if a.json {
+	if a.JSON {
 		j := jsonview.ResultOf(res)
 		j.Contract, j.Version, j.Plan, j.Class = name, info.Version, planLines(plan), plan.Summary()
 		return cmp.Or(a.emit(j), err)
@@ -139,9 +141,9 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, module
 	if infoErr != nil {
 		return infoErr
 	}
-	a.done("Deployed %s@%d in block %s%s.", name, info.Version, res.Block.Short(), a.onBranch(res.Branch))
+	a.Done("Deployed %s@%d in block %s%s.", name, info.Version, res.Block.Short(), a.onBranch(res.Branch))
 	if command != "" {
-		a.next("aergo contract show %s · aergo call %s.ACTION name=value…", name, name)
+		a.Next("aergo contract show %s · aergo call %s.ACTION name=value…", name, name)
 	}
 	return nil
 }
@@ -159,44 +161,26 @@ func (a *app) confirm(question, command string) error {
 	if a.cmd.Bool("yes") {
 		return nil
 	}
-	if !a.inTerminal || a.json {
-		return usage(fault.ConfirmationNeeded, command, "this command needs a confirmation, but there is no terminal")
+	if !a.inTerminal || a.JSON {
+		return fault.New(fault.ConfirmationNeeded, command, "this command needs a confirmation, but there is no terminal")
 	}
-	_ = a.out.Flush()
-	fmt.Fprintf(a.err, "%s [y/N] ", question)
+	_ = a.Out.Flush()
+	fmt.Fprintf(a.Err, "%s [y/N] ", question)
 	var line string
-	err := a.await(func() (err error) {
+	err := notify.Await(a.ctx, func() (err error) {
 		line, err = bufio.NewReader(a.stdin).ReadString('\n')
 		return err
 	}, func() {})
 	if err != nil {
-		fmt.Fprintln(a.err)
+		fmt.Fprintln(a.Err)
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
 		return fmt.Errorf("reading the answer: %w", err)
 	}
 	if s := strings.ToLower(strings.TrimSpace(line)); s != "y" && s != "yes" {
-		return usage(fault.Declined, "", "the answer was no, so nothing was changed")
+		return fault.New(fault.Declined, "", "the answer was no, so nothing was changed")
 	}
 	return nil
-}
-
-// await runs f, which may block, such as a read from the terminal. After an interrupt await returns
-// at once, while f keeps running in its goroutine. If f succeeds later, late undoes its effect.
-func (a *app) await(f func() error, late func()) error {
-	done := make(chan error, 1)
-	go func() { done <- f() }()
-	select {
-	case err := <-done:
-		return err
-	case <-a.ctx.Done():
-		go func() {
-			if <-done == nil {
-				late()
-			}
-		}()
-		return a.ctx.Err()
-	}
 }
 
 // readContract reads the source of a contract, with the modules that it names. Their paths begin in the folder of the file.
@@ -234,7 +218,7 @@ func (a *app) readText(file string, limit int64) (string, error) {
 		return "", fault.New(fault.FileAccess, "", "%s cannot be read: %w", file, err)
 	}
 	if int64(len(b)) > limit {
-		return "", usage(fault.FileTooLarge, "", "%s is larger than %d bytes", file, limit)
+		return "", fault.New(fault.FileTooLarge, "", "%s is larger than %d bytes", file, limit)
 	}
 	return string(b), nil
 }

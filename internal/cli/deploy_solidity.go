@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/evm"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -30,9 +31,9 @@ func (a *app) deploySolidity(c *ucli.Context, file, name string) error {
 	if err != nil {
 		return err
 	}
-	again := slicesx.Map(c.Args().Slice(), shellWord)
+	again := slicesx.Map(c.Args().Slice(), human.ShellWord)
 	for _, use := range c.StringSlice("use") {
-		again = append(again, "--use", shellWord(use))
+		again = append(again, "--use", human.ShellWord(use))
 	}
 	return a.putInForce(r, name, c.String("branch"), source, nil, func() error { return a.outdated(c, r, name+".sql", name, source) }, "aergo deploy "+strings.Join(again, " ")+" --yes")
 }
@@ -54,14 +55,14 @@ func (a *app) soliditySource(c *ucli.Context, r *repo.Repository, file, name str
 	for _, arg := range c.Args().Tail() {
 		key, value, ok := strings.Cut(arg, "=")
 		if !ok {
-			return "", usage(fault.InvalidArgument, "aergo deploy "+shellWord(file)+" name=value…", "an argument of the constructor is written name=value, not %q", arg)
+			return "", fault.New(fault.InvalidArgument, "aergo deploy "+human.ShellWord(file)+" name=value…", "an argument of the constructor is written name=value, not %q", arg)
 		}
 		args[key] = value
 	}
 	for _, use := range c.StringSlice("use") {
 		switch contract, face, ok := strings.Cut(use, "="); {
 		case !ok:
-			err = usage(fault.InvalidArgument, "--use bank=IBank, or --use bank=IBank.json", "--use needs a contract and its Solidity interface, not %q", use)
+			err = fault.New(fault.InvalidArgument, "--use bank=IBank, or --use bank=IBank.json", "--use needs a contract and its Solidity interface, not %q", use)
 		case isSolidity(face):
 			uses[contract], err = read(face, solidityName(face))
 		default:

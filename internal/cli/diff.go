@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -25,7 +28,7 @@ func (a *app) diffCommand() *ucli.Command {
 }
 
 func (a *app) diff(c *ucli.Context) error {
-	format, err := a.format()
+	format, err := a.RowFormat()
 	if err != nil {
 		return err
 	}
@@ -70,16 +73,16 @@ func (a *app) diff(c *ucli.Context) error {
 		a.status = 1
 	}
 	switch {
-	case a.json:
+	case a.JSON:
 		return a.emit(jsonview.Diff{From: jsonview.ID(x), To: jsonview.ID(y), Changes: jsonview.Rows(rows)})
 	case format != "table":
 		return a.diffTable(rows)
 	case len(rows) == 0 && c.Bool("files"):
-		a.say("No files differ.")
+		a.Say("No files differ.")
 	case len(rows) == 0:
-		a.say("No rows differ.")
+		a.Say("No rows differ.")
 	case c.Bool("stat"):
-		a.say("%s", changed(rows))
+		a.Say("%s", human.ChangeSummary(rows))
 	case c.Bool("files"):
 		a.diffFiles(rows)
 	default:
@@ -95,11 +98,11 @@ func (a *app) diff(c *ucli.Context) error {
 func (a *app) diffLines(rows []ledger.RowDiff) {
 	var lines [][]string
 	for _, r := range rows {
-		mark, text, _ := strings.Cut(a.rowText(r), " ")
+		mark, text, _ := strings.Cut(a.RowText(r), " ")
 		parts := strings.SplitN(text, "  ", 3)
 		lines = append(lines, append([]string{mark + " " + r.Contract + "." + parts[0]}, parts[1:]...))
 	}
-	a.columns(lines)
+	a.Columns(lines)
 }
 
 // diffCalls prints the number of calls between the revisions. If the log lists all of them, it also
@@ -113,34 +116,34 @@ func (a *app) diffCalls(r *repo.Repository, base, head objectstore.Hash) error {
 		calls += e.Transactions
 		all = all && e.Transactions == len(e.Calls)
 		for _, c := range e.Calls {
-			authors[a.who(c.Account)] = true
+			authors[a.Who(c.Account)] = true
 		}
 		return nil
 	})
 	if enough(err) != nil {
 		return err
 	}
-	if by := sortedNames(authors); all && len(by) > 0 {
-		a.say("  (%s by %s)", plural(calls, "call"), strings.Join(by, ", "))
+	if by := slices.Sorted(maps.Keys(authors)); all && len(by) > 0 {
+		a.Say("  (%s by %s)", human.Plural(calls, "call"), strings.Join(by, ", "))
 	} else {
-		a.say("  (%s)", plural(calls, "call"))
+		a.Say("  (%s)", human.Plural(calls, "call"))
 	}
 	return nil
 }
 
 // diffTable prints one line for each cell that differs, for spreadsheets.
 func (a *app) diffTable(rows []ledger.RowDiff) error {
-	w, err := a.rows([]string{"contract", "table", "key", "column", "old", "new"})
+	w, err := a.Rows([]string{"contract", "table", "key", "column", "old", "new"})
 	if err != nil {
 		return err
 	}
 	for _, r := range rows {
 		for i := len(r.Key); i < len(r.Columns); i++ {
-			before, after := cellAt(r.Old, i), cellAt(r.New, i)
-			if r.Old != nil && r.New != nil && sameCell(r.Old, r.New, i) {
+			before, after := human.CellAt(r.Old, i), human.CellAt(r.New, i)
+			if r.Old != nil && r.New != nil && human.SameCell(r.Old, r.New, i) {
 				continue
 			}
-			if err := w.Row([]any{r.Contract, r.Table, keyText(r), r.Columns[i], before, after}); err != nil {
+			if err := w.Row([]any{r.Contract, r.Table, human.KeyText(r), r.Columns[i], before, after}); err != nil {
 				return err
 			}
 		}
@@ -149,7 +152,7 @@ func (a *app) diffTable(rows []ledger.RowDiff) error {
 			if r.New == nil {
 				what[0], what[1] = what[1], what[0]
 			}
-			if err := w.Row([]any{r.Contract, r.Table, keyText(r), "", what[0], what[1]}); err != nil {
+			if err := w.Row([]any{r.Contract, r.Table, human.KeyText(r), "", what[0], what[1]}); err != nil {
 				return err
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
@@ -60,13 +61,13 @@ func (a *app) directoryVerify(c *ucli.Context) error {
 			return err
 		}
 	}
-	a.done("%s, %s: all signatures, rights and states are valid.", plural(rep.Blocks, "directory block"), plural(rep.Operations, "change"))
-	a.columns([][]string{{"  ledger", jsonview.ID(rep.Ledger)}, {"  owner", a.whoFull(rep.Owner)}, {"  last", "block " + rep.Block.Short() + ", " + a.date(rep.Time)}})
+	a.Done("%s, %s: all signatures, rights and states are valid.", human.Plural(rep.Blocks, "directory block"), human.Plural(rep.Operations, "change"))
+	a.Columns([][]string{{"  ledger", jsonview.ID(rep.Ledger)}, {"  owner", a.WhoFull(rep.Owner)}, {"  last", "block " + rep.Block.Short() + ", " + a.Date(rep.Time)}})
 	if rep.Fork != nil {
-		a.say("  %s AG0607 %s. The admins have not decided yet which chain counts.", a.paint("33", "!"), clean(a.forkText(*rep.Fork)))
+		a.Say("  %s AG0607 %s. The admins have not decided yet which chain counts.", a.Paint("33", "!"), human.Clean(a.forkText(*rep.Fork)))
 	}
 	if ledger == nil {
-		a.say("  Ask somebody you trust for the ledger id and compare it, or add --ledger ID.")
+		a.Say("  Ask somebody you trust for the ledger id and compare it, or add --ledger ID.")
 	}
 	return a.document(jsonview.DirectoryReportOf(rep, ledger != nil))
 }
@@ -80,7 +81,7 @@ func (a *app) directoryExport(_ *ucli.Context, r *repo.Repository) error {
 	if done || err != nil {
 		return err
 	}
-	a.done("Directory in %s, %d bytes.", out, len(data))
-	a.next("aergo dd verify %s --ledger %s", out, jsonview.ID(r.Ledger().ID()))
+	a.Done("Directory in %s, %d bytes.", out, len(data))
+	a.Next("aergo dd verify %s --ledger %s", out, jsonview.ID(r.Ledger().ID()))
 	return a.document(map[string]any{"file": out, "bytes": len(data), "ledger": jsonview.ID(r.Ledger().ID())})
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -50,7 +51,7 @@ func (a *app) directoryImport(c *ucli.Context) error {
 		j.Contested = jsonview.ID(other)
 		contested = fault.New(fault.BranchEquivocation, "An admin chooses one of them: aergo dd resolve BRANCH BLOCK",
 			"%s published two heads of one branch with the same number %d: %s and %s. Both are stored as evidence, and the branch takes no more blocks",
-			a.who(t.Statement.Producer), t.Statement.Sequence, other.Short(), t.Statement.Block.Short())
+			a.Who(t.Statement.Producer), t.Statement.Sequence, other.Short(), t.Statement.Block.Short())
 	}
 	a.told(t)
 	return cmp.Or(a.document(j), contested)
@@ -61,26 +62,26 @@ func (a *app) told(t repo.Taken) {
 	number := strconv.FormatUint(t.Number, 10)
 	switch {
 	case t.Before == t.Block:
-		a.say("The directory is up to date: #%s %s.", number, t.Block.Short())
+		a.Say("The directory is up to date: #%s %s.", number, t.Block.Short())
 	case t.Left:
-		a.done("The directory is now at #%s %s. Block %s, which was the newest here before, is no longer part of it.", number, t.Block.Short(), t.Before.Short())
+		a.Done("The directory is now at #%s %s. Block %s, which was the newest here before, is no longer part of it.", number, t.Block.Short(), t.Before.Short())
 	default:
-		a.done("The directory is now at #%s %s.", number, t.Block.Short())
+		a.Done("The directory is now at #%s %s.", number, t.Block.Short())
 	}
 	for _, b := range t.Renamed {
-		a.say("Branch %s is now called %s.", clean(b.Old), clean(b.New))
+		a.Say("Branch %s is now called %s.", human.Clean(b.Old), human.Clean(b.New))
 	}
 	for _, name := range t.Deleted {
-		a.say("Branch %s was deleted from the directory. This copy keeps its blocks.", clean(name))
-		a.next("to continue with these blocks: aergo switch -c NAME %s · to delete them: aergo branch -D %s", name, name)
+		a.Say("Branch %s was deleted from the directory. This copy keeps its blocks.", human.Clean(name))
+		a.Next("to continue with these blocks: aergo switch -c NAME %s · to delete them: aergo branch -D %s", name, name)
 	}
 	if t.Statement != nil {
-		a.say("Published: block %s, until %s.", t.Statement.Block.Short(), a.date(time.UnixMilli(t.Statement.Expiry)))
+		a.Say("Published: block %s, until %s.", t.Statement.Block.Short(), a.Date(time.UnixMilli(t.Statement.Expiry)))
 	}
 	a.unusual(t.Notices, true)
 }
 
 // forkText says which blocks show that a producer made two chains.
 func (a *app) forkText(f dd.Fork) string {
-	return fmt.Sprintf("the directory's producer %s made two chains: block #%d %s and block #%d %s", a.who(f.Producer), f.A.Number, f.A.ID.Short(), f.B.Number, f.B.ID.Short())
+	return fmt.Sprintf("the directory's producer %s made two chains: block #%d %s and block #%d %s", a.Who(f.Producer), f.A.Number, f.A.ID.Short(), f.B.Number, f.B.ID.Short())
 }

@@ -7,21 +7,23 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 )
 
 func (a *app) directoryLog(c *ucli.Context) error {
 	limit := c.Int("limit")
 	if limit < 0 || limit == 0 && c.IsSet("limit") {
-		return usage(fault.InvalidFlagValue, "aergo dd log -n 5", "-n must be 1 or more")
+		return fault.New(fault.InvalidFlagValue, "aergo dd log -n 5", "-n must be 1 or more")
 	}
 	r, err := a.open()
 	if err != nil {
 		return err
 	}
 	shown, left := 0, 0
-	if limit == 0 && a.outTerminal && !a.json && !c.Bool("all") {
-		left = longList
+	if limit == 0 && a.OutTerminal && !a.JSON && !c.Bool("all") {
+		left = render.LongList
 	}
 	err = r.Ledger().DirectoryLog(a.ctx, 0, func(o dd.Entry) error {
 		if limit > 0 && shown == limit {
@@ -29,7 +31,7 @@ func (a *app) directoryLog(c *ucli.Context) error {
 		}
 		shown++
 		if left > 0 && shown > left {
-			a.say("… and more. To see all: aergo dd log --all")
+			a.Say("… and more. To see all: aergo dd log --all")
 			return errEnough
 		}
 		return a.showOperation(o)
@@ -38,9 +40,9 @@ func (a *app) directoryLog(c *ucli.Context) error {
 }
 
 func (a *app) showOperation(o dd.Entry) error {
-	if a.json {
+	if a.JSON {
 		return a.emitLine(jsonview.OperationOf(o))
 	}
-	a.say("%s  %s  %s  %s  %s", a.paint("33", o.Block.Short()), "#"+strconv.FormatUint(o.Number, 10), a.date(o.Time), a.who(o.Account), clean(o.Text(a.who)))
+	a.Say("%s  %s  %s  %s  %s", a.Paint("33", o.Block.Short()), "#"+strconv.FormatUint(o.Number, 10), a.Date(o.Time), a.Who(o.Account), human.Clean(o.Text(a.Who)))
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -57,14 +58,14 @@ func (a *app) changeAndTellBy(r *repo.Repository, key crypto.Signer, as objectst
 		return err
 	}
 	a.names = nil
-	a.done("In force, directory block #%d: %s.", last.Number, clean(last.Text(a.who)))
+	a.Done("In force, directory block #%d: %s.", last.Number, human.Clean(last.Text(a.Who)))
 	return a.document(jsonview.OperationOf(last))
 }
 
 func (a *app) threshold(c *ucli.Context) error {
 	n, err := strconv.ParseUint(c.Args().First(), 10, 8)
 	if err != nil {
-		return usage(fault.InvalidFlagValue, "aergo dd threshold 2", "the threshold must be a number of admins, not %q", c.Args().First())
+		return fault.New(fault.InvalidFlagValue, "aergo dd threshold 2", "the threshold must be a number of admins, not %q", c.Args().First())
 	}
 	r, err := a.open()
 	if err != nil {
@@ -76,7 +77,7 @@ func (a *app) threshold(c *ucli.Context) error {
 func (a *app) setEngine(c *ucli.Context) error {
 	n, err := strconv.ParseUint(c.Args().First(), 10, 53)
 	if err != nil {
-		return usage(fault.InvalidFlagValue, "aergo help dd engine", "the engine must be a number, not %q", c.Args().First())
+		return fault.New(fault.InvalidFlagValue, "aergo help dd engine", "the engine must be a number, not %q", c.Args().First())
 	}
 	r, err := a.open()
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -34,7 +35,7 @@ func (a *app) directoryShow(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	d.Notices = append(d.Notices, waiting...)
-	if a.json {
+	if a.JSON {
 		return a.emit(jsonview.DirectoryOf(d))
 	}
 	access := "private"
@@ -43,33 +44,33 @@ func (a *app) directoryShow(c *ucli.Context, r *repo.Repository) error {
 	}
 	producer := "the owner"
 	if d.Producer != d.Owner {
-		producer = a.whoFull(d.Producer)
+		producer = a.WhoFull(d.Producer)
 	}
 	if len(d.Standbys) > 0 {
-		producer += ", stand-by " + a.whoAll(d.Standbys)
+		producer += ", stand-by " + a.WhoAll(d.Standbys)
 	}
-	a.columns([][]string{
+	a.Columns([][]string{
 		{"ledger", jsonview.ID(d.Ledger)},
-		{"owner", a.whoFull(d.Owner)},
+		{"owner", a.WhoFull(d.Owner)},
 		{"producer", producer},
-		{"directory", fmt.Sprintf("block #%d %s, %s, engine %d", d.Number, d.Block.Short(), a.date(d.Time), d.Engine)},
+		{"directory", fmt.Sprintf("block #%d %s, %s, engine %d", d.Number, d.Block.Short(), a.Date(d.Time), d.Engine)},
 		{"rules", access + "; " + rule(d.Threshold)},
 	})
 	all := c.Bool("all") || len(d.Identities)+len(d.Grants)+len(d.Branches)+len(d.Tags)+len(d.Peers) <= fitting
 	a.section("identities", foremost(d.Identities, all, func(i dd.Identity) []int64 { return []int64{-i.Added} }), len(d.Identities), func(n int) ([]string, string) {
 		i := d.Identities[n]
-		return []string{clean(i.Name), string(i.Account)}, ""
+		return []string{human.Clean(i.Name), string(i.Account)}, ""
 	})
 	a.section("grants", foremost(d.Grants, all, rankGrant), len(d.Grants), func(n int) ([]string, string) {
 		g := d.Grants[n]
-		return []string{a.who(g.Account), string(g.Role), clean(g.Pattern), "by " + a.who(g.By), a.date(time.UnixMilli(g.Since))}, ""
+		return []string{a.Who(g.Account), string(g.Role), human.Clean(g.Pattern), "by " + a.Who(g.By), a.Date(time.UnixMilli(g.Since))}, ""
 	})
 	a.section("branches", foremost(d.Branches, all, rankBranch), len(d.Branches), func(n int) ([]string, string) {
 		return a.directoryBranch(d.Branches[n])
 	})
 	a.section("tags", foremost(d.Tags, all, func(t ledger.Tag) []int64 { return []int64{-t.Time.UnixMilli()} }), len(d.Tags), func(n int) ([]string, string) {
 		t := d.Tags[n]
-		return []string{clean(t.Name), t.Block.Short(), a.who(t.Tagger), a.date(t.Time), clean(t.Message)}, ""
+		return []string{human.Clean(t.Name), t.Block.Short(), a.Who(t.Tagger), a.Date(t.Time), human.Clean(t.Message)}, ""
 	})
 	a.section("peers", foremost(d.Peers, all, func(p dd.Peer) []int64 { return []int64{-p.Since} }), len(d.Peers), func(n int) ([]string, string) {
 		return a.peerLine(d.Peers[n]), ""
@@ -125,15 +126,15 @@ func (a *app) section(title string, places []int, n int, line func(i int) (cells
 	if n == 0 {
 		return
 	}
-	a.say("%s", title)
+	a.Say("%s", title)
 	lines, below := make([][]string, len(places)), map[int]string{}
 	for i, place := range places {
 		lines[i], below[i] = line(place)
 		lines[i][0] = "  " + lines[i][0]
 	}
-	a.columnsAnd(lines, below)
+	a.ColumnsWithNotes(lines, below)
 	if left := n - len(places); left > 0 {
-		a.say("  … and %s more: aergo query \"SELECT * FROM dd.%s\"", grouped(left), title)
+		a.Say("  … and %s more: aergo query \"SELECT * FROM dd.%s\"", human.Grouped(left), title)
 	}
 }
 
@@ -144,12 +145,12 @@ func (a *app) directoryBranch(b ledger.DirectoryBranch) (cells []string, below s
 	}
 	state := "not published yet"
 	if st := b.Statement; st != nil {
-		state = fmt.Sprintf("published %s as %d until %s", st.Block.Short(), st.Sequence, a.date(time.UnixMilli(st.Expiry)))
+		state = fmt.Sprintf("published %s as %d until %s", st.Block.Short(), st.Sequence, a.Date(time.UnixMilli(st.Expiry)))
 	}
 	if p := ledger.ProtectionOf(b.Branch); p != nil {
-		below = "protected: " + strings.TrimSuffix(a.protection(ledger.Branch{Policy: b.Policy, Protection: p}), ", producer "+a.who(b.Producer))
+		below = "protected: " + strings.TrimSuffix(a.protection(ledger.Branch{Policy: b.Policy, Protection: p}), ", producer "+a.Who(b.Producer))
 	}
-	return []string{clean(b.Name), head, "producer " + a.who(b.Producer), state}, below
+	return []string{human.Clean(b.Name), head, "producer " + a.Who(b.Producer), state}, below
 }
 
 // unusual prints warnings with their remedies.
@@ -157,19 +158,19 @@ func (a *app) unusual(list []ledger.Notice, all bool) {
 	if len(list) == 0 {
 		return
 	}
-	a.say("unusual")
+	a.Say("unusual")
 	left := 0
 	if !all && len(list) > screenful {
 		left = len(list) - screenful + 1
 		list = list[:screenful-1]
 	}
 	for _, n := range list {
-		a.say("  %s %s", a.paint("33", "!"), strings.TrimPrefix(n.Code+" "+clean(n.Text), " "))
+		a.Say("  %s %s", a.Paint("33", "!"), strings.TrimPrefix(n.Code+" "+human.Clean(n.Text), " "))
 		if n.Next != "" {
-			a.say("    %s", clean(n.Next))
+			a.Say("    %s", human.Clean(n.Next))
 		}
 	}
 	if left > 0 {
-		a.say("  … and %s more: aergo dd show --all", grouped(left))
+		a.Say("  … and %s more: aergo dd show --all", human.Grouped(left))
 	}
 }

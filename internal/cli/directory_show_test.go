@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
 	"github.com/aergo-git/aergo-git/ledger"
 )
 
@@ -39,17 +40,17 @@ func TestWhatStandsFirst(t *testing.T) {
 }
 
 func TestLongListsOnATerminal(t *testing.T) {
-	list := make([]int, 3*longList)
+	list := make([]int, 3*render.LongList)
 	for i := range list {
 		list[i] = i
 	}
-	app := &app{outTerminal: true}
-	shown, left := fewer(app, nil, list[:longList], nil)
-	if len(shown) != longList || left != 0 {
+	p := &render.Printer{OutTerminal: true}
+	shown, left := render.Truncate(p, false, list[:render.LongList], nil)
+	if len(shown) != render.LongList || left != 0 {
 		t.Errorf("%d shown, %d left", len(shown), left)
 	}
-	app.outTerminal = false
-	if shown, left = fewer(app, nil, list, nil); len(shown) != len(list) || left != 0 {
+	p.OutTerminal = false
+	if shown, left = render.Truncate(p, false, list, nil); len(shown) != len(list) || left != 0 {
 		t.Errorf("not on a terminal: %d shown, %d left", len(shown), left)
 	}
 }

@@ -5,13 +5,17 @@ import (
 	"context"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
 // TestDocs runs the documents that teach the command. In a ```console block a
@@ -257,7 +261,7 @@ func errorReference(t *testing.T) string {
 		"The first two digits of a code are its class, and decide the [exit status](command.md#exit-status).\n")
 	class := ""
 	all := explanations()
-	for _, code := range sortedNames(all) {
+	for _, code := range slices.Sorted(maps.Keys(all)) {
 		if code[:4] != class {
 			if class = code[:4]; classes[class] == "" {
 				t.Errorf("the class of %s has no title", code)
@@ -299,12 +303,12 @@ func commandReference() string {
 		}
 		b.WriteString("\n")
 	}
-	flags(flagLines(globalFlags()))
+	flags(cmdline.FlagLines(globalFlags()))
 	verbs := (&app{}).commands()
-	for _, f := range families {
-		b.WriteString("## " + f.title + "\n\n")
-		for _, c := range describeAll(verbs) {
-			if c.Family != f.name {
+	for _, f := range cmdline.Families {
+		b.WriteString("## " + f.Title + "\n\n")
+		for _, c := range cmdline.DescribeCommands(verbs) {
+			if c.Family != f.Name {
 				continue
 			}
 			b.WriteString("### " + c.Command + "\n\n`" + c.Form + "`\n\n" + strings.ToUpper(c.Usage[:1]) + c.Usage[1:] + ".\n\n")

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
 // playedElsewhere are the guides that TestDocs does not play, and what does.
@@ -26,7 +28,7 @@ var (
 // flags. It also holds that no guide goes unplayed.
 func TestPagesNameWhatExists(t *testing.T) {
 	flags := map[string][]string{} // by verb, with those of its sub-verbs
-	for _, c := range describeAll((&app{}).commands()) {
+	for _, c := range cmdline.DescribeCommands((&app{}).commands()) {
 		verb := strings.Fields(c.Command)[0]
 		flags[verb] = append(flags[verb], "--help")
 		for _, f := range c.Flags {

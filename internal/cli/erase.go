@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
@@ -34,7 +35,7 @@ type eraseJSON struct {
 func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
 	const form = "erase --reason WHY TX | CONTRACT.TABLE KEY… | /PATH | CELL"
 	if !c.IsSet("reason") {
-		return usage(fault.InvalidArgument, "aergo "+form, "--reason is missing: %s", strings.Join(dd.Reasons, ", "))
+		return fault.New(fault.InvalidArgument, "aergo "+form, "--reason is missing: %s", strings.Join(dd.Reasons, ", "))
 	}
 	reason, err := dd.ParseReason(c.String("reason"))
 	if err != nil {
@@ -47,16 +48,16 @@ func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if !a.json {
+	if !a.JSON {
 		a.tellErasure(e)
 	}
 	if !c.Bool("dry-run") {
 		if done, err := a.changes(r, e.Changes); done || err != nil {
 			return err
 		}
-		a.done("Erased here. Other copies erase it when they fetch the directory.")
+		a.Done("Erased here. Other copies erase it when they fetch the directory.")
 	} else {
-		a.say("Dry run: nothing was erased.")
+		a.Say("Dry run: nothing was erased.")
 	}
 	return a.document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying)})
 }
@@ -66,7 +67,7 @@ func (a *app) erasure(r *repo.Repository, reason dd.Reason, args []string) (chan
 	contract, table, row := strings.Cut(args[0], ".")
 	if !row {
 		if len(args) > 1 {
-			return change.Erasure{}, usage(fault.InvalidArgument, "aergo erase --reason WHY CONTRACT.TABLE KEY…", "%q is neither one transaction nor a table", args[0])
+			return change.Erasure{}, fault.New(fault.InvalidArgument, "aergo erase --reason WHY CONTRACT.TABLE KEY…", "%q is neither one transaction nor a table", args[0])
 		}
 		id, err := r.Ledger().TransactionID(args[0])
 		if err != nil {
@@ -87,16 +88,16 @@ func (a *app) erasure(r *repo.Repository, reason dd.Reason, args []string) (chan
 
 // tellErasure prints what will be erased, what stays, and which checks become impossible.
 func (a *app) tellErasure(e change.Erasure) {
-	a.say("Arguments and answers of %s, and %s of rows.", plural(e.Transactions, "transaction"), plural(e.Values, "value"))
+	a.Say("Arguments and answers of %s, and %s of rows.", human.Plural(e.Transactions, "transaction"), human.Plural(e.Values, "value"))
 	if e.Unexecuted > 0 {
-		a.say("aergo verify --full will execute %s only in part, and end with the status 1.", plural(e.Unexecuted, "block"))
+		a.Say("aergo verify --full will execute %s only in part, and end with the status 1.", human.Plural(e.Unexecuted, "block"))
 	}
 	for _, text := range heldTexts(e.Staying) {
-		a.say("%s stays as it is until a call changes or deletes the row on each branch.", text)
+		a.Say("%s stays as it is until a call changes or deletes the row on each branch.", text)
 	}
-	a.note("The keys of rows stay. Whoever guesses an erased value can check the guess by its hash.")
+	a.Note("The keys of rows stay. Whoever guesses an erased value can check the guess by its hash.")
 }
 
 func heldTexts(rows []ledger.HeldRow) []string {
-	return slicesx.Map(rows, func(row ledger.HeldRow) string { return clean(row.Text()) })
+	return slicesx.Map(rows, func(row ledger.HeldRow) string { return human.Clean(row.Text()) })
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"strconv"
@@ -10,6 +9,8 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/notify"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -34,8 +35,8 @@ func (a *app) events(c *ucli.Context) error {
 				Number: row[5].(int64), Time: jsonview.Time(time.UnixMilli(row[6].(int64)))})
 		},
 		text: func(row []any) []string {
-			return []string{"#" + strconv.FormatInt(row[5].(int64), 10), row[4].(string)[:7], a.date(time.UnixMilli(row[6].(int64))),
-				clean(row[0].(string) + "." + row[1].(string)), fieldsText(row[2].(string))}
+			return []string{"#" + strconv.FormatInt(row[5].(int64), 10), row[4].(string)[:7], a.Date(time.UnixMilli(row[6].(int64))),
+				human.Clean(row[0].(string) + "." + row[1].(string)), fieldsText(row[2].(string))}
 		},
 	}
 	var from, shown objectstore.Hash // the events after from and up to shown are printed already
@@ -70,7 +71,7 @@ func (a *app) events(c *ucli.Context) error {
 		if err := errors.Join(l.flush(), a.close()); err != nil {
 			return err
 		}
-		if !sleep(a.ctx, followEvery) {
+		if !notify.Sleep(a.ctx, followEvery) {
 			return nil
 		}
 	}
@@ -78,16 +79,6 @@ func (a *app) events(c *ucli.Context) error {
 
 // followEvery is how often --follow looks for a new head.
 const followEvery = 500 * time.Millisecond
-
-// sleep waits; it returns false after an interrupt.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
 
 // showEvents prints the events of a revision that from does not have, and returns the revision's block. It prints nothing if
 // that block equals shown.

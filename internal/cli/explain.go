@@ -3,12 +3,17 @@ package cli
 import (
 	_ "embed"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -50,21 +55,21 @@ func (a *app) explain(c *ucli.Context) error {
 	if c.NArg() == 0 {
 		var list []explainJSON
 		var lines [][]string
-		for _, code := range sortedNames(codes) {
+		for _, code := range slices.Sorted(maps.Keys(codes)) {
 			list = append(list, codes[code])
 			lines = append(lines, []string{code, codes[code].Means})
 		}
-		a.columns(lines)
+		a.Columns(lines)
 		return a.document(list)
 	}
 	code := fullCode(c.Args().First())
 	e, ok := codes[code]
 	if !ok {
-		return fault.New(fault.NoSuchCode, joinHints(didYouMean(code, sortedNames(codes)), "aergo explain lists them."), "there is no error code %q", c.Args().First())
+		return fault.New(fault.NoSuchCode, suggest.JoinHints(suggest.DidYouMean(code, slices.Sorted(maps.Keys(codes))), "aergo explain lists them."), "there is no error code %q", c.Args().First())
 	}
-	a.say("%s  (exit status %d)\n%s\n%s", code, e.Exit, e.Means, e.Do)
+	a.Say("%s  (exit status %d)\n%s\n%s", code, e.Exit, e.Means, e.Do)
 	if e.Example != "" {
-		a.say("\n  %s", strings.ReplaceAll(e.Example, "\n", "\n  "))
+		a.Say("\n  %s", strings.ReplaceAll(e.Example, "\n", "\n  "))
 	}
 	return a.document(e)
 }
@@ -112,19 +117,19 @@ func (a *app) explained(err error, f *sqlcontract.Refusal, caller objectstore.Ac
 // why formats the explanation of a refusal for a terminal. caller is the account that was refused.
 func (a *app) why(f sqlcontract.Refusal, caller objectstore.Account) string {
 	lines := []string{}
-	if text := cleanLines(f.String()); text != "" {
+	if text := human.CleanLines(f.String()); text != "" {
 		lines = append(lines, text)
 	}
 	if f.Code == fault.CallerNotAllowed && f.Owner != "" {
-		lines = append(lines, "its owner is "+a.whoFull(f.Owner))
+		lines = append(lines, "its owner is "+a.WhoFull(f.Owner))
 		if f.Grantable != "" {
 			who := string(caller)
 			if f.Caller != "" {
 				who = f.Caller
-			} else if name := a.who(caller); name != "you" && !strings.HasSuffix(name, "…") {
+			} else if name := a.Who(caller); name != "you" && !strings.HasSuffix(name, "…") {
 				who = name
 			}
-			lines = append(lines, "the owner can grant the role: aergo grant "+f.Grantable+" --contract "+f.Contract+" --to "+shellWord(who))
+			lines = append(lines, "the owner can grant the role: aergo grant "+f.Grantable+" --contract "+f.Contract+" --to "+human.ShellWord(who))
 		}
 	}
 	if f.Code == fault.OutOfGas {
@@ -137,7 +142,7 @@ func (a *app) why(f sqlcontract.Refusal, caller objectstore.Account) string {
 func (a *app) gasAdvice() string {
 	most := strconv.Itoa(sqlcontract.MaxGas)
 	switch command := a.cmd.Command; {
-	case find(command.Flags, "gas") != "" && !a.cmd.IsSet("batch") && !a.cmd.IsSet("csv"):
+	case cmdline.CanonicalFlag(command.Flags, "gas") != "" && !a.cmd.IsSet("batch") && !a.cmd.IsSet("csv"):
 		return "to allow more gas add --gas N, up to " + most
 	case command.Name == "sql":
 		return "change fewer rows at a time, for example with a range of keys in WHERE; or put the statement into an action, which can get up to " + most + " gas: aergo call CONTRACT.ACTION --gas N"

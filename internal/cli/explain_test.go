@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
 
@@ -26,7 +27,7 @@ func TestDescriptions(t *testing.T) {
 		}
 		level := verbs
 		for _, name := range strings.Fields(path) {
-			c := findCommand(level, name)
+			c := cmdline.FindCommand(level, name)
 			if c == nil {
 				t.Fatalf("help.txt describes %s, and there is no such command", path)
 			}

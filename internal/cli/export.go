@@ -10,9 +10,13 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -59,16 +63,16 @@ func (a *app) export(c *ucli.Context) (err error) {
 		return err
 	}
 	if _, err := a.disk.Lstat(path); err == nil {
-		return usage(fault.OutputExists, "", "%s exists already", name)
+		return fault.New(fault.OutputExists, "", "%s exists already", name)
 	}
-	write, where := a.disk.exportCSV, "CSV files in the folder "+name
+	write, where := exportCSV, "CSV files in the folder "+name
 	switch ending := strings.ToLower(strings.TrimPrefix(filepath.Ext(name), ".")); {
 	case slices.Contains([]string{"sqlite", "sqlite3", "db", "db3"}, ending):
-		write, where = a.disk.exportSQLite, name
+		write, where = exportSQLiteTo, name
 	case name == "-":
-		return usage(fault.InvalidArgument, `aergo query "SELECT …" --format csv`, "export writes several tables, so it cannot write to standard output")
+		return fault.New(fault.InvalidArgument, `aergo query "SELECT …" --format csv`, "export writes several tables, so it cannot write to standard output")
 	case slices.Contains(otherFormats, ending):
-		return usage(fault.InvalidArgument, "aergo export out.sqlite · aergo export DIR", "the file name %s does not end in .sqlite; tables are exported to an SQLite database, or as CSV files to a folder", name)
+		return fault.New(fault.InvalidArgument, "aergo export out.sqlite · aergo export DIR", "the file name %s does not end in .sqlite; tables are exported to an SQLite database, or as CSV files to a folder", name)
 	}
 	r, err := a.open()
 	if err != nil {
@@ -89,7 +93,7 @@ func (a *app) export(c *ucli.Context) (err error) {
 	}
 	j := exportJSON{File: name, Block: id.String(), Number: block.Number, Tables: []exportTableJSON{}}
 	total := 0
-	err = write(path, list, func(c *sqlcontract.Contract, t *sqlcontract.Table, columns []string, fn func([]any) error) (err error) {
+	err = write(a.disk, path, list, func(c *sqlcontract.Contract, t *sqlcontract.Table, columns []string, fn func([]any) error) (err error) {
 		rows, err := r.Query(a.ctx, at, "SELECT "+aergosql.Names(columns...)+" FROM "+aergosql.Name(c.Name)+"."+aergosql.Name(t.Name))
 		if err != nil {
 			return err
@@ -114,7 +118,7 @@ func (a *app) export(c *ucli.Context) (err error) {
 		}
 		return err
 	}
-	a.done("%s with %s exported to %s, as of block %s (number %d).", plural(len(j.Tables), "table"), plural(total, "row"), where, id.Short(), block.Number)
+	a.Done("%s with %s exported to %s, as of block %s (number %d).", human.Plural(len(j.Tables), "table"), human.Plural(total, "row"), where, id.Short(), block.Number)
 	return a.document(j)
 }
 
@@ -123,7 +127,7 @@ func (a *app) exported(r *repo.Repository, at, only string) (list []*sqlcontract
 		c, err := a.contract(r, at, only)
 		return []*sqlcontract.Contract{c}, err
 	}
-	if list, err = inForce(r, at); err == nil && len(list) == 0 {
+	if list, err = shell.DeployedContracts(r, at); err == nil && len(list) == 0 {
 		return nil, fault.New(fault.NoSuchTable, "aergo log", "there are no tables to export, because no contract is deployed")
 	}
 	return list, err
@@ -131,7 +135,7 @@ func (a *app) exported(r *repo.Repository, at, only string) (list []*sqlcontract
 
 // exportCSV writes a file for each table into a new folder. A CSV file has no comments that name units, so a column
 // that counts in 1/100 gets its decimal point back.
-func (d disk) exportCSV(dir string, list []*sqlcontract.Contract, read reader) error {
+func exportCSV(d forward.Disk, dir string, list []*sqlcontract.Contract, read reader) error {
 	if err := d.Mkdir(dir, 0o755); err != nil {
 		return err
 	}
@@ -141,14 +145,18 @@ func (d disk) exportCSV(dir string, list []*sqlcontract.Contract, read reader) e
 			if err != nil {
 				return err
 			}
-			w := &rowWriter{a: &app{out: bufio.NewWriter(f)}, format: "csv"}
+			out := bufio.NewWriter(f)
+			write := func(row []any) error {
+				_, err := out.WriteString(jsonview.CSV(row))
+				return err
+			}
 			var names []string
 			var head []any
 			var scales []int
 			for _, col := range t.Columns {
 				names, head, scales = append(names, col.Name), append(head, col.Name), append(scales, importer.Scale(c, t, col.Name))
 			}
-			err = w.csvRow(head)
+			err = write(head)
 			if err == nil {
 				err = read(c, t, names, func(row []any) error {
 					for i, v := range row {
@@ -156,10 +164,10 @@ func (d disk) exportCSV(dir string, list []*sqlcontract.Contract, read reader) e
 							row[i] = importer.Decimal(n, scales[i])
 						}
 					}
-					return w.csvRow(row)
+					return write(row)
 				})
 			}
-			if err = errors.Join(err, w.a.out.Flush(), f.Close()); err != nil {
+			if err = errors.Join(err, out.Flush(), f.Close()); err != nil {
 				return err
 			}
 		}
@@ -167,7 +175,7 @@ func (d disk) exportCSV(dir string, list []*sqlcontract.Contract, read reader) e
 	return nil
 }
 
-func (d disk) exportSQLite(path string, list []*sqlcontract.Contract, read reader) error {
+func exportSQLiteTo(d forward.Disk, path string, list []*sqlcontract.Contract, read reader) error {
 	return d.Make(path, func(path string) error { return exportSQLite(path, list, read) })
 }
 
@@ -177,7 +185,7 @@ func exportSQLite(path string, list []*sqlcontract.Contract, read reader) (err e
 	for _, c := range list {
 		for _, o := range c.Schema {
 			if other, ok := of[o.Name]; ok {
-				return usage(fault.InvalidArgument, "aergo export FILE.sqlite --contract "+c.Name+" · aergo export DIR", "contracts %s and %s both have a %s named %s, and a database can have a name only once", other, c.Name, o.Type, o.Name)
+				return fault.New(fault.InvalidArgument, "aergo export FILE.sqlite --contract "+c.Name+" · aergo export DIR", "contracts %s and %s both have a %s named %s, and a database can have a name only once", other, c.Name, o.Type, o.Name)
 			}
 			of[o.Name] = c.Name
 		}

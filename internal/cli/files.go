@@ -21,6 +21,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -94,7 +95,7 @@ func onePath(path string) string {
 func (a *app) putFiles(c *ucli.Context) error {
 	from, to := c.Args().Slice()[:c.NArg()-1], onePath(c.Args().Get(c.NArg()-1))
 	if !strings.HasPrefix(to, "/") {
-		return usage(fault.InvalidArgument, "aergo put "+shellWord(from[0])+" /"+path.Base(filepath.ToSlash(from[0])), "%q is not a path in the ledger, because it does not begin with /", to)
+		return fault.New(fault.InvalidArgument, "aergo put "+human.ShellWord(from[0])+" /"+path.Base(filepath.ToSlash(from[0])), "%q is not a path in the ledger, because it does not begin with /", to)
 	}
 	list, total, err := a.sources(from, to)
 	if err != nil {
@@ -148,10 +149,10 @@ func (a *app) sources(from []string, to string) (list []local, total int64, err 
 			list, total = append(list, local{file, onePath(to)}), total+info.Size()
 			return nil
 		case !info.IsDir():
-			a.note("%s is left out, because it is no regular file.", file)
+			a.Note("%s is left out, because it is no regular file.", file)
 			return nil
 		case !a.cmd.Bool("recursive"):
-			return usage(fault.InvalidArgument, "aergo put -r "+shellWord(from[0])+" "+shellWord(to), "%s is a folder", file)
+			return fault.New(fault.InvalidArgument, "aergo put -r "+human.ShellWord(from[0])+" "+human.ShellWord(to), "%s is a folder", file)
 		}
 		entries, err := a.disk.ReadDir(file)
 		if err != nil {
@@ -162,7 +163,7 @@ func (a *app) sources(from []string, to string) (list []local, total int64, err 
 				continue
 			}
 			if e.Type() == fs.ModeSymlink || e.Type() == fs.ModeIrregular { // a link, or a junction of Windows, may lead out of the folder, in a circle or nowhere
-				a.note("%s is left out, because it is a link.", filepath.Join(file, e.Name()))
+				a.Note("%s is left out, because it is a link.", filepath.Join(file, e.Name()))
 				continue
 			}
 			if err := walk(filepath.Join(file, e.Name()), to+"/"+e.Name(), false); err != nil {
@@ -192,8 +193,8 @@ func (a *app) sources(from []string, to string) (list []local, total int64, err 
 // store copies the contents of files into the repository.
 func (a *app) store(r *repo.Repository, list []local, total int64) (stored []aergofs.File, err error) {
 	w := r.Files().NewWriter()
-	bar := a.progress("KB", int(total>>10))
-	defer bar.end()
+	bar := a.Progress("KB", int(total>>10))
+	defer bar.End()
 	done := int64(0)
 	for _, l := range list {
 		in := io.NopCloser(a.stdin)
@@ -208,7 +209,7 @@ func (a *app) store(r *repo.Repository, list []local, total int64) (stored []aer
 			}
 			n, err := in.Read(p)
 			done += int64(n)
-			bar.set(int(done>>10), int(total>>10))
+			bar.Set(int(done>>10), int(total>>10))
 			return n, err
 		}))
 		_ = in.Close() // it was only read
@@ -255,7 +256,7 @@ func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb str
 	if !last.Block.IsZero() {
 		sum.Block = last.Block.String()
 	}
-	if a.json {
+	if a.JSON {
 		return errors.Join(a.emit(sum), first)
 	}
 	done, where := map[string]string{"put": "stored", "remove": "removed"}[verb], ""
@@ -264,14 +265,14 @@ func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb str
 	}
 	switch n := len(sum.Files); {
 	case n == 1 && same+sum.Refused == 0:
-		a.done("%s %s, %s%s", clean(sum.Files[0].Path), done, fileSize(sum.Files[0].Size), where)
+		a.Done("%s %s, %s%s", human.Clean(sum.Files[0].Path), done, fileSize(sum.Files[0].Size), where)
 	case n+same == 0:
 	case same == 0:
-		a.done("%s %s%s", plural(n, "file"), done, where)
+		a.Done("%s %s%s", human.Plural(n, "file"), done, where)
 	case n == 0:
-		a.done("Nothing to do: the ledger has the same.")
+		a.Done("Nothing to do: the ledger has the same.")
 	default:
-		a.done("%s %s, %d had the same version already%s", plural(n, "file"), done, same, where)
+		a.Done("%s %s, %d had the same version already%s", human.Plural(n, "file"), done, same, where)
 	}
 	if first == nil && last.Block.IsZero() && len(sum.Files) > 0 {
 		a.nextPush()
@@ -289,7 +290,7 @@ func fileSize(n int64) string {
 	case n >= 10<<10:
 		return fmt.Sprintf("%d KB", n>>10)
 	}
-	return plural(int(n), "byte")
+	return human.Plural(int(n), "byte")
 }
 
 // fileArgument stores a local file that is passed to an action, and returns the argument's value. text may already be such a
@@ -320,7 +321,7 @@ func (a *app) inSight(file string) error {
 		return fault.New(fault.InvalidArgument, "Run the command in a folder above the files, and write their paths from there.", "a batch can name only files in this folder and below it, not %s", file)
 	}
 	at := ""
-	keys, _ := a.keyFolder() // its name has no dot on Windows and macOS
+	keys, _ := a.keyFiles().Folder() // its name has no dot on Windows and macOS
 	for name := range strings.SplitSeq(filepath.FromSlash(file), string(filepath.Separator)) {
 		at = filepath.Join(at, name)
 		info, err := a.disk.Lstat(a.path(at))
@@ -382,7 +383,7 @@ func (a *app) atRevision(r *repo.Repository, given string) (at *repo.Repository,
 		}
 	}
 	if !strings.HasPrefix(path, "/") && !strings.Contains(path, "[") {
-		return r, "", "", usage(fault.InvalidArgument, "aergo ls /", "%q is neither a path in the ledger, which begins with /, nor a cell such as shop.deal[7].paper", path)
+		return r, "", "", fault.New(fault.InvalidArgument, "aergo ls /", "%q is neither a path in the ledger, which begins with /, nor a cell such as shop.deal[7].paper", path)
 	}
 	return a.ahead(r, rev), rev, path, nil
 }
@@ -393,14 +394,14 @@ func (a *app) ls(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if a.json {
+	if a.JSON {
 		return a.lsJSON(r, rev, folder)
 	}
 	list, folders, err := aergofs.Folder(a.ctx, r, rev, folder)
 	if err != nil {
 		return err
 	}
-	lines := slicesx.Map(folders, func(name string) []string { return []string{clean(name) + "/"} })
+	lines := slicesx.Map(folders, func(name string) []string { return []string{human.Clean(name) + "/"} })
 	if len(lines)+len(list) == 0 && strings.Trim(folder, "/") != "" {
 		one, err := aergofs.Find(a.ctx, r, rev, folder)
 		if err != nil {
@@ -409,12 +410,12 @@ func (a *app) ls(c *ucli.Context, r *repo.Repository) error {
 		list = append(list, one)
 	}
 	for _, f := range list {
-		lines = append(lines, []string{clean(path.Base(f.Path)), fileSize(f.Size)})
+		lines = append(lines, []string{human.Clean(path.Base(f.Path)), fileSize(f.Size)})
 	}
 	if len(lines) == 0 {
-		a.say("There are no files. To store one: aergo put FILE /PATH")
+		a.Say("There are no files. To store one: aergo put FILE /PATH")
 	}
-	a.columns(lines)
+	a.Columns(lines)
 	return nil
 }
 
@@ -440,7 +441,7 @@ func (a *app) rm(c *ucli.Context) error {
 	listed := map[string]bool{}
 	for _, path := range c.Args().Slice() {
 		if path = onePath(path); !strings.HasPrefix(path, "/") {
-			return usage(fault.InvalidArgument, "aergo ls /", "%q is not a path in the ledger, because it does not begin with /", path)
+			return fault.New(fault.InvalidArgument, "aergo ls /", "%q is not a path in the ledger, because it does not begin with /", path)
 		}
 		f, err := aergofs.Find(a.ctx, r, branch, path)
 		found := []aergofs.File{f}
@@ -450,7 +451,7 @@ func (a *app) rm(c *ucli.Context) error {
 				return e
 			}
 			if len(below) > 0 && !c.Bool("recursive") {
-				return usage(fault.InvalidArgument, "aergo rm -r "+shellWord(path), "%s is a folder", clean(path))
+				return fault.New(fault.InvalidArgument, "aergo rm -r "+human.ShellWord(path), "%s is a folder", human.Clean(path))
 			}
 			if found = below; len(below) > 0 {
 				err = nil
@@ -487,9 +488,9 @@ func (a *app) diffFiles(rows []ledger.RowDiff) {
 		} else if d.New == nil {
 			mark, text = "-", size(d.Old)
 		}
-		lines = append(lines, []string{mark + " " + cell(d.Key[0]), text})
+		lines = append(lines, []string{mark + " " + human.Cell(d.Key[0]), text})
 	}
-	a.columns(lines)
+	a.Columns(lines)
 }
 
 // eraseFiles deletes the bytes of files in all copies.
@@ -508,7 +509,7 @@ func (a *app) eraseFiles(c *ucli.Context, r *repo.Repository, reason dd.Reason) 
 		if !slices.Contains(names, f.Name) {
 			names, list = append(names, f.Name), append(list, fileOf(f))
 		}
-		a.say("%s: its bytes go, at every path that has the same. The row, its hash and all proofs stay.", clean(given))
+		a.Say("%s: its bytes go, at every path that has the same. The row, its hash and all proofs stay.", human.Clean(given))
 	}
 	slices.SortFunc(names, func(a, b objectstore.Hash) int { return bytes.Compare(a[:], b[:]) })
 	if !c.Bool("dry-run") {
@@ -516,12 +517,12 @@ func (a *app) eraseFiles(c *ucli.Context, r *repo.Repository, reason dd.Reason) 
 			return err
 		}
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(list)
 	}
-	a.note("Other versions of the file stay: aergo erase PATH@REV. Whoever has the same file can check it by the hash.")
+	a.Note("Other versions of the file stay: aergo erase PATH@REV. Whoever has the same file can check it by the hash.")
 	if !c.Bool("dry-run") {
-		a.done("Erased here. Other copies erase it when they fetch the directory.")
+		a.Done("Erased here. Other copies erase it when they fetch the directory.")
 	}
 	return nil
 }

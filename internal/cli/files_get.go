@@ -12,6 +12,8 @@ import (
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -26,7 +28,7 @@ func (a *app) cat(c *ucli.Context, r *repo.Repository) error {
 	}
 	in, err := a.openFile(r, f)
 	if err == nil {
-		_, err = in.WriteTo(a.out)
+		_, err = in.WriteTo(a.Out)
 	}
 	return err
 }
@@ -65,7 +67,7 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().Get(1)
 	if name == "" {
 		if name = filepath.Base(path); name == string(filepath.Separator) || name == "." {
-			return usage(fault.InvalidArgument, "aergo get -r / DIR", "the copy needs a folder of its own")
+			return fault.New(fault.InvalidArgument, "aergo get -r / DIR", "the copy needs a folder of its own")
 		}
 		if f.Type != "" { // a file in a table cell has its own type
 			name = name[strings.LastIndexByte(name, '.')+1:] + "." + f.Type
@@ -76,7 +78,7 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if _, err := a.disk.Lstat(to); err == nil {
-		return usage(fault.OutputExists, "Name another file: aergo get "+shellWord(c.Args().First())+" FILE", "%s exists already", name)
+		return fault.New(fault.OutputExists, "Name another file: aergo get "+human.ShellWord(c.Args().First())+" FILE", "%s exists already", name)
 	}
 	list, err := []aergofs.File{f}, missing
 	if c.Bool("recursive") && fault.Is(err, fault.NoSuchPath) {
@@ -91,10 +93,10 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 	for _, f := range list {
 		total += f.Size
 	}
-	bar := a.progress("KB", int(total>>10))
-	defer bar.end()
+	bar := a.Progress("KB", int(total>>10))
+	defer bar.End()
 	made, left := map[string]bool{}, 0
-	wrote := func(n int) { bar.add(n >> 10) }
+	wrote := func(n int) { bar.Add(n >> 10) }
 	if missing == nil {
 		err, list = a.writeFile(r, f, to, wrote), nil
 	} else {
@@ -112,7 +114,7 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 		}
 		if fault.Is(err, fault.Erased) || fault.Is(err, fault.FileAccess) && !fault.DiskFull(err) {
 			left++
-			a.note("Left out: %s", clean(fault.Of(err).What))
+			a.Note("Left out: %s", human.Clean(fault.Of(err).What))
 		} else if err != nil {
 			return err
 		}
@@ -120,13 +122,13 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 	if left > 0 {
 		return fault.New(fault.FileAccess, "To get a file under another name: aergo get PATH FILE", "%d of %d files are not in %s", left, len(list), name)
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(map[string]any{"file": name, "files": max(1, len(list)), "bytes": total})
 	}
 	if missing == nil {
-		a.done("%s in %s, %s", clean(path), name, fileSize(total))
+		a.Done("%s in %s, %s", human.Clean(path), name, fileSize(total))
 	} else {
-		a.done("%s in %s, %s", plural(len(list), "file"), name, fileSize(total))
+		a.Done("%s in %s, %s", human.Plural(len(list), "file"), name, fileSize(total))
 	}
 	return nil
 }
@@ -181,18 +183,18 @@ func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
 // filesComing shows the progress of a file download. It shows nothing until the first bytes arrive.
 func (a *app) filesComing() (came func(bytes int), end func()) {
-	var bar *progress
+	var bar *render.ProgressBar
 	done := 0
 	came = func(n int) {
 		if bar == nil {
-			bar = a.progress("KB of files", -1)
+			bar = a.Progress("KB of files", -1)
 		}
 		done += n
-		bar.set(done>>10, -1)
+		bar.Set(done>>10, -1)
 	}
 	return came, func() {
 		if bar != nil {
-			bar.end()
+			bar.End()
 		}
 	}
 }

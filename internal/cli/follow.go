@@ -21,6 +21,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/gossip"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -47,7 +48,7 @@ func (a *app) ban(c *ucli.Context, r *repo.Repository) error {
 	}
 	if c.NArg() == 0 {
 		for _, who := range list {
-			a.say("%s", a.whoFull(who))
+			a.Say("%s", a.WhoFull(who))
 		}
 		return a.document(append([]objectstore.Account{}, list...))
 	}
@@ -66,10 +67,10 @@ func (a *app) ban(c *ucli.Context, r *repo.Repository) error {
 	if a.far != nil && a.far.follows != nil {
 		a.far.follows.refresh()
 	}
-	a.done(text, a.who(who))
+	a.Done(text, a.Who(who))
 	state, err := r.Ledger().DD().Head()
 	if err == nil && state.Public() && !c.Bool("end") {
-		a.say("  The ledger is public, so anybody can still read it without a key.")
+		a.Say("  The ledger is public, so anybody can still read it without a key.")
 	}
 	return err
 }
@@ -88,15 +89,15 @@ func (a *app) follow(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if c.Bool("end") {
-		a.done("This copy does not follow %s any more.", is.Name)
+		a.Done("This copy does not follow %s any more.", is.Name)
 	}
 	if a.far != nil {
 		if a.far.follows == nil {
-			return usage(fault.InvalidArgument, "aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers follows no other copies")
+			return fault.New(fault.InvalidArgument, "aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers follows no other copies")
 		}
 		if a.far.follows.refresh(); !c.Bool("end") {
-			a.done("This copy follows %s.", is.Name)
-			a.next("aergo sync")
+			a.Done("This copy follows %s.", is.Name)
+			a.Next("aergo sync")
 		}
 		return nil
 	}
@@ -127,7 +128,7 @@ func (a *app) followed(given string, follow bool) (is remote, err error) {
 	i := slices.IndexFunc(list, func(r remote) bool { return r.Name == given || r.Address == given })
 	if i < 0 {
 		if !follow || !strings.Contains(given, "://") {
-			return is, fault.New(fault.NoRemote, "aergo remote lists the copies. To follow another one: aergo follow ADDRESS", "there is no copy %s", clean(given))
+			return is, fault.New(fault.NoRemote, "aergo remote lists the copies. To follow another one: aergo follow ADDRESS", "there is no copy %s", human.Clean(given))
 		}
 		at, err := sync.ParseAddress(given)
 		if err != nil {
@@ -144,7 +145,7 @@ func (a *app) followed(given string, follow bool) (is remote, err error) {
 		i, list = len(list), append(list, remote{Name: name, Address: at.String()})
 	}
 	if follow && !strings.Contains(list[i].Address, "://") {
-		return is, fault.New(fault.NoRemote, "Run there: aergo serve. Then: aergo remote add "+list[i].Name+" ADDRESS", "only a server can be followed, and %s is a folder or a file", clean(list[i].Address))
+		return is, fault.New(fault.NoRemote, "Run there: aergo serve. Then: aergo remote add "+list[i].Name+" ADDRESS", "only a server can be followed, and %s is a folder or a file", human.Clean(list[i].Address))
 	}
 	list[i].Followed = follow
 	return list[i], a.setRemotes(list)
@@ -353,7 +354,7 @@ func (f *following) tell(name string, did repo.Pushed) {
 		case !answer.Block.IsZero() && answer.Receipt.Status != sqlcontract.StatusOK:
 			f.log.Warn("a call failed", "call", answer.Summary.Text, "error", sqlcontract.Explain(answer.Receipt), "block", answer.Block.Short())
 		case answer.Ahead != nil:
-			f.log.Warn("the answer to a call changed", "call", answer.Summary.Text, "answer", differsText(jsonview.DiffersOf(*answer.Ahead, answer.Receipt.Said)), "block", answer.Block.Short())
+			f.log.Warn("the answer to a call changed", "call", answer.Summary.Text, "answer", human.DiffersText(jsonview.DiffersOf(*answer.Ahead, answer.Receipt.Said)), "block", answer.Block.Short())
 		}
 	}
 }

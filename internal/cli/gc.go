@@ -5,6 +5,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -28,33 +29,22 @@ func (a *app) gcCommand() *ucli.Command {
 			if err != nil {
 				return err
 			}
-			what := fmt.Sprintf("%s with %s, %s and %s of deleted branches, %s in all", plural(g.Blocks, "block"), plural(g.Transactions, "transaction"),
-				plural(g.States.States, "stored state"), plural(g.Trees, "working tree"), size(g.Bytes+g.States.Bytes+g.Files.Bytes))
+			what := fmt.Sprintf("%s with %s, %s and %s of deleted branches, %s in all", human.Plural(g.Blocks, "block"), human.Plural(g.Transactions, "transaction"),
+				human.Plural(g.States.States, "stored state"), human.Plural(g.Trees, "working tree"), human.Size(g.Bytes+g.States.Bytes+g.Files.Bytes))
 			if g.Files.Parts > 0 {
-				what = fmt.Sprintf("%s of files that nothing names, %s", plural(g.Files.Parts, "part"), what)
+				what = fmt.Sprintf("%s of files that nothing names, %s", human.Plural(g.Files.Parts, "part"), what)
 			}
 			if g.Blocks+g.States.States+g.Trees+g.Files.Parts == 0 {
-				a.done("There is nothing to remove.")
+				a.Done("There is nothing to remove.")
 			} else if c.Bool("dry-run") {
-				a.say("Dry run, this would be removed: %s.", what)
+				a.Say("Dry run, this would be removed: %s.", what)
 			} else {
-				a.done("Removed %s.", what)
+				a.Done("Removed %s.", what)
 			}
 			if g.Waiting > 0 {
-				a.next("%s that nothing needs will go after 14 days. To remove them now: aergo gc --now", plural(g.Waiting, "more block"))
+				a.Next("%s that nothing needs will go after 14 days. To remove them now: aergo gc --now", human.Plural(g.Waiting, "more block"))
 			}
 			return a.document(jsonview.GarbageOf(g))
 		}),
 	}
-}
-
-// size writes a number of bytes for people.
-func size(n int64) string {
-	switch {
-	case n >= 10<<20:
-		return fmt.Sprintf("%d MB", n>>20)
-	case n > 0:
-		return fmt.Sprintf("%d KB", (n+1023)>>10)
-	}
-	return "0"
 }

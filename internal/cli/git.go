@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -91,11 +92,11 @@ func (a *app) gitExport(c *ucli.Context) (err error) {
 		return fault.New(fault.FileAccess, "", "%s cannot be written: %w", c.Args().First(), err)
 	}
 	if isNew {
-		a.done("%s has %s.", c.Args().First(), plural(m.Commits, "commit"))
-		a.next("git clone %s", shellWord(c.Args().First()))
+		a.Done("%s has %s.", c.Args().First(), human.Plural(m.Commits, "commit"))
+		a.Next("git clone %s", human.ShellWord(c.Args().First()))
 		return nil
 	}
-	a.done("%s has %s.", c.Args().First(), plural(m.Commits, "new commit"))
+	a.Done("%s has %s.", c.Args().First(), human.Plural(m.Commits, "new commit"))
 	return nil
 }
 
@@ -167,7 +168,7 @@ func (a *app) gitPush(c *ucli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	a.done("%s sent.", plural(m.Commits, "commit"))
+	a.Done("%s sent.", human.Plural(m.Commits, "commit"))
 	return nil
 }
 
@@ -186,9 +187,9 @@ func (a *app) gitVerify(c *ucli.Context) error {
 		return fault.Here(err)
 	}
 	defer os.RemoveAll(dir)
-	bar := a.progress("blocks", -1)
-	r, did, err := repo.Clone(a.ctx, filepath.Join(dir, "ledger"), id, from, repo.FetchOptions{Progress: func(_ string, done, total int) { bar.set(done, total) }}, repo.Options{})
-	bar.end()
+	bar := a.Progress("blocks", -1)
+	r, did, err := repo.Clone(a.ctx, filepath.Join(dir, "ledger"), id, from, repo.FetchOptions{Progress: func(_ string, done, total int) { bar.Set(done, total) }}, repo.Options{})
+	bar.End()
 	if err != nil {
 		return err
 	}
@@ -201,9 +202,9 @@ func (a *app) gitVerify(c *ucli.Context) error {
 	if err := from.Check(a.ctx, r, filepath.Join(dir, "git")); err != nil {
 		return err
 	}
-	a.done("Every commit is what its block says: %s, %s, all signatures and rights.  id %s", plural(did.Blocks, "block"), plural(did.Transactions, "transaction"), jsonview.ID(r.Ledger().ID()))
+	a.Done("Every commit is what its block says: %s, %s, all signatures and rights.  id %s", human.Plural(did.Blocks, "block"), human.Plural(did.Transactions, "transaction"), jsonview.ID(r.Ledger().ID()))
 	if id.IsZero() {
-		a.say("  Ask somebody you trust for the id of the ledger, and compare it.")
+		a.Say("  Ask somebody you trust for the id of the ledger, and compare it.")
 	}
 	return a.document(jsonview.FetchedOf(r.Ledger().ID(), did))
 }
@@ -211,7 +212,7 @@ func (a *app) gitVerify(c *ucli.Context) error {
 func (a *app) gitSigners(_ *ucli.Context, r *repo.Repository) error {
 	text, err := gitbridge.AllowedSigners(r.Ledger())
 	if err == nil {
-		_, err = a.out.WriteString(text)
+		_, err = a.Out.WriteString(text)
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/repo"
@@ -42,9 +43,9 @@ func (a *app) initPrivate(c *ucli.Context, dir string, key crypto.Signer, thresh
 
 // fromOrigin calls do with an origin that can be opened, and shows the progress.
 func (a *app) fromOrigin(from repo.From, key crypto.Signer, do func(repo.From) error) error {
-	bar := a.progress("blocks", -1)
-	defer bar.end()
-	from.Progress = bar.set
+	bar := a.Progress("blocks", -1)
+	defer bar.End()
+	from.Progress = bar.Set
 	path, done, err := a.standIn(from.Path, key)
 	if err != nil {
 		return err
@@ -89,28 +90,28 @@ func (a *app) pullOrigin(c *ucli.Context) error {
 	if slices.ContainsFunc(did.Answers, func(s repo.Answer) bool { return repo.MeaningChanged(s.Err) }) {
 		a.status = 1
 	}
-	a.done("The private branch begins at block %s (number %d) of its origin now.  id %s", did.Block.Short(), did.Number, jsonview.ID(a.repo.Ledger().ID()))
-	a.say("  The old one is in .aergo/before until the next aergo pull.")
+	a.Done("The private branch begins at block %s (number %d) of its origin now.  id %s", did.Block.Short(), did.Number, jsonview.ID(a.repo.Ledger().ID()))
+	a.Say("  The old one is in .aergo/before until the next aergo pull.")
 	return nil
 }
 
 // sayTaken prints from which origin a private branch was made, and what was verified.
 func (a *app) sayTaken(t repo.Copied, name string, known bool) {
 	v := t.Verification
-	executed := plural(v.Transactions, "transaction")
+	executed := human.Plural(v.Transactions, "transaction")
 	if t.Executed {
-		executed = plural(v.Executed, "transaction") + " re-executed"
+		executed = human.Plural(v.Executed, "transaction") + " re-executed"
 	}
-	a.done("Private branch %s of ledger %s, from block %s (number %d).  id %s", name, t.Ledger.Short(), t.Block.Short(), t.Number, jsonview.ID(a.repo.Ledger().ID()))
-	a.say("  verified: %s, %s, %s", plural(v.Blocks, "block"), plural(v.Signatures, "signature"), executed)
+	a.Done("Private branch %s of ledger %s, from block %s (number %d).  id %s", name, t.Ledger.Short(), t.Block.Short(), t.Number, jsonview.ID(a.repo.Ledger().ID()))
+	a.Say("  verified: %s, %s, %s", human.Plural(v.Blocks, "block"), human.Plural(v.Signatures, "signature"), executed)
 	if !t.Public {
-		a.say("  The origin is private. You can read it because your key has a role there; think before you pass it on.")
+		a.Say("  The origin is private. You can read it because your key has a role there; think before you pass it on.")
 	}
 	if a.notExecuted(v); !t.Executed && v.Incomplete() == nil {
-		a.say("  The origin is long, so only its states and signatures were verified. To execute all transactions again: aergo verify --full")
+		a.Say("  The origin is long, so only its states and signatures were verified. To execute all transactions again: aergo verify --full")
 	}
 	if !known {
-		a.say("  Ask somebody you trust for the id of the origin's ledger. It must be %s", jsonview.ID(t.Ledger))
+		a.Say("  Ask somebody you trust for the id of the origin's ledger. It must be %s", jsonview.ID(t.Ledger))
 	}
 }
 
@@ -139,7 +140,7 @@ type giftJSON struct {
 func (a *app) give(c *ucli.Context) error {
 	const form = "give TX… -o FILE"
 	if !c.IsSet("output") {
-		return usage(fault.InvalidArgument, "aergo "+form, "give needs a file for the calls: -o FILE")
+		return fault.New(fault.InvalidArgument, "aergo "+form, "give needs a file for the calls: -o FILE")
 	}
 	r, key, err := a.openSigning()
 	if err != nil {
@@ -164,17 +165,17 @@ func (a *app) give(c *ucli.Context) error {
 		sum.Given = append(sum.Given, giftJSON{jsonview.ID(t.ID()), jsonview.ID(was.ID), was.Text})
 	}
 	if sum.File == "-" {
-		_, err := a.out.WriteString(text)
+		_, err := a.Out.WriteString(text)
 		return err
 	}
 	if err := a.appendFile(a.path(sum.File), text); err != nil {
 		return err
 	}
 	for _, g := range sum.Given {
-		a.say("  %s  %s", g.Transaction[:7], clean(g.Call))
+		a.Say("  %s  %s", g.Transaction[:7], human.Clean(g.Call))
 	}
-	a.done("%s signed for the origin and added to %s, not run yet.", plural(len(txs), "call"), sum.File)
-	a.next("the origin's producer must run: aergo submit %s", shellWord(sum.File))
+	a.Done("%s signed for the origin and added to %s, not run yet.", human.Plural(len(txs), "call"), sum.File)
+	a.Next("the origin's producer must run: aergo submit %s", human.ShellWord(sum.File))
 	return a.document(sum)
 }
 

@@ -10,6 +10,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -47,11 +49,11 @@ func (a *app) changeRole(c *ucli.Context, verb, who string) error {
 	directory := unknown == nil
 	switch {
 	case name == "":
-		return usage(fault.InvalidArgument, "aergo "+form, "--%s WHO is missing", who)
+		return fault.New(fault.InvalidArgument, "aergo "+form, "--%s WHO is missing", who)
 	case contract == "" && !directory:
-		return usage(fault.InvalidArgument, "aergo "+form, "%s is not a role on branches (reader, writer, producer, admin, machine, registrar); for a role of a contract add --contract", role)
+		return fault.New(fault.InvalidArgument, "aergo "+form, "%s is not a role on branches (reader, writer, producer, admin, machine, registrar); for a role of a contract add --contract", role)
 	case contract != "" && directory && role != string(dd.Machine) && role != string(dd.Registrar): // contracts may have roles of these names
-		return usage(fault.InvalidArgument, "Run the command without --contract.", "%s is a role on branches, not of a contract", role)
+		return fault.New(fault.InvalidArgument, "Run the command without --contract.", "%s is a role on branches, not of a contract", role)
 	case contract == "":
 		return a.changeDirectoryRole(c, verb, role, name)
 	}
@@ -87,7 +89,7 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 		if held {
 			has, already = "has", " already"
 		}
-		a.say("%s the role %s of %s%s%s. Nothing to do.", a.whoDoes(account, has), role, contract, already, a.onBranch(branch))
+		a.Say("%s the role %s of %s%s%s. Nothing to do.", a.WhoDoes(account, has), role, contract, already, a.onBranch(branch))
 		return a.document(jsonview.Result{Call: roleContract + "." + verb, Status: sqlcontract.StatusOK.String(), Changes: []jsonview.Row{}})
 	}
 	if verb == "grant" && !slices.Contains(roles, role) {
@@ -95,10 +97,10 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 		if len(roles) > 0 {
 			hint = "Its roles: " + strings.Join(roles, ", ")
 		}
-		a.note("Contract %s does not use the role %s. %s", contract, role, hint)
+		a.Note("Contract %s does not use the role %s. %s", contract, role, hint)
 	}
 	call := repo.Call{Contract: roleContract, Action: verb, Branch: branch, Args: map[string]any{"contract": contract, "role": role, "account": string(account)}}
-	if a.asking != nil {
+	if a.request != nil {
 		return a.ask(r, call)
 	}
 	key, err := a.key()
@@ -115,7 +117,7 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 		if e != nil {
 			return e
 		}
-		owner := a.who(info.Owner)
+		owner := a.Who(info.Owner)
 		if strings.HasSuffix(owner, "…") {
 			owner = string(info.Owner)
 		}
@@ -125,9 +127,9 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 		return a.callFailed(verb+" "+role, res, err)
 	}
 	has := map[string]string{"grant": "has", "revoke": "no longer has"}[verb]
-	a.done("%s the role %s of %s  %s%s", a.whoDoes(account, has), role, contract, ranIn(res), a.onBranch(res.Branch))
+	a.Done("%s the role %s of %s  %s%s", a.WhoDoes(account, has), role, contract, ranIn(res), a.onBranch(res.Branch))
 	a.unpushed, a.requested = !res.Block.IsZero(), res.Block.IsZero()
-	if a.requested && !a.json {
+	if a.requested && !a.JSON {
 		a.nextPush()
 	}
 	return nil
@@ -167,9 +169,9 @@ func (a *app) changeRoleOn(r *repo.Repository, verb, role, pattern string, accou
 	if done, err := a.change(r, change); done || err != nil {
 		return err
 	}
-	a.done("%s %s %s of %s.", a.whoDoes(account, "is"), what, role, patternText(pattern))
+	a.Done("%s %s %s of %s.", a.WhoDoes(account, "is"), what, role, patternText(pattern))
 	if newcomer {
-		a.note("  Now visible to %s: all blocks below the heads there, also merged ones, and the names and rights of all people and branches.", a.who(account))
+		a.Note("  Now visible to %s: all blocks below the heads there, also merged ones, and the names and rights of all people and branches.", a.Who(account))
 	}
 	return a.document(jsonview.RoleChange{Role: role, Account: string(account), Branches: pattern, Granted: verb == "grant"})
 }
@@ -185,7 +187,7 @@ func (a *app) holderOf(r *repo.Repository, branch, who string) (objectstore.Acco
 	case err != nil:
 		return objectstore.Account(who), nil
 	}
-	return "", usage(fault.InvalidArgument, "If you mean the key, write its account: "+string(account)+". If you mean the contract: aergo call aergo_role.grant contract=… role=… account="+who,
+	return "", fault.New(fault.InvalidArgument, "If you mean the key, write its account: "+string(account)+". If you mean the contract: aergo call aergo_role.grant contract=… role=… account="+who,
 		"%s is both one of your keys and a contract", who)
 }
 
@@ -209,7 +211,7 @@ func (a *app) accountOf(who string) (objectstore.Account, error) {
 			return own, nil
 		}
 	}
-	own := a.ownKey(who)
+	own := a.keyring.Own(who)
 	var named objectstore.Account
 	if a.repo != nil {
 		i, _, err := a.repo.Ledger().Identity(who)
@@ -220,13 +222,13 @@ func (a *app) accountOf(who string) (objectstore.Account, error) {
 	}
 	switch {
 	case own.Account != "" && named != "" && own.Account != named:
-		return "", usage(fault.InvalidArgument, "Write the whole account (ag1…).", "the name %s is ambiguous: it is your key %s, but in the directory it is account %s", who, own.Account, named)
+		return "", fault.New(fault.InvalidArgument, "Write the whole account (ag1…).", "the name %s is ambiguous: it is your key %s, but in the directory it is account %s", who, own.Account, named)
 	case own.Account != "":
 		return own.Account, nil
 	case named != "":
 		return named, nil
 	}
-	names := slicesx.Map(a.keys(), func(k publicKey) string { return k.Name })
+	names := slicesx.Map(a.keyring.List(), func(k keyring.Key) string { return k.Name })
 	if a.repo != nil {
 		known, err := a.repo.Ledger().Identities()
 		if err != nil {
@@ -236,6 +238,6 @@ func (a *app) accountOf(who string) (objectstore.Account, error) {
 			names = append(names, i.Name)
 		}
 	}
-	return "", fault.New(fault.NoSuchKey, joinHints(didYouMean(who, names), "These commands list keys and names: aergo key list · aergo identity list"),
+	return "", fault.New(fault.NoSuchKey, suggest.JoinHints(suggest.DidYouMean(who, names), "These commands list keys and names: aergo key list · aergo identity list"),
 		"%s is not an account, not one of your keys, and not a name in the directory", who)
 }

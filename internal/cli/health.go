@@ -11,7 +11,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -55,7 +58,7 @@ func (o one) watchHealth(ctx context.Context, s *serving) {
 
 // retryFailed repeats the failed background work of the repository, until ctx ends.
 func (o one) retryFailed(ctx context.Context) {
-	for sleep(ctx, retryEvery) {
+	for notify.Sleep(ctx, retryEvery) {
 		o.Node(nil).RetryFailed()
 	}
 }
@@ -81,9 +84,9 @@ func (m many) problemsAt(s *serving, place string) []health.Problem {
 
 // problems returns the background work of a repository that fails. Without a daemon, that is what earlier processes have recorded.
 func (a *app) problems(r *repo.Repository) []health.Problem {
-	dir := inRepository(r.Dir(), "")
+	dir := metadir.Path(r.Dir(), "")
 	err := errors.Join(r.Node(nil).Failed(), r.Node(nil).CannotSign(a.account()), hook.Failing(dir))
-	if _, e := os.Stat(inRepository(r.Dir(), "login.toml")); e == nil {
+	if _, e := os.Stat(metadir.Path(r.Dir(), "login.toml")); e == nil {
 		err = errors.Join(err, sso.Failed(dir))
 	}
 	list := health.Of(err)
@@ -95,7 +98,7 @@ func (a *app) problems(r *repo.Repository) []health.Problem {
 		}
 	}
 	for i := range list {
-		list[i].Ledger, list[i].What = "", withoutPasswords(list[i].What)
+		list[i].Ledger, list[i].What = "", human.WithoutPasswords(list[i].What)
 	}
 	return list
 }
@@ -103,13 +106,13 @@ func (a *app) problems(r *repo.Repository) []health.Problem {
 // problemLines describes problems for aergo status.
 func (a *app) problemLines(list []health.Problem) (lines [][]string) {
 	for _, p := range list {
-		text := a.paint("33", "!") + " " + p.Task
+		text := a.Paint("33", "!") + " " + p.Task
 		if !p.Since.IsZero() {
-			text += ", since " + a.date(p.Since)
+			text += ", since " + a.Date(p.Since)
 		}
 		lines = append(lines, []string{"  failing", text + ": " + causeText(p)})
 		for next := range strings.Lines(p.Next) {
-			lines = append(lines, []string{"", "  " + clean(strings.TrimSpace(next))})
+			lines = append(lines, []string{"", "  " + human.Clean(strings.TrimSpace(next))})
 		}
 	}
 	return lines
@@ -117,9 +120,9 @@ func (a *app) problemLines(list []health.Problem) (lines [][]string) {
 
 func causeText(p health.Problem) string {
 	if p.Code == "" {
-		return clean(p.What)
+		return human.Clean(p.What)
 	}
-	return p.Code + " " + clean(p.What)
+	return p.Code + " " + human.Clean(p.What)
 }
 
 // warnOfStore says on standard error that the work with the store fails, so the result of a command may be out of date. It also
@@ -130,11 +133,11 @@ func (a *app) warnOfStore() {
 	}
 	list := health.Of(a.repo.Ledger().Store().Failed())
 	for i, p := range list {
-		if list[i].What = withoutPasswords(p.What); !a.json {
-			fmt.Fprintf(a.err, "! %s fails: %s\n", p.Task, causeText(list[i]))
+		if list[i].What = human.WithoutPasswords(p.What); !a.JSON {
+			fmt.Fprintf(a.Err, "! %s fails: %s\n", p.Task, causeText(list[i]))
 		}
 	}
-	if a.json && len(list) > 0 {
-		a.writeJSON(a.err, map[string]any{"problems": list})
+	if a.JSON && len(list) > 0 {
+		a.writeJSON(a.Err, map[string]any{"problems": list})
 	}
 }

@@ -15,6 +15,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/pgwire"
@@ -64,9 +66,9 @@ func (a *app) serveMany(root string) error {
 		return err
 	}
 	if at, err := repo.Find(root); err == nil {
-		return usage(fault.InvalidArgument, "aergo serve --root DIR", "--root needs a folder that is not in a ledger, and %s is one", at)
+		return fault.New(fault.InvalidArgument, "aergo serve --root DIR", "--root needs a folder that is not in a ledger, and %s is one", at)
 	}
-	file := inRepository(root, configFile)
+	file := metadir.Path(root, configFile)
 	if err := makeHostConfig(file, hostConfig); err != nil {
 		return err
 	}
@@ -76,7 +78,7 @@ func (a *app) serveMany(root string) error {
 	}
 	s := a.serving(root, set.settings)
 	if s.set.Serve.SQL != "" && set.Store.Address != "" {
-		return usage(fault.InvalidArgument, "Clone the ledger, and there: aergo serve --sql ADDR", "--sql does not work with [store]: a new password would not end the old one on the other hosts")
+		return fault.New(fault.InvalidArgument, "Clone the ledger, and there: aergo serve --sql ADDR", "--sql does not work with [store]: a new password would not end the old one on the other hosts")
 	}
 	if a.cmd.Bool("systemd") {
 		return a.unit("--root", root, s.set)
@@ -172,12 +174,12 @@ func (m many) work(ctx context.Context, s *serving) {
 // reload reads the settings again and again, so that the host can accept a new owner without a restart. It keeps the old settings while the file
 // is invalid. It ends the run with errStuck after a failed write to the index.
 func (m many) reload(ctx context.Context, s *serving) {
-	for sleep(ctx, time.Second) {
+	for notify.Sleep(ctx, time.Second) {
 		if m.Stuck() {
 			s.failed <- errStuck
 			return
 		}
-		set, err := readHost(inRepository(m.root, configFile))
+		set, err := readHost(metadir.Path(m.root, configFile))
 		switch {
 		case err != nil:
 			err = fmt.Errorf("the old settings stay in force: %w", err)
@@ -192,10 +194,10 @@ func (m many) reload(ctx context.Context, s *serving) {
 
 func (m many) tell(s *serving) error {
 	if len(m.set.Accounts) == 0 {
-		s.a.note("Nobody can store new ledgers here yet. Add who may to [accounts] in %s", inRepository(m.root, configFile))
+		s.a.Note("Nobody can store new ledgers here yet. Add who may to [accounts] in %s", metadir.Path(m.root, configFile))
 	}
 	if at := m.set.Store.Address; at != "" {
-		s.a.note("The ledgers are kept in %s. Another host needs a copy of config.toml and store.key from %s", at, inRepository(m.root, ""))
+		s.a.Note("The ledgers are kept in %s. Another host needs a copy of config.toml and store.key from %s", at, metadir.Path(m.root, ""))
 	}
 	return s.tell("", m.root, "Serving the ledgers in %s. Other commands work there as before. To end: Ctrl-C", "OWNER/NAME", objectstore.Hash{})
 }

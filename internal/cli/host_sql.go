@@ -22,6 +22,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/pgwire"
 	"github.com/aergo-git/aergo-git/internal/server/token"
@@ -58,7 +59,7 @@ func (m many) setPassword(s *serving, w http.ResponseWriter, q *http.Request) {
 		return
 	}
 	text, _ := json.Marshal(p) // it has only plain fields
-	if err := atomicfile.Replace(inRepository(r.Dir(), passwordFile), text, 0o600); err != nil {
+	if err := atomicfile.Replace(metadir.Path(r.Dir(), passwordFile), text, 0o600); err != nil {
 		s.log.Error("a password is not stored", "error", err)
 		http.Error(w, "", http.StatusInternalServerError)
 		return
@@ -86,7 +87,7 @@ func (h *hosted) User(name string) (u pgwire.User, ok bool, err error) {
 		return u, false, nil
 	}
 	var p storedPassword
-	text, err := atomicfile.Read(inRepository(dir, passwordFile))
+	text, err := atomicfile.Read(metadir.Path(dir, passwordFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return u, false, nil
 	}
@@ -121,8 +122,8 @@ func (a *app) dbPassword(_ *ucli.Context, _ *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	a.done("The old password is worthless. The new one can read all of this ledger, and is shown only now.")
-	a.say("  psql %s", address)
+	a.Done("The old password is worthless. The new one can read all of this ledger, and is shown only now.")
+	a.Say("  psql %s", address)
 	return a.document(map[string]string{"sql": address})
 }
 

@@ -1,9 +1,6 @@
 package cli
 
 import (
-	"errors"
-	"io/fs"
-	"os"
 	"strings"
 	"time"
 
@@ -13,6 +10,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -53,9 +52,9 @@ func (a *app) identityAdd(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	a.done("%s is now the name of %s for everybody.", clean(name), account)
+	a.Done("%s is now the name of %s for everybody.", human.Clean(name), account)
 	if c.Int("threshold") < 2 {
-		a.next("aergo grant writer --to %s", name)
+		a.Next("aergo grant writer --to %s", name)
 	}
 	return a.document(jsonview.IdentityOf(i))
 }
@@ -64,7 +63,7 @@ func (a *app) identityAdd(c *ucli.Context, r *repo.Repository) error {
 // keys that sign together. An identity of one key can stand for that key.
 func (a *app) descriptorOf(c *ucli.Context, r *repo.Repository, given string) ([]byte, objectstore.Account, error) {
 	if !c.IsSet("threshold") {
-		line, err := a.publicLine(given)
+		line, err := a.keyring.PublicLine(given)
 		if err != nil {
 			return nil, "", err
 		}
@@ -72,7 +71,7 @@ func (a *app) descriptorOf(c *ucli.Context, r *repo.Repository, given string) ([
 	}
 	var lines []string
 	for _, key := range c.Args().Tail() {
-		line, err := a.publicLine(key)
+		line, err := a.keyring.PublicLine(key)
 		if fault.Is(err, fault.NoSuchKey) {
 			if i, ok, e := r.Ledger().Identity(key); e == nil && ok {
 				if _, known, _, e := r.Ledger().KeysOf(i); e == nil && len(known) == 1 {
@@ -88,63 +87,18 @@ func (a *app) descriptorOf(c *ucli.Context, r *repo.Repository, given string) ([
 	return keys.Joint(c.Int("threshold"), lines)
 }
 
-// publicLine returns the public line of a key. given is that line itself, the name or file of a
-// key, or the account of a key in the key folder.
-func (a *app) publicLine(given string) (string, error) {
-	if strings.HasPrefix(given, "ssh-") || strings.HasPrefix(given, "sk-ssh-") || strings.HasPrefix(given, "verify-required ") {
-		return given, nil
-	}
-	if a.disk.link != nil {
-		k, err := a.farKey("line", given)
-		return k.Line, err
-	}
-	if _, _, err := sign.ParseAccount(given); err == nil {
-		for _, k := range a.keys() {
-			if string(k.Account) == given {
-				return k.Line, nil
-			}
-		}
-		return "", fault.New(fault.NoSuchKey, "Its owner prints the public key with aergo key show NAME --public. Then: aergo identity add NAME 'ssh-ed25519 AAAA…'",
-			"the directory needs the public key of account %s, which is not in your key folder", given)
-	}
-	if strings.HasPrefix(given, agentPrefix) {
-		k, err := a.findKey(given)
-		return k.Line, err
-	}
-	path, err := a.keyPath(strings.TrimSuffix(given, ".pub"))
-	if err != nil {
-		return "", err
-	}
-	if strings.HasSuffix(given, ".pub") {
-		if _, err := os.Stat(path + ".pub"); err != nil {
-			path = a.path(strings.TrimSuffix(given, ".pub"))
-		}
-	}
-	k, err := readPublic(path)
-	switch {
-	case err == nil:
-	case !strings.HasSuffix(given, ".pub"):
-		k, err = a.findKey(given)
-	case errors.Is(err, fs.ErrNotExist):
-		err = fault.New(fault.FileAccess, "aergo key show NAME --public > "+shellWord(given)+" writes the file, on the machine that has the key.", "there is no file %s", given)
-	default:
-		err = fault.New(fault.InvalidValue, "A public key is one line, as aergo key show NAME --public prints it and ssh-keygen writes it.", "%s is not a public key: %w", given, err)
-	}
-	return k.Line, err
-}
-
 func (a *app) identityList(c *ucli.Context, r *repo.Repository) error {
 	list, err := r.Ledger().Identities()
 	if err != nil {
 		return err
 	}
 	var lines [][]string
-	list, left := fewer(a, c, list, nil)
+	list, left := render.Truncate(&a.Printer, c.Bool("all"), list, nil)
 	for _, i := range list {
-		lines = append(lines, []string{clean(i.Name), string(i.Account), a.date(time.UnixMilli(i.Added))})
+		lines = append(lines, []string{human.Clean(i.Name), string(i.Account), a.Date(time.UnixMilli(i.Added))})
 	}
-	a.columns(lines)
-	a.more(left, "aergo identity list --all")
+	a.Columns(lines)
+	a.SayOmitted(left, "aergo identity list --all")
 	return a.document(jsonview.IdentitiesOf(list))
 }
 
@@ -165,7 +119,7 @@ func (a *app) identityShow(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if a.json {
+	if a.JSON {
 		return a.identityDocument(r, i)
 	}
 	grants, err := grantsOf(r, i.Account)
@@ -178,24 +132,24 @@ func (a *app) identityShow(c *ucli.Context, r *repo.Repository) error {
 	}
 	how := keysInWords(threshold, len(keys))
 	if changes > 0 {
-		how += ", changed " + plural(int(changes), "time")
+		how += ", changed " + human.Plural(int(changes), "time")
 	}
-	a.columns([][]string{{"name", clean(i.Name)}, {"account", string(i.Account)}, {"added", a.date(time.UnixMilli(i.Added))}, {"keys", how}})
+	a.Columns([][]string{{"name", human.Clean(i.Name)}, {"account", string(i.Account)}, {"added", a.Date(time.UnixMilli(i.Added))}, {"keys", how}})
 	for _, k := range keys {
 		pub, _, err := sign.ParsePublicKey(k)
 		if err != nil {
 			return err
 		}
-		a.say("  %x  %s", pub[:4], k) // dd log and request print these digits for the key
+		a.Say("  %x  %s", pub[:4], k) // dd log and request print these digits for the key
 	}
 	if len(grants) == 0 {
-		a.say("This account has no role on any branch.")
-		a.next("aergo grant writer --to %s", i.Name)
+		a.Say("This account has no role on any branch.")
+		a.Next("aergo grant writer --to %s", i.Name)
 		return nil
 	}
-	a.say("roles")
-	a.columns(slicesx.Map(grants, func(g dd.RoleRecord) []string {
-		return []string{"  " + string(g.Role), clean(g.Pattern), "by " + a.who(g.By), a.date(time.UnixMilli(g.Since))}
+	a.Say("roles")
+	a.Columns(slicesx.Map(grants, func(g dd.RoleRecord) []string {
+		return []string{"  " + string(g.Role), human.Clean(g.Pattern), "by " + a.Who(g.By), a.Date(time.UnixMilli(g.Since))}
 	}))
 	return nil
 }
@@ -217,7 +171,7 @@ func (a *app) visibility(c *ucli.Context, r *repo.Repository) error {
 	switch {
 	case want == "":
 	case want != "public" && want != "private":
-		return usage(fault.InvalidArgument, "aergo visibility public, or private", "the visibility is public or private, not %q", want)
+		return fault.New(fault.InvalidArgument, "aergo visibility public, or private", "the visibility is public or private, not %q", want)
 	case want != words[d.Public]:
 		if done, err := a.change(r, dd.SetVisibility{Public: want == "public"}); done || err != nil {
 			return err
@@ -225,19 +179,19 @@ func (a *app) visibility(c *ucli.Context, r *repo.Repository) error {
 		d.Public = want == "public"
 	}
 	if want == "" {
-		a.say("The ledger is %s.", words[d.Public])
+		a.Say("The ledger is %s.", words[d.Public])
 	} else {
-		a.done("The ledger is %s.", words[d.Public])
+		a.Done("The ledger is %s.", words[d.Public])
 	}
 	return a.document(map[string]any{"ledger": jsonview.ID(d.Ledger), "visibility": words[d.Public]})
 }
 
-// nameOf returns the name of an account for this user: "you", or its name in the directory, or the
+// accountName returns the name of an account for this user: "you", or its name in the directory, or the
 // name of one of the user's keys. It skips a name in the directory that is "you", or that one of
 // the user's own keys has for another account, because it would be misleading.
-func (a *app) nameOf(account objectstore.Account) (string, bool) {
+func (a *app) accountName(account objectstore.Account) (string, bool) {
 	if a.names == nil {
-		a.names, a.mine = map[string]string{}, a.keys()
+		a.names, a.mine = map[string]string{}, a.keyring.List()
 		if own := a.account(); own != "" {
 			a.names[string(own)] = "you"
 		}

@@ -13,6 +13,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -34,14 +36,14 @@ func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Acc
 	st, err := r.Ask(a.ctx, key, repo.Change{Change: change}, as)
 	switch f := fault.Of(err); {
 	case f != nil && f.ID == fault.NoChange:
-		a.done("Nothing to do: %s.", clean(f.What))
+		a.Done("Nothing to do: %s.", human.Clean(f.What))
 		return true, a.document(map[string]any{"unchanged": f.What})
 	case err != nil:
 		return false, err
 	case a.othersSign && st.Ready:
-		return false, usage(fault.UnknownFlag, "Leave out -o, or write request before the command.", "nobody else has to sign this change, so -o has nothing to write")
-	case a.asking != nil:
-		return true, a.leave(r, a.asking.output, st)
+		return false, fault.New(fault.UnknownFlag, "Leave out -o, or write request before the command.", "nobody else has to sign this change, so -o has nothing to write")
+	case a.request != nil:
+		return true, a.leave(r, a.request.Output, st)
 	case !st.Ready:
 		return true, a.leave(r, "", st)
 	}
@@ -69,7 +71,7 @@ func (a *app) identityNewKeys(add bool) ucli.ActionFunc {
 		if err != nil {
 			return err
 		}
-		line, err := a.publicLine(given)
+		line, err := a.keyring.PublicLine(given)
 		if err != nil {
 			return err
 		}
@@ -90,14 +92,14 @@ func (a *app) identityNewKeys(add bool) ucli.ActionFunc {
 		if done, err := a.change(r, change); done || err != nil {
 			return err
 		}
-		if a.json {
+		if a.JSON {
 			return a.identityDocument(r, i)
 		}
 		threshold, lines, _, err := r.Ledger().KeysOf(i)
 		if err != nil {
 			return err
 		}
-		a.done("%s now signs with %s. Its account is the same.", clean(i.Name), keysInWords(threshold, len(lines)))
+		a.Done("%s now signs with %s. Its account is the same.", human.Clean(i.Name), keysInWords(threshold, len(lines)))
 		if mine && !add {
 			return a.useKey(r, given)
 		}
@@ -116,13 +118,13 @@ func (a *app) tellUnsettled(r *repo.Repository, i dd.Identity) (waits bool, err 
 	if err != nil || len(branches)+len(approvals) == 0 {
 		return false, err
 	}
-	who := clean(i.Name)
+	who := human.Clean(i.Name)
 	if n := len(branches); n > 0 {
-		a.note("Calls of %s on %s are not merged into main yet. A later merge will exclude them, because these keys are no longer valid then (AG0506).", who, some(branches))
+		a.Note("Calls of %s on %s are not merged into main yet. A later merge will exclude them, because these keys are no longer valid then (AG0506).", who, some(branches))
 	}
 	if n := len(approvals); n > 0 {
-		blocks := slicesx.Map(approvals, func(p request.KeptApproval) string { return p.Source.Short() + " into " + clean(p.Branch) })
-		a.note("The merges that %s approved are not made yet: %s. These approvals will no longer be valid.", who, some(blocks))
+		blocks := slicesx.Map(approvals, func(p request.KeptApproval) string { return p.Source.Short() + " into " + human.Clean(p.Branch) })
+		a.Note("The merges that %s approved are not made yet: %s. These approvals will no longer be valid.", who, some(blocks))
 	}
 	return true, nil
 }
@@ -149,16 +151,16 @@ func (a *app) useKey(r *repo.Repository, name string) error {
 	old, err := os.ReadFile(file)
 	usual := err == nil && filepath.Base(name) == name && !a.cmd.IsSet("key") && a.env("AERGO_KEY") == ""
 	if usual {
-		_, err = a.findKey(name)
+		_, err = a.keyring.Find(name)
 	}
 	if !usual || err != nil {
-		a.next("sign with the new key from now on: --key K, or set AERGO_KEY")
+		a.Next("sign with the new key from now on: --key K, or set AERGO_KEY")
 		return nil
 	}
 	if err := atomicfile.Replace(file, []byte(name+"\n"), 0o644); err != nil {
 		return fault.New(fault.FileAccess, "From now on add --key "+name, "the default key of this repository cannot be changed: %w", err)
 	}
-	a.say("  This repository now signs with key %s, no longer with %s.", name, clean(strings.TrimSpace(string(old))))
+	a.Say("  This repository now signs with key %s, no longer with %s.", name, human.Clean(strings.TrimSpace(string(old))))
 	return nil
 }
 
@@ -175,5 +177,5 @@ func (a *app) identity(r *repo.Repository, who string) (dd.Identity, error) {
 		}
 		names = append(names, i.Name)
 	}
-	return dd.Identity{}, fault.New(fault.NoSuchKey, joinHints(didYouMean(who, names), "aergo identity list"), "there is no identity %s in the directory", who)
+	return dd.Identity{}, fault.New(fault.NoSuchKey, suggest.JoinHints(suggest.DidYouMean(who, names), "aergo identity list"), "there is no identity %s in the directory", who)
 }

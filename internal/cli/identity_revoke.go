@@ -8,6 +8,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
@@ -30,8 +31,8 @@ func (a *app) identityRevoke(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if key != "" && (a.ownKey(key).Line != "" || strings.HasSuffix(key, ".pub")) {
-		if key, err = a.publicLine(key); err != nil {
+	if key != "" && (a.keyring.Own(key).Line != "" || strings.HasSuffix(key, ".pub")) {
+		if key, err = a.keyring.PublicLine(key); err != nil {
 			return err
 		}
 	}
@@ -39,16 +40,16 @@ func (a *app) identityRevoke(c *ucli.Context, r *repo.Repository) error {
 	for _, text := range c.StringSlice("last") {
 		branch, block, ok := strings.Cut(text, "=")
 		if !ok || branch == "" || block == "" {
-			return usage(fault.InvalidFlagValue, "aergo identity revoke bob 3de3f1fa --last main=51d7af0", "--last takes BRANCH=BLOCK, not %q", text)
+			return fault.New(fault.InvalidFlagValue, "aergo identity revoke bob 3de3f1fa --last main=51d7af0", "--last takes BRANCH=BLOCK, not %q", text)
 		}
 		last[branch] = block
 	}
 	w := change.Revoking{Key: key, Last: last, Reason: c.String("reason")}
 	if c.IsSet("replace") {
 		if key == "" {
-			return usage(fault.InvalidArgument, "To revoke one key: aergo identity revoke "+shellWord(name)+" KEY --replace NEWKEY", "--replace needs the key that it replaces; without a key the whole account is revoked")
+			return fault.New(fault.InvalidArgument, "To revoke one key: aergo identity revoke "+human.ShellWord(name)+" KEY --replace NEWKEY", "--replace needs the key that it replaces; without a key the whole account is revoked")
 		}
-		if w.Instead, err = a.publicLine(c.String("replace")); err != nil {
+		if w.Instead, err = a.keyring.PublicLine(c.String("replace")); err != nil {
 			return err
 		}
 	}
@@ -56,32 +57,32 @@ func (a *app) identityRevoke(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	what := "the whole account " + clean(i.Name)
+	what := "the whole account " + human.Clean(i.Name)
 	if key != "" {
-		what = "this key of " + clean(i.Name)
+		what = "this key of " + human.Clean(i.Name)
 	}
-	a.say("The signatures of %s stay valid up to these blocks", what)
+	a.Say("The signatures of %s stay valid up to these blocks", what)
 	lines := make([][]string, len(kept))
 	for n, k := range kept {
 		lost := ""
 		if k.Lost > 0 {
-			lost = plural(k.Lost, "block") + " of " + clean(i.Name) + " after it"
+			lost = human.Plural(k.Lost, "block") + " of " + human.Clean(i.Name) + " after it"
 		}
-		lines[n] = []string{"  " + clean(k.Branch), k.Block.Short(), "#" + strconv.FormatUint(k.Number, 10), lost}
+		lines[n] = []string{"  " + human.Clean(k.Branch), k.Block.Short(), "#" + strconv.FormatUint(k.Number, 10), lost}
 	}
-	a.columns(lines)
-	a.say("On other branches nothing that it signed stays valid. This cannot be undone.")
+	a.Columns(lines)
+	a.Say("On other branches nothing that it signed stays valid. This cannot be undone.")
 	if change.Keys != nil { // the account continues with other keys
 		if _, err := a.tellUnsettled(r, i); err != nil {
 			return err
 		}
 	}
-	if err := a.confirm("Revoke?", "aergo identity revoke "+shellWord(name)+" … --yes"); err != nil {
+	if err := a.confirm("Revoke?", "aergo identity revoke "+human.ShellWord(name)+" … --yes"); err != nil {
 		return err
 	}
-	signing, err := a.findKey(a.chosenKey())
+	signing, err := a.keyring.Find(a.chosenKey())
 	mine := err == nil && keys.Same(signing.Line, change.Key)
-	if err := a.revoking(r, i.Account, func() error { return a.changeAndTell(r, change) }); err != nil || a.json || !mine || w.Instead == "" {
+	if err := a.revoking(r, i.Account, func() error { return a.changeAndTell(r, change) }); err != nil || a.JSON || !mine || w.Instead == "" {
 		return err
 	}
 	if _, lines, _, err := r.Ledger().KeysOf(i); err != nil || !slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(w.Instead, l) }) {

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 	"github.com/aergo-git/aergo-git/repo"
@@ -59,7 +60,7 @@ func (a *app) importCommand() *ucli.Command {
 func (a *app) importFile(c *ucli.Context) error {
 	name := c.Args().First()
 	if as := c.String("as"); as != "" && (!contractName.MatchString(as) || strings.HasPrefix(as, "aergo_") || strings.HasSuffix(as, "_test")) {
-		return usage(fault.InvalidArgument, "aergo import "+name+" --as shop", "%q cannot be the name of a contract: use small letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", as)
+		return fault.New(fault.InvalidArgument, "aergo import "+name+" --as shop", "%q cannot be the name of a contract: use small letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", as)
 	}
 	o := importer.Options{Contract: c.String("as"), Tables: c.StringSlice("table")}
 	if k := c.String("primary-key"); k != "" {
@@ -70,15 +71,15 @@ func (a *app) importFile(c *ucli.Context) error {
 		return err
 	}
 	o.Separator = comma
-	bar := a.progress("rows read", -1)
-	o.Progress = func(rows int64) { bar.set(int(rows), -1) }
+	bar := a.Progress("rows read", -1)
+	o.Progress = func(rows int64) { bar.Set(int(rows), -1) }
 	path, done, err := a.disk.Borrow(a.path(name))
 	if err != nil {
 		return err
 	}
 	defer done()
 	file, err := importer.Open(a.ctx, path, o)
-	bar.end()
+	bar.End()
 	if err != nil {
 		return err
 	}
@@ -103,19 +104,19 @@ func (a *app) importDraft(file *importer.File, j importJSON, output string) erro
 		return err
 	}
 	j.Files = files
-	if a.json {
+	if a.JSON {
 		return a.emit(j)
 	}
 	if output == "" {
 		for _, n := range j.Notes { // notes go to standard error, so that a shell can redirect the contract to a file
-			a.note("%s", cleanLines(n.String()))
+			a.Note("%s", human.CleanLines(n.String()))
 		}
-		_, err := a.out.WriteString(j.Source)
+		_, err := a.Out.WriteString(j.Source)
 		return err
 	}
 	a.report(j.Notes)
-	a.done("%s, for %s of %s.", output, plural(int(file.Rows()), "row"), j.File)
-	a.next("aergo deploy %s --name %s · aergo import %s --as %s", output, j.Contract, j.File, j.Contract)
+	a.Done("%s, for %s of %s.", output, human.Plural(int(file.Rows()), "row"), j.File)
+	a.Next("aergo deploy %s --name %s · aergo import %s --as %s", output, j.Contract, j.File, j.Contract)
 	return nil
 }
 
@@ -125,14 +126,14 @@ func (a *app) writeDraft(file *importer.File, output string) ([]string, error) {
 		return []string{}, nil
 	}
 	if !strings.HasSuffix(output, ".sql") {
-		return nil, usage(fault.InvalidArgument, "-o shop.sql", "the name of a contract's file must end in .sql")
+		return nil, fault.New(fault.InvalidArgument, "-o shop.sql", "the name of a contract's file must end in .sql")
 	}
 	path, err := a.output(output)
 	if err != nil {
 		return nil, err
 	}
 	if _, err := a.disk.Lstat(path); err == nil {
-		return nil, usage(fault.OutputExists, "", "%s exists already", output)
+		return nil, fault.New(fault.OutputExists, "", "%s exists already", output)
 	}
 	if err := a.disk.WriteNew(path, []byte(file.Draft.Source())); err != nil {
 		return nil, fault.New(fault.FileAccess, "", "%s cannot be written: %w", output, err)
@@ -145,9 +146,9 @@ func (a *app) report(notes []importer.Note) {
 	if len(notes) == 0 {
 		return
 	}
-	a.say("Changed, or left out:")
+	a.Say("Changed, or left out:")
 	for _, n := range notes {
-		a.say("  %s", clean(n.String()))
+		a.Say("  %s", human.Clean(n.String()))
 	}
 }
 
@@ -161,7 +162,7 @@ func (a *app) importLoad(c *ucli.Context, file *importer.File, j importJSON) err
 	other := importer.Refuse
 	switch {
 	case c.Bool("skip") && c.Bool("update"):
-		return usage(fault.UnknownFlag, "", "--skip and --update cannot be used together")
+		return fault.New(fault.UnknownFlag, "", "--skip and --update cannot be used together")
 	case c.Bool("skip"):
 		other = importer.Skip
 	case c.Bool("update"):
@@ -187,9 +188,9 @@ func (a *app) importLoad(c *ucli.Context, file *importer.File, j importJSON) err
 		return err
 	}
 	total := int(file.Rows())
-	bar := a.progress("rows", total)
-	loaded, err := file.Load(a.ctx, r, importer.LoadOptions{Key: key, Branch: branch, Other: other, Progress: func(rows int64) { bar.set(int(rows), total) }})
-	bar.end()
+	bar := a.Progress("rows", total)
+	loaded, err := file.Load(a.ctx, r, importer.LoadOptions{Key: key, Branch: branch, Other: other, Progress: func(rows int64) { bar.Set(int(rows), total) }})
+	bar.End()
 	j.Loaded, j.Branch, j.Status = loaded, branch, "imported"
 	if err == nil && loaded.Calls == 0 && loaded.Deployed == 0 {
 		j.Status = "unchanged"
@@ -199,22 +200,22 @@ func (a *app) importLoad(c *ucli.Context, file *importer.File, j importJSON) err
 	}
 	if err != nil {
 		if loaded.Rows > 0 && errors.Is(err, context.Canceled) {
-			a.note("%s of %d are loaded. Run the same command again to load the rest.", plural(int(loaded.Rows), "row"), file.Rows())
+			a.Note("%s of %d are loaded. Run the same command again to load the rest.", human.Plural(int(loaded.Rows), "row"), file.Rows())
 		}
 		return err
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(j)
 	}
 	if j.Status == "unchanged" {
-		text := fmt.Sprintf("%s already has %s of the file", j.Contract, plural(int(loaded.Repeated), "row"))
+		text := fmt.Sprintf("%s already has %s of the file", j.Contract, human.Plural(int(loaded.Repeated), "row"))
 		if loaded.Skipped > 0 {
 			text += fmt.Sprintf(", and %d with other values that --skip kept", loaded.Skipped)
 		}
-		a.done("Nothing to do: %s.", text)
+		a.Done("Nothing to do: %s.", text)
 		return nil
 	}
-	text := fmt.Sprintf("%s imported into %s, %s in %s%s", plural(int(loaded.Rows), "row"), j.Contract, plural(loaded.Calls, "call"), plural(loaded.Blocks, "block"), a.onBranch(branch))
+	text := fmt.Sprintf("%s imported into %s, %s in %s%s", human.Plural(int(loaded.Rows), "row"), j.Contract, human.Plural(loaded.Calls, "call"), human.Plural(loaded.Blocks, "block"), a.onBranch(branch))
 	for _, more := range []struct {
 		rows int64
 		what string
@@ -224,8 +225,8 @@ func (a *app) importLoad(c *ucli.Context, file *importer.File, j importJSON) err
 			text += fmt.Sprintf("; %d %s", more.rows, more.what)
 		}
 	}
-	a.done("%s.", text)
-	a.next("aergo query %s · aergo contract show %s", shellWord("SELECT * FROM "+aergosql.Name(j.Contract)+"."+aergosql.Name(j.Tables[0].Table)+" LIMIT 10"), j.Contract)
+	a.Done("%s.", text)
+	a.Next("aergo query %s · aergo contract show %s", human.ShellWord("SELECT * FROM "+aergosql.Name(j.Contract)+"."+aergosql.Name(j.Tables[0].Table)+" LIMIT 10"), j.Contract)
 	return nil
 }
 
@@ -237,17 +238,17 @@ func (a *app) importPlan(r *repo.Repository, branch string, file *importer.File,
 			return err
 		}
 		if len(j.Files) == 0 {
-			a.say("%s\n-- Each table gets the actions add_, change_, remove_ and load_. The whole contract: aergo import %s --draft\n", cleanLines(file.Draft.Schema()), j.File)
+			a.Say("%s\n-- Each table gets the actions add_, change_, remove_ and load_. The whole contract: aergo import %s --draft\n", human.CleanLines(file.Draft.Schema()), j.File)
 		}
 		a.report(j.Notes)
-		a.say("%s", strings.TrimSpace(cleanLines(plan.String())))
+		a.Say("%s", strings.TrimSpace(human.CleanLines(plan.String())))
 		j.Plan = planLines(plan)
 	} else {
 		a.report(j.Notes)
-		a.say("Contract %s is deployed already and fits the file.", j.Contract)
+		a.Say("Contract %s is deployed already and fits the file.", j.Contract)
 	}
 	for _, t := range file.Draft.Tables {
-		a.say("  %s for table %s, key %s", plural(int(t.Rows), "row"), t.Name, strings.Join(t.Key, ", "))
+		a.Say("  %s for table %s, key %s", human.Plural(int(t.Rows), "row"), t.Name, strings.Join(t.Key, ", "))
 	}
 	return nil
 }

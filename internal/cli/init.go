@@ -13,6 +13,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -46,10 +48,10 @@ func (a *app) initCommand() *ucli.Command {
 func (a *app) init(c *ucli.Context) error {
 	threshold := c.Uint64("threshold")
 	if threshold == 0 || threshold > dd.MaxThreshold {
-		return usage(fault.InvalidFlagValue, "aergo init NAME --threshold 2", "--threshold is %d, but it must be from 1 to %d", threshold, dd.MaxThreshold)
+		return fault.New(fault.InvalidFlagValue, "aergo init NAME --threshold 2", "--threshold is %d, but it must be from 1 to %d", threshold, dd.MaxThreshold)
 	}
 	if c.Bool("final") && !c.IsSet("origin") {
-		return usage(fault.InvalidArgument, "aergo init NAME --origin PATH --final", "--final needs --origin")
+		return fault.New(fault.InvalidArgument, "aergo init NAME --origin PATH --final", "--final needs --origin")
 	}
 	given := cmp.Or(c.Args().First(), ".")
 	dir, err := filepath.Abs(a.path(given))
@@ -57,20 +59,20 @@ func (a *app) init(c *ucli.Context) error {
 		return fmt.Errorf("finding the folder %s: %w", given, err)
 	}
 	name := a.chosenKey()
-	path, err := a.keyPath(name)
+	path, err := a.keyFiles().File(name)
 	if err != nil {
 		return err
 	}
 	made := false
-	_, noPublic := readPublic(path) // a hardware key may have only its .pub file
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) && noPublic != nil && !strings.HasPrefix(name, agentPrefix) && !strings.ContainsAny(name, `/\`) {
+	_, noPublic := keyring.ReadPublic(path) // a hardware key may have only its .pub file
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) && noPublic != nil && !strings.HasPrefix(name, keyring.AgentPrefix) && !strings.ContainsAny(name, `/\`) {
 		if _, err := os.Stat(filepath.Join(dir, ".aergo")); err == nil {
-			return fault.New(fault.AlreadyExists, "aergo -C "+shellWord(given)+" status", "%s holds a ledger already", dir)
+			return fault.New(fault.AlreadyExists, "aergo -C "+human.ShellWord(given)+" status", "%s holds a ledger already", dir)
 		}
-		if err := checkKeyName(name); err != nil {
+		if err := keyring.CheckName(name); err != nil {
 			return err
 		}
-		if _, err := a.makeKey(name, nil); err != nil {
+		if _, err := a.keyFiles().Create(name, nil); err != nil {
 			return err
 		}
 		made = true
@@ -84,7 +86,7 @@ func (a *app) init(c *ucli.Context) error {
 	if c.IsSet("origin") {
 		r, taken, err = a.initPrivate(c, dir, key, threshold)
 	} else if c.IsSet("ledger") {
-		return usage(fault.InvalidArgument, "aergo init NAME --origin PATH --ledger ID", "--ledger works only with --origin")
+		return fault.New(fault.InvalidArgument, "aergo init NAME --origin PATH --ledger ID", "--ledger works only with --origin")
 	} else {
 		r, err = repo.Init(dir, key, repo.Options{Threshold: threshold})
 	}
@@ -106,33 +108,33 @@ func (a *app) init(c *ucli.Context) error {
 		}
 		r = a.repo
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(initJSON{dir, jsonview.ID(r.Ledger().ID()), string(r.Ledger().Owner()), name, made, r.Ledger().Current(), true, jsonview.CopiedOf(taken)})
 	}
 	if made {
-		a.done("Key %s made, account %s", name, r.Ledger().Owner())
-		a.say("  %s, not encrypted. For an encrypted key: aergo key new NAME --passphrase", path)
+		a.Done("Key %s made, account %s", name, r.Ledger().Owner())
+		a.Say("  %s, not encrypted. For an encrypted key: aergo key new NAME --passphrase", path)
 	} else {
-		a.done("Key %s, account %s", name, r.Ledger().Owner())
+		a.Done("Key %s, account %s", name, r.Ledger().Owner())
 	}
 	if taken != nil {
 		a.sayTaken(*taken, filepath.Base(dir), c.IsSet("ledger"))
 		if given != "." {
-			a.next("cd %s && aergo status", shellWord(given))
+			a.Next("cd %s && aergo status", human.ShellWord(given))
 		}
 		return nil
 	}
-	a.done("Empty private ledger %s, branch %s.  id %s", filepath.Base(dir), r.Ledger().Current(), jsonview.ID(r.Ledger().ID()))
+	a.Done("Empty private ledger %s, branch %s.  id %s", filepath.Base(dir), r.Ledger().Current(), jsonview.ID(r.Ledger().ID()))
 	if kept != "" {
-		a.done("The ledger is kept in %s, too.", kept)
+		a.Done("The ledger is kept in %s, too.", kept)
 	}
 	if threshold > 1 {
-		a.say("  Once there are %d admins, all root matters need that many signatures. To add an admin: aergo grant admin --to WHO", threshold)
+		a.Say("  Once there are %d admins, all root matters need that many signatures. To add an admin: aergo grant admin --to WHO", threshold)
 	}
 	if given == "." {
-		a.next("aergo contract new NAME · aergo deploy FILE.sql")
+		a.Next("aergo contract new NAME · aergo deploy FILE.sql")
 	} else {
-		a.next("cd %s && aergo contract new NAME · aergo deploy FILE.sql", shellWord(given))
+		a.Next("cd %s && aergo contract new NAME · aergo deploy FILE.sql", human.ShellWord(given))
 	}
 	return nil
 }

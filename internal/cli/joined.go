@@ -11,6 +11,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -25,9 +26,9 @@ func (a *app) joined(m repo.MergeResult, into string) ([]jsonview.Joined, error)
 			return list, err
 		}
 		list = append(list, jsonview.Joined{Contract: j.Contract, File: file, Open: j.Open})
-		a.say("Both branches have deployed a new version of %s. %s keeps its own version, %s@%d. To apply the other change as well, these lines would differ:", j.Contract, into, j.Contract, j.Version)
+		a.Say("Both branches have deployed a new version of %s. %s keeps its own version, %s@%d. To apply the other change as well, these lines would differ:", j.Contract, into, j.Contract, j.Version)
 		a.lines(fmt.Sprintf("%s@%d", j.Contract, j.Version), j.Ours, file, j.Source)
-		a.next("%s", how)
+		a.Next("%s", how)
 	}
 	return list, nil
 }
@@ -43,7 +44,7 @@ func (a *app) writeJoined(j repo.Joined, into string) (file, how string, err err
 		file = fmt.Sprintf("%s.merged-%d.sql", j.Contract, n)
 	}
 	if j.Open > 0 {
-		how = fmt.Sprintf("settle %s between <<<<<<< and >>>>>>> in %s, then ", plural(j.Open, "place"), file)
+		how = fmt.Sprintf("settle %s between <<<<<<< and >>>>>>> in %s, then ", human.Plural(j.Open, "place"), file)
 	}
 	how += fmt.Sprintf("aergo deploy %s --name %s --branch %s", file, j.Contract, into)
 	return file, how, a.disk.WriteNew(a.path(file), []byte(j.Source))
@@ -54,10 +55,10 @@ func (a *app) lines(oldName, old, newName, text string) {
 	lines := strings.Split(strings.TrimSpace(string(diff.Diff(oldName, []byte(old), newName, []byte(text)))), "\n")[1:]
 	for i, line := range lines {
 		if i == maxVerdicts {
-			a.say("  … and %s more", plural(len(lines)-i, "line"))
+			a.Say("  … and %s more", human.Plural(len(lines)-i, "line"))
 			break
 		}
-		a.say("  %s", clean(line))
+		a.Say("  %s", human.Clean(line))
 	}
 }
 
@@ -87,7 +88,7 @@ func (a *app) outdated(c *ucli.Context, r *repo.Repository, file, name, source s
 		}
 		next = "To keep both changes: " + how + "\n" + next
 	}
-	a.say("%s lacks these changes, made after %s@%d:", file, name, j.From)
+	a.Say("%s lacks these changes, made after %s@%d:", file, name, j.From)
 	a.lines(file, source, fmt.Sprintf("%s@%d", name, j.Version), j.Source)
 	return fault.New(fault.DeployOutdated, next, "%s was edited from %s@%d, but %s@%d is in force, so the deploy would undo newer changes", file, name, j.From, name, j.Version)
 }

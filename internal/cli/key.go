@@ -2,13 +2,12 @@ package cli
 
 import (
 	"bytes"
-	"os"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/internal/cli/keyring"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -22,7 +21,7 @@ type keyJSON struct {
 }
 
 // record returns the JSON of a key. used is the account of this folder's default key.
-func (k publicKey) record(used objectstore.Account) keyJSON {
+func keyRecord(k keyring.Key, used objectstore.Account) keyJSON {
 	return keyJSON{k.Name, string(k.Account), k.Line, k.Path, k.Account == used, k.Path == ""}
 }
 
@@ -52,24 +51,24 @@ func (a *app) keyCommand() *ucli.Command {
 
 func (a *app) keyNew(c *ucli.Context) error {
 	name := c.Args().First()
-	if err := checkKeyName(name); err != nil {
+	if err := keyring.CheckName(name); err != nil {
 		return err
 	}
 	phrase, err := a.newPassphrase(name)
 	if err != nil {
 		return err
 	}
-	k, err := a.makeKey(name, phrase)
+	k, err := a.keyFiles().Create(name, phrase)
 	if err != nil {
 		return err
 	}
-	a.done("Key %s, account %s", k.Name, k.Account)
+	a.Done("Key %s, account %s", k.Name, k.Account)
 	how := "not encrypted"
 	if len(phrase) > 0 {
 		how = "encrypted with its passphrase"
 	}
-	a.say("  %s, %s. Keep a copy in a safe place: without this file you cannot sign, and anybody who has it can sign as you.", k.Path, how)
-	return a.document(k.record(""))
+	a.Say("  %s, %s. Keep a copy in a safe place: without this file you cannot sign, and anybody who has it can sign as you.", k.Path, how)
+	return a.document(keyRecord(k, ""))
 }
 
 // newPassphrase returns the passphrase for a new key, or nil for a key without one.
@@ -79,14 +78,14 @@ func (a *app) newPassphrase(name string) ([]byte, error) {
 	}
 	ask := a.passphrase("New passphrase of key " + name + ": ")
 	if ask == nil {
-		return nil, usage(fault.PassphraseNeeded, "aergo key new "+name+" --passphrase-file FILE", "a new key needs a passphrase, but there is no terminal to enter it")
+		return nil, fault.New(fault.PassphraseNeeded, "aergo key new "+name+" --passphrase-file FILE", "a new key needs a passphrase, but there is no terminal to enter it")
 	}
 	phrase, err := ask()
 	if err != nil {
 		return nil, err
 	}
 	if len(phrase) == 0 {
-		return nil, usage(fault.PassphraseNeeded, "For a key without a passphrase leave --passphrase out.", "the passphrase is empty")
+		return nil, fault.New(fault.PassphraseNeeded, "For a key without a passphrase leave --passphrase out.", "the passphrase is empty")
 	}
 	if a.cmd.String("passphrase-file") == "" {
 		again, err := a.passphrase("Repeat the passphrase: ")()
@@ -94,7 +93,7 @@ func (a *app) newPassphrase(name string) ([]byte, error) {
 			return nil, err
 		}
 		if !bytes.Equal(phrase, again) {
-			return nil, usage(fault.PassphraseNeeded, "Try again.", "the two passphrases differ")
+			return nil, fault.New(fault.PassphraseNeeded, "Try again.", "the two passphrases differ")
 		}
 	}
 	return phrase, nil
@@ -103,11 +102,11 @@ func (a *app) newPassphrase(name string) ([]byte, error) {
 func (a *app) keyList(c *ucli.Context) error {
 	a.openQuietly()
 	own := a.account()
-	keys := append(a.keys(), a.agentKeys()...)
-	list := slicesx.Map(keys, func(k publicKey) keyJSON { return k.record(own) })
+	keys := append(a.keyring.List(), a.keyring.Agent()...)
+	list := slicesx.Map(keys, func(k keyring.Key) keyJSON { return keyRecord(k, own) })
 	if len(keys) == 0 {
-		a.say("There are no keys yet.")
-		a.next("aergo key new NAME")
+		a.Say("There are no keys yet.")
+		a.Next("aergo key new NAME")
 	}
 	var rows [][]string
 	for _, k := range keys {
@@ -117,7 +116,7 @@ func (a *app) keyList(c *ucli.Context) error {
 		}
 		rows = append(rows, []string{mark, k.Name, string(k.Account)})
 	}
-	a.columns(rows)
+	a.Columns(rows)
 	return a.document(list)
 }
 
@@ -132,55 +131,19 @@ func (a *app) keyShow(c *ucli.Context) error {
 		a.openQuietly()
 		name = a.chosenKey()
 	}
-	k, err := a.findKey(name)
+	k, err := a.keyring.Find(name)
 	if err != nil {
 		return err
 	}
 	switch {
-	case a.json:
-		return a.emit(k.record(a.account()))
+	case a.JSON:
+		return a.emit(keyRecord(k, a.account()))
 	case c.Bool("public"):
-		a.say("%s", k.Line)
+		a.Say("%s", k.Line)
 	case c.Bool("account"):
-		a.say("%s", k.Account)
+		a.Say("%s", k.Account)
 	default:
-		a.columns([][]string{{"name", k.Name}, {"account", string(k.Account)}, {"public", k.Line}, {"file", k.Path}})
+		a.Columns([][]string{{"name", k.Name}, {"account", string(k.Account)}, {"public", k.Line}, {"file", k.Path}})
 	}
 	return nil
-}
-
-// findKey reads a key's public part, from its .pub file or from itself.
-func (a *app) findKey(name string) (publicKey, error) {
-	if a.disk.link != nil {
-		return a.farKey("find", name)
-	}
-	if key, ok, err := a.fromAgent(name); ok {
-		if err != nil {
-			return publicKey{}, err
-		}
-		return publicKey{name, "", keys.Account(key), keys.PublicLine(key, "")}, nil
-	}
-	path, err := a.keyPath(name)
-	if err != nil {
-		return publicKey{}, err
-	}
-	if k, err := readPublic(path); err == nil {
-		return k, nil
-	}
-	names := slicesx.Map(a.keys(), func(p publicKey) string { return p.Name })
-	if _, err := os.Stat(path); err != nil {
-		return publicKey{}, fault.New(fault.NoSuchKey, joinHints(didYouMean(name, names), "aergo key list"), "there is no key %s", name)
-	}
-	key, err := keys.Load(path, a.passphrase("Passphrase of key "+name+": "))
-	if err != nil {
-		return publicKey{}, err
-	}
-	return publicKey{name, path, keys.Account(key), keys.PublicLine(key, name)}, nil
-}
-
-func joinHints(first, second string) string {
-	if first == "" {
-		return second
-	}
-	return first + "  " + second
 }

@@ -7,6 +7,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 )
@@ -42,7 +43,7 @@ func (a *app) licenceAnswer(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	a.say("%x", answer)
+	a.Say("%x", answer)
 	return a.document(map[string]any{"answer": hex.EncodeToString(answer)})
 }
 
@@ -52,7 +53,7 @@ func (a *app) licenceCheck(c *ucli.Context) error {
 		return err
 	}
 	if ledger.IsZero() || c.String("offer") == "" {
-		return usage(fault.InvalidArgument, "aergo licence check FILE CHALLENGE ANSWER --ledger ID --offer ID", "--ledger and --offer are needed, because anybody can write licences into a ledger or for an offer of his own")
+		return fault.New(fault.InvalidArgument, "aergo licence check FILE CHALLENGE ANSWER --ledger ID --offer ID", "--ledger and --offer are needed, because anybody can write licences into a ledger or for an offer of his own")
 	}
 	file, err := a.readText(c.Args().First(), maxProof)
 	if err != nil {
@@ -60,13 +61,13 @@ func (a *app) licenceCheck(c *ucli.Context) error {
 	}
 	answer, err := hex.DecodeString(c.Args().Get(2))
 	if err != nil {
-		return usage(fault.InvalidFlagValue, "aergo licence answer FILE CHALLENGE prints the answer.", "the answer is not in hex digits")
+		return fault.New(fault.InvalidFlagValue, "aergo licence answer FILE CHALLENGE prints the answer.", "the answer is not in hex digits")
 	}
 	terms := proof.Terms{Ledger: ledger, Offer: c.String("offer"), Contract: c.String("contract"), Branch: c.String("branch")}
 	l, err := proof.CheckLicence([]byte(file), []byte(c.Args().Get(1)), answer, terms, time.Now())
 	if err != nil {
 		return err
 	}
-	a.done("Licence %s for %s: %s of %s, until %s. This file counts until %s.", clean(l.ID), clean(l.Offer), plural(int(l.Seats), "seat"), shortAccount(l.Holder), a.date(l.Until), a.date(l.Renew))
+	a.Done("Licence %s for %s: %s of %s, until %s. This file counts until %s.", human.Clean(l.ID), human.Clean(l.Offer), human.Plural(int(l.Seats), "seat"), human.ShortAccount(l.Holder), a.Date(l.Until), a.Date(l.Renew))
 	return a.document(map[string]any{"licence": l.ID, "offer": l.Offer, "holder": l.Holder, "seats": l.Seats, "until": jsonview.Time(l.Until), "renew": jsonview.Time(l.Renew)})
 }

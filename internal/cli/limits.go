@@ -12,21 +12,12 @@ const (
 	maxSigned = 64 << 20
 	// maxBatchLine is the largest size of a line of a batch file; a transaction can have 1 MiB.
 	maxBatchLine = 2 << 20
-	// maxKeyName is the longest name of a key, which is also the name of a file.
-	maxKeyName = 64
-	// tableSample is the number of rows that decide the widths of a table's columns. Later rows are
-	// printed as they come.
-	tableSample = 1000
 	// watchPoll is how often aergo test --watch polls the files. It acts on a change when two polls in a row agree.
 	watchPoll = 200 * time.Millisecond
 	// completeWithin limits how long Tab reads the names of a ledger.
 	completeWithin = time.Second
-	// serveEnd is how long aergo serve waits for running commands before it ends.
-	serveEnd = 20 * time.Second
 	// maxVerdicts is how many verdicts of a merge are printed one by one.
 	maxVerdicts = 20
 	// maxOverwritten is how many overwritten values of a merge are printed.
 	maxOverwritten = 10
-	// maxCell is how many characters of a cell a table shows.
-	maxCell = 60
 )

@@ -15,7 +15,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/tool/bridge"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -67,23 +70,23 @@ func (a *app) linkList(_ *ucli.Context, r *repo.Repository) error {
 		if err != nil {
 			return err
 		}
-		a.say("%s  ledger %s", l.Name, l.Ledger)
-		signers := slicesx.Map(l.Signers, func(s string) objectstore.Account { return objectstore.Account(clean(s)) })
+		a.Say("%s  ledger %s", l.Name, l.Ledger)
+		signers := slicesx.Map(l.Signers, func(s string) objectstore.Account { return objectstore.Account(human.Clean(s)) })
 		lines := append([][]string{{"  trusts", a.signersText(signers, int(l.Quorum))}}, pinLines(l.Pins, coins)...)
 		if l.Frozen != "" {
-			lines = append(lines, []string{"  frozen", clean(l.Frozen)})
+			lines = append(lines, []string{"  frozen", human.Clean(l.Frozen)})
 		}
-		a.columns(lines)
+		a.Columns(lines)
 	}
 	if len(links) == 0 {
-		a.say("This branch has no link to another ledger.")
-		a.next("aergo link add NAME SOURCE")
+		a.Say("This branch has no link to another ledger.")
+		a.Next("aergo link add NAME SOURCE")
 	}
 	return a.document(append([]bridge.Link{}, links...))
 }
 
 func (a *app) signersText(signers []objectstore.Account, needed int) string {
-	all := strings.Join(slicesx.Map(signers, a.whoFull), ", ")
+	all := strings.Join(slicesx.Map(signers, a.WhoFull), ", ")
 	if needed == 0 {
 		return all + ", who makes the blocks alone, and could prove rows that no call wrote"
 	}
@@ -101,14 +104,14 @@ func pinLines(pins []sqlcontract.Pin, coins []string) [][]string {
 		default:
 			text += fmt.Sprintf("; at most %d %s a day", *p.ADay, cmp.Or(p.Counts, "rows"))
 		}
-		return []string{"  counts", clean(text)}
+		return []string{"  counts", human.Clean(text)}
 	})
 }
 
 func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	if !contractName.MatchString(name) {
-		return usage(fault.InvalidArgument, "aergo link add home SOURCE", "%q cannot be the name of a link: use small letters, digits and _, and begin with a letter", name)
+		return fault.New(fault.InvalidArgument, "aergo link add home SOURCE", "%q cannot be the name of a link: use small letters, digits and _, and begin with a letter", name)
 	}
 	links, err := bridge.Side{Repository: r}.Links(a.ctx)
 	if err != nil {
@@ -123,7 +126,7 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	decides := a.asking != nil || account == r.Ledger().Owner()
+	decides := a.request != nil || account == r.Ledger().Owner()
 	if !known && !decides {
 		return fault.New(fault.CallerNotAllowed, "Ask its owner to run this command. If the owner is an account of several keys: aergo request --as OWNER link add …", "only the owner of a ledger makes links")
 	}
@@ -136,7 +139,7 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if !decides && address != "" {
-		a.done("%s is at %s. Only the owner of this ledger changes whom the link trusts.", name, clean(address))
+		a.Done("%s is at %s. Only the owner of this ledger changes whom the link trusts.", name, human.Clean(address))
 		return errors.Join(a.keepAddress(r, name, address), a.document(old))
 	}
 	pins, err := a.pinsOf(offers, old, address == "")
@@ -149,10 +152,10 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	}
 	a.sayTrust(name, offers, pins, old)
 	call := repo.Call{Contract: sqlcontract.LinkContract, Action: "add", Args: args}
-	if a.asking != nil {
+	if a.request != nil {
 		return errors.Join(a.ask(r, call), a.keepAddress(r, name, address))
 	}
-	if err := a.confirm("Trust them?", "aergo "+strings.Join(slicesx.Map(a.args[1:], shellWord), " ")+" --yes"); err != nil {
+	if err := a.confirm("Trust them?", "aergo "+strings.Join(slicesx.Map(a.args[1:], human.ShellWord), " ")+" --yes"); err != nil {
 		return err
 	}
 	res, done, err := a.runCall(r, key, call)
@@ -160,7 +163,7 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 		return a.callFailed("aergo_link.add", res, err)
 	}
 	if !done {
-		a.done("Link %s is in force  term %d  %s", name, old.Term+1, ranIn(res))
+		a.Done("Link %s is in force  term %d  %s", name, old.Term+1, ranIn(res))
 	}
 	return a.keepAddress(r, name, address)
 }
@@ -181,7 +184,7 @@ func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want obje
 			return nil, "", err
 		}
 		if on = cmp.Or(on, "main"); p.Branch != on && p.BranchID.String() != old.Branch {
-			return nil, "", usage(fault.InvalidArgument, "If that branch is to count: --branch "+shellWord(p.Branch), "the proof is about branch %s, not %s", p.Branch, on)
+			return nil, "", fault.New(fault.InvalidArgument, "If that branch is to count: --branch "+human.ShellWord(p.Branch), "the proof is about branch %s, not %s", p.Branch, on)
 		}
 		list = []proof.Parts{p}
 	} else {
@@ -259,7 +262,7 @@ func (a *app) pinsOf(offers []proof.Parts, old bridge.Link, keep bool) (pins []s
 			return p.Contract == contract && p.Table == table && (column == "" || slices.Contains(strings.Split(p.Columns, ","), column+" INTEGER"))
 		})
 		if i < 0 || err != nil || n < 0 {
-			return nil, usage(fault.InvalidFlagValue, "--limit coin.sent.amount=500 · --limit notes.delivery=20", "--limit takes an APPEND ONLY table or one of its INTEGER columns, and a number, not %q", limit)
+			return nil, fault.New(fault.InvalidFlagValue, "--limit coin.sent.amount=500 · --limit notes.delivery=20", "--limit takes an APPEND ONLY table or one of its INTEGER columns, and a number, not %q", limit)
 		}
 		pins[i].Counts, pins[i].ADay = column, &n
 	}
@@ -278,11 +281,11 @@ func coinsOf(offers []proof.Parts) (names []string) {
 // sayTrust says whom a link trusts, and what has changed since its last term.
 func (a *app) sayTrust(name string, offers []proof.Parts, pins []sqlcontract.Pin, old bridge.Link) {
 	p := offers[0]
-	a.say("Link %s to branch %s of ledger %s", name, clean(p.Branch), p.Ledger)
+	a.Say("Link %s to branch %s of ledger %s", name, human.Clean(p.Branch), p.Ledger)
 	lines := [][]string{{"  trusts", a.signersText(p.Signers, p.Needed)}}
 	for _, o := range offers {
 		if o.InForce.OwnerMay("WRITE") {
-			lines = append(lines, []string{"  trusts", a.whoFull(o.Owner) + ", who owns " + o.Contract + " and may write its rows with SQL"})
+			lines = append(lines, []string{"  trusts", a.WhoFull(o.Owner) + ", who owns " + o.Contract + " and may write its rows with SQL"})
 		}
 		if slices.ContainsFunc(o.InForce.Rules, func(r sqlcontract.MergeRule) bool { return len(r.Roles) > 0 }) {
 			lines = append(lines, []string{"  trusts", "the holders of each RESOLVE ROLE of " + o.Contract + ", who may set values without an action"})
@@ -291,8 +294,8 @@ func (a *app) sayTrust(name string, offers []proof.Parts, pins []sqlcontract.Pin
 			lines = append(lines, []string{"  trusts", fmt.Sprintf("all that the versions of %s after %d have written: read them first", o.Contract, old.Pins[i].Version)})
 		}
 	}
-	a.columns(append(lines, pinLines(pins, coinsOf(offers))...))
-	warn := func(text string) { a.say("  %s %s", a.paint("33", "!"), clean(text)) }
+	a.Columns(append(lines, pinLines(pins, coinsOf(offers))...))
+	warn := func(text string) { a.Say("  %s %s", a.Paint("33", "!"), human.Clean(text)) }
 	if old.Frozen != "" {
 		warn("The link is frozen, because " + old.Frozen + ". This ends the freeze.")
 	}
@@ -302,11 +305,11 @@ func (a *app) sayTrust(name string, offers []proof.Parts, pins []sqlcontract.Pin
 	if p.Needed == 0 && !slices.ContainsFunc(pins, func(p sqlcontract.Pin) bool { return p.ADay != nil }) {
 		warn("No limit a day bounds what a lie can cost. To set one: --limit CONTRACT.TABLE.COLUMN=N")
 	}
-	a.say("  What depends on the link is as safe as the weaker of the two ledgers.")
+	a.Say("  What depends on the link is as safe as the weaker of the two ledgers.")
 }
 
 func linkFolder(r *repo.Repository, name string) string {
-	return filepath.Join(inRepository(r.Dir(), "links"), name)
+	return filepath.Join(metadir.Path(r.Dir(), "links"), name)
 }
 
 func (a *app) keepAddress(r *repo.Repository, name, address string) error {
@@ -362,7 +365,7 @@ func (a *app) reach(r *repo.Repository, name, address string, l bridge.Link, bra
 	}
 	s.Branch = cmp.Or(branch, "main")
 	if id := s.Ledger().ID().String(); l.Name != "" && id != l.Ledger {
-		err = fault.New(fault.VerificationFailed, "A link leads to one ledger for ever. Correct the address, or choose another name.", "%s has ledger %.7s, but the link %s leads to %.7s", clean(address), id, l.Name, l.Ledger)
+		err = fault.New(fault.VerificationFailed, "A link leads to one ledger for ever. Correct the address, or choose another name.", "%s has ledger %.7s, but the link %s leads to %.7s", human.Clean(address), id, l.Name, l.Ledger)
 	} else if id, e := objectstore.ParseHash(l.Branch); e == nil && branch == "" {
 		if rec, e := s.Ledger().BranchByID(id); e == nil {
 			s.Branch = string(rec.Name)
@@ -396,8 +399,8 @@ func openLinked(r *repo.Repository, dir string) (*repo.Repository, error) {
 	case err != nil || at != dir:
 		return nil, fault.New(fault.FileAccess, "Name the address that aergo serve prints, the folder of a ledger, or a proof file.", "there is no ledger in %s", dir)
 	case at == r.Dir():
-		return nil, usage(fault.InvalidArgument, "Name another ledger.", "a ledger needs no link to itself")
-	case isServed(dir):
+		return nil, fault.New(fault.InvalidArgument, "Name another ledger.", "a ledger needs no link to itself")
+	case forward.IsServed(dir):
 		return nil, fault.New(fault.LedgerLocked, "Use the address that it prints: aergo link add NAME ADDRESS", "aergo serve has the ledger in %s open", dir)
 	}
 	return repo.Open(dir, repo.Options{Bucket: bucket.Open})
@@ -408,7 +411,7 @@ func (a *app) rowArgument(r *repo.Repository, action *sqlcontract.Action, given 
 	name, value, _ := strings.Cut(given, "=")
 	i := slices.IndexFunc(action.Params, func(p sqlcontract.Param) bool { return p.Name == name && p.Of != nil })
 	if i < 0 || value == "" {
-		return "", usage(fault.InvalidArgument, action.Name+" "+form(action), "--row takes ARGUMENT=KEY or ARGUMENT=@FILE for a parameter ROW OF or NO ROW OF, not %q", given)
+		return "", fault.New(fault.InvalidArgument, action.Name+" "+human.ActionForm(action), "--row takes ARGUMENT=KEY or ARGUMENT=@FILE for a parameter ROW OF or NO ROW OF, not %q", given)
 	}
 	here := bridge.Side{Repository: r}
 	if !a.cmd.Bool("create") {
@@ -418,7 +421,7 @@ func (a *app) rowArgument(r *repo.Repository, action *sqlcontract.Action, given 
 	if err != nil {
 		return "", err
 	}
-	row := clean(p.Contract + "." + p.Table + " " + strings.Join(slicesx.Map(p.Key, cell), " "))
+	row := human.Clean(p.Contract + "." + p.Table + " " + strings.Join(slicesx.Map(p.Key, human.Cell), " "))
 	switch absent := action.Params[i].Of.Absent; {
 	case absent && p.Kind != "absent":
 		return "", fault.New(fault.LinkRowNotProven, "", "%s needs the absence of a row, but the other ledger has the row %s", action.Name, row)
@@ -444,7 +447,7 @@ func (a *app) provenRow(here bridge.Side, of *sqlcontract.RowOf, value string) (
 	l, _ := linkNamed(links, name)
 	pin, ok := l.Pin(of.Contract, of.Table)
 	if !ok && of.Link == sqlcontract.AnyLink {
-		return p, fault.New(fault.NoLink, "The parameter takes rows of every link, so write LINK:KEY. aergo link lists the links.", "no link %s lets %s.%s count", clean(name), of.Contract, of.Table)
+		return p, fault.New(fault.NoLink, "The parameter takes rows of every link, so write LINK:KEY. aergo link lists the links.", "no link %s lets %s.%s count", human.Clean(name), of.Contract, of.Table)
 	} else if !ok {
 		return p, fault.New(fault.NoLink, "aergo link add "+name+" SOURCE --contract "+of.Contract, "no link %s lets %s.%s count", name, of.Contract, of.Table)
 	}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -43,12 +45,12 @@ func (a *app) log(c *ucli.Context) error {
 	if len(args) > 0 && strings.HasPrefix(args[0], "-") { // log -5
 		n, err := strconv.Atoi(args[0])
 		if err != nil {
-			return usage(fault.InvalidArgument, "aergo log -5", "%q is not a number", args[0])
+			return fault.New(fault.InvalidArgument, "aergo log -5", "%q is not a number", args[0])
 		}
 		limit, args = -n, args[1:]
 	}
 	if limit < 0 || limit == 0 && (c.IsSet("limit") || len(args) < c.NArg()) {
-		return usage(fault.InvalidFlagValue, "aergo log -n 5", "-n must be 1 or more")
+		return fault.New(fault.InvalidFlagValue, "aergo log -n 5", "-n must be 1 or more")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -59,9 +61,9 @@ func (a *app) log(c *ucli.Context) error {
 	}
 	if len(args) > 1 {
 		if full := tableNamed(r, "", args[0]); full != "" {
-			return usage(fault.InvalidArgument, "aergo log "+full+" "+strings.Join(slicesx.Map(args[1:], shellWord), " "), "%q does not name a table: write CONTRACT.TABLE", args[0])
+			return fault.New(fault.InvalidArgument, "aergo log "+full+" "+strings.Join(slicesx.Map(args[1:], human.ShellWord), " "), "%q does not name a table: write CONTRACT.TABLE", args[0])
 		}
-		return usage(fault.InvalidArgument, "aergo log [REV|A..B] [--graph] [-n N] · aergo log CONTRACT.TABLE [KEY…]", "unexpected argument %q", args[1])
+		return fault.New(fault.InvalidArgument, "aergo log [REV|A..B] [--graph] [-n N] · aergo log CONTRACT.TABLE [KEY…]", "unexpected argument %q", args[1])
 	}
 	return a.logBlocks(c, r, strings.Join(args, ""), limit)
 }
@@ -70,13 +72,13 @@ func (a *app) log(c *ucli.Context) error {
 func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit int) (err error) {
 	if c.Bool("all") {
 		if rev != "" {
-			return usage(fault.InvalidArgument, "aergo log --all", "--all shows all branches, so it cannot be combined with the revision %s", rev)
+			return fault.New(fault.InvalidArgument, "aergo log --all", "--all shows all branches, so it cannot be combined with the revision %s", rev)
 		}
 		rev = "--all"
 	}
 	l := &blockLog{app: a, filter: logFilter{r: r}, limit: limit, stat: c.Bool("stat"), full: c.Bool("full-id"), firstParent: c.Bool("first-parent")}
-	if c.Bool("graph") && !a.json {
-		l.graph = &graph{}
+	if c.Bool("graph") && !a.JSON {
+		l.graph = &render.Graph{}
 	}
 	if rev, err = l.filter.since(c.String("since"), rev); err != nil {
 		return err
@@ -86,7 +88,7 @@ func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit i
 			return err
 		}
 	}
-	if rev == "" && !a.json {
+	if rev == "" && !a.JSON {
 		waiting, err := a.waiting(r, "")
 		if err != nil {
 			return err
@@ -102,15 +104,15 @@ func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit i
 			rev = head.String()
 		}
 		for _, w := range slices.Backward(waiting) {
-			a.say("%s  %s", a.paint("33", "waiting"), a.waitingLine(w))
+			a.Say("%s  %s", a.Paint("33", "waiting"), a.waitingLine(w))
 		}
 	}
 	err = enough(r.Ledger().Log(a.ctx, rev, l.firstParent, 0, l.block))
 	if l.shallow {
-		a.note("This copy has only the headers of older blocks. To get their transactions: aergo fetch --unshallow")
+		a.Note("This copy has only the headers of older blocks. To get their transactions: aergo fetch --unshallow")
 	}
 	if err == nil && l.shown == 0 {
-		a.note("No block fits.")
+		a.Note("No block fits.")
 	}
 	if fault.Is(err, fault.NoSuchObject) {
 		if full := tableNamed(r, "", rev); full != "" {
@@ -142,7 +144,7 @@ func waitingAfter(l *ledger.Ledger, head objectstore.Hash, calls []repo.Answer) 
 type blockLog struct {
 	*app
 	filter      logFilter
-	graph       *graph // nil without --graph
+	graph       *render.Graph // nil without --graph
 	firstParent bool
 	stat, full  bool
 	limit       int
@@ -157,11 +159,11 @@ func (l *blockLog) block(e ledger.Entry) error {
 	var below []string
 	if l.graph != nil { // the graph also needs the blocks that are not printed
 		var joins []string
-		joins, node, below = l.graph.row(e.ID, e.Parents, l.firstParent)
+		joins, node, below = l.graph.Row(e.ID, e.Parents, l.firstParent)
 		for _, j := range joins {
-			l.say("%s", j)
+			l.Say("%s", j)
 		}
-		margin = l.graph.margin()
+		margin = l.graph.Margin()
 	}
 	ok, err := l.filter.shows(e)
 	switch {
@@ -169,10 +171,10 @@ func (l *blockLog) block(e ledger.Entry) error {
 		return err
 	case !ok:
 		for _, line := range below {
-			l.say("%s", line)
+			l.Say("%s", line)
 		}
 		return nil
-	case l.json:
+	case l.JSON:
 		err = l.emitLine(jsonview.EntryOf(e))
 	default:
 		l.logEntry(e, node, margin, below, l.full)
@@ -194,7 +196,7 @@ func (a *app) logStat(r *repo.Repository, e ledger.Entry, margin string) error {
 		rows = append(rows, d)
 		return nil
 	})
-	a.say("%s  %s", margin, changed(rows))
+	a.Say("%s  %s", margin, human.ChangeSummary(rows))
 	return err
 }
 
@@ -215,7 +217,7 @@ func (f *logFilter) since(since, rev string) (string, error) {
 			return before + "..", nil // the log can stop at this block
 		}
 	case rev == "--all" || strings.Contains(rev, ".."):
-		return "", usage(fault.InvalidArgument, "aergo log A..B", "--since %s cannot be combined with the range %s", since, rev)
+		return "", fault.New(fault.InvalidArgument, "aergo log A..B", "--since %s cannot be combined with the range %s", since, rev)
 	default:
 		return since + ".." + rev, nil
 	}
@@ -273,42 +275,42 @@ func (a *app) logEntry(e ledger.Entry, node, margin string, below []string, full
 	}
 	refs := ""
 	if len(e.Refs) > 0 {
-		refs = "  (" + clean(strings.Join(e.Refs, ", ")) + ")"
+		refs = "  (" + human.Clean(strings.Join(e.Refs, ", ")) + ")"
 	}
-	head := node + a.paint("33", name) + "  #" + strconv.FormatUint(e.Number, 10) + "  " + a.date(e.Time) + "  " + a.who(e.Producer) + a.paint("36", refs)
+	head := node + a.Paint("33", name) + "  #" + strconv.FormatUint(e.Number, 10) + "  " + a.Date(e.Time) + "  " + a.Who(e.Producer) + a.Paint("36", refs)
 	switch {
 	case len(e.Parents) == 0:
-		a.say("%s  start of the ledger", head)
+		a.Say("%s  start of the ledger", head)
 	case len(e.Parents) == 2:
-		a.say("%s  merge of %s", head, e.Parents[1].Short())
+		a.Say("%s  merge of %s", head, e.Parents[1].Short())
 	case e.Shallow:
-		a.say("%s  %s, not here", head, plural(e.Transactions, "transaction"))
+		a.Say("%s  %s, not here", head, human.Plural(e.Transactions, "transaction"))
 	case e.Transactions == 1 && len(e.Calls) == 1:
-		a.say("%s  %s", head, a.callLine(e.Calls[0], e.Producer))
+		a.Say("%s  %s", head, a.callLine(e.Calls[0], e.Producer))
 		return
 	default:
-		a.say("%s  %s", head, plural(e.Transactions, "transaction"))
+		a.Say("%s  %s", head, human.Plural(e.Transactions, "transaction"))
 	}
 	for _, l := range below {
-		a.say("%s", l)
+		a.Say("%s", l)
 	}
 	for _, c := range e.Calls {
-		a.say("%s  %s", margin, a.callLine(c, e.Producer))
+		a.Say("%s  %s", margin, a.callLine(c, e.Producer))
 	}
 	if more := e.Transactions - len(e.Calls); more > 0 && !e.Shallow {
-		a.say("%s  … %d more: aergo show %s", margin, more, e.ID.Short())
+		a.Say("%s  … %d more: aergo show %s", margin, more, e.ID.Short())
 	}
 }
 
 // callLine describes a transaction in one line. It names the caller only if the block's producer
 // is somebody else.
 func (a *app) callLine(c ledger.CallSummary, producer objectstore.Account) string {
-	s := clean(c.Text)
+	s := human.Clean(c.Text)
 	if c.Account != "" && c.Account != producer {
-		s += " by " + a.who(c.Account)
+		s += " by " + a.Who(c.Account)
 	}
 	if c.Status != sqlcontract.StatusOK && c.Status != 0 {
-		s += "  " + a.paint("31", c.Status.String()+": "+reason(c))
+		s += "  " + a.Paint("31", c.Status.String()+": "+reason(c))
 	}
 	return s
 }
@@ -316,9 +318,9 @@ func (a *app) callLine(c ledger.CallSummary, producer objectstore.Account) strin
 func reason(c ledger.CallSummary) string {
 	switch {
 	case c.Reason != "" && c.Code != "":
-		return clean(c.Reason) + " [" + c.Code + "]"
+		return human.Clean(c.Reason) + " [" + c.Code + "]"
 	case c.Reason != "":
-		return clean(c.Reason)
+		return human.Clean(c.Reason)
 	}
 	return c.Code
 }

@@ -7,6 +7,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/repo"
@@ -36,7 +37,7 @@ func (a *app) namesTable(r *repo.Repository, args []string) bool {
 func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit int) error {
 	for _, flag := range []string{"graph", "all", "stat", "first-parent", "since"} {
 		if c.IsSet(flag) {
-			return usage(fault.InvalidArgument, "aergo log "+args[0], "--%s applies to blocks, but %s is a table", flag, args[0])
+			return fault.New(fault.InvalidArgument, "aergo log "+args[0], "--%s applies to blocks, but %s is a table", flag, args[0])
 		}
 	}
 	contract, table, _ := strings.Cut(args[0], ".")
@@ -55,7 +56,7 @@ func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit 
 		if f.author != "" && e.Call.Account != f.author {
 			return nil
 		}
-		if a.json {
+		if a.JSON {
 			if err := a.emitLine(jsonview.RowChange{Cause: causeOf(e), Row: jsonview.Row(e.Change)}); err != nil {
 				return err
 			}
@@ -64,8 +65,8 @@ func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit 
 			if c.Bool("full-id") {
 				block = e.Block.String()
 			}
-			a.say("%s  #%s  %s  %s  %s", a.paint("33", block), strconv.FormatUint(e.Number, 10), a.date(e.Time), a.who(e.Call.Account), clean(e.Call.Text))
-			a.say("  %s", a.rowText(e.Change))
+			a.Say("%s  #%s  %s  %s  %s", a.Paint("33", block), strconv.FormatUint(e.Number, 10), a.Date(e.Time), a.Who(e.Call.Account), human.Clean(e.Call.Text))
+			a.Say("  %s", a.RowText(e.Change))
 		}
 		if shown++; shown == limit {
 			return errEnough
@@ -73,9 +74,9 @@ func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit 
 		return nil
 	})
 	if err = enough(err); err == nil && shown == 0 {
-		a.say("There is no change of %s in this history.", strings.Join(args, " "))
+		a.Say("There is no change of %s in this history.", strings.Join(args, " "))
 		if len(args) > 1 {
-			a.next("to list all rows, also those with a key of an earlier version: aergo log %s", args[0])
+			a.Next("to list all rows, also those with a key of an earlier version: aergo log %s", args[0])
 		}
 	}
 	return err

@@ -17,6 +17,8 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
 	"github.com/aergo-git/aergo-git/keys"
@@ -39,9 +41,9 @@ func (a *app) login(c *ucli.Context) error {
 	}
 	key, err := a.reader()
 	if err == nil && key == nil {
-		if _, err = a.makeKey(a.chosenKey(), nil); err == nil {
+		if _, err = a.keyFiles().Create(a.chosenKey(), nil); err == nil {
 			key, err = a.key()
-			a.done("Key %s made, account %s", a.chosenKey(), keys.Account(key))
+			a.Done("Key %s made, account %s", a.chosenKey(), keys.Account(key))
 		}
 	}
 	if err != nil {
@@ -56,15 +58,15 @@ func (a *app) login(c *ucli.Context) error {
 	answer := sso.Answer{State: step.State}
 	if step.Password {
 		if answer.User = c.String("user"); answer.User == "" {
-			return usage(fault.InvalidArgument, "aergo login "+c.Args().First()+" --user NAME", "the server needs the user name and password of your company account")
+			return fault.New(fault.InvalidArgument, "aergo login "+c.Args().First()+" --user NAME", "the server needs the user name and password of your company account")
 		}
 		if answer.Password, err = a.password(answer.User); err != nil {
 			return err
 		}
 	} else {
-		a.say("Open %s", step.URL)
-		a.say("  and enter the code %s", step.Code)
-		if err := a.out.Flush(); err != nil {
+		a.Say("Open %s", step.URL)
+		a.Say("  and enter the code %s", step.Code)
+		if err := a.Out.Flush(); err != nil {
 			return err
 		}
 	}
@@ -74,8 +76,8 @@ func (a *app) login(c *ucli.Context) error {
 			return err
 		}
 	}
-	a.done("You are %s in this ledger: %s.", w.Name, strings.Join(w.Roles, ", "))
-	a.next("aergo clone %s", c.Args().First())
+	a.Done("You are %s in this ledger: %s.", w.Name, strings.Join(w.Roles, ", "))
+	a.Next("aergo clone %s", c.Args().First())
 	return a.document(w)
 }
 
@@ -122,7 +124,7 @@ func (a *app) asksDoor(server *sync.Client, step string, what, into any) (waits 
 	case answer.StatusCode == http.StatusOK && json.Unmarshal(text, into) == nil:
 		return false, nil
 	case json.Unmarshal(text, &no) == nil && no.Code != "":
-		return false, fault.New(no.Code, clean(no.Next), "%s", clean(no.What))
+		return false, fault.New(no.Code, human.Clean(no.Next), "%s", human.Clean(no.What))
 	}
 	return false, fault.New(fault.LoginRefused, "Ask the person who runs the server for the role reader or writer.", "%s offers no login with a company account", u.Host)
 }
@@ -130,11 +132,11 @@ func (a *app) asksDoor(server *sync.Client, step string, what, into any) (waits 
 // door sets up the company login that .aergo/login.toml configures. It returns nil without that file. A server that does not
 // listen on the network accepts no logins, but still checks the earlier ones.
 func (s *serving) door(r *repo.Repository, producer crypto.Signer) (*sso.Door, error) {
-	path := inRepository(s.dir, "login.toml")
+	path := metadir.Path(s.dir, "login.toml")
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	o := sso.Options{Dir: inRepository(s.dir, ""), Repository: r, Producer: producer, Log: s.log}
+	o := sso.Options{Dir: metadir.Path(s.dir, ""), Repository: r, Producer: producer, Log: s.log}
 	if s.web != nil {
 		o.URL = s.url()
 	}
@@ -142,7 +144,7 @@ func (s *serving) door(r *repo.Repository, producer crypto.Signer) (*sso.Door, e
 		return nil, err
 	}
 	if o.Secret != "" && !filepath.IsAbs(o.Secret) {
-		o.Secret = inRepository(s.dir, o.Secret)
+		o.Secret = metadir.Path(s.dir, o.Secret)
 	}
 	var err error
 	if o.Registrar, err = repo.RegistrarKey(s.dir); err != nil {
@@ -153,7 +155,7 @@ func (s *serving) door(r *repo.Repository, producer crypto.Signer) (*sso.Door, e
 
 // tellDoor says what an admin has to do before people can log in.
 func (a *app) tellDoor(d *sso.Door) error {
-	if d == nil || d.URL == "" || a.json {
+	if d == nil || d.URL == "" || a.JSON {
 		return nil
 	}
 	needs, err := d.Needs()
@@ -161,12 +163,12 @@ func (a *app) tellDoor(d *sso.Door) error {
 		return err
 	}
 	if len(needs) > 0 {
-		a.say("  People of the company can log in as soon as an admin has run:")
+		a.Say("  People of the company can log in as soon as an admin has run:")
 	} else {
-		a.say("  People of the company log in at the same address: in a browser, or with aergo login")
+		a.Say("  People of the company log in at the same address: in a browser, or with aergo login")
 	}
 	for _, command := range needs {
-		a.say("  %s", command)
+		a.Say("  %s", command)
 	}
-	return a.out.Flush()
+	return a.Out.Flush()
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -20,7 +21,7 @@ func (a *app) serverDown(err error) error {
 	if !together || a.far != nil || a.repo == nil {
 		return err
 	}
-	if _, e := os.Stat(inRepository(a.repo.Dir(), "machine")); e != nil { // MachineKey would make one
+	if _, e := os.Stat(metadir.Path(a.repo.Dir(), "machine")); e != nil { // MachineKey would make one
 		return err
 	}
 	key, e := repo.MachineKey(a.repo.Dir())
@@ -58,7 +59,7 @@ func (a *app) appointMachine(dir string) (done bool, err error) {
 		return false, nil
 	}
 	a.plan(list)
-	a.say("  Your key signs what you do, and can stay elsewhere.")
+	a.Say("  Your key signs what you do, and can stay elsewhere.")
 	if err := a.confirm("Appoint this machine?", "aergo serve --appoint --yes"); err != nil {
 		return false, err
 	}
@@ -88,7 +89,7 @@ func (a *app) dismissMachine(dir string) error {
 	}
 	done, err := a.changes(r, list)
 	if err == nil && !done {
-		a.done("Your key makes the blocks again.")
+		a.Done("Your key makes the blocks again.")
 	}
 	return err
 }
@@ -107,7 +108,7 @@ func (a *app) plan(list []dd.Change) {
 		}
 	}
 	slices.Sort(names)
-	a.say("Another key will make the blocks of %s.", strings.Join(names, ", "))
+	a.Say("Another key will make the blocks of %s.", strings.Join(names, ", "))
 }
 
 // changes makes several changes of the directory, one after another. If others must sign a change

@@ -12,6 +12,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -100,7 +101,7 @@ func TestEveryVerbIsTriedByMallory(t *testing.T) {
 	walk = func(before string, list []*ucli.Command) {
 		for _, c := range list {
 			verb := before + c.Name
-			if has := strings.Contains(tried, "\n"+verb+" "); !isFamily(c) && has == reasons[verb] {
+			if has := strings.Contains(tried, "\n"+verb+" "); !cmdline.IsFamily(c) && has == reasons[verb] {
 				t.Errorf("aergo %s: tried by mallory: %v, with a reason why not: %v", verb, has, reasons[verb])
 			}
 			delete(reasons, verb)

@@ -15,7 +15,7 @@ func (s *serving) meet() error {
 	a, set := s.a, s.set.Serve
 	if set.GossipKey == "" {
 		if set.Join != "" || set.Gossip != "" {
-			return usage(fault.InvalidArgument, "aergo serve --join HOST --gossip-key FILE", "--join and --gossip need --gossip-key, the file with the key that your machines share")
+			return fault.New(fault.InvalidArgument, "aergo serve --join HOST --gossip-key FILE", "--join and --gossip need --gossip-key, the file with the key that your machines share")
 		}
 		return nil
 	}
@@ -37,7 +37,7 @@ func (s *serving) meet() error {
 	} else if made, err := gossip.MakeKeys(o.KeyFile); err != nil {
 		return err
 	} else if made {
-		a.done("A new key for your machines is in %s. Copy the file to each of them.", o.KeyFile)
+		a.Done("A new key for your machines is in %s. Copy the file to each of them.", o.KeyFile)
 	}
 	s.members, err = gossip.Join(o)
 	return err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -39,10 +40,10 @@ func (a *app) merge(c *ucli.Context) error {
 		return a.endMerge(c)
 	}
 	if c.Bool("automatic") && c.Bool("consistent") || c.Bool("strict") && c.Bool("consistent") {
-		return usage(fault.InvalidChoice, "aergo merge SRC --consistent", "--consistent cannot be used with --automatic or --strict")
+		return fault.New(fault.InvalidChoice, "aergo merge SRC --consistent", "--consistent cannot be used with --automatic or --strict")
 	}
 	if c.Args().First() == "" {
-		return usage(fault.InvalidArgument, "aergo merge SRC", "the name of the branch to merge is empty")
+		return fault.New(fault.InvalidArgument, "aergo merge SRC", "the name of the branch to merge is empty")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -56,7 +57,7 @@ func (a *app) merge(c *ucli.Context) error {
 	if c.Bool("dry-run") {
 		return a.preview(r, source, o)
 	}
-	if a.asking != nil {
+	if a.request != nil {
 		return a.branchError(r, source, a.ask(r, repo.Merge{Source: source, MergeOptions: o}))
 	}
 	return a.mergeFrom(r, source, o)
@@ -73,21 +74,21 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	m, err := r.Merge(a.ctx, key, source, o)
 	if fault.Is(err, fault.ExcludedCallsLost) {
 		a.takenBack(m, into)
-		question := fmt.Sprintf("%s of %s will no longer count. Continue?", plural(len(m.TakenBack), "call"), into)
-		if err := a.confirm(question, "aergo merge "+shellWord(source)+" --into "+shellWord(into)+" --consistent --yes"); err != nil {
+		question := fmt.Sprintf("%s of %s will no longer count. Continue?", human.Plural(len(m.TakenBack), "call"), into)
+		if err := a.confirm(question, "aergo merge "+human.ShellWord(source)+" --into "+human.ShellWord(into)+" --consistent --yes"); err != nil {
 			return err
 		}
 		o.Keep = false
 		m, err = r.Merge(a.ctx, key, source, o)
 	}
 	if err != nil {
-		return a.branchError(r, source, a.askProducer(err, "merge "+shellWord(source)))
+		return a.branchError(r, source, a.askProducer(err, "merge "+human.ShellWord(source)))
 	}
 	a.mergeNotes(m, source, false)
 	if m.Kind == "consistent" {
 		return a.byCells(m, into)
 	}
-	if a.json {
+	if a.JSON {
 		return a.emitMerge(m, into)
 	}
 	a.shortVerdicts(m)
@@ -96,9 +97,9 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	}
 	switch {
 	case m.Kind == "up to date":
-		a.say("%s already has all blocks of %s.", into, source)
+		a.Say("%s already has all blocks of %s.", into, source)
 	case m.Kind == "fast-forward":
-		a.done("%s moved to block %s of %s (fast-forward).", into, m.Source.Short(), source)
+		a.Done("%s moved to block %s of %s (fast-forward).", into, m.Source.Short(), source)
 	default:
 		what := "Merge block " + m.Block.Short()
 		if m.Blocks > 1 {
@@ -116,7 +117,7 @@ func (a *app) doneVerdicts(block, into string, m repo.MergeResult) {
 	if m.Excluded > 0 {
 		tail = " Excluded transactions changed nothing here."
 	}
-	a.done("%s on %s: %d included, %d excluded.%s", block, into, m.Included, m.Excluded, tail)
+	a.Done("%s on %s: %d included, %d excluded.%s", block, into, m.Included, m.Excluded, tail)
 }
 
 // emitMerge prints a completed merge as JSON.
@@ -136,21 +137,21 @@ func (a *app) emitMerge(m repo.MergeResult, into string) error {
 // approvals, and who can read the source after it.
 func (a *app) mergeNotes(m repo.MergeResult, source string, dry bool) {
 	if how := map[string]string{"automatic": "Automatic", "consistent": "By cell (consistent)"}[m.Kind]; m.Policy != "" && how != "" {
-		a.say("%s, by the policy of branch %s.", how, m.Policy)
+		a.Say("%s, by the policy of branch %s.", how, m.Policy)
 	}
 	if m.Missing > 0 {
-		a.say("Needs %s more: aergo approve %s", plural(m.Missing, "approval"), source)
+		a.Say("Needs %s more: aergo approve %s", human.Plural(m.Missing, "approval"), source)
 	} else if len(m.Approved) > 0 {
-		a.say("Approved by %s.", a.approvers(m.Approved))
+		a.Say("Approved by %s.", a.approvers(m.Approved))
 	}
 	if len(m.Shown) == 0 {
 		return
 	}
-	names := slicesx.Map(m.Shown, a.who)
+	names := slicesx.Map(m.Shown, a.Who)
 	if who := strings.Join(names, ", "); dry {
-		a.say("This merge would show %s to %s, who cannot read it now. To allow that add --disclose.", source, who)
+		a.Say("This merge would show %s to %s, who cannot read it now. To allow that add --disclose.", source, who)
 	} else {
-		a.say("This merge shows %s to %s, who could not read it before.", source, who)
+		a.Say("This merge shows %s to %s, who could not read it before.", source, who)
 	}
 }
 
@@ -176,11 +177,11 @@ func (a *app) shortVerdicts(m repo.MergeResult) {
 		counts[what]++
 	}
 	parts := slicesx.Map(slices.Sorted(maps.Keys(counts)), func(what string) string { return fmt.Sprintf("%d %s", counts[what], what) })
-	a.say("  … and %d more: %s", len(rest), strings.Join(parts, ", "))
+	a.Say("  … and %d more: %s", len(rest), strings.Join(parts, ", "))
 	if !m.Block.IsZero() {
-		a.next("to list all: aergo show %s", m.Block.Short())
+		a.Next("to list all: aergo show %s", m.Block.Short())
 	} else {
-		a.say("  After the merge, aergo show BLOCK lists all of them.")
+		a.Say("  After the merge, aergo show BLOCK lists all of them.")
 	}
 }
 
@@ -192,13 +193,13 @@ func (a *app) renumbered(list []ledger.Verdict) {
 	}
 	i := slices.IndexFunc(list, func(v ledger.Verdict) bool { return v.Different && slices.ContainsFunc(v.Changes, numbered) })
 	if i >= 0 && slices.ContainsFunc(list[i+1:], func(v ledger.Verdict) bool { return v.Included }) {
-		a.say("Check the calls after %s: it adds other rows here than on its branch. If these rows have other keys here, later calls may name the wrong rows.", clean(list[i].Text))
+		a.Say("Check the calls after %s: it adds other rows here than on its branch. If these rows have other keys here, later calls may name the wrong rows.", human.Clean(list[i].Text))
 	}
 }
 
 // verdicts prints for each transaction of a merge whether it was included.
 func (a *app) verdicts(m repo.MergeResult) {
-	a.columns(slicesx.Map(m.Verdicts, func(v ledger.Verdict) []string { return []string{"  " + clean(v.Text), verdictText(v)} }))
+	a.Columns(slicesx.Map(m.Verdicts, func(v ledger.Verdict) []string { return []string{"  " + human.Clean(v.Text), verdictText(v)} }))
 }
 
 func verdictText(v ledger.Verdict) string {
@@ -215,8 +216,8 @@ func verdictText(v ledger.Verdict) string {
 // source block of each transaction.
 func (a *app) receipts(m ledger.Merged) {
 	for _, v := range m.Verdicts {
-		a.say("  %s  %s", v.Transaction.Short(), clean(v.Text))
-		a.say("           %s", verdictText(v))
-		a.say("           by %s, from block %s, %s, gas %d", a.who(v.Account), v.From.Short(), plural(int(v.Changed), "row"), v.Gas)
+		a.Say("  %s  %s", v.Transaction.Short(), human.Clean(v.Text))
+		a.Say("           %s", verdictText(v))
+		a.Say("           by %s, from block %s, %s, gas %d", a.Who(v.Account), v.From.Short(), human.Plural(int(v.Changed), "row"), v.Gas)
 	}
 }

@@ -32,7 +32,7 @@ func (a *app) named(name string, accepted objectstore.Hash) (at sync.Address, re
 	if at, err = sync.Resolve(a.ctx, name); err != nil {
 		return at, nil, err
 	}
-	dir, err := a.keyFolder()
+	dir, err := a.keyFiles().Folder()
 	if err != nil {
 		return at, nil, err
 	}

@@ -19,8 +19,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/horde"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/tenant"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -67,7 +69,7 @@ func parseSize(c *ucli.Context, flag string) (int64, error) {
 	text := c.String(flag)
 	m := sizeForm.FindStringSubmatch(strings.ToUpper(text))
 	if m == nil {
-		return 0, usage(fault.InvalidFlagValue, "--"+flag+" 200GB", "--%s takes a size in MB, GB or TB, not %q", flag, text)
+		return 0, fault.New(fault.InvalidFlagValue, "--"+flag+" 200GB", "--%s takes a size in MB, GB or TB, not %q", flag, text)
 	}
 	n, err := strconv.ParseInt(m[1], 10, 64)
 	return n * map[string]int64{"M": 1e6, "G": 1e9, "T": 1e12}[m[2]], err
@@ -98,14 +100,14 @@ func (a *app) nodeJoin(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, err := os.Stat(inRepository(root, "machine")); err != nil {
+	if _, err := os.Stat(metadir.Path(root, "machine")); err != nil {
 		if entries, _ := os.ReadDir(root); len(entries) > 0 {
-			return usage(fault.InvalidArgument, "mkdir node && cd node", "a node needs an empty folder, because it makes and deletes ledgers there")
+			return fault.New(fault.InvalidArgument, "mkdir node && cd node", "a node needs an empty folder, because it makes and deletes ledgers there")
 		}
 	} else if dir, err := repo.Find(root); err == nil {
-		return usage(fault.InvalidArgument, "mkdir node && cd node", "a node needs a folder that is not in a ledger, and %s is one", dir)
+		return fault.New(fault.InvalidArgument, "mkdir node && cd node", "a node needs a folder that is not in a ledger, and %s is one", dir)
 	}
-	file := inRepository(root, configFile)
+	file := metadir.Path(root, configFile)
 	if err := makeHostConfig(file, fmt.Sprintf(nodeConfig, store)); err != nil {
 		return err
 	}
@@ -118,14 +120,14 @@ func (a *app) nodeJoin(c *ucli.Context) error {
 		return err
 	}
 	if set.Store.Address != "" {
-		return usage(fault.InvalidArgument, "Remove [store] from "+file, "a node keeps its ledgers on its own disk, and cannot share a store")
+		return fault.New(fault.InvalidArgument, "Remove [store] from "+file, "a node keeps its ledgers on its own disk, and cannot share a store")
 	}
 	s := a.serving(root, set.settings)
 	if s.set.Serve.Listen == "off" || s.set.Serve.SQL != "" {
-		return usage(fault.InvalidArgument, "aergo node join URL --listen :7070", "a node has to answer other machines, and has no port for SQL")
+		return fault.New(fault.InvalidArgument, "aergo node join URL --listen :7070", "a node has to answer other machines, and has no port for SQL")
 	}
 	return s.start(func() (served, error) {
-		hub, err := horde.OpenHub(a.ctx, inRepository(root, "hub"), &sync.Client{Address: at, Key: key}, repo.Options{})
+		hub, err := horde.OpenHub(a.ctx, metadir.Path(root, "hub"), &sync.Client{Address: at, Key: key}, repo.Options{})
 		if fault.Is(err, fault.PermissionDenied) {
 			err = horde.NotAdmitted(keys.Account(key))
 		}
@@ -177,9 +179,9 @@ func (n node) work(ctx context.Context, s *serving) {
 
 func (n node) tell(s *serving) error {
 	if n.is.State == horde.Out {
-		s.a.note("Other nodes have put this node out, because it missed their questions. It joins again at %s.", s.a.date(n.is.Until))
+		s.a.Note("Other nodes have put this node out, because it missed their questions. It joins again at %s.", s.a.Date(n.is.Until))
 	}
-	what := fmt.Sprintf("%s, with %s", clean(n.is.Name), horde.Size(n.Store))
+	what := fmt.Sprintf("%s, with %s", human.Clean(n.is.Name), horde.Size(n.Store))
 	return s.tell("", what, "This machine is the node %s. To end: Ctrl-C", horde.Folder+"/LEDGERID", objectstore.Hash{})
 }
 
@@ -208,7 +210,7 @@ func (a *app) atHub(key crypto.Signer, role dd.Role, fn func(horde.Hub, horde.Ta
 }
 
 func (a *app) nodeLeave(*ucli.Context) error {
-	if _, err := os.Stat(inRepository(a.path("."), "lockbox")); err != nil {
+	if _, err := os.Stat(metadir.Path(a.path("."), "lockbox")); err != nil {
 		return fault.New(fault.NotANode, "Run the command in the folder where aergo node join runs.", "this folder is not that of a node")
 	}
 	key, err := repo.MachineKey(a.path("."))
@@ -223,7 +225,7 @@ func (a *app) nodeLeave(*ucli.Context) error {
 		if err := hub.Call(a.ctx, "leave", nil); err != nil {
 			return err
 		}
-		a.done("Node %s has left, and other nodes take its jobs. Let it run for a while, so that they can fetch from it.", clean(me.Name))
+		a.Done("Node %s has left, and other nodes take its jobs. Let it run for a while, so that they can fetch from it.", human.Clean(me.Name))
 		return a.document(map[string]string{"left": me.Name})
 	})
 }
@@ -231,7 +233,7 @@ func (a *app) nodeLeave(*ucli.Context) error {
 func (a *app) nodeAdmit(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	if name == "" || unnamed.MatchString(name) {
-		return usage(fault.InvalidValue, "aergo node admit acme-1 ACCOUNT", "%q cannot be the name of a node: use a-z 0-9 . _ -", name)
+		return fault.New(fault.InvalidValue, "aergo node admit acme-1 ACCOUNT", "%q cannot be the name of a node: use a-z 0-9 . _ -", name)
 	}
 	account, err := a.accountOf(c.Args().Get(1))
 	if err != nil {
@@ -259,7 +261,7 @@ func (a *app) nodeAdmit(c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 	}
-	a.done("Node %s of %s may join.", name, clean(owner))
+	a.Done("Node %s of %s may join.", name, human.Clean(owner))
 	return a.document(call.Args)
 }
 
@@ -287,10 +289,10 @@ func (a *app) sayNodes(t horde.Tables) error {
 	lines := [][]string{{"node", "owner", "copies", "stand-bys", "hooks", "blocks", "lag", "reserved", "health"}}
 	for _, s := range list {
 		lines = append(lines, []string{
-			clean(s.Name), clean(s.Owner), fmt.Sprint(s.Copies), fmt.Sprint(s.Standbys), fmt.Sprint(s.Hooks), fmt.Sprint(s.Blocks), fmt.Sprint(s.Lag),
-			horde.Size(s.Reserved) + " of " + horde.Size(s.Store), clean(s.Health()),
+			human.Clean(s.Name), human.Clean(s.Owner), fmt.Sprint(s.Copies), fmt.Sprint(s.Standbys), fmt.Sprint(s.Hooks), fmt.Sprint(s.Blocks), fmt.Sprint(s.Lag),
+			horde.Size(s.Reserved) + " of " + horde.Size(s.Store), human.Clean(s.Health()),
 		})
 	}
-	a.columns(lines)
+	a.Columns(lines)
 	return a.document(list)
 }

@@ -12,9 +12,11 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/horde"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/tenant"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -40,7 +42,7 @@ func (a *app) nodeUse(c *ucli.Context, r *repo.Repository) error {
 	}
 	id, copies := r.Ledger().ID(), c.Int("copies")
 	if copies < 0 || copies > horde.MostCopies || c.Bool("failover") && copies < 2 {
-		return usage(fault.InvalidFlagValue, "--copies 3", "--copies must be from 0 to %d, and at least 2 with --failover", horde.MostCopies)
+		return fault.New(fault.InvalidFlagValue, "--copies 3", "--copies must be from 0 to %d, and at least 2 with --failover", horde.MostCopies)
 	}
 	return a.atHub(key, dd.Writer, func(hub horde.Hub, t horde.Tables) error {
 		if copies == 0 {
@@ -50,7 +52,7 @@ func (a *app) nodeUse(c *ucli.Context, r *repo.Repository) error {
 			if done, err := a.trustNodes(r, t, nil, false); done || err != nil {
 				return err
 			}
-			a.done("The nodes do not keep this ledger any more, and delete it in a day.")
+			a.Done("The nodes do not keep this ledger any more, and delete it in a day.")
 			return a.document(usedJSON{Nodes: []string{}})
 		}
 		named, err := namedNodes(c, r, t)
@@ -99,7 +101,7 @@ func (a *app) isClient(hub horde.Hub) error {
 // namedNodes returns the nodes of --nodes.
 func namedNodes(c *ucli.Context, r *repo.Repository, t horde.Tables) (list []horde.Member, err error) {
 	joined := slices.DeleteFunc(slices.Clone(t.Members), func(m horde.Member) bool { return m.Address == "" })
-	names := slicesx.Map(joined, func(m horde.Member) string { return clean(m.Name) })
+	names := slicesx.Map(joined, func(m horde.Member) string { return human.Clean(m.Name) })
 	if !c.IsSet("nodes") {
 		d, err := r.Ledger().DirectoryHead()
 		if err == nil && (!d.Public || c.Bool("failover") || c.Bool("hooks")) {
@@ -138,7 +140,7 @@ func (a *app) job(c *ucli.Context, r *repo.Repository, named []horde.Member) (ar
 			return nil, nil, fault.New(fault.InvalidJob, "Start aergo serve here, or push the ledger to a host.", "the nodes have no address from which they could fetch this ledger")
 		}
 	}
-	bytes := max(leastReserved, 4*tenant.SizeOf(inRepository(r.Dir(), "")))
+	bytes := max(leastReserved, 4*tenant.SizeOf(metadir.Path(r.Dir(), "")))
 	if c.IsSet("reserve") {
 		if bytes, err = parseSize(c, "reserve"); err != nil {
 			return nil, nil, err
@@ -158,7 +160,7 @@ func (a *app) job(c *ucli.Context, r *repo.Repository, named []horde.Member) (ar
 
 // handedHooks returns the hooks that a node can run. A hook without calls would do its work once on each node.
 func handedHooks(r *repo.Repository) (list []horde.Handed, err error) {
-	dir := inRepository(r.Dir(), "")
+	dir := metadir.Path(r.Dir(), "")
 	all, err := hook.List(dir)
 	if err != nil {
 		return nil, err
@@ -182,7 +184,7 @@ func handedHooks(r *repo.Repository) (list []horde.Handed, err error) {
 		if ok, err := r.As(objectstore.Account(h.Account)).Node(nil).Names(module.Name); err != nil {
 			return nil, err
 		} else if !ok {
-			return nil, fault.New(fault.InvalidJob, "aergo put "+shellWord(h.Program[0])+" /hooks/", "the nodes get the module of hook %s from the ledger, and the ledger does not have this file", h.Name)
+			return nil, fault.New(fault.InvalidJob, "aergo put "+human.ShellWord(h.Program[0])+" /hooks/", "the nodes get the module of hook %s from the ledger, and the ledger does not have this file", h.Name)
 		}
 		if s := hook.StateOf(dir, h); s.Failures == 0 { // the nodes need not look at what is done
 			h.After = s.Last
@@ -278,12 +280,12 @@ func (a *app) sayPlaced(t horde.Tables, id objectstore.Hash, handed []horde.Hand
 		if rank < horde.HookCopies && len(handed) > 0 {
 			does += ", hooks " + strings.Join(j.Hooks, " ")
 		}
-		j.Nodes, lines = append(j.Nodes, at.String()), append(lines, []string{"  " + clean(m.Name), does, "aergo clone " + at.String()})
+		j.Nodes, lines = append(j.Nodes, at.String()), append(lines, []string{"  " + human.Clean(m.Name), does, "aergo clone " + at.String()})
 	}
 	if len(lines) < a.cmd.Int("copies") {
-		a.note("Only %d of %d copies have a node with room. The others are made when one joins.", len(lines), a.cmd.Int("copies"))
+		a.Note("Only %d of %d copies have a node with room. The others are made when one joins.", len(lines), a.cmd.Int("copies"))
 	}
-	a.done("%s will keep this ledger.", plural(len(lines), "node"))
-	a.columns(lines)
+	a.Done("%s will keep this ledger.", human.Plural(len(lines), "node"))
+	a.Columns(lines)
 	return a.document(j)
 }

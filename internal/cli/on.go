@@ -17,7 +17,10 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
@@ -60,22 +63,22 @@ func (a *app) on(c *ucli.Context, r *repo.Repository) error {
 	case c.NArg() == 0:
 		return a.hooks(c, r)
 	case c.NArg() == 1:
-		return usage(fault.InvalidArgument, fmt.Sprintf("aergo on %q -- PROGRAM · aergo on %[1]q URL", c.Args().First()), "there is no program and no URL after the event")
+		return fault.New(fault.InvalidArgument, fmt.Sprintf("aergo on %q -- PROGRAM · aergo on %[1]q URL", c.Args().First()), "there is no program and no URL after the event")
 	case a.far != nil && a.far.hooks == nil:
-		return usage(fault.InvalidArgument, "In the owner's copy: aergo on …, then aergo node use", "a node runs only the hooks that owners hand to it")
+		return fault.New(fault.InvalidArgument, "In the owner's copy: aergo on …, then aergo node use", "a node runs only the hooks that owners hand to it")
 	}
 	h, err := a.newHook(c, r)
 	if err != nil {
 		return err
 	}
 	if h.URL == "" && !h.Sandboxed() && a.far != nil && a.far.follows == nil {
-		return usage(fault.InvalidArgument, "Compile the program to FILE.wasm. Or run it on a machine of yours: aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers runs only WebAssembly modules")
+		return fault.New(fault.InvalidArgument, "Compile the program to FILE.wasm. Or run it on a machine of yours: aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers runs only WebAssembly modules")
 	}
 	done, err := a.allow(r, &h, c.StringSlice("call"))
 	if done || err != nil {
 		return err
 	}
-	dir := inRepository(r.Dir(), "")
+	dir := metadir.Path(r.Dir(), "")
 	if h, err = hook.Set(dir, h); err != nil {
 		return err
 	}
@@ -84,27 +87,27 @@ func (a *app) on(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(j)
 	}
-	when := "at each " + h.On + " of " + clean(h.Branch)
+	when := "at each " + h.On + " of " + human.Clean(h.Branch)
 	if !j.Next.IsZero() {
-		when = "at " + h.On + ", next " + dateThere(j.Next)
+		when = "at " + h.On + ", next " + human.LocalDate(j.Next)
 	}
 	if h.URL != "" {
-		a.done("%s gets a message %s.", clean(j.URL), when)
-		a.say("  The receiver checks signatures with these two\n  endpoint  %s\n  key       %s", h.ID, j.Key)
+		a.Done("%s gets a message %s.", human.Clean(j.URL), when)
+		a.Say("  The receiver checks signatures with these two\n  endpoint  %s\n  key       %s", h.ID, j.Key)
 	} else {
-		a.done("%s runs %s.", clean(h.Target()), when)
+		a.Done("%s runs %s.", human.Clean(h.Target()), when)
 		if h.Sandboxed() {
-			a.say("  It runs in a sandbox, without files, and can reach %s.", cmp.Or(clean(strings.Join(h.Fetch, ", ")), "no network"))
+			a.Say("  It runs in a sandbox, without files, and can reach %s.", cmp.Or(human.Clean(strings.Join(h.Fetch, ", ")), "no network"))
 		}
 		if h.Signs {
-			a.say("  With its own key it can call %s.", strings.Join(c.StringSlice("call"), ", "))
+			a.Say("  With its own key it can call %s.", strings.Join(c.StringSlice("call"), ", "))
 		}
 	}
 	if a.far == nil {
-		a.next("aergo serve, which does it")
+		a.Next("aergo serve, which does it")
 	}
 	return nil
 }
@@ -128,12 +131,12 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 		return h, err
 	}
 	if h.Rows && h.On != hook.Block {
-		return h, usage(fault.UnknownFlag, "aergo on block URL --rows", "--rows works only with the event block")
+		return h, fault.New(fault.UnknownFlag, "aergo on block URL --rows", "--rows works only with the event block")
 	}
 	name, target := "", c.Args().Tail()
 	if len(target) == 1 && strings.Contains(target[0], "://") {
 		if c.IsSet("call") {
-			return h, usage(fault.UnknownFlag, "aergo on EVENT --call CONTRACT.ACTION -- PROGRAM", "--call works only with a program, because a URL cannot make calls")
+			return h, fault.New(fault.UnknownFlag, "aergo on EVENT --call CONTRACT.ACTION -- PROGRAM", "--call works only with a program, because a URL cannot make calls")
 		}
 		h.URL = target[0]
 		if u, err := url.Parse(h.URL); err == nil {
@@ -141,17 +144,17 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 		}
 	} else {
 		if c.IsSet("call") && h.On == hook.Block {
-			return h, usage(fault.UnknownFlag, "aergo on CONTRACT.EVENT --call CONTRACT.ACTION -- PROGRAM", "--call does not work with the event block: each call makes a block, and the program would never end")
+			return h, fault.New(fault.UnknownFlag, "aergo on CONTRACT.EVENT --call CONTRACT.ACTION -- PROGRAM", "--call does not work with the event block: each call makes a block, and the program would never end")
 		}
 		h.Program, h.Seconds = slices.Clone(target), int(c.Duration("timeout").Seconds())
 		if h.Seconds < 1 {
-			return h, usage(fault.InvalidFlagValue, "aergo on … --timeout 10m", "--timeout must be 1s or more")
+			return h, fault.New(fault.InvalidFlagValue, "aergo on … --timeout 10m", "--timeout must be 1s or more")
 		}
 		if h.Folder, err = filepath.Abs(a.here(".")); err != nil {
 			return h, err
 		}
 		if line := h.Folder + ": " + strings.Join(h.Program, " "); !utf8.ValidString(line) {
-			return h, usage(fault.InvalidArgument, "", "a hook can store only a folder and a command in UTF-8, not %q", line)
+			return h, fault.New(fault.InvalidArgument, "", "a hook can store only a folder and a command in UTF-8, not %q", line)
 		}
 		path := target[0] // a name alone is looked up in PATH
 		if filepath.Base(path) != path && !filepath.IsAbs(path) {
@@ -169,10 +172,10 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 		name = strings.TrimSuffix(filepath.Base(target[0]), filepath.Ext(target[0]))
 	}
 	if h.Fetch = c.StringSlice("fetch"); len(h.Fetch) > 0 && !h.Sandboxed() {
-		return h, usage(fault.UnknownFlag, "aergo on EVENT --fetch HOST -- FILE.wasm", "--fetch works only with a WebAssembly module, because other programs can reach any host")
+		return h, fault.New(fault.UnknownFlag, "aergo on EVENT --fetch HOST -- FILE.wasm", "--fetch works only with a WebAssembly module, because other programs can reach any host")
 	}
 	if i := slices.IndexFunc(h.Fetch, func(host string) bool { return host == "" || strings.ContainsAny(host, "/, *") }); i >= 0 {
-		return h, usage(fault.InvalidFlagValue, "--fetch api.example.org", "--fetch takes HOST or HOST:PORT, not %q", h.Fetch[i])
+		return h, fault.New(fault.InvalidFlagValue, "--fetch api.example.org", "--fetch takes HOST or HOST:PORT, not %q", h.Fetch[i])
 	}
 	if h.Name == "" {
 		h.Name = strings.Trim(unnamed.ReplaceAllString(strings.ToLower(name), "-"), ".-_")
@@ -210,7 +213,7 @@ func (a *app) checkEvent(r *repo.Repository, h hook.Hook) error {
 	hint := "Its events: " + strings.Join(events, ", ")
 	if len(events) == 0 {
 		hint = "For each new block: aergo on block …"
-	} else if best := closest(event, events); best != "" {
+	} else if best := suggest.Closest(event, events); best != "" {
 		hint = "Did you mean " + contract + "." + best + "?  " + hint
 	}
 	return fault.New(fault.NoSuchAction, hint, "contract %s has no event %s", contract, event)
@@ -225,7 +228,7 @@ func (a *app) allow(r *repo.Repository, h *hook.Hook, names []string) (done bool
 	if err != nil {
 		return false, err
 	}
-	dir := inRepository(r.Dir(), "")
+	dir := metadir.Path(r.Dir(), "")
 	t, err := token.Make(dir, h.Name)
 	if err != nil {
 		return false, err
@@ -251,9 +254,9 @@ func (a *app) hooksChanged() {
 }
 
 func (a *app) hookRecord(r *repo.Repository, h hook.Hook) (j hookJSON, err error) {
-	j = hookJSON{Hook: h, State: hook.StateOf(inRepository(r.Dir(), ""), h)}
+	j = hookJSON{Hook: h, State: hook.StateOf(metadir.Path(r.Dir(), ""), h)}
 	if h.URL != "" {
-		j.URL = withoutPasswords(h.URL)
+		j.URL = human.WithoutPasswords(h.URL)
 		machine, err := repo.MachineKey(r.Dir())
 		if err != nil {
 			return j, err
@@ -276,7 +279,7 @@ func (a *app) hookRecord(r *repo.Repository, h hook.Hook) (j hookJSON, err error
 }
 
 func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
-	list, err := hook.List(inRepository(r.Dir(), ""))
+	list, err := hook.List(metadir.Path(r.Dir(), ""))
 	if err != nil {
 		return err
 	}
@@ -288,10 +291,10 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 		}
 		how := "has not run yet"
 		if !j.Ran.IsZero() {
-			how = "ran " + a.date(j.Ran)
+			how = "ran " + a.Date(j.Ran)
 		}
 		if j.Error != "" {
-			how = "fails since " + a.date(j.Failing)
+			how = "fails since " + a.Date(j.Failing)
 			if j.Resting {
 				how = "failed for a day, and rests since"
 			}
@@ -308,15 +311,15 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 			how += fmt.Sprintf(", %d waiting", j.Waiting)
 		}
 		if !j.Next.IsZero() {
-			how += ", next " + dateThere(j.Next)
+			how += ", next " + human.LocalDate(j.Next)
 		}
 		records = append(records, j)
-		lines = append(lines, []string{h.Name, clean(h.On), clean(h.Branch), clean(withoutPasswords(h.Target())), how})
+		lines = append(lines, []string{h.Name, human.Clean(h.On), human.Clean(h.Branch), human.Clean(human.WithoutPasswords(h.Target())), how})
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(records)
 	}
-	a.columnsAnd(lines, below)
+	a.ColumnsWithNotes(lines, below)
 	return nil
 }
 
@@ -327,9 +330,9 @@ const mostShown = 3
 func (a *app) failures(j hookJSON) string {
 	var list []string
 	add := func(where string, t hook.Trial) {
-		list = append(list, where+clean(t.Error))
+		list = append(list, where+human.Clean(t.Error))
 		if t.Said != "" {
-			list = append(list, "  "+strings.ReplaceAll(cleanLines(t.Said), "\n", "\n      "))
+			list = append(list, "  "+strings.ReplaceAll(human.CleanLines(t.Said), "\n", "\n      "))
 		}
 	}
 	for i, x := range j.Failed {
@@ -341,7 +344,7 @@ func (a *app) failures(j hookJSON) string {
 		if tx, _, ok := strings.Cut(what, "."); ok {
 			what = "transaction " + tx[:7]
 		}
-		when := "next attempt " + a.date(x.Next)
+		when := "next attempt " + a.Date(x.Next)
 		if x.Resting {
 			when = "no more attempts"
 		}
@@ -358,24 +361,24 @@ func (a *app) failures(j hookJSON) string {
 
 func (a *app) onAgain(c *ucli.Context, r *repo.Repository) error {
 	skip := c.Command.Name == "skip"
-	h, err := hook.Again(inRepository(r.Dir(), ""), c.Args().First(), skip)
+	h, err := hook.Again(metadir.Path(r.Dir(), ""), c.Args().First(), skip)
 	if err != nil {
 		return err
 	}
 	a.hooksChanged()
 	if skip {
-		a.done("%s leaves out what failed.", h.Name)
+		a.Done("%s leaves out what failed.", h.Name)
 	} else {
-		a.done("%s runs again.", h.Name)
+		a.Done("%s runs again.", h.Name)
 	}
 	if a.far == nil {
-		a.next("aergo serve, which does it")
+		a.Next("aergo serve, which does it")
 	}
 	return nil
 }
 
 func (a *app) onRemove(c *ucli.Context, r *repo.Repository) error {
-	name, dir := c.Args().First(), inRepository(r.Dir(), "")
+	name, dir := c.Args().First(), metadir.Path(r.Dir(), "")
 	h, err := hook.Get(dir, name)
 	if err != nil {
 		return err
@@ -384,9 +387,9 @@ func (a *app) onRemove(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	a.hooksChanged()
-	a.done("Hook %s is removed.", name)
+	a.Done("Hook %s is removed.", name)
 	if h.Signs {
-		a.next("aergo token revoke %s, if no other host runs the hook: its key can still call", name)
+		a.Next("aergo token revoke %s, if no other host runs the hook: its key can still call", name)
 	}
 	return nil
 }

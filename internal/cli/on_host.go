@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -77,7 +78,7 @@ func (m many) runHooks(ctx context.Context, log *slog.Logger) {
 			end, err := m.Hold(ctx, place, func(r *repo.Repository) (func(context.Context), error) {
 				machine, err := repo.MachineKey(r.Dir())
 				runner = hooksOf(r, nil, machine, func() bool { return false }, log.With("place", place))
-				runner.Strangers, runner.Compiled = true, inRepository(m.root, "compiled")
+				runner.Strangers, runner.Compiled = true, metadir.Path(m.root, "compiled")
 				runner.Health, runner.Place = m.Health, place
 				runner.Ledger = hostedHooks{runner.Ledger, m, place}
 				return func(ctx context.Context) { runner.Run(ctx); stopped(); m.hooksChanged() }, err

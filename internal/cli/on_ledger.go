@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/httpapi"
@@ -29,7 +30,7 @@ import (
 
 // hooksOf returns the hook runner of a ledger. The machine's key signs webhooks.
 func hooksOf(r *repo.Repository, producer, machine crypto.Signer, connected func() bool, log *slog.Logger) *hook.Runner {
-	return &hook.Runner{Dir: inRepository(r.Dir(), ""), Ledger: &hookLedger{Repository: r, served: gateway.Ledger{Repository: r, Producer: producer, Connected: connected}}, Key: machine, Log: log}
+	return &hook.Runner{Dir: metadir.Path(r.Dir(), ""), Ledger: &hookLedger{Repository: r, served: gateway.Ledger{Repository: r, Producer: producer, Connected: connected}}, Key: machine, Log: log}
 }
 
 // hookLedger implements hook.Ledger.
@@ -179,7 +180,7 @@ func hookKey(id string, i, n int) string {
 }
 
 func (l *hookLedger) token(h hook.Hook) (token.Token, error) {
-	return token.Get(inRepository(l.Dir(), ""), h.Name)
+	return token.Get(metadir.Path(l.Dir(), ""), h.Name)
 }
 
 // Done implements hook.Ledger.

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -39,7 +40,7 @@ func (a *app) peerLine(p dd.Peer) []string {
 	if len(p.Addresses) > 0 {
 		where = strings.Join(p.Addresses, " ")
 	}
-	return []string{clean(p.Name), kind, a.who(p.Account), clean(where), "by " + a.who(p.By), a.date(time.UnixMilli(p.Since))}
+	return []string{human.Clean(p.Name), kind, a.Who(p.Account), human.Clean(where), "by " + a.Who(p.By), a.Date(time.UnixMilli(p.Since))}
 }
 
 func (a *app) peers(c *ucli.Context, r *repo.Repository) error {
@@ -48,10 +49,10 @@ func (a *app) peers(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if len(list) == 0 {
-		a.say("There are no peers in the directory.")
-		a.next("aergo peers add NAME KEY https://HOST:PORT/PATH")
+		a.Say("There are no peers in the directory.")
+		a.Next("aergo peers add NAME KEY https://HOST:PORT/PATH")
 	}
-	a.columns(slicesx.Map(list, a.peerLine))
+	a.Columns(slicesx.Map(list, a.peerLine))
 	return a.document(jsonview.PeersOf(list))
 }
 
@@ -77,7 +78,7 @@ func (a *app) peersAdd(c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 	case !there:
-		return usage(fault.InvalidArgument, "aergo peers add NAME KEY ADDRESS…", "there is no peer %s yet, and a new peer needs a key", clean(name))
+		return fault.New(fault.InvalidArgument, "aergo peers add NAME KEY ADDRESS…", "there is no peer %s yet, and a new peer needs a key", human.Clean(name))
 	}
 	if c.IsSet("mirror") {
 		change.Mirror = c.Bool("mirror")
@@ -90,9 +91,9 @@ func (a *app) peersAdd(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	line := a.peerLine(p)
-	a.done("%s %s: %s, %s.", line[1], line[0], line[2], line[3])
+	a.Done("%s %s: %s, %s.", line[1], line[0], line[2], line[3])
 	if !there && r.Ledger().CheckRead(p.Account, objectstore.Hash{}) != nil {
-		a.next("the peer cannot read the ledger yet: aergo grant reader --to %s", p.Account)
+		a.Next("the peer cannot read the ledger yet: aergo grant reader --to %s", p.Account)
 	}
 	return a.document(jsonview.PeersOf([]dd.Peer{p})[0])
 }
@@ -104,7 +105,7 @@ func peerAddresses(r *repo.Repository, given []string) ([]string, error) {
 	for i, text := range given {
 		address, about, _ := strings.Cut(text, "#")
 		if strings.HasPrefix(address, "http://") {
-			return nil, usage(fault.InvalidValue, "write it like https://ledger.example.org:7070/shop. A server prints such an address if it listens on more than localhost: aergo serve --listen :PORT",
+			return nil, fault.New(fault.InvalidValue, "write it like https://ledger.example.org:7070/shop. A server prints such an address if it listens on more than localhost: aergo serve --listen :PORT",
 				"%q is not a valid address of a peer, because peers connect to each other only with https", address)
 		}
 		if id, _, _ := strings.Cut(about, "."); id != "" && id != r.Ledger().ID().String() {
@@ -125,7 +126,7 @@ func (a *app) descriptorFor(r *repo.Repository, given string) ([]byte, error) {
 	if i, ok, err := r.Ledger().Identity(r.Ledger().NameOf(account)); err != nil || ok {
 		return i.Descriptor, err
 	}
-	line, err := a.publicLine(given)
+	line, err := a.keyring.PublicLine(given)
 	if err != nil {
 		return nil, err
 	}
@@ -138,10 +139,10 @@ func (a *app) peersRemove(c *ucli.Context, r *repo.Repository) error {
 	if done, err := a.change(r, dd.SetPeer{Name: name, Off: true}); done || err != nil {
 		if fault.Is(err, fault.NoSuchEntry) {
 			list, _ := r.Ledger().Peers() // without them there is no hint
-			return suggest(err, name, slicesx.Map(list, func(p dd.Peer) string { return p.Name }))
+			return withSuggestion(err, name, slicesx.Map(list, func(p dd.Peer) string { return p.Name }))
 		}
 		return err
 	}
-	a.done("%s is no longer a peer.", clean(name))
+	a.Done("%s is no longer a peer.", human.Clean(name))
 	return a.document(map[string]any{"name": name, "removed": true})
 }

@@ -7,6 +7,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -46,10 +47,10 @@ func (a *app) cherryPick(c *ucli.Context) error {
 	o := repo.PickOptions{Into: c.String("into"), Transactions: c.StringSlice("tx"), Contract: c.String("contract"),
 		DryRun: c.Bool("dry-run"), Empty: c.Bool("allow-empty"), Disclose: c.Bool("disclose"), SkipChanged: c.Bool("skip-changed")}
 	if o.SkipChanged && c.Bool("allow-changed") {
-		return usage(fault.InvalidChoice, "aergo cherry-pick ..SRC --skip-changed", "--skip-changed cannot be used with --allow-changed")
+		return fault.New(fault.InvalidChoice, "aergo cherry-pick ..SRC --skip-changed", "--skip-changed cannot be used with --allow-changed")
 	}
 	if rev == "" && len(o.Transactions) == 0 {
-		return usage(fault.InvalidArgument, "aergo cherry-pick eu", "cherry-pick needs a revision, or --tx ID")
+		return fault.New(fault.InvalidArgument, "aergo cherry-pick eu", "cherry-pick needs a revision, or --tx ID")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -78,12 +79,12 @@ func (a *app) pickedLines(m repo.MergeResult, into string, dry bool) error {
 	if dry {
 		m.Joined = nil // no file is written
 	}
-	if a.json {
+	if a.JSON {
 		return a.emitMerge(m, into)
 	}
 	a.verdicts(m)
 	for _, c := range m.Skipped {
-		a.say("  %s by %s  skipped: %s", clean(c.Text), a.who(c.Account), reason(c))
+		a.Say("  %s by %s  skipped: %s", human.Clean(c.Text), a.Who(c.Account), reason(c))
 	}
 	does, all := "This cherry-pick overwrites", "aergo diff "+m.Target.Short()+" "+m.Block.Short()
 	if m.Block.IsZero() {
@@ -94,11 +95,11 @@ func (a *app) pickedLines(m repo.MergeResult, into string, dry bool) error {
 	}
 	switch {
 	case dry:
-		a.say("Dry run, this would happen: %d included, %d excluded%s.", m.Included, m.Excluded, left(m))
+		a.Say("Dry run, this would happen: %d included, %d excluded%s.", m.Included, m.Excluded, left(m))
 	case m.Block.IsZero() && len(m.Skipped) > 0:
-		a.say("All transactions were skipped or excluded, so no block was made.")
+		a.Say("All transactions were skipped or excluded, so no block was made.")
 	case m.Block.IsZero():
-		a.say("All transactions were excluded, so no block was made.")
+		a.Say("All transactions were excluded, so no block was made.")
 	default:
 		a.doneVerdicts("Block "+m.Block.Short(), into, m)
 	}
@@ -124,7 +125,7 @@ func (a *app) revertCommand() *ucli.Command {
 		},
 		Action: func(c *ucli.Context) error {
 			if c.NArg() == 0 && c.String("tx") == "" {
-				return usage(fault.InvalidArgument, "aergo revert main", "revert needs a revision, or --tx ID")
+				return fault.New(fault.InvalidArgument, "aergo revert main", "revert needs a revision, or --tx ID")
 			}
 			r, key, err := a.openSigning()
 			if err != nil {
@@ -147,25 +148,25 @@ func (a *app) reverted(res repo.RevertResult, into string, dry bool) error {
 	if len(res.Conflicts) > 0 {
 		a.status = 1
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(jsonview.RevertOf(res))
 	}
 	if len(res.Conflicts) > 0 {
 		a.conflictLines(res.Conflicts)
-		a.say("%s: these rows were changed later, or the contract does not allow the old values. No block was made.", plural(len(res.Conflicts), "conflict"))
+		a.Say("%s: these rows were changed later, or the contract does not allow the old values. No block was made.", human.Plural(len(res.Conflicts), "conflict"))
 		return nil
 	}
 	a.diffLines(res.Changes)
 	if dry {
-		a.say("Dry run, this would happen: %s.", changed(res.Changes))
+		a.Say("Dry run, this would happen: %s.", human.ChangeSummary(res.Changes))
 		return nil
 	}
 	if res.Block.IsZero() {
-		a.done("Reverted %s in this copy of %s: %s.", res.Of.Short(), into, changed(res.Changes))
+		a.Done("Reverted %s in this copy of %s: %s.", res.Of.Short(), into, human.ChangeSummary(res.Changes))
 		a.nextPush()
 		return nil
 	}
-	a.done("Reverted %s in block %s on %s: %s.", res.Of.Short(), res.Block.Short(), into, changed(res.Changes))
+	a.Done("Reverted %s in block %s on %s: %s.", res.Of.Short(), res.Block.Short(), into, human.ChangeSummary(res.Changes))
 	return nil
 }
 
@@ -192,7 +193,7 @@ func (a *app) undoCommand() *ucli.Command {
 				return err
 			}
 			a.undone(res)
-			a.done("The head of %s is now block %s; before it was %s. To bring the blocks back: aergo branch NAME %s", res.Branch, res.To.Short(), res.From.Short(), res.From.Short())
+			a.Done("The head of %s is now block %s; before it was %s. To bring the blocks back: aergo branch NAME %s", res.Branch, res.To.Short(), res.From.Short(), res.From.Short())
 			return a.document(jsonview.UndoOf(res))
 		},
 	}
@@ -201,9 +202,9 @@ func (a *app) undoCommand() *ucli.Command {
 // undone lists removed blocks with their transactions.
 func (a *app) undone(res repo.UndoResult) {
 	for _, e := range res.Undone {
-		a.say("  block %s", e.ID.Short())
+		a.Say("  block %s", e.ID.Short())
 		for _, c := range e.Calls {
-			a.say("    %s  %s", c.Transaction.Short(), a.callLine(c, e.Producer))
+			a.Say("    %s  %s", c.Transaction.Short(), a.callLine(c, e.Producer))
 		}
 	}
 }
@@ -229,16 +230,16 @@ func (a *app) rebase(c *ucli.Context) error {
 	if err != nil {
 		return a.branchError(r, upstream, err)
 	}
-	if !a.json {
+	if !a.JSON {
 		a.verdicts(res.MergeResult)
-		if err := a.overwritten(res.MergeResult, "This rebase would overwrite", upstream, "aergo rebase "+shellWord(upstream)+" --dry-run --json"); err != nil {
+		if err := a.overwritten(res.MergeResult, "This rebase would overwrite", upstream, "aergo rebase "+human.ShellWord(upstream)+" --dry-run --json"); err != nil {
 			return err
 		}
 	}
 	if !c.Bool("dry-run") && res.From != res.To {
 		if res.Excluded > 0 {
-			question := fmt.Sprintf("%s of %s will no longer count. Continue?", plural(res.Excluded, "call"), res.Branch)
-			if err := a.confirm(question, "aergo rebase "+shellWord(upstream)+" --into "+shellWord(res.Branch)+" --yes"); err != nil {
+			question := fmt.Sprintf("%s of %s will no longer count. Continue?", human.Plural(res.Excluded, "call"), res.Branch)
+			if err := a.confirm(question, "aergo rebase "+human.ShellWord(upstream)+" --into "+human.ShellWord(res.Branch)+" --yes"); err != nil {
 				return err
 			}
 		}
@@ -247,7 +248,7 @@ func (a *app) rebase(c *ucli.Context) error {
 		}
 	}
 	switch {
-	case a.json:
+	case a.JSON:
 		j := jsonview.RebaseOf(res)
 		if j.Merge.Overwritten, err = a.overwrittenRecords(res.MergeResult); err != nil {
 			return err
@@ -259,7 +260,7 @@ func (a *app) rebase(c *ucli.Context) error {
 		}
 		return a.emit(j)
 	case res.Kind == "up to date":
-		a.say("%s already starts from the head of %s.", res.Branch, upstream)
+		a.Say("%s already starts from the head of %s.", res.Branch, upstream)
 		return nil
 	}
 	what := fmt.Sprintf("%s now starts from block %s of %s", res.Branch, res.Target.Short(), upstream)
@@ -267,11 +268,11 @@ func (a *app) rebase(c *ucli.Context) error {
 		what += fmt.Sprintf(": %d included, %d excluded", res.Included, res.Excluded)
 	}
 	if c.Bool("dry-run") {
-		a.say("Dry run, this would happen: %s.", what)
+		a.Say("Dry run, this would happen: %s.", what)
 		return nil
 	}
-	a.done("%s.", what)
-	a.say("The old head was %s. To keep it under another name: aergo branch NAME %s", res.From.Short(), res.From.Short())
+	a.Done("%s.", what)
+	a.Say("The old head was %s. To keep it under another name: aergo branch NAME %s", res.From.Short(), res.From.Short())
 	_, err = a.joined(res.MergeResult, res.Branch)
 	return err
 }

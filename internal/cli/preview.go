@@ -6,6 +6,8 @@ import (
 
 	"github.com/mattn/go-runewidth"
 
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -20,7 +22,7 @@ func (a *app) preview(r *repo.Repository, source string, o repo.MergeOptions) er
 	if len(p.Conflicts) > 0 {
 		a.status = 1
 	}
-	if a.json {
+	if a.JSON {
 		j := jsonview.PreviewOf(p)
 		if j.Overwritten, err = a.overwrittenRecords(p); err != nil {
 			return err
@@ -30,10 +32,10 @@ func (a *app) preview(r *repo.Repository, source string, o repo.MergeOptions) er
 	a.mergeNotes(p, source, true)
 	switch p.Kind {
 	case "up to date":
-		a.say("%s already has all blocks of %s.", o.Into, source)
+		a.Say("%s already has all blocks of %s.", o.Into, source)
 		return nil
 	case "fast-forward":
-		a.say("Dry run: %s would move to block %s of %s (fast-forward).", o.Into, p.Source.Short(), source)
+		a.Say("Dry run: %s would move to block %s of %s (fast-forward).", o.Into, p.Source.Short(), source)
 		a.callCounts(p.Calls)
 		return nil
 	case "consistent":
@@ -44,15 +46,15 @@ func (a *app) preview(r *repo.Repository, source string, o repo.MergeOptions) er
 	default:
 		a.shortVerdicts(p)
 	}
-	if err := a.overwritten(p, "This merge would overwrite", o.Into, "aergo merge "+shellWord(source)+" --preview --json"); err != nil {
+	if err := a.overwritten(p, "This merge would overwrite", o.Into, "aergo merge "+human.ShellWord(source)+" --preview --json"); err != nil {
 		return err
 	}
 	if !o.Strict && len(p.Overwritten) > 0 && p.Kind != "consistent" {
-		a.say("  To exclude calls that have another effect here, add --strict.")
+		a.Say("  To exclude calls that have another effect here, add --strict.")
 	}
-	a.say("Dry run, this would happen: %s.", wouldBe(p))
+	a.Say("Dry run, this would happen: %s.", wouldBe(p))
 	if !p.Part.IsZero() {
-		a.say("This merge needs several blocks. The first one brings the transactions of %s up to block %s, and the others follow automatically.", source, p.Part.Short())
+		a.Say("This merge needs several blocks. The first one brings the transactions of %s up to block %s, and the others follow automatically.", source, p.Part.Short())
 	}
 	a.callCounts(p.Calls)
 	if p.Kind == "consistent" {
@@ -71,9 +73,9 @@ func wouldBe(m repo.MergeResult) string {
 	}
 	conflicts := "no conflict"
 	if len(m.Conflicts) > 0 {
-		conflicts = plural(len(m.Conflicts), "conflict")
+		conflicts = human.Plural(len(m.Conflicts), "conflict")
 	}
-	return fmt.Sprintf("%s by cell, %s, %s", plural(m.Rows, "row"), changed(m.Changes), conflicts)
+	return fmt.Sprintf("%s by cell, %s, %s", human.Plural(m.Rows, "row"), human.ChangeSummary(m.Changes), conflicts)
 }
 
 // callCounts returns a line with the calls of the source and their signers.
@@ -86,9 +88,9 @@ func (a *app) callCounts(list []repo.CallCount) {
 		if i >= most {
 			continue
 		}
-		part := c.What + " by " + a.who(c.Account)
+		part := c.What + " by " + a.Who(c.Account)
 		if c.Count > 1 {
-			part = fmt.Sprintf("%s ×%d by %s", c.What, c.Count, a.who(c.Account))
+			part = fmt.Sprintf("%s ×%d by %s", c.What, c.Count, a.Who(c.Account))
 		}
 		parts = append(parts, part)
 	}
@@ -96,7 +98,7 @@ func (a *app) callCounts(list []repo.CallCount) {
 		parts = append(parts, "…")
 	}
 	if total > 0 {
-		a.say("  (%s: %s)", plural(total, "call"), strings.Join(parts, ", "))
+		a.Say("  (%s: %s)", human.Plural(total, "call"), strings.Join(parts, ", "))
 	}
 }
 
@@ -105,14 +107,14 @@ func (a *app) guards(list []repo.Guard) {
 	if len(list) == 0 {
 		return
 	}
-	a.say("  A merge by cell does not check these conditions again:")
+	a.Say("  A merge by cell does not check these conditions again:")
 	var lines [][]string
 	for i, g := range list {
 		if i == maxVerdicts {
 			lines = append(lines, []string{fmt.Sprintf("    … and %d more", len(list)-i)})
 			break
 		}
-		lines = append(lines, []string{"    " + g.Contract + "." + g.Action, fmt.Sprintf("line %d", g.Line), "REQUIRE " + runewidth.Truncate(clean(g.Condition), maxCell, "…"), plural(g.Calls, "call")})
+		lines = append(lines, []string{"    " + g.Contract + "." + g.Action, fmt.Sprintf("line %d", g.Line), "REQUIRE " + runewidth.Truncate(human.Clean(g.Condition), render.MaxCell, "…"), human.Plural(g.Calls, "call")})
 	}
-	a.columns(lines)
+	a.Columns(lines)
 }

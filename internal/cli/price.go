@@ -33,7 +33,7 @@ func (a *app) price(c *ucli.Context, r *repo.Repository) error {
 	}
 	amount, ok := billionths(c.Args().Get(1))
 	if !ok {
-		return usage(fault.InvalidFlagValue, "aergo branch price "+b.Name+" 0.5", "%q is not a number of coins with at most 9 decimals", c.Args().Get(1))
+		return fault.New(fault.InvalidFlagValue, "aergo branch price "+b.Name+" 0.5", "%q is not a number of coins with at most 9 decimals", c.Args().Get(1))
 	}
 	change := dd.SetPrice{ID: b.ID, PerMillion: uint64(amount)}
 	if amount > 0 {
@@ -51,9 +51,9 @@ func (a *app) price(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if b.Price == nil {
-		a.done("Transactions on %s are free.", b.Name)
+		a.Done("Transactions on %s are free.", b.Name)
 	} else {
-		a.done("On %s, %s.", b.Name, a.priceText(b.Price))
+		a.Done("On %s, %s.", b.Name, a.priceText(b.Price))
 	}
 	return a.document(jsonview.BranchOf(b))
 }
@@ -82,7 +82,7 @@ func (a *app) priceText(p *dd.Price) string {
 	if p.Stake {
 		return text + ", and stake elects the producers"
 	}
-	return text + ", paid to " + a.who(p.Payee)
+	return text + ", paid to " + a.Who(p.Payee)
 }
 
 // feeText returns the fee of a receipt for the end of a line, or "".

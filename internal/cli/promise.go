@@ -56,19 +56,19 @@ func (a *app) proofPromise(c *ucli.Context) error {
 	}
 	p := file.List[0]
 	if evidence != "" {
-		return fault.New(fault.PromiseBroken, "Anybody can check this: aergo proof promise FILE. To write a file with all that is needed, add -o FILE.", "%s broke a promise: transaction %s was to be in block %s, number %d", a.whoFull(p.By), p.Transaction.Short(), p.Block.Short(), p.Header.Number)
+		return fault.New(fault.PromiseBroken, "Anybody can check this: aergo proof promise FILE. To write a file with all that is needed, add -o FILE.", "%s broke a promise: transaction %s was to be in block %s, number %d", a.WhoFull(p.By), p.Transaction.Short(), p.Block.Short(), p.Header.Number)
 	}
-	if len(file.List) > 1 && !a.json {
-		a.done("The %d promises do not contradict each other. The first one:", len(file.List))
+	if len(file.List) > 1 && !a.JSON {
+		a.Done("The %d promises do not contradict each other. The first one:", len(file.List))
 	}
 	kept, err := keptPromise(l, p)
 	if err != nil {
 		return err
 	}
-	a.done("Promised: transaction %s, %s", p.Transaction.Short(), p.Receipt.Status)
-	a.columns([][]string{
+	a.Done("Promised: transaction %s, %s", p.Transaction.Short(), p.Receipt.Status)
+	a.Columns([][]string{
 		{"  place", "number " + strconv.FormatUint(p.Position+1, 10) + " in block " + p.Block.Short() + " (number " + strconv.FormatUint(uint64(p.Header.Number), 10) + ")"},
-		{"  promised by", a.whoFull(p.By) + ", " + a.date(p.When())}, {"  ledger", jsonview.ID(p.Ledger)}, {"  kept", map[string]string{
+		{"  promised by", a.WhoFull(p.By) + ", " + a.Date(p.When())}, {"  ledger", jsonview.ID(p.Ledger)}, {"  kept", map[string]string{
 			"yes": "yes, a branch has the block", "no": "not yet, or the server died before it could store the block", "": "unknown here: run the command in a copy of the ledger",
 		}[kept]},
 	})

@@ -14,6 +14,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -54,7 +56,7 @@ func (a *app) proofCommand() *ucli.Command {
 func (a *app) proofRow(c *ucli.Context, r *repo.Repository) error {
 	name, table, ok := strings.Cut(c.Args().First(), ".")
 	if !ok {
-		return usage(fault.InvalidArgument, "aergo proof row "+cmp.Or(tableNamed(r, c.String("at"), c.Args().First()), "CONTRACT.TABLE")+" KEY… -o FILE", "%q does not name a table: write CONTRACT.TABLE", c.Args().First())
+		return fault.New(fault.InvalidArgument, "aergo proof row "+cmp.Or(tableNamed(r, c.String("at"), c.Args().First()), "CONTRACT.TABLE")+" KEY… -o FILE", "%q does not name a table: write CONTRACT.TABLE", c.Args().First())
 	}
 	key, err := a.rowKey(r, c.String("at"), name, table, c.Args().Tail())
 	if err != nil {
@@ -105,7 +107,7 @@ func (a *app) keyBegin(r *repo.Repository, rev, contract, table string, text []s
 	t := k.Table(table)
 	if t == nil {
 		names := slicesx.Map(k.Tables, func(t *sqlcontract.Table) string { return t.Name })
-		return nil, fault.New(fault.NoSuchTable, joinHints(didYouMean(table, names), "Its tables: "+strings.Join(names, ", ")), "contract %s has no table %s", contract, table)
+		return nil, fault.New(fault.NoSuchTable, suggest.JoinHints(suggest.DidYouMean(table, names), "Its tables: "+strings.Join(names, ", ")), "contract %s has no table %s", contract, table)
 	}
 	return t.ParseKey(text, whole)
 }
@@ -125,8 +127,8 @@ func (a *app) writeProof(proof []byte, what string) error {
 	if done || err != nil {
 		return err
 	}
-	a.done("Proof of %s in %s, %d bytes.", clean(what), out, len(proof))
-	a.next("aergo proof verify %s --ledger %s", out, jsonview.ID(a.repo.Ledger().ID()))
+	a.Done("Proof of %s in %s, %d bytes.", human.Clean(what), out, len(proof))
+	a.Next("aergo proof verify %s --ledger %s", out, jsonview.ID(a.repo.Ledger().ID()))
 	return a.document(map[string]any{"file": out, "bytes": len(proof), "ledger": jsonview.ID(a.repo.Ledger().ID())})
 }
 
@@ -134,10 +136,10 @@ func (a *app) writeProof(proof []byte, what string) error {
 func (a *app) writeBinary(data []byte, form, what, it string) (out string, done bool, err error) {
 	out = a.cmd.String("output")
 	if out == "" || out == "-" {
-		if a.outTerminal {
-			return out, true, usage(fault.InvalidArgument, form, "%s is binary data and cannot be printed on a terminal", what)
+		if a.OutTerminal {
+			return out, true, fault.New(fault.InvalidArgument, form, "%s is binary data and cannot be printed on a terminal", what)
 		}
-		_, err := a.out.Write(data)
+		_, err := a.Out.Write(data)
 		return out, true, err
 	}
 	path, err := a.output(out)
@@ -175,39 +177,39 @@ func (a *app) proofVerify(c *ucli.Context) error {
 	if err := a.judgeFile(c, p, part.Part, isPart); err != nil {
 		return err
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(jsonview.ProofOf(p, ledger != nil))
 	}
-	a.done("%s", proofText(p))
-	at := "block " + p.Block.Short() + " (number " + strconv.FormatUint(p.Number, 10) + ", " + a.date(p.Time) + ")"
+	a.Done("%s", proofText(p))
+	at := "block " + p.Block.Short() + " (number " + strconv.FormatUint(p.Number, 10) + ", " + a.Date(p.Time) + ")"
 	var lines [][]string
 	if p.Account != "" {
-		lines = append(lines, []string{"  signed by", a.whoFull(p.Account)})
+		lines = append(lines, []string{"  signed by", a.WhoFull(p.Account)})
 	}
 	published := []string{"  published", "block " + p.Published.Short() + ", statement " + strconv.FormatUint(p.Statement, 10)}
 	if len(p.Producers) > 0 {
-		published = []string{"  final", fmt.Sprintf("block %s, signed by %d of %d producers: %s", p.Published.Short(), len(p.Quorum), len(p.Producers), a.whoAll(p.Quorum))}
+		published = []string{"  final", fmt.Sprintf("block %s, signed by %d of %d producers: %s", p.Published.Short(), len(p.Quorum), len(p.Producers), a.WhoAll(p.Quorum))}
 	}
-	lines = append(lines, []string{"  at", at + " of branch " + clean(p.Branch)}, []string{"  block made by", a.whoFull(p.Producer)}, published, []string{"  ledger", jsonview.ID(p.Ledger)})
+	lines = append(lines, []string{"  at", at + " of branch " + human.Clean(p.Branch)}, []string{"  block made by", a.WhoFull(p.Producer)}, published, []string{"  ledger", jsonview.ID(p.Ledger)})
 	if !p.Origin.IsZero() {
 		lines = append(lines, []string{"  origin", "ledger " + jsonview.ID(p.Origin) + ", which did not sign this proof"})
 	}
 	lines = append(lines, []string{"  rights checked at", fmt.Sprintf("directory block #%d %s, %s", p.DirectoryNumber, p.Directory.Short(), a.age(p.DirectoryTime))})
-	a.columns(lines)
+	a.Columns(lines)
 	for _, n := range p.Notices {
-		a.say("  %s %s", a.paint("33", "!"), clean(strings.TrimSpace(n.Code+" "+n.Text)))
+		a.Say("  %s %s", a.Paint("33", "!"), human.Clean(strings.TrimSpace(n.Code+" "+n.Text)))
 	}
 	if len(p.Row) > 0 {
 		columns := p.Columns
 		for i := len(columns); i < len(p.Row); i++ {
 			columns = append(columns, "column "+strconv.Itoa(i+1))
 		}
-		if err := a.printRows(columns, [][]any{p.Row}); err != nil {
+		if err := a.PrintRows(columns, [][]any{p.Row}); err != nil {
 			return err
 		}
 	}
 	if ledger == nil {
-		a.say("  Ask somebody you trust for the ledger id and compare it, or add --ledger ID.")
+		a.Say("  Ask somebody you trust for the ledger id and compare it, or add --ledger ID.")
 	}
 	return nil
 }
@@ -233,13 +235,13 @@ func (a *app) judge(c *ucli.Context, data []byte, ledger *objectstore.Hash) (pro
 func (a *app) age(t time.Time) string {
 	switch d := time.Since(t); {
 	case d < 0:
-		return "ahead of this machine's clock: " + a.date(t)
+		return "ahead of this machine's clock: " + a.Date(t)
 	case d < time.Hour:
-		return "less than an hour old: " + a.date(t)
+		return "less than an hour old: " + a.Date(t)
 	case d < 48*time.Hour:
-		return plural(int(d.Hours()), "hour") + " old: " + a.date(t)
+		return human.Plural(int(d.Hours()), "hour") + " old: " + a.Date(t)
 	default:
-		return plural(int(d.Hours())/24, "day") + " old: " + a.date(t)
+		return human.Plural(int(d.Hours())/24, "day") + " old: " + a.Date(t)
 	}
 }
 
@@ -263,25 +265,25 @@ func (a *app) expectedLedger(c *ucli.Context) (*objectstore.Hash, error) {
 func givenLedger(c *ucli.Context) (h objectstore.Hash, err error) {
 	if text := c.String("ledger"); text != "" {
 		if h, err = objectstore.ParseHash(text); err != nil {
-			return h, usage(fault.InvalidFlagValue, "Write all 64 digits of the ledger id: aergo status --json prints them.", "--ledger: %w", err)
+			return h, fault.New(fault.InvalidFlagValue, "Write all 64 digits of the ledger id: aergo status --json prints them.", "--ledger: %w", err)
 		}
 	}
 	return h, nil
 }
 
 func proofText(p proof.Report) string {
-	key := slicesx.Map(p.Key, cell)
+	key := slicesx.Map(p.Key, human.Cell)
 	row := fmt.Sprintf("%s.%s %s", p.Contract, p.Table, strings.Join(key, " "))
 	switch p.Kind {
 	case "transaction":
 		s := "Proven: transaction " + p.Transaction.Short()
 		if p.Call != "" {
-			s += ", " + clean(p.Call)
+			s += ", " + human.Clean(p.Call)
 		}
 		if p.Receipt != nil {
 			s += ", " + p.Receipt.Status.String()
 			if why := jsonview.ReasonOf(*p.Receipt); why != "" {
-				s += ": " + clean(why) + " [" + p.Receipt.Code + "]"
+				s += ": " + human.Clean(why) + " [" + p.Receipt.Code + "]"
 			}
 		}
 		return s

@@ -48,7 +48,7 @@ func (a *app) proofFile(c *ucli.Context, r *repo.Repository) error {
 	}
 	part, err := in.Part(c.Int64("part"))
 	if err != nil {
-		return usage(fault.InvalidFlagValue, "", "--part: %w", err)
+		return fault.New(fault.InvalidFlagValue, "", "--part: %w", err)
 	}
 	if data, err = (proof.FilePart{Row: data, Part: part}).Encode(); err != nil {
 		return err
@@ -61,7 +61,7 @@ func (a *app) judgeFile(c *ucli.Context, p proof.Report, part files.Part, isPart
 	given, output := c.String("file"), c.String("output")
 	if given == "" && !isPart {
 		if output != "" {
-			return usage(fault.InvalidArgument, "aergo proof file PATH --part N -o FILE", "the proof has no part of a file that --output could write")
+			return fault.New(fault.InvalidArgument, "aergo proof file PATH --part N -o FILE", "the proof has no part of a file that --output could write")
 		}
 		return nil
 	}
@@ -79,7 +79,7 @@ func (a *app) judgeFile(c *ucli.Context, p proof.Report, part files.Part, isPart
 		if err != nil {
 			return fault.New(fault.InvalidProof, "Ask for a new proof. This one proves nothing.", "the proof is not valid: %w", err)
 		}
-		a.done("Proven: bytes %d to %d of the %d bytes of the file.", part.Offset, part.Offset+uint64(len(part.Data)), part.Size)
+		a.Done("Proven: bytes %d to %d of the %d bytes of the file.", part.Offset, part.Offset+uint64(len(part.Data)), part.Size)
 	}
 	if output != "" {
 		path, err := a.output(output)
@@ -105,6 +105,6 @@ func (a *app) judgeFile(c *ucli.Context, p proof.Report, part files.Part, isPart
 	if !slices.Contains(names, is.Name) {
 		return fault.New(fault.InvalidProof, "Ask for the file, or for a proof of this version.", "%s is not the file of the proof: it has other bytes", given)
 	}
-	a.done("%s is the file of the proof, byte by byte.", given)
+	a.Done("%s is the file of the proof, byte by byte.", given)
 	return nil
 }

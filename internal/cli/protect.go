@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -62,7 +63,7 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 		p = *b.Protection
 	}
 	if c.IsSet("producer") && c.IsSet("producers") {
-		return usage(fault.InvalidArgument, "aergo branch protect NAME --producers A,B,C", "--producer and --producers cannot be used together")
+		return fault.New(fault.InvalidArgument, "aergo branch protect NAME --producers A,B,C", "--producer and --producers cannot be used together")
 	}
 	p.Producer, p.Policy = "", ""
 	if c.IsSet("producer") {
@@ -110,10 +111,10 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 	if b, err = a.branchNamed(r, b.Name); err != nil {
 		return err
 	}
-	if a.json {
+	if a.JSON {
 		return a.emit(jsonview.BranchOf(b))
 	}
-	a.done("Branch %s is protected: %s.", b.Name, a.protection(b))
+	a.Done("Branch %s is protected: %s.", b.Name, a.protection(b))
 	if len(p.Council) == 0 {
 		if err := a.sayHandover(r, b); err != nil {
 			return err
@@ -127,8 +128,8 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 		return slices.ContainsFunc(peers, func(p dd.Peer) bool { return p.Account == who })
 	})
 	if len(lost) > 0 && err == nil {
-		a.say("  The directory has no address for %s. Calls will wait until enough producers reach each other.", a.approvers(lost))
-		a.next("for each of them: aergo peers add NAME WHO https://HOST:PORT/PATH")
+		a.Say("  The directory has no address for %s. Calls will wait until enough producers reach each other.", a.approvers(lost))
+		a.Next("for each of them: aergo peers add NAME WHO https://HOST:PORT/PATH")
 	}
 	return err
 }
@@ -137,7 +138,7 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 func (a *app) sayHandover(r *repo.Repository, b ledger.Branch) error {
 	pending, err := validatorset.Shared(r.Ledger(), b.ID)
 	if pending {
-		a.say("  The handover is pending: the previous producers make the blocks of %s until they have agreed on it. Keep their servers running.", b.Name)
+		a.Say("  The handover is pending: the previous producers make the blocks of %s until they have agreed on it. Keep their servers running.", b.Name)
 	}
 	return err
 }
@@ -155,13 +156,13 @@ func (a *app) unprotect(c *ucli.Context, r *repo.Repository) error {
 		return err
 	} else if !registered {
 		unchanged := "branch " + b.Name + " is not protected"
-		a.done("Nothing to do: %s.", unchanged)
+		a.Done("Nothing to do: %s.", unchanged)
 		return a.document(map[string]any{"unchanged": unchanged})
 	}
 	if done, err := a.change(r, dd.ProtectBranch{ID: b.ID, Off: true}); done || err != nil {
 		return err
 	}
-	a.done("Branch %s is no longer protected.", b.Name)
+	a.Done("Branch %s is no longer protected.", b.Name)
 	if err := a.sayHandover(r, b); err != nil {
 		return err
 	}
@@ -218,7 +219,7 @@ func (a *app) restoreHead(c *ucli.Context) error {
 		return a.document(did)
 	}
 	if c.NArg() > 0 {
-		return usage(fault.InvalidArgument, "aergo branch restore --all", "give either --all or the name of a branch")
+		return fault.New(fault.InvalidArgument, "aergo branch restore --all", "give either --all or the name of a branch")
 	}
 	records, err := branch.Branches(r.Ledger().Store())
 	if err != nil {
@@ -249,11 +250,11 @@ func (a *app) restoreBranch(r *repo.Repository, name string) (map[string]any, er
 		if err != nil {
 			return nil, err
 		}
-		a.done("Branch %s goes on after block #%d %s, and the directory after block #%d %s.", name, b.Number, to.Short(), directory.Block().Number, directory.Block().ID.Short())
+		a.Done("Branch %s goes on after block #%d %s, and the directory after block #%d %s.", name, b.Number, to.Short(), directory.Block().Number, directory.Block().ID.Short())
 		return did, nil
 	}
-	a.done("The head of %s is restored to block %s; it was moved to %s.", name, to.Short(), from.Short())
-	a.next("aergo verify")
+	a.Done("The head of %s is restored to block %s; it was moved to %s.", name, to.Short(), from.Short())
+	a.Next("aergo verify")
 	return did, nil
 }
 
@@ -271,27 +272,23 @@ func (a *app) protection(b ledger.Branch) string {
 		list = append(list, "merges "+b.Policy)
 	}
 	if p.Approvals > 0 {
-		list = append(list, plural(p.Approvals, "approval"))
+		list = append(list, human.Plural(p.Approvals, "approval"))
 	}
 	if p.Invariants {
 		list = append(list, "INVARIANTs cannot be removed")
 	}
 	if len(p.Standbys) > 0 {
-		list = append(list, "stand-by "+a.whoAll(p.Standbys))
+		list = append(list, "stand-by "+a.WhoAll(p.Standbys))
 	}
 	if len(p.Council) > 0 {
 		return strings.Join(append(list, "producers "+a.approvers(p.Council)), ", ")
 	}
-	return strings.Join(append(list, "producer "+a.who(p.Producer)), ", ")
-}
-
-func (a *app) whoAll(accounts []objectstore.Account) string {
-	return strings.Join(slicesx.Map(accounts, a.who), ", ")
+	return strings.Join(append(list, "producer "+a.Who(p.Producer)), ", ")
 }
 
 // approvers lists the names of accounts in alphabetical order.
 func (a *app) approvers(accounts []objectstore.Account) string {
-	names := slicesx.Map(accounts, a.who)
+	names := slicesx.Map(accounts, a.Who)
 	slices.Sort(names)
 	return strings.Join(names, ", ")
 }
@@ -309,7 +306,7 @@ func (a *app) approveCommand() *ucli.Command {
 func (a *app) approve(c *ucli.Context, r *repo.Repository) error {
 	source := c.Args().First()
 	what := repo.Approve{Source: source, Into: c.String("into")}
-	if a.asking != nil {
+	if a.request != nil {
 		return a.branchError(r, source, a.ask(r, what))
 	}
 	st, err := a.makeRequest(r, what)
@@ -324,7 +321,7 @@ func (a *app) approve(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	p := *answers[0].Approval
-	a.done("Block %s approved for %s by %s.", p.Source.Short(), p.Branch, a.who(p.Account))
-	a.next("aergo merge %s --into %s", source, p.Branch)
+	a.Done("Block %s approved for %s by %s.", p.Source.Short(), p.Branch, a.Who(p.Account))
+	a.Next("aergo merge %s --into %s", source, p.Branch)
 	return a.document(jsonview.ApprovalOf(p))
 }

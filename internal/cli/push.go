@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/tenant"
 	"github.com/aergo-git/aergo-git/keys"
@@ -63,14 +64,14 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 	a.sayFetched(fetched)
 	for _, b := range did.Sent {
 		if b.Err == nil {
-			a.done("Branch %s pushed%s up to block %s.", b.Name, storedAs(b), b.Head.Short())
+			a.Done("Branch %s pushed%s up to block %s.", b.Name, storedAs(b), b.Head.Short())
 		}
 	}
 	if did.Rights {
-		a.done("The changes of the directory are pushed: aergo dd log")
+		a.Done("The changes of the directory are pushed: aergo dd log")
 	}
 	if did.SentFiles > 0 {
-		a.say("  %s sent", plural(did.SentFiles, "file"))
+		a.Say("  %s sent", human.Plural(did.SentFiles, "file"))
 	}
 	if err != nil && len(did.Answers)+len(did.Sent) == 0 {
 		return err
@@ -96,7 +97,7 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 
 // pushAnswers prints the answers to the requests of a push. With --json, their record also has the rest of the push.
 func (a *app) pushAnswers(answers []repo.Answer, dry bool, rest jsonview.Push) error {
-	if len(answers) == 0 && !a.json {
+	if len(answers) == 0 && !a.JSON {
 		return nil
 	}
 	return a.extended(func() (any, error) { return rest, a.answered(answers, dry) })
@@ -123,7 +124,7 @@ func storedAs(b repo.SentBranch) string {
 // sayUnsent says how to send the branches on which the server stays behind.
 func (a *app) sayUnsent(c *ucli.Context, names []string) {
 	for _, name := range names {
-		a.say("  Branch %s has newer blocks here, which another key made. To send them: aergo push %s %[1]s", name, shellWord(cmp.Or(c.Args().First(), usualRemote)))
+		a.Say("  Branch %s has newer blocks here, which another key made. To send them: aergo push %s %[1]s", name, human.ShellWord(cmp.Or(c.Args().First(), usualRemote)))
 	}
 }
 
@@ -136,7 +137,7 @@ func (a *app) target(given string, key crypto.Signer) (repo.Target, string, erro
 	to, ok := from.(repo.Target)
 	if !ok {
 		from.Close()
-		return nil, "", fault.New(fault.NoRemote, "To send your calls in a file: "+byFile+". Or let the producer run aergo serve, and then: aergo remote add origin ADDRESS", "push needs the address of a server, and %s is a folder or a file", clean(given))
+		return nil, "", fault.New(fault.NoRemote, "To send your calls in a file: "+byFile+". Or let the producer run aergo serve, and then: aergo remote add origin ADDRESS", "push needs the address of a server, and %s is a folder or a file", human.Clean(given))
 	}
 	return to, address, nil
 }
@@ -150,7 +151,7 @@ func (a *app) rememberOrigin(address string) error {
 	if err := a.setRemotes(append(list, remote{Name: usualRemote, Address: address})); err != nil {
 		return err
 	}
-	a.say("  This server is the remote origin now. To send what is new later: aergo push")
+	a.Say("  This server is the remote origin now. To send what is new later: aergo push")
 	return nil
 }
 
@@ -175,10 +176,10 @@ func (a *app) unlisted(r *repo.Repository, key crypto.Signer, address string, er
 // nothingToPush says so, unless there are unsent branches, and prints which requests are not ready.
 func (a *app) nothingToPush(r *repo.Repository, unsent []string) {
 	if len(unsent) == 0 {
-		a.done("Nothing to push.")
+		a.Done("Nothing to push.")
 	}
 	if n := len(keptIn(r)); n > 0 {
-		a.say("  %s cannot run yet: aergo request", plural(n, "request"))
+		a.Say("  %s cannot run yet: aergo request", human.Plural(n, "request"))
 	}
 }
 
@@ -194,7 +195,7 @@ func (a *app) unsent(r *repo.Repository, to string, has repo.Fetched) error {
 	for _, b := range list {
 		there := slices.ContainsFunc(has.Branches, func(f repo.FetchedBranch) bool { return f.Name == b.Name })
 		if b.Current && !b.Scratch && !there {
-			a.say("  Branch %s is only in this copy. To send it: aergo push %s %s", b.Name, shellWord(to), b.Name)
+			a.Say("  Branch %s is only in this copy. To send it: aergo push %s %s", b.Name, human.ShellWord(to), b.Name)
 		}
 	}
 	return err
@@ -231,18 +232,18 @@ func (a *app) sends() bool { return a.far != nil && a.far.follows.sends() }
 
 // nextPushChange suggests pushing a local change to the server, unless another next step was printed.
 func (a *app) nextPushChange() {
-	if a.repo != nil && a.unpushed && !a.toldNext && !a.sends() && a.pushes() { // serve has closed it
-		a.next("aergo push")
+	if a.repo != nil && a.unpushed && !a.Advised && !a.sends() && a.pushes() { // serve has closed it
+		a.Next("aergo push")
 	}
 }
 
 // nextPush says how a call that waits here reaches its producer.
 func (a *app) nextPush() {
 	if a.sends() {
-		a.say("  It is sent to the producer by itself, which can still refuse it. To see its block: aergo log")
+		a.Say("  It is sent to the producer by itself, which can still refuse it. To see its block: aergo log")
 		return
 	}
-	a.next("%s", cmp.Or(a.sendBy(), "aergo push"))
+	a.Next("%s", cmp.Or(a.sendBy(), "aergo push"))
 }
 
 // waiting returns the calls on a branch (empty: the current one) that wait here for another machine to run them. The
@@ -282,7 +283,7 @@ func (a *app) ahead(r *repo.Repository, rev string) *repo.Repository {
 		if err != nil {
 			return r // the query finds the same error
 		}
-		a.note("The result includes %s that no block has yet. %s", plural(len(waiting), "call"), cmp.Or(how, "To send them to the producer: "+a.sendBy()))
+		a.Note("The result includes %s that no block has yet. %s", human.Plural(len(waiting), "call"), cmp.Or(how, "To send them to the producer: "+a.sendBy()))
 	}
 	a.toldAhead = true
 	return r.Ahead()
@@ -317,9 +318,9 @@ func (a *app) aheadText(r *repo.Repository) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text := plural(len(waiting), "call") + " that no block has yet: " + a.sendBy()
+	text := human.Plural(len(waiting), "call") + " that no block has yet: " + a.sendBy()
 	if how != "" {
-		text = plural(len(waiting), "call") + " that no block has yet. " + how
+		text = human.Plural(len(waiting), "call") + " that no block has yet. " + how
 	}
 	if fail > 0 {
 		text += fmt.Sprintf(" (%d would fail now: aergo push --dry-run)", fail)
@@ -332,7 +333,7 @@ func (a *app) aheadText(r *repo.Repository) (string, error) {
 func (a *app) waitingLine(w repo.Answer) string {
 	line := a.callLine(w.Summary, "")
 	if w.Err != nil {
-		line += "  " + a.paint("31", clean(w.Err.Error()))
+		line += "  " + a.Paint("31", human.Clean(w.Err.Error()))
 	}
 	return line
 }
@@ -351,7 +352,7 @@ func (a *app) undoWaiting(r *repo.Repository, branch string, n int) (done bool, 
 		if err := a.dropRequest(r, w.Summary.Transaction); err != nil {
 			return false, err
 		}
-		a.done("Call %s is deleted from this copy: %s", w.Summary.Transaction.Short(), clean(w.Summary.Text))
+		a.Done("Call %s is deleted from this copy: %s", w.Summary.Transaction.Short(), human.Clean(w.Summary.Text))
 	}
 	return true, nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -28,25 +29,25 @@ func (a *app) pushDry(c *ucli.Context, r *repo.Repository, key crypto.Signer) er
 		if len(plan.Requests) == 0 || !fault.Is(unreached, fault.Unreachable) && !fault.Is(unreached, fault.NoRemote) {
 			return unreached
 		}
-		a.say("  Only the requests are listed. Blocks, files and changes of the directory were not compared: %s", cleanLines(unreached.Error()))
+		a.Say("  Only the requests are listed. Blocks, files and changes of the directory were not compared: %s", human.CleanLines(unreached.Error()))
 	}
 	answers, err := a.expectedAnswers(r, plan.Requests)
 	if err != nil {
 		return err
 	}
 	if plan.New {
-		a.say("  The server does not show this ledger. If it is a host with a place for it, all of the ledger would be sent.")
+		a.Say("  The server does not show this ledger. If it is a host with a place for it, all of the ledger would be sent.")
 	}
 	for _, e := range plan.Directory {
-		a.say("  Directory block #%d would be sent: %s", e.Number, clean(e.Text(a.who)))
+		a.Say("  Directory block #%d would be sent: %s", e.Number, human.Clean(e.Text(a.Who)))
 	}
 	for _, b := range plan.Branches {
 		if b.Err == nil {
-			a.say("  Branch %s would be sent%s up to block %s: %s", b.Name, storedAs(b), b.Head.Short(), plural(b.Blocks, "block"))
+			a.Say("  Branch %s would be sent%s up to block %s: %s", b.Name, storedAs(b), b.Head.Short(), human.Plural(b.Blocks, "block"))
 		}
 	}
 	if plan.Files > 0 {
-		a.say("  %s would be sent.", plural(plan.Files, "file"))
+		a.Say("  %s would be sent.", human.Plural(plan.Files, "file"))
 	}
 	failed := cmp.Or(notPushed(plan.Branches, "would not be"), a.sayStuck(kept))
 	err = a.pushAnswers(answers, true, jsonview.Push{
@@ -56,7 +57,7 @@ func (a *app) pushDry(c *ucli.Context, r *repo.Repository, key crypto.Signer) er
 	switch {
 	case len(answers) > 0 || failed != nil:
 	case len(plan.Directory)+len(plan.Branches)+plan.Files > 0:
-		a.done("Dry run: nothing was sent.")
+		a.Done("Dry run: nothing was sent.")
 	default:
 		a.nothingToPush(r, plan.Unsent)
 	}
@@ -82,7 +83,7 @@ func (a *app) planPush(c *ucli.Context, r *repo.Repository, key crypto.Signer) (
 func (a *app) expectedAnswers(r *repo.Repository, list []request.Status) (answers []repo.Answer, err error) {
 	waiting := map[string]map[string]repo.Answer{} // by branch and transaction
 	for _, st := range list {
-		answer := repo.Answer{Summary: ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(a.who)}, Operation: st.Change, Chosen: st.Chosen}
+		answer := repo.Answer{Summary: ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(a.Who)}, Operation: st.Change, Chosen: st.Chosen}
 		if st.Request.Kind == request.Transaction && st.Ready {
 			if waiting[st.Branch] == nil {
 				all, err := r.Waiting(a.ctx, st.Branch)

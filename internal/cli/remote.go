@@ -12,6 +12,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -43,7 +46,7 @@ func (a *app) remoteCommand() *ucli.Command {
 func (a *app) readRemotes() (list []remote, err error) { return readRemotes(a.repo.Dir()) }
 
 func readRemotes(dir string) (list []remote, err error) {
-	data, err := atomicfile.Read(inRepository(dir, "remotes"))
+	data, err := atomicfile.Read(metadir.Path(dir, "remotes"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -64,7 +67,7 @@ func (a *app) setRemotes(list []remote) error {
 		}
 		text += r.Name + " " + r.Address + "\n"
 	}
-	if err := atomicfile.Replace(inRepository(a.repo.Dir(), "remotes"), []byte(text), 0o644); err != nil {
+	if err := atomicfile.Replace(metadir.Path(a.repo.Dir(), "remotes"), []byte(text), 0o644); err != nil {
 		return fmt.Errorf("noting where the copies are: %w", err)
 	}
 	return nil
@@ -96,19 +99,19 @@ func (a *app) remotes(c *ucli.Context, _ *repo.Repository) error {
 	}
 	lines := make([][]string, len(list))
 	for i, r := range list {
-		lines[i] = []string{clean(r.Name), clean(r.Address)}
+		lines[i] = []string{human.Clean(r.Name), human.Clean(r.Address)}
 		if r.Followed {
 			lines[i] = append(lines[i], "followed")
 		}
 	}
-	a.columns(lines)
+	a.Columns(lines)
 	return a.document(append([]remote{}, list...))
 }
 
 func (a *app) remoteSet(c *ucli.Context, _ *repo.Repository) error {
 	name := c.Args().First()
-	if err := checkKeyName(name); err != nil {
-		return usage(fault.InvalidArgument, "aergo remote add backup SOURCE", "%q cannot be the name of a copy", name)
+	if err := keyring.CheckName(name); err != nil {
+		return fault.New(fault.InvalidArgument, "aergo remote add backup SOURCE", "%q cannot be the name of a copy", name)
 	}
 	from, address, _, err := a.source(c.Args().Get(1), nil)
 	if err != nil {
@@ -126,7 +129,7 @@ func (a *app) remoteSet(c *ucli.Context, _ *repo.Repository) error {
 	if err := a.setRemotes(append(list, now)); err != nil {
 		return err
 	}
-	a.done("%s is %s", name, clean(address))
+	a.Done("%s is %s", name, human.Clean(address))
 	return a.document(now)
 }
 
@@ -137,7 +140,7 @@ func (a *app) remoteRemove(c *ucli.Context, _ *repo.Repository) error {
 	}
 	left := slices.DeleteFunc(slices.Clone(list), func(r remote) bool { return r.Name == c.Args().First() })
 	if len(left) == len(list) {
-		return fault.New(fault.NoRemote, "aergo remote", "there is no copy %s", clean(c.Args().First()))
+		return fault.New(fault.NoRemote, "aergo remote", "there is no copy %s", human.Clean(c.Args().First()))
 	}
 	return a.setRemotes(left)
 }

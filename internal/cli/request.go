@@ -13,6 +13,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -41,27 +42,6 @@ func (a *app) requestCommand() *ucli.Command {
 	}
 }
 
-// asking holds the flags of aergo request.
-type asking struct {
-	as, output string
-	unsigned   bool
-}
-
-// set stores a flag of aergo request. It returns false if there is no such flag.
-func (q *asking) set(verbs []*ucli.Command, name, value string) bool {
-	switch find(findCommand(verbs, "request").Flags, name) {
-	case "as":
-		q.as = value
-	case "output":
-		q.output = value
-	case "unsigned":
-		q.unsigned = value != "false"
-	default:
-		return false
-	}
-	return true
-}
-
 // ask makes the request that the user wrote after aergo request, and prints it.
 func (a *app) ask(r *repo.Repository, what repo.Matter) error {
 	st, err := a.makeRequest(r, what)
@@ -69,8 +49,8 @@ func (a *app) ask(r *repo.Repository, what repo.Matter) error {
 		return err
 	}
 	out := ""
-	if a.asking != nil {
-		out = a.asking.output
+	if a.request != nil {
+		out = a.request.Output
 	}
 	return a.leave(r, out, st)
 }
@@ -89,18 +69,18 @@ func (a *app) makeRequest(r *repo.Repository, what repo.Matter) (request.Status,
 // asks returns the key that signs a request, or nil with --unsigned. It also returns the account
 // for which the key signs; "" means the key's own account.
 func (a *app) asks() (key crypto.Signer, as objectstore.Account, err error) {
-	if a.asking != nil && a.asking.as != "" {
-		if as, err = a.accountOf(a.asking.as); err != nil {
+	if a.request != nil && a.request.As != "" {
+		if as, err = a.accountOf(a.request.As); err != nil {
 			return nil, "", err
 		}
 	}
-	if a.asking == nil || !a.asking.unsigned {
+	if a.request == nil || !a.request.Unsigned {
 		key, err = a.key()
 		return key, as, err
 	}
 	if as == "" {
 		if as = a.account(); as == "" {
-			return nil, "", usage(fault.InvalidArgument, "--as WHO", "--unsigned needs an account: add --as WHO, or choose a key that exists (there is no key %s)", a.chosenKey())
+			return nil, "", fault.New(fault.InvalidArgument, "--as WHO", "--unsigned needs an account: add --as WHO, or choose a key that exists (there is no key %s)", a.chosenKey())
 		}
 	}
 	return nil, as, nil
@@ -124,7 +104,7 @@ func (a *app) leave(r *repo.Repository, out string, list ...request.Status) (err
 		ready = ready && list[i].Ready
 	}
 	if out == "-" {
-		_, err := a.out.WriteString(text)
+		_, err := a.Out.WriteString(text)
 		return err
 	} else if out != "" {
 		path, err := a.output(out)
@@ -135,20 +115,20 @@ func (a *app) leave(r *repo.Repository, out string, list ...request.Status) (err
 			return err
 		}
 	}
-	if a.json {
+	if a.JSON {
 		return a.emitRequests(list)
 	}
 	producer := "the branch's producer"
 	for _, st := range list {
-		a.done("Request %s, not run yet: %s.", st.ID.Short(), clean(st.Text(a.who)))
-		a.say("  %s", a.signatures(st))
+		a.Done("Request %s, not run yet: %s.", st.ID.Short(), human.Clean(st.Text(a.Who)))
+		a.Say("  %s", a.signatures(st))
 		if st.Change.Change != nil {
 			producer = "the directory's producer"
 		}
 	}
 	what := "ID"
 	if out != "" {
-		what = shellWord(out)
+		what = human.ShellWord(out)
 	} else if len(list) == 1 {
 		what = list[0].ID.Short()
 	}
@@ -164,7 +144,7 @@ func (a *app) leave(r *repo.Repository, out string, list ...request.Status) (err
 	} else if out == "" {
 		next += ". For another machine write a file: aergo request sign " + what + " -o FILE"
 	}
-	a.next("%s", next)
+	a.Next("%s", next)
 	return nil
 }
 
@@ -182,16 +162,16 @@ func (a *app) appendFile(path, line string) error {
 }
 
 func (a *app) emitRequests(list []request.Status) error {
-	all := slicesx.Map(list, func(p request.Status) jsonview.Request { return jsonview.RequestOf(p, a.who) })
+	all := slicesx.Map(list, func(p request.Status) jsonview.Request { return jsonview.RequestOf(p, a.Who) })
 	return a.emit(all)
 }
 
 func (a *app) requestList(c *ucli.Context) error {
 	const form = "request [--as WHO] [-o FILE] COMMAND…"
 	if c.NArg() > 0 {
-		return usage(fault.UnknownCommand, "aergo "+form+" · aergo request show FILE", "there is no command %q", c.Args().First())
+		return fault.New(fault.UnknownCommand, "aergo "+form+" · aergo request show FILE", "there is no command %q", c.Args().First())
 	}
-	noCommand := usage(fault.InvalidArgument, "aergo "+form, "request needs the command that others must sign or run")
+	noCommand := fault.New(fault.InvalidArgument, "aergo "+form, "request needs the command that others must sign or run")
 	if c.IsSet("as") || c.IsSet("unsigned") {
 		return noCommand
 	}
@@ -219,9 +199,9 @@ func (a *app) sayStuck(kept []request.Status) (err error) {
 	n := 0
 	for _, st := range kept {
 		if st.Problem != nil && !st.Ran() && st.Account == a.account() {
-			a.note("  ✗ %s  not sent: %s. To delete it: aergo request drop %s", clean(st.Text(a.who)), clean(st.Problem.Error()), st.ID.Short())
+			a.Note("  ✗ %s  not sent: %s. To delete it: aergo request drop %s", human.Clean(st.Text(a.Who)), human.Clean(st.Problem.Error()), st.ID.Short())
 			n++
-			err = fault.New(fault.BatchPartlyRefused, "The lines above give the reason for each, and the remedy.", "%s cannot run, and %s not sent", plural(n, "request"), were(n))
+			err = fault.New(fault.BatchPartlyRefused, "The lines above give the reason for each, and the remedy.", "%s cannot run, and %s not sent", human.Plural(n, "request"), human.Were(n))
 		}
 	}
 	return err
@@ -236,38 +216,38 @@ func (a *app) requestShow(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	if err := a.printRequests(all); err != nil || a.json {
+	if err := a.printRequests(all); err != nil || a.JSON {
 		return err
 	}
 	for _, p := range all { // show the contract's source before the user signs it
 		if source := p.Source(); source != "" {
-			a.say("\n%s", strings.TrimRight(cleanLines(source), "\n"))
+			a.Say("\n%s", strings.TrimRight(human.CleanLines(source), "\n"))
 		}
 	}
 	return nil
 }
 
 func (a *app) printRequests(list []request.Status) error {
-	if a.json {
+	if a.JSON {
 		return a.emitRequests(list)
 	}
 	if len(list) == 0 {
-		a.say("No requests are waiting.")
+		a.Say("No requests are waiting.")
 	}
 	for _, p := range list {
 		if p.Account == "" {
-			a.say("%s  %s %s", a.paint("33", p.ID.Short()), a.paint("31", "✗"), clean(p.Problem.Error()))
+			a.Say("%s  %s %s", a.Paint("33", p.ID.Short()), a.Paint("31", "✗"), human.Clean(p.Problem.Error()))
 			continue
 		}
-		a.say("%s  %s", a.paint("33", p.ID.Short()), clean(p.Text(a.whoFull)))
+		a.Say("%s  %s", a.Paint("33", p.ID.Short()), human.Clean(p.Text(a.WhoFull)))
 		a.chosen(p.Chosen)
 		for _, line := range p.Change.NewKeys() {
-			a.say("  new key %s", line)
+			a.Say("  new key %s", line)
 		}
-		a.say("  requested by %s, %s; expires %s", a.who(p.Account), a.date(p.Created), a.date(p.Expires))
-		a.say("  %s", a.signatures(p))
+		a.Say("  requested by %s, %s; expires %s", a.Who(p.Account), a.Date(p.Created), a.Date(p.Expires))
+		a.Say("  %s", a.signatures(p))
 		if p.Problem != nil {
-			a.say("  %s %s", a.paint("31", "✗"), clean(p.Problem.Error()))
+			a.Say("  %s %s", a.Paint("31", "✗"), human.Clean(p.Problem.Error()))
 		}
 	}
 	return nil
@@ -278,9 +258,9 @@ func (a *app) signatures(p request.Status) string {
 	author := p.Account
 	signed := "not signed yet"
 	if len(p.Signed) > 0 {
-		signed = "signed by " + a.whoAll(p.Signed)
+		signed = "signed by " + a.WhoAll(p.Signed)
 	} else if p.KeysNeeded > 1 {
-		signed = fmt.Sprintf("%d of %d keys of %s have signed", p.Keys, p.KeysNeeded, a.who(author))
+		signed = fmt.Sprintf("%d of %d keys of %s have signed", p.Keys, p.KeysNeeded, a.Who(author))
 	}
 	switch left := p.Needed - len(p.Signed); {
 	case p.Ready:
@@ -288,7 +268,7 @@ func (a *app) signatures(p request.Status) string {
 	case len(p.Missing) > 0 && p.Missing[0] == author && p.Needed == 1:
 		return signed
 	case len(p.Missing) > 0 && p.Missing[0] == author:
-		return fmt.Sprintf("%s; still missing: %s, who requested it", signed, a.who(author))
+		return fmt.Sprintf("%s; still missing: %s, who requested it", signed, a.Who(author))
 	case len(p.Signed)+len(p.Missing) == 0 && p.Problem != nil:
 		return "its signatures cannot be checked here"
 	case left > 0 && len(p.Missing) == 0 && p.Problem == nil:
@@ -376,10 +356,10 @@ func (a *app) requestDrop(c *ucli.Context, r *repo.Repository) error {
 	if err := a.dropRequest(r, p.ID); err != nil {
 		return err
 	}
-	if a.json {
+	if a.JSON {
 		return a.emitRequests([]request.Status{p})
 	}
-	a.done("Request %s is deleted from this copy.", p.ID.Short())
+	a.Done("Request %s is deleted from this copy.", p.ID.Short())
 	return nil
 }
 
@@ -390,7 +370,7 @@ func (a *app) dropRequest(r *repo.Repository, id objectstore.Hash) error {
 		return err
 	}
 	if sent {
-		a.note("A server has %s already, so its producer can still run it.", id.Short())
+		a.Note("A server has %s already, so its producer can still run it.", id.Short())
 	}
 	return r.Drop(id)
 }

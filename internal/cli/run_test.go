@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -41,11 +42,11 @@ func TestNamedErrorsOfTheDisk(t *testing.T) {
 func TestAwaitEndsWithAnInterrupt(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	a := &app{ctx: ctx}
-	if err := a.await(func() error { return nil }, nil); err != nil {
+	if err := notify.Await(a.ctx, func() error { return nil }, nil); err != nil {
 		t.Error(err)
 	}
 	stuck, undone := make(chan struct{}), make(chan struct{})
-	err := a.await(func() error { cancel(); <-stuck; return nil }, func() { close(undone) })
+	err := notify.Await(a.ctx, func() error { cancel(); <-stuck; return nil }, func() { close(undone) })
 	if !errors.Is(err, context.Canceled) || exitStatus(err) != 130 {
 		t.Error(err)
 	}

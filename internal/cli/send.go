@@ -13,6 +13,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/bridge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -35,7 +36,7 @@ func parseCoins(text string) (int64, error) {
 	if n, ok := billionths(text); ok {
 		return n, nil
 	}
-	return 0, usage(fault.InvalidFlagValue, "Write 50 or 0.25, with at most 9 decimals.", "%q is no amount of coins", text)
+	return 0, fault.New(fault.InvalidFlagValue, "Write 50 or 0.25, with at most 9 decimals.", "%q is no amount of coins", text)
 }
 
 // coinsText is the reverse of parseCoins.
@@ -67,7 +68,7 @@ func (a *app) send(c *ucli.Context, r *repo.Repository) error {
 	}
 	name, who, ok := strings.Cut(c.String("to"), ":")
 	if !ok {
-		return usage(fault.InvalidArgument, "aergo send 50 coin --to shop:ag1… · within this ledger: aergo call "+shellWord(coin)+".transfer", "--to names a link and an account")
+		return fault.New(fault.InvalidArgument, "aergo send 50 coin --to shop:ag1… · within this ledger: aergo call "+human.ShellWord(coin)+".transfer", "--to names a link and an account")
 	}
 	to, err := a.accountOf(who)
 	if err != nil {
@@ -115,15 +116,15 @@ func (a *app) send(c *ucli.Context, r *repo.Repository) error {
 		}
 	}
 	t := list[0]
-	a.done("%s", a.transferText(t, "to "+name+":"))
+	a.Done("%s", a.transferText(t, "to "+name+":"))
 	if why := cmp.Or(t.Refused, away); t.State == bridge.Sent {
 		if why != nil {
-			a.say("  It waits, because %s.", clean(why.Error()))
+			a.Say("  It waits, because %s.", human.Clean(why.Error()))
 		}
 		if fault.Is(why, fault.NoRemote) { // the address is unknown
-			a.next("aergo link add %s ADDRESS · aergo link relay", l.Name)
+			a.Next("aergo link add %s ADDRESS · aergo link relay", l.Name)
 		} else {
-			a.next("aergo link relay · aergo status")
+			a.Next("aergo link relay · aergo status")
 		}
 	}
 	return a.document(t)
@@ -140,7 +141,7 @@ func (a *app) coinLink(here bridge.Side, name, coin string) (l bridge.Link, err 
 	}
 	l, ok := linkNamed(links, name)
 	if !ok {
-		return l, fault.New(fault.NoLink, "aergo link lists the links. "+linkAdvice[fault.NoLink], "there is no link %s", clean(name))
+		return l, fault.New(fault.NoLink, "aergo link lists the links. "+linkAdvice[fault.NoLink], "there is no link %s", human.Clean(name))
 	}
 	coins, err := here.Coins(l)
 	switch {
@@ -186,11 +187,11 @@ func (a *app) mayArrive(here, there bridge.Side, l bridge.Link, coin string) err
 
 // transferText describes a transfer. way stands before its receiver: "to shop:", or "from bank to ".
 func (a *app) transferText(t bridge.Transfer, way string) string {
-	text := fmt.Sprintf("%s %s %s%s  %s", coinsText(t.Amount), t.Coin, way, a.who(objectstore.Account(t.Receiver)), t.State)
+	text := fmt.Sprintf("%s %s %s%s  %s", coinsText(t.Amount), t.Coin, way, a.Who(objectstore.Account(t.Receiver)), t.State)
 	if t.State == bridge.Sent {
-		text += "; comes back unless it arrives by " + a.date(t.Deadline)
+		text += "; comes back unless it arrives by " + a.Date(t.Deadline)
 	}
-	return clean(text)
+	return human.Clean(text)
 }
 
 func (a *app) linkRelay(c *ucli.Context, r *repo.Repository) error {
@@ -202,7 +203,7 @@ func (a *app) linkRelay(c *ucli.Context, r *repo.Repository) error {
 		if err != nil {
 			return err
 		}
-		a.done("This ledger knows block #%d of ledger %s.", p.Number, p.Ledger.Short())
+		a.Done("This ledger knows block #%d of ledger %s.", p.Number, p.Ledger.Short())
 	}
 	all := []bridge.Transfer{}
 	if c.NArg() > 0 {
@@ -222,7 +223,7 @@ func (a *app) linkRelay(c *ucli.Context, r *repo.Repository) error {
 		all, failed = append(all, moved...), cmp.Or(failed, err) // the other links still get their turn
 	}
 	if len(all) == 0 && failed == nil {
-		a.done("Nothing is on its way.")
+		a.Done("Nothing is on its way.")
 	}
 	return cmp.Or(failed, a.document(all))
 }
@@ -247,9 +248,9 @@ func (a *app) relayLink(here bridge.Side, l bridge.Link) (all []bridge.Transfer,
 			all, failed = append(all, list...), cmp.Or(failed, err)
 			for _, t := range list {
 				if t.State != bridge.Sent {
-					a.done("%s", a.transferText(t, way.name))
-				} else if a.say("  %s", a.transferText(t, way.name)); t.Refused != nil {
-					a.say("    It waits, because %s.", clean(t.Refused.Error()))
+					a.Done("%s", a.transferText(t, way.name))
+				} else if a.Say("  %s", a.transferText(t, way.name)); t.Refused != nil {
+					a.Say("    It waits, because %s.", human.Clean(t.Refused.Error()))
 				}
 			}
 		}
@@ -299,7 +300,7 @@ func (a *app) linkLines(links []bridge.Link, transfers []bridge.Transfer) (lines
 	for _, l := range links {
 		text := fmt.Sprintf("%s  ledger %.7s", l.Name, l.Ledger)
 		if l.Frozen != "" {
-			text += "  " + a.paint("33", "!") + " frozen, because " + clean(l.Frozen)
+			text += "  " + a.Paint("33", "!") + " frozen, because " + human.Clean(l.Frozen)
 		}
 		lines = append(lines, []string{"  link", text})
 		for _, t := range transfers {

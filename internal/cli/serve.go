@@ -22,10 +22,12 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
 	"github.com/aergo-git/aergo-git/internal/server/gossip"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/pgwire"
 	"github.com/aergo-git/aergo-git/internal/server/webui"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -55,6 +57,9 @@ func (a *app) serveCommand() *ucli.Command {
 		Action: a.serve,
 	}
 }
+
+// shutdownTimeout is how long a server waits for running commands before it ends.
+const shutdownTimeout = 20 * time.Second
 
 // serving is one run of aergo serve.
 type serving struct {
@@ -130,9 +135,9 @@ func (s *serving) key() crypto.Signer {
 
 func (a *app) serving(dir string, set settings) *serving {
 	a.given(&set)
-	s := &serving{a: a, dir: dir, set: set, metrics: control.NewMetrics(), log: slog.New(slog.NewTextHandler(a.err, nil))}
-	if a.json {
-		s.log = slog.New(slog.NewJSONHandler(a.err, nil))
+	s := &serving{a: a, dir: dir, set: set, metrics: control.NewMetrics(), log: slog.New(slog.NewTextHandler(a.Err, nil))}
+	if a.JSON {
+		s.log = slog.New(slog.NewJSONHandler(a.Err, nil))
 	}
 	s.health = &health.Board{Log: s.log}
 	return s
@@ -154,7 +159,7 @@ func (s *serving) start(open func() (served, error)) (err error) {
 	if err := s.listen(); err != nil {
 		return err
 	}
-	socket, err := control.Listen(filepath.Dir(inRepository(s.dir, "socket")))
+	socket, err := control.Listen(filepath.Dir(metadir.Path(s.dir, "socket")))
 	if err != nil {
 		return err
 	}
@@ -169,7 +174,7 @@ func (s *serving) start(open func() (served, error)) (err error) {
 // placeOf returns the last part of a ledger's URL, which is made from the name of its folder.
 func placeOf(dir string) string {
 	name := strings.Map(func(r rune) rune {
-		if unsafeInShell(r) || strings.ContainsRune("/@:=+^#", r) {
+		if human.UnsafeInShell(r) || strings.ContainsRune("/@:=+^#", r) {
 			return '-'
 		}
 		return r
@@ -181,7 +186,7 @@ func placeOf(dir string) string {
 func (s *serving) listen() (err error) {
 	set := s.set.Serve
 	if (set.Certificate == "") != (set.Key == "") {
-		return usage(fault.InvalidArgument, "aergo serve --tls-cert FILE --tls-key FILE", "--tls-cert and --tls-key belong together")
+		return fault.New(fault.InvalidArgument, "aergo serve --tls-cert FILE --tls-key FILE", "--tls-cert and --tls-key belong together")
 	}
 	if set.Listen == "off" {
 		return nil
@@ -197,7 +202,7 @@ func (s *serving) listen() (err error) {
 func (s *serving) certify() (err error) {
 	set := s.set.Serve
 	if strings.Contains(strings.TrimRight(strings.TrimPrefix(set.Address, "https://"), "/"), "/") {
-		return usage(fault.InvalidArgument, "Give the server a host name of its own: aergo serve --address https://ledger.example.org",
+		return fault.New(fault.InvalidArgument, "Give the server a host name of its own: aergo serve --address https://ledger.example.org",
 			"%s cannot be the address of the server: write HOST:PORT or https://HOST, without a path", set.Address)
 	}
 	s.web = &control.Web{Log: s.log, Metrics: s.metrics}
@@ -359,10 +364,10 @@ func (s *serving) run(what served, socket *control.Socket) error {
 	case err = <-s.failed:
 	}
 	leave()
-	s.log.Info("ending", "waiting for", serveEnd)
+	s.log.Info("ending", "waiting for", shutdownTimeout)
 	_ = socket.Close()
 	s.members.Leave()
-	end, cancel := context.WithTimeout(running, serveEnd)
+	end, cancel := context.WithTimeout(running, shutdownTimeout)
 	defer cancel()
 	if s.web != nil {
 		s.web.Stop(end)
@@ -395,30 +400,30 @@ func (s *serving) tell(id, what, text, place string, ledger objectstore.Hash) er
 	if s.web != nil {
 		j.Clone = s.address(place, ledger)
 		if at, _, _ := strings.Cut(j.Clone, "#"); strings.HasPrefix(at, "https://") && dd.CheckAddress(withPort(at)) != nil {
-			return usage(fault.InvalidArgument, "aergo serve --address HOST:PORT", "others cannot reach a server at %s", at)
+			return fault.New(fault.InvalidArgument, "aergo serve --address HOST:PORT", "others cannot reach a server at %s", at)
 		}
 	}
 	if s.members != nil {
 		j.Join = s.members.Address()
 	}
-	if a.json {
+	if a.JSON {
 		_ = a.emitLine(j)
-		return a.out.Flush()
+		return a.Out.Flush()
 	}
-	a.done(text, what)
+	a.Done(text, what)
 	if j.Clone != "" {
-		a.say("  aergo clone %s", j.Clone)
+		a.Say("  aergo clone %s", j.Clone)
 	}
 	if j.Clone != "" && id != "" {
-		a.say("  Others can fetch each block at once. To undo the changes of a block: aergo revert")
+		a.Say("  Others can fetch each block at once. To undo the changes of a block: aergo revert")
 		if !a.cmd.Bool("open") {
-			a.say("  The same address shows the ledger in a browser. To see it in yours: aergo serve --open")
+			a.Say("  The same address shows the ledger in a browser. To see it in yours: aergo serve --open")
 		}
 	}
 	if j.Join != "" {
-		a.say("  On your other machines: aergo serve --join %s --gossip-key %s", j.Join, s.set.Serve.GossipKey)
+		a.Say("  On your other machines: aergo serve --join %s --gossip-key %s", j.Join, s.set.Serve.GossipKey)
 	}
-	return a.out.Flush()
+	return a.Out.Flush()
 }
 
 // withPort adds the usual port to the URL of a proxy.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -51,7 +52,7 @@ func (a *app) serveOnce(dir string, s *serving) error {
 // watchDisk ends the server with errStuck when the ledger has to be opened again.
 func (o one) watchDisk(ctx context.Context, s *serving) {
 	for !o.Ledger().Store().Stuck() {
-		if !sleep(ctx, time.Second) {
+		if !notify.Sleep(ctx, time.Second) {
 			return
 		}
 	}

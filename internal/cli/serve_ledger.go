@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
@@ -56,7 +57,7 @@ func (o one) gateway(s *serving) gateway.Options {
 			}
 			return l, "/" + rest, nil
 		},
-		Authenticate: gateway.Authenticator(inRepository(o.Dir(), ""), s.handshake),
+		Authenticate: gateway.Authenticator(metadir.Path(o.Dir(), ""), s.handshake),
 	}
 }
 
@@ -116,7 +117,7 @@ func (o one) work(ctx context.Context, s *serving) {
 // serveSQL answers tools for PostgreSQL until ctx ends.
 func (o one) serveSQL(ctx context.Context, s *serving) error {
 	opts := pgwire.Options{Ledger: o.served(s), Name: o.place, Log: s.log, User: func(name string) (u pgwire.User, ok bool, err error) {
-		list, err := token.List(inRepository(o.Dir(), ""))
+		list, err := token.List(metadir.Path(o.Dir(), ""))
 		i := slices.IndexFunc(list, func(t token.Token) bool { return t.Name == name && t.Hash != nil && t.Sender == "" })
 		if i < 0 || err != nil {
 			return u, false, err
@@ -139,7 +140,7 @@ func (o one) close(a *app) error { return a.close() }
 
 func (o one) tell(s *serving) error {
 	if s.a.cmd.Bool("open") && s.web == nil {
-		return usage(fault.InvalidArgument, "aergo serve --open", "a browser cannot reach a server with --listen off")
+		return fault.New(fault.InvalidArgument, "aergo serve --open", "a browser cannot reach a server with --listen off")
 	}
 	what, text := o.Dir(), "Serving %s. Other commands work here as before. To end: Ctrl-C"
 	if s.follows != "" {
@@ -149,8 +150,8 @@ func (o one) tell(s *serving) error {
 		return err
 	}
 	if s.sql != nil {
-		s.a.say("  psql postgres://NAME@%s/%s  asks for the secret of a token: aergo token new NAME", s.sqlAddress(), o.place)
-		if err := s.a.out.Flush(); err != nil {
+		s.a.Say("  psql postgres://NAME@%s/%s  asks for the secret of a token: aergo token new NAME", s.sqlAddress(), o.place)
+		if err := s.a.Out.Flush(); err != nil {
 			return err
 		}
 	}
@@ -167,11 +168,11 @@ func (o one) tell(s *serving) error {
 	}
 	at := s.url() + s.pages.Invite(public, o.place)
 	openBrowser(at)
-	s.a.say("  In your browser, once: %s", at)
+	s.a.Say("  In your browser, once: %s", at)
 	if s.cert != nil {
-		s.a.say("  Your browser will warn, because this server made its own certificate. Choose Advanced, then Proceed.")
+		s.a.Say("  Your browser will warn, because this server made its own certificate. Choose Advanced, then Proceed.")
 	}
-	return s.a.out.Flush()
+	return s.a.Out.Flush()
 }
 
 // openBrowser opens a URL in the user's browser, if there is one.

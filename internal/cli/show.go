@@ -9,10 +9,11 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -29,7 +30,7 @@ func (a *app) showCommand() *ucli.Command {
 
 func (a *app) show(c *ucli.Context, r *repo.Repository) error {
 	if c.Bool("trace") && c.Bool("no-trace") {
-		return usage(fault.UnknownFlag, "", "--trace and --no-trace cannot be used together")
+		return fault.New(fault.UnknownFlag, "", "--trace and --no-trace cannot be used together")
 	}
 	name := c.Args().First()
 	block, err := r.Ledger().Block(name)
@@ -43,8 +44,8 @@ func (a *app) show(c *ucli.Context, r *repo.Repository) error {
 	switch {
 	case txErr == nil:
 		return a.showTransaction(c, r, tx)
-	case exitStatus(txErr) == 3 && wordHabit("aergo show", name) != nil: // show tables
-		return wordHabit("aergo show", name)
+	case exitStatus(txErr) == 3 && suggest.ForeignCommand("aergo show", name) != nil: // show tables
+		return suggest.ForeignCommand("aergo show", name)
 	case exitStatus(txErr) == 3:
 		next := "To list blocks and their transactions: aergo log"
 		if _, notNumber := strconv.ParseUint(name, 10, 53); notNumber == nil {
@@ -67,7 +68,7 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 			return err
 		}
 	}
-	if a.json {
+	if a.JSON {
 		j := jsonview.BlockOf(b)
 		if b.Merge != nil {
 			var err error
@@ -80,44 +81,44 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 	}
 	lines := [][]string{
 		{"block", jsonview.ID(b.ID)},
-		{"number", strconv.FormatUint(b.Number, 10) + " on " + clean(b.Branch)},
-		{"time", a.date(b.Time)},
-		{"producer", a.whoFull(b.Producer)},
+		{"number", strconv.FormatUint(b.Number, 10) + " on " + human.Clean(b.Branch)},
+		{"time", a.Date(b.Time)},
+		{"producer", a.WhoFull(b.Producer)},
 	}
 	for _, p := range b.Parents {
 		lines = append(lines, []string{"parent", jsonview.ID(p)})
 	}
 	lines = append(lines, []string{"state", jsonview.ID(b.State)}, []string{"directory", jsonview.ID(b.Directory)})
 	if b.Shallow {
-		a.columns(lines)
-		a.say("  %s, not here: aergo fetch --unshallow", plural(b.Transactions, "transaction"))
+		a.Columns(lines)
+		a.Say("  %s, not here: aergo fetch --unshallow", human.Plural(b.Transactions, "transaction"))
 		return nil
 	}
-	a.columns(append(lines, []string{"rows", strconv.FormatUint(b.Rows, 10) + " changed"}))
+	a.Columns(append(lines, []string{"rows", strconv.FormatUint(b.Rows, 10) + " changed"}))
 	if b.Merge != nil {
-		a.say("merge %s: %d included, %d excluded", b.Merge.Kind, b.Merge.Included, b.Merge.Excluded)
+		a.Say("merge %s: %d included, %d excluded", b.Merge.Kind, b.Merge.Included, b.Merge.Excluded)
 		if len(b.Merge.Approved) > 0 {
-			a.say("  approved by %s", a.approvers(b.Merge.Approved))
+			a.Say("  approved by %s", a.approvers(b.Merge.Approved))
 		}
 		a.receipts(*b.Merge)
 		if !b.Merge.Patch.IsZero() {
-			a.say("  %s  patch by %s: %s chosen", b.Merge.Patch.Short(), a.who(b.Producer), plural(len(b.Merge.Chosen), "cell"))
+			a.Say("  %s  patch by %s: %s chosen", b.Merge.Patch.Short(), a.Who(b.Producer), human.Plural(len(b.Merge.Chosen), "cell"))
 		}
 		a.chosen(b.Merge.Chosen)
 		if unknown != "" {
-			a.say("  This copy cannot tell which values were overwritten: %s.", cleanLines(unknown))
+			a.Say("  This copy cannot tell which values were overwritten: %s.", human.CleanLines(unknown))
 		}
 		return a.overwritten(m, "This "+map[bool]string{true: "cherry-pick", false: "merge"}[len(b.Parents) == 1]+" overwrote", b.Branch, "aergo show "+b.ID.Short()+" --json")
 	}
 	for _, c := range b.Calls {
-		a.say("  %s  %s", c.Transaction.Short(), a.callLine(c, b.Producer))
+		a.Say("  %s  %s", c.Transaction.Short(), a.callLine(c, b.Producer))
 	}
 	return nil
 }
 
 func (a *app) chosen(list []ledger.Chosen) {
 	for _, c := range list {
-		a.say("    %s", chosenText(c))
+		a.Say("    %s", chosenText(c))
 	}
 }
 
@@ -125,15 +126,7 @@ func (a *app) chosen(list []ledger.Chosen) {
 func chosenText(c ledger.Chosen) string {
 	what := c.Take.String()
 	if c.Take == merge.Value {
-		what += " to " + shortCell(c.Value)
+		what += " to " + human.ShortCell(c.Value)
 	}
-	return clean(jsonview.ChoiceOf(c).Path) + "  " + what
-}
-
-// whoFull returns an account in full, with its name for this user.
-func (a *app) whoFull(account objectstore.Account) string {
-	if n, ok := a.nameOf(account); ok {
-		return string(account) + " (" + n + ")"
-	}
-	return string(account)
+	return human.Clean(jsonview.ChoiceOf(c).Path) + "  " + what
 }

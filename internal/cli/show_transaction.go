@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -42,15 +44,15 @@ func (a *app) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.Tran
 		return err
 	}
 	rc := t.Receipt
-	if a.json {
+	if a.JSON {
 		return a.emit(jsonview.TransactionOf(t, trace))
 	}
 	status := rc.Status.String()
 	if rc.Status != sqlcontract.StatusOK {
 		status += ": " + jsonview.ReasonOf(rc) + " [" + rc.Code + "]"
 	}
-	lines := [][]string{{"transaction", jsonview.ID(t.ID)}, {"what", clean(t.Kind + " " + strings.TrimPrefix(t.Text, t.Kind+" "))},
-		{"by", a.whoFull(t.Account)}, {"created", a.date(t.Created)}, {"expires", a.date(t.Expiry)}}
+	lines := [][]string{{"transaction", jsonview.ID(t.ID)}, {"what", human.Clean(t.Kind + " " + strings.TrimPrefix(t.Text, t.Kind+" "))},
+		{"by", a.WhoFull(t.Account)}, {"created", a.Date(t.Created)}, {"expires", a.Date(t.Expiry)}}
 	if !t.Provenance.IsZero() {
 		lines = append(lines, []string{"provenance", jsonview.ID(t.Provenance) + "  of a private branch"})
 	}
@@ -65,43 +67,43 @@ func (a *app) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.Tran
 		lines = append(lines, []string{"in block", where})
 	}
 	if len(t.Branches) > 0 {
-		lines = append(lines, []string{"on", clean(strings.Join(t.Branches, ", "))})
+		lines = append(lines, []string{"on", human.Clean(strings.Join(t.Branches, ", "))})
 	} else {
 		lines = append(lines, []string{"on", "no branch (the block was removed)"})
 	}
-	lines = append(lines, []string{"status", clean(status)},
+	lines = append(lines, []string{"status", human.Clean(status)},
 		[]string{"gas", strconv.FormatUint(rc.Gas, 10) + " of " + strconv.FormatUint(t.GasLimit, 10)})
 	if rc.Fee > 0 {
-		lines = append(lines, []string{"fee", sqlcontract.Coins(rc.Fee) + ", paid by " + clean(a.whoFull(objectstore.Account(rc.Payer)))})
+		lines = append(lines, []string{"fee", sqlcontract.Coins(rc.Fee) + ", paid by " + human.Clean(a.WhoFull(objectstore.Account(rc.Payer)))})
 	}
-	a.columns(lines)
+	a.Columns(lines)
 	if t.Args == nil {
-		a.say("arguments erased")
+		a.Say("arguments erased")
 	}
-	for _, n := range sortedNames(t.Args) {
+	for _, n := range slices.Sorted(maps.Keys(t.Args)) {
 		if s, ok := t.Args[n].(string); ok && t.Kind == "deploy" {
-			a.say("  %s  (%d bytes: aergo contract show %s)", n, len(s), t.Contract)
+			a.Say("  %s  (%d bytes: aergo contract show %s)", n, len(s), t.Contract)
 			continue
 		}
-		a.say("  %s = %s", n, cell(t.Args[n]))
+		a.Say("  %s = %s", n, human.Cell(t.Args[n]))
 	}
 	if trace != nil && trace.Refusal != nil {
-		a.say("\n%s", a.why(*trace.Refusal, t.Account))
+		a.Say("\n%s", a.why(*trace.Refusal, t.Account))
 	}
 	for _, r := range t.Changes {
 		if r.Contract != t.Contract { // a statement of another contract that was called
 			r.Table = r.Contract + "." + r.Table
 		}
-		a.say("  %s", a.rowText(r))
+		a.Say("  %s", a.RowText(r))
 	}
 	if rc.Erased() {
-		a.say("answer erased")
+		a.Say("answer erased")
 	}
 	for _, e := range rc.Events {
-		a.say("  %s", eventText(e))
+		a.Say("  %s", eventText(e))
 	}
 	if len(rc.Columns) > 0 {
-		if err := a.printRows(rc.Columns, rc.Rows); err != nil {
+		if err := a.PrintRows(rc.Columns, rc.Rows); err != nil {
 			return err
 		}
 	}
@@ -109,7 +111,7 @@ func (a *app) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.Tran
 		a.gasTable(trace)
 	}
 	if left != "" {
-		a.next("%s", left)
+		a.Next("%s", left)
 	}
 	return nil
 }
@@ -139,7 +141,7 @@ func (a *app) gasTable(t *sqlcontract.Report) {
 		case l.False > 0:
 			truth = "false: "
 		}
-		rows = append(rows, []string{place, strconv.Itoa(l.Runs), strconv.Itoa(l.Rows), strconv.Itoa(l.Changes), units(l.Gas), truth + cut(clean(l.Text), 60)})
+		rows = append(rows, []string{place, strconv.Itoa(l.Runs), strconv.Itoa(l.Rows), strconv.Itoa(l.Changes), units(l.Gas), truth + cut(human.Clean(l.Text), 60)})
 	}
 	rows = append(rows, []string{"", "", "", "", units(t.Rest), "signature, arguments and final checks"}, []string{"", "", "", "", units(sum), "together"})
 	for _, column := range []int{1, 2, 3, 4} { // align numbers to the right
@@ -151,8 +153,8 @@ func (a *app) gasTable(t *sqlcontract.Report) {
 			r[column] = strings.Repeat(" ", width-len(r[column])) + r[column]
 		}
 	}
-	a.say("")
-	a.columns(rows)
+	a.Say("")
+	a.Columns(rows)
 }
 
 // units formats gas, given in 1/64, with one decimal.

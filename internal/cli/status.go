@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -40,7 +41,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	problems, storeProblems := a.problems(r), health.Of(r.Ledger().Store().Failed())
-	if a.json {
+	if a.JSON {
 		j := jsonview.StatusOf(s)
 		j.Key, j.Account, j.Next = a.chosenKey(), string(account), next
 		if j.Store != nil && len(storeProblems) > 0 {
@@ -52,10 +53,10 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	if filepath.Base(dir) == ".aergo" {
 		dir = filepath.Dir(dir)
 	}
-	a.say("On branch %s, block %s (number %d, %s).", s.Branch.Name, s.Branch.Head.Short(), s.Branch.Number, a.date(s.Branch.Time))
+	a.Say("On branch %s, block %s (number %d, %s).", s.Branch.Name, s.Branch.Head.Short(), s.Branch.Number, a.Date(s.Branch.Time))
 	lines := [][]string{
 		{"  ledger", filepath.Base(dir) + "  " + s.Ledger.String()},
-		{"  owner", a.whoFull(s.Owner)},
+		{"  owner", a.WhoFull(s.Owner)},
 	}
 	if o := s.Origin; o != nil {
 		where := "block " + o.Block.Short() + " (number " + strconv.FormatUint(o.Number, 10) + ") of " + o.Ledger.String()
@@ -67,7 +68,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		lines = append(lines, []string{"  key", a.chosenKey() + "  " + string(account)})
 	}
 	for _, k := range s.Contracts {
-		lines = append(lines, []string{"  contract", nameVersion(k) + "  by " + a.who(k.Owner)})
+		lines = append(lines, []string{"  contract", nameVersion(k) + "  by " + a.Who(k.Owner)})
 	}
 	ahead, err := a.aheadText(r)
 	if err != nil {
@@ -81,7 +82,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if len(own) > 0 {
-		lines = append(lines, []string{"  requests", plural(len(own), "request") + " for you to run: aergo submit"})
+		lines = append(lines, []string{"  requests", human.Plural(len(own), "request") + " for you to run: aergo submit"})
 	}
 	lines = append(lines, a.linkLines(links, transfers)...)
 	behind, err := a.behindText(r, s.Branch)
@@ -92,12 +93,12 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		lines = append(lines, []string{"  behind", behind})
 	}
 	for _, err := range s.Unusual {
-		lines = append(lines, []string{"  unusual", a.paint("33", "!") + " " + fault.Of(err).ID + " " + clean(err.Error()) + ": aergo dd show"})
+		lines = append(lines, []string{"  unusual", a.Paint("33", "!") + " " + fault.Of(err).ID + " " + human.Clean(err.Error()) + ": aergo dd show"})
 	}
 	if s.Branches > 1 {
-		lines = append(lines, []string{"  branches", plural(s.Branches, "branch") + ": aergo branch"})
+		lines = append(lines, []string{"  branches", human.Plural(s.Branches, "branch") + ": aergo branch"})
 	}
-	lines = append(lines, []string{"  size", fmt.Sprintf("%s: blocks %s, states %s, working trees %s", size(s.Size.Blocks+s.Size.States+s.Size.Trees), size(s.Size.Blocks), size(s.Size.States), size(s.Size.Trees))})
+	lines = append(lines, []string{"  size", fmt.Sprintf("%s: blocks %s, states %s, working trees %s", human.Size(s.Size.Blocks+s.Size.States+s.Size.Trees), human.Size(s.Size.Blocks), human.Size(s.Size.States), human.Size(s.Size.Trees))})
 	if s.Elsewhere != nil {
 		lines = append(lines, []string{"  store", storeText(s.Elsewhere, storeProblems)})
 	}
@@ -106,7 +107,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		lines = append(lines, []string{"  shallow", shallowText(s.Shallow) + ": aergo fetch --unshallow"})
 	}
 	for _, row := range s.Erasing {
-		lines = append(lines, []string{"  to erase", clean(row.Text()) + " stays until a call changes or deletes the row on each branch"})
+		lines = append(lines, []string{"  to erase", human.Clean(row.Text()) + " stays until a call changes or deletes the row on each branch"})
 	}
 	if !s.Merging.IsZero() {
 		lines = append(lines, []string{"  merging", "block " + s.Merging.Short() + " by cell, with open conflicts; calls are possible meanwhile"})
@@ -129,9 +130,9 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	if s.Branch.Scratch {
 		lines = append(lines, []string{"  scratch", "calls on this branch can never be merged or published"})
 	}
-	a.columns(lines)
+	a.Columns(lines)
 	for _, n := range next {
-		a.next("%s", n)
+		a.Next("%s", n)
 	}
 	return nil
 }
@@ -144,7 +145,7 @@ func (a *app) togetherText(s repo.Status) string {
 		text = fmt.Sprintf("block #%d, signed by %d of %d producers", s.Branch.Number, len(t.Signed), t.Seats)
 	}
 	if len(t.Silent) > 0 {
-		text += " · " + a.whoAll(t.Silent) + " silent"
+		text += " · " + a.WhoAll(t.Silent) + " silent"
 	}
 	return text
 }
@@ -152,14 +153,14 @@ func (a *app) togetherText(s repo.Status) string {
 // conductLines describes problems with the producers of the current branch, and their remedies.
 func (a *app) conductLines(t *repo.Together) (lines [][]string) {
 	for _, liar := range t.Liars {
-		text := a.who(liar) + " has lied and lost its seat. Take it off the list: aergo branch protect"
+		text := a.Who(liar) + " has lied and lost its seat. Take it off the list: aergo branch protect"
 		if slices.Contains(t.Members, liar) {
-			text = a.who(liar) + " has lied, and loses its seat after the first block of the next hour"
+			text = a.Who(liar) + " has lied, and loses its seat after the first block of the next hour"
 		}
 		lines = append(lines, []string{"  producers", text})
 	}
 	if !t.Until.IsZero() {
-		lines = append(lines, []string{"  producers", a.whoAll(t.Members) + " have made no block yet. Those who were appointed since begin at " + a.date(t.Until)})
+		lines = append(lines, []string{"  producers", a.WhoAll(t.Members) + " have made no block yet. Those who were appointed since begin at " + a.Date(t.Until)})
 	}
 	if empty := t.Seats - len(t.Members); empty > 0 {
 		lines = append(lines, []string{"  producers", fmt.Sprintf("%d of %d seats empty: aergo branch protect --producers A,B,…", empty, t.Seats)})
@@ -167,7 +168,7 @@ func (a *app) conductLines(t *repo.Together) (lines [][]string) {
 	if t.Stopped && len(t.Members)-len(t.Silent) < t.Quorum {
 		lines = append(lines, []string{"  producers", fmt.Sprintf("no new block becomes final until %d of them answer. Calls wait, and no block is lost", t.Quorum)})
 	} else if t.Stopped {
-		lines = append(lines, []string{"  producers", "nothing is final any more: " + a.whoAll(t.Mute) + " may have old copies, and do not vote. On the one that has lost less, stop the server, and run: aergo branch restore"})
+		lines = append(lines, []string{"  producers", "nothing is final any more: " + a.WhoAll(t.Mute) + " may have old copies, and do not vote. On the one that has lost less, stop the server, and run: aergo branch restore"})
 	} else if t.Listens {
 		lines = append(lines, []string{"  producers", "this one does not vote before the next hour, because its folder may be an old copy. If it was only moved, stop the server, and run: aergo branch restore"})
 	}

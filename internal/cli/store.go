@@ -15,6 +15,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -84,13 +86,13 @@ func (a *app) storeCheck(c *ucli.Context) error {
 	if err := a.goodStore(address); err != nil {
 		return err
 	}
-	a.done("Of 20 writers that create the same object, one wins. Ledgers are safe in %s.", address)
+	a.Done("Of 20 writers that create the same object, one wins. Ledgers are safe in %s.", address)
 	return a.document(map[string]any{"address": address, "good": true})
 }
 
 func (a *app) storeAttach(c *ucli.Context) error {
 	dir := a.repoDir()
-	if isServed(dir) {
+	if forward.IsServed(dir) {
 		return servedAlready()
 	}
 	behind := c.Bool("behind")
@@ -98,11 +100,11 @@ func (a *app) storeAttach(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	a.done("The ledger is kept in %s, too.", address)
+	a.Done("The ledger is kept in %s, too.", address)
 	if behind {
-		a.say("  A write is answered when it is on this disk. If this machine is lost, so are the last moments: aergo status")
+		a.Say("  A write is answered when it is on this disk. If this machine is lost, so are the last moments: aergo status")
 	}
-	a.next("on another machine: aergo clone %s", shellWord(address))
+	a.Next("on another machine: aergo clone %s", human.ShellWord(address))
 	return a.document(map[string]any{"address": address, "behind": behind})
 }
 
@@ -155,14 +157,14 @@ func (a *app) cloneStore(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	a.done("Ledger %s copied from %s into %s.  id %s", r.Ledger().ID().Short(), address, given, jsonview.ID(r.Ledger().ID()))
+	a.Done("Ledger %s copied from %s into %s.  id %s", r.Ledger().ID().Short(), address, given, jsonview.ID(r.Ledger().ID()))
 	if id.IsZero() {
-		a.say("  Ask somebody you trust for the id of the ledger, and compare it.")
+		a.Say("  Ask somebody you trust for the id of the ledger, and compare it.")
 	}
-	a.say("  This copy follows the machine that writes. To write here instead: aergo store take")
+	a.Say("  This copy follows the machine that writes. To write here instead: aergo store take")
 	if _, err := a.taker(r); err != nil {
-		a.say("  This machine needs the right to do that. Where the ledger is written now, its owner runs:")
-		a.say("  aergo store standby '%s'", keys.PublicLine(machine, ""))
+		a.Say("  This machine needs the right to do that. Where the ledger is written now, its owner runs:")
+		a.Say("  aergo store standby '%s'", keys.PublicLine(machine, ""))
 	}
 	return a.document(map[string]any{"ledger": jsonview.ID(r.Ledger().ID()), "dir": r.Dir(), "machine": keys.PublicLine(machine, "")})
 }
@@ -197,7 +199,7 @@ func (a *app) taker(r *repo.Repository) (key crypto.Signer, err error) {
 
 func (a *app) storeTake(c *ucli.Context) error {
 	dir := a.repoDir()
-	if isServed(dir) {
+	if forward.IsServed(dir) {
 		return servedAlready()
 	}
 	r, err := repo.Open(dir, repo.Options{Bucket: bucket.Open})
@@ -219,7 +221,7 @@ func (a *app) storeTake(c *ucli.Context) error {
 	if err := r.Node(key).TakeStore(); err != nil {
 		return err
 	}
-	a.done("This machine writes the ledger in %s now. Every other one is refused.", at.Address)
+	a.Done("This machine writes the ledger in %s now. Every other one is refused.", at.Address)
 	as, err := r.Ledger().AccountFor(key)
 	if err != nil {
 		return err
@@ -241,7 +243,7 @@ func (a *app) storeTake(c *ucli.Context) error {
 		return err
 	}
 	if len(lacks) > 0 {
-		a.say("  The bytes of %s are not on this machine. From a copy that has them: aergo fetch --files SOURCE", plural(len(lacks), "file"))
+		a.Say("  The bytes of %s are not on this machine. From a copy that has them: aergo fetch --files SOURCE", human.Plural(len(lacks), "file"))
 	}
 	return a.document(map[string]any{"address": at.Address, "account": as})
 }
@@ -250,9 +252,9 @@ func (a *app) storeCache(c *ucli.Context) error {
 	dir := a.repoDir()
 	bytes, ok := cacheSize(c.Args().First())
 	if !ok {
-		return usage(fault.InvalidArgument, "aergo store cache 50GB", "%q is not a size: write a number with MB, GB or TB, or all", c.Args().First())
+		return fault.New(fault.InvalidArgument, "aergo store cache 50GB", "%q is not a size: write a number with MB, GB or TB, or all", c.Args().First())
 	}
-	if isServed(dir) {
+	if forward.IsServed(dir) {
 		return servedAlready()
 	}
 	r, err := repo.SetCache(a.ctx, dir, bytes, repo.Options{Bucket: bucket.Open})
@@ -265,9 +267,9 @@ func (a *app) storeCache(c *ucli.Context) error {
 		return err
 	}
 	if bytes == 0 {
-		a.done("This disk keeps all blocks and states, as long as it has room.")
+		a.Done("This disk keeps all blocks and states, as long as it has room.")
 	} else {
-		a.done("This disk keeps about %s of blocks and states. The rest is read from %s.", c.Args().First(), at.Address)
+		a.Done("This disk keeps about %s of blocks and states. The rest is read from %s.", c.Args().First(), at.Address)
 	}
 	return a.document(map[string]any{"cache": bytes, "cold": at.Cold})
 }
@@ -285,16 +287,16 @@ func cacheSize(text string) (bytes int64, ok bool) {
 
 func (a *app) storeDetach(c *ucli.Context) error {
 	dir := a.repoDir()
-	if isServed(dir) {
+	if forward.IsServed(dir) {
 		return servedAlready()
 	}
 	away, err := repo.Detach(dir, repo.Options{Bucket: bucket.Open})
 	if err != nil {
 		return err
 	}
-	a.done("This copy no longer writes to the store. The store keeps its data.")
+	a.Done("This copy no longer writes to the store. The store keeps its data.")
 	if away > 0 {
-		a.say("  The bytes of %s are not on this machine. Clone the store to another folder, and here: aergo fetch --files FOLDER", plural(away, "file"))
+		a.Say("  The bytes of %s are not on this machine. Clone the store to another folder, and here: aergo fetch --files FOLDER", human.Plural(away, "file"))
 	}
 	return a.document(map[string]any{"detached": true})
 }
@@ -342,8 +344,8 @@ func (a *app) storeStandby(c *ucli.Context, r *repo.Repository) error {
 			names = append(names, b.Name)
 		}
 	}
-	a.done("%s can take over the directory and %s.", a.who(machine), strings.Join(names, ", "))
-	a.next("there, if this machine is lost: aergo store take")
+	a.Done("%s can take over the directory and %s.", a.Who(machine), strings.Join(names, ", "))
+	a.Next("there, if this machine is lost: aergo store take")
 	return a.document(map[string]any{"account": machine, "branches": names})
 }
 
@@ -358,7 +360,7 @@ func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
 	if err := r.Node(nil).MendStore(a.ctx); err != nil {
 		return err
 	}
-	a.done("%s has the whole ledger as it is here, and nothing older.", at.Address)
+	a.Done("%s has the whole ledger as it is here, and nothing older.", at.Address)
 	return a.document(map[string]any{"address": at.Address})
 }
 
@@ -366,17 +368,17 @@ func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
 func storeText(at *repo.Elsewhere, problems []health.Problem) string {
 	address := at.Address
 	if at.Cold > 0 {
-		address += " (" + size(at.Cold) + " only there)"
+		address += " (" + human.Size(at.Cold) + " only there)"
 	}
 	switch {
 	case fault.Is(at.Refused, fault.StoreDamaged), fault.Is(at.Refused, fault.StoreLostWrites), fault.Is(at.Refused, fault.NewerFormat):
-		return address + ": " + clean(at.Refused.Error())
+		return address + ": " + human.Clean(at.Refused.Error())
 	case len(problems) > 0 && at.Waiting == 0:
 		return address + ": " + problems[0].Task + " fails"
 	case at.Refused != nil:
 		return address + ", which another machine writes; this copy follows. To write here: aergo store take"
 	case at.Waiting > 0:
-		return address + ", " + plural(at.Waiting, "write") + " behind"
+		return address + ", " + human.Plural(at.Waiting, "write") + " behind"
 	}
 	return address + ", up to date"
 }

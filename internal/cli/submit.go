@@ -10,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -40,7 +41,7 @@ func (a *app) submit(c *ucli.Context, r *repo.Repository) (err error) {
 		}
 		if len(own) == 0 {
 			if others == 0 {
-				a.done("No requests are waiting for you.")
+				a.Done("No requests are waiting for you.")
 			}
 			return nil
 		}
@@ -68,7 +69,7 @@ func (a *app) submit(c *ucli.Context, r *repo.Repository) (err error) {
 	a.unpushed = slices.ContainsFunc(answers, func(s repo.Answer) bool { return !s.Block.IsZero() })
 	refused := a.answered(answers, false)
 	if err != nil {
-		return fmt.Errorf("%d of %s %s not run: %w", len(list)-len(answers), plural(len(list), "request"), were(len(list)-len(answers)), err)
+		return fmt.Errorf("%d of %s %s not run: %w", len(list)-len(answers), human.Plural(len(list), "request"), human.Were(len(list)-len(answers)), err)
 	}
 	return refused
 }
@@ -95,8 +96,8 @@ func (a *app) sayDraftRequests(r *repo.Repository) (n int, err error) {
 		if _, registered, err := state.Branch(rec.ID); err != nil {
 			return 0, err
 		} else if !registered {
-			a.say("A request of %s waits on your unregistered branch, and is not run unless you name it: %s", a.who(st.Account), clean(st.Text(a.who)))
-			a.say("  To run it: aergo submit %s", st.ID.Short())
+			a.Say("A request of %s waits on your unregistered branch, and is not run unless you name it: %s", a.Who(st.Account), human.Clean(st.Text(a.Who)))
+			a.Say("  To run it: aergo submit %s", st.ID.Short())
 			n++
 		}
 	}
@@ -113,7 +114,7 @@ func (a *app) answered(answers []repo.Answer, dry bool) error {
 		v := a.answer(s, dry)
 		sum.Verdicts[i] = v
 		a.chosen(s.Chosen)
-		if s.Merge != nil && !a.json {
+		if s.Merge != nil && !a.JSON {
 			a.shortVerdicts(*s.Merge)
 			if err := a.overwritten(*s.Merge, "This merge overwrites", s.Branch, "aergo diff "+s.Merge.Target.Short()+" "+s.Block.Short()); err != nil {
 				return err
@@ -141,18 +142,18 @@ func (a *app) answered(answers []repo.Answer, dry bool) error {
 	n, refused := len(answers), sum.Failed+sum.NotAdmitted
 	switch {
 	case dry && refused == 0:
-		a.done("%s, all valid. Dry run: nothing was executed.", plural(n, "request"))
+		a.Done("%s, all valid. Dry run: nothing was executed.", human.Plural(n, "request"))
 	case dry:
-		a.say("%s, %d not valid. Dry run: nothing was executed.", plural(n, "request"), refused)
+		a.Say("%s, %d not valid. Dry run: nothing was executed.", human.Plural(n, "request"), refused)
 	case sum.Block != "":
 		where := "Block " + sum.Block[:7]
 		if blocks > 1 {
 			where = fmt.Sprintf("%d blocks, the last one %s", blocks, sum.Block[:7])
 		}
-		a.done("%s%s: %d included, %d failed, %d not admitted.", where, a.onBranch(on), sum.Included, sum.Failed, sum.NotAdmitted)
+		a.Done("%s%s: %d included, %d failed, %d not admitted.", where, a.onBranch(on), sum.Included, sum.Failed, sum.NotAdmitted)
 	}
 	if refused > 0 {
-		return fault.New(fault.BatchPartlyRefused, "The lines above give the reason for each, and the remedy.", "%d of %s %s refused", refused, plural(n, "request"), were(refused))
+		return fault.New(fault.BatchPartlyRefused, "The lines above give the reason for each, and the remedy.", "%d of %s %s refused", refused, human.Plural(n, "request"), human.Were(refused))
 	}
 	return nil
 }
@@ -163,14 +164,14 @@ func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
 		Verdict: "included", Request: jsonview.ID(s.Summary.Transaction), Call: s.Summary.Text, Account: string(s.Summary.Account),
 		Gas: s.Receipt.Gas, Changes: jsonview.Rows(s.Changes), Directory: s.Operation.Number,
 	}
-	ok, where := s.Receipt.Status == sqlcontract.StatusOK, changed(s.Changes)
+	ok, where := s.Receipt.Status == sqlcontract.StatusOK, human.ChangeSummary(s.Changes)
 	if s.Approval != nil {
 		ok, where = true, "stored for the merge"
 	} else if s.Merge != nil {
 		ok, where = true, wouldBe(*s.Merge)
 	} else if s.Operation.Change != nil {
 		ok, where = true, "directory block #"+strconv.FormatUint(s.Operation.Number, 10)
-		j.Call = s.Operation.Text(a.who)
+		j.Call = s.Operation.Text(a.Who)
 	}
 	switch {
 	case s.Err != nil:
@@ -196,7 +197,7 @@ func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
 	}
 	what := "a request whose signature is not valid"
 	if j.Account != "" {
-		what = clean(j.Call) + " by " + a.who(s.Summary.Account)
+		what = human.Clean(j.Call) + " by " + a.Who(s.Summary.Account)
 	} else if j.Code == fault.NewerFormat {
 		what = "a request"
 	}
@@ -204,15 +205,15 @@ func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
 		j.Differs = jsonview.DiffersOf(*s.Ahead, s.Receipt.Said)
 	}
 	if j.Code == "" {
-		a.say("%s", strings.TrimRight("  "+a.paint("32", "✓")+" "+what+"  "+where, " "))
+		a.Say("%s", strings.TrimRight("  "+a.Paint("32", "✓")+" "+what+"  "+where, " "))
 		if len(j.Differs) > 0 {
-			a.say("      The answer changed since the call: %s", differsText(j.Differs))
+			a.Say("      The answer changed since the call: %s", human.DiffersText(j.Differs))
 		}
 		return j
 	}
-	a.say("  %s %s  %s: %s [%s]", a.paint("31", "✗"), what, j.Verdict, clean(j.Reason), j.Code)
+	a.Say("  %s %s  %s: %s [%s]", a.Paint("31", "✗"), what, j.Verdict, human.Clean(j.Reason), j.Code)
 	if j.Next != "" {
-		a.say("      %s", strings.ReplaceAll(cleanLines(j.Next), "\n", "\n      "))
+		a.Say("      %s", strings.ReplaceAll(human.CleanLines(j.Next), "\n", "\n      "))
 	}
 	return j
 }
@@ -229,24 +230,5 @@ func (a *app) argumentsNow(branch string, call repo.Call) string {
 	if why == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s has changed since the call was signed: %s\nCall again: aergo call %s %s", name, why, name, form(action))
-}
-
-// differsText lists the values in an answer that differ from this copy's earlier answer.
-func differsText(list []jsonview.Differs) string {
-	value := func(v any) string {
-		if v == nil {
-			return "nothing"
-		}
-		return cell(v)
-	}
-	parts := make([]string, 0, maxVerdicts+1)
-	for i, d := range list {
-		if i == maxVerdicts {
-			parts = append(parts, fmt.Sprintf("… and %d more", len(list)-i))
-			break
-		}
-		parts = append(parts, clean(d.Name)+" "+value(d.Now)+", was "+value(d.Was))
-	}
-	return strings.Join(parts, "; ")
+	return fmt.Sprintf("%s has changed since the call was signed: %s\nCall again: aergo call %s %s", name, why, name, human.ActionForm(action))
 }

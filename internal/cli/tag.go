@@ -4,6 +4,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
@@ -31,11 +32,11 @@ func (a *app) tag(c *ucli.Context, r *repo.Repository) error {
 		if err != nil {
 			return err
 		}
-		a.done("Tag %s at block %s.", t.Name, t.Block.Short())
+		a.Done("Tag %s at block %s.", t.Name, t.Block.Short())
 		return a.document(jsonview.TagOf(t))
 	}
 	if c.IsSet("message") {
-		return usage(fault.InvalidArgument, "aergo tag NAME -m TEXT", "the name of the tag is missing")
+		return fault.New(fault.InvalidArgument, "aergo tag NAME -m TEXT", "the name of the tag is missing")
 	}
 	if err := a.nothingToSign(); err != nil {
 		return err
@@ -48,8 +49,8 @@ func (a *app) tag(c *ucli.Context, r *repo.Repository) error {
 	var lines [][]string
 	for i, t := range tags {
 		list[i] = jsonview.TagOf(t)
-		lines = append(lines, []string{clean(t.Name), t.Block.Short(), a.date(t.Time), a.who(t.Tagger), clean(t.Message)})
+		lines = append(lines, []string{human.Clean(t.Name), t.Block.Short(), a.Date(t.Time), a.Who(t.Tagger), human.Clean(t.Message)})
 	}
-	a.columns(lines)
+	a.Columns(lines)
 	return a.document(list)
 }

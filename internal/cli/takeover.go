@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -39,7 +40,7 @@ func (a *app) takeOverBranch(r *repo.Repository, b ledger.Branch, key crypto.Sig
 	if err != nil {
 		return err
 	}
-	if a.asking != nil { // the directory's producer is there to run the request
+	if a.request != nil { // the directory's producer is there to run the request
 		list = list[len(list)-1:]
 	}
 	a.sayLost(lost, epoch)
@@ -48,7 +49,7 @@ func (a *app) takeOverBranch(r *repo.Repository, b ledger.Branch, key crypto.Sig
 			return err
 		}
 		if _, ok := change.(dd.TakeDirectory); ok {
-			a.done("The producer of the directory is now %s.", a.who(as))
+			a.Done("The producer of the directory is now %s.", a.Who(as))
 		}
 	}
 	return a.sayEpoch(r, b.Name, epoch)
@@ -65,7 +66,7 @@ func (a *app) standby(r *repo.Repository, standbys []objectstore.Account) (key c
 			return nil, "", err
 		}
 	}
-	if a.asking != nil || slices.Contains(standbys, as) {
+	if a.request != nil || slices.Contains(standbys, as) {
 		return key, as, nil
 	}
 	machine, err := repo.MachineKey(r.Dir())
@@ -80,7 +81,7 @@ func (a *app) standby(r *repo.Repository, standbys []objectstore.Account) (key c
 
 func (a *app) sayLost(lost string, epoch dd.BeginEpoch) {
 	if lost != "" {
-		a.note("%s, is missing before block #%d %s and is given up. If another copy has these blocks, run aergo fetch and aergo push there: that repeats their calls.", lost, epoch.Number, epoch.Block.Short())
+		a.Note("%s, is missing before block #%d %s and is given up. If another copy has these blocks, run aergo fetch and aergo push there: that repeats their calls.", lost, epoch.Number, epoch.Block.Short())
 	}
 }
 
@@ -90,9 +91,9 @@ func (a *app) sayEpoch(r *repo.Repository, name string, epoch dd.BeginEpoch) err
 	if err != nil {
 		return err
 	}
-	a.done("The producer of %s is now %s, after block #%d %s.", name, a.who(epoch.Producer), b.Number, b.Head.Short())
+	a.Done("The producer of %s is now %s, after block #%d %s.", name, a.Who(epoch.Producer), b.Number, b.Head.Short())
 	if b.Head != epoch.Block {
-		a.say("  Block #%d %s is the anchor, but --at removes no block: this copy keeps the later ones. To undo their changes: aergo revert BLOCK", epoch.Number, epoch.Block.Short())
+		a.Say("  Block #%d %s is the anchor, but --at removes no block: this copy keeps the later ones. To undo their changes: aergo revert BLOCK", epoch.Number, epoch.Block.Short())
 	}
 	return a.document(jsonview.BranchOf(b))
 }
@@ -162,31 +163,31 @@ func (a *app) nextStandby(r *repo.Repository, b ledger.Branch) error {
 	if len(standbys) == n {
 		return nil
 	}
-	flags := slicesx.Map(standbys, func(s objectstore.Account) string { return "--standby " + shellWord(a.who(s)) })
-	a.say("  The same key makes the directory. A stand-by that takes over needs both.")
-	a.next("aergo dd producer %s", strings.Join(flags, " "))
+	flags := slicesx.Map(standbys, func(s objectstore.Account) string { return "--standby " + human.ShellWord(a.Who(s)) })
+	a.Say("  The same key makes the directory. A stand-by that takes over needs both.")
+	a.Next("aergo dd producer %s", strings.Join(flags, " "))
 	return nil
 }
 
 // sayLeft prints which blocks of this copy a branch has left, and what happens to their calls.
 func (a *app) sayLeft(b repo.FetchedBranch) {
 	l := b.Left
-	blocks := fmt.Sprintf("Block #%d of %s is", l.From, clean(b.Name))
+	blocks := fmt.Sprintf("Block #%d of %s is", l.From, human.Clean(b.Name))
 	if l.To != l.From {
-		blocks = fmt.Sprintf("Blocks #%d to #%d of %s are", l.From, l.To, clean(b.Name))
+		blocks = fmt.Sprintf("Blocks #%d to #%d of %s are", l.From, l.To, human.Clean(b.Name))
 	}
-	why, verb := fmt.Sprintf("another producer goes on after block #%d: %s", l.From-1, a.who(l.Producer)), "push"
+	why, verb := fmt.Sprintf("another producer goes on after block #%d: %s", l.From-1, a.Who(l.Producer)), "push"
 	if l.Producer == "" {
 		why, verb = "a take-over has dropped the rights under which they were made", "submit"
 	}
-	a.say("  %s given up, because %s.", blocks, why)
+	a.Say("  %s given up, because %s.", blocks, why)
 	if l.Calls > 0 {
-		a.say("  To repeat %s of these blocks: aergo %s", plural(l.Calls, "call"), verb)
+		a.Say("  To repeat %s of these blocks: aergo %s", human.Plural(l.Calls, "call"), verb)
 	}
 	if l.Lost > 0 {
-		a.say("  %s in these blocks cannot be repeated, because the signatures are for the old blocks. To read them: aergo log %s", plural(l.Lost, "other change"), l.Head.Short())
+		a.Say("  %s in these blocks cannot be repeated, because the signatures are for the old blocks. To read them: aergo log %s", human.Plural(l.Lost, "other change"), l.Head.Short())
 	}
 	if l.Unread > 0 {
-		a.say("  This copy has only the headers of %s of them, so it does not know their calls.", plural(l.Unread, "block"))
+		a.Say("  This copy has only the headers of %s of them, so it does not know their calls.", human.Plural(l.Unread, "block"))
 	}
 }

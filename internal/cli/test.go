@@ -17,7 +17,9 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
 )
@@ -85,13 +87,13 @@ func (a *app) test(c *ucli.Context) error {
 		if err := a.testOnce(c); err != nil && a.ctx.Err() == nil {
 			a.fail(err)
 		}
-		a.say("\nWaiting for a change. Ctrl-C ends the command.")
-		if err := a.out.Flush(); err != nil {
+		a.Say("\nWaiting for a change. Ctrl-C ends the command.")
+		if err := a.Out.Flush(); err != nil {
 			return err
 		}
 		a.status = 0
 		for last := seen; ; {
-			if !sleep(a.ctx, watchPoll) {
+			if !notify.Sleep(a.ctx, watchPoll) {
 				return nil
 			}
 			now := a.sqlFiles(c.Args().Slice())
@@ -130,7 +132,7 @@ func (a *app) testOnce(c *ucli.Context) error {
 	if re := c.String("run"); re != "" {
 		var err error
 		if o.Match, err = regexp.Compile(re); err != nil {
-			return usage(fault.InvalidFlagValue, "", "--run: %v", err)
+			return fault.New(fault.InvalidFlagValue, "", "--run: %v", err)
 		}
 	}
 	files, err := a.testFiles(c.Args().Slice())
@@ -142,7 +144,7 @@ func (a *app) testOnce(c *ucli.Context) error {
 		return a.ctx.Err()
 	}
 	if o.Match != nil && !slices.ContainsFunc(reports, func(f contracttest.File) bool { return len(f.Tests) > 0 || f.Err != nil }) {
-		return usage(fault.NoMatchingTest, "aergo test -v lists them.", "no test has a name that matches %s", c.String("run"))
+		return fault.New(fault.NoMatchingTest, "aergo test -v lists them.", "no test has a name that matches %s", c.String("run"))
 	}
 	if file := c.String("junit"); file != "" {
 		if err := a.writeJUnit(file, reports); err != nil {
@@ -177,7 +179,7 @@ func (a *app) testFiles(args []string) ([]testFile, error) {
 		if !info.IsDir() {
 			name, ok := strings.CutSuffix(filepath.Base(path), ".sql")
 			if !ok {
-				return nil, usage(fault.InvalidArgument, "aergo test [FILE|DIR…]", "%s is neither a folder nor a .sql file", arg)
+				return nil, fault.New(fault.InvalidArgument, "aergo test [FILE|DIR…]", "%s is neither a folder nor a .sql file", arg)
 			}
 			name = strings.TrimSuffix(name, "_test") // for shop.sql run its test file
 			add(testFile{filepath.Dir(path), name + contracttest.Suffix})
@@ -245,17 +247,17 @@ func (a *app) reportTests(reports []contracttest.File, verbose, cover bool) erro
 		for _, t := range f.Tests {
 			switch {
 			case t.Err != nil:
-				a.say("%s %s  %s\n  %s", a.paint("31", "FAIL"), f.Name, clean(t.Name), strings.ReplaceAll(cleanLines(t.Err.Error()), "\n", "\n  "))
+				a.Say("%s %s  %s\n  %s", a.Paint("31", "FAIL"), f.Name, human.Clean(t.Name), strings.ReplaceAll(human.CleanLines(t.Err.Error()), "\n", "\n  "))
 			case verbose:
-				a.say("%s   %s  %s", a.paint("32", "ok"), f.Name, clean(t.Name))
+				a.Say("%s   %s  %s", a.Paint("32", "ok"), f.Name, human.Clean(t.Name))
 			}
 		}
 		if f.Err != nil {
-			a.say("%s %s  could not be run", a.paint("31", "FAIL"), f.Name)
+			a.Say("%s %s  could not be run", a.Paint("31", "FAIL"), f.Name)
 		}
 		for _, x := range f.Actions {
 			if verbose && x.Called == 0 {
-				a.say("--   %s  no test calls %s.%s", f.Name, x.Contract, x.Name)
+				a.Say("--   %s  no test calls %s.%s", f.Name, x.Contract, x.Name)
 			}
 		}
 	}
@@ -271,7 +273,7 @@ func (a *app) reportTests(reports []contracttest.File, verbose, cover bool) erro
 	if j.Ifs.Total > 0 {
 		summary += fmt.Sprintf(", IFs %s", j.Ifs)
 	}
-	a.say("%s", summary)
+	a.Say("%s", summary)
 	return a.document(j)
 }
 
@@ -304,7 +306,7 @@ func (a *app) reportCover(f contracttest.File) {
 		}
 		rows = append(rows, []string{mark, strconv.Itoa(x.line), strconv.Itoa(x.yes), strconv.Itoa(x.no), x.what})
 	}
-	a.say("%s.sql", f.Contract)
+	a.Say("%s.sql", f.Contract)
 	width := make([]int, len(rows[0]))
 	for _, r := range rows {
 		for i, cell := range r {
@@ -312,7 +314,7 @@ func (a *app) reportCover(f contracttest.File) {
 		}
 	}
 	for _, r := range rows {
-		a.say("%s", strings.TrimRight(fmt.Sprintf("%-*s %*s %*s %*s  %s", width[0], r[0], width[1], r[1], width[2], r[2], width[3], r[3], clean(r[4])), " "))
+		a.Say("%s", strings.TrimRight(fmt.Sprintf("%-*s %*s %*s %*s  %s", width[0], r[0], width[1], r[1], width[2], r[2], width[3], r[3], human.Clean(r[4])), " "))
 	}
 }
 

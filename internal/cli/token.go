@@ -12,7 +12,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -54,7 +56,7 @@ func tokenOf(t token.Token) tokenJSON {
 }
 
 func (a *app) tokens(c *ucli.Context, r *repo.Repository) error {
-	list, err := token.List(inRepository(r.Dir(), ""))
+	list, err := token.List(metadir.Path(r.Dir(), ""))
 	if err != nil {
 		return err
 	}
@@ -65,10 +67,10 @@ func (a *app) tokens(c *ucli.Context, r *repo.Repository) error {
 		if err != nil {
 			return err
 		}
-		roles := slicesx.Map(grants, func(g dd.RoleRecord) string { return string(g.Role) + " of " + clean(g.Pattern) })
-		lines = append(lines, []string{clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing")})
+		roles := slicesx.Map(grants, func(g dd.RoleRecord) string { return string(g.Role) + " of " + human.Clean(g.Pattern) })
+		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing")})
 	}
-	a.columns(lines)
+	a.Columns(lines)
 	return a.document(records)
 }
 
@@ -79,7 +81,7 @@ func grantsOf(r *repo.Repository, account objectstore.Account) ([]dd.RoleRecord,
 }
 
 func (a *app) tokenNew(c *ucli.Context, r *repo.Repository) error {
-	name, dir := c.Args().First(), inRepository(r.Dir(), "")
+	name, dir := c.Args().First(), metadir.Path(r.Dir(), "")
 	actions, err := a.tokenActions(r, c.StringSlice("call"))
 	if err != nil {
 		return err
@@ -102,15 +104,15 @@ func (a *app) tokenNew(c *ucli.Context, r *repo.Repository) error {
 
 func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
-	t, err := token.Get(inRepository(r.Dir(), ""), name)
+	t, err := token.Get(metadir.Path(r.Dir(), ""), name)
 	if err != nil {
 		return err
 	}
 	if !c.IsSet("call") && !c.Bool("new-secret") && !c.IsSet("sender") {
-		return usage(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --new-secret or --sender")
+		return fault.New(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --new-secret or --sender")
 	}
 	if c.IsSet("sender") {
-		if t, err = token.SignedBy(inRepository(r.Dir(), ""), name, c.String("sender")); err != nil {
+		if t, err = token.SignedBy(metadir.Path(r.Dir(), ""), name, c.String("sender")); err != nil {
 			return err
 		}
 	}
@@ -177,7 +179,7 @@ func (a *app) issueToken(r *repo.Repository, t token.Token, actions []tokenActio
 	if done, err := a.admit(r, t, r.Ledger().Current(), len(actions) > 0); done || err != nil {
 		return err
 	}
-	dir, calls, example := inRepository(r.Dir(), ""), []string{}, "/status"
+	dir, calls, example := metadir.Path(r.Dir(), ""), []string{}, "/status"
 	for _, x := range actions {
 		if example == "/status" && x.Name != "*" {
 			example = "/calls --json '" + exampleCall(x.contract, x.Action) + "'"
@@ -193,29 +195,29 @@ func (a *app) issueToken(r *repo.Repository, t token.Token, actions []tokenActio
 			return err
 		}
 	}
-	if a.json {
+	if a.JSON {
 		j := tokenOf(t)
 		j.Secret = secret
 		return a.emit(j)
 	}
 	if what := cmp.Or(strings.Join(calls, ", "), "nothing"); t.Sender != "" {
-		a.done("Token %s can bring signed messages to %s, and do nothing else.", t.Name, what)
+		a.Done("Token %s can bring signed messages to %s, and do nothing else.", t.Name, what)
 	} else {
-		a.done("Token %s can read, and call %s.", t.Name, what)
+		a.Done("Token %s can read, and call %s.", t.Name, what)
 	}
 	if renew {
-		a.say("  Its secret is shown only now: %s", secret)
+		a.Say("  Its secret is shown only now: %s", secret)
 		if curl != "" {
-			a.say("  curl -u %s:%s %s%s", t.Name, secret, curl, example)
+			a.Say("  curl -u %s:%s %s%s", t.Name, secret, curl, example)
 		}
 	}
 	if err := a.missingRoles(r, t, actions); err != nil {
 		return err
 	}
 	if curl == "" {
-		a.next("aergo serve --listen :7070, because now the server answers no other machines")
+		a.Next("aergo serve --listen :7070, because now the server answers no other machines")
 	} else if a.far == nil {
-		a.next("aergo serve")
+		a.Next("aergo serve")
 	}
 	return nil
 }
@@ -232,7 +234,7 @@ func (a *app) missingRoles(r *repo.Repository, t token.Token, actions []tokenAct
 			has = has || held
 		}
 		if !has {
-			a.say("  %s needs the role %s. Grant it: aergo grant %s --contract %s --to %s", x, strings.Join(x.Roles, " or "), x.Roles[0], x.contract, t.Name)
+			a.Say("  %s needs the role %s. Grant it: aergo grant %s --contract %s --to %s", x, strings.Join(x.Roles, " or "), x.Roles[0], x.contract, t.Name)
 		}
 	}
 	return nil
@@ -303,7 +305,7 @@ func (a *app) curl() (string, error) {
 		return "", nil
 	}
 	if s.tcp, err = net.ResolveTCPAddr("tcp", s.set.Serve.Listen); err != nil {
-		return "", usage(fault.InvalidArgument, "aergo config serve.listen :7070", "the server cannot answer at %s: %w", s.set.Serve.Listen, err)
+		return "", fault.New(fault.InvalidArgument, "aergo config serve.listen :7070", "the server cannot answer at %s: %w", s.set.Serve.Listen, err)
 	}
 	if s.tcp.IP == nil {
 		s.tcp.IP = net.IPv6unspecified
@@ -313,7 +315,7 @@ func (a *app) curl() (string, error) {
 }
 
 func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository) error {
-	t, err := token.Stop(inRepository(r.Dir(), ""), c.Args().First())
+	t, err := token.Stop(metadir.Path(r.Dir(), ""), c.Args().First())
 	if err != nil {
 		return err
 	}
@@ -322,7 +324,7 @@ func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository) error {
 
 // removeToken revokes the roles of a stopped token, and then deletes its key.
 func (a *app) removeToken(r *repo.Repository, t token.Token) error {
-	name, dir := t.Name, inRepository(r.Dir(), "")
+	name, dir := t.Name, metadir.Path(r.Dir(), "")
 	grants, err := grantsOf(r, keys.Account(t.Key))
 	if err != nil {
 		return err
@@ -336,6 +338,6 @@ func (a *app) removeToken(r *repo.Repository, t token.Token) error {
 	if err := token.Remove(dir, name); err != nil {
 		return err
 	}
-	a.done("Token %s is worthless. What it did stays in the ledger under its name.", name)
+	a.Done("Token %s is worthless. What it did stays in the ledger under its name.", name)
 	return a.document(tokenOf(t))
 }

@@ -20,6 +20,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/testing/ssotest"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
@@ -64,7 +65,7 @@ func allVerbs() (names []string) {
 	var add func(string, []*ucli.Command)
 	add = func(parent string, list []*ucli.Command) {
 		for _, c := range list {
-			if add(parent+c.Name+" ", c.Subcommands); !isFamily(c) {
+			if add(parent+c.Name+" ", c.Subcommands); !cmdline.IsFamily(c) {
 				names = append(names, parent+c.Name)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 )
@@ -11,7 +12,7 @@ import (
 // unsettle is resolve --undo: it removes choices.
 func (a *app) unsettle(c *ucli.Context, r *repo.Repository) error {
 	if c.NArg() > 0 || c.Bool("ours") || c.Bool("theirs") || c.IsSet("set") || c.IsSet("set-null") {
-		return usage(fault.InvalidChoice, "aergo resolve --undo shop.item[tea].price", "--undo cannot be combined with new choices")
+		return fault.New(fault.InvalidChoice, "aergo resolve --undo shop.item[tea].price", "--undo cannot be combined with new choices")
 	}
 	total := 0
 	for _, p := range c.StringSlice("undo") {
@@ -33,6 +34,6 @@ func (a *app) unsettle(c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	a.done("%s undone.", plural(total, "choice"))
+	a.Done("%s undone.", human.Plural(total, "choice"))
 	return a.openState(m)
 }

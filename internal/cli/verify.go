@@ -8,6 +8,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
@@ -44,9 +45,9 @@ func (a *app) verify(c *ucli.Context) error {
 			return err
 		}
 	}
-	bar := a.progress("blocks", -1)
-	report, failed := r.Verify(a.ctx, audit.Options{Full: c.Bool("full"), Activity: out != nil, Progress: bar.set})
-	bar.end()
+	bar := a.Progress("blocks", -1)
+	report, failed := r.Verify(a.ctx, audit.Options{Full: c.Bool("full"), Activity: out != nil, Progress: bar.Set})
+	bar.End()
 	if out != nil && a.ctx.Err() == nil {
 		err = out.write(a.reportText(r.Ledger(), report, failed, out, c.Bool("full"), c.String("ledger") != ""))
 	}
@@ -57,37 +58,37 @@ func (a *app) verify(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	if a.json {
+	if a.JSON {
 		j := jsonview.VerificationOf(r.Ledger().ID(), report, c.Bool("full"))
 		j.Report = c.String("report")
 		return cmp.Or(a.emit(j), failed)
 	}
-	executed := plural(report.Transactions, "transaction")
+	executed := human.Plural(report.Transactions, "transaction")
 	if c.Bool("full") {
-		executed = plural(report.Executed, "transaction") + " re-executed"
+		executed = human.Plural(report.Executed, "transaction") + " re-executed"
 	}
-	say := a.done
+	say := a.Done
 	if failed != nil {
-		say = a.say
+		say = a.Say
 	}
-	say("%s, %s, %s, %s of change, %s.", plural(report.Blocks, "block"), plural(report.Signatures, "signature"),
-		executed, plural(int(report.Rows), "row"), plural(report.DirBlocks, "directory block"))
+	say("%s, %s, %s, %s of change, %s.", human.Plural(report.Blocks, "block"), human.Plural(report.Signatures, "signature"),
+		executed, human.Plural(int(report.Rows), "row"), human.Plural(report.DirBlocks, "directory block"))
 	for _, line := range skipped(report) {
-		a.say("  %s", line)
+		a.Say("  %s", line)
 	}
 	if len(report.Liars) > 0 {
-		a.say("  Proven: %s signed two ballots that exclude each other, as a producer of a branch with several. No final block was lost.", a.whoAll(report.Liars))
+		a.Say("  Proven: %s signed two ballots that exclude each other, as a producer of a branch with several. No final block was lost.", a.WhoAll(report.Liars))
 	}
 	if report.Unchecked > 0 {
-		a.say("  The tables below .aergo/work were not checked, because nothing may change. Queries with --read-only do not read them.")
-		a.next("before other queries: aergo verify")
+		a.Say("  The tables below .aergo/work were not checked, because nothing may change. Queries with --read-only do not read them.")
+		a.Next("before other queries: aergo verify")
 	}
 	a.unusual(report.Notices, true)
 	if out != nil {
-		a.done("Report in %s, signature in %s.sig.", out.name, out.name)
+		a.Done("Report in %s, signature in %s.sig.", out.name, out.name)
 	}
 	if !c.Bool("full") {
-		a.next("to execute every transaction again: aergo verify --full")
+		a.Next("to execute every transaction again: aergo verify --full")
 	}
 	return failed
 }
@@ -103,7 +104,7 @@ func skipped(report audit.Report) (lines []string) {
 		}
 	}
 	if len(report.Unproven) > 0 {
-		lines = append(lines, "Calls that were not executed again have changed rows of: "+clean(strings.Join(report.Unproven, ", ")))
+		lines = append(lines, "Calls that were not executed again have changed rows of: "+human.Clean(strings.Join(report.Unproven, ", ")))
 	}
 	return lines
 }
@@ -115,13 +116,13 @@ func otherLedger(r *repo.Repository, expected fmt.Stringer) error {
 // notExecuted warns that blocks have arrived which should have been executed again, and were not.
 func (a *app) notExecuted(r audit.Report) {
 	if r.Unexecuted > 0 {
-		a.note("  %s executed again only in part, because arguments or rows were erased. The results of the other calls may be false.", plural(r.Unexecuted, "block"))
+		a.Note("  %s executed again only in part, because arguments or rows were erased. The results of the other calls may be false.", human.Plural(r.Unexecuted, "block"))
 	}
 	if r.WithoutGas > 0 {
-		a.note("  The gas of %s was not recomputed, because this program was built with another SQLite: aergo explain AG0940", plural(r.WithoutGas, "block"))
+		a.Note("  The gas of %s was not recomputed, because this program was built with another SQLite: aergo explain AG0940", human.Plural(r.WithoutGas, "block"))
 	}
 	if r.WithoutEVM > 0 {
-		a.note("  %s not executed again, because this machine lacks the EVM module. The results of all calls in them may be false.", plural(r.WithoutEVM, "block"))
-		a.note("  Install it (aergo explain AG0446), then run: aergo verify --full")
+		a.Note("  %s not executed again, because this machine lacks the EVM module. The results of all calls in them may be false.", human.Plural(r.WithoutEVM, "block"))
+		a.Note("  Install it (aergo explain AG0446), then run: aergo verify --full")
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -22,7 +24,7 @@ import (
 type signedReport struct {
 	name, path string // as the user wrote it, and resolved
 	key        crypto.Signer
-	disk       disk
+	disk       forward.Disk
 }
 
 // newReport checks that a report can be written, and opens the key that signs it.
@@ -33,7 +35,7 @@ func (a *app) newReport(name string) (*signedReport, error) {
 	}
 	for _, suffix := range []string{"", ".sig"} {
 		if _, err := a.disk.Lstat(path + suffix); err == nil {
-			return nil, usage(fault.OutputExists, "Choose another name.", "%s exists already", name+suffix)
+			return nil, fault.New(fault.OutputExists, "Choose another name.", "%s exists already", name+suffix)
 		}
 	}
 	key, err := a.key()
@@ -62,9 +64,9 @@ func (s *signedReport) write(text string, err error) error {
 func (a *app) reported(out *signedReport, err error) {
 	switch {
 	case err != nil:
-		a.note("There is no report: %s", clean(err.Error()))
+		a.Note("There is no report: %s", human.Clean(err.Error()))
 	case out != nil && a.ctx.Err() == nil:
-		a.note("What failed, and what was verified before: %s, signature in %s.sig.", out.name, out.name)
+		a.Note("What failed, and what was verified before: %s, signature in %s.sig.", out.name, out.name)
 	}
 }
 
@@ -75,7 +77,7 @@ func (a *app) unopened(file string, failed error) {
 	}
 	out, err := a.newReport(file)
 	if err == nil {
-		err = out.write("Verification of the ledger in folder "+clean(a.repoDir())+"\n\n"+verdict(failed, false)+
+		err = out.write("Verification of the ledger in folder "+human.Clean(a.repoDir())+"\n\n"+verdict(failed, false)+
 			"\nNOT PROVEN\n  - Anything. The ledger could not be opened, and nothing was verified.\n", nil)
 	}
 	a.reported(out, err)
@@ -106,7 +108,7 @@ func verdict(failed error, full bool) string {
 	if f := fault.Shown(failed); f != nil {
 		code = f.ID + " "
 	}
-	return what + "\n" + code + clean(failed.Error()) + "\n"
+	return what + "\n" + code + human.Clean(failed.Error()) + "\n"
 }
 
 // reportText is the report that the key signs. It uses the names of the directory, not those
@@ -129,7 +131,7 @@ func (a *app) reportText(r *ledger.Ledger, found audit.Report, failed error, out
 	for _, s := range done.Signers {
 		signed += s.Transactions
 	}
-	version, file := thisVersion(), shellWord(filepath.Base(out.path))
+	version, file := thisVersion(), human.ShellWord(filepath.Base(out.path))
 
 	t.say("Verification of ledger %s", jsonview.ID(r.ID()))
 	t.say("All times are in UTC.\n")
@@ -140,7 +142,7 @@ func (a *app) reportText(r *ledger.Ledger, found audit.Report, failed error, out
 	if failed != nil {
 		t.say("This report is about what was verified before the error.\n")
 	}
-	content := plural(found.Blocks, "block") + ", " + plural(signed, "transaction")
+	content := human.Plural(found.Blocks, "block") + ", " + human.Plural(signed, "transaction")
 	if again := found.Transactions - signed; again > 0 {
 		content += fmt.Sprintf("; merges ran %d of them again", again)
 	}
@@ -157,7 +159,7 @@ func (a *app) reportText(r *ledger.Ledger, found audit.Report, failed error, out
 	if origin != nil {
 		facts = append(facts, []string{"origin", fmt.Sprintf("ledger %s, up to its block #%d %s", jsonview.ID(origin.Ledger), origin.Number, jsonview.ID(origin.Block))})
 	}
-	for _, line := range aligned(facts) {
+	for _, line := range human.Aligned(facts) {
 		t.say("%s", line)
 	}
 
@@ -192,7 +194,7 @@ func (t *reportWriter) list(title, none string, rows [][]string) {
 	for i := range rows {
 		rows[i][0] = "  " + rows[i][0]
 	}
-	for _, line := range aligned(rows) {
+	for _, line := range human.Aligned(rows) {
 		t.say("%s", line)
 	}
 }
@@ -205,7 +207,7 @@ func (t *reportWriter) heads(branches []ledger.Branch, failed bool, verified map
 	}
 	local := false
 	for _, h := range branches {
-		name := clean(h.Name)
+		name := human.Clean(h.Name)
 		if !h.Registered {
 			name, local = name+" *", true
 		}
@@ -235,7 +237,7 @@ func (t *reportWriter) activity(done *audit.Activity) {
 		if d.Migrated {
 			migrated = "yes"
 		}
-		rows = append(rows, []string{utc(d.Time), clean(d.Branch), clean(d.Contract) + "@" + strconv.Itoa(d.Version), migrated, clean(t.r.Called(d.Account)), jsonview.ID(d.Transaction)})
+		rows = append(rows, []string{utc(d.Time), human.Clean(d.Branch), human.Clean(d.Contract) + "@" + strconv.Itoa(d.Version), migrated, human.Clean(t.r.Called(d.Account)), jsonview.ID(d.Transaction)})
 	}
 	t.list("DEPLOYED CONTRACTS", "none", rows)
 }
@@ -252,18 +254,18 @@ func (t *reportWriter) edits(edits []audit.Edit, partial bool) {
 	}
 	table := [][]string{{"  time", "branch", "rows changed", "by", "transaction", "what"}}
 	for _, e := range edits {
-		what := clean(e.Text)
+		what := human.Clean(e.Text)
 		if e.Replayed {
 			what = "replayed by a merge, cherry-pick or rebase: " + what
 		}
-		table = append(table, []string{"  " + utc(e.Time), clean(e.Branch), strconv.Itoa(len(e.Rows)), clean(t.r.Called(e.Account)), jsonview.ID(e.Transaction), what})
+		table = append(table, []string{"  " + utc(e.Time), human.Clean(e.Branch), strconv.Itoa(len(e.Rows)), human.Clean(t.r.Called(e.Account)), jsonview.ID(e.Transaction), what})
 	}
-	lines := aligned(table)
+	lines := human.Aligned(table)
 	t.say("%s", lines[0])
 	for i, e := range edits {
 		t.say("%s", lines[i+1])
 		for _, row := range e.Rows {
-			t.say("      %-8s  %s.%s[%s]", row.Change, clean(row.Contract), clean(row.Table), clean(keyLiterals(row.Key)))
+			t.say("      %-8s  %s.%s[%s]", row.Change, human.Clean(row.Contract), human.Clean(row.Table), human.Clean(keyLiterals(row.Key)))
 		}
 		for _, c := range e.Chosen {
 			t.say("      %-8s  %s", "chosen", chosenText(c))
@@ -309,7 +311,7 @@ func notProven(found audit.Report, full, known bool) []string {
 	}
 	lines = append(lines, skipped(found)...)
 	for _, n := range found.Notices {
-		lines = append(lines, clean(strings.TrimSpace(n.Code+" "+n.Text)))
+		lines = append(lines, human.Clean(strings.TrimSpace(n.Code+" "+n.Text)))
 	}
 	return lines
 }
@@ -317,7 +319,7 @@ func notProven(found audit.Report, full, known bool) []string {
 // called returns an account in full, with its name in the directory.
 func called(r *ledger.Ledger, account objectstore.Account) string {
 	if name := r.NameOf(account); name != "" {
-		return string(account) + " (" + clean(name) + ")"
+		return string(account) + " (" + human.Clean(name) + ")"
 	}
 	return string(account)
 }

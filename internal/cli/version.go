@@ -53,9 +53,9 @@ func build() string {
 
 func (a *app) version() error {
 	v := thisVersion()
-	a.say("aergo-git %s  engine %d  %s  %s", v.Version, v.Engine, v.Go, v.Platform)
+	a.Say("aergo-git %s  engine %d  %s  %s", v.Version, v.Engine, v.Go, v.Platform)
 	if err := sqlcontract.CheckSQLite(); err != nil {
-		a.note("! AG0940 %s, and makes no blocks", err)
+		a.Note("! AG0940 %s, and makes no blocks", err)
 	}
 	return a.document(v)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -27,7 +28,7 @@ func (a *app) whatIfCommand() *ucli.Command {
 }
 
 func (a *app) whatIf(c *ucli.Context) error {
-	format, err := a.format()
+	format, err := a.RowFormat()
 	if err != nil {
 		return err
 	}
@@ -45,7 +46,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 	}
 	const next = "aergo whatif --contract shop=new.sql --since yesterday · aergo whatif --without TX"
 	if with.Contract == "" && c.String("without") == "" || since == "" && with.Contract != "" || c.NArg() > 0 {
-		return usage(fault.InvalidArgument, next, "whatif needs --contract with --since, or --without")
+		return fault.New(fault.InvalidArgument, next, "whatif needs --contract with --since, or --without")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -68,12 +69,12 @@ func (a *app) whatIf(c *ucli.Context) error {
 		return err
 	}
 	switch {
-	case a.json:
+	case a.JSON:
 		return a.emit(jsonview.WhatIfOf(w))
 	case format != "table":
 		return a.diffTable(w.Rows)
 	}
-	a.say("%s after block #%d ran again. Nothing was stored.", plural(w.Calls, "call"), w.Since.Number)
+	a.Say("%s after block #%d ran again. Nothing was stored.", human.Plural(w.Calls, "call"), w.Since.Number)
 	for _, g := range w.Answers {
 		now := "would fail with " + g.Now
 		switch {
@@ -84,20 +85,20 @@ func (a *app) whatIf(c *ucli.Context) error {
 		case g.Was != "ok":
 			now += ", not with " + g.Was
 		}
-		a.say("\n%s %s:", plural(g.Count, "call"), now)
+		a.Say("\n%s %s:", human.Plural(g.Count, "call"), now)
 		lines := slicesx.Map(g.First, func(t audit.OtherAnswer) []string {
-			return []string{"  " + t.Transaction.Short(), clean(t.Text), a.who(t.Account), otherText(t)}
+			return []string{"  " + t.Transaction.Short(), human.Clean(t.Text), a.Who(t.Account), otherText(t)}
 		})
-		a.columns(lines)
+		a.Columns(lines)
 		if more := g.Count - len(g.First); more > 0 {
-			a.say("  … and %d more", more)
+			a.Say("  … and %d more", more)
 		}
 	}
 	if len(w.Rows) == 0 {
-		a.say("\nThe rows would be the same.")
+		a.Say("\nThe rows would be the same.")
 		return nil
 	}
-	a.say("\n%s would differ at block #%d:", plural(len(w.Rows), "row"), w.Head.Number)
+	a.Say("\n%s would differ at block #%d:", human.Plural(len(w.Rows), "row"), w.Head.Number)
 	a.diffLines(w.Rows)
 	return nil
 }
@@ -105,7 +106,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 // otherText tells in a few words what a call would answer: why it would fail, or "total=400 → total=4000".
 func otherText(t audit.OtherAnswer) string {
 	if reason := jsonview.ReasonOf(t.Now); reason != "" {
-		return clean(reason)
+		return human.Clean(reason)
 	}
 	was, now := saidText(t.Said), saidText(t.Now.Said)
 	if was == now {
@@ -119,7 +120,7 @@ func saidText(s sqlcontract.Said) string {
 	if len(s.Rows) > 0 {
 		var parts []string
 		for i, v := range s.Rows[0] {
-			parts = append(parts, s.Columns[i]+"="+shortCell(v))
+			parts = append(parts, s.Columns[i]+"="+human.ShortCell(v))
 		}
 		return strings.Join(parts, " ")
 	}

@@ -160,7 +160,7 @@ func TestImportDirection(t *testing.T) {
 			t.Errorf("package %s has no import rule yet: add it to allowed", pkg)
 			continue
 		}
-		may := map[string]bool{"internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/slicesx": true}
+		may := map[string]bool{"internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true}
 		for _, p := range strings.Fields(rule) {
 			may[p] = true
 		}

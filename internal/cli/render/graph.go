@@ -1,4 +1,4 @@
-package cli
+package render
 
 import (
 	"slices"
@@ -7,7 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// graph draws the lines beside a log, a column for each line of history that
+// Graph draws the lines beside a log, a column for each line of history that
 // is under way. Blocks come in log order: each before its parents.
 //
 //   - 9d2c713 merge
@@ -16,12 +16,12 @@ import (
 //     | *  e2b94c7
 //     |/
 //   - 43aa01f
-type graph struct {
+type Graph struct {
 	columns []objectstore.Hash // the block that each column waits for
 }
 
-// row draws the next block. The caller prints joins above the block's line, node at the start of that line, and after below it.
-func (g *graph) row(block objectstore.Hash, parents []objectstore.Hash, firstParent bool) (joins []string, node string, after []string) {
+// Row draws the next block. The caller prints joins above the block's line, node at the start of that line, and after below it.
+func (g *Graph) Row(block objectstore.Hash, parents []objectstore.Hash, firstParent bool) (joins []string, node string, after []string) {
 	at := slices.Index(g.columns, block)
 	if at < 0 {
 		g.columns = append(g.columns, block)
@@ -55,7 +55,7 @@ func (g *graph) row(block objectstore.Hash, parents []objectstore.Hash, firstPar
 }
 
 // slant is a line on which column i joins its left neighbour (/) or branches off from it (\).
-func (g *graph) slant(i int, stroke byte) string {
+func (g *Graph) slant(i int, stroke byte) string {
 	var b strings.Builder
 	for j := range g.columns {
 		switch {
@@ -75,7 +75,7 @@ func (g *graph) slant(i int, stroke byte) string {
 	return strings.TrimRight(b.String(), " ")
 }
 
-// margin is the graph's part of a line below a block.
-func (g *graph) margin() string {
+// Margin is the graph's part of a line below a block.
+func (g *Graph) Margin() string {
 	return strings.Repeat("| ", len(g.columns)) + " "
 }

@@ -1,4 +1,4 @@
-package cli
+package forward
 
 import (
 	"os"
@@ -32,8 +32,8 @@ func TestDaemonGetsOnlyTheFilesOfTheCommand(t *testing.T) {
 		{"status", "aergo --passphrase-file=phrase status", "phrase", os.O_RDONLY, true},
 		{"status", "bin/aergo status", "bin/aergo", os.O_RDWR, true},
 	} {
-		n := &answerer{a: &app{args: strings.Fields(filepath.FromSlash(c.line))}, verb: "aergo " + c.verb, files: map[int64]file{}}
-		_, err := n.answer(control.Message{Do: "open", Name: filepath.FromSlash(c.path), N: int64(c.flag)})
+		n := &clientSession{Client: &Client{Args: strings.Fields(filepath.FromSlash(c.line)), Command: "aergo " + c.verb}, files: map[int64]File{}}
+		_, err := n.serve(control.Message{Do: "open", Name: filepath.FromSlash(c.path), N: int64(c.flag)})
 		if fault.Is(err, "AG0501") != c.refused {
 			t.Errorf("%s: opening %s with flags %#x gives %v; refused should be %v", c.line, c.path, c.flag, err, c.refused)
 		}

@@ -1,4 +1,4 @@
-package cli
+package forward
 
 import (
 	"cmp"
@@ -17,19 +17,19 @@ import (
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 )
 
-// disk accesses the files that the command line names. If a daemon runs the verb, the client process opens, reads and writes the
+// Disk accesses the files that the command line names. If a daemon runs the verb, the client process opens, reads and writes the
 // files for the daemon, see answerer. The methods are like those of package os.
-type disk struct{ link *control.Link } // nil: the files of this process
+type Disk struct{ link *control.Link } // nil: the files of this process
 
-// file is an open file of a disk.
-type file interface {
+// File is an open file of a disk.
+type File interface {
 	io.ReadWriteSeeker
 	io.Closer
 	Stat() (fs.FileInfo, error)
 	Sync() error
 }
 
-func (d disk) OpenFile(name string, flag int, mode fs.FileMode) (file, error) {
+func (d Disk) OpenFile(name string, flag int, mode fs.FileMode) (File, error) {
 	if d.link == nil {
 		f, err := os.OpenFile(name, flag, mode)
 		if err != nil {
@@ -41,16 +41,16 @@ func (d disk) OpenFile(name string, flag int, mode fs.FileMode) (file, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &farFile{d.link, m.N}, nil
+	return &remoteFile{d.link, m.N}, nil
 }
 
-func (d disk) Open(name string) (file, error) { return d.OpenFile(name, os.O_RDONLY, 0) }
+func (d Disk) Open(name string) (File, error) { return d.OpenFile(name, os.O_RDONLY, 0) }
 
-func (d disk) Create(name string) (file, error) {
+func (d Disk) Create(name string) (File, error) {
 	return d.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o666)
 }
 
-func (d disk) ReadFile(name string) ([]byte, error) {
+func (d Disk) ReadFile(name string) ([]byte, error) {
 	f, err := d.Open(name)
 	if err != nil {
 		return nil, err
@@ -59,16 +59,16 @@ func (d disk) ReadFile(name string) ([]byte, error) {
 	return b, errors.Join(err, f.Close())
 }
 
-func (d disk) WriteFile(name string, data []byte, mode fs.FileMode) error {
+func (d Disk) WriteFile(name string, data []byte, mode fs.FileMode) error {
 	return d.write(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, data, mode)
 }
 
 // WriteNew writes a new file; it fails if the file exists.
-func (d disk) WriteNew(name string, data []byte) error {
+func (d Disk) WriteNew(name string, data []byte) error {
 	return d.write(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, data, 0o644)
 }
 
-func (d disk) write(name string, flag int, data []byte, mode fs.FileMode) error {
+func (d Disk) write(name string, flag int, data []byte, mode fs.FileMode) error {
 	f, err := d.OpenFile(name, flag, mode)
 	if err != nil {
 		return err
@@ -77,27 +77,27 @@ func (d disk) write(name string, flag int, data []byte, mode fs.FileMode) error 
 	return errors.Join(err, f.Close())
 }
 
-func (d disk) Stat(name string) (fs.FileInfo, error) {
+func (d Disk) Stat(name string) (fs.FileInfo, error) {
 	if d.link == nil {
 		return os.Stat(name)
 	}
 	return d.stat(control.Message{Do: "stat", Name: name})
 }
 
-func (d disk) Lstat(name string) (fs.FileInfo, error) {
+func (d Disk) Lstat(name string) (fs.FileInfo, error) {
 	if d.link == nil {
 		return os.Lstat(name)
 	}
 	return d.stat(control.Message{Do: "lstat", Name: name})
 }
 
-func (d disk) stat(m control.Message) (fs.FileInfo, error) {
+func (d Disk) stat(m control.Message) (fs.FileInfo, error) {
 	var info fileInfo
 	return &info, d.ask(m, &info)
 }
 
 // ask decodes the answer's JSON into v.
-func (d disk) ask(m control.Message, v any) error {
+func (d Disk) ask(m control.Message, v any) error {
 	m, err := d.link.Ask(m)
 	if err != nil {
 		return err
@@ -106,7 +106,7 @@ func (d disk) ask(m control.Message, v any) error {
 }
 
 // Same reports whether two names mean the same file.
-func (d disk) Same(x, y string) bool {
+func (d Disk) Same(x, y string) bool {
 	if d.link != nil {
 		m, err := d.link.Ask(control.Message{Do: "same", Name: x, Data: []byte(y)})
 		return err == nil && m.N == 1
@@ -119,7 +119,7 @@ func (d disk) Same(x, y string) bool {
 	return err == nil && os.SameFile(a, b)
 }
 
-func (d disk) ReadDir(name string) ([]fs.DirEntry, error) {
+func (d Disk) ReadDir(name string) ([]fs.DirEntry, error) {
 	if d.link == nil {
 		return os.ReadDir(name)
 	}
@@ -130,7 +130,7 @@ func (d disk) ReadDir(name string) ([]fs.DirEntry, error) {
 	return slicesx.Map(infos, func(info *fileInfo) fs.DirEntry { return fs.FileInfoToDirEntry(info) }), nil
 }
 
-func (d disk) Mkdir(name string, mode fs.FileMode) error {
+func (d Disk) Mkdir(name string, mode fs.FileMode) error {
 	if d.link == nil {
 		return os.Mkdir(name, mode)
 	}
@@ -139,7 +139,7 @@ func (d disk) Mkdir(name string, mode fs.FileMode) error {
 }
 
 // RemoveAll removes a file, or a folder with all that is in it.
-func (d disk) RemoveAll(name string) error {
+func (d Disk) RemoveAll(name string) error {
 	if d.link == nil {
 		return os.RemoveAll(name)
 	}
@@ -154,27 +154,31 @@ func (d disk) RemoveAll(name string) error {
 }
 
 // Dir is a folder as a file system.
-func (d disk) Dir(name string) fs.FS {
+func (d Disk) Dir(name string) fs.FS {
 	if d.link == nil {
 		return os.DirFS(name)
 	}
-	return farFolder{d, name}
+	return remoteFolder{d, name}
 }
 
-// farFolder reads files of the command's folder. Tests of contracts need nothing else.
-type farFolder struct {
-	d   disk
+// remoteFolder reads files of the command's folder. Tests of contracts need nothing else.
+type remoteFolder struct {
+	d   Disk
 	dir string
 }
 
-func (f farFolder) Open(name string) (fs.File, error)       { return f.d.Open(path.Join(f.dir, name)) }
-func (f farFolder) ReadFile(name string) ([]byte, error)    { return f.d.ReadFile(path.Join(f.dir, name)) }
-func (f farFolder) Stat(name string) (fs.FileInfo, error)   { return f.d.Stat(path.Join(f.dir, name)) }
-func (f farFolder) ReadDir(n string) ([]fs.DirEntry, error) { return f.d.ReadDir(path.Join(f.dir, n)) }
+func (f remoteFolder) Open(name string) (fs.File, error) { return f.d.Open(path.Join(f.dir, name)) }
+func (f remoteFolder) ReadFile(name string) ([]byte, error) {
+	return f.d.ReadFile(path.Join(f.dir, name))
+}
+func (f remoteFolder) Stat(name string) (fs.FileInfo, error) { return f.d.Stat(path.Join(f.dir, name)) }
+func (f remoteFolder) ReadDir(n string) ([]fs.DirEntry, error) {
+	return f.d.ReadDir(path.Join(f.dir, n))
+}
 
 // Borrow returns a path at which other packages can read a regular file until done is called. If
 // the file is on the command's side, this is the path of a copy.
-func (d disk) Borrow(name string) (path string, done func(), err error) {
+func (d Disk) Borrow(name string) (path string, done func(), err error) {
 	if d.link == nil {
 		return name, func() {}, nil
 	}
@@ -182,24 +186,24 @@ func (d disk) Borrow(name string) (path string, done func(), err error) {
 	if err = importer.Readable(name, info, err); err != nil {
 		return "", nil, err
 	}
-	return d.beside(name, func(path string) error { return copyFile(d, name, disk{}, path) })
+	return d.inTempDir(name, func(path string) error { return copyFile(d, name, Disk{}, path) })
 }
 
 // Make lets other packages write a new file, and then moves the file to its place.
-func (d disk) Make(name string, write func(path string) error) error {
+func (d Disk) Make(name string, write func(path string) error) error {
 	if d.link == nil {
 		return write(name)
 	}
-	path, done, err := d.beside(name, write)
+	path, done, err := d.inTempDir(name, write)
 	if err != nil {
 		return err
 	}
 	defer done()
-	return copyFile(disk{}, path, d, name)
+	return copyFile(Disk{}, path, d, name)
 }
 
 // copyFile copies a file to a new one.
-func copyFile(from disk, source string, to disk, target string) error {
+func copyFile(from Disk, source string, to Disk, target string) error {
 	in, err := from.Open(source)
 	if err != nil {
 		return err
@@ -213,8 +217,8 @@ func copyFile(from disk, source string, to disk, target string) error {
 	return errors.Join(err, out.Close())
 }
 
-// beside lets a function write a file of the same name in a temporary folder.
-func (d disk) beside(name string, write func(path string) error) (path string, done func(), err error) {
+// inTempDir lets a function write a file of the same name in a temporary folder.
+func (d Disk) inTempDir(name string, write func(path string) error) (path string, done func(), err error) {
 	dir, err := os.MkdirTemp("", "aergo-")
 	if err != nil {
 		return "", nil, err
@@ -228,46 +232,46 @@ func (d disk) beside(name string, write func(path string) error) (path string, d
 	return path, done, nil
 }
 
-// farFile is an open file on the command's side. Numbers 0, 1 and 2 are its standard streams.
-type farFile struct {
+// remoteFile is an open file on the command's side. Numbers 0, 1 and 2 are its standard streams.
+type remoteFile struct {
 	link *control.Link
 	n    int64
 }
 
-// farChunk is the size of the data in one message.
-const farChunk = 256 << 10
+// chunkSize is the size of the data in one message.
+const chunkSize = 256 << 10
 
-func (f *farFile) Read(p []byte) (int, error) {
-	m, err := f.link.Ask(control.Message{Do: "read", N: f.n, M: int64(min(len(p), farChunk))})
+func (f *remoteFile) Read(p []byte) (int, error) {
+	m, err := f.link.Ask(control.Message{Do: "read", N: f.n, M: int64(min(len(p), chunkSize))})
 	return copy(p, m.Data), err
 }
 
-func (f *farFile) Write(p []byte) (n int, err error) {
+func (f *remoteFile) Write(p []byte) (n int, err error) {
 	for err == nil && n < len(p) {
 		var m control.Message
-		m, err = f.link.Ask(control.Message{Do: "write", N: f.n, Data: p[n:min(len(p), n+farChunk)]})
+		m, err = f.link.Ask(control.Message{Do: "write", N: f.n, Data: p[n:min(len(p), n+chunkSize)]})
 		n += int(m.N)
 	}
 	return n, err
 }
 
-func (f *farFile) Seek(offset int64, whence int) (int64, error) {
+func (f *remoteFile) Seek(offset int64, whence int) (int64, error) {
 	m, err := f.link.Ask(control.Message{Do: "seek", N: f.n, M: offset, Data: []byte{byte(whence)}})
 	return m.N, err
 }
 
-func (f *farFile) Sync() error {
+func (f *remoteFile) Sync() error {
 	_, err := f.link.Ask(control.Message{Do: "sync", N: f.n})
 	return err
 }
 
-func (f *farFile) Close() error {
+func (f *remoteFile) Close() error {
 	_, err := f.link.Ask(control.Message{Do: "close", N: f.n})
 	return err
 }
 
-func (f *farFile) Stat() (fs.FileInfo, error) {
-	return disk{f.link}.stat(control.Message{Do: "fstat", N: f.n})
+func (f *remoteFile) Stat() (fs.FileInfo, error) {
+	return Disk{f.link}.stat(control.Message{Do: "fstat", N: f.n})
 }
 
 // fileInfo is an fs.FileInfo that can be sent.
@@ -293,3 +297,13 @@ func (i *fileInfo) Mode() fs.FileMode  { return i.Access }
 func (i *fileInfo) ModTime() time.Time { return i.Changed }
 func (i *fileInfo) IsDir() bool        { return i.Access.IsDir() }
 func (i *fileInfo) Sys() any           { return nil }
+
+// ResolvePath resolves a path that is given in a folder. On Windows, a path can have only a drive, or only a root.
+func ResolvePath(dir, p string) string {
+	if filepath.IsAbs(p) || dir == "" || filepath.VolumeName(p) != "" {
+		return p
+	} else if p != "" && os.IsPathSeparator(p[0]) {
+		dir = filepath.VolumeName(dir)
+	}
+	return filepath.Join(dir, p)
+}

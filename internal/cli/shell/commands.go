@@ -1,4 +1,4 @@
-package cli
+package shell
 
 import (
 	"cmp"
@@ -7,24 +7,26 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 type dotCommand struct {
 	name, args, usage string
 	most              int // maximum number of arguments
-	run               func(s *sqlShell, args []string) error
+	run               func(s *Shell, args []string) error
 }
 
 // dotCommands are in the order of .help.
 func dotCommands() []dotCommand {
 	return []dotCommand{
-		{"help", "", "list these commands", 0, (*sqlShell).dotHelp},
-		{"tables", "[TABLE]", "list tables and views, or the columns of one", 1, (*sqlShell).dotTables},
-		{"at", "[REV|now]", "read at a block, tag or time; .at now returns to the head", 1, (*sqlShell).dotAt},
-		{"branch", "[B]", "list the branches, or go to branch B", 1, (*sqlShell).dotBranch},
-		{"format", "[F]", "print rows as F: table, csv, md or json", 1, (*sqlShell).dotFormat},
-		{"quit", "", "end the shell", 0, func(s *sqlShell, _ []string) error { s.quit = true; return nil }},
+		{"help", "", "list these commands", 0, (*Shell).dotHelp},
+		{"tables", "[TABLE]", "list tables and views, or the columns of one", 1, (*Shell).dotTables},
+		{"at", "[REV|now]", "read at a block, tag or time; .at now returns to the head", 1, (*Shell).dotAt},
+		{"branch", "[B]", "list the branches, or go to branch B", 1, (*Shell).dotBranch},
+		{"format", "[F]", "print rows as F: table, csv, md or json", 1, (*Shell).dotFormat},
+		{"quit", "", "end the shell", 0, func(s *Shell, _ []string) error { s.quit = true; return nil }},
 	}
 }
 
@@ -55,10 +57,10 @@ func shellCommand(line string) (string, bool) {
 }
 
 // dot runs a command of the shell. Its name can be shortened as long as it is unambiguous.
-func (s *sqlShell) dot(line string) error {
+func (s *Shell) dot(line string) error {
 	args := strings.Fields(line)
 	if strings.Contains(line, `"`) {
-		args = shellWords(line)
+		args = human.ShellWords(line)
 	}
 	if n := len(args); n > 0 {
 		args[n-1] = strings.TrimSuffix(args[n-1], ";")
@@ -87,32 +89,32 @@ func (s *sqlShell) dot(line string) error {
 	}
 	if len(found) != 1 {
 		hint := ".help"
-		if best := cmp.Or(psqlCommands[args[0]], closest(args[0], names)); best != "" {
+		if best := cmp.Or(psqlCommands[args[0]], suggest.Closest(args[0], names)); best != "" {
 			hint = "Did you mean ." + best + "?  .help"
 		}
-		return usage(fault.UnknownCommand, hint, "the shell has no command .%s", args[0])
+		return fault.New(fault.UnknownCommand, hint, "the shell has no command .%s", args[0])
 	}
 	d := found[0]
 	if len(args)-1 > d.most {
-		return usage(fault.InvalidArgument, strings.TrimSpace("."+d.name+" "+d.args), "unexpected argument %q", args[1+d.most])
+		return fault.New(fault.InvalidArgument, strings.TrimSpace("."+d.name+" "+d.args), "unexpected argument %q", args[1+d.most])
 	}
 	return d.run(s, args[1:])
 }
 
-func (s *sqlShell) dotHelp([]string) error {
+func (s *Shell) dotHelp([]string) error {
 	lines := slicesx.Map(dotCommands(), func(d dotCommand) []string { return []string{"  ." + strings.TrimSpace(d.name+" "+d.args), d.usage} })
-	s.a.columns(lines)
-	s.a.say("\nA statement ends with a semicolon: SELECT * FROM shop.item;")
-	s.a.say("CALL shop.sell(sku => 'tea', n => 2);  runs an action, signed by your key. INSERT, UPDATE and DELETE are signed, too.")
+	s.Columns(lines)
+	s.Say("\nA statement ends with a semicolon: SELECT * FROM shop.item;")
+	s.Say("CALL shop.sell(sku => 'tea', n => 2);  runs an action, signed by your key. INSERT, UPDATE and DELETE are signed, too.")
 	return nil
 }
 
-func (s *sqlShell) dotTables(args []string) error {
-	r, err := s.a.open()
+func (s *Shell) dotTables(args []string) error {
+	r, err := s.open()
 	if err != nil {
 		return err
 	}
-	list, err := inForce(r, s.rev())
+	list, err := DeployedContracts(r, s.Revision())
 	if err != nil {
 		return err
 	}
@@ -134,7 +136,7 @@ func (s *sqlShell) dotTables(args []string) error {
 		if rows == nil {
 			return fault.New(fault.NoSuchEntry, ".tables", "there is no table %s", args[0])
 		}
-		return s.a.printRows([]string{"table", "column", "type", "null", "key"}, rows)
+		return s.PrintRows([]string{"table", "column", "type", "null", "key"}, rows)
 	}
 	for _, c := range list {
 		for _, o := range c.Schema {
@@ -148,7 +150,7 @@ func (s *sqlShell) dotTables(args []string) error {
 			rows = append(rows, []any{c.Name + "." + o.Name, o.Type, strings.Join(columns, ", ")})
 		}
 	}
-	return s.a.printRows([]string{"table", "type", "columns"}, rows)
+	return s.PrintRows([]string{"table", "type", "columns"}, rows)
 }
 
 func yes(b bool) string {
@@ -158,8 +160,8 @@ func yes(b bool) string {
 	return ""
 }
 
-func (s *sqlShell) dotAt(args []string) error {
-	r, err := s.a.open()
+func (s *Shell) dotAt(args []string) error {
+	r, err := s.open()
 	if err != nil {
 		return err
 	}
@@ -171,20 +173,20 @@ func (s *sqlShell) dotAt(args []string) error {
 			return err
 		}
 	}
-	b, err := r.Ledger().Block(s.rev())
+	b, err := r.Ledger().Block(s.Revision())
 	if err != nil {
 		return err
 	}
-	where := "at the head of branch " + s.branch
-	if s.at != "" {
-		where = "at " + s.at
+	where := "at the head of branch " + s.Branch
+	if s.At != "" {
+		where = "at " + s.At
 	}
-	s.a.note("Reading %s: block %s (number %d, %s).", clean(where), b.ID.Short(), b.Number, s.a.date(b.Time))
+	s.Note("Reading %s: block %s (number %d, %s).", human.Clean(where), b.ID.Short(), b.Number, s.Date(b.Time))
 	return nil
 }
 
-func (s *sqlShell) dotBranch(args []string) error {
-	r, err := s.a.open()
+func (s *Shell) dotBranch(args []string) error {
+	r, err := s.open()
 	if err != nil {
 		return err
 	}
@@ -201,18 +203,18 @@ func (s *sqlShell) dotBranch(args []string) error {
 	var rows [][]any
 	for _, b := range list {
 		here := ""
-		if b.Name == s.branch {
+		if b.Name == s.Branch {
 			here = "*"
 		}
-		rows = append(rows, []any{b.Name, b.Head.Short(), int64(b.Number), s.a.date(b.Time), here})
+		rows = append(rows, []any{b.Name, b.Head.Short(), int64(b.Number), s.Date(b.Time), here})
 	}
-	return s.a.printRows([]string{"branch", "head", "number", "time", "here"}, rows)
+	return s.PrintRows([]string{"branch", "head", "number", "time", "here"}, rows)
 }
 
-func (s *sqlShell) dotFormat(args []string) error {
+func (s *Shell) dotFormat(args []string) error {
 	if len(args) == 0 {
-		s.a.note("%s", s.a.rowsAs)
+		s.Note("%s", s.Format)
 		return nil
 	}
-	return s.setFormat(args[0])
+	return s.SetFormat(args[0])
 }

@@ -1,41 +1,25 @@
-package cli
+package cmdline
 
 import (
-	_ "embed"
 	"fmt"
 	"strings"
-	"sync"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 )
 
 // everyday are the ten verbs that `aergo help` shows.
 var everyday = [...]string{"init", "deploy", "call", "query", "status", "log", "branch", "switch", "merge", "verify"}
 
-// families is the order of `aergo help -a`.
-var families = [...]struct{ name, title string }{
+// Families is the order of `aergo help -a`.
+var Families = [...]struct{ Name, Title string }{
 	{"start", "Start"}, {"work", "Work"}, {"files", "Files"}, {"history", "History"}, {"trust", "Trust"}, {"care", "Care"},
 }
 
-// descriptions has a part for each command that needs more than a line: "# branch policy", then the
-// text, with lines of at most 100 characters.
-//
-//go:embed help.txt
-var descriptions string
-
-// described has the parts by command.
-var described = sync.OnceValue(func() map[string]string {
-	all := map[string]string{}
-	for part := range strings.SplitSeq("\n\n"+descriptions, "\n\n# ") {
-		command, text, _ := strings.Cut(part, "\n")
-		all[command] = strings.TrimSpace(text)
-	}
-	return all
-})
-
-type commandJSON struct {
+type CommandJSON struct {
 	Command     string     `json:"command"`
 	Form        string     `json:"form"`
 	Usage       string     `json:"usage"`
@@ -50,67 +34,50 @@ type flagJSON struct {
 	Usage string   `json:"usage"`
 }
 
-func (a *app) helpCommand() *ucli.Command {
-	return &ucli.Command{
-		Name: "help", Usage: "explain a command", ArgsUsage: "[COMMAND…]", Category: "care",
-		Flags: []ucli.Flag{
-			&ucli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "list every command"},
-		},
-		Action: func(c *ucli.Context) error {
-			return a.help(c.App.Commands, c.Args().Slice(), c.Bool("all"))
-		},
-	}
-}
-
-func (a *app) help(verbs []*ucli.Command, path []string, all bool) error {
-	if len(path) == 0 {
-		if all {
-			a.helpAll(verbs)
-		} else {
-			a.helpShort(verbs)
-		}
-		return a.document(describeAll(verbs))
-	}
+// PrintCommand prints the help of the command at a path, and returns its description for programs.
+func PrintCommand(p *render.Printer, verbs []*ucli.Command, path []string) (CommandJSON, error) {
 	level, where, family := verbs, "aergo", ""
 	var found *ucli.Command
 	for _, name := range path {
-		c := findCommand(level, name)
+		c := FindCommand(level, name)
 		if c == nil {
-			return unknownVerb(level, where, name)
+			return CommandJSON{}, UnknownCommand(level, where, name)
 		}
 		if c.Category != "" {
 			family = c.Category
 		}
 		found, level, where = c, c.Subcommands, where+" "+c.Name
 	}
-	a.say("%s", strings.TrimRight(helpText(where, found), "\n"))
-	return a.document(describe(where, family, found))
+	p.Say("%s", strings.TrimRight(helpText(where, found), "\n"))
+	return describe(where, family, found), nil
 }
 
-func (a *app) helpShort(verbs []*ucli.Command) {
-	a.say("A ledger that works like Git: signed blocks, branches, merges, SQL contracts.\n")
-	a.say("  aergo COMMAND [ARGUMENTS]     flags may stand anywhere\n")
+// PrintOverview lists the everyday commands.
+func PrintOverview(p *render.Printer, verbs []*ucli.Command) {
+	p.Say("A ledger that works like Git: signed blocks, branches, merges, SQL contracts.\n")
+	p.Say("  aergo COMMAND [ARGUMENTS]     flags may stand anywhere\n")
 	var lines [][]string
 	for _, name := range everyday {
-		c := findCommand(verbs, name)
+		c := FindCommand(verbs, name)
 		lines = append(lines, []string{"  " + name, c.Usage})
 	}
-	a.columns(lines)
-	a.say("\n  aergo demo             plays the first five minutes in a temporary folder")
-	a.say("  aergo help -a          every command")
-	a.say("  aergo help COMMAND     its forms and flags")
-	a.say("  aergo explain CODE     an error")
+	p.Columns(lines)
+	p.Say("\n  aergo demo             plays the first five minutes in a temporary folder")
+	p.Say("  aergo help -a          every command")
+	p.Say("  aergo help COMMAND     its forms and flags")
+	p.Say("  aergo explain CODE     an error")
 }
 
-func (a *app) helpAll(verbs []*ucli.Command) {
-	for i, f := range families {
+// PrintAllCommands lists all commands by family, and the global flags.
+func PrintAllCommands(p *render.Printer, verbs []*ucli.Command, global []ucli.Flag) {
+	for i, f := range Families {
 		if i > 0 {
-			a.say("")
+			p.Say("")
 		}
-		a.say("%s", f.title)
+		p.Say("%s", f.Title)
 		var lines [][]string
 		for _, c := range verbs {
-			if c.Category != f.name {
+			if c.Category != f.Name {
 				continue
 			}
 			lines = append(lines, []string{"  " + c.Name, c.Usage})
@@ -118,10 +85,10 @@ func (a *app) helpAll(verbs []*ucli.Command) {
 				lines = append(lines, []string{"", list})
 			}
 		}
-		a.columns(lines)
+		p.Columns(lines)
 	}
-	a.say("\nFlags of every command")
-	a.columns(flagLines(globalFlags()))
+	p.Say("\nFlags of every command")
+	p.Columns(FlagLines(global))
 }
 
 // helpWidth is the longest line of subNames: with the verbs on its left it fits a terminal of 80
@@ -172,7 +139,7 @@ func helpText(name string, c *ucli.Command) string {
 	}
 	if len(c.Flags) > 0 {
 		b.WriteString("\n")
-		b.WriteString(strings.Join(aligned(flagLines(c.Flags)), "\n") + "\n")
+		b.WriteString(strings.Join(human.Aligned(FlagLines(c.Flags)), "\n") + "\n")
 	}
 	b.WriteString("\nFlags of every command: aergo help -a\n")
 	return b.String()
@@ -191,10 +158,10 @@ func formsOf(name string, c *ucli.Command, between string) string {
 	return strings.Join(forms, between)
 }
 
-func flagLines(flags []ucli.Flag) [][]string {
+func FlagLines(flags []ucli.Flag) [][]string {
 	var lines [][]string
 	for _, f := range flags {
-		j := describeFlag(f)
+		j := DescribeFlag(f)
 		names := strings.Join(j.Names, ", ")
 		if j.Value != "" {
 			names += " " + j.Value
@@ -204,9 +171,9 @@ func flagLines(flags []ucli.Flag) [][]string {
 	return lines
 }
 
-// describeFlag reads a flag's value name from the back quotes of its usage, as
+// DescribeFlag reads a flag's value name from the back quotes of its usage, as
 // package flag does.
-func describeFlag(f ucli.Flag) flagJSON {
+func DescribeFlag(f ucli.Flag) flagJSON {
 	j := flagJSON{Names: slicesx.Map(f.Names(), dashed)}
 	if d, ok := f.(ucli.DocGenerationFlag); ok {
 		j.Usage = d.GetUsage()
@@ -220,13 +187,13 @@ func describeFlag(f ucli.Flag) flagJSON {
 	return j
 }
 
-func describe(name, family string, c *ucli.Command) commandJSON {
-	return commandJSON{strings.TrimPrefix(name, "aergo "), formsOf(name, c, " · "), c.Usage, c.Description, family, slicesx.Map(c.Flags, describeFlag)}
+func describe(name, family string, c *ucli.Command) CommandJSON {
+	return CommandJSON{strings.TrimPrefix(name, "aergo "), formsOf(name, c, " · "), c.Usage, c.Description, family, slicesx.Map(c.Flags, DescribeFlag)}
 }
 
-// describeAll lists every command that can be run.
-func describeAll(verbs []*ucli.Command) []commandJSON {
-	var list []commandJSON
+// DescribeCommands lists every command that can be run.
+func DescribeCommands(verbs []*ucli.Command) []CommandJSON {
+	var list []CommandJSON
 	for _, c := range verbs {
 		if runs(c) {
 			list = append(list, describe("aergo "+c.Name, c.Category, c))

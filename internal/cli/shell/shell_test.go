@@ -1,4 +1,4 @@
-package cli
+package shell
 
 import (
 	"errors"
@@ -35,10 +35,10 @@ func TestStatements(t *testing.T) {
 }
 
 func TestComplete(t *testing.T) {
-	w := words{
+	w := Words{
 		Branches: []string{"main", "eu"}, Tags: []string{"v1"}, Contracts: []string{"shop"}, Tables: []string{"shop.item", "shop.order"},
 		Columns: map[string][]string{"shop.item": {"sku", "stock"}, "item": {"sku", "stock"}, "shop.order": {"to", "from"}, "order": {"to", "from"}},
-		Actions: []actionWord{{Name: "shop.sell"}},
+		Actions: []ActionWord{{Name: "shop.sell"}},
 	}
 	for line, want := range map[string]string{
 		"sel": "select", "SEL": "SELECT", "SELECT * FROM shop.i": "shop.item", "SELECT st": "stock", "SELECT item.s": "item.sku item.stock",

@@ -1,4 +1,4 @@
-package cli
+package suggest
 
 import (
 	"regexp"
@@ -88,15 +88,15 @@ var sqlHabits = []habit{
 	{"merge", "an INSERT can update rows that exist", "INSERT INTO t VALUES (1, 2) ON CONFLICT DO UPDATE SET n = excluded.n;"},
 }
 
-// sqlHabit returns the error for a statement in sqlHabits; otherwise nil.
-func sqlHabit(text string) error {
+// ForeignStatement returns the error for a statement in sqlHabits; otherwise nil.
+func ForeignStatement(text string) error {
 	words := strings.Fields(strings.ToLower(strings.TrimRight(text, "; \n")))
 	if len(words) == 0 || len(words) > 1 && words[0] == "set" && words[1] == "transaction" {
 		return nil
 	}
 	for _, h := range sqlHabits {
 		if h.answers(words[0]) {
-			return usage(fault.UnknownCommand, h.next, "the shell has no %s: %s", strings.ToUpper(words[0]), h.why)
+			return fault.New(fault.UnknownCommand, h.next, "the shell has no %s: %s", strings.ToUpper(words[0]), h.why)
 		}
 	}
 	return nil
@@ -117,8 +117,8 @@ var sqlDialects = []struct {
 	{regexp.MustCompile(`(?i)\b(now|getdate)\s*\(`), "write @time, the block's time in milliseconds, in a statement that writes, and datetime('now') in a query"},
 }
 
-// advised adds the equivalent in SQLite's SQL to an error that another database's syntax caused.
-func advised(text string, err error) error {
+// WithDialectAdvice adds the equivalent in SQLite's SQL to an error that another database's syntax caused.
+func WithDialectAdvice(text string, err error) error {
 	f := fault.Of(err)
 	if f == nil || !slices.Contains([]string{fault.InvalidQuery, fault.ContractSyntax, fault.NotDeterministic, fault.UnknownName, fault.ArgumentMismatch}, f.ID) {
 		return err
@@ -135,22 +135,22 @@ type habit struct{ words, why, next string }
 
 func (h habit) answers(word string) bool { return slices.Contains(strings.Fields(h.words), word) }
 
-// wordHabit returns the error for a word in habits, or for a statement that begins with such a
+// ForeignCommand returns the error for a word in habits, or for a statement that begins with such a
 // word; otherwise nil. It ignores a \ or . before the word, which the shells of psql and sqlite3
 // use. where is the command that got the word.
-func wordHabit(where, given string) error {
+func ForeignCommand(where, given string) error {
 	given, _, _ = strings.Cut(strings.TrimSpace(given), " ")
 	word := strings.ToLower(strings.Trim(given, `\.;`))
 	for _, h := range habits {
 		if h.answers(word) {
-			return usage(fault.UnknownCommand, h.next, "%s has no %s: %s", where, given, h.why)
+			return fault.New(fault.UnknownCommand, h.next, "%s has no %s: %s", where, given, h.why)
 		}
 	}
 	return nil
 }
 
-// misspelt returns the word in habits that differs from the given one by one letter, or "".
-func misspelt(given string) string {
+// MisspeltForeignCommand returns the word in habits that differs from the given one by one letter, or "".
+func MisspeltForeignCommand(given string) string {
 	for _, h := range habits {
 		for _, word := range strings.Fields(h.words) {
 			if len(word) > 4 && distance(given, word) == 1 {
@@ -161,69 +161,13 @@ func misspelt(given string) string {
 	return ""
 }
 
-// flagHabit returns the error for a flag in flagHabits; otherwise nil.
-func flagHabit(verb, flag string) error {
+// ForeignFlag returns the error for a flag in flagHabits; otherwise nil.
+func ForeignFlag(verb, flag string) error {
 	flag, _, _ = strings.Cut(flag, "=")
 	for _, h := range flagHabits[verb] {
 		if h.answers(flag) {
-			return usage(fault.UnknownFlag, h.next, "%s has no flag %s: %s", strings.TrimSpace("aergo "+verb), flag, h.why)
+			return fault.New(fault.UnknownFlag, h.next, "%s has no flag %s: %s", strings.TrimSpace("aergo "+verb), flag, h.why)
 		}
 	}
 	return nil
-}
-
-// closest returns the candidate that the user probably meant, or "". A candidate must begin with
-// the typed word, or differ from it in at most a third of its letters (but one letter can always
-// differ).
-func closest(typed string, candidates []string) string {
-	best, least := "", max(1, len(typed)/3)
-	if len(typed) == 1 {
-		return "" // every short name would be close
-	}
-	for _, c := range candidates {
-		if len(typed) >= 2 && strings.HasPrefix(c, typed) && best == "" {
-			best = c
-		}
-		if d := distance(typed, c); d <= least && len(c) > 1 {
-			if d < least || best == "" {
-				best = c
-			}
-			least = d
-		}
-	}
-	return best
-}
-
-// distance is the number of letters to insert, delete, replace or swap with
-// the next one (optimal string alignment).
-func distance(a, b string) int {
-	two := make([]int, len(b)+1)
-	one := make([]int, len(b)+1)
-	now := make([]int, len(b)+1)
-	for j := range one {
-		one[j] = j
-	}
-	for i := 1; i <= len(a); i++ {
-		now[0] = i
-		for j := 1; j <= len(b); j++ {
-			cost := 1
-			if a[i-1] == b[j-1] {
-				cost = 0
-			}
-			now[j] = min(one[j]+1, now[j-1]+1, one[j-1]+cost)
-			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
-				now[j] = min(now[j], two[j-2]+1)
-			}
-		}
-		two, one, now = one, now, two
-	}
-	return one[len(b)]
-}
-
-// didYouMean is a hint, or "" when nothing is close.
-func didYouMean(typed string, candidates []string) string {
-	if best := closest(typed, candidates); best != "" {
-		return "Did you mean " + best + "?"
-	}
-	return ""
 }

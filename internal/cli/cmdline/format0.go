@@ -1,4 +1,4 @@
-package cli
+package cmdline
 
 import (
 	"slices"
@@ -67,9 +67,10 @@ var earlierForms = []earlierForm{
 	{commands: "help", flags: "man", why: "help has the same text", next: "aergo help -a"},
 }
 
-// fromEarlier translates a command line of the release of format 0. It returns any other line unchanged.
-func (a *app) fromEarlier(global []ucli.Flag, verbs []*ucli.Command, args []string) ([]string, error) {
-	valued := arity(global, verbs)
+// TranslateFormat0 translates a command line of the release of format 0. It returns any other line unchanged.
+// othersSign is set if the earlier form left the signing to others.
+func TranslateFormat0(global []ucli.Flag, verbs []*ucli.Command, args []string) (_ []string, othersSign bool, err error) {
+	valued := ValuedFlags(global, verbs)
 	valued["lifetime"], valued["detached"], valued["signature"] = true, true, true
 	for _, form := range earlierForms {
 		words, flags := positions(valued, args)
@@ -82,11 +83,11 @@ func (a *app) fromEarlier(global []ucli.Flag, verbs []*ucli.Command, args []stri
 		}
 		name := strings.Join(command, " ")
 		if form.now == "" && form.flags == "" {
-			return nil, usage(fault.UnknownCommand, form.next, "aergo no longer has the command %s: %s", name, form.why)
+			return nil, false, fault.New(fault.UnknownCommand, form.next, "aergo no longer has the command %s: %s", name, form.why)
 		} else if form.now == "" {
-			return nil, usage(fault.UnknownFlag, form.next, "aergo %s no longer has the flag %s: %s", name, dashed(flagName(args[flags[at]])), form.why)
+			return nil, false, fault.New(fault.UnknownFlag, form.next, "aergo %s no longer has the flag %s: %s", name, dashed(flagName(args[flags[at]])), form.why)
 		}
-		a.othersSign = a.othersSign || form.othersSign
+		othersSign = othersSign || form.othersSign
 		line := strings.Fields(strings.Replace(form.now, "*", name, 1))
 		var rest []string
 		for i, s := range args {
@@ -94,7 +95,7 @@ func (a *app) fromEarlier(global []ucli.Flag, verbs []*ucli.Command, args []stri
 				if file, has := strings.CutPrefix(s, "--add="); has {
 					rest = append(rest, file)
 				} else if _, value, has := strings.Cut(s, "="); has && value != "true" {
-					return nil, usage(fault.InvalidFlagValue, "", "flag %s is a switch and takes no value", s)
+					return nil, false, fault.New(fault.InvalidFlagValue, "", "flag %s is a switch and takes no value", s)
 				}
 			} else if !slices.Contains(words[:len(command)], i) {
 				rest = append(rest, s)
@@ -102,7 +103,7 @@ func (a *app) fromEarlier(global []ucli.Flag, verbs []*ucli.Command, args []stri
 		}
 		args = slices.Concat(line, strings.Fields(form.add), rest)
 	}
-	return args, nil
+	return args, othersSign, nil
 }
 
 // commandIn returns the words of the form's command with which a command line begins, or nil. words are the positions of the
@@ -120,7 +121,7 @@ func (f earlierForm) commandIn(args []string, words []int) []string {
 // positions returns where the arguments and the flags of a command line are, up to "--".
 func positions(valued map[string]bool, args []string) (words, flags []int) {
 	for i := 0; i < len(args) && args[i] != "--"; i++ {
-		if !isFlag(args[i]) {
+		if !IsFlag(args[i]) {
 			words = append(words, i)
 		} else if flags = append(flags, i); valued[flagName(args[i])] && !strings.Contains(args[i], "=") {
 			i++

@@ -1,4 +1,4 @@
-package cli
+package render
 
 import (
 	"strings"
@@ -40,7 +40,7 @@ func TestGraph(t *testing.T) {
 |/
 * a`},
 	} {
-		g := &graph{}
+		g := &Graph{}
 		var out []string
 		for _, line := range strings.Split(c.blocks, "; ") {
 			names := strings.Fields(line)
@@ -48,7 +48,7 @@ func TestGraph(t *testing.T) {
 			for _, p := range names[1:] {
 				parents = append(parents, objectstore.Hash{p[0]})
 			}
-			joins, node, after := g.row(objectstore.Hash{names[0][0]}, parents, false)
+			joins, node, after := g.Row(objectstore.Hash{names[0][0]}, parents, false)
 			out = append(out, joins...)
 			out = append(out, strings.TrimRight(node, " ")+" "+names[0])
 			out = append(out, after...)

@@ -1,0 +1,181 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/shell"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+func (a *app) sqlCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "sql", Usage: "open a shell for SQL, or run statements", ArgsUsage: "[SQL…]", Category: "work",
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "at", Usage: "read at revision `REV`: eu, v1, 51d7a0e, main~3, #12, @2026-11-01T12:00"},
+			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "use branch `B` for queries and calls, not the current one"},
+			&ucli.BoolFlag{Name: "keep-going", Usage: "continue after an error; the exit status is that of the first error"},
+		},
+		Action: a.sql,
+	}
+}
+
+// sqlRun is one run of aergo sql. It signs and prints what the statements of the shell write.
+type sqlRun struct {
+	*shell.Shell
+	a *app
+}
+
+func (a *app) sql(c *ucli.Context) error {
+	s := sqlRun{&shell.Shell{Printer: &a.Printer, Failed: a.keepGoing}, a}
+	s.Execute = s.runStatement
+	s.Open = func(ctx context.Context) (*repo.Repository, error) {
+		a.ctx = ctx // on a terminal each statement has its own
+		return a.open()
+	}
+	if err := s.SetFormat(c.String("format")); err != nil {
+		return err
+	}
+	if err := s.Start(a.ctx, c.String("branch"), c.String("at")); err != nil {
+		return err
+	}
+	if sql := strings.Join(c.Args().Slice(), " "); sql != "" {
+		return s.RunScript(a.ctx, strings.NewReader(sql))
+	}
+	if !a.inTerminal {
+		return s.RunScript(a.ctx, a.stdin)
+	}
+	ctx, signals, done := a.takeSignals()
+	defer done()
+	s.Failed = func(err error) bool {
+		_ = a.Out.Flush()
+		a.fail(err)
+		return true
+	}
+	return s.RunTerminal(ctx, shell.Terminal{In: a.stdin, Editor: a.lineEditor(), Signals: signals, Release: a.close})
+}
+
+// LineEditor returns an editor for the user's terminal, or nil if that does not support editing.
+func (a *app) lineEditor() shell.LineEditor {
+	if a.far != nil {
+		return a.far.user.LineEditor()
+	}
+	return shell.NewLineEditor(a.stdin, a.OutTerminal, a.env)
+}
+
+// keepGoing prints an error of a script and returns true, if --keep-going is set.
+func (a *app) keepGoing(err error) bool {
+	if !a.cmd.Bool("keep-going") || errors.Is(err, context.Canceled) {
+		return false
+	}
+	_ = a.Out.Flush()
+	if status := a.fail(err); a.status == 0 {
+		a.status = status
+	}
+	return true
+}
+
+// runStatement runs an SQL statement in the shell's session, and prints its result.
+func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsession.Statement) error {
+	if st.Kind == sqlsession.Call {
+		if err := s.findAction(r, st); err != nil {
+			return err
+		}
+	}
+	var submitted repo.Result
+	t := s.target(r)
+	t.Submit = func(call repo.Call) (_ repo.Result, err error) {
+		submitted, err = s.submit(r, call)
+		return submitted, err
+	}
+	if !s.Session.InTransaction() && (st.Kind == sqlsession.Query || st.Kind == sqlsession.Call) {
+		t.Repository = s.a.ahead(r, s.Revision())
+	}
+	res, err := s.Session.Run(ctx, t, st)
+	switch {
+	case err != nil:
+		return err
+	case res.Submitted && st.Kind == sqlsession.Write && !submitted.Transaction.IsZero():
+		s.noteMatched(res, submitted.Changes)
+	case res.Submitted: // submit has printed the result
+	case res.Rows != nil:
+		return s.PrintQuery(res.Rows)
+	case st.Kind == sqlsession.Write:
+		n, err := res.RowsAffected()
+		s.Note("%s written, not yet committed", human.Plural(n, "row"))
+		return err
+	case res.Withheld:
+		s.Note("Called, not yet committed. An action returns no rows in a transaction.")
+	case st.Kind == sqlsession.Call && s.Session.InTransaction():
+		s.Note("Called, not yet committed.")
+	}
+	return nil
+}
+
+// target tells the session where the shell's statements run.
+func (s sqlRun) target(r *repo.Repository) sqlsession.Target {
+	t := sqlsession.Target{
+		Repository: r, Revision: s.Revision(), Account: s.a.account(),
+		Alter: func(sql string) error { return s.alter(r, sql) },
+		CallReadOnly: func(rev string, call repo.Call) (sqlcontract.Receipt, error) {
+			return sqlcontract.Receipt{}, s.a.callReadOnly(r, rev, call) // it prints the rows
+		},
+	}
+	if s.At != "" {
+		t.Unwritable = fault.New(fault.InvalidArgument, ".at now", "the shell shows an older state, %s, but a statement writes at the head of branch %s; go there first", s.At, s.Branch)
+	}
+	return t
+}
+
+// findAction fails if a CALL names no action, and suggests a similar name.
+func (s sqlRun) findAction(r *repo.Repository, st sqlsession.Statement) error {
+	c, err := sqlcontract.ParseCall(st.Text)
+	if err == nil {
+		_, _, err = s.a.findAction(r, s.Revision(), c.Contract+"."+c.Action)
+	}
+	return err
+}
+
+// noteMatched says how many rows a committed statement has matched, if that is not the number of changed rows that was printed.
+func (s sqlRun) noteMatched(res sqlsession.Result, changes []ledger.RowDiff) {
+	changes = slices.DeleteFunc(slices.Clone(changes), func(d ledger.RowDiff) bool { return sqlcontract.IsFeeTable(d.Table) })
+	if n, err := res.RowsAffected(); err != nil {
+		s.Note("%v", err)
+	} else if n != len(changes) {
+		s.Note("The statement matched %s.", human.Plural(n, "row"))
+	}
+}
+
+// submit signs and runs a call on the shell's branch, and prints the result. The result is empty if the call is only requested.
+func (s sqlRun) submit(r *repo.Repository, call repo.Call) (repo.Result, error) {
+	if s.a.request != nil {
+		return repo.Result{}, s.a.ask(r, call)
+	}
+	key, err := s.a.key()
+	if err != nil {
+		return repo.Result{}, err
+	}
+	return s.a.submitCall(r, key, call)
+}
+
+// alter applies a CREATE, ALTER or DROP to the contract and deploys the result.
+func (s sqlRun) alter(r *repo.Repository, sql string) error {
+	contract, source, err := r.Ledger().Reshape(s.Branch, sql)
+	if err != nil {
+		return err
+	}
+	if contract == "" {
+		s.Note("Nothing to do.")
+		return nil
+	}
+	return s.a.putInForce(r, contract, s.Branch, source, nil, func() error { return nil }, "")
+}

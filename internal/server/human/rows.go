@@ -1,0 +1,121 @@
+package human
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// ChangeSummary summarises changed rows: "+1 row in item, 2 rows changed in account".
+func ChangeSummary(rows []ledger.RowDiff) string {
+	type count struct{ added, changed, removed int }
+	counts := map[string]*count{}
+	var order []string
+	for _, r := range rows {
+		if sqlcontract.IsFeeTable(r.Table) {
+			continue
+		}
+		c := counts[r.Table]
+		if c == nil {
+			c = &count{}
+			counts[r.Table] = c
+			order = append(order, r.Table)
+		}
+		switch {
+		case r.Old == nil:
+			c.added++
+		case r.New == nil:
+			c.removed++
+		default:
+			c.changed++
+		}
+	}
+	var parts []string
+	for _, t := range order {
+		c := counts[t]
+		if c.added > 0 {
+			parts = append(parts, fmt.Sprintf("+%s in %s", Plural(c.added, "row"), t))
+		}
+		if c.changed > 0 {
+			parts = append(parts, fmt.Sprintf("%s changed in %s", Plural(c.changed, "row"), t))
+		}
+		if c.removed > 0 {
+			parts = append(parts, fmt.Sprintf("-%s in %s", Plural(c.removed, "row"), t))
+		}
+	}
+	if len(parts) == 0 {
+		return "no rows changed"
+	}
+	return strings.Join(parts, ", ")
+}
+
+// KeyText is a row's key: "sku=tea" or "id=7 account=1".
+func KeyText(r ledger.RowDiff) string { return KeyTextWith(r, Cell) }
+
+func KeyTextWith(r ledger.RowDiff, show func(v any) string) string {
+	parts := make([]string, len(r.Key))
+	for i, v := range r.Key {
+		name := "?"
+		if i < len(r.Columns) {
+			name = r.Columns[i]
+		}
+		parts[i] = name + "=" + show(v)
+	}
+	return strings.Join(parts, " ")
+}
+
+// WasErased tells whether the values of a row were erased, so that only its key is left.
+func WasErased(r ledger.RowDiff, side []any) bool {
+	return side != nil && len(side) == len(r.Key) && len(r.Key) < len(r.Columns)
+}
+
+// SameCell compares one cell of two rows. A missing cell counts as NULL.
+func SameCell(a, b []any, i int) bool { return literal(CellAt(a, i)) == literal(CellAt(b, i)) }
+
+// CellAt returns a cell of a row, or NULL if the row is shorter.
+func CellAt(row []any, i int) any {
+	if i < len(row) {
+		return row[i]
+	}
+	return nil
+}
+
+// maxDiffers is how many differing values of an answer are named.
+const maxDiffers = 20
+
+// DiffersText lists the values in an answer that differ from this copy's earlier answer.
+func DiffersText(list []jsonview.Differs) string {
+	value := func(v any) string {
+		if v == nil {
+			return "nothing"
+		}
+		return Cell(v)
+	}
+	parts := make([]string, 0, maxDiffers+1)
+	for i, d := range list {
+		if i == maxDiffers {
+			parts = append(parts, fmt.Sprintf("… and %d more", len(list)-i))
+			break
+		}
+		parts = append(parts, Clean(d.Name)+" "+value(d.Now)+", was "+value(d.Was))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// ActionForm shows how to write the arguments of an action: "sku=TEXT [stock=INTEGER]".
+func ActionForm(action *sqlcontract.Action) string {
+	parts := make([]string, len(action.Params))
+	for i, p := range action.Params {
+		parts[i] = p.Name + "=" + p.Type
+		if p.Of != nil {
+			parts[i] = "--row " + p.Name + "=KEY"
+		}
+		if p.HasDefault {
+			parts[i] = "[" + parts[i] + "]"
+		}
+	}
+	return strings.Join(parts, " ")
+}
