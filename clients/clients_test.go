@@ -24,7 +24,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/internal/server/control"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/httpapi"
 	"github.com/aergo-git/aergo-git/internal/server/webdav"
@@ -355,7 +355,7 @@ func serve(t *testing.T, r *repo.Repository, key crypto.Signer, own bool) string
 	t.Helper()
 	s, address := httptest.NewUnstartedServer(nil), sync.Address{Ledger: r.Ledger().ID()}
 	if own {
-		cert, config, err := control.OwnCertificate(key)
+		cert, config, err := daemon.OwnCertificate(key)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
 	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/keys"
@@ -111,7 +112,7 @@ func (a *app) source(given string, key crypto.Signer) (from repo.Source, address
 		at, err := sync.ParseAddress(given)
 		return &sync.Client{Address: at, Key: key}, at.String(), at.Ledger, err
 	}
-	if address, err = filepath.Abs(a.here(given)); err != nil {
+	if address, err = filepath.Abs(a.absolutePath(given)); err != nil {
 		return nil, "", ledger, fmt.Errorf("finding %s: %w", given, err)
 	}
 	if info, e := a.disk.Stat(a.path(given)); e == nil && !info.IsDir() { // a file of the command line
@@ -198,7 +199,7 @@ func (a *app) clone(c *ucli.Context) error {
 		return a.stranger(key, dd.Reader, err)
 	}
 	a.repo = r
-	if err := errors.Join(a.setRemotes([]remote{{Name: usualRemote, Address: address}}), remember()); err != nil {
+	if err := errors.Join(a.setRemotes([]daemon.Remote{{Name: defaultRemote, Address: address}}), remember()); err != nil {
 		return err
 	}
 	if key != nil {

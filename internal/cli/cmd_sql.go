@@ -66,8 +66,8 @@ func (a *app) sql(c *ucli.Context) error {
 
 // LineEditor returns an editor for the user's terminal, or nil if that does not support editing.
 func (a *app) lineEditor() shell.LineEditor {
-	if a.far != nil {
-		return a.far.user.LineEditor()
+	if a.forwarded != nil {
+		return a.forwarded.user.LineEditor()
 	}
 	return shell.NewLineEditor(a.stdin, a.OutTerminal, a.env)
 }

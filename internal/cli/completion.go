@@ -277,8 +277,8 @@ func (a *app) ledgerWords(t typed) shell.Words {
 		w := shell.Words{}
 		defer func() { found <- w }()
 		var r *repo.Repository
-		if a.far != nil {
-			r = a.far.repo
+		if a.forwarded != nil {
+			r = a.forwarded.Repository
 		} else {
 			var err error
 			if r, err = repo.Open(a.path(dir), repo.Options{Wait: time.Nanosecond, ReadOnly: true}); err != nil {

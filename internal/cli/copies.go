@@ -9,11 +9,9 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
-	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/ledger"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sync"
@@ -37,8 +35,8 @@ func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
 	}
 	all := []jsonview.Copy{}
 	linked := map[string]bool{}
-	if a.far != nil {
-		if all, err = connections(r.Ledger(), a.far.follows, a.far.copies, a.Who); err != nil {
+	if a.forwarded != nil {
+		if all, err = daemon.CompareReplicas(r.Ledger(), a.forwarded.Follower, a.forwarded.Replication, a.Who); err != nil {
 			return err
 		}
 		for _, c := range all {
@@ -54,7 +52,7 @@ func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 		remote.Followed = false // no server is following it now
-		c, err := copyOf(r.Ledger(), remote, state)
+		c, err := daemon.CompareReplica(r.Ledger(), remote, state)
 		if err != nil {
 			return err
 		}
@@ -66,7 +64,7 @@ func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
 	for _, c := range all {
 		a.sayCopy(c)
 	}
-	if len(all) == 0 && a.far != nil && a.far.copies != nil {
+	if len(all) == 0 && a.forwarded != nil && a.forwarded.Replication != nil {
 		a.Say("Nobody follows this copy now, and it follows no other one.")
 	} else if len(all) == 0 {
 		a.Say("This copy knows no other one that a server has.")
@@ -88,42 +86,8 @@ func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
 	return err
 }
 
-// connections compares a copy with those that it follows, and with those that follow it. who names an account.
-func connections(l *ledger.Ledger, follows *following, copies *sync.Server, who func(objectstore.Account) string) ([]jsonview.Copy, error) {
-	all := []jsonview.Copy{}
-	if follows != nil {
-		for _, link := range follows.all() {
-			state := link.State()
-			if link.member && !state.Connected && fault.Is(state.Problem, fault.PermissionDenied) {
-				continue // it does not have the ledger
-			}
-			c, err := copyOf(l, link.remote, state)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, c)
-		}
-	}
-	if copies == nil {
-		return all, nil
-	}
-	for _, f := range copies.Followers(l.ID()) {
-		name := "a reader without a key"
-		if account, err := l.AccountFor(keys.Public(f.Key)); f.Key != nil && err == nil {
-			name = who(account)
-		}
-		c, err := copyOf(l, remote{Name: name, Address: f.Address}, sync.LinkState{Connected: true, Since: f.Since, There: sync.News{Heads: f.Heads, Directory: f.Directory}})
-		if err != nil {
-			return nil, err
-		}
-		c.Follower = true
-		all = append(all, c)
-	}
-	return all, nil
-}
-
 // askOnce requests the state of a copy that is not followed.
-func (a *app) askOnce(r remote) (s sync.LinkState, err error) {
+func (a *app) askOnce(r daemon.Remote) (s sync.LinkState, err error) {
 	at, err := sync.ParseAddress(r.Address)
 	if err != nil {
 		return s, err
@@ -147,58 +111,6 @@ func (a *app) askOnce(r remote) (s sync.LinkState, err error) {
 		s.Problem = err
 	}
 	return s, a.ctx.Err()
-}
-
-// copyOf compares a copy with this one.
-func copyOf(l *ledger.Ledger, r remote, s sync.LinkState) (jsonview.Copy, error) {
-	c := jsonview.Copy{Name: r.Name, Address: r.Address, Followed: r.Followed, Connected: s.Connected, Problem: jsonview.Problem(s.Problem), Branches: []jsonview.CopyBranch{}}
-	if !s.Since.IsZero() {
-		c.Since = &s.Since
-	}
-	if !s.Again.IsZero() {
-		c.Again = &s.Again
-	}
-	here, err := l.Branches()
-	if err != nil {
-		return c, err
-	}
-	for _, h := range s.There.Heads {
-		b := jsonview.CopyBranch{Name: h.Branch.Short(), There: h.Number}
-		for _, is := range here {
-			if is.ID != h.Branch {
-				continue
-			}
-			b.Name, b.Here, b.Same = string(is.Name), is.Number, is.Head == h.Block
-			if !b.Same && b.There <= b.Here {
-				older, err := ledger.Before(l.History(), h.Block, is.Head)
-				if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
-					return c, err
-				}
-				b.Diverged = !older
-			}
-		}
-		c.Branches = append(c.Branches, b)
-	}
-	if !s.There.Directory.IsZero() {
-		c.Directory, err = directoryOf(l, s.There.Directory)
-	}
-	return c, err
-}
-
-// directoryOf compares the directory with the newest directory block of another copy. There is 0 if that block is unknown here.
-func directoryOf(l *ledger.Ledger, there objectstore.Hash) (*jsonview.CopyBranch, error) {
-	state, err := l.DD().Head()
-	if err != nil {
-		return nil, err
-	}
-	d := &jsonview.CopyBranch{Name: "directory", Here: state.Block().Number, Same: state.Block().ID == there}
-	older, err := state.Includes(there)
-	if d.Diverged = !older; err != nil || !older {
-		return d, err
-	}
-	b, err := l.DD().Block(there)
-	d.There = b.Number
-	return d, err
 }
 
 func (a *app) sayCopy(c jsonview.Copy) {

@@ -10,16 +10,16 @@ import (
 	"testing"
 )
 
-// shell runs commands in this process, in one folder with one key folder.
-type shell struct {
+// testShell runs commands in this process, in one folder with one key folder.
+type testShell struct {
 	t   *testing.T
 	dir string
 }
 
-func newShell(t *testing.T) *shell { return &shell{t, t.TempDir()} }
+func newShell(t *testing.T) *testShell { return &testShell{t, t.TempDir()} }
 
 // run gives the exit status and what the command printed, errors included.
-func (s *shell) run(in string, args ...string) (int, string) {
+func (s *testShell) run(in string, args ...string) (int, string) {
 	var out bytes.Buffer
 	code := Run(context.Background(), append([]string{"aergo", "-C", s.dir}, args...), strings.NewReader(in), &out, &out, func(name string) string {
 		if name == "AERGO_KEYS" {
@@ -31,7 +31,7 @@ func (s *shell) run(in string, args ...string) (int, string) {
 }
 
 // must runs commands that succeed.
-func (s *shell) must(args ...string) string {
+func (s *testShell) must(args ...string) string {
 	s.t.Helper()
 	code, out := s.run("", args...)
 	if code != 0 {

@@ -2,18 +2,13 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"net"
-	"os"
-	"strings"
 	"time"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
-	"github.com/aergo-git/aergo-git/internal/base/notify"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/preview"
 	"github.com/aergo-git/aergo-git/internal/server/token"
@@ -47,14 +42,14 @@ type previewJSON struct {
 }
 
 func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
-	if a.far == nil || a.far.follows == nil {
+	if a.forwarded == nil || a.forwarded.Follower == nil {
 		return fault.New(fault.InvalidArgument, "aergo serve --sql localhost:5432, in the folder of the ledger", "a preview needs a server for this ledger alone")
 	}
 	t, err := a.previewToken(r)
 	if err != nil || t.Name == "" {
 		return err
 	}
-	b, err := preview.Make(r, a.far.follows.key, t.Key, c.Args().First())
+	b, err := preview.Make(r, a.forwarded.Follower.Key, t.Key, c.Args().First())
 	if err != nil {
 		return err
 	}
@@ -68,10 +63,10 @@ func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 	}
-	j := previewJSON{Branch: jsonview.BranchOf(b), Ends: preview.Ends(rec).UTC(), API: a.far.curl, Token: t.Name, Secret: secret}
+	j := previewJSON{Branch: jsonview.BranchOf(b), Ends: preview.Ends(rec).UTC(), API: a.forwarded.Curl, Token: t.Name, Secret: secret}
 	user := t.Name + ":" + cmp.Or(secret, "SECRET")
-	if a.far.sql != "" {
-		j.SQL = fmt.Sprintf("postgres://%s@%s/%s", user, a.far.sql, b.Name)
+	if a.forwarded.SQLAddress != "" {
+		j.SQL = fmt.Sprintf("postgres://%s@%s/%s", user, a.forwarded.SQLAddress, b.Name)
 	}
 	a.Done("Database %s has the rows of main at block %s. It is deleted on %s.", b.Name, b.Head.Short(), a.Date(j.Ends))
 	if j.SQL != "" {
@@ -101,36 +96,4 @@ func (a *app) previewToken(r *repo.Repository) (token.Token, error) {
 		return token.Token{}, err
 	}
 	return token.Allow(dir, t.Name, []string{token.All})
-}
-
-// sqlAddress returns HOST:PORT for tools of PostgreSQL, or "".
-func (s *serving) sqlAddress() string {
-	if s.sql == nil {
-		return ""
-	}
-	at, host := s.sql.Addr().(*net.TCPAddr), "localhost"
-	if !at.IP.IsLoopback() {
-		host, _ = os.Hostname()
-	}
-	return net.JoinHostPort(strings.ToLower(host), fmt.Sprint(at.Port))
-}
-
-// sweepEvery is how often a server looks for old previews.
-const sweepEvery = time.Hour
-
-// sweep deletes old previews until the server ends.
-func (o one) sweep(ctx context.Context, s *serving) {
-	for {
-		var err error
-		if o.Ledger().Store().Writable() == nil { // otherwise the machine that writes deletes them
-			err = preview.Sweep(o.Repository)
-		}
-		pause := sweepEvery
-		if s.health.Report("deleting old previews", err); err != nil {
-			pause = retryEvery
-		}
-		if !notify.Sleep(ctx, pause) {
-			return
-		}
-	}
 }

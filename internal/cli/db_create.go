@@ -10,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
@@ -63,7 +64,7 @@ func (a *app) dbCreate(c *ucli.Context) error {
 	if err != nil {
 		return errors.Join(err, a.close(), os.RemoveAll(dir))
 	}
-	if err := a.setRemotes([]remote{{Name: usualRemote, Address: at.String()}}); err != nil {
+	if err := a.setRemotes([]daemon.Remote{{Name: defaultRemote, Address: at.String()}}); err != nil {
 		return err
 	}
 	at.Ledger = a.repo.Ledger().ID()

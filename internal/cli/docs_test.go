@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
 )
 
 // TestDocs runs the documents that teach the command. In a ```console block a
@@ -325,8 +326,8 @@ func commandReference() string {
 		}
 	}
 	b.WriteString("## Settings\n\n`aergo config` reads and writes them. They are in `.aergo/config.toml`.\n\n| name | |\n|---|---|\n")
-	for _, s := range (&settings{}).list() {
-		b.WriteString("| `serve." + s.name + "` | " + s.usage + " |\n")
+	for _, s := range (&daemon.Settings{}).List() {
+		b.WriteString("| `serve." + s.Name + "` | " + s.Usage + " |\n")
 	}
 	b.WriteString(`
 ## Exit status

@@ -328,7 +328,7 @@ func (a *app) inSight(file string) error {
 		if a.disk.Same(filepath.Dir(a.path(at)), keys) {
 			return fault.New(fault.InvalidArgument, "Run the command in another folder.", "a batch can name no key, and %s is in the folder of keys", at)
 		}
-		if long, err := filepath.EvalSymlinks(a.here(at)); err == nil && !strings.HasPrefix(name, ".") {
+		if long, err := filepath.EvalSymlinks(a.absolutePath(at)); err == nil && !strings.HasPrefix(name, ".") {
 			name = filepath.Base(long) // Windows has a second name for .ssh, such as SSH~1
 		}
 		if name != "." && strings.HasPrefix(name, ".") || err == nil && !info.IsDir() && !info.Mode().IsRegular() {

@@ -33,7 +33,7 @@ var neverForwarded = [...]string{
 // forward lets the daemon of the repository run the command, if there is one. dir is the value of
 // --repo. If done is true, the command has run, and a.status is its exit status.
 func (a *app) forward(name, dir string) (done bool, err error) {
-	if a.far != nil || slices.Contains(neverForwarded[:], name) {
+	if a.forwarded != nil || slices.Contains(neverForwarded[:], name) {
 		return false, nil
 	}
 	found, err := repo.Find(a.path(cmp.Or(dir, ".")))

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,12 +8,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -215,16 +212,4 @@ func (a *app) gitSigners(_ *ucli.Context, r *repo.Repository) error {
 		_, err = a.Out.WriteString(text)
 	}
 	return err
-}
-
-// signTags keeps the signed tags of heads fresh for other copies, until ctx ends.
-func (o one) signTags(ctx context.Context, s *serving) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(time.Minute):
-		}
-		s.health.Report("signing the tags for Git", s.git.Sign(ctx, gateway.Ledger{Repository: o.Repository, Producer: o.key}))
-	}
 }

@@ -10,6 +10,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
@@ -36,7 +37,7 @@ func (a *app) initPrivate(c *ucli.Context, dir string, key crypto.Signer, thresh
 	}
 	a.repo = r
 	if from.Path, err = filepath.Abs(from.Path); err == nil {
-		err = a.setRemotes([]remote{{Name: usualRemote, Address: from.Path}})
+		err = a.setRemotes([]daemon.Remote{{Name: defaultRemote, Address: from.Path}})
 	}
 	return r, &did, err
 }
@@ -57,7 +58,7 @@ func (a *app) fromOrigin(from repo.From, key crypto.Signer, do func(repo.From) e
 
 // pullOrigin rebases a private branch onto the newest block of its origin.
 func (a *app) pullOrigin(c *ucli.Context) error {
-	if a.far != nil {
+	if a.forwarded != nil {
 		return fault.New(fault.LedgerLocked, "End aergo serve, and run this command again.", "a private branch cannot be created again while aergo serve has it open")
 	}
 	key, err := a.key()

@@ -189,7 +189,7 @@ func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want obje
 		list = []proof.Parts{p}
 	} else {
 		if address = given; !strings.Contains(given, "://") {
-			if address, err = filepath.Abs(a.here(given)); err != nil {
+			if address, err = filepath.Abs(a.absolutePath(given)); err != nil {
 				return nil, "", err
 			}
 		}
@@ -380,7 +380,7 @@ func (a *app) reach(r *repo.Repository, name, address string, l bridge.Link, bra
 	return s, done, err
 }
 
-// copyOf opens the copy in dir. If there is none, it clones the rows of a branch without their past.
+// CompareReplica opens the copy in dir. If there is none, it clones the rows of a branch without their past.
 func (a *app) copyOf(dir string, ledger objectstore.Hash, from repo.Source, branch string) (*repo.Repository, error) {
 	if at, err := repo.Find(dir); err == nil && at == dir {
 		return repo.Open(dir, repo.Options{})

@@ -3,26 +3,20 @@ package cli
 import (
 	"bufio"
 	"bytes"
-	"crypto"
 	"encoding/json"
 	"errors"
 	"io"
-	"io/fs"
 	"net/http"
 	"net/url"
-	"os"
-	"path/filepath"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
 	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -127,48 +121,4 @@ func (a *app) asksDoor(server *sync.Client, step string, what, into any) (waits 
 		return false, fault.New(no.Code, human.Clean(no.Next), "%s", human.Clean(no.What))
 	}
 	return false, fault.New(fault.LoginRefused, "Ask the person who runs the server for the role reader or writer.", "%s offers no login with a company account", u.Host)
-}
-
-// door sets up the company login that .aergo/login.toml configures. It returns nil without that file. A server that does not
-// listen on the network accepts no logins, but still checks the earlier ones.
-func (s *serving) door(r *repo.Repository, producer crypto.Signer) (*sso.Door, error) {
-	path := metadir.Path(s.dir, "login.toml")
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	o := sso.Options{Dir: metadir.Path(s.dir, ""), Repository: r, Producer: producer, Log: s.log}
-	if s.web != nil {
-		o.URL = s.url()
-	}
-	if err := readConfig(path, "docs/how-to/log-in-with-the-companys-account.md has an example.", &o.Config); err != nil {
-		return nil, err
-	}
-	if o.Secret != "" && !filepath.IsAbs(o.Secret) {
-		o.Secret = metadir.Path(s.dir, o.Secret)
-	}
-	var err error
-	if o.Registrar, err = repo.RegistrarKey(s.dir); err != nil {
-		return nil, err
-	}
-	return sso.Open(o)
-}
-
-// tellDoor says what an admin has to do before people can log in.
-func (a *app) tellDoor(d *sso.Door) error {
-	if d == nil || d.URL == "" || a.JSON {
-		return nil
-	}
-	needs, err := d.Needs()
-	if err != nil {
-		return err
-	}
-	if len(needs) > 0 {
-		a.Say("  People of the company can log in as soon as an admin has run:")
-	} else {
-		a.Say("  People of the company log in at the same address: in a browser, or with aergo login")
-	}
-	for _, command := range needs {
-		a.Say("  %s", command)
-	}
-	return a.Out.Flush()
 }

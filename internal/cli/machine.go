@@ -18,7 +18,7 @@ import (
 // serverDown replaces the advice to ask the producers of a branch if this copy is one of them, and only lacks its server.
 func (a *app) serverDown(err error) error {
 	name, together := errors.AsType[ledger.Together](err)
-	if !together || a.far != nil || a.repo == nil {
+	if !together || a.forwarded != nil || a.repo == nil {
 		return err
 	}
 	if _, e := os.Stat(metadir.Path(a.repo.Dir(), "machine")); e != nil { // MachineKey would make one

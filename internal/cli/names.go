@@ -1,16 +1,13 @@
 package cli
 
 import (
-	"encoding/json"
 	"errors"
 	"io/fs"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -74,27 +71,4 @@ func appendLine(file, line string) error {
 		return fault.New(fault.FileAccess, "", "%s cannot be written: %w", file, err)
 	}
 	return nil
-}
-
-// names answers sync.NamesPath with the ledger that is asked for, if it is public. A private ledger looks like none.
-func (s *serving) names(g *gateway.Gateway) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		name, names := r.URL.Query().Get("name"), sync.Names{Ledgers: map[string]string{}}
-		session, rest, err := g.Open(gateway.Client{}, name+"/")
-		if err != nil && !errors.Is(err, sync.Denied()) {
-			refusal := g.Refuse(r.URL.Path, gateway.Client{}, err)
-			refusal.SetHeaders(w.Header())
-			http.Error(w, refusal.Fault.Error(), refusal.Status)
-			return
-		}
-		if err == nil {
-			defer session.Close()
-			if rest == "/" {
-				names.Ledgers[name] = s.address(name, session.View.Ledger().ID())
-			}
-		}
-		w.Header().Set("Content-Type", "application/json")
-		w.Header().Set("Cache-Control", "no-cache")
-		_ = json.NewEncoder(w).Encode(names) // fails only if the client has disconnected
-	}
 }

@@ -2,30 +2,24 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"crypto"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
-	gosync "sync"
-	"time"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
-	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/horde"
 	"github.com/aergo-git/aergo-git/internal/server/human"
-	"github.com/aergo-git/aergo-git/internal/server/tenant"
 	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -75,17 +69,6 @@ func parseSize(c *ucli.Context, flag string) (int64, error) {
 	return n * map[string]int64{"M": 1e6, "G": 1e9, "T": 1e12}[m[2]], err
 }
 
-// nodeConfig is the file of a new node. Its quota is for what others push there.
-const nodeConfig = `[quota] # what all ledgers of this node may use together; 0: no limit
-bytes = %d
-requests = 6000 # in a minute
-cpu = 60 # seconds in a minute
-
-[serve]
-# listen = ":7070"
-# address = "node.example.org:7070"
-`
-
 // nodeJoin serves the current folder as a node until an interrupt.
 func (a *app) nodeJoin(c *ucli.Context) error {
 	store, err := parseSize(c, "store")
@@ -107,85 +90,25 @@ func (a *app) nodeJoin(c *ucli.Context) error {
 	} else if dir, err := repo.Find(root); err == nil {
 		return fault.New(fault.InvalidArgument, "mkdir node && cd node", "a node needs a folder that is not in a ledger, and %s is one", dir)
 	}
-	file := metadir.Path(root, configFile)
-	if err := makeHostConfig(file, fmt.Sprintf(nodeConfig, store)); err != nil {
-		return err
-	}
-	key, err := repo.MachineKey(root)
+	set, err := daemon.InitNode(root, store)
 	if err != nil {
 		return err
 	}
-	set, err := readHost(file)
-	if err != nil {
-		return err
+	if set.Tenants.Store.Address != "" {
+		return fault.New(fault.InvalidArgument, "Remove [store] from "+daemon.SettingsFile(root), "a node keeps its ledgers on its own disk, and cannot share a store")
 	}
-	if set.Store.Address != "" {
-		return fault.New(fault.InvalidArgument, "Remove [store] from "+file, "a node keeps its ledgers on its own disk, and cannot share a store")
-	}
-	s := a.serving(root, set.settings)
-	if s.set.Serve.Listen == "off" || s.set.Serve.SQL != "" {
+	config := a.daemonConfig(set.Server)
+	if config.Settings.Serve.Listen == "off" || config.Settings.Serve.SQL != "" {
 		return fault.New(fault.InvalidArgument, "aergo node join URL --listen :7070", "a node has to answer other machines, and has no port for SQL")
 	}
-	return s.start(func() (served, error) {
-		hub, err := horde.OpenHub(a.ctx, metadir.Path(root, "hub"), &sync.Client{Address: at, Key: key}, repo.Options{})
-		if fault.Is(err, fault.PermissionDenied) {
-			err = horde.NotAdmitted(keys.Account(key))
+	config.Announce = func(s daemon.Started) error {
+		if s.Node.State == horde.Out {
+			a.Note("Other nodes have put this node out, because it missed their questions. It joins again at %s.", a.Date(s.Node.Until))
 		}
-		if err != nil {
-			return nil, err
-		}
-		h, err := tenant.Open(root, set.Settings, s.log)
-		if err != nil {
-			return nil, errors.Join(err, hub.Close())
-		}
-		h.Key = key
-		n := node{many: many{Host: h, root: root, set: set.Settings}, Node: &horde.Node{
-			Host: h, Dir: root, Key: key, Hub: hub, Address: s.address(horde.Folder, objectstore.Hash{}), Store: store, Log: s.log,
-			Hooks: func(r *repo.Repository, carried func() bool) *hook.Runner {
-				return hooksOf(r, key, key, carried, s.log.With("ledger", r.Ledger().ID().Short()))
-			},
-		}}
-		if n.is, err = n.Join(a.ctx); err != nil {
-			return nil, errors.Join(err, n.close(a))
-		}
-		return n, nil
-	})
-}
-
-// node is a host that takes its ledgers from a hub.
-type node struct {
-	many
-	*horde.Node
-	is horde.Member // when it started
-}
-
-func (n node) handler(s *serving) http.Handler {
-	mux := http.NewServeMux()
-	mux.Handle("/", n.many.handler(s))
-	mux.HandleFunc("POST "+horde.QuestionPath, func(w http.ResponseWriter, r *http.Request) {
-		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(time.Minute))
-		key, _ := s.copies.Key(r) // nil if the session has expired
-		n.Answer(w, r, key)
-	})
-	return mux
-}
-
-func (n node) work(ctx context.Context, s *serving) {
-	var settings gosync.WaitGroup
-	defer settings.Wait()
-	settings.Go(func() { n.reload(ctx, s) })
-	n.Run(ctx)
-}
-
-func (n node) tell(s *serving) error {
-	if n.is.State == horde.Out {
-		s.a.Note("Other nodes have put this node out, because it missed their questions. It joins again at %s.", s.a.Date(n.is.Until))
+		return a.announce(config, s, "This machine is the node %s, with %s. To end: Ctrl-C", human.Clean(s.Node.Name), horde.Size(store))
 	}
-	what := fmt.Sprintf("%s, with %s", human.Clean(n.is.Name), horde.Size(n.Store))
-	return s.tell("", what, "This machine is the node %s. To end: Ctrl-C", horde.Folder+"/LEDGERID", objectstore.Hash{})
+	return daemon.ServeNode(a.ctx, config, root, set.Tenants, at, store)
 }
-
-func (n node) close(a *app) error { return errors.Join(n.many.close(a), n.Hub.Close()) }
 
 // atHub calls fn with a temporary copy of the hub whose address is the command's argument. role is what the command needs there.
 func (a *app) atHub(key crypto.Signer, role dd.Role, fn func(horde.Hub, horde.Tables) error) error {

@@ -129,8 +129,8 @@ func accountsOfNodes(list []horde.Member) []objectstore.Account {
 // job returns the arguments of horde.offer.
 func (a *app) job(c *ucli.Context, r *repo.Repository, named []horde.Member) (args map[string]any, handed []horde.Handed, err error) {
 	address := ""
-	if a.far != nil {
-		address = a.far.address
+	if a.forwarded != nil {
+		address = a.forwarded.CloneAddress
 	}
 	if address == "" && c.Bool("failover") {
 		return nil, nil, fault.New(fault.InvalidJob, "Start aergo serve here, and run the command again.", "a stand-by watches the server that makes the blocks, and none runs in this folder")

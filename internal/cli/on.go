@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -53,7 +54,7 @@ func (a *app) onCommand() *ucli.Command {
 type hookJSON struct {
 	hook.Hook
 	hook.State
-	Waiting int       `json:"waiting"`              // undelivered messages, at most mostWaiting
+	Waiting int       `json:"waiting"`              // undelivered messages, at most MaxCounted
 	Next    time.Time `json:"next,omitzero"`        // next run of a scheduled hook
 	Key     string    `json:"public_key,omitempty"` // the key that signs webhook messages
 }
@@ -64,14 +65,14 @@ func (a *app) on(c *ucli.Context, r *repo.Repository) error {
 		return a.hooks(c, r)
 	case c.NArg() == 1:
 		return fault.New(fault.InvalidArgument, fmt.Sprintf("aergo on %q -- PROGRAM · aergo on %[1]q URL", c.Args().First()), "there is no program and no URL after the event")
-	case a.far != nil && a.far.hooks == nil:
+	case a.forwarded != nil && a.forwarded.HooksChanged == nil:
 		return fault.New(fault.InvalidArgument, "In the owner's copy: aergo on …, then aergo node use", "a node runs only the hooks that owners hand to it")
 	}
 	h, err := a.newHook(c, r)
 	if err != nil {
 		return err
 	}
-	if h.URL == "" && !h.Sandboxed() && a.far != nil && a.far.follows == nil {
+	if h.URL == "" && !h.Sandboxed() && a.forwarded != nil && a.forwarded.Follower == nil {
 		return fault.New(fault.InvalidArgument, "Compile the program to FILE.wasm. Or run it on a machine of yours: aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers runs only WebAssembly modules")
 	}
 	done, err := a.allow(r, &h, c.StringSlice("call"))
@@ -106,7 +107,7 @@ func (a *app) on(c *ucli.Context, r *repo.Repository) error {
 			a.Say("  With its own key it can call %s.", strings.Join(c.StringSlice("call"), ", "))
 		}
 	}
-	if a.far == nil {
+	if a.forwarded == nil {
 		a.Next("aergo serve, which does it")
 	}
 	return nil
@@ -150,7 +151,7 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 		if h.Seconds < 1 {
 			return h, fault.New(fault.InvalidFlagValue, "aergo on … --timeout 10m", "--timeout must be 1s or more")
 		}
-		if h.Folder, err = filepath.Abs(a.here(".")); err != nil {
+		if h.Folder, err = filepath.Abs(a.absolutePath(".")); err != nil {
 			return h, err
 		}
 		if line := h.Folder + ": " + strings.Join(h.Program, " "); !utf8.ValidString(line) {
@@ -248,8 +249,8 @@ func (a *app) allow(r *repo.Repository, h *hook.Hook, names []string) (done bool
 
 // hooksChanged tells the server, if there is one.
 func (a *app) hooksChanged() {
-	if a.far != nil && a.far.hooks != nil {
-		a.far.hooks()
+	if a.forwarded != nil && a.forwarded.HooksChanged != nil {
+		a.forwarded.HooksChanged()
 	}
 }
 
@@ -271,7 +272,7 @@ func (a *app) hookRecord(r *repo.Repository, h hook.Hook) (j hookJSON, err error
 		j.Next = t.Next(time.Now())
 		return j, nil
 	}
-	j.Waiting, err = countWaiting(a.ctx, r.As(objectstore.Account(h.Account)).Ledger(), h, j.Last)
+	j.Waiting, err = daemon.CountWaiting(a.ctx, r.As(objectstore.Account(h.Account)).Ledger(), h, j.Last)
 	if fault.Of(err) != nil { // the hook may no longer read the branch; its own error reports that
 		err = nil
 	}
@@ -305,8 +306,8 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 		if text := a.failures(j); text != "" {
 			below[len(lines)] = text
 		}
-		if j.Waiting == mostWaiting {
-			how += fmt.Sprintf(", %d or more wait", mostWaiting)
+		if j.Waiting == daemon.MaxCounted {
+			how += fmt.Sprintf(", %d or more wait", daemon.MaxCounted)
 		} else if j.Waiting > 0 {
 			how += fmt.Sprintf(", %d waiting", j.Waiting)
 		}
@@ -371,7 +372,7 @@ func (a *app) onAgain(c *ucli.Context, r *repo.Repository) error {
 	} else {
 		a.Done("%s runs again.", h.Name)
 	}
-	if a.far == nil {
+	if a.forwarded == nil {
 		a.Next("aergo serve, which does it")
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/tenant"
@@ -92,7 +93,7 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 	if !did.Rights && did.SentFiles == 0 && stuck == nil && fetched.Err() == nil {
 		a.nothingToPush(r, did.Unsent)
 	}
-	return cmp.Or(a.unsent(r, cmp.Or(c.Args().First(), usualRemote), did.Fetched), stuck)
+	return cmp.Or(a.unsent(r, cmp.Or(c.Args().First(), defaultRemote), did.Fetched), stuck)
 }
 
 // pushAnswers prints the answers to the requests of a push. With --json, their record also has the rest of the push.
@@ -124,7 +125,7 @@ func storedAs(b repo.SentBranch) string {
 // sayUnsent says how to send the branches on which the server stays behind.
 func (a *app) sayUnsent(c *ucli.Context, names []string) {
 	for _, name := range names {
-		a.Say("  Branch %s has newer blocks here, which another key made. To send them: aergo push %s %[1]s", name, human.ShellWord(cmp.Or(c.Args().First(), usualRemote)))
+		a.Say("  Branch %s has newer blocks here, which another key made. To send them: aergo push %s %[1]s", name, human.ShellWord(cmp.Or(c.Args().First(), defaultRemote)))
 	}
 }
 
@@ -145,10 +146,10 @@ func (a *app) target(given string, key crypto.Signer) (repo.Target, string, erro
 // rememberOrigin makes the server to which a push went the origin of a repository that has none.
 func (a *app) rememberOrigin(address string) error {
 	list, err := a.readRemotes()
-	if err != nil || slices.ContainsFunc(list, func(r remote) bool { return r.Name == usualRemote || r.Address == address }) {
+	if err != nil || slices.ContainsFunc(list, func(r daemon.Remote) bool { return r.Name == defaultRemote || r.Address == address }) {
 		return err
 	}
-	if err := a.setRemotes(append(list, remote{Name: usualRemote, Address: address})); err != nil {
+	if err := a.setRemotes(append(list, daemon.Remote{Name: defaultRemote, Address: address})); err != nil {
 		return err
 	}
 	a.Say("  This server is the remote origin now. To send what is new later: aergo push")
@@ -214,10 +215,10 @@ func (a *app) queues() bool { return a.sends() || a.sendBy() != "" }
 func (a *app) sendBy() (command string) {
 	list, _ := a.readRemotes() // after an error there is no remote to send to
 	for _, r := range list {
-		if (r.Followed || r.Name == usualRemote) && strings.Contains(r.Address, "://") {
+		if (r.Followed || r.Name == defaultRemote) && strings.Contains(r.Address, "://") {
 			return "aergo push"
 		}
-		if r.Name != usualRemote {
+		if r.Name != defaultRemote {
 			continue
 		}
 		if info, err := os.Stat(r.Address); err != nil || !info.IsDir() { // the bundle may be gone with its stick
@@ -228,7 +229,7 @@ func (a *app) sendBy() (command string) {
 }
 
 // sends tells whether the daemon forwards waiting requests to their producer automatically.
-func (a *app) sends() bool { return a.far != nil && a.far.follows.sends() }
+func (a *app) sends() bool { return a.forwarded != nil && a.forwarded.Follower.ForwardsRequests() }
 
 // nextPushChange suggests pushing a local change to the server, unless another next step was printed.
 func (a *app) nextPushChange() {

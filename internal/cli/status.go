@@ -27,7 +27,7 @@ func (a *app) statusCommand() *ucli.Command {
 }
 
 func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
-	if a.far != nil { // otherwise opening the repository has just read the store
+	if a.forwarded != nil { // otherwise opening the repository has just read the store
 		r.Ledger().Store().Probe(a.ctx)
 	}
 	s, err := r.Status()

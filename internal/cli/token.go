@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
@@ -216,7 +216,7 @@ func (a *app) issueToken(r *repo.Repository, t token.Token, actions []tokenActio
 	}
 	if curl == "" {
 		a.Next("aergo serve --listen :7070, because now the server answers no other machines")
-	} else if a.far == nil {
+	} else if a.forwarded == nil {
 		a.Next("aergo serve")
 	}
 	return nil
@@ -292,26 +292,15 @@ func (a *app) admit(r *repo.Repository, t token.Token, branch string, calls bool
 
 // curl returns the end of a command line for the API; see serving.curl.
 func (a *app) curl() (string, error) {
-	if a.far != nil {
-		return a.far.curl, nil
+	if a.forwarded != nil {
+		return a.forwarded.Curl, nil
 	}
 	dir := a.repo.Dir()
-	set, err := readSettings(dir)
+	set, err := daemon.ReadSettings(dir)
 	if err != nil {
 		return "", err
 	}
-	s := a.serving(dir, set)
-	if s.set.Serve.Listen == "off" {
-		return "", nil
-	}
-	if s.tcp, err = net.ResolveTCPAddr("tcp", s.set.Serve.Listen); err != nil {
-		return "", fault.New(fault.InvalidArgument, "aergo config serve.listen :7070", "the server cannot answer at %s: %w", s.set.Serve.Listen, err)
-	}
-	if s.tcp.IP == nil {
-		s.tcp.IP = net.IPv6unspecified
-	}
-	err = s.certify()
-	return s.curl(placeOf(dir)), err
+	return daemon.Curl(dir, a.daemonConfig(set).Settings)
 }
 
 func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository) error {

@@ -1,7 +1,4 @@
-// Package control is the daemon of a repository: it keeps the store open, runs the commands
-// of its user and answers other machines.
-//
-// # The socket
+// Package control is the local socket through which a daemon runs the commands of its user.
 //
 // Only one process can open a store. While a daemon has it open, a command connects to the
 // socket in the repository (.aergo/socket), sends its command line, and the daemon runs it:
@@ -24,8 +21,9 @@
 //
 // # Invariants
 //
-//   - Private keys, passphrases and files stay with the command. Package cli decides there what
+//   - Private keys, passphrases and files stay with the command. Package forward decides there what
 //     the daemon gets.
 //   - Both ends belong to the same user, as the system tells it.
-//   - Both ends are the same version of the program. So messages have no versions.
+//   - The aergo daemon accepts only commands of its own build. A program that embeds the server accepts every build, so
+//     messages may gain fields, but never change their meaning.
 package control

@@ -119,7 +119,7 @@ func signalOf(n int64) os.Signal {
 
 // Serve runs the commands that connect to the socket, side by side, until the socket is closed.
 // Then it waits for the running commands; when ctx ends, it stops them. version is the daemon's
-// own.
+// own. Commands of another version are refused, unless it is empty.
 func (s *Socket) Serve(ctx context.Context, version string, run Runner) {
 	var wait sync.WaitGroup
 	defer wait.Wait()
@@ -147,7 +147,7 @@ func serve(ctx context.Context, c net.Conn, version string, run Runner) {
 	if err := in.Decode(&l.Start); err != nil {
 		return
 	}
-	if l.Version != version {
+	if version != "" && l.Version != version {
 		_ = l.wire.send(Message{Do: "exit", Failure: failureOf(fault.New(fault.DaemonVersionMismatch, fmt.Sprintf("Start it again with this program: kill %d && aergo serve", os.Getpid()),
 			"aergo serve, which has this ledger open, is version %s, but this command is version %s", version, l.Version))})
 		return

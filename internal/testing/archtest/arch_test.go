@@ -23,6 +23,7 @@ const module = "github.com/aergo-git/aergo-git/"
 // internal/base/fault, internal/base/atomicfile, internal/base/health, internal/base/jsontext and internal/base/slicesx are open to all. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
+	"internal/base/metadir":       "",
 	"internal/base/fault":         "",
 	"internal/base/fairshare":     "",
 	"internal/base/atomicfile":    "",
@@ -91,6 +92,9 @@ var allowed = map[string]string{
 	"internal/server/webdav":      "aergofs files internal/server/gateway internal/base/fairshare internal/server/jsonview repo sync request ledger sqlcontract keys objectstore",
 	"internal/server/tenant":      "internal/server/gateway repo sync keys dd branch objectstore objectstore/bucket internal/base/fairshare internal/base/sign internal/base/wire",
 	"internal/server/horde":       "internal/server/tenant internal/server/hook internal/server/token internal/base/sign repo sync ledger/change ledger sqlcontract keys dd branch objectstore",
+	"internal/server/human":       "internal/server/jsonview ledger sqlcontract objectstore",
+	"internal/server/daemon":      "*",
+	"server":                      "internal/cli internal/server/daemon internal/server/hook repo",
 	"internal/cli":                "*",
 	"internal/tool/templates":     "",
 	"internal/tool/sim":           "internal/server/horde internal/server/tenant internal/tool/bridge internal/tool/templates repo sync keys objectstore",
@@ -246,7 +250,7 @@ func TestErrorCodesAreNamed(t *testing.T) {
 // TestExportedSignaturesNameNoInternalType holds that a program outside this
 // module can name every type that the public packages hand out.
 func TestExportedSignaturesNameNoInternalType(t *testing.T) {
-	public := []string{"objectstore", "files", "branch", "dd", "sqlcontract", "states", "merge", "keys", "ledger", "ledger/audit", "ledger/proof", "ledger/history", "ledger/change", "sync", "request", "repo", "aergofs", "sqldriver"}
+	public := []string{"objectstore", "files", "branch", "dd", "sqlcontract", "states", "merge", "keys", "ledger", "ledger/audit", "ledger/proof", "ledger/history", "ledger/change", "sync", "request", "repo", "aergofs", "sqldriver", "server"}
 	all := files(t)
 	for _, pkg := range public {
 		for _, f := range all[pkg] {
@@ -323,7 +327,7 @@ func exportedReceiver(d *ast.FuncDecl) bool {
 func TestSizes(t *testing.T) {
 	root, _ := filepath.Abs("../../..")
 	var long []string
-	for _, dir := range []string{"repo", "aergofs", "request", "ledger", "keys", "branch", "dd", "merge", "sqlcontract", "states", "objectstore", "sqldriver", "internal", "cmd"} {
+	for _, dir := range []string{"repo", "aergofs", "request", "ledger", "keys", "branch", "dd", "merge", "sqlcontract", "states", "objectstore", "sqldriver", "server", "internal", "cmd"} {
 		_ = filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return nil

@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"bytes"
@@ -14,16 +14,15 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/aergofs"
-	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// TestStrangersAtEveryDoor asks each door of aergo serve for a private ledger, and for one that is not there. The answers have
+// TestStrangersAtEveryEndpoint asks each door of aergo serve for a private ledger, and for one that is not there. The answers have
 // the same bytes, after the same number of store reads.
-func TestStrangersAtEveryDoor(t *testing.T) {
+func TestStrangersAtEveryEndpoint(t *testing.T) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -38,8 +37,8 @@ func TestStrangersAtEveryDoor(t *testing.T) {
 	must(err)
 	defer r.Close()
 	must(aergofs.Start(context.Background(), r, owner, ""))
-	s := &serving{a: &app{ctx: context.Background()}, ending: context.Background(), log: slog.New(slog.NewTextHandler(io.Discard, nil)), tcp: &net.TCPAddr{}, web: &control.Web{}}
-	shop := one{Repository: r, place: "shop", key: owner, follows: &following{}}
+	s := &server{Config: Config{Log: slog.New(slog.DiscardHandler)}, ending: context.Background(), tcp: &net.TCPAddr{}, web: &Web{}}
+	shop := ledgerService{Repository: r, place: "shop", key: owner, follower: &Follower{}}
 	s.gateway = gateway.New(shop.gateway(s))
 	at := httptest.NewServer(shop.handler(s))
 	defer func() { at.Close(); must(s.git.Close()) }()

@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"crypto/tls"
@@ -6,8 +6,6 @@ import (
 	"net"
 	"net/url"
 	"testing"
-
-	"github.com/aergo-git/aergo-git/internal/server/control"
 )
 
 // A server takes no login that was meant for its neighbour: on another port, or under the same wildcard.
@@ -18,10 +16,10 @@ func TestOwnNames(t *testing.T) {
 		"":                     {"books.example:7070": true, "192.0.2.1:7070": true, "books.example:7071": false, "books.example": false, "evil.example:7070": false},
 		"https://shop.example": {"SHOP.example": true, "shop.example:443": true, "shop.example:7070": false, "books.example": false},
 	} {
-		s := &serving{web: &control.Web{TLS: config}, tcp: &net.TCPAddr{IP: net.IPv4zero, Port: 7070}}
-		s.set.Serve.Certificate, s.set.Serve.Address = "fullchain.pem", address
+		s := &server{web: &Web{TLS: config}, tcp: &net.TCPAddr{IP: net.IPv4zero, Port: 7070}}
+		s.Settings.Serve.Certificate, s.Settings.Serve.Address = "fullchain.pem", address
 		for host, own := range hosts {
-			if s.named()(&url.URL{Host: host}) != own {
+			if s.ownURL()(&url.URL{Host: host}) != own {
 				t.Errorf("--address %q: %s is its own: %v", address, host, !own)
 			}
 		}

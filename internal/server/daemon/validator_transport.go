@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"context"
@@ -16,43 +16,43 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// voices sends this server's messages to the other producers of its branches.
-type voices struct {
+// validatorTransport sends this server's messages to the other producers of its branches.
+type validatorTransport struct {
 	repo *repo.Repository
 	key  crypto.Signer
 	log  *slog.Logger
 	ctx  context.Context
 
-	patience time.Duration // timeout for delivering a message
+	timeout time.Duration // timeout for delivering a message
 
-	mu    gosync.Mutex
-	lines map[objectstore.Account]chan []byte
-	ended gosync.WaitGroup
+	mu     gosync.Mutex
+	queues map[objectstore.Account]chan []byte
+	ended  gosync.WaitGroup
 }
 
-// maxUnsaid is the length of a producer's message queue. Further messages are dropped; the producer asks for them later.
-const maxUnsaid = 64
+// maxQueued is the length of a producer's message queue. Further messages are dropped; the producer asks for them later.
+const maxQueued = 64
 
-// sit makes the blocks of branches together with other producers, if the key is one of several.
-func (o one) sit(ctx context.Context, key crypto.Signer, log *slog.Logger) {
-	v := newVoices(ctx, o.Repository, key, log)
+// runValidator makes the blocks of branches together with other producers, if the key is one of several.
+func (o ledgerService) runValidator(ctx context.Context, key crypto.Signer, log *slog.Logger) {
+	v := newValidatorTransport(ctx, o.Repository, key, log)
 	defer v.ended.Wait()
-	o.Node(key).Sit(ctx, v.say, func(err error) { log.Warn("the producers of a branch", "error", err) })
+	o.Node(key).Sit(ctx, v.send, func(err error) { log.Warn("the producers of a branch", "error", err) })
 }
 
-func newVoices(ctx context.Context, r *repo.Repository, key crypto.Signer, log *slog.Logger) *voices {
-	return &voices{repo: r, key: key, log: log, ctx: ctx, patience: 10 * time.Second, lines: map[objectstore.Account]chan []byte{}}
+func newValidatorTransport(ctx context.Context, r *repo.Repository, key crypto.Signer, log *slog.Logger) *validatorTransport {
+	return &validatorTransport{repo: r, key: key, log: log, ctx: ctx, timeout: 10 * time.Second, queues: map[objectstore.Account]chan []byte{}}
 }
 
-// say sends a message, and does not wait for it.
-func (v *voices) say(to objectstore.Account, message []byte) {
+// send sends a message, and does not wait for it.
+func (v *validatorTransport) send(to objectstore.Account, message []byte) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	line := v.lines[to]
+	line := v.queues[to]
 	if line == nil {
-		line = make(chan []byte, maxUnsaid)
-		v.lines[to] = line
-		v.ended.Go(func() { v.carry(to, line) })
+		line = make(chan []byte, maxQueued)
+		v.queues[to] = line
+		v.ended.Go(func() { v.deliver(to, line) })
 	}
 	select {
 	case line <- message:
@@ -60,8 +60,8 @@ func (v *voices) say(to objectstore.Account, message []byte) {
 	}
 }
 
-// carry sends the messages for one producer, in order.
-func (v *voices) carry(to objectstore.Account, line chan []byte) {
+// deliver sends the messages for one producer, in order.
+func (v *validatorTransport) deliver(to objectstore.Account, line chan []byte) {
 	var client *sync.Client
 	silent := false
 	for {
@@ -73,7 +73,7 @@ func (v *voices) carry(to objectstore.Account, line chan []byte) {
 		}
 		err := v.connect(to, &client)
 		if err == nil {
-			ctx, cancel := context.WithTimeout(v.ctx, v.patience)
+			ctx, cancel := context.WithTimeout(v.ctx, v.timeout)
 			err = client.Speak(ctx, message)
 			cancel()
 		}
@@ -92,7 +92,7 @@ func (v *voices) carry(to objectstore.Account, line chan []byte) {
 }
 
 // connect finds the address of a producer in the directory.
-func (v *voices) connect(to objectstore.Account, client **sync.Client) error {
+func (v *validatorTransport) connect(to objectstore.Account, client **sync.Client) error {
 	if *client != nil {
 		return nil
 	}
@@ -111,8 +111,8 @@ func (v *voices) connect(to objectstore.Account, client **sync.Client) error {
 	return err
 }
 
-// partners returns the accounts that make blocks of a branch together with one of the keys of this server.
-func partners(r *repo.Repository, own ...objectstore.Account) (list []objectstore.Account, err error) {
+// fellowValidators returns the accounts that make blocks of a branch together with one of the keys of this server.
+func fellowValidators(r *repo.Repository, own ...objectstore.Account) (list []objectstore.Account, err error) {
 	branches, err := r.Ledger().Branches()
 	for _, b := range branches {
 		if err != nil {

@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"bytes"
@@ -28,8 +28,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// hooksOf returns the hook runner of a ledger. The machine's key signs webhooks.
-func hooksOf(r *repo.Repository, producer, machine crypto.Signer, connected func() bool, log *slog.Logger) *hook.Runner {
+// newHookRunner returns the hook runner of a ledger. The machine's key signs webhooks.
+func newHookRunner(r *repo.Repository, producer, machine crypto.Signer, connected func() bool, log *slog.Logger) *hook.Runner {
 	return &hook.Runner{Dir: metadir.Path(r.Dir(), ""), Ledger: &hookLedger{Repository: r, served: gateway.Ledger{Repository: r, Producer: producer, Connected: connected}}, Key: machine, Log: log}
 }
 
@@ -48,8 +48,8 @@ type knownUpdate struct {
 	ledger.Update
 }
 
-// mostKnown is how many updates are kept. One can have many megabytes.
-const mostKnown = 4
+// cachedUpdates is how many updates are kept. One can have many megabytes.
+const cachedUpdates = 4
 
 // next returns the update that follows a block of a branch, or false.
 func (l *hookLedger) next(ctx context.Context, on branch.Record, from objectstore.Hash) (u ledger.Update, ok bool, err error) {
@@ -64,12 +64,12 @@ func (l *hookLedger) next(ctx context.Context, on branch.Record, from objectstor
 	}
 	err = l.Ledger().Updates(ctx, string(on.Name), from, func(next ledger.Update) error {
 		u = next
-		return errEnough
+		return errStop
 	})
-	if err != errEnough {
+	if err != errStop {
 		return u, false, err
 	}
-	l.known = append(l.known[max(0, len(l.known)-mostKnown+1):], knownUpdate{from, head, u})
+	l.known = append(l.known[max(0, len(l.known)-cachedUpdates+1):], knownUpdate{from, head, u})
 	return u, true, nil
 }
 
@@ -149,11 +149,11 @@ func messages(h hook.Hook, from objectstore.Hash, u ledger.Update) (list []hook.
 	return list, nil
 }
 
-// mostWaiting bounds the work of counting.
-const mostWaiting = 100
+// MaxCounted bounds the work of counting.
+const MaxCounted = 100
 
-// countWaiting counts a hook's messages after a position, up to mostWaiting.
-func countWaiting(ctx context.Context, l *ledger.Ledger, h hook.Hook, after string) (n int, err error) {
+// CountWaiting counts a hook's messages after a position, up to MaxCounted.
+func CountWaiting(ctx context.Context, l *ledger.Ledger, h hook.Hook, after string) (n int, err error) {
 	at, last, _ := strings.Cut(after, "/")
 	from, err := objectstore.ParseHash(at)
 	if err != nil {
@@ -163,12 +163,15 @@ func countWaiting(ctx context.Context, l *ledger.Ledger, h hook.Hook, after stri
 	err = l.Updates(ctx, h.Branch, from, func(u ledger.Update) error {
 		list, err := messages(h, from, u)
 		n += len(list) - 1 - slices.IndexFunc(list, func(m hook.Message) bool { return m.ID == last })
-		if blocks++; err == nil && (n >= mostWaiting || blocks >= mostWaiting) {
-			err = errEnough
+		if blocks++; err == nil && (n >= MaxCounted || blocks >= MaxCounted) {
+			err = errStop
 		}
 		return err
 	})
-	return min(n, mostWaiting), enough(err)
+	if errors.Is(err, errStop) {
+		err = nil
+	}
+	return min(n, MaxCounted), err
 }
 
 // hookKey is the idempotency key of call i of n for a message. The key of the last call marks the message as done.
@@ -192,8 +195,17 @@ func (l *hookLedger) Done(h hook.Hook, id string) (bool, error) {
 	return l.Ledger().Used(h.Branch, keys.Account(t.Key), hookKey(id, 0, 1))
 }
 
+// callLine is a call that a hook's program has printed.
+type callLine struct {
+	Call string          `json:"call"`
+	Args json.RawMessage `json:"args"`
+}
+
+// errStop ends a walk through the updates of a branch.
+var errStop = errors.New("enough updates were read")
+
 // printedCall parses a line of a program's output. An unknown field is an error, because it may be misspelled.
-func printedCall(text []byte) (line batchLine, err error) {
+func printedCall(text []byte) (line callLine, err error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
 	if err = d.Decode(&line); err == nil && line.Call == "" {

@@ -1,9 +1,12 @@
-package control
+package daemon
 
 import (
+	"net"
 	"net/http"
 	"strconv"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -47,4 +50,22 @@ func (m *Metrics) Command(status int, took time.Duration) {
 // operator may see them.
 func (m *Metrics) Handler() http.Handler {
 	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{})
+}
+
+// serveMetrics opens the port for Prometheus, if the settings name one.
+func (s *server) serveMetrics() (stop func(), err error) {
+	at := s.Settings.Serve.Metrics
+	if at == "" {
+		return func() {}, nil
+	}
+	l, err := net.Listen("tcp", at)
+	if err != nil {
+		return nil, fault.New(fault.AddressUnusable, "aergo serve --metrics localhost:7072", "the address %s cannot be used: %w", at, err)
+	}
+	mux := http.NewServeMux()
+	mux.Handle("GET /metrics", s.metrics.Handler())
+	metrics := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second}
+	go func() { _ = metrics.Serve(l) }() // until Close
+	s.Log.Info("metrics", "at", "http://"+l.Addr().String()+"/metrics")
+	return func() { _ = metrics.Close() }, nil
 }

@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"context"
@@ -39,11 +39,11 @@ func TestASilentProducer(t *testing.T) {
 
 	ctx, end := context.WithCancel(context.Background())
 	log := make(logged, 1)
-	v := newVoices(ctx, r, key, slog.New(slog.NewTextHandler(log, nil)))
-	v.patience = 10 * time.Millisecond
+	v := newValidatorTransport(ctx, r, key, slog.New(slog.NewTextHandler(log, nil)))
+	v.timeout = 10 * time.Millisecond
 	defer v.ended.Wait()
 	defer end()
-	v.say(account, []byte("a vote"))
+	v.send(account, []byte("a vote"))
 	select {
 	case <-log:
 	case <-time.After(time.Minute):

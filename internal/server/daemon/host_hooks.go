@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"context"
@@ -19,9 +19,9 @@ import (
 // hooksEvery is how often a host looks for ledgers with hooks that somebody has copied into its folder.
 const hooksEvery = 30 * time.Second
 
-func (m many) hooksChanged() {
+func (m hostService) hooksChanged() {
 	select {
-	case m.look <- struct{}{}:
+	case m.hooksDirty <- struct{}{}:
 	default: // a notification is already pending
 	}
 }
@@ -29,7 +29,7 @@ func (m many) hooksChanged() {
 // hostedHooks takes the turn from another host before a hook makes its calls.
 type hostedHooks struct {
 	hook.Ledger
-	host  many
+	host  hostService
 	place string
 }
 
@@ -45,7 +45,7 @@ func (l hostedHooks) Make(ctx context.Context, h hook.Hook, id string, calls []j
 
 // runHooks runs the hooks of a host's ledgers until ctx ends. A ledger stays open while it has hooks. A folder may come from a
 // stranger, so its hooks are not trusted.
-func (m many) runHooks(ctx context.Context, log *slog.Logger) {
+func (m hostService) runHooks(ctx context.Context, log *slog.Logger) {
 	type started struct {
 		*hook.Runner
 		end  func()
@@ -77,7 +77,7 @@ func (m many) runHooks(ctx context.Context, log *slog.Logger) {
 			over, stopped := context.WithCancel(ctx)
 			end, err := m.Hold(ctx, place, func(r *repo.Repository) (func(context.Context), error) {
 				machine, err := repo.MachineKey(r.Dir())
-				runner = hooksOf(r, nil, machine, func() bool { return false }, log.With("place", place))
+				runner = newHookRunner(r, nil, machine, func() bool { return false }, log.With("place", place))
 				runner.Strangers, runner.Compiled = true, metadir.Path(m.root, "compiled")
 				runner.Health, runner.Place = m.Health, place
 				runner.Ledger = hostedHooks{runner.Ledger, m, place}
@@ -92,7 +92,7 @@ func (m many) runHooks(ctx context.Context, log *slog.Logger) {
 		}
 		m.Health.Report("starting the hooks", unstarted)
 		select {
-		case <-m.look:
+		case <-m.hooksDirty:
 		case <-time.After(hooksEvery):
 		case <-ctx.Done():
 		}

@@ -1,0 +1,77 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"crypto"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+func (a *app) dbPassword(_ *ucli.Context, _ *repo.Repository) error {
+	given, err := a.remoteOr("")
+	if err != nil {
+		return err
+	}
+	at, err := sync.ParseAddress(given)
+	if err != nil {
+		return err
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	address, err := newPassword(a.ctx, at, key)
+	if err != nil {
+		return err
+	}
+	a.Done("The old password is worthless. The new one can read all of this ledger, and is shown only now.")
+	a.Say("  psql %s", address)
+	return a.document(map[string]string{"sql": address})
+}
+
+// newPassword gives a ledger on a host a new password, and returns the address for psql.
+func newPassword(ctx context.Context, at sync.Address, key crypto.Signer) (string, error) {
+	u, err := url.Parse(at.URL)
+	if err != nil {
+		return "", err
+	}
+	secret := rand.Text()
+	login, err := token.NewLogin(secret)
+	if err != nil {
+		return "", err
+	}
+	text, _ := json.Marshal(login) // it has only plain fields
+	ctx, end := context.WithTimeout(ctx, time.Minute)
+	defer end()
+	q, err := http.NewRequestWithContext(ctx, http.MethodPost, u.Scheme+"://"+u.Host+daemon.PasswordPath+u.Path[1:], bytes.NewReader(text))
+	if err != nil {
+		return "", err
+	}
+	host := &sync.Client{Address: at, Key: key}
+	defer host.Close()
+	answer, err := host.Do(q)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = answer.Body.Close() }()
+	var port uint16
+	if _, err := fmt.Fscan(io.LimitReader(answer.Body, 10), &port); err != nil || answer.StatusCode != http.StatusOK {
+		return "", fault.New(fault.PasswordNotAccepted, "Only the ledger's owner can set it, on a host that runs with: aergo serve --root DIR --sql :5432", "%s does not take a password for psql", at.URL)
+	}
+	return fmt.Sprintf("postgres://%s:%s@%s%s", daemon.PasswordUser, secret, net.JoinHostPort(u.Hostname(), fmt.Sprint(port)), u.Path), nil
+}

@@ -1,0 +1,90 @@
+package cli
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+func (a *app) followCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "follow", Usage: "keep this copy and another one alike", ArgsUsage: "[NAME|SOURCE]", Category: "work", Action: a.inRepo(a.follow),
+		Flags: []ucli.Flag{&ucli.BoolFlag{Name: "end", Usage: "do not follow that copy any more"}},
+	}
+}
+
+// follow marks a copy as followed. The process that serves the repository does the syncing: a daemon, or else this command.
+func (a *app) follow(c *ucli.Context, r *repo.Repository) error {
+	is, err := a.followed(c.Args().First(), !c.Bool("end"))
+	if err != nil {
+		return err
+	}
+	if c.Bool("end") {
+		a.Done("This copy does not follow %s any more.", is.Name)
+	}
+	if a.forwarded != nil {
+		if a.forwarded.Follower == nil {
+			return fault.New(fault.InvalidArgument, "aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers follows no other copies")
+		}
+		if a.forwarded.Follower.Refresh(); !c.Bool("end") {
+			a.Done("This copy follows %s.", is.Name)
+			a.Next("aergo sync")
+		}
+		return nil
+	}
+	if c.Bool("end") {
+		return nil
+	}
+	dir := r.Dir()
+	if err := a.close(); err != nil {
+		return err
+	}
+	set, err := daemon.ReadSettings(dir)
+	if err != nil {
+		return err
+	}
+	set.Serve.Listen = "off"
+	return a.serveLedger(dir, a.daemonConfig(set), "This copy follows "+is.Name)
+}
+
+// followed changes whether a copy is followed. given is its name or its address; a new address gets the name of its host.
+func (a *app) followed(given string, follow bool) (is daemon.Remote, err error) {
+	list, err := a.readRemotes()
+	if err != nil {
+		return is, err
+	}
+	given = cmp.Or(given, defaultRemote)
+	i := slices.IndexFunc(list, func(r daemon.Remote) bool { return r.Name == given || r.Address == given })
+	if i < 0 {
+		if !follow || !strings.Contains(given, "://") {
+			return is, fault.New(fault.NoRemote, "aergo remote lists the copies. To follow another one: aergo follow ADDRESS", "there is no copy %s", human.Clean(given))
+		}
+		at, err := sync.ParseAddress(given)
+		if err != nil {
+			return is, err
+		}
+		u, err := url.Parse(at.URL)
+		if err != nil {
+			return is, err
+		}
+		name := u.Hostname()
+		for n := 2; slices.ContainsFunc(list, func(r daemon.Remote) bool { return r.Name == name }); n++ {
+			name = u.Hostname() + "-" + string(rune('0'+n%10))
+		}
+		i, list = len(list), append(list, daemon.Remote{Name: name, Address: at.String()})
+	}
+	if follow && !strings.Contains(list[i].Address, "://") {
+		return is, fault.New(fault.NoRemote, "Run there: aergo serve. Then: aergo remote add "+list[i].Name+" ADDRESS", "only a server can be followed, and %s is a folder or a file", human.Clean(list[i].Address))
+	}
+	list[i].Followed = follow
+	return list[i], a.setRemotes(list)
+}

@@ -1,0 +1,225 @@
+package cli
+
+import (
+	"cmp"
+	"log/slog"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/sso"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) serveCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "serve", Usage: "let others clone and fetch this ledger", Category: "trust",
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "listen", Usage: "answer other machines at `ADDR`, such as :7070 (default), localhost:7070 or off"},
+			&ucli.BoolFlag{Name: "open", Usage: "open the ledger in your browser"},
+			&ucli.StringFlag{Name: "address", Usage: "others reach this server at `ADDR`: HOST:PORT, or https://HOST of a proxy"},
+			&ucli.StringFlag{Name: "tls-cert", Usage: "use the certificate in `FILE`, from a known authority"},
+			&ucli.StringFlag{Name: "tls-key", Usage: "`FILE` with the private key of --tls-cert"},
+			&ucli.StringFlag{Name: "sql", Usage: "answer psql, dashboards and other tools for PostgreSQL at `ADDR`, such as localhost:5432"},
+			&ucli.StringFlag{Name: "metrics", Usage: "show metrics for Prometheus at http://`ADDR`/metrics"},
+			&ucli.StringFlag{Name: "gossip-key", Usage: "find your other machines, which have the same keys in `FILE`; the first machine makes the file"},
+			&ucli.StringSliceFlag{Name: "join", Usage: "find them through the one at `HOST`; may be repeated"},
+			&ucli.StringFlag{Name: "gossip", Usage: "they reach this machine at `ADDR`, such as :7946 (default)"},
+			&ucli.BoolFlag{Name: "appoint", Usage: "let this machine make the blocks, so that your key can stay elsewhere"},
+			&ucli.BoolFlag{Name: "revoke", Usage: "make the blocks with your key again, and end"},
+			&ucli.StringFlag{Name: "root", Usage: "serve all ledgers in `DIR`, each at OWNER/NAME, and take new ones by push"},
+			&ucli.BoolFlag{Name: "systemd", Usage: "print a systemd unit that runs this command, and end"},
+		},
+		Action: a.serve,
+	}
+}
+
+func (a *app) serve(c *ucli.Context) error {
+	if c.IsSet("root") {
+		return a.serveMany(a.path(c.String("root")))
+	}
+	dir, err := repo.Find(a.repoDir())
+	if err != nil {
+		return err
+	}
+	set, err := daemon.ReadSettings(dir)
+	if err != nil {
+		return err
+	}
+	config := a.daemonConfig(set)
+	if c.Bool("systemd") {
+		return a.printSystemdUnit("--repo", dir, config.Settings)
+	}
+	if c.Bool("revoke") {
+		return a.dismissMachine(dir)
+	}
+	if c.Bool("appoint") {
+		if done, err := a.appointMachine(dir); done || err != nil {
+			return err
+		}
+	}
+	return a.serveLedger(dir, config, "Serving "+dir)
+}
+
+// daemonConfig returns the configuration of a server. The flags override the settings.
+func (a *app) daemonConfig(set daemon.Settings) daemon.Config {
+	a.applyServeFlags(&set)
+	for _, file := range []*string{&set.Serve.Certificate, &set.Serve.Key, &set.Serve.GossipKey} {
+		if *file != "" {
+			*file = a.path(*file)
+		}
+	}
+	log := slog.New(slog.NewTextHandler(a.Err, nil))
+	if a.JSON {
+		log = slog.New(slog.NewJSONHandler(a.Err, nil))
+	}
+	return daemon.Config{Settings: set, Log: log, Version: thisVersion().Version, Build: build(), RunCommand: RunInDaemon}
+}
+
+// serveLedger serves the repository in dir until an interrupt. doing begins the first line of the output.
+func (a *app) serveLedger(dir string, config daemon.Config, doing string) error {
+	config.Announce = func(s daemon.Started) error { return a.announceLedger(config, s, doing) }
+	return daemon.ServeFolder(a.ctx, config, dir, func() (daemon.Ledger, error) {
+		r, err := a.open()
+		if err != nil {
+			return daemon.Ledger{}, err
+		}
+		key, _ := a.reader() // if it is encrypted, nobody is there to enter the passphrase, and the machine's key signs
+		return daemon.Ledger{Repository: r, Key: key, Close: a.close}, nil
+	})
+}
+
+func (a *app) announceLedger(config daemon.Config, s daemon.Started, doing string) error {
+	if a.cmd.Bool("open") && s.Invite == nil {
+		return fault.New(fault.InvalidArgument, "aergo serve --open", "a browser cannot reach a server with --listen off")
+	}
+	if err := a.announce(config, s, "%s. Other commands work here as before. To end: Ctrl-C", doing); err != nil {
+		return err
+	}
+	if s.SQLAddress != "" {
+		a.Say("  psql postgres://NAME@%s/%s  asks for the secret of a token: aergo token new NAME", s.SQLAddress, s.Place)
+	}
+	if err := cmp.Or(a.announceSSO(s.SSO), a.Out.Flush()); err != nil || !a.cmd.Bool("open") {
+		return err
+	}
+	key, err := a.reader()
+	if err != nil {
+		return err
+	}
+	public, err := keys.PublicKey(key)
+	if err != nil {
+		return err
+	}
+	at := s.Invite(public)
+	openBrowser(at)
+	a.Say("  In your browser, once: %s", at)
+	if s.SelfSigned {
+		a.Say("  Your browser will warn, because this server made its own certificate. Choose Advanced, then Proceed.")
+	}
+	return a.Out.Flush()
+}
+
+// announce prints what is served, and how clients connect.
+func (a *app) announce(config daemon.Config, s daemon.Started, format string, args ...any) error {
+	j := servingJSON{Clone: s.CloneAddress, Join: s.GossipAddress}
+	if !s.Ledger.IsZero() {
+		j.Ledger = jsonview.ID(s.Ledger)
+	}
+	if a.JSON {
+		return cmp.Or(a.emitLine(j), a.Out.Flush())
+	}
+	if s.NewGossipKey {
+		a.Done("A new key for your machines is in %s. Copy the file to each of them.", config.Settings.Serve.GossipKey)
+	}
+	a.Done(format, args...)
+	if j.Clone != "" {
+		a.Say("  aergo clone %s", j.Clone)
+	}
+	if j.Clone != "" && j.Ledger != "" {
+		a.Say("  Others can fetch each block at once. To undo the changes of a block: aergo revert")
+		if !a.cmd.Bool("open") {
+			a.Say("  The same address shows the ledger in a browser. To see it in yours: aergo serve --open")
+		}
+	}
+	if j.Join != "" {
+		a.Say("  On your other machines: aergo serve --join %s --gossip-key %s", j.Join, config.Settings.Serve.GossipKey)
+	}
+	return a.Out.Flush()
+}
+
+type servingJSON struct {
+	Ledger string `json:"ledger,omitempty"`
+	Clone  string `json:"clone,omitempty"` // the address for aergo clone
+	Join   string `json:"join,omitempty"`  // the address for --join of the user's other machines
+}
+
+// openBrowser opens a URL in the user's browser, if there is one.
+func openBrowser(url string) {
+	name, args := "xdg-open", []string{url}
+	switch runtime.GOOS {
+	case "darwin":
+		name = "open"
+	case "windows":
+		name, args = "rundll32", []string{"url.dll,FileProtocolHandler", url}
+	}
+	_ = exec.Command(name, args...).Start() // the URL is printed, too
+}
+
+// announceSSO says what an admin has to do before people can log in.
+func (a *app) announceSSO(d *sso.Door) error {
+	if d == nil || d.URL == "" || a.JSON {
+		return nil
+	}
+	needs, err := d.Needs()
+	if err != nil {
+		return err
+	}
+	if len(needs) > 0 {
+		a.Say("  People of the company can log in as soon as an admin has run:")
+	} else {
+		a.Say("  People of the company log in at the same address: in a browser, or with aergo login")
+	}
+	for _, command := range needs {
+		a.Say("  %s", command)
+	}
+	return nil
+}
+
+// serveMany serves all ledgers in a folder.
+func (a *app) serveMany(root string) error {
+	root, err := filepath.Abs(root)
+	if err != nil {
+		return err
+	}
+	if at, err := repo.Find(root); err == nil {
+		return fault.New(fault.InvalidArgument, "aergo serve --root DIR", "--root needs a folder that is not in a ledger, and %s is one", at)
+	}
+	set, err := daemon.InitHost(root)
+	if err != nil {
+		return err
+	}
+	config, store := a.daemonConfig(set.Server), set.Tenants.Store.Address
+	if config.Settings.Serve.SQL != "" && store != "" {
+		return fault.New(fault.InvalidArgument, "Clone the ledger, and there: aergo serve --sql ADDR", "--sql does not work with [store]: a new password would not end the old one on the other hosts")
+	}
+	if a.cmd.Bool("systemd") {
+		return a.printSystemdUnit("--root", root, config.Settings)
+	}
+	config.Announce = func(s daemon.Started) error {
+		if len(set.Tenants.Accounts) == 0 {
+			a.Note("Nobody can store new ledgers here yet. Add who may to [accounts] in %s", daemon.SettingsFile(root))
+		}
+		if store != "" {
+			a.Note("The ledgers are kept in %s. Another host needs a copy of config.toml and store.key from %s", store, metadir.Path(root, ""))
+		}
+		return a.announce(config, s, "Serving the ledgers in %s. Other commands work there as before. To end: Ctrl-C", root)
+	}
+	return daemon.ServeHost(a.ctx, config, root, set.Tenants)
+}

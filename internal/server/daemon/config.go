@@ -1,0 +1,60 @@
+package daemon
+
+import (
+	"context"
+	"log/slog"
+	"os"
+
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/server/control"
+	"github.com/aergo-git/aergo-git/internal/server/horde"
+	"github.com/aergo-git/aergo-git/internal/server/sso"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// Config is what every kind of server needs.
+type Config struct {
+	Settings Settings // with absolute paths
+	Log      *slog.Logger
+	Version  string // of the program, for the other members of the gossip
+	// Build identifies the program. The socket refuses commands of another build, unless Build is empty.
+	Build string
+	// RunCommand runs a command line that has arrived at the socket, and returns its exit status.
+	RunCommand func(ctx context.Context, t Target, l *control.Link, signals <-chan os.Signal) int
+	// Announce is called when the ports are open, and again after each restart. An error ends the server.
+	Announce func(Started) error
+}
+
+// Target is what a command works on when it runs in the daemon.
+type Target struct {
+	Repository *repo.Repository
+	Err        error // why the repository cannot be opened, or nil
+
+	CloneAddress string // for aergo clone; empty on a host, or if the server does not listen
+	SQLAddress   string // HOST:PORT, or empty
+	Curl         string // the end of a command line with which curl reaches the API, or empty
+
+	Follower     *Follower        // nil on a host of many ledgers
+	Replication  *sync.Server     // nil if the server does not listen
+	HooksChanged func()           // makes the server read the hooks again; nil on a node
+	Problems     []health.Problem // of the server, when the command began
+}
+
+// Started says how clients reach a server.
+type Started struct {
+	Ledger       objectstore.Hash // zero on a host
+	Place        string           // the path of the ledger in its URL; on a host, the pattern of such paths
+	CloneAddress string           // empty if the server does not listen
+	URL          string           // likewise
+	SQLAddress   string           // HOST:PORT, or empty
+	SelfSigned   bool             // the server has made its own certificate
+
+	GossipAddress string // for --join, or empty
+	NewGossipKey  bool   // the server has just made the file of the gossip key
+
+	SSO    *sso.Door                     // nil if none is configured
+	Invite func(publicKey []byte) string // returns a URL that logs a browser in once; nil if the server does not listen
+	Node   horde.Member                  // of a node: its entry at the hub
+}

@@ -1,0 +1,257 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"crypto"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	gosync "sync"
+	"time"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/gossip"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// maxPeers is how many peers of the directory a copy connects to. Gossip reaches all copies although each knows few.
+const maxPeers = 8
+
+// Follower keeps the links of an open repository to the copies that it follows.
+type Follower struct {
+	repo   *repo.Repository
+	Key    crypto.Signer // nil: anonymous
+	own    sync.Pin      // of this server
+	gossip *gossip.List  // the user's other machines
+	log    *slog.Logger
+	ctx    context.Context
+
+	mu    gosync.Mutex
+	links map[string]*followedRemote // by address
+	ended gosync.WaitGroup
+
+	unfollowed error // why the last refresh could not start all links
+}
+
+// followedRemote is the link to one copy.
+type followedRemote struct {
+	Remote
+	*sync.Link
+	end context.CancelFunc
+}
+
+// run follows until ctx ends.
+func (f *Follower) run(ctx context.Context) {
+	f.mu.Lock()
+	f.ctx, f.links = ctx, map[string]*followedRemote{}
+	f.mu.Unlock()
+	appointed := make(chan struct{}, 1)
+	f.ended.Go(func() { f.watchDirectory(ctx, appointed) })
+	for {
+		f.Refresh()
+		select {
+		case <-time.After(time.Minute):
+		case <-appointed: // new producers get their blocks and the directory through these links
+		case <-f.gossip.Changed():
+		case <-ctx.Done():
+			f.ended.Wait()
+			return
+		}
+	}
+}
+
+// watchDirectory signals each new directory block, until ctx ends.
+func (f *Follower) watchDirectory(ctx context.Context, changed chan<- struct{}) {
+	for last := (objectstore.Hash{}); ; {
+		moved := f.repo.Node(nil).Moved()
+		if state, err := f.repo.Ledger().DD().Head(); err == nil && state.Block().ID != last {
+			last = state.Block().ID
+			select {
+			case changed <- struct{}{}:
+			default:
+			}
+		}
+		select {
+		case <-moved:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Refresh starts and stops links after the list of followed copies has changed.
+func (f *Follower) Refresh() {
+	wanted, err := f.wanted()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.unfollowed = nil; err != nil {
+		f.unfollowed = health.Failure("reading the remotes to follow", err)
+		return
+	}
+	if f.ctx == nil || f.ctx.Err() != nil {
+		return
+	}
+	for address, l := range f.links {
+		if _, ok := wanted[address]; !ok {
+			l.end()
+			delete(f.links, address)
+		}
+	}
+	for address, r := range wanted {
+		if f.links[address] != nil {
+			continue
+		}
+		at, err := sync.ParseAddress(address)
+		if err != nil {
+			f.unfollowed = errors.Join(f.unfollowed, health.Failure("following "+r.Name, err))
+			continue
+		}
+		ctx, end := context.WithCancel(f.ctx)
+		client := &sync.Client{Address: at, Key: f.Key}
+		l := &followedRemote{r, f.repo.Node(f.Key).Follow(client, func(did repo.Pushed) { f.logChanges(r.Name, did) }), end}
+		f.links[address] = l
+		f.ended.Go(func() {
+			defer client.Close()
+			l.Run(ctx)
+		})
+	}
+}
+
+// wanted gives the copies to follow by their addresses: those that the user chose, his other machines, and then some peers
+// of the directory.
+func (f *Follower) wanted() (map[string]Remote, error) {
+	list, err := ReadRemotes(f.repo.Dir())
+	if err != nil {
+		return nil, err
+	}
+	wanted := map[string]Remote{}
+	for _, r := range list {
+		if r.Followed {
+			r.chosen = true
+			wanted[r.Address] = r
+		}
+	}
+	machine, err := repo.MachineKey(f.repo.Dir())
+	if err != nil {
+		return nil, err
+	}
+	own := []objectstore.Account{keys.Account(machine)}
+	if f.Key != nil {
+		own = append(own, keys.Account(f.Key))
+	}
+	with, err := fellowValidators(f.repo, own...)
+	if err != nil {
+		return nil, err
+	}
+	living := f.gossip.Living()
+	if len(wanted)+len(living)+len(with) == 0 {
+		return wanted, nil
+	}
+	banned, err := gateway.Banned(f.repo.Dir())
+	if err != nil {
+		return nil, err
+	}
+	l := f.repo.Ledger()
+	for _, m := range living {
+		address := sync.Address{URL: m.URL + "/" + l.ID().String(), Ledger: l.ID(), Server: m.Pin}
+		_, name, _ := strings.Cut(m.URL, "://")
+		if m.URL != "" && len(wanted) < maxPeers && !slices.Contains(banned, m.Account) {
+			wanted[address.String()] = Remote{Name: name, Address: address.String(), Followed: true, member: true}
+		}
+	}
+	peers, err := l.Peers()
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(peers, func(p, q dd.Peer) int {
+		return ledger.Rank(slices.Contains(with, q.Account)) - ledger.Rank(slices.Contains(with, p.Account))
+	})
+	for _, p := range peers {
+		address, err := addressOf(p, f.repo)
+		if err != nil || address.Server == f.own || slices.Contains(banned, p.Account) {
+			continue // the peer has no address, or is this machine
+		}
+		if slices.ContainsFunc(slices.Collect(maps.Keys(wanted)), func(known string) bool { return strings.HasPrefix(known, address.URL) }) {
+			continue
+		}
+		if len(wanted) < maxPeers {
+			wanted[address.String()] = Remote{Name: p.Name, Address: address.String(), Followed: true}
+		}
+	}
+	return wanted, nil
+}
+
+// addressOf gives the address of a peer with the pin of its key.
+func addressOf(p dd.Peer, r *repo.Repository) (at sync.Address, err error) {
+	if len(p.Addresses) == 0 {
+		return at, fault.New(fault.NoSuchEntry, "", "peer %s has no address, so this copy cannot connect to it", p.Name)
+	}
+	if at, err = sync.ParseAddress(p.Addresses[0]); err != nil {
+		return at, err
+	}
+	at.Ledger = r.Ledger().ID()
+	descriptor, err := sign.ParseDescriptor(p.Descriptor)
+	if err != nil {
+		return at, err
+	}
+	at.Server, err = sync.PinOfKey(descriptor.Keys()[0])
+	return at, err
+}
+
+// logChanges logs the changes that arrived through a link.
+func (f *Follower) logChanges(name string, did repo.Pushed) {
+	for _, b := range did.Branches {
+		switch {
+		case b.Refused != nil:
+			f.log.Warn("a branch did not move", "from", name, "branch", b.Name, "error", b.Refused)
+		case b.Head != b.Before:
+			f.log.Info("came", "from", name, "branch", b.Name, "blocks", b.Blocks, "head", b.Head.Short())
+		}
+	}
+	for _, b := range did.Sent {
+		if b.Err == nil {
+			f.log.Info("sent", "to", name, "branch", b.Name, "head", b.Head.Short())
+		}
+	}
+	for _, answer := range did.Answers {
+		switch {
+		case answer.Err != nil:
+			f.log.Warn("a request was refused", "by", name, "request", answer.Summary.Text, "error", answer.Err)
+		case !answer.Block.IsZero() && answer.Receipt.Status != sqlcontract.StatusOK:
+			f.log.Warn("a call failed", "call", answer.Summary.Text, "error", sqlcontract.Explain(answer.Receipt), "block", answer.Block.Short())
+		case answer.Ahead != nil:
+			f.log.Warn("the answer to a call changed", "call", answer.Summary.Text, "answer", human.DiffersText(jsonview.DiffersOf(*answer.Ahead, answer.Receipt.Said)), "block", answer.Block.Short())
+		}
+	}
+}
+
+// ForwardsRequests tells whether requests are forwarded to their producers automatically, now or when a link reconnects.
+func (f *Follower) ForwardsRequests() bool {
+	return f != nil && (f.gossip != nil || len(f.followed()) > 0)
+}
+
+// connected tells whether a link has a connection now.
+func (f *Follower) connected() bool {
+	return slices.ContainsFunc(f.followed(), func(l *followedRemote) bool { return l.State().Connected })
+}
+
+// followed returns the links, sorted by name.
+func (f *Follower) followed() []*followedRemote {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.SortedFunc(maps.Values(f.links), func(a, b *followedRemote) int { return cmp.Compare(a.Name, b.Name) })
+}

@@ -1,0 +1,75 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/notify"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// retryEvery is how often a server repeats rare background work that has failed.
+const retryEvery = time.Minute
+
+const sqlTask = "answering at the SQL port"
+
+// healthOf returns the health check of a server: the ledger or host is usable, and no background work fails.
+func (s *server) healthOf(what service) func() error {
+	return func() error { return errors.Join(what.healthy(), s.health.Err()) }
+}
+
+// healthy checks that the ledger is readable, and also writable unless another machine is its writer.
+func (o ledgerService) healthy() error {
+	if err := o.Ledger().Store().Writable(); err != nil && !fault.Is(err, fault.Fenced) {
+		return err
+	}
+	_, err := o.Ledger().Resolve("")
+	return err
+}
+
+// watchHealth keeps the problems of the repository, of its logins and of following on the server's board, until ctx ends.
+func (o ledgerService) watchHealth(ctx context.Context, s *server) {
+	var signers []objectstore.Account
+	if o.key != nil {
+		if account, err := o.Ledger().AccountFor(o.key); err == nil { // otherwise the key signs for no account
+			signers = append(signers, account)
+		}
+	}
+	s.health.Watch(ctx, func() error {
+		err := errors.Join(o.Node(nil).Failed(), o.Node(nil).CannotSign(signers...), o.follower.failed())
+		if o.sso != nil {
+			err = errors.Join(err, o.sso.Failed())
+		}
+		return err
+	})
+}
+
+// retryFailed repeats the failed background work of the repository, until ctx ends.
+func (o ledgerService) retryFailed(ctx context.Context) {
+	for notify.Sleep(ctx, retryEvery) {
+		o.Node(nil).RetryFailed()
+	}
+}
+
+// failed joins the problems of following the remotes that the user has chosen. Peers and validators are left out: one that is
+// down must not make all others unhealthy.
+func (f *Follower) failed() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	errs := []error{f.unfollowed}
+	for _, l := range f.links {
+		if err := l.State().Problem; err != nil && l.chosen {
+			errs = append(errs, health.Failure("following "+l.Name, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// problemsAt returns the problems of a host that concern the ledger at a place.
+func (m hostService) problemsAt(s *server, place string) []health.Problem {
+	return slices.DeleteFunc(health.Of(errors.Join(s.health.Err(), m.Health.Err())), func(p health.Problem) bool { return p.Ledger != "" && p.Ledger != place })
+}

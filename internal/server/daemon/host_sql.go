@@ -1,0 +1,98 @@
+package daemon
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"net/http"
+	"path"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/pgwire"
+	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// A host has no keys, so it has no tokens. For psql, the owner of a ledger gives it a password that reads with his rights.
+const (
+	PasswordPath = "/-/password/" // OWNER/NAME follows
+	passwordFile = "password.json"
+	PasswordUser = "reader"
+)
+
+// storedPassword is the content of passwordFile.
+type storedPassword struct {
+	Login token.Login
+	Key   []byte // the public key that has set it
+}
+
+// setPassword stores the password of a ledger, and answers with the port for psql.
+func (m hostService) setPassword(s *server, w http.ResponseWriter, q *http.Request) {
+	var p storedPassword
+	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(time.Minute))
+	if p.Key, _ = s.replication.Key(q); p.Key == nil || json.NewDecoder(io.LimitReader(q.Body, 1<<10)).Decode(&p.Login) != nil {
+		http.NotFound(w, q)
+		return
+	}
+	r, _, done, err := m.Stay(strings.TrimPrefix(q.URL.Path, PasswordPath), p.Key) // it refuses a key that the owner has replaced
+	defer done()
+	if err != nil || !ownedBy(r, p.Key) {
+		http.NotFound(w, q)
+		return
+	}
+	text, _ := json.Marshal(p) // it has only plain fields
+	if err := atomicfile.Replace(metadir.Path(r.Dir(), passwordFile), text, 0o600); err != nil {
+		s.Log.Error("a password is not stored", "error", err)
+		http.Error(w, "", http.StatusInternalServerError)
+		return
+	}
+	fmt.Fprint(w, s.sql.Addr().(*net.TCPAddr).Port)
+}
+
+func ownedBy(r *repo.Repository, key []byte) bool {
+	account, err := r.Ledger().AccountFor(keys.Public(key))
+	return err == nil && account == r.Ledger().Owner()
+}
+
+// hostedDatabase implements postgres.Hosted. Each statement counts as a request against the owner's quota.
+type hostedDatabase struct {
+	hostService
+	place string
+	key   []byte
+}
+
+func (h *hostedDatabase) Name() string { return path.Base(h.place) }
+
+func (h *hostedDatabase) User(name string) (u pgwire.User, ok bool, err error) {
+	dir := filepath.Join(h.root, h.place)
+	if h.Place(dir) != h.place || name != PasswordUser {
+		return u, false, nil
+	}
+	var p storedPassword
+	text, err := atomicfile.Read(metadir.Path(dir, passwordFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return u, false, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &p)
+	}
+	h.key = p.Key
+	return pgwire.User{Login: p.Login, Key: keys.Public(p.Key), May: func(string, string) error {
+		return fault.New(fault.NotProducer, "Write in your own copy, and then: aergo push. For a database that psql can write: aergo serve --sql ADDR", "a host of many ledgers has no key, so psql can only read here")
+	}}, err == nil, err
+}
+
+func (h *hostedDatabase) Open() (l gateway.Ledger, err error) {
+	l.Repository, l.Charge, l.Done, err = h.Stay(h.place, h.key)
+	return l, err
+}

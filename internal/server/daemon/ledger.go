@@ -1,0 +1,182 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"crypto"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+	gosync "sync"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/sso"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// Ledger is an open repository for a server.
+type Ledger struct {
+	Repository *repo.Repository
+	// Key signs blocks and head statements while nobody is present. If it is nil, the key of the repository's folder does that
+	// as far as it is appointed.
+	Key crypto.Signer
+	// Close is called when the server has ended. It may be nil.
+	Close func() error
+}
+
+// Serve serves one open ledger until ctx ends. It also ends, with an error, if the ledger must be opened again.
+func Serve(ctx context.Context, c Config, l Ledger) error {
+	s := newServer(l.Repository.Dir(), c)
+	return s.start(ctx, func() (service, error) { return s.openLedger(func() (Ledger, error) { return l, nil }) })
+}
+
+// ServeFolder serves the ledger in dir until ctx ends. It calls open when it has the ports, and again whenever the ledger must be
+// reopened: after a failed write, or when its store has replaced older blocks.
+func ServeFolder(ctx context.Context, c Config, dir string, open func() (Ledger, error)) error {
+	for s := newServer(dir, c); ; {
+		switch err := s.start(ctx, func() (service, error) { return s.openLedger(open) }); {
+		case errors.Is(err, objectstore.ErrReplaced):
+			s.Log.Info("the store has replaced older blocks, or erased values: reading it again")
+		case errors.Is(err, errStuck):
+			s.Log.Warn("opening the ledger again", "error", err)
+		case errors.Is(err, context.Canceled) && ctx.Err() != nil:
+			return nil // an interrupt is the usual end of a server, also while it opens the ledger
+		default:
+			return err
+		}
+	}
+}
+
+func (s *server) openLedger(open func() (Ledger, error)) (service, error) {
+	// The repository opens the machine's key if there is one. The machine may be appointed, or take over, later.
+	machine, err := repo.MachineKey(s.dir)
+	if err != nil {
+		return nil, err
+	}
+	l, err := open()
+	if err != nil {
+		return nil, err
+	}
+	o := ledgerService{Repository: l.Repository, place: PlaceOf(s.dir), key: cmp.Or(l.Key, machine), closer: l.Close}
+	o.follower = &Follower{repo: o.Repository, Key: o.key, own: s.pin(), log: s.Log}
+	o.hooks = newHookRunner(o.Repository, o.key, machine, o.follower.connected, s.Log)
+	o.hooks.Health = s.health
+	if o.sso, err = s.openSSO(o.Repository, o.key); err != nil {
+		return nil, errors.Join(err, o.close())
+	}
+	return o, nil
+}
+
+// ledgerService is a repository that is served alone.
+type ledgerService struct {
+	*repo.Repository
+	place    string        // of the ledger in its URL
+	key      crypto.Signer // see Ledger.Key
+	closer   func() error  // see Ledger.Close
+	follower *Follower
+	sso      *sso.Door // company login; nil if none is configured
+	hooks    *hook.Runner
+}
+
+// gatewayLedger returns the ledger as the gateway offers it.
+func (o ledgerService) gatewayLedger(s *server) gateway.Ledger {
+	l := gateway.Ledger{Repository: o.Repository, Producer: o.key}
+	l.Connected = func() bool {
+		return o.follower.connected() || s.replication != nil && l.ProducerFollows(s.replication.Followers(o.Ledger().ID()))
+	}
+	return l
+}
+
+func (o ledgerService) gateway(s *server) gateway.Options {
+	l := o.gatewayLedger(s)
+	return gateway.Options{
+		Find: func(path string, key []byte) (gateway.Ledger, string, error) {
+			place, rest, _ := strings.Cut(path, "/")
+			if name, err := url.PathUnescape(place); err != nil || name != o.place {
+				return gateway.Ledger{}, "", o.absent(key)
+			}
+			return l, "/" + rest, nil
+		},
+		Authenticate: gateway.Authenticator(metadir.Path(o.Dir(), ""), s.handshake),
+	}
+}
+
+func (o ledgerService) handler(s *server) http.Handler {
+	node, answers := o.Node(o.key), s.syncOptions()
+	answers.Find = func(place string, key []byte) (sync.Repository, bool) {
+		_, err := gateway.Identify(o.Repository, key)
+		if err != nil && fault.Of(err) == nil {
+			answers.Failed(place, err)
+		}
+		return node, err == nil && (place == o.place || place == o.Ledger().ID().String())
+	}
+	return s.routes(sync.Handler(answers), o.follower, o.sso)
+}
+
+// absent is the answer for a path without a ledger. It does the same reads as for a hidden ledger, so that timing does not
+// reveal the difference.
+func (o ledgerService) absent(key []byte) error {
+	_, _ = gateway.Attach(gateway.Ledger{Repository: o.Repository}, gateway.Client{Key: key}) // only its duration matters
+	return sync.Denied()
+}
+
+func (o ledgerService) work(ctx context.Context, s *server) {
+	var follows gosync.WaitGroup
+	o.follower.gossip = s.gossip
+	follows.Go(func() { o.follower.run(ctx) })
+	defer follows.Wait()
+	if o.sso != nil {
+		follows.Go(func() { o.sso.Run(ctx) })
+	}
+	if s.sql != nil {
+		follows.Go(func() { s.health.Report(sqlTask, o.serveSQL(ctx, s)) })
+	}
+	if s.git != nil {
+		follows.Go(func() { o.signTags(ctx, s) })
+	}
+	follows.Go(func() { o.watchDisk(ctx, s) })
+	follows.Go(func() { o.watchHealth(ctx, s) })
+	follows.Go(func() { o.retryFailed(ctx) })
+	follows.Go(func() { o.deleteOldPreviews(ctx, s) })
+	follows.Go(func() {
+		key := o.key
+		if s.web == nil { // nobody can fetch here, so the user can still undo blocks
+			key = nil
+		}
+		if err := o.Node(key).FollowBucket(ctx, nil); err != nil { // watchHealth reports the other errors
+			s.failed <- err
+		}
+	})
+	follows.Go(func() { o.runValidator(ctx, o.hooks.Key, s.Log) })
+	follows.Go(func() { o.runValidator(ctx, o.key, s.Log) })
+	o.hooks.Run(ctx)
+}
+
+func (o ledgerService) describe(s *Started) {
+	s.Ledger, s.Place, s.SSO = o.Ledger().ID(), o.place, o.sso
+}
+
+func (o ledgerService) target(s *server, _ string) (Target, func()) {
+	t := Target{
+		Repository: o.With(repo.Options{Await: o.gatewayLedger(s).Await}), Curl: s.curl(o.place), SQLAddress: s.sqlAddress(),
+		Follower: o.follower, HooksChanged: o.hooks.Look, Problems: health.Of(s.health.Err()),
+	}
+	if s.web != nil {
+		t.CloneAddress = s.address(o.place, o.Ledger().ID())
+	}
+	return t, func() {}
+}
+
+func (o ledgerService) close() error {
+	if o.closer == nil {
+		return nil
+	}
+	return o.closer()
+}

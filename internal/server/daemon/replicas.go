@@ -1,0 +1,98 @@
+package daemon
+
+import (
+	"errors"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// CompareReplicas compares a copy with those that it follows, and with those that follow it. who names an account.
+func CompareReplicas(l *ledger.Ledger, follows *Follower, copies *sync.Server, who func(objectstore.Account) string) ([]jsonview.Copy, error) {
+	all := []jsonview.Copy{}
+	if follows != nil {
+		for _, link := range follows.followed() {
+			state := link.State()
+			if link.member && !state.Connected && fault.Is(state.Problem, fault.PermissionDenied) {
+				continue // it does not have the ledger
+			}
+			c, err := CompareReplica(l, link.Remote, state)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, c)
+		}
+	}
+	if copies == nil {
+		return all, nil
+	}
+	for _, f := range copies.Followers(l.ID()) {
+		name := "a reader without a key"
+		if account, err := l.AccountFor(keys.Public(f.Key)); f.Key != nil && err == nil {
+			name = who(account)
+		}
+		c, err := CompareReplica(l, Remote{Name: name, Address: f.Address}, sync.LinkState{Connected: true, Since: f.Since, There: sync.News{Heads: f.Heads, Directory: f.Directory}})
+		if err != nil {
+			return nil, err
+		}
+		c.Follower = true
+		all = append(all, c)
+	}
+	return all, nil
+}
+
+// CompareReplica compares a copy with this one.
+func CompareReplica(l *ledger.Ledger, r Remote, s sync.LinkState) (jsonview.Copy, error) {
+	c := jsonview.Copy{Name: r.Name, Address: r.Address, Followed: r.Followed, Connected: s.Connected, Problem: jsonview.Problem(s.Problem), Branches: []jsonview.CopyBranch{}}
+	if !s.Since.IsZero() {
+		c.Since = &s.Since
+	}
+	if !s.Again.IsZero() {
+		c.Again = &s.Again
+	}
+	here, err := l.Branches()
+	if err != nil {
+		return c, err
+	}
+	for _, h := range s.There.Heads {
+		b := jsonview.CopyBranch{Name: h.Branch.Short(), There: h.Number}
+		for _, is := range here {
+			if is.ID != h.Branch {
+				continue
+			}
+			b.Name, b.Here, b.Same = string(is.Name), is.Number, is.Head == h.Block
+			if !b.Same && b.There <= b.Here {
+				older, err := ledger.Before(l.History(), h.Block, is.Head)
+				if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+					return c, err
+				}
+				b.Diverged = !older
+			}
+		}
+		c.Branches = append(c.Branches, b)
+	}
+	if !s.There.Directory.IsZero() {
+		c.Directory, err = compareDirectory(l, s.There.Directory)
+	}
+	return c, err
+}
+
+// compareDirectory compares the directory with the newest directory block of another copy. There is 0 if that block is unknown here.
+func compareDirectory(l *ledger.Ledger, there objectstore.Hash) (*jsonview.CopyBranch, error) {
+	state, err := l.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	d := &jsonview.CopyBranch{Name: "directory", Here: state.Block().Number, Same: state.Block().ID == there}
+	older, err := state.Includes(there)
+	if d.Diverged = !older; err != nil || !older {
+		return d, err
+	}
+	b, err := l.DD().Block(there)
+	d.There = b.Number
+	return d, err
+}

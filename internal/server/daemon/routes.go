@@ -1,0 +1,96 @@
+package daemon
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+
+	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
+	"github.com/aergo-git/aergo-git/internal/server/httpapi"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/sso"
+	"github.com/aergo-git/aergo-git/internal/server/webdav"
+	"github.com/aergo-git/aergo-git/internal/server/webui"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// routes returns the handler for sync, the API and browsers. follows and door are nil on a host of many ledgers.
+func (s *server) routes(copies *sync.Server, follows *Follower, door *sso.Door) http.Handler {
+	s.replication = copies
+	g := s.gateway
+	server := ""
+	if s.cert != nil {
+		server = s.pin().String()
+	}
+	s.pages = webui.New(webui.Options{
+		Gateway: g, Greeted: copies.Greeted, Server: server, Clone: s.address, Login: door,
+		Copies: func(l *ledger.Ledger, who func(objectstore.Account) string) ([]jsonview.Copy, error) {
+			return CompareReplicas(l, follows, copies, who)
+		},
+	})
+	s.git = gitbridge.NewServer(g)
+	mux := http.NewServeMux()
+	mux.Handle("/v1/session", httpapi.AnyOrigin(copies))
+	mux.Handle("/api/v1/", httpapi.Handler(g))
+	mux.Handle("/-/", s.pages)
+	mux.Handle(sync.NamesPath, s.serveNames(g))
+	mux.Handle(webdav.Prefix, webdav.NewServer(g, s.pages.Visitor)) // so pages can show files
+	replication := g.LimitReplication(copies)
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		if gitbridge.Is(r) {
+			s.git.ServeHTTP(w, r)
+			return
+		}
+		if r.Method == http.MethodGet || r.Method == http.MethodHead {
+			s.pages.ServeHTTP(w, r)
+			return
+		}
+		replication.ServeHTTP(w, r)
+	})
+	return mux
+}
+
+// serveNames answers sync.NamesPath with the ledger that is asked for, if it is public. A private ledger looks like none.
+func (s *server) serveNames(g *gateway.Gateway) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		name, names := r.URL.Query().Get("name"), sync.Names{Ledgers: map[string]string{}}
+		session, rest, err := g.Open(gateway.Client{}, name+"/")
+		if err != nil && !errors.Is(err, sync.Denied()) {
+			refusal := g.Refuse(r.URL.Path, gateway.Client{}, err)
+			refusal.SetHeaders(w.Header())
+			http.Error(w, refusal.Fault.Error(), refusal.Status)
+			return
+		}
+		if err == nil {
+			defer session.Close()
+			if rest == "/" {
+				names.Ledgers[name] = s.address(name, session.View.Ledger().ID())
+			}
+		}
+		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Cache-Control", "no-cache")
+		_ = json.NewEncoder(w).Encode(names) // fails only if the client has disconnected
+	}
+}
+
+// syncOptions returns the options of the sync handler.
+func (s *server) syncOptions() sync.Options {
+	return sync.Options{
+		Server: s.pin(),
+		Named:  s.ownURL(),
+		Ending: s.ending,
+		Failed: s.logFailure,
+	}
+}
+
+// logFailure logs an internal error of a request.
+func (s *server) logFailure(place string, err error) {
+	s.Log.Error("an answer was cut", "place", place, "error", err)
+}
+
+// handshake returns the key for which the replication protocol has given a request its token, or nil.
+func (s *server) handshake(r *http.Request) ([]byte, error) { return s.replication.Key(r) }

@@ -1,0 +1,180 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"errors"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	gosync "sync"
+	"time"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/server/control"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/gitbridge"
+	"github.com/aergo-git/aergo-git/internal/server/gossip"
+	"github.com/aergo-git/aergo-git/internal/server/webui"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// shutdownTimeout is how long a server waits for running commands before it ends.
+const shutdownTimeout = 20 * time.Second
+
+// server is a running server with its ports.
+type server struct {
+	Config
+	metrics     *Metrics
+	health      *health.Board     // the problems of background work
+	dir         string            // the served folder
+	cert        *x509.Certificate // certificate that clients recognize by its key; nil if a known authority has signed the certificate, or a proxy has it
+	web         *Web              // nil if the server does not listen
+	listener    net.Listener
+	tcp         *net.TCPAddr      // the address of at
+	sql         net.Listener      // for PostgreSQL's protocol; nil without --sql
+	gateway     *gateway.Gateway  // admits the clients of all protocols
+	pages       *webui.Pages      // for browsers
+	gossip      *gossip.List      // the user's other machines; nil without --gossip-key
+	git         *gitbridge.Server // answers git clone; nil if the server does not listen
+	replication *sync.Server      // answers other machines; nil if the server does not listen
+	failed      chan error        // ends the run
+	ending      context.Context   // streams end with it
+}
+
+// service is what a server serves: one ledger, a host's folder with many, or a node's share of a hub.
+type service interface {
+	gateway(*server) gateway.Options // says how to find the ledgers and to authenticate clients
+	handler(*server) http.Handler    // serves all HTTP requests
+	healthy() error
+	describe(*Started)
+	// target returns what a command in a repository's folder works on. done is called after the command.
+	target(s *server, dir string) (t Target, done func())
+	work(ctx context.Context, s *server) // runs background work until ctx ends
+	close() error
+}
+
+// errStuck ends a server so that it opens its ledger again.
+var errStuck = errors.New("a write has failed, or the full disk has room again")
+
+func newServer(dir string, c Config) *server {
+	c.Settings.Serve.Listen = cmp.Or(c.Settings.Serve.Listen, defaultListen)
+	return &server{Config: c, dir: dir, metrics: NewMetrics(), health: &health.Board{Log: c.Log}}
+}
+
+// start opens the ports, then calls open, and serves until ctx ends.
+func (s *server) start(ctx context.Context, open func() (service, error)) (err error) {
+	if at := s.Settings.Serve.SQL; at != "" {
+		if s.sql, err = net.Listen("tcp", at); err != nil {
+			return fault.New(fault.AddressUnusable, "aergo serve --sql localhost:5433", "the address %s cannot be used: %w", at, err)
+		}
+		defer func() { _ = s.sql.Close() }()
+	}
+	defer func() { // if another command has the ledger open, the server starts again and needs the port
+		if s.listener != nil {
+			_ = s.listener.Close()
+		}
+	}()
+	if err := s.listen(); err != nil {
+		return err
+	}
+	socket, err := control.Listen(metadir.Path(s.dir, ""))
+	if err != nil {
+		return err
+	}
+	defer func() { _ = socket.Close() }()
+	what, err := open()
+	if err != nil {
+		return err
+	}
+	err = s.run(ctx, what, socket)
+	if s.git != nil {
+		err = errors.Join(err, s.git.Close())
+	}
+	err = errors.Join(err, what.close())
+	s.Log.Info("ended")
+	return err
+}
+
+// run serves clients and commands until ctx ends or a part of the server fails. Then it gives them shutdownTimeout to finish.
+func (s *server) run(ctx context.Context, what service, socket *control.Socket) error {
+	ending, end := context.WithCancel(ctx)
+	defer end()
+	s.ending, s.failed = ending, make(chan error, 3)
+	admit := what.gateway(s)
+	admit.Certificate, admit.Ending, admit.Failed = s.cert, ending.Done(), s.logFailure
+	s.gateway = gateway.New(admit)
+	if s.web != nil {
+		s.web.Handler, s.web.Healthy = what.handler(s), s.healthOf(what)
+		go func() { s.failed <- s.web.Serve(s.listener) }()
+	}
+	stopMetrics, err := s.serveMetrics()
+	if err == nil {
+		defer stopMetrics()
+		err = s.announce(what)
+	}
+
+	working, stopWork := context.WithCancel(ctx)
+	running, stopCommands := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopCommands()
+	var work, commands gosync.WaitGroup
+	if err == nil {
+		work.Go(func() { what.work(working, s) })
+		commands.Go(func() { s.serveCommands(running, what, socket) })
+		select {
+		case <-ctx.Done():
+		case err = <-s.failed:
+		}
+	}
+
+	end()
+	s.Log.Info("ending", "waiting for", shutdownTimeout)
+	_ = socket.Close()
+	s.gossip.Leave()
+	defer time.AfterFunc(shutdownTimeout, stopCommands).Stop()
+	if s.web != nil {
+		s.web.Stop(running)
+	}
+	commands.Wait()
+	stopWork()
+	work.Wait()
+	return err
+}
+
+// serveCommands runs the commands that arrive at the socket, until that is closed. They are cancelled when ctx ends.
+func (s *server) serveCommands(ctx context.Context, what service, socket *control.Socket) {
+	socket.Serve(ctx, s.Build, func(ctx context.Context, l *control.Link, signals <-chan os.Signal) int {
+		began := time.Now()
+		t, done := what.target(s, l.Repository)
+		defer done()
+		t.Replication = s.replication
+		status := s.RunCommand(ctx, t, l, signals)
+		s.metrics.Command(status, time.Since(began))
+		return status
+	})
+}
+
+// announce joins the gossip, and tells the caller how clients connect.
+func (s *server) announce(what service) (err error) {
+	started := Started{SQLAddress: s.sqlAddress(), SelfSigned: s.cert != nil}
+	if started.NewGossipKey, err = s.joinGossip(); err != nil {
+		return err
+	}
+	if s.gossip != nil {
+		started.GossipAddress = s.gossip.Address()
+	}
+	what.describe(&started)
+	if s.web != nil {
+		started.URL, started.CloneAddress = s.url(), s.address(started.Place, started.Ledger)
+		started.Invite = func(key []byte) string { return s.url() + s.pages.Invite(key, started.Place) }
+		if at, _, _ := strings.Cut(started.CloneAddress, "#"); strings.HasPrefix(at, "https://") && dd.CheckAddress(withPort(at)) != nil {
+			return fault.New(fault.InvalidArgument, "aergo serve --address HOST:PORT", "others cannot reach a server at %s", at)
+		}
+	}
+	return s.Announce(started)
+}

@@ -1,0 +1,99 @@
+package daemon
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"github.com/BurntSushi/toml"
+
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+)
+
+// Settings are the permanent options of a repository, in .aergo/config.toml.
+type Settings struct {
+	Serve struct {
+		Listen      string `toml:"listen" json:"listen"`
+		Address     string `toml:"address" json:"address"`
+		Certificate string `toml:"tls-cert" json:"tls-cert"`
+		Key         string `toml:"tls-key" json:"tls-key"`
+		SQL         string `toml:"sql" json:"sql"`
+		Metrics     string `toml:"metrics" json:"metrics"`
+		GossipKey   string `toml:"gossip-key" json:"gossip-key"`
+		Join        string `toml:"join" json:"join"`
+		Gossip      string `toml:"gossip" json:"gossip"`
+	} `toml:"serve" json:"serve"`
+}
+
+// Setting describes one option for users.
+type Setting struct {
+	Name  string // its name in the file and as a flag
+	Value *string
+	Usage string
+}
+
+// List are the settings of aergo serve, in the order of the file.
+func (s *Settings) List() []Setting {
+	return []Setting{
+		{"listen", &s.Serve.Listen, "where to answer other machines; off: only commands of this machine"},
+		{"address", &s.Serve.Address, "how others reach this server: HOST:PORT, or https://HOST of a proxy"},
+		{"tls-cert", &s.Serve.Certificate, "certificate from a known authority, with its chain"},
+		{"tls-key", &s.Serve.Key, "private key of tls-cert"},
+		{"sql", &s.Serve.SQL, "where to answer psql, dashboards and other tools for PostgreSQL"},
+		{"metrics", &s.Serve.Metrics, "where Prometheus finds /metrics"},
+		{"gossip-key", &s.Serve.GossipKey, "your machines with the same keys in this file find each other"},
+		{"join", &s.Serve.Join, "some of these machines: HOST,HOST"},
+		{"gossip", &s.Serve.Gossip, "how these machines reach this one: :PORT or HOST:PORT"},
+	}
+}
+
+// SettingsFile returns the path of the settings of a repository or a host.
+func SettingsFile(dir string) string { return metadir.Path(dir, "config.toml") }
+
+// ReadSettings reads the file of a repository; without one all settings are empty.
+func ReadSettings(dir string) (s Settings, err error) {
+	return s, readConfig(SettingsFile(dir), "Correct the file in an editor, or delete it. If a newer version has written the file, use that version.", &s)
+}
+
+// readConfig reads a TOML file into a struct. A missing file changes nothing.
+func readConfig(file, next string, into any) error {
+	text, err := atomicfile.Read(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fault.New(fault.FileAccess, "", "the configuration cannot be read: %w", err)
+	}
+	return parseConfig(file, text, next, into)
+}
+
+func parseConfig(file string, text []byte, next string, into any) error {
+	known, err := toml.NewDecoder(bytes.NewReader(text)).Decode(into)
+	if err == nil && len(known.Undecoded()) > 0 {
+		err = fmt.Errorf("there is no setting %s", known.Undecoded()[0])
+	}
+	if err != nil {
+		return fault.New(fault.InvalidValue, next, "%s is not valid: %w", file, err)
+	}
+	return nil
+}
+
+// Text returns the file: each setting with its explanation, as a comment if it has no value.
+func (s *Settings) Text() string {
+	var b strings.Builder
+	b.WriteString("[serve]\n")
+	for _, x := range s.List() {
+		mark := ""
+		if *x.Value == "" {
+			mark = "# "
+		}
+		value, _ := json.Marshal(*x.Value) // a JSON string is a valid TOML string
+		fmt.Fprintf(&b, "# %s\n%s%s = %s\n", x.Usage, mark, x.Name, value)
+	}
+	return b.String()
+}

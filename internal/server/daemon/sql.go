@@ -1,0 +1,45 @@
+package daemon
+
+import (
+	"context"
+	"crypto"
+	"net"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/server/pgwire"
+	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (s *server) serveSQL(ctx context.Context, opts pgwire.Options) error {
+	opts.Gateway = s.gateway
+	key, err := repo.MachineKey(s.dir)
+	if err == nil { // ed25519 gives the same signature each time
+		opts.Secret, err = key.Sign(nil, []byte("aergo-git logins of unknown users"), crypto.Hash(0))
+	}
+	if err != nil {
+		return err
+	}
+	if !s.sql.Addr().(*net.TCPAddr).IP.IsLoopback() {
+		if s.web != nil && s.web.TLS != nil {
+			opts.TLS = s.web.TLS
+		} else if _, opts.TLS, err = OwnCertificate(key); err != nil {
+			return err
+		}
+	}
+	return pgwire.New(opts).Serve(ctx, s.sql)
+}
+
+// serveSQL answers tools for PostgreSQL until ctx ends.
+func (o ledgerService) serveSQL(ctx context.Context, s *server) error {
+	opts := pgwire.Options{Ledger: o.gatewayLedger(s), Name: o.place, Log: s.Log, User: func(name string) (u pgwire.User, ok bool, err error) {
+		list, err := token.List(metadir.Path(o.Dir(), ""))
+		i := slices.IndexFunc(list, func(t token.Token) bool { return t.Name == name && t.Hash != nil && t.Sender == "" })
+		if i < 0 || err != nil {
+			return u, false, err
+		}
+		return pgwire.User{Login: list[i].Login, Key: list[i].Key, May: list[i].May}, true, nil
+	}}
+	return s.serveSQL(ctx, opts)
+}
