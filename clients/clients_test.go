@@ -24,9 +24,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/httpapi"
+	"github.com/aergo-git/aergo-git/internal/server/tlscert"
 	"github.com/aergo-git/aergo-git/internal/server/webdav"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/keys"
@@ -355,7 +355,7 @@ func serve(t *testing.T, r *repo.Repository, key crypto.Signer, own bool) string
 	t.Helper()
 	s, address := httptest.NewUnstartedServer(nil), sync.Address{Ledger: r.Ledger().ID()}
 	if own {
-		cert, config, err := daemon.OwnCertificate(key)
+		cert, config, err := tlscert.SelfSigned(key)
 		if err != nil {
 			t.Fatal(err)
 		}

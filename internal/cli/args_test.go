@@ -144,7 +144,7 @@ func TestEveryCodeIsExplained(t *testing.T) {
 		if used[c] == "" {
 			t.Errorf("%s is explained and nothing uses it", c)
 		}
-		if exitStatus(&fault.Error{ID: c}) == 70 && c[:4] != "AG09" {
+		if fault.ExitStatus(&fault.Error{ID: c}) == 70 && c[:4] != "AG09" {
 			t.Errorf("%s has no class of its own", c)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/cli/complete"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -136,8 +136,8 @@ func FuzzComplete(f *testing.F) {
 		if strings.Contains(line, "-C") || strings.Contains(line, "repo") {
 			return // folders of this machine are not the test's business
 		}
-		typed := readTyped(globalFlags(), a.commands(), human.ShellWords(line))
-		a.candidates(globalFlags(), a.commands(), typed)
+		typed := complete.Parse(globalFlags(), a.commands(), line)
+		a.completer(globalFlags(), a.commands()).Write(io.Discard, typed)
 	})
 }
 

@@ -2,8 +2,37 @@ package cli
 
 import (
 	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 func allFlag() ucli.Flag {
 	return &ucli.BoolFlag{Name: "all", Usage: "show all entries, also of a long list on a terminal"}
+}
+
+func allowChangedFlag() ucli.Flag {
+	return &ucli.BoolFlag{Name: "allow-changed", Usage: "run calls even if their meaning has changed since they were made"}
+}
+
+// allowChanged returns the view of a repository that --allow-changed asks for.
+func allowChanged(c *ucli.Context, r *repo.Repository) *repo.Repository {
+	if c.Bool("allow-changed") {
+		return r.AllowChanged()
+	}
+	return r
+}
+
+func globalFlags() []ucli.Flag {
+	return []ucli.Flag{
+		&ucli.StringFlag{Name: "C", Usage: "run the command in folder `DIR`"},
+		&ucli.StringFlag{Name: "repo", Usage: "use the repository in `DIR`"},
+		&ucli.StringFlag{Name: "key", Usage: "sign with key `K`: a name, a file, or agent:COMMENT for a key in ssh-agent"},
+		&ucli.StringFlag{Name: "passphrase-file", Usage: "read the key's passphrase from `FILE`"},
+		&ucli.BoolFlag{Name: "read-only", Usage: "change no byte of the repository's folder"},
+		&ucli.BoolFlag{Name: "json", Usage: "print JSON"},
+		&ucli.StringFlag{Name: "format", Usage: "print rows as `F`: table, csv, md or json"},
+		&ucli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "answer all questions with yes"},
+		&ucli.BoolFlag{Name: "quiet", Aliases: []string{"q"}, Usage: "print only results and errors"},
+		&ucli.BoolFlag{Name: "version", Usage: "print the version"},
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/server/control"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
@@ -28,7 +29,7 @@ func RunInDaemon(ctx context.Context, t daemon.Target, l *control.Link, signals 
 	defer cancel()
 	if t.Err == nil && forward.IsRelay(l) {
 		if err := forward.ServeRelay(ctx, t.Repository, l); err != nil {
-			return exitStatus(err)
+			return fault.ExitStatus(err)
 		}
 		return 0
 	}

@@ -10,8 +10,6 @@ const (
 	maxProof = 64 << 20
 	// maxSigned is the largest size of a file of requests: the calls of a full block.
 	maxSigned = 64 << 20
-	// maxBatchLine is the largest size of a line of a batch file; a transaction can have 1 MiB.
-	maxBatchLine = 2 << 20
 	// watchPoll is how often aergo test --watch polls the files. It acts on a change when two polls in a row agree.
 	watchPoll = 200 * time.Millisecond
 	// completeWithin limits how long Tab reads the names of a ledger.

@@ -47,7 +47,7 @@ func TestAwaitEndsWithAnInterrupt(t *testing.T) {
 	}
 	stuck, undone := make(chan struct{}), make(chan struct{})
 	err := notify.Await(a.ctx, func() error { cancel(); <-stuck; return nil }, func() { close(undone) })
-	if !errors.Is(err, context.Canceled) || exitStatus(err) != 130 {
+	if !errors.Is(err, context.Canceled) || fault.ExitStatus(err) != 130 {
 		t.Error(err)
 	}
 	close(stuck)

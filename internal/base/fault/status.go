@@ -2,6 +2,8 @@ package fault
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"net/http"
 )
 
@@ -99,4 +101,18 @@ var statuses = map[error]Status{
 func StatusOf(code string) Status {
 	class, own := cmp.Or(statuses[ClassOf(code)], Internal), statuses[Code(code)]
 	return Status{cmp.Or(own.Exit, class.Exit), cmp.Or(own.HTTP, class.HTTP), cmp.Or(own.SQLState, class.SQLState)}
+}
+
+// Interrupted is the exit status of a command that the user has interrupted.
+const Interrupted = 130
+
+// ExitStatus returns the exit status of a command that ends with an error.
+func ExitStatus(err error) int {
+	if errors.Is(err, context.Canceled) {
+		return Interrupted
+	}
+	if f := Shown(err); f != nil {
+		return StatusOf(f.ID).Exit
+	}
+	return Internal.Exit
 }

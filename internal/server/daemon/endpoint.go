@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/tlscert"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -60,12 +61,12 @@ func (s *server) chooseCertificate() (err error) {
 	s.web = &Web{Log: s.Log, Metrics: s.metrics}
 	switch {
 	case set.Certificate != "":
-		s.web.TLS, err = FileCertificate(set.Certificate, set.Key)
+		s.web.TLS, err = tlscert.Load(set.Certificate, set.Key)
 	case s.tcp.IP.IsLoopback() || strings.HasPrefix(set.Address, "https://"): // a proxy has the certificate
 	default:
 		var key crypto.Signer
 		if key, err = repo.MachineKey(s.dir); err == nil {
-			s.cert, s.web.TLS, err = OwnCertificate(key)
+			s.cert, s.web.TLS, err = tlscert.SelfSigned(key)
 		}
 	}
 	return err

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/server/tlscert"
 	"github.com/aergo-git/aergo-git/keys"
 )
 
@@ -150,7 +151,7 @@ func TestCertificateForBrowsers(t *testing.T) {
 	}
 	certificate := func(schemes ...tls.SignatureScheme) tls.Certificate {
 		t.Helper()
-		_, config, err := OwnCertificate(key)
+		_, config, err := tlscert.SelfSigned(key)
 		if err == nil {
 			config, err = config.GetConfigForClient(&tls.ClientHelloInfo{SignatureSchemes: schemes})
 		}

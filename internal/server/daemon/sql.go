@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/pgwire"
+	"github.com/aergo-git/aergo-git/internal/server/tlscert"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -24,7 +25,7 @@ func (s *server) serveSQL(ctx context.Context, opts pgwire.Options) error {
 	if !s.sql.Addr().(*net.TCPAddr).IP.IsLoopback() {
 		if s.web != nil && s.web.TLS != nil {
 			opts.TLS = s.web.TLS
-		} else if _, opts.TLS, err = OwnCertificate(key); err != nil {
+		} else if _, opts.TLS, err = tlscert.SelfSigned(key); err != nil {
 			return err
 		}
 	}

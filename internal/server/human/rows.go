@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/merge"
+
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -118,4 +120,13 @@ func ActionForm(action *sqlcontract.Action) string {
 		}
 	}
 	return strings.Join(parts, " ")
+}
+
+// ChosenText describes a choice for a conflict.
+func ChosenText(c ledger.Chosen) string {
+	what := c.Take.String()
+	if c.Take == merge.Value {
+		what += " to " + ShortCell(c.Value)
+	}
+	return Clean(jsonview.ChoiceOf(c).Path) + "  " + what
 }

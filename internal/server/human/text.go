@@ -161,3 +161,11 @@ func literal(v any) string {
 	}
 	return Cell(v)
 }
+
+// Shorten shortens a text to n characters.
+func Shorten(s string, n int) string {
+	if r := []rune(s); len(r) > n {
+		return string(r[:n-1]) + "…"
+	}
+	return s
+}

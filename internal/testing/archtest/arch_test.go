@@ -94,6 +94,7 @@ var allowed = map[string]string{
 	"internal/server/horde":       "internal/server/tenant internal/server/hook internal/server/token internal/base/sign repo sync ledger/change ledger sqlcontract keys dd branch objectstore",
 	"internal/server/human":       "internal/server/jsonview ledger sqlcontract objectstore",
 	"internal/server/daemon":      "*",
+	"internal/server/tlscert":     "",
 	"server":                      "internal/cli internal/server/daemon internal/server/hook repo",
 	"internal/cli":                "*",
 	"internal/tool/templates":     "",
@@ -307,7 +308,7 @@ func TestExportedSignaturesNameNoInternalType(t *testing.T) {
 
 // excused are fields whose internal type behaves as the plain map it is, and what
 // only the packages beside use.
-var excused = map[string]bool{"Header.Extensions": true, "Genesis.Extensions": true, "Nodes": true, "MayChoose": true, "PresentKeys": true}
+var excused = map[string]bool{"Header.Extensions": true, "Genesis.Extensions": true, "Nodes": true, "MayChoose": true, "PresentKeys": true, "Error": true}
 
 func exportedReceiver(d *ast.FuncDecl) bool {
 	if d.Recv == nil {

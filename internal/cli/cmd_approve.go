@@ -1,0 +1,41 @@
+package cli
+
+import (
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) approveCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "approve", Usage: "approve a merge into a protected branch", ArgsUsage: "SRC", Category: "history",
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "into", Usage: "approve for branch `B`, not the current one"},
+		},
+		Action: a.inRepo(a.approve),
+	}
+}
+
+func (a *app) approve(c *ucli.Context, r *repo.Repository) error {
+	source := c.Args().First()
+	what := repo.Approve{Source: source, Into: c.String("into")}
+	if a.request != nil {
+		return a.branchError(r, source, a.ask(r, what))
+	}
+	st, err := a.makeRequest(r, what)
+	if err != nil {
+		return a.branchError(r, source, err)
+	}
+	answers, err := r.Run(a.ctx, nil, st.Request)
+	if err == nil {
+		err = answers[0].Err
+	}
+	if err != nil {
+		return err
+	}
+	p := *answers[0].Approval
+	a.Done("Block %s approved for %s by %s.", p.Source.Short(), p.Branch, a.Who(p.Account))
+	a.Next("aergo merge %s --into %s", source, p.Branch)
+	return a.document(jsonview.ApprovalOf(p))
+}

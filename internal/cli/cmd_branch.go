@@ -1,0 +1,331 @@
+package cli
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/change"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) branchCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "branch", Usage: "list, create, rename or delete branches", ArgsUsage: "[NAME [START]] | -d NAME…", Category: "history",
+		Flags: []ucli.Flag{
+			&ucli.BoolFlag{Name: "scratch", Usage: "make a scratch branch: its calls can never be merged or published"},
+			mergePolicyFlag(),
+			&ucli.StringFlag{Name: "move", Aliases: []string{"m"}, Usage: "rename branch `OLD` to NAME; with one name, rename the current branch to it"},
+			&ucli.StringFlag{Name: "delete", Aliases: []string{"d"}, Usage: "delete branch `B`"},
+			&ucli.StringFlag{Name: "force-delete", Aliases: []string{"D"}, Usage: "delete branch `B` even if its blocks are on no other branch"},
+			&ucli.BoolFlag{Name: "local", Usage: "with -d or -D: delete it in this copy only, and keep it registered"},
+			allFlag(),
+			&ucli.StringFlag{Name: "register", Usage: "register branch `B` in the directory, so that everybody sees it under this name"},
+		},
+		Subcommands: append([]*ucli.Command{{
+			Name: "policy", Usage: "set the kind of merge that a branch uses by default", ArgsUsage: "NAME automatic|consistent", Action: a.branchPolicy,
+		}}, a.protectCommands()...),
+		Action: a.inRepo(a.branch),
+	}
+}
+
+func (a *app) branch(c *ucli.Context, r *repo.Repository) error {
+	args := c.Args().Slice()
+	edits := slices.ContainsFunc([]string{"delete", "force-delete", "move", "register"}, c.IsSet)
+	if c.IsSet("merge") && (len(args) == 0 || edits) {
+		return fault.New(fault.InvalidArgument, "aergo branch NAME --merge consistent", "--merge works only while a new branch is made")
+	}
+	if err := checkBranchFlags(c, edits); err != nil {
+		return err
+	}
+	if !edits {
+		if err := a.nothingToSign(); err != nil {
+			return err
+		}
+	}
+	switch {
+	case c.IsSet("delete"), c.IsSet("force-delete"):
+		return a.deleteBranches(c, r)
+	case c.IsSet("move"):
+		old, name := c.String("move"), c.Args().First()
+		if name == "" {
+			old, name = r.Ledger().Current(), old
+		}
+		if len(args) > 1 {
+			return fault.New(fault.InvalidArgument, "aergo branch -m [OLD] NEW", "unexpected argument %q", args[1])
+		}
+		return a.renameBranch(r, old, name)
+	case c.IsSet("register"):
+		return a.registerBranch(r, c.String("register"))
+	case len(args) == 0, len(args) == 1 && args[0] == "list": // people type this, and no branch can have this name
+		return a.listBranches(c, r)
+	}
+	return a.newBranch(c, r, args)
+}
+
+// checkBranchFlags refuses the flags and arguments of aergo branch that would have no effect.
+func checkBranchFlags(c *ucli.Context, edits bool) error {
+	deletes, lists := c.IsSet("delete") || c.IsSet("force-delete"), !edits && (c.NArg() == 0 || c.NArg() == 1 && c.Args().First() == "list")
+	switch {
+	case deletes && c.IsSet("move"), c.IsSet("register") && (deletes || c.IsSet("move")):
+		return fault.New(fault.InvalidArgument, "Run one command for each.", "give only one of -d, -m and --register")
+	case c.IsSet("register") && c.NArg() > 0:
+		return fault.New(fault.InvalidArgument, "aergo branch --register NAME", "unexpected argument %q", c.Args().First())
+	case c.Bool("local") && !deletes:
+		return fault.New(fault.InvalidArgument, "aergo branch -d NAME --local", "--local works only with -d or -D")
+	case c.Bool("scratch") && (edits || lists):
+		return fault.New(fault.InvalidArgument, "aergo branch NAME --scratch", "--scratch works only while a new branch is made")
+	case c.Bool("all") && !lists:
+		return fault.New(fault.InvalidArgument, "aergo branch --all", "--all works only for the list of branches")
+	}
+	return nil
+}
+
+func (a *app) newBranch(c *ucli.Context, r *repo.Repository, args []string) error {
+	if len(args) > 1 && args[0] == "new" { // branch new NAME
+		args = args[1:]
+	}
+	if len(args) > 2 {
+		return fault.New(fault.InvalidArgument, "aergo branch NAME [START]", "unexpected argument %q", args[2])
+	}
+	b, err := a.createBranch(r, c, args)
+	if err != nil {
+		return err
+	}
+	a.Done("Branch %s at block %s%s.", b.Name, b.Head.Short(), branchNote(b))
+	a.Next("aergo switch %s", b.Name)
+	return a.document(jsonview.BranchOf(b))
+}
+
+func (a *app) registerBranch(r *repo.Repository, name string) error {
+	change, err := change.Registration(r.Ledger(), name)
+	if err != nil {
+		return a.branchError(r, name, err)
+	}
+	if done, err := a.change(r, change); done || err != nil {
+		return err
+	}
+	a.Done("Branch %s registered in the directory.", name)
+	return a.branchesJSON(r)
+}
+
+func (a *app) listBranches(c *ucli.Context, r *repo.Repository) error {
+	if a.JSON {
+		return a.branchesJSON(r)
+	}
+	list, err := r.Ledger().Branches()
+	if err != nil {
+		return err
+	}
+	var lines [][]string
+	below := map[int]string{}
+	list, left := render.Truncate(&a.Printer, c.Bool("all"), list, func(b ledger.Branch) bool { return b.Current })
+	for _, b := range list {
+		mark := " "
+		if b.Current {
+			mark = "*"
+		}
+		kind := "local"
+		if b.Registered {
+			kind = ""
+		} else if b.Scratch {
+			kind = "scratch"
+		}
+		if b.Deleted {
+			kind = "deleted"
+		}
+		if b.Protection != nil {
+			kind, below[len(lines)] = "", "protected: "+a.protection(b)
+		} else if b.Policy != "" {
+			kind = strings.TrimSpace(kind + " merges " + b.Policy)
+		}
+		if b.Price != nil {
+			below[len(lines)] = strings.TrimPrefix(below[len(lines)]+"; "+a.priceText(b.Price), "; ")
+		}
+		lines = append(lines, []string{mark + " " + b.Name, b.Head.Short(), "#" + strconv.FormatUint(b.Number, 10), a.Date(b.Time), a.Who(b.Creator), kind})
+	}
+	a.ColumnsWithNotes(lines, below)
+	a.SayOmitted(left, "aergo branch --all")
+	return nil
+}
+
+// deleteBranches deletes the branches that -d or -D and the arguments name.
+func (a *app) deleteBranches(c *ucli.Context, r *repo.Repository) error {
+	force := c.IsSet("force-delete")
+	if c.IsSet("delete") && force {
+		return fault.New(fault.InvalidArgument, "aergo branch -d NAME, or -D NAME", "-d and -D cannot be used together")
+	}
+	waiting := false
+	for _, name := range append([]string{c.String("delete") + c.String("force-delete")}, c.Args().Slice()...) {
+		waits, err := a.deleteBranch(r, name, force, c.Bool("local"))
+		if err != nil {
+			return a.branchError(r, name, err)
+		}
+		waiting = waiting || waits
+	}
+	if waiting {
+		return nil
+	}
+	return a.branchesJSON(r)
+}
+
+// deleteBranch deletes a branch in this copy. A registered branch is deleted from the directory
+// too, unless the user limits this to the copy. waits is true if the change still waits for
+// signatures.
+func (a *app) deleteBranch(r *repo.Repository, name string, force, local bool) (waits bool, err error) {
+	var edit dd.Change
+	if !local {
+		if edit, err = change.Deletion(r.Ledger(), name, force); err != nil {
+			return false, err
+		}
+	}
+	if edit == nil {
+		if err := a.nothingToSign(); err != nil {
+			return false, err
+		}
+		if err := r.DeleteBranch(name, force); err != nil {
+			return false, err
+		}
+		a.Done("Branch %s deleted.", name)
+		return false, nil
+	}
+	if done, err := a.change(r, edit); done || err != nil {
+		return done, err
+	}
+	if err := r.DeleteBranch(name, force); err != nil && !fault.Is(err, fault.NoSuchBranch) { // the branch may exist only in the directory
+		return false, err
+	}
+	a.Done("Branch %s deleted for everybody. Other copies keep the blocks that they have.", name)
+	return false, nil
+}
+
+// nothingToSign refuses aergo request for a command that does not change the directory.
+func (a *app) nothingToSign() error {
+	if a.request == nil {
+		return nil
+	}
+	return fault.New(fault.InvalidArgument, "Run the command without the word request.", "only changes of the directory can be requested, and this command does not change it")
+}
+
+// renameBranch renames a branch. The name of a registered branch is changed in the directory.
+func (a *app) renameBranch(r *repo.Repository, old, name string) error {
+	change, err := change.Renaming(r.Ledger(), old, name)
+	if err != nil {
+		return a.branchError(r, old, err)
+	}
+	whose := ""
+	if change != nil {
+		if done, err := a.change(r, change); done || err != nil {
+			return err
+		}
+		whose = ", for everybody"
+	} else if err := a.nothingToSign(); err != nil {
+		return err
+	} else if err := r.RenameBranch(old, name); err != nil {
+		return a.branchError(r, old, err)
+	}
+	a.Done("Branch %s is now called %s%s.", old, name, whose)
+	return a.branchesJSON(r)
+}
+
+func (a *app) branchPolicy(c *ucli.Context) error {
+	name, policy := c.Args().Get(0), c.Args().Get(1)
+	if err := branch.CheckPolicy(policy); err != nil {
+		return err
+	}
+	r, key, err := a.openSigning()
+	if err != nil {
+		return err
+	}
+	if err := r.SetPolicy(a.ctx, key, name, policy); err != nil {
+		return a.branchError(r, name, err)
+	}
+	b, err := a.branchNamed(r, name)
+	if err != nil {
+		return err
+	}
+	a.Done("Branch %s%s.", b.Name, branchNote(b))
+	return a.document(jsonview.BranchOf(b))
+}
+
+// branchNote describes the special properties of a new branch.
+func branchNote(b ledger.Branch) string {
+	note := ""
+	if b.Policy != "" {
+		note = ", merges " + b.Policy
+	}
+	if b.Scratch {
+		note += ", a scratch branch: its calls can never be merged or published"
+	}
+	return note
+}
+
+func mergePolicyFlag() ucli.Flag {
+	return &ucli.StringFlag{Name: "merge", Usage: "with a new branch: its default kind of merge, `automatic|consistent`"}
+}
+
+func (a *app) branchesJSON(r *repo.Repository) error {
+	if !a.JSON {
+		return nil
+	}
+	branches, err := r.Ledger().Branches()
+	if err != nil {
+		return err
+	}
+	list := slicesx.Map(branches, jsonview.BranchOf)
+	return a.emit(list)
+}
+
+// createBranch creates a branch; args are its name and, optionally, where it starts.
+func (a *app) createBranch(r *repo.Repository, c *ucli.Context, args []string) (ledger.Branch, error) {
+	policy, start := c.String("merge"), ""
+	if len(args) > 1 {
+		start = args[1]
+	}
+	if c.IsSet("merge") {
+		if err := branch.CheckPolicy(policy); err != nil {
+			return ledger.Branch{}, err
+		}
+	}
+	key, err := a.key()
+	if err != nil {
+		return ledger.Branch{}, err
+	}
+	b, err := r.CreateBranch(args[0], start, key, c.Bool("scratch"))
+	if err != nil || !c.IsSet("merge") {
+		return b, err
+	}
+	b.Policy = policy
+	return b, r.SetPolicy(a.ctx, key, args[0], policy)
+}
+
+// branchError adds a "did you mean" hint if the branch does not exist.
+func (a *app) branchError(r *repo.Repository, name string, err error) error {
+	if fault.Of(err) == nil || fault.ExitStatus(err) != 3 {
+		return err
+	}
+	list, _ := r.Ledger().Branches() // without them there is no hint
+	names := slicesx.Map(list, func(b ledger.Branch) string { return b.Name })
+	if end := strings.IndexAny(name, "~^@"); end > 0 && slices.Contains(names, name[:end]) { // the branch of the revision exists
+		return err
+	}
+	return withSuggestion(err, name, names)
+}
+
+// withSuggestion adds to a fault the name that the user probably meant.
+func withSuggestion(err error, typed string, names []string) error {
+	if f, hint := fault.Of(err), suggest.DidYouMean(typed, names); hint != "" {
+		return fault.New(f.ID, suggest.JoinHints(hint, f.Next), "%w", err)
+	}
+	return err
+}

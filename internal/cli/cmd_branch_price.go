@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"cmp"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/templates"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+func (a *app) priceCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "price", Usage: "ask a fee in coins for each transaction on a branch", ArgsUsage: "NAME COINS", Action: a.inRepo(a.price),
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "coin", Usage: "fees are paid in contract `NAME` (default: coin)"},
+			&ucli.BoolFlag{Name: "stake", Usage: "let stake elect the producers, and give the fees to their backers"},
+		},
+	}
+}
+
+func (a *app) price(c *ucli.Context, r *repo.Repository) error {
+	b, err := a.branchNamed(r, c.Args().First())
+	if err != nil {
+		return err
+	}
+	amount, ok := templates.ParseCoins(c.Args().Get(1))
+	if !ok {
+		return fault.New(fault.InvalidFlagValue, "aergo branch price "+b.Name+" 0.5", "%q is not a number of coins with at most 9 decimals", c.Args().Get(1))
+	}
+	change := dd.SetPrice{ID: b.ID, PerMillion: uint64(amount)}
+	if amount > 0 {
+		if change.Stake = c.Bool("stake"); !c.IsSet("stake") && b.Price != nil && b.Protection != nil && len(b.Protection.Council) > 0 {
+			change.Stake = b.Price.Stake
+		}
+		if err := nameCoin(r, b, c.String("coin"), &change); err != nil {
+			return err
+		}
+	}
+	if done, err := a.change(r, change); done || err != nil {
+		return err
+	}
+	if b, err = a.branchNamed(r, b.Name); err != nil {
+		return err
+	}
+	if b.Price == nil {
+		a.Done("Transactions on %s are free.", b.Name)
+	} else {
+		a.Done("On %s, %s.", b.Name, a.priceText(b.Price))
+	}
+	return a.document(jsonview.BranchOf(b))
+}
+
+// nameCoin fills in the coin of a change, after checking that the branch has a contract that can take fees.
+func nameCoin(r *repo.Repository, b ledger.Branch, given string, change *dd.SetPrice) error {
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	named, _ := state.Coin()
+	change.Coin = cmp.Or(given, named, "coin")
+	coin, info, err := r.Ledger().Contract(b.Name, change.Coin)
+	if err != nil && (fault.Of(err) == nil || fault.Trouble(err)) {
+		return err
+	}
+	if err != nil || coin.Action("payer") == nil || coin.Action("charge") == nil {
+		return fault.New(fault.CoinUnusable, "aergo contract new coin · aergo deploy coin.sql", "branch %s has no contract %s that can take fees", b.Name, change.Coin)
+	}
+	change.Owner = info.Owner
+	return nil
+}
+
+func (a *app) priceText(p *dd.Price) string {
+	text := "a million gas costs " + sqlcontract.Coins(p.PerMillion)
+	if p.Stake {
+		return text + ", and stake elects the producers"
+	}
+	return text + ", paid to " + a.Who(p.Payee)
+}
+
+// feeText returns the fee of a receipt for the end of a line, or "".
+func feeText(r sqlcontract.Receipt) string {
+	if r.Fee == 0 {
+		return ""
+	}
+	return "  fee " + sqlcontract.Coins(r.Fee)
+}

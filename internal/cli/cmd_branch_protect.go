@@ -1,0 +1,294 @@
+package cli
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/change"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// protectCommands are the sub-verbs of aergo branch.
+func (a *app) protectCommands() []*ucli.Command {
+	return []*ucli.Command{
+		{
+			Name: "protect", Usage: "set rules for merges and deploys on a registered branch", ArgsUsage: "[NAME]", Action: a.inRepo(a.protect),
+			Flags: []ucli.Flag{
+				&ucli.StringFlag{Name: "producer", Usage: "let `WHO` make the blocks of the branch"},
+				&ucli.StringFlag{Name: "producers", Usage: "let `A,B,…` make the blocks together; one name ends that"},
+				&ucli.BoolFlag{Name: "crash", Usage: "the producers may fail, but never lie: more than half of them decide"},
+				&ucli.StringSliceFlag{Name: "standby", Usage: "let `WHO` take over from a producer who fails or lies; may be repeated"},
+				&ucli.BoolFlag{Name: "require-invariants", Usage: "no deploy can remove an INVARIANT, and each new contract must declare one"},
+				&ucli.StringFlag{Name: "merge", Usage: "allow only this kind of merge, `automatic|consistent`"},
+				&ucli.IntFlag{Name: "approvals", Usage: "let a merge need the approval of `N` accounts, not counting its producer"},
+			},
+		},
+		{
+			Name: "unprotect", Usage: "remove the protection of a branch", ArgsUsage: "[NAME]", Action: a.inRepo(a.unprotect),
+		},
+		a.priceCommand(),
+		{
+			Name: "takeover", Usage: "take over a branch as its stand-by producer", ArgsUsage: "[NAME]", Action: a.inRepo(a.takeOver),
+		},
+		{
+			Name: "producer", Usage: "appoint the producer of a registered branch", ArgsUsage: "[NAME] WHO", Action: a.inRepo(a.appoint),
+			Flags: []ucli.Flag{&ucli.StringFlag{Name: "at", Usage: "continue after block `REV`"}},
+		},
+		{
+			Name: "restore", Usage: "continue a branch from where it was here, as in a restored backup", ArgsUsage: "[NAME]", Action: a.restoreHead,
+			Flags: []ucli.Flag{&ucli.BoolFlag{Name: "all", Usage: "continue all branches, as after moving the folder to another disk"}},
+		},
+	}
+}
+
+func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
+	b, err := a.branchNamed(r, c.Args().First())
+	if err != nil {
+		return err
+	}
+	p := ledger.Protection{}
+	if b.Protection != nil {
+		p = *b.Protection
+	}
+	if c.IsSet("producer") && c.IsSet("producers") {
+		return fault.New(fault.InvalidArgument, "aergo branch protect NAME --producers A,B,C", "--producer and --producers cannot be used together")
+	}
+	p.Producer, p.Policy = "", ""
+	if c.IsSet("producer") {
+		if p.Producer, err = a.accountOf(c.String("producer")); err != nil {
+			return err
+		}
+		p.Standbys = slices.DeleteFunc(slices.Clone(p.Standbys), func(s objectstore.Account) bool { return s == p.Producer })
+	}
+	if c.IsSet("producers") {
+		if p.Council, err = a.accountsOf(strings.Split(c.String("producers"), ",")); err != nil {
+			return err
+		}
+		if len(p.Council) == 1 {
+			p.Producer, p.Council, p.Crash = p.Council[0], nil, false
+		}
+		p.Standbys = nil
+	}
+	if c.IsSet("crash") {
+		p.Crash = c.Bool("crash")
+	}
+	if c.IsSet("standby") {
+		if p.Standbys, err = a.accountsOf(c.StringSlice("standby")); err != nil {
+			return err
+		}
+	}
+	if c.IsSet("require-invariants") {
+		p.Invariants = c.Bool("require-invariants")
+	}
+	if c.IsSet("approvals") {
+		p.Approvals = c.Int("approvals")
+	}
+	if c.IsSet("merge") {
+		p.Policy = c.String("merge")
+		if err := branch.CheckPolicy(p.Policy); err != nil {
+			return err
+		}
+	}
+	change, err := change.Protection(r.Ledger(), b.Name, p)
+	if err != nil {
+		return err
+	}
+	if done, err := a.change(r, change); done || err != nil {
+		return err
+	}
+	if b, err = a.branchNamed(r, b.Name); err != nil {
+		return err
+	}
+	if a.JSON {
+		return a.emit(jsonview.BranchOf(b))
+	}
+	a.Done("Branch %s is protected: %s.", b.Name, a.protection(b))
+	if len(p.Council) == 0 {
+		if err := a.sayHandover(r, b); err != nil {
+			return err
+		}
+	}
+	if c.IsSet("standby") && len(p.Council) == 0 {
+		return a.nextStandby(r, b)
+	}
+	peers, err := r.Ledger().Peers()
+	lost := slices.DeleteFunc(slices.Clone(p.Council), func(who objectstore.Account) bool {
+		return slices.ContainsFunc(peers, func(p dd.Peer) bool { return p.Account == who })
+	})
+	if len(lost) > 0 && err == nil {
+		a.Say("  The directory has no address for %s. Calls will wait until enough producers reach each other.", a.approvers(lost))
+		a.Next("for each of them: aergo peers add NAME WHO https://HOST:PORT/PATH")
+	}
+	return err
+}
+
+// sayHandover says if several producers still make the blocks of a branch for which the directory names only one.
+func (a *app) sayHandover(r *repo.Repository, b ledger.Branch) error {
+	pending, err := validatorset.Shared(r.Ledger(), b.ID)
+	if pending {
+		a.Say("  The handover is pending: the previous producers make the blocks of %s until they have agreed on it. Keep their servers running.", b.Name)
+	}
+	return err
+}
+
+func (a *app) unprotect(c *ucli.Context, r *repo.Repository) error {
+	b, err := a.branchNamed(r, c.Args().First())
+	if err != nil {
+		return err
+	}
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	if _, registered, err := state.Branch(b.ID); err != nil {
+		return err
+	} else if !registered {
+		unchanged := "branch " + b.Name + " is not protected"
+		a.Done("Nothing to do: %s.", unchanged)
+		return a.document(map[string]any{"unchanged": unchanged})
+	}
+	if done, err := a.change(r, dd.ProtectBranch{ID: b.ID, Off: true}); done || err != nil {
+		return err
+	}
+	a.Done("Branch %s is no longer protected.", b.Name)
+	if err := a.sayHandover(r, b); err != nil {
+		return err
+	}
+	return a.branchDocument(r, b.Name)
+}
+
+// branchDocument prints the record of a branch with --json.
+func (a *app) branchDocument(r *repo.Repository, name string) error {
+	b, err := a.branchNamed(r, name)
+	if err != nil {
+		return err
+	}
+	return a.document(jsonview.BranchOf(b))
+}
+
+func (a *app) appoint(c *ucli.Context, r *repo.Repository) error {
+	name := ""
+	if c.NArg() == 2 {
+		name = c.Args().First()
+	}
+	b, err := a.branchNamed(r, name)
+	if err != nil {
+		return err
+	}
+	who, err := a.accountOf(c.Args().Get(c.NArg() - 1))
+	if err != nil {
+		return err
+	}
+	return a.beginEpoch(r, b.Name, who, c.String("at"))
+}
+
+func (a *app) beginEpoch(r *repo.Repository, name string, who objectstore.Account, rev string) error {
+	change, lost, err := change.Epoch(r.Ledger(), name, who, rev)
+	if err != nil {
+		return err
+	}
+	a.sayLost(lost, change)
+	if done, err := a.change(r, change); done || err != nil {
+		return err
+	}
+	return a.sayEpoch(r, name, change)
+}
+
+func (a *app) restoreHead(c *ucli.Context) error {
+	r, err := a.openMoved()
+	if err != nil {
+		return err
+	}
+	if !c.Bool("all") {
+		did, err := a.restoreBranch(r, cmp.Or(c.Args().First(), r.Ledger().Current()))
+		if err != nil {
+			return err
+		}
+		return a.document(did)
+	}
+	if c.NArg() > 0 {
+		return fault.New(fault.InvalidArgument, "aergo branch restore --all", "give either --all or the name of a branch")
+	}
+	records, err := branch.Branches(r.Ledger().Store())
+	if err != nil {
+		return err
+	}
+	all := make([]map[string]any, len(records))
+	for i, rec := range records {
+		if all[i], err = a.restoreBranch(r, string(rec.Name)); err != nil {
+			return err
+		}
+	}
+	return a.document(all)
+}
+
+// restoreBranch continues one branch, and returns the result for --json.
+func (a *app) restoreBranch(r *repo.Repository, name string) (map[string]any, error) {
+	from, to, err := r.RestoreHead(name)
+	if err != nil {
+		return nil, a.branchError(r, name, err)
+	}
+	did := map[string]any{"branch": name, "from": jsonview.ID(from), "head": jsonview.ID(to)}
+	if from == to {
+		b, err := r.Ledger().Branch(name)
+		if err != nil {
+			return nil, err
+		}
+		directory, err := r.Ledger().DD().Head()
+		if err != nil {
+			return nil, err
+		}
+		a.Done("Branch %s goes on after block #%d %s, and the directory after block #%d %s.", name, b.Number, to.Short(), directory.Block().Number, directory.Block().ID.Short())
+		return did, nil
+	}
+	a.Done("The head of %s is restored to block %s; it was moved to %s.", name, to.Short(), from.Short())
+	a.Next("aergo verify")
+	return did, nil
+}
+
+// branchNamed describes a branch; an empty name means the current one.
+func (a *app) branchNamed(r *repo.Repository, name string) (ledger.Branch, error) {
+	name = cmp.Or(name, r.Ledger().Current())
+	b, err := r.Ledger().Branch(name)
+	return b, a.branchError(r, name, err)
+}
+
+func (a *app) protection(b ledger.Branch) string {
+	p := b.Protection
+	list := []string{"no fast-forward"}
+	if b.Policy != "" {
+		list = append(list, "merges "+b.Policy)
+	}
+	if p.Approvals > 0 {
+		list = append(list, human.Plural(p.Approvals, "approval"))
+	}
+	if p.Invariants {
+		list = append(list, "INVARIANTs cannot be removed")
+	}
+	if len(p.Standbys) > 0 {
+		list = append(list, "stand-by "+a.WhoAll(p.Standbys))
+	}
+	if len(p.Council) > 0 {
+		return strings.Join(append(list, "producers "+a.approvers(p.Council)), ", ")
+	}
+	return strings.Join(append(list, "producer "+a.Who(p.Producer)), ", ")
+}
+
+// approvers lists the names of accounts in alphabetical order.
+func (a *app) approvers(accounts []objectstore.Account) string {
+	names := slicesx.Map(accounts, a.Who)
+	slices.Sort(names)
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,28 @@
+package cli
+
+import (
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/aergofs"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) catCommand() *ucli.Command {
+	return &ucli.Command{Name: "cat", Usage: "print a file of the ledger", ArgsUsage: "PATH[@REV]", Category: "files", Action: a.inRepo(a.cat)}
+}
+
+func (a *app) cat(c *ucli.Context, r *repo.Repository) error {
+	r, rev, path, err := a.atRevision(r, c.Args().First())
+	if err != nil {
+		return err
+	}
+	f, err := aergofs.Find(a.ctx, r, rev, path)
+	if err != nil {
+		return err
+	}
+	in, err := a.openFile(r, f)
+	if err == nil {
+		_, err = in.WriteTo(a.Out)
+	}
+	return err
+}

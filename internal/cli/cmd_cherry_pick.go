@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) cherryPickCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "cherry-pick", Usage: "run chosen transactions of another branch on this one", ArgsUsage: "[REV|A..B]", Category: "history",
+		Flags: []ucli.Flag{
+			&ucli.StringSliceFlag{Name: "tx", Usage: "pick transaction `ID`"},
+			&ucli.StringFlag{Name: "contract", Usage: "pick calls and deploys of contract `C`"},
+			&ucli.StringFlag{Name: "author", Usage: "pick transactions that `WHO` signed"},
+			&ucli.StringFlag{Name: "into", Usage: "pick into branch `B`, not the current one"},
+			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would happen, and change nothing"},
+			&ucli.BoolFlag{Name: "allow-empty", Usage: "make the block even if all transactions are excluded"},
+			&ucli.BoolFlag{Name: "disclose", Usage: "pick even if this shows transactions to accounts that cannot read them now"},
+			&ucli.BoolFlag{Name: "skip-changed", Usage: "leave out calls whose meaning has changed since they were made"},
+			allowChangedFlag(),
+		},
+		Action: a.cherryPick,
+	}
+}
+
+func (a *app) cherryPick(c *ucli.Context) error {
+	rev := c.Args().First()
+	o := repo.PickOptions{Into: c.String("into"), Transactions: c.StringSlice("tx"), Contract: c.String("contract"),
+		DryRun: c.Bool("dry-run"), Empty: c.Bool("allow-empty"), Disclose: c.Bool("disclose"), SkipChanged: c.Bool("skip-changed")}
+	if o.SkipChanged && c.Bool("allow-changed") {
+		return fault.New(fault.InvalidChoice, "aergo cherry-pick ..SRC --skip-changed", "--skip-changed cannot be used with --allow-changed")
+	}
+	if rev == "" && len(o.Transactions) == 0 {
+		return fault.New(fault.InvalidArgument, "aergo cherry-pick eu", "cherry-pick needs a revision, or --tx ID")
+	}
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	if who := c.String("author"); who != "" {
+		if o.Author, err = a.accountOf(who); err != nil {
+			return err
+		}
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	m, err := allowChanged(c, r).CherryPick(a.ctx, key, rev, o)
+	if err != nil {
+		return a.branchError(r, rev, err)
+	}
+	return a.pickedLines(m, cmp.Or(o.Into, r.Ledger().Current()), o.DryRun)
+}
+
+func (a *app) pickedLines(m repo.MergeResult, into string, dry bool) error {
+	if m.Excluded > 0 {
+		a.status = 1
+	}
+	if dry {
+		m.Joined = nil // no file is written
+	}
+	if a.JSON {
+		return a.emitMerge(m, into)
+	}
+	a.verdicts(m)
+	for _, c := range m.Skipped {
+		a.Say("  %s by %s  skipped: %s", human.Clean(c.Text), a.Who(c.Account), reason(c))
+	}
+	does, all := "This cherry-pick overwrites", "aergo diff "+m.Target.Short()+" "+m.Block.Short()
+	if m.Block.IsZero() {
+		does, all = "This cherry-pick would overwrite", "the same command with --json"
+	}
+	if err := a.overwritten(m, does, into, all); err != nil {
+		return err
+	}
+	switch {
+	case dry:
+		a.Say("Dry run, this would happen: %d included, %d excluded%s.", m.Included, m.Excluded, left(m))
+	case m.Block.IsZero() && len(m.Skipped) > 0:
+		a.Say("All transactions were skipped or excluded, so no block was made.")
+	case m.Block.IsZero():
+		a.Say("All transactions were excluded, so no block was made.")
+	default:
+		a.doneVerdicts("Block "+m.Block.Short(), into, m)
+	}
+	_, err := a.joined(m, into)
+	return err
+}
+
+// left describes how many transactions a dry run did not compute.
+func left(m repo.MergeResult) string {
+	if m.Left == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" in the first block; %d more would follow in later blocks", m.Left)
+}

@@ -1,0 +1,159 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"path/filepath"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+func (a *app) cloneCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "clone", Usage: "copy a ledger from another machine, a folder or a file", ArgsUsage: "SOURCE [DIR]", Category: "start",
+		Flags: append(fetchFlags(), &ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"}), Action: a.clone,
+	}
+}
+
+func (a *app) clone(c *ucli.Context) error {
+	if a.isStore(c.Args().First()) {
+		if err := noFetchFlags(c, "a clone of a store is always complete"); err != nil {
+			return err
+		}
+		return a.cloneStore(c)
+	}
+	o, err := fetchOptions(c, quickExecute)
+	if err != nil {
+		return err
+	}
+	key, err := a.reader()
+	if err != nil {
+		return err
+	}
+	id, err := givenLedger(c)
+	if err != nil {
+		return err
+	}
+	source, given, remember := c.Args().First(), c.Args().Get(1), func() error { return nil }
+	if a.isName(source) {
+		var at sync.Address
+		if at, remember, err = a.named(source, id); err != nil {
+			return err
+		}
+		source, given = at.String(), cmp.Or(given, path.Base(source))
+	}
+	from, address, ledger, err := a.source(source, key)
+	if err != nil {
+		return a.stranger(key, dd.Reader, err)
+	}
+	defer from.Close()
+	if !id.IsZero() {
+		if !ledger.IsZero() && ledger != id {
+			return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got in another way.", "this is the address of ledger %s, not %s", ledger, id)
+		}
+		ledger = id
+	}
+	if given == "" {
+		at, _, _ := strings.Cut(address, "#")
+		if given = strings.TrimSuffix(path.Base(filepath.ToSlash(at)), ".bundle"); a.disk.Same(a.path(given), at) || given == "." || given == "/" {
+			return fault.New(fault.InvalidArgument, "aergo clone SOURCE DIR", "the clone needs a folder of its own")
+		}
+	}
+	if is, err := serves(a.path(given)); err != nil {
+		return err
+	} else if is {
+		return fault.New(fault.AlreadyExists, "To take what is new there: aergo -C "+human.ShellWord(given)+" fetch", "there is a ledger in %s already", given)
+	}
+	bar := a.Progress("blocks", -1)
+	o.Progress = func(_ string, done, total int) { bar.Set(done, total) }
+	var filesEnd func()
+	o.FileProgress, filesEnd = a.filesComing()
+	defer filesEnd()
+	r, did, err := repo.Clone(a.ctx, a.path(given), ledger, from, o, repo.Options{})
+	bar.End()
+	if err != nil {
+		return a.stranger(key, dd.Reader, err)
+	}
+	a.repo = r
+	if err := errors.Join(a.setRemotes([]daemon.Remote{{Name: defaultRemote, Address: address}}), remember()); err != nil {
+		return err
+	}
+	if key != nil {
+		if err := a.recordKey(r.Dir()); err != nil {
+			return err
+		}
+	}
+	a.sayFetched(did)
+	if a.failRefused(did) {
+		a.Note("The clone in %s is incomplete. To try the missing branches again: aergo -C %s fetch", given, human.ShellWord(given))
+	}
+	if a.JSON || did.Err() != nil {
+		return a.document(jsonview.FetchedOf(r.Ledger().ID(), did))
+	}
+	executed := human.Plural(did.Transactions, "transaction")
+	if did.Executed > 0 {
+		executed += fmt.Sprintf(", %d of them re-executed", did.Executed)
+	}
+	a.Done("Ledger %s cloned into %s: %s, %s.  id %s", r.Ledger().ID().Short(), given, human.Plural(did.Blocks, "block"), executed, jsonview.ID(r.Ledger().ID()))
+	if err := a.sayShallow(); err != nil {
+		return err
+	}
+	if ledger.IsZero() {
+		a.Say("  Ask somebody you trust for the id of the ledger, and compare it.")
+	}
+	a.Next("cd %s && aergo status", human.ShellWord(given))
+	return nil
+}
+
+// sayShallow says what a shallow copy lacks.
+func (a *app) sayShallow() error {
+	s, err := a.repo.Ledger().Shallow()
+	if err == nil && s != nil {
+		a.Say("  %s: aergo fetch --unshallow", shallowText(s))
+	}
+	return err
+}
+
+// shallowText says what a shallow copy lacks. The caller appends the command that gets the rest.
+func shallowText(s *ledger.Shallow) string {
+	text := fmt.Sprintf("Of block #%d and all before it, only the headers are here", s.Newest)
+	switch {
+	case s.Contract != "":
+		text += fmt.Sprintf(", and of the rows only those of contract %s", human.Clean(s.Contract))
+	case s.NoState:
+		text += ", and no rows"
+	}
+	return text + ". To get the rest"
+}
+
+// recordKey stores the name of the key that the repository uses.
+func (a *app) recordKey(dir string) error {
+	name := a.chosenKey()
+	path, err := a.keyFiles().File(name)
+	if err != nil {
+		return err
+	}
+	if folder, err := a.keyFiles().Folder(); !strings.HasPrefix(name, keyring.AgentPrefix) && (err != nil || path != filepath.Join(folder, name)) { // the key is a file outside of the key folder
+		if name, err = filepath.Abs(path); err != nil {
+			return fmt.Errorf("finding the key %s: %w", name, err)
+		}
+	}
+	if err := atomicfile.Replace(recordedKey(dir), []byte(name+"\n"), 0o644); err != nil {
+		return fmt.Errorf("recording the key's name: %w", err)
+	}
+	return nil
+}

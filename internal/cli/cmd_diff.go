@@ -1,0 +1,187 @@
+package cli
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/sqlcontract"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) diffCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "diff", Usage: "show rows that differ", ArgsUsage: "A B | A...B", Category: "work",
+		Flags: []ucli.Flag{
+			&ucli.BoolFlag{Name: "exit-code", Usage: "exit with status 1 if there is a difference"},
+			&ucli.BoolFlag{Name: "stat", Usage: "print only how many rows differ"},
+			&ucli.BoolFlag{Name: "files", Usage: "print only the files that differ"},
+		},
+		Action: a.diff,
+	}
+}
+
+func (a *app) diff(c *ucli.Context) error {
+	format, err := a.RowFormat()
+	if err != nil {
+		return err
+	}
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	from, to, sinceBase := c.Args().Get(0), c.Args().Get(1), false
+	if c.NArg() == 1 {
+		if x, y, ok := strings.Cut(from, "..."); ok {
+			from, to, sinceBase = x, y, true
+		} else if x, y, ok := strings.Cut(from, ".."); ok {
+			from, to = x, y
+		}
+	}
+	x, err := r.Ledger().Resolve(from)
+	if full := tableNamed(r, "", from); fault.Is(err, fault.NoSuchObject) && full != "" {
+		return fault.New(fault.NoSuchObject, "For the changes of a table: aergo log "+full, "%w", err)
+	}
+	if err != nil {
+		return err
+	}
+	y, err := r.Ledger().Resolve(to)
+	if err != nil {
+		return err
+	}
+	if sinceBase {
+		if x, err = r.Ledger().MergeBase(from, to); err != nil {
+			return err
+		}
+	}
+	var rows []ledger.RowDiff
+	if err := r.Ledger().Diff(a.ctx, x.String(), y.String(), func(d ledger.RowDiff) error {
+		if !c.Bool("files") || d.Contract == ledger.FilesContract && d.Table == ledger.FilesTable {
+			rows = append(rows, d)
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	if c.Bool("exit-code") && len(rows) > 0 {
+		a.status = 1
+	}
+	switch {
+	case a.JSON:
+		return a.emit(jsonview.Diff{From: jsonview.ID(x), To: jsonview.ID(y), Changes: jsonview.Rows(rows)})
+	case format != "table":
+		return a.diffTable(rows)
+	case len(rows) == 0 && c.Bool("files"):
+		a.Say("No files differ.")
+	case len(rows) == 0:
+		a.Say("No rows differ.")
+	case c.Bool("stat"):
+		a.Say("%s", human.ChangeSummary(rows))
+	case c.Bool("files"):
+		a.diffFiles(rows)
+	default:
+		a.diffLines(rows)
+		if sinceBase {
+			return a.diffCalls(r, x, y)
+		}
+	}
+	return nil
+}
+
+// diffLines prints a line for each row: table, key and changes.
+func (a *app) diffLines(rows []ledger.RowDiff) {
+	var lines [][]string
+	for _, r := range rows {
+		mark, text, _ := strings.Cut(a.RowText(r), " ")
+		parts := strings.SplitN(text, "  ", 3)
+		lines = append(lines, append([]string{mark + " " + r.Contract + "." + parts[0]}, parts[1:]...))
+	}
+	a.Columns(lines)
+}
+
+// diffCalls prints the number of calls between the revisions. If the log lists all of them, it also
+// prints their signers.
+func (a *app) diffCalls(r *repo.Repository, base, head objectstore.Hash) error {
+	calls, authors, all := 0, map[string]bool{}, true
+	err := r.Ledger().Log(a.ctx, head.String(), true, 0, func(e ledger.Entry) error {
+		if e.ID == base {
+			return errEnough
+		}
+		calls += e.Transactions
+		all = all && e.Transactions == len(e.Calls)
+		for _, c := range e.Calls {
+			authors[a.Who(c.Account)] = true
+		}
+		return nil
+	})
+	if enough(err) != nil {
+		return err
+	}
+	if by := slices.Sorted(maps.Keys(authors)); all && len(by) > 0 {
+		a.Say("  (%s by %s)", human.Plural(calls, "call"), strings.Join(by, ", "))
+	} else {
+		a.Say("  (%s)", human.Plural(calls, "call"))
+	}
+	return nil
+}
+
+// diffTable prints one line for each cell that differs, for spreadsheets.
+func (a *app) diffTable(rows []ledger.RowDiff) error {
+	w, err := a.Rows([]string{"contract", "table", "key", "column", "old", "new"})
+	if err != nil {
+		return err
+	}
+	for _, r := range rows {
+		for i := len(r.Key); i < len(r.Columns); i++ {
+			before, after := human.CellAt(r.Old, i), human.CellAt(r.New, i)
+			if r.Old != nil && r.New != nil && human.SameCell(r.Old, r.New, i) {
+				continue
+			}
+			if err := w.Row([]any{r.Contract, r.Table, human.KeyText(r), r.Columns[i], before, after}); err != nil {
+				return err
+			}
+		}
+		if len(r.Key) == len(r.Columns) { // the row has only key columns
+			what := []any{"absent", "present"}
+			if r.New == nil {
+				what[0], what[1] = what[1], what[0]
+			}
+			if err := w.Row([]any{r.Contract, r.Table, human.KeyText(r), "", what[0], what[1]}); err != nil {
+				return err
+			}
+		}
+	}
+	return w.Close()
+}
+
+// diffFiles prints the files among changed rows.
+func (a *app) diffFiles(rows []ledger.RowDiff) {
+	var lines [][]string
+	size := func(row []any) string {
+		if len(row) > 1 {
+			version, _ := row[1].(string)
+			if f, ok := sqlcontract.ParseFile(version); ok {
+				return fileSize(f.Size)
+			}
+		}
+		return "?"
+	}
+	for _, d := range rows {
+		mark, text := "~", size(d.Old)+" → "+size(d.New)
+		if d.Old == nil {
+			mark, text = "+", size(d.New)
+		} else if d.New == nil {
+			mark, text = "-", size(d.Old)
+		}
+		lines = append(lines, []string{mark + " " + human.Cell(d.Key[0]), text})
+	}
+	a.Columns(lines)
+}

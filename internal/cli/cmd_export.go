@@ -1,0 +1,126 @@
+package cli
+
+import (
+	"errors"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/export"
+	"github.com/aergo-git/aergo-git/internal/cli/shell"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+type exportJSON struct {
+	File   string            `json:"file"`
+	Block  string            `json:"block"`
+	Number uint64            `json:"number"`
+	Tables []exportTableJSON `json:"tables"`
+}
+
+type exportTableJSON struct {
+	Table string `json:"table"`
+	Rows  int    `json:"rows"`
+}
+
+// otherFormats are the endings of file formats that export does not write. A folder of CSV files must not get such a name.
+var otherFormats = strings.Fields(`
+	csv tsv tab psv txt text dat prn json jsonl ndjson geojson xml html htm md yaml yml toml pdf doc docx
+	xls xlsx xlsm xlsb ods fods numbers
+	parquet parq pq arrow arrows ipc feather avro orc lance h5 hdf hdf5 nc npy npz pkl pickle rds rdata dta sav sas7bdat mat bson cbor msgpack pb
+	sql dump dmp pgdump duckdb ddb mdb accdb dbf fdb odb gpkg s3db sl3 sqlitedb bundle
+	zip tar tgz tbz2 txz gz bz2 xz zst zstd lz4 br 7z rar`)
+
+func (a *app) exportCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "export", Usage: "write tables to an SQLite database or CSV files", ArgsUsage: "FILE.sqlite|DIR", Category: "work",
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "at", Usage: "export the state at revision `REV`"},
+			&ucli.StringFlag{Name: "contract", Usage: "export only the tables of contract `N`"},
+		},
+		Action: a.export,
+	}
+}
+
+func (a *app) export(c *ucli.Context) (err error) {
+	name := c.Args().First()
+	path, err := a.output(name)
+	if err != nil {
+		return err
+	}
+	if _, err := a.disk.Lstat(path); err == nil {
+		return fault.New(fault.OutputExists, "", "%s exists already", name)
+	}
+	write, where := export.CSV, "CSV files in the folder "+name
+	switch ending := strings.ToLower(strings.TrimPrefix(filepath.Ext(name), ".")); {
+	case slices.Contains([]string{"sqlite", "sqlite3", "db", "db3"}, ending):
+		write, where = export.SQLite, name
+	case name == "-":
+		return fault.New(fault.InvalidArgument, `aergo query "SELECT …" --format csv`, "export writes several tables, so it cannot write to standard output")
+	case slices.Contains(otherFormats, ending):
+		return fault.New(fault.InvalidArgument, "aergo export out.sqlite · aergo export DIR", "the file name %s does not end in .sqlite; tables are exported to an SQLite database, or as CSV files to a folder", name)
+	}
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	at := c.String("at")
+	id, err := r.Ledger().Resolve(at)
+	if err != nil {
+		return err
+	}
+	block, err := r.Ledger().Block(id.String())
+	if err != nil {
+		return err
+	}
+	list, err := a.exported(r, at, c.String("contract"))
+	if err != nil {
+		return err
+	}
+	j := exportJSON{File: name, Block: id.String(), Number: block.Number, Tables: []exportTableJSON{}}
+	total := 0
+	err = write(a.disk, path, list, func(c *sqlcontract.Contract, t *sqlcontract.Table, columns []string, fn func([]any) error) (err error) {
+		rows, err := r.Query(a.ctx, at, "SELECT "+aergosql.Names(columns...)+" FROM "+aergosql.Name(c.Name)+"."+aergosql.Name(t.Name))
+		if err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, rows.Close()) }()
+		n := 0
+		for ; rows.Next(); n++ {
+			if err := fn(rows.Values()); err != nil {
+				return err
+			}
+		}
+		total += n
+		j.Tables = append(j.Tables, exportTableJSON{c.Name + "." + t.Name, n})
+		return rows.Err()
+	})
+	if err != nil {
+		if e := a.disk.RemoveAll(path); e != nil { // remove an incomplete export, which would look complete
+			return errors.Join(err, e)
+		}
+		if fault.Of(err) == nil {
+			return fault.New(fault.FileAccess, "", "%s cannot be written: %w", name, err)
+		}
+		return err
+	}
+	a.Done("%s with %s exported to %s, as of block %s (number %d).", human.Plural(len(j.Tables), "table"), human.Plural(total, "row"), where, id.Short(), block.Number)
+	return a.document(j)
+}
+
+func (a *app) exported(r *repo.Repository, at, only string) (list []*sqlcontract.Contract, err error) {
+	if only != "" {
+		c, err := a.contract(r, at, only)
+		return []*sqlcontract.Contract{c}, err
+	}
+	if list, err = shell.DeployedContracts(r, at); err == nil && len(list) == 0 {
+		return nil, fault.New(fault.NoSuchTable, "aergo log", "there are no tables to export, because no contract is deployed")
+	}
+	return list, err
+}

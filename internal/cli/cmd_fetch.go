@@ -1,0 +1,214 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+func (a *app) fetchCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "fetch", Usage: "take what is new in another copy of the ledger", ArgsUsage: "[SOURCE]", Category: "work",
+		Flags: append(fetchFlags(), &ucli.BoolFlag{Name: "unshallow", Usage: "also the transactions that --depth left out"},
+			&ucli.BoolFlag{Name: "files", Usage: "also the files that --no-files left out"}), Action: a.fetch,
+	}
+}
+
+func (a *app) fetch(c *ucli.Context) error {
+	did, err := a.fetched(c)
+	if err != nil {
+		return err
+	}
+	if err := a.document(jsonview.FetchedOf(a.repo.Ledger().ID(), did)); err != nil || a.status != 0 {
+		return err
+	}
+	if c.Bool("files") && did.NoFiles > 0 {
+		return fault.New(fault.FileIncomplete, "Fetch them from another copy: aergo fetch --files SOURCE", "the source did not send the bytes of %s", human.Plural(did.NoFiles, "file"))
+	}
+	switch {
+	case c.Bool("unshallow"):
+		if s, err := a.repo.Ledger().Shallow(); err != nil {
+			return err
+		} else if s != nil && !c.IsSet("branch") {
+			return fault.New(branch.ShallowCode, "Fetch from a whole copy: aergo fetch --unshallow SOURCE", "this copy is still shallow: the source did not send the transactions of block #%d", s.Newest)
+		} else if s != nil {
+			a.Done("%s arrived.", human.Plural(did.Blocks, "block"))
+			return a.sayShallow()
+		}
+		a.Done("This copy is complete now: %s arrived.", human.Plural(did.Blocks, "block"))
+	case did.Blocks+did.Shallow == 0:
+		a.sayNoBlocks(did)
+	}
+	return nil
+}
+
+// fetched fetches and prints the branches that moved. If one could not move, it sets the exit
+// status.
+func (a *app) fetched(c *ucli.Context) (did repo.Fetched, err error) {
+	r, err := a.open()
+	if err != nil {
+		return did, err
+	}
+	o, err := fetchOptions(c, 0)
+	if err != nil {
+		return did, err
+	}
+	key, err := a.reader()
+	if err != nil {
+		return did, err
+	}
+	given, err := a.remoteOr(c.Args().First())
+	if err != nil {
+		return did, err
+	}
+	from, _, _, err := a.source(given, key)
+	if err != nil {
+		return did, err
+	}
+	defer from.Close()
+	bar := a.Progress("blocks", -1)
+	o.Progress = func(_ string, done, total int) { bar.Set(done, total) }
+	var filesEnd func()
+	o.FileProgress, filesEnd = a.filesComing()
+	defer filesEnd()
+	did, err = r.Fetch(a.ctx, from, o)
+	for n := 0; n < 3 && errors.As(err, new(*objectstore.ConflictError)); n++ { // aergo follow has stored the same blocks
+		did, err = r.Fetch(a.ctx, from, o)
+	}
+	bar.End()
+	a.sayFetched(did)
+	a.failRefused(did)
+	if err == nil && did.Blocks > 0 && !a.JSON && !a.sends() {
+		err = a.sayRan(r)
+	}
+	return did, err
+}
+
+// failRefused sets the exit status if a branch could not move, and reports whether that is so. sayFetched prints the reasons.
+func (a *app) failRefused(did repo.Fetched) bool {
+	err := did.Err()
+	if err != nil {
+		a.status = fault.ExitStatus(err)
+	}
+	return err != nil
+}
+
+// sayRan prints the results of the user's waiting requests that have run, and deletes these requests.
+func (a *app) sayRan(r *repo.Repository) error {
+	kept, err := request.Kept(r.Ledger())
+	if len(kept) == 0 || err != nil {
+		return err
+	}
+	own := a.account()
+	for _, st := range kept {
+		if !st.Ran() || st.Account != own || st.Request.Kind == request.Approval {
+			continue
+		}
+		answers := []repo.Answer{{Waiting: true}}
+		if err := r.Node(nil).Carried(a.ctx, []request.Request{st.Request}, answers); err != nil {
+			return err
+		}
+		a.answer(answers[0], false)
+		if err := r.Drop(st.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// behindText says how many blocks the upstream of b has gained since the last merge into b; "" if none.
+func (a *app) behindText(r *repo.Repository, b ledger.Branch) (string, error) {
+	l := r.Ledger()
+	up, err := upstream(l, b)
+	if err != nil || up.ID == b.ID {
+		return "", nil //nolint:nilerr // it began in another ledger, or the branch is deleted
+	}
+	there, err := l.Branch(string(up.Name))
+	if err != nil {
+		return "", nil //nolint:nilerr // deleted
+	}
+	bases, err := l.History().MergeBases(there.Head, b.Head)
+	if err != nil || len(bases) == 0 || bases[0] == there.Head {
+		return "", err
+	}
+	base, err := l.History().Read(bases[0])
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("%s has %s more: aergo merge %s", up.Name, human.Plural(int(there.Number-uint64(base.Number)), "block"), up.Name), nil
+}
+
+// sayNoBlocks prints the result of a fetch that brought no blocks. sayFetched has already printed the requests.
+func (a *app) sayNoBlocks(did repo.Fetched) {
+	switch {
+	case did.Directory.Block != did.Directory.Before:
+		a.Done("No new blocks. The directory has changed: aergo dd log")
+	case slices.ContainsFunc(did.Branches, func(b repo.FetchedBranch) bool { return b.Head != b.Before }): // a head moved to a known block
+	case did.Requests+did.Files == 0 && did.Stale == nil:
+		a.Done("Nothing new.")
+	}
+}
+
+// sayFetched prints the branches that moved, and those that could not.
+func (a *app) sayFetched(did repo.Fetched) {
+	var lines [][]string
+	for _, b := range did.Branches {
+		switch {
+		case b.Refused != nil:
+		case b.New:
+			lines = append(lines, []string{"  " + human.Clean(b.Name), "new", b.Head.Short(), human.Plural(b.Blocks, "block")})
+		case b.Head != b.Before && b.Blocks+did.Shallow == 0:
+			lines = append(lines, []string{"  " + human.Clean(b.Name), b.Before.Short(), b.Head.Short(), "moved to a block that was here already"})
+		case b.Head != b.Before:
+			lines = append(lines, []string{"  " + human.Clean(b.Name), b.Before.Short(), b.Head.Short(), human.Plural(b.Blocks, "block")})
+		}
+	}
+	a.Columns(lines)
+	a.notExecuted(did.Report)
+	if f := fault.Shown(did.Stale); f != nil { // also with --quiet and --json, as in warnOfStore
+		if what := human.WithoutPasswords(did.Stale.Error()); a.JSON {
+			a.writeJSON(a.Err, map[string]any{"problems": []health.Problem{{Task: "fetching", Code: f.ID, What: what, Next: f.Next}}})
+		} else {
+			fmt.Fprintf(a.Err, "! %s\n  %s\n", human.Clean(what), f.Next)
+		}
+	}
+	if did.Files > 0 {
+		a.Say("  %s", human.Plural(did.Files, "file"))
+	}
+	if did.NoFiles > 0 {
+		a.Say("  The bytes of %s are not in this copy. To get them: aergo fetch --files", human.Plural(did.NoFiles, "file"))
+	}
+	for _, b := range did.Branches {
+		if b.Left != nil {
+			a.sayLeft(b)
+		}
+	}
+	if did.Requests > 0 {
+		a.Say("  %s for you to run: aergo submit", human.Plural(did.Requests, "request"))
+	}
+	for _, b := range did.Branches {
+		if b.Refused == nil || a.JSON {
+			continue
+		}
+		code, next := "", ""
+		if f := fault.Shown(b.Refused); f != nil {
+			code, next = f.ID+" ", f.Next
+		}
+		fmt.Fprintf(a.Err, "✗ %sbranch %s did not move: %s\n", code, human.Clean(b.Name), human.CleanLines(b.Refused.Error())) // also with --quiet
+		if next != "" {
+			a.Note("  %s", human.CleanLines(next))
+		}
+	}
+}

@@ -1,0 +1,192 @@
+package cli
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/aergofs"
+	"github.com/aergo-git/aergo-git/files"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) getCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "get", Usage: "copy a file out of the ledger", ArgsUsage: "PATH[@REV] [FILE]", Category: "files",
+		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "copy a folder with all that is in it"}},
+		Action: a.inRepo(a.get),
+	}
+}
+
+// openFile opens the contents of a file. If this copy lacks them, it fetches them from the origin.
+func (a *app) openFile(r *repo.Repository, f aergofs.File) (*files.File, error) {
+	in, missing := aergofs.Open(r, f)
+	if !fault.Is(missing, fault.FileIncomplete) {
+		return in, missing
+	}
+	given, err := a.remoteOr("")
+	if err != nil {
+		return nil, missing
+	}
+	key, err := a.reader()
+	if err != nil {
+		return nil, err
+	}
+	from, _, _, err := a.source(given, key)
+	if err != nil {
+		return nil, err
+	}
+	defer from.Close()
+	if err := r.FetchFile(a.ctx, from, f.Name); err != nil {
+		return nil, err
+	}
+	return aergofs.Open(r, f)
+}
+
+func (a *app) get(c *ucli.Context, r *repo.Repository) error {
+	r, rev, path, err := a.atRevision(r, c.Args().First())
+	if err != nil {
+		return err
+	}
+	f, missing := aergofs.Find(a.ctx, r, rev, path)
+	name := c.Args().Get(1)
+	if name == "" {
+		if name = filepath.Base(path); name == string(filepath.Separator) || name == "." {
+			return fault.New(fault.InvalidArgument, "aergo get -r / DIR", "the copy needs a folder of its own")
+		}
+		if f.Type != "" { // a file in a table cell has its own type
+			name = name[strings.LastIndexByte(name, '.')+1:] + "." + f.Type
+		}
+	}
+	to, err := a.output(name)
+	if err != nil {
+		return err
+	}
+	if _, err := a.disk.Lstat(to); err == nil {
+		return fault.New(fault.OutputExists, "Name another file: aergo get "+human.ShellWord(c.Args().First())+" FILE", "%s exists already", name)
+	}
+	list, err := []aergofs.File{f}, missing
+	if c.Bool("recursive") && fault.Is(err, fault.NoSuchPath) {
+		if list, err = aergofs.Below(a.ctx, r, rev, path); err == nil && len(list) == 0 {
+			err = fault.New(fault.NoSuchPath, "", "there is no folder %s", path)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	total := int64(0)
+	for _, f := range list {
+		total += f.Size
+	}
+	bar := a.Progress("KB", int(total>>10))
+	defer bar.End()
+	made, left := map[string]bool{}, 0
+	wrote := func(n int) { bar.Add(n >> 10) }
+	if missing == nil {
+		err, list = a.writeFile(r, f, to, wrote), nil
+	} else {
+		err = a.makeFolders(to, to, made)
+	}
+	if err != nil {
+		return err
+	}
+	for _, f := range list {
+		below := filepath.FromSlash(strings.TrimPrefix(f.Path, strings.TrimRight(path, "/")+"/"))
+		if !filepath.IsLocal(below) { // somebody may have changed the rules of the contract
+			err = fault.New(fault.FileAccess, "", "%s cannot be written as a file of this machine", f.Path)
+		} else if err = a.makeFolders(filepath.Dir(filepath.Join(to, below)), to, made); err == nil {
+			err = a.writeFile(r, f, filepath.Join(to, below), wrote)
+		}
+		if fault.Is(err, fault.Erased) || fault.Is(err, fault.FileAccess) && !fault.DiskFull(err) {
+			left++
+			a.Note("Left out: %s", human.Clean(fault.Of(err).What))
+		} else if err != nil {
+			return err
+		}
+	}
+	if left > 0 {
+		return fault.New(fault.FileAccess, "To get a file under another name: aergo get PATH FILE", "%d of %d files are not in %s", left, len(list), name)
+	}
+	if a.JSON {
+		return a.emit(map[string]any{"file": name, "files": max(1, len(list)), "bytes": total})
+	}
+	if missing == nil {
+		a.Done("%s in %s, %s", human.Clean(path), name, fileSize(total))
+	} else {
+		a.Done("%s in %s, %s", human.Plural(len(list), "file"), name, fileSize(total))
+	}
+	return nil
+}
+
+// makeFolders makes a folder and those above it, up to top.
+func (a *app) makeFolders(dir, top string, made map[string]bool) error {
+	if made[dir] {
+		return nil
+	}
+	if dir != top {
+		if err := a.makeFolders(filepath.Dir(dir), top, made); err != nil {
+			return err
+		}
+	}
+	made[filepath.Clean(dir)] = true // the user may have written top as ./out or out/
+	if err := a.disk.Mkdir(dir, 0o777); err != nil {
+		return fault.New(fault.FileAccess, "", "the folder %s cannot be made: %w", dir, err)
+	}
+	return nil
+}
+
+// writeFile copies a file of the ledger to a new local file. If verification fails, it removes the new file.
+func (a *app) writeFile(r *repo.Repository, f aergofs.File, to string, wrote func(n int)) error {
+	in, err := a.openFile(r, f)
+	if err != nil {
+		return err
+	}
+	out, err := a.disk.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+	if err != nil {
+		return fault.New(fault.FileAccess, "", "%s cannot be written: %w", to, err)
+	}
+	_, err = in.WriteTo(writerFunc(func(p []byte) (int, error) {
+		if err := a.ctx.Err(); err != nil {
+			return 0, err
+		}
+		n, err := out.Write(p)
+		wrote(n)
+		return n, err
+	}))
+	if err = errors.Join(err, out.Close()); err != nil {
+		_ = a.disk.RemoveAll(to) // return the first error, not this one
+		if _, ok := errors.AsType[*fs.PathError](err); ok {
+			err = fault.New(fault.FileAccess, "", "%s cannot be written: %w", to, err)
+		}
+	}
+	return err
+}
+
+type writerFunc func(p []byte) (int, error)
+
+func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
+
+// filesComing shows the progress of a file download. It shows nothing until the first bytes arrive.
+func (a *app) filesComing() (came func(bytes int), end func()) {
+	var bar *render.ProgressBar
+	done := 0
+	came = func(n int) {
+		if bar == nil {
+			bar = a.Progress("KB of files", -1)
+		}
+		done += n
+		bar.Set(done>>10, -1)
+	}
+	return came, func() {
+		if bar != nil {
+			bar.End()
+		}
+	}
+}

@@ -1,0 +1,74 @@
+package cli
+
+import (
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+func (a *app) giveCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "give", Usage: "send calls of a private branch to its origin", ArgsUsage: "TX…", Category: "work",
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "add them to `FILE`"},
+			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "run them on the origin's branch `B` (default: the branch from which the private branch started)"},
+		},
+		Action: a.give,
+	}
+}
+
+type givenJSON struct {
+	File  string     `json:"file"`
+	Given []giftJSON `json:"given"`
+}
+
+type giftJSON struct {
+	Transaction string `json:"transaction"` // id of the new transaction, for the origin
+	Provenance  string `json:"provenance"`  // id of the transaction on the private branch
+	Call        string `json:"call"`
+}
+
+func (a *app) give(c *ucli.Context) error {
+	const form = "give TX… -o FILE"
+	if !c.IsSet("output") {
+		return fault.New(fault.InvalidArgument, "aergo "+form, "give needs a file for the calls: -o FILE")
+	}
+	r, key, err := a.openSigning()
+	if err != nil {
+		return err
+	}
+	txs, err := request.Give(r.Ledger(), key, c.String("branch"), c.Args().Slice())
+	if err != nil {
+		return err
+	}
+	sum := givenJSON{File: c.String("output")}
+	text := ""
+	for i, t := range txs {
+		line, err := t.Encode()
+		if err != nil {
+			return err
+		}
+		was, err := r.Ledger().Transaction(c.Args().Get(i))
+		if err != nil {
+			return err
+		}
+		text += line
+		sum.Given = append(sum.Given, giftJSON{jsonview.ID(t.ID()), jsonview.ID(was.ID), was.Text})
+	}
+	if sum.File == "-" {
+		_, err := a.Out.WriteString(text)
+		return err
+	}
+	if err := a.appendFile(a.path(sum.File), text); err != nil {
+		return err
+	}
+	for _, g := range sum.Given {
+		a.Say("  %s  %s", g.Transaction[:7], human.Clean(g.Call))
+	}
+	a.Done("%s signed for the origin and added to %s, not run yet.", human.Plural(len(txs), "call"), sum.File)
+	a.Next("the origin's producer must run: aergo submit %s", human.ShellWord(sum.File))
+	return a.document(sum)
+}

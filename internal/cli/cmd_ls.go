@@ -1,0 +1,58 @@
+package cli
+
+import (
+	"cmp"
+	"path"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/aergofs"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) lsCommand() *ucli.Command {
+	return &ucli.Command{Name: "ls", Usage: "list files of the ledger", ArgsUsage: "[PATH[@REV]]", Category: "files", Action: a.inRepo(a.ls)}
+}
+
+func (a *app) ls(c *ucli.Context, r *repo.Repository) error {
+	given := cmp.Or(c.Args().First(), "/")
+	r, rev, folder, err := a.atRevision(r, given)
+	if err != nil {
+		return err
+	}
+	if a.JSON {
+		return a.lsJSON(r, rev, folder)
+	}
+	list, folders, err := aergofs.Folder(a.ctx, r, rev, folder)
+	if err != nil {
+		return err
+	}
+	lines := slicesx.Map(folders, func(name string) []string { return []string{human.Clean(name) + "/"} })
+	if len(lines)+len(list) == 0 && strings.Trim(folder, "/") != "" {
+		one, err := aergofs.Find(a.ctx, r, rev, folder)
+		if err != nil {
+			return err
+		}
+		list = append(list, one)
+	}
+	for _, f := range list {
+		lines = append(lines, []string{human.Clean(path.Base(f.Path)), fileSize(f.Size)})
+	}
+	if len(lines) == 0 {
+		a.Say("There are no files. To store one: aergo put FILE /PATH")
+	}
+	a.Columns(lines)
+	return nil
+}
+
+// lsJSON prints all files below a folder.
+func (a *app) lsJSON(r *repo.Repository, rev, folder string) error {
+	list, err := aergofs.Below(a.ctx, r, rev, folder)
+	if err != nil {
+		return err
+	}
+	return a.emit(slicesx.Map(list, fileOf))
+}

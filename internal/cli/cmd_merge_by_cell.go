@@ -1,0 +1,82 @@
+package cli
+
+import (
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) byCells(m repo.MergeResult, into string) error {
+	if len(m.Conflicts) > 0 {
+		a.status = 1
+	}
+	if a.JSON {
+		return a.emitMerge(m, into)
+	}
+	if len(m.Conflicts) > 0 {
+		a.takenBack(m, into) // without conflicts, the merge has already listed them and asked for confirmation
+	}
+	a.verdicts(m)
+	all := "aergo diff " + m.Target.Short() + " " + m.Block.Short()
+	if m.Block.IsZero() {
+		all = "aergo merge " + m.Source.Short() + " --preview --json"
+	}
+	if err := a.overwritten(m, "This merge overwrites", into, all); err != nil {
+		return err
+	}
+	if len(m.Conflicts) == 0 {
+		a.Done("Merge block %s on %s: %s by cell, %s.", m.Block.Short(), into, human.Plural(m.Rows, "row"), human.ChangeSummary(m.Changes))
+		_, err := a.joined(m, into)
+		return err
+	}
+	a.conflictLines(m.Conflicts)
+	a.Say("%s. The merge waits until they are settled; the branch is unchanged.", human.Plural(len(m.Conflicts), "conflict"))
+	a.conflictNext(m)
+	return nil
+}
+
+// mergeCommand is the command with which the user merges: aergo merge, or aergo request merge.
+func mergeCommand(m repo.MergeResult) string {
+	if m.ByRequest {
+		return "aergo request merge"
+	}
+	return "aergo merge"
+}
+
+// endMerge is merge --abort and --continue.
+func (a *app) endMerge(c *ucli.Context) error {
+	for _, flag := range []string{"automatic", "consistent", "disclose", "dry-run", "no-ff", "strict"} {
+		if c.NArg() > 0 || c.Bool(flag) || c.Bool("abort") && c.Bool("continue") {
+			return fault.New(fault.InvalidChoice, "aergo merge --abort", "--abort and --continue can be combined only with --into")
+		}
+	}
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	into := c.String("into")
+	if c.Bool("abort") {
+		if err := r.AbortMerge(into); err != nil {
+			return err
+		}
+		a.Done("The merge is aborted. The branch is unchanged.")
+		return a.document(map[string]any{"aborted": true})
+	}
+	if a.request != nil { // the request closes the open merge, as a merge block does
+		if err := a.ask(r, repo.Merge{MergeOptions: repo.MergeOptions{Into: into}}); err != nil {
+			return err
+		}
+		return r.AbortMerge(into)
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	m, err := r.Settle(a.ctx, key, into)
+	if err != nil {
+		return a.askProducer(err, "merge --continue")
+	}
+	return a.settled(r, m, into)
+}

@@ -1,0 +1,165 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/aergofs"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) putCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "put", Usage: "store files in the ledger", ArgsUsage: "FILE… PATH", Category: "files",
+		Flags: []ucli.Flag{
+			&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "take folders with all that is in them"},
+			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "write to branch `B`, not the current one"},
+		},
+		Action: a.putFiles,
+	}
+}
+
+// local is a file of the user, with its path in the ledger.
+type local struct{ from, path string }
+
+func (a *app) putFiles(c *ucli.Context) error {
+	from, to := c.Args().Slice()[:c.NArg()-1], onePath(c.Args().Get(c.NArg()-1))
+	if !strings.HasPrefix(to, "/") {
+		return fault.New(fault.InvalidArgument, "aergo put "+human.ShellWord(from[0])+" /"+path.Base(filepath.ToSlash(from[0])), "%q is not a path in the ledger, because it does not begin with /", to)
+	}
+	list, total, err := a.sources(from, to)
+	if err != nil {
+		return err
+	}
+	r, key, err := a.openSigning()
+	if err != nil {
+		return err
+	}
+	if a.pushes() {
+		r = r.Ahead()
+	}
+	branch := c.String("branch")
+	if err := aergofs.Start(a.ctx, r, key, branch); err != nil {
+		return err
+	}
+	was := map[string]aergofs.File{}
+	if len(list) > 1 {
+		present, err := aergofs.Below(a.ctx, r, branch, to)
+		if err != nil {
+			return err
+		}
+		for _, f := range present {
+			was[f.Path] = f
+		}
+	} else if f, err := aergofs.Find(a.ctx, r, branch, list[0].path); err == nil {
+		was[f.Path] = f
+	} else if !fault.Is(err, fault.NoSuchPath) {
+		return err
+	}
+	stored, err := a.store(r, list, total)
+	if err != nil {
+		return err
+	}
+	changed := slices.DeleteFunc(stored, func(f aergofs.File) bool { return f.Name == was[f.Path].Name })
+	return a.writeFiles(r, key, branch, "put", changed, len(stored)-len(changed), func(f aergofs.File) (*repo.Call, error) { return aergofs.Put(r, branch, f, was[f.Path]) })
+}
+
+// sources finds the files that the command line names, and their size together.
+func (a *app) sources(from []string, to string) (list []local, total int64, err error) {
+	folder := strings.HasSuffix(to, "/") || len(from) > 1
+	to = strings.TrimRight(to, "/")
+	var walk func(file, to string, given bool) error
+	walk = func(file, to string, given bool) error {
+		info, err := a.disk.Stat(file)
+		if err != nil {
+			return fault.New(fault.FileAccess, "", "%s cannot be read: %w", file, err)
+		}
+		switch {
+		case info.Mode().IsRegular():
+			list, total = append(list, local{file, onePath(to)}), total+info.Size()
+			return nil
+		case !info.IsDir():
+			a.Note("%s is left out, because it is no regular file.", file)
+			return nil
+		case !a.cmd.Bool("recursive"):
+			return fault.New(fault.InvalidArgument, "aergo put -r "+human.ShellWord(from[0])+" "+human.ShellWord(to), "%s is a folder", file)
+		}
+		entries, err := a.disk.ReadDir(file)
+		if err != nil {
+			return fault.New(fault.FileAccess, "", "%s cannot be read: %w", file, err)
+		}
+		for _, e := range entries {
+			if given && e.Name() == ".aergo" { // the ledger itself
+				continue
+			}
+			if e.Type() == fs.ModeSymlink || e.Type() == fs.ModeIrregular { // a link, or a junction of Windows, may lead out of the folder, in a circle or nowhere
+				a.Note("%s is left out, because it is a link.", filepath.Join(file, e.Name()))
+				continue
+			}
+			if err := walk(filepath.Join(file, e.Name()), to+"/"+e.Name(), false); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	for _, f := range from {
+		if f == "-" && len(from) == 1 && !folder {
+			return []local{{f, to}}, 0, nil
+		}
+		at := to
+		if info, err := a.disk.Stat(a.path(f)); folder && (err != nil || !info.IsDir() || len(from) > 1) {
+			at += "/" + filepath.Base(a.path(f))
+		}
+		if err := walk(a.path(f), at, true); err != nil {
+			return nil, 0, err
+		}
+	}
+	if len(list) == 0 {
+		return nil, 0, fault.New(fault.AlreadyExists, "", "there is no file in %s", strings.Join(from, ", "))
+	}
+	return list, total, nil
+}
+
+// store copies the contents of files into the repository.
+func (a *app) store(r *repo.Repository, list []local, total int64) (stored []aergofs.File, err error) {
+	w := r.Files().NewWriter()
+	bar := a.Progress("KB", int(total>>10))
+	defer bar.End()
+	done := int64(0)
+	for _, l := range list {
+		in := io.NopCloser(a.stdin)
+		if l.from != "-" {
+			if in, err = a.disk.Open(l.from); err != nil {
+				return nil, fault.New(fault.FileAccess, "", "%s cannot be read: %w", l.from, err)
+			}
+		}
+		info, err := w.Write(readerFunc(func(p []byte) (int, error) {
+			if err := a.ctx.Err(); err != nil {
+				return 0, err
+			}
+			n, err := in.Read(p)
+			done += int64(n)
+			bar.Set(int(done>>10), int(total>>10))
+			return n, err
+		}))
+		_ = in.Close() // it was only read
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", l.from, err)
+		}
+		stored = append(stored, aergofs.File{Path: l.path, Info: info})
+	}
+	return stored, w.Flush()
+}
+
+type readerFunc func(p []byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }

@@ -1,0 +1,126 @@
+package cli
+
+import (
+	"cmp"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+func (a *app) resolveCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "resolve", Usage: "settle conflicts of a merge by cell", ArgsUsage: "[PATH…]", Category: "history",
+		Flags: []ucli.Flag{
+			&ucli.BoolFlag{Name: "ours", Usage: "take the values of this branch"},
+			&ucli.BoolFlag{Name: "theirs", Usage: "take the values of the source branch"},
+			&ucli.StringSliceFlag{Name: "set", Usage: "set a cell to another value, `PATH=VALUE`"},
+			&ucli.StringSliceFlag{Name: "set-null", Usage: "set the cell `PATH` to NULL"},
+			&ucli.StringSliceFlag{Name: "undo", Usage: "reopen the conflicts of `PATH`"},
+			&ucli.StringFlag{Name: "into", Usage: "for the merge into branch `B`, not the current one"},
+		},
+		Action: a.inRepo(a.resolve),
+	}
+}
+
+func (a *app) resolve(c *ucli.Context, r *repo.Repository) error {
+	if c.IsSet("undo") {
+		return a.unsettle(c, r)
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	into := c.String("into")
+	open, err := r.Conflicts(a.ctx, key, into)
+	if err != nil {
+		return err
+	}
+	var choices []request.Choice
+	side := merge.Side(0)
+	switch {
+	case c.Bool("ours") && c.Bool("theirs"):
+		return fault.New(fault.InvalidChoice, "aergo resolve --ours PATH", "--ours and --theirs cannot be used together")
+	case c.Bool("ours"):
+		side = merge.Ours
+	case c.Bool("theirs"):
+		side = merge.Theirs
+	}
+	if side != 0 {
+		for _, p := range c.Args().Slice() {
+			choice, err := request.ParsePath(p)
+			if err != nil {
+				return err
+			}
+			choice.Take = side
+			choices = append(choices, choice)
+		}
+		if c.NArg() == 0 {
+			choices = append(choices, request.Choice{Take: side})
+		}
+	} else if c.NArg() > 0 {
+		return fault.New(fault.InvalidChoice, "aergo resolve --theirs "+c.Args().First(), "PATH needs a choice: --ours or --theirs, or use --set PATH=VALUE")
+	}
+	for _, text := range c.StringSlice("set") {
+		path, value, ok := cutPath(text)
+		if !ok {
+			return fault.New(fault.InvalidChoice, "aergo resolve --set 'shop.item[tea].price=475'", "--set %s has no value", text)
+		}
+		choice, err := request.SetPath(r.Ledger(), into, path, &value)
+		if err != nil {
+			return err
+		}
+		choices = append(choices, choice)
+	}
+	for _, path := range c.StringSlice("set-null") {
+		choice, err := request.SetPath(r.Ledger(), into, path, nil)
+		if err != nil {
+			return err
+		}
+		choices = append(choices, choice)
+	}
+	if len(choices) == 0 {
+		if choices, err = a.walkConflicts(r, into, open.Conflicts); err != nil {
+			return err
+		}
+	}
+	if side != 0 { // walkConflicts shows the sums at each conflict, so it needs no further question
+		command := "aergo resolve --" + side.String()
+		for _, path := range c.Args().Slice() {
+			command += " " + human.ShellWord(path)
+		}
+		if err := a.confirmSums(open, choices, command+" --yes"); err != nil {
+			return err
+		}
+	}
+	m, err := r.Settle(a.ctx, key, into, choices...)
+	if err != nil {
+		return err
+	}
+	return a.settled(r, m, into)
+}
+
+// settled prints the state of a merge after new choices.
+func (a *app) settled(r *repo.Repository, m repo.MergeResult, into string) error {
+	done := m.Kind == "up to date"
+	if m.Block.IsZero() && !done {
+		return a.openState(m)
+	}
+	into = cmp.Or(into, r.Ledger().Current())
+	if a.JSON {
+		return a.emitMerge(m, into)
+	}
+	if done {
+		a.Done("%s has all these changes already. The merge is closed without a block.", into)
+		return nil
+	}
+	if err := a.overwritten(m, "This merge overwrites", into, "aergo diff "+m.Target.Short()+" "+m.Block.Short()); err != nil {
+		return err
+	}
+	a.Done("Checks pass. Merge block %s on %s.", m.Block.Short(), into)
+	return nil
+}

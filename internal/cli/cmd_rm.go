@@ -1,0 +1,64 @@
+package cli
+
+import (
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/aergofs"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) rmCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "rm", Usage: "remove files from a branch; earlier blocks keep them", ArgsUsage: "PATH…", Category: "files",
+		Flags: []ucli.Flag{
+			&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "remove folders with all that is in them"},
+			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "remove from branch `B`, not the current one"},
+		},
+		Action: a.rm,
+	}
+}
+
+func (a *app) rm(c *ucli.Context) error {
+	r, key, err := a.openSigning()
+	if err != nil {
+		return err
+	}
+	if a.pushes() {
+		r = r.Ahead()
+	}
+	branch := c.String("branch")
+	var list []aergofs.File
+	listed := map[string]bool{}
+	for _, path := range c.Args().Slice() {
+		if path = onePath(path); !strings.HasPrefix(path, "/") {
+			return fault.New(fault.InvalidArgument, "aergo ls /", "%q is not a path in the ledger, because it does not begin with /", path)
+		}
+		f, err := aergofs.Find(a.ctx, r, branch, path)
+		found := []aergofs.File{f}
+		if fault.Is(err, fault.NoSuchPath) {
+			below, e := aergofs.Below(a.ctx, r, branch, path)
+			if e != nil {
+				return e
+			}
+			if len(below) > 0 && !c.Bool("recursive") {
+				return fault.New(fault.InvalidArgument, "aergo rm -r "+human.ShellWord(path), "%s is a folder", human.Clean(path))
+			}
+			if found = below; len(below) > 0 {
+				err = nil
+			}
+		}
+		if err != nil {
+			return err
+		}
+		for _, f := range found {
+			if !listed[f.Path] {
+				list, listed[f.Path] = append(list, f), true
+			}
+		}
+	}
+	return a.writeFiles(r, key, branch, "remove", list, 0, func(f aergofs.File) (*repo.Call, error) { return new(aergofs.Remove(branch, f)), nil })
+}

@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger/change"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// appointMachine appoints the key of a repository's folder to make the blocks that the user's key
+// makes now. done is true if others must sign first.
+func (a *app) appointMachine(dir string) (done bool, err error) {
+	machine, err := repo.MachineKey(dir)
+	if err != nil {
+		return false, err
+	}
+	r, err := a.open()
+	if err != nil {
+		return false, err
+	}
+	descriptor, _, err := keys.Descriptor(keys.PublicLine(machine, ""))
+	if err != nil {
+		return false, err
+	}
+	list, err := change.Appoint(r.Ledger(), a.account(), descriptor)
+	if err != nil {
+		return false, err
+	}
+	if len(list) == 0 {
+		return false, nil
+	}
+	a.plan(list)
+	a.Say("  Your key signs what you do, and can stay elsewhere.")
+	if err := a.confirm("Appoint this machine?", "aergo serve --appoint --yes"); err != nil {
+		return false, err
+	}
+	return a.changes(r, list)
+}
+
+// dismissMachine appoints the user's key to make the blocks again.
+func (a *app) dismissMachine(dir string) error {
+	machine, err := repo.MachineKey(dir)
+	if err != nil {
+		return err
+	}
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	list, err := change.Dismiss(r.Ledger(), keys.Account(machine), a.account())
+	if err != nil {
+		return err
+	}
+	if len(list) == 0 {
+		return fault.New(fault.NoChange, "", "this machine does not make any blocks")
+	}
+	a.plan(list)
+	if err := a.confirm("Make these blocks with your key again?", "aergo serve --revoke --yes"); err != nil {
+		return err
+	}
+	done, err := a.changes(r, list)
+	if err == nil && !done {
+		a.Done("Your key makes the blocks again.")
+	}
+	return err
+}
+
+// plan prints for which branches the changes appoint another producer.
+func (a *app) plan(list []dd.Change) {
+	var names []string
+	for _, c := range list {
+		switch c := c.(type) {
+		case dd.BeginEpoch:
+			if b, err := a.repo.Ledger().BranchByID(c.Branch); err == nil {
+				names = append(names, "branch "+string(b.Name))
+			}
+		case dd.SetProducer:
+			names = append(names, "the directory")
+		}
+	}
+	slices.Sort(names)
+	a.Say("Another key will make the blocks of %s.", strings.Join(names, ", "))
+}

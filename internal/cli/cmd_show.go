@@ -1,0 +1,122 @@
+package cli
+
+import (
+	"errors"
+	"strconv"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) showCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "show", Usage: "show a block or a transaction", ArgsUsage: "[REV|TRANSACTION]", Category: "work",
+		Flags: []ucli.Flag{
+			&ucli.BoolFlag{Name: "trace", Usage: "execute the transaction again even if it takes long"},
+			&ucli.BoolFlag{Name: "no-trace", Usage: "do not execute the transaction again"},
+		},
+		Action: a.inRepo(a.show),
+	}
+}
+
+func (a *app) show(c *ucli.Context, r *repo.Repository) error {
+	if c.Bool("trace") && c.Bool("no-trace") {
+		return fault.New(fault.UnknownFlag, "", "--trace and --no-trace cannot be used together")
+	}
+	name := c.Args().First()
+	block, err := r.Ledger().Block(name)
+	if err == nil {
+		return a.showBlock(block)
+	}
+	if fault.ExitStatus(err) != 3 {
+		return err
+	}
+	tx, txErr := r.Ledger().Transaction(name)
+	switch {
+	case txErr == nil:
+		return a.showTransaction(c, r, tx)
+	case fault.ExitStatus(txErr) == 3 && suggest.ForeignCommand("aergo show", name) != nil: // show tables
+		return suggest.ForeignCommand("aergo show", name)
+	case fault.ExitStatus(txErr) == 3:
+		next := "To list blocks and their transactions: aergo log"
+		if _, notNumber := strconv.ParseUint(name, 10, 53); notNumber == nil {
+			next = fault.Of(err).Next
+		}
+		return fault.New(fault.NoSuchRevision, next, "there is no branch, tag, block or transaction %q", name)
+	}
+	return txErr
+}
+
+func (a *app) showBlock(b ledger.BlockInfo) error {
+	var m repo.MergeResult
+	unknown := "" // why the overwritten values are not listed
+	if b.Merge != nil {
+		m.Merged = *b.Merge
+		var err error
+		if m.Overwritten, err = a.repo.Ledger().OverwrittenIn(b.ID); fault.Is(err, branch.ShallowCode) {
+			unknown = err.Error()
+		} else if err != nil && !errors.Is(err, wire.ErrErased) {
+			return err
+		}
+	}
+	if a.JSON {
+		j := jsonview.BlockOf(b)
+		if b.Merge != nil {
+			var err error
+			j.Merge.OverwrittenUnknown = unknown
+			if j.Merge.Overwritten, err = a.overwrittenRecords(m); err != nil {
+				return err
+			}
+		}
+		return a.emit(j)
+	}
+	lines := [][]string{
+		{"block", jsonview.ID(b.ID)},
+		{"number", strconv.FormatUint(b.Number, 10) + " on " + human.Clean(b.Branch)},
+		{"time", a.Date(b.Time)},
+		{"producer", a.WhoFull(b.Producer)},
+	}
+	for _, p := range b.Parents {
+		lines = append(lines, []string{"parent", jsonview.ID(p)})
+	}
+	lines = append(lines, []string{"state", jsonview.ID(b.State)}, []string{"directory", jsonview.ID(b.Directory)})
+	if b.Shallow {
+		a.Columns(lines)
+		a.Say("  %s, not here: aergo fetch --unshallow", human.Plural(b.Transactions, "transaction"))
+		return nil
+	}
+	a.Columns(append(lines, []string{"rows", strconv.FormatUint(b.Rows, 10) + " changed"}))
+	if b.Merge != nil {
+		a.Say("merge %s: %d included, %d excluded", b.Merge.Kind, b.Merge.Included, b.Merge.Excluded)
+		if len(b.Merge.Approved) > 0 {
+			a.Say("  approved by %s", a.approvers(b.Merge.Approved))
+		}
+		a.receipts(*b.Merge)
+		if !b.Merge.Patch.IsZero() {
+			a.Say("  %s  patch by %s: %s chosen", b.Merge.Patch.Short(), a.Who(b.Producer), human.Plural(len(b.Merge.Chosen), "cell"))
+		}
+		a.chosen(b.Merge.Chosen)
+		if unknown != "" {
+			a.Say("  This copy cannot tell which values were overwritten: %s.", human.CleanLines(unknown))
+		}
+		return a.overwritten(m, "This "+map[bool]string{true: "cherry-pick", false: "merge"}[len(b.Parents) == 1]+" overwrote", b.Branch, "aergo show "+b.ID.Short()+" --json")
+	}
+	for _, c := range b.Calls {
+		a.Say("  %s  %s", c.Transaction.Short(), a.callLine(c, b.Producer))
+	}
+	return nil
+}
+
+func (a *app) chosen(list []ledger.Chosen) {
+	for _, c := range list {
+		a.Say("    %s", human.ChosenText(c))
+	}
+}

@@ -1,0 +1,70 @@
+package cli
+
+import (
+	"os"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+)
+
+func (a *app) switchCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "switch", Usage: "change the current branch", ArgsUsage: "NAME [START]", Category: "history",
+		Flags: []ucli.Flag{
+			&ucli.BoolFlag{Name: "create", Aliases: []string{"c"}, Usage: "create the branch first"},
+			&ucli.BoolFlag{Name: "scratch", Usage: "with -c: make a scratch branch, whose calls can never be merged or published"},
+			mergePolicyFlag(),
+		},
+		Action: a.switchTo,
+	}
+}
+
+func (a *app) switchTo(c *ucli.Context) error {
+	if c.NArg() > 1 && !c.Bool("create") {
+		return fault.New(fault.InvalidArgument, "aergo switch -c NAME START", "START works only with -c")
+	}
+	if c.Bool("scratch") && !c.Bool("create") {
+		return fault.New(fault.InvalidArgument, "aergo switch -c --scratch NAME", "--scratch works only with -c: an existing branch cannot become a scratch branch")
+	}
+	if c.IsSet("merge") && !c.Bool("create") {
+		return fault.New(fault.InvalidArgument, "aergo switch -c --merge consistent NAME", "--merge works only with -c")
+	}
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	name, before := c.Args().First(), r.Ledger().Current()
+	how := "On branch"
+	if name == "-" {
+		last, err := os.ReadFile(metadir.Path(r.Dir(), "previous"))
+		if err != nil {
+			return fault.New(fault.InvalidArgument, "aergo branch lists the branches.", "there is no previous branch: %s is the only one used in this folder so far", before)
+		}
+		name = strings.TrimSpace(string(last))
+	}
+	if c.Bool("create") {
+		if _, err := a.createBranch(r, c, c.Args().Slice()); err != nil {
+			return err
+		}
+		how = "On new branch"
+	}
+	if err := r.Switch(name); err != nil {
+		return a.branchError(r, name, err)
+	}
+	if name != before { // for switch -
+		if err := atomicfile.Replace(metadir.Path(r.Dir(), "previous"), []byte(before+"\n"), 0o644); err != nil {
+			return fault.Here(err)
+		}
+	}
+	b, err := r.Ledger().Branch("")
+	if err != nil {
+		return err
+	}
+	a.Done("%s %s, block %s (number %d)%s.", how, b.Name, b.Head.Short(), b.Number, branchNote(b))
+	return a.document(jsonview.BranchOf(b))
+}

@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"fmt"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) undoCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "undo", Usage: "remove your newest blocks from a branch", ArgsUsage: "[N|REV]", Category: "history",
+		Flags: []ucli.Flag{&ucli.StringFlag{Name: "into", Usage: "on branch `B`, not the current one"}},
+		Action: func(c *ucli.Context) error {
+			n, rev := 1, ""
+			if text := c.Args().First(); text != "" {
+				if _, err := fmt.Sscanf(text, "%d", &n); err != nil || fmt.Sprint(n) != text || len(text) > 6 {
+					n, rev = 0, text
+				}
+			}
+			r, key, err := a.openSigning()
+			if err != nil {
+				return err
+			}
+			if done, err := a.undoWaiting(r, c.String("into"), n); done || err != nil {
+				return err
+			}
+			res, err := r.Undo(a.ctx, key, c.String("into"), n, rev)
+			if err != nil {
+				return err
+			}
+			a.undone(res)
+			a.Done("The head of %s is now block %s; before it was %s. To bring the blocks back: aergo branch NAME %s", res.Branch, res.To.Short(), res.From.Short(), res.From.Short())
+			return a.document(jsonview.UndoOf(res))
+		},
+	}
+}
+
+// undone lists removed blocks with their transactions.
+func (a *app) undone(res repo.UndoResult) {
+	for _, e := range res.Undone {
+		a.Say("  block %s", e.ID.Short())
+		for _, c := range e.Calls {
+			a.Say("    %s  %s", c.Transaction.Short(), a.callLine(c, e.Producer))
+		}
+	}
+}

@@ -1,0 +1,42 @@
+package cli
+
+import (
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) visibilityCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "visibility", Usage: "show or set who can read the ledger", ArgsUsage: "[public|private]", Category: "trust",
+		Action: a.inRepo(a.visibility),
+	}
+}
+
+func (a *app) visibility(c *ucli.Context, r *repo.Repository) error {
+	d, err := r.Ledger().DirectoryHead()
+	if err != nil {
+		return err
+	}
+	words := map[bool]string{true: "public", false: "private"}
+	want := c.Args().First()
+	switch {
+	case want == "":
+	case want != "public" && want != "private":
+		return fault.New(fault.InvalidArgument, "aergo visibility public, or private", "the visibility is public or private, not %q", want)
+	case want != words[d.Public]:
+		if done, err := a.change(r, dd.SetVisibility{Public: want == "public"}); done || err != nil {
+			return err
+		}
+		d.Public = want == "public"
+	}
+	if want == "" {
+		a.Say("The ledger is %s.", words[d.Public])
+	} else {
+		a.Done("The ledger is %s.", words[d.Public])
+	}
+	return a.document(map[string]any{"ledger": jsonview.ID(d.Ledger), "visibility": words[d.Public]})
+}

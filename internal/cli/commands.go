@@ -1,0 +1,71 @@
+package cli
+
+import (
+	"errors"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+)
+
+// commands returns all verbs, by family and in the order of aergo help -a.
+func (a *app) commands() []*ucli.Command {
+	verbs := []*ucli.Command{
+		a.initCommand(), a.cloneCommand(), a.loginCommand(), a.keyCommand(), a.demoCommand(),
+		a.deployCommand(), a.callCommand(), a.sendCommand(), a.requestCommand(), a.submitCommand(), a.giveCommand(), a.fetchCommand(), a.pullCommand(), a.pushCommand(), a.followCommand(), a.syncCommand(), a.remoteCommand(), a.importCommand(), a.exportCommand(), a.queryCommand(), a.sqlCommand(), a.statusCommand(),
+		a.putCommand(), a.lsCommand(), a.getCommand(), a.catCommand(), a.rmCommand(),
+		a.logCommand(), a.showCommand(), a.diffCommand(), a.blameCommand(), a.bisectCommand(), a.whatIfCommand(), a.eventsCommand(), a.onCommand(), a.dbCommand(), a.contractCommand(), a.testCommand(),
+		a.branchCommand(), a.switchCommand(), a.tagCommand(), a.approveCommand(), a.mergeCommand(), a.conflictsCommand(), a.resolveCommand(),
+		a.cherryPickCommand(), a.revertCommand(), a.rebaseCommand(), a.undoCommand(), a.gcCommand(),
+		a.identityCommand(), a.grantCommand(), a.revokeCommand(), a.visibilityCommand(), a.eraseCommand(), a.peersCommand(), a.banCommand(), a.serveCommand(), a.nodeCommand(), a.storeCommand(), a.tokenCommand(), a.directoryCommand(), a.verifyCommand(), a.proofCommand(), a.licenceCommand(), a.bundleCommand(), a.gitCommand(), a.linkCommand(),
+		a.explainCommand(), a.configCommand(), a.completionCommand(), a.versionCommand(), a.helpCommand(),
+	}
+	for _, c := range verbs {
+		a.prepare("aergo", c)
+	}
+	return verbs
+}
+
+func (a *app) prepare(parent string, c *ucli.Command) {
+	c.HideHelp = true
+	c.OnUsageError = cmdline.FlagValueError
+	name := parent + " " + c.Name
+	if text := described()[strings.TrimPrefix(name, "aergo ")]; text != "" {
+		c.Description = text
+	}
+	for _, f := range c.Flags {
+		if repeated, ok := f.(*ucli.StringSliceFlag); ok {
+			repeated.KeepSpace = true // otherwise the parser trims each value
+		}
+	}
+	for _, s := range c.Subcommands {
+		a.prepare(name, s)
+	}
+	if cmdline.IsFamily(c) {
+		family := c
+		c.Action = func(ctx *ucli.Context) error {
+			return cmdline.UnknownCommand(family.Subcommands, name, ctx.Args().First())
+		}
+		return
+	}
+	action := c.Action
+	c.Action = func(ctx *ucli.Context) error {
+		a.cmd = ctx
+		if err := cmdline.CheckArguments(name, ctx); err != nil {
+			return err
+		}
+		for {
+			if done, err := a.forward(name, ctx.String("repo")); done || err != nil {
+				return err
+			}
+			err := action(ctx)
+			if err == nil {
+				a.nextPushChange()
+			}
+			if !errors.Is(err, errServed) {
+				return err
+			}
+		}
+	}
+}

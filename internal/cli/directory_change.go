@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"crypto"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// change changes the directory. After aergo request, or if others must sign too, it stores a
+// request instead, prints it, and returns done.
+func (a *app) change(r *repo.Repository, change dd.Change) (done bool, err error) {
+	key, as, err := a.asks()
+	if err != nil {
+		return false, err
+	}
+	return a.changeBy(r, key, as, change)
+}
+
+// changeBy is change with a key and the account for which it signs.
+func (a *app) changeBy(r *repo.Repository, key crypto.Signer, as objectstore.Account, change dd.Change) (done bool, err error) {
+	st, err := r.Ask(a.ctx, key, repo.Change{Change: change}, as)
+	switch f := fault.Of(err); {
+	case f != nil && f.ID == fault.NoChange:
+		a.Done("Nothing to do: %s.", human.Clean(f.What))
+		return true, a.document(map[string]any{"unchanged": f.What})
+	case err != nil:
+		return false, err
+	case a.othersSign && st.Ready:
+		return false, fault.New(fault.UnknownFlag, "Leave out -o, or write request before the command.", "nobody else has to sign this change, so -o has nothing to write")
+	case a.request != nil:
+		return true, a.leave(r, a.request.Output, st)
+	case !st.Ready:
+		return true, a.leave(r, "", st)
+	}
+	answers, err := r.Run(a.ctx, key, st.Request)
+	if err == nil {
+		err = answers[0].Err
+		a.unpushed = err == nil
+	}
+	if set, ok := change.(dd.SetProducer); ok && !set.After.IsZero() && fault.Is(err, fault.NotDirectoryProducer) {
+		return false, fault.New(fault.NotDirectoryProducer, "Ask the new producer: put aergo request -o FILE in front of the command and send FILE. The new producer runs: aergo submit FILE", "%w", err)
+	}
+	if fault.Is(err, fault.NotDirectoryProducer) && a.pushes() {
+		return true, a.leave(r, "", st)
+	}
+	if fault.Is(err, fault.NotDirectoryProducer) {
+		err = fault.New(fault.NotDirectoryProducer, "Ask the directory's producer: put aergo request -o FILE in front of the command and send FILE. The producer runs: aergo submit FILE", "%w", err)
+	}
+	return false, err
+}
+
+// changes makes several changes of the directory, one after another. If others must sign a change
+// first, it stops and returns done.
+func (a *app) changes(r *repo.Repository, list []dd.Change) (done bool, err error) {
+	for _, c := range list {
+		if done, err := a.change(r, c); done || err != nil {
+			return done, err
+		}
+	}
+	return false, nil
+}
+
+func (a *app) changeAndTell(r *repo.Repository, change dd.Change) error {
+	key, as, err := a.asks()
+	if err != nil {
+		return err
+	}
+	return a.changeAndTellBy(r, key, as, change)
+}
+
+func (a *app) changeAndTellBy(r *repo.Repository, key crypto.Signer, as objectstore.Account, change dd.Change) error {
+	if done, err := a.changeBy(r, key, as, change); done || err != nil {
+		return err
+	}
+	var last dd.Entry
+	err := r.Ledger().DirectoryLog(a.ctx, 0, func(o dd.Entry) error {
+		last = o
+		return errEnough
+	})
+	if enough(err) != nil {
+		return err
+	}
+	a.names = nil
+	a.Done("In force, directory block #%d: %s.", last.Number, human.Clean(last.Text(a.Who)))
+	return a.document(jsonview.OperationOf(last))
+}

@@ -1,0 +1,125 @@
+// Package export writes the tables of contracts as CSV files or as an SQLite database.
+package export
+
+import (
+	"bufio"
+	"errors"
+	"path/filepath"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/tool/importer"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// RowReader calls a function for each row of a table.
+type RowReader func(c *sqlcontract.Contract, t *sqlcontract.Table, columns []string, fn func(row []any) error) error
+
+// CSV writes a file for each table into a new folder. A CSV file has no comments that name units, so a column
+// that counts in 1/100 gets its decimal point back.
+func CSV(d forward.Disk, dir string, list []*sqlcontract.Contract, read RowReader) error {
+	if err := d.Mkdir(dir, 0o755); err != nil {
+		return err
+	}
+	for _, c := range list {
+		for _, t := range c.Tables {
+			f, err := d.Create(filepath.Join(dir, c.Name+"."+t.Name+".csv"))
+			if err != nil {
+				return err
+			}
+			out := bufio.NewWriter(f)
+			write := func(row []any) error {
+				_, err := out.WriteString(jsonview.CSV(row))
+				return err
+			}
+			var names []string
+			var head []any
+			var scales []int
+			for _, col := range t.Columns {
+				names, head, scales = append(names, col.Name), append(head, col.Name), append(scales, importer.Scale(c, t, col.Name))
+			}
+			err = write(head)
+			if err == nil {
+				err = read(c, t, names, func(row []any) error {
+					for i, v := range row {
+						if n, ok := v.(int64); ok && scales[i] > 0 {
+							row[i] = importer.Decimal(n, scales[i])
+						}
+					}
+					return write(row)
+				})
+			}
+			if err = errors.Join(err, out.Flush(), f.Close()); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func SQLite(d forward.Disk, path string, list []*sqlcontract.Contract, read RowReader) error {
+	return d.Make(path, func(path string) error { return exportSQLite(path, list, read) })
+}
+
+// exportSQLite makes a database with the tables of the contracts.
+func exportSQLite(path string, list []*sqlcontract.Contract, read RowReader) (err error) {
+	of := map[string]string{}
+	for _, c := range list {
+		for _, o := range c.Schema {
+			if other, ok := of[o.Name]; ok {
+				return fault.New(fault.InvalidArgument, "aergo export FILE.sqlite --contract "+c.Name+" · aergo export DIR", "contracts %s and %s both have a %s named %s, and a database can have a name only once", other, c.Name, o.Type, o.Name)
+			}
+			of[o.Name] = c.Name
+		}
+	}
+	db, err := sqlite.Open(path, sqlite.Options{NoPreupdate: true})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	if err := errors.Join(sqlfunc.Files(db), db.SetForeignKeys(false), db.Exec("BEGIN")); err != nil { // the rows of one table follow each other
+		return err
+	}
+	create := func(triggers bool) error {
+		for _, c := range list {
+			for _, o := range c.Schema {
+				if (o.Type == "trigger") == triggers {
+					if err := db.Exec(o.SQL); err != nil {
+						return err
+					}
+				}
+			}
+		}
+		return nil
+	}
+	if err := create(false); err != nil {
+		return err
+	}
+	for _, c := range list {
+		for _, t := range c.Tables {
+			var names []string
+			for _, col := range t.Columns {
+				if !col.Generated {
+					names = append(names, col.Name)
+				}
+			}
+			insert, _, err := db.Prepare("INSERT INTO " + aergosql.Name(t.Name) + " (" + aergosql.Names(names...) + ") VALUES (?" + strings.Repeat(", ?", len(names)-1) + ")")
+			if err != nil {
+				return err
+			}
+			err = read(c, t, names, func(row []any) error { return insert.Run(row...) })
+			if err = errors.Join(err, insert.Finalize()); err != nil {
+				return err
+			}
+		}
+	}
+	if err := create(true); err != nil { // create triggers after the rows, or they would fire on them
+		return err
+	}
+	return db.Exec("COMMIT")
+}

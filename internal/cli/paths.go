@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// path resolves a path of the command line, which is relative to -C.
+func (a *app) path(p string) string { return forward.ResolvePath(a.dir, p) }
+
+// output resolves the path of a file or folder that the command makes for the user. With --read-only
+// it refuses a path in the repository's folder.
+func (a *app) output(name string) (string, error) {
+	path := a.path(name)
+	if !a.cmd.Bool("read-only") {
+		return path, nil
+	}
+	dir, err := repo.Find(a.repoDir())
+	if err != nil {
+		return path, nil // there is nothing to protect
+	}
+	parent, err := filepath.Abs(filepath.Dir(path))
+	if err != nil {
+		return "", fmt.Errorf("looking for the folder of %s: %w", name, err)
+	}
+	for _, p := range []*string{&dir, &parent} {
+		if real, err := filepath.EvalSymlinks(*p); err == nil {
+			*p = real
+		}
+	}
+	if rel, err := filepath.Rel(dir, parent); err == nil && filepath.IsLocal(rel) {
+		return "", fault.New(fault.InvalidArgument, "Name a file in another folder.", "%s is in the folder of the ledger, and --read-only writes nothing there", name)
+	}
+	return path, nil
+}

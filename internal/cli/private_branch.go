@@ -1,0 +1,126 @@
+package cli
+
+import (
+	"crypto"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/objectstore/bucket"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// initPrivate makes a private branch of the ledger that --origin names.
+func (a *app) initPrivate(c *ucli.Context, dir string, key crypto.Signer, threshold uint64) (r *repo.Repository, taken *repo.Copied, err error) {
+	from := parseFrom(a.path(c.String("origin")))
+	from.Final = c.Bool("final")
+	if h, err := givenLedger(c); err != nil {
+		return nil, nil, err
+	} else if !h.IsZero() {
+		from.Ledger = &h
+	}
+	var did repo.Copied
+	err = a.fromOrigin(from, key, func(from repo.From) (err error) {
+		r, did, err = repo.InitPrivate(a.ctx, dir, key, from, repo.Options{Threshold: threshold})
+		return err
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	a.repo = r
+	if from.Path, err = filepath.Abs(from.Path); err == nil {
+		err = a.setRemotes([]daemon.Remote{{Name: defaultRemote, Address: from.Path}})
+	}
+	return r, &did, err
+}
+
+// fromOrigin calls do with an origin that can be opened, and shows the progress.
+func (a *app) fromOrigin(from repo.From, key crypto.Signer, do func(repo.From) error) error {
+	bar := a.Progress("blocks", -1)
+	defer bar.End()
+	from.Progress = bar.Set
+	path, done, err := a.standIn(from.Path, key)
+	if err != nil {
+		return err
+	}
+	defer done()
+	from.Path = path
+	return do(from)
+}
+
+// pullOrigin rebases a private branch onto the newest block of its origin.
+func (a *app) pullOrigin(c *ucli.Context) error {
+	if a.forwarded != nil {
+		return fault.New(fault.LedgerLocked, "End aergo serve, and run this command again.", "a private branch cannot be created again while aergo serve has it open")
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	given := c.Args().First()
+	if given != "" {
+		given = a.path(given)
+	} else if given, err = a.remoteOr(""); err != nil {
+		return err
+	}
+	dir, was := a.repo.Dir(), a.repo.Ledger().Origins()[0]
+	if err := a.close(); err != nil {
+		return err
+	}
+	from := parseFrom(given)
+	from.Ledger = &was
+	var did repo.Copied
+	err = a.fromOrigin(from, key, func(from repo.From) (err error) {
+		a.repo, did, err = repo.Renew(a.ctx, dir, key, from, repo.Options{Bucket: bucket.Open})
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if err := a.answered(did.Answers, false); err != nil && !fault.Is(err, fault.BatchPartlyRefused) {
+		return err
+	}
+	if slices.ContainsFunc(did.Answers, func(s repo.Answer) bool { return repo.MeaningChanged(s.Err) }) {
+		a.status = 1
+	}
+	a.Done("The private branch begins at block %s (number %d) of its origin now.  id %s", did.Block.Short(), did.Number, jsonview.ID(a.repo.Ledger().ID()))
+	a.Say("  The old one is in .aergo/before until the next aergo pull.")
+	return nil
+}
+
+// sayTaken prints from which origin a private branch was made, and what was verified.
+func (a *app) sayTaken(t repo.Copied, name string, known bool) {
+	v := t.Verification
+	executed := human.Plural(v.Transactions, "transaction")
+	if t.Executed {
+		executed = human.Plural(v.Executed, "transaction") + " re-executed"
+	}
+	a.Done("Private branch %s of ledger %s, from block %s (number %d).  id %s", name, t.Ledger.Short(), t.Block.Short(), t.Number, jsonview.ID(a.repo.Ledger().ID()))
+	a.Say("  verified: %s, %s, %s", human.Plural(v.Blocks, "block"), human.Plural(v.Signatures, "signature"), executed)
+	if !t.Public {
+		a.Say("  The origin is private. You can read it because your key has a role there; think before you pass it on.")
+	}
+	if a.notExecuted(v); !t.Executed && v.Incomplete() == nil {
+		a.Say("  The origin is long, so only its states and signatures were verified. To execute all transactions again: aergo verify --full")
+	}
+	if !known {
+		a.Say("  Ask somebody you trust for the id of the origin's ledger. It must be %s", jsonview.ID(t.Ledger))
+	}
+}
+
+// parseFrom parses PATH[:REV]. Both parts may contain colons, so PATH is the longest beginning that is a folder.
+func parseFrom(text string) repo.From {
+	for end := len(text); end > 0; end = strings.LastIndexByte(text[:end], ':') {
+		if info, err := os.Stat(text[:end]); err == nil && info.IsDir() {
+			return repo.From{Path: text[:end], Revision: strings.TrimPrefix(text[end:], ":")}
+		}
+	}
+	return repo.From{Path: text}
+}

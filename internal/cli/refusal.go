@@ -1,0 +1,81 @@
+package cli
+
+import (
+	_ "embed"
+	"strconv"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// refused is the error of a refused call, with the values and rows that explain the refusal.
+type refused struct {
+	error
+	why  sqlcontract.Refusal
+	text string // the explanation as text for this user
+}
+
+func (r refused) Unwrap() error { return r.error }
+
+// watched collects why transactions are refused, by transaction.
+type watched map[objectstore.Hash]*sqlcontract.Refusal
+
+// observe records the first step of each transaction that failed.
+func (w watched) observe(s sqlcontract.Step) {
+	if s.Code == "" {
+		return
+	}
+	if w[s.Transaction] == nil {
+		f := s.Refusal()
+		w[s.Transaction] = &f
+	}
+}
+
+func (a *app) explained(err error, f *sqlcontract.Refusal, caller objectstore.Account) error {
+	if f == nil {
+		return err
+	}
+	return refused{err, *f, a.why(*f, caller)}
+}
+
+// why formats the explanation of a refusal for a terminal. caller is the account that was refused.
+func (a *app) why(f sqlcontract.Refusal, caller objectstore.Account) string {
+	lines := []string{}
+	if text := human.CleanLines(f.String()); text != "" {
+		lines = append(lines, text)
+	}
+	if f.Code == fault.CallerNotAllowed && f.Owner != "" {
+		lines = append(lines, "its owner is "+a.WhoFull(f.Owner))
+		if f.Grantable != "" {
+			who := string(caller)
+			if f.Caller != "" {
+				who = f.Caller
+			} else if name := a.Who(caller); name != "you" && !strings.HasSuffix(name, "…") {
+				who = name
+			}
+			lines = append(lines, "the owner can grant the role: aergo grant "+f.Grantable+" --contract "+f.Contract+" --to "+human.ShellWord(who))
+		}
+	}
+	if f.Code == fault.OutOfGas {
+		lines = append(lines, a.gasAdvice())
+	}
+	return "  " + strings.ReplaceAll(strings.Join(lines, "\n"), "\n", "\n  ")
+}
+
+// gasAdvice says how to go on after a transaction ran out of gas. Only some commands can raise the limit.
+func (a *app) gasAdvice() string {
+	most := strconv.Itoa(sqlcontract.MaxGas)
+	switch command := a.cmd.Command; {
+	case cmdline.CanonicalFlag(command.Flags, "gas") != "" && !a.cmd.IsSet("batch") && !a.cmd.IsSet("csv"):
+		return "to allow more gas add --gas N, up to " + most
+	case command.Name == "sql":
+		return "change fewer rows at a time, for example with a range of keys in WHERE; or put the statement into an action, which can get up to " + most + " gas: aergo call CONTRACT.ACTION --gas N"
+	case command.Name == "deploy":
+		return "let the deploy change fewer rows, and change the others afterwards with calls of an action"
+	}
+	return "a single call can get up to " + most + " gas: aergo call CONTRACT.ACTION --gas N"
+}
