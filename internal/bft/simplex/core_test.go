@@ -17,7 +17,7 @@ func four(me int) *Core {
 // whole lets a node know that it remembers all that it has signed.
 func whole(c *Core) *Core {
 	for by := range c.set.Weight {
-		c.told[by] = true
+		c.echoed[by] = true
 	}
 	return c
 }
@@ -68,15 +68,15 @@ func TestAbsent(t *testing.T) {
 			x := Certificate{Ballot{Kind: kind, Round: round, Block: block}, [2]uint64{0b1011}, make([][]byte, 3)}
 			return c.Step(Input{Now: 1, Work: true, Message: &Message{From: 1, Certs: []Certificate{x}}})
 		}
-		c.cast(Skip, 10, ID{})
+		c.maybeCast(Skip, 10, ID{})
 		learn(Skip, 10, ID{}) // node 2 leads the rounds 10 and 14
 		if back {
 			c.Step(Input{Now: 1, Work: true, Message: &Message{From: 2, Votes: []Signed{{Ballot{Vote, 0, 11, ID{2}}, 2, []byte{1}}}}})
 		}
-		c.cast(Final, 13, ID{3})
+		c.maybeCast(Final, 13, ID{3})
 		learn(Final, 13, ID{3})
-		if c.Round() != 14 || c.mine(14).Skip == back || c.Absent(2) == back {
-			t.Errorf("back: %v. In round %d the node has signed %+v", back, c.Round(), c.mine(14))
+		if c.Round() != 14 || c.ownBallots(14).Skip == back || c.Absent(2) == back {
+			t.Errorf("back: %v. In round %d the node has signed %+v", back, c.Round(), c.ownBallots(14))
 		}
 	}
 }
@@ -96,7 +96,7 @@ func TestCast(t *testing.T) {
 		{Skip, 11, ID{}, true}, {Final, 11, ID{2}, false}, {Vote, 11, ID{2}, true},
 		{Vote, 0, ID{2}, false}, {Skip, 0, ID{}, false},
 	} {
-		if got := c.cast(x.kind, x.round, x.block); got != x.want {
+		if got := c.maybeCast(x.kind, x.round, x.block); got != x.want {
 			t.Errorf("ballot %d, %v: signed %v", i, x, got)
 		}
 	}
@@ -145,12 +145,12 @@ func TestFlood(t *testing.T) {
 		t.Errorf("false signatures: checked %d, forged %v", checked, out.Forged)
 	}
 	checked, out, c := flood(func(i int) Signed { return Signed{Ballot{Vote, 0, uint64(i), id(i / 2)}, 3, []byte{1}} })
-	if checked > 2*window || len(c.first) > 2*window {
-		t.Errorf("future rounds: checked %d, kept %d", checked, len(c.first))
+	if checked > 2*window || len(c.firstSeen) > 2*window {
+		t.Errorf("future rounds: checked %d, kept %d", checked, len(c.firstSeen))
 	}
 	checked, out, c = flood(func(i int) Signed { return Signed{Ballot{Vote, 0, 1, id(i)}, 3, []byte{1}} })
-	if checked > 2 || len(out.Lies) != 1 || len(c.first) != 1 {
-		t.Errorf("double votes: checked %d, reported %d, kept %d", checked, len(out.Lies), len(c.first))
+	if checked > 2 || len(out.Lies) != 1 || len(c.firstSeen) != 1 {
+		t.Errorf("double votes: checked %d, reported %d, kept %d", checked, len(out.Lies), len(c.firstSeen))
 	}
 }
 
@@ -192,7 +192,7 @@ func TestLarge(t *testing.T) {
 		set.Weight = append(set.Weight, 1<<54)
 	}
 	c := whole(New(set, 127, 1, 1000, State{Final: Certificate{Ballot: Ballot{Kind: Final, Block: ID{1}}}}, func(Ballot) []byte { return []byte{1} }, yes))
-	c.cast(Vote, 1, ID{2})
+	c.maybeCast(Vote, 1, ID{2})
 	for _, k := range []Kind{Vote, Final} {
 		for by := 42; by < 127; by++ {
 			out := c.Step(Input{Now: 1, Message: &Message{Votes: []Signed{{Ballot{k, 0, 1, ID{2}}, by, []byte{1}}}}})

@@ -8,12 +8,12 @@ type Kind uint8
 
 // The kinds of a ballot.
 const (
-	Vote  Kind = 1 + iota // this block may stand in this round
+	Vote  Kind = 1 + iota // notarize this block in this round
 	Skip                  // this round may stay without a block
-	Final                 // this block stands, and I never skip its round
+	Final                 // this block is notarized, and the signer never skips its round
 )
 
-// Ballot is a vote of any kind. A producer signs it together with the ledger and the branch.
+// Ballot is a vote of any kind. A validator signs it together with the ledger and the branch.
 type Ballot struct {
 	Kind  Kind   `cbor:"1,keyasint,omitzero"`
 	Epoch uint64 `cbor:"2,keyasint,omitzero"`
@@ -21,47 +21,47 @@ type Ballot struct {
 	Block ID     `cbor:"4,keyasint,omitzero"` // zero for Skip
 }
 
-// Signed is one producer's ballot.
+// Signed is one validator's ballot.
 type Signed struct {
 	Ballot
-	By  int    `cbor:"5,keyasint,omitzero"` // place in the set
+	By  int    `cbor:"5,keyasint,omitzero"` // index in the set
 	Sig []byte `cbor:"6,keyasint,omitzero"`
 }
 
 // Certificate proves that a quorum signed a ballot.
 type Certificate struct {
 	Ballot
-	Who  [2]uint64 `cbor:"5,keyasint,omitzero"` // bits: places in the set
+	Who  [2]uint64 `cbor:"5,keyasint,omitzero"` // bits: indexes in the set
 	Sigs [][]byte  `cbor:"6,keyasint,omitzero"` // in that order
 }
 
-// By tells whether the producer at a place, from 0 to 127, has signed.
+// By tells whether the validator at an index, from 0 to 127, has signed.
 func (x Certificate) By(place int) bool { return x.Who[place/64]&(1<<(place%64)) != 0 }
 
-// Set is the producers of an epoch, in the order of their accounts: 1 to 128.
+// Set is the validators of an epoch, in the order of their accounts: 1 to 128.
 type Set struct {
 	Weight []uint64 // stake, or 1 each; the sum stays under 2^62
-	Vacant uint64   // weight of empty seats, which still counts for the size of a quorum
-	First  uint64   // place of the leader of round 0, so that epochs need not begin with the same one
-	Crash  bool     // producers may stop but not lie: a majority is a quorum
+	Vacant uint64   // weight of vacant positions, which still counts for the size of a quorum
+	First  uint64   // index of the leader of round 0, so that epochs need not begin with the same one
+	Crash  bool     // validators may stop but not equivocate: a majority is a quorum
 }
 
-// Quorum is the weight that a certificate needs: two quorums share more than liars can hold.
+// Quorum is the weight that a certificate needs: two quorums share more weight than Byzantine validators can hold.
 func (s Set) Quorum() uint64 {
-	all, liars := s.Vacant, uint64(0)
+	all, faulty := s.Vacant, uint64(0)
 	for _, w := range s.Weight {
 		all += w
 	}
 	if !s.Crash {
-		liars = (all - 1) / 3
+		faulty = (all - 1) / 3
 	}
-	return (all+liars)/2 + 1
+	return (all+faulty)/2 + 1
 }
 
-// Leader gives the place of the round's leader.
+// Leader gives the index of the round's leader.
 func (s Set) Leader(round uint64) int { return int((s.First + round) % uint64(len(s.Weight))) }
 
-// Mine has this node's ballots of one round.
+// OwnBallots has the ballots that this node has signed in one round.
 type Mine struct {
 	Round uint64 `cbor:"1,keyasint,omitzero"`
 	Vote  ID     `cbor:"2,keyasint,omitzero"`
@@ -80,7 +80,7 @@ type State struct {
 
 // Next returns the initial state of the epoch that follows block, the last block of this epoch. made is that block's time.
 //
-// A node that has lost its State may have voted in later epochs than its old copy shows. It can safely
+// A node that has lost its State may have voted in later epochs than its stale State shows. It can safely
 // vote only in an epoch that began after the loss. So Check must refuse a block whose time is ahead of
 // the clock, and Lost must include the largest allowed clock difference.
 func (s State) Next(block ID, made uint64) State {
@@ -100,9 +100,9 @@ type Proposal struct {
 	Body        []byte `cbor:"5,keyasint,omitzero"`
 }
 
-// Message goes between nodes. Nothing in it is believed without a signature.
+// Message goes between nodes. Nothing in it is trusted without a signature.
 type Message struct {
-	From     int           `cbor:"-"` // place in the set: the connection knows the peer
+	From     int           `cbor:"-"` // index in the set: the connection knows the peer
 	To       int           `cbor:"-"` // -1: all
 	Epoch    uint64        `cbor:"1,keyasint,omitzero"`
 	Round    uint64        `cbor:"2,keyasint,omitzero"` // first round for which the sender has no certificate
@@ -120,9 +120,9 @@ type Input struct {
 	Now     uint64 // milliseconds since 1970, as in blocks, never going back
 	Work    bool   // transactions wait for a block; if Build then finds none, rounds pass without a pause
 	Message *Message
-	Built   *Proposal // the answer to Output.Build
-	Checked *Proposal // the answer to Output.Check: the block is valid and stored
-	Refused *Proposal // the answer to Output.Check: the block is invalid
+	Built   *Proposal // the result of Output.Build
+	Checked *Proposal // the result of Output.Check: the block is valid and stored
+	Refused *Proposal // the result of Output.Check: the block is invalid
 }
 
 // Output has the actions that the caller must take, in this order.
@@ -130,9 +130,9 @@ type Output struct {
 	Save   *State       // write and sync it before Send
 	Send   []Message    //
 	Final  *Certificate // this block is final, with all below it; it may be the head again, or the block that began the epoch
-	Build  *Proposal    // build a block on Parent, or answer with Parent itself
+	Build  *Proposal    // build a block on Parent, or return Parent itself
 	Check  *Proposal    // execute and store it
-	Lies   [][2]Signed  // pairs of contradicting ballots of one producer
+	Lies   [][2]Signed  // pairs of contradicting ballots of one validator
 	Forged bool         // the message had a forged signature, which no honest node sends: disconnect
 	Wake   uint64       // call Step at this time at the latest; 0: no need
 }

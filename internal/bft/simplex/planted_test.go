@@ -17,19 +17,19 @@ func TestPlanted(t *testing.T) {
 	}
 	for _, p := range []struct{ name, was, is, caller string }{
 		{name: "nothing"},
-		{name: "a quorum that is one too small", was: "return (all+liars)/2 + 1", is: "return (all + liars) / 2"},
+		{name: "a quorum that is one too small", was: "return (all+faulty)/2 + 1", is: "return (all + faulty) / 2"},
 		{name: "Final after Skip", was: "case k == Final && !m.Skip &&", is: "case k == Final &&"},
 		{name: "votes for two blocks in a round", was: "case k == Vote && m.Vote == (ID{}):", is: "case k == Vote:"},
-		{name: "any parent that stands", was: "if !c.has(Skip, q) {\n\t\t\treturn false", is: "if false {\n\t\t\treturn false"},
-		{name: "another parent than the one that stands", was: "return x != nil && x.Block == p.Parent", is: "return x != nil"},
-		{name: "another parent than the final one", was: "return p.Parent == c.s.Final.Block", is: "return true"},
+		{name: "any notarized parent", was: "if !c.hasCert(Skip, q) {\n\t\t\treturn false", is: "if false {\n\t\t\treturn false"},
+		{name: "another parent than the notarized one", was: "return x != nil && x.Block == p.Parent", is: "return x != nil"},
+		{name: "another parent than the final one", was: "return p.Parent == c.state.Final.Block", is: "return true"},
 		{name: "certificates that nobody checks", was: "return x.Verify(c.set, c.verify)", is: "return true"},
 		{name: "certificates forgotten in a crash", was: "s.Certs, s.Mine = append([]Certificate(nil), s.Certs...)", is: "s.Certs, s.Mine = nil"},
 		{name: "a vote in an epoch that began before the memory was lost", was: "made <= s.Lost", is: "false"},
-		{name: "votes before it knows what it has signed", was: "return c.me < 0 || sum >= c.set.Quorum()", is: "return true"},
+		{name: "votes before it knows what it has signed", was: "return c.self < 0 || sum >= c.set.Quorum()", is: "return true"},
 		{name: "a caller who does not save", caller: "forget"},
-		{name: "a caller who sends before he saves", caller: "late"},
-		{name: "a restored backup that votes, and asks nobody before", was: "return c.me < 0 || sum >= c.set.Quorum()", is: "return true", caller: "backup"},
+		{name: "a caller who sends before saving", caller: "late"},
+		{name: "a restored backup that votes, and asks nobody before", was: "return c.self < 0 || sum >= c.set.Quorum()", is: "return true", caller: "backup"},
 	} {
 		t.Run(p.name, func(t *testing.T) {
 			here, source := fileWith(t, p.was)

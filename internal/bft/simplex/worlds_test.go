@@ -611,14 +611,14 @@ func (n *node) lie(m Message) {
 		}
 	}
 	if w.Intn(4) == 0 { // one node learns a certificate before the others
-		n.send(w.Intn(len(w.nodes)), Message{Epoch: m.Epoch, Certs: n.core.known(0)})
+		n.send(w.Intn(len(w.nodes)), Message{Epoch: m.Epoch, Certs: n.core.certsSince(0)})
 	}
 	if set.Leader(round) != me || w.Intn(3) > 0 {
 		return
 	}
 	// Its turn: different blocks, on any parent that ever stood.
-	parents := []Certificate{n.core.s.Final, n.core.s.Final}
-	for _, x := range n.core.s.Certs {
+	parents := []Certificate{n.core.state.Final, n.core.state.Final}
+	for _, x := range n.core.state.Certs {
 		if x.Kind == Vote {
 			parents = append(parents, x, x)
 		}
@@ -638,7 +638,7 @@ func (n *node) lie(m Message) {
 		}
 		x := Ballot{Vote, m.Epoch, round, p.Block}
 		n.sign(x)
-		say := Message{Epoch: m.Epoch, Certs: n.core.known(0), Votes: []Signed{{x, me, []byte{1}}}, Proposal: p}
+		say := Message{Epoch: m.Epoch, Certs: n.core.certsSince(0), Votes: []Signed{{x, me, []byte{1}}}, Proposal: p}
 		for g := range w.nodes {
 			if w.Intn(2) == 0 {
 				n.send(g, say)

@@ -17,234 +17,234 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// ask asks other producers for a block, except those whose answer store would drop.
-func (s *seat) ask(others []objectstore.Account, id objectstore.Hash) {
-	head, err := branch.Head(s.ledger.Store(), s.rec.ID)
+// requestBlock asks other validators for a block, except those whose response importAsync would drop.
+func (n *node) requestBlock(others []objectstore.Account, id objectstore.Hash) {
+	head, err := branch.Head(n.ledger.Store(), n.rec.ID)
 	if err != nil {
-		s.log(err)
+		n.log(err)
 		return
 	}
-	s.all.mu.Lock()
-	if len(s.asks) > maxTold {
-		clear(s.asks)
+	n.registry.mu.Lock()
+	if len(n.blockRequests) > maxForwarded {
+		clear(n.blockRequests)
 	}
-	others = slices.DeleteFunc(slices.Clone(others), func(account objectstore.Account) bool { return s.member(account).stores == maxStores })
+	others = slices.DeleteFunc(slices.Clone(others), func(account objectstore.Account) bool { return n.member(account).imports == maxImports })
 	for _, account := range others {
-		s.asks[asked{id, account}] = true
+		n.blockRequests[blockRequest{id, account}] = true
 	}
-	s.all.mu.Unlock()
-	s.say(others, -1, spoken{Want: id, Has: head})
+	n.registry.mu.Unlock()
+	n.sendTo(others, -1, envelope{Want: id, Has: head})
 }
 
-// asked is a block that a member was asked for.
-type asked struct {
-	id objectstore.Hash
-	of objectstore.Account
+// blockRequest is a block that a member was asked for.
+type blockRequest struct {
+	id   objectstore.Hash
+	peer objectstore.Account
 }
 
-// answers tells whether a member was asked for a block, and accepts one answer only. Otherwise a member
-// could make this seat check and store arbitrary blocks, or answer in place of the others.
-func (s *seat) answers(id objectstore.Hash, of objectstore.Account) bool {
-	s.all.mu.Lock()
-	defer s.all.mu.Unlock()
-	did := s.asks[asked{id, of}]
-	delete(s.asks, asked{id, of})
-	return did
+// claimResponse tells whether a member was asked for a block, and accepts one response only. Otherwise a member could make
+// this node check and store arbitrary blocks, or respond in place of the others.
+func (n *node) claimResponse(id objectstore.Hash, of objectstore.Account) bool {
+	n.registry.mu.Lock()
+	defer n.registry.mu.Unlock()
+	result := n.blockRequests[blockRequest{id, of}]
+	delete(n.blockRequests, blockRequest{id, of})
+	return result
 }
 
-// await waits for a block that the producers have accepted. It asks for the block only after a while,
-// because this seat may be checking it already.
-func (s *seat) await(ctx context.Context, now validatorset.Council, id objectstore.Hash) error {
+// awaitBlock waits for a block that the validators have accepted. It asks for the block only after a while,
+// because this node may be checking it already.
+func (n *node) awaitBlock(ctx context.Context, set validatorset.Council, id objectstore.Hash) error {
 	ctx, cancel := context.WithTimeout(ctx, RoundTime)
 	defer cancel()
 	for {
-		came := s.came.Next()
-		if here, err := s.ledger.History().Whole(id); err != nil || here {
+		arrived := n.arrived.Next()
+		if here, err := n.ledger.History().Whole(id); err != nil || here {
 			return err
 		}
 		select {
-		case <-came:
+		case <-arrived:
 		case <-time.After(RoundTime / 10):
-			s.ask(now.Members, id)
+			n.requestBlock(set.Members, id)
 		case <-ctx.Done():
 			return fault.Mark(fmt.Errorf("block %s, which the producers have accepted, has not come", id.Short()), fault.Unreachable, "")
 		}
 	}
 }
 
-// give sends a member the blocks after has, up to id. It runs in the background, one transfer at a time for each member.
-func (s *seat) give(ctx context.Context, to objectstore.Account, id, has objectstore.Hash) {
-	s.all.mu.Lock()
-	giving := &s.member(to).giving
-	s.all.mu.Unlock()
-	if giving.Swap(true) {
+// sendBlocks sends a member the blocks after has, up to id. It runs in the background, one transfer at a time for each member.
+func (n *node) sendBlocks(ctx context.Context, to objectstore.Account, id, has objectstore.Hash) {
+	n.registry.mu.Lock()
+	sending := &n.member(to).sending
+	n.registry.mu.Unlock()
+	if sending.Swap(true) {
 		return
 	}
-	s.works.Go(func() {
-		defer giving.Store(false)
-		here, err := s.ledger.History().Whole(id)
+	n.workers.Go(func() {
+		defer sending.Store(false)
+		here, err := n.ledger.History().Whole(id)
 		if err != nil || !here {
 			return
 		}
-		b, err := s.ledger.History().Read(id)
+		b, err := n.ledger.History().Read(id)
 		if err == nil {
-			here, err = s.mayGive(b)
+			here, err = n.mayShare(b)
 		}
 		if err == nil && !here {
 			return
 		}
 		var data []byte
 		if err == nil {
-			data, err = s.repo.Encode(ctx, id, has)
+			data, err = n.repo.Encode(ctx, id, has)
 		}
 		if err == nil {
-			data, err = wire.Marshal(spoken{Branch: s.rec.ID, Has: id, Blocks: data})
+			data, err = wire.Marshal(envelope{Branch: n.rec.ID, Has: id, Blocks: data})
 		}
 		if err == nil {
-			s.send(to, data)
+			n.send(to, data)
 		} else if ctx.Err() == nil && !errors.Is(err, ErrLong) {
-			s.log(err)
+			n.log(err)
 		}
 	})
 }
 
 // propose makes a block of the waiting transactions on any stored parent, and moves no head. If there is
 // nothing to add, it returns the parent itself. body is the encoded block for the other members.
-func (s *seat) propose(ctx context.Context, now validatorset.Council, p simplex.Proposal) (id objectstore.Hash, body []byte, err error) {
+func (n *node) propose(ctx context.Context, set validatorset.Council, p simplex.Proposal) (id objectstore.Hash, body []byte, err error) {
 	onto := objectstore.Hash(p.Parent)
-	if err := s.await(ctx, now, onto); err != nil {
+	if err := n.awaitBlock(ctx, set, onto); err != nil {
 		return id, nil, err
 	}
-	parent, err := s.ledger.History().Read(onto)
+	parent, err := n.ledger.History().Read(onto)
 	if err != nil {
 		return id, nil, err
 	}
-	next, ok, err := validatorset.Next(s.ledger, s.rec.ID, parent)
-	if err != nil || !ok || next.Epoch != now.Epoch || now.Late(s.ledger.Now().UnixMilli()) { // the epoch is over
+	next, ok, err := validatorset.Next(n.ledger, n.rec.ID, parent)
+	if err != nil || !ok || next.Epoch != set.Epoch || set.Late(n.ledger.Now().UnixMilli()) { // the epoch is over
 		return onto, nil, err
 	}
-	waiting, err := request.Waiting(s.ledger, s.rec.ID)
+	waiting, err := request.Waiting(n.ledger, n.rec.ID)
 	if err != nil {
 		return id, nil, err
 	}
-	merges, _, err := s.mayMerge()
+	merges, _, err := n.pendingMerges()
 	if err != nil {
 		return id, nil, err
 	}
-	merges = slices.DeleteFunc(merges, func(st request.Status) bool { return !s.spread(now, st.Merging().Source) })
-	calls := s.calls.and(waiting)
+	merges = slices.DeleteFunc(merges, func(st request.Status) bool { return !n.quorumHasSource(set, st.Merging().Source) })
+	calls := n.calls.mergeWith(waiting)
 	if len(calls)+len(merges) == 0 {
 		return onto, nil, nil
 	}
-	skipped := min(missed(p), 8) // perhaps the blocks were too large for a round
-	conduct, err := next.Conduct(parent.Header, p.Round, missed(p), s.proven(next))
+	skipped := min(skippedRounds(p), 8) // perhaps the blocks were too large for a round
+	conduct, err := next.Conduct(parent.Header, p.Round, skippedRounds(p), n.pendingEvidence(next))
 	if err != nil {
 		return id, nil, err
 	}
-	turn := Turn{Epoch: now.Epoch, Round: p.Round, Onto: onto, Conduct: conduct, Seats: &audit.Seats{Leader: s.account, Named: next.Named(), Liars: next.Liars}}
-	if len(calls) == 0 || skipped == 0 && parent.MergeRecord.IsZero() { // merges and calls take turns
-		if id, err = s.proposeMerge(ctx, turn, merges, skipped); err != nil {
+	bc := Turn{Epoch: set.Epoch, Round: p.Round, Onto: onto, Conduct: conduct, Seats: &audit.Seats{Leader: n.account, Named: next.Named(), Liars: next.Liars}}
+	if len(calls) == 0 || skipped == 0 && parent.MergeRecord.IsZero() { // merges and calls alternate
+		if id, err = n.proposeMerge(ctx, bc, merges, skipped); err != nil {
 			return id, nil, err
 		} else if !id.IsZero() {
-			body, err = s.encodeMerge(ctx, id)
+			body, err = n.encodeMerge(ctx, id)
 			return id, body, err
 		}
 	}
-	if id, err = s.runCalls(ctx, &turn, calls[:min(len(calls), mostCalls>>skipped)], waiting); err != nil || id.IsZero() {
+	if id, err = n.runCalls(ctx, &bc, calls[:min(len(calls), maxBlockCalls>>skipped)], waiting); err != nil || id.IsZero() {
 		return onto, nil, err
 	}
-	body, err = s.repo.Encode(ctx, id, onto)
+	body, err = n.repo.Encode(ctx, id, onto)
 	return id, body, err
 }
 
-// check verifies a proposed block, executes it and stores it.
-func (s *seat) check(ctx context.Context, now validatorset.Council, p simplex.Proposal) error {
+// checkProposal verifies a proposed block, executes it and stores it.
+func (n *node) checkProposal(ctx context.Context, set validatorset.Council, p simplex.Proposal) error {
 	id, parent := objectstore.Hash(p.Block), objectstore.Hash(p.Parent)
-	if now.Late(s.ledger.Now().UnixMilli()) { // even a repeated proposal could conflict with the next council
+	if set.Late(n.ledger.Now().UnixMilli()) { // even a repeated proposal could conflict with the next validator set
 		return errors.New("it comes too late: others were appointed to make the first block")
 	}
-	if err := s.await(ctx, now, parent); err != nil || id == parent { // a voter needs a repeated block, too
+	if err := n.awaitBlock(ctx, set, parent); err != nil || id == parent { // a voter needs a repeated block, too
 		return err
 	}
-	err := s.take(ctx, id, p.Body, true)
+	err := n.importBlocks(ctx, id, p.Body, true)
 	if lacks, ok := errors.AsType[*Lacking](err); ok {
-		if err = s.await(ctx, now, lacks.Source); err == nil {
-			err = s.take(ctx, id, p.Body, true)
+		if err = n.awaitBlock(ctx, set, lacks.Source); err == nil {
+			err = n.importBlocks(ctx, id, p.Body, true)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	b, err := s.ledger.History().Read(id)
-	if err == nil && (b.Parents[0] != parent || b.Branch != s.rec.ID || b.Epoch != now.Epoch || b.Round != p.Round) {
+	b, err := n.ledger.History().Read(id)
+	if err == nil && (b.Parents[0] != parent || b.Branch != n.rec.ID || b.Epoch != set.Epoch || b.Round != p.Round) {
 		err = fmt.Errorf("the proposal has another block, %s", id.Short())
 	}
-	if err == nil && missed(p) != said(b) {
-		err = fmt.Errorf("it says that %d turns were missed before it, not %d", said(b), missed(p))
+	if err == nil && skippedRounds(p) != declaredSkips(b) {
+		err = fmt.Errorf("it says that %d turns were missed before it, not %d", declaredSkips(b), skippedRounds(p))
 	}
 	if err == nil {
-		err = s.repo.CheckMerge(ctx, b)
+		err = n.repo.CheckMerge(ctx, b)
 	}
 	return err
 }
 
-// missed returns how many rounds were skipped just before a proposal.
-func missed(p simplex.Proposal) uint64 { return p.Round - p.ParentRound - 1 }
+// skippedRounds returns how many rounds were skipped just before a proposal.
+func skippedRounds(p simplex.Proposal) uint64 { return p.Round - p.ParentRound - 1 }
 
-func said(b branch.Block) uint64 {
+func declaredSkips(b branch.Block) uint64 {
 	if b.Conduct == nil {
 		return 0
 	}
 	return b.Conduct.Missed
 }
 
-// take verifies and stores the blocks in body, up to last.
+// importBlocks verifies and stores the blocks in body, up to last.
 //
 // A member can sign any number of costly blocks, so it must not make the next proposal wait for them. Therefore each purpose has a
 // lock of its own.
-func (s *seat) take(ctx context.Context, last objectstore.Hash, body []byte, proposed bool) error {
+func (n *node) importBlocks(ctx context.Context, last objectstore.Hash, body []byte, proposed bool) error {
 	as := Missed
 	if proposed {
 		as = Proposal
-	} else if _, source := s.sources.Load(last); source {
+	} else if _, source := n.sources.Load(last); source {
 		as = Source
-		if s.sources.CompareAndSwap(last, lacked, checking) {
-			defer s.came.Send()
-			defer s.sources.CompareAndSwap(last, checking, lacked) // the next look decides whether the source is usable
+		if n.sources.CompareAndSwap(last, sourceMissing, sourceChecking) {
+			defer n.arrived.Send()
+			defer n.sources.CompareAndSwap(last, sourceChecking, sourceMissing) // the next refresh decides whether the source is usable
 		}
 	}
-	s.taking[as].Lock()
-	defer s.taking[as].Unlock()
-	err := s.repo.Take(ctx, last, body, as)
+	n.importMu[as].Lock()
+	defer n.importMu[as].Unlock()
+	err := n.repo.Take(ctx, last, body, as)
 	if err == nil {
-		s.came.Send()
+		n.arrived.Send()
 	}
 	return err
 }
 
-// finish moves the head of the branch to the newest final block, if it has come.
-func (s *seat) finish() error {
-	if s.want == nil {
+// maybeCommit moves the head of the branch to the newest final block, if it has arrived.
+func (n *node) maybeCommit() error {
+	if n.pendingFinal == nil {
 		return nil
 	}
-	id := objectstore.Hash(s.want.Block)
-	if here, err := s.ledger.History().Whole(id); err != nil || !here {
-		return err // look asks for the missing block
+	id := objectstore.Hash(n.pendingFinal.Block)
+	if here, err := n.ledger.History().Whole(id); err != nil || !here {
+		return err // refresh asks for the missing block
 	}
-	certificate, err := wire.Marshal(*s.want)
+	certificate, err := wire.Marshal(*n.pendingFinal)
 	if err != nil {
 		return err
 	}
-	err = s.repo.Advance(id, certificate, func(before objectstore.Hash) error { return s.settle(before, id) })
+	err = n.repo.Advance(id, certificate, func(before objectstore.Hash) error { return n.dropCommitted(before, id) })
 	if err == nil {
-		s.want = nil
+		n.pendingFinal = nil
 	}
 	return err
 }
 
-// settle deletes the stored requests that ran in the blocks of the range (after, last].
-func (s *seat) settle(after, last objectstore.Hash) error {
-	l := s.ledger
+// dropCommitted deletes the stored requests that ran in the blocks of the range (after, last].
+func (n *node) dropCommitted(after, last objectstore.Hash) error {
+	l := n.ledger
 	b := l.Store().NewBatch()
 	defer b.Close()
 	for id := last; id != after; {
@@ -260,9 +260,9 @@ func (s *seat) settle(after, last objectstore.Hash) error {
 			if err := request.Drop(l, b, t.Id); err != nil {
 				return err
 			}
-			s.calls.remove(t.Id)
+			n.calls.remove(t.Id)
 		}
-		if err := s.settleMerge(b, block); err != nil {
+		if err := n.dropCommittedMerge(b, block); err != nil {
 			return err
 		}
 		id = block.Parents[0]
@@ -270,6 +270,6 @@ func (s *seat) settle(after, last objectstore.Hash) error {
 	if err := b.Commit(); err != nil {
 		return err
 	}
-	s.all.agreed.Send()
+	n.registry.decided.Send()
 	return nil
 }

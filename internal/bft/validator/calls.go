@@ -18,15 +18,15 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// heardCalls has the transactions that other producers of a branch have forwarded, so that this producer can include them.
-// They are only in memory: the producer that got a transaction from its signer stores it, and forwards it again on request.
-type heardCalls struct {
+// callPool has the transactions that other validators of a branch have forwarded, so that this validator can include them.
+// They are only in memory: the validator that got a transaction from its signer stores it, and forwards it again on request.
+type callPool struct {
 	mu    sync.Mutex
-	by    map[objectstore.Hash]heardCall // by id
-	bytes map[objectstore.Account]int    // by forwarding producer
+	by    map[objectstore.Hash]forwardedCall // by id
+	bytes map[objectstore.Account]int        // by forwarding validator
 }
 
-type heardCall struct {
+type forwardedCall struct {
 	sqlcontract.Transaction
 	from    objectstore.Account
 	account objectstore.Account
@@ -35,21 +35,21 @@ type heardCall struct {
 }
 
 const (
-	// maxHeardCalls is how many bytes of forwarded transactions are kept for each other producer.
-	maxHeardCalls = 16 << 20
-	// mostCalls is how many transactions a leader puts into a block. There are fewer after a skipped round.
-	mostCalls = 1000
+	// maxPoolBytes is how many bytes of forwarded transactions are kept for each other validator.
+	maxPoolBytes = 16 << 20
+	// maxBlockCalls is how many transactions a leader puts into a block. There are fewer after a skipped round.
+	maxBlockCalls = 1000
 )
 
 // add keeps a forwarded transaction if it has all signatures, was not refused here, and there is room. It calls verify
 // only if a different copy of the same transaction is known, because the first forwarder may have damaged the signature.
-func (c *heardCalls) add(from objectstore.Account, on branch.ID, state dd.State, data []byte, refused func(objectstore.Hash) bool, verify func(sqlcontract.Transaction) (sqlcontract.VerifiedTransaction, error)) error {
+func (c *callPool) add(from objectstore.Account, on branch.ID, state dd.State, data []byte, refused func(objectstore.Hash) bool, verify func(sqlcontract.Transaction) (sqlcontract.VerifiedTransaction, error)) error {
 	q, err := request.Parse(data)
 	if err != nil || q.Kind != request.Transaction {
 		return errors.Join(err, errors.New("a request that waits is no transaction"))
 	}
 	t, quick, err := q.Quick(state)
-	if err != nil || !quick || refused(t.ID()) { // a call with several signers is included only by the producer that stores it
+	if err != nil || !quick || refused(t.ID()) { // a call with several signers is included only by the validator that stores it
 		return err
 	}
 	h, err := sqlcontract.DecodeHeader(t.Data)
@@ -59,7 +59,7 @@ func (c *heardCalls) add(from objectstore.Account, on branch.ID, state dd.State,
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	was, known := c.by[t.ID()]
-	if known && reflect.DeepEqual(was.Transaction, t) || c.bytes[from]+len(data) > maxHeardCalls {
+	if known && reflect.DeepEqual(was.Transaction, t) || c.bytes[from]+len(data) > maxPoolBytes {
 		return nil
 	}
 	if known {
@@ -69,14 +69,14 @@ func (c *heardCalls) add(from objectstore.Account, on branch.ID, state dd.State,
 		c.bytes[was.from] -= was.bytes
 	}
 	if c.by == nil {
-		c.by, c.bytes = map[objectstore.Hash]heardCall{}, map[objectstore.Account]int{}
+		c.by, c.bytes = map[objectstore.Hash]forwardedCall{}, map[objectstore.Account]int{}
 	}
-	c.by[t.ID()] = heardCall{t, from, h.Account, h.Created, len(data)}
+	c.by[t.ID()] = forwardedCall{t, from, h.Account, h.Created, len(data)}
 	c.bytes[from] += len(data)
 	return nil
 }
 
-func (c *heardCalls) remove(ids ...objectstore.Hash) {
+func (c *callPool) remove(ids ...objectstore.Hash) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, id := range ids {
@@ -87,28 +87,29 @@ func (c *heardCalls) remove(ids ...objectstore.Hash) {
 	}
 }
 
-func (c *heardCalls) len() int {
+func (c *callPool) len() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.by)
 }
 
-// and returns own together with the forwarded transactions, without duplicates. The accounts take turns, so that no account
-// can fill the next blocks alone. The forwarded transactions of an account are ordered by the times that it has signed.
-func (c *heardCalls) and(own []sqlcontract.Transaction) []sqlcontract.Transaction {
+// mergeWith returns own together with the forwarded transactions, without duplicates. It takes from the accounts round-robin, so
+// that no account can fill the next blocks alone. The forwarded transactions of an account are ordered by the times that it
+// has signed.
+func (c *callPool) mergeWith(own []sqlcontract.Transaction) []sqlcontract.Transaction {
 	known := map[objectstore.Hash]bool{}
 	for _, t := range own {
 		known[t.ID()] = true
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var more []heardCall
+	var more []forwardedCall
 	for id, t := range c.by {
 		if !known[id] {
 			more = append(more, t)
 		}
 	}
-	slices.SortFunc(more, func(a, b heardCall) int {
+	slices.SortFunc(more, func(a, b forwardedCall) int {
 		x, y := a.ID(), b.ID()
 		return cmp.Or(cmp.Compare(a.created, b.created), slices.Compare(x[:], y[:]))
 	})
@@ -125,50 +126,50 @@ func (c *heardCalls) and(own []sqlcontract.Transaction) []sqlcontract.Transactio
 	return all.Take(all.Len())
 }
 
-// judge refuses the stored calls that cannot run. A producer that leads no round has no other way to find them.
-func (s *seat) judge(ctx context.Context) error {
-	own := s.waits[:min(len(s.waits), mostCalls)]
-	_, err := s.runCalls(ctx, nil, own, own)
+// recheckCalls refuses the stored calls that cannot run. A validator that leads no round has no other way to find them.
+func (n *node) recheckCalls(ctx context.Context) error {
+	own := n.localCalls[:min(len(n.localCalls), maxBlockCalls)]
+	_, err := n.runCalls(ctx, nil, own, own)
 	return err
 }
 
 // runCalls is Repository.Run, and then forgets the calls that can never run. own has the calls that are stored here.
-func (s *seat) runCalls(ctx context.Context, turn *Turn, calls, own []sqlcontract.Transaction) (made objectstore.Hash, err error) {
+func (n *node) runCalls(ctx context.Context, bc *Turn, calls, own []sqlcontract.Transaction) (made objectstore.Hash, err error) {
 	if len(calls) == 0 {
 		return made, nil
 	}
-	ran, err := s.repo.Run(ctx, turn, calls) // the verdicts count also if the block could not be stored
+	ran, err := n.repo.Run(ctx, bc, calls) // the results are valid even if the block could not be stored
 	stored := map[objectstore.Hash]bool{}
 	for _, t := range own {
 		stored[t.ID()] = true
 	}
-	never := map[objectstore.Hash]error{}
+	refusals := map[objectstore.Hash]error{}
 	for i, refused := range ran.Refused {
 		switch t, why := calls[i], cmp.Or(ran.Invalid[i], refused); {
 		case why == nil:
 		case ran.Invalid[i] != nil && !stored[t.ID()]: // the forwarder may have damaged the call; accept another copy
-			s.calls.remove(t.ID())
+			n.calls.remove(t.ID())
 		case ran.OnHead: // otherwise the call may have run in the parent, which is not final yet
-			never[t.ID()] = why
+			refusals[t.ID()] = why
 		}
 	}
-	return ran.Block, errors.Join(err, s.refuse(never))
+	return ran.Block, errors.Join(err, n.refuse(refusals))
 }
 
-// refuse deletes requests that cannot run, and remembers why. The other producers do the same in their turn.
-func (s *seat) refuse(never map[objectstore.Hash]error) error {
-	if len(never) == 0 {
+// refuse deletes requests that cannot run, and remembers why. The other validators do the same when they lead.
+func (n *node) refuse(refusals map[objectstore.Hash]error) error {
+	if len(refusals) == 0 {
 		return nil
 	}
-	s.all.mu.Lock()
-	if s.all.never == nil || len(s.all.never) > maxNever {
-		s.all.never = map[objectstore.Hash]error{}
+	n.registry.mu.Lock()
+	if n.registry.refusals == nil || len(n.registry.refusals) > maxRefusals {
+		n.registry.refusals = map[objectstore.Hash]error{}
 	}
-	maps.Copy(s.all.never, never)
-	s.all.mu.Unlock()
-	ids := slices.Collect(maps.Keys(never))
-	s.calls.remove(ids...)
-	s.merges.remove(ids...)
-	defer s.all.agreed.Send()
-	return s.repo.Update(func(b objectstore.Batch) error { return request.Drop(s.ledger, b, ids...) })
+	maps.Copy(n.registry.refusals, refusals)
+	n.registry.mu.Unlock()
+	ids := slices.Collect(maps.Keys(refusals))
+	n.calls.remove(ids...)
+	n.merges.remove(ids...)
+	defer n.registry.decided.Send()
+	return n.repo.Update(func(b objectstore.Batch) error { return request.Drop(n.ledger, b, ids...) })
 }

@@ -10,17 +10,17 @@ import (
 // TestNobodyFloodsTheNextBlock: one account sends a thousand calls, and says that they are older than all others. The call of
 // another one still comes into the next block, and its own calls keep their order.
 func TestNobodyFloodsTheNextBlock(t *testing.T) {
-	c := heardCalls{by: map[objectstore.Hash]heardCall{}}
+	c := callPool{by: map[objectstore.Hash]forwardedCall{}}
 	call := func(account string, n int64) objectstore.Hash {
 		t := sqlcontract.Transaction{Data: []byte{account[0], byte(n), byte(n >> 8)}}
-		c.by[t.ID()] = heardCall{Transaction: t, account: objectstore.Account(account), created: n}
+		c.by[t.ID()] = forwardedCall{Transaction: t, account: objectstore.Account(account), created: n}
 		return t.ID()
 	}
 	for n := range int64(1000) {
 		call("mallory", n)
 	}
 	first, second := call("alice", 5000), call("alice", 6000)
-	list := c.and(nil)
+	list := c.mergeWith(nil)
 	if len(list) != 1002 {
 		t.Fatalf("%d calls", len(list))
 	}

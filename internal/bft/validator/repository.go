@@ -1,8 +1,11 @@
-// Package validator is one machine's part in making the blocks of a branch together with other producers.
+// Package validator runs this server's BFT validators, one for each branch whose validator set includes its account.
 //
-// Package consensus decides the next step. A seat sends and hears the messages, runs the timers, keeps what it has signed, and
-// chooses the requests for its next block. It makes no block and moves no head itself: for that it has a [Repository]. Proposed
-// blocks are stored like other blocks, but the head of the branch moves only to a final block.
+// Start with [Registry.Join], which returns the event loop of one validator, called a node here. Package simplex decides
+// each step. The node sends and receives the messages, runs the timers, and chooses the requests for its next block. It
+// makes no block and moves no head itself: for that it has a [Repository].
+//
+// Two invariants hold. A ballot is on disk before it is sent. Proposed blocks are stored like other blocks, but the head of
+// the branch moves only to a final block.
 package validator
 
 import (
@@ -18,7 +21,7 @@ import (
 	syncing "github.com/aergo-git/aergo-git/sync"
 )
 
-// Repository makes, checks and stores the blocks of one branch for its seat. The seat calls it from several goroutines.
+// Repository makes, checks and stores the blocks of one branch for its node. The node calls it from several goroutines.
 type Repository interface {
 	// Changed returns a channel that is closed when a head, the directory or the stored requests change next.
 	Changed() <-chan struct{}
@@ -29,26 +32,26 @@ type Repository interface {
 	// Place identifies the repository's folder. A copy of the folder has another place.
 	Place() (string, error)
 
-	// Run runs calls for up to a quarter of a round, and stores their block. With a nil turn it only tries them on the head.
-	Run(ctx context.Context, turn *Turn, calls []sqlcontract.Transaction) (Ran, error)
+	// Run runs calls for up to a quarter of a round, and stores their block. With a nil block context it only tries them on the head.
+	Run(ctx context.Context, bc *Turn, calls []sqlcontract.Transaction) (Ran, error)
 	// Merge stores the next block of a requested merge or cherry-pick. It fails with AG0705 if the merge changes nothing.
-	Merge(ctx context.Context, turn Turn, st request.Status) (objectstore.Hash, error)
+	Merge(ctx context.Context, bc Turn, st request.Status) (objectstore.Hash, error)
 	// Prepare executes in advance what a merge needs and what never ran here, so that the merge can be checked in one round.
 	Prepare(ctx context.Context, source, target objectstore.Hash, byCell bool) error
 	// CheckMerge checks a proposed merge, beyond the rules that any verifier can check later. Other blocks pass.
 	CheckMerge(ctx context.Context, b branch.Block) error
 
 	// Encode encodes block id and its ancestors in the format of a fetch, without the blocks in has and their ancestors.
-	// It fails with ErrLong if that takes more than MaxBlocks.
+	// It fails with ErrTooLarge if that takes more than MaxBlocks.
 	Encode(ctx context.Context, id objectstore.Hash, has ...objectstore.Hash) ([]byte, error)
-	// Take verifies and stores what another producer has encoded, up to block last. The error can be *Lacking.
+	// Take verifies and stores what another validator has encoded, up to block last. The error can be *MissingSourceError.
 	Take(ctx context.Context, last objectstore.Hash, body []byte, as Purpose) error
 	// Advance moves the head to a final block, unless the branch has it. After a move it calls then with the head before, while nobody
 	// can change a head or a request. So then must not call the Repository.
 	Advance(id objectstore.Hash, certificate []byte, then func(before objectstore.Hash) error) error
 }
 
-// Turn is the round in which a member of a council makes a block, after a block that need not be final yet.
+// BlockContext is the round for which a leader makes a block, and the block's parent, which need not be final yet.
 type Turn struct {
 	Epoch, Round uint64
 	Onto         objectstore.Hash
@@ -57,7 +60,7 @@ type Turn struct {
 	Most         int          // transactions that a merge should bring at once; 0: as many as fit
 }
 
-// Ran is the result of Repository.Run. The lists have an element for each call, or none if Run has failed before all had their turn.
+// Ran is the result of Repository.Run. The lists have an element for each call, or none if Run has failed before it tried them all.
 type Ran struct {
 	Block   objectstore.Hash // zero if no block was made
 	OnHead  bool             // the calls ran after the head, which is final
@@ -65,19 +68,19 @@ type Ran struct {
 	Refused []error          // why the call is not admitted after its parent block; nil also if no time was left for it
 }
 
-// Purpose says why a seat takes blocks.
+// Purpose says why a node imports blocks.
 type Purpose int
 
 const (
 	Proposal Purpose = iota // one block, which must execute in full
 	Source                  // the source of a merge, which is executed as far as possible
-	Missed                  // blocks that need no execution here, because they count only if a quorum has executed them
+	Missed                  // blocks that need no execution here, because they take effect only if a quorum has executed them
 )
 
 // MaxBlocks is how many bytes of blocks fit into a message.
 const MaxBlocks = syncing.MaxSpoken - messageLoad
 
-// ErrLong means that a member lacks too many blocks for one message. The member gets them by an ordinary fetch.
+// ErrTooLarge means that a member lacks too many blocks for one message. The member gets them by an ordinary fetch.
 var ErrLong = errors.New("the blocks do not fit into a message")
 
 // Lacking is the error of a merge block whose source is not here.

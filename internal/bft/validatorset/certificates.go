@@ -1,24 +1,27 @@
 package validatorset
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/simplex"
+
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// keepEvery is the interval, in blocks, at which old certificates are kept, so that the proof of an old block needs few headers.
-const keepEvery = 16
+// archiveInterval is the interval, in blocks, at which old certificates are kept, so that the proof of an old block needs few headers.
+const archiveInterval = 16
 
-func refKept(id branch.ID, number uint64) string {
-	return fmt.Sprintf("%s%s/%d", refFinal, id, number/keepEvery)
+func refArchived(id branch.ID, number uint64) string {
+	return fmt.Sprintf("%s%s/%d", refFinal, id, number/archiveInterval)
 }
 
-// keep stores a superseded certificate if it is the first in its interval of keepEvery blocks.
-func keep(l *ledger.Ledger, b objectstore.Batch, id branch.ID, data []byte) error {
+// archiveCertificate stores a superseded certificate if it is the first in its interval of archiveInterval blocks.
+func archiveCertificate(l *ledger.Ledger, b objectstore.Batch, id branch.ID, data []byte) error {
 	x, err := Decode(data)
 	if err != nil {
 		return nil //nolint:nilerr // a damaged certificate is simply replaced
@@ -27,7 +30,7 @@ func keep(l *ledger.Ledger, b objectstore.Batch, id branch.ID, data []byte) erro
 	if err != nil {
 		return err
 	}
-	name := refKept(id, number)
+	name := refArchived(id, number)
 	if _, err = l.Store().Ref(name); errors.Is(err, objectstore.ErrNotFound) {
 		return b.SetRef(name, nil, data)
 	}
@@ -52,10 +55,10 @@ func Above(l *ledger.Ledger, id branch.ID, block objectstore.Hash) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
-	for n := number; n < last; n += keepEvery {
-		data, err := l.Store().Ref(refKept(id, n))
+	for n := number; n < last; n += archiveInterval {
+		data, err := l.Store().Ref(refArchived(id, n))
 		if errors.Is(err, objectstore.ErrNotFound) {
-			continue // a copy has only the certificates of the heads that it fetched
+			continue // a replica has only the certificates of the heads that it fetched
 		}
 		if err != nil {
 			return nil, err
@@ -71,8 +74,8 @@ func Above(l *ledger.Ledger, id branch.ID, block objectstore.Hash) ([]byte, erro
 	return newest, nil
 }
 
-// Signed returns the producers that have signed the certificate of b, the head of a branch with several
-// producers. It fails with AG0556 if they are not a quorum.
+// Signed returns the validators that have signed the certificate of b, the head of a branch with a validator set. It fails
+// with AG0556 if they are not a quorum.
 func Signed(l *ledger.Ledger, b branch.Block) ([]objectstore.Account, error) {
 	data, err := Certificate(l, b.Branch)
 	if err != nil {
@@ -96,59 +99,39 @@ func Signed(l *ledger.Ledger, b branch.Block) ([]objectstore.Account, error) {
 	return by.Signers(x), by.Certify(b.ID, x)
 }
 
-// Final reports whether a quorum has signed a block of a branch, or a later one on its line. Then nothing replaces it.
-func Final(l *ledger.Ledger, id branch.ID, block objectstore.Hash) (bool, error) {
-	data, err := Certificate(l, id)
-	if err != nil || data == nil {
-		return false, err
+// refFinal, with the id of a branch, is a ref with the certificate of its newest final block.
+const refFinal = "final/"
+
+// Certificate returns the certificate of the newest final block of a branch, as SetCertificate has stored it; nil: none.
+func Certificate(l *ledger.Ledger, id branch.ID) ([]byte, error) {
+	data, err := l.Store().Ref(refFinal + id.String())
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return nil, nil
 	}
-	x, err := Decode(data)
-	if err != nil {
-		return false, err
-	}
-	return ledger.OnLine(l.History(), block, objectstore.Hash(x.Block))
+	return data, err
 }
 
-// Certified is Final for a ledger that nobody has verified: it checks the certificate, too. Any error means no.
-func Certified(l *ledger.Ledger, id branch.ID, block objectstore.Hash) bool {
-	data, _ := Certificate(l, id)
-	x, err := Decode(data)
-	if err != nil {
-		return false
-	}
-	b, err := l.History().Read(objectstore.Hash(x.Block))
-	if err != nil || !b.Together(id) {
-		return false
-	}
-	if _, err := Signed(l, b); err != nil {
-		return false
-	}
-	final, err := Final(l, id, block)
-	return final && err == nil
-}
-
-// CheckFinal returns AG0736 if several producers have made a block, and it can still be replaced.
-func CheckFinal(l *ledger.Ledger, b branch.Block) error {
-	if b.Round == 0 || b.Ledger != l.ID() {
-		return nil
-	}
-	if final, err := Final(l, b.Branch, b.ID); err != nil || final {
+// SetCertificate stores the certificate of a final block.
+func SetCertificate(l *ledger.Ledger, b objectstore.Batch, id branch.ID, data []byte) error {
+	was, err := Certificate(l, id)
+	if err != nil || bytes.Equal(was, data) {
 		return err
 	}
-	return fault.New(fault.NotFinal, "Name a block that is final. The head of a branch always is.", "block %s is not final: no quorum of its producers has signed it", b.ID.Short())
-}
-
-// CheckMerge calls CheckFinal for each block that a merge of source into target would bring.
-func CheckMerge(l *ledger.Ledger, source, target objectstore.Hash) error {
-	blocks, err := l.History().Only(source, target)
-	for _, id := range blocks {
-		b, err := l.History().Read(id)
-		if err == nil {
-			err = CheckFinal(l, b)
-		}
-		if err != nil {
+	if was != nil {
+		if err := archiveCertificate(l, b, id, was); err != nil {
 			return err
 		}
 	}
-	return err
+	return b.SetRef(refFinal+id.String(), was, data)
+}
+
+// maxCertificate bounds the bytes of a certificate: a seal, and what it signs.
+const maxCertificate = objectstore.MaxSeal + 64<<10
+
+// Decode reads a certificate. It checks no signature.
+func Decode(data []byte) (c simplex.Certificate, err error) {
+	if err = wire.UnmarshalLimit(data, &c, maxCertificate); err != nil {
+		err = fmt.Errorf("the certificate of a final block: %w", err)
+	}
+	return c, err
 }

@@ -22,7 +22,7 @@ func appointed(t *testing.T, producers, standbys string) *line {
 	l := &line{T: t}
 	l.c = Council{Set: simplex.Set{Vacant: uint64(len(strings.Fields(producers)))}}
 	for _, name := range strings.Fields(producers + " " + standbys) {
-		l.c.named = append(l.c.named, objectstore.Account(name))
+		l.c.appointed = append(l.c.appointed, objectstore.Account(name))
 	}
 	l.next(branch.Conduct{}, true)
 	return l
@@ -31,15 +31,15 @@ func appointed(t *testing.T, producers, standbys string) *line {
 // next prepares the council after a block, as After does.
 func (l *line) next(from branch.Conduct, ends bool) {
 	l.Helper()
-	c := Council{Set: simplex.Set{Vacant: uint64(l.c.seats())}, named: l.c.named, Epoch: l.c.Epoch}
-	if err := c.goOn(from); err != nil {
+	c := Council{Set: simplex.Set{Vacant: uint64(l.c.size())}, appointed: l.c.appointed, Epoch: l.c.Epoch}
+	if err := c.adoptConduct(from); err != nil {
 		l.Fatal(err)
 	}
 	if ends {
 		c.Epoch++
 		c.elect(l.last.Round)
 	}
-	c.sit()
+	c.assignMembers()
 	l.c = c
 }
 
@@ -83,7 +83,7 @@ func (l *line) hour(want string) {
 
 func (l *line) lies(name string) {
 	d := l.said()
-	d.Liars = append(slices.Clone(d.Liars), byte(slices.Index(l.c.named, objectstore.Account(name))))
+	d.Liars = append(slices.Clone(d.Liars), byte(slices.Index(l.c.appointed, objectstore.Account(name))))
 	l.last.Conduct = &d
 }
 
@@ -135,12 +135,12 @@ func TestAnotherProtectionForgivesNobody(t *testing.T) {
 	names := func(producers, standbys, want string) {
 		t.Helper()
 		was, next := l.c, appointed(t, producers, standbys)
-		c := Council{Set: simplex.Set{Vacant: uint64(next.c.seats())}, named: next.c.named, Epoch: was.Epoch + 1}
-		if err := c.follow(was, l.said()); err != nil {
+		c := Council{Set: simplex.Set{Vacant: uint64(next.c.size())}, appointed: next.c.appointed, Epoch: was.Epoch + 1}
+		if err := c.inheritConduct(was, l.said()); err != nil {
 			t.Fatal(err)
 		}
 		c.elect(l.last.Round)
-		c.sit()
+		c.assignMembers()
 		l.c, l.last = c, branch.Header{Epoch: c.Epoch, Conduct: &c.conduct}
 		if got := fmt.Sprint(c.Members, c.Waiting, c.Liars); got != want {
 			t.Errorf("%s and %s: %s, not %s", producers, standbys, got, want)
@@ -171,12 +171,12 @@ func TestFalseConduct(t *testing.T) {
 	for _, from := range []branch.Conduct{
 		{Seats: []byte{0}}, {Seats: []byte{0, 1, 1, 2}}, {Seats: []byte{0, 1, 2, 9}}, {Late: []byte{1}}, {Liars: []byte{9}}, {Liars: []byte{0, 1, 2, 3, 4}}, {Late: []byte{9, 9, 9, 9, 9}},
 	} {
-		c := Council{Set: simplex.Set{Vacant: 4}, named: l.c.named}
-		if c.goOn(from) != nil {
+		c := Council{Set: simplex.Set{Vacant: 4}, appointed: l.c.appointed}
+		if c.adoptConduct(from) != nil {
 			continue
 		}
 		c.elect(l.last.Round)
-		c.sit()
+		c.assignMembers()
 		if len(c.Members) < 3 {
 			t.Errorf("%+v leaves %v", from, c.Members)
 		}

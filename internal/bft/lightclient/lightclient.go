@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// MaxHeaders is the longest way from a published block down to the proven block.
+	// MaxHeaders is the longest path from a published block down to the proven block.
 	MaxHeaders = 256
 	// maxSeals is the largest number of producers of a branch.
 	maxSeals = 128
@@ -55,13 +55,13 @@ func Began(st dd.Statement) string {
 type Head struct {
 	_         struct{} `cbor:",toarray"`
 	Headers   [][]byte // the published block, then its first parents down to the proven block
-	Statement []byte   // empty with several producers
+	Statement []byte   // empty on a branch with a validator set
 	Epoch     uint64   // of the ballots
 	Round     uint64   // of the ballots
 	Seals     [][]byte // of the statement or the ballots
 }
 
-// Row proves that a state has a row, or lacks it, and which version of the row's contract is in force there.
+// Row proves that a state has a row, or lacks it, and which version of the row's contract is deployed there.
 type Row struct {
 	_      struct{} `cbor:",toarray"`
 	Ledger objectstore.Hash
@@ -73,20 +73,20 @@ type Row struct {
 	Contract []byte
 }
 
-var errForm = errors.New("it cannot be read")
+var errMalformed = errors.New("it cannot be read")
 
 // Check verifies an encoded [Head] and returns the proven block.
 func (t Terms) Check(data []byte) (branch.Block, error) {
 	var h Head
 	if wire.UnmarshalLimit(data, &h, maxBytes) != nil || len(h.Headers) == 0 || len(h.Headers) > MaxHeaders || len(h.Seals) > maxSeals {
-		return branch.Block{}, errForm
+		return branch.Block{}, errMalformed
 	}
 	var published, b branch.Block
 	for i, header := range h.Headers {
 		next, err := branch.DecodeBlock(header)
 		switch {
 		case err != nil:
-			return branch.Block{}, errForm
+			return branch.Block{}, errMalformed
 		case next.Ledger != t.Ledger:
 			return branch.Block{}, errors.New("it belongs to another ledger")
 		case i == 0:
@@ -96,15 +96,15 @@ func (t Terms) Check(data []byte) (branch.Block, error) {
 		}
 		b = next
 	}
-	if err := t.signed(h, published); err != nil {
+	if err := t.verifySeals(h, published); err != nil {
 		return branch.Block{}, err
 	}
 	return b, nil
 }
 
-// signed checks that enough signers have published a block.
-func (t Terms) signed(h Head, b branch.Block) error {
-	purpose, id, err := t.message(h, b)
+// verifySeals checks that enough signers have published a block.
+func (t Terms) verifySeals(h Head, b branch.Block) error {
+	purpose, id, err := t.signedMessage(h, b)
 	if err != nil {
 		return err
 	}
@@ -112,13 +112,13 @@ func (t Terms) signed(h Head, b branch.Block) error {
 	for _, data := range h.Seals {
 		seal, err := sign.ParseSeal(data)
 		if err != nil {
-			return errForm
+			return errMalformed
 		}
 		keys, err := seal.Describe()
 		if err != nil {
-			return errForm
+			return errMalformed
 		}
-		// A seal that does not count is skipped, so that a link outlasts a change of keys at a few of many producers.
+		// An invalid seal is skipped, so that a link outlasts a change of keys at a few of many producers.
 		by := sign.AccountOf(keys)
 		if slices.Contains(t.Signers, by) && !slices.Contains(signers, by) && seal.CheckBy(keys, purpose, t.Ledger, id) == nil {
 			signers = append(signers, by)
@@ -130,8 +130,8 @@ func (t Terms) signed(h Head, b branch.Block) error {
 	return nil
 }
 
-// message returns what the signers must have signed to publish a block.
-func (t Terms) message(h Head, b branch.Block) (sign.Purpose, objectstore.Hash, error) {
+// signedMessage returns what the signers must have signed to publish a block.
+func (t Terms) signedMessage(h Head, b branch.Block) (sign.Purpose, objectstore.Hash, error) {
 	if (t.Quorum == 0) != (len(h.Statement) > 0) {
 		return "", objectstore.Hash{}, errors.New("other producers have published it")
 	}
@@ -141,7 +141,7 @@ func (t Terms) message(h Head, b branch.Block) (sign.Purpose, objectstore.Hash, 
 	st, err := dd.DecodeStatement(h.Statement)
 	switch {
 	case err != nil:
-		err = errForm
+		err = errMalformed
 	case st.Ledger != t.Ledger || st.Branch != t.Branch:
 		err = errors.New("it was published for another branch")
 	case Began(st) != t.Began:
@@ -158,7 +158,7 @@ func (t Terms) message(h Head, b branch.Block) (sign.Purpose, objectstore.Hash, 
 func DecodeRow(data []byte) (*Row, error) {
 	r := new(Row)
 	if wire.UnmarshalLimit(data, r, maxBytes) != nil || r.Number > branch.MaxNumber {
-		return nil, errForm
+		return nil, errMalformed
 	}
 	return r, nil
 }
@@ -171,11 +171,11 @@ func ProveRow(state *prolly.Map, ledger objectstore.Hash, number uint64, contrac
 		return nil, fmt.Errorf("the key of a row of %s.%s: %w", contract, table, err)
 	}
 	row, err1 := state.Prove(key)
-	inForce, err2 := state.Prove(current)
+	deployed, err2 := state.Prove(current)
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, err
 	}
-	return EncodeRow(ledger, number, key, row, inForce)
+	return EncodeRow(ledger, number, key, row, deployed)
 }
 
 // EncodeRow returns the encoded [Row] with two proofs.

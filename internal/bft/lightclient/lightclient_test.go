@@ -102,7 +102,7 @@ func TestRebased(t *testing.T) {
 		Directory: objectstore.Hash{4}, Producer: objectstore.Account(terms.Signers[0]), Begin: objectstore.Hash{5}}
 	for began, good := range map[string]bool{Began(st): true, "": false, objectstore.Hash{6}.String(): false} {
 		terms.Began = began
-		if _, _, err := terms.message(Head{Statement: sure(st.Encode())}, b); (err == nil) != good {
+		if _, _, err := terms.signedMessage(Head{Statement: sure(st.Encode())}, b); (err == nil) != good {
 			t.Errorf("the link began at %q: %v", began, err)
 		}
 	}

@@ -35,26 +35,26 @@ func TestAMemberFillsOnlyItsOwnPlaces(t *testing.T) {
 	defer db.Close()
 	var sent []objectstore.Account
 	r := &slow{done: make(chan struct{})}
-	s := &seat{all: &Seats{}, repo: r, ledger: ledger.New(db, time.Now), members: map[objectstore.Account]*member{}, asks: map[asked]bool{},
+	s := &node{registry: &Seats{}, repo: r, ledger: ledger.New(db, time.Now), members: map[objectstore.Account]*member{}, blockRequests: map[blockRequest]bool{},
 		send: func(to objectstore.Account, _ []byte) { sent = append(sent, to) }, log: func(err error) { t.Error(err) }}
 	asks := func(want ...objectstore.Account) {
 		t.Helper()
 		sent = nil
-		if s.ask([]objectstore.Account{"acme", "bolt"}, objectstore.Hash{1}); !slices.Equal(sent, want) {
+		if s.requestBlock([]objectstore.Account{"acme", "bolt"}, objectstore.Hash{1}); !slices.Equal(sent, want) {
 			t.Errorf("the seat asks %q, not %q", sent, want)
 		}
 	}
-	for range maxStores + 3 {
-		s.store(t.Context(), "acme", objectstore.Hash{2}, nil, false)
+	for range maxImports + 3 {
+		s.importAsync(t.Context(), "acme", objectstore.Hash{2}, nil, false)
 	}
 	asks("bolt")
 	close(r.done)
-	s.works.Wait()
-	if n := r.taken.Load(); n != maxStores {
-		t.Errorf("the seat has stored %d answers of acme, not %d", n, maxStores)
+	s.workers.Wait()
+	if n := r.taken.Load(); n != maxImports {
+		t.Errorf("the seat has stored %d answers of acme, not %d", n, maxImports)
 	}
 	asks("acme", "bolt")
-	if s.answers(objectstore.Hash{1}, "cargo") || !s.answers(objectstore.Hash{1}, "bolt") || s.answers(objectstore.Hash{1}, "bolt") {
+	if s.claimResponse(objectstore.Hash{1}, "cargo") || !s.claimResponse(objectstore.Hash{1}, "bolt") || s.claimResponse(objectstore.Hash{1}, "bolt") {
 		t.Error("the seat must take one answer from a member that it has asked, and none from others")
 	}
 }
@@ -65,8 +65,8 @@ func TestAwaitMissesNoRefusal(t *testing.T) {
 		var all Seats
 		id, began := objectstore.Hash{1}, time.Now()
 		done, err := all.Await(t.Context(), id, func(refusal error) (bool, error) {
-			all.never = map[objectstore.Hash]error{id: ErrLong}
-			all.agreed.Send()
+			all.refusals = map[objectstore.Hash]error{id: ErrLong}
+			all.decided.Send()
 			return refusal != nil, nil
 		})
 		if !done || err != nil || time.Since(began) > 0 {

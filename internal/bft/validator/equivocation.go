@@ -1,0 +1,42 @@
+package validator
+
+import (
+	"fmt"
+
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+)
+
+// reportEquivocation stores evidence of equivocation, and sends it to the others. This node's next block includes it.
+func (n *node) reportEquivocation(set validatorset.Council, evidence validatorset.Lie) error {
+	isNew, err := set.KeepLie(n.ledger, evidence)
+	if err != nil {
+		return fmt.Errorf("the proof that a producer has lied: %w", err)
+	}
+	if !isNew {
+		return nil
+	}
+	n.log(fmt.Errorf("%s has lied: it has signed two ballots that exclude each other, in round %d of epoch %d. It loses its seat when the epoch ends", evidence.By, evidence.Ballots[0].Round, evidence.Ballots[0].Epoch))
+	data, err := evidence.Encode()
+	if err == nil {
+		n.sendToSet(-1, envelope{Lie: data})
+	}
+	return err
+}
+
+// pendingEvidence returns evidence of equivocation for the next block, or nil.
+func (n *node) pendingEvidence(next validatorset.Council) []byte {
+	list, err := validatorset.Lies(n.ledger, n.rec.ID)
+	if err != nil {
+		n.log(err)
+	}
+	for _, evidence := range list {
+		if next.CheckLie(evidence) == nil {
+			data, err := evidence.Encode()
+			if err != nil {
+				n.log(err)
+			}
+			return data
+		}
+	}
+	return nil
+}

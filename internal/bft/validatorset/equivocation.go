@@ -1,0 +1,97 @@
+package validatorset
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/simplex"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// Equivocation is the evidence that a validator has signed two ballots that contradict each other.
+type Lie struct {
+	By      objectstore.Account `cbor:"1,keyasint"`
+	Ballots [2]simplex.Ballot   `cbor:"2,keyasint"`
+	Seals   [2][]byte           `cbor:"3,keyasint"`
+}
+
+// maxEvidence is the largest size of a proof. It must fit into the header of a block.
+const maxEvidence = branch.MaxHeader / 2
+
+// Encode returns the canonical bytes.
+func (l Lie) Encode() ([]byte, error) {
+	data, err := wire.Marshal(l)
+	if err == nil && len(data) > maxEvidence {
+		err = fmt.Errorf("a proof of a lie has %d bytes, more than %d", len(data), maxEvidence)
+	}
+	return data, err
+}
+
+// DecodeLie reads a proof. CheckEquivocation verifies it.
+func DecodeLie(data []byte) (l Lie, err error) {
+	if err = wire.UnmarshalLimit(data, &l, maxEvidence); err != nil {
+		err = fmt.Errorf("the proof of a lie: %w", err)
+	}
+	return l, err
+}
+
+// CheckEquivocation verifies evidence. The accused must be appointed to this set and not be a known equivocator, and the
+// ballots must be signed with its current keys.
+func (c Council) CheckLie(l Lie) error {
+	if !slices.Contains(c.appointed, l.By) || slices.Contains(c.Liars, l.By) {
+		return fmt.Errorf("%s is no producer any more, or is known to lie", l.By)
+	}
+	if !simplex.Contradict(l.Ballots[0], l.Ballots[1]) {
+		return errors.New("the two ballots do not contradict each other")
+	}
+	for i, b := range l.Ballots {
+		if err := c.state.CheckVote(l.By, l.Seals[i], c.ballotID(b)); err != nil {
+			return fmt.Errorf("a ballot of %s: %w", l.By, err)
+		}
+	}
+	return nil
+}
+
+// refEvidence, with the id of a branch and an account, is a ref with the proof that the account has equivocated.
+const refEvidence = "lie/"
+
+// Lies returns the stored proofs against current and earlier validators of a branch.
+func Lies(l *ledger.Ledger, id branch.ID) (list []Lie, err error) {
+	err = l.Store().Refs(refEvidence+id.String()+"/", func(_ string, data []byte) error {
+		evidence, err := DecodeLie(data)
+		list = append(list, evidence)
+		return err
+	})
+	return list, err
+}
+
+// StoreEquivocation verifies evidence and stores it, once for each validator. It returns false if there was evidence
+// already.
+func (c Council) KeepLie(l *ledger.Ledger, evidence Lie) (bool, error) {
+	if err := c.CheckLie(evidence); err != nil {
+		return false, err
+	}
+	data, err := evidence.Encode()
+	if err != nil {
+		return false, err
+	}
+	name := refEvidence + c.branch.String() + "/" + string(evidence.By)
+	was, err := l.Store().Ref(name)
+	if err == nil {
+		if old, err := DecodeLie(was); err == nil && c.CheckLie(old) == nil {
+			return false, nil
+		}
+	} else if !errors.Is(err, objectstore.ErrNotFound) {
+		return false, err
+	}
+	b := l.Store().NewBatch()
+	defer b.Close()
+	if err := b.SetRef(name, was, data); err != nil {
+		return false, err
+	}
+	return true, b.Commit()
+}
