@@ -3,7 +3,7 @@
 // Call New where the reason and the next step are known. Packages above only wrap the error (fmt.Errorf with %w), and Of
 // finds it again. codes.go names the codes, and status.go maps them to exit statuses, HTTP statuses and SQLSTATEs.
 //
-// A failure of this machine, such as a full disk, is never a verdict on a ledger or a request. Mark it with Here or Mark
+// A failure of this machine, such as a full disk, is never a verdict on a ledger or a request. Mark it with MarkOS or Mark
 // where it happens.
 package fault
 
@@ -22,12 +22,12 @@ type Error struct {
 }
 
 // New makes an error from a code, what to do next (may be empty), and what happened. what
-// is a format; %w keeps a cause reachable. If an argument is trouble of this machine, the
-// error takes the code and the next step of that trouble. If an argument is an error of
+// is a format; %w keeps a cause reachable. If an argument is a local failure, the
+// error takes the code and the next step of that failure. If an argument is an error of
 // Unknown or Format0, New returns that error, so that no caller calls such data invalid.
 func New(id, next, what string, args ...any) *Error {
 	e := fmt.Errorf(what, args...)
-	if t := troubleIn(e); t != nil {
+	if t := findLocalError(e); t != nil {
 		id, next = t.id, t.next
 	} else if Is(e, NewerFormat) || Is(e, EarlierFormat) {
 		return Of(e)
@@ -71,10 +71,9 @@ func (e *Error) Is(target error) bool { return matches(e.ID, target) }
 // Hint returns what to do next.
 func (e *Error) Hint() string { return e.Next }
 
-// Of returns the fault in err's chain, or nil. It also returns nil if this machine had
-// trouble: then the fault may be wrong.
+// Of returns the fault in err's chain, or nil. It also returns nil if there was a local failure: then the fault may be wrong.
 func Of(err error) *Error {
-	if e, ok := errors.AsType[*Error](err); ok && troubleIn(err) == nil {
+	if e, ok := errors.AsType[*Error](err); ok && findLocalError(err) == nil {
 		return e
 	}
 	return nil
@@ -93,7 +92,7 @@ func Public(err error) *Error {
 	}
 }
 
-// Local reports whether err is a fault of this machine (AG09…). Like trouble, it is no verdict on a request or a block.
+// Local reports whether err is a fault of this machine (AG09…). Like a local failure, it is no verdict on a request or a block.
 func Local(err error) bool {
 	return Of(err).Class() == ClassLocal
 }

@@ -25,13 +25,13 @@ type Restorer interface {
 // Cache reads the nodes of a store and caches decoded ones. Use one Cache for all maps of a
 // store. It is safe for concurrent use.
 type Cache struct {
-	*room
+	*budget
 	from  Getter
 	slots map[objectstore.Hash]int // places in the ring; guarded by mu
 }
 
-// room is the memory budget of one or several Caches.
-type room struct {
+// budget is the memory budget of one or several Caches.
+type budget struct {
 	limit int64
 
 	mu    sync.Mutex // guards the fields below; never held during a call of from
@@ -46,20 +46,20 @@ type slot struct {
 	used bool
 }
 
-// shared is the room of all caches from Shared: enough for random edits in about a million rows.
-var shared = &room{limit: 256 << 20}
+// shared is the budget of all caches from Shared: enough for random edits in about a million rows.
+var shared = &budget{limit: 256 << 20}
 
 // Shared returns a cache over from. All such caches of a process share one memory budget, so a program with many open ledgers
 // needs no more memory than one with a single ledger. When a cache is not used any more, the garbage collector empties it.
 func Shared(from Getter) *Cache {
-	c := &Cache{room: shared, from: from, slots: map[objectstore.Hash]int{}}
+	c := &Cache{budget: shared, from: from, slots: map[objectstore.Hash]int{}}
 	runtime.AddCleanup(c, shared.clear, c.slots)
 	return c
 }
 
 // NewCache returns a cache over from that holds about limit bytes.
 func NewCache(from Getter, limit int64) *Cache {
-	return &Cache{room: &room{limit: limit}, from: from, slots: map[objectstore.Hash]int{}}
+	return &Cache{budget: &budget{limit: limit}, from: from, slots: map[objectstore.Hash]int{}}
 }
 
 // node returns the node with this id, which the state root has. It fails if the node has
@@ -184,7 +184,7 @@ func (c *Cache) add(n *node) {
 }
 
 // evict drops one node and moves the last slot into its place.
-func (r *room) evict() {
+func (r *budget) evict() {
 	for {
 		if r.hand >= len(r.ring) {
 			r.hand = 0
@@ -209,14 +209,14 @@ func (r *room) evict() {
 }
 
 // drop evicts the node in slot i.
-func (r *room) drop(i int) {
+func (r *budget) drop(i int) {
 	r.ring[i].used = false
 	r.hand = i
 	r.evict()
 }
 
 // clear drops all nodes of a cache.
-func (r *room) clear(slots map[objectstore.Hash]int) {
+func (r *budget) clear(slots map[objectstore.Hash]int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, i := range slots {

@@ -25,8 +25,8 @@ func TestCacheKeepsWhatIsNew(t *testing.T) {
 // ends leaves the other one alone.
 func TestCachesShareRoom(t *testing.T) {
 	const nodes = 100
-	all := &room{limit: nodes * (&node{}).cost()}
-	with := func() *Cache { return &Cache{room: all, from: plain{}, slots: map[objectstore.Hash]int{}} }
+	all := &budget{limit: nodes * (&node{}).cost()}
+	with := func() *Cache { return &Cache{budget: all, from: plain{}, slots: map[objectstore.Hash]int{}} }
 	one, two := with(), with()
 	for i := range nodes {
 		one.add(&node{id: objectstore.Hash{byte(i)}})

@@ -17,7 +17,7 @@ type Cursor struct {
 func (m *Map) Cursor() *Cursor { return &Cursor{m: m} }
 
 // Seek moves to the first entry whose key is at least key, or to the first of all if key is nil. Seek and Next end before the
-// first entry whose key is at least to, and read no node that has only such entries, because a partial copy may lack such nodes.
+// first entry whose key is at least to, and read no node that has only such entries, because a partial replica may lack such nodes.
 // A nil to means no bound.
 //
 // ok is false if there is no such entry, or on an error; then call Seek or Last again. The

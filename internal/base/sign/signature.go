@@ -9,11 +9,12 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/oasisprotocol/curve25519-voi/curve"
 	voi "github.com/oasisprotocol/curve25519-voi/primitives/ed25519"
 	"github.com/oasisprotocol/curve25519-voi/primitives/ed25519/extra/cache"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
 // The signature schemes.
@@ -47,11 +48,11 @@ const (
 	PurposeBranch      Purpose = "branch"      // creation of a branch
 	PurposeApproval    Purpose = "approval"    // approval of a merge
 	PurposeMerge       Purpose = "merge"       // a request to merge
-	PurposeSession     Purpose = "session"     // a client's greeting to a server
+	PurposeSession     Purpose = "session"     // a client's handshake with a server
 	PurposePromise     Purpose = "promise"     // a promise to store a block
 	PurposeRefusal     Purpose = "refusal"     // the refusal of a request
-	PurposeStore       Purpose = "store"       // an object in a bucket, or the turn of a machine to write there
-	PurposeVote        Purpose = "vote"        // a vote about a block of a branch with several producers
+	PurposeStore       Purpose = "store"       // an object in a bucket, or a machine's write lease on it
+	PurposeVote        Purpose = "vote"        // a vote about a block of a branch with a validator set
 	PurposeLicence     Purpose = "licence"     // the answer to the challenge of a vendor's program
 )
 

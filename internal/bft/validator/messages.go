@@ -161,7 +161,7 @@ type claim struct {
 }
 
 // keepOldest keeps the oldest certificate from each member until its block comes. On a busy branch, newer certificates
-// replace s.pendingFinal and the claims before any response is stored. Without the oldest one, the head would never move.
+// replace n.pendingFinal and the claims before any response is stored. Without the oldest one, the head would never move.
 func (n *node) keepOldest(of objectstore.Account, x simplex.Certificate) {
 	if _, has := n.oldest[of]; !has {
 		n.oldest[of] = claim{Certificate: x}

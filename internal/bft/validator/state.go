@@ -19,7 +19,7 @@ type persistentState struct {
 	State simplex.State `cbor:"2,keyasint"`
 }
 
-// refVote, with the id of a branch, is a ref with the memory of its node. It is never sent to other replicas.
+// refVote, with the id of a branch, is a ref with the persistentState of its node. It is never sent to other replicas.
 const refVote = "vote/"
 
 // loadState loads the node's consensus state. If the folder is a restored backup, or has no state although the

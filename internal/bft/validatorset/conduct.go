@@ -94,7 +94,7 @@ func (c *Council) adoptConduct(from branch.Conduct) error {
 	return nil
 }
 
-// inheritConduct adopts the conduct in the last block of the previous set, was. If the owner has appointed other
+// inheritConduct adopts the conduct in the last block of the set was. If the owner has appointed other
 // validators since, the counts of missed rounds restart, but equivocators stay excluded.
 func (c *Council) inheritConduct(was Council, declared branch.Conduct) error {
 	if c.sameMembers(was) {

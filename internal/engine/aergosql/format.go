@@ -35,7 +35,7 @@ type lexeme struct {
 	text    string
 	comment bool // kind is kSpace
 	lines   int  // line ends before the lexeme: 0, 1, or 2 for more
-	blank   bool // a blank stands before the lexeme
+	blank   bool // a blank comes before the lexeme
 	column  int  // column in the source, from 0
 	line    int
 
@@ -419,7 +419,7 @@ func (f *formatter) previous(i int) string {
 }
 
 // comments aligns the comments at the ends of a table's lines. If the author aligned them and there
-// is room, it uses his column. Other comments stay where they are.
+// is room, it uses that column. Other comments stay where they are.
 func (f *formatter) comments(lines []outLine) {
 	for n := 0; n < len(lines); {
 		x := f.list[lines[n].from]

@@ -41,7 +41,7 @@ func (f *formatter) keyword(i int, p *lexeme, head string, returns bool) bool {
 		return false
 	case x.start:
 		return statementWord(x.upper)
-	case head == "CREATE FUNCTION" && x.paren == 0: // only keywords stand here
+	case head == "CREATE FUNCTION" && x.paren == 0: // only keywords appear here
 		return true
 	case x.opens || x.shuts || ReservedWord(x.upper):
 		return true

@@ -34,7 +34,7 @@ const install = "Take it from the archive aergo-git-evm of your release, or buil
 // decides whether a source compiles, so it belongs to the engine.
 var Known = []string{"b19809401aa8276451f970ff2b9382df3aa97b060c33166512c28a9fe55932e7"}
 
-// Stopped marks an error that has ErrMissing as trouble of this machine, for work that cannot go on without the module.
+// Stopped marks an error that has ErrMissing as a local failure, for work that cannot go on without the module.
 func Stopped(err error) error { return fault.Mark(err, fault.EVMMissingLocally, fault.Shown(err).Next) }
 
 // Refused is the opposite of Stopped: it refuses one request, and the machine goes on with others.

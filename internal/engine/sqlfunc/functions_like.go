@@ -93,11 +93,11 @@ func untilNUL(s string) string {
 // than another one.
 type pattern struct {
 	size  int    // number of elements
-	stars places // bit i: a star stands before element i; bit size: at the end
-	rest  places // elements that match characters before the first edge
+	stars bitSet // bit i: a star comes before element i; bit size: at the end
+	rest  bitSet // elements that match characters before the first edge
 	edges []edge
 	spans []span                 // in order of from
-	ascii [utf8.RuneSelf]*places // cache of fits
+	ascii [utf8.RuneSelf]*bitSet // cache of fits
 	fold  bool                   // ignore the case of ASCII letters
 }
 
@@ -111,15 +111,15 @@ type edge struct {
 // span has the elements that match the characters from one edge to the next.
 type span struct {
 	from rune
-	fits places
+	fits bitSet
 }
 
-// places is a set of numbers up to MaxPattern.
-type places [MaxPattern/64 + 1]uint64
+// bitSet is a set of numbers up to MaxPattern.
+type bitSet [MaxPattern/64 + 1]uint64
 
-func (p *places) add(i int)      { p[i/64] |= 1 << (i % 64) }
-func (p *places) flip(i int)     { p[i/64] ^= 1 << (i % 64) }
-func (p *places) has(i int) bool { return p[i/64]>>(i%64)&1 == 1 }
+func (p *bitSet) add(i int)      { p[i/64] |= 1 << (i % 64) }
+func (p *bitSet) flip(i int)     { p[i/64] ^= 1 << (i % 64) }
+func (p *bitSet) has(i int) bool { return p[i/64]>>(i%64)&1 == 1 }
 
 // element adds an element that matches the characters inside the ranges. With not, it matches all
 // other characters.
@@ -160,7 +160,7 @@ func (p *pattern) ready() *pattern {
 }
 
 // fits gives the elements that match a character.
-func (p *pattern) fits(c rune) *places {
+func (p *pattern) fits(c rune) *bitSet {
 	short := c >= 0 && c < utf8.RuneSelf
 	if short && p.ascii[c] != nil {
 		return p.ascii[c]
@@ -180,7 +180,7 @@ func (p *pattern) matches(text string) bool {
 	if p == nil {
 		return false
 	}
-	var at places // places in the pattern that can match so far
+	var at bitSet // places in the pattern that can match so far
 	at.add(0)
 	words := p.size/64 + 1
 	for len(text) > 0 {

@@ -119,7 +119,7 @@ func (p *parser) names() (names []string) {
 	return names
 }
 
-// joinWords can stand before JOIN. SQLite does not reserve them, but they are no alias without AS.
+// joinWords can precede JOIN. SQLite does not reserve them, but they are no alias without AS.
 var joinWords = []string{"NATURAL", "LEFT", "RIGHT", "FULL", "INNER", "CROSS", "OUTER"}
 
 // alias reads an alias as it is written, if one comes next.

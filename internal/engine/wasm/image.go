@@ -128,7 +128,7 @@ func (im *Image) restore(c *Call) error {
 }
 
 func (m *Module) instantiate() (_ *Call, err error) {
-	defer trouble(&err)
+	defer panicError(&err)
 	c := &Call{module: m, functions: map[string]api.Function{}}
 	c.ctx = context.WithValue(context.Background(), callKey{}, c)
 	if err := c.memory.reserve(m.memory); err != nil {

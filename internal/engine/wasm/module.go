@@ -172,7 +172,7 @@ type callKey struct{}
 
 // offer gives the host functions to wazero.
 func (m *Module) offer(host []hostFunction) (err error) {
-	defer trouble(&err)
+	defer panicError(&err)
 	builders := map[string]wazero.HostModuleBuilder{}
 	for _, h := range host {
 		if builders[h.module] == nil {
@@ -191,8 +191,8 @@ func (m *Module) offer(host []hostFunction) (err error) {
 	return nil
 }
 
-// trouble turns a panic of wazero into an error of this machine. wazero panics if it gets no executable memory.
-func trouble(err *error) {
+// panicError turns a panic of wazero into an error of this machine. wazero panics if it gets no executable memory.
+func panicError(err *error) {
 	if r := recover(); r != nil {
 		*err = fmt.Errorf("wazero: %v", r)
 	}

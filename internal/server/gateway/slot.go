@@ -20,7 +20,7 @@ type Slot struct {
 	release func() // nil while the slot is not held
 }
 
-// Acquire waits until a client has a free slot. address is the result of [fair.Sender] or [fair.Client]. Acquire fails only
+// Acquire waits until a client has a free slot. address is the result of [fairshare.Sender] or [fairshare.Client]. Acquire fails only
 // when ctx ends.
 func (g *Gateway) Acquire(ctx context.Context, address string) (*Slot, error) {
 	s := &Slot{slots: g.slots, address: address}

@@ -54,7 +54,7 @@ func (c *Clone) Check(ctx context.Context, r *repo.Repository, dir string) error
 				continue
 			}
 			checked[p.ID] = true
-			if _, err := c.sound(p.ID); err != nil {
+			if _, err := c.readVerified(p.ID); err != nil {
 				return err
 			}
 		}
@@ -66,7 +66,7 @@ func (c *Clone) Check(ctx context.Context, r *repo.Repository, dir string) error
 			}
 			continue
 		}
-		text, err := c.sound(ID(f.Hash()))
+		text, err := c.readVerified(ID(f.Hash()))
 		if err == nil {
 			err = g.checkTag(ctx, ledgerName(strings.TrimPrefix(f.Name().String(), "refs/tags/")), text)
 		}
@@ -77,8 +77,8 @@ func (c *Clone) Check(ctx context.Context, r *repo.Repository, dir string) error
 	return nil
 }
 
-// sound reads an object and verifies its hash, which go-git does not do.
-func (c *Clone) sound(id ID) ([]byte, error) {
+// readVerified reads an object and verifies its hash, which go-git does not do.
+func (c *Clone) readVerified(id ID) ([]byte, error) {
 	o, err := c.git.Storer.EncodedObject(plumbing.AnyObject, plumbing.Hash(id))
 	if err != nil {
 		return nil, invalid("git object %s cannot be read: %w", id, err)
@@ -104,7 +104,7 @@ func (g *Gate) checkTag(ctx context.Context, name string, text []byte) error {
 		}
 		return invalid("tag %s is not what the ledger says: %w", name, err)
 	}
-	w, err := wordIn(string(text))
+	w, err := headStatementIn(string(text))
 	if err != nil {
 		return bad(err)
 	}

@@ -29,17 +29,17 @@ import (
 
 // Clone is a git clone of a ledger. It is a source for repo.Clone, and need not be trusted.
 type Clone struct {
-	git     *git.Repository
-	places  map[objectstore.Hash]place // of the ledger's objects
-	seals   map[objectstore.Hash]plumbing.Hash
-	commits map[plumbing.Hash]branch.Block
-	refs    []*plumbing.Reference
-	chains  []chain // directories: of the ledger, then of its origins
-	words   map[objectstore.Hash]word
+	git        *git.Repository
+	locations  map[objectstore.Hash]location // of the ledger's objects
+	seals      map[objectstore.Hash]plumbing.Hash
+	commits    map[plumbing.Hash]branch.Block
+	refs       []*plumbing.Reference
+	chains     []chain // directories: of the ledger, then of its origins
+	statements map[objectstore.Hash]headStatement
 }
 
-// place is the file that has an object.
-type place struct {
+// location is the file that has an object.
+type location struct {
 	kind objectstore.Kind
 	file plumbing.Hash
 }
@@ -50,8 +50,8 @@ type chain struct {
 	number         uint64
 }
 
-// word is a producer's head statement for a branch.
-type word struct {
+// headStatement is a producer's head statement for a branch.
+type headStatement struct {
 	dd.Statement
 	data, seal []byte
 }
@@ -94,7 +94,7 @@ func OpenClone(ctx context.Context, dir string) (*Clone, error) {
 	if err != nil {
 		return nil, fault.New(fault.FileAccess, "Name the folder of a clone that git clone has made.", "%s is not a git repository: %w", dir, err)
 	}
-	c := &Clone{git: r, places: map[objectstore.Hash]place{}, seals: map[objectstore.Hash]plumbing.Hash{}, commits: map[plumbing.Hash]branch.Block{}, words: map[objectstore.Hash]word{}}
+	c := &Clone{git: r, locations: map[objectstore.Hash]location{}, seals: map[objectstore.Hash]plumbing.Hash{}, commits: map[plumbing.Hash]branch.Block{}, statements: map[objectstore.Hash]headStatement{}}
 	all, err := r.References()
 	if err != nil {
 		return nil, fmt.Errorf("reading the refs of %s: %w", dir, err)
@@ -142,18 +142,18 @@ func (c *Clone) pointsTo(id plumbing.Hash) (plumbing.Hash, error) {
 	if err != nil {
 		return id, invalid("tag %s cannot be read: %w", id, err)
 	}
-	w, err := wordIn(tag.Message)
+	w, err := headStatementIn(tag.Message)
 	if err != nil {
 		return id, invalid("the head statement in tag %s is not valid: %w", tag.Name, err)
 	}
-	if was, ok := c.words[w.Branch]; w.data != nil && (!ok || was.Sequence < w.Sequence) {
-		c.words[w.Branch] = w
+	if was, ok := c.statements[w.Branch]; w.data != nil && (!ok || was.Sequence < w.Sequence) {
+		c.statements[w.Branch] = w
 	}
 	return tag.Target, nil
 }
 
-// wordIn reads the head statement in the message of a tag, if there is one.
-func wordIn(message string) (w word, err error) {
+// headStatementIn reads the head statement in the message of a tag, if there is one.
+func headStatementIn(message string) (w headStatement, err error) {
 	for line := range strings.Lines(message) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
 		switch name {
@@ -191,7 +191,7 @@ func (c *Clone) commit(id plumbing.Hash, seen map[plumbing.Hash]bool) ([]plumbin
 	}
 	c.commits[id] = b
 	if folder, ok := files["beside.d"]; ok {
-		if err := c.beside(folder, seen); err != nil {
+		if err := c.findMergeParts(folder, seen); err != nil {
 			return nil, err
 		}
 	}
@@ -248,16 +248,16 @@ func (c *Clone) block(tree *object.Tree) (b branch.Block, files map[string]plumb
 		{b.Transactions.Root, objectstore.KindTransactionList, "transactions"}, {b.Receipts.Root, objectstore.KindReceiptList, "receipts"}, {b.Changes.Root, objectstore.KindChangeList, "changes"},
 	} {
 		if file, ok := files[o.name+".cbor"]; ok {
-			if _, had := c.places[o.id]; !had {
-				c.places[o.id] = place{o.kind, file}
+			if _, had := c.locations[o.id]; !had {
+				c.locations[o.id] = location{o.kind, file}
 			}
 		}
 	}
 	return b, files, nil
 }
 
-// beside finds the parts of blocks that a merge record names.
-func (c *Clone) beside(folder plumbing.Hash, seen map[plumbing.Hash]bool) error {
+// findMergeParts finds the parts of blocks that a merge record names.
+func (c *Clone) findMergeParts(folder plumbing.Hash, seen map[plumbing.Hash]bool) error {
 	all, err := c.git.TreeObject(folder)
 	if err != nil {
 		return invalid("ledger/beside.d cannot be read: %w", err)
@@ -304,7 +304,7 @@ func (c *Clone) directory(folder plumbing.Hash, seen map[plumbing.Hash]bool, dep
 			return err
 		}
 		id := objectstore.Sum(objectstore.KindDirectoryBlock, sealed.Data)
-		c.places[id], c.seals[id] = place{objectstore.KindDirectoryBlock, e.Hash}, e.Hash
+		c.locations[id], c.seals[id] = location{objectstore.KindDirectoryBlock, e.Hash}, e.Hash
 	}
 	return nil
 }
@@ -362,7 +362,7 @@ func (c *Clone) read(file plumbing.Hash) ([]byte, error) {
 
 // Get implements objectstore.Store.
 func (c *Clone) Get(id objectstore.Hash) (objectstore.Kind, []byte, error) {
-	at, ok := c.places[id]
+	at, ok := c.locations[id]
 	if !ok {
 		return 0, nil, objectstore.ErrNotFound
 	}
@@ -391,7 +391,7 @@ func (c *Clone) Get(id objectstore.Hash) (objectstore.Kind, []byte, error) {
 
 // Has implements objectstore.Store.
 func (c *Clone) Has(id objectstore.Hash) (bool, error) {
-	_, ok := c.places[id]
+	_, ok := c.locations[id]
 	return ok, nil
 }
 
@@ -401,7 +401,7 @@ func (c *Clone) Seal(id objectstore.Hash) ([]byte, error) {
 	if !ok {
 		return nil, objectstore.ErrNotFound
 	}
-	if c.places[id].kind == objectstore.KindDirectoryBlock {
+	if c.locations[id].kind == objectstore.KindDirectoryBlock {
 		s, err := c.sealed(file)
 		return s.Seal, err
 	}
@@ -440,7 +440,7 @@ func (c *Clone) heads() ([]sync.Head, error) {
 		name = ledgerName(name)
 		b := c.commits[f.Hash()]
 		id := b.Branch
-		for _, w := range c.words { // the head may be a block of another branch
+		for _, w := range c.statements { // the head may be a block of another branch
 			if w.Block == b.ID {
 				id = w.Branch
 			}
@@ -453,7 +453,7 @@ func (c *Clone) heads() ([]sync.Head, error) {
 			return nil, err
 		}
 		h := sync.Head{Name: name, Descriptor: descriptor, Block: b.ID}
-		if w, ok := c.words[id]; ok && w.Block == b.ID {
+		if w, ok := c.statements[id]; ok && w.Block == b.ID {
 			h.Begin, h.Statement, h.Seal = w.Begin, w.data, w.seal
 		} else if name != string(branch.Main) {
 			if h.Begin, err = c.begin(b); err != nil {

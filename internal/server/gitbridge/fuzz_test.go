@@ -29,7 +29,7 @@ func FuzzRequest(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if q.depth < 0 || len(q.prefixes) > mostPrefixes+1 || q.filter != "" && q.filter != "blob:none" && q.filter != "tree:0" {
+		if q.depth < 0 || len(q.prefixes) > maxPrefixes+1 || q.filter != "" && q.filter != "blob:none" && q.filter != "tree:0" {
 			t.Errorf("%q is the request %+v", data, q)
 		}
 		if n := len(q.want) + len(q.have) + len(q.shallow); n*2*len(ID{}) > len(data) {
@@ -86,11 +86,11 @@ func FuzzClone(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := &Clone{git: r, places: map[objectstore.Hash]place{}, seals: map[objectstore.Hash]plumbing.Hash{}, commits: map[plumbing.Hash]branch.Block{}, words: map[objectstore.Hash]word{}}
+		c := &Clone{git: r, locations: map[objectstore.Hash]location{}, seals: map[objectstore.Hash]plumbing.Hash{}, commits: map[plumbing.Hash]branch.Block{}, statements: map[objectstore.Hash]headStatement{}}
 		seen := map[plumbing.Hash]bool{}
 		_ = c.directory(tree("000000.cbor", filemode.FileMode(mode), put(plumbing.BlobObject, directory)), seen, 2)
-		_ = c.beside(tree("x", filemode.Dir, tree("header.cbor", filemode.FileMode(mode), put(plumbing.BlobObject, header))), seen)
-		_, _ = wordIn(tag)
+		_ = c.findMergeParts(tree("x", filemode.Dir, tree("header.cbor", filemode.FileMode(mode), put(plumbing.BlobObject, header))), seen)
+		_, _ = headStatementIn(tag)
 		if _, err := c.commit(put(plumbing.CommitObject, header), seen); err == nil {
 			t.Error("a made-up commit is valid")
 		}

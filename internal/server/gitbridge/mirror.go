@@ -69,7 +69,7 @@ func (g *Gate) mirror(ctx context.Context, r *repo.Repository, key crypto.Signer
 	if m.refs, err = g.refs(ctx, r, heads, key); err != nil {
 		return m, err
 	}
-	q := request{second: true, thin: thin}
+	q := request{v2: true, thin: thin}
 	for _, f := range m.refs {
 		if f.to != "" {
 			continue

@@ -90,11 +90,11 @@ func (o *objects) keep(id ID, content []byte) {
 	o.recent[id] = content
 }
 
-// blocks is the block cache that all gates of the process share.
-var blocks = sync.OnceValue(func() *pebble.Cache { return pebble.NewCache(64 << 20) })
+// blockCache is the block cache that all projections of the process share.
+var blockCache = sync.OnceValue(func() *pebble.Cache { return pebble.NewCache(64 << 20) })
 
 func openObjects(dir string) (*objects, error) {
-	o := pebble.Options{Cache: blocks(), MemTableSize: 8 << 20, FormatMajorVersion: pebble.FormatNewest}
+	o := pebble.Options{Cache: blockCache(), MemTableSize: 8 << 20, FormatMajorVersion: pebble.FormatNewest}
 	for i := range o.Levels {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10) // each new object is looked up first
 		o.Levels[i].Compression = func() *sstable.CompressionProfile { return sstable.NoCompression }

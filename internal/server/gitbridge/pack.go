@@ -83,7 +83,7 @@ func (g *Gate) plan(ctx context.Context, q request, refs []ref) (p plan, err err
 	if err != nil {
 		return p, err
 	}
-	if p.ready, err = g.meets(list, want, have); err != nil {
+	if p.ready, err = g.negotiationDone(list, want, have); err != nil {
 		return p, err
 	}
 	if q.depth > 0 || len(cut) > 0 {
@@ -107,11 +107,12 @@ func blocksOf(refs []ref) []objectstore.Hash {
 	return heads.list()
 }
 
-// mostLooks is how often a request may look for a block on the line of a head, which takes as long as some steps of a walk.
-const mostLooks = 2000
+// maxLookups is how often a request may look for a block in the first-parent history of a head, which takes as long as some
+// steps of a walk.
+const maxLookups = 2000
 
-// visible gives the blocks of those commits that heads reach. Most are on the line of a head, where the index finds them however old
-// they are. One walk finds the others: a client can name a hundred thousand.
+// visible gives the blocks of those commits that heads reach. Most are in the first-parent history of a head, where the
+// index finds them however old they are. One walk finds the others: a client can name a hundred thousand.
 func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[]ID) (map[ID]objectstore.Hash, error) {
 	asked, found := map[objectstore.Hash]ID{}, map[ID]objectstore.Hash{}
 	lowest, looks := uint64(math.MaxUint64), 0
@@ -130,7 +131,7 @@ func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[
 		if err != nil {
 			return nil, err
 		}
-		if slices.ContainsFunc(heads[:min(len(heads), mostLooks-looks)], func(head objectstore.Hash) bool {
+		if slices.ContainsFunc(heads[:min(len(heads), maxLookups-looks)], func(head objectstore.Hash) bool {
 			looks++
 			on, err := g.ledger.History().OnLine(block, head)
 			return on && err == nil // the walk reports an error
@@ -193,9 +194,9 @@ func (g *Gate) lacking(ctx context.Context, want, have set) (list []objectstore.
 	return list, nil
 }
 
-// meets tells whether each wanted block descends from a block that the client has named. If not, the client may have more blocks
+// negotiationDone tells whether each wanted block descends from a block that the client has named. If not, the client may have more blocks
 // than it has named so far. lacking is the result of the function lacking.
-func (g *Gate) meets(lacking []objectstore.Hash, want, have set) (bool, error) {
+func (g *Gate) negotiationDone(lacking []objectstore.Hash, want, have set) (bool, error) {
 	if len(have) == 0 {
 		return false, nil
 	}
@@ -345,7 +346,7 @@ func (g *Gate) objectsOf(ctx context.Context, p plan) ([]sent, error) {
 		if s.whole {
 			tree, err := g.treeOf(commit)
 			if err == nil {
-				err = g.below(&folder{id: tree}, func(id ID) error { return add(id, true) })
+				err = g.walkFolder(&folder{id: tree}, func(id ID) error { return add(id, true) })
 			}
 			if err == nil {
 				err = add(commit, true)
@@ -370,8 +371,8 @@ func (g *Gate) objectsOf(ctx context.Context, p plan) ([]sent, error) {
 	return list, nil
 }
 
-// below calls fn for a folder and all that is in it.
-func (g *Gate) below(f *folder, fn func(ID) error) error {
+// walkFolder calls fn for a folder and all that is in it.
+func (g *Gate) walkFolder(f *folder, fn func(ID) error) error {
 	if err := fn(f.id); err != nil {
 		return err
 	}
@@ -381,7 +382,7 @@ func (g *Gate) below(f *folder, fn func(ID) error) error {
 	for _, n := range f.entries {
 		err := error(nil)
 		if n.folder != nil {
-			err = g.below(n.folder, fn)
+			err = g.walkFolder(n.folder, fn)
 		} else {
 			err = fn(n.id)
 		}

@@ -71,7 +71,7 @@ func (g *Gate) refs(ctx context.Context, r *repo.Repository, heads []sync.Head, 
 	for _, t := range tags {
 		if ok, err := g.reached(t.Block, heads); err != nil {
 			return nil, err
-		} else if !ok { // it names a block of another branch, or one that is not in this copy
+		} else if !ok { // it names a block of another branch, or one that is not in this replica
 			continue
 		}
 		f, err := add("refs/tags/"+t.Name, t.Block)
@@ -91,11 +91,11 @@ func (g *Gate) refs(ctx context.Context, r *repo.Repository, heads []sync.Head, 
 	return list, nil
 }
 
-// besides is appended to a ref that is a path prefix of other refs: Git cannot have both eu and eu/dev, so eu becomes eu/_. No
+// clashSuffix is appended to a ref that is a path prefix of other refs: Git cannot have both eu and eu/dev, so eu becomes eu/_. No
 // name in a ledger has this suffix.
-const besides = "/_"
+const clashSuffix = "/_"
 
-func ledgerName(ref string) string { return strings.TrimSuffix(ref, besides) }
+func ledgerName(ref string) string { return strings.TrimSuffix(ref, clashSuffix) }
 
 // withoutClashes sorts refs, and renames those that would clash in Git.
 func withoutClashes(list []ref) []ref {
@@ -109,7 +109,7 @@ func withoutClashes(list []ref) []ref {
 	}
 	for i, f := range list {
 		if folders[f.name] {
-			list[i].name += besides
+			list[i].name += clashSuffix
 		}
 	}
 	slices.SortStableFunc(list, func(a, b ref) int { return cmp.Compare(a.name, b.name) })
@@ -162,11 +162,11 @@ func tagText(commit ID, name string, by objectstore.Account, seconds int64, mess
 }
 
 func textOfTag(commit ID, t dd.Tag) []byte {
-	return tagText(commit, t.Name, t.Tagger, t.Time/1000, plain(t.Message, 0))
+	return tagText(commit, t.Name, t.Tagger, t.Time/1000, escapeText(t.Message, 0))
 }
 
 // textOfHead gives the annotated tag of a head. w is the head statement.
-func textOfHead(commit ID, branch string, w word) []byte {
+func textOfHead(commit ID, branch string, w headStatement) []byte {
 	return tagText(commit, nameOfHead(branch, w.Number), w.Producer, w.Time/1000, fmt.Sprintf("Head of %s\n\nLedger: %s\nBlock: %s\nStatement: %s\nSeal: %s", branch, w.Ledger, w.Block,
 		base64.StdEncoding.EncodeToString(w.data), base64.StdEncoding.EncodeToString(w.seal)))
 }
@@ -196,7 +196,7 @@ type headTag struct {
 }
 
 // headTag returns an annotated tag that vouches for a head and all its ancestors, such as head/main/1204. The tag has the head
-// statement and, if key is the producer's key, a signature. r passes a signed tag on to other copies.
+// statement and, if key is the producer's key, a signature. r passes a signed tag on to other replicas.
 func (g *Gate) headTag(ctx context.Context, r *repo.Repository, h sync.Head, key crypto.Signer) (t headTag, err error) {
 	branch := objectstore.Sum(objectstore.KindBranch, h.Descriptor)
 	data, err := g.objects.get('h', branch[:])
@@ -233,7 +233,7 @@ func (g *Gate) headTag(ctx context.Context, r *repo.Repository, h sync.Head, key
 		}
 	}
 	t = headTag{Name: nameOfHead(h.Name, st.Number), Block: st.Block, Time: now}
-	text := textOfHead(commit, h.Name, word{st, h.Statement, h.Seal})
+	text := textOfHead(commit, h.Name, headStatement{st, h.Statement, h.Seal})
 	if key != nil {
 		signature, err := sign.SignText(key, sign.GitNamespace, text)
 		if err != nil {
@@ -253,10 +253,10 @@ func (g *Gate) headTag(ctx context.Context, r *repo.Repository, h sync.Head, key
 	return t, g.objects.set('h', branch[:], data)
 }
 
-// signedTag returns the tag that the producer has signed, if one came with the head and fits the commits of this copy. It does
+// signedTag returns the tag that the producer has signed, if one came with the head and fits the commits of this replica. It does
 // not fit after an erasure, for example.
 func (g *Gate) signedTag(ctx context.Context, h sync.Head) (t headTag, err error) {
-	w, err := wordIn(string(h.GitTag))
+	w, err := headStatementIn(string(h.GitTag))
 	if err != nil || w.Branch != objectstore.Sum(objectstore.KindBranch, h.Descriptor) {
 		return t, nil
 	}

@@ -27,10 +27,10 @@ import (
 const (
 	// maxRequest is the longest request, in bytes. Git names about 50 bytes for each commit that it has.
 	maxRequest = 8 << 20
-	// patience is how long a client may take to send its request, and to read each part of the answer.
-	patience = 2 * time.Minute
-	// mostPrefixes is how many ref prefixes a client may send. A client that sends more gets all refs, as from Git's own server.
-	mostPrefixes = 1000
+	// ioTimeout is how long a client may take to send its request, and to read each part of the response.
+	ioTimeout = 2 * time.Minute
+	// maxPrefixes is how many ref prefixes a client may send. A client that sends more gets all refs, as from Git's own server.
+	maxPrefixes = 1000
 )
 
 // Server answers git clone and git fetch, by protocol version 2 (https://git-scm.com/docs/protocol-v2), and versions 0 and 1
@@ -39,7 +39,7 @@ type Server struct {
 	gateway *gateway.Gateway
 
 	mu   gosync.Mutex
-	kept map[string]func() error // functions that close the gates kept open by keep
+	kept map[string]func() error // functions that close the projections kept open by keep
 }
 
 // NewServer returns a server for the ledgers of a gateway.
@@ -64,7 +64,7 @@ func placeOf(path string) (place, service string, ok bool) {
 	return "", "", false
 }
 
-// Close closes the gates that were kept open.
+// Close closes the projections that were kept open.
 func (s *Server) Close() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -75,7 +75,7 @@ func (s *Server) Close() (err error) {
 	return err
 }
 
-// keep leaves the gate of a ledger open for the next request, except on a host, which closes idle ledgers.
+// keep leaves the projection of a ledger open for the next request, except on a host, which closes idle ledgers.
 func (s *Server) keep(l gateway.Ledger) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,13 +85,13 @@ func (s *Server) keep(l gateway.Ledger) error {
 	g, done, err := Use(l.Repository)
 	if err == nil {
 		s.kept[l.Dir()] = done
-		context.AfterFunc(g.objects.alive, func() { _ = s.Close() }) // the disk has failed: the next request opens the gate anew
+		context.AfterFunc(g.objects.alive, func() { _ = s.Close() }) // the disk has failed: the next request opens the projection anew
 	}
 	return err
 }
 
-// Sign signs the tags of a ledger's heads, at most once a minute for each branch, so that other copies get them although no Git
-// client asks here. It does nothing until Git has been used with this copy, because a tag needs the commits of all blocks.
+// Sign signs the tags of a ledger's heads, at most once a minute for each branch, so that other replicas get them although no Git
+// client asks here. It does nothing until Git has been used with this replica, because a tag needs the commits of all blocks.
 func (s *Server) Sign(ctx context.Context, l gateway.Ledger) (err error) {
 	if _, err := os.Stat(l.Node(nil).GitDir()); err != nil || l.Producer == nil {
 		return nil
@@ -131,7 +131,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer slot.Release()
 	client, err := s.gateway.Authenticate(r)
 	if err == nil {
-		err = s.answer(w, r, client, place, service)
+		err = s.serve(w, r, client, place, service)
 	}
 	if err == nil || r.Context().Err() != nil {
 		return
@@ -145,7 +145,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	writeError(w, asked, refusal.Fault)
 }
 
-// writeError sends an error with status 200, because Git does not show the body of an answer with another status.
+// writeError sends an error with status 200, because Git does not show the body of a response with another status.
 func writeError(w http.ResponseWriter, service string, err error) {
 	if service != "" {
 		w.Header().Set("Content-Type", "application/x-"+service+"-advertisement")
@@ -153,7 +153,7 @@ func writeError(w http.ResponseWriter, service string, err error) {
 	_ = pktline.NewEncoder(w).Encodef("ERR %s\n", err)
 }
 
-func (s *Server) answer(w http.ResponseWriter, r *http.Request, client gateway.Client, place, service string) (err error) {
+func (s *Server) serve(w http.ResponseWriter, r *http.Request, client gateway.Client, place, service string) (err error) {
 	session, rest, err := s.gateway.Open(client, place+"/")
 	if err != nil {
 		return err
@@ -180,7 +180,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, client gateway.C
 		return err
 	}
 	conn := http.NewResponseController(w)
-	out := bufio.NewWriterSize(patient{w, conn}, 64<<10)
+	out := bufio.NewWriterSize(deadlineWriter{w, conn}, 64<<10)
 	second := slices.Contains(strings.Split(r.Header.Get("Git-Protocol"), ":"), "version=2")
 	if service == "/info/refs" {
 		w.Header().Set("Content-Type", "application/x-git-upload-pack-advertisement")
@@ -192,7 +192,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, client gateway.C
 		return errors.Join(err, out.Flush())
 	}
 	w.Header().Set("Content-Type", "application/x-git-upload-pack-result")
-	_ = conn.SetReadDeadline(time.Now().Add(patience)) // a test recorder supports no deadlines
+	_ = conn.SetReadDeadline(time.Now().Add(ioTimeout)) // a test recorder supports no deadlines
 	body := http.MaxBytesReader(w, r.Body, maxRequest)
 	if r.Header.Get("Content-Encoding") == "gzip" {
 		plain, err := gzip.NewReader(body)
@@ -205,7 +205,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, client gateway.C
 	if err != nil {
 		return fault.New(fault.InvalidArgument, "", "the request is not valid: %w", err)
 	}
-	_ = conn.SetReadDeadline(time.Time{}) // an expired deadline would abort the answer
+	_ = conn.SetReadDeadline(time.Time{}) // an expired deadline would abort the response
 	if q.command == "ls-refs" {
 		err = q.listRefs(out, refs)
 	} else {
@@ -214,15 +214,15 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, client gateway.C
 	return errors.Join(err, out.Flush())
 }
 
-// patient renews the write deadline on each write, so an answer may take hours as long as the client keeps reading.
-type patient struct {
+// deadlineWriter renews the write deadline on each write, so a response may take hours as long as the client keeps reading.
+type deadlineWriter struct {
 	io.Writer
 	conn *http.ResponseController
 }
 
 // Write implements io.Writer.
-func (p patient) Write(b []byte) (int, error) {
-	_ = p.conn.SetWriteDeadline(time.Now().Add(patience))
+func (p deadlineWriter) Write(b []byte) (int, error) {
+	_ = p.conn.SetWriteDeadline(time.Now().Add(ioTimeout))
 	return p.Writer.Write(b)
 }
 
@@ -234,7 +234,7 @@ func advertise(w io.Writer) error {
 	return errors.Join(e.EncodeString("version 2\n", agent+"\n", "ls-refs=unborn\n", "fetch=shallow filter wait-for-done\n", "object-format=sha1\n"), e.Flush())
 }
 
-// advertiseRefs begins an answer of version 0.
+// advertiseRefs begins a response of version 0.
 func advertiseRefs(w io.Writer, refs []ref) error {
 	e := pktline.NewEncoder(w)
 	if err := errors.Join(e.EncodeString("# service=git-upload-pack\n"), e.Flush()); err != nil {
@@ -266,8 +266,8 @@ func advertiseRefs(w io.Writer, refs []ref) error {
 
 // request is a parsed Git request.
 type request struct {
-	second     bool // version 2
-	detailed   bool // an older client wants an ACK for each common commit
+	v2         bool // version 2
+	multiAck   bool // an older client wants an ACK for each common commit
 	command    string
 	want, have []ID
 	shallow    []ID // commits whose parents the client lacks
@@ -282,7 +282,7 @@ type request struct {
 }
 
 func readRequest(body io.Reader, second bool) (q request, err error) {
-	q.second, q.command = second, "fetch"
+	q.v2, q.command = second, "fetch"
 	for {
 		line, err := readLine(body)
 		if err == io.EOF {
@@ -297,7 +297,7 @@ func readRequest(body io.Reader, second bool) (q request, err error) {
 		case "want", "have", "shallow":
 			var can string // capabilities, in version 0
 			rest, can, _ = strings.Cut(rest, " ")
-			q.detailed = q.detailed || strings.Contains(can, "multi_ack_detailed")
+			q.multiAck = q.multiAck || strings.Contains(can, "multi_ack_detailed")
 			q.quiet = q.quiet || strings.Contains(can, "no-progress")
 			q.thin = q.thin || strings.Contains(can, "thin-pack")
 			if id, err = parseID(rest); err != nil {
@@ -330,7 +330,7 @@ func readRequest(body io.Reader, second bool) (q request, err error) {
 		case "wait-for-done":
 			q.wait = true
 		case "ref-prefix":
-			if len(q.prefixes) <= mostPrefixes {
+			if len(q.prefixes) <= maxPrefixes {
 				q.prefixes = append(q.prefixes, rest)
 			}
 		case "peel":
@@ -367,7 +367,7 @@ func readLine(from io.Reader) (string, error) {
 
 func (q request) listRefs(w io.Writer, refs []ref) error {
 	e := pktline.NewEncoder(w)
-	some := len(q.prefixes) > 0 && len(q.prefixes) <= mostPrefixes
+	some := len(q.prefixes) > 0 && len(q.prefixes) <= maxPrefixes
 	for _, f := range refs {
 		if some && !slices.ContainsFunc(q.prefixes, func(p string) bool { return strings.HasPrefix(f.name, p) }) {
 			continue
@@ -386,8 +386,8 @@ func (q request) listRefs(w io.Writer, refs []ref) error {
 	return e.Flush()
 }
 
-// band writes to a sideband channel: 1 for the pack, 2 for messages to the user.
-type band struct {
+// sidebandWriter writes to a sideband channel: 1 for the pack, 2 for messages to the user.
+type sidebandWriter struct {
 	e    *pktline.Encoder
 	band byte
 }
@@ -395,7 +395,7 @@ type band struct {
 // maxBand is the largest packet of a channel, in bytes.
 const maxBand = pktline.MaxPayloadSize - 1
 
-func (b band) Write(p []byte) (n int, err error) {
+func (b sidebandWriter) Write(p []byte) (n int, err error) {
 	for n < len(p) {
 		part := p[n:min(len(p), n+maxBand)]
 		if err := b.e.Encode(append([]byte{b.band}, part...)); err != nil {
@@ -416,7 +416,7 @@ func (g *Gate) fetch(ctx context.Context, w io.Writer, q request, refs []ref) er
 		}
 		return e.Encodef("ERR %s\n", err)
 	}
-	if q.second {
+	if q.v2 {
 		if !q.done {
 			lines := []string{"acknowledgments\n"}
 			for _, id := range p.common {
@@ -456,7 +456,7 @@ func (g *Gate) fetch(ctx context.Context, w io.Writer, q request, refs []ref) er
 			}
 		}
 		var lines []string
-		if q.detailed {
+		if q.multiAck {
 			for _, id := range p.common {
 				lines = append(lines, "ACK "+id.String()+" common\n")
 			}
@@ -464,7 +464,7 @@ func (g *Gate) fetch(ctx context.Context, w io.Writer, q request, refs []ref) er
 				lines = append(lines, "ACK "+p.common[0].String()+" ready\n")
 			}
 		}
-		if len(p.common) > 0 && (q.done || !q.detailed) {
+		if len(p.common) > 0 && (q.done || !q.multiAck) {
 			lines = append(lines, "ACK "+p.common[0].String()+"\n")
 		} else {
 			lines = append(lines, "NAK\n")
@@ -478,9 +478,9 @@ func (g *Gate) fetch(ctx context.Context, w io.Writer, q request, refs []ref) er
 		return err
 	}
 	if !q.quiet {
-		fmt.Fprintf(band{e, 2}, "%d commits, %d objects\n", len(p.commits), len(list))
+		fmt.Fprintf(sidebandWriter{e, 2}, "%d commits, %d objects\n", len(p.commits), len(list))
 	}
-	pack := bufio.NewWriterSize(band{e, 1}, maxBand)
+	pack := bufio.NewWriterSize(sidebandWriter{e, 1}, maxBand)
 	if _, err := g.writePack(ctx, pack, list, q.thin, nil); err != nil {
 		return err
 	}

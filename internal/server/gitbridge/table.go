@@ -25,8 +25,8 @@ const (
 	partRows  = 256
 )
 
-// begins tells whether a key begins a file of a large table.
-func begins(key []byte) bool {
+// beginsFile tells whether a key begins a file of a large table.
+func beginsFile(key []byte) bool {
 	h := sha256.Sum256(key)
 	return binary.BigEndian.Uint32(h[:])%partRows == 0
 }
@@ -114,7 +114,7 @@ func (t table) text(from []byte, part bool) (text, next []byte, err error) {
 	c, first := t.rows.Cursor(), true
 	ok, err := c.Seek(from, t.end)
 	for ; ok; ok, err = c.Next() {
-		if part && !first && begins(c.Key()) {
+		if part && !first && beginsFile(c.Key()) {
 			return text, bytes.Clone(c.Key()), nil
 		}
 		first = false
@@ -150,7 +150,7 @@ func (t table) before(key []byte) ([]byte, error) {
 		ok, err = c.Last()
 	}
 	for ; ok && string(c.Key()) > string(t.prefix); ok, err = c.Prev() {
-		if begins(c.Key()) {
+		if beginsFile(c.Key()) {
 			return bytes.Clone(c.Key()), nil
 		}
 	}
@@ -216,7 +216,7 @@ func (g *Gate) tableFiles(in *folder, t table, changed [][]byte) error {
 		if starts[0], err = t.before(key); err != nil {
 			return err
 		}
-		if begins(key) {
+		if beginsFile(key) {
 			starts[1] = key
 		}
 		for _, from := range starts {
@@ -245,7 +245,7 @@ func (g *Gate) partFile(in *folder, t table, from []byte) (next []byte, err erro
 	} else if c := t.rows.Cursor(); true {
 		if ok, err := c.Seek(from, t.end); err != nil || !ok {
 			return nil, errors.Join(err, g.remove(in, name))
-		} else if begins(c.Key()) { // there are no rows before it
+		} else if beginsFile(c.Key()) { // there are no rows before it
 			return bytes.Clone(c.Key()), g.remove(in, name)
 		}
 	}

@@ -15,19 +15,19 @@ func (l *List) learn(n *memberlist.Node) {
 	if n.Name == string(l.o.Account) {
 		return
 	}
-	m, err := member(n.Name, n.Addr, n.Meta)
+	m, err := decodeMember(n.Name, n.Addr, n.Meta)
 	if err != nil {
-		l.once(n.Name, "a machine cannot be understood; it may have a newer version of this program", "address", n.Address(), "error", err)
+		l.warnOnce(n.Name, "a machine cannot be understood; it may have a newer version of this program", "address", n.Address(), "error", err)
 		return
 	}
 	l.mu.Lock()
 	was := l.known[n.Name]
-	l.known[n.Name] = &peer{Member: m, at: n.Address()}
+	l.known[n.Name] = &peer{Member: m, address: n.Address()}
 	l.mu.Unlock()
 	switch {
 	case was == nil:
 		l.o.Log.Info("a machine has joined", "machine", m.name(), "version", m.Version)
-	case !was.gone.IsZero():
+	case !was.leftAt.IsZero():
 		l.o.Log.Info("a machine is back", "machine", m.name())
 	}
 	l.signal()
@@ -54,7 +54,7 @@ func (l delegate) NotifyLeave(n *memberlist.Node) {
 	l.mu.Lock()
 	p := l.known[n.Name]
 	if p != nil {
-		p.gone = time.Now()
+		p.leftAt = time.Now()
 	}
 	l.mu.Unlock()
 	if p != nil {
@@ -65,12 +65,12 @@ func (l delegate) NotifyLeave(n *memberlist.Node) {
 
 // NotifyConflict implements memberlist.ConflictDelegate.
 func (l delegate) NotifyConflict(old, other *memberlist.Node) {
-	l.once(other.Address(), "a machine has moved to another address, or two machines have a copy of the same folder", "before", old.Address(), "now", other.Address())
+	l.warnOnce(other.Address(), "a machine has moved to another address, or two machines have a copy of the same folder", "before", old.Address(), "now", other.Address())
 }
 
 // NodeMeta implements memberlist.Delegate.
 func (l delegate) NodeMeta(int) []byte {
-	data, _ := l.o.about().encode() // Join has checked it
+	data, _ := l.o.metadata().encode() // Join has checked it
 	return data
 }
 

@@ -47,14 +47,14 @@ type List struct {
 	self   string           // the address at which others reach this machine
 	known  map[string]*peer // by account
 	trying map[string]bool  // addresses with a connection attempt in progress
-	told   map[string]bool  // warnings that were already logged
+	warned map[string]bool  // warnings that were already logged
 }
 
-// peer is another machine that is alive, or that left less than patience ago.
+// peer is another machine that is alive, or that left less than forgetAfter ago.
 type peer struct {
 	Member
-	at   string    // its gossip address
-	gone time.Time // zero while it is alive
+	address string    // its gossip address
+	leftAt  time.Time // zero while it is alive
 }
 
 // Join opens the port, and looks for the other machines until Leave. It is no error if none answers: the List keeps trying.
@@ -67,9 +67,9 @@ func Join(o Options) (*List, error) {
 	if err != nil {
 		return nil, err
 	}
-	said, err := o.about().encode()
+	said, err := o.metadata().encode()
 	if err == nil {
-		_, err = member(string(o.Account), net.IPv4(127, 0, 0, 1), said)
+		_, err = decodeMember(string(o.Account), net.IPv4(127, 0, 0, 1), said)
 	}
 	if err != nil {
 		return nil, fault.New(fault.InvalidArgument, "aergo serve --address HOST:PORT", "other machines cannot learn the address of this one: %w", err)
@@ -88,7 +88,7 @@ func Join(o Options) (*List, error) {
 	}
 	l := &List{
 		o: o, ring: ring, changed: make(chan struct{}, 1), stopped: make(chan struct{}),
-		known: map[string]*peer{}, trying: map[string]bool{}, told: map[string]bool{},
+		known: map[string]*peer{}, trying: map[string]bool{}, warned: map[string]bool{},
 	}
 	if err := l.start(); err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func Join(o Options) (*List, error) {
 	return l, nil
 }
 
-func (o Options) about() about { return about{URL: o.URL, Pin: o.Pin, Version: o.Version} }
+func (o Options) metadata() metadata { return metadata{URL: o.URL, Pin: o.Pin, Version: o.Version} }
 
 // start begins to answer others.
 func (l *List) start() error {
@@ -111,7 +111,7 @@ func (l *List) start() error {
 	c := memberlist.DefaultLANConfig()
 	c.Name = string(l.o.Account)
 	c.Transport, c.Keyring = network, l.ring
-	c.ProbeInterval, c.ProbeTimeout = probeEvery, probeWait
+	c.ProbeInterval, c.ProbeTimeout = probeEvery, probeTimeout
 	c.DeadNodeReclaimTime = time.Second // a machine may come back with another address
 	c.Delegate, c.Events, c.Conflict = delegate{l}, delegate{l}, delegate{l}
 	c.Logger = slog.NewLogLogger(l.o.Log.Handler(), slog.LevelDebug)
@@ -138,7 +138,7 @@ func addressOf(network memberlist.Transport) (string, error) {
 // watch tries again what failed, and reads the keys again, until ctx ends.
 func (l *List) watch(ctx context.Context) {
 	defer close(l.stopped)
-	again := time.NewTicker(every)
+	again := time.NewTicker(retryInterval)
 	defer again.Stop()
 	for {
 		l.retry(ctx)
@@ -148,7 +148,7 @@ func (l *List) watch(ctx context.Context) {
 		case <-again.C:
 		}
 		l.rekey()
-		l.follow()
+		l.followAddress()
 	}
 }
 
@@ -160,7 +160,7 @@ func (l *List) rekey() {
 		changed, err = install(l.ring, keys)
 	}
 	if err != nil {
-		l.once("keys", "the old gossip keys stay in use", "error", err)
+		l.warnOnce("keys", "the old gossip keys stay in use", "error", err)
 		return
 	}
 	l.forget("keys")
@@ -169,8 +169,8 @@ func (l *List) rekey() {
 	}
 }
 
-// follow restarts memberlist when this machine's address has changed, because memberlist cannot change its own address.
-func (l *List) follow() {
+// followAddress restarts memberlist when this machine's address has changed, because memberlist cannot change its own address.
+func (l *List) followAddress() {
 	if l.m != nil {
 		if at, err := addressOf(l.net); err != nil || at == l.Address() {
 			return
@@ -179,15 +179,15 @@ func (l *List) follow() {
 		l.m = nil
 		l.mu.Lock()
 		for _, p := range l.known { // they come back when they answer
-			if p.gone.IsZero() {
-				p.gone = time.Now()
+			if p.leftAt.IsZero() {
+				p.leftAt = time.Now()
 			}
 		}
 		l.mu.Unlock()
 		l.signal()
 	}
 	if err := l.start(); err != nil {
-		l.once("address", "this machine has another address, and cannot answer others there yet", "error", err)
+		l.warnOnce("address", "this machine has another address, and cannot answer others there yet", "error", err)
 		return
 	}
 	l.forget("address")
@@ -204,7 +204,7 @@ func (l *List) retry(ctx context.Context) {
 	begin := func(at string, named bool) {
 		if !l.trying[at] {
 			l.trying[at] = true
-			go l.try(ctx, l.m, at, named)
+			go l.tryJoin(ctx, l.m, at, named)
 		}
 	}
 	for _, at := range l.o.Join {
@@ -212,17 +212,17 @@ func (l *List) retry(ctx context.Context) {
 	}
 	for account, p := range l.known {
 		switch {
-		case p.gone.IsZero():
-		case time.Since(p.gone) > patience:
+		case p.leftAt.IsZero():
+		case time.Since(p.leftAt) > forgetAfter:
 			delete(l.known, account)
-		case !slices.Contains(l.o.Join, p.at):
-			begin(p.at, false)
+		case !slices.Contains(l.o.Join, p.address):
+			begin(p.address, false)
 		}
 	}
 }
 
-// try exchanges member lists with one machine, unless that machine is known to be alive.
-func (l *List) try(ctx context.Context, m *memberlist.Memberlist, at string, named bool) {
+// tryJoin exchanges member lists with one machine, unless that machine is known to be alive.
+func (l *List) tryJoin(ctx context.Context, m *memberlist.Memberlist, at string, named bool) {
 	defer func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -230,7 +230,7 @@ func (l *List) try(ctx context.Context, m *memberlist.Memberlist, at string, nam
 	}()
 	list, err := resolve(ctx, at)
 	for _, address := range list {
-		if l.lives(address) {
+		if l.isAlive(address) {
 			return
 		}
 	}
@@ -244,32 +244,32 @@ func (l *List) try(ctx context.Context, m *memberlist.Memberlist, at string, nam
 		l.forget(at)
 	case !named || ctx.Err() != nil:
 	case strings.Contains(err.Error(), "no installed keys"): // the text of memberlist, from here or from there
-		l.once(at, "a machine has another gossip key: copy the file of the keys from there", "machine", at)
+		l.warnOnce(at, "a machine has another gossip key: copy the file of the keys from there", "machine", at)
 	default:
-		l.once(at, "a machine cannot be reached; it is tried again and again", "machine", at, "error", err)
+		l.warnOnce(at, "a machine cannot be reached; it is tried again and again", "machine", at, "error", err)
 	}
 }
 
-// lives tells whether a live machine, including this one, has the address.
-func (l *List) lives(address string) bool {
+// isAlive tells whether a live machine, including this one, has the address.
+func (l *List) isAlive(address string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if address == l.self {
 		return true
 	}
 	for _, p := range l.known {
-		if p.at == address && p.gone.IsZero() {
+		if p.address == address && p.leftAt.IsZero() {
 			return true
 		}
 	}
 	return false
 }
 
-// once logs a warning about a lasting condition, only the first time.
-func (l *List) once(about, text string, args ...any) {
+// warnOnce logs a warning about a lasting condition, only the first time.
+func (l *List) warnOnce(about, text string, args ...any) {
 	l.mu.Lock()
-	told := l.told[about]
-	l.told[about] = true
+	told := l.warned[about]
+	l.warned[about] = true
 	l.mu.Unlock()
 	if !told {
 		l.o.Log.Warn(text, args...)
@@ -279,7 +279,7 @@ func (l *List) once(about, text string, args ...any) {
 func (l *List) forget(about string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	delete(l.told, about)
+	delete(l.warned, about)
 }
 
 // Address returns where others reach this machine: HOST:PORT for their Options.Join.
@@ -297,7 +297,7 @@ func (l *List) Living() (list []Member) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, p := range l.known {
-		if p.gone.IsZero() {
+		if p.leftAt.IsZero() {
 			list = append(list, p.Member)
 		}
 	}
@@ -305,7 +305,7 @@ func (l *List) Living() (list []Member) {
 	return list
 }
 
-// Changed gets a value after Living has changed. It is for one reader.
+// Changed gets a value after Alive has changed. It is for one reader.
 func (l *List) Changed() <-chan struct{} {
 	if l == nil {
 		return nil
@@ -323,7 +323,7 @@ func (l *List) Leave() {
 	if l.m == nil {
 		return
 	}
-	if err := l.m.Leave(goodbye); err != nil {
+	if err := l.m.Leave(leaveTimeout); err != nil {
 		l.o.Log.Debug("the other machines may notice the end of this one late", "error", err)
 	}
 	_ = l.m.Shutdown()

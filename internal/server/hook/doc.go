@@ -15,7 +15,7 @@
 //     ended with status 0 and its calls are made, or when the URL has answered with a status 2xx.
 //   - A failed event is retried later, and later events do not wait for it, however many fail. A failed block stops the hook,
 //     because a consumer of blocks needs them in order.
-//   - The calls for a message have the same idempotency keys on every host. So they count once, wherever they are made
+//   - The calls for a message have the same idempotency keys on every host. So they take effect once, wherever they are made
 //     and however often.
 //   - The calls of a program are on the disk before the first of them is made. So a host that dies between two calls makes
 //     the others later, and does not run the program again.

@@ -12,8 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/rogpeppe/go-internal/robustio"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
 // follower serves one hook. It continues if its state cannot be written; then a message may be delivered twice.
@@ -26,8 +27,8 @@ type follower struct {
 	saved  time.Time
 
 	failed  failedEvents
-	retries []retry   // of the failed events that do not rest
-	due     time.Time // of the next turn of retries
+	retries []retry   // of the failed events that are not suspended
+	due     time.Time // of the next round of retries
 	newest  int       // number of the last failed event
 }
 
@@ -78,11 +79,11 @@ func (t *Trial) fail(h Hook, err error) time.Time {
 		since = h.Set
 	}
 	lasts := now.Sub(since)
-	t.Error, t.Resting = fmt.Sprintf("%.*s", mostWords, fmt.Sprint(err)), lasts >= patience
+	t.Error, t.Resting = fmt.Sprintf("%.*s", maxLogTail, fmt.Sprint(err)), lasts >= retryPeriod
 	if f := fault.Of(err); f != nil && f.Next != "" {
 		t.Error += ". Next: " + strings.ReplaceAll(f.Next, "\n", " · ")
 	}
-	return now.Add(min(max(lasts, shortest), longest))
+	return now.Add(min(max(lasts, minBackoff), maxBackoff))
 }
 
 // save does not wait for the disk: if a power cut takes the state, messages come again.
@@ -102,7 +103,7 @@ func (f *follower) save() {
 func (f *follower) run(ctx context.Context) {
 	defer f.save()
 	for f.loadFailed() != nil { // a new failure could overwrite a stored one; Failing reports the error
-		if !sleep(ctx, shortest) {
+		if !sleep(ctx, minBackoff) {
 			return
 		}
 	}
@@ -117,7 +118,7 @@ func (f *follower) run(ctx context.Context) {
 			sleep(ctx, wait)
 			continue
 		}
-		err := f.take(ctx, due)
+		err := f.deliverNew(ctx, due)
 		if err == nil || ctx.Err() != nil {
 			continue
 		}
@@ -129,15 +130,15 @@ func (f *follower) run(ctx context.Context) {
 	}
 }
 
-// errAside stops following after a failed message was queued for a retry.
-var errAside = errors.New("a message is tried again later")
+// errDeferred stops following after a failed message was queued for a retry.
+var errDeferred = errors.New("a message is tried again later")
 
-// take delivers new messages until one fails. It returns nil when a retry is due.
-func (f *follower) take(ctx context.Context, due time.Time) error {
-	// If reading the ledger has failed, a turn without an error shows that it works again, even if no message comes.
+// deliverNew delivers new messages until one fails. It returns nil when a retry is due.
+func (f *follower) deliverNew(ctx context.Context, due time.Time) error {
+	// If reading the ledger has failed, a round without an error shows that it works again, even if no message comes.
 	recovering := f.state.Error != "" && f.state.Message == ""
 	if recovering {
-		due = time.Now().Add(turn)
+		due = time.Now().Add(retrySlice)
 	}
 	until, cancel := ctx, context.CancelFunc(func() {})
 	if !due.IsZero() {
@@ -149,11 +150,11 @@ func (f *follower) take(ctx context.Context, due time.Time) error {
 		if until.Err() != nil {
 			return until.Err()
 		}
-		failed = f.next(ctx, m)
+		failed = f.deliverNext(ctx, m)
 		return failed
 	})
 	switch {
-	case failed == errAside:
+	case failed == errDeferred:
 		return nil
 	case failed != nil:
 		return failed
@@ -167,18 +168,18 @@ func (f *follower) take(ctx context.Context, due time.Time) error {
 	return err
 }
 
-// next gives a new message to the hook.
-func (f *follower) next(ctx context.Context, m Message) error {
+// deliverNext gives a new message to the hook.
+func (f *follower) deliverNext(ctx context.Context, m Message) error {
 	s := &f.state
 	if m.Text == nil {
 		failed := s.Error != ""
 		s.Last, s.Trial = m.At, Trial{Said: s.Said}
-		if failed || time.Since(f.saved) > noteEvery {
+		if failed || time.Since(f.saved) > checkpointInterval {
 			f.save()
 		}
 		return nil
 	}
-	err := f.give(ctx, m, &s.Trial, f.save)
+	err := f.deliver(ctx, m, &s.Trial, f.save)
 	if err != nil {
 		s.Message = m.ID
 		if ctx.Err() != nil || f.hook.On == Block {
@@ -193,7 +194,7 @@ func (f *follower) next(ctx context.Context, m Message) error {
 		if f.retries = append(f.retries, retry{f.newest, aside.Next}); len(f.retries) == 1 || aside.Next.Before(f.due) {
 			f.due = aside.Next
 		}
-		err = errAside
+		err = errDeferred
 	} else {
 		s.Ran = time.Now().UTC()
 	}
@@ -203,19 +204,19 @@ func (f *follower) next(ctx context.Context, m Message) error {
 }
 
 // retry delivers the failed events that are due, the longest due first. It returns when to retry the next ones, or zero. It
-// stops after one turn or mostRetries failures, so that new messages do not wait behind many retries.
+// stops after one retrySlice or maxRetries failures, so that new messages do not wait behind many retries.
 func (f *follower) retry(ctx context.Context) (due time.Time) {
 	byTime := func(a, b retry) int { return a.at.Compare(b.at) }
 	if now := time.Now(); len(f.retries) > 0 && !now.Before(f.due) {
 		slices.SortStableFunc(f.retries, byTime)
-		for failures, n := 0, len(f.retries); n > 0 && failures < mostRetries && !f.retries[0].at.After(now) && time.Since(now) < turn && ctx.Err() == nil; n-- {
+		for failures, n := 0, len(f.retries); n > 0 && failures < maxRetries && !f.retries[0].at.After(now) && time.Since(now) < retrySlice && ctx.Err() == nil; n-- {
 			number := f.retries[0].number
 			f.retries = f.retries[1:]
 			if next := f.retryOne(ctx, number); !next.IsZero() {
 				f.retries, failures = append(f.retries, retry{number, next}), failures+1
 			}
 		}
-		if f.due = time.Now().Add(turn); len(f.retries) > 0 {
+		if f.due = time.Now().Add(retrySlice); len(f.retries) > 0 {
 			if first := slices.MinFunc(f.retries, byTime).at; first.After(f.due) {
 				f.due = first
 			}
@@ -235,7 +236,7 @@ func (f *follower) retryOne(ctx context.Context, number int) (next time.Time) {
 		if errors.Is(err, fs.ErrNotExist) { // the hook is gone
 			return time.Time{}
 		}
-		return time.Now().Add(longest) // Failing reports it
+		return time.Now().Add(maxBackoff) // Failing reports it
 	}
 	x.begin(f.hook)
 	keep := func() {
@@ -243,7 +244,7 @@ func (f *follower) retryOne(ctx context.Context, number int) (next time.Time) {
 			f.log.Error("a failed event is not stored", "error", err)
 		}
 	}
-	err := f.again(ctx, &x, keep)
+	err := f.redeliver(ctx, &x, keep)
 	switch {
 	case err == nil:
 		f.state.Ran = time.Now().UTC()
@@ -260,22 +261,22 @@ func (f *follower) retryOne(ctx context.Context, number int) (next time.Time) {
 	return x.Next
 }
 
-// again gives a failed message to the hook. The message is made anew, because the hook may have lost its rights.
-func (f *follower) again(ctx context.Context, x *Failed, keep func()) error {
+// redeliver gives a failed message to the hook. The message is made anew, because the hook may have lost its rights.
+func (f *follower) redeliver(ctx context.Context, x *Failed, keep func()) error {
 	var m Message
 	found := errors.New("found")
 	err := f.follow(ctx, f.hook, x.After, func(next Message) error { m = next; return found })
 	if err != found {
 		return err
 	}
-	if m.ID != x.Message { // an undo has removed its block, or the scheduled run is older than mostMissed allows
+	if m.ID != x.Message { // an undo has removed its block, or the scheduled run is older than maxMissed allows
 		return nil
 	}
-	return f.give(ctx, m, &x.Trial, keep)
+	return f.deliver(ctx, m, &x.Trial, keep)
 }
 
-// give gives a message to the hook, and makes the calls that its program prints. keep stores t.
-func (f *follower) give(ctx context.Context, m Message, t *Trial, keep func()) error {
+// deliver gives a message to the hook, and makes the calls that its program prints. keep stores t.
+func (f *follower) deliver(ctx context.Context, m Message, t *Trial, keep func()) error {
 	h := f.hook
 	if m.ID == h.Skip {
 		return nil

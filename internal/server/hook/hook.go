@@ -71,7 +71,7 @@ type State struct {
 
 	// These fields are not in the file of the state. Each failed event has a file of its own.
 	Failures int      `json:"failures,omitempty"` // events that wait for a retry while later ones are delivered
-	Failed   []Failed `json:"failed,omitempty"`   // the oldest of them, at most mostListed
+	Failed   []Failed `json:"failed,omitempty"`   // the oldest of them, at most maxListed
 }
 
 // Trial is the delivery state of a message that is not delivered yet.
@@ -149,7 +149,7 @@ func StateOf(dir string, h Hook) State {
 		s.Error = err.Error()
 	}
 	s.Failures = len(numbers)
-	for _, n := range numbers[:min(len(numbers), mostListed)] {
+	for _, n := range numbers[:min(len(numbers), maxListed)] {
 		var x Failed
 		if read(failed.file(n), &x) == nil { // otherwise the event has just been delivered
 			x.Calls = nil
@@ -174,13 +174,13 @@ func Folder(dir, name string) string { return filepath.Join(dir, folder, name) }
 
 func stateOf(dir string, h Hook) string { return filepath.Join(dir, folder, h.Name, stateFile) }
 
-// goodName matches the names of hooks. They must be valid identity names, because a hook's token has the hook's name.
+// validName matches the names of hooks. They must be valid identity names, because a hook's token has the hook's name.
 // Windows would drop a dot from the end of the folder's name.
-var goodName = regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,98}[a-z0-9_-])?$`)
+var validName = regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,98}[a-z0-9_-])?$`)
 
 // Set adds a hook. If an equivalent hook with this name exists, that hook gets the new settings and keeps its position.
 func Set(dir string, h Hook) (Hook, error) {
-	if !goodName.MatchString(h.Name) {
+	if !validName.MatchString(h.Name) {
 		return h, fault.New(fault.InvalidValue, "aergo on EVENT --name mail …", "%q cannot be the name of a hook: use a-z 0-9 . _ -, begin with a letter or digit, and do not end in a dot", h.Name)
 	}
 	u, err := url.Parse(h.URL)
@@ -194,8 +194,8 @@ func Set(dir string, h Hook) (Hook, error) {
 	h.Set = time.Now().UTC()
 	i := slices.IndexFunc(list, func(old Hook) bool { return old.Name == h.Name })
 	switch {
-	case i < 0 && len(list) >= most:
-		return h, fault.New(fault.InvalidArgument, "Remove hooks that nobody needs: aergo on", "a ledger has at most %d hooks", most)
+	case i < 0 && len(list) >= maxHooks:
+		return h, fault.New(fault.InvalidArgument, "Remove hooks that nobody needs: aergo on", "a ledger has at most %d hooks", maxHooks)
 	case i < 0:
 		h.ID = fmt.Sprintf("wh_%011x%s", h.Set.UnixMilli(), strings.ToLower(rand.Text()[:16]))
 		if t, err := ParseTimes(h.On); err == nil {

@@ -123,7 +123,7 @@ func TestFailuresKeepTheOrder(t *testing.T) {
 			case n == 1: // its answer is lost
 				return 0, io.ErrUnexpectedEOF
 			case n == 2: // slow
-				time.Sleep(answerWait + time.Second)
+				time.Sleep(postTimeout + time.Second)
 			case n == 4: // somewhere else
 				return 302, nil
 			case time.Since(began) < 10*time.Hour && id == "3": // down for hours
@@ -159,7 +159,7 @@ func TestRestAfterADay(t *testing.T) {
 			taken = append(taken, id)
 			return 200, nil
 		}
-		play(t, dir, &count{most: 2}, to, patience-2*time.Hour)
+		play(t, dir, &count{most: 2}, to, retryPeriod-2*time.Hour)
 		if s := StateOf(dir, h); s.Resting || s.Error != "the receiver answered 500" {
 			t.Errorf("before a day: %+v", s)
 		}
@@ -255,14 +255,14 @@ func TestNothingIsLostInAnOutage(t *testing.T) {
 			taken[id]++
 			return 200, nil
 		}
-		const most = 5 * mostRetries
+		const most = 5 * maxRetries
 		began := time.Now()
 		play(t, dir, &count{most: most}, to, time.Minute)
 		if s := StateOf(dir, h); s.Failures != most || tried[began] != most {
 			t.Errorf("%d failed, after %d attempts", s.Failures, tried[began])
 		}
 		for at, n := range tried {
-			if at != began && n > mostRetries {
+			if at != began && n > maxRetries {
 				t.Errorf("%d retries after %s", n, at.Sub(began))
 			}
 		}
@@ -287,7 +287,7 @@ func TestManyFailuresHoldUpNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		const wrong = 3 * mostListed
+		const wrong = 3 * maxListed
 		var taken []string
 		flaky := true
 		to := func(id string) (int, error) {
@@ -302,7 +302,7 @@ func TestManyFailuresHoldUpNothing(t *testing.T) {
 			return 200, nil
 		}
 		play(t, dir, &count{most: wrong + 2}, to, time.Minute)
-		if s := StateOf(dir, h); !slices.Equal(taken, []string{"302", "301"}) || s.Failures != wrong || len(s.Failed) != mostListed {
+		if s := StateOf(dir, h); !slices.Equal(taken, []string{"302", "301"}) || s.Failures != wrong || len(s.Failed) != maxListed {
 			t.Errorf("%v came, %d failed, %d are listed", taken, s.Failures, len(s.Failed))
 		}
 		if h, err = Again(dir, "a", true); err != nil {
@@ -325,14 +325,14 @@ func TestHangingEventsTakeTurns(t *testing.T) {
 		var last time.Duration
 		to := func(id string) (int, error) {
 			if len(id) == 1 { // 1 to 9
-				time.Sleep(answerWait)
+				time.Sleep(postTimeout)
 				return 0, io.ErrUnexpectedEOF
 			}
 			last = time.Since(began)
 			return 200, nil
 		}
 		play(t, dir, &count{most: 20}, to, time.Hour)
-		if last == 0 || last > 20*answerWait {
+		if last == 0 || last > 20*postTimeout {
 			t.Errorf("the last event came after %s", last)
 		}
 	})

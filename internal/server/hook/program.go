@@ -20,12 +20,12 @@ import (
 // run runs the program of a hook for one message. It returns the calls that the program has printed, and the end of its text
 // output. If the exit status is not 0, the calls are discarded.
 func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMessage, said string, err error) {
-	line, places := h.Program, []chan struct{}{s.places}
+	line, places := h.Program, []chan struct{}{s.programSlots}
 	if h.Sandboxed() {
 		if line, err = sandboxLine(cmp.Or(s.Compiled, filepath.Join(Folder(s.Dir, h.Name), "compiled")), h); err != nil {
 			return nil, "", err
 		}
-		places = []chan struct{}{s.modules, sandboxes}
+		places = []chan struct{}{s.moduleSlots, sandboxes}
 	} else if s.Strangers {
 		return nil, "", fmt.Errorf("%s does not run, because a host of many ledgers runs only WebAssembly modules", h.Program[0])
 	}
@@ -45,7 +45,7 @@ func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMe
 	})
 	defer late.Stop()
 	defer context.AfterFunc(ctx, func() {
-		time.AfterFunc(endWait, func() { stop(ctx.Err()) })
+		time.AfterFunc(shutdownGrace, func() { stop(ctx.Err()) })
 	})()
 
 	c := exec.CommandContext(running, line[0], line[1:]...)
@@ -53,8 +53,8 @@ func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMe
 		stop(fmt.Errorf("%s was stopped, because it printed more than %s", h.Program[0], what))
 	}}
 	c.Dir, c.Stdin = h.Folder, bytes.NewReader(append(m.Text, '\n'))
-	c.Cancel, c.WaitDelay = func() error { return end(c) }, time.Second
-	alone(c)
+	c.Cancel, c.WaitDelay = func() error { return killGroup(c) }, time.Second
+	setProcessGroup(c)
 	printed, saying, err := pipes(c)
 	if err != nil {
 		return nil, "", err
@@ -71,13 +71,13 @@ func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMe
 	var read sync.WaitGroup
 	var unread error
 	read.Go(func() { _, unread = io.Copy(out, printed) })
-	read.Go(func() { _, _ = io.Copy(words{out}, saying) })
+	read.Go(func() { _, _ = io.Copy(stderrWriter{out}, saying) })
 	err = c.Wait()
 	late.Stop()
-	_ = end(c) // kill leftover background processes
+	_ = killGroup(c) // kill leftover background processes
 
 	// A process that has escaped may keep the pipes open. The pipes of Windows have no deadlines.
-	defer time.AfterFunc(endWait, hangUp).Stop()
+	defer time.AfterFunc(shutdownGrace, hangUp).Stop()
 	read.Wait()
 	calls, said = out.all()
 	status := (*exec.ExitError)(nil)
@@ -85,7 +85,7 @@ func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMe
 	case context.Cause(running) != nil:
 		err = context.Cause(running)
 	case errors.As(err, &status) && h.Sandboxed():
-		said, err = stopped(h, status.ExitCode(), said)
+		said, err = sandboxError(h, status.ExitCode(), said)
 	case errors.As(err, &status):
 		err = fmt.Errorf("%s ended with %s", h.Program[0], status)
 	case unread != nil: // perhaps not all calls have come
@@ -118,15 +118,15 @@ type output struct {
 	size  int
 	line  []byte // the incomplete last line
 	calls []json.RawMessage
-	said  []byte
+	log   []byte
 }
 
 // Write implements io.Writer for standard output.
 func (o *output) Write(p []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.size += len(p); o.size > mostOutput {
-		o.flood(fmt.Sprintf("%d MB", mostOutput>>20))
+	if o.size += len(p); o.size > maxOutput {
+		o.flood(fmt.Sprintf("%d MB", maxOutput>>20))
 		return len(p), nil
 	}
 	o.line = append(o.line, p...)
@@ -145,18 +145,18 @@ func (o *output) end(line []byte) {
 		line = call // PowerShell and .NET may print a byte order mark first
 	}
 	if !bytes.HasPrefix(line, []byte("{")) {
-		o.say(append(line, '\n'))
+		o.appendLog(append(line, '\n'))
 		return
 	}
-	if o.calls = append(o.calls, bytes.Clone(line)); len(o.calls) > mostCalls {
-		o.flood(fmt.Sprintf("%d calls", mostCalls))
+	if o.calls = append(o.calls, bytes.Clone(line)); len(o.calls) > maxCalls {
+		o.flood(fmt.Sprintf("%d calls", maxCalls))
 	}
 }
 
-func (o *output) say(p []byte) {
-	o.said = append(o.said, p...)
-	if n := len(o.said) - mostWords; n > mostWords { // trim in batches, not on every line
-		o.said = append(o.said[:0], o.said[n:]...)
+func (o *output) appendLog(p []byte) {
+	o.log = append(o.log, p...)
+	if n := len(o.log) - maxLogTail; n > maxLogTail { // trim in batches, not on every line
+		o.log = append(o.log[:0], o.log[n:]...)
 	}
 }
 
@@ -167,16 +167,16 @@ func (o *output) all() ([]json.RawMessage, string) {
 		o.end(o.line)
 		o.line = nil
 	}
-	said := o.said[max(0, len(o.said)-mostWords):]
+	said := o.log[max(0, len(o.log)-maxLogTail):]
 	return o.calls, strings.TrimSpace(strings.ToValidUTF8(string(said), ""))
 }
 
-// words is standard error.
-type words struct{ *output }
+// stderrWriter is standard error.
+type stderrWriter struct{ *output }
 
-func (w words) Write(p []byte) (int, error) {
+func (w stderrWriter) Write(p []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.say(p[max(0, len(p)-mostWords):])
+	w.appendLog(p[max(0, len(p)-maxLogTail):])
 	return len(p), nil
 }

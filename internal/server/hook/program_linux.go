@@ -5,12 +5,12 @@ import (
 	"syscall"
 )
 
-// alone gives a program a process group of its own. If the server is killed, the program ends, too.
-func alone(c *exec.Cmd) {
+// setProcessGroup gives a program a process group of its own. If the server is killed, the program ends, too.
+func setProcessGroup(c *exec.Cmd) {
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }
 
-// confine limits the memory of this process.
-func confine() error {
-	return syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: mostProcess, Max: mostProcess})
+// limitMemory limits the memory of this process.
+func limitMemory() error {
+	return syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: maxProcessMemory, Max: maxProcessMemory})
 }

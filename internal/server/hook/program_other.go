@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// alone gives a program a process group of its own.
-func alone(c *exec.Cmd) { c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }
+// setProcessGroup gives a program a process group of its own.
+func setProcessGroup(c *exec.Cmd) { c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }
 
-// confine does nothing: only Linux counts mapped memory against a limit.
-func confine() error { return nil }
+// limitMemory does nothing: only Linux counts mapped memory against a limit.
+func limitMemory() error { return nil }

@@ -45,7 +45,7 @@ func TestPrograms(t *testing.T) {
 			if _, err := os.Stat(filepath.Join(h.Folder, "began")); err != nil && strings.Contains(c.script, "began") {
 				c.said = "" // on a busy machine its second can be over before it has said anything
 			}
-			if got != c.want || !strings.HasPrefix(said, c.said) || len(said) > mostWords {
+			if got != c.want || !strings.HasPrefix(said, c.said) || len(said) > maxLogTail {
 				t.Errorf("%s: %q", got, said)
 			}
 			if !strings.Contains(c.script, "setsid") { // which asks to stay
@@ -117,7 +117,7 @@ func TestCallsAfterADeath(t *testing.T) {
 	func() {
 		defer func() { _ = recover() }()
 		f := newFollower(&r, h)
-		_ = f.give(t.Context(), Message{ID: "1", Text: []byte("{}")}, &f.state.Trial, f.save)
+		_ = f.deliver(t.Context(), Message{ID: "1", Text: []byte("{}")}, &f.state.Trial, f.save)
 	}()
 	playAll(t, dir, ledger)
 	runs, err := os.ReadFile(filepath.Join(folder, "runs"))

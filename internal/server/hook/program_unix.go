@@ -7,5 +7,5 @@ import (
 	"syscall"
 )
 
-// end kills a program's process group.
-func end(c *exec.Cmd) error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }
+// killGroup kills a program's process group.
+func killGroup(c *exec.Cmd) error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }

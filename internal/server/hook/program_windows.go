@@ -2,9 +2,9 @@ package hook
 
 import "os/exec"
 
-func alone(*exec.Cmd) {}
+func setProcessGroup(*exec.Cmd) {}
 
-func end(c *exec.Cmd) error { return c.Process.Kill() }
+func killGroup(c *exec.Cmd) error { return c.Process.Kill() }
 
-// confine does nothing: only Linux counts mapped memory against a limit.
-func confine() error { return nil }
+// limitMemory does nothing: only Linux counts mapped memory against a limit.
+func limitMemory() error { return nil }

@@ -45,10 +45,10 @@ type Runner struct {
 	// Compiled is the folder for the machine code of modules; empty: the folder of each hook. Its files are trusted.
 	Compiled string
 
-	once    sync.Once
-	look    chan struct{}
-	places  chan struct{} // of the programs that run
-	modules chan struct{} // of the modules that run
+	once         sync.Once
+	reload       chan struct{}
+	programSlots chan struct{} // of the programs that run
+	moduleSlots  chan struct{} // of the modules that run
 
 	changed chan struct{} // see noteChange
 	unsaved health.Board  // states that cannot be stored
@@ -57,7 +57,7 @@ type Runner struct {
 func (s *Runner) begin() {
 	s.once.Do(func() {
 		s.changed = make(chan struct{}, 1)
-		s.look, s.places, s.modules = make(chan struct{}, 1), make(chan struct{}, together), make(chan struct{}, mostOwn)
+		s.reload, s.programSlots, s.moduleSlots = make(chan struct{}, 1), make(chan struct{}, maxPrograms), make(chan struct{}, maxLedgerSandboxes)
 	})
 }
 
@@ -65,7 +65,7 @@ func (s *Runner) begin() {
 func (s *Runner) Look() {
 	s.begin()
 	select {
-	case s.look <- struct{}{}:
+	case s.reload <- struct{}{}:
 	default: // a notification is already pending
 	}
 }
@@ -86,7 +86,7 @@ func (s *Runner) Run(ctx context.Context) {
 		s.noteChange()
 		var again <-chan time.Time
 		if err != nil { // watch reports it
-			again = time.After(shortest)
+			again = time.After(minBackoff)
 		}
 		now := map[string]Hook{}
 		for _, h := range list {
@@ -108,7 +108,7 @@ func (s *Runner) Run(ctx context.Context) {
 			running[name] = started{h.Set, func() { cancel(); ended.Wait() }}
 		}
 		select {
-		case <-s.look:
+		case <-s.reload:
 		case <-again:
 		case <-ctx.Done():
 			for _, f := range running {

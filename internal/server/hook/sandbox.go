@@ -33,8 +33,8 @@ const (
 	exitStopped = 3 // the last line of standard error says why
 )
 
-// sandboxes has a place for each module that runs on this machine.
-var sandboxes = make(chan struct{}, mostSandboxes)
+// sandboxes has a slot for each module that runs on this machine.
+var sandboxes = make(chan struct{}, maxSandboxes)
 
 // sandboxLine returns the command line that runs the module of a hook.
 func sandboxLine(compiled string, h Hook) ([]string, error) {
@@ -46,10 +46,10 @@ func sandboxLine(compiled string, h Hook) ([]string, error) {
 	return append([]string{self, SandboxVerb, cache, strings.Join(h.Fetch, ",")}, h.Program...), err
 }
 
-// stopped turns the exit status of the sandbox into an error, and returns the rest of what the module has said.
-func stopped(h Hook, status int, said string) (string, error) {
+// sandboxError turns the exit status of the sandbox into an error, and returns the rest of what the module has printed.
+func sandboxError(h Hook, status int, said string) (string, error) {
 	if status != exitFailed && status != exitStopped {
-		return "", fmt.Errorf("%s was stopped, because its process needed more than %d MB of memory or crashed", h.Program[0], mostProcess>>20)
+		return "", fmt.Errorf("%s was stopped, because its process needed more than %d MB of memory or crashed", h.Program[0], maxProcessMemory>>20)
 	}
 	last := strings.LastIndexByte(said, '\n') + 1
 	return strings.TrimSpace(said[:last]), fmt.Errorf("%s %s", h.Program[0], said[last:])
@@ -64,8 +64,8 @@ func Sandbox(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	if len(args) < 3 {
 		return exitStopped
 	}
-	s := &sandbox{hosts: strings.Split(args[1], ","), transport: public}
-	err := confine()
+	s := &sandbox{hosts: strings.Split(args[1], ","), transport: publicOnly}
+	err := limitMemory()
 	if err == nil {
 		err = s.run(args[0], args[2:], stdin, stdout, stderr)
 	}
@@ -88,19 +88,19 @@ type sandbox struct {
 	transport http.RoundTripper
 	fetches   int
 	memory    []byte
-	why       error // the module was stopped
+	stopErr   error // the module was stopped
 }
 
 // stop ends the module at once.
 func (s *sandbox) stop(format string, args ...any) {
-	s.why = fmt.Errorf(format, args...)
-	panic(s.why)
+	s.stopErr = fmt.Errorf(format, args...)
+	panic(s.stopErr)
 }
 
 func (s *sandbox) run(cache string, program []string, stdin io.Reader, stdout, stderr io.Writer) (err error) {
 	defer func() {
-		if s.why != nil {
-			_, err = recover(), s.why
+		if s.stopErr != nil {
+			_, err = recover(), s.stopErr
 		}
 	}()
 	code, err := ReadModule(program[0])
@@ -152,11 +152,11 @@ func ReadModule(path string) ([]byte, error) {
 
 // Reallocate implements experimental.LinearMemory.
 func (s *sandbox) Reallocate(size uint64) []byte {
-	if size > mostMemory {
-		s.stop("it asked for more than %d MB of memory", mostMemory>>20)
+	if size > maxModuleMemory {
+		s.stop("it asked for more than %d MB of memory", maxModuleMemory>>20)
 	}
 	if s.memory == nil || size > uint64(len(s.memory)) { // not all at once: clearing that much can take a tenth of a second
-		s.memory = append(make([]byte, 0, min(2*size, mostMemory)), s.memory...)
+		s.memory = append(make([]byte, 0, min(2*size, maxModuleMemory)), s.memory...)
 		s.memory = s.memory[:cap(s.memory)]
 	}
 	return s.memory[:size:size]
@@ -178,8 +178,8 @@ func (s *sandbox) fetch(ctx context.Context, m api.Module, address, addressSize,
 		s.stop("it gave fetch a place outside of its memory")
 		return nil
 	}
-	if s.fetches++; s.fetches > mostFetches || addressSize+bodySize > mostOutput {
-		s.stop("it sent more than %d requests, or one of more than %d MB", mostFetches, mostOutput>>20)
+	if s.fetches++; s.fetches > maxFetches || addressSize+bodySize > maxOutput {
+		s.stop("it sent more than %d requests, or one of more than %d MB", maxFetches, maxOutput>>20)
 	}
 	text, sent, room := string(at(address, addressSize)), bytes.Clone(at(body, bodySize)), at(out, outSize)
 	u, err := url.Parse(text)
@@ -190,7 +190,7 @@ func (s *sandbox) fetch(ctx context.Context, m api.Module, address, addressSize,
 	if len(sent) > 0 {
 		method = http.MethodPost
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerWait)
+	ctx, cancel := context.WithTimeout(ctx, postTimeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, method, text, bytes.NewReader(sent))
 	if err != nil {

@@ -103,12 +103,12 @@ func TestFetch(t *testing.T) {
 
 func TestPrivateAddresses(t *testing.T) {
 	for _, a := range strings.Fields("0.0.0.0 127.0.0.2 10.1.2.3 172.16.0.1 192.168.1.1 169.254.169.254 100.100.100.200 168.63.129.16 224.0.0.1 255.255.255.255 :: ::1 fe80::1%eth0 fd00:ec2::254 fec0::1 ::ffff:10.0.0.1 64:ff9b::a00:1 2002:a00:1::") {
-		if !private(netip.MustParseAddr(a)) {
+		if !isPrivate(netip.MustParseAddr(a)) {
 			t.Errorf("%s counts as public", a)
 		}
 	}
 	for _, a := range strings.Fields("1.1.1.1 ::ffff:8.8.8.8 2606:4700::1111") {
-		if private(netip.MustParseAddr(a)) {
+		if isPrivate(netip.MustParseAddr(a)) {
 			t.Errorf("%s counts as private", a)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // allowed fails unless the job's client is an admin of the ledger. The hub cannot know that: any client can offer any id.
-// An admin who has changed keys in the ledger counts only with the present keys.
+// An admin who has changed keys in the ledger is accepted only with the current keys.
 func (j Job) allowed(r *repo.Repository) error {
 	state, err := r.Ledger().DD().Head()
 	if err != nil {

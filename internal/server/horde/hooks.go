@@ -25,7 +25,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// Handed is a hook that an owner hands to nodes. The nodes sign with the hook's own key, so its calls count once wherever it runs.
+// Handed is a hook that an owner hands to nodes. The nodes sign with the hook's own key, so its calls take effect once wherever it runs.
 type Handed struct {
 	Ledger objectstore.Hash `json:"ledger"` // anybody at the hub could put the encrypted hook into the job of another ledger
 	Hook   hook.Hook        `json:"hook"`
@@ -78,7 +78,7 @@ func openLockbox(file string) (b lockbox, err error) {
 	return lockbox{[32]byte(public), [32]byte(data)}, nil
 }
 
-// open returns the hooks that Lock has encrypted for an account and a ledger.
+// open returns the hooks that EncryptHooks has encrypted for an account and a ledger.
 func (b lockbox) open(text string, account objectstore.Account, ledger objectstore.Hash) (hooks []Handed, err error) {
 	if text == "" {
 		return nil, nil
@@ -102,7 +102,7 @@ func (b lockbox) open(text string, account objectstore.Account, ledger objectsto
 	return hooks, nil
 }
 
-// install makes these hooks the hooks of a copy. A hook that stays keeps its position. No hook may run meanwhile.
+// install makes these hooks the hooks of a replica. A hook that stays keeps its position. No hook may run meanwhile.
 // Each hook gets a copy of its module, which counts against the reserved bytes.
 //
 // Anybody can encrypt for a node. So a hook reads with the rights of its key, whatever else it claims.

@@ -35,30 +35,30 @@ type Node struct {
 	Address string // at which others reach Folder
 	Store   int64  // bytes that it offers
 	Log     *slog.Logger
-	// Hooks returns the runner for the hooks of a copy. carried tells whether the copy is connected to its producer.
+	// Hooks returns the runner for the hooks of a replica. carried tells whether the replica is connected to its producer.
 	Hooks func(r *repo.Repository, carried func() bool) *hook.Runner
 
-	account objectstore.Account
-	lockbox lockbox
-	read    objectstore.Hash // the block of the tables
-	tables  Tables
-	clients map[string]*sync.Client // by server, so that all ledgers of a server share a session
-	hanging map[string]error        // servers that have let this step wait in vain
-	asked   time.Time               // when the last round began
-	before  Placement               // of the last round
-	missed  map[objectstore.Account]question
+	account       objectstore.Account
+	lockbox       lockbox
+	tablesBlock   objectstore.Hash // the block of the tables
+	tables        Tables
+	clients       map[string]*sync.Client // by server, so that all ledgers of a server share a session
+	hanging       map[string]error        // servers that have let this step wait in vain
+	roundStart    time.Time               // when the last round began
+	lastPlacement Placement               // of the last round
+	missed        map[objectstore.Account]challenge
 
-	mu     gosync.Mutex // guards what Answer uses: the following fields, and two of each holding
-	placed Placement
-	held   map[objectstore.Hash]*holding
+	mu       gosync.Mutex // guards what ServeChallenge uses: the following fields, and two of each replica
+	placed   Placement
+	replicas map[objectstore.Hash]*replica
 }
 
 func (n *Node) now() time.Time { return n.Hub.Ledger().Now() }
 
 // Join offers the node to the hub. A node that was put out waits in Run until it may join again.
 func (n *Node) Join(ctx context.Context) (Member, error) {
-	n.account, n.held, n.clients, n.missed = keys.Account(n.Key), map[objectstore.Hash]*holding{}, map[string]*sync.Client{}, map[objectstore.Account]question{}
-	n.hangUp()
+	n.account, n.replicas, n.clients, n.missed = keys.Account(n.Key), map[objectstore.Hash]*replica{}, map[string]*sync.Client{}, map[objectstore.Account]challenge{}
+	n.disconnect()
 	var err error
 	if n.lockbox, err = openLockbox(filepath.Join(n.Dir, ".aergo", "lockbox")); err != nil {
 		return Member{}, err
@@ -66,10 +66,10 @@ func (n *Node) Join(ctx context.Context) (Member, error) {
 	entries, _ := os.ReadDir(filepath.Join(n.Dir, Folder)) // a new node has no such folder
 	for _, e := range entries {
 		if id, err := objectstore.ParseHash(e.Name()); err == nil {
-			n.held[id] = &holding{wanted: n.now(), heard: n.now()}
+			n.replicas[id] = &replica{wanted: n.now(), lastReached: n.now()}
 		}
 	}
-	if err := n.look(ctx); err != nil && n.read.IsZero() {
+	if err := n.refreshPlacement(ctx); err != nil && n.tablesBlock.IsZero() {
 		return Member{}, err
 	}
 	me := n.tables.Member(n.account)
@@ -92,12 +92,12 @@ func (n *Node) enter(ctx context.Context) error {
 	return n.Hub.Call(ctx, "enter", map[string]any{"address": n.Address, "lockbox": hex.EncodeToString(n.lockbox.public[:]), "store": n.Store})
 }
 
-// look fetches the tables, and computes the placement. If the hub does not answer, the last tables stay in force.
-func (n *Node) look(ctx context.Context) error {
+// refreshPlacement fetches the tables, and computes the placement. If the hub does not answer, the last tables stay in effect.
+func (n *Node) refreshPlacement(ctx context.Context) error {
 	did, unreached := n.Hub.Fetch(ctx, n.Hub.Client, onlyMain)
 	unreached = errors.Join(unreached, did.Err())
 	head, err := n.Hub.Ledger().Resolve("main")
-	if err != nil || head == n.read {
+	if err != nil || head == n.tablesBlock {
 		return errors.Join(unreached, err)
 	}
 	t, err := Read(ctx, n.Hub.Repository)
@@ -107,7 +107,7 @@ func (n *Node) look(ctx context.Context) error {
 	placed := Place(t.Members, t.Jobs)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.read, n.tables, n.placed = head, t, placed
+	n.tablesBlock, n.tables, n.placed = head, t, placed
 	return unreached
 }
 
@@ -116,7 +116,7 @@ func (n *Node) Run(ctx context.Context) {
 	news := make(chan struct{}, 1)
 	var watch gosync.WaitGroup
 	defer watch.Wait()
-	defer n.rest()
+	defer n.stopAll()
 	watch.Go(func() {
 		for ctx.Err() == nil {
 			_ = n.Hub.Client.Watch(ctx, func(sync.News) { // step reports a hub that does not answer
@@ -126,7 +126,7 @@ func (n *Node) Run(ctx context.Context) {
 				}
 			})
 			select {
-			case <-time.After(againAfter):
+			case <-time.After(reconnectDelay):
 			case <-ctx.Done():
 			}
 		}
@@ -135,58 +135,58 @@ func (n *Node) Run(ctx context.Context) {
 		n.step(ctx)
 		select {
 		case <-news:
-		case <-time.After(max(n.tables.Round/steps, time.Second/2)):
+		case <-time.After(max(n.tables.Round/stepsPerRound, time.Second/2)):
 		case <-ctx.Done():
 		}
 	}
 }
 
-// rest ends all background work.
-func (n *Node) rest() {
-	for _, h := range n.held {
-		h.rest()
+// stopAll ends all background work.
+func (n *Node) stopAll() {
+	for _, h := range n.replicas {
+		h.stop()
 	}
-	n.hangUp()
+	n.disconnect()
 }
 
 // step does all that is due.
 func (n *Node) step(ctx context.Context) {
-	unreached := n.look(ctx)
+	unreached := n.refreshPlacement(ctx)
 	n.Host.Health.Report("reading the jobs from the hub", unreached)
 	if me := n.tables.Member(n.account); me.State == Out && unreached == nil && n.now().After(me.Until) {
 		n.Log.Info("joining again", "error", n.enter(ctx))
 	}
-	n.work(ctx, unreached == nil)
-	if n.now().Sub(n.asked) >= n.tables.Round && n.tables.Member(n.account).State == In && unreached == nil && ctx.Err() == nil {
+	n.reconcile(ctx, unreached == nil)
+	if n.now().Sub(n.roundStart) >= n.tables.Round && n.tables.Member(n.account).State == In && unreached == nil && ctx.Err() == nil {
 		n.Host.Health.Report("reporting to the hub", n.witness(ctx))
 	}
-	n.hangUp()
+	n.disconnect()
 }
 
-// work brings the node's folder in line with the placement.
-func (n *Node) work(ctx context.Context, online bool) {
+// reconcile brings the node's folder in line with the placement.
+func (n *Node) reconcile(ctx context.Context, online bool) {
 	mine := map[objectstore.Hash]bool{}
 	for _, j := range n.tables.Jobs {
 		rank := slices.Index(n.placed[j.Ledger], n.account)
 		if rank < 0 || ctx.Err() != nil {
 			continue
 		}
-		h := n.held[j.Ledger]
+		h := n.replicas[j.Ledger]
 		if h == nil {
-			h = &holding{heard: n.now()}
+			h = &replica{lastReached: n.now()}
 			n.mu.Lock()
-			n.held[j.Ledger] = h
+			n.replicas[j.Ledger] = h
 			n.mu.Unlock()
 		}
 		mine[j.Ledger], h.wanted = true, n.now()
-		err := n.keep(ctx, j, rank, h, online)
-		if err != nil && err.Error() != h.trouble && ctx.Err() == nil {
-			h.trouble = err.Error()
+		err := n.runJob(ctx, j, rank, h, online)
+		if err != nil && err.Error() != h.lastError && ctx.Err() == nil {
+			h.lastError = err.Error()
 			n.Log.Warn("a job is not done", "ledger", j.Ledger.Short(), "error", err)
 		}
 	}
 	var undeleted error
-	for id, h := range n.held {
+	for id, h := range n.replicas {
 		if mine[id] || ctx.Err() != nil {
 			continue
 		}
@@ -195,9 +195,9 @@ func (n *Node) work(ctx context.Context, online bool) {
 	n.Host.Health.Report("deleting ledgers that other nodes keep", undeleted)
 }
 
-// release ends a job that has moved away, and deletes its copy after keptRounds.
-func (n *Node) release(id objectstore.Hash, h *holding) error {
-	h.rest()
+// release ends a job that has moved away, and deletes its replica after keptRounds.
+func (n *Node) release(id objectstore.Hash, h *replica) error {
+	h.stop()
 	old := n.now().Sub(h.wanted) >= keptRounds*n.tables.Round
 	if !old && h.released {
 		return nil
@@ -223,7 +223,7 @@ func (n *Node) release(id objectstore.Hash, h *holding) error {
 	n.Log.Info("deleted, because other nodes have the job", "ledger", id.Short())
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	delete(n.held, id)
+	delete(n.replicas, id)
 	return nil
 }
 
@@ -237,7 +237,7 @@ func (n *Node) client(at sync.Address) *sync.Client {
 	return n.clients[server]
 }
 
-func (n *Node) hangUp() {
+func (n *Node) disconnect() {
 	for _, c := range n.clients {
 		c.Close()
 	}

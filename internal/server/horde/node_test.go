@@ -102,7 +102,7 @@ func (w *world) join(store int64) *Node {
 	n.Host = w.host(n.Dir)
 	n.Hooks = func(*repo.Repository, func() bool) *hook.Runner { return &hook.Runner{Dir: n.Dir, Log: quiet} } // it finds no hooks
 	n.Hub = must(OpenHub(w.Context(), w.TempDir(), &sync.Client{Address: w.address, Key: n.Key}, w.clock()))
-	w.Cleanup(func() { n.rest(); check(n.Hub.Close()) })
+	w.Cleanup(func() { n.stopAll(); check(n.Hub.Close()) })
 	copies, mux := sync.Handler(n.Host.Serve(sync.Options{})), http.NewServeMux()
 	mux.Handle("/", copies)
 	mux.HandleFunc(QuestionPath, func(w http.ResponseWriter, r *http.Request) { n.Answer(w, r, must(copies.Key(r))) })
@@ -151,8 +151,8 @@ func (w *world) status(n *Node) Status {
 // work lets the nodes do their jobs.
 func (w *world) work(nodes ...*Node) {
 	for _, n := range nodes {
-		check(n.look(w.Context()))
-		n.work(w.Context(), true)
+		check(n.refreshPlacement(w.Context()))
+		n.reconcile(w.Context(), true)
 	}
 }
 
@@ -160,7 +160,7 @@ func (w *world) work(nodes ...*Node) {
 func (w *world) round(nodes ...*Node) {
 	w.ahead.Add(int64(time.Hour))
 	for _, n := range nodes {
-		if check(n.look(w.Context())); n.tables.Member(n.account).State == In {
+		if check(n.refreshPlacement(w.Context())); n.tables.Member(n.account).State == In {
 			check(n.witness(w.Context()))
 		}
 	}
@@ -303,7 +303,7 @@ func TestWitnesses(t *testing.T) {
 	is(c, "answered 2 of 2", 0)
 
 	stranger := &Node{Key: ed25519.NewKeyFromSeed(make([]byte, 32)), clients: map[string]*sync.Client{}}
-	if _, err := stranger.ask(t.Context(), w.tables().Member(c.account), question{Ledger: id, Salt: "x"}); err != errLacks {
+	if _, err := stranger.sendChallenge(t.Context(), w.tables().Member(c.account), challenge{Ledger: id, Salt: "x"}); err != errLacks {
 		t.Errorf("a stranger gets an answer: %v", err)
 	}
 
@@ -343,7 +343,7 @@ func TestTakeOverNeedsAWitness(t *testing.T) {
 		r, done, err := first.Host.Use(placeOf(id))
 		check(err)
 		defer done()
-		t.Log(first.takeOver(t.Context(), r, first.held[id].job))
+		t.Log(first.takeOver(t.Context(), r, first.replicas[id].job))
 		return must(producerOf(r))
 	}
 	if tries() != keys.Account(w.boss) {
@@ -367,11 +367,11 @@ func TestJobOfAStranger(t *testing.T) {
 	n, id := w.nodes[0], w.offer("shop", 250e6, nil)
 	w.work(n)
 	var asked atomic.Int64
-	j := n.held[id].job
+	j := n.replicas[id].job
 	j.Client, j.Standby = keys.Account(ledgertest.Key("mallory")), true
 	j.Address = w.serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked.Add(1) })).URL + "/shop"
-	for _, h := range []*holding{n.held[id], {}} { // the second as after a restart
-		if err := n.keep(t.Context(), j, 0, h, true); !fault.Is(err, "AG0502") || asked.Load() > 0 || h.end != nil || h.silent {
+	for _, h := range []*replica{n.replicas[id], {}} { // the second as after a restart
+		if err := n.runJob(t.Context(), j, 0, h, true); !fault.Is(err, "AG0502") || asked.Load() > 0 || h.end != nil || h.silent {
 			t.Errorf("%v after %d requests: %+v", err, asked.Load(), h)
 		}
 	}
@@ -414,17 +414,17 @@ func TestRevokedAdminMovesTheJob(t *testing.T) {
 	admin := dd.Grant{Role: dd.Admin, Pattern: "*", Account: keys.Account(ledgertest.Key("mallory"))}
 	n, id := w.nodes[0], w.offer("shop", 250e6, func(r *repo.Repository) { check(r.Change(t.Context(), w.boss, admin)) })
 	w.work(n)
-	h := n.held[id]
+	h := n.replicas[id]
 	j := h.job
 	j.Client = admin.Account
-	check(n.keep(t.Context(), j, 0, h, true))
+	check(n.runJob(t.Context(), j, 0, h, true))
 	w.write("shop", func(r *repo.Repository) {
 		check(r.Change(t.Context(), w.boss, dd.Revoke(admin)))
 	})
 	check(n.release(id, h)) // he ends the job first
 	var asked atomic.Int64
 	j.Address, j.Standby = w.serve(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked.Add(1) })).URL+"/shop", true
-	if err := n.keep(t.Context(), j, 0, h, true); !fault.Is(err, "AG0502") || asked.Load() > 0 || h.end != nil {
+	if err := n.runJob(t.Context(), j, 0, h, true); !fault.Is(err, "AG0502") || asked.Load() > 0 || h.end != nil {
 		t.Errorf("%v after %d requests", err, asked.Load())
 	}
 }
@@ -447,9 +447,9 @@ func TestHooksOfAnotherLedger(t *testing.T) {
 	mail.Ledger = own
 	box := must(Lock([]Handed{mail}, w.tables().Members))
 	for _, id := range []objectstore.Hash{own, other} {
-		j := n.held[id].job
+		j := n.replicas[id].job
 		j.Hooks = box
-		err := n.keep(t.Context(), j, 0, n.held[id], true)
+		err := n.runJob(t.Context(), j, 0, n.replicas[id], true)
 		if list := must(hook.List(filepath.Join(n.Dir, placeOf(id), ".aergo"))); (len(list) == 1) != (id == own) {
 			t.Errorf("own ledger: %v, %d hooks, %v", id == own, len(list), err)
 		}

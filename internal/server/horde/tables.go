@@ -220,13 +220,13 @@ func (t Tables) Status() []Status {
 	return list
 }
 
-// Hub is a copy of the hub's ledger, with a connection to the hub.
+// Hub is a replica of the hub's ledger, with a connection to the hub.
 type Hub struct {
 	*repo.Repository
 	Client *sync.Client
 }
 
-// OpenHub opens the copy in a folder. If there is none, it makes one without history.
+// OpenHub opens the replica in a folder. If there is none, it makes one without history.
 func OpenHub(ctx context.Context, dir string, c *sync.Client, o repo.Options) (h Hub, err error) {
 	h.Client = c
 	if h.Repository, _, err = repo.Clone(ctx, dir, c.Address.Ledger, c, repo.FetchOptions{Depth: repo.StateOnly, Branches: onlyMain.Branches}, o); !fault.Is(err, fault.AlreadyExists) {
@@ -243,7 +243,7 @@ func OpenHub(ctx context.Context, dir string, c *sync.Client, o repo.Options) (h
 
 var onlyMain = repo.FetchOptions{Branches: []string{"main"}}
 
-// Close closes the copy and the connection.
+// Close closes the replica and the connection.
 func (h Hub) Close() error {
 	h.Client.Close()
 	return h.Repository.Close()

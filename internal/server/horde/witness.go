@@ -26,12 +26,12 @@ import (
 // QuestionPath is where a node answers witnesses.
 const QuestionPath = "/-/horde"
 
-// mostMessage is the largest size of a question or an answer in bytes.
-const mostMessage = 1 << 10
+// maxMessage is the largest size of a challenge or its response in bytes.
+const maxMessage = 1 << 10
 
-// question asks a node to prove that it has a block of main, and perhaps a chunk of a file. Without a salt it only asks whether
+// challenge asks a node to prove that it has a block of main, and perhaps a chunk of a file. Without a salt it only asks whether
 // the job's address is silent.
-type question struct {
+type challenge struct {
 	Ledger objectstore.Hash
 	Salt   string
 	Block  int64 // its number
@@ -39,7 +39,7 @@ type question struct {
 	At     int64 // a byte of the file
 }
 
-type answer struct {
+type challengeResponse struct {
 	Proof  []byte
 	Blocks int64 // of main
 	Silent bool  // see holding
@@ -47,7 +47,7 @@ type answer struct {
 
 // prove returns a hash that needs the bytes of the block and the chunk. It covers the account that answers, so a node cannot pass
 // the question on.
-func (q question) prove(r *repo.Repository, account objectstore.Account) (a answer, err error) {
+func (q challenge) prove(r *repo.Repository, account objectstore.Account) (a challengeResponse, err error) {
 	l := r.Ledger()
 	main, err := l.Branch("main")
 	if err != nil {
@@ -91,24 +91,24 @@ func (q question) prove(r *repo.Repository, account objectstore.Account) (a answ
 	return a, nil
 }
 
-// Answer answers the question of a witness. key is the witness's public key, or nil. Only a node that holds the same ledger, and
-// may read it, gets an answer.
+// ServeChallenge responds to the challenge of a witness. key is the witness's public key, or nil. Only a node that holds
+// the same ledger, and may read it, gets an answer.
 func (n *Node) Answer(w http.ResponseWriter, r *http.Request, key []byte) {
-	var q question
-	if key == nil || json.NewDecoder(io.LimitReader(r.Body, mostMessage)).Decode(&q) != nil {
+	var q challenge
+	if key == nil || json.NewDecoder(io.LimitReader(r.Body, maxMessage)).Decode(&q) != nil {
 		http.NotFound(w, r)
 		return
 	}
 	witness := keys.Account(keys.Public(key))
 	n.mu.Lock()
-	h := n.held[q.Ledger]
+	h := n.replicas[q.Ledger]
 	known, silent := h != nil && slices.Contains(n.placed[q.Ledger], witness), h != nil && h.silent
 	n.mu.Unlock()
 	if !known {
 		http.NotFound(w, r)
 		return
 	}
-	var a answer
+	var a challengeResponse
 	copied, done, err := n.Host.Use(placeOf(q.Ledger))
 	if err == nil {
 		defer done()
@@ -120,7 +120,7 @@ func (n *Node) Answer(w http.ResponseWriter, r *http.Request, key []byte) {
 		a, err = q.prove(copied, n.account)
 		defer func() { _ = json.NewEncoder(w).Encode(a) }() // the witness may have gone
 	} else {
-		_ = json.NewEncoder(w).Encode(answer{Silent: silent})
+		_ = json.NewEncoder(w).Encode(challengeResponse{Silent: silent})
 	}
 	if err != nil {
 		n.mu.Lock()
@@ -147,8 +147,8 @@ var (
 	errLacks  = errors.New("it lacks the ledger")
 )
 
-func (n *Node) ask(ctx context.Context, m Member, q question) (a answer, err error) {
-	ctx, end := context.WithTimeout(ctx, answerWait)
+func (n *Node) sendChallenge(ctx context.Context, m Member, q challenge) (a challengeResponse, err error) {
+	ctx, end := context.WithTimeout(ctx, challengeTimeout)
 	defer end()
 	at, err := m.At(q.Ledger)
 	if err != nil {
@@ -164,7 +164,7 @@ func (n *Node) ask(ctx context.Context, m Member, q question) (a answer, err err
 		return a, errSilent
 	}
 	defer func() { _ = got.Body.Close() }()
-	if got.StatusCode != http.StatusOK || json.NewDecoder(io.LimitReader(got.Body, mostMessage)).Decode(&a) != nil {
+	if got.StatusCode != http.StatusOK || json.NewDecoder(io.LimitReader(got.Body, maxMessage)).Decode(&a) != nil {
 		return a, errLacks
 	}
 	return a, nil
@@ -172,17 +172,17 @@ func (n *Node) ask(ctx context.Context, m Member, q question) (a answer, err err
 
 // witness asks other nodes for the ledgers that they share with this one, and reports to the hub.
 func (n *Node) witness(ctx context.Context) error {
-	n.hangUp() // sessions may have expired
+	n.disconnect() // sessions may have expired
 	shared := map[objectstore.Account][]objectstore.Hash{}
 	var blocks, used int64
-	for id, h := range n.held {
+	for id, h := range n.replicas {
 		blocks, used = blocks+h.number, used+h.bytes
-		// A copy that is nearly full here may be full there, and that is not the other node's fault.
-		if h.settled == 0 || h.released || h.bytes > h.job.Bytes/2 || !slices.Contains(n.before[id], n.account) {
+		// A replica that is nearly full here may be full there, and that is not the other node's fault.
+		if h.settled == 0 || h.released || h.bytes > h.job.Bytes/2 || !slices.Contains(n.lastPlacement[id], n.account) {
 			continue
 		}
 		for _, account := range n.placed[id] {
-			if account != n.account && slices.Contains(n.before[id], account) {
+			if account != n.account && slices.Contains(n.lastPlacement[id], account) {
 				shared[account] = append(shared[account], id)
 			}
 		}
@@ -192,18 +192,18 @@ func (n *Node) witness(ctx context.Context) error {
 		return ledger.Rank(!n.missed[b].Ledger.IsZero()) - ledger.Rank(!n.missed[a].Ledger.IsZero())
 	})
 	list := []Seen{}
-	for _, account := range nodes[:min(len(nodes), mostWitnessed)] {
-		if seen := n.examine(ctx, n.tables.Member(account), shared[account]); seen.Asked > 0 {
+	for _, account := range nodes[:min(len(nodes), maxWitnessed)] {
+		if seen := n.audit(ctx, n.tables.Member(account), shared[account]); seen.Asked > 0 {
 			list = append(list, seen)
 		}
 	}
-	for _, h := range n.held {
+	for _, h := range n.replicas {
 		h.settled = h.number
 	}
-	n.before = n.placed
+	n.lastPlacement = n.placed
 	text, _ := json.Marshal(list) // it has only plain fields
 	err := n.Hub.Call(ctx, "report", map[string]any{"seen": string(text), "blocks": blocks, "used": used})
-	n.asked = n.now()
+	n.roundStart = n.now()
 	return err
 }
 
@@ -212,24 +212,24 @@ func shuffled[T any](list []T) []T {
 	return list
 }
 
-// examine asks a node for some of these ledgers. The question that the node has missed before comes first. So a node that lacks
+// audit asks a node for some of these ledgers. The challenge that the node has missed before comes first. So a node that lacks
 // only a part misses in every round, once it is found out.
-func (n *Node) examine(ctx context.Context, m Member, ledgers []objectstore.Hash) Seen {
-	var questions []question
+func (n *Node) audit(ctx context.Context, m Member, ledgers []objectstore.Hash) Seen {
+	var questions []challenge
 	if q, ok := n.missed[m.Account]; ok && slices.Contains(ledgers, q.Ledger) {
 		questions, ledgers = append(questions, q), slices.DeleteFunc(ledgers, func(id objectstore.Hash) bool { return id == q.Ledger })
 	}
 	delete(n.missed, m.Account)
-	for _, id := range shuffled(ledgers)[:min(len(ledgers), mostAsked-len(questions))] {
-		questions = append(questions, question{Ledger: id})
+	for _, id := range shuffled(ledgers)[:min(len(ledgers), maxChallenges-len(questions))] {
+		questions = append(questions, challenge{Ledger: id})
 	}
 	seen := Seen{Node: m.Account}
 	for _, q := range questions {
-		want, err := n.prepare(&q, m.Account)
+		want, err := n.prepareChallenge(&q, m.Account)
 		if err != nil {
 			continue // this node cannot judge
 		}
-		got, err := n.ask(ctx, m, q)
+		got, err := n.sendChallenge(ctx, m, q)
 		if err == nil {
 			seen.Lag = max(seen.Lag, want.Blocks-max(got.Blocks, 0))
 			if !bytes.Equal(got.Proof, want.Proof) {
@@ -252,18 +252,18 @@ func (n *Node) examine(ctx context.Context, m Member, ledgers []objectstore.Hash
 	return seen
 }
 
-// prepare completes a question, and returns the right answer. It draws from what this node has had for a round: half of the time
+// prepareChallenge completes a challenge, and returns the expected response. It draws from what this node has had for a round: half of the time
 // the newest of these blocks, because a full disk lacks that one.
-func (n *Node) prepare(q *question, account objectstore.Account) (answer, error) {
+func (n *Node) prepareChallenge(q *challenge, account objectstore.Account) (challengeResponse, error) {
 	r, done, err := n.Host.Use(placeOf(q.Ledger))
 	if err != nil {
-		return answer{}, err
+		return challengeResponse{}, err
 	}
 	defer done()
 	if err := mayRead(r, account); err != nil {
-		return answer{}, err
+		return challengeResponse{}, err
 	}
-	if settled := n.held[q.Ledger].settled; q.Salt == "" {
+	if settled := n.replicas[q.Ledger].settled; q.Salt == "" {
 		q.Block = min(random.Int64N(2*settled), settled-1)
 		q.File, q.At = drawFile(r, settled)
 	}

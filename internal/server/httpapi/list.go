@@ -12,7 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 )
 
-// A list is an answer that may have millions of entries. They go to the client as they are found, so the
+// A list is a response that may have millions of entries. They go to the client as they are found, so the
 // server holds few of them. A short list goes out as a whole, with a tag for caches.
 type list struct {
 	*call
@@ -28,7 +28,7 @@ type list struct {
 func addList[I any](api huma.API, method, path, id, summary string, answers content, fn func(ctx context.Context, in *I, out *list) error) {
 	huma.Register(api, operation(method, path, id, summary, answers), func(_ context.Context, in *I) (*huma.StreamResponse, error) {
 		return &huma.StreamResponse{Body: func(to huma.Context) {
-			out := &list{call: from(to.Context()), to: to, kind: "application/json"}
+			out := &list{call: callFrom(to.Context()), to: to, kind: "application/json"}
 			err := out.write(func(ctx context.Context) error { return fn(ctx, in, out) })
 			switch _, w := humago.Unwrap(to); {
 			case err != nil && out.begun:
@@ -41,14 +41,14 @@ func addList[I any](api huma.API, method, path, id, summary string, answers cont
 }
 
 func (l *list) write(fn func(ctx context.Context) error) error {
-	ctx, cancel := context.WithTimeout(l.to.Context(), patienceForLists)
+	ctx, cancel := context.WithTimeout(l.to.Context(), listTimeout)
 	defer cancel()
 	_ = l.conn.SetReadDeadline(time.Time{}) // the deadline was for the body; expiring later, it would look like a disconnect
 	if err := fn(ctx); err != nil {
 		return err
 	}
 	l.text.WriteString(l.end)
-	if l.begun || !l.unchanged(l.to, l.text.String()) {
+	if l.begun || !l.notModified(l.to, l.text.String()) {
 		return l.flush()
 	}
 	return nil
@@ -76,7 +76,7 @@ func (l *list) entry(v any) error {
 
 // add adds text.
 func (l *list) add(text string) error {
-	if l.text.WriteString(text); l.text.Len() < shortList {
+	if l.text.WriteString(text); l.text.Len() < listBuffer {
 		return nil
 	}
 	if !l.begun {
@@ -90,7 +90,7 @@ func (l *list) flush() error {
 		l.to.SetHeader("Content-Type", l.kind)
 		l.begun = true
 	}
-	_ = l.conn.SetWriteDeadline(time.Now().Add(slowReader)) // a test recorder supports no deadlines
+	_ = l.conn.SetWriteDeadline(time.Now().Add(writeTimeout)) // a test recorder supports no deadlines
 	_, err := l.text.WriteTo(l.to.BodyWriter())
 	return err
 }

@@ -34,19 +34,19 @@ func contractOf(c *sqlcontract.Contract, info ledger.ContractInfo) FullContract 
 	return FullContract{jsonview.ContractOf(info), c.Source, c.ABI()}
 }
 
-// Ended is the answer when a preview is deleted.
+// Ended is the response when a preview is deleted.
 type Ended struct {
 	Branch string `json:"branch" doc:"its branch, which is gone"`
 }
 
-// Rows is the answer to a query.
+// Rows is the response to a query.
 type Rows struct {
 	Block   string           `json:"block" doc:"the block whose state the rows are from"`
 	Columns []string         `json:"columns"`
 	Rows    []map[string]any `json:"rows" doc:"each on a line of its own"`
 }
 
-// Receipt is the answer to one request.
+// Receipt is the response to one request.
 type Receipt struct {
 	jsonview.Result
 	Waiting bool   `json:"waiting,omitempty" doc:"the request waits here for the producer of its branch"`

@@ -23,7 +23,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// examples has the answers to the curl examples. A test gets them from a server.
+// examples has the responses to the curl examples. A test gets them from a server.
 //
 //go:embed examples reference.html
 var examples embed.FS
@@ -150,7 +150,7 @@ func operationsOf(api *huma.OpenAPI) (list []*huma.Operation) {
 			}
 		}
 	}
-	slices.SortFunc(list, func(x, y *huma.Operation) int { return x.Metadata[place].(int) - y.Metadata[place].(int) })
+	slices.SortFunc(list, func(x, y *huma.Operation) int { return x.Metadata[orderKey].(int) - y.Metadata[orderKey].(int) })
 	return list
 }
 
@@ -246,7 +246,7 @@ func recordsOf(all huma.Registry, sent map[string]bool) (list []Record) {
 	return list
 }
 
-// quoted gives a text as it stands in a JSON string.
+// quoted gives a text as it appears in a JSON string.
 func quoted(text string) string {
 	data, _ := json.Marshal(text) // a string is always JSON
 	return string(data[1 : len(data)-1])
@@ -278,10 +278,10 @@ var address = regexp.MustCompile(`^https?://[A-Za-z0-9.:\[\]-]+/[A-Za-z0-9._~%/-
 func (c *call) sampleOf(url string) sample {
 	s := exampleSample
 	s.url = url
-	if c.sees == nil {
+	if c.view == nil {
 		return s
 	}
-	l := c.sees.Ledger()
+	l := c.view.Ledger()
 	if g, err := l.DD().Genesis(); err == nil {
 		if d, err := sign.ParseDescriptor(g.Owner); err == nil {
 			s.public = base64.StdEncoding.EncodeToString(d.Keys()[0])
@@ -343,9 +343,9 @@ var (
 	style = regexp.MustCompile(`(?s)<style>(.*?)</style>`)
 )
 
-// answers serves the OpenAPI document and the reference. Both look the same for a ledger that the client may not read and for a
+// serve responds with the OpenAPI document and the reference. Both look the same for a ledger that the client may not read and for a
 // ledger that does not exist.
-func (d *document) answers(w http.ResponseWriter, r *http.Request, c *call, rest string, denied error) bool {
+func (d *document) serve(w http.ResponseWriter, r *http.Request, c *call, rest string, denied error) bool {
 	at := r.URL.EscapedPath()
 	if denied == nil && rest == "/" && !strings.HasSuffix(at, "/") { // links on the page need the slash
 		http.Redirect(w, r, at[strings.LastIndex(at, "/")+1:]+"/", http.StatusTemporaryRedirect)

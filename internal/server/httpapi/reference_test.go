@@ -22,14 +22,14 @@ import (
 
 func documented() *document {
 	api := humago.New(http.NewServeMux(), config())
-	operations(api)
+	routes(api)
 	return describe(api.OpenAPI())
 }
 
 // TestManual: each operation has its entry, and each entry its operation.
 func TestManual(t *testing.T) {
 	api := humago.New(http.NewServeMux(), config())
-	operations(api)
+	routes(api)
 	there := map[string]bool{}
 	for _, op := range operationsOf(api.OpenAPI()) {
 		there[op.OperationID] = true

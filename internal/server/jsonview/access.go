@@ -14,7 +14,7 @@ type Access struct {
 	Revoked       bool           `json:"revoked"` // the whole account is revoked, so its roles have no effect
 	Roles         []BranchRole   `json:"roles"`
 	ContractRoles []ContractRole `json:"contract_roles"`
-	Unchecked     []string       `json:"unchecked,omitempty"` // branches whose rows this copy lacks, so their contract roles are unknown
+	Unchecked     []string       `json:"unchecked,omitempty"` // branches whose rows this replica lacks, so their contract roles are unknown
 }
 
 // BranchRole is a role in the directory.

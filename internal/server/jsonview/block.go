@@ -148,7 +148,7 @@ type Status struct {
 	Size      Size       `json:"size"`
 	Unusual   []string   `json:"unusual,omitempty"` // codes of the warnings that dd show explains
 	Next      []string   `json:"next"`
-	Shallow   *Shallow   `json:"shallow,omitempty"` // what a shallow copy lacks
+	Shallow   *Shallow   `json:"shallow,omitempty"` // what a shallow clone lacks
 	Final     *Final     `json:"final,omitempty"`   // nil if one producer makes the blocks alone
 	Store     *Store     `json:"store,omitempty"`   // nil if only this machine has the ledger
 }
@@ -156,7 +156,7 @@ type Status struct {
 // Store describes the state of the ledger's store.
 type Store struct {
 	Address string `json:"address"`
-	Writes  bool   `json:"writes"` // false: this copy follows another machine, or Problem says why not
+	Writes  bool   `json:"writes"` // false: this replica follows another machine, or Problem says why not
 	Behind  int    `json:"behind"` // writes that are only on this disk
 	Cold    int64  `json:"cold"`   // bytes that are only in the store
 	Problem string `json:"problem,omitempty"`
@@ -297,7 +297,7 @@ func BlockOf(b ledger.BlockInfo) Block {
 	return j
 }
 
-// Shallow is what a shallow copy lacks.
+// Shallow is what a shallow clone lacks.
 type Shallow struct {
 	Newest   uint64 `json:"newest"`             // number of the newest block of which only the header is here
 	Contract string `json:"contract,omitempty"` // only its rows are here
@@ -307,11 +307,11 @@ type Shallow struct {
 // Final says how the producers of a branch agree.
 type Final struct {
 	Producers []string `json:"producers"`
-	Waiting   []string `json:"waiting"` // stand-bys; they replace producers that lie or miss their turns
+	Waiting   []string `json:"waiting"` // standbys; they replace producers that equivocate or miss their rounds
 	Liars     []string `json:"liars"`   // proven to have lied
 	Signed    int      `json:"signed"`  // number of producers that signed the head as final
 	Silent    []string `json:"silent"`  // not heard for a while by this server
-	Listens   bool     `json:"listens"` // this server does not vote before the next hour, because its folder may be an old copy
+	Listens   bool     `json:"listens"` // this server does not vote before the next hour, because its folder may be a restored backup
 	Stopped   bool     `json:"stopped"` // too few producers vote, so no new block becomes final
 }
 

@@ -54,7 +54,7 @@ type DirectoryBranch struct {
 	// Protection is null if the branch is not protected.
 	Protection *Protection    `json:"protection"`
 	Registered string         `json:"registered"`
-	Local      string         `json:"local"` // name of the branch in this copy; "" if the copy does not have it
+	Local      string         `json:"local"` // name of the branch in this replica; "" if the replica does not have it
 	Head       string         `json:"head"`
 	Number     uint64         `json:"number"`
 	Statement  *HeadStatement `json:"statement"` // null: none is known
@@ -94,7 +94,7 @@ func DirectoryOf(d ledger.DirectoryInfo) Directory {
 	return j
 }
 
-// DirectoryReport is the answer to a check of the directory.
+// DirectoryReport is the result of a check of the directory.
 type DirectoryReport struct {
 	OK          bool   `json:"ok"`
 	Ledger      string `json:"ledger"`
@@ -118,7 +118,7 @@ type RoleChange struct {
 	Granted  bool   `json:"granted"`
 }
 
-// DirectoryImport is what the directory of another copy changed here.
+// DirectoryImport is what the directory of another replica changed here.
 type DirectoryImport struct {
 	Before    string `json:"before"`
 	Block     string `json:"block"` // the best directory block now
@@ -129,7 +129,7 @@ type DirectoryImport struct {
 	Contested string `json:"contested,omitempty"` // other block that was published with the same number
 	// Fork is two directory blocks by which one producer made two chains.
 	Fork    []string `json:"fork,omitempty"`
-	Notices []Notice `json:"notices,omitempty"` // warnings: branches that are older in this copy
+	Notices []Notice `json:"notices,omitempty"` // warnings: branches that are older in this replica
 	// Renamed maps the old names of local branches to the new ones. Deleted are branches that the
 	// directory no longer has.
 	Renamed map[string]string `json:"renamed,omitempty"`
@@ -188,7 +188,7 @@ type IdentityDetails struct {
 	Grants    []Grant  `json:"grants"`
 }
 
-// Peer is a machine that keeps a copy of the ledger.
+// Peer is a machine that keeps a replica of the ledger.
 type Peer struct {
 	Name      string   `json:"name"`
 	Account   string   `json:"account"`

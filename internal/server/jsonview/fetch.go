@@ -17,7 +17,7 @@ type Fetched struct {
 	WithoutGas   int             `json:"without_gas,omitempty"` // blocks whose gas was not recomputed, because the program has another SQLite
 }
 
-// FetchedBranch is a branch that the other copy has.
+// FetchedBranch is a branch that the other replica has.
 type FetchedBranch struct {
 	Name    string `json:"name"`
 	New     bool   `json:"new"`

@@ -30,7 +30,7 @@ type Merge struct {
 
 	Overwritten []Overwritten `json:"overwritten,omitempty"` // changes of the target since the merge base that the merge overwrites
 
-	OverwrittenUnknown string `json:"overwritten_unknown,omitempty"` // why this copy cannot list them
+	OverwrittenUnknown string `json:"overwritten_unknown,omitempty"` // why this replica cannot list them
 
 	TakenBack []Verdict `json:"taken_back,omitempty"` // calls that no longer count on the target, because the source has excluded them
 
@@ -223,7 +223,7 @@ func quoted(text string) string {
 	return b.String()
 }
 
-// Revert is the answer to a revert.
+// Revert is the result of a revert.
 type Revert struct {
 	Of          string     `json:"of"` // block
 	OfTx        string     `json:"of_tx,omitempty"`
@@ -233,7 +233,7 @@ type Revert struct {
 	Conflicts   []Conflict `json:"conflicts,omitempty"`
 }
 
-// Rebase is the answer to a rebase.
+// Rebase is the result of a rebase.
 type Rebase struct {
 	Branch string `json:"branch"`
 	From   string `json:"from"`

@@ -66,7 +66,7 @@ func ProofOf(p proof.Report, known bool) Proof {
 	return j
 }
 
-// Verification is the answer to a check of the whole ledger.
+// Verification is the result of a check of the whole ledger.
 type Verification struct {
 	OK           bool     `json:"ok"` // false if a full verification could not check all blocks in full
 	Full         bool     `json:"full"`
@@ -143,7 +143,7 @@ type Promise struct {
 	Code        string `json:"code,omitempty"`
 	By          string `json:"by"`
 	Time        string `json:"time"`
-	Kept        string `json:"kept,omitempty"` // yes, no; absent: this copy cannot tell
+	Kept        string `json:"kept,omitempty"` // yes, no; absent: this replica cannot tell
 }
 
 // PromiseOf makes the record of a promise.

@@ -29,7 +29,7 @@ type Request struct {
 	Of      int            `json:"keys_needed"` // number of the author's keys that must sign; 0 if the directory does not know them
 }
 
-// Submission is the answer to a file of requests.
+// Submission is the result of a file of requests.
 type Submission struct {
 	Block       string   `json:"block"` // the last block; "" if no transaction was admitted
 	Included    int      `json:"included"`
@@ -38,7 +38,7 @@ type Submission struct {
 	Verdicts    []Answer `json:"verdicts"`
 }
 
-// Answer is the answer to one request.
+// Answer is the result of one request.
 type Answer struct {
 	Verdict   string `json:"verdict"` // included, failed, not admitted, after push also waiting
 	Request   string `json:"request"` // id of the transaction, approval or change; empty, like call and account, if a signature is not valid
@@ -50,11 +50,11 @@ type Answer struct {
 	Gas       uint64 `json:"gas"`
 	Changes   []Row  `json:"changes"`
 	Directory uint64 `json:"directory_block"` // number of the directory block with the change, or 0
-	// Differs has the values that differ from this copy's preliminary answer, given before the producer ran the call.
+	// Differs has the values that differ from this replica's preliminary result, given before the producer ran the call.
 	Differs []Differs `json:"differs,omitempty"`
 }
 
-// Differs is a value in the answer to a call that differs from a copy's earlier answer. Now or Was is nil if one of the answers
+// Differs is a value in the result of a call that differs from a replica's earlier result. Now or Was is nil if one of the answers
 // does not have the value.
 type Differs struct {
 	Name string `json:"name"` // column, or event and field
@@ -62,7 +62,7 @@ type Differs struct {
 	Was  any    `json:"was"`
 }
 
-// DiffersOf compares the answer to a call with an earlier one.
+// DiffersOf compares the result of a call with an earlier one.
 func DiffersOf(was, now sqlcontract.Said) (list []Differs) {
 	names, after := answerValues(now)
 	old, before := answerValues(was)

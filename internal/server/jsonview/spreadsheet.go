@@ -19,12 +19,12 @@ func Download(raw bool) func(row []any) string {
 	if raw {
 		return CSV
 	}
-	return func(row []any) string { return CSV(defused(row)) }
+	return func(row []any) string { return CSV(escapeFormulas(row)) }
 }
 
-// defused puts an apostrophe before each text that looks like a formula, because a formula that one writer has stored could leak
+// escapeFormulas puts an apostrophe before each text that looks like a formula, because a formula that one writer has stored could leak
 // the other cells of every reader. Numbers stay unchanged.
-func defused(row []any) []any {
+func escapeFormulas(row []any) []any {
 	row = slices.Clone(row)
 	for i, cell := range row {
 		if text, ok := cell.(string); ok && formulaStart.MatchString(text) && !harmless.MatchString(text) {

@@ -9,7 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Event is an event in the answer to a call.
+// Event is an event in the result of a call.
 type Event struct {
 	Contract string         `json:"contract"`
 	Name     string         `json:"name"`

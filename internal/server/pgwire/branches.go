@@ -11,16 +11,16 @@ import (
 
 // A tool can make branches of its own. There its key makes the blocks, so the repository asks of it what it asks of a person.
 
-// aboutBranches tells whether a statement is CALL aergo_branch.VERB(…). No contract can have this name.
-func (w wordList) aboutBranches() bool {
+// isBranchStatement tells whether a statement is CALL aergo_branch.VERB(…). No contract can have this name.
+func (w wordList) isBranchStatement() bool {
 	return w.upper(0) == "CALL" && w.upper(1) == "AERGO_BRANCH" && w.op(2, ".") && w.op(4, "(") && w.close(4) == len(w)-1
 }
 
 // leftOut are the columns of the calls that a merge or rebase has excluded.
 var leftOut = []column{{"excluded", typeText}, {"code", typeText}, {"reason", typeText}}
 
-// branches runs such a statement. create and delete name their branch. The other verbs change that of the session.
-func (c *session) branches(w wordList, args []any) (*answer, error) {
+// branches runs such a statement. create and delete name their branch. The other statements change that of the session.
+func (c *session) branches(w wordList, args []any) (*result, error) {
 	given, err := c.argument(w[5:len(w)-1], args)
 	if err != nil {
 		return nil, err
@@ -33,37 +33,37 @@ func (c *session) branches(w wordList, args []any) (*answer, error) {
 		if err = cmp.Or(c.mayBranch(), err); err == nil {
 			err = r.Ledger().MayWrite(state, c.account, branch.Record{Name: branch.Name(given)})
 		}
-		from, e := c.sees.Ledger().Resolve(c.branch)
+		from, e := c.view.Ledger().Resolve(c.branch)
 		if err = cmp.Or(err, e); err == nil {
 			err = preview.MakeOwn(r, key, given, from.String())
 		}
-		return said("CALL"), err
+		return tagResult("CALL"), err
 	case "delete":
 		if err := c.owns(given); err != nil {
 			return nil, err
 		}
-		return said("CALL"), r.DeleteBranch(given, true)
+		return tagResult("CALL"), r.DeleteBranch(given, true)
 	}
-	id, err := c.sees.Ledger().Resolve(given)
+	id, err := c.view.Ledger().Resolve(given)
 	if err = cmp.Or(c.owns(c.branch), err); err != nil {
 		return nil, err
 	}
 	var verdicts []ledger.Verdict
 	switch verb {
 	case "reset":
-		return said("CALL"), preview.Reset(c.life, r, key, c.branch, id.String())
+		return tagResult("CALL"), preview.Reset(c.rowsCtx, r, key, c.branch, id.String())
 	case "revert":
-		res, err := r.Revert(c.life, key, id.String(), repo.RevertOptions{Into: c.branch})
+		res, err := r.Revert(c.rowsCtx, key, id.String(), repo.RevertOptions{Into: c.branch})
 		if err == nil && len(res.Conflicts) > 0 {
 			err = &sqlError{"40001", "nothing was reverted, because later blocks have changed the same rows", "To see their changes: aergo diff " + id.Short() + " " + c.branch}
 		}
-		return said("CALL"), err
+		return tagResult("CALL"), err
 	case "merge":
 		var merged repo.MergeResult
-		merged, err = r.Merge(c.life, key, id.String(), repo.MergeOptions{Into: c.branch, Automatic: true})
+		merged, err = r.Merge(c.rowsCtx, key, id.String(), repo.MergeOptions{Into: c.branch, Automatic: true})
 		verdicts = merged.Verdicts
 	case "rebase":
-		verdicts, err = preview.Rebase(c.life, r, key, c.branch, id.String())
+		verdicts, err = preview.Rebase(c.rowsCtx, r, key, c.branch, id.String())
 	default:
 		err = &sqlError{"42883", "aergo_branch has no " + verb, "It has create, delete, merge, rebase, reset and revert."}
 	}
@@ -73,7 +73,7 @@ func (c *session) branches(w wordList, args []any) (*answer, error) {
 			rows = append(rows, []any{v.Text, v.Code, v.Reason})
 		}
 	}
-	return listed("CALL", leftOut, rows), err
+	return rowsResult("CALL", leftOut, rows), err
 }
 
 // argument returns the one text that an expression gives.
@@ -107,8 +107,8 @@ func (c *session) mayBranch() error {
 
 // owns fails unless the tool has made a branch, and nobody has registered it since.
 func (c *session) owns(name string) error {
-	rec, err := c.sees.Ledger().Record(name)
-	state, e := c.sees.Ledger().DD().Head()
+	rec, err := c.view.Ledger().Record(name)
+	state, e := c.view.Ledger().DD().Head()
 	if err = cmp.Or(c.mayBranch(), err, e); err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func (w wordList) casts(of func(typ string, x wordList) wordList) wordList {
 		} else if t == "" && !strings.HasSuffix(typ, "[]") {
 			with = of(typ, x)
 		}
-		w = w.replaced(from, min(end, len(w)), limited(with, strings.ToUpper(typ), modifier)...)
+		w = w.replaced(from, min(end, len(w)), applyModifier(with, strings.ToUpper(typ), modifier)...)
 		i = from
 	}
 	return w
@@ -56,8 +56,8 @@ func (w wordList) typeModifier(i int) (modifier wordList, end int) {
 	return w[i+1 : w.close(i)], w.close(i) + 1
 }
 
-// limited applies the modifier of a type to a value that was cast to it: varchar(3) cuts a text, and numeric(10, 2) rounds.
-func limited(x wordList, typ string, modifier wordList) wordList {
+// applyModifier applies the modifier of a type to a value that was cast to it: varchar(3) cuts a text, and numeric(10, 2) rounds.
+func applyModifier(x wordList, typ string, modifier wordList) wordList {
 	call := func(function string, more wordList) wordList {
 		return slices.Concat(wordList{{name, function, true}, {mark, "(", false}}, x, more, wordList{{mark, ")", false}})
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// maxAnswer is the largest result of a catalog query, in bytes. The result is held in memory.
-const maxAnswer = 16 << 20
+// maxCatalogResult is the largest result of a catalog query, in bytes. The result is held in memory.
+const maxCatalogResult = 16 << 20
 
 // version is the PostgreSQL version whose catalog is emulated.
 const version = "15.0"
@@ -32,7 +32,7 @@ var settings = []struct {
 }
 
 func (c *session) setting(name string) (string, bool) {
-	if on, is := map[string]bool{readOnly: c.reader, "TRANSACTION_READ_ONLY": c.readsOnly()}[strings.ToUpper(name)]; is {
+	if on, is := map[string]bool{readOnly: c.defaultReadOnly, "TRANSACTION_READ_ONLY": c.readsOnly()}[strings.ToUpper(name)]; is {
 		return map[bool]string{true: "on", false: "off"}[on], true
 	}
 	for _, s := range settings {
@@ -43,13 +43,13 @@ func (c *session) setting(name string) (string, bool) {
 	return "", false
 }
 
-func (c *session) show(w wordList) (*answer, error) {
+func (c *session) show(w wordList) (*result, error) {
 	name := w[1:].String()
 	value, ok := c.setting(name)
 	if !ok {
 		return nil, &sqlError{"42704", "there is no setting " + name, ""}
 	}
-	return listed("SHOW", []column{{name, typeText}}, [][]any{{value}}), nil
+	return rowsResult("SHOW", []column{{name, typeText}}, [][]any{{value}}), nil
 }
 
 //go:embed catalog.sql
@@ -79,13 +79,13 @@ func (c *session) catalogOf() (*catalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	branches, err := c.sees.Ledger().Branches()
+	branches, err := c.view.Ledger().Branches()
 	if err != nil {
 		return nil, err
 	}
 	of := fmt.Sprint(has.of, len(branches))
-	if c.about != nil && c.about.of == of {
-		return c.about, nil
+	if c.catalog != nil && c.catalog.of == of {
+		return c.catalog, nil
 	}
 	db, err := sqlite.Open(":memory:", sqlite.Options{BoundTemporary: true})
 	if err != nil {
@@ -105,7 +105,7 @@ func (c *session) catalogOf() (*catalog, error) {
 		k.insert("pg_settings", "name", s.name, "setting", s.value)
 	}
 	for _, contract := range has.list {
-		k.contract(c.database, contract, &ledgerSchema{ledger: c.sees.Ledger(), revision: c.revision(), present: has.list})
+		k.contract(c.database, contract, &ledgerSchema{ledger: c.view.Ledger(), revision: c.revision(), present: has.list})
 	}
 	k.exec(informationTables)
 	k.readTables()
@@ -114,18 +114,18 @@ func (c *session) catalogOf() (*catalog, error) {
 		return nil, k.err
 	}
 	// From here on the database runs only untrusted queries.
-	db.SetProgress(10_000, func() bool { return c.life.Err() != nil })
+	db.SetProgress(10_000, func() bool { return c.rowsCtx.Err() != nil })
 	db.SetAuthorizer(func(a sqlite.Action, _, _, _, _ string) sqlite.Verdict {
 		if slices.Contains([]sqlite.Action{sqlite.ActionSelect, sqlite.ActionRead, sqlite.ActionFunction, sqlite.ActionRecursive}, a) {
 			return sqlite.Allow
 		}
 		return sqlite.Deny
 	})
-	db.Limit(sqlite.LimitLength, maxAnswer/16)
-	if c.about != nil {
-		_ = c.about.Close()
+	db.Limit(sqlite.LimitLength, maxCatalogResult/16)
+	if c.catalog != nil {
+		_ = c.catalog.Close()
 	}
-	c.about = k
+	c.catalog = k
 	return k, nil
 }
 

@@ -21,7 +21,7 @@ func (w wordList) skip(phrases ...string) wordList {
 func (w wordList) isName() bool { return len(w) == 1 && (w[0].kind == name || w[0].kind == quoted) }
 
 // declare runs DECLARE name [SCROLL] CURSOR [WITH HOLD] FOR query. A FETCH that goes backward is refused when it comes.
-func (c *session) declare(w wordList, args []any) (*answer, error) {
+func (c *session) declare(w wordList, args []any) (*result, error) {
 	options := w[min(2, len(w)):].skip("ASENSITIVE", "INSENSITIVE").skip("NO SCROLL", "SCROLL").skip("ASENSITIVE", "INSENSITIVE")
 	if options.upper(0) == "BINARY" {
 		return nil, &sqlError{"0A000", "a cursor cannot be BINARY", "Ask for the binary format when you bind the FETCH."}
@@ -39,11 +39,11 @@ func (c *session) declare(w wordList, args []any) (*answer, error) {
 	}
 	a.hold = options.upper(1) == "WITH"
 	c.cursors[w[1].name()] = a
-	return said("DECLARE CURSOR"), nil
+	return tagResult("DECLARE CURSOR"), nil
 }
 
 // cursorNamed returns the cursor that these words name.
-func (c *session) cursorNamed(w wordList) (*answer, error) {
+func (c *session) cursorNamed(w wordList) (*result, error) {
 	if !w.isName() {
 		return nil, &sqlError{"42601", "expected the name of a cursor at the end of the statement", ""}
 	}
@@ -76,7 +76,7 @@ func (c *session) closeCursors() {
 }
 
 // direction reads a FETCH or MOVE: its cursor, and the number of rows, which is -1 for ALL.
-func (c *session) direction(w wordList) (a *answer, most int, err error) {
+func (c *session) direction(w wordList) (a *result, most int, err error) {
 	rest := w[1:].skip("FORWARD")
 	switch most = 1; {
 	case len(rest) < 2:
@@ -96,7 +96,7 @@ func (c *session) direction(w wordList) (a *answer, most int, err error) {
 }
 
 // fetch runs FETCH and MOVE.
-func (c *session) fetch(w wordList) (*answer, error) {
+func (c *session) fetch(w wordList) (*result, error) {
 	a, most, err := c.direction(w)
 	if err != nil {
 		return nil, err
@@ -105,10 +105,10 @@ func (c *session) fetch(w wordList) (*answer, error) {
 		n := 0
 		for ; n != most; n++ {
 			if row, err := a.next(); row == nil || err != nil {
-				return said(fmt.Sprint("MOVE ", n)), err
+				return tagResult(fmt.Sprint("MOVE ", n)), err
 			}
 		}
-		return said(fmt.Sprint("MOVE ", n)), nil
+		return tagResult(fmt.Sprint("MOVE ", n)), nil
 	}
 	part := *a
 	part.tag, part.count, part.close = "FETCH", true, func() {}
@@ -123,7 +123,7 @@ func (c *session) fetch(w wordList) (*answer, error) {
 }
 
 // copy runs COPY table (columns) TO STDOUT and COPY (query) TO STDOUT.
-func (c *session) copy(w wordList) (*answer, error) {
+func (c *session) copy(w wordList) (*result, error) {
 	to := slices.IndexFunc(w, func(x word) bool { return x.is("TO") })
 	if to < 0 || to+1 >= len(w) || !w[to+1].is("STDOUT") {
 		return nil, &sqlError{"0A000", "COPY can only go TO STDOUT", "To load rows with an action: aergo call CONTRACT.ACTION --csv FILE. To load them into a new contract: aergo import FILE"}
@@ -132,7 +132,7 @@ func (c *session) copy(w wordList) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	query, err := copied(w[1:to])
+	query, err := copyQuery(w[1:to])
 	if err != nil {
 		return nil, err
 	}
@@ -144,8 +144,8 @@ func (c *session) copy(w wordList) (*answer, error) {
 	return a, nil
 }
 
-// copied returns the statement that gives the rows of a COPY.
-func copied(from wordList) (string, error) {
+// copyQuery returns the statement that gives the rows of a COPY.
+func copyQuery(from wordList) (string, error) {
 	open := slices.IndexFunc(from, func(x word) bool { return x.text == "(" })
 	table, inner := from, wordList{{mark, "*", true}}
 	if open >= 0 && from.close(open) == len(from)-1 {
@@ -172,7 +172,7 @@ func copyOptions(w wordList) (format string, header bool, err error) {
 		return strings.ToLower(strings.Trim(w[1].text, `'"`))
 	}
 	for format = "text"; len(w) > 0; w = w[1:] {
-		on, known := truth(value())
+		on, known := parseBool(value())
 		switch {
 		case w.op(0, ","):
 		case w[0].is("CSV"):

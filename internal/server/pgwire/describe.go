@@ -36,8 +36,8 @@ var typeStates = map[sqltype.Cause]string{sqltype.InvalidLiteral: "22P02", sqlty
 
 // infer translates a statement to the dialect of the ledger or the catalog, and infers its types.
 func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Description, err error) {
-	if w.aboutCatalog() {
-		return c.inferQuestion(w, params)
+	if w.isCatalogQuery() {
+		return c.inferCatalogQuery(w, params)
 	}
 	sql, err := w.forLedger()
 	if err != nil {
@@ -47,7 +47,7 @@ func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Descriptio
 	if err != nil {
 		return d, err
 	}
-	schema := &ledgerSchema{ledger: c.sees.Ledger(), revision: c.revision(), present: has.list}
+	schema := &ledgerSchema{ledger: c.view.Ledger(), revision: c.revision(), present: has.list}
 	d, err = sqltype.Describe(sql, params, schema)
 	if e, ok := errors.AsType[*sqltype.Error](err); ok {
 		if err = (&sqlError{typeStates[e.Cause], e.What, e.Advice}); e.Cause == sqltype.TooComplex {
@@ -60,10 +60,10 @@ func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Descriptio
 	return d, nil
 }
 
-// inferQuestion infers the types of a catalog query. The catalog only approximates PostgreSQL's types, so a query whose
+// inferCatalogQuery infers the types of a catalog query. The catalog only approximates PostgreSQL's types, so a query whose
 // types conflict here can be valid there. It runs as it is written.
-func (c *session) inferQuestion(w wordList, params []sqltype.Type) (d sqltype.Description, err error) {
-	if len(w) > maxQuestion {
+func (c *session) inferCatalogQuery(w wordList, params []sqltype.Type) (d sqltype.Description, err error) {
+	if len(w) > maxCatalogQuery {
 		return d, &sqlError{"54001", "the question about the catalog is too long", ""}
 	}
 	k, err := c.catalogOf()
@@ -85,27 +85,27 @@ func (c *session) invalid(w wordList, d sqltype.Description) (err error) {
 	case w.isQuery():
 		_, err = c.queryColumns(w, t)
 	case w.verb() == "CALL":
-		contract, _, err := c.sees.Ledger().Contract(c.revision(), w[min(1, len(w)-1)].name())
+		contract, _, err := c.view.Ledger().Contract(c.revision(), w[min(1, len(w)-1)].name())
 		if err == nil && len(w) > 3 && contract.Action(w[3].name()) == nil {
 			return &sqlError{"42883", "contract " + contract.Name + " has no action " + w[3].name(), ""}
 		}
 		return err
-	case w.hasData() && !w.aboutCatalog():
-		_, err = c.sees.Typed(c.life, c.revision(), t.SQL, t.args...)
+	case w.hasData() && !w.isCatalogQuery():
+		_, err = c.view.Typed(c.rowsCtx, c.revision(), t.SQL, t.args...)
 	}
 	return err
 }
 
 // queryColumns returns the columns of a query without running it.
 func (c *session) queryColumns(w wordList, t translation) ([]column, error) {
-	if w.aboutCatalog() {
-		st, columns, err := c.prepareQuestion(w, t)
+	if w.isCatalogQuery() {
+		st, columns, err := c.prepareCatalogQuery(w, t)
 		if err != nil {
 			return nil, err
 		}
 		return columns, st.Finalize()
 	}
-	rows, err := c.sees.Query(c.life, c.revision(), t.SQL, t.args...)
+	rows, err := c.view.Query(c.rowsCtx, c.revision(), t.SQL, t.args...)
 	if err != nil {
 		return nil, err
 	}
@@ -129,12 +129,12 @@ func columnType(columns []sqltype.Column, n, i int, decl string) uint32 {
 }
 
 // shape gives the columns of a prepared statement that has no values yet. It runs nothing.
-func (c *session) shape(st *statement) (*answer, error) {
-	w, a := words(st.text), said("")
+func (c *session) shape(st *statement) (*result, error) {
+	w, a := words(st.text), tagResult("")
 	switch {
 	case w.verb() == "SHOW":
 		return c.show(w)
-	case w.aboutBranches():
+	case w.isBranchStatement():
 		if w[3].is("MERGE") || w[3].is("REBASE") {
 			a.columns = leftOut
 		}
@@ -179,7 +179,7 @@ func (c *session) parameters(w wordList, told []uint32) ([]uint32, error) {
 	switch at := slices.IndexFunc(w, func(x word) bool { return x.is("FOR") }); {
 	case w.verb() == "DECLARE":
 		w = w[at+1:]
-	case w.aboutBranches():
+	case w.isBranchStatement():
 		w = slices.Concat(words("SELECT"), w[5:len(w)-1])
 	case !w.hasData():
 		return nil, &sqlError{"42601", "only a query, INSERT, UPDATE, DELETE or CALL can have parameters", ""}
@@ -189,7 +189,7 @@ func (c *session) parameters(w wordList, told []uint32) ([]uint32, error) {
 		if typ == 0 || typ == typeUnknown {
 			continue
 		}
-		if ledgerTypes[typ] == sqltype.Unknown && !w.aboutCatalog() {
+		if ledgerTypes[typ] == sqltype.Unknown && !w.isCatalogQuery() {
 			return nil, &sqlError{"0A000", fmt.Sprintf("parameter $%d has the type with the OID %d, which a ledger does not have", i+1, typ),
 				"Declare it as bigint, text, bytea, float8 or boolean."}
 		}

@@ -7,8 +7,7 @@
 //
 // # Invariants
 //
-//   - An unsupported catalog query fails with the name of the missing table or function. An empty
-//     answer would tell a tool that a table has no columns.
+//   - An unsupported catalog query fails with the name of the missing table or function. An empty result would tell a tool that a table has no columns.
 //   - A write runs at Execute, and the statements up to a Sync are one transaction. Package sqlsession has the rules of transactions.
 //   - The columns of a prepared statement are computed once. Every row is converted to them, or the statement fails.
 //   - A client holds nothing open in the ledger between two messages, except the rows of a query that it is reading.

@@ -21,7 +21,7 @@ type statement struct {
 
 // portal is a statement with its values. A query begins at Bind, and any other statement runs at the first Execute.
 type portal struct {
-	*answer  // nil until the statement runs
+	*result  // nil until the statement runs
 	st       *statement
 	args     []any
 	formats  []int16
@@ -100,7 +100,7 @@ func (c *session) bind(m *pgproto3.Bind) error {
 			return err
 		}
 	}
-	if c.closePortal(m.DestinationPortal); len(c.portals) > mostOpen { // one more than execute allows, for the statement that closes the others
+	if c.closePortal(m.DestinationPortal); len(c.portals) > maxOpenPortals { // one more than execute allows, for the statement that closes the others
 		return errOpen
 	}
 	if st.onlyReads {
@@ -164,7 +164,7 @@ func (c *session) start(p *portal) error {
 		}
 		a.columns = p.st.columns
 	}
-	p.answer, p.args = a, nil
+	p.result, p.args = a, nil
 	return nil
 }
 
@@ -201,7 +201,7 @@ func (c *session) executePortal(m *pgproto3.Execute) error {
 	case p.st.text == "":
 		c.Send(&pgproto3.EmptyQueryResponse{})
 		return nil
-	case p.answer == nil:
+	case p.result == nil:
 		if err := c.start(p); err != nil {
 			return err
 		}
@@ -215,7 +215,7 @@ func (c *session) executePortal(m *pgproto3.Execute) error {
 }
 
 func (c *session) closePortal(name string) {
-	if p := c.portals[name]; p != nil && p.answer != nil {
+	if p := c.portals[name]; p != nil && p.result != nil {
 		p.close()
 	}
 	delete(c.portals, name)

@@ -46,7 +46,7 @@ func FuzzStatement(f *testing.F) {
 	f.Fuzz(func(t *testing.T, sql string) {
 		conn, other := net.Pipe()
 		defer func() { _, _ = conn.Close(), other.Close() }()
-		c := &session{Server: s, Options: s.Options, conn: conn, Backend: pgproto3.NewBackend(conn, io.Discard), out: bufio.NewWriter(io.Discard), prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*answer{}}
+		c := &session{Server: s, Options: s.Options, conn: conn, Backend: pgproto3.NewBackend(conn, io.Discard), out: bufio.NewWriter(io.Discard), prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*result{}}
 		c.user = User{Key: key, May: func(string, string) error { return nil }}
 		if err := c.open("ledger", "x"); err != nil {
 			t.Fatal(err)
@@ -56,7 +56,7 @@ func FuzzStatement(f *testing.F) {
 		defer stop()
 		do := func(fn func() error) {
 			began := time.Now()
-			if err := c.during(ctx, fn); err != nil {
+			if err := c.cancelable(ctx, fn); err != nil {
 				c.fail(err)
 			}
 			if took := time.Since(began); took > 5*time.Second {

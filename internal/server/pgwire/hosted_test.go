@@ -20,7 +20,7 @@ func TestSaltOfNobody(t *testing.T) {
 	salt := func(s *Server, database string) string {
 		here, there := net.Pipe()
 		defer here.Close()
-		go func() { _ = s.answer(t.Context(), there) }()
+		go func() { _ = s.serveConn(t.Context(), there) }()
 		client := pgproto3.NewFrontend(here, here)
 		var got pgproto3.BackendMessage
 		for _, m := range []pgproto3.FrontendMessage{

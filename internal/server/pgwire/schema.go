@@ -23,7 +23,7 @@ type contracts struct {
 
 // contractsOf returns the contracts of the branch. It reads them anew if one has changed.
 func (c *session) contractsOf() (*contracts, error) {
-	l, at := c.sees.Ledger(), c.revision()
+	l, at := c.view.Ledger(), c.revision()
 	state, err := l.StateOf(at)
 	if err != nil || c.has != nil && c.has.state == state {
 		return c.has, err
@@ -231,7 +231,7 @@ func (k *catalog) Routine(_, name string) *sqltype.Routine {
 	switch {
 	case name == "json_each": // of an array, see unfolded
 		return &sqltype.Routine{Params: []sqltype.Column{result}, Results: []sqltype.Column{{Name: "key", Type: sqltype.Integer}, {Name: "value"}}}
-	case name == "in_array", name == "pg_relation_is_publishable", truths.MatchString(name):
+	case name == "in_array", name == "pg_relation_is_publishable", boolFunctions.MatchString(name):
 		result.Type = sqltype.Bool
 	case slices.Contains([]string{"array_lower", "array_upper", "array_length", "pg_backend_pid", "pg_my_temp_schema", "pg_stat_get_numscans"}, name), strings.HasSuffix(name, "_size"):
 		result.Type = sqltype.Integer

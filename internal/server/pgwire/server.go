@@ -65,15 +65,15 @@ type Hosted interface {
 }
 
 const (
-	mostSessions  = 200 // of all users
-	acceptPause   = 50 * time.Millisecond
-	loginTime     = 10 * time.Second // from the connection to the end of the login
-	statementTime = 30 * time.Second // for a query to produce its next row, and for a client to read the rows
-	readingTime   = 10 * time.Minute // until a client asks for more rows of an open query
-	maxLogin      = 10_000           // bytes of a message before the login
-	maxMessage    = 1 << 20
-	maxPrepared   = 8 << 20 // bytes of all prepared statements of a session
-	mostOpen      = 32      // queries with unread rows of a session
+	maxSessions       = 200 // of all users
+	acceptPause       = 50 * time.Millisecond
+	loginTimeout      = 10 * time.Second // from the connection to the end of the login
+	statementTimeout  = 30 * time.Second // for a query to produce its next row, and for a client to read the rows
+	idlePortalTimeout = 10 * time.Minute // until a client asks for more rows of an open query
+	maxLogin          = 10_000           // bytes of a message before the login
+	maxMessage        = 1 << 20
+	maxPrepared       = 8 << 20 // bytes of all prepared statements of a session
+	maxOpenPortals    = 32      // queries with unread rows of a session
 )
 
 // Server answers clients. Its methods may be called by several goroutines.
@@ -93,7 +93,7 @@ func New(o Options) *Server {
 		o.TLS = o.TLS.Clone()
 		o.TLS.NextProtos = []string{"postgresql"}
 	}
-	return &Server{Options: o, sessions: map[uint32]*session{}, connections: fairshare.Places{Limit: mostSessions}}
+	return &Server{Options: o, sessions: map[uint32]*session{}, connections: fairshare.Places{Limit: maxSessions}}
 }
 
 // Serve answers the clients of a listener until ctx ends.
@@ -115,15 +115,15 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 			continue
 		}
 		all.Go(func() {
-			if err := s.answer(ctx, conn); err != nil && ctx.Err() == nil {
+			if err := s.serveConn(ctx, conn); err != nil && ctx.Err() == nil {
 				s.Log.Debug("a connection for SQL ended", "from", conn.RemoteAddr().String(), "error", err)
 			}
 		})
 	}
 }
 
-// answer serves one client. A panic ends only this session.
-func (s *Server) answer(ctx context.Context, conn net.Conn) (err error) {
+// serveConn serves one client. A panic ends only this session.
+func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			s.Log.Error("a session for SQL ended by a defect: please report it", "panic", p, "stack", string(debug.Stack()))
@@ -131,9 +131,9 @@ func (s *Server) answer(ctx context.Context, conn net.Conn) (err error) {
 		_ = conn.Close()
 	}()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	_ = conn.SetDeadline(time.Now().Add(loginTime))
-	c := &session{Server: s, Options: s.Options, prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*answer{}}
-	c.speak(conn)
+	_ = conn.SetDeadline(time.Now().Add(loginTimeout))
+	c := &session{Server: s, Options: s.Options, prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*result{}}
+	c.attach(conn)
 	leave, ok := s.connections.Enter(conn.RemoteAddr().String())
 	if !ok {
 		return c.refuse("53300", "too many connections", "Close some, or try again later.")
@@ -162,14 +162,14 @@ func (s *Server) answer(ctx context.Context, conn net.Conn) (err error) {
 		err = c.open(database, user)
 	}
 	if err == nil {
-		err = c.during(ctx, func() error { return c.applyStartup(start.Parameters) })
+		err = c.cancelable(ctx, func() error { return c.applyStartup(start.Parameters) })
 	}
 	if err != nil {
 		c.fail(err)
 		return errors.Join(err, c.Flush())
 	}
-	s.join(c)
-	defer s.leave(c)
+	s.register(c)
+	defer s.unregister(c)
 	defer c.close()
 	_ = conn.SetDeadline(time.Time{})
 	return c.run(ctx)
@@ -192,7 +192,7 @@ func (c *session) begin() (*pgproto3.StartupMessage, error) {
 			if _, err = c.conn.Write([]byte("S")); err != nil {
 				return nil, err
 			}
-			c.speak(tls.Server(c.conn, c.TLS))
+			c.attach(tls.Server(c.conn, c.TLS))
 			secure = true
 		case *pgproto3.GSSEncRequest:
 			_, err = c.conn.Write([]byte("N"))
@@ -224,7 +224,7 @@ func (c *session) login(place, name string) error {
 		return err
 	}
 	if !known {
-		user.Login = c.nobody(place + "\x00" + name) // real users of two ledgers have different salts, too
+		user.Login = c.mockLogin(place + "\x00" + name) // real users of two ledgers have different salts, too
 	}
 	server, err := scram.SHA256.NewServer(func(string) (scram.StoredCredentials, error) { return user.Login, nil })
 	if err != nil {
@@ -266,8 +266,8 @@ func (c *session) login(place, name string) error {
 	return nil
 }
 
-// nobody returns a fake login for an unknown user. It is the same each time, like a real one.
-func (s *Server) nobody(name string) token.Login {
+// mockLogin returns a fake login for an unknown user. It is the same each time, like a real one.
+func (s *Server) mockLogin(name string) token.Login {
 	of := func(what string) []byte {
 		sum := hmac.New(sha256.New, s.Secret)
 		_, _ = io.WriteString(sum, what+name)
@@ -316,7 +316,7 @@ func (c *session) open(database, user string) error {
 	if c.gate, err = gateway.Attach(c.Ledger, client); err != nil {
 		return err
 	}
-	c.Repository, c.account, c.sees = c.gate.Repository, c.gate.Account, c.gate.View
+	c.Repository, c.account, c.view = c.gate.Repository, c.gate.Account, c.gate.View
 	if database == user { // what clients send if nobody has named one
 		database = c.Name
 	}
@@ -324,11 +324,11 @@ func (c *session) open(database, user string) error {
 	if database == c.Name {
 		database = ""
 	}
-	id, err := c.sees.Ledger().Resolve(database)
+	id, err := c.view.Ledger().Resolve(database)
 	if err != nil {
 		return err
 	}
-	if rec, err := c.sees.Ledger().Record(database); err == nil {
+	if rec, err := c.view.Ledger().Record(database); err == nil {
 		c.branch = string(rec.Name)
 	} else { // the past, or a tag
 		c.branch, c.past = id.String(), true
@@ -336,7 +336,7 @@ func (c *session) open(database, user string) error {
 	return nil
 }
 
-func (s *Server) join(c *session) {
+func (s *Server) register(c *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for s.last++; s.sessions[s.last] != nil; s.last++ {
@@ -346,7 +346,7 @@ func (s *Server) join(c *session) {
 	s.sessions[c.process] = c
 }
 
-func (s *Server) leave(c *session) {
+func (s *Server) unregister(c *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.sessions, c.process)

@@ -32,13 +32,13 @@ type session struct {
 	gate       *gateway.Session
 	Repository *repo.Repository
 	account    objectstore.Account
-	sees       *repo.Repository // the view that the account may read
+	view       *repo.Repository // the view that the account may read
 
-	database string
-	branch   string // or the id of a block
-	past     bool   // it is a block, which nobody can write
-	reader   bool   // READ ONLY is the default for the session
-	began    bool   // the client has asked for this default when it connected
+	database        string
+	branch          string // or the id of a block
+	past            bool   // it is a block, which nobody can write
+	defaultReadOnly bool   // READ ONLY is the default for the session
+	startupReadOnly bool   // the client has asked for this default when it connected
 
 	sql       sqlsession.Session
 	more      bool // further statements may follow the running one before its batch ends
@@ -47,42 +47,42 @@ type session struct {
 	unread   []pgproto3.FrontendMessage // messages that were received ahead, see lookAhead
 	prepared map[string]*statement
 	portals  map[string]*portal
-	cursors  map[string]*answer
+	cursors  map[string]*result
 	has      *contracts
-	about    *catalog // nil before the first catalog query
+	catalog  *catalog // nil before the first catalog query
 
 	process uint32
 	key     [4]byte // with it, another connection can cancel a query
 
-	mu    sync.Mutex              // guards what follows
-	life  context.Context         // of the open rows
-	end   context.CancelCauseFunc // ends life
-	timer *time.Timer             // ends life if no row comes for too long
+	mu         sync.Mutex              // guards what follows
+	rowsCtx    context.Context         // of the open rows
+	cancelRows context.CancelCauseFunc // cancels rowsCtx
+	timer      *time.Timer             // cancels rowsCtx if no row comes for too long
 }
 
 var (
 	errCancelled = &sqlError{"57014", "the statement was cancelled", ""}
-	errOpen      = &sqlError{"53200", fmt.Sprintf("%d queries have unread rows", mostOpen), "Close some of them."}
-	errSlow      = &sqlError{"57014", "no row came for " + statementTime.String(), "Ask for less, or by a key or an index."}
+	errOpen      = &sqlError{"53200", fmt.Sprintf("%d queries have unread rows", maxOpenPortals), "Close some of them."}
+	errSlow      = &sqlError{"57014", "no row came for " + statementTimeout.String(), "Ask for less, or by a key or an index."}
 )
 
 // interrupt ends the running statement and all open rows.
 func (c *session) interrupt() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.end != nil {
-		c.end(errCancelled)
+	if c.cancelRows != nil {
+		c.cancelRows(errCancelled)
 	}
 }
 
-// during runs fn so that a cancel request can interrupt it. Rows that fn opens can be read later.
-func (c *session) during(ctx context.Context, fn func() error) error {
+// cancelable runs fn so that a cancel request can interrupt it. Rows that fn opens can be read later.
+func (c *session) cancelable(ctx context.Context, fn func() error) error {
 	c.mu.Lock()
-	if c.life == nil || c.life.Err() != nil {
-		c.life, c.end = context.WithCancelCause(ctx)
+	if c.rowsCtx == nil || c.rowsCtx.Err() != nil {
+		c.rowsCtx, c.cancelRows = context.WithCancelCause(ctx)
 	}
-	life, end := c.life, c.end
-	c.timer = time.AfterFunc(statementTime, func() { end(errSlow) })
+	life, end := c.rowsCtx, c.cancelRows
+	c.timer = time.AfterFunc(statementTimeout, func() { end(errSlow) })
 	c.mu.Unlock()
 	err := c.inSlot(life, fn)
 	c.timer.Stop()
@@ -92,18 +92,18 @@ func (c *session) during(ctx context.Context, fn func() error) error {
 	return err
 }
 
-// speak begins the protocol on a connection.
-func (c *session) speak(conn net.Conn) {
-	c.conn, c.out = conn, bufio.NewWriterSize(patient{conn}, 128<<10)
+// attach begins the protocol on a connection.
+func (c *session) attach(conn net.Conn) {
+	c.conn, c.out = conn, bufio.NewWriterSize(deadlineConn{conn}, 128<<10)
 	c.Backend = pgproto3.NewBackend(conn, c.out)
 	c.SetMaxBodyLen(maxLogin)
 }
 
-// patient is a connection whose writes fail if the client does not read in time.
-type patient struct{ net.Conn }
+// deadlineConn is a connection whose writes fail if the client does not read in time.
+type deadlineConn struct{ net.Conn }
 
-func (p patient) Write(data []byte) (int, error) {
-	_ = p.SetWriteDeadline(time.Now().Add(statementTime))
+func (p deadlineConn) Write(data []byte) (int, error) {
+	_ = p.SetWriteDeadline(time.Now().Add(statementTimeout))
 	return p.Conn.Write(data)
 }
 
@@ -127,7 +127,7 @@ func (c *session) push(size *int, row [][]byte) error {
 		return nil
 	}
 	*size = 0
-	c.timer.Reset(statementTime)
+	c.timer.Reset(statementTimeout)
 	return c.Flush()
 }
 
@@ -147,8 +147,8 @@ func (c *session) closeRows(commits bool) {
 func (c *session) close() {
 	c.closeCursors()
 	c.closeRows(false)
-	if c.about != nil {
-		_ = c.about.Close()
+	if c.catalog != nil {
+		_ = c.catalog.Close()
 	}
 }
 
@@ -173,12 +173,12 @@ func (c *session) ready() error {
 func (c *session) receive() (pgproto3.FrontendMessage, error) {
 	until := time.Time{}
 	if len(c.portals)+len(c.cursors) > 0 {
-		until = time.Now().Add(readingTime)
+		until = time.Now().Add(idlePortalTimeout)
 	}
 	_ = c.conn.SetReadDeadline(until)
 	m, err := c.Receive()
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return nil, c.refuse("25P03", "nobody has read the rows of an open query for "+readingTime.String(), "")
+		return nil, c.refuse("25P03", "nobody has read the rows of an open query for "+idlePortalTimeout.String(), "")
 	}
 	if _, long := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); long {
 		return nil, c.refuse("54000", fmt.Sprintf("a message can have at most %d bytes", maxMessage), "Split the statement, or load the rows into a new contract: aergo import FILE")
@@ -204,10 +204,10 @@ func (c *session) nextMessage() (m pgproto3.FrontendMessage, err error) {
 // other clients. Waiting is safe: a client that wants the answer must send Sync or Flush first.
 func (c *session) lookAhead(p *portal) error {
 	c.more = true
-	if p == nil || p.answer != nil || c.sql.InTransaction() {
+	if p == nil || p.result != nil || c.sql.InTransaction() {
 		return nil
 	}
-	for len(c.unread) < mostOpen {
+	for len(c.unread) < maxOpenPortals {
 		m, err := c.receive()
 		if err != nil {
 			return err
@@ -223,15 +223,15 @@ func (c *session) lookAhead(p *portal) error {
 	return nil
 }
 
-// works reports whether a message makes work. Such a message needs the user's rights, and counts against the quota.
-func (c *session) works(m pgproto3.FrontendMessage) bool {
+// needsSlot reports whether a message makes work. Such a message needs the user's rights, and counts against the quota.
+func (c *session) needsSlot(m pgproto3.FrontendMessage) bool {
 	switch m := m.(type) {
 	case *pgproto3.Bind:
 		st := c.prepared[m.PreparedStatement]
 		return st == nil || st.onlyReads
 	case *pgproto3.Execute:
 		p := c.portals[m.Portal]
-		return p == nil || p.executed || p.answer == nil // otherwise its Bind was admitted
+		return p == nil || p.executed || p.result == nil // otherwise its Bind was admitted
 	case *pgproto3.Describe:
 		return m.ObjectType != 'P'
 	case *pgproto3.Sync:
@@ -260,7 +260,7 @@ func (c *session) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if c.works(m) {
+		if c.needsSlot(m) {
 			if err := c.admit(); err != nil {
 				return err
 			}
@@ -269,7 +269,7 @@ func (c *session) run(ctx context.Context) error {
 		case *pgproto3.Terminate:
 			return nil
 		case *pgproto3.Query:
-			if err := c.during(ctx, func() error { return c.simple(m.String) }); err != nil {
+			if err := c.cancelable(ctx, func() error { return c.simple(m.String) }); err != nil {
 				c.fail(err)
 			}
 			skip = false
@@ -278,7 +278,7 @@ func (c *session) run(ctx context.Context) error {
 			}
 		case *pgproto3.Sync:
 			if c.sql.InImplicitTransaction() {
-				err = c.during(ctx, c.endBatch)
+				err = c.cancelable(ctx, c.endBatch)
 			} else {
 				err = c.endBatch() // it commits nothing, so it needs no time limit
 			}
@@ -296,7 +296,7 @@ func (c *session) run(ctx context.Context) error {
 			if skip {
 				continue
 			}
-			if err := c.during(ctx, func() error { return c.extended(m) }); err != nil {
+			if err := c.cancelable(ctx, func() error { return c.extended(m) }); err != nil {
 				c.fail(err)
 				skip = true
 			}
@@ -320,7 +320,7 @@ func (c *session) simple(text string) error {
 		if a.columns != nil && a.copy == "" {
 			c.Send(&pgproto3.RowDescription{Fields: fields(a.columns, nil)})
 		}
-		err = c.send(&portal{answer: a}, 0)
+		err = c.send(&portal{result: a}, 0)
 		a.close()
 		if err != nil {
 			return err

@@ -58,7 +58,7 @@ func (c *session) set(w wordList) error {
 	if modes := rest.skip("SESSION CHARACTERISTICS AS"); modes.upper(0) == "TRANSACTION" && len(modes) < len(rest) {
 		st, err := sqlsession.Parse("SET " + modes.String())
 		if err == nil && st.Access != sqlsession.Unspecified && !local {
-			c.reader = st.Access == sqlsession.ReadOnly
+			c.defaultReadOnly = st.Access == sqlsession.ReadOnly
 		}
 		return err
 	}
@@ -96,9 +96,9 @@ func (c *session) assign(setting, value string, local bool) error {
 	setting, lower := strings.ToLower(setting), strings.ToLower(value)
 	switch allowed, fixed := fixedSettings[setting]; {
 	case strings.EqualFold(setting, readOnly), setting == "transaction_read_only":
-		on, known := truth(value)
+		on, known := parseBool(value)
 		if lower == "default" {
-			on = c.began
+			on = c.startupReadOnly
 		} else if !known {
 			return &sqlError{"22023", value + " is neither on nor off", ""}
 		}
@@ -107,7 +107,7 @@ func (c *session) assign(setting, value string, local bool) error {
 			return err
 		}
 		if !local { // a local default would end before the next transaction
-			c.reader = on
+			c.defaultReadOnly = on
 		}
 	case setting == "role", setting == "session_authorization":
 		if lower != "none" && lower != "default" && value != c.name {
@@ -151,7 +151,7 @@ func (c *session) applyStartup(parameters map[string]string) error {
 			return err
 		}
 	}
-	c.began = c.reader
+	c.startupReadOnly = c.defaultReadOnly
 	return nil
 }
 
@@ -207,7 +207,7 @@ func (c *session) discard(w wordList) error {
 		}
 		c.closeCursors()
 		clear(c.prepared)
-		c.reader = c.began
+		c.defaultReadOnly = c.startupReadOnly
 	case w[0].is("DISCARD"):
 		if len(what.skip("PLANS", "SEQUENCES", "TEMP", "TEMPORARY")) > 0 {
 			return &sqlError{"42601", "DISCARD needs ALL, PLANS, SEQUENCES or TEMP", ""}
@@ -222,9 +222,9 @@ func (c *session) discard(w wordList) error {
 	return nil
 }
 
-// needless checks an UNLISTEN, ANALYZE or VACUUM. A ledger needs none of them, so they do nothing. Only options in parentheses and
+// checkNoOp checks an UNLISTEN, ANALYZE or VACUUM. A ledger needs none of them, so they do nothing. Only options in parentheses and
 // a list of tables may follow.
-func needless(w wordList) error {
+func checkNoOp(w wordList) error {
 	rest := w[1:].skip("FULL").skip("FREEZE").skip("VERBOSE").skip("ANALYZE")
 	for i := 0; i < len(rest); i++ {
 		switch {

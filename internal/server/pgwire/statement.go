@@ -11,7 +11,7 @@ import (
 )
 
 // execute runs a statement. Its rows come from the answer.
-func (c *session) execute(sql string, args []any) (*answer, error) {
+func (c *session) execute(sql string, args []any) (*result, error) {
 	w := words(sql)
 	if err := w.check(); err != nil {
 		return nil, err
@@ -29,7 +29,7 @@ func (c *session) execute(sql string, args []any) (*answer, error) {
 		return nil, err
 	}
 	if len(w) == 0 {
-		return said(""), nil
+		return tagResult(""), nil
 	}
 	if len(args) > 0 && !w.hasData() && verb != "DECLARE" {
 		return nil, &sqlError{"42P02", verb + " takes no parameters", ""}
@@ -38,13 +38,13 @@ func (c *session) execute(sql string, args []any) (*answer, error) {
 	case "LISTEN", "NOTIFY", "LOCK", "PREPARE", "EXECUTE", "GRANT", "REVOKE", "TRUNCATE", "DO", "EXPLAIN", "COMMENT", "PRAGMA":
 		return nil, &sqlError{"0A000", "a ledger has no " + verb, ""}
 	case "SET":
-		return said(verb), c.set(w)
+		return tagResult(verb), c.set(w)
 	case "RESET":
-		return said(verb), c.reset(w)
+		return tagResult(verb), c.reset(w)
 	case "DEALLOCATE", "DISCARD":
-		return said(verb), c.discard(w)
+		return tagResult(verb), c.discard(w)
 	case "UNLISTEN", "ANALYZE", "VACUUM":
-		return said(verb), needless(w)
+		return tagResult(verb), checkNoOp(w)
 	case "SHOW":
 		return c.show(w)
 	case "DECLARE":
@@ -52,7 +52,7 @@ func (c *session) execute(sql string, args []any) (*answer, error) {
 	case "FETCH", "MOVE":
 		return c.fetch(w)
 	case "CLOSE":
-		return said("CLOSE CURSOR"), c.closeCursor(w)
+		return tagResult("CLOSE CURSOR"), c.closeCursor(w)
 	case "COPY":
 		return c.copy(w)
 	case "CREATE", "ALTER", "DROP":
@@ -60,21 +60,21 @@ func (c *session) execute(sql string, args []any) (*answer, error) {
 		if errors.Is(err, sqlsession.ErrSchemaInTransaction) {
 			err = &sqlError{"25001", "tables cannot change in a transaction, nor after a write of the same batch", "Switch on autocommit, and send the statement alone."}
 		}
-		return said(verb + " " + w.upper(1)), err
+		return tagResult(verb + " " + w.upper(1)), err
 	}
 	if !w.hasData() {
 		return nil, &sqlError{"42601", "a statement cannot begin with " + w[0].text, ""}
 	}
-	if len(c.portals)+len(c.cursors) >= mostOpen {
+	if len(c.portals)+len(c.cursors) >= maxOpenPortals {
 		return nil, errOpen
 	}
-	if w.aboutBranches() {
+	if w.isBranchStatement() {
 		a, err := c.branches(w, args)
 		c.committed = c.committed || err == nil
 		return a, err
 	}
-	if w.aboutCatalog() {
-		return c.ask(w, args)
+	if w.isCatalogQuery() {
+		return c.queryCatalog(w, args)
 	}
 	t, err := c.translate(w, args)
 	if err != nil {
@@ -88,7 +88,7 @@ func (c *session) execute(sql string, args []any) (*answer, error) {
 	if res.Withheld {
 		c.warn("01000", "the action has run, but returns no rows in a transaction or a batch")
 	}
-	return c.answerOf(verb, t, res)
+	return c.resultOf(verb, t, res)
 }
 
 // hasData reports whether a statement reads or writes rows.
@@ -102,7 +102,7 @@ func (w wordList) isQuery() bool {
 
 // target tells the shared session where the client's statements run.
 func (c *session) target() sqlsession.Target {
-	t := sqlsession.Target{Repository: c.sees, Revision: c.branch, Account: c.account, ReadOnly: c.reader, More: c.more, Submit: c.commit, Alter: c.alter}
+	t := sqlsession.Target{Repository: c.view, Revision: c.branch, Account: c.account, ReadOnly: c.defaultReadOnly, More: c.more, Submit: c.commit, Alter: c.alter}
 	t.Authorize = func(contract string) error {
 		err := c.user.May(contract, ";") // COMMIT signs all statements as one
 		if f := fault.Of(err); f != nil {
@@ -120,7 +120,7 @@ func (c *session) target() sqlsession.Target {
 func (c *session) revision() string { return c.sql.Revision(sqlsession.Target{Revision: c.branch}) }
 
 // readsOnly reports whether the access mode of the next statement is READ ONLY.
-func (c *session) readsOnly() bool { return c.sql.IsReadOnly(c.reader) }
+func (c *session) readsOnly() bool { return c.sql.IsReadOnly(c.defaultReadOnly) }
 
 // runStatement runs a statement that is in the ledger's dialect.
 func (c *session) runStatement(text string, args []any) (sqlsession.Result, error) {
@@ -128,7 +128,7 @@ func (c *session) runStatement(text string, args []any) (sqlsession.Result, erro
 	if err != nil {
 		return sqlsession.Result{}, err
 	}
-	return c.sql.Run(c.life, c.target(), st, args...)
+	return c.sql.Run(c.rowsCtx, c.target(), st, args...)
 }
 
 // alter runs CREATE, ALTER or DROP.
@@ -136,18 +136,18 @@ func (c *session) alter(sql string) error {
 	if c.owns(c.branch) != nil {
 		return &sqlError{"42501", "a tool can change tables only on a branch of its own", `aergo sql "CREATE TABLE …", or aergo deploy FILE.sql`}
 	}
-	res, err := c.Repository.Exec(c.life, c.user.Key, c.branch, sql)
+	res, err := c.Repository.Exec(c.rowsCtx, c.user.Key, c.branch, sql)
 	c.committed = c.committed || err == nil && !res.Transaction.IsZero()
 	return err
 }
 
 // control runs a statement that controls the transaction.
-func (c *session) control(w wordList, args []any) (*answer, error) {
+func (c *session) control(w wordList, args []any) (*result, error) {
 	tag := w.upper(0)
 	if other, ok := map[string]string{"START": "BEGIN", "END": "COMMIT", "ABORT": "ROLLBACK"}[tag]; ok {
 		tag = other
 	}
-	if tag == "SAVEPOINT" && c.sql.Savepoints() == mostOpen {
+	if tag == "SAVEPOINT" && c.sql.Savepoints() == maxOpenPortals {
 		return nil, &sqlError{"53200", "the transaction has too many savepoints", "RELEASE some of them."}
 	}
 	st, err := sqlsession.Parse(w.String())
@@ -157,15 +157,15 @@ func (c *session) control(w wordList, args []any) (*answer, error) {
 	if st.Kind.HasData() { // END IF
 		return nil, &sqlError{"42601", tag + " cannot be followed by " + w[1].text, ""}
 	}
-	res, err := c.sql.Run(c.life, c.target(), st, args...)
+	res, err := c.sql.Run(c.rowsCtx, c.target(), st, args...)
 	switch {
 	case errors.Is(err, sqlsession.ErrNoTransaction):
 		c.warn("25P01", "there is no transaction in progress")
 	case errors.Is(err, sqlsession.ErrInTransaction): // as in PostgreSQL, its modes take effect
 		c.warn("25001", "there is already a transaction in progress")
 		st.Kind = sqlsession.SetTransaction
-		_, err = c.sql.Run(c.life, c.target(), st)
-		return said(tag), err
+		_, err = c.sql.Run(c.rowsCtx, c.target(), st)
+		return tagResult(tag), err
 	case err != nil:
 		return nil, err
 	}
@@ -175,11 +175,11 @@ func (c *session) control(w wordList, args []any) (*answer, error) {
 	if st.Kind == sqlsession.Commit || st.Kind == sqlsession.Rollback {
 		c.closeRows(tag == "COMMIT")
 	}
-	return said(tag), nil
+	return tagResult(tag), nil
 }
 
-// answerOf makes the answer to a query, INSERT, UPDATE, DELETE or CALL.
-func (c *session) answerOf(verb string, t translation, res sqlsession.Result) (*answer, error) {
+// resultOf makes the result of a query, INSERT, UPDATE, DELETE or CALL.
+func (c *session) resultOf(verb string, t translation, res sqlsession.Result) (*result, error) {
 	tag := verb
 	switch verb {
 	case "WITH", "VALUES":
@@ -194,13 +194,13 @@ func (c *session) answerOf(verb string, t translation, res sqlsession.Result) (*
 			}
 			return r.Values(), nil
 		}
-		return &answer{tag: tag, count: verb != "CALL", columns: t.columns(r.Columns(), r.Types()), next: next, close: func() { _ = r.Close() }}, nil
+		return &result{tag: tag, count: verb != "CALL", columns: t.columns(r.Columns(), r.Types()), next: next, close: func() { _ = r.Close() }}, nil
 	}
 	if verb == "CALL" {
-		return said(tag), nil
+		return tagResult(tag), nil
 	}
 	n, err := res.RowsAffected()
-	return said(fmt.Sprint(tag, " ", n)), err
+	return tagResult(fmt.Sprint(tag, " ", n)), err
 }
 
 // qualified writes CALL sell('tea', 2) as CALL shop.sell('tea', 2). An action is found without its contract, as a table is.

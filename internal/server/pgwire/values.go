@@ -105,7 +105,7 @@ func encode(v any, of column, format int16) ([]byte, error) {
 	fits := true
 	switch of.typ {
 	case typeBool:
-		on, known := truth(string(written(v)))
+		on, known := parseBool(string(textValue(v)))
 		plain, packed, fits = []byte("f"), []byte{0}, known
 		if on {
 			plain, packed = []byte("t"), []byte{1}
@@ -117,27 +117,27 @@ func encode(v any, of column, format int16) ([]byte, error) {
 		}
 		plain, packed = []byte(array(list)), binaryArray(array(list), of.typ)
 	case typeInt2s, typeTexts, typeVector:
-		plain, packed = written(v), binaryArray(fmt.Sprint(v), of.typ)
+		plain, packed = textValue(v), binaryArray(fmt.Sprint(v), of.typ)
 	case typeBytea:
 		if packed, fits = v.([]byte); format == 0 {
-			plain = written(v)
+			plain = textValue(v)
 		}
 		if packed == nil {
 			packed = []byte{} // nil would be NULL
 		}
 	case typeInt8, typeInt4, typeInt2, typeOID:
 		n, ok := exactInteger(v)
-		plain, packed, fits = written(n), binary.BigEndian.AppendUint64(nil, uint64(n))[8-sizes[of.typ]:], ok && inRange(n, of.typ)
+		plain, packed, fits = textValue(n), binary.BigEndian.AppendUint64(nil, uint64(n))[8-sizes[of.typ]:], ok && inRange(n, of.typ)
 	case typeFloat8:
 		f, ok := exactFloat(v)
-		plain, packed, fits = written(f), binary.BigEndian.AppendUint64(nil, math.Float64bits(f)), ok
+		plain, packed, fits = textValue(f), binary.BigEndian.AppendUint64(nil, math.Float64bits(f)), ok
 	default: // the text types, which have one form for both formats
-		plain = written(v)
+		plain = textValue(v)
 		packed = plain
 	}
 	switch {
 	case !fits:
-		return nil, &sqlError{"42804", fmt.Sprintf("column %s has the type %s, which cannot hold its value %.40s", of.name, typeNames[of.typ][1], written(v)),
+		return nil, &sqlError{"42804", fmt.Sprintf("column %s has the type %s, which cannot hold its value %.40s", of.name, typeNames[of.typ][1], textValue(v)),
 			"Cast the column to a type that holds all its values, such as CAST(… AS text)."}
 	case format == 1:
 		return packed, nil
@@ -181,8 +181,8 @@ func inRange(n int64, typ uint32) bool {
 	return true
 }
 
-// written gives a value as a text.
-func written(v any) []byte {
+// textValue gives a value as a text.
+func textValue(v any) []byte {
 	switch x := v.(type) {
 	case string:
 		return []byte(x)
@@ -253,7 +253,7 @@ func item(v any) string {
 	if v == nil {
 		return "NULL"
 	}
-	x := string(written(v))
+	x := string(textValue(v))
 	if x != "" && !strings.ContainsAny(x, "{},\"\\ \t\r\n") {
 		return x
 	}
@@ -302,7 +302,7 @@ func decode(b []byte, typ uint32, format int16) (any, error) {
 			}
 		}
 	case typeNumeric:
-		ok = significant(text) == significant(string(written(v)))
+		ok = significant(text) == significant(string(textValue(v)))
 	}
 	if !ok {
 		return nil, &sqlError{"22003", fmt.Sprintf("the parameter '%.40s' is out of range for the type %s, or has more digits than a ledger computes with", text, kind), ""}
@@ -368,8 +368,8 @@ func numericText(b []byte) (string, bool) {
 	return fmt.Sprintf("%se%d", text, 4*exponent), finite
 }
 
-// truth reads a boolean as PostgreSQL writes it.
-func truth(text string) (on, known bool) {
+// parseBool reads a boolean as PostgreSQL writes it.
+func parseBool(text string) (on, known bool) {
 	v, known := sqltype.Parse(text, sqltype.Bool)
 	return v == int64(1), known
 }
@@ -379,7 +379,7 @@ func copyCSV(row []any) []byte {
 	cells := make([]any, len(row))
 	for i, v := range row {
 		if v != nil {
-			cells[i] = string(written(v))
+			cells[i] = string(textValue(v))
 		}
 	}
 	return []byte(jsonview.CSV(cells))
@@ -391,7 +391,7 @@ func copyText(row []any) []byte {
 	for i, v := range row {
 		cells[i] = `\N`
 		if v != nil {
-			cells[i] = copyEscapes.Replace(string(written(v)))
+			cells[i] = copyEscapes.Replace(string(textValue(v)))
 		}
 	}
 	return []byte(strings.Join(cells, "\t") + "\n")

@@ -26,12 +26,12 @@ const (
 	Folder = "preview/"
 	// Life is the lifetime of a preview. A branch with a name outside Folder does not expire.
 	Life = 7 * 24 * time.Hour
-	// most is how many previews a ledger has. The copies of its owner get all of them, and take only so many branches.
-	most = 500
+	// maxPreviews is how many previews a ledger has. Its owner's replicas get all of them, and take only so many branches.
+	maxPreviews = 500
 )
 
-// making is held from counting the previews until the new one is there.
-var making sync.Mutex
+// createMu is held from counting the previews until the new one is there.
+var createMu sync.Mutex
 
 // Make makes a preview from the head of main for the user of a token. A preview with the same name is deleted first: each
 // push to a pull request is tested with fresh rows.
@@ -43,14 +43,14 @@ func Make(r *repo.Repository, server, user crypto.Signer, name string) (ledger.B
 	if err != nil {
 		return ledger.Branch{}, err
 	}
-	making.Lock()
-	defer making.Unlock()
+	createMu.Lock()
+	defer createMu.Unlock()
 	if err := End(r, account, name); err != nil && !fault.Is(err, fault.NoSuchBranch) {
 		return ledger.Branch{}, err
 	}
-	if list, err := all(r); err != nil {
+	if list, err := listPreviews(r); err != nil {
 		return ledger.Branch{}, err
-	} else if len(list) >= most {
+	} else if len(list) >= maxPreviews {
 		return ledger.Branch{}, fault.New(fault.InvalidChoice, "Delete the previews of closed pull requests: aergo branch -D "+Folder+"NAME", "the ledger has %d previews, which is the limit", len(list))
 	}
 	if server != nil {
@@ -69,13 +69,13 @@ func MakeOwn(r *repo.Repository, user crypto.Signer, name, from string) error {
 	if err != nil {
 		return err
 	}
-	making.Lock()
-	defer making.Unlock()
+	createMu.Lock()
+	defer createMu.Unlock()
 	list, err := branch.Branches(r.Ledger().Store())
 	if err != nil {
 		return err
 	}
-	if own := slices.DeleteFunc(list, func(rec branch.Record) bool { return rec.Creator != account }); len(own) >= most {
+	if own := slices.DeleteFunc(list, func(rec branch.Record) bool { return rec.Creator != account }); len(own) >= maxPreviews {
 		return fault.New(fault.InvalidChoice, "Delete a branch that you do not need any more.", "you have %d branches here, which is the limit", len(own))
 	}
 	_, err = r.CreateBranch(name, from, user, strings.HasPrefix(name, Folder))
@@ -127,7 +127,7 @@ func May(r *repo.Repository, account objectstore.Account, name string) (rec bran
 
 // Sweep deletes the previews that are older than [Life].
 func Sweep(r *repo.Repository) error {
-	list, err := all(r)
+	list, err := listPreviews(r)
 	for _, rec := range list {
 		if !r.Ledger().Now().Before(Ends(rec)) {
 			err = errors.Join(err, r.DeleteBranch(string(rec.Name), true))
@@ -136,8 +136,8 @@ func Sweep(r *repo.Repository) error {
 	return err
 }
 
-// all returns the branches of the previews.
-func all(r *repo.Repository) ([]branch.Record, error) {
+// listPreviews returns the branches of the previews.
+func listPreviews(r *repo.Repository) ([]branch.Record, error) {
 	list, err := branch.Branches(r.Ledger().Store())
 	return slices.DeleteFunc(list, func(rec branch.Record) bool { return !rec.Scratch || !strings.HasPrefix(string(rec.Name), Folder) }), err
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
-// Config is the file .aergo/login.toml. A company has an issuer of OpenID Connect or an LDAP server.
+// Config is the file .aergo/login.toml. The identity provider is an OpenID Connect issuer or an LDAP server.
 type Config struct {
 	Issuer string `toml:"issuer"` // URL
 	Client string `toml:"client"` // as the issuer knows this server
@@ -26,42 +26,42 @@ type Config struct {
 	Rights map[string]string `toml:"rights"` // roles by group, such as sales = "writer on eu/*, reader on main"
 }
 
-// next is the advice for an invalid configuration.
-const next = "docs/how-to/log-in-with-the-companys-account.md has an example."
+// configAdvice is the advice for an invalid configuration.
+const configAdvice = "docs/how-to/log-in-with-the-companys-account.md has an example."
 
-func wrong(what string, args ...any) error {
-	return fault.New(fault.InvalidValue, next, ".aergo/login.toml is not valid: "+what, args...)
+func configError(what string, args ...any) error {
+	return fault.New(fault.InvalidValue, configAdvice, ".aergo/login.toml is not valid: "+what, args...)
 }
 
-// company returns the company of a configuration. back is the redirect URL for browsers.
-func (c Config) company(back string) (company, error) {
+// backend returns the backend of a configuration. back is the redirect URL for browsers.
+func (c Config) backend(back string) (backend, error) {
 	secret := ""
 	if c.Secret != "" {
 		text, err := os.ReadFile(c.Secret)
 		if err != nil {
-			return nil, wrong("the secret cannot be read: %w", err)
+			return nil, configError("the secret cannot be read: %w", err)
 		}
 		secret = strings.TrimRight(string(text), "\r\n")
 	}
 	at, err := url.Parse(cmp.Or(c.Issuer, c.LDAP))
 	if err != nil {
-		return nil, wrong("%w", err)
+		return nil, configError("%w", err)
 	}
 	switch {
 	case (c.Issuer == "") == (c.LDAP == ""):
-		return nil, wrong("it needs either issuer or ldap")
+		return nil, configError("it needs either issuer or ldap")
 	case c.Issuer != "" && at.Scheme != "https" && !(at.Scheme == "http" && isLoopback(at)):
-		return nil, wrong("issuer has to begin with https://")
+		return nil, configError("issuer has to begin with https://")
 	case c.Issuer != "" && c.Client == "":
-		return nil, wrong("client is missing")
+		return nil, configError("client is missing")
 	case c.Issuer != "":
-		return newIssuer(c, secret, back), nil
+		return newOIDCBackend(c, secret, back), nil
 	case at.Scheme != "ldaps" && at.Scheme != "ldap":
-		return nil, wrong("ldap has to begin with ldaps:// or ldap://")
+		return nil, configError("ldap has to begin with ldaps:// or ldap://")
 	case c.Reader == "" || c.People == "" || c.Groups == "" || secret == "":
-		return nil, wrong("ldap needs reader, secret, people and groups")
+		return nil, configError("ldap needs reader, secret, people and groups")
 	}
-	return &directory{Config: c, at: at, secret: secret}, nil
+	return &ldapBackend{Config: c, url: at, secret: secret}, nil
 }
 
 // isLoopback tells whether a URL points to this machine, so that nobody on the network can read the traffic.
@@ -73,15 +73,15 @@ func isLoopback(u *url.URL) bool {
 // roles are the grants for the members of a group, with the account left empty.
 type roles []dd.Grant
 
-// rights reads the table of the configuration.
-func (c Config) rights() (map[string]roles, error) {
+// groupRoles reads the table of the configuration.
+func (c Config) groupRoles() (map[string]roles, error) {
 	table := map[string]roles{}
 	for group, text := range c.Rights {
 		for one := range strings.SplitSeq(text, ",") {
 			role, pattern, _ := strings.Cut(strings.TrimSpace(one), " on ")
 			g := dd.Grant{Role: dd.Role(role), Pattern: strings.TrimSpace(pattern)}
 			if g.Role != dd.Reader && g.Role != dd.Writer || dd.CheckPattern(g.Pattern) != nil {
-				return nil, wrong(`%s = %q. A group can be "reader on PATTERN" or "writer on PATTERN"`, group, text)
+				return nil, configError(`%s = %q. A group can be "reader on PATTERN" or "writer on PATTERN"`, group, text)
 			}
 			table[group] = append(table[group], g)
 		}
@@ -89,10 +89,10 @@ func (c Config) rights() (map[string]roles, error) {
 	return table, nil
 }
 
-// of returns the roles of somebody in several groups, each once.
-func (d *Door) of(groups []string) (all roles) {
+// rolesOf returns the roles of somebody in several groups, each once.
+func (d *Door) rolesOf(groups []string) (all roles) {
 	for _, group := range groups {
-		for _, g := range d.rights[group] {
+		for _, g := range d.groupRoles[group] {
 			if !slices.Contains(all, g) {
 				all = append(all, g)
 			}

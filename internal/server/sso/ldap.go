@@ -17,21 +17,21 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
-// directory is a company with an LDAP server, such as OpenLDAP or Active Directory.
-type directory struct {
+// ldapBackend is the backend for an LDAP server, such as OpenLDAP or Active Directory.
+type ldapBackend struct {
 	Config
-	at     *url.URL
+	url    *url.URL
 	secret string
 }
 
-// lasting are the attributes with a user's immutable id. OpenLDAP has the first one, Active Directory only the second.
-var lasting = []string{"entryUUID", "objectGUID"}
+// stableIDAttributes are the attributes with a user's immutable id. OpenLDAP has the first one, Active Directory only the second.
+var stableIDAttributes = []string{"entryUUID", "objectGUID"}
 
-func (d *directory) begin(context.Context, []byte, bool) (Step, error) {
+func (d *ldapBackend) begin(context.Context, []byte, bool) (Step, error) {
 	return Step{Password: true}, nil
 }
 
-func (d *directory) end(ctx context.Context, _ []byte, a Answer) (p person, err error) {
+func (d *ldapBackend) end(ctx context.Context, _ []byte, a Answer) (p userRecord, err error) {
 	no := refused("Try again.", "the company does not know this user with this password")
 	if a.User == "" || a.Password == "" { // many servers accept an empty password as an anonymous login
 		return p, no
@@ -41,7 +41,7 @@ func (d *directory) end(ctx context.Context, _ []byte, a Answer) (p person, err 
 		return p, err
 	}
 	defer c.Close()
-	is, err := d.person(c, fmt.Sprintf("(|(uid=%s)(sAMAccountName=%[1]s))", ldap.EscapeFilter(a.User)))
+	is, err := d.findUser(c, fmt.Sprintf("(|(uid=%s)(sAMAccountName=%[1]s))", ldap.EscapeFilter(a.User)))
 	if err != nil || is == nil {
 		return p, errors.Join(err, no)
 	}
@@ -49,16 +49,16 @@ func (d *directory) end(ctx context.Context, _ []byte, a Answer) (p person, err 
 		return p, err
 	}
 	err = c.Bind(is.DN, a.Password)
-	if ldap.IsErrorWithCode(err, ldap.LDAPResultInvalidCredentials) || err == nil && left(is) {
+	if ldap.IsErrorWithCode(err, ldap.LDAPResultInvalidCredentials) || err == nil && isDisabled(is) {
 		return p, no
 	}
 	if err != nil {
-		return p, d.trouble(err)
+		return p, d.wrapError(err)
 	}
 	return p, nil
 }
 
-func (d *directory) again(ctx context.Context, p *person) error {
+func (d *ldapBackend) refresh(ctx context.Context, p *userRecord) error {
 	if p.Issuer != d.People {
 		return errGone
 	}
@@ -67,14 +67,14 @@ func (d *directory) again(ctx context.Context, p *person) error {
 		return err
 	}
 	defer c.Close()
-	is, err := d.person(c, p.Subject)
+	is, err := d.findUser(c, p.Subject)
 	if err != nil {
 		return err
 	}
 	if is == nil {
-		return cmp.Or(d.seesPeople(c), errGone)
+		return cmp.Or(d.seesUsers(c), errGone)
 	}
-	if left(is) {
+	if isDisabled(is) {
 		return errGone
 	}
 	now, err := d.read(c, is)
@@ -82,9 +82,9 @@ func (d *directory) again(ctx context.Context, p *person) error {
 	return err
 }
 
-// seesPeople fails if the reader account finds no user at all. LDAP reports an unreadable entry as missing, so the operator has to
+// seesUsers fails if the reader account finds no user at all. LDAP reports an unreadable entry as missing, so the operator has to
 // learn that the reader may have lost its rights.
-func (d *directory) seesPeople(c *ldap.Conn) error {
+func (d *ldapBackend) seesUsers(c *ldap.Conn) error {
 	found, err := c.Search(ldap.NewSearchRequest(d.People, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, 1, 0, false, "(|(uid=*)(sAMAccountName=*))", []string{"1.1"}, nil))
 	if ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded) || err == nil && len(found.Entries) > 0 {
 		return nil
@@ -93,18 +93,18 @@ func (d *directory) seesPeople(c *ldap.Conn) error {
 }
 
 // connect returns a connection that is bound as the reader. Only connections to this machine may be unencrypted.
-func (d *directory) connect(ctx context.Context) (*ldap.Conn, error) {
-	dialer := &net.Dialer{Timeout: patience}
+func (d *ldapBackend) connect(ctx context.Context) (*ldap.Conn, error) {
+	dialer := &net.Dialer{Timeout: checkTimeout}
 	if until, ok := ctx.Deadline(); ok {
 		dialer.Deadline = until
 	}
-	safe := &tls.Config{ServerName: d.at.Hostname(), MinVersion: tls.VersionTLS12}
-	c, err := ldap.DialURL(d.at.String(), ldap.DialWithDialer(dialer), ldap.DialWithTLSConfig(safe))
+	safe := &tls.Config{ServerName: d.url.Hostname(), MinVersion: tls.VersionTLS12}
+	c, err := ldap.DialURL(d.url.String(), ldap.DialWithDialer(dialer), ldap.DialWithTLSConfig(safe))
 	if err != nil {
-		return nil, d.trouble(err)
+		return nil, d.wrapError(err)
 	}
-	c.SetTimeout(patience)
-	if d.at.Scheme == "ldap" && !isLoopback(d.at) {
+	c.SetTimeout(checkTimeout)
+	if d.url.Scheme == "ldap" && !isLoopback(d.url) {
 		err = c.StartTLS(safe)
 	}
 	if err == nil {
@@ -112,27 +112,27 @@ func (d *directory) connect(ctx context.Context) (*ldap.Conn, error) {
 	}
 	if err != nil {
 		_ = c.Close()
-		return nil, d.trouble(err)
+		return nil, d.wrapError(err)
 	}
 	return c, nil
 }
 
-func (d *directory) trouble(err error) error {
+func (d *ldapBackend) wrapError(err error) error {
 	if ldap.IsErrorAnyOf(err, ldap.LDAPResultInvalidCredentials, ldap.LDAPResultInsufficientAccessRights, ldap.LDAPResultNoSuchObject) {
 		err = refusal{err}
 	}
 	return fault.New(fault.Unreachable, "Try again later. The person who runs the server finds the reason in its log.", "the directory of the company does not answer as it should: %w", err)
 }
 
-// person returns the only entry of a person that a filter finds, or nil.
-func (d *directory) person(c *ldap.Conn, filter string) (*ldap.Entry, error) {
+// findUser returns the only entry of a user that a filter finds, or nil.
+func (d *ldapBackend) findUser(c *ldap.Conn, filter string) (*ldap.Entry, error) {
 	found, err := c.Search(ldap.NewSearchRequest(d.People, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, 2, 0, false, filter,
-		append([]string{"uid", "sAMAccountName", "userAccountControl", "accountExpires", "pwdAccountLockedTime", "nsAccountLock", "shadowExpire"}, lasting...), nil))
+		append([]string{"uid", "sAMAccountName", "userAccountControl", "accountExpires", "pwdAccountLockedTime", "nsAccountLock", "shadowExpire"}, stableIDAttributes...), nil))
 	if err != nil {
-		return nil, d.trouble(err)
+		return nil, d.wrapError(err)
 	}
 	if len(found.Entries) > 1 {
-		return nil, d.trouble(fmt.Errorf("it has two people with %s", filter))
+		return nil, d.wrapError(fmt.Errorf("it has two people with %s", filter))
 	}
 	if len(found.Entries) == 0 {
 		return nil, nil
@@ -140,8 +140,8 @@ func (d *directory) person(c *ldap.Conn, filter string) (*ldap.Entry, error) {
 	return found.Entries[0], nil
 }
 
-// left tells whether an account is disabled, or has expired.
-func left(e *ldap.Entry) bool {
+// isDisabled tells whether an account is disabled, or has expired.
+func isDisabled(e *ldap.Entry) bool {
 	flags, _ := strconv.Atoi(e.GetAttributeValue("userAccountControl")) // Active Directory
 	const disabled = 2
 	end, _ := strconv.ParseInt(e.GetAttributeValue("accountExpires"), 10, 64) // in steps of 100 ns since 1601; 0: never
@@ -153,21 +153,21 @@ func left(e *ldap.Entry) bool {
 		strings.EqualFold(e.GetAttributeValue("nsAccountLock"), "true") // 389 Directory Server
 }
 
-// read finds the groups of a person.
-func (d *directory) read(c *ldap.Conn, e *ldap.Entry) (p person, err error) {
-	p = person{Issuer: d.People, name: cmp.Or(e.GetAttributeValue("uid"), e.GetAttributeValue("sAMAccountName"))}
-	for _, name := range lasting {
+// read finds the groups of a user.
+func (d *ldapBackend) read(c *ldap.Conn, e *ldap.Entry) (p userRecord, err error) {
+	p = userRecord{Issuer: d.People, name: cmp.Or(e.GetAttributeValue("uid"), e.GetAttributeValue("sAMAccountName"))}
+	for _, name := range stableIDAttributes {
 		if id := e.GetRawAttributeValue(name); len(id) > 0 && p.Subject == "" {
 			p.Subject = fmt.Sprintf("(%s=%s)", name, ldap.EscapeFilter(string(id))) // the filter that finds this user
 		}
 	}
 	if p.Subject == "" || p.name == "" {
-		return p, d.trouble(refusal{fmt.Errorf("%s may not read entryUUID or objectGUID of %s", d.Reader, e.DN)})
+		return p, d.wrapError(refusal{fmt.Errorf("%s may not read entryUUID or objectGUID of %s", d.Reader, e.DN)})
 	}
 	filter := fmt.Sprintf("(|(member=%s)(uniqueMember=%[1]s)(memberUid=%s))", ldap.EscapeFilter(e.DN), ldap.EscapeFilter(p.name))
 	found, err := c.Search(ldap.NewSearchRequest(d.Groups, ldap.ScopeSingleLevel, ldap.NeverDerefAliases, 0, 0, false, filter, []string{"cn"}, nil))
 	if err != nil {
-		return p, d.trouble(err)
+		return p, d.wrapError(err)
 	}
 	for _, g := range found.Entries {
 		p.groups = append(p.groups, g.GetAttributeValues("cn")...)

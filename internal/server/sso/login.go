@@ -23,15 +23,15 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// company is an identity provider: it knows users and their groups.
-type company interface {
+// backend is an identity provider: it knows users and their groups.
+type backend interface {
 	// begin tells where the holder of a key logs in.
 	begin(ctx context.Context, key []byte, terminal bool) (Step, error)
 	// end returns the user who has logged in. It fails with ErrWaiting if the login is not complete.
-	end(ctx context.Context, key []byte, a Answer) (person, error)
-	// again refreshes the groups of a user. It fails with errGone if the company says that the user has left or must log
+	end(ctx context.Context, key []byte, a Answer) (userRecord, error)
+	// refresh rereads the groups of a user. It fails with errGone if the identity provider says that the user has left or must log
 	// in again, and with a refusal if it will not tell the groups. Other errors say nothing about the user.
-	again(ctx context.Context, p *person) error
+	refresh(ctx context.Context, p *userRecord) error
 }
 
 // ErrWaiting says that the person has not logged in yet.
@@ -39,14 +39,14 @@ var ErrWaiting = errors.New("nobody has logged in yet")
 
 var errGone = errors.New("the company does not know this account any more")
 
-// refusal is a definite answer of the identity provider that leaves the groups of a user unknown, such as a rejected client
+// refusal is a definite response of the identity provider that leaves the groups of a user unknown, such as a rejected client
 // secret. It revokes the user's roles, and the operator has to act.
 type refusal struct{ error }
 
 // Unwrap returns the cause.
 func (r refusal) Unwrap() error { return r.error }
 
-// Step tells a person what to do.
+// Step tells a user what to do.
 type Step struct {
 	URL      string `json:"url,omitempty"`      // the login page
 	Code     string `json:"code,omitempty"`     // the code to type there; only for a terminal
@@ -62,8 +62,8 @@ type Answer struct {
 	Password string `json:"password"`
 }
 
-// person is a user who has logged in. The pair of Issuer and Subject is unique and never reused.
-type person struct {
+// userRecord is a user who has logged in. The pair of Issuer and Subject is unique and never reused.
+type userRecord struct {
 	Issuer  string              `json:"issuer"`
 	Subject string              `json:"subject"`
 	Account objectstore.Account `json:"account"`
@@ -82,7 +82,7 @@ type Welcome struct {
 	Roles []string `json:"roles"`
 }
 
-// Options configure a Door.
+// Options configure a Provider.
 type Options struct {
 	Config
 	Dir        string // the folder .aergo
@@ -93,29 +93,29 @@ type Options struct {
 	Log        *slog.Logger
 }
 
-// Door handles logins.
+// Provider handles logins.
 type Door struct {
 	Options
-	company
-	rights map[string]roles
-	by     objectstore.Account // of Registrar
-	health *health.Board
+	backend
+	groupRoles map[string]roles
+	registrar  objectstore.Account // of Registrar
+	health     *health.Board
 
-	mu     sync.Mutex
-	people []person // all users who have ever logged in here
+	mu    sync.Mutex
+	users []userRecord // all users who have ever logged in here
 }
 
-// file has the people, and is in the folder .aergo. Only its owner can read it.
-const file = "logins.json"
+// usersFile has the users, and is in the folder .aergo. Only its owner can read it.
+const usersFile = "logins.json"
 
-// Open returns a Door with the stored list of users.
+// Open returns a Provider with the stored list of users.
 func Open(o Options) (*Door, error) {
-	d := &Door{Options: o, by: keys.Account(o.Registrar), health: boardIn(o.Dir)}
+	d := &Door{Options: o, registrar: keys.Account(o.Registrar), health: boardIn(o.Dir)}
 	var err error
-	if d.company, err = o.company(o.URL + "/-/login"); err != nil {
+	if d.backend, err = o.backend(o.URL + "/-/login"); err != nil {
 		return nil, err
 	}
-	if d.rights, err = o.Config.rights(); err != nil {
+	if d.groupRoles, err = o.Config.groupRoles(); err != nil {
 		return nil, err
 	}
 	data, err := atomicfile.Read(d.path())
@@ -123,7 +123,7 @@ func Open(o Options) (*Door, error) {
 		return d, nil
 	}
 	if err == nil {
-		err = json.Unmarshal(data, &d.people)
+		err = json.Unmarshal(data, &d.users)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("reading who has logged in: %w", err)
@@ -131,7 +131,7 @@ func Open(o Options) (*Door, error) {
 	return d, nil
 }
 
-func (d *Door) path() string { return filepath.Join(d.Dir, file) }
+func (d *Door) path() string { return filepath.Join(d.Dir, usersFile) }
 
 // Needs returns the commands with which an admin lets this server give the rights of the configuration.
 func (d *Door) Needs() (commands []string, err error) {
@@ -139,13 +139,13 @@ func (d *Door) Needs() (commands []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, all := range d.rights {
+	for _, all := range d.groupRoles {
 		for _, g := range all {
-			err := dd.Decide(s, dd.Question{Account: d.by, Right: dd.RightEnroll, Name: g.Pattern, Whom: s.Owner()})
+			err := dd.Decide(s, dd.Question{Account: d.registrar, Right: dd.RightEnroll, Name: g.Pattern, Whom: s.Owner()})
 			if fault.Of(err) == nil && err != nil {
 				return nil, err
 			}
-			command := fmt.Sprintf("aergo grant registrar --to %s --branch '%s'", d.by, g.Pattern)
+			command := fmt.Sprintf("aergo grant registrar --to %s --branch '%s'", d.registrar, g.Pattern)
 			if err != nil && !slices.Contains(commands, command) {
 				commands = append(commands, command)
 			}
@@ -167,7 +167,7 @@ func (d *Door) End(ctx context.Context, key []byte, a Answer) (Welcome, error) {
 	if err != nil {
 		return Welcome{}, err
 	}
-	if len(d.of(p.groups)) == 0 {
+	if len(d.rolesOf(p.groups)) == 0 {
 		return Welcome{}, refused("Ask the person who runs the server, or who manages the groups of the company.", "no group of %s has rights here", p.name)
 	}
 	if needs, err := d.Needs(); err != nil {
@@ -185,7 +185,7 @@ func refused(next, what string, args ...any) error {
 }
 
 // enroll is called with the lock.
-func (d *Door) enroll(key []byte, p person) (w Welcome, err error) {
+func (d *Door) enroll(key []byte, p userRecord) (w Welcome, err error) {
 	s, err := d.Repository.Ledger().DD().Head()
 	if err != nil {
 		return w, err
@@ -198,7 +198,7 @@ func (d *Door) enroll(key []byte, p person) (w Welcome, err error) {
 	if err != nil {
 		return w, err
 	}
-	for _, other := range d.people {
+	for _, other := range d.users {
 		is, known, err := s.NameOf(other.Account)
 		switch same := other.Issuer == p.Issuer && other.Subject == p.Subject; {
 		case err != nil:
@@ -220,16 +220,16 @@ func (d *Door) enroll(key []byte, p person) (w Welcome, err error) {
 		list = append(list, dd.AddIdentity{Name: name, Descriptor: descriptor})
 	}
 	p.Account, p.Answered = account, time.Now().UTC()
-	d.people = slices.DeleteFunc(d.people, func(o person) bool { return o.Issuer == "" && o.Account == account }) // see toCheck
+	d.users = slices.DeleteFunc(d.users, func(o userRecord) bool { return o.Issuer == "" && o.Account == account }) // see usersToCheck
 	// Store the user before granting rights, so that the rights can always be revoked later.
-	if err := d.keep(p); err != nil {
+	if err := d.storeUser(p); err != nil {
 		return w, err
 	}
-	if err := d.give(p, list); err != nil {
+	if err := d.applyRoles(p, list); err != nil {
 		return w, err
 	}
 	w = Welcome{Name: name}
-	for _, g := range d.of(p.groups) {
+	for _, g := range d.rolesOf(p.groups) {
 		w.Roles = append(w.Roles, fmt.Sprintf("%s of %s", g.Role, g.Pattern))
 	}
 	return w, nil
@@ -255,24 +255,24 @@ func freeName(s dd.State, wish string) (string, error) {
 	}
 }
 
-// keep stores a user's record.
-func (d *Door) keep(p person) error {
+// storeUser stores a user's record.
+func (d *Door) storeUser(p userRecord) error {
 	i := d.indexOf(p)
 	if i < 0 {
-		i, d.people = len(d.people), append(d.people, p)
+		i, d.users = len(d.users), append(d.users, p)
 	}
-	d.people[i] = p
+	d.users[i] = p
 	return d.save()
 }
 
 // indexOf returns the index of a user's record, or -1.
-func (d *Door) indexOf(p person) int {
-	return slices.IndexFunc(d.people, func(o person) bool { return o.Issuer == p.Issuer && o.Subject == p.Subject })
+func (d *Door) indexOf(p userRecord) int {
+	return slices.IndexFunc(d.users, func(o userRecord) bool { return o.Issuer == p.Issuer && o.Subject == p.Subject })
 }
 
 // save stores all records.
 func (d *Door) save() error {
-	data, err := json.MarshalIndent(d.people, "", "  ")
+	data, err := json.MarshalIndent(d.users, "", "  ")
 	if err == nil {
 		err = atomicfile.Replace(d.path(), data, 0o600)
 	}
@@ -282,8 +282,8 @@ func (d *Door) save() error {
 	return nil
 }
 
-// give applies the changes in list and sets a user's roles to match the groups, in one block.
-func (d *Door) give(p person, list []dd.Change) error {
+// applyRoles applies the changes in list and sets a user's roles to match the groups, in one block.
+func (d *Door) applyRoles(p userRecord, list []dd.Change) error {
 	s, err := d.Repository.Ledger().DD().Head()
 	if err != nil || p.Account == s.Owner() { // the owner has every right and cannot lose any
 		return err
@@ -292,7 +292,7 @@ func (d *Door) give(p person, list []dd.Change) error {
 	if err != nil {
 		return err
 	}
-	wanted, given := d.of(p.groups), len(list)
+	wanted, given := d.rolesOf(p.groups), len(list)
 	for _, g := range grants {
 		if g.Account != p.Account {
 			continue
@@ -300,7 +300,7 @@ func (d *Door) give(p person, list []dd.Change) error {
 		i := slices.Index(wanted, dd.Grant{Role: g.Role, Pattern: g.Pattern})
 		if i >= 0 {
 			wanted = slices.Delete(wanted, i, i+1)
-		} else if g.By == d.by {
+		} else if g.By == d.registrar {
 			list = append(list, dd.Revoke{Role: g.Role, Pattern: g.Pattern, Account: g.Account})
 		}
 	}

@@ -235,7 +235,7 @@ func TestForgedLogins(t *testing.T) {
 			before := o.blocks()
 			_, err := o.logs("laptop")
 			o.refused("AG0801", err)
-			if o.blocks() != before || len(o.people) > 0 {
+			if o.blocks() != before || len(o.users) > 0 {
 				t.Error("something has changed")
 			}
 		})

@@ -22,39 +22,39 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
-// issuer is a company with OpenID Connect. It identifies a user at login, and later by a refresh token.
-type issuer struct {
+// oidcBackend is the backend for OpenID Connect. It identifies a user at login, and later by a refresh token.
+type oidcBackend struct {
 	Config
-	secret string
-	back   string
-	proof  []byte // key of proofs; see prove
-	http   *http.Client
+	secret      string
+	redirectURL string
+	macKey      []byte // HMAC key; see mac
+	http        *http.Client
 
 	mu       sync.Mutex
 	provider *oidc.Provider // nil until the issuer has answered once
 }
 
-func newIssuer(c Config, secret, back string) *issuer {
-	return &issuer{Config: c, secret: secret, back: back, proof: []byte(rand.Text()), http: &http.Client{Timeout: patience}}
+func newOIDCBackend(c Config, secret, back string) *oidcBackend {
+	return &oidcBackend{Config: c, secret: secret, redirectURL: back, macKey: []byte(rand.Text()), http: &http.Client{Timeout: checkTimeout}}
 }
 
-// prove returns a text that only this server can compute. The text depends on the key that began the login. So an attacker who
+// mac returns a text that only this server can compute. The text depends on the key that began the login. So an attacker who
 // sends a user a login link, or who steals a code, cannot complete the login with another key.
-func (i *issuer) prove(key []byte, state, what string) string {
-	h := hmac.New(sha256.New, i.proof)
+func (i *oidcBackend) mac(key []byte, state, what string) string {
+	h := hmac.New(sha256.New, i.macKey)
 	_, _ = fmt.Fprintf(h, "%x %s %s", key, what, state)
 	return base64.RawURLEncoding.EncodeToString(h.Sum(nil))
 }
 
 // connect discovers the issuer's endpoints.
-func (i *issuer) connect(ctx context.Context) (context.Context, *oidc.Provider, oauth2.Config, error) {
+func (i *oidcBackend) connect(ctx context.Context) (context.Context, *oidc.Provider, oauth2.Config, error) {
 	ctx = oidc.ClientContext(ctx, i.http)
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if i.provider == nil {
 		p, err := oidc.NewProvider(ctx, i.Issuer)
 		if err != nil {
-			return ctx, nil, oauth2.Config{}, i.trouble(err)
+			return ctx, nil, oauth2.Config{}, i.wrapError(err)
 		}
 		i.provider = p
 	}
@@ -62,7 +62,7 @@ func (i *issuer) connect(ctx context.Context) (context.Context, *oidc.Provider, 
 		Scopes []string `json:"scopes_supported"`
 	}
 	if err := i.provider.Claims(&knows); err != nil {
-		return ctx, nil, oauth2.Config{}, i.trouble(err)
+		return ctx, nil, oauth2.Config{}, i.wrapError(err)
 	}
 	scopes := []string{oidc.ScopeOpenID}
 	for _, s := range []string{"profile", "groups", oidc.ScopeOfflineAccess} {
@@ -70,21 +70,21 @@ func (i *issuer) connect(ctx context.Context) (context.Context, *oidc.Provider, 
 			scopes = append(scopes, s)
 		}
 	}
-	return ctx, i.provider, oauth2.Config{ClientID: i.Client, ClientSecret: i.secret, Endpoint: i.provider.Endpoint(), RedirectURL: i.back, Scopes: scopes}, nil
+	return ctx, i.provider, oauth2.Config{ClientID: i.Client, ClientSecret: i.secret, Endpoint: i.provider.Endpoint(), RedirectURL: i.redirectURL, Scopes: scopes}, nil
 }
 
-func (i *issuer) trouble(err error) error {
+func (i *oidcBackend) wrapError(err error) error {
 	return fault.New(fault.Unreachable, "Try again later. The person who runs the server finds the reason in its log.", "the login server of the company does not answer as it should: %w", err)
 }
 
-func (i *issuer) begin(ctx context.Context, key []byte, terminal bool) (Step, error) {
+func (i *oidcBackend) begin(ctx context.Context, key []byte, terminal bool) (Step, error) {
 	ctx, _, config, err := i.connect(ctx)
 	if err != nil {
 		return Step{}, err
 	}
 	if !terminal {
 		state := rand.Text()
-		to := config.AuthCodeURL(state, oidc.Nonce(i.prove(key, state, "nonce")), oauth2.S256ChallengeOption(i.prove(key, state, "verifier")))
+		to := config.AuthCodeURL(state, oidc.Nonce(i.mac(key, state, "nonce")), oauth2.S256ChallengeOption(i.mac(key, state, "verifier")))
 		return Step{URL: to, State: state}, nil
 	}
 	var as []oauth2.AuthCodeOption
@@ -93,10 +93,10 @@ func (i *issuer) begin(ctx context.Context, key []byte, terminal bool) (Step, er
 	}
 	device, err := config.DeviceAuth(ctx, as...)
 	if err != nil {
-		return Step{}, i.trouble(err)
+		return Step{}, i.wrapError(err)
 	}
 	waits := deviceState{Code: device.DeviceCode, Every: device.Interval}
-	waits.Proof = i.prove(key, waits.Code, "device")
+	waits.Proof = i.mac(key, waits.Code, "device")
 	state, err := json.Marshal(waits)
 	step := Step{URL: device.VerificationURIComplete, Code: device.UserCode, State: string(state)}
 	step.URL = cmp.Or(step.URL, device.VerificationURI)
@@ -113,7 +113,7 @@ type deviceState struct {
 // deviceWait is how long a terminal waits for one answer. Then it asks again.
 const deviceWait = 20 * time.Second
 
-func (i *issuer) end(ctx context.Context, key []byte, a Answer) (p person, err error) {
+func (i *oidcBackend) end(ctx context.Context, key []byte, a Answer) (p userRecord, err error) {
 	ctx, provider, config, err := i.connect(ctx)
 	if err != nil {
 		return p, err
@@ -121,11 +121,11 @@ func (i *issuer) end(ctx context.Context, key []byte, a Answer) (p person, err e
 	var t *oauth2.Token
 	nonce := ""
 	if a.Code != "" {
-		nonce = i.prove(key, a.State, "nonce")
-		t, err = config.Exchange(ctx, a.Code, oauth2.VerifierOption(i.prove(key, a.State, "verifier")))
+		nonce = i.mac(key, a.State, "nonce")
+		t, err = config.Exchange(ctx, a.Code, oauth2.VerifierOption(i.mac(key, a.State, "verifier")))
 	} else {
 		var d deviceState
-		if json.Unmarshal([]byte(a.State), &d) != nil || !hmac.Equal([]byte(d.Proof), []byte(i.prove(key, d.Code, "device"))) {
+		if json.Unmarshal([]byte(a.State), &d) != nil || !hmac.Equal([]byte(d.Proof), []byte(i.mac(key, d.Code, "device"))) {
 			return p, refused("Log in again.", "this login did not begin with this key, or the server has started again since")
 		}
 		wait, cancel := context.WithTimeout(ctx, deviceWait)
@@ -139,7 +139,7 @@ func (i *issuer) end(ctx context.Context, key []byte, a Answer) (p person, err e
 		return p, refused("Log in again.", "the login server of the company refuses this login: %s", no.ErrorCode)
 	}
 	if err != nil {
-		return p, i.trouble(err)
+		return p, i.wrapError(err)
 	}
 	if t.RefreshToken == "" { // without it, the server could not notice that the user has left
 		return p, refused("Its admin has to allow the scope offline_access for "+i.Client+".", "the login server of the company gives no refresh token")
@@ -150,14 +150,14 @@ func (i *issuer) end(ctx context.Context, key []byte, a Answer) (p person, err e
 		err = errors.New("the answer belongs to another login")
 	}
 	if err != nil {
-		return p, i.trouble(err)
+		return p, i.wrapError(err)
 	}
 	return p, nil
 }
 
 // read gets a user's identity and groups from the ID token, or else from the UserInfo endpoint. For a known user the subject
 // must not change. The returned ID token is nil if the issuer sends none, as some do for a refresh token.
-func (i *issuer) read(ctx context.Context, provider *oidc.Provider, t *oauth2.Token, p *person) (is *oidc.IDToken, err error) {
+func (i *oidcBackend) read(ctx context.Context, provider *oidc.Provider, t *oauth2.Token, p *userRecord) (is *oidc.IDToken, err error) {
 	var says claims
 	if raw, ok := t.Extra("id_token").(string); ok {
 		if is, err = provider.VerifierContext(ctx, &oidc.Config{ClientID: i.Client}).Verify(ctx, raw); err != nil {
@@ -200,17 +200,17 @@ func (i *issuer) read(ctx context.Context, provider *oidc.Provider, t *oauth2.To
 // claims are what an issuer says of somebody.
 type claims struct {
 	Name      string            `json:"preferred_username"`
-	Groups    names             `json:"groups"`
+	Groups    stringList        `json:"groups"`
 	Elsewhere map[string]string `json:"_claim_names"` // of claims that are too long
 }
 
-// names is a JSON list of strings, or a single string.
-type names []string
+// stringList is a JSON list of strings, or a single string.
+type stringList []string
 
 // UnmarshalJSON implements json.Unmarshaler.
-func (n *names) UnmarshalJSON(data []byte) error {
+func (n *stringList) UnmarshalJSON(data []byte) error {
 	if strings.HasPrefix(string(data), `"`) {
-		*n = names{""}
+		*n = stringList{""}
 		return json.Unmarshal(data, &(*n)[0])
 	}
 	return json.Unmarshal(data, (*[]string)(n))

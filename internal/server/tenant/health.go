@@ -28,7 +28,7 @@ func (h *Host) watchHealth() {
 func (h *Host) failed() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	errs := []error{h.scanned}
+	errs := []error{h.scanErr}
 	for place, is := range h.open {
 		if is.loaded.Load() && is.closed == nil {
 			errs = append(errs, health.In(place, errors.Join(is.r.Node(nil).Failed(), is.r.Node(nil).CannotSign())))

@@ -41,8 +41,8 @@ const (
 	Idle = time.Minute
 	// Scanning is how often the host looks for ledgers that were made or changed in its folder.
 	Scanning = 30 * time.Second
-	// reopening is how long a request waits for others to leave a repository that has to be opened again.
-	reopening = 10 * time.Second
+	// reopenTimeout is how long a request waits for others to leave a repository that has to be opened again.
+	reopenTimeout = 10 * time.Second
 )
 
 // Settings are the owners and quotas of a host.
@@ -50,7 +50,7 @@ type Settings struct {
 	Quota Quota `toml:"quota"`
 	// Accounts has the owners by the names of their folders. Nobody else may store new ledgers.
 	Accounts map[string]objectstore.Account `toml:"accounts"`
-	// Store counts only when the host is opened.
+	// Store takes effect only when the host is opened.
 	Store struct {
 		// Address is that of the store which this host shares with others. Empty: only this disk has the ledgers.
 		Address string `toml:"address"`
@@ -60,7 +60,7 @@ type Settings struct {
 // Check fails if an owner has no valid name or account.
 func (s Settings) Check() error {
 	for name, account := range s.Accounts {
-		if !part.MatchString(name) {
+		if !placePart.MatchString(name) {
 			return fault.New(fault.InvalidValue, "Use lower-case letters, digits, dots, hyphens and underscores, and no dot at the end.", "%q cannot be the name of an owner's folder", name)
 		}
 		if _, _, err := sign.ParseAccount(string(account)); err != nil {
@@ -84,24 +84,24 @@ type Host struct {
 
 	scans sync.Mutex // held by scan
 
-	mu      sync.Mutex // guards the following fields
-	set     Settings
-	open    map[string]*opened
-	making  map[string]bool          // places where a ledger is being created
-	stamps  map[string]string        // of the entries in the index
-	uses    map[string]*use          // by the owner's folder
-	waits   map[string]chan struct{} // closed when the ledger at a place has changed
-	places  map[string]string        // by the ids of the ledgers
-	told    map[string]told          // by place
-	scanned error                    // the problems that the last scan has found
-	end     chan struct{}
-	ended   sync.WaitGroup
+	mu            sync.Mutex // guards the following fields
+	settings      Settings
+	open          map[string]*openRepo
+	creating      map[string]bool             // places where a ledger is being created
+	stamps        map[string]string           // of the entries in the index
+	usage         map[string]*ownerUsage      // by the owner's folder
+	changeSignals map[string]chan struct{}    // closed when the ledger at a place has changed
+	places        map[string]string           // by the ids of the ledgers
+	published     map[string]publishedReaders // by place
+	scanErr       error                       // the problems that the last scan has found
+	end           chan struct{}
+	ended         sync.WaitGroup
 
 	closing sync.WaitGroup // repositories that are closed in the background
 }
 
-// opened is an open repository, or one that is being opened.
-type opened struct {
+// openRepo is an open repository, or one that is being opened.
+type openRepo struct {
 	place  string
 	load   func() // opens it, or waits until it is open
 	r      *repo.Repository
@@ -110,10 +110,10 @@ type opened struct {
 
 	retiring chan struct{} // closed when it is retired, so that users who stay can leave
 
-	noting sync.Mutex // held while the index is written, and the readers in the store
+	indexMu sync.Mutex // held while the index is written, and the readers in the store
 
-	turn  sync.Mutex // held while the log is read or the turn is taken; guards fresh
-	fresh time.Time  // the repository has all that was written before this time
+	writeLeaseMu sync.Mutex // held while the log is read or the write lease is taken; guards fresh
+	fresh        time.Time  // the repository has all that was written before this time
 
 	users   int // guarded by Host.mu, as the fields below
 	used    time.Time
@@ -137,15 +137,15 @@ func Open(root string, set Settings, log *slog.Logger) (*Host, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening the host's index: %w", err)
 	}
-	h := &Host{Health: &health.Board{Log: log}, log: log, set: set, root: root, index: index{db}, store: shared, open: map[string]*opened{}, making: map[string]bool{}, stamps: map[string]string{}, uses: map[string]*use{}, waits: map[string]chan struct{}{}, places: map[string]string{}, told: map[string]told{}, end: make(chan struct{})}
-	if err := h.index.each(func(place string, e entry) { h.counted(place, entry{}, e) }); err != nil {
+	h := &Host{Health: &health.Board{Log: log}, log: log, settings: set, root: root, index: index{db}, store: shared, open: map[string]*openRepo{}, creating: map[string]bool{}, stamps: map[string]string{}, usage: map[string]*ownerUsage{}, changeSignals: map[string]chan struct{}{}, places: map[string]string{}, published: map[string]publishedReaders{}, end: make(chan struct{})}
+	if err := h.index.each(func(place string, e entry) { h.entryChanged(place, entry{}, e) }); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 	h.ended.Go(h.watchHealth)
 	h.ended.Go(func() {
 		for tick := time.NewTicker(Scanning); ; {
 			h.scan(time.Now().Add(-Cached))
-			h.rest(time.Now().Add(-Idle))
+			h.closeIdle(time.Now().Add(-Idle))
 			select {
 			case <-tick.C:
 			case <-h.end:
@@ -157,18 +157,18 @@ func Open(root string, set Settings, log *slog.Logger) (*Host, error) {
 	return h, nil
 }
 
-// Set replaces the settings. They count from the next request on.
+// Set replaces the settings. They take effect from the next request on.
 func (h *Host) Set(set Settings) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.set = set
+	h.settings = set
 }
 
 // Close closes all repositories. Nobody may use them any more.
 func (h *Host) Close() error {
 	close(h.end)
 	h.ended.Wait()
-	h.rest(time.Now().Add(time.Hour))
+	h.closeIdle(time.Now().Add(time.Hour))
 	h.closing.Wait()
 	return h.index.db.Close()
 }
@@ -185,8 +185,8 @@ func (h *Host) Healthy() error {
 // Stuck reports whether the host has to be opened again, because a write to its index has failed.
 func (h *Host) Stuck() bool { return h.index.db.Stuck() }
 
-// part matches each of the two parts of a place. It allows only lower case and no dot at the end, so that names mean the same on all file systems.
-var part = regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,98}[a-z0-9_-])?$`)
+// placePart matches each of the two parts of a place. It allows only lower case and no dot at the end, so that names mean the same on all file systems.
+var placePart = regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,98}[a-z0-9_-])?$`)
 
 // IsPlace reports whether a host accepts OWNER/NAME as the place of a ledger.
 func IsPlace(place string) bool {
@@ -197,7 +197,7 @@ func IsPlace(place string) bool {
 // split gives the parts of a place; ok is false if it cannot be one.
 func split(place string) (owner, name string, ok bool) {
 	owner, name, ok = strings.Cut(place, "/")
-	return owner, name, ok && part.MatchString(owner) && part.MatchString(name) && filepath.IsLocal(place) // not a device of Windows, such as nul
+	return owner, name, ok && placePart.MatchString(owner) && placePart.MatchString(name) && filepath.IsLocal(place) // not a device of Windows, such as nul
 }
 
 // Place gives the place of a folder with a repository, or "".
@@ -217,7 +217,7 @@ func (h *Host) dir(place string) string { return filepath.Join(h.root, filepath.
 // stampOf changes whenever something is written to a repository. It is empty if there is none.
 func stampOf(dir string) string {
 	info, err := os.Stat(filepath.Join(dir, ".aergo", "db", "CONFIRMED"))
-	if err != nil && hasDatabase(dir) { // a copy from the store, to which nothing was written yet
+	if err != nil && hasDatabase(dir) { // a replica from the store, to which nothing was written yet
 		info, err = os.Stat(cacheFile(dir))
 	}
 	if err != nil {
@@ -232,54 +232,54 @@ func (h *Host) Use(place string) (r *repo.Repository, done func(), err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := h.takeTurn(is); err != nil {
-		h.leave(is)
+	if err := h.acquireWriteLease(is); err != nil {
+		h.unref(is)
 		return nil, nil, err
 	}
-	return is.r, sync.OnceFunc(func() { h.leave(is) }), nil
+	return is.r, sync.OnceFunc(func() { h.unref(is) }), nil
 }
 
 // use opens the repository at a place, with all that any host has written to it. The caller calls leave, unless use fails.
-func (h *Host) use(place string) (*opened, error) {
+func (h *Host) use(place string) (*openRepo, error) {
 	came := time.Now()
 	for again := false; ; again = true {
-		is, err := h.take(place)
+		is, err := h.acquire(place)
 		if err != nil {
 			return nil, err
 		}
 		is.load()
 		if err = is.err; err != nil {
-			h.leave(is)
-			return nil, ours(err)
+			h.unref(is)
+			return nil, localError(err)
 		}
 		stuck := is.r.Ledger().Store().Stuck()
 		if !stuck && h.store != nil {
 			if err = h.refresh(is, came); err == nil {
-				err = h.note(is)
+				err = h.updateIndex(is)
 			}
 		}
 		if !stuck && err == nil {
 			return is, nil
 		}
 		// A new opening reads the store anew: a write has failed, or the log was replaced or deleted.
-		anew := stuck || replaced(err)
+		anew := stuck || isLogReplaced(err)
 		if anew {
 			h.retire(is)
 		}
-		h.leave(is)
+		h.unref(is)
 		if !anew || again {
-			return nil, ours(cmp.Or(err, fault.Here(objectstore.ErrStateUnknown)))
+			return nil, localError(cmp.Or(err, fault.Here(objectstore.ErrStateUnknown)))
 		}
 	}
 }
 
-// replaced reports whether an error says that the log of a ledger was replaced or deleted.
-func replaced(err error) bool {
+// isLogReplaced reports whether an error says that the log of a ledger was replaced or deleted.
+func isLogReplaced(err error) bool {
 	return errors.Is(err, objectstore.ErrReplaced) || fault.Is(err, fault.StoreDamaged)
 }
 
 // retire lets the last user of a repository close it. The caller is a user.
-func (h *Host) retire(is *opened) {
+func (h *Host) retire(is *openRepo) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if !is.retired {
@@ -288,8 +288,8 @@ func (h *Host) retire(is *opened) {
 	}
 }
 
-// take increments the use count of a repository, which need not be open yet.
-func (h *Host) take(place string) (*opened, error) {
+// acquire increments the use count of a repository, which need not be open yet.
+func (h *Host) acquire(place string) (*openRepo, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for {
@@ -301,18 +301,18 @@ func (h *Host) take(place string) (*opened, error) {
 			return is, nil
 		case is != nil: // it is being closed
 		case len(h.open) < MostOpen || h.leastUsed() == nil:
-			is = &opened{place: place, users: 1, retiring: make(chan struct{})}
+			is = &openRepo{place: place, users: 1, retiring: make(chan struct{})}
 			is.load = sync.OnceFunc(func() { is.r, is.err = h.openAt(place); is.loaded.Store(is.err == nil) })
 			h.open[place] = is
 			return is, nil
 		default:
 			old = h.leastUsed()
 			old.closed = make(chan struct{})
-			h.closing.Go(func() { h.shut(old) })
+			h.closing.Go(func() { h.closeRepo(old) })
 		}
 		var late <-chan time.Time
 		if old.users > 0 {
-			late = time.After(reopening)
+			late = time.After(reopenTimeout)
 		}
 		h.mu.Unlock()
 		select {
@@ -337,7 +337,7 @@ func (h *Host) openAt(place string) (*repo.Repository, error) {
 }
 
 // leastUsed returns the least recently used idle repository, or nil. The caller holds mu.
-func (h *Host) leastUsed() (found *opened) {
+func (h *Host) leastUsed() (found *openRepo) {
 	for _, is := range h.open {
 		if is.users == 0 && is.closed == nil && (found == nil || is.used.Before(found.used)) {
 			found = is
@@ -346,13 +346,13 @@ func (h *Host) leastUsed() (found *opened) {
 	return found
 }
 
-// leave ends a use of a repository.
-func (h *Host) leave(is *opened) {
+// unref ends a use of a repository.
+func (h *Host) unref(is *openRepo) {
 	h.mu.Lock()
 	retired := is.retired
 	h.mu.Unlock()
 	if is.err == nil && !retired {
-		h.Health.Report(indexTask, h.note(is))
+		h.Health.Report(indexTask, h.updateIndex(is))
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -362,14 +362,14 @@ func (h *Host) leave(is *opened) {
 		delete(h.open, is.place)
 	}
 	if is.retired && is.users == 0 {
-		h.closing.Go(func() { h.shut(is) })
+		h.closing.Go(func() { h.closeRepo(is) })
 	}
 }
 
-// rest closes the repositories that were not used since the given time.
-func (h *Host) rest(since time.Time) {
+// closeIdle closes the repositories that were not used since the given time.
+func (h *Host) closeIdle(since time.Time) {
 	h.mu.Lock()
-	var old []*opened
+	var old []*openRepo
 	for _, is := range h.open {
 		if is.users == 0 && is.closed == nil && is.used.Before(since) {
 			is.closed = make(chan struct{})
@@ -378,12 +378,12 @@ func (h *Host) rest(since time.Time) {
 	}
 	h.mu.Unlock()
 	for _, is := range old {
-		h.shut(is)
+		h.closeRepo(is)
 	}
 }
 
-// shut closes a repository that nobody uses. closed has been set.
-func (h *Host) shut(is *opened) {
+// closeRepo closes a repository that nobody uses. closed has been set.
+func (h *Host) closeRepo(is *openRepo) {
 	defer h.release(is)
 	err := is.r.Close()
 	if err == nil && !is.retired {
@@ -395,7 +395,7 @@ func (h *Host) shut(is *opened) {
 }
 
 // release lets others open the repository at the place of a closed one.
-func (h *Host) release(is *opened) {
+func (h *Host) release(is *openRepo) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.open, is.place)
@@ -420,14 +420,14 @@ func (h *Host) restamp(place string) error {
 	if err := h.index.put(place, &e); err != nil {
 		return err
 	}
-	h.counted(place, old, e)
+	h.entryChanged(place, old, e)
 	return nil
 }
 
-// note brings the index up to date after something was written to a repository.
-func (h *Host) note(is *opened) error {
-	is.noting.Lock()
-	defer is.noting.Unlock()
+// updateIndex brings the index up to date after something was written to a repository.
+func (h *Host) updateIndex(is *openRepo) error {
+	is.indexMu.Lock()
+	defer is.indexMu.Unlock()
 	if err := h.publish(is); err != nil {
 		return err
 	}
@@ -438,11 +438,11 @@ func (h *Host) note(is *opened) error {
 	if known {
 		return nil
 	}
-	return h.enter(is.place, is.r, stamp)
+	return h.writeEntry(is.place, is.r, stamp)
 }
 
-// enter writes the entry of a ledger.
-func (h *Host) enter(place string, r *repo.Repository, stamp string) error {
+// writeEntry writes the entry of a ledger.
+func (h *Host) writeEntry(place string, r *repo.Repository, stamp string) error {
 	old, _, err := h.index.get(place)
 	if err != nil {
 		return err
@@ -474,21 +474,21 @@ func (h *Host) enter(place string, r *repo.Repository, stamp string) error {
 	if err := h.index.put(place, &e); err != nil {
 		return err
 	}
-	h.counted(place, old, e)
+	h.entryChanged(place, old, e)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if wait := h.waits[place]; wait != nil {
+	if wait := h.changeSignals[place]; wait != nil {
 		close(wait)
-		delete(h.waits, place)
+		delete(h.changeSignals, place)
 	}
 	return nil
 }
 
-// counted updates the in-memory records after the entry of a ledger has changed.
-func (h *Host) counted(place string, was, is entry) {
+// entryChanged updates the in-memory records after the entry of a ledger has changed.
+func (h *Host) entryChanged(place string, was, is entry) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	u := h.useOf(place)
+	u := h.usageOf(place)
 	u.bytes += is.Bytes - was.Bytes
 	if _, known := h.stamps[place]; !known {
 		u.ledgers++
@@ -518,8 +518,8 @@ func (h *Host) changed(place string) <-chan struct{} {
 	if _, known := h.stamps[place]; !known && (h.store == nil || !valid) {
 		return nil
 	}
-	if h.waits[place] == nil {
-		h.waits[place] = make(chan struct{})
+	if h.changeSignals[place] == nil {
+		h.changeSignals[place] = make(chan struct{})
 	}
-	return h.waits[place]
+	return h.changeSignals[place]
 }

@@ -95,7 +95,7 @@ func TestOneDenial(t *testing.T) {
 		t.Fatal(err)
 	}
 	answered(h)
-	h.rest(time.Now().Add(time.Hour))
+	h.closeIdle(time.Now().Add(time.Hour))
 	token := greeted(t, url, keyOf("mallory"))
 	for _, what := range []string{"fetch", "push", "blocks", "council", "files", "lacks", "upload", "watch", "nothing", ""} {
 		for _, body := range []string{"", "\xa1\x01\x01", "nonsense"} {
@@ -230,7 +230,7 @@ func TestSleeping(t *testing.T) {
 			t.Fatal(err)
 		}
 		answered(h)
-		h.rest(time.Now().Add(time.Hour))
+		h.closeIdle(time.Now().Add(time.Hour))
 		if len(h.open) > 0 {
 			t.Error("it is still open")
 		}
@@ -239,7 +239,7 @@ func TestSleeping(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h.rest(time.Now().Add(time.Hour))
+	h.closeIdle(time.Now().Add(time.Hour))
 	if err := r.Change(context.Background(), keyOf("acme"), dd.Revoke{Role: dd.Reader, Pattern: "main", Account: keys.Account(keyOf("bob"))}); err != nil {
 		t.Fatal("it was closed while it was used:", err)
 	}
@@ -268,7 +268,7 @@ func TestWatching(t *testing.T) {
 	for len(first.Heads) != 1 {
 		t.Fatalf("%+v", first)
 	}
-	for h.rest(time.Now().Add(time.Hour)); ; h.rest(time.Now().Add(time.Hour)) { // the answer may be just ending
+	for h.closeIdle(time.Now().Add(time.Hour)); ; h.closeIdle(time.Now().Add(time.Hour)) { // the answer may be just ending
 		h.mu.Lock()
 		open := len(h.open)
 		h.mu.Unlock()

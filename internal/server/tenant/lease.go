@@ -32,18 +32,18 @@ func (h *Host) Serve(o answers.Options) answers.Options {
 func (h *Host) Read(place string, key []byte) (r *repo.Repository, room func(bytes int) error, done func(), err error) {
 	l := &lease{h: h, place: place}
 	r, err = l.open(key)
-	return r, l.fill, l.end, err
+	return r, l.beforeWrite, l.end, err
 }
 
 // lease is one request's use of a ledger of the host. It opens the repository only for a client that may read it. It is not safe
 // for concurrent use.
 type lease struct {
-	h     *Host
-	place string
-	who   objectstore.Account // the client; empty if the ledger does not know the key
-	came  int64               // bytes received
-	is    *opened             // nil: the repository was not opened
-	wrote bool                // this host has taken the turn for the request
+	h        *Host
+	place    string
+	client   objectstore.Account // the client; empty if the ledger does not know the key
+	received int64               // bytes received
+	opened   *openRepo           // nil: the repository was not opened
+	wrote    bool                // this host has taken the write lease for the request
 
 	begun bool // the request is counted
 	began time.Duration
@@ -66,16 +66,16 @@ func (l *lease) Judge(key []byte) (answers.Judge, error) {
 	}
 	judge, err := r.Node(l.h.Key).Judge(key)
 	if err == nil {
-		err = l.fill(0)
+		err = l.beforeWrite(0)
 	}
 	return judge, err
 }
 
 // Take implements sync.Repository.
 func (l *lease) Take(key []byte) (answers.Take, error) {
-	if l.h.empty(l.place, key) {
-		l.who = accountOf(key)
-		return l.make, l.begin()
+	if l.h.mayCreate(l.place, key) {
+		l.client = accountOf(key)
+		return l.create, l.begin()
 	}
 	r, err := l.open(key)
 	if err != nil {
@@ -83,13 +83,13 @@ func (l *lease) Take(key []byte) (answers.Take, error) {
 	}
 	take, err := r.Node(nil).Take(key)
 	if err == nil {
-		err = l.fill(0)
+		err = l.beforeWrite(0)
 	}
 	return func(ctx context.Context, from *answers.Reader) ([]answers.Verdict, error) {
-		from.Limit(l.fill)
+		from.Limit(l.beforeWrite)
 		verdicts, err := take(ctx, from)
 		if err == nil && l.h.store != nil { // all hosts know a new reader before the client gets the answer
-			err = l.h.note(l.is)
+			err = l.h.updateIndex(l.opened)
 		}
 		return verdicts, err
 	}, err
@@ -106,19 +106,19 @@ func (l *lease) Files(key []byte, writes bool) (answers.Files, error) {
 	}
 	files, err := r.Node(nil).Files(key, writes)
 	if err == nil && writes {
-		err = l.fill(0)
+		err = l.beforeWrite(0)
 	}
-	return counted{files, l}, err
+	return countingWriter{files, l}, err
 }
 
-// counted counts the bytes of files that somebody sends.
-type counted struct {
+// countingWriter counts the bytes of files that somebody sends.
+type countingWriter struct {
 	answers.Files
 	l *lease
 }
 
-func (c counted) Write(kind objectstore.Kind, data []byte) error {
-	if err := c.l.fill(len(data)); err != nil {
+func (c countingWriter) Write(kind objectstore.Kind, data []byte) error {
+	if err := c.l.beforeWrite(len(data)); err != nil {
 		return err
 	}
 	return c.Files.Write(kind, data)
@@ -127,17 +127,17 @@ func (c counted) Write(kind objectstore.Kind, data []byte) error {
 // Moved implements sync.Repository. It does not open the ledger.
 func (l *lease) Moved() <-chan struct{} { return l.h.changed(l.place) }
 
-// fill comes before each write. It counts received bytes against the quota, and takes the turn from another host.
-func (l *lease) fill(n int) error {
-	if err := l.h.fill(l.place, l.who, int64(n)); err != nil {
+// beforeWrite comes before each write. It counts received bytes against the quota, and takes the write lease from another host.
+func (l *lease) beforeWrite(n int) error {
+	if err := l.h.reserveBytes(l.place, l.client, int64(n)); err != nil {
 		return err
 	}
-	l.came += int64(n)
-	if l.is == nil || l.wrote {
+	l.received += int64(n)
+	if l.opened == nil || l.wrote {
 		return nil
 	}
 	l.wrote = true
-	return l.h.takeTurn(l.is)
+	return l.h.acquireWriteLease(l.opened)
 }
 
 // open opens the repository if the holder of key may read it.
@@ -157,7 +157,7 @@ func (l *lease) open(key []byte) (*repo.Repository, error) {
 		return nil, err
 	}
 	if he {
-		l.who = accountOf(key)
+		l.client = accountOf(key)
 	}
 	if err := l.begin(); err != nil {
 		return nil, err
@@ -166,10 +166,10 @@ func (l *lease) open(key []byte) (*repo.Repository, error) {
 	if err != nil {
 		return nil, err
 	}
-	if l.is != nil { // the request has asked before
-		h.leave(l.is)
+	if l.opened != nil { // the request has asked before
+		h.unref(l.opened)
 	}
-	if l.is = is; h.store != nil { // only now does the index know what other hosts have written
+	if l.opened = is; h.store != nil { // only now does the index know what other hosts have written
 		if he, all, err = h.index.readers(l.place, key); err != nil || !he && !all {
 			return nil, cmp.Or(err, answers.Denied())
 		}
@@ -185,7 +185,7 @@ func (l *lease) begin() error {
 	if l.begun {
 		return nil
 	}
-	if busy := l.h.charge(l.place, l.who); busy != nil {
+	if busy := l.h.charge(l.place, l.client); busy != nil {
 		return busy
 	}
 	runtime.LockOSThread()
@@ -197,17 +197,17 @@ func (l *lease) end() {
 	if !l.begun {
 		return
 	}
-	l.h.used(l.place, l.who, threadTime()-l.began)
+	l.h.chargeCPU(l.place, l.client, threadTime()-l.began)
 	runtime.UnlockOSThread()
-	if l.is != nil {
-		l.h.leave(l.is)
+	if l.opened != nil {
+		l.h.unref(l.opened)
 	}
-	l.h.filled(l.place, l.came)
+	l.h.releaseBytes(l.place, l.received)
 }
 
-// empty tells whether the holder of key may create a ledger at a place: the place must belong to that account, and be empty or
+// mayCreate tells whether the holder of key may create a ledger at a place: the place must belong to that account, and be empty or
 // hold an interrupted push. For other places the answer would reveal which are taken.
-func (h *Host) empty(place string, key []byte) bool {
+func (h *Host) mayCreate(place string, key []byte) bool {
 	_, _, ok := split(place)
 	who := accountOf(key)
 	h.mu.Lock()
@@ -222,7 +222,7 @@ func (h *Host) empty(place string, key []byte) bool {
 		}
 		if _, err := os.Stat(cacheFile(h.dir(place))); err == nil { // the ledger was deleted in the store, which use notices
 			if is, err := h.use(place); err == nil {
-				h.leave(is)
+				h.unref(is)
 			}
 		}
 	}
@@ -232,12 +232,12 @@ func (h *Host) empty(place string, key []byte) bool {
 	return err == nil && e.Directory.IsZero() && h.open[place] == nil
 }
 
-// make makes a ledger from the first blocks that somebody pushes to a place.
-func (l *lease) make(ctx context.Context, from *answers.Reader) ([]answers.Verdict, error) {
+// create makes a ledger from the first blocks that somebody pushes to a place.
+func (l *lease) create(ctx context.Context, from *answers.Reader) ([]answers.Verdict, error) {
 	h := l.h
 	h.mu.Lock()
-	busy := h.making[l.place]
-	h.making[l.place] = true
+	busy := h.creating[l.place]
+	h.creating[l.place] = true
 	h.mu.Unlock()
 	if busy {
 		return nil, fault.New(fault.TooManyRequests, "Try again when it is done.", "somebody else is pushing to %s", l.place)
@@ -245,25 +245,25 @@ func (l *lease) make(ctx context.Context, from *answers.Reader) ([]answers.Verdi
 	defer func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		delete(h.making, l.place)
+		delete(h.creating, l.place)
 	}()
-	if err := errors.Join(h.oneMore(l.place), l.fill(0)); err != nil {
+	if err := errors.Join(h.checkLedgerQuota(l.place), l.beforeWrite(0)); err != nil {
 		return nil, err
 	}
-	from.Limit(l.fill)
+	from.Limit(l.beforeWrite)
 	verdicts, err := repo.Take(ctx, h.dir(l.place), from)
 	if stamp := stampOf(h.dir(l.place)); stamp != "" { // the bytes of an interrupted push count too
-		err = errors.Join(err, h.read(l.place, stamp))
+		err = errors.Join(err, h.indexClosed(l.place, stamp))
 	}
 	if err != nil || h.store == nil {
 		return verdicts, err
 	}
-	if l.is, err = h.use(l.place); err != nil { // the store has the ledger before the client gets the answer
+	if l.opened, err = h.use(l.place); err != nil { // the store has the ledger before the client gets the answer
 		return nil, err
 	}
 	for _, v := range verdicts {
-		if has, err := l.is.r.Ledger().Store().Has(v.Block); v.Word == answers.Included && !has {
-			return nil, cmp.Or(err, errBeaten(l.place))
+		if has, err := l.opened.r.Ledger().Store().Has(v.Block); v.Word == answers.Included && !has {
+			return nil, cmp.Or(err, errLostRace(l.place))
 		}
 	}
 	return verdicts, err

@@ -17,25 +17,25 @@ type Quota struct {
 	CPU      int   `toml:"cpu"`      // seconds in a minute
 }
 
-// use is the total usage of one owner's ledgers.
-type use struct {
+// ownerUsage is the total usage of one owner's ledgers.
+type ownerUsage struct {
 	bytes   int64
 	ledgers int
 	pushed  map[objectstore.Account]int64 // bytes by sender, since the host started
 
 	since time.Time // start of the minute that the fields below count
-	spent
-	by map[objectstore.Account]spent // by client
+	clientUsage
+	by map[objectstore.Account]clientUsage // by client
 }
 
-type spent struct {
+type clientUsage struct {
 	requests int
 	cpu      time.Duration
 }
 
-// may tells whether a client may use more of an owner's quota. The owner may use all of it; any other client may use half of the
+// checkQuota tells whether a client may use more of an owner's quota. The owner may use all of it; any other client may use half of the
 // amount that the others do not use. Limit 0 means no limit. The caller holds mu.
-func (h *Host) may(place string, who objectstore.Account, has, total, limit int64) bool {
+func (h *Host) checkQuota(place string, who objectstore.Account, has, total, limit int64) bool {
 	if limit == 0 || who != "" && who == h.owner(place) {
 		return limit == 0 || total < limit
 	}
@@ -45,16 +45,16 @@ func (h *Host) may(place string, who objectstore.Account, has, total, limit int6
 // owner gives the account that may store new ledgers in the folder of a place, or "". The caller holds mu.
 func (h *Host) owner(place string) objectstore.Account {
 	folder, _, _ := split(place)
-	return h.set.Accounts[folder]
+	return h.settings.Accounts[folder]
 }
 
-// useOf is the use of a place's owner. The caller holds mu.
-func (h *Host) useOf(place string) *use {
+// usageOf returns the usage of a place's owner. The caller holds mu.
+func (h *Host) usageOf(place string) *ownerUsage {
 	folder, _, _ := split(place)
-	u := h.uses[folder]
+	u := h.usage[folder]
 	if u == nil {
-		u = &use{pushed: map[objectstore.Account]int64{}}
-		h.uses[folder] = u
+		u = &ownerUsage{pushed: map[objectstore.Account]int64{}}
+		h.usage[folder] = u
 	}
 	return u
 }
@@ -64,12 +64,12 @@ func (h *Host) useOf(place string) *use {
 func (h *Host) charge(place string, who objectstore.Account) *answers.Busy {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	u, now := h.useOf(place), time.Now()
+	u, now := h.usageOf(place), time.Now()
 	if now.Sub(u.since) >= time.Minute {
-		u.since, u.spent, u.by = now, spent{}, map[objectstore.Account]spent{}
+		u.since, u.clientUsage, u.by = now, clientUsage{}, map[objectstore.Account]clientUsage{}
 	}
 	his := u.by[who]
-	if !h.may(place, who, int64(his.requests), int64(u.requests), int64(h.set.Quota.Requests)) || !h.may(place, who, int64(his.cpu), int64(u.cpu), int64(h.set.Quota.CPU)*int64(time.Second)) {
+	if !h.checkQuota(place, who, int64(his.requests), int64(u.requests), int64(h.settings.Quota.Requests)) || !h.checkQuota(place, who, int64(his.cpu), int64(u.cpu), int64(h.settings.Quota.CPU)*int64(time.Second)) {
 		return &answers.Busy{After: u.since.Add(time.Minute).Sub(now), Why: fault.New(fault.TooManyRequests, "Try again in a minute.", "you have used up your share of this owner's quota for one minute; the quota is %d requests and %v of CPU time", his.requests, his.cpu.Round(time.Millisecond))}
 	}
 	u.requests++
@@ -78,11 +78,11 @@ func (h *Host) charge(place string, who objectstore.Account) *answers.Busy {
 	return nil
 }
 
-// used adds the CPU time of a request.
-func (h *Host) used(place string, who objectstore.Account, cpu time.Duration) {
+// chargeCPU adds the CPU time of a request.
+func (h *Host) chargeCPU(place string, who objectstore.Account, cpu time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	u := h.useOf(place)
+	u := h.usageOf(place)
 	u.cpu += cpu
 	if his, ok := u.by[who]; ok { // otherwise the request began in the previous minute
 		his.cpu += cpu
@@ -90,8 +90,8 @@ func (h *Host) used(place string, who objectstore.Account, cpu time.Duration) {
 	}
 }
 
-// oneMore fails if the owner of a place has reached the maximum number of ledgers.
-func (h *Host) oneMore(place string) error {
+// checkLedgerQuota fails if the owner of a place has reached the maximum number of ledgers.
+func (h *Host) checkLedgerQuota(place string) error {
 	var stored []string
 	if owner, _, _ := split(place); h.store != nil {
 		var err error
@@ -104,33 +104,33 @@ func (h *Host) oneMore(place string) error {
 	if _, known := h.stamps[place]; known { // an earlier push was cut
 		return nil
 	}
-	if most := h.set.Quota.Ledgers; most > 0 && max(h.useOf(place).ledgers, len(stored)) >= most {
-		return full("%d ledgers", most)
+	if most := h.settings.Quota.Ledgers; most > 0 && max(h.usageOf(place).ledgers, len(stored)) >= most {
+		return quotaError("%d ledgers", most)
 	}
 	return nil
 }
 
-// fill counts bytes that somebody sends to a place. It fails if there is no room for them.
-func (h *Host) fill(place string, who objectstore.Account, n int64) error {
+// reserveBytes counts bytes that somebody sends to a place. It fails if there is no room for them.
+func (h *Host) reserveBytes(place string, who objectstore.Account, n int64) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	u := h.useOf(place)
-	if !h.may(place, who, u.pushed[who]+n, u.bytes+n, h.set.Quota.Bytes) {
-		return full("%d bytes, and there is no room for more of yours", h.set.Quota.Bytes)
+	u := h.usageOf(place)
+	if !h.checkQuota(place, who, u.pushed[who]+n, u.bytes+n, h.settings.Quota.Bytes) {
+		return quotaError("%d bytes, and there is no room for more of yours", h.settings.Quota.Bytes)
 	}
 	u.bytes += n
 	u.pushed[who] += n
 	return nil
 }
 
-// filled stops counting received bytes, because the index now has the stored size.
-func (h *Host) filled(place string, n int64) {
+// releaseBytes stops counting received bytes, because the index now has the stored size.
+func (h *Host) releaseBytes(place string, n int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.useOf(place).bytes -= n
+	h.usageOf(place).bytes -= n
 }
 
-// full is the error for an exhausted quota that does not reset each minute.
-func full(most string, args ...any) error {
+// quotaError is the error for an exhausted quota that does not reset each minute.
+func quotaError(most string, args ...any) error {
 	return &answers.Busy{After: time.Hour, Why: fault.New(fault.TooManyRequests, "Ask the person who runs the host for more, or delete a ledger there.", "the quota of this owner is used up: the host allows "+most, args...)}
 }

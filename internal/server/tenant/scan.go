@@ -26,9 +26,9 @@ func SizeOf(dir string) (total int64) {
 	return total
 }
 
-// mostAsked is how many ledgers without a folder a scan looks up in the store, to notice that they were deleted. A list of all
+// maxAsked is how many ledgers without a folder a scan looks up in the store, to notice that they were deleted. A list of all
 // places would take longer with each ledger of any host.
-const mostAsked = 10
+const maxAsked = 10
 
 // scan finds ledgers that were created, changed or removed while the host did not have them open. With a store, it
 // deletes the folders of ledgers that were not used since the given time.
@@ -39,14 +39,14 @@ func (h *Host) scan(since time.Time) {
 	defer func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		h.scanned = found.Err()
+		h.scanErr = found.Err()
 	}()
 	if h.store != nil {
 		h.mu.Lock()
-		for _, wait := range h.waits {
+		for _, wait := range h.changeSignals {
 			close(wait)
 		}
-		clear(h.waits)
+		clear(h.changeSignals)
 		h.mu.Unlock()
 	}
 	there := map[string]bool{}
@@ -68,7 +68,7 @@ func (h *Host) scan(since time.Time) {
 			default:
 			}
 			var failed error
-			if there[place], failed = h.look(place, since); !fault.Is(failed, fault.LedgerLocked) { // AG0901: a command has it open
+			if there[place], failed = h.scanPlace(place, since); !fault.Is(failed, fault.LedgerLocked) { // AG0901: a command has it open
 				found.ReportIn(place, openTask, failed)
 			}
 		}
@@ -88,13 +88,13 @@ func (h *Host) scan(since time.Time) {
 	asked := 0
 	for place, stamp := range gone { // in another order each time
 		if stamp == "" && h.store != nil { // see evicted
-			if asked++; asked > mostAsked {
+			if asked++; asked > maxAsked {
 				continue
 			}
 			if log, err := h.store.logOf(place); log != "" {
 				continue
 			} else if err != nil {
-				asked = mostAsked
+				asked = maxAsked
 				continue
 			}
 		}
@@ -107,30 +107,30 @@ func (h *Host) scan(since time.Time) {
 	}
 }
 
-// look reads a repository if it has changed, and brings the index up to date. It returns false if there is
+// scanPlace reads a repository if it has changed, and brings the index up to date. It returns false if there is
 // none.
-func (h *Host) look(place string, since time.Time) (bool, error) {
+func (h *Host) scanPlace(place string, since time.Time) (bool, error) {
 	h.mu.Lock()
-	busy := h.open[place] != nil || h.making[place]
+	busy := h.open[place] != nil || h.creating[place]
 	h.mu.Unlock()
 	if h.store != nil && !busy {
-		there, err := h.tend(place, since)
+		there, err := h.maintainCache(place, since)
 		if !there || err != nil {
 			return there, err
 		}
 	}
 	stamp := stampOf(h.dir(place))
 	h.mu.Lock()
-	same := h.stamps[place] == stamp || h.open[place] != nil || h.making[place]
+	same := h.stamps[place] == stamp || h.open[place] != nil || h.creating[place]
 	h.mu.Unlock()
 	if same || stamp == "" {
 		return stamp != "", nil
 	}
-	return true, h.read(place, stamp)
+	return true, h.indexClosed(place, stamp)
 }
 
-// read writes the entry of a ledger that is not open.
-func (h *Host) read(place, stamp string) error {
+// indexClosed writes the entry of a ledger that is not open.
+func (h *Host) indexClosed(place, stamp string) error {
 	open := bucket.Open
 	if h.store != nil {
 		open = h.store.open
@@ -139,7 +139,7 @@ func (h *Host) read(place, stamp string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(h.enter(place, r, stamp), r.Close())
+	return errors.Join(h.writeEntry(place, r, stamp), r.Close())
 }
 
 func (h *Host) forget(place string) error {
@@ -152,11 +152,11 @@ func (h *Host) forget(place string) error {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	u := h.useOf(place)
+	u := h.usageOf(place)
 	u.bytes -= e.Bytes
 	u.ledgers--
 	delete(h.stamps, place)
-	delete(h.told, place)
+	delete(h.published, place)
 	delete(h.places, e.Ledger.String())
 	return nil
 }

@@ -19,7 +19,7 @@ func TestSlowReadersOfOthers(t *testing.T) {
 	h.mu.Lock()
 	for n := range MostOpen {
 		place := fmt.Sprint("mallory/", n)
-		h.open[place] = &opened{place: place, users: 1}
+		h.open[place] = &openRepo{place: place, users: 1}
 	}
 	h.mu.Unlock()
 	if err := reads(t, url+"acme/books", keyOf("bob")); err != nil {
@@ -89,7 +89,7 @@ func TestDiskIsShared(t *testing.T) {
 	h, _ := hosted(t, Quota{Bytes: 1 << 30})
 	for _, who := range []string{"bob", "carol", "acme"} {
 		n := 0
-		for ; h.fill("acme/books", keys.Account(keyOf(who)), 1<<20) == nil; n++ {
+		for ; h.reserveBytes("acme/books", keys.Account(keyOf(who)), 1<<20) == nil; n++ {
 		}
 		if n < 100 {
 			t.Errorf("%s got %d MB", who, n)

@@ -38,9 +38,9 @@ func hasDatabase(dir string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// foreign reports whether the folder of a place has something else than a cache of the given log: another ledger, or a copy that
-// somebody has detached or attached elsewhere. Writes to such a copy would not reach the store.
-func (h *Host) foreign(place, log string) (bool, error) {
+// hasForeignData reports whether the folder of a place has something else than a cache of the given log: another ledger, or a
+// replica that somebody has detached or attached elsewhere. Writes to such a replica would not reach the store.
+func (h *Host) hasForeignData(place, log string) (bool, error) {
 	dir := h.dir(place)
 	own, err := os.ReadFile(cacheFile(dir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -84,7 +84,7 @@ func (h *Host) openShared(place string) (*repo.Repository, error) {
 	if err != nil {
 		return nil, err
 	}
-	if foreign, err := h.foreign(place, log); err != nil {
+	if foreign, err := h.hasForeignData(place, log); err != nil {
 		return nil, err
 	} else if foreign {
 		if err := h.setAside(place); err != nil {
@@ -111,7 +111,7 @@ func (h *Host) adopt(place string, o repo.Options) (*repo.Repository, error) {
 	if stamp == "" {
 		return nil, answers.Denied()
 	}
-	if err := h.read(place, stamp); err != nil {
+	if err := h.indexClosed(place, stamp); err != nil {
 		return nil, err
 	}
 	e, _, err := h.index.get(place)
@@ -142,10 +142,10 @@ func (h *Host) adopt(place string, o repo.Options) (*repo.Repository, error) {
 			h.store.discard(place, log)
 		}
 	}
-	return nil, errors.Join(errBeaten(place), err)
+	return nil, errors.Join(errLostRace(place), err)
 }
 
-func errBeaten(place string) error {
+func errLostRace(place string) error {
 	return fault.New(fault.TooManyRequests, "Push again.", "another push has made the ledger %s at the same time", place)
 }
 
@@ -161,9 +161,9 @@ func (h *Host) setAside(place string) error {
 }
 
 // refresh reads what other hosts had written to a ledger when a request came. Requests that wait together share one look.
-func (h *Host) refresh(is *opened, came time.Time) error {
-	is.turn.Lock()
-	defer is.turn.Unlock()
+func (h *Host) refresh(is *openRepo, came time.Time) error {
+	is.writeLeaseMu.Lock()
+	defer is.writeLeaseMu.Unlock()
 	if is.fresh.After(came) {
 		return nil
 	}
@@ -175,14 +175,14 @@ func (h *Host) refresh(is *opened, came time.Time) error {
 	return nil
 }
 
-// takeTurn makes this host the one that writes a ledger, unless it is that already. The host that had the turn needs no notice: its
-// next write is refused, and it takes the turn back for the next client that writes there.
-func (h *Host) takeTurn(is *opened) error {
+// acquireWriteLease makes this host the one that writes a ledger, unless it is that already. The host that had the write lease needs
+// no notice: its next write is refused, and it acquires the lease again for the next client that writes there.
+func (h *Host) acquireWriteLease(is *openRepo) error {
 	if h.store == nil {
 		return nil
 	}
-	is.turn.Lock()
-	defer is.turn.Unlock()
+	is.writeLeaseMu.Lock()
+	defer is.writeLeaseMu.Unlock()
 	if is.r.Ledger().Store().Writable() == nil {
 		return nil
 	}
@@ -190,24 +190,24 @@ func (h *Host) takeTurn(is *opened) error {
 	if errors.Is(err, objectstore.ErrReplaced) {
 		h.retire(is)
 	}
-	return ours(err)
+	return localError(err)
 }
 
-// told says when the store last got the readers of a ledger from this host, and of which directory block.
-type told struct {
+// publishedReaders says when the store last got the readers of a ledger from this host, and of which directory block.
+type publishedReaders struct {
 	directory objectstore.Hash
 	at        time.Time
 }
 
 // publish tells the other hosts who may read a ledger. Each host does so for each directory that is new to it, because the host
 // that changed the directory may have died before it could. It looks again after a day. The caller holds noting.
-func (h *Host) publish(is *opened) error {
+func (h *Host) publish(is *openRepo) error {
 	if h.store == nil {
 		return nil
 	}
 	state, err := is.r.Ledger().DD().Head()
 	h.mu.Lock()
-	last := h.told[is.place]
+	last := h.published[is.place]
 	h.mu.Unlock()
 	if err != nil || state.Block().ID == last.directory && time.Since(last.at) < Cached {
 		return err
@@ -219,28 +219,28 @@ func (h *Host) publish(is *opened) error {
 	if err == nil {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		h.told[is.place] = told{state.Block().ID, time.Now()}
+		h.published[is.place] = publishedReaders{state.Block().ID, time.Now()}
 	}
 	return err
 }
 
-// ours marks an error as trouble of this machine. Otherwise a client would get a denial for it.
-func ours(err error) error {
+// localError marks an error as a failure of this machine. Otherwise a client would get a denial for it.
+func localError(err error) error {
 	if f := fault.Of(err); f != nil && !errors.Is(err, answers.Denied()) && f.ID != fault.TooManyRequests {
 		return fault.Mark(err, f.ID, f.Next)
 	}
 	return err
 }
 
-// tend sends the ledger in a folder to the store if it is not there yet, and deletes a cache that nobody has used since the given
+// maintainCache sends the ledger in a folder to the store if it is not there yet, and deletes a cache that nobody has used since the given
 // time. It reports whether the folder is still there.
-func (h *Host) tend(place string, since time.Time) (there bool, err error) {
+func (h *Host) maintainCache(place string, since time.Time) (there bool, err error) {
 	dir := h.dir(place)
 	info, err := os.Stat(cacheFile(dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		is, err := h.use(place)
 		if err == nil {
-			h.leave(is)
+			h.unref(is)
 		} else if errors.Is(err, answers.Denied()) {
 			err = nil
 		}
@@ -249,9 +249,9 @@ func (h *Host) tend(place string, since time.Time) (there bool, err error) {
 	if err != nil || info.ModTime().After(since) || !onlyCache(dir) {
 		return true, err
 	}
-	gone := &opened{place: place, closed: make(chan struct{})}
+	gone := &openRepo{place: place, closed: make(chan struct{})}
 	h.mu.Lock()
-	idle := h.open[place] == nil && !h.making[place]
+	idle := h.open[place] == nil && !h.creating[place]
 	if idle {
 		h.open[place] = gone // requests wait
 	}
@@ -264,7 +264,7 @@ func (h *Host) tend(place string, since time.Time) (there bool, err error) {
 	if err != nil {
 		return true, err
 	}
-	if foreign, err := h.foreign(place, log); err != nil {
+	if foreign, err := h.hasForeignData(place, log); err != nil {
 		return true, err
 	} else if foreign {
 		return false, h.setAside(place)
@@ -287,7 +287,7 @@ func (h *Host) evicted(place string) error {
 	if err := h.index.put(place, &e); err != nil {
 		return err
 	}
-	h.counted(place, old, e)
+	h.entryChanged(place, old, e)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.places, old.Ledger.String())

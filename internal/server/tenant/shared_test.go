@@ -136,10 +136,10 @@ func TestHostsShareAStore(t *testing.T) {
 			if is, err := f.hosts[1].use("acme/books"); err != nil || is.r.Ledger().Store().Writable() == nil {
 				t.Errorf("a reader has moved the turn: %v", err)
 			} else {
-				f.hosts[1].leave(is)
+				f.hosts[1].unref(is)
 			}
 			f.must(pushes(t, r, f.at(0), dd.Revoke{Role: dd.Reader, Pattern: "main", Account: keys.Account(keyOf("bob"))}))
-			f.hosts[2].rest(time.Now().Add(time.Hour))
+			f.hosts[2].closeIdle(time.Now().Add(time.Hour))
 			for host := range 3 {
 				f.denied("after the revocation", reads(t, f.at(host), keyOf("bob")))
 				_, _, done, err := f.hosts[host].Read("acme/books", keyOf("bob").Public().(ed25519.PublicKey))
@@ -268,7 +268,7 @@ func TestFolderAndStore(t *testing.T) {
 	second := f.add(t.TempDir())
 	f.must(reads(t, f.at(1), keyOf("bob")))
 
-	first.rest(time.Now().Add(time.Hour))
+	first.closeIdle(time.Now().Add(time.Hour))
 	first.scan(time.Now().Add(time.Hour))
 	if hasDatabase(first.dir("acme/books")) {
 		t.Error("the folder of an unused ledger stays")
@@ -326,7 +326,7 @@ func TestOpenedAgainAfterAFailedWrite(t *testing.T) {
 // closeAll closes the repositories of a host.
 func closeAll(h *Host) {
 	for open := 1; open > 0; { // an answer may be just ending
-		h.rest(time.Now().Add(time.Hour))
+		h.closeIdle(time.Now().Add(time.Hour))
 		h.mu.Lock()
 		open = len(h.open)
 		h.mu.Unlock()
@@ -371,7 +371,7 @@ func TestEviction(t *testing.T) {
 	used := func() int64 {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		return h.useOf("acme/books").bytes
+		return h.usageOf("acme/books").bytes
 	}
 	before := used()
 	h.scan(later)
@@ -416,7 +416,7 @@ func TestHoldWithAStore(t *testing.T) {
 		t.Error("the work has taken the turn")
 	}
 	h.retire(is)
-	h.leave(is)
+	h.unref(is)
 	<-over
 	end()
 	f.must(reads(t, f.at(1), keyOf("bob")))
@@ -441,7 +441,7 @@ func TestRequestsOfSleepingLedgers(t *testing.T) {
 
 	const scans = 5
 	h.scans.Lock()
-	for i := range scans * mostAsked { // they were evicted, and then deleted in the store
+	for i := range scans * maxAsked { // they were evicted, and then deleted in the store
 		f.must(h.evicted(fmt.Sprint("acme/", i)))
 	}
 	h.scans.Unlock()
@@ -473,7 +473,7 @@ func TestFilesInTheStoreCount(t *testing.T) {
 		f.must(err)
 		done()
 		h.mu.Lock()
-		if used := h.useOf("acme/books").bytes; used < size || used >= SizeOf(h.dir("acme/books"))+int64(2*i+1)*size/2 {
+		if used := h.usageOf("acme/books").bytes; used < size || used >= SizeOf(h.dir("acme/books"))+int64(2*i+1)*size/2 {
 			t.Errorf("host %d counts %d bytes", i, used)
 		}
 		h.mu.Unlock()

@@ -37,8 +37,8 @@ const (
 	readerPrefix = "readers/" // + place + "/" + account or everybody: the key may read something of the ledger
 	everybody    = "everybody"
 
-	// patience is how long the requests for one of these steps may take together.
-	patience = 15 * time.Second
+	// storeTimeout is how long the requests for one of these steps may take together.
+	storeTimeout = 15 * time.Second
 )
 
 // keyFile has the key that the hosts share, in the folder with the ledgers.
@@ -65,7 +65,7 @@ func openStore(root, address string) (*store, error) {
 	_, err = s.get(hostsName)
 	first := errors.Is(err, objectstore.ErrNotFound)
 	if first {
-		ctx, cancel := context.WithTimeout(context.Background(), 20*patience)
+		ctx, cancel := context.WithTimeout(context.Background(), 20*storeTimeout)
 		defer cancel()
 		err = bucket.Check(ctx, b)
 	}
@@ -100,10 +100,10 @@ func openStore(root, address string) (*store, error) {
 	return s, err
 }
 
-// ask sends a request, up to three times because a network may lose it. A failure is trouble of this machine, so that no client
+// withRetry sends a request, up to three times because a network may lose it. A failure is marked as local, so that no client
 // takes it for a denial.
-func (s *store) ask(request func(context.Context) error) (err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+func (s *store) withRetry(request func(context.Context) error) (err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), storeTimeout)
 	defer cancel()
 	for range 3 {
 		if err = request(ctx); err == nil || errors.Is(err, objectstore.ErrNotFound) || errors.Is(err, objectstore.ErrExists) {
@@ -114,13 +114,13 @@ func (s *store) ask(request func(context.Context) error) (err error) {
 }
 
 func (s *store) get(name string) (data []byte, err error) {
-	err = s.ask(func(ctx context.Context) (err error) { data, err = s.bucket.Get(ctx, name); return err })
+	err = s.withRetry(func(ctx context.Context) (err error) { data, err = s.bucket.Get(ctx, name); return err })
 	return data, err
 }
 
 // list returns the names below a prefix, without the prefix.
 func (s *store) list(prefix string) (names []string, err error) {
-	err = s.ask(func(ctx context.Context) (err error) { names, err = s.bucket.List(ctx, prefix, ""); return err })
+	err = s.withRetry(func(ctx context.Context) (err error) { names, err = s.bucket.List(ctx, prefix, ""); return err })
 	for i := range names {
 		names[i] = strings.TrimPrefix(names[i], prefix)
 	}
@@ -129,7 +129,7 @@ func (s *store) list(prefix string) (names []string, err error) {
 
 // claim creates an object, and reports whether the object has this text afterwards.
 func (s *store) claim(name, text string) (won bool, err error) {
-	err = s.ask(func(ctx context.Context) error { return s.bucket.Create(ctx, name, []byte(text)) })
+	err = s.withRetry(func(ctx context.Context) error { return s.bucket.Create(ctx, name, []byte(text)) })
 	if !errors.Is(err, objectstore.ErrExists) {
 		return err == nil, err
 	}
@@ -162,7 +162,7 @@ func (s *store) addressOf(place, log string) string {
 // open is repo.Options.Bucket. All ledgers of the store share its connections.
 func (s *store) open(address string) (objectstore.Bucket, error) {
 	if rest, ok := strings.CutPrefix(address, s.address+"/"); ok {
-		return below{s.bucket, rest + "/"}, nil
+		return prefixedBucket{s.bucket, rest + "/"}, nil
 	}
 	return bucket.Open(address)
 }
@@ -171,7 +171,7 @@ func (s *store) open(address string) (objectstore.Bucket, error) {
 func (s *store) discard(place, log string) {
 	prefix := logsPrefix + place + "/" + log + "/"
 	if names, err := s.list(prefix); err == nil {
-		_ = s.ask(func(ctx context.Context) error { return below{s.bucket, prefix}.Delete(ctx, names...) })
+		_ = s.withRetry(func(ctx context.Context) error { return prefixedBucket{s.bucket, prefix}.Delete(ctx, names...) })
 	}
 }
 
@@ -195,7 +195,7 @@ func (s *store) readers(place string, key []byte) (he, all bool, err error) {
 	return key != nil && has(accountOf(key)), has(""), err
 }
 
-// publish notes the readers of a ledger. With only, it also removes all others; only the host that has the turn knows them all.
+// publish notes the readers of a ledger. With only, it also removes all others; only the host that has the write lease knows them all.
 func (s *store) publish(place string, readers []objectstore.Account, only bool) error {
 	prefix := readerPrefix + place + "/"
 	there, err := s.list(prefix)
@@ -215,28 +215,28 @@ func (s *store) publish(place string, readers []objectstore.Account, only bool) 
 	if there = slices.DeleteFunc(there, func(name string) bool { return wanted[name] }); !only || len(there) == 0 {
 		return nil
 	}
-	return s.ask(func(ctx context.Context) error { return below{s.bucket, prefix}.Delete(ctx, there...) })
+	return s.withRetry(func(ctx context.Context) error { return prefixedBucket{s.bucket, prefix}.Delete(ctx, there...) })
 }
 
-// below is the part of a bucket below a prefix.
-type below struct {
+// prefixedBucket is the part of a bucket below a prefix.
+type prefixedBucket struct {
 	all    objectstore.Bucket
 	prefix string
 }
 
-func (b below) Create(ctx context.Context, name string, data []byte) error {
+func (b prefixedBucket) Create(ctx context.Context, name string, data []byte) error {
 	return b.all.Create(ctx, b.prefix+name, data)
 }
 
-func (b below) Get(ctx context.Context, name string) ([]byte, error) {
+func (b prefixedBucket) Get(ctx context.Context, name string) ([]byte, error) {
 	return b.all.Get(ctx, b.prefix+name)
 }
 
-func (b below) Part(ctx context.Context, name string, offset, length int64) ([]byte, error) {
+func (b prefixedBucket) Part(ctx context.Context, name string, offset, length int64) ([]byte, error) {
 	return b.all.Part(ctx, b.prefix+name, offset, length)
 }
 
-func (b below) List(ctx context.Context, prefix, after string) ([]string, error) {
+func (b prefixedBucket) List(ctx context.Context, prefix, after string) ([]string, error) {
 	if after != "" {
 		after = b.prefix + after
 	}
@@ -247,7 +247,7 @@ func (b below) List(ctx context.Context, prefix, after string) ([]string, error)
 	return names, err
 }
 
-func (b below) Delete(ctx context.Context, names ...string) error {
+func (b prefixedBucket) Delete(ctx context.Context, names ...string) error {
 	whole := slicesx.Map(names, func(name string) string { return b.prefix + name })
 	return b.all.Delete(ctx, whole...)
 }

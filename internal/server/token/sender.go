@@ -13,9 +13,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
-// oldest is the tolerance for the timestamp of a signed message, in both directions. The libraries of Standard Webhooks use the
+// timestampTolerance is the tolerance for the timestamp of a signed message, in both directions. The libraries of Standard Webhooks use the
 // same value.
-const oldest = 5 * time.Minute
+const timestampTolerance = 5 * time.Minute
 
 // SignedBy restricts a token to messages that a sender has signed. key is the sender's key: whsec_… or whpk_…, see
 // https://www.standardwebhooks.com. An empty key removes the restriction.
@@ -53,7 +53,7 @@ func (t Token) Signed(h http.Header, body []byte, now time.Time) error {
 		return err
 	}
 	at, err := strconv.ParseInt(h.Get("Webhook-Timestamp"), 10, 64)
-	if err != nil || now.Sub(time.Unix(at, 0)).Abs() > oldest {
+	if err != nil || now.Sub(time.Unix(at, 0)).Abs() > timestampTolerance {
 		return no("the message has no time in Webhook-Timestamp, or one more than 5 minutes away")
 	}
 	text := append([]byte(h.Get("Webhook-Id")+"."+h.Get("Webhook-Timestamp")+"."), body...)

@@ -9,7 +9,7 @@
 // # Invariants
 //
 //   - The secret is stored nowhere. The file has its hash.
-//   - Each Find reads the file, so a change counts from the next request on.
+//   - Each Find reads the file, so a change takes effect from the next request on.
 package token
 
 import (
@@ -61,10 +61,10 @@ func NewLogin(secret string) (Login, error) {
 }
 
 const (
-	// most is the maximum number of tokens in a repository. Each request reads them all.
-	most = 100
-	// mostCalls is how many actions a token names.
-	mostCalls = 100
+	// maxTokens is the maximum number of tokens in a repository. Each request reads them all.
+	maxTokens = 100
+	// maxCalls is how many actions a token names.
+	maxCalls = 100
 )
 
 // All lets a token call whatever its account may call.
@@ -85,8 +85,8 @@ func (t Token) May(contract, action string) error {
 	return fault.New(fault.PermissionDenied, "Ask the person who runs the server: aergo token edit "+t.Name+" --call "+strings.Join(append(slices.Clone(t.Calls), name), " --call "), "the token may not call %s", name)
 }
 
-// parsed is the file that List has parsed last. A server asks for each statement, and parsing takes longer than a small query.
-var parsed atomic.Pointer[tokens]
+// cache is the file that List has parsed last. A server asks for each statement, and parsing takes longer than a small query.
+var cache atomic.Pointer[tokens]
 
 type tokens struct {
 	data []byte
@@ -99,7 +99,7 @@ func List(dir string) (list []Token, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	if last := parsed.Load(); err == nil && last != nil && bytes.Equal(last.data, data) {
+	if last := cache.Load(); err == nil && last != nil && bytes.Equal(last.data, data) {
 		return last.list, nil
 	}
 	if err == nil {
@@ -108,7 +108,7 @@ func List(dir string) (list []Token, err error) {
 	if err != nil {
 		return nil, fault.Mark(fmt.Errorf("reading the tokens in .aergo/%s: %w", file, err), fault.LocalFailure, "Correct the file, or copy it from a backup.")
 	}
-	parsed.Store(&tokens{data, list})
+	cache.Store(&tokens{data, list})
 	return list, nil
 }
 
@@ -179,7 +179,7 @@ func Get(dir, name string) (Token, error) {
 	}
 	i := slices.IndexFunc(list, func(t Token) bool { return t.Name == name })
 	if i < 0 {
-		return Token{}, missing(name)
+		return Token{}, notFound(name)
 	}
 	return list[i], nil
 }
@@ -187,7 +187,7 @@ func Get(dir, name string) (Token, error) {
 func edit(dir, name string, fn func(*Token)) (Token, error) {
 	return change(dir, name, func(list []Token, i int) ([]Token, error) {
 		if i < 0 {
-			return nil, missing(name)
+			return nil, notFound(name)
 		}
 		fn(&list[i])
 		return list, nil
@@ -202,18 +202,18 @@ func Remove(dir, name string) error {
 	return err
 }
 
-func missing(name string) error {
+func notFound(name string) error {
 	return fault.New(fault.NoSuchKey, "aergo token lists them.", "there is no token %q", name)
 }
 
-// changing is held while the file changes. Only one process has a repository open, but a server runs many
+// fileMu is held while the file changes. Only one process has a repository open, but a server runs many
 // commands.
-var changing sync.Mutex
+var fileMu sync.Mutex
 
 // change replaces the list of tokens by the result of fn, and returns the named token. fn gets that token's index, or -1.
 func change(dir, name string, fn func(list []Token, i int) ([]Token, error)) (t Token, err error) {
-	changing.Lock()
-	defer changing.Unlock()
+	fileMu.Lock()
+	defer fileMu.Unlock()
 	named := func(t Token) bool { return t.Name == name }
 	list, err := List(dir)
 	if err == nil {
@@ -226,8 +226,8 @@ func change(dir, name string, fn func(list []Token, i int) ([]Token, error)) (t 
 	if i := slices.IndexFunc(list, named); i >= 0 {
 		t = list[i]
 	}
-	if len(list) > most || len(t.Calls) > mostCalls {
-		return t, fault.New(fault.InvalidArgument, "Revoke the tokens that nobody uses: aergo token", "a ledger has at most %d tokens, and a token at most %d actions", most, mostCalls)
+	if len(list) > maxTokens || len(t.Calls) > maxCalls {
+		return t, fault.New(fault.InvalidArgument, "Revoke the tokens that nobody uses: aergo token", "a ledger has at most %d tokens, and a token at most %d actions", maxTokens, maxCalls)
 	}
 	data, err := json.MarshalIndent(list, "", "  ")
 	if err == nil {

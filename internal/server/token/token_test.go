@@ -67,7 +67,7 @@ func TestTokenWithoutSecret(t *testing.T) {
 
 func TestMostTokens(t *testing.T) {
 	dir := t.TempDir()
-	for i := range most {
+	for i := range maxTokens {
 		if _, err := Make(dir, fmt.Sprint(i)); err != nil {
 			t.Fatal(err)
 		}
@@ -79,7 +79,7 @@ func TestMostTokens(t *testing.T) {
 
 func BenchmarkFind(b *testing.B) {
 	dir, secret := b.TempDir(), ""
-	for i := range most {
+	for i := range maxTokens {
 		name := fmt.Sprint(i)
 		if _, err := Make(dir, name); err != nil {
 			b.Fatal(err)

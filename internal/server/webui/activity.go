@@ -72,7 +72,7 @@ func activityPage(v *visit) (page, error) {
 		count(&a.People, account, c)
 		times, calls = append(times, time.UnixMilli(at).Local()), append(calls, c)
 	}
-	if err := v.whole(len(calls) > csvLines); err != nil {
+	if err := v.checkComplete(len(calls) > csvLines); err != nil {
 		return page{}, err
 	}
 	if a.Calls = len(calls); a.Calls > 0 {

@@ -71,7 +71,7 @@ func comparePage(v *visit) (page, error) {
 			return errEnough
 		}
 		c.Rows = append(c.Rows, jsonview.Row(d))
-		return v.take(d.Old, d.New)
+		return v.chargeBytes(d.Old, d.New)
 	})
 	return page{name: "compare", Title: "What " + source + " would bring to " + into, Data: c, list: c.Merge.Verdicts}, enough(err)
 }

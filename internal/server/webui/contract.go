@@ -16,7 +16,7 @@ type Contract struct {
 	ABI    sqlcontract.ABI `json:"abi"` // its tables and actions
 }
 
-// contracts returns the contracts in force, without their sources.
+// contracts returns the deployed contracts, without their sources.
 func (v *visit) contracts() ([]Contract, error) {
 	all, err := v.Contracts(v.At())
 	list := []Contract{}

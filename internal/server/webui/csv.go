@@ -33,15 +33,15 @@ func (v *visit) queryCSV(rows *sqlcontract.Rows) (string, error) {
 	var text strings.Builder
 	text.WriteString(textLine(slicesx.Map(rows.Columns(), func(name string) any { return name })))
 	for rows.Next() {
-		if text.WriteString(textLine(rows.Values())); text.Len() > mostBytes {
-			return "", fault.New(fault.TooManyRequests, "The API has no such limit: /api/v1"+v.Place+"/query?format=csv&sql=…", "this download would have more than %d MB", mostBytes>>20)
+		if text.WriteString(textLine(rows.Values())); text.Len() > maxPageBytes {
+			return "", fault.New(fault.TooManyRequests, "The API has no such limit: /api/v1"+v.Place+"/query?format=csv&sql=…", "this download would have more than %d MB", maxPageBytes>>20)
 		}
 	}
 	return text.String(), rows.Err()
 }
 
-// whole refuses a CSV download of a list that has more entries than were read. Other formats show that there are more.
-func (v *visit) whole(more bool) error {
+// checkComplete refuses a CSV download of a list that has more entries than were read. Other formats show that there are more.
+func (v *visit) checkComplete(more bool) error {
 	if !more || v.format != ".csv" {
 		return nil
 	}

@@ -86,7 +86,7 @@ func (v *visit) file(f aergofs.File) (page, error) {
 	l := FileLife{File: fileOf(f), Versions: []FileVersion{}}
 	p := page{name: "file", Title: path.Base(f.Path)}
 	err := history.RowLog(v, v.Ledger, v.At(), ledger.FilesContract+"."+ledger.FilesTable, []any{f.Path}, func(e history.RowEntry) error {
-		if l.More = len(l.Versions) == v.lines(lifeLines); l.More {
+		if l.More = len(l.Versions) == v.lines(historyLines); l.More {
 			return errEnough
 		}
 		is := FileVersion{Cause: jsonview.Cause{Block: jsonview.ID(e.Block), Number: e.Number, Time: jsonview.Time(e.Time), Call: jsonview.CallOf(e.Call)}, File: File{Path: f.Path}}
@@ -99,7 +99,7 @@ func (v *visit) file(f aergofs.File) (page, error) {
 		l.Versions = append(l.Versions, is)
 		return nil
 	})
-	if err := cmp.Or(enough(err), v.whole(l.More)); err != nil {
+	if err := cmp.Or(enough(err), v.checkComplete(l.More)); err != nil {
 		return p, err
 	}
 	if v.format == "" {
@@ -131,11 +131,11 @@ func (l *FileLife) preview(in io.ReaderAt, err error) error {
 		l.Kind = "pdf"
 		return nil
 	}
-	text := make([]byte, min(l.Size, mostText))
+	text := make([]byte, min(l.Size, maxText))
 	if _, err := in.ReadAt(text, 0); err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
-	l.Cut = l.Size > mostText
+	l.Cut = l.Size > maxText
 	for n := 0; l.Cut && n < utf8.UTFMax && !utf8.Valid(text); n++ { // the last letter may be cut
 		text = text[:len(text)-1]
 	}

@@ -55,7 +55,7 @@ func TestFiles(t *testing.T) {
 	s.put("", "/2026/acme.pdf", "a paper")
 	s.put("", "/2026/rows.csv", "sku,n\ntea,1\n")
 	s.put("", "/2026/disk", "\x00\xff")
-	s.put("", "/long.txt", strings.Repeat("가", mostText))
+	s.put("", "/long.txt", strings.Repeat("가", maxText))
 	for path, says := range map[string][]string{
 		"":               {`<a href="/shop/files?path=%2F2026">2026/</a>`, "long.txt"},
 		"/2026/":         {"계약.txt", "tea.png", `href="/shop/files?path=%2F">Files</a>`},

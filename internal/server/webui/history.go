@@ -22,7 +22,7 @@ type Log struct {
 
 func historyPage(v *visit) (page, error) {
 	l, err := v.log(v.r.PathValue("branch"), v.r.FormValue("from"), v.lines(logLines))
-	return page{name: "history", Title: "History", Data: l, list: l.Blocks}, cmp.Or(err, v.whole(len(l.Blocks) == csvLines && l.Next != ""))
+	return page{name: "history", Title: "History", Data: l, list: l.Blocks}, cmp.Or(err, v.checkComplete(len(l.Blocks) == csvLines && l.Next != ""))
 }
 
 // log reads up to lines blocks of a branch, or of all branches. from has the ids of the blocks where it begins.

@@ -15,7 +15,7 @@ type Home struct {
 	Public    bool              `json:"public"`
 	Clone     string            `json:"clone"` // address for aergo clone
 	Branches  []jsonview.Branch `json:"branches"`
-	Producers []Producers       `json:"producers,omitempty"` // of branches with several producers
+	Producers []Producers       `json:"producers,omitempty"` // of branches with a validator set
 	Contracts []Contract        `json:"contracts"`
 	Last      []jsonview.Entry  `json:"last"` // blocks
 }

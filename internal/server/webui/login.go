@@ -13,12 +13,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/sso"
 )
 
-// logins adds the handlers for company logins, from a browser or from aergo login. Each request needs a session, which proves
+// logins adds the handlers for single sign-on, from a browser or from aergo login. Each request needs a session, which proves
 // possession of a key.
 func (p *Pages) logins(mux *http.ServeMux) {
 	step := func(do func(ctx context.Context, key []byte, body *json.Decoder) (any, error)) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
-			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(patience))
+			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(renderTimeout))
 			slot, err := p.Acquire(r.Context(), fairshare.Sender(r))
 			if err != nil {
 				return // the client has disconnected
@@ -27,7 +27,7 @@ func (p *Pages) logins(mux *http.ServeMux) {
 			key, err := p.proven(r)
 			var answer any
 			if err == nil {
-				answer, err = do(r.Context(), key, json.NewDecoder(http.MaxBytesReader(w, r.Body, mostLogin)))
+				answer, err = do(r.Context(), key, json.NewDecoder(http.MaxBytesReader(w, r.Body, maxLogin)))
 			}
 			w.Header().Set("Content-Type", "application/json")
 			w.Header().Set("Cache-Control", "no-store")
@@ -42,7 +42,7 @@ func (p *Pages) logins(mux *http.ServeMux) {
 				fallthrough
 			default:
 				if f != nil && f.ID == fault.LoginRefused {
-					time.Sleep(guess) // hold the client's slot, to slow down password guessing
+					time.Sleep(failedLoginDelay) // hold the client's slot, to slow down password guessing
 				}
 				answer = jsonview.Problem(err)
 				w.WriteHeader(http.StatusForbidden)
@@ -64,8 +64,8 @@ func (p *Pages) logins(mux *http.ServeMux) {
 		}
 		return p.Login.End(ctx, key, in)
 	}))
-	mux.HandleFunc("GET /-/login", func(w http.ResponseWriter, r *http.Request) { // the company sends browsers back to it
-		guard(w.Header())
+	mux.HandleFunc("GET /-/login", func(w http.ResponseWriter, r *http.Request) { // the identity provider sends browsers back to it
+		securityHeaders(w.Header())
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		w.Header().Set("Cache-Control", "no-store")
 		if err := templates()["login"].ExecuteTemplate(w, "back", p.Server); err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Producers says how several producers make the blocks of a branch.
+// Producers says how a validator set makes the blocks of a branch.
 type Producers struct {
 	Branch string     `json:"branch"`
 	Number uint64     `json:"number"` // of the newest block
@@ -24,7 +24,7 @@ type Producer struct {
 	Account string `json:"account"`
 	Signed  bool   `json:"signed"`           // has signed the newest block as final
 	Silent  bool   `json:"silent"`           // see Producers
-	Missed  int    `json:"missed"`           // how many more turns it has missed than kept lately
+	Missed  int    `json:"missed"`           // how many more rounds it has recently missed than led
 	Number  uint64 `json:"number,omitempty"` // of this producer's newest block, if it is among the last lookBack blocks
 	Time    string `json:"time,omitempty"`
 }

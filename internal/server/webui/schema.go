@@ -12,7 +12,7 @@ const (
 	charWidth  = 8
 	lineHeight = 20
 	boxGap     = 24
-	lineRoom   = 90 // between two columns of boxes
+	columnGap  = 90 // between two columns of boxes
 )
 
 // schema draws the foreign keys of a contract. A line goes from a column to the referenced table, which is further left.
@@ -28,7 +28,7 @@ type schemaBox struct {
 	Text                []string // the name of the table, and those of the columns
 }
 
-// Line returns where a line of text stands.
+// Line returns where a line of text is drawn.
 func (b schemaBox) Line(i int) int { return b.Y + i*lineHeight + 16 }
 
 // schemaOf draws tables. It returns nil if none refers to another one.
@@ -76,7 +76,7 @@ func schemaOf(tables []sqlcontract.ABITable) *schema {
 				b.Width = max(b.Width, len(text)*charWidth+20)
 			}
 			y += b.Height + boxGap
-			s.Width, s.Height = max(s.Width, x+b.Width+lineRoom), max(s.Height, y)
+			s.Width, s.Height = max(s.Width, x+b.Width+columnGap), max(s.Height, y)
 		}
 	}
 	if s.Width == 0 {
@@ -88,10 +88,10 @@ func schemaOf(tables []sqlcontract.ABITable) *schema {
 			for n, c := range r.Columns {
 				x, y := from.X, from.Line(slices.Index(from.Text[1:], c)+1)-4
 				toX, toY := to.X+to.Width, to.Line(slices.Index(to.Text[1:], r.To[n])+1)-4
-				leave, arrive := x-lineRoom/2, toX+lineRoom/2
+				leave, arrive := x-columnGap/2, toX+columnGap/2
 				if from.X <= to.X { // the line goes from the right side to the right side
 					x = from.X + from.Width
-					leave = max(x, toX) + lineRoom/2
+					leave = max(x, toX) + columnGap/2
 					arrive = leave
 				}
 				s.Lines = append(s.Lines, fmt.Sprintf("M%d %dC%d %d %d %d %d %d", x, y, leave, y, arrive, toY, toX, toY))

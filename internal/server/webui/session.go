@@ -39,14 +39,14 @@ func (p *Pages) open(w http.ResponseWriter, r *http.Request) {
 		delete(p.links, link)
 		session := rand.Text()
 		p.opened[session] = key
-		p.remember(w, r, session)
+		p.setCookie(w, r, session)
 	}
 	to := url.URL{Path: "/" + strings.TrimLeft(r.PathValue("place"), "/")} // so that the redirect cannot lead to another host
 	http.Redirect(w, r, to.String(), http.StatusSeeOther)
 }
 
-// greet begins the session of a browser that has proven that it has a key.
-func (p *Pages) greet(w http.ResponseWriter, r *http.Request) {
+// beginSession begins the session of a browser that has proven that it has a key.
+func (p *Pages) beginSession(w http.ResponseWriter, r *http.Request) {
 	token, err := p.Greeted(w, r)
 	if err != nil {
 		w.Header().Set("Content-Type", "application/json")
@@ -54,7 +54,7 @@ func (p *Pages) greet(w http.ResponseWriter, r *http.Request) {
 		_ = jsonview.Write(w, jsonview.Problem(err))
 		return
 	}
-	p.remember(w, r, hex.EncodeToString(token))
+	p.setCookie(w, r, hex.EncodeToString(token))
 }
 
 // cookieOf names the cookie with a visitor's session. Browsers give a cookie to all ports of a host, and each can have a server.
@@ -63,8 +63,8 @@ func cookieOf(r *http.Request) string {
 	return "aergo-session" + port
 }
 
-// remember gives the browser a session cookie. The session only allows reading; each change needs a signature.
-func (p *Pages) remember(w http.ResponseWriter, r *http.Request, token string) {
+// setCookie gives the browser a session cookie. The session only allows reading; each change needs a signature.
+func (p *Pages) setCookie(w http.ResponseWriter, r *http.Request, token string) {
 	secure := strings.HasPrefix(p.Clone("", objectstore.Hash{}), "https://") // also where a proxy has the certificate
 	http.SetCookie(w, &http.Cookie{Name: cookieOf(r), Value: token, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: secure})
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Table is a part of a table, or the answer to a query.
+// Table is a part of a table, or the result of a query.
 type Table struct {
 	Block   string   `json:"block"`           // whose state the rows are from
 	Table   string   `json:"table,omitempty"` // contract.table
@@ -34,8 +34,8 @@ func tablesPage(v *visit) (page, error) {
 	return page{name: "tables", Title: "Tables", Data: all, list: all}, err
 }
 
-// signs are the comparisons of the filter of a table, in the order of its list.
-var signs = []struct{ Name, Operator string }{{"is", "IS"}, {"is not", "IS NOT"}, {"at most", "<="}, {"at least", ">="}, {"less than", "<"}, {"more than", ">"}, {"contains", "LIKE"}}
+// filterOperators are the comparisons of the filter of a table, in the order of its list.
+var filterOperators = []struct{ Name, Operator string }{{"is", "IS"}, {"is not", "IS NOT"}, {"at most", "<="}, {"at least", ">="}, {"less than", "<"}, {"more than", ">"}, {"contains", "LIKE"}}
 
 // tablePage shows the rows of a table, some or all, in an order that the visitor chooses.
 func tablePage(v *visit) (page, error) {
@@ -59,7 +59,7 @@ func tablePage(v *visit) (page, error) {
 			return page{}, err
 		}
 		value, operator := any(v.r.FormValue("value")), ""
-		for _, s := range signs {
+		for _, s := range filterOperators {
 			if s.Name == v.r.FormValue("sign") {
 				operator = s.Operator
 			}
@@ -144,7 +144,7 @@ func (v *visit) query(sql string, args ...any) (t Table, err error) {
 			break
 		}
 		cells := rows.Values()
-		if err := v.take(cells); err != nil {
+		if err := v.chargeBytes(cells); err != nil {
 			return t, err
 		}
 		for i, c := range cells {
@@ -189,10 +189,10 @@ func rowPage(v *visit) (page, error) {
 	}
 	l := Life{Table: is.Name + "." + t.Name, Key: slicesx.Map(key, jsonview.Cell), Changes: []jsonview.RowChange{}}
 	err = history.RowLog(v, v.Ledger, v.At(), l.Table, key, func(e history.RowEntry) error {
-		if l.More = len(l.Changes) == v.lines(lifeLines); l.More {
+		if l.More = len(l.Changes) == v.lines(historyLines); l.More {
 			return errEnough
 		}
-		if err := v.take(e.Change.Old, e.Change.New); err != nil {
+		if err := v.chargeBytes(e.Change.Old, e.Change.New); err != nil {
 			return err
 		}
 		l.Changes = append(l.Changes, jsonview.RowChange{
@@ -202,7 +202,7 @@ func rowPage(v *visit) (page, error) {
 		return nil
 	})
 	prove := func(by crypto.Signer) ([]byte, error) { return v.repo.ProveRow(v, by, v.At(), is.Name, t.Name, key) }
-	if err = cmp.Or(enough(err), v.whole(l.More)); err == nil && v.r.FormValue("code") != "" {
+	if err = cmp.Or(enough(err), v.checkComplete(l.More)); err == nil && v.r.FormValue("code") != "" {
 		l.Code, err = v.code(prove)
 	}
 	return page{name: "row", Title: fmt.Sprint(l.Table, " ", l.Key), Data: l, list: l.Changes, proof: prove}, err

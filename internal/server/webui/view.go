@@ -31,8 +31,8 @@ func enough(err error) error {
 	return err
 }
 
-// take counts the values that a page gets, and fails if they are too many for the memory of the server.
-func (v *visit) take(values ...[]any) error {
+// chargeBytes counts the values that a page gets, and fails if they are too many for the memory of the server.
+func (v *visit) chargeBytes(values ...[]any) error {
 	for _, cell := range slices.Concat(values...) {
 		switch x := cell.(type) {
 		case string:
@@ -41,8 +41,8 @@ func (v *visit) take(values ...[]any) error {
 			v.bytes += len(x)
 		}
 	}
-	if v.bytes > mostBytes {
-		return fault.New(fault.TooManyRequests, "Ask for fewer or shorter rows. The command aergo query gives all.", "this page would have more than %d MB", mostBytes>>20)
+	if v.bytes > maxPageBytes {
+		return fault.New(fault.TooManyRequests, "Ask for fewer or shorter rows. The command aergo query gives all.", "this page would have more than %d MB", maxPageBytes>>20)
 	}
 	return nil
 }
@@ -53,7 +53,7 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "draw": draw, "changes": changes, "charts": charts, "schema": schemaOf, "plural": plural, "title": title, "qr": drawCode,
 		"disk": horde.Size, "coins": sqlcontract.Coins, "style": checkStyle, "script": checkScript,
 		"list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b }, "sub": func(a, b int) int { return a - b },
-		"right": right, "rows": func(r jsonview.Row) []jsonview.Row { return []jsonview.Row{r} }, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
+		"right": rightAligned, "rows": func(r jsonview.Row) []jsonview.Row { return []jsonview.Row{r} }, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
 	}).ParseFS(files, "pages/base.html"))
 	all := map[string]*template.Template{}
 	names, err := files.ReadDir("pages")
@@ -253,8 +253,8 @@ func (v *visit) TableOf(name string) string {
 	return v.To("tables", strings.Replace(name, ".", "/", 1))
 }
 
-// right tells for each column whether it has only numbers and is therefore right-aligned.
-func right(columns []string, rows [][]any) []bool {
+// rightAligned tells for each column whether it has only numbers and is therefore right-aligned.
+func rightAligned(columns []string, rows [][]any) []bool {
 	list := make([]bool, len(columns))
 	for _, row := range rows {
 		for i, cell := range row {
@@ -280,14 +280,14 @@ func (v *visit) Long(cell any) bool { text, _ := cell.(string); return len(text)
 
 // Signs are the comparisons of a filter.
 func (v *visit) Signs() (list []string) {
-	for _, s := range signs {
+	for _, s := range filterOperators {
 		list = append(list, s.Name)
 	}
 	return list
 }
 
 // HasList tells whether the page has a list, for .csv.
-func (s shown) HasList() bool { return s.list != nil }
+func (s templateData) HasList() bool { return s.list != nil }
 
 // Zone names the time zone of the times on all pages.
 func (v *visit) Zone() string { return time.Now().Format("MST (-07:00)") }
@@ -379,7 +379,7 @@ func changes(rows []jsonview.Row) (list []*tableChanges) {
 		t.Rows, t.values = append(t.Rows, c), append(t.values, r.Old, r.New)
 	}
 	for _, t := range list {
-		t.Right = right(t.Columns, t.values)
+		t.Right = rightAligned(t.Columns, t.values)
 	}
 	return list
 }

@@ -46,7 +46,7 @@ var sabotages = []sabotage{
 	{"a clone cannot go on", "repo/clone.go", "_, err = r.ledger.Store().Ref(refCloning)", "SAME\nif BROKEN { err = objectstore.ErrNotFound }", []notice{
 		{"the process is killed", "repo.TestKilledInCopy", "has a ledger already"},
 		{"the network splits and heals", "repo.TestFetchIsCut", "cut 1 after .* has a ledger already"}}},
-	{"a setting is written in place", "internal/base/atomicfile/durable.go", "return write(path, data, mode, robustio.Rename)",
+	{"a setting is written in place", "internal/base/atomicfile/atomicfile.go", "return write(path, data, mode, robustio.Rename)",
 		"if BROKEN { return os.WriteFile(path, data, mode) }\nSAME", []notice{
 			{"a command is killed", "internal/cli.TestTortureVerbs/trust", `writes \S+ in place`}}},
 	{"a new verb is not tortured", "internal/cli/run.go", "for _, c := range verbs {\n\t\ta.prepare(",

@@ -227,7 +227,7 @@ func (s Side) oneProducer() bool {
 	return err == nil && several == nil
 }
 
-// inOneBlock makes calls that share a block. A block costs several times as much as a claim, here and in each copy.
+// inOneBlock makes calls that share a block. A block costs several times as much as a claim, here and in each replica.
 func (s Side) inOneBlock(ctx context.Context, calls []repo.Call, refusals []error) error {
 	var unsigned error
 	w, err := s.NewWriter(s.Key, s.Branch, len(calls), func(i int, res repo.Result, err error) {

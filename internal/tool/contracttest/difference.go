@@ -36,8 +36,7 @@ func showRows(list [][]any) string {
 	return b.String()
 }
 
-// difference shows two lists of rows as one table: - marks a missing row, + an unexpected one, and some equal rows
-// stand around them.
+// difference shows two lists of rows as one table: - marks a missing row, + an unexpected one, and some equal rows appear around them.
 func difference(columns []string, want, came [][]any) string {
 	table, rows := [][]string{columns}, slices.Concat(want, came)
 	for _, row := range rows {

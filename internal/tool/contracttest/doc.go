@@ -12,7 +12,7 @@
 //
 // docs/reference/testing.md describes the language.
 //
-//	report := sqltest.Run(ctx, os.DirFS("contracts"), "shop_test.sql", sqltest.Options{})
+//	report := contracttest.Run(ctx, os.DirFS("contracts"), "shop_test.sql", contracttest.Options{})
 //	for _, t := range report.Tests { … t.Name, t.Err … }
 //
 // # How it runs

@@ -69,8 +69,8 @@ func (p *parser) foreignRow() (row foreignRow, err error) {
 	return row, nil
 }
 
-// madeUp is the block of a made-up ledger.
-type madeUp struct {
+// fakeBlock is the block of a made-up ledger.
+type fakeBlock struct {
 	time int64
 	rows map[string][]byte
 	pins []sqlcontract.Pin
@@ -79,7 +79,7 @@ type madeUp struct {
 
 // prove replaces each foreignRow among the arguments by its proof.
 func (w *world) prove(action *sqlcontract.Action, args map[string]any) error {
-	blocks := map[string]*madeUp{}
+	blocks := map[string]*fakeBlock{}
 	for _, name := range slices.Sorted(maps.Keys(args)) {
 		row, ok := args[name].(foreignRow)
 		if !ok {
@@ -95,22 +95,22 @@ func (w *world) prove(action *sqlcontract.Action, args map[string]any) error {
 			return w.failed(w.step.off, "%s is no parameter ROW OF or NO ROW OF", name)
 		}
 		if blocks[row.link] == nil {
-			blocks[row.link] = &madeUp{time: w.now.UnixMilli(), rows: map[string][]byte{}, args: map[string][]byte{}}
+			blocks[row.link] = &fakeBlock{time: w.now.UnixMilli(), rows: map[string][]byte{}, args: map[string][]byte{}}
 		}
 		if err := blocks[row.link].add(name, of, row, w.repo.Ledger().ID()); err != nil {
-			return w.trouble(err)
+			return w.atStatement(err)
 		}
 	}
 	for _, link := range slices.Sorted(maps.Keys(blocks)) {
 		if err := w.publish(link, blocks[link], args); err != nil {
-			return w.trouble(err)
+			return w.atStatement(err)
 		}
 	}
 	return nil
 }
 
 // add puts a row into the block. The key is the first column of a row, and all columns of an absent one.
-func (b *madeUp) add(param string, of *sqlcontract.RowOf, row foreignRow, this objectstore.Hash) error {
+func (b *fakeBlock) add(param string, of *sqlcontract.RowOf, row foreignRow, this objectstore.Hash) error {
 	tuple := []any{of.Contract, of.Table}
 	var columns []string
 	for _, c := range row.cells {
@@ -146,7 +146,7 @@ func (b *madeUp) add(param string, of *sqlcontract.RowOf, row foreignRow, this o
 }
 
 // publish begins a new term of a link with the block, and sets the arguments that it proves.
-func (w *world) publish(link string, b *madeUp, args map[string]any) error {
+func (w *world) publish(link string, b *fakeBlock, args map[string]any) error {
 	id, producer := ledgerOf(link), "ledger "+link
 	var edits []prolly.Edit
 	for key, value := range b.rows {

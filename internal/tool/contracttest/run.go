@@ -335,8 +335,8 @@ func (w *world) failed(off int, format string, args ...any) error {
 	return w.script.failAt(off, fmt.Sprintf(format, args...), nil)
 }
 
-// trouble adds the place of the running statement to an error.
-func (w *world) trouble(err error) error {
+// atStatement adds the place of the running statement to an error.
+func (w *world) atStatement(err error) error {
 	if err == nil || w.ctx.Err() != nil {
 		return err
 	}

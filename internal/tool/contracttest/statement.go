@@ -191,7 +191,7 @@ func (b newBranch) run(w *world) error {
 		if fault.Is(err, fault.BranchChanged) {
 			return w.failed(w.step.off, "branch %s exists already; write SWITCH %s", b.name, b.name)
 		}
-		return w.trouble(err)
+		return w.atStatement(err)
 	}
 	w.branch = b.name
 	return nil
@@ -211,7 +211,7 @@ func (w *world) exists(name string) error {
 		if fault.Is(err, fault.NoSuchObject) || fault.Is(err, fault.NoSuchBranch) {
 			return w.failed(w.step.off, "there is no branch %s; write BRANCH %s to create it", name, name)
 		}
-		return w.trouble(err)
+		return w.atStatement(err)
 	}
 	return nil
 }
@@ -224,7 +224,7 @@ func (m merge) run(w *world) error {
 	// a new block.
 	res, err := w.repo.Merge(w.ctx, w.owner, w.real(m.source), repo.MergeOptions{Into: w.real(w.branch), Strict: m.strict, NoFF: true})
 	if err != nil {
-		return w.trouble(err)
+		return w.atStatement(err)
 	}
 	if m.included < 0 || m.included == res.Included {
 		if m.excluded < 0 || m.excluded == res.Excluded {
@@ -253,7 +253,7 @@ func (g grant) run(w *world) error {
 		Contract: "aergo_role", Action: g.action, Branch: w.real(w.branch),
 		Args: map[string]any{"contract": g.contract, "role": g.role, "account": string(accountOf(g.who))},
 	})
-	return w.trouble(err)
+	return w.atStatement(err)
 }
 
 func (c clock) run(w *world) error {
@@ -264,7 +264,7 @@ func (c clock) run(w *world) error {
 	return nil
 }
 
-func (d deploy) run(w *world) error { return w.trouble(w.deploy(d.name)) }
+func (d deploy) run(w *world) error { return w.atStatement(w.deploy(d.name)) }
 
 func (e expectEvent) run(w *world) error {
 	if w.last == nil {

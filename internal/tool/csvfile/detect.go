@@ -15,7 +15,7 @@ import (
 var (
 	// sepLine matches a first line such as "sep=;", which spreadsheets write and obey.
 	sepLine = regexp.MustCompile(`^(?i:sep=)[^\r\n](\r\n|\r|\n)`)
-	// looseComma matches a comma that is no decimal point: it does not stand between digits.
+	// looseComma matches a comma that is no decimal point: it is not between digits.
 	looseComma = regexp.MustCompile(`(^|\D),|,(\D|$)`)
 )
 
@@ -98,8 +98,8 @@ var toPlainUTF8 = map[string]string{
 	markedUTF32: "iconv -f UTF-32 -t UTF-8 FILE > NEW",
 }
 
-// foreign refuses files whose first bytes show another format. head is decoded already, and encoding is as decode returns it.
-func foreign(name string, head []byte, encoding string) error {
+// rejectOtherFormats refuses files whose first bytes show another format. head is decoded already, and encoding is as decode returns it.
+func rejectOtherFormats(name string, head []byte, encoding string) error {
 	refuse := func(next, is string) error {
 		return fault.New(fault.ImportRefused, strings.ReplaceAll(next, "FILE", name), "%s is %s, not a table", name, is)
 	}

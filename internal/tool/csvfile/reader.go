@@ -73,7 +73,7 @@ func NewReader(from io.Reader, name string, comma byte) (*Reader, error) {
 	if err != nil && err != io.EOF {
 		return nil, r.unreadable(err)
 	}
-	if err := foreign(name, head, encoding); err != nil {
+	if err := rejectOtherFormats(name, head, encoding); err != nil {
 		return nil, err
 	}
 	if said := sepLine.Find(head); said != nil {
@@ -120,14 +120,14 @@ func (r *Reader) Read() (*Record, error) {
 	}
 }
 
-// place is where the next character of a field stands.
-type place int
+// fieldState is the reader's state at the next character of a field.
+type fieldState int
 
 const (
-	first    place = iota // at the beginning
-	unquoted              // in a field without quotes
-	quoted                // after an opening quote
-	closed                // after a quote in quotes: the closing one, or the first of two
+	first    fieldState = iota // at the beginning
+	unquoted                   // in a field without quotes
+	quoted                     // after an opening quote
+	closed                     // after a quote in quotes: the closing one, or the first of two
 )
 
 // read reads a line into the record, also an empty one.

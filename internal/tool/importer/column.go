@@ -17,10 +17,10 @@ type Column struct {
 
 	inKey    bool // part of the primary key
 	computed bool // a generated column of a database
-	filled   bool // an empty field of a CSV becomes '', since the contract in force takes no NULL
+	filled   bool // an empty field of a CSV becomes '', since the deployed contract takes no NULL
 	scaled   int  // the INTEGERs of a database count units of 10^-scaled already, as those of an export do
 	field    int  // CSV: its place in a line, or numberOfRow
-	seen     study
+	seen     columnStats
 }
 
 // cell is a value as the file writes it.
@@ -90,8 +90,8 @@ func (c *Column) store(v cell) (any, error) {
 	return nil, fmt.Errorf("%q is not a number with up to %d decimals", short(v.text), c.Scale)
 }
 
-// study summarizes the values of a column.
-type study struct {
+// columnStats summarizes the values of a column.
+type columnStats struct {
 	has   [blob + 1]bool   // by kind
 	first [blob + 1]string // of each kind
 
@@ -103,7 +103,7 @@ type study struct {
 }
 
 // add looks at the next value.
-func (s *study) add(v cell) {
+func (s *columnStats) add(v cell) {
 	if !s.has[v.kind] {
 		s.has[v.kind], s.first[v.kind] = true, v.text
 	}
@@ -121,14 +121,14 @@ func (s *study) add(v cell) {
 }
 
 // mixed tells whether values that differ may be stored alike, such as 1 and '1'.
-func (s *study) mixed() bool {
+func (s *columnStats) mixed() bool {
 	numbers := s.has[whole] || s.has[decimal]
 	return s.has[text] && (numbers || s.has[blob]) || s.has[blob] && numbers
 }
 
 // unfit says why the decimals cannot become INTEGER, or gives "": different texts would become equal, or
 // the numbers are too large.
-func (s *study) unfit() string {
+func (s *columnStats) unfit() string {
 	switch {
 	case s.points:
 		return "some of its numbers have a decimal point, others a comma"
@@ -140,9 +140,9 @@ func (s *study) unfit() string {
 	return ""
 }
 
-// settle decides the type of the column by its values, and says what changes. It adds no constraint,
+// chooseType decides the type of the column by its values, and says what changes. It adds no constraint,
 // since the next file may have other values.
-func (c *Column) settle() (note string) {
+func (c *Column) chooseType() (note string) {
 	s := &c.seen
 	if slices.Contains(s.has[decimal:], true) {
 		c.scaled = 0

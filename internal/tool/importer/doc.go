@@ -10,8 +10,8 @@
 // this way:
 //
 //   - csvSource, sqliteSource or dumpSource reads it as cells.
-//   - Table.study collects statistics of the values, and Column.settle decides the column types.
-//   - Column.store converts the values, and Table.fit adapts that to a contract in force.
+//   - Table.observeRow collects statistics of the values, and Column.chooseType decides the column types.
+//   - Column.store converts the values, and Table.fit adapts that to a deployed contract.
 //   - stored tells whether the table has the row already, and sender sends it.
 //
 // A draft that has triggers, or foreign keys between tables that refer to each other, is deployed twice:

@@ -34,7 +34,7 @@ func (ts *tokens) take(words string) bool {
 	return true
 }
 
-// has tells whether the words stand anywhere outside of parentheses.
+// has tells whether the words appear anywhere outside of parentheses.
 func (ts tokens) has(words string) bool {
 	for len(ts) > 0 {
 		if ts.take(words) {
@@ -136,7 +136,7 @@ func (l *lexer) add(b byte) {
 	}
 }
 
-// unescape reads what follows a backslash. Each escape in pairs stands before its meaning.
+// unescape reads what follows a backslash. Each escape in pairs comes before its meaning.
 func (l *lexer) unescape(pairs string) byte {
 	b := l.read()
 	if i := strings.IndexByte(pairs, b); i >= 0 && i%2 == 0 {

@@ -102,7 +102,7 @@ func (f *File) draft(ctx context.Context, progress func(rows int64)) error {
 	for _, t := range d.Tables {
 		t.keys = map[uint64]bool{}
 		err := f.source.scan(t, func(at int64, row []cell) error {
-			if err := t.study(row); err != nil {
+			if err := t.observeRow(row); err != nil {
 				return fault.New(fault.ImportRefused, "Correct the file and import it again; nothing was written.", "%s: %w", t.place(at), err)
 			}
 			if progress != nil && t.Rows%4096 == 0 {
@@ -115,7 +115,7 @@ func (f *File) draft(ctx context.Context, progress func(rows int64)) error {
 		}
 		t.keys = nil
 		for i := range t.Columns {
-			if note := t.Columns[i].settle(); note != "" {
+			if note := t.Columns[i].chooseType(); note != "" {
 				d.note(t.Name+"."+t.Columns[i].Name, "%s", note)
 			}
 		}

@@ -9,11 +9,11 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Prepare finds the contract in force under the draft's name. If somebody has changed that
+// Prepare finds the deployed contract under the draft's name. If somebody has changed that
 // contract, its key and column types decide how values are stored, and so do the units of decimal
 // columns, which the comments of the columns name: "in 1/100".
 //
-// Prepare returns the source in force, or "" if there is none. It fails if two rows of the file would get the same key.
+// Prepare returns the deployed source, or "" if there is none. It fails if two rows of the file would get the same key.
 func (f *File) Prepare(ctx context.Context, r *repo.Repository, branch string) (inForce string, err error) {
 	if f.Rows() == 0 {
 		return "", fault.New(fault.ImportRefused, "The first line of a CSV names the columns and is no row. To get the contract without rows: aergo import "+f.Draft.From+" --draft", "%s has no rows", f.Draft.From)
@@ -42,7 +42,7 @@ func (f *File) Prepare(ctx context.Context, r *repo.Repository, branch string) (
 	return inForce, nil
 }
 
-// fit adapts the table to a contract in force.
+// fit adapts the table to a deployed contract.
 func (t *Table) fit(d *Draft, c *sqlcontract.Contract) error {
 	refuse := func(what string, args ...any) error {
 		return fault.New(fault.ImportMismatch, "To see the contract that the file needs, add --draft. To import into a new contract, add --as NAME.",

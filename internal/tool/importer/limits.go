@@ -31,9 +31,9 @@ const (
 	maxValueRead   = 4 << 20 // bytes of a value: an error about one over maxRow can name its row
 )
 
-// study looks at the next row of the file. Its values decide the types of the columns and the key, and the
+// observeRow looks at the next row of the file. Its values decide the types of the columns and the key, and the
 // row has to fit the limits of a contract.
-func (t *Table) study(row []cell) error {
+func (t *Table) observeRow(row []cell) error {
 	t.Rows++
 	size := 0
 	for i, v := range row {

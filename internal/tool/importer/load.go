@@ -47,7 +47,7 @@ type Loaded struct {
 	Deployed int   `json:"-"` // number of deployed versions of the contract
 }
 
-// Load deploys the draft, unless a fitting contract is in force (see Prepare), and loads the rows
+// Load deploys the draft, unless a fitting contract is deployed (see Prepare), and loads the rows
 // that the table does not have yet. After an error, rows loaded before it stay; another Load
 // continues from there.
 func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {

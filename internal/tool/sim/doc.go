@@ -7,6 +7,6 @@
 // # Invariants
 //
 //   - The same tables, load and seed give the same report.
-//   - The model never reads the measurements of the check. It foretells them again before each report.
+//   - The model never reads the measurements of the check. It predicts them again before each report.
 //   - [Report] refuses a load that is larger than the real run, unless every forecast is within [Tolerance].
 package sim

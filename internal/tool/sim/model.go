@@ -174,7 +174,7 @@ func (p *play) call(c Call) {
 	}
 }
 
-// pushed does what package host does for n pushes: it opens the ledger, and closes the least recently used one.
+// pushed does what package tenant does for n pushes: it opens the ledger, and closes the least recently used one.
 func (p *play) pushed(id int32, now float64, n int16) {
 	l, h := &p.ledgers[id], &p.hosts[p.placed[id]]
 	has := int(l.slot) < len(h.open) && h.open[l.slot].ledger == id

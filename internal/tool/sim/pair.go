@@ -112,7 +112,7 @@ func (p *Pair) Transfers(ctx context.Context, side, n int) ([]Request, error) {
 		return nil, err
 	}
 	list := []Request{sent}
-	for _, s := range []int{side, 1 - side} { // the other owner fetches the rows, and pushes his claims
+	for _, s := range []int{side, 1 - side} { // the other owner fetches the rows, and pushes their claims
 		list = append(list, Request{Side: s, Known: p.known(s, p.fetched[s])})
 		p.fetched[s] = p.pushed[s]
 		claims, err := p.push(1 - s)
@@ -170,7 +170,7 @@ func (p *Pair) push(side int) (Request, error) {
 	return q, nil
 }
 
-// known describes a copy that has a block, and the whole directory. The directory does not change after the first push.
+// known describes a replica that has a block, and the whole directory. The directory does not change after the first push.
 func (p *Pair) known(side int, block objectstore.Hash) sync.Request {
 	state, err := p.sides[side].Ledger().DD().Head()
 	if err != nil || block.IsZero() {

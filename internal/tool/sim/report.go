@@ -23,11 +23,11 @@ const (
 )
 
 const (
-	sample    = 3_000_000 // calls in a run
-	month     = 30 * 24 * 3600
-	network   = 125e6 // bytes that a host can receive, and send, in a second
-	mostRate  = 1e7   // calls a second. Above it, a run would be shorter than a relay
-	mostRelay = 300   // transfers that real ledgers repeat
+	sample   = 3_000_000 // calls in a run
+	month    = 30 * 24 * 3600
+	network  = 125e6 // bytes that a host can receive, and send, in a second
+	maxRate  = 1e7   // calls a second. Above it, a run would be shorter than a relay
+	maxRelay = 300   // transfers that real ledgers repeat
 )
 
 // day has the rate in each quarter of a day, as a share of the peak.
@@ -67,7 +67,7 @@ func (w *world) limits(cores int) []limit {
 	}
 	runs := map[float64]result{} // the searches begin with the same rates
 	for i := range list {
-		low, high := 1.0, mostRate
+		low, high := 1.0, maxRate
 		for high > 1.02*low {
 			rate := math.Sqrt(low * high)
 			if _, done := runs[rate]; !done {
@@ -79,8 +79,8 @@ func (w *world) limits(cores int) []limit {
 				low = rate
 			}
 		}
-		if list[i].rate = low; high == mostRate {
-			list[i].rate = mostRate
+		if list[i].rate = low; high == maxRate {
+			list[i].rate = maxRate
 		}
 	}
 	slices.SortStableFunc(list, func(a, b limit) int { return int(a.rate - b.rate) })
@@ -93,8 +93,8 @@ func Report(ctx context.Context, to io.Writer, t Tables, q Question) error {
 	if err := q.valid(); err != nil {
 		return err
 	}
-	if q.Cores < 1 || q.Peak != 0 && !(q.Peak >= 1 && q.Peak <= mostRate) {
-		return fmt.Errorf("choose at least one core, and 1 to %.0f calls a second", mostRate)
+	if q.Cores < 1 || q.Peak != 0 && !(q.Peak >= 1 && q.Peak <= maxRate) {
+		return fmt.Errorf("choose at least one core, and 1 to %.0f calls a second", maxRate)
 	}
 	out := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	defer out.Flush()
@@ -114,7 +114,7 @@ func Report(ctx context.Context, to io.Writer, t Tables, q Question) error {
 	peak := w.run(q.Peak, true)
 	say("\nWhat breaks first\tat calls a second\tused at %s", figure(q.Peak))
 	for _, l := range limits {
-		say("  %s\t%s%s\t%.0f %%", l.what, figure(l.rate), map[bool]string{true: " or more"}[l.rate == mostRate], 100*l.used(peak))
+		say("  %s\t%s%s\t%.0f %%", l.what, figure(l.rate), map[bool]string{true: " or more"}[l.rate == maxRate], 100*l.used(peak))
 	}
 	calls := q.Peak * peak.seconds
 	say("\nAt that peak a call takes %s us of a host's CPU: %s calls a second for each core.", figure(peak.total[CPU]/calls), figure(calls/peak.total[CPU]*1e6))
@@ -163,7 +163,7 @@ func replay(ctx context.Context, rounds []int) (relays, arrived int, err error) 
 		return 0, 0, err
 	}
 	defer p.Close()
-	for ; relays < min(len(rounds), 10) && arrived+rounds[relays] <= mostRelay; relays++ {
+	for ; relays < min(len(rounds), 10) && arrived+rounds[relays] <= maxRelay; relays++ {
 		if _, err := p.Transfers(ctx, 0, rounds[relays]); err != nil {
 			return 0, 0, fmt.Errorf("repeating a relay with real ledgers: %w", err)
 		}

@@ -80,7 +80,7 @@ type Measured struct {
 	Gossip  []Gossip        `json:"gossip"` // by growing number of machines
 }
 
-// Gossip is what package members did in virtual time.
+// Gossip is what package gossip did in virtual time.
 type Gossip struct {
 	Machines int `json:"machines"`
 	Bytes    int `json:"bytes"`   // that a machine sends in a minute
@@ -154,7 +154,7 @@ type Comparison struct {
 // Miss returns by which share the forecast is too high.
 func (c Comparison) Miss() float64 { return c.Forecast/c.Real - 1 }
 
-// Compare foretells the real run, with another seed than that of the run. The quantities are for one call. The forecast of CPU
+// Compare predicts the real run, with another seed than that of the run. The quantities are for one call. The forecast of CPU
 // time follows the yardstick, because the speed of a shared machine changes. The error says why the tables have not passed.
 func (t Tables) Compare() (list []Comparison, err error) {
 	c := t.Check

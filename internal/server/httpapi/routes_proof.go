@@ -1,0 +1,60 @@
+package httpapi
+
+import (
+	"context"
+	"crypto"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/proof"
+)
+
+// proofRoutes adds the routes that return proof files.
+func proofRoutes(api huma.API) {
+	binary := content{"application/octet-stream": {Schema: &huma.Schema{Type: "string", Format: "binary"}}}
+	addRawRoute(api, "GET", "/proofs/rows/{table}", "prove-row", "Prove that a row exists, or that it does not", binary, func(ctx context.Context, c *call, in *struct {
+		Revision
+		Table string   `path:"table" example:"shop.item"`
+		Key   []string `query:"key,explode" required:"true" doc:"value of the first, second … column of the key" example:"tea"`
+	}) (func(huma.Context), error) {
+		contract, table, key, err := rowKey(c.view.Ledger(), in.At, in.Table, in.Key)
+		if err != nil {
+			return nil, err
+		}
+		return c.prove("row.proof", func(by crypto.Signer) ([]byte, error) { return c.view.ProveRow(ctx, by, in.At, contract, table, key) })
+	})
+	addRawRoute(api, "GET", "/proofs/transactions/{id}", "prove-transaction", "Prove a transaction and its receipt", binary, func(ctx context.Context, c *call, in *struct {
+		ID string `path:"id" doc:"the id, or its first digits"`
+	}) (func(huma.Context), error) {
+		return c.prove("transaction.proof", func(by crypto.Signer) ([]byte, error) { return c.view.ProveTransaction(ctx, by, in.ID) })
+	})
+	addRoute(api, "POST", "/proofs/check", "check-proof", "Check a proof", func(_ context.Context, c *call, in *struct {
+		RawBody []byte `contentType:"application/octet-stream" doc:"the file"`
+	}) (jsonview.Proof, error) {
+		p, err := proof.JudgeHere(c.view.Ledger(), in.RawBody)
+		return jsonview.ProofOf(p, true), err
+	})
+}
+
+func (c *call) prove(name string, with func(by crypto.Signer) ([]byte, error)) (func(huma.Context), error) {
+	data, err := c.Prove(with)
+	return sendFile(name, data), err
+}
+
+// rowKey reads the key of a row by the types of its columns.
+func rowKey(l *ledger.Ledger, at, name string, text []string) (contract, table string, key []any, err error) {
+	contract, table, _ = strings.Cut(name, ".")
+	is, _, err := l.Contract(at, contract)
+	if err != nil {
+		return "", "", nil, err
+	}
+	t := is.Table(table)
+	if t == nil {
+		return "", "", nil, ledger.NoTable(is, table)
+	}
+	key, err = t.ParseKey(text, true)
+	return contract, table, key, err
+}

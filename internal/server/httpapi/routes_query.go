@@ -1,0 +1,112 @@
+package httpapi
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"strconv"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+)
+
+// Query is a read-only query.
+type Query struct {
+	SQL    string            `json:"sql" doc:"one SELECT; tables are called contract.table" example:"SELECT stock FROM shop.item WHERE sku = ?1"`
+	Params []json.RawMessage `json:"params,omitempty" doc:"values of ?1, ?2 …: numbers, texts or null"`
+	At     string            `json:"at,omitempty" doc:"revision; empty: the head of main"`
+}
+
+// queryRoutes adds the routes that run read-only queries.
+func queryRoutes(api huma.API) {
+	addList(api, "POST", "/query", "query", "Rows of a read-only query", jsonOf[Rows](api), func(ctx context.Context, in *struct{ Body Query }, out *list) (err error) {
+		params := make([]any, len(in.Body.Params))
+		for i, raw := range in.Body.Params {
+			if params[i], err = value(raw); err != nil {
+				return err
+			}
+		}
+		return out.query(ctx, in.Body.SQL, in.Body.At, params, nil)
+	})
+	answers := jsonOf[Rows](api)
+	answers["text/csv"] = &huma.MediaType{Schema: &huma.Schema{Type: "string"}}
+	addList(api, "GET", "/query", "query-table", "Rows of a read-only query, also as a table for spreadsheets", answers, func(ctx context.Context, in *struct {
+		Revision
+		SQL    string   `query:"sql" required:"true" doc:"one SELECT; tables are called contract.table" example:"SELECT * FROM shop.item"`
+		Params []string `query:"p,explode" doc:"value of ?1, ?2 …; a whole number is an INTEGER, anything else a TEXT"`
+		Format string   `query:"format" enum:"json,csv" doc:"empty: as the header Accept says"`
+		Raw    bool     `query:"raw" doc:"in CSV: leave texts unchanged; otherwise a text that a spreadsheet would run as a formula gets a leading apostrophe"`
+		Accept string   `header:"Accept" hidden:"true"`
+	}, out *list) error {
+		params := make([]any, len(in.Params))
+		for i, p := range in.Params {
+			params[i] = p
+			if n, err := strconv.ParseInt(p, 10, 64); err == nil && strconv.FormatInt(n, 10) == p {
+				params[i] = n
+			}
+		}
+		var csv func([]any) string
+		if in.Format == "csv" || in.Format == "" && strings.HasPrefix(in.Accept, "text/csv") {
+			csv = jsonview.Download(in.Raw)
+		}
+		return out.query(ctx, in.SQL, in.At, params, csv)
+	})
+}
+
+// value reads a parameter: a whole number as an INTEGER, a text, or null.
+func value(raw json.RawMessage) (v any, err error) {
+	d := json.NewDecoder(bytes.NewReader(raw))
+	d.UseNumber()
+	err = d.Decode(&v)
+	if n, ok := v.(json.Number); ok {
+		if v, err = n.Int64(); err != nil && !strings.ContainsAny(n.String(), ".eE") {
+			return nil, fault.New(fault.InvalidArgument, "Pass it as a text.", "the parameter %s does not fit an INTEGER of 64 bits", raw)
+		} else if err != nil {
+			v, err = n.Float64()
+		}
+	}
+	if err == nil {
+		switch v.(type) {
+		case nil, int64, float64, string:
+			return v, nil
+		}
+	}
+	return nil, fault.New(fault.InvalidArgument, "A parameter is a number, a text or null.", "%s cannot be a parameter of a query", raw)
+}
+
+// query writes the rows of a query, with csv or, if that is nil, as JSON.
+func (l *list) query(ctx context.Context, sql, at string, params []any, csv func([]any) string) error {
+	block, err := l.view.Ledger().Resolve(at)
+	if err != nil {
+		return err
+	}
+	rows, err := l.view.Query(ctx, block.String(), sql, params...)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	columns := rows.Columns()
+	row := func(values []any) error { return l.entry(jsonview.Object(columns, values)) }
+	if csv != nil {
+		l.kind = "text/csv; charset=utf-8; header=present"
+		row = func(values []any) error { return l.add(csv(values)) }
+		names := slicesx.Map(columns, func(name string) any { return name })
+		err = row(names)
+	} else {
+		err = l.head(struct {
+			Block   string   `json:"block"`
+			Columns []string `json:"columns"`
+		}{jsonview.ID(block), columns}, "rows")
+	}
+	for err == nil && rows.Next() {
+		err = row(rows.Values())
+	}
+	if err != nil {
+		return err
+	}
+	return rows.Err()
+}

@@ -1,0 +1,76 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"net/http"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// webhookRoutes adds the operation for messages from programs that know nothing of the ledger, such as webhooks.
+func webhookRoutes(api huma.API) {
+	addRoute(api, "POST", "/in/{action}", "receive", "Hand any JSON to an action, with the key of a token", func(ctx context.Context, c *call, in *struct {
+		Action string `path:"action" doc:"as CONTRACT.ACTION; it needs one argument, a TEXT" example:"shop.receive"`
+		Branch string `query:"branch" doc:"empty: main"`
+		ID     string `header:"Webhook-Id" doc:"a message counts once, however often it comes with this id"`
+		Key    string `header:"Idempotency-Key" doc:"the same"`
+		At     string `header:"Webhook-Timestamp" doc:"of a signed message: when it was sent, in seconds since 1970"`
+		Signed string `header:"Webhook-Signature" doc:"signatures, as Standard Webhooks say, if the token needs one"`
+		Body   json.RawMessage
+		// RawBody keeps the exact bytes, because the sender's signature covers them.
+		RawBody []byte
+	}) (out Receipt, err error) { // share admits only tokens here
+		contract, name, _ := strings.Cut(in.Action, ".")
+		if err := c.client.May(contract, name); err != nil {
+			return out, err
+		}
+		if c.client.Signed != nil {
+			if err := c.client.Signed(http.Header{"Webhook-Id": {in.ID}, "Webhook-Timestamp": {in.At}, "Webhook-Signature": {in.Signed}}, in.RawBody); err != nil {
+				return out, err
+			}
+		}
+		text, err := c.textOf(in.Branch, contract, name)
+		if err != nil {
+			return out, err
+		}
+		a, err := c.Call(ctx, repo.Call{Contract: contract, Action: name, Branch: in.Branch, IdempotencyKey: cmp.Or(in.ID, in.Key), Args: map[string]any{text: string(in.Body)}})
+		if err != nil {
+			return out, err
+		}
+		if out = c.answerOf(a); out.Status == "not admitted" { // the sender must know that it has to retry
+			return out, &problem{status: http.StatusForbidden, Code: out.Code, What: out.Reason, Next: out.Next}
+		}
+		return out, nil
+	})
+	delete(api.OpenAPI().Paths["/in/{action}"].Post.RequestBody.Content, "application/octet-stream") // RawBody has added it
+}
+
+// textOf returns the name of the only argument that an action needs.
+func (c *call) textOf(branch, contract, name string) (text string, err error) {
+	k, _, err := c.view.Ledger().Contract(branch, contract)
+	if err != nil {
+		return "", err
+	}
+	action, needed := k.Action(name), 0
+	if action == nil {
+		return "", fault.New(fault.NotDeployed, "", "contract %s has no action %s", contract, name)
+	}
+	for _, p := range action.Params {
+		if !p.HasDefault {
+			needed++
+			if p.Type == "TEXT" {
+				text = p.Name
+			}
+		}
+	}
+	if needed != 1 || text == "" {
+		return "", fault.New(fault.ArgumentMismatch, "CREATE ACTION receive(:message TEXT) …, which reads the JSON with json_extract", "%s.%s cannot take a message, because the action must have exactly one argument, of the type TEXT", contract, name)
+	}
+	return text, nil
+}

@@ -1,0 +1,283 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/proof"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+// CallRequest is a call of an action that is not signed yet.
+type CallRequest struct {
+	Contract string          `json:"contract" example:"shop"`
+	Action   string          `json:"action" example:"sell"`
+	Args     json.RawMessage `json:"args,omitempty" doc:"an object with the arguments by name; a BLOB is a text of 0x and hexadecimal digits" example:"{\"sku\": \"tea\", \"n\": 2}"`
+	Branch   string          `json:"branch,omitempty" doc:"empty: main"`
+	Key      string          `json:"idempotency_key,omitempty" doc:"a call with a key that was used before gets the first answer"`
+	Gas      uint64          `json:"gas_limit,omitempty"`
+}
+
+// MergeChoice settles conflicts of a merge by cell.
+type MergeChoice struct {
+	Path  string  `json:"path" doc:"of a conflict" example:"shop.item[tea].price"`
+	Take  string  `json:"take" enum:"ours,theirs,set" doc:"the value of the target, of the source, or another one"`
+	Value *string `json:"value,omitempty" doc:"only with set, as text; absent: NULL"`
+}
+
+// writeRoutes adds the routes that prepare and submit requests.
+func writeRoutes(api huma.API) {
+	addRoute(api, "POST", "/transactions", "submit", "Run signed requests", func(ctx context.Context, c *call, in *struct {
+		Until   string `query:"until" enum:"ordered,sealed,final" default:"sealed" doc:"sealed: answer when the block is synced to disk, and on a branch of several producers when it is final; ordered: answer earlier, with a promise that ends if the server dies before that; final: refuse calls on a branch where no block is ever final"`
+		RawBody []byte `contentType:"text/plain" doc:"one request in each line"`
+	}) ([]Receipt, error) {
+		list, err := request.Decode(in.RawBody)
+		if err != nil {
+			return nil, err
+		}
+		switch in.Until {
+		case "ordered":
+			return c.order(ctx, list)
+		case "final":
+			if err := c.finalize(list); err != nil {
+				return nil, err
+			}
+		}
+		return c.submit(ctx, list, nil)
+	})
+	addRoute(api, "POST", "/prepare", "prepare", "Make a call for somebody who signs it himself", func(ctx context.Context, c *call, in *struct {
+		Body struct {
+			CallRequest
+			Key []byte `json:"key" doc:"public ed25519 key that will sign, 32 bytes; base64"`
+		} `nameHint:"UnsignedCall"`
+	}) (out Prepared, err error) {
+		call, err := c.call(in.Body.CallRequest)
+		if err != nil {
+			return out, err
+		}
+		return c.prepare(ctx, in.Body.Key, call)
+	})
+	addRoute(api, "POST", "/prepare/merge", "prepare-merge", "Make the request for a merge", func(ctx context.Context, c *call, in *struct {
+		Body struct {
+			Source   string        `json:"source" minLength:"1" doc:"revision" example:"eu"`
+			Into     string        `json:"into,omitempty" doc:"branch; empty: main"`
+			Kind     string        `json:"kind,omitempty" enum:"automatic,consistent" doc:"automatic runs the calls again, consistent compares rows cell by cell; absent: the policy of the branch decides"`
+			Disclose bool          `json:"disclose,omitempty" doc:"merge even if this shows the source to accounts that cannot read it now"`
+			Choices  []MergeChoice `json:"choices,omitempty" doc:"for all conflicts of a merge by cell"`
+			Key      []byte        `json:"key" doc:"public ed25519 key that will sign, 32 bytes; base64"`
+		} `nameHint:"UnsignedMerge"`
+	}) (out Prepared, err error) {
+		w := in.Body
+		what := repo.Merge{Source: w.Source, Choices: []request.Choice{}}
+		what.MergeOptions = repo.MergeOptions{Into: w.Into, Automatic: w.Kind == "automatic", Consistent: w.Kind == "consistent", Disclose: w.Disclose}
+		for _, x := range w.Choices {
+			choice, err := request.ParseChoice(c.view.Ledger(), w.Into, x.Path, x.Take, x.Value)
+			if err != nil {
+				return out, err
+			}
+			what.Choices = append(what.Choices, choice)
+		}
+		return c.prepare(ctx, in.Body.Key, what)
+	})
+	addRoute(api, "POST", "/prepare/approval", "prepare-approval", "Make the approval of a merge", func(ctx context.Context, c *call, in *struct {
+		Body struct {
+			Source string `json:"source" doc:"revision" example:"eu"`
+			Into   string `json:"into,omitempty" doc:"branch; empty: main"`
+			Key    []byte `json:"key" doc:"public ed25519 key that will sign, 32 bytes; base64"`
+		} `nameHint:"UnsignedApproval"`
+	}) (Prepared, error) {
+		return c.prepare(ctx, in.Body.Key, repo.Approve{Source: in.Body.Source, Into: in.Body.Into})
+	})
+	addRoute(api, "POST", "/prepared", "submit-prepared", "Run what was prepared, with its signature", func(ctx context.Context, c *call, in *struct {
+		Body struct {
+			Prepared
+			Signature []byte `json:"signature" doc:"signature of the message; base64"`
+		} `nameHint:"Signed"`
+	}) (out Receipt, err error) {
+		list, err := request.Decode([]byte(in.Body.Request))
+		if err != nil || len(list) != 1 {
+			return out, errors.Join(err, fault.New(fault.InvalidRequest, "Send the request as prepare gave it.", "this is not one request"))
+		}
+		st, err := request.Look(c.view.Ledger(), list[0])
+		if err != nil {
+			return out, err
+		}
+		list[0].Signatures = append(list[0].Signatures, dd.Signature{Account: st.Account, Scheme: sign.SchemeEd25519, Key: in.Body.Key, Bytes: in.Body.Signature})
+		answers, err := c.submit(ctx, list, nil)
+		if err != nil {
+			return out, err
+		}
+		return answers[0], nil
+	})
+	addRoute(api, "POST", "/calls", "call", "Call an action with the key of a token", func(ctx context.Context, c *call, in *struct {
+		Key  string `header:"Idempotency-Key" doc:"in place of idempotency_key in the body"`
+		Body CallRequest
+	}) (out Receipt, err error) { // share has let only tokens pass
+		in.Body.Key = cmp.Or(in.Body.Key, in.Key)
+		if err := c.client.May(in.Body.Contract, in.Body.Action); err != nil {
+			return out, err
+		}
+		call, err := c.call(in.Body)
+		if err != nil {
+			return out, err
+		}
+		a, err := c.Call(ctx, call)
+		if err != nil {
+			return out, err
+		}
+		return c.answerOf(a), nil
+	})
+}
+
+// prepare makes an unsigned request for the holder of a key to sign.
+func (c *call) prepare(ctx context.Context, key []byte, what repo.Matter) (out Prepared, err error) {
+	l := c.view.Ledger()
+	if _, err := keys.PublicKey(keys.Public(key)); err != nil {
+		return out, err
+	}
+	account, err := l.AccountFor(keys.Public(key))
+	if err != nil {
+		return out, err
+	}
+	st, err := c.view.Ask(ctx, nil, what, account)
+	if err != nil {
+		return out, err
+	}
+	out = Prepared{Transaction: jsonview.ID(st.ID), Text: st.Text(l.Called), Key: key, Message: sign.Message(sign.Purpose(st.Purpose()), l.ID(), st.ID)}
+	out.Request, err = st.Request.Encode()
+	return out, err
+}
+
+func (c *call) call(w CallRequest) (repo.Call, error) { return w.Read(c.view.Ledger()) }
+
+// Read reads the arguments by the types of the action.
+func (w CallRequest) Read(l *ledger.Ledger) (repo.Call, error) {
+	out := repo.Call{Contract: w.Contract, Action: w.Action, Branch: w.Branch, IdempotencyKey: w.Key, GasLimit: w.Gas}
+	if len(w.Args) > 0 {
+		if err := jsonview.Check(w.Args); err != nil {
+			return out, fault.New(fault.ArgumentMismatch, "Arguments are a JSON object, for example {\"sku\": \"tea\"}.", "the arguments cannot be read: %w", err)
+		}
+	}
+	contract, _, err := l.Contract(w.Branch, w.Contract)
+	if err != nil {
+		return out, err
+	}
+	action := contract.Action(w.Action)
+	if action == nil {
+		return out, fault.New(fault.NotDeployed, "", "contract %s has no action %s", w.Contract, w.Action)
+	}
+	out.Args, err = action.JSONArgs(w.Args)
+	return out, err
+}
+
+// submit runs requests. A client without a session acts as the account that signed them. promised may be nil.
+func (c *call) submit(ctx context.Context, list []request.Request, promised func(repo.Ordered)) ([]Receipt, error) {
+	answers, err := c.Submit(ctx, list, promised)
+	if c.Hidden {
+		c.hidden.revealed = !fault.Is(err, fault.PermissionDenied)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return slicesx.Map(answers, c.answerOf), nil
+}
+
+// finalize refuses requests for a branch where no block is ever final.
+func (c *call) finalize(list []request.Request) error {
+	for _, q := range list {
+		st, err := request.Look(c.view.Ledger(), q)
+		if err != nil || q.Kind == request.Change {
+			continue // submit says what is wrong
+		}
+		if err := validatorset.Finalizes(c.view.Ledger(), st.Branch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// order is submit, but returns when there is a promise for each transaction. A request that gets none,
+// because it ran before or is refused, gets its usual answer.
+func (c *call) order(ctx context.Context, list []request.Request) ([]Receipt, error) {
+	type answered struct {
+		list []Receipt
+		err  error
+	}
+	early, all := make(chan repo.Ordered, len(list)), make(chan answered, 1)
+	promise := func(o repo.Ordered) {
+		select {
+		case early <- o:
+		default: // a promise for a second block, after the first block could not be stored
+		}
+	}
+	go func() {
+		list, err := c.submit(ctx, list, promise)
+		all <- answered{list, err}
+	}()
+	promised := map[string]Receipt{}
+	note := func(o repo.Ordered) {
+		r := c.answerOf(o.Answer)
+		r.Promise, r.Stage = proof.PromiseText(o.Promise), "promised"
+		promised[r.Transaction] = r
+	}
+	for len(promised) < len(list) {
+		select {
+		case o := <-early:
+			note(o)
+		case a := <-all: // the block was stored at the same time; the promises are ready too
+			for len(early) > 0 {
+				note(<-early)
+			}
+			for i, r := range a.list {
+				a.list[i].Promise = promised[r.Transaction].Promise
+			}
+			return a.list, a.err
+		}
+	}
+	return slicesx.Map(list, func(q request.Request) Receipt { return promised[jsonview.ID(q.ID())] }), nil
+}
+
+// missingRole says how the caller gets a role that the action requires, or returns "" if no role would allow the call.
+func (c *call) missingRole(a repo.Answer) string {
+	k, _, err := c.Repository.Ledger().Contract(a.Branch, a.Call.Contract)
+	if err != nil {
+		return ""
+	}
+	action := k.Action(a.Call.Action)
+	if action == nil || len(action.Roles) == 0 || strings.Join(action.Roles, ",") != a.Receipt.Text { // else another contract refused it
+		return ""
+	}
+	return fmt.Sprintf("The owner of %s can grant the role: aergo grant %s --contract %s --to %s", k.Name, action.Roles[0], k.Name, a.Summary.Account)
+}
+
+func (c *call) answerOf(a repo.Answer) Receipt {
+	out := Receipt{Result: jsonview.ResultOf(a.Result), Waiting: a.Waiting}
+	out.Transaction = jsonview.ID(a.Summary.Transaction)
+	switch {
+	case a.Err != nil:
+		p := c.problem(a.Err)
+		out.Status, out.Code, out.Reason, out.Next = "not admitted", p.Code, p.What, p.Next
+	case a.Receipt.Code == fault.CallerNotAllowed && a.Call != nil:
+		out.Next = c.missingRole(a)
+	case a.Waiting:
+		out.Status = "waiting"
+	case a.Receipt.Status == 0: // of a merge, an approval or a change of the directory
+		out.Status = "ok"
+	}
+	return out
+}
