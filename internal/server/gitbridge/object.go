@@ -68,7 +68,7 @@ const maxDeltas = 50
 //	o + id     number of deltas below the object, its type, and its entry as in a pack
 //	c + block  commit of a block, then the objects that the first parent does not have, see commitRecord
 //	b + commit block of a commit
-//	v          what the objects were made from, see Gate.Open
+//	v          what the objects were made from, see Open
 type objects struct {
 	db    *pebble.DB
 	alive context.Context // ends when the disk fails

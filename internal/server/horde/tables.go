@@ -34,7 +34,7 @@ type Member struct {
 	State   string              `json:"state"`          // admitted, In, left or Out
 	Until   time.Time           `json:"until,omitzero"` // when a node that is Out may join again
 	Address string              `json:"address"`        // of the folder with its ledgers
-	Lockbox string              `json:"-"`              // see Lock
+	Lockbox string              `json:"-"`              // see EncryptHooks
 	Store   int64               `json:"store"`          // bytes that it offers
 	Blocks  int64               `json:"blocks"`         // that it holds, by its own word
 	Used    int64               `json:"used"`           // bytes, by its own word
@@ -58,7 +58,7 @@ type Job struct {
 	Copies  int
 	Nodes   []objectstore.Account // that may have it; empty: all
 	Standby bool                  // the first node takes over if Address does not answer
-	Hooks   string                // see Lock
+	Hooks   string                // see EncryptHooks
 }
 
 // Seen is what a witness has seen of a node in one round.

@@ -27,7 +27,7 @@ import (
 type backend interface {
 	// begin tells where the holder of a key logs in.
 	begin(ctx context.Context, key []byte, terminal bool) (Step, error)
-	// end returns the user who has logged in. It fails with ErrWaiting if the login is not complete.
+	// end returns the user who has logged in. It fails with ErrPending if the login is not complete.
 	end(ctx context.Context, key []byte, a Answer) (userRecord, error)
 	// refresh rereads the groups of a user. It fails with errGone if the identity provider says that the user has left or must log
 	// in again, and with a refusal if it will not tell the groups. Other errors say nothing about the user.
@@ -50,7 +50,7 @@ func (r refusal) Unwrap() error { return r.error }
 type Step struct {
 	URL      string `json:"url,omitempty"`      // the login page
 	Code     string `json:"code,omitempty"`     // the code to type there; only for a terminal
-	State    string `json:"state,omitempty"`    // must be returned in the Answer
+	State    string `json:"state,omitempty"`    // must be returned in the Response
 	Password bool   `json:"password,omitempty"` // the user sends name and password to this server instead
 }
 
@@ -160,7 +160,7 @@ func (d *Door) Begin(ctx context.Context, key []byte, terminal bool) (Step, erro
 	return d.begin(ctx, key, terminal)
 }
 
-// End completes a login: it gives the key an account and the roles of the user's groups. It fails with ErrWaiting if the user
+// End completes a login: it gives the key an account and the roles of the user's groups. It fails with ErrPending if the user
 // has not logged in yet.
 func (d *Door) End(ctx context.Context, key []byte, a Answer) (Welcome, error) {
 	p, err := d.end(ctx, key, a)

@@ -103,7 +103,7 @@ var sabotages = []sabotage{
 	{"a copy does not connect again", "sync/follow.go", "worked, err := l.connected(ctx)", "SAME\nif BROKEN && worked { return }", []notice{
 		{"the network splits and heals", "sync.TestCopiesSettle", "copies are not alike"},
 		{"the network splits and heals", "internal/cli.TestChaos/ledger0@5s", `after \w+: m\d.* (has another head|waits)`}}},
-	{"nobody looks for a machine that has gone", "internal/server/gossip/list.go", "begin(p.at, false)", "if !BROKEN { SAME }", []notice{
+	{"nobody looks for a machine that has gone", "internal/server/gossip/list.go", "begin(p.address, false)", "if !BROKEN { SAME }", []notice{
 		{"the network splits and heals", "internal/server/gossip.TestPartitionHeals", `sees "\d", not "\d \d \d"`}}},
 	{"half of the producers are a quorum", "internal/bft/simplex/messages.go", "return (all+faulty)/2 + 1", "if BROKEN { return (all + faulty) / 2 }\nSAME", []notice{
 		{"the network splits between", "internal/bft/simplex.TestWorlds", "FORK"},
