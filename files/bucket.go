@@ -97,7 +97,7 @@ func (s *Store) send(l parcel) (map[objectstore.Hash]place, error) {
 		}
 	}
 	if err != nil && !errors.Is(err, objectstore.ErrExists) {
-		return nil, fault.Here(fmt.Errorf("the bucket did not take the bytes of files: %w", err))
+		return nil, fault.MarkOS(fmt.Errorf("the bucket did not take the bytes of files: %w", err))
 	}
 	for id, p := range l.there {
 		p.blob = b
@@ -166,7 +166,7 @@ func (s *Store) sendAll(ctx context.Context, all []objectstore.Hash) error {
 		}
 		needle, err := s.needle(p)
 		if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
-			return fault.Here(fmt.Errorf("reading a file: %w", err))
+			return fault.MarkOS(fmt.Errorf("reading a file: %w", err))
 		}
 		if _, _, err := decodeNeedle(id, needle); err != nil { // damaged; the bucket may have a good copy
 			if err := s.forget(id, p); err != nil {

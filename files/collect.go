@@ -214,7 +214,7 @@ func (s *Store) move(ctx context.Context, from uint32, ids []objectstore.Hash) e
 		}
 		needle, err := s.needle(p)
 		if err != nil && !errors.Is(err, io.EOF) {
-			return fault.Here(err)
+			return fault.MarkOS(err)
 		}
 		if _, _, err := decodeNeedle(id, needle); err != nil { // treat a damaged needle as missing; the next fetch restores it
 			if err := s.forget(id, p); err != nil {

@@ -194,7 +194,7 @@ func (s *Store) Get(id objectstore.Hash) (kind objectstore.Kind, data []byte, er
 				return kind, data, nil
 			}
 		} else if far := p.blob != (blob{}); far && !errors.Is(err, objectstore.ErrNotFound) || !far && !errors.Is(err, io.EOF) && !missing(err) {
-			return 0, nil, fault.Here(fmt.Errorf("reading a file: %w", err))
+			return 0, nil, fault.MarkOS(fmt.Errorf("reading a file: %w", err))
 		}
 		if now, e := s.find(id); e != nil || now.blob != p.blob || now.volume != p.volume || now.offset != p.offset {
 			if e != nil {
@@ -438,10 +438,10 @@ func (s *Store) fail(err error) error {
 	clear(s.pending)
 	s.buffer, s.volume, s.end, s.synced = nil, 0, 0, 0
 	s.failed++
-	if fault.Trouble(err) || fault.Of(err) != nil {
+	if fault.IsLocalFailure(err) || fault.Of(err) != nil {
 		return fmt.Errorf("writing a file: %w", err)
 	}
-	return fault.Here(fmt.Errorf("writing a file: %w", err))
+	return fault.MarkOS(fmt.Errorf("writing a file: %w", err))
 }
 
 // Empty tells whether there is no file, neither on this disk nor in the bucket.

@@ -152,7 +152,7 @@ func (r *Ledger) checkTagged(name string, block objectstore.Hash) error {
 // unreadable reports whether an error comes from the disk or the store, and so says nothing about what the ledger has.
 func unreadable(err error) bool {
 	_, damaged := errors.AsType[*objectstore.CorruptError](err)
-	return damaged || fault.Trouble(err)
+	return damaged || fault.IsLocalFailure(err)
 }
 
 // idPrefix finds the only object of a kind whose id begins with prefix.

@@ -168,7 +168,7 @@ func revertText(b Body) string {
 // Failed turns the error of a check into a failed verification, and adds where it happened. A local failure or a clock
 // difference (AG0508) only stops the verification.
 func Failed(where string, err error) error {
-	if fault.Trouble(err) || fault.Is(err, fault.ClockSkew) {
+	if fault.IsLocalFailure(err) || fault.Is(err, fault.ClockSkew) {
 		return fmt.Errorf("verification stopped at %s: %w", where, err)
 	}
 	next := "Fetch the ledger again from somebody you trust. This copy was not changed."

@@ -231,7 +231,7 @@ func (r *remote) sendBase(ctx context.Context, newest string, stored map[Hash]ba
 	}
 	names, err := fs.List(dir)
 	if err != nil {
-		return at, fault.Here(err)
+		return at, fault.MarkOS(err)
 	}
 	slices.Sort(names)
 	b := base{Version: 1, Entry: at.Entry, Host: r.Host}
@@ -255,7 +255,7 @@ func (r *remote) sendBase(ctx context.Context, newest string, stored map[Hash]ba
 				data, err = readFile(fs, path)
 			}
 			if err != nil {
-				return at, fault.Here(err)
+				return at, fault.MarkOS(err)
 			}
 			if f, err = r.sendFile(ctx, data, stored); err != nil {
 				return at, err

@@ -154,7 +154,7 @@ func (c *coldFS) replace(name string, write func(path string) error) error {
 	path, next := c.PathJoin(c.dir, name), c.PathJoin(c.dir, nextName)
 	defer func() { _ = c.FS.Remove(next) }() // it is left only after a failure
 	if err := write(next); err != nil {
-		return fault.Here(err)
+		return fault.MarkOS(err)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -174,7 +174,7 @@ func (c *coldFS) replace(name string, write func(path string) error) error {
 		err = errors.Join(err, f.load())
 		f.mu.Unlock()
 	}
-	return fault.Here(errors.Join(err, syncDir(c.FS, c.dir)))
+	return fault.MarkOS(errors.Join(err, syncDir(c.FS, c.dir)))
 }
 
 // drop replaces a file by a stub that names the object of f.
@@ -197,7 +197,7 @@ func (db *DB) Recall(ctx context.Context) (err error) {
 	}
 	names, err := c.FS.List(c.dir) // tables would skip a stub that cannot be read
 	if err != nil {
-		return fault.Here(err)
+		return fault.MarkOS(err)
 	}
 	for _, name := range names {
 		f, err := c.stub(c.PathJoin(c.dir, name))

@@ -34,7 +34,7 @@ func (db *DB) Load(objects []Loaded) (err error) {
 	fs, path := db.witness.fs, db.witness.fs.PathJoin(db.witness.dir, loadName)
 	if err := writeTable(fs, path, db.p.TableFormat(), objects); err != nil {
 		_ = fs.Remove(path) // keep the first error
-		return fault.Here(err)
+		return fault.MarkOS(err)
 	}
 	if err := db.p.Ingest(context.Background(), []string{path}); err != nil {
 		_ = fs.Remove(path)

@@ -97,7 +97,7 @@ func look(dir string, o Options, logs map[string]uint64) (later []string, lost *
 		if failed == nil {
 			whole, unread := follow(o.FS, dir, last)
 			lost = db.Lost()
-			if failed = errors.Join(fault.Here(unread), db.Close()); failed == nil && !whole {
+			if failed = errors.Join(fault.MarkOS(unread), db.Close()); failed == nil && !whole {
 				failed = &CorruptError{Err: errors.New("a log is gone")}
 			}
 		}

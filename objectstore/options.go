@@ -238,7 +238,7 @@ const flushedNothing = "pebble: empty table"
 // broken returns the error of every call after a fatal error.
 func (h *health) broken() error {
 	if p := h.fatal.Load(); p != nil {
-		return fault.Here(fmt.Errorf("%w (%w)", ErrStateUnknown, *p))
+		return fault.MarkOS(fmt.Errorf("%w (%w)", ErrStateUnknown, *p))
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ func TestAPebbleThatStoresOtherBytesIsRefused(t *testing.T) {
 	format, tables, batch := releasedPebble, releasedPebble, releasedPebble
 	format.format, tables.tables, batch.batch = 25, "(Pebble,v8)", "other"
 	for _, want := range []pebbleTraits{format, tables, batch} {
-		if err := checkPebble(want); !fault.Trouble(err) || fault.Shown(err).ID != "AG0943" {
+		if err := checkPebble(want); !fault.IsLocalFailure(err) || fault.Shown(err).ID != "AG0943" {
 			t.Errorf("%+v: %v", want, err)
 		}
 	}

@@ -139,7 +139,7 @@ func openRemote(dir string, o Options) (*DB, error) {
 	}
 	restore := func() error {
 		if unlocked != nil { // a store on a full disk can still be opened and read
-			return fault.Here(unlocked)
+			return fault.MarkOS(unlocked)
 		}
 		return r.restore(disk, dir)
 	}

@@ -52,7 +52,7 @@ func (r *remote) restore(fs vfs.FS, dir string) error {
 	if _, missing := fs.Stat(dir); err == nil && missing == nil {
 		err = fs.Rename(dir, dir+oldDir)
 	}
-	return fault.Here(errors.Join(err, fs.Rename(dir+".new", dir), syncDir(fs, fs.PathDir(dir))))
+	return fault.MarkOS(errors.Join(err, fs.Rename(dir+".new", dir), syncDir(fs, fs.PathDir(dir))))
 }
 
 // readBase reads a base, and verifies that the machine which it names has signed it.
@@ -86,7 +86,7 @@ func (r *remote) download(name string, fs vfs.FS, dir string) error {
 		return err
 	}
 	if err := errors.Join(fs.RemoveAll(dir), fs.MkdirAll(dir, 0o700)); err != nil {
-		return fault.Here(err)
+		return fault.MarkOS(err)
 	}
 	var large []baseFile
 	for _, f := range b.Files {
@@ -98,7 +98,7 @@ func (r *remote) download(name string, fs vfs.FS, dir string) error {
 			continue
 		}
 		if err := writeFile(fs, fs.PathJoin(dir, f.Name), payload[:f.Size]); err != nil {
-			return fault.Here(err)
+			return fault.MarkOS(err)
 		}
 		payload = payload[f.Size:]
 	}
@@ -121,7 +121,7 @@ func (r *remote) download(name string, fs vfs.FS, dir string) error {
 			return r.damaged(name, fmt.Errorf("%s is missing", f.Object))
 		}
 		if err := writeStub(fs, fs.PathJoin(dir, f.Name), f); err != nil {
-			return fault.Here(err)
+			return fault.MarkOS(err)
 		}
 		r.cold.some.Store(true)
 		left -= int64(f.Size)
@@ -140,7 +140,7 @@ func (r *remote) download(name string, fs vfs.FS, dir string) error {
 			return r.damaged(name, fmt.Errorf("%s: %w", f.Object, err))
 		}
 		if err := writeFile(fs, fs.PathJoin(dir, f.Name), data); err != nil {
-			return fault.Here(err)
+			return fault.MarkOS(err)
 		}
 	}
 	b.Files = nil
@@ -148,7 +148,7 @@ func (r *remote) download(name string, fs vfs.FS, dir string) error {
 	if err != nil {
 		return err
 	}
-	return fault.Here(errors.Join(writeFile(fs, fs.PathJoin(dir, restoredName), signed), syncDir(fs, dir)))
+	return fault.MarkOS(errors.Join(writeFile(fs, fs.PathJoin(dir, restoredName), signed), syncDir(fs, dir)))
 }
 
 // restoredName is a file with the header of the base that a folder was restored from. It stays until admitBase has accepted the
@@ -164,7 +164,7 @@ func (r *remote) admitBase() (restored bool, err error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fault.Here(err)
+		return false, fault.MarkOS(err)
 	}
 	var b base
 	if err = wire.Unmarshal(data, &b); err == nil && (!bytes.Equal(b.Host, r.at.Host) || b.Entry != r.at.Entry) {
@@ -178,7 +178,7 @@ func (r *remote) admitBase() (restored bool, err error) {
 	}
 	r.at.Base, r.at.Since = r.at.Entry, 0
 	if err := errors.Join(r.notePlace(), r.db.p.LogData(nil, pebble.Sync), r.cold.Remove(path), syncDir(r.cold, r.cold.dir)); err != nil {
-		return false, fault.Here(err)
+		return false, fault.MarkOS(err)
 	}
 	return true, nil
 }

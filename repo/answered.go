@@ -42,7 +42,7 @@ func answered(l *ledger.Ledger, q request.Request, changes func(ledger.Found) ([
 		return a, false, err
 	}
 	a.Result = Result{Transaction: st.ID, Block: found.Block.ID, Branch: st.Branch, Receipt: found.Receipt}
-	if a.Final, err = validatorset.Final(l, rec.ID, found.Block.ID); err != nil {
+	if a.Final, err = validatorset.IsFinal(l, rec.ID, found.Block.ID); err != nil {
 		return a, false, err
 	}
 	if h := found.Header; h.Kind == sqlcontract.KindCall {

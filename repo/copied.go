@@ -82,7 +82,7 @@ func (r *Repository) mayProduce(state dd.State, account objectstore.Account, rec
 	if err := r.ledger.MayProduce(state, account, rec); err != nil {
 		return err
 	}
-	if together, err := validatorset.Shared(r.ledger, rec.ID); err != nil {
+	if together, err := validatorset.Active(r.ledger, rec.ID); err != nil {
 		return err
 	} else if together { // the directory names one producer, but the council has not handed the branch over yet
 		return ledger.NotAlone(rec)

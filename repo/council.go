@@ -57,7 +57,7 @@ func (r *Repository) sit(ctx context.Context, sitting *sync.WaitGroup, key crypt
 		return err
 	}
 	for _, rec := range records {
-		run, err := r.seats.Take(r.ledger, rec, validator.Producer{Account: by.account, Key: key, Send: send, Log: log}, seated{r, key, rec})
+		run, err := r.seats.Join(r.ledger, rec, validator.Config{Account: by.account, Key: key, Send: send, Log: log}, seated{r, key, rec})
 		if err != nil {
 			return err
 		}
@@ -71,7 +71,7 @@ func (r *Repository) sit(ctx context.Context, sitting *sync.WaitGroup, key crypt
 // Hear implements sync.Repository. With a nil message it only checks whether the key may send messages.
 func (s Node) Hear(key []byte, message []byte) error {
 	if key == nil {
-		return validator.Stranger()
+		return validator.NotValidatorError()
 	}
 	state, err := s.ledger.DD().Head()
 	if err != nil {
@@ -81,7 +81,7 @@ func (s Node) Hear(key []byte, message []byte) error {
 	if err != nil {
 		return err
 	}
-	return s.seats.Hear(account, message)
+	return s.seats.Receive(account, message)
 }
 
 // sits tells whether this open repository makes the next block of a branch together with others.
@@ -89,7 +89,7 @@ func (r *Repository) sits(id branch.ID) (bool, error) {
 	if !r.seats.Has(id) {
 		return false, nil
 	}
-	return validatorset.Shared(r.ledger, id)
+	return validatorset.Active(r.ledger, id)
 }
 
 // mayBegin refuses a single producer's block on parent while an earlier council may still make its first block there.
@@ -148,7 +148,7 @@ func (r *Repository) final(ctx context.Context, q request.Request) (a Answer, er
 
 // store stores a call for a branch that several producers make.
 func (r *Repository) store(ctx context.Context, on branch.ID, q request.Request) error {
-	if kept, err := r.seats.Keep(ctx, on, q); kept || err != nil {
+	if kept, err := r.seats.Submit(ctx, on, q); kept || err != nil {
 		return err
 	}
 	return r.keepNew(q)
@@ -222,7 +222,7 @@ func (s Node) Together(id branch.ID) (*Together, error) {
 	}
 	t := &Together{Members: list, Seats: len(list)}
 	if ok {
-		t = &Together{Members: now.Members, Waiting: now.Waiting, Liars: now.Liars, Seats: len(now.Members) + int(now.Vacant), Quorum: int(now.Quorum())}
+		t = &Together{Members: now.Members, Waiting: now.Standbys, Liars: now.Equivocators, Seats: len(now.Members) + int(now.Vacant), Quorum: int(now.Quorum())}
 		if now.Until > 0 {
 			t.Until = time.UnixMilli(now.Until)
 		}
@@ -230,22 +230,22 @@ func (s Node) Together(id branch.ID) (*Together, error) {
 	for _, account := range t.Members {
 		t.Missed = append(t.Missed, now.Missed(account))
 	}
-	lies, err := validatorset.Lies(s.ledger, id)
+	lies, err := validatorset.Equivocations(s.ledger, id)
 	if err != nil {
 		return nil, err
 	}
 	for _, lie := range lies { // proofs that are in no block yet
-		if now.CheckLie(lie) == nil {
+		if now.CheckEquivocation(lie) == nil {
 			t.Liars = append(t.Liars, lie.By)
 		}
 	}
 	if b.Together(id) {
-		if t.Signed, err = validatorset.Signed(s.ledger, b); err != nil {
+		if t.Signed, err = validatorset.HeadSigners(s.ledger, b); err != nil {
 			return nil, err
 		}
 	}
 	if p, ok := s.seats.Presence(id, t.Members); ok {
-		t.Listens, t.Mute, t.Silent = p.Listens, p.Mute, p.Silent
+		t.Listens, t.Mute, t.Silent = p.Observing, p.Observers, p.Silent
 		t.Stopped = len(t.Members)-len(t.Silent)-len(t.Mute) < t.Quorum
 	}
 	return t, err

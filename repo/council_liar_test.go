@@ -106,7 +106,7 @@ func TestALiar(t *testing.T) {
 	id := s.head("main").ID
 	for _, name := range honest {
 		until(t, name+" has the proof", func() bool {
-			lies, err := rules.Lies(machines[name].Ledger(), id)
+			lies, err := rules.Equivocations(machines[name].Ledger(), id)
 			if err == nil && len(lies) == 0 && left > 10 { // the liar may have slept, and lies only about what it hears
 				sells(honest[left%3])
 			}
@@ -313,7 +313,7 @@ func (l *deceiver) answers(m said) {
 		l.Fatal(err)
 	}
 	by, ok, err := rules.Next(g, m.Branch, b)
-	place := by.Place(l.me)
+	place := by.Index(l.me)
 	if err != nil || !ok || place < 0 || by.Epoch != m.Message.Epoch {
 		return
 	}

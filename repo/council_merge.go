@@ -119,7 +119,7 @@ func (r *Repository) isApproved(by signer, st request.Status) error {
 	if err != nil {
 		return err
 	}
-	ask.choose, ask.turn = []objectstore.Account{st.Account}, &validator.Turn{Onto: head}
+	ask.choose, ask.turn = []objectstore.Account{st.Account}, &validator.BlockContext{Parent: head}
 	d, err := r.begin(ask, r.ledger.Now(), automatic)
 	if err != nil {
 		return err
@@ -137,7 +137,7 @@ func (r *Repository) isApproved(by signer, st request.Status) error {
 func (r *Repository) askTogether(ctx context.Context, st request.Status) (MergeResult, error) {
 	since, err := branch.Head(r.ledger.Store(), st.Merging().Branch)
 	if err == nil {
-		r.seats.Again(st.Request)
+		r.seats.ForgetRefusals(st.Request)
 		err = r.keepNew(st.Request)
 	}
 	if err != nil {
@@ -230,7 +230,7 @@ func (r *Repository) mergedIn(ctx context.Context, st request.Status, b branch.B
 	if err != nil {
 		return res, err
 	}
-	by.choose, by.asked, by.turn = []objectstore.Account{st.Account}, &st, &validator.Turn{Onto: b.Parents[0]}
+	by.choose, by.asked, by.turn = []objectstore.Account{st.Account}, &st, &validator.BlockContext{Parent: b.Parents[0]}
 	m, at := st.Merging(), time.UnixMilli(b.Time)
 	if len(m.Picks) > 0 {
 		res, err = r.pickAsked(ctx, by, m, at)
@@ -239,7 +239,7 @@ func (r *Repository) mergedIn(ctx context.Context, st request.Status, b branch.B
 		o.NoFF, o.DryRun = true, true
 		res, err = r.mergePart(ctx, by, info.Merge.Source, "", at, o)
 	}
-	if fault.Trouble(err) {
+	if fault.IsLocalFailure(err) {
 		return res, err
 	}
 	if err != nil || res.Included != info.Merge.Included || res.Excluded != info.Merge.Excluded { // the directory has changed since

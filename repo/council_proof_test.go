@@ -168,9 +168,9 @@ func sure[T any](v T, err error) T {
 }
 
 // made returns the council that has made the head of main.
-func made(s *story) seats.Council {
+func made(s *story) seats.Set {
 	s.Helper()
-	return sure(seats.For(s.Ledger(), sure(s.Ledger().History().Read(s.head("main").Head))))
+	return sure(seats.ForBlock(s.Ledger(), sure(s.Ledger().History().Read(s.head("main").Head))))
 }
 
 // next returns a header that can follow another one.
@@ -182,7 +182,7 @@ func next(after []byte) branch.Header {
 }
 
 // signs puts another block on the first one of a proof, which some members of a council sign.
-func signs(p *proof.ProofFile, by seats.Council, names ...string) {
+func signs(p *proof.ProofFile, by seats.Set, names ...string) {
 	h := next(p.Headers[0])
 	h.Epoch = by.Epoch
 	h.Producer = by.Members[by.Leader(h.Round)]

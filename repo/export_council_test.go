@@ -25,7 +25,7 @@ func (r *Repository) MergeCarelessly(key crypto.Signer, q request.Request) (obje
 	if o.seen, err = branch.Head(r.ledger.Store(), by.record.ID); err != nil {
 		return objectstore.Hash{}, err
 	}
-	by.choose, by.asked, by.turn, o.Disclose = []objectstore.Account{st.Account}, &st, &validator.Turn{Epoch: 1, Round: 1000, Onto: o.seen}, true
+	by.choose, by.asked, by.turn, o.Disclose = []objectstore.Account{st.Account}, &st, &validator.BlockContext{Epoch: 1, Round: 1000, Parent: o.seen}, true
 	res, err := r.mergePart(context.Background(), by, st.Merging().Source, "", r.ledger.Now(), o)
 	return res.Block, err
 }

@@ -261,7 +261,7 @@ func blame(ctx context.Context, err error) error {
 	}
 	var refused *sync.Refused
 	f := fault.Of(err)
-	if fault.Trouble(err) || fault.Local(err) || errors.As(err, &refused) || f.Class() == fault.ClassNetwork {
+	if fault.IsLocalFailure(err) || fault.Local(err) || errors.As(err, &refused) || f.Class() == fault.ClassNetwork {
 		return err
 	}
 	return fault.New(fault.ProtocolViolation, "Fetch from another copy. Only verified blocks were stored.", "the received data is not valid: %w", err)
@@ -308,7 +308,7 @@ func (r *Repository) heads(ctx context.Context, did *Fetched, next any, from *sy
 	if err == io.EOF {
 		return r.again(in, did.Branches, all)
 	}
-	if !fault.Trouble(err) || ctx.Err() != nil { // save the blocks that are verified already
+	if !fault.IsLocalFailure(err) || ctx.Err() != nil { // save the blocks that are verified already
 		if e := errors.Join(in.note(), in.db.Save()); e != nil {
 			return e
 		}
@@ -371,7 +371,7 @@ func (r *Repository) takeBranch(in *arriving, h sync.Head, from *sync.Reader, o 
 		}
 		if e := in.block(b, from); e != nil {
 			var lie *sync.Lie
-			if fault.Trouble(e) || fault.Local(e) || errors.As(e, &lie) || fault.Is(e, fault.Unreachable) || fault.Is(e, fault.TooManyRequests) {
+			if fault.IsLocalFailure(e) || fault.Local(e) || errors.As(e, &lie) || fault.Is(e, fault.Unreachable) || fault.Is(e, fault.TooManyRequests) {
 				return is, nil, e
 			}
 			bad = e
@@ -416,7 +416,7 @@ func (r *Repository) moveOr(in *arriving, h sync.Head, is *FetchedBranch) error 
 	if e == nil && is.Refused == nil {
 		return in.takeGitTag(h)
 	}
-	if e == nil || fault.Trouble(e) {
+	if e == nil || fault.IsLocalFailure(e) {
 		return e
 	}
 	is.Refused = e

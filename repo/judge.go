@@ -93,7 +93,7 @@ func (s Node) Accept(ctx context.Context, account objectstore.Account, list []re
 		more, err := j.all(ctx, list[:n])
 		for i := range more {
 			if err == nil && fault.Is(more[i].Err, fault.IdempotencyKeyReused) {
-				if err = j.first(list[i], &more[i]); fault.Of(err) != nil && !fault.Trouble(err) {
+				if err = j.first(list[i], &more[i]); fault.Of(err) != nil && !fault.IsLocalFailure(err) {
 					more[i].Err, err = err, nil
 				}
 			}
@@ -466,7 +466,7 @@ func (r *Repository) keepOthers(list []request.Request) (refused []error, err er
 	if len(list) == 0 {
 		return nil, nil
 	}
-	r.seats.Again(list...)
+	r.seats.ForgetRefusals(list...)
 	refused = make([]error, len(list))
 	return refused, r.update(func(b objectstore.Batch) error { // nobody else stores requests meanwhile
 		box, err := request.OpenBox(r.ledger)
@@ -479,7 +479,7 @@ func (r *Repository) keepOthers(list []request.Request) (refused []error, err er
 				continue
 			}
 			_, err := box.Keep(b, q)
-			if err != nil && (fault.Of(err) == nil || fault.Trouble(err)) {
+			if err != nil && (fault.Of(err) == nil || fault.IsLocalFailure(err)) {
 				return err
 			}
 			refused[i], kept[q.ID()] = err, err == nil
@@ -516,7 +516,7 @@ func (j *judge) first(q request.Request, a *Answer) error {
 	if err == nil && (Call{Contract: h.Contract, Action: h.Action, Args: args}).asks(f.Header.Contract, f.Header.Action, f.Args) {
 		a.Summary.Transaction = id
 		a.Result, a.Err = Result{Transaction: id, Block: f.Block.ID, Branch: string(rec.Name), Receipt: f.Receipt, Repeated: true}, nil
-		a.Final, err = validatorset.Final(j.sees, rec.ID, f.Block.ID)
+		a.Final, err = validatorset.IsFinal(j.sees, rec.ID, f.Block.ID)
 	}
 	return err
 }

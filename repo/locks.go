@@ -45,7 +45,7 @@ type locks struct {
 	branches  map[branch.ID]*openBranch
 	trees     []*openBranch // branches with a working tree, most recently used first; see trees.go
 	aheads    aheads
-	seats     validator.Seats
+	seats     validator.Registry
 	boot      boot         // of the promises
 	settled   bool         // this process has checked the folder of the working trees
 	temporary string       // folder of the working trees of an untouched repository; empty: none yet
@@ -218,6 +218,6 @@ func (r *Repository) atHead(id branch.ID) (*sqlcontract.Tree, branch.Block, erro
 
 // refused tells whether the disk has no room for a working tree. Then queries read the state map.
 func refused(err error) bool {
-	f := fault.Shown(fault.Here(err))
+	f := fault.Shown(fault.MarkOS(err))
 	return f != nil && f.ID == fault.DiskUnwritable
 }

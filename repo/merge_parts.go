@@ -57,7 +57,7 @@ func (s signer) most() int {
 	if s.turn == nil {
 		return 0
 	}
-	return s.turn.Most
+	return s.turn.MaxTransactions
 }
 
 // back returns the block that is some steps before another one on its line.

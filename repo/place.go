@@ -110,7 +110,7 @@ func (r *Repository) markIfRestored() (valid bool, err error) {
 		return false, err
 	}
 	if err := os.RemoveAll(r.votesDir()); err != nil {
-		return false, fault.Here(err)
+		return false, fault.MarkOS(err)
 	}
 	store := r.ledger.Store()
 	records, err := branch.Branches(store)
@@ -140,7 +140,7 @@ func (p *place) read() (recorded, valid bool, err error) {
 		valid = err == nil && now == string(record)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return false, false, fault.Here(fmt.Errorf("checking whether the folder was restored from a backup: %w", err))
+		return false, false, fault.MarkOS(fmt.Errorf("checking whether the folder was restored from a backup: %w", err))
 	}
 	return recorded, valid, nil
 }
@@ -166,7 +166,7 @@ func (p *place) stamp() error {
 		err = atomicfile.Replace(filepath.Join(p.dir, stampRecord), []byte(record), 0o600)
 	}
 	if err != nil {
-		return fault.Here(fmt.Errorf("stamping the folder of the ledger: %w", err))
+		return fault.MarkOS(fmt.Errorf("stamping the folder of the ledger: %w", err))
 	}
 	entries, _ := os.ReadDir(p.dir) // an old stamp that stays is removed the next time
 	for _, e := range entries {

@@ -438,7 +438,7 @@ func stakeElects(t *testing.T) {
 			}
 		}
 	}
-	next := func() rules.Council {
+	next := func() rules.Set {
 		head, err := acme.Ledger().History().Read(acme.head("main").Head)
 		if err != nil {
 			t.Fatal(err)
@@ -458,7 +458,7 @@ func stakeElects(t *testing.T) {
 		}
 		hours.Add(1)
 		call(sells(1))
-		return slices.Equal(next().Waiting, accountsOf("dock"))
+		return slices.Equal(next().Standbys, accountsOf("dock"))
 	})
 
 	var earned int64
@@ -472,7 +472,7 @@ func stakeElects(t *testing.T) {
 	}
 
 	// echo signs two ballots that contradict each other.
-	now, lie := next(), rules.Lie{By: accountsOf("echo")[0]}
+	now, lie := next(), rules.Equivocation{By: accountsOf("echo")[0]}
 	for i := range lie.Ballots {
 		lie.Ballots[i] = simplex.Ballot{Kind: simplex.Vote, Epoch: now.Epoch, Round: 1, Block: [32]byte{byte(1 + i)}}
 		var err error
@@ -481,7 +481,7 @@ func stakeElects(t *testing.T) {
 		}
 	}
 	for _, name := range names[:3] {
-		if _, err := now.KeepLie(machines[name].Ledger(), lie); err != nil {
+		if _, err := now.StoreEquivocation(machines[name].Ledger(), lie); err != nil {
 			t.Fatal(err)
 		}
 	}

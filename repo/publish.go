@@ -96,9 +96,9 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 	if b, err := r.ledger.History().Read(head); err != nil {
 		return word, err
 	} else if b.Together(rec.ID) {
-		word.Certificate, err = validatorset.Above(r.ledger, rec.ID, at)
+		word.Certificate, err = validatorset.CoveringCertificate(r.ledger, rec.ID, at)
 		return word, err
-	} else if together, err := validatorset.Shared(r.ledger, rec.ID); err != nil {
+	} else if together, err := validatorset.Active(r.ledger, rec.ID); err != nil {
 		return word, err
 	} else if together && key != nil {
 		return word, fault.New(fault.NotProducer, "Make the proof after their first block.", "several producers make the next block of %s, and have signed none yet", rec.Name)

@@ -151,7 +151,7 @@ func (l *line) more(stored <-chan struct{}) []queued {
 // back puts entries back into the queue, in front of the other entries of their accounts.
 func (l *line) back(list []queued) {
 	for _, q := range slices.Backward(list) {
-		l.waiting.Back(string(q.account), q)
+		l.waiting.Requeue(string(q.account), q)
 	}
 }
 

@@ -162,7 +162,7 @@ func (r *Repository) runAgain(ctx context.Context, key crypto.Signer, in *Reposi
 				basis.Rows[i].By = cmp.Or(repeated[row.By], row.By)
 			}
 			a := Answer{Summary: ledger.CallSummary{Transaction: t.Id, Account: t.Header.Account, Text: t.Text(nil)}}
-			if a.Result, a.Err = in.repeat(ctx, key, t, &basis); a.Err != nil && (fault.Of(a.Err) == nil || fault.Trouble(a.Err)) {
+			if a.Result, a.Err = in.repeat(ctx, key, t, &basis); a.Err != nil && (fault.Of(a.Err) == nil || fault.IsLocalFailure(a.Err)) {
 				return answers, a.Err
 			}
 			if f := fault.Of(a.Err); MeaningChanged(a.Err) {

@@ -196,7 +196,7 @@ func (r *Repository) mergesAlone(by signer, st request.Status) (bool, error) {
 	if err == nil {
 		err = r.nothingOpen(by.record)
 	}
-	if fault.Of(err) != nil && !fault.Trouble(err) {
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
 		return false, nil
 	}
 	if err != nil {

@@ -67,7 +67,7 @@ func (r *Repository) votesHere() (string, error) {
 }
 
 // maker returns the signer of a block in a turn.
-func (s seated) maker(turn validator.Turn) (signer, error) {
+func (s seated) maker(turn validator.BlockContext) (signer, error) {
 	state, err := s.r.ledger.DD().Head()
 	if err != nil {
 		return signer{}, err
@@ -76,7 +76,7 @@ func (s seated) maker(turn validator.Turn) (signer, error) {
 	return signer{r: s.r, party: by, sealer: by, record: s.rec, turn: &turn}, err
 }
 
-func (s seated) Merge(ctx context.Context, turn validator.Turn, st request.Status) (objectstore.Hash, error) {
+func (s seated) Merge(ctx context.Context, turn validator.BlockContext, st request.Status) (objectstore.Hash, error) {
 	by, err := s.maker(turn)
 	if err != nil {
 		return objectstore.Hash{}, fault.Mark(err, fault.NotProducer, "") // this producer's trouble is no verdict on the merge
@@ -84,7 +84,7 @@ func (s seated) Merge(ctx context.Context, turn validator.Turn, st request.Statu
 	return s.r.mergeAsked(ctx, by, st)
 }
 
-func (s seated) Run(ctx context.Context, turn *validator.Turn, calls []sqlcontract.Transaction) (ran validator.Ran, err error) {
+func (s seated) Run(ctx context.Context, turn *validator.BlockContext, calls []sqlcontract.Transaction) (ran validator.RunResult, err error) {
 	var by signer
 	if turn == nil {
 		by, err = s.r.previewer(string(s.rec.Name))
@@ -115,7 +115,7 @@ func (s seated) Run(ctx context.Context, turn *validator.Turn, calls []sqlcontra
 	if err != nil {
 		return ran, err
 	}
-	ran = validator.Ran{OnHead: d.parent.ID == d.head, Invalid: invalid, Refused: refused}
+	ran = validator.RunResult{OnHead: d.parent.ID == d.head, Invalid: invalid, Refused: refused}
 	if turn == nil || d.session.Len() == 0 {
 		return ran, nil
 	}
@@ -129,7 +129,7 @@ type short struct{ bytes.Buffer }
 
 func (b *short) Write(data []byte) (int, error) {
 	if b.Len()+len(data) > validator.MaxBlocks {
-		return 0, validator.ErrLong
+		return 0, validator.ErrTooLarge
 	}
 	return b.Buffer.Write(data)
 }
@@ -257,7 +257,7 @@ func (s seated) hasSource(in *arriving, b syncing.Block) error {
 		}
 	}
 	if err == nil && !here {
-		err = &validator.Lacking{Source: source}
+		err = &validator.MissingSourceError{Source: source}
 	}
 	return err
 }

@@ -171,7 +171,7 @@ func (a *arriving) state(b branch.Block, from *sync.Reader) error {
 	if err == nil && !in.Done() {
 		err = &sync.Lie{Err: fmt.Errorf("the state of block %s: it was announced and did not come", b.ID.Short())}
 	}
-	if fault.Trouble(err) {
+	if fault.IsLocalFailure(err) {
 		return errors.Join(err, load.wait())
 	}
 	if e := errors.Join(load.save(), load.wait()); e != nil { // what has come is good, whatever came after it
@@ -200,7 +200,7 @@ func takeState(b branch.Block, from *sync.Reader, in *prolly.Receiver) error {
 	err := from.State(func(data, follow []byte) error {
 		follows = true
 		err := in.Take(data, follow)
-		if err != nil && !fault.Trouble(err) {
+		if err != nil && !fault.IsLocalFailure(err) {
 			err = lie(err)
 		}
 		return err

@@ -67,7 +67,7 @@ func (s *story) judging() map[string]func() (string, error) {
 // unjudged checks that an error is trouble of this machine under each of its names.
 func (s *story) unjudged(where string, err error) {
 	s.Helper()
-	if !fault.Trouble(err) || fault.Of(err) != nil || !strings.HasPrefix(code(err), "AG09") && code(err) != fault.Damaged {
+	if !fault.IsLocalFailure(err) || fault.Of(err) != nil || !strings.HasPrefix(code(err), "AG09") && code(err) != fault.Damaged {
 		s.Errorf("%s: trouble of this machine became a verdict: %s %v", where, code(err), err)
 	}
 }

@@ -27,7 +27,7 @@ import (
 )
 
 func init() {
-	if len(os.Args) > 1 && os.Args[1] == hook.SandboxVerb {
+	if len(os.Args) > 1 && os.Args[1] == hook.SandboxCommand {
 		os.Exit(hook.Sandbox(os.Args[2:], os.Stdin, os.Stdout, os.Stderr))
 	}
 }

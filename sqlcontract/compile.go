@@ -171,7 +171,7 @@ func (c *compiler) explain(err error, place func(int) int, from, to int) error {
 	off := c.Tokens[from].Start
 	var e *sqlite.Error
 	stopped := errors.As(err, &e) && e.Primary() == sqlite.CodeInterrupt && c.tooMuch()
-	if fault.Trouble(err) && !stopped {
+	if fault.IsLocalFailure(err) && !stopped {
 		return fmt.Errorf("compiling contract %s: %w", c.contract.Name, err)
 	}
 	if e == nil {

@@ -177,7 +177,7 @@ func (r *run) compiled(c *Contract, err error) error {
 // refusedSource gives AG0440 with the code of the compiler's error.
 func refusedSource(err error) error {
 	f := fault.Of(err)
-	if f == nil || fault.Trouble(err) {
+	if f == nil || fault.IsLocalFailure(err) {
 		return err
 	}
 	return fail(fault.DeployDoesNotCompile, f.ID)

@@ -188,7 +188,7 @@ func (l loader) start(f *Function, code []byte) (*function.Library, error) {
 	if err == nil {
 		m.used -= mostStart - library.Steps()/stepsPerCost
 	} else if !function.Judged(err) {
-		err = fault.Here(fmt.Errorf("loading the function %s: %w", f.Name, err))
+		err = fault.MarkOS(fmt.Errorf("loading the function %s: %w", f.Name, err))
 	}
 	return library, err
 }
@@ -255,7 +255,7 @@ func (e *Engine) CheckFunctions(state objectstore.Hash, c *Contract, modules Mod
 	case m.late:
 		return fault.New(fault.ExecutionTimeout, "Deploy again: the producer keeps what it has compiled.", "loading the functions of %s took longer than %s, which is the limit of this producer", c.Name, patience)
 	case errors.As(err, &wrong):
-	case m.used > m.limit && !fault.Trouble(err):
+	case m.used > m.limit && !fault.IsLocalFailure(err):
 		return fault.New(fault.OutOfGas, "Split the contract, or do less at the start of its modules.", "loading the functions of %s needs more than %d gas", c.Name, MaxGas)
 	default:
 		return err

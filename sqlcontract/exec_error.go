@@ -43,7 +43,7 @@ func clip(s string) string {
 // (sqlite.Code.Judges). SQLite's messages are fixed by the engine number; still the failure keeps
 // only the name in the message.
 func failureOf(err error) error {
-	if fault.Trouble(err) {
+	if fault.IsLocalFailure(err) {
 		return fmt.Errorf("the working tree failed: %w", err)
 	}
 	var f *failure

@@ -174,7 +174,7 @@ func (r *run) charge(refused *failure) error {
 	if err == nil && s.capture.full() { // the totals of the coin's INVARIANTs count, too
 		return refused
 	}
-	if f := (*failure)(nil); errors.As(err, &f) && !fault.Trouble(err) {
+	if f := (*failure)(nil); errors.As(err, &f) && !fault.IsLocalFailure(err) {
 		return refused
 	}
 	r.fee = fee

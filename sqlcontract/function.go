@@ -127,7 +127,7 @@ func (db *database) callFunction(f *Function, args []any) (any, error) {
 	// One step more than the gas pays for, so that a function that runs out leaves the meter over its limit.
 	v, steps, err := library.Call(f.signature, args, wasm.Budget{Steps: (m.limit-m.used)*stepsPerCost + 1, Stop: m.stopIfLate})
 	if err != nil && !function.Judged(err) && !m.late {
-		return nil, fault.Here(fmt.Errorf("running the function %s of contract %s: %w", f.Name, db.contract.Name, err))
+		return nil, fault.MarkOS(fmt.Errorf("running the function %s of contract %s: %w", f.Name, db.contract.Name, err))
 	}
 	m.add((steps + stepsPerCost - 1) / stepsPerCost)
 	var refusal function.Refusal
@@ -160,7 +160,7 @@ func (db *database) library(f *Function) (*function.Library, error) {
 		err = fmt.Errorf("%v, although its deploy could load it", err) // so this is no verdict on the call
 	}
 	if err != nil {
-		return nil, fault.Here(fmt.Errorf("loading the function %s of contract %s: %w", f.Name, db.contract.Name, err))
+		return nil, fault.MarkOS(fmt.Errorf("loading the function %s of contract %s: %w", f.Name, db.contract.Name, err))
 	}
 	m.excuse(time.Since(began))
 	return library, m.libraries.hold(db.contract, f, library)

@@ -162,7 +162,7 @@ func (m *meter) spent(err error) bool { return m.over() && !fromOutside(err) }
 // fromOutside tells whether an error of this machine ended a statement, and not the meter's
 // progress handler.
 func fromOutside(err error) bool {
-	return fault.Trouble(err) && sqlite.ErrorCode(err).Primary() != sqlite.CodeInterrupt
+	return fault.IsLocalFailure(err) && sqlite.ErrorCode(err).Primary() != sqlite.CodeInterrupt
 }
 
 // gas gives the gas for the receipt, which is never over the limit.

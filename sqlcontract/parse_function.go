@@ -135,7 +135,7 @@ func (c *compiler) functions() error {
 		if c.conn.SetAuthorizer(c.fence.authorize); st != nil {
 			st.Finalize()
 		}
-		if fault.Trouble(err) {
+		if fault.IsLocalFailure(err) {
 			return err
 		}
 		if why, _ := sqlfunc.Refusal(f.Name); err == nil || !strings.Contains(err.Error(), "no such function") || why != sqlfunc.NotListed {

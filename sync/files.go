@@ -208,7 +208,7 @@ func (h *Server) upload(w http.ResponseWriter, a *asked, to Files) {
 	from := a.stream()
 	defer from.close()
 	err := errors.Join(ReadParts(from, to.Write), to.Flush()) // keep the parts that arrived before an error
-	if fault.Trouble(err) || fault.Local(err) {
+	if fault.IsLocalFailure(err) || fault.Local(err) {
 		h.fails(w, a, err)
 		return
 	}

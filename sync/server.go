@@ -95,7 +95,7 @@ func Handler(o Options) *Server {
 	if o.Failed == nil {
 		o.Failed = func(string, error) {}
 	}
-	return &Server{Options: o, sessions: sessions{server: o.Server, random: o.Random, secret: o.Secret}, answers: crowd{most: maxAnswers}, watchers: crowd{most: maxWatchers}, room: fairshare.Places{Limit: maxHeld}}
+	return &Server{Options: o, sessions: sessions{server: o.Server, random: o.Random, secret: o.Secret}, answers: crowd{most: maxAnswers}, watchers: crowd{most: maxWatchers}, room: fairshare.Pool{Limit: maxHeld}}
 }
 
 // Server is the handler that [Handler] returns.
@@ -104,7 +104,7 @@ type Server struct {
 	sessions sessions
 	answers  crowd // answers in progress
 	watchers crowd
-	room     fairshare.Places // for the bytes of unfinished requests
+	room     fairshare.Pool // for the bytes of unfinished requests
 
 	followers followers
 }

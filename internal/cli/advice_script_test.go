@@ -36,7 +36,7 @@ type failedCommand struct {
 // mainLoggingErrors is Main. In a script it also records the command line and the error if the command fails.
 func mainLoggingErrors() {
 	log := os.Getenv(errorLog)
-	if log == "" || isTerminal(os.Stderr) || slices.Contains(os.Args, hook.SandboxVerb) {
+	if log == "" || isTerminal(os.Stderr) || slices.Contains(os.Args, hook.SandboxCommand) {
 		Main()
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

@@ -65,7 +65,7 @@ func nameCoin(r *repo.Repository, b ledger.Branch, given string, change *dd.SetP
 	named, _ := state.Coin()
 	change.Coin = cmp.Or(given, named, "coin")
 	coin, info, err := r.Ledger().Contract(b.Name, change.Coin)
-	if err != nil && (fault.Of(err) == nil || fault.Trouble(err)) {
+	if err != nil && (fault.Of(err) == nil || fault.IsLocalFailure(err)) {
 		return err
 	}
 	if err != nil || coin.Action("payer") == nil || coin.Action("charge") == nil {

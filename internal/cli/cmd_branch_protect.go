@@ -136,7 +136,7 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 
 // sayHandover says if several producers still make the blocks of a branch for which the directory names only one.
 func (a *app) sayHandover(r *repo.Repository, b ledger.Branch) error {
-	pending, err := validatorset.Shared(r.Ledger(), b.ID)
+	pending, err := validatorset.Active(r.Ledger(), b.ID)
 	if pending {
 		a.Say("  The handover is pending: the previous producers make the blocks of %s until they have agreed on it. Keep their servers running.", b.Name)
 	}

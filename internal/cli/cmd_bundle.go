@@ -106,7 +106,7 @@ func (a *app) bundleVerify(c *ucli.Context) error {
 	defer from.Close()
 	dir, err := os.MkdirTemp("", "aergo-verify-")
 	if err != nil {
-		return fault.Here(err)
+		return fault.MarkOS(err)
 	}
 	defer os.RemoveAll(dir)
 	bar := a.Progress("blocks", -1)

@@ -105,7 +105,7 @@ func (a *app) call(c *ucli.Context) error {
 		return a.ask(r, call)
 	}
 	if c.Bool("final") {
-		if err := validatorset.Finalizes(r.Ledger(), branch); err != nil {
+		if err := validatorset.CheckCanFinalize(r.Ledger(), branch); err != nil {
 			return err
 		}
 	}

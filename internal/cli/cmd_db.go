@@ -63,7 +63,7 @@ func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 			return err
 		}
 	}
-	j := previewJSON{Branch: jsonview.BranchOf(b), Ends: preview.Ends(rec).UTC(), API: a.forwarded.Curl, Token: t.Name, Secret: secret}
+	j := previewJSON{Branch: jsonview.BranchOf(b), Ends: preview.ExpiresAt(rec).UTC(), API: a.forwarded.Curl, Token: t.Name, Secret: secret}
 	user := t.Name + ":" + cmp.Or(secret, "SECRET")
 	if a.forwarded.SQLAddress != "" {
 		j.SQL = fmt.Sprintf("postgres://%s@%s/%s", user, a.forwarded.SQLAddress, b.Name)

@@ -35,13 +35,13 @@ func (a *app) gitCommand() *ucli.Command {
 }
 
 // gate opens the git view of the ledger.
-func (a *app) gate(r *repo.Repository) (g *gitbridge.Gate, done func() error, err error) {
+func (a *app) gate(r *repo.Repository) (g *gitbridge.Projection, done func() error, err error) {
 	if !a.cmd.Bool("read-only") {
 		return gitbridge.Use(r)
 	}
 	dir, err := os.MkdirTemp("", "aergo-git-")
 	if err != nil {
-		return nil, nil, fault.Here(err)
+		return nil, nil, fault.MarkOS(err)
 	}
 	g, err = gitbridge.Open(r.Ledger(), dir)
 	return g, func() error { return errors.Join(g.Close(), os.RemoveAll(dir)) }, err
@@ -181,7 +181,7 @@ func (a *app) gitVerify(c *ucli.Context) error {
 	defer from.Close()
 	dir, err := os.MkdirTemp("", "aergo-verify-")
 	if err != nil {
-		return fault.Here(err)
+		return fault.MarkOS(err)
 	}
 	defer os.RemoveAll(dir)
 	bar := a.Progress("blocks", -1)

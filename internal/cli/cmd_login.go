@@ -49,7 +49,7 @@ func (a *app) login(c *ucli.Context) error {
 	if _, err := a.asksDoor(server, "begin", map[string]bool{"terminal": true}, &step); err != nil {
 		return err
 	}
-	answer := sso.Answer{State: step.State}
+	answer := sso.Response{State: step.State}
 	if step.Password {
 		if answer.User = c.String("user"); answer.User == "" {
 			return fault.New(fault.InvalidArgument, "aergo login "+c.Args().First()+" --user NAME", "the server needs the user name and password of your company account")
@@ -64,7 +64,7 @@ func (a *app) login(c *ucli.Context) error {
 			return err
 		}
 	}
-	var w sso.Welcome
+	var w sso.Identity
 	for waits := true; waits; {
 		if waits, err = a.asksDoor(server, "end", answer, &w); err != nil {
 			return err

@@ -118,7 +118,7 @@ func (a *app) atHub(key crypto.Signer, role dd.Role, fn func(horde.Hub, horde.Ta
 	}
 	dir, err := os.MkdirTemp("", "aergo-hub")
 	if err != nil {
-		return fault.Here(err)
+		return fault.MarkOS(err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	hub, err := horde.OpenHub(a.ctx, dir, &sync.Client{Address: at, Key: key}, repo.Options{})

@@ -127,7 +127,7 @@ func accountsOfNodes(list []horde.Member) []objectstore.Account {
 }
 
 // job returns the arguments of horde.offer.
-func (a *app) job(c *ucli.Context, r *repo.Repository, named []horde.Member) (args map[string]any, handed []horde.Handed, err error) {
+func (a *app) job(c *ucli.Context, r *repo.Repository, named []horde.Member) (args map[string]any, handed []horde.DelegatedHook, err error) {
 	address := ""
 	if a.forwarded != nil {
 		address = a.forwarded.CloneAddress
@@ -151,7 +151,7 @@ func (a *app) job(c *ucli.Context, r *repo.Repository, named []horde.Member) (ar
 			return nil, nil, err
 		}
 	}
-	hooks, err := horde.Lock(handed, named)
+	hooks, err := horde.EncryptHooks(handed, named)
 	nodes, e := json.Marshal(accountsOfNodes(named))
 	return map[string]any{
 		"ledger": r.Ledger().ID().String(), "address": address, "bytes": bytes, "copies": c.Int("copies"), "nodes": string(nodes), "standby": ledger.Rank(c.Bool("failover")), "hooks": hooks,
@@ -159,7 +159,7 @@ func (a *app) job(c *ucli.Context, r *repo.Repository, named []horde.Member) (ar
 }
 
 // handedHooks returns the hooks that a node can run. A hook without calls would do its work once on each node.
-func handedHooks(r *repo.Repository) (list []horde.Handed, err error) {
+func handedHooks(r *repo.Repository) (list []horde.DelegatedHook, err error) {
 	dir := metadir.Path(r.Dir(), "")
 	all, err := hook.List(dir)
 	if err != nil {
@@ -190,7 +190,7 @@ func handedHooks(r *repo.Repository) (list []horde.Handed, err error) {
 			h.After = s.Last
 		}
 		h.Folder, h.Program[0] = "", ""
-		list = append(list, horde.Handed{Ledger: r.Ledger().ID(), Hook: h, Module: module.Name.String(), Calls: t.Calls, Seed: t.Key.Seed()})
+		list = append(list, horde.DelegatedHook{Ledger: r.Ledger().ID(), Hook: h, Module: module.Name.String(), Calls: t.Calls, Seed: t.Key.Seed()})
 	}
 	if len(list) == 0 {
 		return nil, fault.New(fault.InvalidJob, "aergo on EVENT --call CONTRACT.ACTION -- FILE.wasm", "this ledger has no hook that is a WebAssembly module and makes calls")
@@ -265,8 +265,8 @@ func (a *app) trustNodes(r *repo.Repository, t horde.Tables, named []horde.Membe
 }
 
 // sayPlaced prints where a ledger goes.
-func (a *app) sayPlaced(t horde.Tables, id objectstore.Hash, handed []horde.Handed) error {
-	j := usedJSON{Nodes: []string{}, Hooks: slicesx.Map(handed, func(h horde.Handed) string { return h.Hook.Name })}
+func (a *app) sayPlaced(t horde.Tables, id objectstore.Hash, handed []horde.DelegatedHook) error {
+	j := usedJSON{Nodes: []string{}, Hooks: slicesx.Map(handed, func(h horde.DelegatedHook) string { return h.Hook.Name })}
 	var lines [][]string
 	for rank, account := range horde.Place(t.Members, t.Jobs)[id] {
 		m, does := t.Member(account), "copy"

@@ -193,7 +193,7 @@ func (a *app) checkEvent(r *repo.Repository, h hook.Hook) error {
 	}
 	contract, event, ok := strings.Cut(h.On, ".")
 	if !ok || !contractName.MatchString(contract) {
-		_, err := hook.ParseTimes(h.On)
+		_, err := hook.ParseSchedule(h.On)
 		return err
 	}
 	k, err := a.contract(r, h.Branch, contract)
@@ -268,7 +268,7 @@ func (a *app) hookRecord(r *repo.Repository, h hook.Hook) (j hookJSON, err error
 		}
 		j.Key = hook.PublicKey(key)
 	}
-	if t, err := hook.ParseTimes(h.On); err == nil {
+	if t, err := hook.ParseSchedule(h.On); err == nil {
 		j.Next = t.Next(time.Now())
 		return j, nil
 	}
@@ -362,7 +362,7 @@ func (a *app) failures(j hookJSON) string {
 
 func (a *app) onAgain(c *ucli.Context, r *repo.Repository) error {
 	skip := c.Command.Name == "skip"
-	h, err := hook.Again(metadir.Path(r.Dir(), ""), c.Args().First(), skip)
+	h, err := hook.RetryFailed(metadir.Path(r.Dir(), ""), c.Args().First(), skip)
 	if err != nil {
 		return err
 	}

@@ -173,11 +173,11 @@ func openBrowser(url string) {
 }
 
 // announceSSO says what an admin has to do before people can log in.
-func (a *app) announceSSO(d *sso.Door) error {
+func (a *app) announceSSO(d *sso.Provider) error {
 	if d == nil || d.URL == "" || a.JSON {
 		return nil
 	}
-	needs, err := d.Needs()
+	needs, err := d.SetupCommands()
 	if err != nil {
 		return err
 	}

@@ -118,7 +118,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 	}
 	if s.Branch.Protection != nil {
 		text := a.protection(s.Branch)
-		if together, err := validatorset.Shared(r.Ledger(), s.Branch.ID); err != nil {
+		if together, err := validatorset.Active(r.Ledger(), s.Branch.ID); err != nil {
 			return err
 		} else if together && len(s.Branch.Protection.Council) == 0 {
 			text += " after the handover, which is pending"

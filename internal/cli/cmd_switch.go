@@ -58,7 +58,7 @@ func (a *app) switchTo(c *ucli.Context) error {
 	}
 	if name != before { // for switch -
 		if err := atomicfile.Replace(metadir.Path(r.Dir(), "previous"), []byte(before+"\n"), 0o644); err != nil {
-			return fault.Here(err)
+			return fault.MarkOS(err)
 		}
 	}
 	b, err := r.Ledger().Branch("")

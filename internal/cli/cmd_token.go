@@ -304,7 +304,7 @@ func (a *app) curl() (string, error) {
 }
 
 func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository) error {
-	t, err := token.Stop(metadir.Path(r.Dir(), ""), c.Args().First())
+	t, err := token.Revoke(metadir.Path(r.Dir(), ""), c.Args().First())
 	if err != nil {
 		return err
 	}

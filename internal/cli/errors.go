@@ -71,7 +71,7 @@ func named(err error) error {
 	}
 	switch {
 	case fault.DiskFull(err), errors.Is(err, syscall.EROFS), errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EIO), errors.Is(err, syscall.EMFILE):
-		return fault.Here(err)
+		return fault.MarkOS(err)
 	case errors.Is(err, objectstore.ErrNotFound):
 		return fault.Mark(err, fault.Damaged, "Copy the ledger again from a backup or a peer, then check the copy: aergo verify --full")
 	}

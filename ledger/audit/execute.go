@@ -113,7 +113,7 @@ func (v *run) again(part *ledger.Part, s *sqlcontract.Session, parent objectstor
 			return nil, prolly.ErrErased
 		}
 		receipt, err := s.Run(t)
-		if fault.Trouble(err) || errors.Is(err, evm.ErrMissing) {
+		if fault.IsLocalFailure(err) || errors.Is(err, evm.ErrMissing) {
 			return nil, err
 		}
 		if err != nil {

@@ -81,7 +81,7 @@ func (v *run) mayStand(rec branch.Record, was, now objectstore.Hash) error {
 // final checks that a quorum has signed the head of a branch with several producers.
 func (v *run) final(rec branch.Record, known dd.Branch, b branch.Block) error {
 	if b.Together(rec.ID) {
-		_, err := validatorset.Signed(v.r, b)
+		_, err := validatorset.HeadSigners(v.r, b)
 		return err
 	}
 	p := known.Protection

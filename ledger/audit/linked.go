@@ -15,7 +15,7 @@ func otherSQLite() bool { return sqlcontract.CheckSQLite() != nil }
 // for example if it depends on the order of rows. Then the block is still not accepted, but the error accuses nobody.
 func undecided(b branch.Block, err error) error {
 	other := fault.Shown(sqlcontract.CheckSQLite())
-	if err == nil || other == nil || fault.Trouble(err) {
+	if err == nil || other == nil || fault.IsLocalFailure(err) {
 		return err
 	}
 	return fault.Mark(fmt.Errorf("block %s was not checked: its results differ here, but %s, and may compute other rows", b.ID.Short(), other.What),

@@ -40,11 +40,11 @@ func priceIn(history *branch.History, part *ledger.Part, state dd.State, b branc
 	if b.Round == 0 {
 		return PriceOf(state, b.Branch, nil)
 	}
-	by, err := validatorset.By(b, history.Read, part.Directory.At)
+	by, err := validatorset.FromHeaders(b, history.Read, part.Directory.At)
 	if err != nil {
 		return nil, err
 	}
-	return PriceOf(state, b.Branch, &Seats{b.Producer, by.Named(), by.Liars})
+	return PriceOf(state, b.Branch, &Seats{b.Producer, by.Appointed(), by.Equivocators})
 }
 
 // paid checks, without executing, that each receipt has the fee for its gas, at a price to which the signer has agreed.

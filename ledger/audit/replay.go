@@ -238,7 +238,7 @@ func (p *replay) compare(again sqlcontract.Receipt) error {
 
 func (p *replay) differs(what string, args ...any) error {
 	err := fmt.Errorf(what, args...)
-	if err := undecided(p.Block, err); fault.Trouble(err) {
+	if err := undecided(p.Block, err); fault.IsLocalFailure(err) {
 		return err
 	}
 	return fault.New(fault.VerificationFailed, "Do not rely on this block. To check the whole ledger: aergo verify --full",

@@ -482,7 +482,7 @@ func (v *run) mayMake(part *ledger.Part, b branch.Block, rec branch.Record, stat
 	case err != nil:
 		return err
 	case together:
-		liar, err := by.CheckTurn(b.Header, parent.Header)
+		liar, err := by.CheckRound(b.Header, parent.Header)
 		if liar != "" && !slices.Contains(v.report.Liars, liar) {
 			v.report.Liars = append(v.report.Liars, liar)
 		}

@@ -22,7 +22,7 @@ type finality struct {
 
 // addFinal adds the certificate of a block of several producers.
 func addFinal(r *ledger.Ledger, p *ProofFile, certificate []byte) (block objectstore.Hash, err error) {
-	x, err := validatorset.Decode(certificate)
+	x, err := validatorset.DecodeCertificate(certificate)
 	if err != nil {
 		return block, err
 	}
@@ -31,7 +31,7 @@ func addFinal(r *ledger.Ledger, p *ProofFile, certificate []byte) (block objects
 	if err != nil {
 		return block, err
 	}
-	by, err := validatorset.For(r, b)
+	by, err := validatorset.ForBlock(r, b)
 	if err != nil {
 		return block, err
 	}
@@ -70,7 +70,7 @@ func (in *Proven) final(d branch.Descriptor, states map[objectstore.Hash]dd.Stat
 	if p.Statement != nil || p.Seal != nil || d.Ledger != in.state.Ledger() || b.Branch != id {
 		return fmt.Errorf("its certificate is about another branch, or stands beside a head statement")
 	}
-	by, err := validatorset.By(b, func(block objectstore.Hash) (branch.Block, error) {
+	by, err := validatorset.FromHeaders(b, func(block objectstore.Hash) (branch.Block, error) {
 		parent, ok := parents[block]
 		if !ok {
 			return parent, fmt.Errorf("the header of block %s is missing", block.Short())
@@ -86,13 +86,13 @@ func (in *Proven) final(d branch.Descriptor, states map[objectstore.Hash]dd.Stat
 	if err != nil {
 		return err
 	}
-	if _, err := by.CheckTurn(b.Header, parents[b.Parents[0]].Header); err != nil {
+	if _, err := by.CheckRound(b.Header, parents[b.Parents[0]].Header); err != nil {
 		return err
 	}
 	if p.Final.Since != by.Since() {
 		return fmt.Errorf("directory block %d did not appoint the producers of block %s", p.Final.Since, b.ID.Short())
 	}
-	if err := by.Certify(b.ID, p.Final.Certificate); err != nil {
+	if err := by.VerifyCertificate(b.ID, p.Final.Certificate); err != nil {
 		return err
 	}
 	known, _, err := states[b.Directory].Branch(id)
@@ -118,7 +118,7 @@ func (p Proven) notRevoked(s dd.State, within func(objectstore.Hash) (bool, erro
 		if err == nil {
 			continue
 		}
-		if gone++; gone >= p.council.Shared() || !fault.Is(err, fault.KeyRevoked) {
+		if gone++; gone >= p.council.QuorumOverlap() || !fault.Is(err, fault.KeyRevoked) {
 			return err
 		}
 	}

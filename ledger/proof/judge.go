@@ -77,8 +77,8 @@ type Proven struct {
 	File      *ProofFile
 	state     dd.State // state after the last directory block of the proof
 	Statement dd.Statement
-	headers   []branch.Block       // from the published head backwards
-	council   validatorset.Council // the council whose quorum signed the published head; empty for a single producer
+	headers   []branch.Block   // from the published head backwards
+	council   validatorset.Set // the council whose quorum signed the published head; empty for a single producer
 
 	// of a row
 	engine   *sqlcontract.Engine // compiles the contract; nil: a new one

@@ -70,7 +70,7 @@ func (p *Parts) head(in Proven) error {
 	h := lightclient.Head{Headers: in.File.Headers}
 	if f := in.File.Final; f != nil {
 		h.Epoch, h.Round, h.Seals = f.Certificate.Epoch, f.Certificate.Round, f.Certificate.Sigs
-		p.Signers, p.Needed = slices.Concat(in.council.Members, in.council.Waiting), int(in.council.Quorum())
+		p.Signers, p.Needed = slices.Concat(in.council.Members, in.council.Standbys), int(in.council.Quorum())
 		p.terms.Quorum, p.terms.Epoch = int64(p.Needed), int64(f.Since)
 	} else {
 		h.Statement, h.Seals = in.File.Statement, [][]byte{in.File.Seal}

@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// Turns limits the concurrent operations of each client; further operations wait. It is safe for concurrent use.
-type Turns struct {
+// Limiter limits the concurrent operations of each client; further operations wait. It is safe for concurrent use.
+type Limiter struct {
 	most    int
 	mu      sync.Mutex
 	clients map[string]*clientSlots
@@ -17,11 +17,11 @@ type clientSlots struct {
 	users int // operations that have a slot or wait for one
 }
 
-// NewTurns allows each client up to most concurrent operations.
-func NewTurns(most int) *Turns { return &Turns{most: most, clients: map[string]*clientSlots{}} }
+// NewLimiter allows each client up to most concurrent operations.
+func NewLimiter(most int) *Limiter { return &Limiter{most: most, clients: map[string]*clientSlots{}} }
 
 // Acquire waits for one of a client's slots. After it, call done.
-func (t *Turns) Take(ctx context.Context, client string) (done func(), err error) {
+func (t *Limiter) Acquire(ctx context.Context, client string) (done func(), err error) {
 	t.mu.Lock()
 	c := t.clients[client]
 	if c == nil {

@@ -11,12 +11,12 @@ import (
 
 func TestTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		turns := NewTurns(3)
+		turns := NewLimiter(3)
 		var running, most atomic.Int64
 		var all sync.WaitGroup
 		for range 30 {
 			all.Go(func() {
-				done, err := turns.Take(t.Context(), "greedy")
+				done, err := turns.Acquire(t.Context(), "greedy")
 				if err != nil {
 					t.Error(err)
 					return
@@ -31,14 +31,14 @@ func TestTurns(t *testing.T) {
 		if running.Load() != 3 {
 			t.Errorf("%d of one client run, want 3", running.Load())
 		}
-		done, err := turns.Take(t.Context(), "modest") // at once: time does not pass
+		done, err := turns.Acquire(t.Context(), "modest") // at once: time does not pass
 		if err != nil {
 			t.Fatal(err)
 		}
 		done()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := turns.Take(ctx, "greedy"); err == nil {
+		if _, err := turns.Acquire(ctx, "greedy"); err == nil {
 			t.Error("a fourth one runs")
 		}
 		all.Wait()

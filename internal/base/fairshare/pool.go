@@ -3,7 +3,7 @@ package fairshare
 import "sync"
 
 // Pool is a limited number of slots, or of bytes, that many clients share.
-type Places struct {
+type Pool struct {
 	Limit int
 
 	mu   sync.Mutex
@@ -12,7 +12,7 @@ type Places struct {
 }
 
 // Acquire takes a slot for the client at an address. Call leave once to release it. ok is false if the client's share is used up.
-func (p *Places) Enter(address string) (leave func(), ok bool) {
+func (p *Pool) Acquire(address string) (leave func(), ok bool) {
 	who := Client(address)
 	if !p.Hold(who, 1) {
 		return nil, false
@@ -22,7 +22,7 @@ func (p *Places) Enter(address string) (leave func(), ok bool) {
 
 // Hold takes more slots for a client or, if more is negative, releases some. If the client would exceed its share, Hold takes
 // none and returns false.
-func (p *Places) Hold(who string, more int) bool {
+func (p *Pool) Hold(who string, more int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	has := p.from[who]

@@ -54,8 +54,8 @@ func (q *Queue[T]) Take(most int) []T {
 	return taken
 }
 
-// Back returns a taken entry to the front of its account's queue. It ignores the limit.
-func (q *Queue[T]) Back(account string, entry T) {
+// Requeue returns a taken entry to the front of its account's queue. It ignores the limit.
+func (q *Queue[T]) Requeue(account string, entry T) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	has := q.of[account]

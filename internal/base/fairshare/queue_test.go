@@ -51,7 +51,7 @@ func TestQueue(t *testing.T) {
 		}
 		for keep := rng.IntN(len(taken) + 1); len(taken) > keep; taken = taken[:len(taken)-1] {
 			e := taken[len(taken)-1]
-			q.Back(e[:1], e)
+			q.Requeue(e[:1], e)
 			model[e[:1]] = append([]string{e}, model[e[:1]]...)
 		}
 	}

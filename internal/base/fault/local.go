@@ -30,9 +30,9 @@ func (t *localError) As(target any) bool {
 	return ok
 }
 
-// Trouble reports whether err's tree has an error of this machine, or one that says that
+// IsLocalFailure reports whether err's tree has an error of this machine, or one that says that
 // the work was cancelled.
-func Trouble(err error) bool {
+func IsLocalFailure(err error) bool {
 	return findLocalError(err) != nil || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
 }
 
@@ -62,9 +62,9 @@ func ReaderGone(err error) bool {
 	return errors.Is(err, syscall.EPIPE) || runtime.GOOS == "windows" && (errors.Is(err, brokenPipe) || errors.Is(err, noData) || errors.Is(err, notConnected))
 }
 
-// Here marks an error of the operating system as a local failure. The error decides the code and
+// MarkOS marks an error of the operating system as a local failure. The error decides the code and
 // what to do next.
-func Here(err error) error {
+func MarkOS(err error) error {
 	switch {
 	case DiskFull(err):
 		return Mark(err, DiskUnwritable, "Free some space on this disk and try again. Everything that was confirmed is stored.")

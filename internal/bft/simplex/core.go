@@ -85,7 +85,7 @@ const window = 64
 func New(set Set, self int, nonce, interval uint64, s State, sign func(Ballot) []byte, verify func(int, Ballot, []byte) bool) *Core {
 	c := &Core{set: set, self: self, nonce: nonce, interval: interval, sign: sign, verify: verify, state: s,
 		tally: map[Ballot]map[int][]byte{}, firstSeen: map[slot]Signed{}, equivocators: map[int]bool{}, absent: map[int]bool{}, echoed: map[int]bool{self: true}}
-	c.state.Certs, c.state.Mine = append([]Certificate(nil), s.Certs...), append([]Mine(nil), s.Mine...)
+	c.state.Certs, c.state.Mine = append([]Certificate(nil), s.Certs...), append([]OwnBallots(nil), s.Mine...)
 	c.round = s.Final.Round + 1
 	for _, x := range s.Certs {
 		c.round = max(c.round, x.Round+1)
@@ -133,7 +133,7 @@ func (c *Core) Step(in Input) Output {
 	}
 	if c.dirty {
 		s := c.state
-		s.Certs, s.Mine = append([]Certificate(nil), s.Certs...), append([]Mine(nil), s.Mine...)
+		s.Certs, s.Mine = append([]Certificate(nil), s.Certs...), append([]OwnBallots(nil), s.Mine...)
 		c.out.Save = &s
 	}
 	c.out.Wake = cmp.Or(c.out.Wake, c.deadline)
@@ -370,13 +370,13 @@ func (c *Core) signBallot(k Kind, round uint64, b ID) Signed {
 	return Signed{x, c.self, c.sign(x)}
 }
 
-func (c *Core) ownBallots(round uint64) Mine {
+func (c *Core) ownBallots(round uint64) OwnBallots {
 	for _, m := range c.state.Mine {
 		if m.Round == round {
 			return m
 		}
 	}
-	return Mine{Round: round}
+	return OwnBallots{Round: round}
 }
 
 // signOwnBallots signs and returns this node's ballots since the newest final block.

@@ -149,8 +149,8 @@ func TestFlood(t *testing.T) {
 		t.Errorf("future rounds: checked %d, kept %d", checked, len(c.firstSeen))
 	}
 	checked, out, c = flood(func(i int) Signed { return Signed{Ballot{Vote, 0, 1, id(i)}, 3, []byte{1}} })
-	if checked > 2 || len(out.Lies) != 1 || len(c.firstSeen) != 1 {
-		t.Errorf("double votes: checked %d, reported %d, kept %d", checked, len(out.Lies), len(c.firstSeen))
+	if checked > 2 || len(out.Equivocations) != 1 || len(c.firstSeen) != 1 {
+		t.Errorf("double votes: checked %d, reported %d, kept %d", checked, len(out.Equivocations), len(c.firstSeen))
 	}
 }
 

@@ -12,7 +12,7 @@ func Contradict(a, b Ballot) bool {
 func (c *Core) detectEquivocation(v Signed) {
 	for _, kind := range []Kind{v.Kind, Skip + Final - v.Kind} {
 		if was, ok := c.firstSeen[slot{kind, v.Round, v.By}]; ok && !c.equivocators[v.By] && Contradict(was.Ballot, v.Ballot) {
-			c.equivocators[v.By], c.out.Lies = true, append(c.out.Lies, [2]Signed{was, v}) // one proof is enough
+			c.equivocators[v.By], c.out.Equivocations = true, append(c.out.Equivocations, [2]Signed{was, v}) // one proof is enough
 		}
 	}
 }

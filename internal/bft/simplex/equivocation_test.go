@@ -17,7 +17,7 @@ func TestTwoBlocksOfALeader(t *testing.T) {
 		in.Now = 1
 		out := nodes[to].Step(in)
 		mail = append(mail, out.Send...)
-		for _, lie := range out.Lies {
+		for _, lie := range out.Equivocations {
 			if lie[0].By != leader || !Contradict(lie[0].Ballot, lie[1].Ballot) {
 				t.Errorf("a false proof: %+v", lie)
 			}

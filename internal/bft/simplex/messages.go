@@ -62,7 +62,7 @@ func (s Set) Quorum() uint64 {
 func (s Set) Leader(round uint64) int { return int((s.First + round) % uint64(len(s.Weight))) }
 
 // OwnBallots has the ballots that this node has signed in one round.
-type Mine struct {
+type OwnBallots struct {
 	Round uint64 `cbor:"1,keyasint,omitzero"`
 	Vote  ID     `cbor:"2,keyasint,omitzero"`
 	Skip  bool   `cbor:"3,keyasint,omitzero"`
@@ -74,7 +74,7 @@ type State struct {
 	Epoch uint64        `cbor:"1,keyasint,omitzero"`
 	Final Certificate   `cbor:"2,keyasint,omitzero"` // of the newest final block; round 0 and no signatures where the epoch begins
 	Certs []Certificate `cbor:"3,keyasint,omitzero"` // of Vote and Skip, in later rounds
-	Mine  []Mine        `cbor:"4,keyasint,omitzero"` // in later rounds
+	Mine  []OwnBallots  `cbor:"4,keyasint,omitzero"` // in later rounds
 	Lost  uint64        `cbor:"5,keyasint,omitzero"` // when the node lost its State and stopped voting, see Next; 0: never
 }
 
@@ -127,12 +127,12 @@ type Input struct {
 
 // Output has the actions that the caller must take, in this order.
 type Output struct {
-	Save   *State       // write and sync it before Send
-	Send   []Message    //
-	Final  *Certificate // this block is final, with all below it; it may be the head again, or the block that began the epoch
-	Build  *Proposal    // build a block on Parent, or return Parent itself
-	Check  *Proposal    // execute and store it
-	Lies   [][2]Signed  // pairs of contradicting ballots of one validator
-	Forged bool         // the message had a forged signature, which no honest node sends: disconnect
-	Wake   uint64       // call Step at this time at the latest; 0: no need
+	Save          *State       // write and sync it before Send
+	Send          []Message    //
+	Final         *Certificate // this block is final, with all below it; it may be the head again, or the block that began the epoch
+	Build         *Proposal    // build a block on Parent, or return Parent itself
+	Check         *Proposal    // execute and store it
+	Equivocations [][2]Signed  // pairs of contradicting ballots of one validator
+	Forged        bool         // the message had a forged signature, which no honest node sends: disconnect
+	Wake          uint64       // call Step at this time at the latest; 0: no need
 }

@@ -275,8 +275,8 @@ func (n *node) step(in Input) {
 	}
 	in.Now, in.Work = n.w.now, n.work()
 	out := n.core.Step(in)
-	n.w.lies += len(out.Lies)
-	for _, lie := range out.Lies {
+	n.w.lies += len(out.Equivocations)
+	for _, lie := range out.Equivocations {
 		if by := n.w.nodes[n.who[lie[0].By]]; !by.evil && plant == "" && by.unseen == 0 {
 			n.w.fail("node %d accuses honest node %d: %+v", n.i, by.i, lie)
 		}

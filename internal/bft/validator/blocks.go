@@ -54,7 +54,7 @@ func (n *node) claimResponse(id objectstore.Hash, of objectstore.Account) bool {
 
 // awaitBlock waits for a block that the validators have accepted. It asks for the block only after a while,
 // because this node may be checking it already.
-func (n *node) awaitBlock(ctx context.Context, set validatorset.Council, id objectstore.Hash) error {
+func (n *node) awaitBlock(ctx context.Context, set validatorset.Set, id objectstore.Hash) error {
 	ctx, cancel := context.WithTimeout(ctx, RoundTime)
 	defer cancel()
 	for {
@@ -102,7 +102,7 @@ func (n *node) sendBlocks(ctx context.Context, to objectstore.Account, id, has o
 		}
 		if err == nil {
 			n.send(to, data)
-		} else if ctx.Err() == nil && !errors.Is(err, ErrLong) {
+		} else if ctx.Err() == nil && !errors.Is(err, ErrTooLarge) {
 			n.log(err)
 		}
 	})
@@ -110,7 +110,7 @@ func (n *node) sendBlocks(ctx context.Context, to objectstore.Account, id, has o
 
 // propose makes a block of the waiting transactions on any stored parent, and moves no head. If there is
 // nothing to add, it returns the parent itself. body is the encoded block for the other members.
-func (n *node) propose(ctx context.Context, set validatorset.Council, p simplex.Proposal) (id objectstore.Hash, body []byte, err error) {
+func (n *node) propose(ctx context.Context, set validatorset.Set, p simplex.Proposal) (id objectstore.Hash, body []byte, err error) {
 	onto := objectstore.Hash(p.Parent)
 	if err := n.awaitBlock(ctx, set, onto); err != nil {
 		return id, nil, err
@@ -120,7 +120,7 @@ func (n *node) propose(ctx context.Context, set validatorset.Council, p simplex.
 		return id, nil, err
 	}
 	next, ok, err := validatorset.Next(n.ledger, n.rec.ID, parent)
-	if err != nil || !ok || next.Epoch != set.Epoch || set.Late(n.ledger.Now().UnixMilli()) { // the epoch is over
+	if err != nil || !ok || next.Epoch != set.Epoch || set.HandoverDue(n.ledger.Now().UnixMilli()) { // the epoch is over
 		return onto, nil, err
 	}
 	waiting, err := request.Waiting(n.ledger, n.rec.ID)
@@ -141,7 +141,7 @@ func (n *node) propose(ctx context.Context, set validatorset.Council, p simplex.
 	if err != nil {
 		return id, nil, err
 	}
-	bc := Turn{Epoch: set.Epoch, Round: p.Round, Onto: onto, Conduct: conduct, Seats: &audit.Seats{Leader: n.account, Named: next.Named(), Liars: next.Liars}}
+	bc := BlockContext{Epoch: set.Epoch, Round: p.Round, Parent: onto, Conduct: conduct, Seats: &audit.Seats{Leader: n.account, Named: next.Appointed(), Liars: next.Equivocators}}
 	if len(calls) == 0 || skipped == 0 && parent.MergeRecord.IsZero() { // merges and calls alternate
 		if id, err = n.proposeMerge(ctx, bc, merges, skipped); err != nil {
 			return id, nil, err
@@ -158,16 +158,16 @@ func (n *node) propose(ctx context.Context, set validatorset.Council, p simplex.
 }
 
 // checkProposal verifies a proposed block, executes it and stores it.
-func (n *node) checkProposal(ctx context.Context, set validatorset.Council, p simplex.Proposal) error {
+func (n *node) checkProposal(ctx context.Context, set validatorset.Set, p simplex.Proposal) error {
 	id, parent := objectstore.Hash(p.Block), objectstore.Hash(p.Parent)
-	if set.Late(n.ledger.Now().UnixMilli()) { // even a repeated proposal could conflict with the next validator set
+	if set.HandoverDue(n.ledger.Now().UnixMilli()) { // even a repeated proposal could conflict with the next validator set
 		return errors.New("it comes too late: others were appointed to make the first block")
 	}
 	if err := n.awaitBlock(ctx, set, parent); err != nil || id == parent { // a voter needs a repeated block, too
 		return err
 	}
 	err := n.importBlocks(ctx, id, p.Body, true)
-	if lacks, ok := errors.AsType[*Lacking](err); ok {
+	if lacks, ok := errors.AsType[*MissingSourceError](err); ok {
 		if err = n.awaitBlock(ctx, set, lacks.Source); err == nil {
 			err = n.importBlocks(ctx, id, p.Body, true)
 		}

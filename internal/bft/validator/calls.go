@@ -134,7 +134,7 @@ func (n *node) recheckCalls(ctx context.Context) error {
 }
 
 // runCalls is Repository.Run, and then forgets the calls that can never run. own has the calls that are stored here.
-func (n *node) runCalls(ctx context.Context, bc *Turn, calls, own []sqlcontract.Transaction) (made objectstore.Hash, err error) {
+func (n *node) runCalls(ctx context.Context, bc *BlockContext, calls, own []sqlcontract.Transaction) (made objectstore.Hash, err error) {
 	if len(calls) == 0 {
 		return made, nil
 	}

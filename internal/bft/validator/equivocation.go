@@ -7,8 +7,8 @@ import (
 )
 
 // reportEquivocation stores evidence of equivocation, and sends it to the others. This node's next block includes it.
-func (n *node) reportEquivocation(set validatorset.Council, evidence validatorset.Lie) error {
-	isNew, err := set.KeepLie(n.ledger, evidence)
+func (n *node) reportEquivocation(set validatorset.Set, evidence validatorset.Equivocation) error {
+	isNew, err := set.StoreEquivocation(n.ledger, evidence)
 	if err != nil {
 		return fmt.Errorf("the proof that a producer has lied: %w", err)
 	}
@@ -24,13 +24,13 @@ func (n *node) reportEquivocation(set validatorset.Council, evidence validatorse
 }
 
 // pendingEvidence returns evidence of equivocation for the next block, or nil.
-func (n *node) pendingEvidence(next validatorset.Council) []byte {
-	list, err := validatorset.Lies(n.ledger, n.rec.ID)
+func (n *node) pendingEvidence(next validatorset.Set) []byte {
+	list, err := validatorset.Equivocations(n.ledger, n.rec.ID)
 	if err != nil {
 		n.log(err)
 	}
 	for _, evidence := range list {
-		if next.CheckLie(evidence) == nil {
+		if next.CheckEquivocation(evidence) == nil {
 			data, err := evidence.Encode()
 			if err != nil {
 				n.log(err)

@@ -275,17 +275,17 @@ func (n *node) refreshMerges(ctx context.Context) (forward []request.Request, er
 
 // proposeMerge makes a block for the first merge that can run, or returns zero. skipped is the number of
 // rounds that were skipped since the parent.
-func (n *node) proposeMerge(ctx context.Context, bc Turn, merges []request.Status, skipped uint64) (made objectstore.Hash, err error) {
+func (n *node) proposeMerge(ctx context.Context, bc BlockContext, merges []request.Status, skipped uint64) (made objectstore.Hash, err error) {
 	head, err := branch.Head(n.ledger.Store(), n.rec.ID)
 	if err != nil {
 		return made, err
 	}
 	refusals := map[objectstore.Hash]error{}
 	for _, st := range merges {
-		bc.Most = max(1, maxMergeCalls>>n.slowMerges.Load())
+		bc.MaxTransactions = max(1, maxMergeCalls>>n.slowMerges.Load())
 		if m := st.Merging(); m.ByCell { // it has no parts
-			bc.Most = 0
-			if err := CheckSteps(n.ledger.History(), m.Source, bc.Onto); fault.Trouble(err) {
+			bc.MaxTransactions = 0
+			if err := CheckSteps(n.ledger.History(), m.Source, bc.Parent); fault.IsLocalFailure(err) {
 				return made, err
 			} else if err != nil {
 				refusals[st.ID] = err
@@ -313,7 +313,7 @@ func (n *node) proposeMerge(ctx context.Context, bc Turn, merges []request.Statu
 		case late:
 			n.slowMerges.Store(0)
 			refusals[st.ID] = fault.New(fault.MergeTooLarge, "Run its calls again here, or split them: aergo cherry-pick --tx ID", "the producers cannot merge one block of the source within their time limit for a block")
-		case fault.Trouble(err):
+		case fault.IsLocalFailure(err):
 			return made, err
 		case fault.Of(err) == nil:
 			refusals[st.ID] = fault.New(fault.VerificationFailed, "Check the source: aergo verify --full", "the source is not merged: %w", err)
@@ -321,7 +321,7 @@ func (n *node) proposeMerge(ctx context.Context, bc Turn, merges []request.Statu
 			refusals[st.ID] = err
 		}
 	}
-	if bc.Onto == head { // else the merge was tried on a block that may be replaced
+	if bc.Parent == head { // else the merge was tried on a block that may be replaced
 		return objectstore.Hash{}, n.refuse(refusals)
 	}
 	return objectstore.Hash{}, nil
@@ -341,7 +341,7 @@ func (n *node) encodeMerge(ctx context.Context, id objectstore.Hash) ([]byte, er
 }
 
 // quorumHasSource tells whether a quorum has the source of a merge. A member that lacks the source keeps asking for it.
-func (n *node) quorumHasSource(set validatorset.Council, source objectstore.Hash) bool {
+func (n *node) quorumHasSource(set validatorset.Set, source objectstore.Hash) bool {
 	n.registry.mu.Lock()
 	defer n.registry.mu.Unlock()
 	lack := 0

@@ -71,7 +71,7 @@ func (n *node) handleMessage(ctx context.Context, h inbound) error {
 			return wrong
 		}
 	}
-	from := n.set.Place(h.from)
+	from := n.set.Index(h.from)
 	if from < 0 {
 		return nil
 	}
@@ -116,7 +116,7 @@ func (n *node) handleMessage(ctx context.Context, h inbound) error {
 		n.importAsync(ctx, h.from, h.Has, h.Blocks, false)
 	}
 	if len(h.Final) > 0 {
-		x, err := validatorset.Decode(h.Final)
+		x, err := validatorset.DecodeCertificate(h.Final)
 		if err != nil {
 			return err
 		}
@@ -125,8 +125,8 @@ func (n *node) handleMessage(ctx context.Context, h inbound) error {
 		return n.catchUp()
 	}
 	if len(h.Lie) > 0 {
-		evidence, err := validatorset.DecodeLie(h.Lie)
-		if err != nil || slices.Contains(n.set.Liars, evidence.By) {
+		evidence, err := validatorset.DecodeEquivocation(h.Lie)
+		if err != nil || slices.Contains(n.set.Equivocators, evidence.By) {
 			return err
 		}
 		return n.reportEquivocation(n.set, evidence)
@@ -203,9 +203,9 @@ func (n *node) commitCertified(id objectstore.Hash, x simplex.Certificate) error
 	if err != nil || !b.Together(n.rec.ID) {
 		return err
 	}
-	by, err := validatorset.For(n.ledger, b)
+	by, err := validatorset.ForBlock(n.ledger, b)
 	if err == nil {
-		err = by.Certify(id, x)
+		err = by.VerifyCertificate(id, x)
 	}
 	if err == nil {
 		newest := n.pendingFinal

@@ -35,7 +35,7 @@ func TestAMemberFillsOnlyItsOwnPlaces(t *testing.T) {
 	defer db.Close()
 	var sent []objectstore.Account
 	r := &slow{done: make(chan struct{})}
-	s := &node{registry: &Seats{}, repo: r, ledger: ledger.New(db, time.Now), members: map[objectstore.Account]*member{}, blockRequests: map[blockRequest]bool{},
+	s := &node{registry: &Registry{}, repo: r, ledger: ledger.New(db, time.Now), members: map[objectstore.Account]*member{}, blockRequests: map[blockRequest]bool{},
 		send: func(to objectstore.Account, _ []byte) { sent = append(sent, to) }, log: func(err error) { t.Error(err) }}
 	asks := func(want ...objectstore.Account) {
 		t.Helper()
@@ -62,10 +62,10 @@ func TestAMemberFillsOnlyItsOwnPlaces(t *testing.T) {
 // TestAwaitMissesNoRefusal: a refusal that comes while the caller looks wakes him at once.
 func TestAwaitMissesNoRefusal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var all Seats
+		var all Registry
 		id, began := objectstore.Hash{1}, time.Now()
 		done, err := all.Await(t.Context(), id, func(refusal error) (bool, error) {
-			all.refusals = map[objectstore.Hash]error{id: ErrLong}
+			all.refusals = map[objectstore.Hash]error{id: ErrTooLarge}
 			all.decided.Send()
 			return refusal != nil, nil
 		})

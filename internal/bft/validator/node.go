@@ -26,7 +26,7 @@ import (
 
 // A node is this server's validator on one branch. One goroutine owns it.
 type node struct {
-	registry *Seats
+	registry *Registry
 	repo     Repository
 	ledger   *ledger.Ledger
 	key      crypto.Signer
@@ -43,7 +43,7 @@ type node struct {
 	startedMono time.Time // the same moment by the machine's monotonic clock
 
 	// Of the current epoch:
-	set                 validatorset.Council
+	set                 validatorset.Set
 	core                *simplex.Core // nil: the account is not a member, or cannot vote
 	afterSingleProducer bool          // the head was made by a single producer
 	nonMember           bool          // the account is not a member
@@ -336,7 +336,7 @@ func (n *node) enterEpoch(ctx context.Context, head branch.Block) error {
 	if err != nil {
 		return err
 	}
-	place := next.Place(n.account)
+	place := next.Index(n.account)
 	if n.nonMember = !ok || place < 0; n.nonMember {
 		n.core, n.set = nil, next // keep the validator set, to learn from its members how the epoch ends
 		return n.initState(head)
@@ -349,7 +349,7 @@ func (n *node) enterEpoch(ctx context.Context, head branch.Block) error {
 		if err != nil {
 			return err
 		}
-		if final, err = validatorset.Decode(data); err != nil {
+		if final, err = validatorset.DecodeCertificate(data); err != nil {
 			return err
 		}
 	}
@@ -385,8 +385,8 @@ func (n *node) enterEpoch(ctx context.Context, head branch.Block) error {
 	n.core = simplex.New(next.Set, place, 1+rand.Uint64N(math.MaxUint64), uint64(RoundTime.Milliseconds()), state, func(b simplex.Ballot) []byte {
 		seal, err := next.Sign(b, n.account, n.key)
 		if err != nil {
-			var by validatorset.Council
-			if by, err = next.Later(l, b); err == nil {
+			var by validatorset.Set
+			if by, err = next.WithNewerKeys(l, b); err == nil {
 				seal, err = by.Sign(b, n.account, n.key)
 			}
 		}
@@ -395,11 +395,11 @@ func (n *node) enterEpoch(ctx context.Context, head branch.Block) error {
 		}
 		return seal
 	}, func(place int, b simplex.Ballot, seal []byte) bool {
-		if next.Signed(place, b, seal) {
+		if next.VerifyBallot(place, b, seal) {
 			return true
 		}
-		by, err := next.Later(l, b)
-		return err == nil && by.Signed(place, b, seal)
+		by, err := next.WithNewerKeys(l, b)
+		return err == nil && by.VerifyBallot(place, b, seal)
 	})
 	if x := state.Final; x.Round > 0 && objectstore.Hash(x.Block) != head.ID { // a crash came before the head moved
 		n.pendingFinal = &x
@@ -421,7 +421,7 @@ func (n *node) step(ctx context.Context, in simplex.Input) {
 	if n.core == nil {
 		return
 	}
-	in.Now, in.Work = uint64(n.startedAt.Add(time.Since(n.startedMono)).UnixMilli()), len(n.localCalls)+n.calls.len()+n.readyMerges > 0 && !n.set.Late(n.ledger.Now().UnixMilli())
+	in.Now, in.Work = uint64(n.startedAt.Add(time.Since(n.startedMono)).UnixMilli()), len(n.localCalls)+n.calls.len()+n.readyMerges > 0 && !n.set.HandoverDue(n.ledger.Now().UnixMilli())
 	out := n.core.Step(in)
 	if n.signErr != nil { // the core has counted votes that could not be signed
 		n.log(fmt.Errorf("this producer cannot vote: %w", n.signErr))
@@ -469,15 +469,15 @@ func (n *node) step(ctx context.Context, in simplex.Input) {
 		n.startTask(ctx, by.Epoch, func() (in simplex.Input, err error) {
 			if err = n.checkProposal(ctx, by, *p); err == nil {
 				in.Checked = p
-			} else if !fault.Trouble(err) && ctx.Err() == nil {
+			} else if !fault.IsLocalFailure(err) && ctx.Err() == nil {
 				n.log(fmt.Errorf("the block of %s in round %d: %w", by.Members[by.Leader(p.Round)], p.Round, err))
 				in.Refused, err = p, nil
 			}
 			return in, err
 		})
 	}
-	for _, evidence := range out.Lies {
-		if err := n.reportEquivocation(by, validatorset.Lie{By: by.Members[evidence[0].By], Ballots: [2]simplex.Ballot{evidence[0].Ballot, evidence[1].Ballot}, Seals: [2][]byte{evidence[0].Sig, evidence[1].Sig}}); err != nil {
+	for _, evidence := range out.Equivocations {
+		if err := n.reportEquivocation(by, validatorset.Equivocation{By: by.Members[evidence[0].By], Ballots: [2]simplex.Ballot{evidence[0].Ballot, evidence[1].Ballot}, Seals: [2][]byte{evidence[0].Sig, evidence[1].Sig}}); err != nil {
 			n.log(err)
 		}
 	}

@@ -21,7 +21,7 @@ import (
 
 // Registry has the running validators of an open repository, by branch. The zero value has none. It is safe for concurrent
 // use.
-type Seats struct {
+type Registry struct {
 	mu       sync.Mutex
 	nodes    map[branch.ID]*node
 	refusals map[objectstore.Hash]error // why this validator did not admit a request
@@ -30,7 +30,7 @@ type Seats struct {
 }
 
 // Config is a validator's identity and its connection to the others.
-type Producer struct {
+type Config struct {
 	Account objectstore.Account
 	Key     crypto.Signer
 	// Send passes a message to another validator, which gives it to Receive. It may lose messages, and must not block.
@@ -41,7 +41,7 @@ type Producer struct {
 // Join registers a validator on a branch. run is nil if the branch has one here already, or if the account is not among its
 // validators. Otherwise the caller must call run, which takes part in consensus until ctx ends, and then unregisters the
 // validator.
-func (r *Seats) Take(l *ledger.Ledger, rec branch.Record, by Producer, repo Repository) (run func(context.Context), err error) {
+func (r *Registry) Join(l *ledger.Ledger, rec branch.Record, by Config, repo Repository) (run func(context.Context), err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.nodes[rec.ID] != nil {
@@ -74,17 +74,17 @@ func isValidator(l *ledger.Ledger, id branch.ID, account objectstore.Account) (b
 }
 
 // Has tells whether a branch has a node here.
-func (r *Seats) Has(id branch.ID) bool { return r.lookup(id) != nil }
+func (r *Registry) Has(id branch.ID) bool { return r.lookup(id) != nil }
 
-func (r *Seats) lookup(id branch.ID) *node {
+func (r *Registry) lookup(id branch.ID) *node {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.nodes[id]
 }
 
-// Hear passes the message of an authenticated account to its node. It fails with AG0501 if the account is not one of the branch's
+// Receive passes the message of an authenticated account to its node. It fails with AG0501 if the account is not one of the branch's
 // validators, and with AG0805 if the message is damaged. With a nil message it only checks whether the account may send any.
-func (r *Seats) Hear(from objectstore.Account, message []byte) error {
+func (r *Registry) Receive(from objectstore.Account, message []byte) error {
 	if message == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -93,7 +93,7 @@ func (r *Seats) Hear(from objectstore.Account, message []byte) error {
 				return err
 			}
 		}
-		return Stranger()
+		return NotValidatorError()
 	}
 	h := inbound{from: from, load: len(message) + messageLoad}
 	if err := wire.UnmarshalLimit(message, &h.envelope, syncing.MaxSpoken); err != nil {
@@ -103,10 +103,10 @@ func (r *Seats) Hear(from objectstore.Account, message []byte) error {
 	defer r.mu.Unlock()
 	n := r.nodes[h.Branch]
 	if n == nil || from == n.account {
-		return Stranger()
+		return NotValidatorError()
 	}
 	if is, err := isValidator(n.ledger, h.Branch, from); err != nil || !is {
-		return errors.Join(err, Stranger())
+		return errors.Join(err, NotValidatorError())
 	}
 	m := n.member(from)
 	m.lastSeen, m.observing = time.Now(), h.Listens
@@ -120,13 +120,13 @@ func (r *Seats) Hear(from objectstore.Account, message []byte) error {
 }
 
 // NotValidatorError returns the error for a message from an account that is not a validator of the branch.
-func Stranger() error {
+func NotValidatorError() error {
 	return fault.New(fault.PermissionDenied, "Ask the owner to appoint you: aergo branch protect --producers", "you are not one of the producers of this branch")
 }
 
-// Keep lets the node of a branch store a call, so that callers who come at the same time share the sync of the disk. It returns
+// Submit lets the node of a branch store a call, so that callers who come at the same time share the sync of the disk. It returns
 // false if the branch has no node.
-func (r *Seats) Keep(ctx context.Context, id branch.ID, q request.Request) (bool, error) {
+func (r *Registry) Submit(ctx context.Context, id branch.ID, q request.Request) (bool, error) {
 	n := r.lookup(id)
 	if n == nil {
 		return false, nil
@@ -144,7 +144,7 @@ func (r *Seats) Keep(ctx context.Context, id branch.ID, q request.Request) (bool
 
 // Await calls poll now, and whenever a request may have been decided, until poll is done or fails. poll gets the reason for
 // which this validator has refused the request, or nil. Await returns false if ctx ends first.
-func (r *Seats) Await(ctx context.Context, id objectstore.Hash, poll func(refusal error) (done bool, err error)) (bool, error) {
+func (r *Registry) Await(ctx context.Context, id objectstore.Hash, poll func(refusal error) (done bool, err error)) (bool, error) {
 	for {
 		agreed := r.decided.Next()
 		if done, err := poll(r.refusal(id)); done || err != nil {
@@ -159,16 +159,16 @@ func (r *Seats) Await(ctx context.Context, id objectstore.Hash, poll func(refusa
 	}
 }
 
-func (r *Seats) refusal(id objectstore.Hash) error {
+func (r *Registry) refusal(id objectstore.Hash) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.refusals[id]
 }
 
-func (r *Seats) refused(id objectstore.Hash) bool { return r.refusal(id) != nil }
+func (r *Registry) refused(id objectstore.Hash) bool { return r.refusal(id) != nil }
 
-// Again forgets the refusals of requests that are submitted again.
-func (r *Seats) Again(list ...request.Request) {
+// ForgetRefusals forgets the refusals of requests that are submitted again.
+func (r *Registry) ForgetRefusals(list ...request.Request) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, q := range list {
@@ -177,7 +177,7 @@ func (r *Seats) Again(list ...request.Request) {
 }
 
 // Checking tells whether another validator of a branch is checking the source of a merge.
-func (r *Seats) Checking(id branch.ID, source objectstore.Hash) bool {
+func (r *Registry) Checking(id branch.ID, source objectstore.Hash) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if n := r.nodes[id]; n != nil {
@@ -192,24 +192,24 @@ func (r *Seats) Checking(id branch.ID, source objectstore.Hash) bool {
 
 // Presence is what a node knows of the members that do not vote.
 type Presence struct {
-	Listens bool                  // this node does not vote, because its folder may be a restored backup
-	Mute    []objectstore.Account // all members that do not vote for that reason
-	Silent  []objectstore.Account // members that do not respond or miss their rounds
+	Observing bool                  // this node does not vote, because its folder may be a restored backup
+	Observers []objectstore.Account // all members that do not vote for that reason
+	Silent    []objectstore.Account // members that do not respond or miss their rounds
 }
 
 // Presence returns false if the branch has no node here.
-func (r *Seats) Presence(id branch.ID, members []objectstore.Account) (p Presence, ok bool) {
+func (r *Registry) Presence(id branch.ID, members []objectstore.Account) (p Presence, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	n := r.nodes[id]
 	if n == nil {
 		return p, false
 	}
-	p.Listens = n.observing.Load()
+	p.Observing = n.observing.Load()
 	for _, account := range members {
 		gone := account != n.account && n.unresponsive(account)
-		if m := n.member(account); !gone && m.observing || account == n.account && p.Listens {
-			p.Mute = append(p.Mute, account)
+		if m := n.member(account); !gone && m.observing || account == n.account && p.Observing {
+			p.Observers = append(p.Observers, account)
 		} else if gone || m.absent {
 			p.Silent = append(p.Silent, account)
 		}

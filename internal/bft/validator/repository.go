@@ -33,9 +33,9 @@ type Repository interface {
 	Place() (string, error)
 
 	// Run runs calls for up to a quarter of a round, and stores their block. With a nil block context it only tries them on the head.
-	Run(ctx context.Context, bc *Turn, calls []sqlcontract.Transaction) (Ran, error)
+	Run(ctx context.Context, bc *BlockContext, calls []sqlcontract.Transaction) (RunResult, error)
 	// Merge stores the next block of a requested merge or cherry-pick. It fails with AG0705 if the merge changes nothing.
-	Merge(ctx context.Context, bc Turn, st request.Status) (objectstore.Hash, error)
+	Merge(ctx context.Context, bc BlockContext, st request.Status) (objectstore.Hash, error)
 	// Prepare executes in advance what a merge needs and what never ran here, so that the merge can be checked in one round.
 	Prepare(ctx context.Context, source, target objectstore.Hash, byCell bool) error
 	// CheckMerge checks a proposed merge, beyond the rules that any verifier can check later. Other blocks pass.
@@ -52,16 +52,16 @@ type Repository interface {
 }
 
 // BlockContext is the round for which a leader makes a block, and the block's parent, which need not be final yet.
-type Turn struct {
-	Epoch, Round uint64
-	Onto         objectstore.Hash
-	Conduct      *branch.Conduct
-	Seats        *audit.Seats // nil in a preview
-	Most         int          // transactions that a merge should bring at once; 0: as many as fit
+type BlockContext struct {
+	Epoch, Round    uint64
+	Parent          objectstore.Hash
+	Conduct         *branch.Conduct
+	Seats           *audit.Seats // nil in a preview
+	MaxTransactions int          // transactions that a merge should bring at once; 0: as many as fit
 }
 
-// Ran is the result of Repository.Run. The lists have an element for each call, or none if Run has failed before it tried them all.
-type Ran struct {
+// RunResult is the result of Repository.Run. The lists have an element for each call, or none if Run has failed before it tried them all.
+type RunResult struct {
 	Block   objectstore.Hash // zero if no block was made
 	OnHead  bool             // the calls ran after the head, which is final
 	Invalid []error          // why the form or a signature of the call is wrong
@@ -81,11 +81,11 @@ const (
 const MaxBlocks = syncing.MaxSpoken - messageLoad
 
 // ErrTooLarge means that a member lacks too many blocks for one message. The member gets them by an ordinary fetch.
-var ErrLong = errors.New("the blocks do not fit into a message")
+var ErrTooLarge = errors.New("the blocks do not fit into a message")
 
-// Lacking is the error of a merge block whose source is not here.
-type Lacking struct{ Source objectstore.Hash }
+// MissingSourceError is the error of a merge block whose source is not here.
+type MissingSourceError struct{ Source objectstore.Hash }
 
-func (l *Lacking) Error() string {
+func (l *MissingSourceError) Error() string {
 	return "the source of the merge, " + l.Source.Short() + ", has not come"
 }

@@ -32,7 +32,7 @@ func (n *node) loadState(head branch.Block) (simplex.State, error) {
 		if !head.Together(n.rec.ID) {
 			return simplex.State{}, nil
 		}
-		if by, err := validatorset.For(n.ledger, head); err != nil || by.Place(n.account) < 0 {
+		if by, err := validatorset.ForBlock(n.ledger, head); err != nil || by.Index(n.account) < 0 {
 			return m.State, err
 		}
 	} else if err != nil {
@@ -65,7 +65,7 @@ func Restore(l *ledger.Ledger, b objectstore.Batch, id branch.ID, place func() (
 	var m persistentState
 	was, err := l.Store().Ref(refVote + id.String())
 	if errors.Is(err, objectstore.ErrNotFound) {
-		if active, err := validatorset.Shared(l, id); err != nil || !active {
+		if active, err := validatorset.Active(l, id); err != nil || !active {
 			return nil //nolint:nilerr // the directory itself may need to be restored
 		}
 	} else if err = errors.Join(err, wire.UnmarshalLimit(was, &m, objectstore.MaxRef)); err != nil {

@@ -22,7 +22,7 @@ func refArchived(id branch.ID, number uint64) string {
 
 // archiveCertificate stores a superseded certificate if it is the first in its interval of archiveInterval blocks.
 func archiveCertificate(l *ledger.Ledger, b objectstore.Batch, id branch.ID, data []byte) error {
-	x, err := Decode(data)
+	x, err := DecodeCertificate(data)
 	if err != nil {
 		return nil //nolint:nilerr // a damaged certificate is simply replaced
 	}
@@ -37,8 +37,8 @@ func archiveCertificate(l *ledger.Ledger, b objectstore.Batch, id branch.ID, dat
 	return err
 }
 
-// Above returns a certificate that covers a block of a branch: the next kept certificate at or after it, or else the newest.
-func Above(l *ledger.Ledger, id branch.ID, block objectstore.Hash) ([]byte, error) {
+// CoveringCertificate returns a certificate that covers a block of a branch: the next kept certificate at or after it, or else the newest.
+func CoveringCertificate(l *ledger.Ledger, id branch.ID, block objectstore.Hash) ([]byte, error) {
 	number, err := l.History().Number(block)
 	if err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func Above(l *ledger.Ledger, id branch.ID, block objectstore.Hash) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
-	head, err := Decode(newest)
+	head, err := DecodeCertificate(newest)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func Above(l *ledger.Ledger, id branch.ID, block objectstore.Hash) ([]byte, erro
 		if err != nil {
 			return nil, err
 		}
-		x, err := Decode(data)
+		x, err := DecodeCertificate(data)
 		if err != nil {
 			return nil, err
 		}
@@ -74,14 +74,14 @@ func Above(l *ledger.Ledger, id branch.ID, block objectstore.Hash) ([]byte, erro
 	return newest, nil
 }
 
-// Signed returns the validators that have signed the certificate of b, the head of a branch with a validator set. It fails
+// HeadSigners returns the validators that have signed the certificate of b, the head of a branch with a validator set. It fails
 // with AG0556 if they are not a quorum.
-func Signed(l *ledger.Ledger, b branch.Block) ([]objectstore.Account, error) {
+func HeadSigners(l *ledger.Ledger, b branch.Block) ([]objectstore.Account, error) {
 	data, err := Certificate(l, b.Branch)
 	if err != nil {
 		return nil, err
 	}
-	x, err := Decode(data)
+	x, err := DecodeCertificate(data)
 	if err != nil {
 		return nil, err
 	}
@@ -92,11 +92,11 @@ func Signed(l *ledger.Ledger, b branch.Block) ([]objectstore.Account, error) {
 			return nil, err
 		}
 	}
-	by, err := For(l, b)
+	by, err := ForBlock(l, b)
 	if err != nil {
 		return nil, err
 	}
-	return by.Signers(x), by.Certify(b.ID, x)
+	return by.Signers(x), by.VerifyCertificate(b.ID, x)
 }
 
 // refFinal, with the id of a branch, is a ref with the certificate of its newest final block.
@@ -128,8 +128,8 @@ func SetCertificate(l *ledger.Ledger, b objectstore.Batch, id branch.ID, data []
 // maxCertificate bounds the bytes of a certificate: a seal, and what it signs.
 const maxCertificate = objectstore.MaxSeal + 64<<10
 
-// Decode reads a certificate. It checks no signature.
-func Decode(data []byte) (c simplex.Certificate, err error) {
+// DecodeCertificate reads a certificate. It checks no signature.
+func DecodeCertificate(data []byte) (c simplex.Certificate, err error) {
 	if err = wire.UnmarshalLimit(data, &c, maxCertificate); err != nil {
 		err = fmt.Errorf("the certificate of a final block: %w", err)
 	}

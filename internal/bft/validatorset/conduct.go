@@ -24,17 +24,17 @@ const (
 	missedCap = 2 * missedLimit
 )
 
-func (c *Council) size() int { return len(c.Weight) + int(c.Vacant) }
+func (c *Set) size() int { return len(c.Weight) + int(c.Vacant) }
 
 // order returns the indexes in c.appointed of the members, followed by the standbys.
-func (c *Council) order() []byte {
+func (c *Set) order() []byte {
 	if len(c.conduct.Seats) > 0 {
 		return slices.Clone(c.conduct.Seats)
 	}
 	return c.appointedOrder()
 }
 
-func (c *Council) appointedOrder() []byte {
+func (c *Set) appointedOrder() []byte {
 	all := make([]byte, len(c.appointed))
 	for i := range all {
 		all[i] = byte(i)
@@ -43,7 +43,7 @@ func (c *Council) appointedOrder() []byte {
 }
 
 // elect decides who makes the blocks of the next epoch. rounds is the round of the last block of the epoch that ends.
-func (c *Council) elect(rounds uint64) {
+func (c *Set) elect(rounds uint64) {
 	order, late := c.order(), slices.Clone(c.conduct.Late)
 	var stay []byte
 	for _, equivocator := range c.conduct.Liars {
@@ -79,7 +79,7 @@ func nilIfZero(list []byte) []byte {
 }
 
 // adoptConduct adopts the conduct in a block's header. It checks the form, because the block may be unverified.
-func (c *Council) adoptConduct(from branch.Conduct) error {
+func (c *Set) adoptConduct(from branch.Conduct) error {
 	places := make([]bool, len(c.appointed))
 	for _, p := range from.Seats {
 		if int(p) >= len(places) || places[p] {
@@ -96,7 +96,7 @@ func (c *Council) adoptConduct(from branch.Conduct) error {
 
 // inheritConduct adopts the conduct in the last block of the set was. If the owner has appointed other
 // validators since, the counts of missed rounds restart, but equivocators stay excluded.
-func (c *Council) inheritConduct(was Council, declared branch.Conduct) error {
+func (c *Set) inheritConduct(was Set, declared branch.Conduct) error {
 	if c.sameMembers(was) {
 		return c.adoptConduct(declared)
 	}
@@ -114,21 +114,21 @@ func (c *Council) inheritConduct(was Council, declared branch.Conduct) error {
 var errBadConduct = errors.New("what a block says of its producers' conduct does not follow from the blocks before it")
 
 // assignMembers fills Members and Standbys from the result of order.
-func (c *Council) assignMembers() {
+func (c *Set) assignMembers() {
 	order, n := c.order(), c.size()
-	c.Liars = c.equivocators()
+	c.Equivocators = c.equivocators()
 	for i, p := range order {
 		if i < n {
 			c.Members, c.Weight = append(c.Members, c.appointed[p]), append(c.Weight, 1)
 		} else {
-			c.Waiting = append(c.Waiting, c.appointed[p])
+			c.Standbys = append(c.Standbys, c.appointed[p])
 		}
 	}
 	c.Vacant, c.First = uint64(n-len(c.Members)), c.Epoch
 }
 
 // equivocators returns the proven equivocators, which have been removed or are removed when the epoch ends.
-func (c *Council) equivocators() (list []objectstore.Account) {
+func (c *Set) equivocators() (list []objectstore.Account) {
 	order := c.order()
 	for p, a := range c.appointed {
 		if !bytes.Contains(order, []byte{byte(p)}) || bytes.Contains(c.conduct.Liars, []byte{byte(p)}) {
@@ -139,7 +139,7 @@ func (c *Council) equivocators() (list []objectstore.Account) {
 }
 
 // Missed returns how many more rounds a validator has recently missed than led, up to 6.
-func (c Council) Missed(a objectstore.Account) int {
+func (c Set) Missed(a objectstore.Account) int {
 	if p := slices.Index(c.appointed, a); p >= 0 && p < len(c.conduct.Late) {
 		return int(c.conduct.Late[p])
 	}
@@ -148,7 +148,7 @@ func (c Council) Missed(a objectstore.Account) int {
 
 // Conduct returns the conduct for the header of a round's block. missed is the number of rounds without
 // a proposal just before this round; evidence is an encoded Equivocation, or empty.
-func (c Council) Conduct(parent branch.Header, round, missed uint64, evidence []byte) (*branch.Conduct, error) {
+func (c Set) Conduct(parent branch.Header, round, missed uint64, evidence []byte) (*branch.Conduct, error) {
 	var proposed uint64 // the newest round that had a proposal: the parent, perhaps for the second time
 	if parent.Branch == c.branch && parent.Epoch == c.Epoch {
 		proposed = parent.Round
@@ -174,9 +174,9 @@ func (c Council) Conduct(parent branch.Header, round, missed uint64, evidence []
 	led(round)
 	is.Late = nilIfZero(late)
 	if len(evidence) > 0 {
-		l, err := DecodeLie(evidence)
+		l, err := DecodeEquivocation(evidence)
 		if err == nil {
-			err = c.CheckLie(l)
+			err = c.CheckEquivocation(l)
 		}
 		if err != nil {
 			return nil, err

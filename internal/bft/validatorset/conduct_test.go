@@ -14,13 +14,13 @@ import (
 // a line is the blocks that a council has made, as far as they say who makes the next ones.
 type line struct {
 	*testing.T
-	c    Council // makes the next block
+	c    Set // makes the next block
 	last branch.Header
 }
 
 func appointed(t *testing.T, producers, standbys string) *line {
 	l := &line{T: t}
-	l.c = Council{Set: simplex.Set{Vacant: uint64(len(strings.Fields(producers)))}}
+	l.c = Set{Set: simplex.Set{Vacant: uint64(len(strings.Fields(producers)))}}
 	for _, name := range strings.Fields(producers + " " + standbys) {
 		l.c.appointed = append(l.c.appointed, objectstore.Account(name))
 	}
@@ -31,7 +31,7 @@ func appointed(t *testing.T, producers, standbys string) *line {
 // next prepares the council after a block, as After does.
 func (l *line) next(from branch.Conduct, ends bool) {
 	l.Helper()
-	c := Council{Set: simplex.Set{Vacant: uint64(l.c.size())}, appointed: l.c.appointed, Epoch: l.c.Epoch}
+	c := Set{Set: simplex.Set{Vacant: uint64(l.c.size())}, appointed: l.c.appointed, Epoch: l.c.Epoch}
 	if err := c.adoptConduct(from); err != nil {
 		l.Fatal(err)
 	}
@@ -75,7 +75,7 @@ func (l *line) said() branch.Conduct {
 func (l *line) hour(want string) {
 	l.Helper()
 	l.next(l.said(), true)
-	got := fmt.Sprint(l.c.Members, l.c.Waiting, " needs ", l.c.Quorum())
+	got := fmt.Sprint(l.c.Members, l.c.Standbys, " needs ", l.c.Quorum())
 	if got != want {
 		l.Errorf("the next epoch has %s, not %s", got, want)
 	}
@@ -120,8 +120,8 @@ func TestWhoKeepsHisSeat(t *testing.T) {
 	l.makes(3)
 	l.lies("bolt")
 	l.hour("[bolt cargo echo] [] needs 3") // without him nobody could go on
-	if fmt.Sprint(l.c.Liars) != "[acme bolt dock]" {
-		t.Errorf("these have lied: %v", l.c.Liars)
+	if fmt.Sprint(l.c.Equivocators) != "[acme bolt dock]" {
+		t.Errorf("these have lied: %v", l.c.Equivocators)
 	}
 }
 
@@ -135,14 +135,14 @@ func TestAnotherProtectionForgivesNobody(t *testing.T) {
 	names := func(producers, standbys, want string) {
 		t.Helper()
 		was, next := l.c, appointed(t, producers, standbys)
-		c := Council{Set: simplex.Set{Vacant: uint64(next.c.size())}, appointed: next.c.appointed, Epoch: was.Epoch + 1}
+		c := Set{Set: simplex.Set{Vacant: uint64(next.c.size())}, appointed: next.c.appointed, Epoch: was.Epoch + 1}
 		if err := c.inheritConduct(was, l.said()); err != nil {
 			t.Fatal(err)
 		}
 		c.elect(l.last.Round)
 		c.assignMembers()
 		l.c, l.last = c, branch.Header{Epoch: c.Epoch, Conduct: &c.conduct}
-		if got := fmt.Sprint(c.Members, c.Waiting, c.Liars); got != want {
+		if got := fmt.Sprint(c.Members, c.Standbys, c.Equivocators); got != want {
 			t.Errorf("%s and %s: %s, not %s", producers, standbys, got, want)
 		}
 	}
@@ -171,7 +171,7 @@ func TestFalseConduct(t *testing.T) {
 	for _, from := range []branch.Conduct{
 		{Seats: []byte{0}}, {Seats: []byte{0, 1, 1, 2}}, {Seats: []byte{0, 1, 2, 9}}, {Late: []byte{1}}, {Liars: []byte{9}}, {Liars: []byte{0, 1, 2, 3, 4}}, {Late: []byte{9, 9, 9, 9, 9}},
 	} {
-		c := Council{Set: simplex.Set{Vacant: 4}, appointed: l.c.appointed}
+		c := Set{Set: simplex.Set{Vacant: 4}, appointed: l.c.appointed}
 		if c.adoptConduct(from) != nil {
 			continue
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 // Equivocation is the evidence that a validator has signed two ballots that contradict each other.
-type Lie struct {
+type Equivocation struct {
 	By      objectstore.Account `cbor:"1,keyasint"`
 	Ballots [2]simplex.Ballot   `cbor:"2,keyasint"`
 	Seals   [2][]byte           `cbor:"3,keyasint"`
@@ -23,7 +23,7 @@ type Lie struct {
 const maxEvidence = branch.MaxHeader / 2
 
 // Encode returns the canonical bytes.
-func (l Lie) Encode() ([]byte, error) {
+func (l Equivocation) Encode() ([]byte, error) {
 	data, err := wire.Marshal(l)
 	if err == nil && len(data) > maxEvidence {
 		err = fmt.Errorf("a proof of a lie has %d bytes, more than %d", len(data), maxEvidence)
@@ -31,8 +31,8 @@ func (l Lie) Encode() ([]byte, error) {
 	return data, err
 }
 
-// DecodeLie reads a proof. CheckEquivocation verifies it.
-func DecodeLie(data []byte) (l Lie, err error) {
+// DecodeEquivocation reads a proof. CheckEquivocation verifies it.
+func DecodeEquivocation(data []byte) (l Equivocation, err error) {
 	if err = wire.UnmarshalLimit(data, &l, maxEvidence); err != nil {
 		err = fmt.Errorf("the proof of a lie: %w", err)
 	}
@@ -41,8 +41,8 @@ func DecodeLie(data []byte) (l Lie, err error) {
 
 // CheckEquivocation verifies evidence. The accused must be appointed to this set and not be a known equivocator, and the
 // ballots must be signed with its current keys.
-func (c Council) CheckLie(l Lie) error {
-	if !slices.Contains(c.appointed, l.By) || slices.Contains(c.Liars, l.By) {
+func (c Set) CheckEquivocation(l Equivocation) error {
+	if !slices.Contains(c.appointed, l.By) || slices.Contains(c.Equivocators, l.By) {
 		return fmt.Errorf("%s is no producer any more, or is known to lie", l.By)
 	}
 	if !simplex.Contradict(l.Ballots[0], l.Ballots[1]) {
@@ -59,10 +59,10 @@ func (c Council) CheckLie(l Lie) error {
 // refEvidence, with the id of a branch and an account, is a ref with the proof that the account has equivocated.
 const refEvidence = "lie/"
 
-// Lies returns the stored proofs against current and earlier validators of a branch.
-func Lies(l *ledger.Ledger, id branch.ID) (list []Lie, err error) {
+// Equivocations returns the stored proofs against current and earlier validators of a branch.
+func Equivocations(l *ledger.Ledger, id branch.ID) (list []Equivocation, err error) {
 	err = l.Store().Refs(refEvidence+id.String()+"/", func(_ string, data []byte) error {
-		evidence, err := DecodeLie(data)
+		evidence, err := DecodeEquivocation(data)
 		list = append(list, evidence)
 		return err
 	})
@@ -71,8 +71,8 @@ func Lies(l *ledger.Ledger, id branch.ID) (list []Lie, err error) {
 
 // StoreEquivocation verifies evidence and stores it, once for each validator. It returns false if there was evidence
 // already.
-func (c Council) KeepLie(l *ledger.Ledger, evidence Lie) (bool, error) {
-	if err := c.CheckLie(evidence); err != nil {
+func (c Set) StoreEquivocation(l *ledger.Ledger, evidence Equivocation) (bool, error) {
+	if err := c.CheckEquivocation(evidence); err != nil {
 		return false, err
 	}
 	data, err := evidence.Encode()
@@ -82,7 +82,7 @@ func (c Council) KeepLie(l *ledger.Ledger, evidence Lie) (bool, error) {
 	name := refEvidence + c.branch.String() + "/" + string(evidence.By)
 	was, err := l.Store().Ref(name)
 	if err == nil {
-		if old, err := DecodeLie(was); err == nil && c.CheckLie(old) == nil {
+		if old, err := DecodeEquivocation(was); err == nil && c.CheckEquivocation(old) == nil {
 			return false, nil
 		}
 	} else if !errors.Is(err, objectstore.ErrNotFound) {

@@ -11,20 +11,20 @@ import (
 func FinalAnywhere(l *ledger.Ledger, block objectstore.Hash) (bool, error) {
 	list, err := l.Branches()
 	for _, b := range list {
-		if final, err := Final(l, b.ID, block); err != nil || final {
+		if final, err := IsFinal(l, b.ID, block); err != nil || final {
 			return final, err
 		}
 	}
 	return false, err
 }
 
-// Finalizes returns an error if no block of a branch (empty: the current one) will ever be final.
-func Finalizes(l *ledger.Ledger, name string) error {
+// CheckCanFinalize returns an error if no block of a branch (empty: the current one) will ever be final.
+func CheckCanFinalize(l *ledger.Ledger, name string) error {
 	rec, err := l.Record(name)
 	if err != nil {
 		return err
 	}
-	if active, err := Shared(l, rec.ID); err != nil || active {
+	if active, err := Active(l, rec.ID); err != nil || active {
 		return err
 	}
 	return fault.New(fault.UnknownFlag, "Call without waiting for a final block: the answer then comes when the producer has stored the block. To make blocks final, let several producers agree: aergo branch protect "+string(rec.Name)+" --producers A,B,C,D",
@@ -32,7 +32,7 @@ func Finalizes(l *ledger.Ledger, name string) error {
 }
 
 // Active tells whether a validator set, and not a single producer, makes the next block of a branch.
-func Shared(l *ledger.Ledger, id branch.ID) (bool, error) {
+func Active(l *ledger.Ledger, id branch.ID) (bool, error) {
 	b, err := l.History().ReadHead(l.Store(), id)
 	if err != nil {
 		return false, err
@@ -41,13 +41,13 @@ func Shared(l *ledger.Ledger, id branch.ID) (bool, error) {
 	return ok, err
 }
 
-// Final reports whether a quorum has signed a block of a branch, or a later one in its first-parent history. Then nothing replaces it.
-func Final(l *ledger.Ledger, id branch.ID, block objectstore.Hash) (bool, error) {
+// IsFinal reports whether a quorum has signed a block of a branch, or a later one in its first-parent history. Then nothing replaces it.
+func IsFinal(l *ledger.Ledger, id branch.ID, block objectstore.Hash) (bool, error) {
 	data, err := Certificate(l, id)
 	if err != nil || data == nil {
 		return false, err
 	}
-	x, err := Decode(data)
+	x, err := DecodeCertificate(data)
 	if err != nil {
 		return false, err
 	}
@@ -57,7 +57,7 @@ func Final(l *ledger.Ledger, id branch.ID, block objectstore.Hash) (bool, error)
 // Certified is IsFinal for a ledger that nobody has verified: it checks the certificate, too. Any error means no.
 func Certified(l *ledger.Ledger, id branch.ID, block objectstore.Hash) bool {
 	data, _ := Certificate(l, id)
-	x, err := Decode(data)
+	x, err := DecodeCertificate(data)
 	if err != nil {
 		return false
 	}
@@ -65,10 +65,10 @@ func Certified(l *ledger.Ledger, id branch.ID, block objectstore.Hash) bool {
 	if err != nil || !b.Together(id) {
 		return false
 	}
-	if _, err := Signed(l, b); err != nil {
+	if _, err := HeadSigners(l, b); err != nil {
 		return false
 	}
-	final, err := Final(l, id, block)
+	final, err := IsFinal(l, id, block)
 	return final && err == nil
 }
 
@@ -77,7 +77,7 @@ func CheckFinal(l *ledger.Ledger, b branch.Block) error {
 	if b.Round == 0 || b.Ledger != l.ID() {
 		return nil
 	}
-	if final, err := Final(l, b.Branch, b.ID); err != nil || final {
+	if final, err := IsFinal(l, b.Branch, b.ID); err != nil || final {
 		return err
 	}
 	return fault.New(fault.NotFinal, "Name a block that is final. The head of a branch always is.", "block %s is not final: no quorum of its producers has signed it", b.ID.Short())

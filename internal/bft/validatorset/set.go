@@ -27,13 +27,13 @@ import (
 // Within an epoch the set is fixed, and each member stores its ballots. A member that has lost them does not vote until the
 // next epoch (simplex.State). So epochs are short: an epoch ends with the first block that names another set or other
 // member keys than its parent, or that was made in another hour (UTC).
-type Council struct {
+type Set struct {
 	simplex.Set
-	Epoch   uint64
-	Members []objectstore.Account
-	Waiting []objectstore.Account // standbys, in the order in which they replace members
-	Liars   []objectstore.Account // validators that have equivocated since their appointment
-	Until   int64                 // when the next set takes over if this one has made no block; 0: never
+	Epoch        uint64
+	Members      []objectstore.Account
+	Standbys     []objectstore.Account // standbys, in the order in which they replace members
+	Equivocators []objectstore.Account // validators that have equivocated since their appointment
+	Until        int64                 // when the next set takes over if this one has made no block; 0: never
 
 	appointed []objectstore.Account // all who were appointed, see branch.Conduct
 	conduct   branch.Conduct        // up to the next block
@@ -46,12 +46,12 @@ type Council struct {
 
 // fromDirectory returns the set of a branch in a state of the directory, without an epoch. ok is false if one producer makes
 // the blocks alone.
-func fromDirectory(state dd.State, id branch.ID) (c Council, ok bool, err error) {
+func fromDirectory(state dd.State, id branch.ID) (c Set, ok bool, err error) {
 	p, err := state.Protection(id)
 	if err != nil || p == nil || len(p.Council) == 0 {
 		return c, false, err
 	}
-	c = Council{Set: simplex.Set{Crash: p.Crash, Vacant: uint64(len(p.Council))}, appointed: slices.Concat(p.Council, p.Standbys), branch: id, since: p.Since, state: state}
+	c = Set{Set: simplex.Set{Crash: p.Crash, Vacant: uint64(len(p.Council))}, appointed: slices.Concat(p.Council, p.Standbys), branch: id, since: p.Since, state: state}
 	return c, true, nil
 }
 
@@ -60,13 +60,13 @@ type directoryAt func(objectstore.Hash) (dd.State, error)
 
 // appointedAfter returns the set that makes the block after parent, without an epoch. A set serves until one of its own
 // blocks names another set. A set that succeeds a single producer begins after the block that the directory names.
-func appointedAfter(id branch.ID, parent branch.Block, directory objectstore.Hash, at directoryAt, now func() int64) (Council, bool, error) {
+func appointedAfter(id branch.ID, parent branch.Block, directory objectstore.Hash, at directoryAt, now func() int64) (Set, bool, error) {
 	if !parent.Together(id) {
 		return firstAppointed(id, parent, directory, at, now)
 	}
 	state, err := at(parent.Directory)
 	if err != nil {
-		return Council{}, false, err
+		return Set{}, false, err
 	}
 	return fromDirectory(state, id)
 }
@@ -82,7 +82,7 @@ const (
 // firstAppointed returns the set that makes the first block after a single producer's block. The earliest
 // appointed set has priority: otherwise two sets could each finalize a block before they hear of
 // each other. Because that set may be unable to make a block, its successor takes over after handoverTime.
-func firstAppointed(id branch.ID, parent branch.Block, directory objectstore.Hash, at directoryAt, now func() int64) (c Council, ok bool, err error) {
+func firstAppointed(id branch.ID, parent branch.Block, directory objectstore.Hash, at directoryAt, now func() int64) (c Set, ok bool, err error) {
 	var appointed []dd.State // the newest first
 	for directory != parent.Directory && !directory.IsZero() {
 		state, err := at(directory)
@@ -124,13 +124,13 @@ func firstAppointed(id branch.ID, parent branch.Block, directory objectstore.Has
 // blockClock returns a clock that shows the time of a block.
 func blockClock(b branch.Block) func() int64 { return func() int64 { return b.Time } }
 
-// Late tells whether the next set may soon take over, so that this set must stop voting for a first block.
-func (c Council) Late(now int64) bool { return c.Until > 0 && now >= c.Until-handoverPause }
+// HandoverDue tells whether the next set may soon take over, so that this set must stop voting for a first block.
+func (c Set) HandoverDue(now int64) bool { return c.Until > 0 && now >= c.Until-handoverPause }
 
 // After returns the set that makes the block after parent on a branch. directory is the directory
 // block that the new block names. now returns the new block's time, which matters only for a set's
 // first block. read reads the parent of parent. ok is false if a single producer makes the block.
-func After(read func(objectstore.Hash) (branch.Block, error), id branch.ID, parent branch.Block, directory objectstore.Hash, at directoryAt, now func() int64) (c Council, ok bool, err error) {
+func After(read func(objectstore.Hash) (branch.Block, error), id branch.ID, parent branch.Block, directory objectstore.Hash, at directoryAt, now func() int64) (c Set, ok bool, err error) {
 	if c, ok, err = appointedAfter(id, parent, directory, at, now); err != nil || !ok {
 		return c, ok, err
 	}
@@ -169,12 +169,12 @@ func After(read func(objectstore.Hash) (branch.Block, error), id branch.ID, pare
 }
 
 // sameMembers tells whether the owner has named the same validators and standbys for two sets.
-func (c Council) sameMembers(other Council) bool {
+func (c Set) sameMembers(other Set) bool {
 	return slices.Equal(c.appointed, other.appointed) && c.size() == other.size() && c.Crash == other.Crash
 }
 
 // sameKeys tells whether two sets are one appointment with the same keys, so that both accept the same signatures.
-func (c Council) sameKeys(next Council) (bool, error) {
+func (c Set) sameKeys(next Set) (bool, error) {
 	if c.since != next.since || c.state.Block().ID == next.state.Block().ID {
 		return c.since == next.since, nil
 	}
@@ -194,10 +194,10 @@ func (c Council) sameKeys(next Council) (bool, error) {
 const epochTime = 60 * 60 * 1000
 
 // Next is After for the current state of the directory.
-func Next(l *ledger.Ledger, id branch.ID, parent branch.Block) (Council, bool, error) {
+func Next(l *ledger.Ledger, id branch.ID, parent branch.Block) (Set, bool, error) {
 	state, err := l.DD().Head()
 	if err != nil {
-		return Council{}, false, err
+		return Set{}, false, err
 	}
 	return After(l.History().Read, id, parent, state.Block().ID, l.DD().At, func() int64 { return l.Now().UnixMilli() })
 }
@@ -230,16 +230,16 @@ func Producers(l *ledger.Ledger, id branch.ID) (list []objectstore.Account, err 
 	return list, err
 }
 
-// For returns the set that has made a block.
-func For(l *ledger.Ledger, b branch.Block) (Council, error) {
-	return By(b, l.History().Read, l.DD().At)
+// ForBlock returns the set that has made a block.
+func ForBlock(l *ledger.Ledger, b branch.Block) (Set, error) {
+	return FromHeaders(b, l.History().Read, l.DD().At)
 }
 
-// By is like ForBlock, but needs only the directory and the headers of the block, its parent and its grandparent.
-func By(b branch.Block, read func(objectstore.Hash) (branch.Block, error), at directoryAt) (Council, error) {
+// FromHeaders is like ForBlock, but needs only the directory and the headers of the block, its parent and its grandparent.
+func FromHeaders(b branch.Block, read func(objectstore.Hash) (branch.Block, error), at directoryAt) (Set, error) {
 	parent, err := read(b.Parents[0])
 	if err != nil {
-		return Council{}, err
+		return Set{}, err
 	}
 	c, ok, err := After(read, b.Branch, parent, b.Directory, at, blockClock(b))
 	if err == nil && !ok {
@@ -254,10 +254,10 @@ func By(b branch.Block, read func(objectstore.Hash) (branch.Block, error), at di
 }
 
 // Since returns the number of the directory block that has appointed the set.
-func (c Council) Since() uint64 { return c.since }
+func (c Set) Since() uint64 { return c.since }
 
 // Signers returns the members who have signed a certificate, in the order of the signatures.
-func (c Council) Signers(x simplex.Certificate) (list []objectstore.Account) {
+func (c Set) Signers(x simplex.Certificate) (list []objectstore.Account) {
 	for i, a := range c.Members {
 		if x.By(i) {
 			list = append(list, a)
@@ -266,14 +266,14 @@ func (c Council) Signers(x simplex.Certificate) (list []objectstore.Account) {
 	return list
 }
 
-// Shared returns the least number of members that two quorums share. Conflicting final blocks need at least that many
+// QuorumOverlap returns the least number of members that two quorums share. Conflicting final blocks need at least that many
 // Byzantine validators.
-func (c Council) Shared() int { return 2*int(c.Quorum()) - len(c.Members) }
+func (c Set) QuorumOverlap() int { return 2*int(c.Quorum()) - len(c.Members) }
 
-// Later returns a set that also accepts newer keys for a ballot. For a Final ballot these are the keys at the
+// WithNewerKeys returns a set that also accepts newer keys for a ballot. For a Final ballot these are the keys at the
 // directory block that the final block names, so that anybody can check its certificate; for other ballots, the
 // newest keys. Otherwise members that change their keys while the branch is idle could never make a block again.
-func (c Council) Later(l *ledger.Ledger, b simplex.Ballot) (Council, error) {
+func (c Set) WithNewerKeys(l *ledger.Ledger, b simplex.Ballot) (Set, error) {
 	state, err := l.DD().Head()
 	if err == nil && b.Kind == simplex.Final {
 		var block branch.Block
@@ -285,16 +285,16 @@ func (c Council) Later(l *ledger.Ledger, b simplex.Ballot) (Council, error) {
 	return c, err
 }
 
-// Place returns the index of an account in the set, or -1.
-func (c Council) Place(a objectstore.Account) int { return slices.Index(c.Members, a) }
+// Index returns the index of an account in the set, or -1.
+func (c Set) Index(a objectstore.Account) int { return slices.Index(c.Members, a) }
 
 // ballotID returns the hash that a validator signs.
-func (c Council) ballotID(b simplex.Ballot) objectstore.Hash {
+func (c Set) ballotID(b simplex.Ballot) objectstore.Hash {
 	return dd.BallotID(c.branch, byte(b.Kind), c.since, b.Epoch, b.Round, objectstore.Hash(b.Block))
 }
 
 // Sign signs a ballot for a member with one of its keys.
-func (c Council) Sign(b simplex.Ballot, a objectstore.Account, key crypto.Signer) ([]byte, error) {
+func (c Set) Sign(b simplex.Ballot, a objectstore.Account, key crypto.Signer) ([]byte, error) {
 	state := c.state
 	if c.newerKeys != nil {
 		state = *c.newerKeys
@@ -310,8 +310,8 @@ func (c Council) Sign(b simplex.Ballot, a objectstore.Account, key crypto.Signer
 	return seal, err
 }
 
-// Signed tells whether a member has signed a ballot.
-func (c Council) Signed(place int, b simplex.Ballot, seal []byte) bool {
+// VerifyBallot tells whether a member has signed a ballot.
+func (c Set) VerifyBallot(place int, b simplex.Ballot, seal []byte) bool {
 	if place < 0 || place >= len(c.Members) {
 		return false
 	}
@@ -319,17 +319,17 @@ func (c Council) Signed(place int, b simplex.Ballot, seal []byte) bool {
 	return c.state.CheckVote(a, seal, id) == nil || c.newerKeys != nil && c.newerKeys.CheckVote(a, seal, id) == nil
 }
 
-// Certify checks the certificate of a final block.
-func (c Council) Certify(block objectstore.Hash, x simplex.Certificate) error {
-	if x.Kind != simplex.Final || x.Epoch != c.Epoch || objectstore.Hash(x.Block) != block || !x.Verify(c.Set, c.Signed) {
+// VerifyCertificate checks the certificate of a final block.
+func (c Set) VerifyCertificate(block objectstore.Hash, x simplex.Certificate) error {
+	if x.Kind != simplex.Final || x.Epoch != c.Epoch || objectstore.Hash(x.Block) != block || !x.Verify(c.Set, c.VerifyBallot) {
 		return fault.New(fault.HeadMovedExternally, "Fetch from another copy.", "block %s is not final, because too few of its producers have signed it", block.Short())
 	}
 	return nil
 }
 
-// CheckTurn checks that the leader of its round has made a block, and that the block's conduct is
+// CheckRound checks that the leader of its round has made a block, and that the block's conduct is
 // correct. If the block has evidence of equivocation, CheckRound returns the equivocator.
-func (c Council) CheckTurn(b, parent branch.Header) (equivocator objectstore.Account, err error) {
+func (c Set) CheckRound(b, parent branch.Header) (equivocator objectstore.Account, err error) {
 	if b.Epoch != c.Epoch || b.Round == 0 || b.Producer != c.Members[c.Leader(b.Round)] {
 		return "", fault.New(fault.NotProducer, "Fetch from another copy.", "round %d of epoch %d does not belong to %s, and the present epoch is %d", b.Round, b.Epoch, b.Producer, c.Epoch)
 	}

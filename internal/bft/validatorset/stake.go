@@ -9,8 +9,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Named returns the validators and then the standbys, as the directory names them. The caller must not change the list.
-func (c Council) Named() []objectstore.Account { return c.appointed }
+// Appointed returns the validators and then the standbys, as the directory names them. The caller must not change the list.
+func (c Set) Appointed() []objectstore.Account { return c.appointed }
 
 // Ranked returns a block's conduct, which may be nil, with a ranking by stake.
 func Ranked(conduct *branch.Conduct, ranking []byte) *branch.Conduct {
@@ -25,7 +25,7 @@ func Ranked(conduct *branch.Conduct, ranking []byte) *branch.Conduct {
 // promote replaces the member with the least stake by the standby with the most, if the standby ranks higher. Stake says
 // nothing about whether a server runs. So one member changes in an epoch, and only if the epoch had a round for every
 // member to lead, and no member has equivocated or missed its round.
-func (c *Council) promote(order []byte, rounds uint64) {
+func (c *Set) promote(order []byte, rounds uint64) {
 	n, ranking, late := c.size(), c.conduct.Ranking, c.conduct.Late
 	if len(order) <= n || rounds < uint64(n) || len(c.conduct.Liars) > 0 {
 		return

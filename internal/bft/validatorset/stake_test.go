@@ -28,7 +28,7 @@ func TestStakeChangesOneSeatInAnEpoch(t *testing.T) {
 		l := appointed(t, "a b c d", "e f")
 		l.makes(4)
 		l.next(c.says, true)
-		if got := fmt.Sprint(l.c.Members, l.c.Waiting); got != c.want {
+		if got := fmt.Sprint(l.c.Members, l.c.Standbys); got != c.want {
 			t.Errorf("%s: %s, want %s", c.what, got, c.want)
 		}
 	}

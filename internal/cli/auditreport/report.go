@@ -37,7 +37,7 @@ func Verdict(failed error, full bool) string {
 		what = "THE LEDGER WAS NOT VERIFIED, because this program is too old for it."
 	case fault.Is(failed, fault.EarlierFormat):
 		what = "THE LEDGER WAS NOT VERIFIED, because it is in an earlier format."
-	case fault.Trouble(failed):
+	case fault.IsLocalFailure(failed):
 		what = "THIS COPY OF THE LEDGER IS DAMAGED."
 	}
 	code := ""

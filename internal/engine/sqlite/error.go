@@ -126,7 +126,7 @@ func (e *Error) marked() error {
 	case CodeMisuse:
 		return bug(e)
 	}
-	return fault.Here(e)
+	return fault.MarkOS(e)
 }
 
 func bug(err error) error { return fault.Mark(err, fault.Bug, "Please report the text of this error.") }

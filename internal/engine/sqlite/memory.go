@@ -15,7 +15,7 @@ import (
 // C code may only get addresses in C memory or of pinned Go objects: the Go stack may move
 // during a call, and the garbage collector does not see addresses held by C.
 
-var errNoMemory = fault.Here(errors.New("sqlite: out of memory"))
+var errNoMemory = fault.MarkOS(errors.New("sqlite: out of memory"))
 
 // deref turns an address from C into a pointer.
 func deref[T any](p uintptr) *T { return *(**T)(unsafe.Pointer(&p)) }

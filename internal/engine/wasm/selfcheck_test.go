@@ -23,7 +23,7 @@ func TestAWazeroThatDecidesOtherwiseIsRefused(t *testing.T) {
 			changed[i].want = "0x1234"
 		}
 		err := try(changed)
-		if _, isVerdict := errors.AsType[*Verdict](err); isVerdict || !fault.Trouble(err) || !strings.Contains(err.Error(), "wazero") {
+		if _, isVerdict := errors.AsType[*Verdict](err); isVerdict || !fault.IsLocalFailure(err) || !strings.Contains(err.Error(), "wazero") {
 			t.Errorf("%s: %v", p.name, err)
 		}
 	}

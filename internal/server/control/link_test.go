@@ -34,7 +34,7 @@ func open(t *testing.T, run Runner) (dir string, s *Socket) {
 func TestErrorsCross(t *testing.T) {
 	missing := &fs.PathError{Op: "open", Path: "x", Err: syscall.ENOENT}
 	for _, err := range []error{
-		missing, fault.New("AG0220", "Look.", "there is no file: %w", missing), fault.Here(&fs.PathError{Op: "write", Path: "x", Err: syscall.ENOSPC}), context.Canceled,
+		missing, fault.New("AG0220", "Look.", "there is no file: %w", missing), fault.MarkOS(&fs.PathError{Op: "write", Path: "x", Err: syscall.ENOSPC}), context.Canceled,
 	} {
 		dir, _ := open(t, func(_ context.Context, l *Link, _ <-chan os.Signal) int {
 			_, got := l.Ask(Message{Do: "fail"})

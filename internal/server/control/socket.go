@@ -37,7 +37,7 @@ func Listen(dir string) (*Socket, error) {
 	_ = os.Remove(path) // a killed daemon may have left its socket file
 	l, err := listen(path)
 	if err != nil {
-		return nil, errors.Join(fault.Here(fmt.Errorf("making the socket for commands: %w", err)), lock.Close())
+		return nil, errors.Join(fault.MarkOS(fmt.Errorf("making the socket for commands: %w", err)), lock.Close())
 	}
 	// Remove the lock last, because then another daemon can create its own socket.
 	return &Socket{l, sync.OnceValue(func() error { return errors.Join(l.Close(), os.Remove(path), lock.Close()) })}, nil

@@ -157,7 +157,7 @@ func (f *Follower) wanted() (map[string]Remote, error) {
 	if err != nil {
 		return nil, err
 	}
-	living := f.gossip.Living()
+	living := f.gossip.Alive()
 	if len(wanted)+len(living)+len(with) == 0 {
 		return wanted, nil
 	}

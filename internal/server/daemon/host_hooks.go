@@ -60,7 +60,7 @@ func (m hostService) runHooks(ctx context.Context, log *slog.Logger) {
 			}
 		}
 		for place, s := range running {
-			if s.Look(); !wanted[place] || s.over.Err() != nil {
+			if s.Reload(); !wanted[place] || s.over.Err() != nil {
 				s.end()
 				delete(running, place)
 			}

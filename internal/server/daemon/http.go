@@ -2,18 +2,12 @@ package daemon
 
 import (
 	"context"
-	"crypto"
 	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/big"
 	"net"
 	"net/http"
-	"os"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -59,7 +53,7 @@ func (w *Web) Serve(l net.Listener) error {
 	mux.Handle("/", w.Handler)
 	server := w.server()
 	server.Handler = w.watched(mux)
-	l = &sharing{l, fairshare.Places{Limit: maxConnections}}
+	l = &sharing{l, fairshare.Pool{Limit: maxConnections}}
 	if w.TLS != nil {
 		l = tls.NewListener(l, w.TLS)
 	}
@@ -81,7 +75,7 @@ func (w *Web) server() *http.Server {
 // sharing is a listener whose clients share a limited number of connections.
 type sharing struct {
 	net.Listener
-	places fairshare.Places
+	places fairshare.Pool
 }
 
 // Accept implements net.Listener.
@@ -91,7 +85,7 @@ func (s *sharing) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		if leave, ok := s.places.Enter(c.RemoteAddr().String()); ok {
+		if leave, ok := s.places.Acquire(c.RemoteAddr().String()); ok {
 			return &shared{c, leave}, nil
 		}
 		_ = c.Close()
@@ -157,45 +151,3 @@ func (w *answerWriter) Write(p []byte) (int, error) {
 
 // Unwrap is for http.ResponseController.
 func (w *answerWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
-
-// ownCertificate creates the certificate of a key, signed by the key itself.
-func ownCertificate(key crypto.Signer) (tls.Certificate, error) {
-	about := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "aergo-git"},
-		NotBefore: time.Unix(0, 0), NotAfter: time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // RFC 5280: no end
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-	}
-	der, err := x509.CreateCertificate(nil, about, about, key.Public(), key) // no randomness: the same certificate each time
-	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("making the certificate: %w", err)
-	}
-	made, err := x509.ParseCertificate(der)
-	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("making the certificate: %w", err)
-	}
-	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: made}, nil
-}
-
-type fileCertificate struct {
-	cert, key string
-
-	mu   sync.Mutex
-	at   time.Time // time of the certificate file
-	read *tls.Certificate
-}
-
-func (f *fileCertificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	info, err := os.Stat(f.cert)
-	if err == nil && (f.read == nil || !info.ModTime().Equal(f.at)) {
-		var c tls.Certificate
-		if c, err = tls.LoadX509KeyPair(f.cert, f.key); err == nil {
-			f.read, f.at = &c, info.ModTime()
-		}
-	}
-	if f.read != nil {
-		return f.read, nil // use the old certificate while the files are being replaced
-	}
-	return nil, err
-}

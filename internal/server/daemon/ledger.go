@@ -81,7 +81,7 @@ type ledgerService struct {
 	key      crypto.Signer // see Ledger.Key
 	closer   func() error  // see Ledger.Close
 	follower *Follower
-	sso      *sso.Door // company login; nil if none is configured
+	sso      *sso.Provider // company login; nil if none is configured
 	hooks    *hook.Runner
 }
 
@@ -166,7 +166,7 @@ func (o ledgerService) describe(s *Started) {
 func (o ledgerService) target(s *server, _ string) (Target, func()) {
 	t := Target{
 		Repository: o.With(repo.Options{Await: o.gatewayLedger(s).Await}), Curl: s.curl(o.place), SQLAddress: s.sqlAddress(),
-		Follower: o.follower, HooksChanged: o.hooks.Look, Problems: health.Of(s.health.Err()),
+		Follower: o.follower, HooksChanged: o.hooks.Reload, Problems: health.Of(s.health.Err()),
 	}
 	if s.web != nil {
 		t.CloneAddress = s.address(o.place, o.Ledger().ID())

@@ -61,10 +61,10 @@ type nodeService struct {
 func (n nodeService) handler(s *server) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", n.hostService.handler(s))
-	mux.HandleFunc("POST "+horde.QuestionPath, func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("POST "+horde.ChallengePath, func(w http.ResponseWriter, r *http.Request) {
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(time.Minute))
 		key, _ := s.replication.Key(r) // nil if the session has expired
-		n.Answer(w, r, key)
+		n.ServeChallenge(w, r, key)
 	})
 	return mux
 }

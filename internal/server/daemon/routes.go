@@ -19,7 +19,7 @@ import (
 )
 
 // routes returns the handler for sync, the API and browsers. follows and door are nil on a host of many ledgers.
-func (s *server) routes(copies *sync.Server, follows *Follower, door *sso.Door) http.Handler {
+func (s *server) routes(copies *sync.Server, follows *Follower, door *sso.Provider) http.Handler {
 	s.replication = copies
 	g := s.gateway
 	server := ""

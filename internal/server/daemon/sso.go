@@ -14,7 +14,7 @@ import (
 
 // openSSO sets up the company login that .aergo/login.toml configures. It returns nil without that file. A server that does not
 // listen on the network accepts no logins, but still checks the earlier ones.
-func (s *server) openSSO(r *repo.Repository, producer crypto.Signer) (*sso.Door, error) {
+func (s *server) openSSO(r *repo.Repository, producer crypto.Signer) (*sso.Provider, error) {
 	path := metadir.Path(s.dir, "login.toml")
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

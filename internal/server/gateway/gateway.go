@@ -54,7 +54,7 @@ func (l Ledger) Prove(with func(by crypto.Signer) ([]byte, error)) ([]byte, erro
 // Gateway admits the clients of one server. All protocols of the server share it. It is safe for concurrent use.
 type Gateway struct {
 	Options
-	slots *fairshare.Turns
+	slots *fairshare.Limiter
 }
 
 // New returns a Gateway.
@@ -62,5 +62,5 @@ func New(o Options) *Gateway {
 	if o.Authenticate == nil {
 		o.Authenticate = func(*http.Request) (Client, error) { return Client{}, nil }
 	}
-	return &Gateway{Options: o, slots: fairshare.NewTurns(Slots())}
+	return &Gateway{Options: o, slots: fairshare.NewLimiter(Slots())}
 }

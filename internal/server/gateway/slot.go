@@ -15,7 +15,7 @@ func Slots() int { return max(16, runtime.GOMAXPROCS(0)) }
 
 // Slot is the permission to run one operation. A nil Slot holds nothing. It is not safe for concurrent use.
 type Slot struct {
-	slots   *fairshare.Turns
+	slots   *fairshare.Limiter
 	address string
 	release func() // nil while the slot is not held
 }
@@ -28,7 +28,7 @@ func (g *Gateway) Acquire(ctx context.Context, address string) (*Slot, error) {
 }
 
 func (s *Slot) acquire(ctx context.Context) (err error) {
-	s.release, err = s.slots.Take(ctx, s.address)
+	s.release, err = s.slots.Acquire(ctx, s.address)
 	return err
 }
 

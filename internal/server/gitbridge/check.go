@@ -97,9 +97,9 @@ func (c *Clone) readVerified(id ID) ([]byte, error) {
 
 // checkTag checks an annotated tag. It must be a tag of the directory, or contain the head statement of a branch. An SSH signature,
 // if present, must be the producer's.
-func (g *Gate) checkTag(ctx context.Context, name string, text []byte) error {
+func (g *Projection) checkTag(ctx context.Context, name string, text []byte) error {
 	bad := func(err error) error {
-		if fault.Trouble(err) {
+		if fault.IsLocalFailure(err) {
 			return err
 		}
 		return invalid("tag %s is not what the ledger says: %w", name, err)
@@ -159,7 +159,7 @@ func (g *Gate) checkTag(ctx context.Context, name string, text []byte) error {
 }
 
 // differs reports where a commit differs from the commit that is derived from its block.
-func (g *Gate) differs(c *Clone, want ID, id plumbing.Hash) error {
+func (g *Projection) differs(c *Clone, want ID, id plumbing.Hash) error {
 	got, err := c.git.CommitObject(id)
 	if err != nil {
 		return invalid("commit %s cannot be read: %w", id, err)
@@ -179,7 +179,7 @@ func (g *Gate) differs(c *Clone, want ID, id plumbing.Hash) error {
 }
 
 // firstOther finds the first file that differs between the expected folder and the clone's folder.
-func (g *Gate) firstOther(c *Clone, f *folder, other plumbing.Hash, path string) (string, error) {
+func (g *Projection) firstOther(c *Clone, f *folder, other plumbing.Hash, path string) (string, error) {
 	if err := g.load(f); err != nil {
 		return "", err
 	}

@@ -31,7 +31,7 @@ type view struct {
 }
 
 // Commit gives the commit of a block. It makes the commits of all blocks below it that have none yet.
-func (g *Gate) Commit(ctx context.Context, block objectstore.Hash) (ID, error) {
+func (g *Projection) Commit(ctx context.Context, block objectstore.Hash) (ID, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	todo := []objectstore.Hash{block}
@@ -76,7 +76,7 @@ func (g *Gate) Commit(ctx context.Context, block objectstore.Hash) (ID, error) {
 }
 
 // project makes the commit of a block. The commits of its parents must exist.
-func (g *Gate) project(b branch.Block, parents []ID) error {
+func (g *Projection) project(b branch.Block, parents []ID) error {
 	g.parts = g.parts[:0]
 	v, err := g.parentView(b, parents)
 	if err != nil {
@@ -130,7 +130,7 @@ func (g *Gate) project(b branch.Block, parents []ID) error {
 }
 
 // parentView gives the view of a block's first parent.
-func (g *Gate) parentView(b branch.Block, parents []ID) (*view, error) {
+func (g *Projection) parentView(b branch.Block, parents []ID) (*view, error) {
 	if len(parents) == 0 {
 		return &view{rows: prolly.Load(g.ledger.Nodes(), prolly.EmptyRoot()), files: &folder{read: true}}, nil
 	}
@@ -145,7 +145,7 @@ func (g *Gate) parentView(b branch.Block, parents []ID) (*view, error) {
 	return &view{block: parent, rows: prolly.Load(g.ledger.Nodes(), parent.State), files: &folder{id: tree}}, err
 }
 
-func (g *Gate) treeOf(commit ID) (ID, error) {
+func (g *Projection) treeOf(commit ID) (ID, error) {
 	_, text, err := g.objects.content(commit)
 	if err != nil {
 		return ID{}, err
@@ -155,7 +155,7 @@ func (g *Gate) treeOf(commit ID) (ID, error) {
 }
 
 // tables brings the rows and their files to the state after a block.
-func (g *Gate) tables(v *view, groups map[int][]sqlcontract.RowChange) error {
+func (g *Projection) tables(v *view, groups map[int][]sqlcontract.RowChange) error {
 	last := map[string][]byte{}
 	for _, position := range slices.Sorted(maps.Keys(groups)) {
 		for _, c := range groups[position] {
@@ -208,7 +208,7 @@ func (g *Gate) tables(v *view, groups map[int][]sqlcontract.RowChange) error {
 }
 
 // deployed writes the folder of a contract anew: its tables may have other columns.
-func (g *Gate) deployed(v *view, name string) error {
+func (g *Projection) deployed(v *view, name string) error {
 	c, err := g.ledger.Engine().ContractIn(v.rows.Get, name)
 	if err != nil {
 		return err
@@ -238,7 +238,7 @@ func (g *Gate) deployed(v *view, name string) error {
 	return nil
 }
 
-func (g *Gate) changed(v *view, contract, name string, keys [][]byte) error {
+func (g *Projection) changed(v *view, contract, name string, keys [][]byte) error {
 	c, err := g.ledger.Engine().ContractIn(v.rows.Get, contract)
 	if err != nil {
 		return err
@@ -269,7 +269,7 @@ const (
 	maxInLine    = 60
 )
 
-func (g *Gate) calls(v *view, b branch.Block) ([]call, error) {
+func (g *Projection) calls(v *view, b branch.Block) ([]call, error) {
 	txs, err := g.ledger.History().Leaves(b, objectstore.KindTransactionList)
 	if err != nil {
 		return nil, err
@@ -328,12 +328,12 @@ func (g *Gate) calls(v *view, b branch.Block) ([]call, error) {
 }
 
 // nameOf gives the name of an account at the block, or the account.
-func (g *Gate) nameOf(v *view, a objectstore.Account) string {
+func (g *Projection) nameOf(v *view, a objectstore.Account) string {
 	return cmp.Or(v.names[a], string(a))
 }
 
 // message writes the message of a commit.
-func (g *Gate) message(v *view, b branch.Block, calls []call) string {
+func (g *Projection) message(v *view, b branch.Block, calls []call) string {
 	var text strings.Builder
 	subject := "Begin the ledger"
 	failed := 0
@@ -380,7 +380,7 @@ func isProof(name string) bool {
 const transactionsText = "transactions.txt"
 
 // proof writes the signed block and the objects that are needed to verify it.
-func (g *Gate) proof(v *view, b branch.Block, calls []call) error {
+func (g *Projection) proof(v *view, b branch.Block, calls []call) error {
 	in, err := g.folder(v.files, "ledger")
 	if err != nil {
 		return err
@@ -445,7 +445,7 @@ func (g *Gate) proof(v *view, b branch.Block, calls []call) error {
 
 // writeMergeParts writes the parts of blocks that a merge record names and that are no ancestors of the commit's block, such as the
 // source of a cherry-pick.
-func (g *Gate) writeMergeParts(in *folder, b branch.Block, of objectstore.Hash) error {
+func (g *Projection) writeMergeParts(in *folder, b branch.Block, of objectstore.Hash) error {
 	store, history := g.ledger.Store(), g.ledger.History()
 	return sync.Beside(store, history, b, nil, func(id objectstore.Hash, part sync.Part) error {
 		source, err := history.Read(id)
@@ -496,7 +496,7 @@ func (g *Gate) writeMergeParts(in *folder, b branch.Block, of objectstore.Hash) 
 const blocksPerFolder = 100
 
 // directory writes the blocks of the directory that are new since the first parent.
-func (g *Gate) directory(in *folder, v *view, b branch.Block) error {
+func (g *Projection) directory(in *folder, v *view, b branch.Block) error {
 	if v.block.Ledger != b.Ledger {
 		if err := g.remove(in, "directory.d/"); err != nil {
 			return err
@@ -514,7 +514,7 @@ func (g *Gate) directory(in *folder, v *view, b branch.Block) error {
 }
 
 // chain writes the blocks of a directory, starting at from and going back to until, which is excluded.
-func (g *Gate) chain(all *folder, of *dd.Directory, from, until objectstore.Hash) error {
+func (g *Projection) chain(all *folder, of *dd.Directory, from, until objectstore.Hash) error {
 	for id := from; !id.IsZero() && id != until; {
 		block, err := of.Block(id)
 		if err != nil {
@@ -541,7 +541,7 @@ func (g *Gate) chain(all *folder, of *dd.Directory, from, until objectstore.Hash
 }
 
 // erased writes the later directory blocks that erased values of block b. Without them, the values would look withheld.
-func (g *Gate) erased(in *folder, b branch.Block) error {
+func (g *Projection) erased(in *folder, b branch.Block) error {
 	part, err := g.ledger.PartOf(b.Ledger)
 	if err != nil {
 		return err

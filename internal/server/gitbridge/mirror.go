@@ -31,7 +31,7 @@ import (
 
 // Mirror has the objects and refs of a ledger that a git repository lacks.
 type Mirror struct {
-	gate *Gate
+	gate *Projection
 	refs []ref
 	list []sent
 	sum  ID // of the exported pack
@@ -44,7 +44,7 @@ type Mirror struct {
 
 // mirror computes the Mirror for a git repository. has holds that repository's refs by name; refs that do not belong to a ledger
 // are ignored.
-func (g *Gate) mirror(ctx context.Context, r *repo.Repository, key crypto.Signer, has map[string]ID, thin bool) (m Mirror, err error) {
+func (g *Projection) mirror(ctx context.Context, r *repo.Repository, key crypto.Signer, has map[string]ID, thin bool) (m Mirror, err error) {
 	m = Mirror{gate: g}
 	pub, err := keys.PublicKey(key)
 	if err != nil {
@@ -106,7 +106,7 @@ func (g *Gate) mirror(ctx context.Context, r *repo.Repository, key crypto.Signer
 }
 
 // Export computes the Mirror for a bare repository. packed is its file packed-refs, or nil for a new repository.
-func (g *Gate) Export(ctx context.Context, r *repo.Repository, key crypto.Signer, packed []byte) (Mirror, error) {
+func (g *Projection) Export(ctx context.Context, r *repo.Repository, key crypto.Signer, packed []byte) (Mirror, error) {
 	has := map[string]ID{}
 	for line := range strings.Lines(string(packed)) {
 		id, name, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -166,7 +166,7 @@ func (m Mirror) IsEmpty() bool { return len(m.list) == 0 }
 
 // Push sends the missing objects and refs to a git host: https://…, ssh://…, git@HOST:PATH or a folder. It fails if a branch or
 // tag there is not from the ledger, unless force is true: then the host loses all that the ledger does not have.
-func (g *Gate) Push(ctx context.Context, r *repo.Repository, key crypto.Signer, to string, force bool) (m Mirror, err error) {
+func (g *Projection) Push(ctx context.Context, r *repo.Repository, key crypto.Signer, to string, force bool) (m Mirror, err error) {
 	failed := func(err error) error {
 		if u := (*url.Error)(nil); errors.As(err, &u) { // its text has the address, with a token in it
 			err = u.Err

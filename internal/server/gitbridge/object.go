@@ -101,7 +101,7 @@ func openObjects(dir string) (*objects, error) {
 	}
 	db, alive, err := objectstore.OpenCache(dir, &o)
 	if err != nil {
-		return nil, fmt.Errorf("opening the git objects: %w", fault.Here(err))
+		return nil, fmt.Errorf("opening the git objects: %w", fault.MarkOS(err))
 	}
 	return &objects{db: db, alive: alive}, nil
 }
@@ -141,7 +141,7 @@ func (o *objects) clear() error {
 	o.mu.Unlock()
 	first, last := []byte{0}, []byte{0xff}
 	err := errors.Join(o.db.DeleteRange(first, last, pebble.NoSync), o.db.Compact(o.alive, first, last, false))
-	return cmp.Or(context.Cause(o.alive), fault.Here(err))
+	return cmp.Or(context.Cause(o.alive), fault.MarkOS(err))
 }
 
 // entry is a stored object.

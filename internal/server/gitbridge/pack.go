@@ -36,7 +36,7 @@ type step struct {
 
 // plan computes which objects a client lacks. The client may request only objects that its visible refs reach, and cannot learn
 // whether other objects exist.
-func (g *Gate) plan(ctx context.Context, q request, refs []ref) (p plan, err error) {
+func (g *Projection) plan(ctx context.Context, q request, refs []ref) (p plan, err error) {
 	p.filter = q.filter
 	named := map[ID]ref{}
 	for _, f := range refs {
@@ -113,7 +113,7 @@ const maxLookups = 2000
 
 // visible gives the blocks of those commits that heads reach. Most are in the first-parent history of a head, where the
 // index finds them however old they are. One walk finds the others: a client can name a hundred thousand.
-func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[]ID) (map[ID]objectstore.Hash, error) {
+func (g *Projection) visible(ctx context.Context, heads []objectstore.Hash, lists ...[]ID) (map[ID]objectstore.Hash, error) {
 	asked, found := map[objectstore.Hash]ID{}, map[ID]objectstore.Hash{}
 	lowest, looks := uint64(math.MaxUint64), 0
 	for _, id := range slices.Concat(lists...) {
@@ -157,7 +157,7 @@ func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[
 }
 
 // lacking lists the blocks that want reaches and have does not, the newest first.
-func (g *Gate) lacking(ctx context.Context, want, have set) (list []objectstore.Hash, err error) {
+func (g *Projection) lacking(ctx context.Context, want, have set) (list []objectstore.Hash, err error) {
 	const wanted, had = 1, 2
 	reached := map[objectstore.Hash]byte{}
 	open := 0 // unvisited blocks that only want reaches
@@ -196,7 +196,7 @@ func (g *Gate) lacking(ctx context.Context, want, have set) (list []objectstore.
 
 // negotiationDone tells whether each wanted block descends from a block that the client has named. If not, the client may have more blocks
 // than it has named so far. lacking is the result of the function lacking.
-func (g *Gate) negotiationDone(lacking []objectstore.Hash, want, have set) (bool, error) {
+func (g *Projection) negotiationDone(lacking []objectstore.Hash, want, have set) (bool, error) {
 	if len(have) == 0 {
 		return false, nil
 	}
@@ -218,7 +218,7 @@ func (g *Gate) negotiationDone(lacking []objectstore.Hash, want, have set) (bool
 }
 
 // someOf plans a fetch for a client that has or wants a shallow history.
-func (g *Gate) someOf(ctx context.Context, p *plan, want, have, cut set, depth int) error {
+func (g *Projection) someOf(ctx context.Context, p *plan, want, have, cut set, depth int) error {
 	// walk calls fn for blocks and their ancestors, the nearest first, with the distance from 1 on, until fn returns false.
 	walk := func(from []objectstore.Hash, fn func(b objectstore.Hash, far int) bool) error {
 		seen := map[objectstore.Hash]bool{}
@@ -288,7 +288,7 @@ func (g *Gate) someOf(ctx context.Context, p *plan, want, have, cut set, depth i
 }
 
 // reach fails unless commits reach all these files and folders.
-func (g *Gate) reach(ctx context.Context, heads []objectstore.Hash, ids []ID) error {
+func (g *Projection) reach(ctx context.Context, heads []objectstore.Hash, ids []ID) error {
 	if len(ids) == 0 {
 		return nil
 	}
@@ -318,7 +318,7 @@ type sent struct {
 }
 
 // objectsOf lists the objects of a plan.
-func (g *Gate) objectsOf(ctx context.Context, p plan) ([]sent, error) {
+func (g *Projection) objectsOf(ctx context.Context, p plan) ([]sent, error) {
 	var list []sent
 	listed := map[ID]bool{}
 	add := func(id ID, whole bool) error {
@@ -372,7 +372,7 @@ func (g *Gate) objectsOf(ctx context.Context, p plan) ([]sent, error) {
 }
 
 // walkFolder calls fn for a folder and all that is in it.
-func (g *Gate) walkFolder(f *folder, fn func(ID) error) error {
+func (g *Projection) walkFolder(f *folder, fn func(ID) error) error {
 	if err := fn(f.id); err != nil {
 		return err
 	}
@@ -396,7 +396,7 @@ func (g *Gate) walkFolder(f *folder, fn func(ID) error) error {
 // writePack writes objects as a pack (https://git-scm.com/docs/gitformat-pack). In a thin pack, an object can be a delta against
 // an object that the reader has. written gets each object with its offset and checksum, and may be nil. writePack returns the
 // checksum of the pack.
-func (g *Gate) writePack(ctx context.Context, to io.Writer, list []sent, thin bool, written func(id ID, at uint64, sum uint32)) (sum ID, err error) {
+func (g *Projection) writePack(ctx context.Context, to io.Writer, list []sent, thin bool, written func(id ID, at uint64, sum uint32)) (sum ID, err error) {
 	all := sha1.New()
 	w := io.MultiWriter(to, all)
 	in := map[ID]bool{}

@@ -21,8 +21,8 @@ import (
 // Version is the version of the commit format. Changing it changes all commit ids.
 const Version = 1
 
-// Gate makes and keeps the commits of a ledger. It is safe for concurrent use.
-type Gate struct {
+// Projection makes and keeps the commits of a ledger. It is safe for concurrent use.
+type Projection struct {
 	ledger  *ledger.Ledger
 	objects *objects
 
@@ -32,12 +32,12 @@ type Gate struct {
 }
 
 // Open opens the commits that are kept in a folder. The folder may be deleted at any time.
-func Open(l *ledger.Ledger, dir string) (*Gate, error) {
+func Open(l *ledger.Ledger, dir string) (*Projection, error) {
 	o, err := openObjects(dir)
 	if err != nil {
 		return nil, err
 	}
-	g := &Gate{ledger: l, objects: o}
+	g := &Projection{ledger: l, objects: o}
 	was, err := o.get('v', nil)
 	if err == nil && !bytes.Equal(was, g.sourceID()) {
 		err = g.forget()
@@ -49,10 +49,10 @@ func Open(l *ledger.Ledger, dir string) (*Gate, error) {
 }
 
 // sourceID identifies the source of the commits: the format version and the ledger.
-func (g *Gate) sourceID() []byte { return fmt.Appendf(nil, "%d %s", Version, g.ledger.ID()) }
+func (g *Projection) sourceID() []byte { return fmt.Appendf(nil, "%d %s", Version, g.ledger.ID()) }
 
 // forget deletes all commits. They are made anew when somebody asks for them.
-func (g *Gate) forget() error {
+func (g *Projection) forget() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.at = nil
@@ -60,8 +60,8 @@ func (g *Gate) forget() error {
 }
 
 // Close closes the folder.
-func (g *Gate) Close() error {
-	return errors.Join(g.objects.flush(), fault.Here(g.objects.db.Close()))
+func (g *Projection) Close() error {
+	return errors.Join(g.objects.flush(), fault.MarkOS(g.objects.db.Close()))
 }
 
 // openProjections has the open projections of this process by folder, because Pebble can open a folder only once.
@@ -71,13 +71,13 @@ var openProjections = struct {
 }{open: map[string]*sharedProjection{}}
 
 type sharedProjection struct {
-	*Gate
+	*Projection
 	uses int
 }
 
 // Use returns the projection of a repository, which is stored in .aergo/git. Concurrent callers share one projection. Call
 // done before the repository is closed.
-func Use(r *repo.Repository) (g *Gate, done func() error, err error) {
+func Use(r *repo.Repository) (g *Projection, done func() error, err error) {
 	openProjections.Lock()
 	defer openProjections.Unlock()
 	dir := r.Node(nil).GitDir()
@@ -85,13 +85,13 @@ func Use(r *repo.Repository) (g *Gate, done func() error, err error) {
 	if is == nil {
 		r.Node(nil).OnErase(func() error { return erase(dir) })
 		is = &sharedProjection{}
-		if is.Gate, err = Open(r.Ledger(), dir); err != nil {
+		if is.Projection, err = Open(r.Ledger(), dir); err != nil {
 			return nil, nil, err
 		}
 		openProjections.open[dir] = is
 	}
 	is.uses++
-	return is.Gate, func() error { return is.done(dir) }, nil
+	return is.Projection, func() error { return is.done(dir) }, nil
 }
 
 func (is *sharedProjection) done(dir string) error {

@@ -269,7 +269,7 @@ func TestClonesAreVerified(t *testing.T) {
 	}
 	refuse := func(what, dir string) {
 		t.Helper()
-		if err := w.verify(dir); fault.Of(err) == nil || fault.Trouble(err) {
+		if err := w.verify(dir); fault.Of(err) == nil || fault.IsLocalFailure(err) {
 			t.Errorf("%s was changed, and the clone passes: %v", what, err)
 		}
 	}

@@ -31,7 +31,7 @@ type ref struct {
 
 // refs returns the refs for a reader: HEAD first, then branches and tags. heads has the branches that the reader may read. key
 // signs heads, or is nil.
-func (g *Gate) refs(ctx context.Context, r *repo.Repository, heads []sync.Head, key crypto.Signer) ([]ref, error) {
+func (g *Projection) refs(ctx context.Context, r *repo.Repository, heads []sync.Head, key crypto.Signer) ([]ref, error) {
 	var list []ref
 	add := func(name string, block objectstore.Hash) (*ref, error) {
 		commit, err := g.Commit(ctx, block)
@@ -118,7 +118,7 @@ func withoutClashes(list []ref) []ref {
 
 // tags returns the tags of the newest directory block that the commits of the heads contain. A later tag appears with the commit
 // of the next block, which contains its proof.
-func (g *Gate) tags(heads []sync.Head) ([]dd.Tag, error) {
+func (g *Projection) tags(heads []sync.Head) ([]dd.Tag, error) {
 	d := g.ledger.DD()
 	var newest dd.Block
 	for _, h := range heads {
@@ -147,7 +147,7 @@ func (g *Gate) tags(heads []sync.Head) ([]dd.Tag, error) {
 	return state.Tags()
 }
 
-func (g *Gate) reached(block objectstore.Hash, heads []sync.Head) (bool, error) {
+func (g *Projection) reached(block objectstore.Hash, heads []sync.Head) (bool, error) {
 	for _, h := range heads {
 		if ok, err := g.ledger.History().IsAncestor(block, h.Block); ok || err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 			return ok, err
@@ -179,7 +179,7 @@ func nameOfHead(branch string, number uint64) string {
 }
 
 // tag stores an annotated tag.
-func (g *Gate) tag(text []byte) (ID, error) {
+func (g *Projection) tag(text []byte) (ID, error) {
 	id, _, err := g.objects.put(kindTag, text, ID{})
 	return id, err
 }
@@ -197,7 +197,7 @@ type headTag struct {
 
 // headTag returns an annotated tag that vouches for a head and all its ancestors, such as head/main/1204. The tag has the head
 // statement and, if key is the producer's key, a signature. r passes a signed tag on to other replicas.
-func (g *Gate) headTag(ctx context.Context, r *repo.Repository, h sync.Head, key crypto.Signer) (t headTag, err error) {
+func (g *Projection) headTag(ctx context.Context, r *repo.Repository, h sync.Head, key crypto.Signer) (t headTag, err error) {
 	branch := objectstore.Sum(objectstore.KindBranch, h.Descriptor)
 	data, err := g.objects.get('h', branch[:])
 	if err == nil && data != nil {
@@ -255,7 +255,7 @@ func (g *Gate) headTag(ctx context.Context, r *repo.Repository, h sync.Head, key
 
 // signedTag returns the tag that the producer has signed, if one came with the head and fits the commits of this replica. It does
 // not fit after an erasure, for example.
-func (g *Gate) signedTag(ctx context.Context, h sync.Head) (t headTag, err error) {
+func (g *Projection) signedTag(ctx context.Context, h sync.Head) (t headTag, err error) {
 	w, err := headStatementIn(string(h.GitTag))
 	if err != nil || w.Branch != objectstore.Sum(objectstore.KindBranch, h.Descriptor) {
 		return t, nil
@@ -264,7 +264,7 @@ func (g *Gate) signedTag(ctx context.Context, h sync.Head) (t headTag, err error
 		return t, err
 	}
 	name := nameOfHead(h.Name, w.Number)
-	if err := g.checkTag(ctx, name, h.GitTag); fault.Trouble(err) {
+	if err := g.checkTag(ctx, name, h.GitTag); fault.IsLocalFailure(err) {
 		return t, err
 	} else if err != nil {
 		return t, nil
@@ -275,7 +275,7 @@ func (g *Gate) signedTag(ctx context.Context, h sync.Head) (t headTag, err error
 
 // proves tells whether the commit of a head contains the directory block that authorizes the producer. If the directory has
 // changed since, only the commit of the next block contains it.
-func (g *Gate) proves(st dd.Statement) (bool, error) {
+func (g *Projection) proves(st dd.Statement) (bool, error) {
 	b, err := g.ledger.History().Read(st.Block)
 	if err != nil || b.Ledger != st.Ledger {
 		return false, err

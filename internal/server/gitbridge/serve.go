@@ -407,7 +407,7 @@ func (b sidebandWriter) Write(p []byte) (n int, err error) {
 }
 
 // fetch answers a fetch request.
-func (g *Gate) fetch(ctx context.Context, w io.Writer, q request, refs []ref) error {
+func (g *Projection) fetch(ctx context.Context, w io.Writer, q request, refs []ref) error {
 	e := pktline.NewEncoder(w)
 	p, err := g.plan(ctx, q, refs)
 	if err != nil {

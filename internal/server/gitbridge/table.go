@@ -169,7 +169,7 @@ func (t table) nameOf(key []byte) (string, error) {
 }
 
 // tableFiles writes the files of a table. changed has the keys of the rows that differ from the first parent; nil: perhaps all do.
-func (g *Gate) tableFiles(in *folder, t table, changed [][]byte) error {
+func (g *Projection) tableFiles(in *folder, t table, changed [][]byte) error {
 	name := portable(t.Name)
 	whole := name + ".csv"
 	small, err := t.isSmall()
@@ -233,7 +233,7 @@ func (g *Gate) tableFiles(in *folder, t table, changed [][]byte) error {
 }
 
 // partFile writes the file that a key begins, or removes it if the key is gone. It returns the key that begins the next file.
-func (g *Gate) partFile(in *folder, t table, from []byte) (next []byte, err error) {
+func (g *Projection) partFile(in *folder, t table, from []byte) (next []byte, err error) {
 	name, err := t.nameOf(from)
 	if err != nil {
 		return nil, err

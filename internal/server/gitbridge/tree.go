@@ -31,7 +31,7 @@ func (n *node) order() string {
 }
 
 // load reads the entries of a folder.
-func (g *Gate) load(f *folder) error {
+func (g *Projection) load(f *folder) error {
 	if f.read {
 		return nil
 	}
@@ -69,7 +69,7 @@ func (f *folder) find(order string) (int, bool) {
 }
 
 // folder gives a folder below f. It makes the folder if there is none.
-func (g *Gate) folder(f *folder, name string) (*folder, error) {
+func (g *Projection) folder(f *folder, name string) (*folder, error) {
 	if err := g.load(f); err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func (g *Gate) folder(f *folder, name string) (*folder, error) {
 }
 
 // remove removes a file ("name") or a folder ("name/").
-func (g *Gate) remove(f *folder, order string) error {
+func (g *Projection) remove(f *folder, order string) error {
 	if err := g.load(f); err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (g *Gate) remove(f *folder, order string) error {
 }
 
 // file writes a file.
-func (g *Gate) file(f *folder, name string, content []byte) error {
+func (g *Projection) file(f *folder, name string, content []byte) error {
 	if err := g.load(f); err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (g *Gate) file(f *folder, name string, content []byte) error {
 }
 
 // write writes the changed folders. A folder without entries disappears: Git has no empty folders.
-func (g *Gate) write(f *folder) (ID, error) {
+func (g *Projection) write(f *folder) (ID, error) {
 	if !f.changed {
 		return f.id, nil
 	}
@@ -144,7 +144,7 @@ func (g *Gate) write(f *folder) (ID, error) {
 }
 
 // put stores an object of the commit that is being made.
-func (g *Gate) put(k kind, content []byte, old ID) (ID, error) {
+func (g *Projection) put(k kind, content []byte, old ID) (ID, error) {
 	id, alone, err := g.objects.put(k, content, old)
 	if err == nil && id != old {
 		g.parts = append(g.parts, part{id, alone})

@@ -289,8 +289,8 @@ func (l *List) Address() string {
 	return l.self
 }
 
-// Living returns the other machines that answer, by account.
-func (l *List) Living() (list []Member) {
+// Alive returns the other machines that answer, by account.
+func (l *List) Alive() (list []Member) {
 	if l == nil {
 		return nil
 	}

@@ -33,8 +33,8 @@ func TestFindEachOther(t *testing.T) {
 		first := c.start(t, 1, file)
 		second := c.start(t, 2, file, "10.0.0.1:7946")
 		settle(t, map[*machine]string{first: "2 3", second: "1 3", early: "1 2"})
-		i := slices.IndexFunc(first.Living(), func(m Member) bool { return m.Account == second.o.Account })
-		if m := first.Living()[i]; m.URL != "https://10.0.0.2:7070" || m.Pin != second.o.Pin || m.Version != "v1.2.3-test" {
+		i := slices.IndexFunc(first.Alive(), func(m Member) bool { return m.Account == second.o.Account })
+		if m := first.Alive()[i]; m.URL != "https://10.0.0.2:7070" || m.Pin != second.o.Pin || m.Version != "v1.2.3-test" {
 			t.Errorf("%+v", m)
 		}
 		<-first.Changed()
@@ -82,7 +82,7 @@ func TestAnotherAddress(t *testing.T) {
 		c.mu.Unlock()
 		time.Sleep(time.Minute)
 		settle(t, map[*machine]string{first: "2", second: "1"})
-		if m := first.Living()[0]; m.URL != "https://10.0.0.77:7070" || second.Address() != second.at {
+		if m := first.Alive()[0]; m.URL != "https://10.0.0.77:7070" || second.Address() != second.at {
 			t.Errorf("%+v\n%s", m, second.log)
 		}
 	})
@@ -179,7 +179,7 @@ func TestManyMachines(t *testing.T) {
 			}
 			// until returns the seconds until each of these machines sees only the others.
 			until := func(living []*machine, most int) (seconds int) {
-				for ; slices.ContainsFunc(living, func(m *machine) bool { return len(m.Living()) != len(living)-1 }); seconds++ {
+				for ; slices.ContainsFunc(living, func(m *machine) bool { return len(m.Alive()) != len(living)-1 }); seconds++ {
 					if seconds == most {
 						t.Fatalf("%d machines do not agree after %d s", len(living), most)
 					}

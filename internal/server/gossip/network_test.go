@@ -183,7 +183,7 @@ func copyKeys(t *testing.T, from, to string) {
 // sees are the numbers of the machines that m holds for living.
 func (m *machine) sees() string {
 	var list []string
-	for _, other := range m.Living() {
+	for _, other := range m.Alive() {
 		list = append(list, fmt.Sprint(other.Pin[0]))
 	}
 	// Living sorts by account, which is random here.

@@ -20,7 +20,7 @@ type udpTCPTransport struct {
 	configuredIP net.IP   // the configured address of this machine, or nil
 	join         []string // addresses of others
 	advertisedIP net.IP   // the last answer of FinalAdvertiseAddr
-	places       fairshare.Places
+	places       fairshare.Pool
 	streams      chan net.Conn
 	done         chan struct{}
 }
@@ -33,7 +33,7 @@ func open(listen string, join []string, chatter *log.Logger) (memberlist.NodeAwa
 	if err != nil || e != nil {
 		return nil, fault.New(fault.InvalidArgument, "aergo serve --gossip HOST:7946", "%q is not an address with a port", listen)
 	}
-	s := &udpTCPTransport{join: join, places: fairshare.Places{Limit: maxStreams}, streams: make(chan net.Conn), done: make(chan struct{})}
+	s := &udpTCPTransport{join: join, places: fairshare.Pool{Limit: maxStreams}, streams: make(chan net.Conn), done: make(chan struct{})}
 	bind := "0.0.0.0"
 	if host != "" {
 		at, err := net.ResolveIPAddr("ip", host)
@@ -99,7 +99,7 @@ func (s *udpTCPTransport) admit() {
 	for {
 		select {
 		case c := <-s.NetTransport.StreamCh():
-			leave, ok := s.places.Enter(c.RemoteAddr().String())
+			leave, ok := s.places.Acquire(c.RemoteAddr().String())
 			if !ok {
 				_ = c.Close()
 				continue

@@ -39,10 +39,10 @@ func TestSockets(t *testing.T) {
 		t.Errorf("a stranger sent %d bytes", sent)
 	}
 	second := begin(first.Address())
-	for len(first.Living()) == 0 || len(second.Living()) == 0 {
+	for len(first.Alive()) == 0 || len(second.Alive()) == 0 {
 		time.Sleep(time.Millisecond)
 	}
-	if m := first.Living()[0]; m.URL != "https://127.0.0.1:7070" || m.Account != second.o.Account {
+	if m := first.Alive()[0]; m.URL != "https://127.0.0.1:7070" || m.Account != second.o.Account {
 		t.Error(m)
 	}
 	if _, err := Join(Options{Member: first.o.Member, Listen: first.Address(), KeyFile: file, Log: first.o.Log}); !fault.Is(err, "AG0907") {

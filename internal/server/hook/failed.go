@@ -40,7 +40,7 @@ func (f failedEvents) file(number int) string {
 func (f failedEvents) numbers() (waiting, skipped []int, err error) {
 	entries, err := os.ReadDir(f.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // the folder is made at the first failure
-		return nil, nil, fault.Here(fmt.Errorf("reading the failed events: %w", err))
+		return nil, nil, fault.MarkOS(fmt.Errorf("reading the failed events: %w", err))
 	}
 	var all []int
 	for _, e := range entries {

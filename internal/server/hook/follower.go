@@ -42,7 +42,7 @@ type retry struct {
 // that or the server has restarted.
 func newFollower(s *Runner, h Hook) *follower {
 	f := &follower{Runner: s, hook: h, follow: s.Ledger.Follow, log: s.Log.With("hook", h.Name), state: stored(s.Dir, h), saved: time.Now(), failed: failedOf(s.Dir, h), newest: h.Dropped}
-	if t, err := ParseTimes(h.On); err == nil {
+	if t, err := ParseSchedule(h.On); err == nil {
 		f.follow = t.follow
 	}
 	f.state.begin(h)

@@ -198,7 +198,7 @@ func Set(dir string, h Hook) (Hook, error) {
 		return h, fault.New(fault.InvalidArgument, "Remove hooks that nobody needs: aergo on", "a ledger has at most %d hooks", maxHooks)
 	case i < 0:
 		h.ID = fmt.Sprintf("wh_%011x%s", h.Set.UnixMilli(), strings.ToLower(rand.Text()[:16]))
-		if t, err := ParseTimes(h.On); err == nil {
+		if t, err := ParseSchedule(h.On); err == nil {
 			if _, err := t.after(h.After); err != nil { // otherwise the hook comes from another host, with its first time
 				h.After = t.before(h.Set)
 			}
@@ -215,8 +215,8 @@ func Set(dir string, h Hook) (Hook, error) {
 	return h, write(filepath.Join(at, hookFile), h)
 }
 
-// Again retries the failed messages at once, and runs the program for them again. With skip, it drops them instead.
-func Again(dir, name string, skip bool) (Hook, error) {
+// RetryFailed retries the failed messages at once, and runs the program for them again. With skip, it drops them instead.
+func RetryFailed(dir, name string, skip bool) (Hook, error) {
 	h, err := Get(dir, name)
 	if err != nil {
 		return h, err

@@ -217,7 +217,7 @@ func TestLaterEventsGoOn(t *testing.T) {
 			t.Errorf("%d attempts after a day: a restart is worth one: %+v", attempts, s)
 		}
 		wrong = ""
-		if _, err := Again(dir, "a", false); err != nil {
+		if _, err := RetryFailed(dir, "a", false); err != nil {
 			t.Fatal(err)
 		}
 		play(t, dir, &count{most: 5}, to, time.Second)
@@ -226,7 +226,7 @@ func TestLaterEventsGoOn(t *testing.T) {
 		}
 		wrong = "6"
 		play(t, dir, &count{most: 6}, to, time.Hour)
-		if _, err := Again(dir, "a", true); err != nil {
+		if _, err := RetryFailed(dir, "a", true); err != nil {
 			t.Fatal(err)
 		}
 		wrong = ""
@@ -305,7 +305,7 @@ func TestManyFailuresHoldUpNothing(t *testing.T) {
 		if s := StateOf(dir, h); !slices.Equal(taken, []string{"302", "301"}) || s.Failures != wrong || len(s.Failed) != maxListed {
 			t.Errorf("%v came, %d failed, %d are listed", taken, s.Failures, len(s.Failed))
 		}
-		if h, err = Again(dir, "a", true); err != nil {
+		if h, err = RetryFailed(dir, "a", true); err != nil {
 			t.Fatal(err)
 		}
 		play(t, dir, &count{most: wrong + 3}, to, time.Minute)
@@ -348,7 +348,7 @@ func TestHooksComeAndGo(t *testing.T) {
 		go s.Run(ctx)
 		time.Sleep(time.Minute)
 		set(t, dir)
-		s.Look()
+		s.Reload()
 		time.Sleep(time.Minute)
 		if synctest.Wait(); attempts == 0 {
 			t.Error("a new hook gets nothing")
@@ -356,7 +356,7 @@ func TestHooksComeAndGo(t *testing.T) {
 		if err := Remove(dir, "a"); err != nil {
 			t.Error(err)
 		}
-		s.Look()
+		s.Reload()
 		synctest.Wait()
 		attempts = 0
 		<-ctx.Done()

@@ -61,8 +61,8 @@ func (s *Runner) begin() {
 	})
 }
 
-// Look tells the Runner that a hook was set or removed.
-func (s *Runner) Look() {
+// Reload tells the Runner that a hook was set or removed.
+func (s *Runner) Reload() {
 	s.begin()
 	select {
 	case s.reload <- struct{}{}:

@@ -21,11 +21,11 @@ import (
 	"github.com/tetratelabs/wazero/sys"
 )
 
-// SandboxVerb is the first argument with which a Runner starts its own executable for a module. The program has to pass the
+// SandboxCommand is the first argument with which a Runner starts its own executable for a module. The program has to pass the
 // other arguments to [Sandbox].
 //
 // A module gets a process of its own, because wazero alone can neither interrupt a recursion nor bound its compiler.
-const SandboxVerb = "__sandbox"
+const SandboxCommand = "__sandbox"
 
 // The exit statuses of the sandbox. With any other status, the process has crashed.
 const (
@@ -43,7 +43,7 @@ func sandboxLine(compiled string, h Hook) ([]string, error) {
 		return nil, err
 	}
 	cache, err := filepath.Abs(compiled)
-	return append([]string{self, SandboxVerb, cache, strings.Join(h.Fetch, ",")}, h.Program...), err
+	return append([]string{self, SandboxCommand, cache, strings.Join(h.Fetch, ",")}, h.Program...), err
 }
 
 // sandboxError turns the exit status of the sandbox into an error, and returns the rest of what the module has printed.

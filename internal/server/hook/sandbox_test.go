@@ -18,7 +18,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == SandboxVerb {
+	if len(os.Args) > 1 && os.Args[1] == SandboxCommand {
 		os.Exit(Sandbox(os.Args[2:], os.Stdin, os.Stdout, os.Stderr))
 	}
 	m.Run()

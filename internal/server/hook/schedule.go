@@ -12,11 +12,11 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
-// Times is the schedule of a hook, such as "0 6 * * *" or "CRON_TZ=Europe/Berlin 0 6 * * *".
+// Schedule is the schedule of a hook, such as "0 6 * * *" or "CRON_TZ=Europe/Berlin 0 6 * * *".
 //
 // Times with specific hours follow the wall clock: a time that daylight saving skips runs when the gap ends, and a repeated time
 // runs once. Times for every hour follow elapsed time, so they run in both passes of a repeated hour.
-type Times struct {
+type Schedule struct {
 	spec   *cron.SpecSchedule
 	zone   *time.Location
 	hourly bool
@@ -33,10 +33,10 @@ const (
 	hourlyForm = "2006-01-02T15:04Z"
 )
 
-// ParseTimes reads times in the form of cron. Without CRON_TZ they are those of this machine.
-func ParseTimes(text string) (Times, error) {
-	fail := func(err error) (Times, error) {
-		return Times{}, fault.New(fault.InvalidArgument, `aergo on "0 6 * * *" -- ./rates.sh runs a program at six every morning; "*/5 * * * *" every five minutes; "0 6 * * 0" on Sundays`, "%q is not a cron schedule: %w", text, err)
+// ParseSchedule reads times in the form of cron. Without CRON_TZ they are those of this machine.
+func ParseSchedule(text string) (Schedule, error) {
+	fail := func(err error) (Schedule, error) {
+		return Schedule{}, fault.New(fault.InvalidArgument, `aergo on "0 6 * * *" -- ./rates.sh runs a program at six every morning; "*/5 * * * *" every five minutes; "0 6 * * 0" on Sundays`, "%q is not a cron schedule: %w", text, err)
 	}
 	if !strings.Contains(text, " ") && !strings.HasPrefix(text, "@") { // cron panics at TZ= alone
 		return fail(errNoTimes)
@@ -50,7 +50,7 @@ func ParseTimes(text string) (Times, error) {
 		return fail(errEvery)
 	}
 	const allHours = 1<<24 - 1
-	t := Times{spec: spec, zone: spec.Location, hourly: spec.Hour&allHours == allHours}
+	t := Schedule{spec: spec, zone: spec.Location, hourly: spec.Hour&allHours == allHours}
 	if !t.hourly {
 		spec.Location = time.UTC // next computes with wall-clock times in UTC
 	}
@@ -67,9 +67,9 @@ var (
 )
 
 // Next returns the first time after now.
-func (t Times) Next(now time.Time) time.Time { return t.first(now).at.In(t.zone) }
+func (t Schedule) Next(now time.Time) time.Time { return t.first(now).at.In(t.zone) }
 
-func (t Times) first(after time.Time) scheduledTime {
+func (t Schedule) first(after time.Time) scheduledTime {
 	if t.hourly {
 		return t.next(after)
 	}
@@ -81,12 +81,12 @@ func (t Times) first(after time.Time) scheduledTime {
 }
 
 // before returns the name of a position from which the first scheduled time after now follows.
-func (t Times) before(now time.Time) string {
+func (t Schedule) before(now time.Time) string {
 	first, _ := time.Parse(t.form(), t.first(now).name) // it was written in this form
 	return first.Add(-time.Minute).Format(t.form())
 }
 
-func (t Times) form() string {
+func (t Schedule) form() string {
 	if t.hourly {
 		return hourlyForm
 	}
@@ -94,13 +94,13 @@ func (t Times) form() string {
 }
 
 // after returns the time that follows the one with a name.
-func (t Times) after(name string) (scheduledTime, error) {
+func (t Schedule) after(name string) (scheduledTime, error) {
 	last, err := time.Parse(t.form(), name)
 	return t.next(last), err
 }
 
 // next returns the scheduled time after last. last is a wall-clock time, or an instant if the schedule is for every hour.
-func (t Times) next(last time.Time) scheduledTime {
+func (t Schedule) next(last time.Time) scheduledTime {
 	n := t.spec.Next(last)
 	switch {
 	case n.IsZero():
@@ -137,7 +137,7 @@ func instant(shown time.Time, zone *time.Location) time.Time {
 }
 
 // follow sends a message at each scheduled time, see Ledger.Follow.
-func (t Times) follow(ctx context.Context, _ Hook, after string, send func(Message) error) error {
+func (t Schedule) follow(ctx context.Context, _ Hook, after string, send func(Message) error) error {
 	next, err := t.after(after)
 	if err != nil {
 		return err
@@ -169,7 +169,7 @@ func (t Times) follow(ctx context.Context, _ Hook, after string, send func(Messa
 
 // due returns the last maxMissed times from first until now, and the time after them. A stranger may choose first, so the work
 // must not grow with its age: due looks back from now, twice as far each time.
-func (t Times) due(first scheduledTime, now time.Time) (list []scheduledTime, next scheduledTime) {
+func (t Schedule) due(first scheduledTime, now time.Time) (list []scheduledTime, next scheduledTime) {
 	for back := time.Hour; ; back *= 2 {
 		next = t.first(now.Add(-back))
 		all := !next.at.IsZero() && !next.at.After(first.at)

@@ -68,7 +68,7 @@ func TestSummerTime(t *testing.T) {
 
 // Every half hour means each half hour that passes, 50 in the longest day and 46 in the shortest.
 func TestEveryHalfHour(t *testing.T) {
-	half, err := ParseTimes("CRON_TZ=Europe/Berlin */30 * * * *")
+	half, err := ParseSchedule("CRON_TZ=Europe/Berlin */30 * * * *")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +120,7 @@ func TestTimesOfTwoHosts(t *testing.T) {
 			go func() {
 				time.Sleep(time.Duration(host) * 7 * time.Minute)
 				r := Runner{Ledger: ledger, Log: slog.New(slog.DiscardHandler)}
-				times, err := ParseTimes("CRON_TZ=Europe/Berlin 0 6 * * *")
+				times, err := ParseSchedule("CRON_TZ=Europe/Berlin 0 6 * * *")
 				if err != nil {
 					t.Error(err)
 				}
@@ -140,11 +140,11 @@ func TestTimesOfTwoHosts(t *testing.T) {
 
 func TestNoTimes(t *testing.T) {
 	for _, s := range []string{"", "block", "TZ=Europe/Berlin", "0 6 * *", "0 25 * * *", "0 0 30 2 *", "@every 1h", "CRON_TZ=Europe/Berln 0 6 * * *", "CRON_TZ= 0 6 * * *x"} {
-		if _, err := ParseTimes(s); err == nil {
+		if _, err := ParseSchedule(s); err == nil {
 			t.Errorf("%q are times", s)
 		}
 	}
-	if _, err := ParseTimes("@daily"); err != nil {
+	if _, err := ParseSchedule("@daily"); err != nil {
 		t.Error(err)
 	}
 }
@@ -166,7 +166,7 @@ func TestAgainAtTheFirstTime(t *testing.T) {
 		})
 		play(t, dir, &count{}, to, 7*time.Hour)
 		up = true
-		if _, err := Again(dir, "a", false); err != nil {
+		if _, err := RetryFailed(dir, "a", false); err != nil {
 			t.Fatal(err)
 		}
 		play(t, dir, &count{}, to, time.Minute)
@@ -184,7 +184,7 @@ func TestAncientPosition(t *testing.T) {
 		"* * * 1 *":  "100 from 2000-01-31T22:20Z, then 2001-01-01T00:00Z",
 		"0 0 29 2 *": "4 from 1988-02-29T00:00, then 2004-02-29T00:00",
 	} {
-		times, err := ParseTimes("CRON_TZ=UTC " + text)
+		times, err := ParseSchedule("CRON_TZ=UTC " + text)
 		if err != nil {
 			t.Fatal(err)
 		}

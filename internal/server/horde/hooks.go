@@ -25,8 +25,8 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// Handed is a hook that an owner hands to nodes. The nodes sign with the hook's own key, so its calls take effect once wherever it runs.
-type Handed struct {
+// DelegatedHook is a hook that an owner hands to nodes. The nodes sign with the hook's own key, so its calls take effect once wherever it runs.
+type DelegatedHook struct {
 	Ledger objectstore.Hash `json:"ledger"` // anybody at the hub could put the encrypted hook into the job of another ledger
 	Hook   hook.Hook        `json:"hook"`
 	Module string           `json:"module"` // the hash of a file of the ledger
@@ -34,8 +34,8 @@ type Handed struct {
 	Seed   []byte           `json:"seed"` // of the hook's key
 }
 
-// Lock encrypts hooks, so that only these nodes can read them.
-func Lock(hooks []Handed, nodes []Member) (string, error) {
+// EncryptHooks encrypts hooks, so that only these nodes can read them.
+func EncryptHooks(hooks []DelegatedHook, nodes []Member) (string, error) {
 	if len(hooks) == 0 {
 		return "", nil
 	}
@@ -79,7 +79,7 @@ func openLockbox(file string) (b lockbox, err error) {
 }
 
 // open returns the hooks that EncryptHooks has encrypted for an account and a ledger.
-func (b lockbox) open(text string, account objectstore.Account, ledger objectstore.Hash) (hooks []Handed, err error) {
+func (b lockbox) open(text string, account objectstore.Account, ledger objectstore.Hash) (hooks []DelegatedHook, err error) {
 	if text == "" {
 		return nil, nil
 	}
@@ -94,7 +94,7 @@ func (b lockbox) open(text string, account objectstore.Account, ledger objectsto
 	if err := json.Unmarshal(plain, &hooks); err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(hooks, func(h Handed) bool {
+	if slices.ContainsFunc(hooks, func(h DelegatedHook) bool {
 		return h.Ledger != ledger || len(h.Seed) != ed25519.SeedSize || len(h.Hook.Program) == 0
 	}) {
 		return nil, errors.New("a hook belongs to another ledger, or has no key or no program")
@@ -106,14 +106,14 @@ func (b lockbox) open(text string, account objectstore.Account, ledger objectsto
 // Each hook gets a copy of its module, which counts against the reserved bytes.
 //
 // Anybody can encrypt for a node. So a hook reads with the rights of its key, whatever else it claims.
-func install(r *repo.Repository, hooks []Handed, reserved int64) error {
+func install(r *repo.Repository, hooks []DelegatedHook, reserved int64) error {
 	dir := filepath.Join(r.Dir(), ".aergo")
 	old, err := hook.List(dir)
 	if err != nil {
 		return err
 	}
 	for _, h := range old {
-		if !slices.ContainsFunc(hooks, func(x Handed) bool {
+		if !slices.ContainsFunc(hooks, func(x DelegatedHook) bool {
 			return x.Hook.Name == h.Name && x.Hook.On == h.On && x.Hook.Branch == h.Branch && h.Sandboxed() && slices.Equal(x.Hook.Program[1:], h.Program[1:])
 		}) {
 			if err := errors.Join(token.Remove(dir, h.Name), hook.Remove(dir, h.Name)); err != nil {

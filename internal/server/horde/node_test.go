@@ -105,7 +105,7 @@ func (w *world) join(store int64) *Node {
 	w.Cleanup(func() { n.stopAll(); check(n.Hub.Close()) })
 	copies, mux := sync.Handler(n.Host.Serve(sync.Options{})), http.NewServeMux()
 	mux.Handle("/", copies)
-	mux.HandleFunc(QuestionPath, func(w http.ResponseWriter, r *http.Request) { n.Answer(w, r, must(copies.Key(r))) })
+	mux.HandleFunc(ChallengePath, func(w http.ResponseWriter, r *http.Request) { n.ServeChallenge(w, r, must(copies.Key(r))) })
 	server := w.serve(mux)
 	n.Address = server.URL + "/" + Folder
 	must(n.Join(w.Context()))
@@ -396,9 +396,9 @@ func TestModulesCount(t *testing.T) {
 		module := must(files.Write(strings.NewReader(strings.Repeat("m", size))))
 		check(files.Flush())
 		w.note(r, 1, fmt.Sprint(module.Size, "-", module.Name))
-		var hooks []Handed
+		var hooks []DelegatedHook
 		for i := range 5 {
-			hooks = append(hooks, Handed{Hook: hook.Hook{Name: fmt.Sprint("h", i), On: hook.Block, Program: []string{""}}, Module: module.Name.String(), Seed: make([]byte, ed25519.SeedSize)})
+			hooks = append(hooks, DelegatedHook{Hook: hook.Hook{Name: fmt.Sprint("h", i), On: hook.Block, Program: []string{""}}, Module: module.Name.String(), Seed: make([]byte, ed25519.SeedSize)})
 		}
 		reserved := tenant.SizeOf(r.Dir()) + 5*size/2
 		if err := install(r, hooks, reserved); !fault.Is(err, "AG0744") || tenant.SizeOf(r.Dir()) > reserved {
@@ -443,9 +443,9 @@ func TestHooksOfAnotherLedger(t *testing.T) {
 	}
 	own, other := w.offer("shop", 250e6, fill), w.offer("thief", 250e6, fill)
 	w.work(n)
-	mail := Handed{Hook: hook.Hook{Name: "mail", On: "notes.none", Branch: "main", Program: []string{"", "password"}}, Module: module, Seed: make([]byte, ed25519.SeedSize)}
+	mail := DelegatedHook{Hook: hook.Hook{Name: "mail", On: "notes.none", Branch: "main", Program: []string{"", "password"}}, Module: module, Seed: make([]byte, ed25519.SeedSize)}
 	mail.Ledger = own
-	box := must(Lock([]Handed{mail}, w.tables().Members))
+	box := must(EncryptHooks([]DelegatedHook{mail}, w.tables().Members))
 	for _, id := range []objectstore.Hash{own, other} {
 		j := n.replicas[id].job
 		j.Hooks = box

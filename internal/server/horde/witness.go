@@ -23,8 +23,8 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// QuestionPath is where a node answers witnesses.
-const QuestionPath = "/-/horde"
+// ChallengePath is where a node answers witnesses.
+const ChallengePath = "/-/horde"
 
 // maxMessage is the largest size of a challenge or its response in bytes.
 const maxMessage = 1 << 10
@@ -93,7 +93,7 @@ func (q challenge) prove(r *repo.Repository, account objectstore.Account) (a cha
 
 // ServeChallenge responds to the challenge of a witness. key is the witness's public key, or nil. Only a node that holds
 // the same ledger, and may read it, gets an answer.
-func (n *Node) Answer(w http.ResponseWriter, r *http.Request, key []byte) {
+func (n *Node) ServeChallenge(w http.ResponseWriter, r *http.Request, key []byte) {
 	var q challenge
 	if key == nil || json.NewDecoder(io.LimitReader(r.Body, maxMessage)).Decode(&q) != nil {
 		http.NotFound(w, r)
@@ -155,7 +155,7 @@ func (n *Node) sendChallenge(ctx context.Context, m Member, q challenge) (a chal
 		return a, errSilent
 	}
 	body, _ := json.Marshal(q) // it has only plain fields
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, serverOf(at)+QuestionPath, bytes.NewReader(body))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, serverOf(at)+ChallengePath, bytes.NewReader(body))
 	if err != nil {
 		return a, errSilent
 	}

@@ -19,12 +19,12 @@ import (
 
 // sharedLimits are the resources that all clients share. A client is identified by its network address.
 type sharedLimits struct {
-	streams fairshare.Places
-	memory  fairshare.Places // for request bodies
+	streams fairshare.Pool
+	memory  fairshare.Pool // for request bodies
 }
 
 func newSharedLimits() *sharedLimits {
-	return &sharedLimits{streams: fairshare.Places{Limit: maxStreams}, memory: fairshare.Places{Limit: maxBodyMemory}}
+	return &sharedLimits{streams: fairshare.Pool{Limit: maxStreams}, memory: fairshare.Pool{Limit: maxBodyMemory}}
 }
 
 // limitClient runs an operation when its client has a slot. The server does not read the body before that.
@@ -43,7 +43,7 @@ func limitClient(ctx huma.Context, next func(huma.Context)) {
 		}
 	case "events": // A stream takes a slot for each block.
 		var ok bool
-		if leave, ok = c.streams.Enter(c.sender); !ok {
+		if leave, ok = c.streams.Acquire(c.sender); !ok {
 			err = busy("you have as many streams as the server can give you")
 		}
 	default:

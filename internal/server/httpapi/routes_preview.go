@@ -35,6 +35,6 @@ func previewRoutes(api huma.API) {
 		return jsonview.ResultOf(res), err
 	})
 	addRoute(api, "DELETE", "/previews/{name}", "preview-end", "Delete such a database", func(_ context.Context, c *call, in *named) (Ended, error) {
-		return Ended{preview.Folder + in.Name}, preview.End(c.Repository, c.Account, in.Name)
+		return Ended{preview.Folder + in.Name}, preview.Delete(c.Repository, c.Account, in.Name)
 	})
 }

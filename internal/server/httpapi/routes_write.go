@@ -204,7 +204,7 @@ func (c *call) finalize(list []request.Request) error {
 		if err != nil || q.Kind == request.Change {
 			continue // submit says what is wrong
 		}
-		if err := validatorset.Finalizes(c.view.Ledger(), st.Branch); err != nil {
+		if err := validatorset.CheckCanFinalize(c.view.Ledger(), st.Branch); err != nil {
 			return err
 		}
 	}

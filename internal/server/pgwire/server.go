@@ -80,7 +80,7 @@ const (
 type Server struct {
 	Options
 
-	connections fairshare.Places
+	connections fairshare.Pool
 
 	mu       sync.Mutex
 	sessions map[uint32]*session // by process id, which is what cancels a query
@@ -93,7 +93,7 @@ func New(o Options) *Server {
 		o.TLS = o.TLS.Clone()
 		o.TLS.NextProtos = []string{"postgresql"}
 	}
-	return &Server{Options: o, sessions: map[uint32]*session{}, connections: fairshare.Places{Limit: maxSessions}}
+	return &Server{Options: o, sessions: map[uint32]*session{}, connections: fairshare.Pool{Limit: maxSessions}}
 }
 
 // Serve answers the clients of a listener until ctx ends.
@@ -134,7 +134,7 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 	_ = conn.SetDeadline(time.Now().Add(loginTimeout))
 	c := &session{Server: s, Options: s.Options, prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*result{}}
 	c.attach(conn)
-	leave, ok := s.connections.Enter(conn.RemoteAddr().String())
+	leave, ok := s.connections.Acquire(conn.RemoteAddr().String())
 	if !ok {
 		return c.refuse("53300", "too many connections", "Close some, or try again later.")
 	}

@@ -45,7 +45,7 @@ func Make(r *repo.Repository, server, user crypto.Signer, name string) (ledger.B
 	}
 	createMu.Lock()
 	defer createMu.Unlock()
-	if err := End(r, account, name); err != nil && !fault.Is(err, fault.NoSuchBranch) {
+	if err := Delete(r, account, name); err != nil && !fault.Is(err, fault.NoSuchBranch) {
 		return ledger.Branch{}, err
 	}
 	if list, err := listPreviews(r); err != nil {
@@ -97,8 +97,8 @@ func Producer(r *repo.Repository, server, user crypto.Signer, on string) crypto.
 	return user
 }
 
-// End deletes a preview.
-func End(r *repo.Repository, account objectstore.Account, name string) error {
+// Delete deletes a preview.
+func Delete(r *repo.Repository, account objectstore.Account, name string) error {
 	rec, err := May(r, account, name)
 	if err != nil {
 		return err
@@ -129,7 +129,7 @@ func May(r *repo.Repository, account objectstore.Account, name string) (rec bran
 func Sweep(r *repo.Repository) error {
 	list, err := listPreviews(r)
 	for _, rec := range list {
-		if !r.Ledger().Now().Before(Ends(rec)) {
+		if !r.Ledger().Now().Before(ExpiresAt(rec)) {
 			err = errors.Join(err, r.DeleteBranch(string(rec.Name), true))
 		}
 	}
@@ -142,5 +142,5 @@ func listPreviews(r *repo.Repository) ([]branch.Record, error) {
 	return slices.DeleteFunc(list, func(rec branch.Record) bool { return !rec.Scratch || !strings.HasPrefix(string(rec.Name), Folder) }), err
 }
 
-// Ends returns when Sweep deletes a preview.
-func Ends(rec branch.Record) time.Time { return time.UnixMilli(rec.Created).Add(Life) }
+// ExpiresAt returns when Sweep deletes a preview.
+func ExpiresAt(rec branch.Record) time.Time { return time.UnixMilli(rec.Created).Add(Life) }

@@ -79,7 +79,7 @@ func TestLifeOfAPreview(t *testing.T) {
 			t.Errorf("%s after a week: %v", name, err)
 		}
 	}
-	must(End(r, account, "pr-43"))
+	must(Delete(r, account, "pr-43"))
 
 	machine := ledgertest.Key("machine") // it has no right to write
 	b, err := Make(r, machine, ci, "pr-44")
@@ -88,7 +88,7 @@ func TestLifeOfAPreview(t *testing.T) {
 		t.Errorf("who makes the blocks? %+v", b)
 	}
 	must(add(ci, b.Name, "rum"))
-	if err := End(r, objectstore.Account("ag1nobody"), "pr-43"); !fault.Is(err, "AG0501") {
+	if err := Delete(r, objectstore.Account("ag1nobody"), "pr-43"); !fault.Is(err, "AG0501") {
 		t.Errorf("a stranger learns that there is no preview: %v", err)
 	}
 

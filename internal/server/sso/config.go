@@ -90,7 +90,7 @@ func (c Config) groupRoles() (map[string]roles, error) {
 }
 
 // rolesOf returns the roles of somebody in several groups, each once.
-func (d *Door) rolesOf(groups []string) (all roles) {
+func (d *Provider) rolesOf(groups []string) (all roles) {
 	for _, group := range groups {
 		for _, g := range d.groupRoles[group] {
 			if !slices.Contains(all, g) {

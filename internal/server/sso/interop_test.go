@@ -131,7 +131,7 @@ func TestJudges(t *testing.T) {
 	if step, err := o.Begin(ctx, public("laptop"), true); err != nil || !step.Password {
 		t.Errorf("he is told %+v %v", step, err)
 	}
-	for _, a := range []Answer{
+	for _, a := range []Response{
 		{User: "chris", Password: "wrong"}, {User: "chris"}, {}, {Password: "reader"}, {User: "nobody", Password: "x"}, {User: "*", Password: "secret of chris"}, {User: "chris)(objectClass=*", Password: "secret of chris"},
 		{User: "dora", Password: "secret of dora"}, {User: "reader", Password: "reader"}, {User: "uid=chris,ou=people,dc=example,dc=org", Password: "secret of chris"},
 		{User: "eve*)(uid=chris", Password: "secret of chris"}, {User: "eve*)(uid=chris", Password: "secret of eve*)(uid=chris"}, // who she is, but in no group
@@ -139,7 +139,7 @@ func TestJudges(t *testing.T) {
 		_, err := o.End(ctx, public("mallory"), a)
 		o.refused("AG0807", err)
 	}
-	w, err := o.End(ctx, public("laptop"), Answer{User: "Chris", Password: "secret of chris"})
+	w, err := o.End(ctx, public("laptop"), Response{User: "Chris", Password: "secret of chris"})
 	o.must(err)
 	if w.Name != "chris" {
 		t.Errorf("welcome %+v", w)
@@ -150,7 +150,7 @@ func TestJudges(t *testing.T) {
 		t.Helper()
 		before := o.blocks()
 		was := strings.Join(o.has("laptop"), ", ")
-		o.must(o.Again(ctx))
+		o.must(o.SyncRoles(ctx))
 		o.wants("laptop", roles...)
 		if made := o.blocks() - before; made > 1 || (made == 0) != (was == strings.Join(roles, ", ")) {
 			t.Errorf("%d blocks", made)
@@ -167,9 +167,9 @@ func TestJudges(t *testing.T) {
 	// Somebody else gets the user name that he had. He is not Chris.
 	person("chris")
 	change("cn=sales,ou=groups,", "member", "uid=chris.meyer,ou=people,dc=example,dc=org", "uid=chris,ou=people,dc=example,dc=org")
-	_, err = o.End(ctx, public("laptop"), Answer{User: "chris", Password: "secret of chris"})
+	_, err = o.End(ctx, public("laptop"), Response{User: "chris", Password: "secret of chris"})
 	o.refused("AG0807", err)
-	w, err = o.End(ctx, public("tablet"), Answer{User: "chris", Password: "secret of chris"})
+	w, err = o.End(ctx, public("tablet"), Response{User: "chris", Password: "secret of chris"})
 	o.must(err)
 	if w.Name != "chris-2" {
 		t.Errorf("welcome %+v", w)
@@ -179,18 +179,18 @@ func TestJudges(t *testing.T) {
 	refusal := func(broken Config) {
 		t.Helper()
 		o.starts(broken, o.Dir, o.Repository)
-		o.refused("AG0572", o.Again(ctx))
+		o.refused("AG0572", o.SyncRoles(ctx))
 		o.wants("laptop")
 		change("cn=reader,", "userPassword", "reader")
 		o.starts(c, o.Dir, o.Repository)
-		o.must(o.Again(ctx))
+		o.must(o.SyncRoles(ctx))
 		o.wants("laptop", "writer on eu/*")
 	}
 	// A directory that cannot be reached revokes nothing yet.
 	trouble := func(c Config) {
 		t.Helper()
 		o.starts(c, o.Dir, o.Repository)
-		if err := o.Again(ctx); err == nil {
+		if err := o.SyncRoles(ctx); err == nil {
 			t.Error("nobody hears of it")
 		}
 		o.wants("laptop", "writer on eu/*")
@@ -238,6 +238,6 @@ func TestJudges(t *testing.T) {
 	again()
 	o.wants("tablet", "writer on eu/*")
 	change("cn=sales,ou=groups,", "memberUid")
-	o.must(o.Again(ctx))
+	o.must(o.SyncRoles(ctx))
 	o.wants("tablet")
 }

@@ -31,7 +31,7 @@ func (d *ldapBackend) begin(context.Context, []byte, bool) (Step, error) {
 	return Step{Password: true}, nil
 }
 
-func (d *ldapBackend) end(ctx context.Context, _ []byte, a Answer) (p userRecord, err error) {
+func (d *ldapBackend) end(ctx context.Context, _ []byte, a Response) (p userRecord, err error) {
 	no := refused("Try again.", "the company does not know this user with this password")
 	if a.User == "" || a.Password == "" { // many servers accept an empty password as an anonymous login
 		return p, no

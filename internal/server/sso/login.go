@@ -28,14 +28,14 @@ type backend interface {
 	// begin tells where the holder of a key logs in.
 	begin(ctx context.Context, key []byte, terminal bool) (Step, error)
 	// end returns the user who has logged in. It fails with ErrPending if the login is not complete.
-	end(ctx context.Context, key []byte, a Answer) (userRecord, error)
+	end(ctx context.Context, key []byte, a Response) (userRecord, error)
 	// refresh rereads the groups of a user. It fails with errGone if the identity provider says that the user has left or must log
 	// in again, and with a refusal if it will not tell the groups. Other errors say nothing about the user.
 	refresh(ctx context.Context, p *userRecord) error
 }
 
-// ErrWaiting says that the person has not logged in yet.
-var ErrWaiting = errors.New("nobody has logged in yet")
+// ErrPending says that the person has not logged in yet.
+var ErrPending = errors.New("nobody has logged in yet")
 
 var errGone = errors.New("the company does not know this account any more")
 
@@ -54,8 +54,8 @@ type Step struct {
 	Password bool   `json:"password,omitempty"` // the user sends name and password to this server instead
 }
 
-// Answer is the result of a Step.
-type Answer struct {
+// Response is the result of a Step.
+type Response struct {
 	State    string `json:"state"`
 	Code     string `json:"code"` // from the issuer, by way of the browser
 	User     string `json:"user"`
@@ -76,8 +76,8 @@ type userRecord struct {
 	groups []string
 }
 
-// Welcome tells a user's identity in the ledger after a login.
-type Welcome struct {
+// Identity tells a user's identity in the ledger after a login.
+type Identity struct {
 	Name  string   `json:"name"`
 	Roles []string `json:"roles"`
 }
@@ -94,7 +94,7 @@ type Options struct {
 }
 
 // Provider handles logins.
-type Door struct {
+type Provider struct {
 	Options
 	backend
 	groupRoles map[string]roles
@@ -109,8 +109,8 @@ type Door struct {
 const usersFile = "logins.json"
 
 // Open returns a Provider with the stored list of users.
-func Open(o Options) (*Door, error) {
-	d := &Door{Options: o, registrar: keys.Account(o.Registrar), health: boardIn(o.Dir)}
+func Open(o Options) (*Provider, error) {
+	d := &Provider{Options: o, registrar: keys.Account(o.Registrar), health: boardIn(o.Dir)}
 	var err error
 	if d.backend, err = o.backend(o.URL + "/-/login"); err != nil {
 		return nil, err
@@ -131,10 +131,10 @@ func Open(o Options) (*Door, error) {
 	return d, nil
 }
 
-func (d *Door) path() string { return filepath.Join(d.Dir, usersFile) }
+func (d *Provider) path() string { return filepath.Join(d.Dir, usersFile) }
 
-// Needs returns the commands with which an admin lets this server give the rights of the configuration.
-func (d *Door) Needs() (commands []string, err error) {
+// SetupCommands returns the commands with which an admin lets this server give the rights of the configuration.
+func (d *Provider) SetupCommands() (commands []string, err error) {
 	s, err := d.Repository.Ledger().DD().Head()
 	if err != nil {
 		return nil, err
@@ -156,24 +156,24 @@ func (d *Door) Needs() (commands []string, err error) {
 }
 
 // Begin starts a login for the holder of a key: in this browser or, for a terminal, in any browser.
-func (d *Door) Begin(ctx context.Context, key []byte, terminal bool) (Step, error) {
+func (d *Provider) Begin(ctx context.Context, key []byte, terminal bool) (Step, error) {
 	return d.begin(ctx, key, terminal)
 }
 
 // End completes a login: it gives the key an account and the roles of the user's groups. It fails with ErrPending if the user
 // has not logged in yet.
-func (d *Door) End(ctx context.Context, key []byte, a Answer) (Welcome, error) {
+func (d *Provider) End(ctx context.Context, key []byte, a Response) (Identity, error) {
 	p, err := d.end(ctx, key, a)
 	if err != nil {
-		return Welcome{}, err
+		return Identity{}, err
 	}
 	if len(d.rolesOf(p.groups)) == 0 {
-		return Welcome{}, refused("Ask the person who runs the server, or who manages the groups of the company.", "no group of %s has rights here", p.name)
+		return Identity{}, refused("Ask the person who runs the server, or who manages the groups of the company.", "no group of %s has rights here", p.name)
 	}
-	if needs, err := d.Needs(); err != nil {
-		return Welcome{}, err
+	if needs, err := d.SetupCommands(); err != nil {
+		return Identity{}, err
 	} else if len(needs) > 0 {
-		return Welcome{}, refused("An admin of the ledger runs: "+needs[0], "this server may not give rights in this ledger yet")
+		return Identity{}, refused("An admin of the ledger runs: "+needs[0], "this server may not give rights in this ledger yet")
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -185,7 +185,7 @@ func refused(next, what string, args ...any) error {
 }
 
 // enroll is called with the lock.
-func (d *Door) enroll(key []byte, p userRecord) (w Welcome, err error) {
+func (d *Provider) enroll(key []byte, p userRecord) (w Identity, err error) {
 	s, err := d.Repository.Ledger().DD().Head()
 	if err != nil {
 		return w, err
@@ -228,7 +228,7 @@ func (d *Door) enroll(key []byte, p userRecord) (w Welcome, err error) {
 	if err := d.applyRoles(p, list); err != nil {
 		return w, err
 	}
-	w = Welcome{Name: name}
+	w = Identity{Name: name}
 	for _, g := range d.rolesOf(p.groups) {
 		w.Roles = append(w.Roles, fmt.Sprintf("%s of %s", g.Role, g.Pattern))
 	}
@@ -256,7 +256,7 @@ func freeName(s dd.State, wish string) (string, error) {
 }
 
 // storeUser stores a user's record.
-func (d *Door) storeUser(p userRecord) error {
+func (d *Provider) storeUser(p userRecord) error {
 	i := d.indexOf(p)
 	if i < 0 {
 		i, d.users = len(d.users), append(d.users, p)
@@ -266,12 +266,12 @@ func (d *Door) storeUser(p userRecord) error {
 }
 
 // indexOf returns the index of a user's record, or -1.
-func (d *Door) indexOf(p userRecord) int {
+func (d *Provider) indexOf(p userRecord) int {
 	return slices.IndexFunc(d.users, func(o userRecord) bool { return o.Issuer == p.Issuer && o.Subject == p.Subject })
 }
 
 // save stores all records.
-func (d *Door) save() error {
+func (d *Provider) save() error {
 	data, err := json.MarshalIndent(d.users, "", "  ")
 	if err == nil {
 		err = atomicfile.Replace(d.path(), data, 0o600)
@@ -283,7 +283,7 @@ func (d *Door) save() error {
 }
 
 // applyRoles applies the changes in list and sets a user's roles to match the groups, in one block.
-func (d *Door) applyRoles(p userRecord, list []dd.Change) error {
+func (d *Provider) applyRoles(p userRecord, list []dd.Change) error {
 	s, err := d.Repository.Ledger().DD().Head()
 	if err != nil || p.Account == s.Owner() { // the owner has every right and cannot lose any
 		return err

@@ -37,7 +37,7 @@ func public(name string) []byte { return keyOf(name).Public().(ed25519.PublicKey
 type office struct {
 	*testing.T
 	*ssotest.Company
-	*Door
+	*Provider
 	server *httptest.Server
 }
 
@@ -64,7 +64,7 @@ func (o *office) starts(c Config, dir string, r *repo.Repository) {
 	o.Helper()
 	d, err := Open(Options{Config: c, Dir: dir, Repository: r, Registrar: keyOf("registrar"), Producer: keyOf("alice"), URL: "http://localhost:7070", Log: slog.New(slog.DiscardHandler)})
 	o.must(err)
-	o.Door = d
+	o.Provider = d
 }
 
 func (o *office) must(err error) {
@@ -82,11 +82,11 @@ func (o *office) refused(code string, err error) {
 }
 
 // visits sends a browser to the company, and returns with what it brings back.
-func (o *office) visits(key string) (Answer, error) {
+func (o *office) visits(key string) (Response, error) {
 	o.Helper()
 	step, err := o.Begin(ctx, public(key), false)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	browser := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	r, err := browser.Get(step.URL)
@@ -97,15 +97,15 @@ func (o *office) visits(key string) (Answer, error) {
 	if !strings.HasPrefix(back.String(), "http://localhost:7070/-/login?") || back.Query().Get("state") != step.State {
 		o.Errorf("the browser comes back to %s", back)
 	}
-	return Answer{State: step.State, Code: back.Query().Get("code")}, nil
+	return Response{State: step.State, Code: back.Query().Get("code")}, nil
 }
 
 // logs lets a device log in with a browser.
-func (o *office) logs(key string) (Welcome, error) {
+func (o *office) logs(key string) (Identity, error) {
 	o.Helper()
 	a, err := o.visits(key)
 	if err != nil {
-		return Welcome{}, err
+		return Identity{}, err
 	}
 	return o.End(ctx, public(key), a)
 }
@@ -176,19 +176,19 @@ func TestChrisLogsInFromATerminal(t *testing.T) {
 	}
 	soon, cancel := context.WithCancel(ctx)
 	cancel()
-	if _, err := o.End(soon, public("laptop"), Answer{State: step.State}); err == nil {
+	if _, err := o.End(soon, public("laptop"), Response{State: step.State}); err == nil {
 		t.Error("he is in before he has logged in")
 	}
 	o.Here = chris
-	_, err = o.End(ctx, public("mallory"), Answer{State: step.State})
+	_, err = o.End(ctx, public("mallory"), Response{State: step.State})
 	o.refused("AG0807", err)
-	w, err := o.End(ctx, public("laptop"), Answer{State: step.State})
+	w, err := o.End(ctx, public("laptop"), Response{State: step.State})
 	o.must(err)
 	if w.Name != "chris" {
 		t.Errorf("welcome %+v", w)
 	}
 	o.wants("laptop", "writer on eu/*")
-	_, err = o.End(ctx, public("laptop"), Answer{State: step.State})
+	_, err = o.End(ctx, public("laptop"), Response{State: step.State})
 	o.refused("AG0807", err) // a code counts once
 }
 
@@ -260,7 +260,7 @@ func TestStolenLogin(t *testing.T) {
 	o.must(err)
 	hers, err = o.visits("mallory")
 	o.must(err)
-	_, err = o.End(ctx, public("mallory"), Answer{State: his.State, Code: hers.Code})
+	_, err = o.End(ctx, public("mallory"), Response{State: his.State, Code: hers.Code})
 	o.refused("AG0807", err)
 	_, err = o.End(ctx, public("laptop"), his)
 	o.must(err)
@@ -334,7 +334,7 @@ func TestGroupsBecomeRights(t *testing.T) {
 	} {
 		step.change()
 		before := o.blocks()
-		o.must(o.Again(ctx))
+		o.must(o.SyncRoles(ctx))
 		o.wants("laptop", step.roles...)
 		if made := o.blocks() - before; made != step.blocks {
 			t.Errorf("%d blocks for the groups %v, want %d", made, chris.Groups, step.blocks)
@@ -361,7 +361,7 @@ func TestTroubleTakesNoRights(t *testing.T) {
 			o.must(err)
 			trouble(o)
 			before := o.blocks()
-			if err := o.Again(ctx); err == nil {
+			if err := o.SyncRoles(ctx); err == nil {
 				t.Error("nobody hears of it")
 			}
 			o.wants("laptop", "writer on eu/*")
@@ -380,7 +380,7 @@ func TestGroupsElsewhere(t *testing.T) {
 	o.must(err)
 	o.wants("laptop", "writer on eu/*")
 	o.Here.Groups = []string{"legal"}
-	o.must(o.Again(ctx))
+	o.must(o.SyncRoles(ctx))
 	o.wants("laptop", "reader on eu/books")
 }
 
@@ -389,26 +389,26 @@ func TestTheServerStartsAgain(t *testing.T) {
 	o := open(t)
 	_, err := o.logs("laptop")
 	o.must(err)
-	o.must(o.Again(ctx))
+	o.must(o.SyncRoles(ctx))
 	o.starts(o.Config, o.Dir, o.Repository)
-	o.must(o.Again(ctx))
+	o.must(o.SyncRoles(ctx))
 	o.wants("laptop", "writer on eu/*")
 	// Without the file it cannot ask. It says so, and takes nothing.
 	o.starts(o.Config, t.TempDir(), o.Repository)
-	if err := o.Again(ctx); err == nil || !strings.Contains(err.Error(), "chris keeps the roles until") {
+	if err := o.SyncRoles(ctx); err == nil || !strings.Contains(err.Error(), "chris keeps the roles until") {
 		t.Errorf("it says %v", err)
 	}
 	o.wants("laptop", "writer on eu/*")
 	_, err = o.logs("laptop")
 	o.must(err)
-	o.must(o.Again(ctx))
+	o.must(o.SyncRoles(ctx))
 	// Who logged in at another company than the present one has left.
 	c := o.Config
 	other := httptest.NewServer(http.NotFoundHandler())
 	defer other.Close()
 	c.Issuer = other.URL
 	o.starts(c, o.Dir, o.Repository)
-	o.must(o.Again(ctx))
+	o.must(o.SyncRoles(ctx))
 	o.wants("laptop")
 }
 
@@ -424,7 +424,7 @@ func TestWhoIsNotLetIn(t *testing.T) {
 	// An admin revokes the account. The company cannot give it rights again.
 	o.must(o.Repository.Change(ctx, keyOf("alice"), dd.RevokeKey{Account: keys.Account(keyOf("laptop"))}))
 	o.Here.Groups = []string{"sales", "audit"}
-	o.must(o.Again(ctx))
+	o.must(o.SyncRoles(ctx))
 	o.wants("laptop", "writer on eu/*")
 	if _, err = o.logs("laptop"); err == nil {
 		t.Error("a revoked account comes back")
@@ -432,7 +432,7 @@ func TestWhoIsNotLetIn(t *testing.T) {
 
 	// The server has no right to give what its table says.
 	o.must(o.Repository.Change(ctx, keyOf("alice"), dd.Revoke{Role: dd.Registrar, Pattern: "eu/*", Account: keys.Account(keyOf("registrar"))}))
-	needs, err := o.Needs()
+	needs, err := o.SetupCommands()
 	o.must(err)
 	if by := string(keys.Account(keyOf("registrar"))); !slices.Equal(needs, []string{"aergo grant registrar --to " + by + " --branch 'eu/*'", "aergo grant registrar --to " + by + " --branch 'eu/books'"}) {
 		t.Errorf("it needs %q", needs)
@@ -449,7 +449,7 @@ func TestTheOwnerLogsIn(t *testing.T) {
 	w, err := o.logs("alice")
 	o.must(err)
 	o.Here.Groups = nil
-	o.must(o.Again(ctx))
+	o.must(o.SyncRoles(ctx))
 	if w.Name != "owner" || o.blocks() != before {
 		t.Errorf("welcome %+v, %d blocks", w, o.blocks()-before)
 	}

@@ -113,7 +113,7 @@ type deviceState struct {
 // deviceWait is how long a terminal waits for one answer. Then it asks again.
 const deviceWait = 20 * time.Second
 
-func (i *oidcBackend) end(ctx context.Context, key []byte, a Answer) (p userRecord, err error) {
+func (i *oidcBackend) end(ctx context.Context, key []byte, a Response) (p userRecord, err error) {
 	ctx, provider, config, err := i.connect(ctx)
 	if err != nil {
 		return p, err
@@ -132,7 +132,7 @@ func (i *oidcBackend) end(ctx context.Context, key []byte, a Answer) (p userReco
 		defer cancel()
 		t, err = config.DeviceAccessToken(wait, &oauth2.DeviceAuthResponse{DeviceCode: d.Code, Interval: d.Every})
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-			return p, ErrWaiting
+			return p, ErrPending
 		}
 	}
 	if no := (*oauth2.RetrieveError)(nil); errors.As(err, &no) && no.ErrorCode != "" && no.ErrorCode != "invalid_client" {

@@ -32,9 +32,9 @@ const (
 )
 
 // Run keeps the roles of all known users in sync with their groups, until ctx ends.
-func (d *Door) Run(ctx context.Context) {
+func (d *Provider) Run(ctx context.Context) {
 	for {
-		err := d.Again(ctx)
+		err := d.SyncRoles(ctx)
 		if ctx.Err() != nil {
 			return
 		}
@@ -52,16 +52,16 @@ func (d *Door) Run(ctx context.Context) {
 }
 
 // Failed returns the error of the last check that Run has made, or nil.
-func (d *Door) Failed() error { return d.health.Err() }
+func (d *Provider) Failed() error { return d.health.Err() }
 
 // Failed returns the error of the last check that any server has made for the folder .aergo, or nil.
 func Failed(dir string) error { return boardIn(dir).Err() }
 
 func boardIn(dir string) *health.Board { return health.InFile(filepath.Join(dir, healthFile)) }
 
-// Again refreshes the groups of all known users once. A user loses the roles that this Provider granted, in one block, after a
+// SyncRoles refreshes the groups of all known users once. A user loses the roles that this Provider granted, in one block, after a
 // definite response of the identity provider, or after maxSilence without a usable one.
-func (d *Door) Again(ctx context.Context) error {
+func (d *Provider) SyncRoles(ctx context.Context) error {
 	people, err := d.usersToCheck()
 	errs := make([]error, len(people))
 	var checks errgroup.Group
@@ -83,7 +83,7 @@ func (d *Door) Again(ctx context.Context) error {
 
 // usersToCheck returns all users. An account that has a role from this Provider and no record, because the file was lost, gets a record
 // without an issuer. Nobody can be asked about it, so it keeps its roles for maxSilence.
-func (d *Door) usersToCheck() ([]userRecord, error) {
+func (d *Provider) usersToCheck() ([]userRecord, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	grants, err := d.Repository.Ledger().Grants()
@@ -105,7 +105,7 @@ func (d *Door) usersToCheck() ([]userRecord, error) {
 }
 
 // syncUser checks one user, and sets the roles.
-func (d *Door) syncUser(ctx context.Context, p userRecord) error {
+func (d *Provider) syncUser(ctx context.Context, p userRecord) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -149,10 +149,10 @@ func (d *Door) syncUser(ctx context.Context, p userRecord) error {
 
 const silenceAdvice = "Check that this server reaches the identity provider. The roles return by themselves when it answers."
 
-func (d *Door) nameOf(p userRecord) string { return d.Repository.Ledger().NameOf(p.Account) }
+func (d *Provider) nameOf(p userRecord) string { return d.Repository.Ledger().NameOf(p.Account) }
 
 // refresh asks the identity provider about a user.
-func (d *Door) refresh(ctx context.Context, p *userRecord) error {
+func (d *Provider) refresh(ctx context.Context, p *userRecord) error {
 	if p.Issuer == "" {
 		return fmt.Errorf("%s has no record of the login: log in again, or run aergo revoke", usersFile)
 	}

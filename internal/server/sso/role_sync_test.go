@@ -89,7 +89,7 @@ func TestARefusedRenewalRevokes(t *testing.T) {
 			_, err := o.logs("laptop")
 			o.must(err)
 			now = x.answer
-			if err := o.Again(ctx); x.problem != "" {
+			if err := o.SyncRoles(ctx); x.problem != "" {
 				o.refused(x.problem, err)
 			} else {
 				o.must(err)
@@ -103,7 +103,7 @@ func TestARefusedRenewalRevokes(t *testing.T) {
 				_, err = o.logs("laptop")
 				o.must(err)
 			}
-			o.must(o.Again(ctx))
+			o.must(o.SyncRoles(ctx))
 			o.wants("laptop", "writer on eu/*")
 		})
 	}
@@ -118,7 +118,7 @@ func TestGroupsThatAreTooManyToTellRevoke(t *testing.T) {
 		says["_claim_names"] = map[string]string{"groups": "src1"}
 		says["_claim_sources"] = map[string]any{"src1": map[string]string{"endpoint": o.Company.URL}}
 	}
-	o.refused("AG0572", o.Again(ctx))
+	o.refused("AG0572", o.SyncRoles(ctx))
 	o.wants("laptop")
 }
 
@@ -138,20 +138,20 @@ func TestDeviceTokensAreRenewedAsTheIssuerWants(t *testing.T) {
 			})
 			step, err := o.Begin(ctx, public("laptop"), true)
 			o.must(err)
-			_, err = o.End(ctx, public("laptop"), Answer{State: step.State})
+			_, err = o.End(ctx, public("laptop"), Response{State: step.State})
 			o.must(err)
 			for range 3 {
-				o.must(o.Again(ctx))
+				o.must(o.SyncRoles(ctx))
 				o.wants("laptop", "writer on eu/*")
 			}
 			if refusals > 1 || refusals == 1 && !wantsSecret {
 				t.Errorf("the issuer has refused %d renewals", refusals)
 			}
 			o.users[0].Public = false // as an earlier release has stored it
-			o.must(o.Again(ctx))
+			o.must(o.SyncRoles(ctx))
 			o.wants("laptop", "writer on eu/*")
 			o.Here.Gone = true
-			o.must(o.Again(ctx))
+			o.must(o.SyncRoles(ctx))
 			o.wants("laptop")
 		})
 	}
@@ -166,21 +166,21 @@ func TestSilenceRevokesAfterAnHour(t *testing.T) {
 	o.must(err)
 	now = answer{status: 503}
 	o.passes(40 * time.Minute)
-	o.refused("AG0573", o.Again(ctx))
+	o.refused("AG0573", o.SyncRoles(ctx))
 	o.wants("laptop", "writer on eu/*")
 
 	o.passes(21 * time.Minute)
 	stopped, stop := context.WithCancel(ctx)
 	stop()
-	o.Door.Run(stopped) // a server that stops before it has asked has learned nothing
+	o.Provider.Run(stopped) // a server that stops before it has asked has learned nothing
 	o.wants("laptop", "writer on eu/*")
-	if err := o.Again(ctx); !fault.Is(err, "AG0573") || !strings.Contains(err.Error(), "chris has no roles") {
+	if err := o.SyncRoles(ctx); !fault.Is(err, "AG0573") || !strings.Contains(err.Error(), "chris has no roles") {
 		t.Errorf("after an hour: %v", err)
 	}
 	o.wants("laptop")
 
 	now = answer{}
-	o.must(o.Again(ctx))
+	o.must(o.SyncRoles(ctx))
 	o.wants("laptop", "writer on eu/*")
 }
 
@@ -191,11 +191,11 @@ func TestRolesWithoutARecordEndAfterAnHour(t *testing.T) {
 	o.must(err)
 	o.must(os.Remove(o.path()))
 	o.starts(o.Config, o.Dir, o.Repository)
-	o.refused("AG0573", o.Again(ctx))
+	o.refused("AG0573", o.SyncRoles(ctx))
 	o.passes(61 * time.Minute)
-	o.refused("AG0573", o.Again(ctx))
+	o.refused("AG0573", o.SyncRoles(ctx))
 	o.wants("laptop")
-	o.must(o.Again(ctx))
+	o.must(o.SyncRoles(ctx))
 	_, err = o.logs("laptop")
 	o.must(err)
 	o.wants("laptop", "writer on eu/*")
@@ -209,7 +209,7 @@ func TestARefusedGrantDoesNotDelayARevocation(t *testing.T) {
 	c := o.Config
 	c.Rights = map[string]string{"sales": "writer on us/*"} // the server is no registrar there
 	o.starts(c, o.Dir, o.Repository)
-	if err := o.Again(ctx); err == nil {
+	if err := o.SyncRoles(ctx); err == nil {
 		t.Error("the refused grant is not reported")
 	}
 	o.wants("laptop")

@@ -268,7 +268,7 @@ func (h *Host) use(place string) (*openRepo, error) {
 		}
 		h.unref(is)
 		if !anew || again {
-			return nil, localError(cmp.Or(err, fault.Here(objectstore.ErrStateUnknown)))
+			return nil, localError(cmp.Or(err, fault.MarkOS(objectstore.ErrStateUnknown)))
 		}
 	}
 }

@@ -60,7 +60,7 @@ func (h *Host) Hold(ctx context.Context, place string, begin func(*repo.Reposito
 func (h *Host) catchUp(is *openRepo, came time.Time) (err error) {
 	if is.r.Ledger().Store().Stuck() {
 		h.retire(is)
-		return fault.Here(objectstore.ErrStateUnknown)
+		return fault.MarkOS(objectstore.ErrStateUnknown)
 	}
 	if h.store != nil {
 		err = h.refresh(is, came)

@@ -10,8 +10,13 @@ import (
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"fmt"
+	"math/big"
+	"os"
 	"slices"
+	"sync"
+	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
@@ -60,4 +65,46 @@ func Load(cert, key string) (*tls.Config, error) {
 		return nil, fault.New(fault.InvalidValue, "--tls-cert takes the certificate with its chain, --tls-key the private key, both as PEM.", "the certificate cannot be used: %w", err)
 	}
 	return &tls.Config{MinVersion: tls.VersionTLS13, GetCertificate: f.get}, nil
+}
+
+// ownCertificate creates the certificate of a key, signed by the key itself.
+func ownCertificate(key crypto.Signer) (tls.Certificate, error) {
+	about := &x509.Certificate{
+		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "aergo-git"},
+		NotBefore: time.Unix(0, 0), NotAfter: time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // RFC 5280: no end
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+	}
+	der, err := x509.CreateCertificate(nil, about, about, key.Public(), key) // no randomness: the same certificate each time
+	if err != nil {
+		return tls.Certificate{}, fmt.Errorf("making the certificate: %w", err)
+	}
+	made, err := x509.ParseCertificate(der)
+	if err != nil {
+		return tls.Certificate{}, fmt.Errorf("making the certificate: %w", err)
+	}
+	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: made}, nil
+}
+
+type fileCertificate struct {
+	cert, key string
+
+	mu   sync.Mutex
+	at   time.Time // time of the certificate file
+	read *tls.Certificate
+}
+
+func (f *fileCertificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	info, err := os.Stat(f.cert)
+	if err == nil && (f.read == nil || !info.ModTime().Equal(f.at)) {
+		var c tls.Certificate
+		if c, err = tls.LoadX509KeyPair(f.cert, f.key); err == nil {
+			f.read, f.at = &c, info.ModTime()
+		}
+	}
+	if f.read != nil {
+		return f.read, nil // use the old certificate while the files are being replaced
+	}
+	return nil, err
 }

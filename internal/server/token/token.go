@@ -166,8 +166,8 @@ func Allow(dir, name string, calls []string) (Token, error) {
 	return edit(dir, name, func(t *Token) { t.Calls = calls })
 }
 
-// Stop invalidates the secret of a token.
-func Stop(dir, name string) (Token, error) {
+// Revoke invalidates the secret of a token.
+func Revoke(dir, name string) (Token, error) {
 	return edit(dir, name, func(t *Token) { t.Hash, t.Login = nil, Login{} })
 }
 

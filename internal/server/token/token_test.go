@@ -58,7 +58,7 @@ func TestTokenWithoutSecret(t *testing.T) {
 		t.Fatal(err)
 	}
 	refused("another secret", secret+"A")
-	if _, err := Stop(dir, "tool"); err != nil {
+	if _, err := Revoke(dir, "tool"); err != nil {
 		t.Fatal(err)
 	}
 	refused("it was stopped", secret)

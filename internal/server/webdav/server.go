@@ -245,7 +245,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, session *gateway.
 	h.Logger = func(_ *http.Request, err error) { cause = err }
 	h.ServeHTTP(held, r)
 	if held.status == 0 {
-		if fault.Trouble(cause) {
+		if fault.IsLocalFailure(cause) {
 			s.gateway.Failed(r.URL.Path, cause)
 		}
 		return nil

@@ -33,7 +33,7 @@ type Options struct {
 	// Clone returns the address for aergo clone.
 	Clone func(place string, ledger objectstore.Hash) string
 	// Login handles single sign-on; nil: it is not configured.
-	Login *sso.Door
+	Login *sso.Provider
 	// Copies compares this replica with those to which the server has a connection. who names an account.
 	Copies func(l *ledger.Ledger, who func(objectstore.Account) string) ([]jsonview.Copy, error)
 }

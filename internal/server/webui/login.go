@@ -33,10 +33,10 @@ func (p *Pages) logins(mux *http.ServeMux) {
 			w.Header().Set("Cache-Control", "no-store")
 			switch f := fault.Of(err); {
 			case err == nil:
-			case errors.Is(err, sso.ErrWaiting):
+			case errors.Is(err, sso.ErrPending):
 				w.WriteHeader(http.StatusAccepted)
 				return
-			case f == nil || f.ID == fault.Unreachable || f.Class() == fault.ClassLocal || fault.Trouble(err): // details go only to the log
+			case f == nil || f.ID == fault.Unreachable || f.Class() == fault.ClassLocal || fault.IsLocalFailure(err): // details go only to the log
 				p.Failed(r.URL.Path, err)
 				err = fault.New(fault.Unreachable, "Try again later. The reason is in the log of the server.", "the login server of the company does not answer")
 				fallthrough
@@ -58,7 +58,7 @@ func (p *Pages) logins(mux *http.ServeMux) {
 		return p.Login.Begin(ctx, key, in.Terminal)
 	}))
 	mux.HandleFunc("POST /-/login/end", step(func(ctx context.Context, key []byte, body *json.Decoder) (any, error) {
-		var in sso.Answer
+		var in sso.Response
 		if err := body.Decode(&in); err != nil {
 			return nil, badLogin(err)
 		}

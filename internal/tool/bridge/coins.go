@@ -181,7 +181,7 @@ func (r relay) claim(of, on Side, p proof.Parts, list []*Transfer, key func(*Tra
 	if len(list) == 0 {
 		return nil, nil
 	}
-	if err := on.Bring(r.ctx, p); fault.Of(err) != nil && !fault.Trouble(err) {
+	if err := on.Bring(r.ctx, p); fault.Of(err) != nil && !fault.IsLocalFailure(err) {
 		for _, t := range list {
 			t.Refused = err
 		}

@@ -160,7 +160,7 @@ func (w *real) play(s step) {
 		if w.done[s.op]++; s.on == 1 && slices.Contains([]op{send, receive, refund, confirm}, s.op) {
 			l.last = l.head(l.lines[1])
 		}
-	} else if fault.Of(err) == nil || fault.Trouble(err) {
+	} else if fault.Of(err) == nil || fault.IsLocalFailure(err) {
 		l.Fatalf("%+v: %v", s, err)
 	}
 	if s.op == merge || s.op == byCell {
