@@ -1,64 +1,49 @@
-// Package repo is a ledger repository. It alone decides when blocks are made and heads move; the other
-// packages of this module compute or store.
+// Package repo embeds a ledger in a Go program: signed blocks, SQL contracts, branches, merges and proofs, in one folder.
 //
 //	key, err := keys.New(nil)
-//	r, err := repo.Init("books", key, repo.Options{})
+//	r, err := repo.OpenOrInit("books", key, repo.Options{})
 //	defer r.Close()
 //	_, err = r.Deploy(ctx, key, "", "shop", source)
-//	res, err := r.Call(ctx, key, repo.Call{Contract: "shop", Action: "sell", Args: map[string]any{"sku": "tea", "n": int64(2)}})
+//	res, err := r.Call(ctx, key, repo.Call{Contract: "shop", Action: "sell", Args: map[string]any{"sku": "tea", "n": 2}})
 //	rows, err := r.Query(ctx, "", "SELECT * FROM shop.item")
 //
-// # What to use for what
+// # The calls that matter
 //
-//	begin        OpenOrInit, Close
-//	write        Deploy, Call, Exec; for many calls NewWriter
-//	read         Query, Watch; history, diffs and rights are on Ledger()
-//	branch       CreateBranch, Merge, Revert
-//	prove        Verify, ProveRow
-//	copy         Clone, Fetch, Push; to serve a ledger, Node
-//	sign apart   Ask, Run
+// Each has an example. An empty branch or revision means the current branch, which is main at first.
 //
-// The first three lines are all that most programs need. Package aergofs has files.
+//   - [OpenOrInit] opens the ledger in a folder, or creates it. [InMemory] makes one for tests.
+//   - [Repository.Deploy] installs a contract, or a new version of it.
+//   - [Repository.Call] runs an action of a contract as a signed transaction.
+//   - [Repository.Exec] runs an INSERT, UPDATE or DELETE in the same way.
+//   - [Repository.Begin] starts a transaction of several statements.
+//   - [Repository.NewWriter] loads many calls in few blocks.
+//   - [Repository.Query] reads with SQL, at the head or at any earlier block.
+//   - [Repository.Watch] delivers each new block with its rows and events.
+//   - [Repository.Merge] merges a branch that [Repository.CreateBranch] has made.
+//   - [Repository.Revert] undoes a block with a new one.
+//   - [Clone] makes a replica. [Repository.Fetch] and [Repository.Push] keep it current.
+//   - [Repository.Verify] checks the whole ledger, and [Repository.ProveRow] proves one row to somebody who does not have it.
 //
-// # The way of a value
+// [Repository.Ledger] reads history, diffs and rights. Package server serves a repository to other machines, browsers and SQL
+// clients. Package sqldriver is a driver for database/sql, package keys loads and saves keys, and package aergofs stores files.
 //
-// A call is signed in the caller's process, then verified and authorised here. A session of sqlcontract executes it and returns
-// the changed rows and a receipt. One synced Pebble batch stores the new block, its lists and the moved head together. Only then
-// does SQLite, the working tree, commit, and only then does the caller get its answer. With many concurrent calls, the next
-// block runs while earlier blocks are synced: see stretch.go. commit.go explains what happens if the process dies in between.
+// # Durability
 //
-// # Invariants
+// A method that writes returns after its block is synced to disk, so a crash loses no write that has returned. If it returns
+// an error of the class [ErrLocal], the write may still have happened. Give a call an IdempotencyKey to repeat it safely.
 //
-//   - A head moves in one place, with a compare-and-swap in the same batch that
-//     stores the block it moves to.
-//   - Directory permission is asked on every path: for the producer of a block
-//     and for the signer of each transaction, of ours and of others.
-//   - The working tree below .aergo/work can be deleted at any time.
+// # Errors
 //
-// # Goroutines
+// Test for a kind of error with [errors.Is] and [ErrNotFound], [ErrDenied], [ErrRefused], [ErrConflict] or one of their
+// siblings. [errors.As] with an [Error] gives the stable code and a hint. If a contract refuses a call, the error matches
+// ErrRefused, and the Result still names the block that records the attempt.
 //
-// Several goroutines may use a Repository. Blocks of one branch are made one after another, blocks
-// of different branches side by side. Queries never wait for a block: while a block is made, they
-// read rows and history of the head before it. Previews of merges wait only for one another. A
-// goroutine takes the locks in this order, see locks.go:
+// # Concurrency
 //
-//  1. steady: every block is made under a read lock. A change of the directory, an undo and a rebase
-//     take the write lock, because they depend on the heads of all branches.
-//  2. openBranch.making: held while a block of the branch is made.
-//  3. places: a few blocks are made at the same time, each in a working tree of its own.
-//  4. names: held while a local name changes, such as a branch, the current branch or an open merge.
-//  5. mu: guards the list of branches and working trees. It is held for a moment only: states are read
-//     without it.
-//  6. The locks of sqlcontract: first that of the session, then that of the working tree. A query
-//     takes only the second one, until its snapshot is open.
+// Many goroutines may use one Repository. The transactions of a branch run one after another, so they are serializable, and
+// concurrent calls share blocks and disk syncs. Different branches are written in parallel. A query reads one block, and never
+// waits for a writer.
 //
-// If two batches move the same head or name, the second one fails, because each batch compares the
-// old value.
-//
-// One process at a time can open a repository. Open waits a short while for another process.
-//
-// # Files
-//
-//	.aergo/db/     Pebble: objects, refs, index. The truth.
-//	.aergo/work/   SQLite: a few folders for all branches, one file per contract. A cache.
+// One process at a time can open a folder. Another one waits for Options.Wait, and then gets [ErrLocked]. To use the aergo
+// command beside your program, serve the repository with package server.
 package repo

@@ -9,7 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
-// commands returns all verbs, by family and in the order of aergo help -a.
+// commands returns all commands, by family and in the order of aergo help -a.
 func (a *app) commands() []*ucli.Command {
 	verbs := []*ucli.Command{
 		a.initCommand(), a.cloneCommand(), a.loginCommand(), a.keyCommand(), a.demoCommand(),

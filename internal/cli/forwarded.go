@@ -19,7 +19,7 @@ type forwardedCommand struct {
 	daemon.Target
 	user    forward.User
 	signals <-chan os.Signal
-	taken   chan struct{} // closed when a verb reads signals itself
+	taken   chan struct{} // closed when a command reads signals itself
 }
 
 // RunInDaemon runs a command line that has arrived at a daemon's socket, and returns its exit status. It is the
@@ -48,7 +48,7 @@ func RunInDaemon(ctx context.Context, t daemon.Target, l *control.Link, signals 
 	return a.main(l.Args)
 }
 
-// takeSignals passes the interrupts of the user to the verb, which may continue after them. The
+// takeSignals passes the interrupts of the user to the command, which may continue after them. The
 // context ends only when the command has gone.
 func (a *app) takeSignals() (ctx context.Context, signals <-chan os.Signal, done func()) {
 	if a.forwarded != nil {

@@ -38,7 +38,7 @@ func (a *app) forward(name, dir string) (done bool, err error) {
 	}
 	found, err := repo.Find(a.path(cmp.Or(dir, ".")))
 	if err != nil {
-		return false, nil // if the verb needs a repository, it will report the error itself
+		return false, nil // if the command needs a repository, it will report the error itself
 	}
 	c, err := forward.Dial(found)
 	if c == nil || err != nil {

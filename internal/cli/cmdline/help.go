@@ -11,7 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/human"
 )
 
-// everyday are the ten verbs that `aergo help` shows.
+// everyday are the ten commands that `aergo help` shows.
 var everyday = [...]string{"init", "deploy", "call", "query", "status", "log", "branch", "switch", "merge", "verify"}
 
 // Families is the order of `aergo help -a`.
@@ -91,11 +91,11 @@ func PrintAllCommands(p *render.Printer, verbs []*ucli.Command, global []ucli.Fl
 	p.Columns(FlagLines(global))
 }
 
-// helpWidth is the longest line of subNames: with the verbs on its left it fits a terminal of 80
+// helpWidth is the longest line of subNames: with the commands on its left it fits a terminal of 80
 // columns.
 const helpWidth = 64
 
-// subNames lists the sub-verbs of a command, on lines of at most helpWidth.
+// subNames lists the subcommands of a command, on lines of at most helpWidth.
 func subNames(c *ucli.Command) []string {
 	var lines []string
 	for i, s := range c.Subcommands {
@@ -113,7 +113,7 @@ func subNames(c *ucli.Command) []string {
 	return lines
 }
 
-// runs tells whether a command can run without a sub-verb.
+// runs tells whether a command can run without a subcommand.
 func runs(c *ucli.Command) bool {
 	return len(c.Subcommands) == 0 || c.ArgsUsage != "" || len(c.Flags) > 0
 }

@@ -18,7 +18,7 @@ import (
 // Invocation is a parsed command line: the command, its flags and the global flags under their
 // first names, then the arguments.
 type Invocation struct {
-	Path []*ucli.Command // verb, or verb and sub-verb
+	Path []*ucli.Command // command, or command and subcommand
 	Argv []string        // the command line for the flag parser
 	Help bool            // --help or -h was among the flags
 
@@ -86,7 +86,7 @@ func ParseCommandLine(global []ucli.Flag, verbs []*ucli.Command, args []string) 
 		flags = append(flags, f)
 	}
 	v.descend(verbs, &rest)
-	if len(v.Path) == 0 && len(rest) > 0 { // check the verb before its flags, since the flags may be those of another program
+	if len(v.Path) == 0 && len(rest) > 0 { // check the command before its flags, since the flags may be those of another program
 		return v, UnknownCommand(verbs, "aergo", rest[0])
 	}
 
@@ -121,7 +121,7 @@ func ParseCommandLine(global []ucli.Flag, verbs []*ucli.Command, args []string) 
 	return v, nil
 }
 
-// descend removes the verb, and the sub-verb if there is one, from the arguments. After aergo
+// descend removes the command, and the subcommand if there is one, from the arguments. After aergo
 // request another command follows.
 func (v *Invocation) descend(verbs []*ucli.Command, rest *[]string) {
 	for len(*rest) > 0 {
@@ -231,7 +231,7 @@ func CheckArguments(name string, c *ucli.Context) error {
 }
 
 // ArgumentsIn reads how many arguments a command takes from its usage line: "NAME [REV]" are one or
-// two, "FILE…" one or more, and " | " separates forms. Flags and sub-verbs are no arguments.
+// two, "FILE…" one or more, and " | " separates forms. Flags and subcommands are no arguments.
 func ArgumentsIn(c *ucli.Command) (least, most int) {
 	least = math.MaxInt
 	for form := range strings.SplitSeq(c.ArgsUsage, " | ") {
@@ -279,7 +279,7 @@ func (q *RequestFlags) set(verbs []*ucli.Command, name, value string) bool {
 	return true
 }
 
-// IsFamily tells whether a command only groups sub-verbs. branch has sub-verbs too, but also runs
+// IsFamily tells whether a command only groups subcommands. branch has subcommands too, but also runs
 // by itself.
 func IsFamily(c *ucli.Command) bool { return len(c.Subcommands) > 0 && c.ArgsUsage == "" }
 

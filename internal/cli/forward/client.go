@@ -30,7 +30,7 @@ import (
 // textNamespaces has the commands that sign a text, with the namespace of their signatures: a report, and the tags of heads.
 var textNamespaces = map[string]string{"aergo verify": sign.FileNamespace, "aergo git export": sign.GitNamespace, "aergo git push": sign.GitNamespace}
 
-// environment has the variables that the verbs read.
+// environment has the variables that the commands read.
 var environment = [...]string{"AERGO_KEY", "NO_COLOR", "TERM", "TZ"}
 
 // IsServed tells whether a daemon has the repository in a folder or above it.
@@ -201,7 +201,7 @@ func infoJSON(info fs.FileInfo, err error) (control.Message, error) {
 }
 
 // mayAccess tells whether the daemon may access a path. The command line must name the path, or the
-// verb must put the file beside such a path. changes is true if the access would overwrite or
+// command must put the file beside such a path. changes is true if the access would overwrite or
 // delete the file.
 func (n *clientSession) mayAccess(path string, changes bool) bool {
 	dir, base := filepath.Split(path)

@@ -17,7 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/tool/importer"
 )
 
-// Disk accesses the files that the command line names. If a daemon runs the verb, the client process opens, reads and writes the
+// Disk accesses the files that the command line names. If a daemon runs the command, the client process opens, reads and writes the
 // files for the daemon, see answerer. The methods are like those of package os.
 type Disk struct{ link *control.Link } // nil: the files of this process
 

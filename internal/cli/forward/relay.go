@@ -107,10 +107,10 @@ func (f RelayedLedger) ask(ctx context.Context, args ...string) (answer io.Reade
 	return from, func() { stop(); _ = from.Close(); <-ended }, nil
 }
 
-// IsRelay tells whether a link comes from a relayed, and not from a command.
+// IsRelay tells whether a link comes from a RelayedLedger, and not from a command.
 func IsRelay(l *control.Link) bool { return len(l.Args) >= 4 && l.Args[1] == relayCommand }
 
-// ServeRelay is the daemon's side of a relayed.
+// ServeRelay is the daemon's side of a RelayedLedger.
 func ServeRelay(ctx context.Context, r *repo.Repository, l *control.Link) error {
 	key, err := hex.DecodeString(l.Args[2])
 	asked, e := hex.DecodeString(l.Args[3])

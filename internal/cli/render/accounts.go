@@ -19,7 +19,7 @@ func (p *Printer) Who(account objectstore.Account) string {
 	return human.ShortAccount(account)
 }
 
-// WhoDoes begins a sentence about an account with a verb: "bob has", and "You have".
+// WhoDoes begins a sentence about an account with a command: "bob has", and "You have".
 func (p *Printer) WhoDoes(account objectstore.Account, verb string) string {
 	who := p.Who(account)
 	if who == "you" {

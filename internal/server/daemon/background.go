@@ -39,7 +39,7 @@ func (o ledgerService) deleteOldPreviews(ctx context.Context, s *server) {
 	}
 }
 
-// signTags keeps the signed tags of heads fresh for other copies, until ctx ends.
+// signTags keeps the signed tags of heads fresh for other replicas, until ctx ends.
 func (o ledgerService) signTags(ctx context.Context, s *server) {
 	for {
 		select {

@@ -58,7 +58,7 @@ func (s *server) chooseCertificate() (err error) {
 		return fault.New(fault.InvalidArgument, "Give the server a host name of its own: aergo serve --address https://ledger.example.org",
 			"%s cannot be the address of the server: write HOST:PORT or https://HOST, without a path", set.Address)
 	}
-	s.web = &Web{Log: s.Log, Metrics: s.metrics}
+	s.web = &httpServer{Log: s.Log, Metrics: s.metrics}
 	switch {
 	case set.Certificate != "":
 		s.web.TLS, err = tlscert.Load(set.Certificate, set.Key)
@@ -103,7 +103,7 @@ func (s *server) url() string {
 }
 
 // curl returns the end of a command line with which curl reaches the API of a ledger, without the path of the
-// operation. It is empty if the server answers no other machines.
+// operation. It is empty if the server does not listen.
 func (s *server) curl(place string) string {
 	if s.tcp == nil {
 		return ""

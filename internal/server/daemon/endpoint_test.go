@@ -16,7 +16,7 @@ func TestOwnNames(t *testing.T) {
 		"":                     {"books.example:7070": true, "192.0.2.1:7070": true, "books.example:7071": false, "books.example": false, "evil.example:7070": false},
 		"https://shop.example": {"SHOP.example": true, "shop.example:443": true, "shop.example:7070": false, "books.example": false},
 	} {
-		s := &server{web: &Web{TLS: config}, tcp: &net.TCPAddr{IP: net.IPv4zero, Port: 7070}}
+		s := &server{web: &httpServer{TLS: config}, tcp: &net.TCPAddr{IP: net.IPv4zero, Port: 7070}}
 		s.Settings.Serve.Certificate, s.Settings.Serve.Address = "fullchain.pem", address
 		for host, own := range hosts {
 			if s.ownURL()(&url.URL{Host: host}) != own {

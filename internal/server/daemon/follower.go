@@ -28,10 +28,10 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// maxPeers is how many peers of the directory a copy connects to. Gossip reaches all copies although each knows few.
+// maxPeers is how many peers of the directory a replica connects to. Gossip reaches all replicas although each knows few.
 const maxPeers = 8
 
-// Follower keeps the links of an open repository to the copies that it follows.
+// Follower keeps the links of an open repository to the replicas that it follows.
 type Follower struct {
 	repo   *repo.Repository
 	Key    crypto.Signer // nil: anonymous
@@ -47,7 +47,7 @@ type Follower struct {
 	unfollowed error // why the last refresh could not start all links
 }
 
-// followedRemote is the link to one copy.
+// followedRemote is the link to one replica.
 type followedRemote struct {
 	Remote
 	*sync.Link
@@ -93,7 +93,7 @@ func (f *Follower) watchDirectory(ctx context.Context, changed chan<- struct{}) 
 	}
 }
 
-// Refresh starts and stops links after the list of followed copies has changed.
+// Refresh starts and stops links after the list of followed replicas has changed.
 func (f *Follower) Refresh() {
 	wanted, err := f.wanted()
 	f.mu.Lock()
@@ -131,7 +131,7 @@ func (f *Follower) Refresh() {
 	}
 }
 
-// wanted gives the copies to follow by their addresses: those that the user chose, his other machines, and then some peers
+// wanted gives the replicas to follow by their addresses: those that the user chose, their other machines, and then some peers
 // of the directory.
 func (f *Follower) wanted() (map[string]Remote, error) {
 	list, err := ReadRemotes(f.repo.Dir())

@@ -26,7 +26,7 @@ func (m hostService) hooksChanged() {
 	}
 }
 
-// hostedHooks takes the turn from another host before a hook makes its calls.
+// hostedHooks takes the write lease from another host before a hook makes its calls.
 type hostedHooks struct {
 	hook.Ledger
 	host  hostService

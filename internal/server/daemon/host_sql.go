@@ -23,7 +23,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// A host has no keys, so it has no tokens. For psql, the owner of a ledger gives it a password that reads with his rights.
+// A host has no keys, so it has no tokens. For psql, the owner of a ledger gives it a password that reads with the owner's rights.
 const (
 	PasswordPath = "/-/password/" // OWNER/NAME follows
 	passwordFile = "password.json"
@@ -36,7 +36,7 @@ type storedPassword struct {
 	Key   []byte // the public key that has set it
 }
 
-// setPassword stores the password of a ledger, and answers with the port for psql.
+// setPassword stores the password of a ledger, and responds with the port for psql.
 func (m hostService) setPassword(s *server, w http.ResponseWriter, q *http.Request) {
 	var p storedPassword
 	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(time.Minute))
@@ -64,7 +64,7 @@ func ownedBy(r *repo.Repository, key []byte) bool {
 	return err == nil && account == r.Ledger().Owner()
 }
 
-// hostedDatabase implements postgres.Hosted. Each statement counts as a request against the owner's quota.
+// hostedDatabase implements pgwire.Hosted. Each statement counts as a request against the owner's quota.
 type hostedDatabase struct {
 	hostService
 	place string

@@ -15,14 +15,14 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/health"
 )
 
-// Web answers other machines.
-type Web struct {
+// httpServer is the HTTP server.
+type httpServer struct {
 	Handler http.Handler // of all but /healthz
 	// Healthy returns an error if the repository cannot be used. It is called for /healthz.
 	Healthy func() error
 	TLS     *tls.Config // nil: plain HTTP
 	Log     *slog.Logger
-	Metrics *Metrics
+	Metrics *metrics
 
 	made atomic.Pointer[http.Server] // see server
 }
@@ -39,8 +39,8 @@ const (
 	maxConnections = 2048
 )
 
-// Serve answers at a listener until Stop.
-func (w *Web) Serve(l net.Listener) error {
+// Serve accepts connections at a listener until Stop.
+func (w *httpServer) Serve(l net.Listener) error {
 	mux, checks := http.NewServeMux(), health.Board{Log: w.Log}
 	mux.HandleFunc("GET /healthz", func(out http.ResponseWriter, _ *http.Request) {
 		err := w.Healthy()
@@ -52,8 +52,8 @@ func (w *Web) Serve(l net.Listener) error {
 	})
 	mux.Handle("/", w.Handler)
 	server := w.server()
-	server.Handler = w.watched(mux)
-	l = &sharing{l, fairshare.Pool{Limit: maxConnections}}
+	server.Handler = w.instrumented(mux)
+	l = &fairListener{l, fairshare.Pool{Limit: maxConnections}}
 	if w.TLS != nil {
 		l = tls.NewListener(l, w.TLS)
 	}
@@ -64,7 +64,7 @@ func (w *Web) Serve(l net.Listener) error {
 }
 
 // server returns the HTTP server. Stop may need it first, if a signal comes just after the start.
-func (w *Web) server() *http.Server {
+func (w *httpServer) server() *http.Server {
 	w.made.CompareAndSwap(nil, &http.Server{
 		ReadHeaderTimeout: headerWait, IdleTimeout: idleWait, MaxHeaderBytes: maxHeader,
 		ErrorLog: slog.NewLogLogger(w.Log.Handler(), slog.LevelDebug), // errors of clients, such as bad handshakes
@@ -72,48 +72,48 @@ func (w *Web) server() *http.Server {
 	return w.made.Load()
 }
 
-// sharing is a listener whose clients share a limited number of connections.
-type sharing struct {
+// fairListener is a listener whose clients share a limited number of connections.
+type fairListener struct {
 	net.Listener
 	places fairshare.Pool
 }
 
 // Accept implements net.Listener.
-func (s *sharing) Accept() (net.Conn, error) {
+func (s *fairListener) Accept() (net.Conn, error) {
 	for {
 		c, err := s.Listener.Accept()
 		if err != nil {
 			return nil, err
 		}
 		if leave, ok := s.places.Acquire(c.RemoteAddr().String()); ok {
-			return &shared{c, leave}, nil
+			return &fairConn{c, leave}, nil
 		}
 		_ = c.Close()
 	}
 }
 
-type shared struct {
+type fairConn struct {
 	net.Conn
 	leave func()
 }
 
 // Close implements net.Conn.
-func (s *shared) Close() error {
+func (s *fairConn) Close() error {
 	defer s.leave()
 	return s.Conn.Close()
 }
 
 // Stop refuses new requests, and waits until the running ones end or ctx ends.
-func (w *Web) Stop(ctx context.Context) {
+func (w *httpServer) Stop(ctx context.Context) {
 	if w.server().Shutdown(ctx) != nil {
 		_ = w.server().Close()
 	}
 }
 
-// watched logs and counts requests.
-func (w *Web) watched(next http.Handler) http.Handler {
+// instrumented logs and counts requests.
+func (w *httpServer) instrumented(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
-		began, answer := time.Now(), &answerWriter{ResponseWriter: out, status: http.StatusOK}
+		began, answer := time.Now(), &responseRecorder{ResponseWriter: out, status: http.StatusOK}
 		if r.ContentLength != 0 { // net/http drains the unread body. Without a body, the deadline would abort a long answer
 			_ = http.NewResponseController(out).SetReadDeadline(began.Add(idleWait))
 		}
@@ -126,20 +126,20 @@ func (w *Web) watched(next http.Handler) http.Handler {
 	})
 }
 
-// answerWriter records the answer for the log. It sets a write deadline, unless the handler sets its own.
-type answerWriter struct {
+// responseRecorder records the response for the log. It sets a write deadline, unless the handler sets its own.
+type responseRecorder struct {
 	http.ResponseWriter
 	status int
 	bytes  int64
 	begun  bool
 }
 
-func (w *answerWriter) WriteHeader(status int) {
+func (w *responseRecorder) WriteHeader(status int) {
 	w.status = status
 	w.ResponseWriter.WriteHeader(status)
 }
 
-func (w *answerWriter) Write(p []byte) (int, error) {
+func (w *responseRecorder) Write(p []byte) (int, error) {
 	if !w.begun {
 		w.begun = true
 		_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(idleWait))
@@ -150,4 +150,4 @@ func (w *answerWriter) Write(p []byte) (int, error) {
 }
 
 // Unwrap is for http.ResponseController.
-func (w *answerWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+func (w *responseRecorder) Unwrap() http.ResponseWriter { return w.ResponseWriter }

@@ -16,14 +16,14 @@ import (
 	"github.com/aergo-git/aergo-git/keys"
 )
 
-// door is a listener whose clients the test makes up.
-type door struct {
+// fakeListener is a listener whose clients the test makes up.
+type fakeListener struct {
 	clients chan net.Conn
 	closed  chan struct{}
 	once    sync.Once
 }
 
-func (d *door) Accept() (net.Conn, error) {
+func (d *fakeListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-d.clients:
 		return c, nil
@@ -32,8 +32,8 @@ func (d *door) Accept() (net.Conn, error) {
 	}
 }
 
-func (d *door) Close() error   { d.once.Do(func() { close(d.closed) }); return nil }
-func (d *door) Addr() net.Addr { return &net.TCPAddr{} }
+func (d *fakeListener) Close() error   { d.once.Do(func() { close(d.closed) }); return nil }
+func (d *fakeListener) Addr() net.Addr { return &net.TCPAddr{} }
 
 // client has a connection from some address.
 type client struct {
@@ -46,8 +46,8 @@ func (c *client) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.f
 // TestConnectionsAreShared: somebody opens as many connections as he can, and uses none. Others still reach the server, and
 // a connection that ends makes room.
 func TestConnectionsAreShared(t *testing.T) {
-	d := &door{clients: make(chan net.Conn), closed: make(chan struct{})}
-	w := &Web{Handler: http.NotFoundHandler(), Healthy: func() error { return nil }, Log: slog.New(slog.DiscardHandler), Metrics: NewMetrics()}
+	d := &fakeListener{clients: make(chan net.Conn), closed: make(chan struct{})}
+	w := &httpServer{Handler: http.NotFoundHandler(), Healthy: func() error { return nil }, Log: slog.New(slog.DiscardHandler), Metrics: newMetrics()}
 	done := make(chan error, 1)
 	go func() { done <- w.Serve(d) }()
 	connects := func(from string) (ours net.Conn, ok bool) {
@@ -116,8 +116,8 @@ func TestTimeLimits(t *testing.T) {
 	for head, body := range map[string]bool{"GET /events HTTP/1.1\r\nHost: x\r\n\r\n": false, "GET /events HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\n": true} {
 		ours, theirs := net.Pipe()
 		c := &limited{Conn: theirs}
-		d := &door{clients: make(chan net.Conn), closed: make(chan struct{})}
-		w := &Web{Healthy: func() error { return nil }, Log: slog.New(slog.DiscardHandler), Metrics: NewMetrics()}
+		d := &fakeListener{clients: make(chan net.Conn), closed: make(chan struct{})}
+		w := &httpServer{Healthy: func() error { return nil }, Log: slog.New(slog.DiscardHandler), Metrics: newMetrics()}
 		w.Handler = http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
 			_, _ = out.Write([]byte("x"))
 			c.mu.Lock()

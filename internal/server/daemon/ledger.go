@@ -120,7 +120,7 @@ func (o ledgerService) handler(s *server) http.Handler {
 	return s.routes(sync.Handler(answers), o.follower, o.sso)
 }
 
-// absent is the answer for a path without a ledger. It does the same reads as for a hidden ledger, so that timing does not
+// absent returns the error for a path without a ledger. It does the same reads as for a hidden ledger, so that timing does not
 // reveal the difference.
 func (o ledgerService) absent(key []byte) error {
 	_, _ = gateway.Attach(gateway.Ledger{Repository: o.Repository}, gateway.Client{Key: key}) // only its duration matters

@@ -13,17 +13,17 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// Metrics are counters of the daemon for Prometheus.
-type Metrics struct {
+// metrics are counters of the daemon for Prometheus.
+type metrics struct {
 	registry *prometheus.Registry
 	requests *prometheus.HistogramVec
 	sent     prometheus.Counter
 	commands *prometheus.HistogramVec
 }
 
-// NewMetrics begins to count.
-func NewMetrics() *Metrics {
-	m := &Metrics{
+// newMetrics begins to count.
+func newMetrics() *metrics {
+	m := &metrics{
 		registry: prometheus.NewRegistry(),
 		requests: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "aergo_request_seconds", Help: "Time to answer requests of other machines.", Buckets: buckets}, []string{"status"}),
 		sent:     prometheus.NewCounter(prometheus.CounterOpts{Name: "aergo_sent_bytes_total", Help: "Bytes sent to other machines."}),
@@ -36,19 +36,19 @@ func NewMetrics() *Metrics {
 // buckets are in seconds: a query takes a millisecond, a clone minutes.
 var buckets = []float64{.001, .005, .02, .1, .5, 2, 10, 60, 600}
 
-func (m *Metrics) request(status int, bytes int64, took time.Duration) {
+func (m *metrics) request(status int, bytes int64, took time.Duration) {
 	m.requests.WithLabelValues(strconv.Itoa(status)).Observe(took.Seconds())
 	m.sent.Add(float64(bytes))
 }
 
 // Command counts a command by its exit status.
-func (m *Metrics) Command(status int, took time.Duration) {
+func (m *metrics) Command(status int, took time.Duration) {
 	m.commands.WithLabelValues(strconv.Itoa(status)).Observe(took.Seconds())
 }
 
 // Handler gives the metrics as text. They tell how much happens in private ledgers, so only the
 // operator may see them.
-func (m *Metrics) Handler() http.Handler {
+func (m *metrics) Handler() http.Handler {
 	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{})
 }
 

@@ -10,12 +10,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 )
 
-// Remote is another copy of the ledger. The file .aergo/remotes has one on each line: the name, a
-// space, the address. A star and a space before the name say that the copy is followed.
+// Remote is another replica of the ledger. The file .aergo/remotes has one on each line: the name, a
+// space, the address. A star and a space before the name say that the replica is followed.
 type Remote struct {
 	Name     string `json:"name"`
 	Address  string `json:"address"`
-	Followed bool   `json:"followed,omitempty"` // aergo follow keeps the two copies in sync
+	Followed bool   `json:"followed,omitempty"` // aergo follow keeps the two replicas in sync
 
 	member bool // not in the file: one of the user's other machines, which perhaps lacks the ledger
 	chosen bool // not in the file: the user has chosen to follow it, so it is no peer from the directory

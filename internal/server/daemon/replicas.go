@@ -11,7 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// CompareReplicas compares a copy with those that it follows, and with those that follow it. who names an account.
+// CompareReplicas compares a replica with those that it follows, and with those that follow it. who names an account.
 func CompareReplicas(l *ledger.Ledger, follows *Follower, copies *sync.Server, who func(objectstore.Account) string) ([]jsonview.Copy, error) {
 	all := []jsonview.Copy{}
 	if follows != nil {
@@ -45,7 +45,7 @@ func CompareReplicas(l *ledger.Ledger, follows *Follower, copies *sync.Server, w
 	return all, nil
 }
 
-// CompareReplica compares a copy with this one.
+// CompareReplica compares a replica with this one.
 func CompareReplica(l *ledger.Ledger, r Remote, s sync.LinkState) (jsonview.Copy, error) {
 	c := jsonview.Copy{Name: r.Name, Address: r.Address, Followed: r.Followed, Connected: s.Connected, Problem: jsonview.Problem(s.Problem), Branches: []jsonview.CopyBranch{}}
 	if !s.Since.IsZero() {
@@ -81,7 +81,7 @@ func CompareReplica(l *ledger.Ledger, r Remote, s sync.LinkState) (jsonview.Copy
 	return c, err
 }
 
-// compareDirectory compares the directory with the newest directory block of another copy. There is 0 if that block is unknown here.
+// compareDirectory compares the directory with the newest directory block of another replica. There is 0 if that block is unknown here.
 func compareDirectory(l *ledger.Ledger, there objectstore.Hash) (*jsonview.CopyBranch, error) {
 	state, err := l.DD().Head()
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// routes returns the handler for sync, the API and browsers. follows and door are nil on a host of many ledgers.
+// routes returns the handler for sync, the API and browsers. The follower and the provider are nil on a host of many ledgers.
 func (s *server) routes(copies *sync.Server, follows *Follower, door *sso.Provider) http.Handler {
 	s.replication = copies
 	g := s.gateway
@@ -54,7 +54,7 @@ func (s *server) routes(copies *sync.Server, follows *Follower, door *sso.Provid
 	return mux
 }
 
-// serveNames answers sync.NamesPath with the ledger that is asked for, if it is public. A private ledger looks like none.
+// serveNames serves sync.NamesPath with the ledger that is asked for, if it is public. A private ledger looks like none.
 func (s *server) serveNames(g *gateway.Gateway) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		name, names := r.URL.Query().Get("name"), sync.Names{Ledgers: map[string]string{}}

@@ -37,7 +37,7 @@ func TestStrangersAtEveryEndpoint(t *testing.T) {
 	must(err)
 	defer r.Close()
 	must(aergofs.Start(context.Background(), r, owner, ""))
-	s := &server{Config: Config{Log: slog.New(slog.DiscardHandler)}, ending: context.Background(), tcp: &net.TCPAddr{}, web: &Web{}}
+	s := &server{Config: Config{Log: slog.New(slog.DiscardHandler)}, ending: context.Background(), tcp: &net.TCPAddr{}, web: &httpServer{}}
 	shop := ledgerService{Repository: r, place: "shop", key: owner, follower: &Follower{}}
 	s.gateway = gateway.New(shop.gateway(s))
 	at := httptest.NewServer(shop.handler(s))

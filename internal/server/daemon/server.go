@@ -30,11 +30,11 @@ const shutdownTimeout = 20 * time.Second
 // server is a running server with its ports.
 type server struct {
 	Config
-	metrics     *Metrics
+	metrics     *metrics
 	health      *health.Board     // the problems of background work
 	dir         string            // the served folder
 	cert        *x509.Certificate // certificate that clients recognize by its key; nil if a known authority has signed the certificate, or a proxy has it
-	web         *Web              // nil if the server does not listen
+	web         *httpServer       // nil if the server does not listen
 	listener    net.Listener
 	tcp         *net.TCPAddr      // the address of at
 	sql         net.Listener      // for PostgreSQL's protocol; nil without --sql
@@ -64,7 +64,7 @@ var errStuck = errors.New("a write has failed, or the full disk has room again")
 
 func newServer(dir string, c Config) *server {
 	c.Settings.Serve.Listen = cmp.Or(c.Settings.Serve.Listen, defaultListen)
-	return &server{Config: c, dir: dir, metrics: NewMetrics(), health: &health.Board{Log: c.Log}}
+	return &server{Config: c, dir: dir, metrics: newMetrics(), health: &health.Board{Log: c.Log}}
 }
 
 // start opens the ports, then calls open, and serves until ctx ends.

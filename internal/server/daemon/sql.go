@@ -32,7 +32,7 @@ func (s *server) serveSQL(ctx context.Context, opts pgwire.Options) error {
 	return pgwire.New(opts).Serve(ctx, s.sql)
 }
 
-// serveSQL answers tools for PostgreSQL until ctx ends.
+// serveSQL runs the PostgreSQL port until ctx ends.
 func (o ledgerService) serveSQL(ctx context.Context, s *server) error {
 	opts := pgwire.Options{Ledger: o.gatewayLedger(s), Name: o.place, Log: s.Log, User: func(name string) (u pgwire.User, ok bool, err error) {
 		list, err := token.List(metadir.Path(o.Dir(), ""))
