@@ -31,7 +31,7 @@
 //
 //	threeway.go   walks the rows of base, ours and theirs together
 //	base.go       joins several merge bases; a cell in which they differ is unknown
-//	rows.go       merges one row, cells.go one cell
+//	rows.go       merges one row, rules.go one cell by its MERGE RULE
 //	story.go      tells by which execution a transaction counts in the state of a block
 //	marks.go      finds special cells in the history: written twice, not permitted
 //	choice.go     the choices of people for conflicts

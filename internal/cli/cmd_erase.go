@@ -104,7 +104,8 @@ func (a *app) tellErasure(e change.Erasure) {
 }
 
 func heldTexts(rows []ledger.HeldRow) []string {
-	return slicesx.Map(rows, func(row ledger.HeldRow) string { return human.Clean(row.Text()) })
+	texts := slicesx.Map(rows, func(row ledger.HeldRow) string { return human.Clean(row.Text()) })
+	return slices.Compact(texts) // branches may hold different values of one row
 }
 
 // eraseFiles deletes the bytes of files in all copies.

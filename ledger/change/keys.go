@@ -147,7 +147,7 @@ func Revocation(r *ledger.Ledger, i dd.Identity, w Revoking) (dd.RevokeKey, []Ke
 	}
 	if len(c.Last) > dd.MaxLast {
 		return fail(fault.New(fault.InvalidValue, "Merge these branches into main first. Then delete them: aergo branch -D NAME",
-			"the account signed blocks or transactions on %d branches that main does not have, but a revocation can list only %d branches", len(c.Last), dd.MaxLast))
+			"the revocation would have to list %d branches on which the account has signed, but it can list only %d", len(c.Last), dd.MaxLast))
 	}
 	slices.SortFunc(c.Last, func(a, b dd.Last) int { return bytes.Compare(a.Branch[:], b.Branch[:]) })
 	return c, kept, nil

@@ -79,7 +79,7 @@ func TestLinksResolve(t *testing.T) {
 			if u.Path != "" {
 				target = filepath.ToSlash(filepath.Join(filepath.Dir(page), filepath.FromSlash(u.Path)))
 			}
-			if strings.HasPrefix(target, "../../") || strings.HasPrefix(u.Path, "/") {
+			if strings.HasPrefix(target, "../") || strings.HasPrefix(u.Path, "/") {
 				t.Errorf("%s: the link %s leaves the repository", page, m[1])
 				continue
 			}
