@@ -68,7 +68,7 @@ func TestOneCallServesEveryInterface(t *testing.T) {
 	}
 	send := func(method, url, body string) string {
 		q := orExit(http.NewRequest(method, url, strings.NewReader(body)))
-		q.Header.Set("Authorization", "Bearer "+token.Secret)
+		q.SetBasicAuth("till", token.Secret)
 		q.Header.Set("Content-Type", "application/json")
 		response := orExit(http.DefaultClient.Do(q))
 		defer response.Body.Close()

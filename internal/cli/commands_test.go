@@ -16,7 +16,7 @@ func TestEachCommandHasItsFile(t *testing.T) {
 			file = "cmd_test_contracts.go" // Go would take cmd_test.go for a test
 		}
 		source, err := os.ReadFile(file)
-		if err != nil || !regexp.MustCompile(`Name: +"`+c.Name+`"`).Match(source) {
+		if err != nil || !regexp.MustCompile(`(Name: +|Command\()"`+c.Name+`"`).Match(source) {
 			t.Errorf("%s does not define aergo %s: %v", file, c.Name, err)
 		}
 	}
