@@ -126,7 +126,7 @@ func Summary(at contracts, b Body, receipt sqlcontract.Receipt) CallSummary {
 		s.Reason = sqlcontract.Explain(receipt)
 		if at != nil {
 			if c, _, _, err := at.Contract(b.Header.Contract); err == nil { // otherwise the code has to suffice
-				s.Reason = c.ExplainCall(receipt, b.Header.Action)
+				s.Reason = sqlcontract.ExplainCall(c, receipt, b.Header.Action)
 			}
 		}
 	}

@@ -2,7 +2,7 @@ package objectstore
 
 const (
 	// MaxObject is the largest size of an object in bytes. A value of the state may have
-	// 64 MiB, a block's list four times that. sqlcontract/budget.go derives the budget of
+	// 64 MiB, a block's list four times that. sqlcontract/gas.go derives the budget of
 	// a block from it.
 	MaxObject = 256 << 20
 

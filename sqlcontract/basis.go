@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -175,4 +176,9 @@ func (s *Session) HasRow(key []byte) (bool, error) {
 		return true, nil
 	}
 	return ok, err
+}
+
+// compiledVersions returns the compiled contracts of a list of versions.
+func compiledVersions(list []ContractVersion) []*Contract {
+	return slicesx.Map(list, func(v ContractVersion) *Contract { return v.contract })
 }

@@ -378,7 +378,7 @@ CREATE ACTION lowest() PUBLIC READONLY RETURNS (n INTEGER) AS BEGIN SELECT min(c
 	w.bad(w.deployTx("carol", "branch_office", source(51), nil), "AG0410", "stall is poor")
 	w.bad(w.deployTx("carol", "branch_office", source(1), nil), "AG0415", "few")
 	w.holds("till", "purse", "stall 100\n")
-	// The new contract is in force for the rest of the block.
+	// The new contract is active for the rest of the block.
 	w.deploy("carol", "guide", "DIALECT 1;")
 	for _, r := range w.block(w.deployTx("carol", "branch_office", source(10), nil),
 		w.deployTx("carol", "guide", "DIALECT 1; USE branch_office AS o; CREATE ACTION f() PUBLIC READONLY RETURNS (n INTEGER) AS BEGIN LET :n = CALL o.lowest(); RETURN :n; END;", nil),

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // RowChange is the net change of one row. Key is the state key (contract, table, primary key…). Old and
@@ -26,7 +27,7 @@ func (r RowChange) Derived() bool {
 	return bytes.HasPrefix(r.Key, derived[0]) || bytes.HasPrefix(r.Key, derived[1]) || bytes.HasPrefix(r.Key, derived[2]) || IsFeeRow(r.Key)
 }
 
-var derived = [3][]byte{contractPrefix(systemSeen), contractPrefix(systemTotal), contractPrefix(systemTaken)}
+var derived = [3][]byte{statetable.ContractPrefix(systemSeen), statetable.ContractPrefix(systemTotal), statetable.ContractPrefix(systemTaken)}
 
 // WithoutDerived returns the changes without those of derived rows.
 func WithoutDerived(rows []RowChange) []RowChange {
@@ -167,7 +168,7 @@ func readChanges(l objectstore.Leaf) (ChangeGroup, []listedRow, error) {
 	if len(g.Rows) == 0 {
 		return fail(errors.New("it is empty"))
 	}
-	values, err := valuesBeside(l.Beside, 2*len(g.Rows))
+	values, err := erasableValues(l.Beside, 2*len(g.Rows))
 	if err != nil {
 		return fail(err)
 	}
@@ -192,8 +193,8 @@ func readChanges(l objectstore.Leaf) (ChangeGroup, []listedRow, error) {
 	return ChangeGroup{g.Transaction, rows}, g.Rows, nil
 }
 
-// valuesBeside decodes the n values in the unhashed part of a leaf.
-func valuesBeside(beside []byte, n int) ([][]byte, error) {
+// erasableValues decodes the n values in the unhashed part of a leaf.
+func erasableValues(beside []byte, n int) ([][]byte, error) {
 	values := make([][]byte, n)
 	if len(beside) == 0 {
 		return values, nil
@@ -231,4 +232,9 @@ func readValue(size uint64, hash, value []byte) ([]byte, error) {
 		return nil, errors.New("a value is not a row")
 	}
 	return value, nil
+}
+
+// RowKey splits the key of a row in the state map into contract, table and primary key.
+func RowKey(key []byte) (contract, table string, primary []any, err error) {
+	return statetable.RowKey(key)
 }

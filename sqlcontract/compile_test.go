@@ -3,6 +3,7 @@ package sqlcontract
 import (
 	"encoding/json"
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +13,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
 
 var update = flag.Bool("update", false, "write the golden files of contracts that compile")
@@ -65,8 +69,8 @@ func describeContract(t *testing.T, c *Contract) string {
 	}
 	query := func(q *Query) {
 		line, _ := aergosql.PlainText("", c.Source).At(q.Offset)
-		out, _ := json.Marshal([]any{line, q.weight, q.ReadOnly, q.Params})
-		b.WriteString(string(out) + " " + canonical(q.SQL) + "\n")
+		out, _ := json.Marshal([]any{line, ir.ProgramOf(q).Weight, q.ReadOnly, q.Params})
+		b.WriteString(string(out) + " " + sqltext.Canonical(q.SQL) + "\n")
 	}
 	for _, v := range c.Invariants {
 		if v.Check != nil {
@@ -214,14 +218,14 @@ func TestContractNames(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"", "Shop", "2shop", "_shop", "shöp", "a.b", "aergo_x", strings.Repeat("x", 64), "a\x00"} {
-		if _, err := Compile(name, source); !fault.Is(err, codeSchema) {
+		if _, err := Compile(name, source); !fault.Is(err, fault.InvalidSchema) {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
-	if _, err := compile("aergo_x", "DIALECT 1; CREATE TABLE aergo_y (a TEXT PRIMARY KEY);", true); err != nil {
+	if _, err := compiler.CompileSystem("aergo_x", "DIALECT 1; CREATE TABLE aergo_y (a TEXT PRIMARY KEY);"); err != nil {
 		t.Error(err)
 	}
-	if _, err := compile("aergo_x", "DIALECT 1; CREATE TABLE aergo_meta (a TEXT PRIMARY KEY);", true); !fault.Is(err, codeSchema) {
+	if _, err := compiler.CompileSystem("aergo_x", "DIALECT 1; CREATE TABLE aergo_meta (a TEXT PRIMARY KEY);"); !fault.Is(err, fault.InvalidSchema) {
 		t.Error(err)
 	}
 }
@@ -267,4 +271,22 @@ func FuzzCompile(f *testing.F) {
 			t.Fatalf("a contract differs from itself:\n%s", p)
 		}
 	})
+}
+
+func shopSource(t testing.TB) string {
+	t.Helper()
+	b, err := os.ReadFile("testdata/good/shop.sql")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(b)
+}
+
+// many repeats a text with its number in place of #.
+func many(n int, text string) string {
+	var b strings.Builder
+	for i := range n {
+		b.WriteString(strings.ReplaceAll(text, "#", fmt.Sprint(i)))
+	}
+	return b.String()
 }

@@ -14,9 +14,13 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
-// deploy puts a contract's source in force. It creates a new database from the source in canonical
+// deploy activates a contract's source. It creates a new database from the source in canonical
 // order and copies the rows of the previous version. It never runs ALTER, so a database after many
 // upgrades equals a database built from the state.
 type deploy struct {
@@ -40,7 +44,7 @@ const maxOrigin = 1000
 func (d *deploy) do() error {
 	s := d.s
 	source, ok := d.args["source"].(string)
-	if !ok || !goodText(source) {
+	if !ok || !ir.ValidText(source) {
 		return fail(fault.ArgumentMismatch, "source")
 	}
 	d.meter.add(uint64(len(source)) * gasSource)
@@ -63,14 +67,14 @@ func (d *deploy) do() error {
 	d.args = maps.Clone(d.args)
 	delete(d.args, "source") // the other arguments belong to the CONSTRUCTOR
 	if origin, ok := d.args[OriginArg]; ok {
-		if d.origin, ok = origin.(string); !ok || d.origin == "" || len(d.origin) > maxOrigin || strings.ContainsFunc(d.origin, func(c rune) bool { return c <= ' ' || c == 0x7f }) || !goodText(d.origin) {
+		if d.origin, ok = origin.(string); !ok || d.origin == "" || len(d.origin) > maxOrigin || strings.ContainsFunc(d.origin, func(c rune) bool { return c <= ' ' || c == 0x7f }) || !ir.ValidText(d.origin) {
 			return fail(fault.ArgumentMismatch, OriginArg)
 		}
 		delete(d.args, OriginArg)
 	}
 	modules := d.takeModules()
 	if d.old != nil && d.old.contract.Source == source {
-		return d.old.contract.checkModules(modules)
+		return checkModules(d.old.contract, modules)
 	}
 	c, err := s.tree.engine.contract(d.name, source, false)
 	if err := d.compiled(c, err); err != nil {
@@ -80,7 +84,7 @@ func (d *deploy) do() error {
 		return err
 	}
 	if d.old != nil {
-		if d.plan, err = PlanDeploy(d.old.contract, c, int(d.old.version)); err != nil {
+		if d.plan, err = deployplan.Compare(d.old.contract, c, int(d.old.version)); err != nil {
 			return refusedSource(err)
 		}
 		if d.plan.Forbidden() != nil {
@@ -104,10 +108,10 @@ func (d *deploy) do() error {
 			return err
 		}
 	}
-	if broken, err := brokenCalls(c, s.find); err != nil {
+	if broken, err := deployplan.BrokenCalls(c, versionFinder(s.find)); err != nil {
 		return err
 	} else if len(broken) > 0 {
-		return fail(fault.DeployCallMismatch, broken[0].which())
+		return fail(fault.DeployCallMismatch, broken[0].ReceiptText())
 	}
 	if c.EVM != nil {
 		if _, err := d.loadEVM(c); err != nil {
@@ -129,7 +133,7 @@ func (d *deploy) do() error {
 	return nil
 }
 
-// meetsVersion fails if the version in force has changed since the deploy was signed (AG0729) or if there is none (AG0401): the
+// meetsVersion fails if the active version has changed since the deploy was signed (AG0729) or if there is none (AG0401): the
 // deploy would silently undo a version that its signer does not know. The version's number matters only if it decides which
 // MIGRATION block runs.
 func (d *deploy) meetsVersion(c *Contract) error {
@@ -150,24 +154,20 @@ func (d *deploy) keepInvariants(c *Contract) error {
 	plan := d.plan
 	if d.old == nil {
 		var err error
-		if plan, err = PlanDeploy(nil, c, 0); err != nil {
+		if plan, err = deployplan.Compare(nil, c, 0); err != nil {
 			return err
 		}
 	}
 	plan.KeepInvariants()
-	if f := plan.unkept(); f != nil {
-		return f
+	if code, text := deployplan.ProtectionFailure(plan); code != "" {
+		return fail(code, text)
 	}
 	return nil
 }
 
 // compiled charges for compiling, also for a source that does not compile.
 func (r *run) compiled(c *Contract, err error) error {
-	if no, ok := errors.AsType[*refused](err); ok {
-		r.meter.add(no.work * gasUnit)
-	} else if err == nil {
-		r.meter.add(c.work * gasUnit)
-	}
+	r.meter.add(compiler.Work(c, err) * gasUnit)
 	if r.meter.over() {
 		return fail(fault.OutOfGas, "")
 	}
@@ -206,7 +206,7 @@ func (d *deploy) build(c *Contract) (err error) {
 		migration = nil // a merge by cell brings the rows of the migration and of the CONSTRUCTOR
 	}
 	if migration != nil {
-		if err := attachOld(db.conn, d.old.contract, migration.reads); err != nil {
+		if err := compiler.AttachOld(db.conn, d.old.contract, ir.AccessOf(migration).Reads); err != nil {
 			return err
 		}
 	}
@@ -246,7 +246,7 @@ func (d *deploy) build(c *Contract) (err error) {
 		return err
 	}
 	if migration != nil {
-		if err := db.conn.Exec("DETACH " + oldSchema); err != nil {
+		if err := db.conn.Exec("DETACH " + ir.OldSchema); err != nil {
 			return err
 		}
 	}
@@ -266,7 +266,7 @@ func (d *deploy) build(c *Contract) (err error) {
 func (d *deploy) copyTables(from *database) error {
 	for _, l := range from.plain {
 		var err error
-		if !d.plan.remakes(l.Name) {
+		if !deployplan.ReplacesRows(d.plan, l.Name) {
 			err = d.copyRows(from, l, "main")
 		} else if d.plan.Migration == nil {
 			err = from.mustBeEmpty(l)
@@ -288,7 +288,7 @@ func (d *deploy) checkReferences() error {
 	if err != nil {
 		return err
 	}
-	d.meter.start(&Query{ReadOnly: true, weight: sqlfunc.Least()}, 0)
+	d.meter.start(ir.EngineQuery(sqlfunc.Least()), 0)
 	db.watch(&d.meter, dangling)
 	db.conn.Limit(sqlite.LimitLength, db.longest)
 	row, err := dangling.Step()
@@ -309,7 +309,7 @@ func (d *deploy) checkReferences() error {
 }
 
 // mustBeEmpty refuses to drop a table that has rows. Only a MIGRATION may drop such a table.
-func (db *database) mustBeEmpty(l *layout) error {
+func (db *database) mustBeEmpty(l *statetable.Layout) error {
 	return db.each("SELECT 1 FROM "+aergosql.Name(l.Name)+" LIMIT 1", func(*sqlite.Stmt) error { return fail(fault.DeployLosesRows, l.Name) })
 }
 
@@ -324,19 +324,19 @@ func (d *deploy) refused(err error) error {
 
 // copyRows copies a table of the previous version into a schema of the new database. New columns
 // get their defaults.
-func (d *deploy) copyRows(from *database, l *layout, schema string) error {
-	write, err := d.fresh.prepareOwn(l.insertInto(schema))
+func (d *deploy) copyRows(from *database, l *statetable.Layout, schema string) error {
+	write, err := d.fresh.prepareOwn(l.InsertInto(schema))
 	if err != nil {
 		return err
 	}
 	defer write.Finalize()
-	weight, err := d.fresh.weigh(l.insertInto(schema))
+	weight, err := d.fresh.weigh(l.InsertInto(schema))
 	if err != nil {
 		return err
 	}
-	return from.each(l.selectSQL(), func(row *sqlite.Stmt) error {
+	return from.each(l.SelectSQL(), func(row *sqlite.Stmt) error {
 		size := 0
-		stored := make([]any, len(l.stored()))
+		stored := make([]any, len(l.Stored()))
 		for i := range stored {
 			v := row.Column(i)
 			stored[i] = v
@@ -372,13 +372,13 @@ func (d *deploy) total(totals []*sums) error {
 	return nil
 }
 
-func (d *deploy) totalTable(l *layout, totals []*sums) error {
+func (d *deploy) totalTable(l *statetable.Layout, totals []*sums) error {
 	cells := make([]any, len(l.Columns))
-	return d.fresh.each(l.selectSQL(), func(row *sqlite.Stmt) error {
+	return d.fresh.each(l.SelectSQL(), func(row *sqlite.Stmt) error {
 		if d.meter.add(gasRowRead); d.meter.over() {
 			return fail(fault.OutOfGas, "")
 		}
-		for i, c := range l.stored() {
+		for i, c := range l.Stored() {
 			cells[c] = row.Column(i)
 		}
 		for _, t := range totals {
@@ -392,7 +392,7 @@ func (d *deploy) totalTable(l *layout, totals []*sums) error {
 
 // rebuildInvariants computes all totals again and checks every INVARIANT on every stored row.
 func (d *deploy) rebuildInvariants(c *Contract, totals []*sums) error {
-	prefix, err := wire.AppendKey(tablePrefix(systemTotal, "total"), d.name)
+	prefix, err := wire.AppendKey(statetable.TablePrefix(systemTotal, "total"), d.name)
 	if err != nil {
 		return err
 	}
@@ -419,7 +419,7 @@ func (d *deploy) rebuildInvariants(c *Contract, totals []*sums) error {
 		maps.Copy(all, keys[v.Compare.Other])
 		if v.Compare.Table != "" {
 			err := d.eachKey(d.db.layouts[v.Compare.Table], func(key []byte) error {
-				all[string(key[len(d.db.layouts[v.Compare.Table].prefix):])] = true
+				all[string(key[len(d.db.layouts[v.Compare.Table].Prefix):])] = true
 				return nil
 			})
 			if err != nil {
@@ -453,14 +453,14 @@ func (d *deploy) refusedInvariant(err error) error {
 }
 
 // eachKey gives the state keys of a table's rows in the new database.
-func (d *deploy) eachKey(l *layout, fn func(key []byte) error) error {
+func (d *deploy) eachKey(l *statetable.Layout, fn func(key []byte) error) error {
 	names := slicesx.Map(l.Key, func(c int) string { return aergosql.Name(l.Columns[c].Name) })
 	var key []byte
 	return d.db.each("SELECT "+strings.Join(names, ",")+" FROM "+aergosql.Name(l.Name), func(row *sqlite.Stmt) (err error) {
 		if d.meter.add(gasRowRead); d.meter.over() {
 			return fail(fault.OutOfGas, "")
 		}
-		key = append(key[:0], l.prefix...)
+		key = append(key[:0], l.Prefix...)
 		for i := range l.Key {
 			if key, err = wire.AppendKey(key, row.Column(i)); err != nil {
 				return err
@@ -490,7 +490,7 @@ func (d *deploy) writeSystemRows(c *Contract) error {
 	if err := put(key, err, value, err2); err != nil {
 		return err
 	}
-	prefix, err := wire.AppendKey(tablePrefix(systemMerge, "rule"), d.name)
+	prefix, err := wire.AppendKey(statetable.TablePrefix(systemMerge, "rule"), d.name)
 	if err != nil {
 		return err
 	}
@@ -504,7 +504,7 @@ func (d *deploy) writeSystemRows(c *Contract) error {
 		}
 	}
 	for _, r := range c.Rules {
-		rows, err := r.rows(c.Name)
+		rows, err := ruleRows(r, c.Name)
 		if err != nil {
 			return err
 		}

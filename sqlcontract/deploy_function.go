@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/function"
 	"github.com/aergo-git/aergo-git/internal/engine/wasm"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // A module arrives as an argument of a deploy, and stays in the rows of aergo_contract.module. So every copy that has a state
@@ -59,10 +60,10 @@ func (h Header) Shown(args map[string]any) map[string]any {
 
 // Without returns the modules that a version of the contract does not use. version may be nil.
 func (m Modules) Without(version *Contract) Modules {
-	return slices.DeleteFunc(slices.Clone(m), func(code []byte) bool { return version != nil && version.uses(sha256.Sum256(code)) })
+	return slices.DeleteFunc(slices.Clone(m), func(code []byte) bool { return version != nil && usesModule(version, sha256.Sum256(code)) })
 }
 
-func (c *Contract) uses(module objectstore.Hash) bool {
+func usesModule(c *Contract, module objectstore.Hash) bool {
 	return slices.ContainsFunc(c.Functions, func(f *Function) bool { return f.Path != "" && f.Module == module })
 }
 
@@ -148,11 +149,11 @@ func (l loader) load() (fresh map[objectstore.Hash][]byte, err error) {
 			}
 		}
 		if err == nil {
-			err = library.Check(f.signature)
+			err = library.Check(ir.LinkageOf(f).Signature)
 		}
 		if function.Judged(err) {
 			if mistake, ok := errors.AsType[*function.Mistake](err); ok && f.Path == "" {
-				f = l.contract.scriptFunctions()[mistake.Script]
+				f = scriptFunctions(l.contract)[mistake.Script]
 			}
 			return nil, &notLoaded{f, err}
 		}
@@ -180,7 +181,7 @@ func (l loader) start(f *Function, code []byte) (*function.Library, error) {
 	if m.add(mostStart); m.over() {
 		return nil, fail(fault.OutOfGas, "")
 	}
-	library, err := l.contract.library(f, func() ([]byte, error) { return code, nil }, m.until)
+	library, err := loadLibrary(l.contract, f, func() ([]byte, error) { return code, nil }, m.deadline)
 	if err == function.ErrLate {
 		m.late = true
 		return nil, fail(fault.OutOfGas, "")
@@ -194,10 +195,10 @@ func (l loader) start(f *Function, code []byte) (*function.Library, error) {
 }
 
 // checkModules fails unless each of the arguments is a module of the contract, under its hash.
-func (c *Contract) checkModules(given map[string]any) error {
+func checkModules(c *Contract, given map[string]any) error {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		code, ok := given[name].([]byte)
-		if sum := sha256.Sum256(code); !ok || name != moduleArgument(sum) || !c.uses(sum) {
+		if sum := sha256.Sum256(code); !ok || name != moduleArgument(sum) || !usesModule(c, sum) {
 			return fail(fault.ArgumentMismatch, name)
 		}
 	}
@@ -206,7 +207,7 @@ func (c *Contract) checkModules(given map[string]any) error {
 
 // functions loads the functions of the new version, and stores its new modules. given has the arguments with modules.
 func (d *deploy) functions(c *Contract, given map[string]any) error {
-	if err := c.checkModules(given); err != nil {
+	if err := checkModules(c, given); err != nil {
 		return err
 	}
 	fresh, err := loader{c, given, d.s.get, &d.meter}.load()
@@ -241,11 +242,11 @@ func (d *deploy) takeModules() map[string]any {
 
 // CheckFunctions loads the functions of a contract as its deploy on a state would, and explains a failure in full: AG0309 shows
 // the place. That takes some seconds for a large module that this machine has not compiled before.
-// It does no more than MaxGas pays for, and fails with AG0439 after patience, unless that is zero.
-func (e *Engine) CheckFunctions(state objectstore.Hash, c *Contract, modules Modules, patience time.Duration) error {
+// It does no more than MaxGas pays for, and fails with AG0439 after the timeout, unless that is zero.
+func (e *Engine) CheckFunctions(state objectstore.Hash, c *Contract, modules Modules, timeout time.Duration) error {
 	m := newMeter(MaxGas)
-	if patience > 0 {
-		m.until = time.Now().Add(patience)
+	if timeout > 0 {
+		m.deadline = time.Now().Add(timeout)
 	}
 	l := loader{c, map[string]any{}, prolly.Load(e.nodes, state).Get, &m}
 	modules.AddTo(l.given)
@@ -253,7 +254,7 @@ func (e *Engine) CheckFunctions(state objectstore.Hash, c *Contract, modules Mod
 	var wrong *notLoaded
 	switch {
 	case m.late:
-		return fault.New(fault.ExecutionTimeout, "Deploy again: the producer keeps what it has compiled.", "loading the functions of %s took longer than %s, which is the limit of this producer", c.Name, patience)
+		return fault.New(fault.ExecutionTimeout, "Deploy again: the producer keeps what it has compiled.", "loading the functions of %s took longer than %s, which is the limit of this producer", c.Name, timeout)
 	case errors.As(err, &wrong):
 	case m.used > m.limit && !fault.Trouble(err):
 		return fault.New(fault.OutOfGas, "Split the contract, or do less at the start of its modules.", "loading the functions of %s needs more than %d gas", c.Name, MaxGas)
@@ -262,7 +263,10 @@ func (e *Engine) CheckFunctions(state objectstore.Hash, c *Contract, modules Mod
 	}
 	s := aergosql.PlainText(c.Name, c.Source)
 	if mistake, ok := errors.AsType[*function.Mistake](wrong.why); ok && wrong.Path == "" {
-		return s.Fail(codeFunction, c.placeOf(wrong.Function, mistake), "", "the script of %s is wrong: %v", wrong.Name, mistake)
+		return s.Fail(fault.InvalidFunction, scriptOffset(c, wrong.Function, mistake), "", "the script of %s is wrong: %v", wrong.Name, mistake)
 	}
-	return s.Fail(codeFunction, wrong.offset, "docs/reference/functions.md says what a module must have", "%s cannot be used: %v", wrong.Path, wrong.why)
+	return s.Fail(fault.InvalidFunction, ir.LinkageOf(wrong.Function).Offset, "docs/reference/functions.md says what a module must have", "%s cannot be used: %v", wrong.Path, wrong.why)
 }
+
+// Modules are the WebAssembly files of a contract's functions. A deploy carries those that the active version lacks.
+type Modules [][]byte

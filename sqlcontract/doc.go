@@ -5,7 +5,7 @@
 //
 //	engine := sqlcontract.NewEngine(store)                 // one per repository
 //	tree, err := sqlcontract.OpenTree(sqlcontract.Options{Engine: engine, Dir: ".aergo/work/main", Root: state, …})
-//	s, err := tree.Begin(sqlcontract.Block{Branch: id, Number: 7, Time: ms, May: mayWrite})
+//	s, err := tree.Begin(sqlcontract.Block{Branch: id, Number: 7, Time: ms, May: RightWrite})
 //	receipt, err := s.Run(tx)                              // tx comes from Verify
 //	sealed, err := s.Seal()                                // has the roots for the block's header
 //	err = sealed.WriteTo(batch)                            // add the header and refs to the same batch
@@ -18,6 +18,20 @@
 // only the rows that differ. [Session] makes one block on a tree. [Engine.Rebuild] computes the
 // roots of a block from its change list without executing anything, as a second way to verify it.
 //
+// # Structure
+//
+// This package has the transaction format and the executor: sessions (session*.go), statements (exec*.go), deploys (deploy*.go),
+// working trees (tree*.go), queries (query*.go) and traces (trace*.go). What needs no working tree is in the packages below
+// internal, each of which imports only those listed before it:
+//
+//	sqltext     operations on the tokens of SQL text
+//	ir          the types of a compiled contract, such as [Contract] and [Table], which are aliases here
+//	statetable  the state map as SQL tables
+//	compiler    parser, compiler and authorizer
+//	deployplan  comparison of two versions of a contract
+//	adhoc       conversion of single SQL statements to calls and deploys
+//	analysis    what a call depends on, and the rows to which it refers
+//
 // # Rows in the state map
 //
 //	key    wire key tuple (contract, table, primary key…), at most 1 KiB
@@ -28,7 +42,7 @@
 //
 //	("shop", "item", "tea") => [400, 10]
 //
-// A deploy changes no rows unless its source has a MIGRATION block for the version in force. Then
+// A deploy changes no rows unless its source has a MIGRATION block for the active version. Then
 // the deploy's net changes are the difference between the two states. So the layout of a table may
 // differ along a history; the state says which version's layout its rows have ([Tree.Deployed]).
 //
@@ -44,20 +58,20 @@
 //	AG0403 argument (text: its name)         AG0420 out of gas
 //	AG0404 contract entered twice            AG0421 too big: key, row, value, receipt, FOR
 //	AG0405 CALLs too deep                    AG0424 not valid JSON; AG0429 other error of the engine
-//	AG0406 version of a USE not in force     AG0430 precondition (text: which, from 1)
+//	AG0406 version of a USE not active       AG0430 precondition (text: which, from 1)
 //	AG0410 REQUIRE or RAISE (text: theirs)   AG0440 source does not compile (text: code)
 //	AG0411 CHECK                             AG0441 deploy plan forbidden
 //	AG0412 PRIMARY KEY or UNIQUE             AG0442 stored rows break a new constraint
 //	AG0413 NOT NULL                          AG0443 USE or CALL does not fit (text: which)
-//	AG0414 FOREIGN KEY                       AG0444 typed statements return other rows (in a merge)
+//	AG0414 FOREIGN KEY                       AG0444 ad-hoc statements return other rows (in a merge)
 //	AG0415 INVARIANT (text: its name)        AG0554 drops an INVARIANT that the branch keeps
 //	                                         AG0555 no INVARIANT where the branch requires one
 //
-// link.go has the codes AG0470 to AG0476, for rows of other ledgers, and function.go has AG0425 and AG0426.
+// link.go has the codes AG0470 to AG0476, for rows of other ledgers, and exec_function.go has AG0425 and AG0426.
 //
 // Codes of transactions that are not admitted: AG0431 expired or from the future, AG0432 seen
 // before, AG0433 bound to another branch, AG0434 salt used by another transaction, AG0435 arguments
-// erased, AG0436 patch, AG0444 typed statements return other rows, AG0446 this machine lacks an EVM
+// erased, AG0436 patch, AG0444 ad-hoc statements return other rows, AG0446 this machine lacks an EVM
 // module, and the errors of Block.May.
 //
 // # Invariants
@@ -67,7 +81,7 @@
 //   - A failed transaction changes no row. An error of this machine (disk, memory, damage) never
 //     becomes a receipt: it ends the session.
 //   - The state map and the SQLite databases have the same rows.
-//   - Every statement that runs has passed the fence.
+//   - Every statement that runs has passed the authorizer.
 //
 // In an SQL expression an integer that overflows becomes a REAL. A REAL cannot be returned, emitted
 // or passed as a parameter (AG0417). It cannot be stored either (AG0416), unless it has an exact

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // maxCalls is the largest depth of nested calls, with the transaction's own action. It belongs to
@@ -27,7 +28,7 @@ type place struct {
 	db       *database
 }
 
-// find gives the contract in force, or nil.
+// find gives the active contract, or nil.
 func (r *run) find(name string) (*deployed, error) {
 	if r.s != nil {
 		return r.s.find(name)
@@ -127,7 +128,7 @@ func (r *run) callValues(k *Call) ([]any, error) {
 	return values, err
 }
 
-// target finds the action of a CALL in the contracts in force now, which may have changed since the
+// target finds the action of a CALL in the active contracts now, which may have changed since the
 // deploy checked the CALL.
 func (r *run) target(k *Call) (activation, error) {
 	inner := activation{place: r.place, caller: r.caller}
@@ -163,7 +164,7 @@ func (r *run) target(k *Call) (activation, error) {
 	switch a := inner.running; {
 	case a == nil:
 		return inner, fail(fault.NotDeployed, name)
-	case (r.running.ReadOnly || k.onlyReads) && !a.ReadOnly:
+	case (r.running.ReadOnly || ir.ModeOf(k).ReadOnly) && !a.ReadOnly:
 		return inner, fail(fault.CallerNotAllowed, "readonly")
 	case k.Into != "" && len(a.Returns) != 1:
 		return inner, fail(fault.ArgumentMismatch, name+" RETURNS")
@@ -173,18 +174,18 @@ func (r *run) target(k *Call) (activation, error) {
 
 // take converts the values of a CALL to parameters. Their number and types must match.
 func (f *activation) take(k *Call, values []any) error {
-	args, err := k.match(f.running)
-	if wrong, ok := errors.AsType[*argumentError](err); ok {
-		return fail(fault.ArgumentMismatch, wrong.name)
+	args, err := ir.MatchArguments(k, f.running)
+	if wrong, ok := errors.AsType[*ir.ArgumentError](err); ok {
+		return fail(fault.ArgumentMismatch, wrong.Name)
 	}
 	f.vars = map[string]any{}
 	for i, p := range f.running.Params {
 		f.vars[p.Name] = p.Default
 		if x := args[i]; x >= 0 {
-			if k.ofEVM {
-				values[x] = p.narrowed(values[x])
+			if ir.ModeOf(k).FromEVM {
+				values[x] = narrowDigits(p, values[x])
 			}
-			if !p.takes(values[x]) {
+			if !ir.Accepts(p, values[x]) {
 				return fail(fault.ArgumentMismatch, p.Name)
 			}
 			f.vars[p.Name] = values[x]

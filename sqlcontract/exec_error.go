@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // failure says why a transaction failed; its receipt has the code and text. It is the same on every
@@ -26,7 +27,7 @@ const maxText = 1024
 
 // clip cuts a text to maxText at the end of a character. An invalid text becomes empty.
 func clip(s string) string {
-	if !goodText(s) {
+	if !ir.ValidText(s) {
 		return ""
 	}
 	if len(s) <= maxText {

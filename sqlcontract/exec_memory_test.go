@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // What a FOR has read is in memory until its body has run for each row, and
@@ -69,7 +70,9 @@ END;`)
 func TestTickStops(t *testing.T) {
 	for _, changed := range []int{0, 1, 1000} {
 		m := newMeter(100)
-		m.start(&Query{weight: sqlfunc.Least()}, changed)
+		q := &Query{}
+		ir.ProgramOf(q).Weight = sqlfunc.Least()
+		m.start(q, changed)
 		m.add(101 * gasUnit) // the hook's
 		steps := uint64(0)
 		for steps = m.every; !m.tick(new(sqlite.Stmt)); steps += m.every {

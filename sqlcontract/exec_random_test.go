@@ -17,14 +17,15 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // stateRows lists a table of the state map as judge.state does.
 func (w *world) stateRows(c *Contract, t *Table) string {
-	l := newLayout(c.Name, t)
+	l := statetable.NewLayout(c.Name, t)
 	var b strings.Builder
-	err := prolly.Load(w.engine.nodes, w.tree.Root()).Scan(l.prefix, wire.KeyPrefixEnd(l.prefix), func(key, value []byte) error {
-		cells, err := l.cells(key, value)
+	err := prolly.Load(w.engine.nodes, w.tree.Root()).Scan(l.Prefix, wire.KeyPrefixEnd(l.Prefix), func(key, value []byte) error {
+		cells, err := l.Cells(key, value)
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // Price says what the transactions of a block pay, and to whom.
@@ -34,30 +35,18 @@ type Price struct {
 }
 
 const (
-	feeTable = "aergo_fee"
-	lieTable = "aergo_lie"
-
 	// coinGas bounds one question to the coin. The template needs about 100.
 	coinGas = 20_000
 	// maxPayer bounds the name of a payer in a receipt, in bytes.
 	maxPayer = 128
-
-	codeUnderbid = fault.PriceTooHigh      // the price is higher than the signer agreed to
-	codePoor     = fault.InsufficientFunds // nobody can pay for the gas limit
-	codeNoCoin   = fault.CoinUnusable      // the coin is missing, or fails
-	codeSpent    = fault.FeeSpent          // the transaction spent the coins for its own fee
 )
 
 // unpaid is the failure of a transaction whose fee the coin has refused. The transaction leaves no trace.
-var unpaid = fail(codeNoCoin, "charge")
-
-// IsFeeTable tells whether only the engine writes a table of a coin. Its rows belong to one line of blocks: no merge or revert
-// changes them.
-func IsFeeTable(name string) bool { return name == feeTable || name == lieTable }
+var unpaid = fail(fault.CoinUnusable, "charge")
 
 // IsFeeRow tells whether a state key belongs to such a table.
 func IsFeeRow(key []byte) bool {
-	if !bytes.Contains(key, []byte(systemPrefix)) {
+	if !bytes.Contains(key, []byte(ir.SystemPrefix)) {
 		return false
 	}
 	_, table, _, err := RowKey(key)
@@ -93,7 +82,7 @@ func (s *Session) findPayer(tx VerifiedTransaction) (string, error) {
 		return "", nil
 	}
 	if h.Price < p.PerMillion {
-		return "", fault.New(codeUnderbid, "Fetch the directory, and sign the call again.",
+		return "", fault.New(fault.PriceTooHigh, "Fetch the directory, and sign the call again.",
 			"a million gas costs %s on this branch, but the signer of transaction %s agreed to %s", Coins(p.PerMillion), tx.id.Short(), Coins(h.Price))
 	}
 	answer, err := s.askCoin("payer", string(h.Account), int64(most))
@@ -102,15 +91,15 @@ func (s *Session) findPayer(tx VerifiedTransaction) (string, error) {
 	case failed:
 		return "", p.unusable(f)
 	case err == nil && (payer == "" || len(payer) > maxPayer):
-		return "", fault.New(codePoor, "Get coins or a sponsor, or give the call a lower gas limit.",
+		return "", fault.New(fault.InsufficientFunds, "Get coins or a sponsor, or give the call a lower gas limit.",
 			"the gas limit %d may cost %s, and neither %s nor a sponsor has that much", h.GasLimit, Coins(most), h.Account)
 	}
 	return payer, err
 }
 
 func (p *Price) unusable(f *failure) error {
-	return fault.New(codeNoCoin, "The owner of the coin can deploy a version that works. An admin can end the price: aergo branch price NAME 0",
-		"this branch has a price, but the contract %s cannot take fees: %s", p.Coin, Explain(Receipt{Code: f.code, Said: Said{Text: f.text}}))
+	return fault.New(fault.CoinUnusable, "The owner of the coin can deploy a version that works. An admin can end the price: aergo branch price NAME 0",
+		"this branch has a price, but the contract %s cannot take fees: %s", p.Coin, Explain(Receipt{Code: f.code, Said: Output{Text: f.text}}))
 }
 
 // onCoin prepares the engine's calls of the coin.
@@ -130,14 +119,14 @@ func (r *run) callCoin(action string, readOnly bool, args ...any) (any, error) {
 	if a == nil || len(a.Params) != len(args) || a.ReadOnly != readOnly {
 		return nil, fail(fault.NotDeployed, r.contract.contract.Name+"."+action)
 	}
-	r.vars, r.said = make(map[string]any, len(args)), Said{}
+	r.vars, r.output = make(map[string]any, len(args)), Output{}
 	for i, v := range args {
 		r.vars[a.Params[i].Name] = v
 	}
-	if err := r.action(a); err != nil || len(r.said.Rows) == 0 {
+	if err := r.action(a); err != nil || len(r.output.Rows) == 0 {
 		return nil, err
 	}
-	return r.said.Rows[0][0], nil
+	return r.output.Rows[0][0], nil
 }
 
 // askCoin runs a READONLY action of the coin between two transactions.

@@ -2,44 +2,12 @@ package sqlcontract
 
 import (
 	"bytes"
-	"fmt"
 	"maps"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
-	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
-
-// FileType is the type of columns and parameters that name a file. SQLite gets TEXT.
-const FileType = "FILE"
-
-// File is a value of the type FILE. The bytes are stored outside the ledger, under the file's name; a contract sees only this
-// value.
-type File struct {
-	Size int64 // in bytes
-	Name objectstore.Hash
-	Type string // up to 16 small letters and digits, such as pdf, or ""
-}
-
-// ParseFile reads a FILE: SIZE-HASH or SIZE-HASH.TYPE.
-func ParseFile(text string) (File, bool) {
-	size, hash, kind, ok := sqlfunc.ParseFile(text)
-	if !ok {
-		return File{}, false
-	}
-	name, err := objectstore.ParseHash(hash)
-	return File{Size: size, Name: name, Type: kind}, err == nil
-}
-
-// String formats the file as the text that contracts see.
-func (f File) String() string {
-	text := fmt.Sprintf("%d-%s", f.Size, f.Name)
-	if f.Type != "" {
-		text += "." + f.Type
-	}
-	return text
-}
 
 // Files returns the files that the arguments name; it returns none if the arguments are erased. Only arguments show to whom a
 // file belongs: their signer has the bytes or may read them, whereas a contract can construct the text of any FILE.
@@ -75,19 +43,14 @@ func NamesIn(data []byte) (names []objectstore.Hash) {
 	}
 }
 
-// fileColumns returns the SQL of a table with TEXT in place of FILE, and a CHECK for each such column. end is the token of the
-// table's closing parenthesis. Offsets in the source stay valid.
-func (p *parser) fileColumns(o *object, end int) string {
-	sql, start := []byte(p.counting(o.from, end+1)), p.Tokens[o.from].Start
-	for _, d := range definitions(p.Source, o.from, o.to) {
-		if t := p.Tokens[d.from+1]; !d.constraint && p.Upper(d.from+1) == FileType {
-			copy(sql[t.Start-start:], "TEXT")
-		}
-	}
-	sql = sql[:len(sql)-1]
-	for _, name := range o.files {
-		// Other programs read exported tables, so this calls no function of ours.
-		sql = fmt.Appendf(sql, `, CONSTRAINT "%s is a file" CHECK (%s GLOB '[0-9]*-*' AND length(unhex(substr(%[2]s, instr(%[2]s, '-') + 1, 64))) = 32)`, name, aergosql.Name(name))
-	}
-	return string(sql) + ")"
+// FileType is the type of columns and parameters that name a file. SQLite gets TEXT.
+const FileType = ir.FileType
+
+// File is a value of the type FILE. The bytes are stored outside the ledger, under the file's name; a contract sees only this
+// value.
+type File = ir.File
+
+// ParseFile reads a FILE: SIZE-HASH or SIZE-HASH.TYPE.
+func ParseFile(text string) (File, bool) {
+	return ir.ParseFile(text)
 }

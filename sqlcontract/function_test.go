@@ -116,13 +116,13 @@ func TestGasOfFunctions(t *testing.T) {
 		t.Errorf("%+v\n%+v", exact, less)
 	}
 
-	// A producer's patience ends a function, too.
+	// A producer's timeout ends a function, too.
 	q := w.request("bob", "post", "work", args{"n": int64(-1)})
 	q.GasLimit = MaxGas
 	tx := w.sign("bob", q)
 	s := w.begin(w.tree)
 	defer s.Rollback()
-	s.SetPatience(20 * time.Millisecond)
+	s.SetTimeout(20 * time.Millisecond)
 	if _, err := s.Run(tx); !fault.Is(err, "AG0439") {
 		t.Errorf("an endless function: %v", err)
 	}
@@ -216,7 +216,7 @@ func TestADeployAtAHigherTierStoresItsModule(t *testing.T) {
 	}
 }
 
-func TestCheckFunctionsHasPatience(t *testing.T) {
+func TestCheckFunctionsHasTimeout(t *testing.T) {
 	w := newWorld(t, "")
 	source, modules := tinyModules(t, 2)
 	c, err := Compile("c", source)
@@ -238,7 +238,7 @@ func TestLibrariesOfATransaction(t *testing.T) {
 		t.Fatal(err)
 	}
 	f, began := c.Functions[0], time.Now()
-	library, err := c.library(f, func() ([]byte, error) { return modules[0], nil }, time.Time{})
+	library, err := loadLibrary(c, f, func() ([]byte, error) { return modules[0], nil }, time.Time{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -248,15 +248,15 @@ func TestLibrariesOfATransaction(t *testing.T) {
 		}
 	}
 
-	m := meter{until: began}
+	m := meter{deadline: began}
 	db := &database{contract: c, meter: &m}
 	for range 300 {
 		if again, err := db.library(f); again != library || err != nil || m.libraries.size != library.Size() {
 			t.Fatalf("the library was not held, or counts %d bytes: %v", m.libraries.size, err)
 		}
-		m.excuse(time.Second)
+		m.extendDeadline(time.Second)
 	}
-	if got := m.until.Sub(began); got != maxExcused {
+	if got := m.deadline.Sub(began); got != maxLoadingGrace {
 		t.Errorf("the deadline has moved by %s", got)
 	}
 }
@@ -349,7 +349,7 @@ func TestRefusedFunctions(t *testing.T) {
 		"CREATE FUNCTION g() RETURNS TEXT LANGUAGE SCRIPT AS 'x';":                                     "between $$ and $$",
 		"CREATE FUNCTION g() RETURNS TEXT LANGUAGE SCRIPT AS $$ x;":                                    "not closed by $$",
 		"CREATE FUNCTION g() RETURNS TEXT LANGUAGE WASM AS 'f.wasm' SHA256 'ab';":                      "64 hexadecimal digits",
-		"CREATE VIEW v AS SELECT script AS $$, random() AS $$ FROM (SELECT 1 script);":                 "syntax error", // a script hides nothing from the fence
+		"CREATE VIEW v AS SELECT script AS $$, random() AS $$ FROM (SELECT 1 script);":                 "syntax error", // a script hides nothing from the authorizer
 	} {
 		if _, err := Compile("c", begin+more); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", more, err)

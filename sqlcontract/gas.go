@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // The gas table of engine 1. One unit is about one microsecond of one core, including a
@@ -33,7 +34,7 @@ const (
 	gasByteWritten = 2            // a byte of key and value, old and new
 	gasSource      = 16           // a byte of a deployed source
 	gasModule      = 4            // a byte of a deployed module, besides the work of compiling it
-	gasObject      = 20 * gasUnit // a table, index, view or trigger of the contract for which typed statements are compiled
+	gasObject      = 20 * gasUnit // a table, index, view or trigger of the contract for which ad-hoc statements are compiled
 	gasRowBuilt    = 5 * gasUnit  // a stored row that an upgrade copies, besides its bytes and the steps for writing it
 
 	gasByteOfHead = 1 * gasUnit  // a byte of the proof of another ledger's block: most are signatures and keys
@@ -47,13 +48,13 @@ const (
 	manyKept    = 32 << 20 // the price of a temporary byte rises by its base price per this many bytes
 )
 
-// mostSteps is, by tier, the largest number of VM steps between two calls of the progress handler;
+// maxSteps is, by tier, the largest number of VM steps between two calls of the progress handler;
 // there are fewer if the gas left pays for fewer. Temporary bytes are counted at multiples of
-// mostSteps only, so that gas does not depend on the gas limit. Temporary data of shorter life is
+// maxSteps only, so that gas does not depend on the gas limit. Temporary data of shorter life is
 // free, at most 1 MiB.
 //
 // Invariant: powers of two.
-var mostSteps = [sqlfunc.Tiers]uint64{1024, 256, 64}
+var maxSteps = [sqlfunc.Tiers]uint64{1024, 256, 64}
 
 // gasRegister is the base price of a register in a trigger's frame. It is a variable because
 // TestGasSearch sets it to zero and must notice.
@@ -106,8 +107,8 @@ type meter struct {
 	held  uint64 // registers in the frames of its triggers
 	kept  uint64 // largest number of temporary bytes so far
 
-	until time.Time // the producer's deadline; zero for no limit
-	late  bool      // the deadline has passed, so the transaction stops and is refused
+	deadline time.Time // the producer's deadline; zero for no limit
+	late     bool      // the deadline has passed, so the transaction stops and is refused
 
 	libraries libraries
 }
@@ -144,12 +145,12 @@ func (m *meter) raise() bool {
 	return true
 }
 
-func (m *meter) over() bool { return m.used > m.limit || m.look() }
+func (m *meter) over() bool { return m.used > m.limit || m.checkDeadline() }
 
-// look checks whether the producer's deadline has passed.
-func (m *meter) look() bool {
-	if !m.until.IsZero() && !m.late {
-		m.late = time.Now().After(m.until)
+// checkDeadline checks whether the producer's deadline has passed.
+func (m *meter) checkDeadline() bool {
+	if !m.deadline.IsZero() && !m.late {
+		m.late = time.Now().After(m.deadline)
 	}
 	return m.late
 }
@@ -171,15 +172,15 @@ func (m *meter) gas() uint64 { return cmp.Or(m.trusted, (min(m.used, m.limit)+ga
 // prepare charges for compiling a statement when it first runs in a transaction. The connection may
 // have the statement prepared already, but not after an interrupted write, and gas must not depend
 // on that.
-func (m *meter) prepare(q *Query) { m.add(uint64(q.program) * gasPrepared) }
+func (m *meter) prepare(q *Query) { m.add(uint64(ir.ProgramOf(q).Instructions) * gasPrepared) }
 
 // start prepares the meter for one statement. changed is the number of rows that restore would
 // write again after a stop.
 func (m *meter) start(q *Query, changed int) {
-	m.look()
+	m.checkDeadline()
 	m.add(gasStatement)
-	m.price, m.steps, m.grace, m.held, m.kept = q.weight[m.tier], 0, 0, 0, 0
-	for m.every = mostSteps[m.tier]; m.every > 1+(m.limit-min(m.used, m.limit))/m.price; {
+	m.price, m.steps, m.grace, m.held, m.kept = ir.ProgramOf(q).Weight[m.tier], 0, 0, 0, 0
+	for m.every = maxSteps[m.tier]; m.every > 1+(m.limit-min(m.used, m.limit))/m.price; {
 		m.every /= 2
 	}
 	if !q.ReadOnly {
@@ -195,10 +196,10 @@ const (
 // tick is the progress handler of the running statement.
 func (m *meter) tick(st *sqlite.Stmt) (stop bool) {
 	m.steps += m.every
-	if m.steps%mostSteps[m.tier] == 0 {
+	if m.steps%maxSteps[m.tier] == 0 {
 		m.keep(st.Temporary())
 	}
-	if m.look() {
+	if m.checkDeadline() {
 		return true
 	}
 	if m.used+m.steps*m.price <= m.limit {
@@ -296,7 +297,7 @@ const (
 // full is the failure that undoes a transaction before Run gives ErrFull.
 var full = fail(FullCode, "")
 
-// late is the failure of a transaction that took longer than Session.SetPatience allows.
+// late is the failure of a transaction that took longer than Session.SetTimeout allows.
 var late = fail(fault.ExecutionTimeout, "")
 
 // SetBudget makes blocks smaller than BlockGas and BlockBytes allow, to test work that needs several
@@ -336,8 +337,8 @@ func costOf(tx Transaction, answer objectstore.Leaf, receipt Receipt, rows []Row
 	return c
 }
 
-// mostChanges gives the limit for the changes of a transaction, in bytes.
-func mostChanges(h Header) int {
+// changesBound gives the limit for the changes of a transaction, in bytes.
+func changesBound(h Header) int {
 	switch {
 	case h.Kind == KindDeploy || h.OfMerge():
 		return wideChanges

@@ -268,7 +268,7 @@ func eachRow(sql string, fn func(*sqlite.Stmt)) error {
 
 // A producer may refuse a call or deploy that takes too long for him. It leaves nothing,
 // and what the block had is still there.
-func TestPatience(t *testing.T) {
+func TestTimeout(t *testing.T) {
 	w := newWorld(t, "")
 	w.deploy("alice", "money", money+"CREATE ACTION forever() PUBLIC AS BEGIN\n"+
 		"  UPDATE account SET amount = amount + (WITH RECURSIVE r(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM r) SELECT count(i) FROM r);\nEND;\n"+
@@ -277,7 +277,7 @@ func TestPatience(t *testing.T) {
 	w.now += 1000
 	w.number++
 	s := w.begin(w.tree)
-	s.SetPatience(20 * time.Millisecond)
+	s.SetTimeout(20 * time.Millisecond)
 	first := w.tx("alice", "money.fill", args{"n": int64(5)})
 	for _, action := range []string{"money.forever", "money.steps"} {
 		r := w.request("bob", "money", strings.TrimPrefix(action, "money."), nil)
@@ -291,15 +291,15 @@ func TestPatience(t *testing.T) {
 	if _, err := s.Run(w.deployTx("bob", "slow", forever, nil)); !fault.Is(err, "AG0439") {
 		t.Errorf("a deploy with a slow CONSTRUCTOR: %v", err)
 	}
-	s.SetPatience(time.Millisecond)
+	s.SetTimeout(time.Millisecond)
 	if _, err := s.Run(w.deployTx("alice", "money", money+"CREATE INDEX amounts ON account(amount);\n", nil)); !fault.Is(err, "AG0439") {
 		t.Errorf("an upgrade that copies many rows: %v", err)
 	}
 	m := newMeter(1000)
-	if m.until = time.Unix(0, 0); m.last() {
+	if m.deadline = time.Unix(0, 0); m.last() {
 		t.Error("the clock, not gas, decides that a value is too long for good")
 	}
-	s.SetPatience(0)
+	s.SetTimeout(0)
 	if r, err := s.Run(first); err != nil || s.Len() != 1 {
 		t.Errorf("afterwards: %+v, %v, %d recorded", r, err, s.Len())
 	}

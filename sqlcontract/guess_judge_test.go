@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
 
 // judge runs actions on plain SQLite, with the contract's schema and nothing of
@@ -69,13 +71,13 @@ func (j *judge) upgrade(c *Contract, version int) *judge {
 		n.must(n.conn.Exec("ATTACH ':memory:' AS old"))
 		for _, o := range j.c.Schema {
 			if o.Type == "table" {
-				n.must(n.conn.Exec(inSchema(o.SQL, "old")))
+				n.must(n.conn.Exec(sqltext.InSchema(o.SQL, "old")))
 				n.take(j, "old", j.c.Table(o.Name))
 			}
 		}
 	}
 	for _, t := range j.c.Tables {
-		if !plan.remakes(t.Name) {
+		if !deployplan.ReplacesRows(plan, t.Name) {
 			n.take(j, "main", t)
 		}
 	}

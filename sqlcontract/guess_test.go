@@ -400,7 +400,7 @@ func (g *guess) literal(typ string) string {
 	return g.pick("x''", "x'00'", "x'02'", "x'ff'")
 }
 
-// refused goes back to the contract in force, after a deploy failed: its
+// refused goes back to the active contract, after a deploy failed: its
 // tables and objects are those that g writes again.
 func (g *guess) refused(was *guess) {
 	g.tables, g.objects, g.checks, g.acts = was.tables, was.objects, was.checks, was.acts

@@ -3,7 +3,6 @@ package sqlcontract
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,10 +11,11 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/lightclient"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // A row of another ledger becomes an argument in two steps. aergo_link.head checks a block against the signers of the link, and
@@ -35,54 +35,6 @@ const (
 	codeOtherVersion = fault.LinkVersionChanged    // text: link.contract
 	codeDayLimit     = fault.LinkDailyLimit        // text: link.contract.table
 )
-
-// A Pin lets the rows of one table of another ledger count.
-type Pin struct {
-	Contract string `json:"contract"`
-	Table    string `json:"table"`
-	// Version pins the code. The hash of the source would not: its owner could deploy a version that writes rows for him, and
-	// then the old source again.
-	Version  int64  `json:"version"`
-	Code     string `json:"code"`     // hex, for people who compare it with a source
-	Columns  string `json:"columns"`  // "id TEXT,amount INTEGER": the key, then the stored columns
-	Keys     int64  `json:"keys"`     // number of columns in the key
-	Defaults string `json:"defaults"` // hex of a row with the defaults of the other columns
-	Counts   string `json:"counts"`   // the column that ADay sums up; "": ADay counts rows
-	ADay     *int64 `json:"a_day"`    // what each contract of this ledger may take on one day (UTC); nil: no limit
-}
-
-// Pins gives a Pin for each APPEND ONLY table of the contract, if it is in force as this version. Rows of other tables do not
-// count in other ledgers, because they could be taken back behind a proof.
-func (c *Contract) Pins(version int) (list []Pin, err error) {
-	for _, t := range c.Tables {
-		if !t.AppendOnly {
-			continue
-		}
-		defaults, err := wire.AppendRow(nil, slicesx.Map(t.Values, func(i int) any { return t.Columns[i].Default }))
-		if err != nil {
-			return nil, err
-		}
-		columns := slicesx.Map(slices.Concat(t.Key, t.Values), func(i int) string { return t.Columns[i].Name + " " + t.Columns[i].Type })
-		list = append(list, Pin{Contract: c.Name, Table: t.Name, Version: int64(version), Code: c.Code.String(),
-			Columns: strings.Join(columns, ","), Keys: int64(len(t.Key)), Defaults: hex.EncodeToString(defaults)})
-	}
-	return list, nil
-}
-
-// Layout gives the pinned table: its key columns, then its other columns. Columns have no defaults.
-func (p Pin) Layout() *Table {
-	t := &Table{Name: p.Table, AppendOnly: true}
-	for column := range strings.SplitSeq(p.Columns, ",") {
-		if i := len(t.Columns); int64(i) < p.Keys {
-			t.Key = append(t.Key, i)
-		} else {
-			t.Values = append(t.Values, i)
-		}
-		name, typ, _ := strings.Cut(column, " ")
-		t.Columns = append(t.Columns, Column{Name: name, Type: typ, NotNull: t.Values == nil})
-	}
-	return t
-}
 
 // PinsArgument gives the argument pins of aergo_link.add.
 func PinsArgument(list []Pin) (string, error) {
@@ -125,7 +77,7 @@ func (r *run) systemRow(key []byte, into ...any) (found bool, err error) {
 
 // systemKey gives the key of a row of a system table. It cannot fail for names, hashes and numbers.
 func systemKey(contract, table string, pk ...any) []byte {
-	key, _ := wire.AppendKey(tablePrefix(contract, table), pk...)
+	key, _ := wire.AppendKey(statetable.TablePrefix(contract, table), pk...)
 	return key
 }
 
@@ -148,7 +100,7 @@ func (r *run) link(ledger objectstore.Hash) (link, error) {
 func (r *run) guardLink() error {
 	switch r.called {
 	case "add":
-		if !goodName(r.args["name"].(string)) {
+		if !validName(r.args["name"].(string)) {
 			return fail(fault.ArgumentMismatch, "name")
 		}
 		_, err := r.hashArgument("ledger")
@@ -250,7 +202,7 @@ func (r *run) proveRow(p Param) error {
 	root := objectstore.Hash(state)
 	version, err1 := r.provenVersion(root, o.Contract, row.Contract)
 	value, present, err2 := row.Row.Verify(root, row.Key)
-	key, ofTable := bytes.CutPrefix(row.Key, tablePrefix(o.Contract, o.Table))
+	key, ofTable := bytes.CutPrefix(row.Key, statetable.TablePrefix(o.Contract, o.Table))
 	switch {
 	case !ofTable:
 		return unproven("it belongs to another table")
@@ -268,8 +220,8 @@ func (r *run) proveRow(p Param) error {
 	if !ok {
 		return unproven("it does not fit the columns of its table")
 	}
-	for _, column := range o.reads {
-		i := t.index(column)
+	for _, column := range ir.ColumnsRead(o) {
+		i := ir.ColumnIndex(t, column)
 		if i < 0 || i >= len(cells) {
 			return unproven("it has no column " + column)
 		}
@@ -289,8 +241,8 @@ func (r *run) proveRow(p Param) error {
 	return r.countTaken(systemKey(systemTaken, "taken", l.ledger, o.Contract, o.Table, r.contract.contract.Name), name, weight, limit)
 }
 
-// inForce is a verified proof of the version of a contract in a state of another ledger.
-type inForce struct {
+// activeVersion is a verified proof of the version of a contract in a state of another ledger.
+type activeVersion struct {
 	root     objectstore.Hash
 	contract string
 	proof    []byte
@@ -301,7 +253,7 @@ type inForce struct {
 // block mostly share it. Gas does not depend on that.
 func (r *run) provenVersion(root objectstore.Hash, contract string, proof []byte) (int64, error) {
 	if r.s != nil {
-		if last := r.s.inForce; last.root == root && last.contract == contract && bytes.Equal(last.proof, proof) {
+		if last := r.s.provenActive; last.root == root && last.contract == contract && bytes.Equal(last.proof, proof) {
 			return last.version, nil
 		}
 	}
@@ -315,7 +267,7 @@ func (r *run) provenVersion(root objectstore.Hash, contract string, proof []byte
 	}
 	is, err := decodeCurrent(value)
 	if err == nil && r.s != nil {
-		r.s.inForce = inForce{root, contract, proof, is.version}
+		r.s.provenActive = activeVersion{root, contract, proof, is.version}
 	}
 	return is.version, err
 }
@@ -351,7 +303,7 @@ func weightOf(t *Table, cells []any, counts string) (weight int64, ok bool) {
 	if counts == "" {
 		return 1, true
 	}
-	if i := t.index(counts); i >= 0 {
+	if i := ir.ColumnIndex(t, counts); i >= 0 {
 		weight, ok = cells[i].(int64)
 	}
 	return weight, ok && weight >= 0
@@ -384,7 +336,7 @@ func (r *run) countTaken(key []byte, name string, weight, limit int64) error {
 // SameTaken tells whether the same transactions have taken rows of other ledgers in two states.
 func (e *Engine) SameTaken(a, b objectstore.Hash) (bool, error) {
 	differs := errors.New("the trails differ")
-	prefix := contractPrefix(systemTaken)
+	prefix := statetable.ContractPrefix(systemTaken)
 	err := prolly.Diff(prolly.Load(e.nodes, a), prolly.Load(e.nodes, b), prefix, wire.KeyPrefixEnd(prefix), func(_, old, new []byte) error {
 		if len(old) < sha256.Size || !bytes.HasSuffix(new, old[len(old)-sha256.Size:]) { // a row ends with its trail
 			return differs

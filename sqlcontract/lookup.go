@@ -9,6 +9,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // Version is one deployed version of a contract.
@@ -21,7 +23,7 @@ type Version struct {
 	Origin  string    // location of its source, or ""
 }
 
-// Version gives a version of a contract, in force or not. AG0401 means that there is none.
+// Version gives a version of a contract, active or not. AG0401 means that there is none.
 func (t *Tree) Version(name string, number int) (Version, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -35,7 +37,7 @@ func (t *Tree) Version(name string, number int) (Version, error) {
 	return Version{Number: number, Source: v.source, Code: v.code, Author: v.author, Created: time.UnixMilli(v.created).UTC(), Origin: v.origin}, nil
 }
 
-// ContractIn compiles the contract in force in a state. get reads the state map by key. A verifier
+// ContractIn compiles the active contract in a state. get reads the state map by key. A verifier
 // of a proof passes a get that knows only proven entries; a prover passes one that records the
 // keys. AG0401 means that the state has no such contract.
 func (e *Engine) ContractIn(get func(key []byte) (value []byte, ok bool, err error), name string) (*Contract, error) {
@@ -44,7 +46,7 @@ func (e *Engine) ContractIn(get func(key []byte) (value []byte, ok bool, err err
 		return nil, err
 	}
 	if d == nil {
-		return nil, errNoContract(name)
+		return nil, ir.NoContractError(name)
 	}
 	return d.contract, nil
 }
@@ -95,7 +97,7 @@ func (s *Session) Contract(name string) (*Contract, objectstore.Account, int, er
 		return nil, "", 0, err
 	}
 	if d == nil {
-		return nil, "", 0, errNoContract(name)
+		return nil, "", 0, ir.NoContractError(name)
 	}
 	return d.contract, d.owner, int(d.version), nil
 }
@@ -104,7 +106,7 @@ func (s *Session) Contract(name string) (*Contract, objectstore.Account, int, er
 func (e *Engine) CountRows(root objectstore.Hash, contract string, most int) (int, error) {
 	n := 0
 	enough := errors.New("enough")
-	prefix := contractPrefix(contract)
+	prefix := statetable.ContractPrefix(contract)
 	err := prolly.Load(e.nodes, root).Scan(prefix, wire.KeyPrefixEnd(prefix), func([]byte, []byte) error {
 		if n++; n >= most {
 			return enough

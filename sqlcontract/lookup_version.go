@@ -7,9 +7,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
-// Deployed gives the contract of a name and version number, in force or not. AG0401 means that
+// Deployed gives the contract of a name and version number, active or not. AG0401 means that
 // there is none.
 func (t *Tree) Deployed(name string, number int) (*Contract, error) {
 	t.mu.Lock()
@@ -35,7 +36,7 @@ func (e *Engine) deployed(from get, name string, number int) (*Contract, error) 
 	return e.contract(name, v.source, false)
 }
 
-// VersionOf gives the number of the version in force. It is 0 for a system contract and for a
+// VersionOf gives the number of the active version. It is 0 for a system contract and for a
 // missing one.
 func (t *Tree) VersionOf(name string) (int, error) {
 	t.mu.Lock()
@@ -47,7 +48,7 @@ func (t *Tree) VersionOf(name string) (int, error) {
 	return int(c.version), err
 }
 
-// Deployment is a deploy as recorded in the rows of its transaction: the version in force before (0
+// Deployment is a deploy as recorded in the rows of its transaction: the active version before (0
 // for none) and after.
 type Deployment struct {
 	Contract      string
@@ -56,7 +57,7 @@ type Deployment struct {
 
 // DeploymentIn finds a deploy among the net row changes of one transaction.
 func DeploymentIn(rows []RowChange) (d Deployment, ok bool, err error) {
-	prefix := tablePrefix(systemContract, "current")
+	prefix := statetable.TablePrefix(systemContract, "current")
 	for _, r := range rows {
 		if !bytes.HasPrefix(r.Key, prefix) || r.New == nil {
 			continue
@@ -83,7 +84,7 @@ func DeploymentIn(rows []RowChange) (d Deployment, ok bool, err error) {
 	return d, false, nil
 }
 
-// CommonVersion gives the source of the newest version of a contract that both states had in force
+// CommonVersion gives the source of the newest version of a contract that both states had deployed
 // at some time. It is empty if there is none.
 func CommonVersion(ours, theirs func(key []byte) (value []byte, ok bool, err error), name string) (string, error) {
 	known := map[objectstore.Hash]bool{}

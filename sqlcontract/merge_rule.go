@@ -7,6 +7,9 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // MergeRuleIn reads the merge rule of a column ("" for the whole table) from the system contract
@@ -56,7 +59,7 @@ func (s *Session) Settle(contract, action string, base, ours, theirs any) (v any
 	}
 	d, err := s.find(contract)
 	if err != nil || d == nil {
-		return nil, false, errors.Join(err, errNoContract(contract))
+		return nil, false, errors.Join(err, ir.NoContractError(contract))
 	}
 	a := d.contract.Action(action)
 	if a == nil || len(a.Params) != 3 || !a.ReadOnly {
@@ -77,10 +80,10 @@ func (s *Session) Settle(contract, action string, base, ours, theirs any) (v any
 	case err != nil:
 		s.broken = fmt.Errorf("settling a cell with %s.%s: %w", contract, action, err)
 		return nil, false, s.broken
-	case len(r.said.Rows) != 1 || len(r.said.Rows[0]) != 1:
+	case len(r.output.Rows) != 1 || len(r.output.Rows[0]) != 1:
 		return nil, false, nil
 	}
-	return r.said.Rows[0][0], true, nil
+	return r.output.Rows[0][0], true, nil
 }
 
 // MaySet tells whether an account may choose a new value for a cell when it resolves a merge. These
@@ -96,7 +99,7 @@ func (p revert) maySet(contract, table, column string, account objectstore.Accou
 		return false, err
 	}
 	if d.owner == account {
-		return d.contract.OwnerMay(mayWrite), nil
+		return d.contract.OwnerMay(ir.RightWrite), nil
 	}
 	get := p.get
 	rule, ok, err := MergeRuleIn(get, contract, table, column)
@@ -144,11 +147,11 @@ func (e *Engine) Migrated(before, after func(key []byte) (value []byte, ok bool,
 			return false, err
 		}
 		if old != nil {
-			plan, err := PlanDeploy(old, c, int(number-1))
+			plan, err := deployplan.Compare(old, c, int(number-1))
 			if err != nil {
 				return false, err
 			}
-			if m := plan.Migration; m != nil && (table == "" || m.wrote[table]) || plan.remakes(table) {
+			if m := plan.Migration; m != nil && (table == "" || ir.AccessOf(m).Writes[table]) || deployplan.ReplacesRows(plan, table) {
 				return true, nil
 			}
 		}
@@ -157,7 +160,7 @@ func (e *Engine) Migrated(before, after func(key []byte) (value []byte, ok bool,
 	return false, nil
 }
 
-// currentIn reads the version of a contract in force. Version 0 means that there is none.
+// currentIn reads the version of an active contract. Version 0 means that there is none.
 func currentIn(from get, name string) (cur current, ok bool, err error) {
 	key, err := currentKey(name)
 	if err != nil {
@@ -171,8 +174,8 @@ func currentIn(from get, name string) (cur current, ok bool, err error) {
 	return cur, true, err
 }
 
-// rows gives the rows of aergo_merge.rule for a rule, by key.
-func (r MergeRule) rows(contract string) ([]entry, error) {
+// ruleRows gives the rows of aergo_merge.rule for a rule, by key.
+func ruleRows(r MergeRule, contract string) ([]entry, error) {
 	columns := r.Columns
 	if len(columns) == 0 {
 		columns = []string{""}
@@ -197,5 +200,5 @@ func (r MergeRule) rows(contract string) ([]entry, error) {
 }
 
 func ruleKey(contract, table, column string) ([]byte, error) {
-	return wire.AppendKey(tablePrefix(systemMerge, "rule"), contract, table, column)
+	return wire.AppendKey(statetable.TablePrefix(systemMerge, "rule"), contract, table, column)
 }

@@ -17,6 +17,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // evolution is a contract of random tables that changes at random, with a model
@@ -49,7 +52,7 @@ func (t *evoTable) sql() string {
 			s += " NOT NULL"
 		}
 		if c.deflt != nil {
-			s += " DEFAULT " + sqlLiteral(c.deflt)
+			s += " DEFAULT " + ir.SQLLiteral(c.deflt)
 		}
 		parts = append(parts, s)
 	}
@@ -79,7 +82,7 @@ func (t *evoTable) dump() []string {
 func showCells(row []any) string {
 	var parts []string
 	for _, v := range row {
-		parts = append(parts, sqlLiteral(v))
+		parts = append(parts, ir.SQLLiteral(v))
 	}
 	return strings.Join(parts, ",")
 }
@@ -179,7 +182,7 @@ func (e *evolution) evolve() {
 			c := e.column()
 			n.columns = append(n.columns, c)
 			set := e.cell(c.typ)
-			say("UPDATE %s SET %s = %s WHERE %s IS NOT NULL", t.name, c.name, sqlLiteral(set), v.name)
+			say("UPDATE %s SET %s = %s WHERE %s IS NOT NULL", t.name, c.name, ir.SQLLiteral(set), v.name)
 			each(func(row []any) []any {
 				if row[value] != nil {
 					return append(row, set)
@@ -303,7 +306,7 @@ func compareCells(a, b any) int {
 func (w *world) contractRows(contract string) map[string]string {
 	w.t.Helper()
 	rows := map[string]string{}
-	prefix := contractPrefix(contract)
+	prefix := statetable.ContractPrefix(contract)
 	err := prolly.Load(w.engine.nodes, w.tree.Root()).Scan(prefix, wire.KeyPrefixEnd(prefix), func(key, value []byte) error {
 		rows[string(key)] = string(value)
 		return nil
@@ -319,7 +322,7 @@ func (e *evolution) judge(t *testing.T, before []*evoTable) string {
 	var b strings.Builder
 	b.WriteString("ATTACH ':memory:' AS old;\n")
 	for i, sql := range e.creates {
-		b.WriteString(inSchema(sql, "old") + ";\n")
+		b.WriteString(sqltext.InSchema(sql, "old") + ";\n")
 		for _, row := range before[i].rows {
 			fmt.Fprintf(&b, "INSERT INTO old.%s VALUES (%s);\n", before[i].name, showCells(row))
 		}
@@ -483,7 +486,7 @@ func laidAnew(before, after []*evoTable) (list []string) {
 		for _, is := range after {
 			n := min(len(was.columns), len(is.columns))
 			if was.name == is.name && (was.keys != is.keys || !reflect.DeepEqual(was.columns[:n], is.columns[:n])) {
-				list = append(list, string(tablePrefix("guess", is.name)))
+				list = append(list, string(statetable.TablePrefix("guess", is.name)))
 			}
 		}
 	}
@@ -514,7 +517,7 @@ func checkNet(t *testing.T, w *world, before map[string]string, anew []string, s
 			t.Fatal(err)
 		}
 		for _, r := range g.Rows {
-			if bytes.HasPrefix(r.Key, contractPrefix("guess")) {
+			if bytes.HasPrefix(r.Key, statetable.ContractPrefix("guess")) {
 				got[string(r.Key)] = string(r.Old) + " => " + string(r.New)
 			}
 		}

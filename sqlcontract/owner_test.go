@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 const journal = `DIALECT 1;
@@ -21,7 +22,7 @@ CREATE ACTION again(:id INTEGER, :account TEXT, :amount INTEGER) PUBLIC AS BEGIN
 func (w *world) change(who, contract, table string, row PatchRow, key ...any) VerifiedTransaction {
 	w.t.Helper()
 	var err error
-	if row.Key, err = wire.AppendKey(tablePrefix(contract, table), key...); err != nil {
+	if row.Key, err = wire.AppendKey(statetable.TablePrefix(contract, table), key...); err != nil {
 		w.t.Fatal(err)
 	}
 	a, err := RevertArguments([]PatchRow{row}, []objectstore.Hash{objectstore.Sum(objectstore.KindBlock, row.Key)})
@@ -52,8 +53,8 @@ func TestAppendOnly(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Rollback()
-	l := newLayout("books", must(t, w, "books").Table("entry"))
-	row := RowChange{Key: wire.AppendKeyInt(bytes.Clone(l.prefix), 1)}
+	l := statetable.NewLayout("books", must(t, w, "books").Table("entry"))
+	row := RowChange{Key: wire.AppendKeyInt(bytes.Clone(l.Prefix), 1)}
 	for _, v := range []struct {
 		into   *[]byte
 		amount int64

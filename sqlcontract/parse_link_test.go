@@ -27,21 +27,21 @@ END;
 	}
 	body := func(s string) string { return "CREATE ACTION a(:s ROW OF home.c.t) PUBLIC AS BEGIN " + s + " END;" }
 	for source, code := range map[string]string{
-		"USE LEDGER home;": codeSchema,
-		"CREATE ACTION a(:s ROW OF away.c.t) PUBLIC AS BEGIN RETURN; END;":              codeUnknown,
-		"CREATE ACTION a(:s ROW OF home.c) PUBLIC AS BEGIN RETURN; END;":                codeSyntax,
-		"CREATE ACTION a(:s ROW OF home.c.t DEFAULT NULL) PUBLIC AS BEGIN RETURN; END;": codeSchema,
-		"CREATE ACTION a(:s ROW OF home.c.t) CONSTRUCTOR AS BEGIN RETURN; END;":         codeSchema,
-		"CREATE ACTION a() PUBLIC RETURNS (s ROW OF home.c.t) AS BEGIN RETURN; END;":    codeSyntax,
-		body("LET :s = 1;"):                               codeSchema,
-		body("LET :s.amount = 1;"):                        codeSchema,
-		body("LET :s$amount = 1;"):                        codeSyntax,
-		body("FOR s IN (SELECT 1 AS amount) DO END FOR;"): codeSchema,
-		body("REQUIRE :s;"):                               codeSyntax,
-		body("REQUIRE :s.@caller;"):                       codeSyntax,
-		body(`REQUIRE :s."$time";`):                       codeSchema,
+		"USE LEDGER home;": fault.InvalidSchema,
+		"CREATE ACTION a(:s ROW OF away.c.t) PUBLIC AS BEGIN RETURN; END;":              fault.UnknownName,
+		"CREATE ACTION a(:s ROW OF home.c) PUBLIC AS BEGIN RETURN; END;":                fault.ContractSyntax,
+		"CREATE ACTION a(:s ROW OF home.c.t DEFAULT NULL) PUBLIC AS BEGIN RETURN; END;": fault.InvalidSchema,
+		"CREATE ACTION a(:s ROW OF home.c.t) CONSTRUCTOR AS BEGIN RETURN; END;":         fault.InvalidSchema,
+		"CREATE ACTION a() PUBLIC RETURNS (s ROW OF home.c.t) AS BEGIN RETURN; END;":    fault.ContractSyntax,
+		body("LET :s = 1;"):                               fault.InvalidSchema,
+		body("LET :s.amount = 1;"):                        fault.InvalidSchema,
+		body("LET :s$amount = 1;"):                        fault.ContractSyntax,
+		body("FOR s IN (SELECT 1 AS amount) DO END FOR;"): fault.InvalidSchema,
+		body("REQUIRE :s;"):                               fault.ContractSyntax,
+		body("REQUIRE :s.@caller;"):                       fault.ContractSyntax,
+		body(`REQUIRE :s."$time";`):                       fault.InvalidSchema,
 		`CREATE TABLE t (id INTEGER PRIMARY KEY, b BLOB); MERGE RULE ON t (b) USING ACTION m;
-		 CREATE ACTION m(:base ROW OF home.c.t, :ours BLOB, :theirs BLOB) PRIVATE READONLY RETURNS (b BLOB) AS BEGIN RETURN :ours; END;`: codeSchema,
+		 CREATE ACTION m(:base ROW OF home.c.t, :ours BLOB, :theirs BLOB) PRIVATE READONLY RETURNS (b BLOB) AS BEGIN RETURN :ours; END;`: fault.InvalidSchema,
 	} {
 		if _, err := Compile("mine", "DIALECT 1; USE LEDGER home; "+source); !fault.Is(err, code) {
 			t.Errorf("%s: want %s, got %v", source, code, err)

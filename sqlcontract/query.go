@@ -10,11 +10,11 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // Query runs one read-only SQL statement on the committed state. Contracts are schemas: shop.item,
@@ -29,29 +29,17 @@ func (t *Tree) Query(ctx context.Context, sql string, args ...any) (*Rows, error
 // QueryAt is Query on another state (zero: the committed one), which can also read the past. The
 // tree moves to that state, unless the tree is in use (ErrBusy).
 func (t *Tree) QueryAt(ctx context.Context, root objectstore.Hash, past Past, sql string, args ...any) (*Rows, error) {
-	return t.engine.openQuery(ctx, past, sql, args, func(open func(queried) error) error {
+	return t.engine.openQuery(ctx, past, sql, args, func(open func(querySource) error) error {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if err := t.move(root); err != nil {
 			return err
 		}
 		if t.dir == "" {
-			return open(t.engine.oldState(t.state))
+			return open(t.engine.pastState(t.state))
 		}
-		return open(&headState{t.engine.oldState(t.state), t})
+		return open(&headState{t.engine.pastState(t.state), t})
 	})
-}
-
-// queried is a state for queries: the files of a branch's head, or the state map.
-type queried interface {
-	// prepare prepares the connection.
-	prepare(conn *sqlite.Conn) error
-	// attach attaches a contract as a schema. It gives false if there is no such contract.
-	attach(conn *sqlite.Conn, name string) (bool, error)
-	// contracts lists all names, system contracts too.
-	contracts() ([]string, error)
-	// has tells whether a contract has a table or view.
-	has(name, table string) (bool, error)
 }
 
 // maxQueryValue is the longest text or BLOB in a query, in bytes. maxQueryMemory limits all values that a query holds at once.
@@ -66,11 +54,11 @@ const maxAttached = 10
 
 // openQuery opens a query. with calls its argument with the queried state, and may lock that state. So the tables AS OF other
 // revisions are opened first, because their states may have to be computed again.
-func (e *Engine) openQuery(ctx context.Context, past Past, sql string, args []any, with func(open func(queried) error) error) (*Rows, error) {
-	o := &opening{Rows: &Rows{ctx: ctx}, typed: sql}
+func (e *Engine) openQuery(ctx context.Context, past Past, sql string, args []any, with func(open func(querySource) error) error) (*Rows, error) {
+	o := &opening{Rows: &Rows{ctx: ctx}, original: sql}
 	err := o.tablesAsOf(e, past)
 	if err == nil {
-		err = with(func(on queried) error {
+		err = with(func(on querySource) error {
 			o.on = on
 			return o.open(past.Functions, args)
 		})
@@ -137,7 +125,7 @@ func (o *opening) open(functions []TableFunction, args []any) (err error) {
 		name := nameOf(sql, t)
 		return t.Kind != aergosql.String && (name == "sqlite_master" || name == "sqlite_schema")
 	}) {
-		return noTable("sqlite_schema")
+		return ir.NoTableError("sqlite_schema")
 	}
 	if err := o.schemas(functions, sql); err != nil {
 		return err
@@ -160,7 +148,7 @@ func (o *opening) open(functions []TableFunction, args []any) (err error) {
 	}
 	longest := maxQueryMemory / max(r.st.Registers(), 1)
 	if longest < sqlfunc.MaxValue {
-		return fault.New(codeQuery, "Ask for fewer columns at once.", "the query has too many expressions")
+		return fault.New(fault.InvalidQuery, "Ask for fewer columns at once.", "the query has too many expressions")
 	}
 	r.conn.Limit(sqlite.LimitLength, min(longest, maxQueryValue))
 	for i := range r.st.ColumnCount() {
@@ -173,9 +161,9 @@ func (o *opening) open(functions []TableFunction, args []any) (err error) {
 // opening prepares a query and finds the contracts that it reads.
 type opening struct {
 	*Rows
-	typed     string // the query
+	original  string // the query
 	sql       string // the query for SQLite; see tablesAsOf
-	on        queried
+	on        querySource
 	attached  []string // schemas of the connection
 	contracts []string // the attached schemas that are deployed contracts
 	guarded   bool     // statements may only read
@@ -196,7 +184,7 @@ func (o *opening) schemas(functions []TableFunction, sql string) error {
 			o.attached = append(o.attached, name)
 		}
 	}
-	if err := o.on.prepare(o.conn); err != nil {
+	if err := o.on.Prepare(o.conn); err != nil {
 		return fmt.Errorf("opening a query: %w", err)
 	}
 	called, err := register(o.ctx, o.conn, functions, sql)
@@ -221,7 +209,7 @@ func (o *opening) attach(name string) error {
 	if len(o.attached) == maxAttached {
 		return fault.New(fault.ContractTooLarge, "Split the query.", "a query can read at most %d contracts", maxAttached)
 	}
-	ok, err := o.on.attach(o.conn, name)
+	ok, err := o.on.Attach(o.conn, name)
 	if err != nil {
 		return fmt.Errorf("opening contract %s for a query: %w", name, err)
 	}
@@ -260,9 +248,9 @@ func (o *opening) prepare() error {
 	for {
 		st, tail, err := o.read(o.sql)
 		if table, ok := missingTable(err); ok {
-			name, err := owner(o.on, table)
+			name, err := contractOfTable(o.on, table)
 			if err == nil && slices.Contains(o.attached, name) {
-				err = noTable(table)
+				err = ir.NoTableError(table)
 			}
 			if err == nil {
 				err = o.attach(name)
@@ -274,9 +262,9 @@ func (o *opening) prepare() error {
 		}
 		switch {
 		case err != nil:
-			return queryError(o.typed, err)
+			return queryError(o.original, err)
 		case st == nil || !blank(tail):
-			return fault.New(codeQuery, "Give one SELECT.", "a query must be a single SQL statement")
+			return fault.New(fault.InvalidQuery, "Give one SELECT.", "a query must be a single SQL statement")
 		case !st.ReadOnly() || st.ColumnCount() == 0:
 			return errNotRead()
 		}
@@ -285,51 +273,8 @@ func (o *opening) prepare() error {
 	}
 }
 
-// Named is an argument for the parameter of that name. Name has no sigil.
-type Named struct {
-	Name  string
-	Value any
-}
-
-// bindQuery gives each parameter exactly one value.
-func bindQuery(st *sqlite.Stmt, args []any) error {
-	wrong := fault.New(fault.ArgumentMismatch, "", "the query has %d parameters, but got %d values", st.ParamCount(), len(args))
-	if len(args) != st.ParamCount() {
-		return wrong
-	}
-	bound := make([]bool, len(args)+1)
-	numbered := numberedParameters(st)
-	for i, v := range args {
-		at := cmp.Or(numbered[i+1], i+1)
-		if named, ok := v.(Named); ok {
-			v, at = named.Value, 0
-			for _, sigil := range []string{":", "@", "$"} {
-				at = max(at, st.ParamIndex(sigil+named.Name))
-			}
-			if at == 0 {
-				return fault.New(fault.ArgumentMismatch, "", "the query has no parameter :%s", named.Name)
-			}
-		}
-		if bound[at] {
-			return wrong
-		}
-		bound[at] = true
-		if err := st.Bind(at, fromGo(v, "INTEGER")); err != nil {
-			return queryError("", err)
-		}
-	}
-	return nil
-}
-
-// Codes of failed queries. They differ from the codes AG03… of contracts, so that a script can tell
-// a failed query from a refused contract.
-const (
-	codeQuery     = fault.InvalidQuery
-	codeQueryOnly = fault.ReadOnlyQuery
-)
-
 func errNotRead() error {
-	return fault.New(codeQueryOnly, "To change rows call an action, aergo call CONTRACT.ACTION name=value…, or write: aergo sql \"UPDATE …\"", "a query cannot change rows")
+	return fault.New(fault.ReadOnlyQuery, "To change rows call an action, aergo call CONTRACT.ACTION name=value…, or write: aergo sql \"UPDATE …\"", "a query cannot change rows")
 }
 
 // asOf matches how other databases ask for an earlier state.
@@ -362,10 +307,10 @@ func queryError(sql string, err error) error {
 	if strings.HasSuffix(e.Message, "syntax error") && asOf.MatchString(sql) {
 		next = "To read an earlier state, write the revision as a text: FROM shop.stock AS OF 'main~1'"
 	}
-	return fault.New(codeQuery, next, "the query failed: %s%s", e.Message, place)
+	return fault.New(fault.InvalidQuery, next, "the query failed: %s%s", e.Message, place)
 }
 
-// schemasIn gives the names that stand before a dot, without duplicates.
+// schemasIn gives the names that come before a dot, without duplicates.
 func schemasIn(sql string) []string {
 	toks := aergosql.Split(sql)
 	var names []string
@@ -373,7 +318,7 @@ func schemasIn(sql string) []string {
 		if next := toks[i+1]; sql[next.Start:next.End] != "." {
 			continue
 		}
-		if name := nameOf(sql, toks[i]); goodName(name) && !slices.Contains(names, name) {
+		if name := nameOf(sql, toks[i]); validName(name) && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
@@ -406,120 +351,6 @@ func missingTable(err error) (string, bool) {
 	return strings.CutPrefix(e.Message, "no such table: ")
 }
 
-func noTable(table string) error {
-	next := "aergo contract list names the contracts, aergo contract abi NAME its tables."
-	if strings.HasPrefix(table, "dolt_") {
-		next = "The functions log(), txs(), history('CONTRACT.TABLE'), blame() and diff() read the past."
-	}
-	return fault.New(fault.NoSuchEntry, next, "there is no table %s", table)
-}
-
-// owner finds the only contract that has a table.
-func owner(on queried, table string) (string, error) {
-	names, err := on.contracts()
-	if err != nil {
-		return "", err
-	}
-	if contract, name, ok := strings.Cut(table, "."); ok {
-		if slices.Contains(names, contract) {
-			return "", fault.New(fault.NoSuchEntry, "To see its tables: aergo contract show "+contract, "contract %s has no table %s", contract, name)
-		}
-		return "", fault.New(fault.NoSuchEntry, "To list the contracts: aergo contract list", "there is no contract %s, so there is no table %s", contract, table)
-	}
-	var found []string
-	for _, name := range names {
-		if name == LinkContract || name == systemTaken { // their tables have names that contracts use, too
-			continue
-		}
-		ok, err := on.has(name, strings.ToLower(table))
-		if err != nil {
-			return "", err
-		}
-		if ok {
-			found = append(found, name)
-		}
-	}
-	switch len(found) {
-	case 0:
-		return "", noTable(table)
-	case 1:
-		return found[0], nil
-	}
-	return "", fault.New(fault.NoSuchEntry, fmt.Sprintf("Write %s.%s, for instance.", found[0], table), "table %s is in several contracts: %s", table, strings.Join(found, ", "))
-}
-
-func namesOf(state *prolly.Map) ([]string, error) {
-	list, err := contractsOf(state)
-	if err != nil {
-		return nil, err
-	}
-	names := SystemContracts()
-	for _, c := range list {
-		names = append(names, c.Name)
-	}
-	return names, nil
-}
-
-func (c *Contract) hasObject(name string) bool {
-	return slices.ContainsFunc(c.Schema, func(o Object) bool {
-		return o.Name == name && (o.Type == "table" || o.Type == "view")
-	})
-}
-
-// headState queries the files of the working tree. It opens a snapshot under the tree's lock;
-// SQLite's write-ahead log keeps the snapshot. Tables of system contracts come from the state map:
-// most have no file.
-type headState struct {
-	*oldState
-	tree *Tree
-}
-
-func (h *headState) prepare(conn *sqlite.Conn) error {
-	return conn.Exec("BEGIN")
-}
-
-// readers gives the connections that are kept for queries of a contract, or nil if there is no such contract.
-func (h *headState) readers(name string) (*readers, error) {
-	if IsSystem(name) {
-		return nil, nil
-	}
-	c, err := h.find(name)
-	if err != nil || c == nil {
-		return nil, err
-	}
-	db, err := h.tree.ready(c)
-	if err != nil {
-		return nil, err
-	}
-	return &db.readers, nil
-}
-
-func (h *headState) attach(conn *sqlite.Conn, name string) (ok bool, err error) {
-	c, err := h.find(name)
-	if err != nil || c == nil {
-		return false, err
-	}
-	if err := conn.Exec("COMMIT"); err != nil { // ATTACH does not work inside a transaction
-		return false, err
-	}
-	if IsSystem(name) {
-		if err = h.oldState.prepare(conn); err == nil {
-			_, err = h.oldState.attach(conn, name)
-		}
-	} else {
-		var db *database
-		if db, err = h.tree.ready(c); err == nil {
-			err = conn.Exec("ATTACH " + quoteText(db.path) + " AS " + aergosql.Name(name))
-		}
-	}
-	if err == nil {
-		err = conn.Exec("BEGIN")
-	}
-	return err == nil, err
-}
-
-func quoteText(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
-
 // ReadCall is a call of a READONLY action without a transaction.
 type ReadCall struct {
 	Contract string
@@ -545,7 +376,7 @@ func (t *Tree) CallReadOnly(c ReadCall) (Receipt, error) {
 		return Receipt{}, err
 	}
 	if d == nil {
-		return Receipt{}, errNoContract(c.Contract)
+		return Receipt{}, ir.NoContractError(c.Contract)
 	}
 	if a := d.contract.Action(c.Action); a != nil && !a.ReadOnly {
 		return Receipt{}, fault.New(fault.CallerNotAllowed, "Call it by a transaction.", "%s.%s is not READONLY", c.Contract, c.Action)
@@ -578,7 +409,7 @@ func (t *Tree) CallReadOnly(c ReadCall) (Receipt, error) {
 	if f != nil {
 		answer.Status, answer.Code, answer.Text = StatusFailed, f.code, f.text
 	} else {
-		answer.Said = r.said
+		answer.Said = r.output
 	}
 	return answer, nil
 }

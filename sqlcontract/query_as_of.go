@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // Past is the history that a query can read besides its own state.
@@ -40,41 +41,41 @@ const maxAsOf = 64
 // The rest of the query keeps its offsets, so SQLite's errors point into the query as it was typed. In plain SQL, no text can
 // follow AS OF.
 func (o *opening) tablesAsOf(e *Engine, past Past) error {
-	toks := aergosql.Split(o.typed)
+	toks := aergosql.Split(o.original)
 	text := func(i int) string {
 		if i < 0 || i >= len(toks) {
 			return ""
 		}
-		return o.typed[toks[i].Start:toks[i].End]
+		return o.original[toks[i].Start:toks[i].End]
 	}
 	fail := func(at int, err error) error {
 		f := fault.Of(err)
 		if f == nil {
 			return err
 		}
-		return fault.New(f.ID, f.Next, "%w\n%s", err, aergosql.PlainText("", o.typed).Excerpt(toks[at].Start))
+		return fault.New(f.ID, f.Next, "%w\n%s", err, aergosql.PlainText("", o.original).Excerpt(toks[at].Start))
 	}
-	sql := []byte(o.typed)
+	sql := []byte(o.original)
 	var opened []oldTable
 	for i := 2; i < len(toks); i++ {
 		if toks[i].Kind != aergosql.String || !strings.EqualFold(text(i-1), "OF") || !strings.EqualFold(text(i-2), "AS") {
 			continue
 		}
 		first := i - 3 // the first token of the table's name
-		if first < 0 || nameOf(o.typed, toks[first]) == "" || strings.EqualFold(text(first), "SYSTEM_TIME") {
-			return fail(i-2, fault.New(codeQuery, "For example: FROM shop.stock AS OF 'main~1'", "AS OF must follow the name of a table or view"))
+		if first < 0 || nameOf(o.original, toks[first]) == "" || strings.EqualFold(text(first), "SYSTEM_TIME") {
+			return fail(i-2, fault.New(fault.InvalidQuery, "For example: FROM shop.stock AS OF 'main~1'", "AS OF must follow the name of a table or view"))
 		}
 		if past.State == nil {
-			return fail(i-2, fault.New(codeQuery, "", "this query can read only one state"))
+			return fail(i-2, fault.New(fault.InvalidQuery, "", "this query can read only one state"))
 		}
 		root, err := past.State(strings.ReplaceAll(text(i)[1:len(text(i))-1], "''", "'"))
 		if err != nil {
 			return fail(i, err)
 		}
-		t := oldTable{root: root, name: nameOf(o.typed, toks[first])}
+		t := oldTable{root: root, name: nameOf(o.original, toks[first])}
 		if text(first-1) == "." && first > 1 {
 			first -= 2
-			t.contract = nameOf(o.typed, toks[first])
+			t.contract = nameOf(o.original, toks[first])
 		}
 		if t.contract, err = e.contractOf(t); err != nil {
 			return fail(first, err)
@@ -96,7 +97,7 @@ func (o *opening) tablesAsOf(e *Engine, past Past) error {
 			opened = append(opened, t)
 		}
 		read := aergosql.Name(tableAsOf(n))
-		if i+1 == len(toks) || !aliasAt(o.typed, toks[i+1]) {
+		if i+1 == len(toks) || !aliasAt(o.original, toks[i+1]) {
 			read += " " + text(i-3) // so that stock.sku means its column sku
 		}
 		place := sql[toks[first].Start:toks[i].End]
@@ -122,25 +123,25 @@ func aliasAt(sql string, t aergosql.Token) bool {
 
 // contractOf finds the contract of a table, and fails if there is none.
 func (e *Engine) contractOf(t oldTable) (string, error) {
-	state := e.oldState(prolly.Load(e.nodes, t.root))
+	state := e.pastState(prolly.Load(e.nodes, t.root))
 	if t.contract == "" {
-		return owner(state, t.name)
+		return contractOfTable(state, t.name)
 	}
-	ok, err := state.has(t.contract, t.name)
+	ok, err := state.HasRelation(t.contract, t.name)
 	if err == nil && !ok {
-		_, err = owner(state, t.contract+"."+t.name)
+		_, err = contractOfTable(state, t.contract+"."+t.name)
 	}
 	return t.contract, err
 }
 
 // openOld makes a table or view of another state a table of the connection. It copies the rows if they must be computed.
 func (o *opening) openOld(e *Engine, t oldTable, name string) error {
-	state := e.oldState(prolly.Load(e.nodes, t.root))
+	state := e.pastState(prolly.Load(e.nodes, t.root))
 	c, err := state.find(t.contract)
 	if err != nil {
 		return err
 	}
-	if table := c.Table(t.name); table != nil && !newLayout(c.Name, table).generates() {
+	if table := c.Table(t.name); table != nil && !statetable.NewLayout(c.Name, table).HasGenerated() {
 		return o.conn.CreateModule(name, &oneTable{state, t})
 	}
 	rows, err := e.Snapshot(t.root).Query(o.ctx, Past{}, "SELECT * FROM "+aergosql.Name(t.contract)+"."+aergosql.Name(t.name))
@@ -171,7 +172,7 @@ func (o *opening) openOld(e *Engine, t oldTable, name string) error {
 
 // oneTable is a module that has one table of a state.
 type oneTable struct {
-	state *oldState
+	state *pastState
 	oldTable
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 )
 
 // Status is the result of a transaction. aergo_seen has the same numbers.
@@ -39,7 +40,7 @@ func (s Status) String() string {
 // transaction list. A receipt has nothing that may differ between nodes: only a code and the
 // contract's own REQUIRE text, never a message of SQLite.
 //
-// The contract's answer, Said, is not in the receipt, which has only its hash. So the answer can be
+// The field Said has the contract's [Output]. The encoded receipt has only its hash, so it can be
 // erased while the receipt stays proven.
 type Receipt struct {
 	Transaction objectstore.Hash `cbor:"1,keyasint"`
@@ -52,24 +53,29 @@ type Receipt struct {
 	Payer       string           `cbor:"8,keyasint,omitempty"` // who paid Fee: the signer, or a sponsor
 	Said        `cbor:"-"`
 
-	beside []byte // encoded Said
+	encodedOutput []byte // encoded Said
 
 	affected rowCount // not encoded, see RowsAffected
 }
 
-// Said is the answer of a transaction's contracts. It may contain anything that they were given or
-// have read.
-type Said struct {
+// Output is what the contracts of a transaction return, emit, or give as the reason for a refusal. It may contain anything that
+// they were given or have read.
+type Output struct {
 	Text    string // text of REQUIRE; for other codes a name, such as the constraint's table or the invariant
 	Columns []string
 	Rows    [][]any
 	Events  []Event
 }
 
-// saidForm is the encoding of Said. The salt prevents guessing a short answer from its hash. It
+// Said is the former name of Output, and the name of the field of this type in a Receipt.
+//
+// Deprecated: Use [Output].
+type Said = Output
+
+// outputForm is the encoding of an Output. The salt prevents guessing a short answer from its hash. It
 // derives from the transaction's blind, so every node that executes the transaction has the same
 // salt, and a node without the arguments cannot compute it.
-type saidForm struct {
+type outputForm struct {
 	_       struct{} `cbor:",toarray"`
 	Salt    []byte
 	Text    string
@@ -95,24 +101,24 @@ func (e Event) Map() map[string]any {
 	return m
 }
 
-// say sets the answer to a transaction with this blind.
-func (r *Receipt) say(said Said, blind []byte) error {
+// setOutput sets the answer to a transaction with this blind.
+func (r *Receipt) setOutput(said Output, blind []byte) error {
 	r.Said = said
 	if said.Text == "" && len(said.Columns) == 0 && len(said.Rows) == 0 && len(said.Events) == 0 {
 		return nil
 	}
 	salt := objectstore.Sum(objectstore.KindSaid, blind)
 	var err error
-	if r.beside, err = wire.Marshal(saidForm{Salt: salt[:], Text: said.Text, Columns: said.Columns, Rows: said.Rows, Events: said.Events}); err != nil {
+	if r.encodedOutput, err = wire.Marshal(outputForm{Salt: salt[:], Text: said.Text, Columns: said.Columns, Rows: said.Rows, Events: said.Events}); err != nil {
 		return fmt.Errorf("encoding the answer to %s: %w", r.Transaction.Short(), err)
 	}
-	hash := objectstore.Sum(objectstore.KindSaid, r.beside)
+	hash := objectstore.Sum(objectstore.KindSaid, r.encodedOutput)
 	r.SaidHash = hash[:]
 	return nil
 }
 
 // Erased tells whether the receipt had an answer that was erased.
-func (r Receipt) Erased() bool { return len(r.SaidHash) > 0 && len(r.beside) == 0 }
+func (r Receipt) Erased() bool { return len(r.SaidHash) > 0 && len(r.encodedOutput) == 0 }
 
 // Encode gives the canonical bytes, the hashed data of the leaf.
 func (r Receipt) Encode() ([]byte, error) {
@@ -126,7 +132,7 @@ func (r Receipt) Encode() ([]byte, error) {
 // Leaf gives the receipt as a leaf of a block's list.
 func (r Receipt) Leaf() (objectstore.Leaf, error) {
 	data, err := r.Encode()
-	return objectstore.Leaf{Data: data, Beside: r.beside}, err
+	return objectstore.Leaf{Data: data, Beside: r.encodedOutput}, err
 }
 
 // DecodeReceipt decodes a receipt and refuses every encoding but the canonical one. Said must match
@@ -149,7 +155,7 @@ func DecodeReceipt(l objectstore.Leaf) (Receipt, error) {
 	if hash := objectstore.Sum(objectstore.KindSaid, l.Beside); !bytes.Equal(r.SaidHash, hash[:]) {
 		return fail(errors.New("the stored answer does not match the hash in the receipt"))
 	}
-	var f saidForm
+	var f outputForm
 	if err := wire.UnmarshalLimit(l.Beside, &f, maxReceipt); err != nil {
 		return fail(err)
 	}
@@ -163,7 +169,7 @@ func DecodeReceipt(l objectstore.Leaf) (Receipt, error) {
 			return fail(err)
 		}
 	}
-	r.Said, r.beside = Said{f.Text, f.Columns, f.Rows, f.Events}, l.Beside
+	r.Said, r.encodedOutput = Output{f.Text, f.Columns, f.Rows, f.Events}, l.Beside
 	return r, nil
 }
 
@@ -220,11 +226,11 @@ var reasons = map[string]string{
 	fault.KeyRevoked:             "the key of its signer was revoked",
 	fault.InvariantProtected:     "the branch protects its INVARIANTs, and this one would be removed or changed: %s",
 	fault.InvariantRequired:      "the branch requires an INVARIANT, but this contract has none: %s",
-	codeStale:                    "its statements return other rows, or change another number of rows, than between its BEGIN and COMMIT",
-	codeUnderbid:                 "the price on this branch is higher than its signer agreed to",
-	codePoor:                     "neither its signer nor a sponsor has the coins for its gas limit",
-	codeNoCoin:                   "the coin of this branch cannot take fees",
-	codeSpent:                    "it would leave too few coins for its own fee",
+	fault.SerializationFailure:   "its statements return other rows, or change another number of rows, than between its BEGIN and COMMIT",
+	fault.PriceTooHigh:           "the price on this branch is higher than its signer agreed to",
+	fault.InsufficientFunds:      "neither its signer nor a sponsor has the coins for its gas limit",
+	fault.CoinUnusable:           "the coin of this branch cannot take fees",
+	fault.FeeSpent:               "it would leave too few coins for its own fee",
 	fault.ContractOwnerChanged:   "on this branch the contract %s belongs to another owner",
 	fault.DeployOutdated:         "it was made for an older version than the one in force, %s",
 	fault.DeployBreaksConstraint: "the stored rows break the new contract: %s",
@@ -238,11 +244,11 @@ var reasons = map[string]string{
 	codeDayLimit:     "the row is over the link's limit a day: %s",
 }
 
-// ExplainCall is Explain for a call of this contract. If ad-hoc statements did not compile, the receipt has only the code of
+// ExplainCall is Explain for a call of the contract c. If ad-hoc statements did not compile, the receipt has only the code of
 // the compiler's error, so ExplainCall compiles them again to name the cause.
-func (c *Contract) ExplainCall(r Receipt, action string) string {
+func ExplainCall(c *Contract, r Receipt, action string) string {
 	if r.Code == fault.DeployDoesNotCompile && IsTyped(action) {
-		_, err := compileTyped(c, action, maxWork)
+		_, err := compiler.CompileAdhoc(c, action, compiler.MaxWork)
 		if place, ok := errors.AsType[*aergosql.Place](err); ok && fault.Is(err, r.Text) {
 			return "its statements do not fit contract " + c.Name + ": " + place.What
 		}

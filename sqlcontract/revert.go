@@ -13,6 +13,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // RevertRows computes the changes of a revert on a state that get reads. The error is AG0501 if the
@@ -29,7 +31,7 @@ func (e *Engine) RevertRows(get func(key []byte) (value []byte, ok bool, err err
 		changes, err = p.changes(rows)
 	}
 	if f, ok := errors.AsType[*failure](err); ok {
-		return nil, fault.New(f.code, "", "%s", Explain(Receipt{Status: StatusFailed, Code: f.code, Said: Said{Text: f.text}}))
+		return nil, fault.New(f.code, "", "%s", Explain(Receipt{Status: StatusFailed, Code: f.code, Said: Output{Text: f.text}}))
 	}
 	return changes, err
 }
@@ -93,7 +95,7 @@ func (p revert) permit(account objectstore.Account, rows []PatchRow) error {
 				return err
 			}
 			if !ok {
-				if d, err := p.find(contract); err == nil && d != nil && !d.contract.OwnerMay(mayWrite) {
+				if d, err := p.find(contract); err == nil && d != nil && !d.contract.OwnerMay(ir.RightWrite) {
 					return fault.New(fault.PermissionDenied, "Correct the rows with a call.", "%s says OWNER MAY NOT (WRITE), so only accounts with a role from RESOLVE ROLE can revert its rows", contract)
 				}
 				what := contract + "." + table
@@ -124,13 +126,13 @@ func (p revert) changes(rows []PatchRow) ([]RowChange, error) {
 		if d == nil || d.contract.Table(table) == nil || IsFeeTable(table) {
 			return nil, fail(fault.NotDeployed, contract+"."+table)
 		}
-		l := newLayout(contract, d.contract.Table(table))
+		l := statetable.NewLayout(contract, d.contract.Table(table))
 		old, _, err := p.get(r.Key)
 		if err != nil {
 			return nil, err
 		}
 		change := RowChange{Key: r.Key, Old: old}
-		if change.New, err = l.patched(r, old); err != nil {
+		if change.New, err = patchedRow(l, r, old); err != nil {
 			return nil, err
 		}
 		list = append(list, change)
@@ -138,21 +140,21 @@ func (p revert) changes(rows []PatchRow) ([]RowChange, error) {
 	return list, nil
 }
 
-// patched gives the new value of a row, or nil if the patch deletes it.
-func (l *layout) patched(r PatchRow, old []byte) ([]byte, error) {
-	stale := fail(fault.PatchNotApplicable, l.contract+"."+l.Name)
+// patchedRow gives the new value of a row, or nil if the patch deletes it.
+func patchedRow(l *statetable.Layout, r PatchRow, old []byte) ([]byte, error) {
+	stale := fail(fault.PatchNotApplicable, l.Contract+"."+l.Name)
 	if (r.Op == RowInsert) != (old == nil) {
 		return nil, stale
 	}
-	if !l.hasKey(r.Key) {
+	if !l.HasKey(r.Key) {
 		return nil, fail(fault.UnstorableValue, l.Name)
 	}
-	k, err := wire.DecodeKey(r.Key[len(l.prefix):])
+	k, err := wire.DecodeKey(r.Key[len(l.Prefix):])
 	if err != nil {
 		return nil, err
 	}
 	for i, c := range l.Key {
-		if !fits(k[i], l.Columns[c].Type) {
+		if !ir.HasType(k[i], l.Columns[c].Type) {
 			return nil, fail(fault.UnstorableValue, l.Name+"."+l.Columns[c].Name)
 		}
 	}
@@ -161,19 +163,19 @@ func (l *layout) patched(r PatchRow, old []byte) ([]byte, error) {
 		row[c] = l.Columns[c].Default
 	}
 	if old != nil {
-		if row, err = l.cells(r.Key, old); err != nil {
+		if row, err = l.Cells(r.Key, old); err != nil {
 			return nil, err
 		}
 	}
 	named := map[int]bool{}
 	for _, cell := range r.Cells {
-		i := l.index(cell.Column)
+		i := ir.ColumnIndex(l.Table, cell.Column)
 		switch {
 		case !slices.Contains(l.Values, i):
-			return nil, fail(fault.NotDeployed, l.contract+"."+l.Name+"."+cell.Column)
+			return nil, fail(fault.NotDeployed, l.Contract+"."+l.Name+"."+cell.Column)
 		case r.Op != RowInsert && !SameCell(row[i], cell.Old):
 			return nil, stale
-		case r.Op != RowDelete && cell.New != nil && !fits(cell.New, l.Columns[i].Type):
+		case r.Op != RowDelete && cell.New != nil && !ir.HasType(cell.New, l.Columns[i].Type):
 			return nil, fail(fault.UnstorableValue, l.Name+"."+cell.Column)
 		}
 		named[i] = true
@@ -247,7 +249,7 @@ func (s *Session) revert(r *run, tx VerifiedTransaction) error {
 			return err
 		}
 		n := 0
-		for n < len(rows) && bytes.HasPrefix(rows[n].Key, contractPrefix(name)) {
+		for n < len(rows) && bytes.HasPrefix(rows[n].Key, statetable.ContractPrefix(name)) {
 			n++
 		}
 		d, err := s.find(name)
@@ -274,10 +276,10 @@ func (p *patch) revert(r *run, rows []RowChange) error {
 	if err := p.write(db, rows); err != nil {
 		return err
 	}
-	gone := map[*layout]bool{} // tables with deleted or changed rows
+	gone := map[*statetable.Layout]bool{} // tables with deleted or changed rows
 	for _, row := range rows {
 		for _, l := range db.plain {
-			if row.Old != nil && bytes.HasPrefix(row.Key, l.prefix) {
+			if row.Old != nil && bytes.HasPrefix(row.Key, l.Prefix) {
 				gone[l] = true
 			}
 		}
@@ -297,7 +299,7 @@ func (p *patch) revert(r *run, rows []RowChange) error {
 
 // orphans finds rows of a table whose parent row the revert deletes or changes. It reads the whole
 // table and charges gas for that.
-func (p *patch) orphans(r *run, l *layout, gone map[*layout]bool) error {
+func (p *patch) orphans(r *run, l *statetable.Layout, gone map[*statetable.Layout]bool) error {
 	names := slicesx.Map(l.Key, func(i int) string { return "child." + aergosql.Name(l.Columns[i].Name) })
 	key := strings.Join(names, ", ")
 	for _, k := range r.db.parentKeys(l) {
@@ -312,7 +314,7 @@ func (p *patch) orphans(r *run, l *layout, gone map[*layout]bool) error {
 			if row.ColumnInt64(0) == 0 {
 				return nil
 			}
-			child := bytes.Clone(l.prefix)
+			child := bytes.Clone(l.Prefix)
 			for i := range l.Key {
 				if child, err = wire.AppendKey(child, row.Column(i+1)); err != nil {
 					return err

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // Commit makes the sealed state the tree's state. Call it after the store has written the block;
@@ -161,12 +162,12 @@ func (s *Session) restore(db *database) error {
 	if err := db.conn.ForceForeignKeys(false); err != nil {
 		return err
 	}
-	err := db.apply(func(l *layout, fn func(key, old, new []byte) error) error {
+	err := db.apply(func(l *statetable.Layout, fn func(key, old, new []byte) error) error {
 		for _, r := range s.overlay {
-			if !bytes.HasPrefix(r.Key, l.prefix) {
+			if !bytes.HasPrefix(r.Key, l.Prefix) {
 				continue
 			}
-			if r.New == nil && !l.hasKey(r.Key) {
+			if r.New == nil && !l.HasKey(r.Key) {
 				continue // the database of a previous version, which a deploy of this block replaced
 			}
 			// An upgrade in this block may have copied the row even if Old is nil.

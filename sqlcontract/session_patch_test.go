@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // Rows that each side may have, and whose merge no CHECK can look at, are a
@@ -25,8 +26,8 @@ CREATE ACTION put(:id INTEGER, :kind TEXT, :body TEXT) PUBLIC AS BEGIN INSERT IN
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := newLayout("note", c.Tables[0])
-	key := wire.AppendKeyInt(bytes.Clone(l.prefix), 1)
+	l := statetable.NewLayout("note", c.Tables[0])
+	key := wire.AppendKeyInt(bytes.Clone(l.Prefix), 1)
 	row := RowChange{Key: key}
 	if row.Old, err = l.AppendRow(nil, []any{"text", "plain"}); err != nil {
 		t.Fatal(err)
@@ -65,10 +66,10 @@ CREATE ACTION put(:id INTEGER, :body TEXT) PUBLIC AS BEGIN INSERT INTO note VALU
 		if err != nil {
 			t.Fatal(err)
 		}
-		l := newLayout("note", contract.Tables[0])
+		l := statetable.NewLayout("note", contract.Tables[0])
 		p := patch{s: s, gas: c.gas}
 		for id := range int64(40) {
-			row := RowChange{Key: wire.AppendKeyInt(bytes.Clone(l.prefix), id)}
+			row := RowChange{Key: wire.AppendKeyInt(bytes.Clone(l.Prefix), id)}
 			body := "x"
 			if id == 0 {
 				body = c.body

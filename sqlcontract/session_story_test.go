@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // refuse wants a transaction not admitted to a block.
@@ -384,14 +385,14 @@ func TestDamagedWorkingTree(t *testing.T) {
 	}
 	reopen(func(path string) { change(path, "UPDATE a SET u = 4711 WHERE id = 7") })
 	check("a row that is not what it was")
-	reopen(func(path string) { os.Remove(path + sumSuffix) })
+	reopen(func(path string) { os.Remove(path + checksumSuffix) })
 	check("no sum, as after a crash")
-	reopen(func(path string) { os.WriteFile(path+sumSuffix, nil, 0o600) })
+	reopen(func(path string) { os.WriteFile(path+checksumSuffix, nil, 0o600) })
 	check("an empty sum")
 	// Whoever changes the sum, too, is found out later.
 	lie := func(path, sql string) {
 		change(path, sql)
-		if err := leaveSum(path); err != nil {
+		if err := writeChecksum(path); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -539,7 +540,7 @@ func TestTotalsAgainstBruteForce(t *testing.T) {
 			expect["loans"] = fmt.Sprint(len(loans), " 0")
 		}
 		got := map[string]string{}
-		prefix := tablePrefix(systemTotal, "total")
+		prefix := statetable.TablePrefix(systemTotal, "total")
 		err := prolly.Load(w.engine.nodes, w.tree.Root()).Scan(prefix, wire.KeyPrefixEnd(prefix), func(key, value []byte) error {
 			k, err := wire.DecodeKey(key)
 			if err != nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // world is a store with one tree on it, for stories about blocks.
@@ -334,7 +335,7 @@ func (w *world) deploy(who, name, source string) {
 func (w *world) rows(contract, table string) string {
 	w.t.Helper()
 	var b strings.Builder
-	prefix := tablePrefix(contract, table)
+	prefix := statetable.TablePrefix(contract, table)
 	err := prolly.Load(w.engine.nodes, w.tree.Root()).Scan(prefix, wire.KeyPrefixEnd(prefix), func(key, value []byte) error {
 		k, err := wire.DecodeKey(key)
 		if err != nil {

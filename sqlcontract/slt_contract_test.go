@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // sltCount is what the judge saw.
@@ -81,7 +82,7 @@ func returnsOf(names []string, rows [][]any) (returns, why string) {
 			case float64:
 				return "", "REAL: the answer holds one"
 			default:
-				t = typeOf(row[i])
+				t = ir.TypeOf(row[i])
 			}
 			if typ != "" && typ != t {
 				return "", "a column of the answer has two types"
@@ -249,7 +250,7 @@ func (r *sltRun) reason(err error) string {
 	}
 	text, _, _ = strings.Cut(text, "\n")
 	switch {
-	case f.ID == codeUnknown && (strings.Contains(text, "no such column") || strings.Contains(text, "no such table")):
+	case f.ID == fault.UnknownName && (strings.Contains(text, "no such column") || strings.Contains(text, "no such table")):
 		return f.ID + " reads a table or column that was refused"
 	case strings.Contains(text, "REAL"):
 		text, _, _ = strings.Cut(strings.TrimPrefix(text, "the "), " is ")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // sltFiles are the files of the corpus: of the tree SLT_DIR, else the sample
@@ -63,8 +64,8 @@ func readSLT(t *testing.T, path string) []sltRecord {
 // TestSQLLogic judges with SQLite's own corpus. Each file is run twice at once:
 // on a plain database, whose SELECTs go through the code of queries (aergo
 // query) and must give the corpus's answers; and as contracts, statement by
-// statement, where what the fence accepts must give the same answers. With -v
-// it prints what the fence refuses and why. The usual run takes a sample of the
+// statement, where what the authorizer accepts must give the same answers. With -v
+// it prints what the authorizer refuses and why. The usual run takes a sample of the
 // SELECTs; with AERGO_SOAK or SLT_DIR it takes all.
 func TestSQLLogic(t *testing.T) {
 	files, all := sltFiles(t)
@@ -203,7 +204,7 @@ func (r *sltRun) temporary(sql string) bool {
 
 // ask runs a SELECT as aergo query does.
 func (r *sltRun) ask(sql string) (names []string, list [][]any, err error) {
-	rows, err := (*Engine)(nil).openQuery(r.t.Context(), Past{}, sql, nil, func(open func(queried) error) error { return open((*sltState)(r)) })
+	rows, err := (*Engine)(nil).openQuery(r.t.Context(), Past{}, sql, nil, func(open func(querySource) error) error { return open((*sltState)(r)) })
 	if err != nil {
 		return nil, nil, err
 	}
@@ -261,30 +262,30 @@ func (r *sltRun) statement(rec sltRecord) {
 // sltState shows the plain database to queries as the contract "plain".
 type sltState sltRun
 
-func (s *sltState) prepare(*sqlite.Conn) error { return nil }
+func (s *sltState) Prepare(*sqlite.Conn) error { return nil }
 
-func (s *sltState) attach(conn *sqlite.Conn, name string) (bool, error) {
+func (s *sltState) Attach(conn *sqlite.Conn, name string) (bool, error) {
 	if name != "plain" {
 		return false, nil // an alias or a table
 	}
 	return true, conn.Exec("ATTACH " + quoteText(s.path) + " AS plain")
 }
 
-func (s *sltState) contracts() ([]string, error) { return []string{"plain"}, nil }
+func (s *sltState) Contracts() ([]string, error) { return []string{"plain"}, nil }
 
-func (s *sltState) has(name, table string) (bool, error) {
+func (s *sltState) HasRelation(name, table string) (bool, error) {
 	return len((*sltRun)(s).rows("SELECT 1 FROM sqlite_schema WHERE lower(name) = "+quoteText(table))) > 0, nil
 }
 
 // stateOf lists a table of the contract in the state map as the plain database
 // does.
 func (b *sltBatch) stateOf(c *Contract, table string) (list [][]any) {
-	l := newLayout(c.Name, c.Table(table))
-	err := prolly.Load(b.w.engine.nodes, b.w.tree.Root()).Scan(l.prefix, nil, func(key, value []byte) error {
-		if !strings.HasPrefix(string(key), string(l.prefix)) {
+	l := statetable.NewLayout(c.Name, c.Table(table))
+	err := prolly.Load(b.w.engine.nodes, b.w.tree.Root()).Scan(l.Prefix, nil, func(key, value []byte) error {
+		if !strings.HasPrefix(string(key), string(l.Prefix)) {
 			return nil
 		}
-		cells, err := l.cells(key, value)
+		cells, err := l.Cells(key, value)
 		list = append(list, cells)
 		return err
 	})

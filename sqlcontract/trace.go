@@ -3,13 +3,13 @@ package sqlcontract
 import (
 	"cmp"
 	"errors"
-	"iter"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
 
 // Observer is called while a transaction runs, once for each execution of a statement, when it
@@ -66,27 +66,6 @@ func (s *Session) Observe(o Observer) {
 	s.observer = o
 }
 
-// Statements gives all statements of the action in source order, also inner ones.
-func (a *Action) Statements() iter.Seq[*Statement] {
-	return func(yield func(*Statement) bool) { walk(a.Body, yield) }
-}
-
-func walk(list []Statement, yield func(*Statement) bool) bool {
-	for i := range list {
-		st := &list[i]
-		if !yield(st) {
-			return false
-		}
-		if st.If != nil && !(walk(st.If.Then, yield) && walk(st.If.Else, yield)) {
-			return false
-		}
-		if st.For != nil && !walk(st.For.Body, yield) {
-			return false
-		}
-	}
-	return true
-}
-
 // trace calls the observer for one transaction. A nil trace does nothing.
 type trace struct {
 	tell  Observer
@@ -99,14 +78,14 @@ type trace struct {
 // broken describes a violated INVARIANT.
 type broken struct {
 	v          *Invariant
-	l          *layout // FOR EACH: layout of the row's table
-	key        []byte  // FOR EACH: key of the row; TOTAL: BY key
-	have, want int64   // TOTAL: actual value and operand
+	l          *statetable.Layout // FOR EACH: layout of the row's table
+	key        []byte             // FOR EACH: key of the row; TOTAL: BY key
+	have, want int64              // TOTAL: actual value and operand
 
 	row []any // stored row that violates the new version of its contract
 }
 
-func (t *trace) brokenRow(v *Invariant, l *layout, key []byte) {
+func (t *trace) brokenRow(v *Invariant, l *statetable.Layout, key []byte) {
 	if t != nil {
 		t.broken = broken{v: v, l: l, key: key}
 	}
@@ -118,7 +97,7 @@ func (t *trace) brokenTotal(v *Invariant, by string, have, want int64) {
 	}
 }
 
-func (t *trace) brokenStored(l *layout, row []any) {
+func (t *trace) brokenStored(l *statetable.Layout, row []any) {
 	if t != nil {
 		t.broken = broken{l: l, row: row}
 	}
@@ -276,7 +255,7 @@ func (r *Report) Observe(s Step) {
 		}
 		r.known[s.Statement] = i
 		r.Lines = append(r.Lines, Line{Contract: s.Contract.Name, Action: s.Action.Name, Depth: s.Depth,
-			Line: s.Statement.Line, Text: s.Statement.text(s.Contract.Source), offset: s.Statement.Offset})
+			Line: s.Statement.Line, Text: statementText(s.Statement, s.Contract.Source), offset: s.Statement.Offset})
 	}
 	l := &r.Lines[i]
 	l.Runs++
@@ -301,8 +280,8 @@ func (r *Report) sort() {
 	})
 }
 
-// text gives the statement as in the source, on one line; for an IF or a FOR only the head.
-func (st *Statement) text(source string) string {
+// statementText gives the statement as in the source, on one line; for an IF or a FOR only the head.
+func statementText(st *Statement, source string) string {
 	rest := source[min(st.Offset, len(source)):]
 	var b strings.Builder
 	cases, blank := 0, false

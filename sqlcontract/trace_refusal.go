@@ -3,13 +3,13 @@ package sqlcontract
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // Refusal explains a failed transaction for people, from the state at the moment of the failure. It
@@ -60,7 +60,7 @@ func (r Refusal) String() string {
 		lines = append(lines, r.Rule)
 	}
 	if len(r.Values) > 0 {
-		parts := slicesx.Map(r.Values, func(v NamedValue) string { return v.Name + " = " + show(v.Value) })
+		parts := slicesx.Map(r.Values, func(v NamedValue) string { return v.Name + " = " + ir.ShowValue(v.Value) })
 		lines = append(lines, "with "+strings.Join(parts, ", "))
 	}
 	for _, l := range r.Looked {
@@ -77,7 +77,7 @@ func (l Looked) lines() []string {
 	for _, row := range l.Rows {
 		parts := make([]string, len(row))
 		for i, v := range row {
-			parts[i] = l.Columns[i] + "=" + show(v)
+			parts[i] = l.Columns[i] + "=" + ir.ShowValue(v)
 		}
 		lines = append(lines, l.Title+": "+strings.Join(parts, " "))
 	}
@@ -85,24 +85,6 @@ func (l Looked) lines() []string {
 		lines = append(lines, l.Title+": and more")
 	}
 	return lines
-}
-
-// show formats a value as SQL, cut to the length of a line.
-func show(v any) string {
-	const most = 60
-	switch x := v.(type) {
-	case float64:
-		return strconv.FormatFloat(x, 'g', -1, 64)
-	case string:
-		if r := []rune(x); len(r) > most {
-			return sqlLiteral(string(r[:most]) + "…")
-		}
-	case []byte:
-		if len(x) > most/2 {
-			return fmt.Sprintf("x'%x…'", x[:most/2])
-		}
-	}
-	return sqlLiteral(v)
 }
 
 // Refusal explains a failed step. It reads the rows of that moment, so call it inside the observer,
@@ -127,7 +109,7 @@ func (s Step) Refusal() Refusal {
 	if c != r.contract.contract || r.db == nil {
 		return f // another contract failed: do not show its rows
 	}
-	l := looker{run: r, contract: c}
+	l := inspector{run: r, contract: c}
 	switch {
 	case s.Statement == nil:
 		f.outside(l)
@@ -138,16 +120,16 @@ func (s Step) Refusal() Refusal {
 		f.place(c, q.Offset)
 		looked, values := l.subqueries(q.SQL)
 		f.Looked, f.Values = looked, append(l.values(q), values...)
-	case s.Statement.query() != nil && s.Code != fault.OutOfGas:
-		q := s.Statement.query()
+	case mainQuery(s.Statement) != nil && s.Code != fault.OutOfGas:
+		q := mainQuery(s.Statement)
 		f.Values = l.values(q)
 		f.constraint(l, q)
 	}
 	return f
 }
 
-// query gives the query that a statement itself runs, or nil.
-func (st *Statement) query() *Query {
+// mainQuery gives the query that a statement itself runs, or nil.
+func mainQuery(st *Statement) *Query {
 	switch {
 	case st.Query != nil:
 		return st.Query
@@ -172,15 +154,15 @@ func (st *Statement) query() *Query {
 // place sets the line and excerpt for an offset in the source.
 func (f *Refusal) place(c *Contract, off int) {
 	s := aergosql.PlainText(c.Name, c.Source)
-	if c.typed > 0 && off >= c.typed {
-		s, off = aergosql.PlainText(c.Name, c.Source[c.typed:]), off-c.typed
+	if ir.CompilationOf(c).AdhocOffset > 0 && off >= ir.CompilationOf(c).AdhocOffset {
+		s, off = aergosql.PlainText(c.Name, c.Source[ir.CompilationOf(c).AdhocOffset:]), off-ir.CompilationOf(c).AdhocOffset
 	}
 	f.Line, _ = s.At(off)
 	f.Excerpt = s.Excerpt(off)
 }
 
 // constraint explains the constraint that a statement violated.
-func (f *Refusal) constraint(l looker, q *Query) {
+func (f *Refusal) constraint(l inspector, q *Query) {
 	w, written := parseWrite(l.contract, q.SQL)
 	switch f.Code {
 	case fault.CheckViolation:
@@ -188,7 +170,7 @@ func (f *Refusal) constraint(l looker, q *Query) {
 		if t == nil {
 			return
 		}
-		f.Notes = append(f.Notes, fmt.Sprintf("line %d violates it: %s", f.Line, q.short()))
+		f.Notes = append(f.Notes, fmt.Sprintf("line %d violates it: %s", f.Line, abbreviatedSQL(q)))
 		f.place(l.contract, off)
 		if written && w.table == t {
 			f.Looked = l.found(t.Name+" would have", w.breaks(check))
@@ -216,8 +198,8 @@ func (f *Refusal) constraint(l looker, q *Query) {
 	}
 }
 
-// short gives a statement's SQL on one line, as in the source.
-func (q *Query) short() string {
+// abbreviatedSQL gives a statement's SQL on one line, as in the source.
+func abbreviatedSQL(q *Query) string {
 	text := []rune(oneLine(q.SQL))
 	if len(text) > 80 {
 		text = append(text[:80], '…')
@@ -238,13 +220,13 @@ func keyNames(text string) (table string, columns []string) {
 }
 
 // outside explains a failure outside the statements.
-func (f *Refusal) outside(l looker) {
+func (f *Refusal) outside(l inspector) {
 	r := l.run
 	switch f.Code {
 	case fault.CallerNotAllowed:
 		f.Owner = r.contract.owner
 		if IsTyped(r.called) {
-			f.typist(l.contract)
+			f.adhocPermission(l.contract)
 		} else if a := l.contract.Action(r.called); a != nil {
 			f.Action = a.Name
 			f.Line = a.Line
@@ -253,7 +235,7 @@ func (f *Refusal) outside(l looker) {
 	case fault.ArgumentMismatch:
 		if a := l.contract.Action(r.called); a != nil {
 			f.Action = a.Name
-			f.Rule = a.signature()
+			f.Rule = actionSignature(a)
 			f.argument(r, a)
 		}
 	case fault.ForeignKeyViolation:
@@ -266,7 +248,7 @@ func (f *Refusal) outside(l looker) {
 }
 
 // called explains a CALL that failed before its action ran.
-func (f *Refusal) called(l looker, k *Call) {
+func (f *Refusal) called(l inspector, k *Call) {
 	f.place(l.contract, k.Offset)
 	if k.Values != nil {
 		f.Values = l.values(k.Values)
@@ -291,25 +273,25 @@ func (f *Refusal) called(l looker, k *Call) {
 			f.Notes = append(f.Notes, "the contract "+f.Caller+" called the action, so the rights of this contract count, not those of the signer")
 		}
 	case fault.ArgumentMismatch:
-		f.Rule = d.contract.Name + "." + a.signature()
+		f.Rule = d.contract.Name + "." + actionSignature(a)
 	}
 }
 
-// grantable returns the first of the roles that the owner may grant, or "".
-func (c *Contract) grantable(roles []string) string {
-	return slicesx.Find(roles, func(role string) bool { return c.OwnerMay(mayGrant + role) })
+// grantableRole returns the first of the roles that the owner may grant, or "".
+func grantableRole(c *Contract, roles []string) string {
+	return slicesx.Find(roles, func(role string) bool { return c.OwnerMay(ir.RightGrant + role) })
 }
 
-// typist says who may write with typed statements.
-func (f *Refusal) typist(c *Contract) {
+// adhocPermission says who may write with ad-hoc statements.
+func (f *Refusal) adhocPermission(c *Contract) {
 	switch {
-	case !c.OwnerMay(mayWrite):
+	case !c.OwnerMay(ir.RightWrite):
 		f.Notes = append(f.Notes, "the contract says OWNER MAY NOT (WRITE), so only its actions write rows, whoever calls them")
 	case len(c.Writers) == 0:
 		f.Notes = append(f.Notes, "only the owner of "+c.Name+" can write with SQL; everybody else calls its actions",
 			"to let others write, the owner adds the line ROLE (clerk) MAY WRITE; to the contract, deploys it, and grants the role: aergo grant clerk --contract "+c.Name+" --to WHO")
 	default:
-		f.Roles, f.Grantable = c.Writers, c.grantable(c.Writers)
+		f.Roles, f.Grantable = c.Writers, grantableRole(c, c.Writers)
 		f.Notes = append(f.Notes, "to write with SQL one needs the role "+strings.Join(c.Writers, " or ")+" of "+c.Name+", or owns the contract")
 	}
 }
@@ -323,7 +305,7 @@ func (f *Refusal) permission(c *Contract, a *Action) {
 	case a.Visibility == Role:
 		f.Roles = slices.Clone(a.Roles)
 		note := a.Name + " needs the role " + strings.Join(a.Roles, " or ") + " of " + f.Contract
-		if f.Grantable = c.grantable(a.Roles); f.Grantable != "" {
+		if f.Grantable = grantableRole(c, a.Roles); f.Grantable != "" {
 			note += "; the owner can call it, too"
 		} else {
 			note += "; the contract says OWNER MAY NOT (GRANT " + a.Roles[0] + "), so only those who have the role already can call it"
@@ -344,20 +326,20 @@ func (f *Refusal) argument(r *run, a *Action) {
 		case !given:
 			f.Notes = append(f.Notes, "the argument "+p.Name+" is missing")
 		default:
-			f.Notes = append(f.Notes, "the argument "+p.Name+" is "+show(v)+", which is not "+p.Declared())
+			f.Notes = append(f.Notes, "the argument "+p.Name+" is "+ir.ShowValue(v)+", which is not "+p.Declared())
 		}
 		return
 	}
 	f.Notes = append(f.Notes, "there is no argument "+f.Text)
 }
 
-// signature gives the beginning of an action's declaration.
-func (a *Action) signature() string {
+// actionSignature gives the beginning of an action's declaration.
+func actionSignature(a *Action) string {
 	parts := make([]string, len(a.Params))
 	for i, p := range a.Params {
 		parts[i] = ":" + p.Name + " " + p.Declared()
 		if p.HasDefault {
-			parts[i] += " DEFAULT " + show(p.Default)
+			parts[i] += " DEFAULT " + ir.ShowValue(p.Default)
 		}
 	}
 	return a.Name + "(" + strings.Join(parts, ", ") + ")"

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // write is a simple INSERT … VALUES, UPDATE or DELETE, for which a SELECT can compute the resulting
@@ -131,7 +132,7 @@ func (w *write) insert(t *tokens) bool {
 	var into []int
 	if t.take("(") {
 		for {
-			i := w.table.index(t.name())
+			i := ir.ColumnIndex(w.table, t.name())
 			if i < 0 {
 				return false
 			}
@@ -155,7 +156,7 @@ func (w *write) insert(t *tokens) bool {
 		if !t.take("(") {
 			return false
 		}
-		values := slicesx.Map(w.table.Columns, func(col Column) string { return sqlLiteral(col.Default) })
+		values := slicesx.Map(w.table.Columns, func(col Column) string { return ir.SQLLiteral(col.Default) })
 		for k, i := range into {
 			if k > 0 && !t.take(",") {
 				return false
@@ -178,7 +179,7 @@ func (w *write) insert(t *tokens) bool {
 func (w *write) set(t *tokens) bool {
 	values := slicesx.Map(w.table.Columns, func(col Column) string { return aergosql.Name(col.Name) })
 	for {
-		i := w.table.index(t.name())
+		i := ir.ColumnIndex(w.table, t.name())
 		if i < 0 || !t.take("=") {
 			return false
 		}
@@ -239,7 +240,7 @@ func (w write) taken(columns []string) string {
 	}
 	var where []string
 	for _, c := range columns {
-		if w.table.index(c) < 0 {
+		if ir.ColumnIndex(w.table, c) < 0 {
 			return ""
 		}
 		where = append(where, "t."+aergosql.Name(c)+" = n."+aergosql.Name(c))

@@ -21,7 +21,7 @@ type lastHeader struct {
 // DecodeHeader decodes the hashed part of a transaction without further checks. The slices in the result may be shared, so do
 // not modify their elements.
 func DecodeHeader(data []byte) (Header, error) {
-	if len(data) > mostRemembered {
+	if len(data) > maxCachedHeader {
 		return decodeHeader(data)
 	}
 	id := Transaction{Data: data}.ID()

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 )
 
 // Verify checks one transaction for a ledger.
@@ -154,7 +155,7 @@ func TestNewRefusesWhatOthersWould(t *testing.T) {
 	for name, change := range map[string]func(*Request){
 		"a float":      func(r *Request) { r.Args = args{"x": 1.5} },
 		"an int":       func(r *Request) { r.Args = args{"x": 1} },
-		"many":         func(r *Request) { r.Args = args{}; fillArgs(r.Args, maxArguments+1) },
+		"many":         func(r *Request) { r.Args = args{}; fillArgs(r.Args, compiler.MaxArguments+1) },
 		"bad expiry":   func(r *Request) { r.Expiry = r.Created.Add(-time.Hour) },
 		"no contract":  func(r *Request) { r.Contract = "" },
 		"another's":    func(r *Request) { r.Account = w.person("bob").account },
@@ -239,14 +240,14 @@ func FuzzTransaction(f *testing.F) {
 }
 
 func FuzzReceipt(f *testing.F) {
-	for _, said := range []Said{
+	for _, said := range []Output{
 		{Columns: []string{"a"}, Rows: [][]any{{int64(1)}, {nil}, {"x"}, {[]byte{1}}}},
 		{Text: "no"},
 		{Events: []Event{{Contract: "c", Name: "e", Fields: []string{"f"}, Values: []any{int64(-1)}}}},
 		{},
 	} {
 		r := Receipt{Transaction: hashOf("x"), Status: StatusOK, Gas: 7, Changed: 2}
-		if err := r.say(said, []byte("blind")); err != nil {
+		if err := r.setOutput(said, []byte("blind")); err != nil {
 			f.Fatal(err)
 		}
 		l, err := r.Leaf()

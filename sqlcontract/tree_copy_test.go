@@ -56,10 +56,10 @@ func TestNear(t *testing.T) {
 	}
 	add(0)
 	then := w.tree.Root()
-	for i := range nearRows + 1 {
+	for i := range maxNearRows + 1 {
 		add(i + 1)
 		near, err := w.engine.Near(w.tree.Root(), then)
-		if err != nil || i < nearRows/2 && !near || i == nearRows && near {
+		if err != nil || i < maxNearRows/2 && !near || i == maxNearRows && near {
 			t.Fatalf("%d more rows: near %v, %v", i+1, near, err)
 		}
 	}

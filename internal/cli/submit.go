@@ -187,7 +187,7 @@ func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
 		}
 		if j.Code == fault.DeployDoesNotCompile && s.Call != nil {
 			if k, _, err := a.repo.Ledger().Contract(s.Branch, s.Call.Contract); err == nil { // otherwise the code has to suffice
-				j.Reason = k.ExplainCall(s.Receipt, s.Call.Action)
+				j.Reason = sqlcontract.ExplainCall(k, s.Receipt, s.Call.Action)
 			}
 		}
 	}

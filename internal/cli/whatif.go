@@ -115,7 +115,7 @@ func otherText(t audit.OtherAnswer) string {
 }
 
 // saidText is the first row that a call returned, or its first event.
-func saidText(s sqlcontract.Said) string {
+func saidText(s sqlcontract.Output) string {
 	if len(s.Rows) > 0 {
 		var parts []string
 		for i, v := range s.Rows[0] {

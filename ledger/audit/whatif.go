@@ -42,9 +42,9 @@ type OtherAnswers struct {
 
 // OtherAnswer is a transaction whose result changes.
 type OtherAnswer struct {
-	ledger.CallSummary                  // the recorded call
-	Number             branch.Number    // of its block
-	Said               sqlcontract.Said // the recorded answer
+	ledger.CallSummary                    // the recorded call
+	Number             branch.Number      // of its block
+	Said               sqlcontract.Output // the recorded answer
 	Now                sqlcontract.Receipt
 }
 

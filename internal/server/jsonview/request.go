@@ -63,7 +63,7 @@ type Differs struct {
 }
 
 // DiffersOf compares the answer to a call with an earlier one.
-func DiffersOf(was, now sqlcontract.Said) (list []Differs) {
+func DiffersOf(was, now sqlcontract.Output) (list []Differs) {
 	names, after := answerValues(now)
 	old, before := answerValues(was)
 	for _, name := range names {
@@ -80,7 +80,7 @@ func DiffersOf(was, now sqlcontract.Said) (list []Differs) {
 }
 
 // answerValues returns the values of rows and events by name, and the names in order.
-func answerValues(said sqlcontract.Said) (names []string, values map[string]any) {
+func answerValues(said sqlcontract.Output) (names []string, values map[string]any) {
 	values = map[string]any{}
 	add := func(of string, fields []string, cells []any) {
 		for i := range min(len(fields), len(cells)) {

@@ -1,0 +1,65 @@
+package sqlcontract
+
+import (
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/adhoc"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+// Typed prepares an ad-hoc statement, such as UPDATE shop.item SET price = 900, for the active contracts in a
+// state. It moves the values in it into parameters, so that they can be erased, and spells out the parts that depend on the
+// contract's version: the columns of an INSERT and of a star. So a merge into another version runs the same statement or
+// excludes it. args bind the parameters as in a query. Parameters are numbered after the given number of earlier ones.
+func (e *Engine) Typed(state objectstore.Hash, sql string, after int, args ...any) (Typed, error) {
+	return adhoc.Rewrite(e.catalogAt(state), sql, after, args)
+}
+
+// Reshape gives the source of a contract after a statement that shapes tables by hand: CREATE or DROP
+// of a TABLE, INDEX, VIEW or TRIGGER, or ALTER TABLE … ADD COLUMN. A deploy activates the source.
+// The name of the table may begin with its contract. Column types of other databases are replaced
+// where no value changes: VARCHAR(20) becomes TEXT with a CHECK of its length. A table that has rows
+// is dropped by an empty MIGRATION. The contract is "" if there is nothing to do, as after DROP … IF
+// EXISTS.
+func (e *Engine) Reshape(state objectstore.Hash, sql string) (contract, source string, err error) {
+	return adhoc.ApplyDDL(e.catalogAt(state), sql)
+}
+
+// IsTyped tells whether the action of a call is the text of ad-hoc statements, and not a name. The
+// text ends each statement with a semicolon.
+func IsTyped(action string) bool {
+	return ir.IsTyped(action)
+}
+
+// Typed is an ad-hoc statement in the form that a call signs.
+type Typed = adhoc.Typed
+
+// CallStatement is a parsed statement CALL contract.action(name => expression, …), which a shell or a tool for SQL
+// sends.
+type CallStatement = adhoc.CallStatement
+
+// ParseCall parses a CALL. It returns nil for any other statement.
+func ParseCall(text string) (*CallStatement, error) {
+	return adhoc.ParseCall(text)
+}
+
+// Reshapes tells whether a statement is one for Reshape.
+func Reshapes(sql string) bool {
+	return adhoc.Reshapes(sql)
+}
+
+// Additions gives the statements for Engine.Reshape that lead from one source of a contract to another: ALTER TABLE … ADD COLUMN,
+// and CREATE. It gives nil if the sources differ in any other way than by new columns and by new objects at the end.
+func Additions(contract, before, after string) (list []string) {
+	return adhoc.Additions(contract, before, after)
+}
+
+// WithValues gives the text of ad-hoc statements with the values of its parameters in their places,
+// for people. Long values are cut.
+func WithValues(text string, args map[string]any) string {
+	return adhoc.WithValues(text, args)
+}
+
+// NamesWithValues gives the names of columns that ad-hoc statements return as they were typed.
+func NamesWithValues(columns []string, args map[string]any) []string {
+	return adhoc.NamesWithValues(columns, args)
+}

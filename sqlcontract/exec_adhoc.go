@@ -1,0 +1,184 @@
+package sqlcontract
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+// staleResult is the failure of ad-hoc statements that return other rows than their signer saw. No block has such a
+// transaction: a producer refuses it, and a merge excludes it.
+var staleResult = fail(fault.SerializationFailure, "")
+
+// maxAdhoc bounds the compiled texts that an engine and a database keep.
+const maxAdhoc = 256
+
+type adhocKey struct {
+	codeKey
+	text string
+}
+
+// CompileAdhoc gives the contract with the statements as one more action, whose parameters have no types. It
+// stops when the work is more than most.
+func (e *Engine) compileAdhoc(c *Contract, text string, most uint64) (*Contract, error) {
+	key := adhocKey{codeKey{c.Name, c.Code}, text}
+	e.mu.Lock()
+	with := e.adhoc[key]
+	e.mu.Unlock()
+	if with != nil {
+		return with, nil
+	}
+	with, err := compiler.CompileAdhoc(c, text, most)
+	if err != nil {
+		return nil, err
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if len(e.adhoc) >= maxAdhoc {
+		clear(e.adhoc)
+	}
+	e.adhoc[key] = with
+	return with, nil
+}
+
+// CompileAdhoc compiles the statements of a call, if the caller may write with them.
+func (r *run) compileAdhoc(text string) error {
+	d := *r.contract
+	if d.version == 0 || !d.contract.OwnerMay(ir.RightWrite) || r.s == nil {
+		return fail(fault.CallerNotAllowed, "typed")
+	}
+	if err := r.permit(ir.AdhocAction(d.contract, text)); err != nil {
+		return err
+	}
+	r.meter.add(uint64(len(text)) * gasSource)
+	if r.meter.add(uint64(len(d.contract.Schema)) * gasObject); r.meter.over() {
+		return fail(fault.OutOfGas, "")
+	}
+	with, err := r.s.tree.engine.compileAdhoc(d.contract, text, (r.meter.limit-r.meter.used)/gasUnit)
+	if err := r.compiled(with, err); err != nil {
+		return err
+	}
+	d.contract = with
+	r.contract = &d
+	for _, p := range r.header.Preconditions {
+		if p.Kind == AnswerIs {
+			r.seen = p.Hash
+		}
+	}
+	return nil
+}
+
+// collectResult collects the rows that an ad-hoc statement returns, or else the number of rows that it changes. The receipt gets the rows
+// of the last statement. The answer is hashed only for Try, or if the transaction has a precondition on the hash.
+func (r *run) collectResult(q *Query) error {
+	var rows [][]any
+	var hashes []objectstore.Hash
+	hash := func(row ...any) error {
+		b, err := wire.AppendRow(nil, row)
+		hashes = append(hashes, objectstore.Sum(objectstore.KindAnswer, b))
+		return err
+	}
+	hashed, before := r.seen != nil || r.s.tried != nil, r.changes()
+	err := r.query(q, func(st *statement) error {
+		row, err := r.readRow(st)
+		if err != nil {
+			return err
+		}
+		rows = append(rows, row)
+		if !hashed {
+			return r.grow(row)
+		}
+		if r.looped += loopBytes(row); r.looped > maxLoopRows {
+			return fail(fault.TransactionLimit, "answer")
+		}
+		return hash(row...)
+	})
+	if err != nil {
+		return err
+	}
+	changed := r.changes() - before // with triggers and cascades; engine 1 hashes this number
+	if r.matched = (rowCount{known: true}); !q.ReadOnly {
+		r.matched.rows = r.db.conn.Changes()
+	}
+	st, err := r.db.prepare(q)
+	if err != nil {
+		return err
+	}
+	columns := st.ColumnNames()
+	switch {
+	case !hashed && columns != nil:
+		r.output.Columns, r.output.Rows = columns, rows
+		return nil
+	case !hashed:
+		return nil
+	case columns == nil:
+		if err := hash(int64(changed)); err != nil {
+			return err
+		}
+	}
+	// The order of the rows does not count: it can depend on other rows.
+	slices.SortFunc(hashes, func(a, b objectstore.Hash) int { return bytes.Compare(a[:], b[:]) })
+	all := r.answers[:]
+	for _, h := range hashes {
+		all = append(all, h[:]...)
+	}
+	r.answers = objectstore.Sum(objectstore.KindAnswer, all)
+	if r.s.tried != nil {
+		*r.s.tried = Answer{columns, rows, r.matched.rows, r.answers}
+	}
+	return nil
+}
+
+// rowCount is the number of rows that an ad-hoc statement has matched.
+type rowCount struct {
+	rows  int
+	known bool
+}
+
+// RowsAffected returns the number of rows that the last ad-hoc statement of the transaction has matched, like SQLite's changes():
+// a row counts also if it keeps its values, and rows of triggers and cascades do not count. The number is not part of the stored
+// receipt, so ok is true only for a receipt that comes straight from running the transaction.
+func (r Receipt) RowsAffected() (n int, ok bool) { return r.affected.rows, r.affected.known }
+
+// checkResultUnchanged fails if the answer of ad-hoc statements differs from the answer that their signer saw, or if they fail now.
+func (r *run) checkResultUnchanged(err error) error {
+	var f *failure
+	if r.seen == nil || err != nil && (!errors.As(err, &f) || f == tooLong) || err == nil && bytes.Equal(r.seen, r.answers[:]) {
+		return err
+	}
+	return staleResult
+}
+
+// Answer is the result of ad-hoc statements in Try.
+type Answer struct {
+	Columns []string // of the last statement
+	Rows    [][]any
+	Changed int              // rows that the last statement has matched, see Receipt.RowsAffected
+	Hash    objectstore.Hash // of the answers of all statements, for a Precondition of the kind AnswerIs
+}
+
+// Try runs an unsigned transaction on the rows of the block: a deploy for a preview, or ad-hoc statements, which give an Answer.
+// With more, other statements are to follow, so the end-of-transaction constraints are not checked. Roll the session back
+// afterwards. q must have been completed by Engine.Complete for the account that would sign.
+func (s *Session) Try(q Request, more bool) (Receipt, Answer, error) {
+	var answer Answer
+	tx, err := (&Verifier{ledger: q.Ledger}).unsigned(q, nil)
+	if err != nil {
+		return Receipt{}, answer, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.usable(); err != nil {
+		return Receipt{}, answer, err
+	}
+	s.tried, s.more, s.payer = &answer, more, ""
+	done, _, err := s.execute(tx, nil)
+	s.broken = err
+	return done.receipt, answer, err
+}

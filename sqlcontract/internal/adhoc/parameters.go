@@ -1,0 +1,69 @@
+package adhoc
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+// parameter returns the parameter of the signed text for token i: ?, ?2, $2, :name, @name or $name. A value that every action
+// knows, such as @caller, stays as it is unless an argument has its name.
+func (w *rewriter) parameter(i int) (string, error) {
+	typed := aergosql.Fold(w.Val(i))
+	if name, ok := w.names[typed]; ok && typed != "?" {
+		return name, nil
+	}
+	k := slices.IndexFunc(w.given, func(v any) bool {
+		n, named := v.(ir.Named)
+		return named && aergosql.Fold(n.Name) == typed[1:]
+	})
+	if slices.Contains(ir.ContextValues, typed) {
+		if k < 0 {
+			return typed, nil
+		}
+		if w.hasParameter(":"+typed[1:]) || w.hasParameter("$"+typed[1:]) {
+			return "", w.Fail(fault.ArgumentMismatch, w.Offset(i), "give the argument another name", "%s may mean the argument %s or the value of the system", typed, typed[1:])
+		}
+	}
+	position, err := strconv.Atoi(typed[1:])
+	if err != nil { // as in SQLite, ? and a name take the position after the highest one so far
+		position = w.place + 1
+	}
+	w.place = max(w.place, position)
+	if k < 0 && (err == nil || typed == "?") && position >= 1 && position <= len(w.given) {
+		if _, named := w.given[position-1].(ir.Named); !named {
+			k = position - 1
+		}
+	}
+	if k < 0 {
+		return "", w.Fail(fault.ArgumentMismatch, w.Offset(i), "", "the parameter %s has no value", typed)
+	}
+	v := w.given[k]
+	if n, named := v.(ir.Named); named {
+		v = n.Value
+	}
+	w.used[k] = true
+	w.names[typed] = ":" + w.next(ir.FromGo(v, "INTEGER"))
+	return w.names[typed], nil
+}
+
+func (w *rewriter) hasParameter(name string) bool {
+	return slices.ContainsFunc(w.Tokens, func(t aergosql.Token) bool {
+		return t.Kind == aergosql.Variable && aergosql.Fold(w.Text[t.Start:t.End]) == name
+	})
+}
+
+// allUsed fails if no parameter has taken some argument.
+func (w *rewriter) allUsed() error {
+	k := slices.Index(w.used, false)
+	if k < 0 {
+		return nil
+	}
+	if n, named := w.given[k].(ir.Named); named {
+		return fault.New(fault.ArgumentMismatch, "", "no parameter of the statement takes the argument %s, or it is given twice", n.Name)
+	}
+	return fault.New(fault.ArgumentMismatch, "", "the statement got %d values, but has no parameter for value %d", len(w.given), k+1)
+}

@@ -1,0 +1,138 @@
+package compiler
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+// Compile parses a contract and prepares all its SQL once against an empty database with the contract's schema. It stops at
+// the first error.
+func Compile(name, source string) (*ir.Contract, error) { return compile(name, source, false) }
+
+// CompileSystem is Compile for a system contract, whose names may begin with aergo_.
+func CompileSystem(name, source string) (*ir.Contract, error) { return compile(name, source, true) }
+
+func compile(name, source string, system bool) (done *ir.Contract, err error) {
+	if err := ir.CheckContractName(name, system); err != nil {
+		return nil, err
+	}
+	s, err := aergosql.NewSource(name, source)
+	if err != nil {
+		return nil, err
+	}
+	p, err := parse(s, system)
+	if err != nil {
+		return nil, err
+	}
+	p.contract.Code = objectstore.Sum(objectstore.KindCode, []byte(source))
+	c := &compiler{parser: p, auth: &Authorizer{creatingSchema: true}}
+	defer c.close()
+	defer func() { err = c.recordWork(done, err) }()
+	for _, step := range []func() error{c.schema, c.checkDML, c.readable, c.functions, c.queries, c.rules, c.ownerRights, c.ownCalls} {
+		if err := step(); err != nil {
+			return nil, err
+		}
+	}
+	return p.contract, nil
+}
+
+// compiler has the parser's result and a scratch database for preparing SQL.
+type compiler struct {
+	*parser
+	conn      *sqlite.Conn
+	auth      *Authorizer
+	steps     uint64 // work so far, without the authorizer's share
+	workLimit uint64 // limit of work; 0: MaxWork
+	longest   int    // bytes of the longest literal in the schema
+
+	old *ir.Contract // previous version, when preparing a MIGRATION; else nil
+}
+
+func (c *compiler) close() {
+	if c.conn != nil {
+		c.conn.Close() // the database is empty: ignore an error
+	}
+}
+
+// open creates the empty scratch database.
+func (c *compiler) open() (err error) {
+	c.close()
+	if c.conn, err = sqlite.Open(":memory:", sqlite.Options{}); err != nil {
+		return err
+	}
+	if err := SetLimits(c.conn); err != nil {
+		return err
+	}
+	if err := c.conn.SetForeignKeys(true); err != nil {
+		return err
+	}
+	c.conn.SetCompileProgress(1, func() bool {
+		c.steps += workStep
+		return c.overWorkLimit()
+	})
+	c.conn.SetAuthorizer(c.auth.Authorize)
+	return nil
+}
+
+// work estimates the time for compiling so far, see MaxWork.
+func (c *compiler) work() uint64 { return c.steps + c.auth.names*workName }
+
+// recordWork records the work in the compiled contract, or in the error.
+func (c *compiler) recordWork(done *ir.Contract, err error) error {
+	if err != nil {
+		return &compileError{err, c.work()}
+	}
+	ir.CompilationOf(done).Work = c.work()
+	return nil
+}
+
+// compileError is the error of a source that does not compile, with the work until then.
+type compileError struct {
+	error
+	work uint64
+}
+
+func (r *compileError) Unwrap() error { return r.error }
+
+// Work returns the work that was spent on the result of a call that compiles, whether it succeeded or failed.
+func Work(c *ir.Contract, err error) uint64 {
+	if failed, ok := errors.AsType[*compileError](err); ok {
+		return failed.work
+	}
+	if err != nil {
+		return 0
+	}
+	return ir.CompilationOf(c).Work
+}
+
+func (c *compiler) overWorkLimit() bool { return c.work() > cmp.Or(c.workLimit, MaxWork) }
+
+// prepare prepares one statement under the authorizer.
+func (c *compiler) prepare(sql string) (*sqlite.Stmt, error) {
+	c.auth.Reset()
+	if c.overWorkLimit() {
+		return nil, &sqlite.Error{Code: sqlite.CodeInterrupt}
+	}
+	s, tail, err := c.conn.Prepare(sql)
+	if err == nil && (s == nil || strings.TrimSpace(tail) != "") {
+		if s != nil {
+			s.Finalize()
+		}
+		err = errors.New("the text is not exactly one statement")
+	}
+	if err != nil {
+		return nil, err
+	}
+	if at := c.textAsName(sql); at >= 0 {
+		s.Finalize()
+		c.auth.deny("", "a name is expected here, not a text", "write the name without quotes")
+		return nil, &sqlite.Error{Code: sqlite.CodeAuth, Message: "a text as a name", Offset: at}
+	}
+	return s, nil
+}

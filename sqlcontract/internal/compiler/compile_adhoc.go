@@ -1,0 +1,118 @@
+package compiler
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+// CompileAdhoc returns a copy of a contract that has ad-hoc statements as one more action. The action's name is their text, and
+// its parameters have no types. Compiling stops when its work exceeds limit or MaxWork.
+func CompileAdhoc(c *ir.Contract, text string, limit uint64) (with *ir.Contract, err error) {
+	s, err := aergosql.NewSource("statement", text)
+	if err != nil {
+		return nil, err
+	}
+	names, err := parametersOf(s)
+	if err != nil {
+		return nil, err
+	}
+	p := &parser{Source: s, contract: c, offsets: map[any]int{}, scope: &scope{vars: names}}
+	a := ir.AdhocAction(c, text)
+	for _, name := range p.scope.vars {
+		a.Params = append(a.Params, ir.Param{Name: name})
+	}
+	p.current = a
+	if a.Body, err = p.block(""); err != nil {
+		return nil, err
+	}
+	if p.i < len(p.Tokens) || len(a.Body) == 0 {
+		return nil, p.unexpected("expected a statement")
+	}
+	cc := &compiler{parser: p, auth: NewAuthorizer(c), longest: longestLiteral(c), workLimit: max(1, min(limit, MaxWork))}
+	defer cc.close()
+	defer func() { err = cc.recordWork(with, err) }()
+	if err := cc.openSchema(); err != nil {
+		return nil, err
+	}
+	for _, q := range p.pending {
+		if err := cc.query(q); err != nil {
+			return nil, err
+		}
+	}
+	if err := cc.callsOf(a); err != nil {
+		return nil, err
+	}
+	// The text is appended to the source, so that offsets are unambiguous.
+	all := *c
+	with = &all
+	ir.CompilationOf(with).AdhocOffset = len(c.Source) + 1
+	with.Source = c.Source + "\n" + text
+	with.Actions = append(slices.Clip(c.Actions), a)
+	for _, q := range p.pending {
+		q.q.Offset += ir.CompilationOf(with).AdhocOffset
+		ir.ProgramOf(q.q).Adhoc = true
+	}
+	for st := range a.Statements() {
+		st.Offset += ir.CompilationOf(with).AdhocOffset
+		if st.Call != nil {
+			st.Call.Offset += ir.CompilationOf(with).AdhocOffset
+		}
+	}
+	return with, nil
+}
+
+// openSchema opens a scratch database with the schema of a compiled contract.
+func (c *compiler) openSchema() error {
+	if err := c.open(); err != nil {
+		return err
+	}
+	c.conn.SetAuthorizer(nil)
+	for _, o := range c.contract.Schema {
+		if err := c.conn.Exec(o.SQL); err != nil {
+			return err
+		}
+	}
+	c.conn.SetAuthorizer(c.auth.Authorize)
+	return c.declareFunctions()
+}
+
+// parametersOf gives the names of the parameters, in the order of their first use. They are the
+// variables that neither a LET nor a FOR declares.
+func parametersOf(s *aergosql.Source) (names []string, err error) {
+	known := map[string]bool{}
+	for i := range s.Tokens {
+		if w := s.Upper(i - 1); w == "LET" || w == "FOR" {
+			known[strings.TrimPrefix(aergosql.Fold(s.Val(i)), ":")] = true
+		}
+	}
+	for i, t := range s.Tokens {
+		name := strings.TrimPrefix(aergosql.Fold(s.Val(i)), ":")
+		if t.Kind != aergosql.Variable || s.Val(i)[0] != ':' || known[name] {
+			continue
+		}
+		known[name] = true
+		if names = append(names, name); len(names) > MaxArguments {
+			return nil, s.Fail(fault.ContractTooLarge, t.Start, "split the statement", "more than %d parameters", MaxArguments)
+		}
+	}
+	return names, nil
+}
+
+// ViewColumns returns the names of the columns of a view, or nil if SQLite cannot prepare a query of it.
+func ViewColumns(contract *ir.Contract, name string) (names []string) {
+	c := &compiler{parser: &parser{contract: contract}, auth: NewAuthorizer(contract)}
+	defer c.close()
+	if c.openSchema() != nil {
+		return nil
+	}
+	c.conn.SetAuthorizer(nil)
+	st, _, err := c.conn.Prepare("SELECT * FROM " + aergosql.Name(name))
+	for i := 0; err == nil && i < st.ColumnCount(); i++ {
+		names = append(names, st.ColumnName(i))
+	}
+	return names
+}

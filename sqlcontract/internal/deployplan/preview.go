@@ -1,0 +1,64 @@
+package deployplan
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+// A Catalog shows the state on which a deploy is planned.
+type Catalog interface {
+	// Contract is a [Finder].
+	Contract(name string) (c *ir.Contract, version int64, err error)
+	// Names returns the names of the deployed contracts, without the system contracts.
+	Names() ([]string, error)
+	// CountRows counts the rows of a table, but stops at limit.
+	CountRows(contract, table string, limit int) (int, error)
+}
+
+// Preview plans the deploy of a contract on a state. In addition to Compare, it counts the rows that tables would lose, and lists
+// the deployed contracts whose calls would fail. It fails (AG0443) if a USE or CALL of next does not match the deployed contracts.
+func Preview(state Catalog, next *ir.Contract) (Plan, error) {
+	name := next.Name
+	old, version, err := state.Contract(name)
+	if err != nil {
+		return Plan{}, err
+	}
+	if old != nil && old.Source == next.Source {
+		return Plan{Contract: name, From: int(version)}, nil
+	}
+	broken, err := BrokenCalls(next, state.Contract)
+	if err != nil {
+		return Plan{}, err
+	}
+	if len(broken) > 0 {
+		return Plan{}, broken[0].fault(next)
+	}
+	p, err := Compare(old, next, int(version))
+	if err != nil || old == nil {
+		return p, err
+	}
+	for i := range p.Entries {
+		e := &p.Entries[i]
+		if e.emptied == "" {
+			continue
+		}
+		n, err := state.CountRows(name, e.emptied, math.MaxInt)
+		if err != nil {
+			return p, fmt.Errorf("planning the deploy of %s: %w", name, err)
+		}
+		switch {
+		case e.Class == PlanChecked && n == 0:
+			e.Class, e.Why = PlanSafe, ""
+		case e.Class == PlanChecked:
+			e.Class, e.Why = PlanForbidden, "its "+aergosql.Plural(n, "row")+" would be deleted"
+		case n == 1:
+			e.Why = "its 1 row is deleted"
+		default:
+			e.Why = "its " + aergosql.Plural(int(n), "row") + " are deleted"
+		}
+	}
+	return p, p.callers(state, next)
+}

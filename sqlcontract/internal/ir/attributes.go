@@ -1,0 +1,79 @@
+package ir
+
+import (
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/engine/function"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+)
+
+// Package sqlcontract releases the types of this package through aliases, so each exported field or method is public API. What
+// only the compiler and the executor share is kept in private fields, which the functions of this file reach.
+
+// compilation has what the compiler records about a whole contract.
+type compilation struct {
+	Work        uint64 // estimated microseconds of compiling; a deploy pays gas for them
+	AdhocOffset int    // offset in Source of the ad-hoc statements that were compiled into the contract, or 0
+}
+
+// CompilationOf returns the compiler's record of a contract.
+func CompilationOf(c *Contract) *compilation { return &c.compilation }
+
+// program describes SQLite's program for a query. It decides the query's gas.
+type program struct {
+	Weight       sqlfunc.Weight
+	Instructions int  // including those of triggers and foreign-key actions
+	Adhoc        bool // the query is part of ad-hoc statements, so the executor caches it only for a while
+}
+
+// ProgramOf returns the description of a query's program.
+func ProgramOf(q *Query) *program { return &q.program }
+
+// EngineQuery returns a placeholder under which the executor meters a read-only statement of its own.
+func EngineQuery(weight sqlfunc.Weight) *Query {
+	return &Query{ReadOnly: true, program: program{Weight: weight}}
+}
+
+// access lists the tables that a prepared MIGRATION block uses.
+type access struct {
+	Reads  []string        // tables of the old version, sorted
+	Fills  map[string]bool // tables of the new version that the block inserts into
+	Writes map[string]bool // tables of the new version that the block inserts into, updates or deletes from
+}
+
+// AccessOf returns the tables that a block uses. They are known only after the block was prepared.
+func AccessOf(m *Migration) *access { return &m.access }
+
+// linkage has what is needed to load the code of a function, and to show an error in it.
+type linkage struct {
+	Offset    int // in Source: of the module's path, or of the script's first byte
+	Signature function.Signature
+}
+
+// LinkageOf returns the linkage of a function.
+func LinkageOf(f *Function) *linkage { return &f.linkage }
+
+// CallMode describes a call that the EVM module makes at run time. It is zero for a compiled CALL.
+type CallMode struct {
+	FromEVM  bool // an INTEGER argument may arrive as a text of digits
+	ReadOnly bool // the called action must be READONLY
+}
+
+// ModeOf returns the mode of a call.
+func ModeOf(k *Call) *CallMode { return &k.mode }
+
+// ForeignKeys returns the FOREIGN KEYs of a table.
+func ForeignKeys(t *Table) []ForeignKey { return t.foreign }
+
+// AddForeignKey adds a FOREIGN KEY to a table that is being compiled.
+func AddForeignKey(t *Table, k ForeignKey) { t.foreign = append(t.foreign, k) }
+
+// ColumnsRead returns the columns of a proven row that the action uses.
+func ColumnsRead(o *RowOf) []string { return o.reads }
+
+// AddColumnRead records that an action that is being compiled uses a column of a proven row.
+func AddColumnRead(o *RowOf, column string) {
+	if !slices.Contains(o.reads, column) {
+		o.reads = append(o.reads, column)
+	}
+}

@@ -1,0 +1,94 @@
+package ir
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+)
+
+// Table is the layout of one table in the state map. Key and Values select the columns of the key
+// tuple and of the row value.
+type Table struct {
+	Name    string
+	Columns []Column
+	Key     []int // indices into Columns in PRIMARY KEY order
+	Values  []int // non-key, non-generated columns in source order
+	Line    int   // line of the CREATE TABLE in Source, from 1
+
+	AppendOnly bool // rows can be inserted, but never updated or deleted
+	foreign    []ForeignKey
+}
+
+// Names gives the names of the columns at some places, such as those of Key or Values.
+func (t *Table) Names(places []int) []string {
+	return slicesx.Map(places, func(i int) string { return t.Columns[i].Name })
+}
+
+// KeyNames gives the names of the key columns.
+func (t *Table) KeyNames() []string { return t.Names(t.Key) }
+
+// ForeignKey is one FOREIGN KEY of a table.
+type ForeignKey struct {
+	Parent   string   // the referenced table
+	From, To []string // the referring and the referenced columns
+	OnDelete string   // CASCADE, SET NULL, SET DEFAULT, RESTRICT or NO ACTION
+}
+
+// Column is one column. Default is the constant for a missing trailing cell, nil for NULL.
+type Column struct {
+	Name      string
+	Type      string // INTEGER, TEXT, BLOB
+	NotNull   bool
+	Default   any // nil, int64, string or []byte
+	Generated bool
+}
+
+// ColumnIndex returns the position of a column in Columns, or -1.
+func ColumnIndex(t *Table, name string) int {
+	return slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == name })
+}
+
+// ErrColumns means that a stored row has more cells than the table has columns: another version of
+// the contract wrote it.
+var ErrColumns = errors.New("the row has more values than the table has columns")
+
+// DecodeRow decodes the value of a row in the state map to cells in the order of Values. Missing
+// trailing cells get their column's default.
+func (t *Table) DecodeRow(value []byte) ([]any, error) {
+	cells, err := wire.DecodeRow(value)
+	if err == nil && len(cells) > len(t.Values) {
+		err = ErrColumns
+	}
+	if err != nil {
+		return nil, fmt.Errorf("a row of table %s: %w", t.Name, err)
+	}
+	for _, i := range t.Values[len(cells):] {
+		cells = append(cells, t.Columns[i].Default)
+	}
+	return cells, nil
+}
+
+// AppendRow appends the encoded value of a row to dst. cells are in the order of Values. Trailing
+// cells that equal their column's default are left out.
+func (t *Table) AppendRow(dst []byte, cells []any) ([]byte, error) {
+	n := len(cells)
+	for n > 0 && SameCell(cells[n-1], t.Columns[t.Values[n-1]].Default) {
+		n--
+	}
+	return wire.AppendRow(dst, cells[:n])
+}
+
+// Takes tells whether the column can hold a value as it is. SQLite would convert: a STRICT INTEGER
+// column turns '5' into 5.
+func (c Column) Takes(v any) bool { return HasType(v, c.Type) || v == nil && !c.NotNull }
+
+// FindColumn returns the column with this name, or nil.
+func FindColumn(t *Table, name string) *Column {
+	if i := ColumnIndex(t, name); i >= 0 {
+		return &t.Columns[i]
+	}
+	return nil
+}

@@ -1,0 +1,104 @@
+package statetable
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
+)
+
+// A Reader lets a SQLite connection query a state through read-only virtual tables on the state map. It copies nothing, and
+// seeks by conditions on the leading key columns. Only tables with generated columns are copied into memory, so that SQLite
+// can compute these columns.
+type Reader struct {
+	state *prolly.Map
+	find  func(name string) (*ir.Contract, error)
+}
+
+// NewReader returns a reader of a state. find returns the contract that is deployed under a name, or nil.
+func NewReader(state *prolly.Map, find func(name string) (*ir.Contract, error)) *Reader {
+	return &Reader{state, find}
+}
+
+// stateModule is the name of the virtual tables' module.
+const stateModule = "aergo_state"
+
+// Prepare registers the virtual tables' module on a connection. Call it before Attach.
+func (r *Reader) Prepare(conn *sqlite.Conn) error {
+	return conn.CreateModule(stateModule, r)
+}
+
+// Attach attaches a contract as a schema of its name. It returns false if there is no such contract.
+func (r *Reader) Attach(conn *sqlite.Conn, name string) (bool, error) {
+	c, err := r.find(name)
+	if c == nil || err != nil {
+		return false, err
+	}
+	if err := conn.Exec("ATTACH ':memory:' AS " + aergosql.Name(name)); err != nil {
+		return false, err
+	}
+	for _, t := range c.Tables {
+		l := NewLayout(name, t)
+		if l.HasGenerated() {
+			err = r.copyTable(conn, c, l)
+		} else {
+			err = conn.Exec(fmt.Sprintf("CREATE VIRTUAL TABLE %s.%s USING %s(%s, %s)", aergosql.Name(name), aergosql.Name(t.Name), stateModule, name, t.Name))
+		}
+		if err != nil {
+			return false, fmt.Errorf("table %s: %w", t.Name, err)
+		}
+	}
+	for _, v := range c.Schema {
+		if v.Type == "view" {
+			if err := conn.Exec(sqltext.InSchema(v.SQL, name)); err != nil {
+				return false, fmt.Errorf("view %s: %w", v.Name, err)
+			}
+		}
+	}
+	return true, nil
+}
+
+func (r *Reader) copyTable(conn *sqlite.Conn, c *ir.Contract, l *Layout) error {
+	for _, s := range c.Schema {
+		if s.Type == "table" && s.Name == l.Name {
+			if err := conn.Exec(sqltext.InSchema(s.SQL, c.Name)); err != nil {
+				return err
+			}
+		}
+	}
+	st, _, err := conn.Prepare(l.InsertInto(c.Name))
+	if err != nil {
+		return err
+	}
+	defer st.Finalize()
+	return r.state.Scan(l.Prefix, wire.KeyPrefixEnd(l.Prefix), func(key, value []byte) error {
+		return l.InsertRow(st, key, value)
+	})
+}
+
+// Connect implements the module. Its arguments are the names of a contract and of a table.
+func (r *Reader) Connect(_ string, args []string) (string, sqlite.Table, error) {
+	if len(args) != 2 {
+		return "", nil, fmt.Errorf("%s belongs to SQLite itself", stateModule)
+	}
+	c, err := r.find(args[0])
+	if err != nil {
+		return "", nil, err
+	}
+	var t *ir.Table
+	if c != nil {
+		t = c.Table(args[1])
+	}
+	if t == nil {
+		return "", nil, fmt.Errorf("there is no table %s.%s", args[0], args[1])
+	}
+	columns := slicesx.Map(t.Columns, func(c ir.Column) string { return aergosql.Name(c.Name) + " " + c.Type })
+	sql := "CREATE TABLE x(" + strings.Join(columns, ",") + ", PRIMARY KEY (" + aergosql.Names(t.KeyNames()...) + ")) WITHOUT ROWID"
+	return sql, &virtualTable{NewLayout(args[0], t), r.state}, nil
+}

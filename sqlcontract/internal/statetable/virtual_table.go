@@ -1,0 +1,154 @@
+package statetable
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+type virtualTable struct {
+	*Layout
+	state *prolly.Map
+}
+
+// A plan is a text with a letter for each argument of Filter. 'e' fixes the next key column. After
+// these, one lower and one upper bound on the following column are possible.
+const (
+	planEqual = 'e'
+	planFrom  = 'g' // >=
+	planAfter = 'G' // >
+	planTo    = 'l' // <=
+	planUpTo  = 'L' // <
+)
+
+func (t *virtualTable) BestIndex(info *sqlite.IndexInfo) error {
+	find := func(column int, ops ...sqlite.Operator) *sqlite.Constraint {
+		for i := range info.Constraints {
+			k := &info.Constraints[i]
+			if k.Usable && k.Column == column && slices.Contains(ops, k.Op) && (k.Collation == "" || k.Collation == "BINARY") {
+				return k
+			}
+		}
+		return nil
+	}
+	equal, used := 0, 0
+	use := func(k *sqlite.Constraint, plan byte) {
+		used++
+		k.ArgIndex = used
+		info.IdxStr += string(plan)
+	}
+	for ; equal < len(t.Key); equal++ {
+		k := find(t.Key[equal], sqlite.EQ)
+		if k == nil {
+			break
+		}
+		use(k, planEqual)
+	}
+	cost := 1e6
+	for range equal {
+		cost /= 100
+	}
+	if equal < len(t.Key) {
+		if k := find(t.Key[equal], sqlite.GE, sqlite.GT); k != nil {
+			use(k, map[sqlite.Operator]byte{sqlite.GE: planFrom, sqlite.GT: planAfter}[k.Op])
+			cost /= 4
+		}
+		if k := find(t.Key[equal], sqlite.LE, sqlite.LT); k != nil {
+			use(k, map[sqlite.Operator]byte{sqlite.LE: planTo, sqlite.LT: planUpTo}[k.Op])
+			cost /= 4
+		}
+	} else {
+		info.Unique = true
+		cost = 1
+	}
+	info.EstimatedCost, info.EstimatedRows = max(cost, 1), int64(max(cost, 1))
+	info.OrderByConsumed = t.inOrder(info.OrderBy, equal)
+	return nil
+}
+
+// inOrder tells whether the rows come in the requested order if the first equal key columns are fixed.
+func (t *virtualTable) inOrder(order []sqlite.Order, equal int) bool {
+	at := 0
+	for _, o := range order {
+		for at < equal && t.Key[at] != o.Column {
+			at++
+		}
+		if o.Desc || at == len(t.Key) || t.Key[at] != o.Column {
+			return false
+		}
+		at++
+	}
+	return len(order) > 0
+}
+
+func (t *virtualTable) Open() (sqlite.Cursor, error) { return &cursor{t: t}, nil }
+
+type cursor struct {
+	t     *virtualTable
+	c     *prolly.Cursor
+	ok    bool
+	cells []any // decoded cells of the current row, or nil
+}
+
+// Filter implements sqlite.Cursor. SQLite checks every condition again. So Filter may ignore a
+// bound whose value has another type than the column; the scan is only longer.
+func (c *cursor) Filter(plan string, args []any) error {
+	c.c, c.cells = c.t.state.Cursor(), nil
+	head := c.t.Prefix // prefix, then the fixed columns
+	from, to := head, wire.KeyPrefixEnd(head)
+	fixed := 0
+	for i, op := range []byte(plan) {
+		if !ir.HasType(args[i], c.t.Columns[c.t.Key[fixed]].Type) {
+			break
+		}
+		bound, err := wire.AppendKey(slices.Clone(head), args[i])
+		if err != nil {
+			break // longer than any key
+		}
+		switch op {
+		case planEqual:
+			head, fixed = bound, fixed+1
+			from, to = bound, wire.KeyPrefixEnd(bound)
+		case planFrom:
+			from = bound
+		case planAfter:
+			from = wire.KeyPrefixEnd(bound)
+		case planTo:
+			to = wire.KeyPrefixEnd(bound)
+		case planUpTo:
+			to = bound
+		}
+	}
+	return c.arrive(c.c.Seek(from, to))
+}
+
+func (c *cursor) arrive(ok bool, err error) error {
+	c.ok, c.cells = ok, nil
+	return err
+}
+
+func (c *cursor) Next() error { return c.arrive(c.c.Next()) }
+
+func (c *cursor) EOF() bool { return !c.ok }
+
+func (c *cursor) Column(r *sqlite.Result, i int) error {
+	if c.cells == nil {
+		value, err := c.c.Value()
+		if err != nil {
+			return err
+		}
+		if c.cells, err = c.t.Cells(c.c.Key(), value); err != nil {
+			return err
+		}
+	}
+	return r.Set(c.cells[i])
+}
+
+// Rowid implements sqlite.Cursor. The tables have no rowid.
+func (c *cursor) Rowid() (int64, error) { return 0, fmt.Errorf("table %s has no rowid", c.t.Name) }
+
+func (c *cursor) Close() error { return nil }

@@ -1,0 +1,346 @@
+package sqlcontract
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+// inspector reads rows for the explanation of a failure: on the same connection, in the same
+// transaction, with the same authorizer and variables, but without gas. If a query fails, inspector gives
+// no rows.
+type inspector struct {
+	run      *run
+	contract *Contract
+}
+
+// ask runs a SELECT under the authorizer, for at most inspectRows rows.
+func (l inspector) ask(sql string) (columns []string, rows [][]any, more, ok bool) {
+	db := l.run.db
+	db.auth.Reset()
+	db.authorizing = true
+	st, tail, err := db.conn.Prepare(sql)
+	db.authorizing = false
+	if err != nil || st == nil {
+		return nil, nil, false, false
+	}
+	defer st.Finalize()
+	if strings.TrimSpace(tail) != "" || !st.ReadOnly() {
+		return nil, nil, false, false
+	}
+	for i := range st.ParamCount() {
+		name := st.ParamName(i + 1)
+		if len(name) < 2 || st.Bind(i+1, l.run.value(name)) != nil {
+			return nil, nil, false, false
+		}
+	}
+	return l.read(st)
+}
+
+// read gives the rows of a prepared statement.
+func (l inspector) read(st *sqlite.Stmt) (columns []string, rows [][]any, more, ok bool) {
+	m := newMeter(inspectSteps / gasUnit)
+	m.tier = sqlfunc.Tiers - 1 // allows long values, too
+	m.start(ir.EngineQuery(sqlfunc.Weight{1, 1, 1}), 0)
+	l.run.db.watch(&m, st)
+	defer l.run.db.watch(nil, nil)
+	columns = st.ColumnNames()
+	for {
+		row, err := st.Step()
+		switch {
+		case err != nil:
+			return nil, nil, false, false
+		case !row:
+			return columns, rows, false, true
+		case len(rows) == inspectRows:
+			return columns, rows, true, true
+		}
+		rows = append(rows, st.Row())
+	}
+}
+
+// found gives the rows of a SELECT, or nothing if there are none.
+func (l inspector) found(title, sql string) []Looked {
+	if sql == "" {
+		return nil
+	}
+	columns, rows, more, ok := l.ask(sql)
+	if !ok || len(rows) == 0 {
+		return nil
+	}
+	return []Looked{{title, columns, rows, more}}
+}
+
+// values gives the parameters and variables of a query, without duplicates.
+func (l inspector) values(q *Query) []NamedValue {
+	var list []NamedValue
+	for _, p := range q.Params {
+		if len(p) < 2 {
+			continue
+		}
+		name := strings.ReplaceAll(strings.Replace(p, "$$", ".@", 1), "$", ".")
+		if !slices.ContainsFunc(list, func(v NamedValue) bool { return v.Name == name }) {
+			list = append(list, NamedValue{name, l.run.value(p)})
+		}
+	}
+	return list
+}
+
+// subqueries gives the rows that the subqueries of a condition read, with all columns, and the
+// results of computed subqueries such as sum(n).
+func (l inspector) subqueries(sql string) (all []Looked, values []NamedValue) {
+	t := tokensOf(sql)
+	for t.i = 1; t.i < len(t.list); t.i++ { // the first SELECT wraps the condition
+		if !t.is(t.i, "SELECT") || !t.is(t.i-1, "(") {
+			continue
+		}
+		at := t.i
+		list, title, look := subquery(t)
+		if look == "" {
+			continue
+		}
+		if columns, rows, more, ok := l.ask(look); ok {
+			all = append(all, Looked{title, columns, rows, more})
+		}
+		if strings.Contains(list, "(") && !t.is(at-2, "EXISTS") && !t.is(at-2, "IN") {
+			if _, rows, more, ok := l.ask(t.text(at, t.i)); ok && len(rows) == 1 && len(rows[0]) == 1 && !more {
+				values = append(values, NamedValue{list, rows[0][0]})
+			}
+		}
+	}
+	return all, values
+}
+
+// subquery parses "SELECT … FROM …" up to its closing parenthesis. look is a SELECT of the rows
+// that the subquery reads, or "" if they cannot be determined.
+func subquery(t *tokens) (list, title, look string) {
+	t.i++
+	list = t.upTo("FROM")
+	if !t.take("FROM") {
+		return "", "", ""
+	}
+	from := t.upTo("WHERE", "GROUP", "HAVING", "ORDER", "LIMIT", "WINDOW", "UNION", "EXCEPT", "INTERSECT")
+	where := ""
+	if t.take("WHERE") {
+		where = " WHERE " + t.upTo("GROUP", "HAVING", "ORDER", "LIMIT", "WINDOW", "UNION", "EXCEPT", "INTERSECT")
+	}
+	var order string
+	if t.is(t.i, "ORDER") {
+		order = " " + t.upTo("LIMIT", "UNION", "EXCEPT", "INTERSECT")
+	}
+	if t.is(t.i, "LIMIT") {
+		if strings.Contains(list, "(") {
+			return "", "", "" // the LIMIT may apply to the result of an aggregate, not to the rows read
+		}
+		order += " " + t.upTo("UNION", "EXCEPT", "INTERSECT")
+	}
+	if t.is(t.i, "GROUP") {
+		t.upTo("UNION", "EXCEPT", "INTERSECT")
+	}
+	if !t.is(t.i, ")") {
+		return "", "", "" // a compound SELECT, or a window
+	}
+	return oneLine(list), oneLine(from), "SELECT * FROM " + from + where + order
+}
+
+func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
+
+// findCheck finds the CHECK that SQLite names by its name or text: its table, condition and offset.
+func findCheck(c *Contract, text string) (table *Table, check string, off int) {
+	t := tokensOf(c.Source)
+	for ; t.i < len(t.list); t.i++ {
+		if !t.is(t.i, "CREATE") || !t.is(t.i+1, "TABLE") {
+			continue
+		}
+		t.i += 2
+		t.take("IF", "NOT", "EXISTS")
+		in := c.Table(t.name())
+		for ; t.i < len(t.list) && !t.is(t.i, ";"); t.i++ {
+			if !t.is(t.i, "CHECK") || !t.is(t.i+1, "(") {
+				continue
+			}
+			at, name := t.i, ""
+			if t.is(t.i-2, "CONSTRAINT") {
+				name = aergosql.NameOf(t.val(t.i - 1))
+			}
+			t.i += 2
+			condition := t.upTo()
+			if name == "" { // SQLite reports CHECK ("to" >= 0) under the name to
+				if name = condition; strings.ContainsAny(condition[:min(1, len(condition))], "\"`[") {
+					_, n := aergosql.Next(condition)
+					name = condition[1 : n-1]
+				}
+			}
+			if name == text {
+				if table != nil {
+					return nil, "", 0 // ambiguous: two CHECKs match
+				}
+				table, check, off = in, condition, t.list[at].Start
+			}
+		}
+	}
+	return table, check, off
+}
+
+// joinCondition formats the two sides of a comparison with the aliases of their tables.
+func joinCondition(k ir.ForeignKey, from, to string) string {
+	var parts []string
+	for i := range k.From {
+		parts = append(parts, from+"."+aergosql.Name(k.From[i])+" = "+to+"."+aergosql.Name(k.To[i]))
+	}
+	return strings.Join(parts, " AND ")
+}
+
+// readForeignKeys says which FOREIGN KEY a statement violates. It shows new rows that refer to a
+// missing row, or rows that refer to a deleted row.
+func (f *Refusal) foreignKeys(l inspector, w write) {
+	if w.verb != "DELETE" {
+		for _, ref := range ir.ForeignKeys(w.table) {
+			if ref.Parent == w.table.Name {
+				continue // the row may be its own parent
+			}
+			f.Looked = append(f.Looked, l.found(ref.Parent+" has no row for this "+w.table.Name, orphansQuery(ref, "("+w.made("")+")"))...)
+		}
+		return
+	}
+	for _, t := range l.contract.Tables {
+		for _, ref := range ir.ForeignKeys(t) {
+			if ref.Parent != w.table.Name || ref.OnDelete != "NO ACTION" && ref.OnDelete != "RESTRICT" {
+				continue
+			}
+			f.Looked = append(f.Looked, l.found("still referred to by "+t.Name,
+				"SELECT c.* FROM "+aergosql.Name(t.Name)+" AS c WHERE EXISTS (SELECT 1 FROM (SELECT * FROM "+aergosql.Name(w.table.Name)+w.where+") AS d WHERE "+joinCondition(ref, "c", "d")+")")...)
+		}
+	}
+}
+
+// dangling names the deferred FOREIGN KEYs that do not hold at the end, and shows the rows.
+func (f *Refusal) dangling(l inspector) {
+	st, err := l.run.db.prepareOwn("PRAGMA foreign_key_check")
+	if err != nil {
+		return
+	}
+	defer st.Finalize()
+	_, rows, _, _ := l.read(st)
+	for _, row := range rows {
+		note := fmt.Sprintf("a row of %v refers to a row of %v that does not exist", row[0], row[2])
+		if slices.Contains(f.Notes, note) {
+			continue
+		}
+		f.Notes = append(f.Notes, note)
+		for _, t := range l.contract.Tables {
+			for _, ref := range ir.ForeignKeys(t) {
+				if t.Name == row[0] && ref.Parent == row[2] {
+					f.Looked = append(f.Looked, l.found(t.Name+" has", orphansQuery(ref, aergosql.Name(t.Name)))...)
+				}
+			}
+		}
+	}
+}
+
+// orphansQuery is a query for the rows of a table or subquery that refer to no row.
+func orphansQuery(k ir.ForeignKey, from string) string {
+	given := ""
+	for _, column := range k.From {
+		given += "n." + aergosql.Name(column) + " IS NOT NULL AND "
+	}
+	return "SELECT n.* FROM " + from + " AS n WHERE " + given + "NOT EXISTS (SELECT 1 FROM " + aergosql.Name(k.Parent) + " AS p WHERE " + joinCondition(k, "n", "p") + ")"
+}
+
+// stored shows which stored rows break a new version of their contract.
+func (f *Refusal) stored(l inspector) {
+	b := l.run.trace.broken
+	if b.v != nil {
+		f.invariant(l)
+		return
+	}
+	if b.row == nil {
+		f.dangling(l)
+		return
+	}
+	in := Looked{Title: b.l.Name + " has", Columns: b.l.Names(b.l.Stored()), Rows: [][]any{b.row}}
+	if _, unique := keyNames(f.Text); unique != nil { // also show the earlier rows with the same key
+		var where []string
+		for _, name := range unique {
+			if i := slices.Index(in.Columns, name); i >= 0 {
+				where = append(where, aergosql.Name(name)+" = "+ir.SQLLiteral(b.row[i]))
+			}
+		}
+		if _, rows, _, ok := l.ask("SELECT " + aergosql.Names(in.Columns...) + " FROM " + aergosql.Name(b.l.Name) + " WHERE " + strings.Join(where, " AND ")); ok {
+			in.Rows = append(rows, b.row)
+		}
+	}
+	f.Looked = []Looked{in}
+}
+
+// invariant says which row or total breaks an INVARIANT.
+func (f *Refusal) invariant(l inspector) {
+	b := l.run.trace.broken
+	if b.v == nil {
+		return
+	}
+	v := b.v
+	t := tokensOf(l.contract.Source)
+	for ; t.i < len(t.list); t.i++ {
+		if t.is(t.i, "INVARIANT") && aergosql.NameOf(t.val(t.i+1)) == v.Name {
+			f.place(l.contract, t.list[t.i].Start)
+			break
+		}
+	}
+	if v.Check != nil {
+		f.Looked = l.broken(v, b)
+		return
+	}
+	what := v.Name
+	if keys, err := wire.DecodeKey(b.key); err == nil && len(keys) == len(v.By) {
+		for i, k := range keys {
+			what += " " + v.By[i] + "=" + ir.ShowValue(k)
+		}
+	}
+	f.Notes = append(f.Notes, fmt.Sprintf("%s: the total was %d and would become %d, it must be %s %d",
+		what, l.totalBefore(v, b), b.have, v.Compare.Op, b.want))
+}
+
+// broken is the row of a FOR EACH.
+func (l inspector) broken(v *Invariant, b broken) []Looked {
+	cells, err := wire.DecodeKey(b.key[len(b.l.Prefix):])
+	if err != nil || len(cells) != len(b.l.Key) {
+		return nil
+	}
+	var where []string
+	for i, k := range b.l.Key {
+		where = append(where, aergosql.Name(b.l.Columns[k].Name)+" = "+ir.SQLLiteral(cells[i]))
+	}
+	return l.found(v.Table+" would have", "SELECT * FROM "+aergosql.Name(v.Table)+" WHERE "+strings.Join(where, " AND "))
+}
+
+// totalBefore is a total as it was before the transaction.
+func (l inspector) totalBefore(v *Invariant, b broken) int64 {
+	s := l.run.s
+	key, err := totalKey(l.contract.Name, v.Name, string(b.key))
+	if err != nil {
+		return b.have
+	}
+	i := s.capture.find(key)
+	if i < 0 {
+		return b.have
+	}
+	if s.capture.rows[i].Old == nil {
+		return 0
+	}
+	cells, err := wire.DecodeRow(s.capture.rows[i].Old)
+	if err != nil || len(cells) != 2 {
+		return b.have
+	}
+	n, _ := cells[1].(int64)
+	if v.Count {
+		n, _ = cells[0].(int64)
+	}
+	return n
+}
