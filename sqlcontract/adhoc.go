@@ -27,7 +27,7 @@ func (e *Engine) Reshape(state objectstore.Hash, sql string) (contract, source s
 // IsTyped tells whether the action of a call is the text of ad-hoc statements, and not a name. The
 // text ends each statement with a semicolon.
 func IsTyped(action string) bool {
-	return ir.IsTyped(action)
+	return ir.IsAdhoc(action)
 }
 
 // Typed is an ad-hoc statement in the form that a call signs.

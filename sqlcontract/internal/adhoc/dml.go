@@ -15,7 +15,7 @@ import (
 // Typed is an ad-hoc statement in the form that a call signs.
 type Typed struct {
 	Contract string
-	Text     string         // the action, see IsTyped
+	Text     string         // the action, see sqlcontract.IsTyped
 	Args     map[string]any // the values of its parameters
 	Writes   bool           // it can change rows or emit events
 }

@@ -39,7 +39,7 @@ func DependenciesOf(call Call, contracts, signedFor []*ir.Contract) *Dependencie
 	if c == nil {
 		return d
 	}
-	if ir.IsTyped(call.Action) {
+	if ir.IsAdhoc(call.Action) {
 		d.adhoc(c, call.Action)
 	} else if a := c.Action(call.Action); a != nil {
 		for _, p := range a.Params {

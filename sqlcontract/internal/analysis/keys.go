@@ -111,7 +111,7 @@ func (f *KeyFinder) lookupsOf(c *ir.Contract, action string) []argumentLookup {
 	if known {
 		return list
 	}
-	if ir.IsTyped(action) {
+	if ir.IsAdhoc(action) {
 		list = f.lookupsIn(c, wordsOf(action))
 	} else if a := c.Action(action); a != nil {
 		list = f.lookupsIn(c, wordsOfBody(a.Body))
@@ -189,14 +189,14 @@ func (f *KeyFinder) keysIn(c *ir.Contract, t *ir.Table, column string) (tables [
 // GeneratedNumbers returns the numbers in the primary key of an inserted row that the call has computed, and not taken from its
 // arguments.
 func GeneratedNumbers(call Call, t *ir.Table, primary []any) (numbers []int64) {
-	counts := ir.IsTyped(call.Action) && slices.ContainsFunc(wordsOf(call.Action), func(w string) bool { return w == "max" || w == "count" })
+	counts := ir.IsAdhoc(call.Action) && slices.ContainsFunc(wordsOf(call.Action), func(w string) bool { return w == "max" || w == "count" })
 	for i, column := range t.KeyNames() {
 		n, ok := primary[i].(int64)
 		given := false
 		for name, v := range call.Args {
 			text, _ := v.(string)
 			given = given || strings.HasPrefix(text, "[") || // rows as JSON, which have their keys
-				ok && v == any(n) && (ir.IsTyped(call.Action) && !counts || name == column || namedAfter(name, t))
+				ok && v == any(n) && (ir.IsAdhoc(call.Action) && !counts || name == column || namedAfter(name, t))
 		}
 		if ok && !given {
 			numbers = append(numbers, n)

@@ -11,7 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
-// An Authorizer decides which SQL a contract may use. It is the authorizer of the connection that
+// An Authorizer decides which SQL a contract may use. It is installed on the connection that
 // prepares the SQL: the compiler's scratch database or the executor's working tree. It serves one
 // connection, which one goroutine at a time may use.
 type Authorizer struct {
@@ -27,7 +27,7 @@ type Authorizer struct {
 
 	names uint64 // how many tables, columns and functions SQLite has asked for
 
-	// About the statements prepared since reset:
+	// About the statements prepared since Reset:
 	reason string // why the first refusal happened
 	hint   string
 	word   string // refused function or table

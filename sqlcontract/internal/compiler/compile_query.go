@@ -84,7 +84,7 @@ func (c *compiler) query(p *pending) error {
 			}
 			p.rows.columns = append(p.rows.columns, name)
 		}
-	case ir.IsTyped(p.action.Name): // ad-hoc statements may return any columns
+	case ir.IsAdhoc(p.action.Name): // ad-hoc statements may return any columns
 	case p.use == useReturn || p.use == useStatement && columns > 0:
 		if n := len(p.action.Returns); c.old != nil {
 			return c.Fail(fault.InvalidSchema, p.q.Offset, "use LET for a value, FOR for rows, or EMIT an event", "a MIGRATION has no caller who could get rows")

@@ -43,7 +43,7 @@ func (p *parser) evmStep() (*ir.Call, error) {
 	switch {
 	case p.contract.EVM == nil:
 		return nil, p.Fail(fault.InvalidSchema, p.off(), "aergo deploy Token.json writes such a contract", "the step EVM needs a LANGUAGE EVM statement before it")
-	case p.migrating || ir.IsTyped(p.current.Name):
+	case p.migrating || ir.IsAdhoc(p.current.Name):
 		return nil, p.Fail(fault.InvalidSchema, p.off(), "CALL an action", "the step EVM is allowed only in an action")
 	}
 	k := &ir.Call{Offset: p.off()}

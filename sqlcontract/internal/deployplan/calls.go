@@ -12,8 +12,8 @@ import (
 // A Finder returns the contract that is deployed under a name and its version number, or nil.
 type Finder func(name string) (c *ir.Contract, version int64, err error)
 
-// brokenCall is a USE or CALL that does not match the active contracts.
-type brokenCall struct {
+// BrokenCall is a USE or CALL that does not match the active contracts.
+type BrokenCall struct {
 	use    *ir.Use
 	from   *ir.Action // nil: the USE itself is broken
 	call   *ir.Call
@@ -21,7 +21,7 @@ type brokenCall struct {
 }
 
 // ReceiptText names the broken USE or CALL in a receipt: "bank@2", or "sell -> bank.pay".
-func (b brokenCall) ReceiptText() string {
+func (b BrokenCall) ReceiptText() string {
 	if b.from != nil {
 		return b.from.Name + " -> " + b.use.Contract + "." + b.call.Action
 	}
@@ -32,8 +32,8 @@ func (b brokenCall) ReceiptText() string {
 }
 
 // BrokenCalls compares the USEs and CALLs of a contract with the deployed contracts. The result is in source order.
-func BrokenCalls(c *ir.Contract, find Finder) ([]brokenCall, error) {
-	var list []brokenCall
+func BrokenCalls(c *ir.Contract, find Finder) ([]BrokenCall, error) {
+	var list []BrokenCall
 	for i := range c.Uses {
 		u := &c.Uses[i]
 		callee, version, err := find(u.Contract)
@@ -41,11 +41,11 @@ func BrokenCalls(c *ir.Contract, find Finder) ([]brokenCall, error) {
 			return nil, err
 		}
 		if callee == nil {
-			list = append(list, brokenCall{use: u, reason: "there is no contract " + u.Contract + " on this branch"})
+			list = append(list, BrokenCall{use: u, reason: "there is no contract " + u.Contract + " on this branch"})
 			continue
 		}
 		if u.Version > 0 && version != int64(u.Version) {
-			list = append(list, brokenCall{use: u, reason: fmt.Sprintf("%s@%d is not in force, but %s@%d", u.Contract, u.Version, u.Contract, version)})
+			list = append(list, BrokenCall{use: u, reason: fmt.Sprintf("%s@%d is not in force, but %s@%d", u.Contract, u.Version, u.Contract, version)})
 			continue
 		}
 		for _, a := range c.Actions {
@@ -58,7 +58,7 @@ func BrokenCalls(c *ir.Contract, find Finder) ([]brokenCall, error) {
 					what = ir.CallMismatch(k, a, to)
 				}
 				if what != "" {
-					list = append(list, brokenCall{u, a, k, what})
+					list = append(list, BrokenCall{u, a, k, what})
 				}
 			})
 		}
@@ -67,7 +67,7 @@ func BrokenCalls(c *ir.Contract, find Finder) ([]brokenCall, error) {
 }
 
 // fault gives an error that points at the broken USE or CALL in the source of c.
-func (b brokenCall) fault(c *ir.Contract) error {
+func (b BrokenCall) fault(c *ir.Contract) error {
 	s := aergosql.PlainText(c.Name, c.Source)
 	if b.from == nil {
 		return s.Fail(fault.DeployCallMismatch, s.LineStart(b.use.Line), "deploy "+b.use.Contract+" first, or change the USE", "%s", b.reason)
@@ -104,7 +104,7 @@ func (p *Plan) callers(state Catalog, next *ir.Contract) error {
 			return err
 		}
 		for _, b := range after {
-			if slices.ContainsFunc(before, func(o brokenCall) bool { return o.ReceiptText() == b.ReceiptText() }) {
+			if slices.ContainsFunc(before, func(o BrokenCall) bool { return o.ReceiptText() == b.ReceiptText() }) {
 				continue
 			}
 			what := "contract " + caller.Name + ", which uses " + b.ReceiptText()

@@ -57,7 +57,7 @@ func Preview(state Catalog, next *ir.Contract) (Plan, error) {
 		case n == 1:
 			e.Why = "its 1 row is deleted"
 		default:
-			e.Why = "its " + aergosql.Plural(int(n), "row") + " are deleted"
+			e.Why = "its " + aergosql.Plural(n, "row") + " are deleted"
 		}
 	}
 	return p, p.callers(state, next)

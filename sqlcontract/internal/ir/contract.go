@@ -30,7 +30,7 @@ type Contract struct {
 	// OwnerMayNot lists the rights that the owner has given up, sorted: "DEPLOY", "GRANT role", "WRITE".
 	OwnerMayNot []string
 
-	// Writers has the roles that may write with ad-hoc statements, as the owner may; see IsTyped.
+	// Writers has the roles that may write with ad-hoc statements, as the owner may; see sqlcontract.IsTyped.
 	Writers     []string
 	compilation compilation
 }

@@ -24,7 +24,7 @@ const AccountPrefix = "ag1"
 // name.
 const QuerySchema = "dd"
 
-// OldSchema is the schema name of the previous version's tables in a block.
+// OldSchema is the schema name of the previous version's tables in a MIGRATION block.
 const OldSchema = "old"
 
 // IsSystem tells whether a name belongs to a system contract. Every ledger has these contracts, and
@@ -35,9 +35,9 @@ func IsSystem(contract string) bool { return strings.HasPrefix(contract, SystemP
 // changes them.
 func IsFeeTable(name string) bool { return name == feeTable || name == equivocationTable }
 
-// IsTyped tells whether the action of a call is the text of ad-hoc statements, and not a name. The
+// IsAdhoc tells whether the action of a call is the text of ad-hoc statements, and not a name. The
 // text ends each statement with a semicolon.
-func IsTyped(action string) bool { return strings.HasSuffix(action, ";") }
+func IsAdhoc(action string) bool { return strings.HasSuffix(action, ";") }
 
 // ContextValues are the values that the executor gives to every action.
 var ContextValues = []string{"@caller", "@contract", "@created", "@height", "@ledger", "@signer", "@time", "@txid"}
