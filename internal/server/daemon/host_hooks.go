@@ -26,7 +26,7 @@ func (m hostService) hooksChanged() {
 	}
 }
 
-// hostedHooks takes the turn from another host before a hook makes its calls.
+// hostedHooks takes the write lease from another host before a hook makes its calls.
 type hostedHooks struct {
 	hook.Ledger
 	host  hostService
@@ -60,7 +60,7 @@ func (m hostService) runHooks(ctx context.Context, log *slog.Logger) {
 			}
 		}
 		for place, s := range running {
-			if s.Look(); !wanted[place] || s.over.Err() != nil {
+			if s.Reload(); !wanted[place] || s.over.Err() != nil {
 				s.end()
 				delete(running, place)
 			}

@@ -2,18 +2,12 @@ package daemon
 
 import (
 	"context"
-	"crypto"
 	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/big"
 	"net"
 	"net/http"
-	"os"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -21,14 +15,14 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/health"
 )
 
-// Web answers other machines.
-type Web struct {
+// httpServer is the HTTP server.
+type httpServer struct {
 	Handler http.Handler // of all but /healthz
 	// Healthy returns an error if the repository cannot be used. It is called for /healthz.
 	Healthy func() error
 	TLS     *tls.Config // nil: plain HTTP
 	Log     *slog.Logger
-	Metrics *Metrics
+	Metrics *metrics
 
 	made atomic.Pointer[http.Server] // see server
 }
@@ -45,8 +39,8 @@ const (
 	maxConnections = 2048
 )
 
-// Serve answers at a listener until Stop.
-func (w *Web) Serve(l net.Listener) error {
+// Serve accepts connections at a listener until Stop.
+func (w *httpServer) Serve(l net.Listener) error {
 	mux, checks := http.NewServeMux(), health.Board{Log: w.Log}
 	mux.HandleFunc("GET /healthz", func(out http.ResponseWriter, _ *http.Request) {
 		err := w.Healthy()
@@ -58,8 +52,8 @@ func (w *Web) Serve(l net.Listener) error {
 	})
 	mux.Handle("/", w.Handler)
 	server := w.server()
-	server.Handler = w.watched(mux)
-	l = &sharing{l, fairshare.Places{Limit: maxConnections}}
+	server.Handler = w.instrumented(mux)
+	l = &fairListener{l, fairshare.Pool{Limit: maxConnections}}
 	if w.TLS != nil {
 		l = tls.NewListener(l, w.TLS)
 	}
@@ -70,7 +64,7 @@ func (w *Web) Serve(l net.Listener) error {
 }
 
 // server returns the HTTP server. Stop may need it first, if a signal comes just after the start.
-func (w *Web) server() *http.Server {
+func (w *httpServer) server() *http.Server {
 	w.made.CompareAndSwap(nil, &http.Server{
 		ReadHeaderTimeout: headerWait, IdleTimeout: idleWait, MaxHeaderBytes: maxHeader,
 		ErrorLog: slog.NewLogLogger(w.Log.Handler(), slog.LevelDebug), // errors of clients, such as bad handshakes
@@ -78,48 +72,48 @@ func (w *Web) server() *http.Server {
 	return w.made.Load()
 }
 
-// sharing is a listener whose clients share a limited number of connections.
-type sharing struct {
+// fairListener is a listener whose clients share a limited number of connections.
+type fairListener struct {
 	net.Listener
-	places fairshare.Places
+	places fairshare.Pool
 }
 
 // Accept implements net.Listener.
-func (s *sharing) Accept() (net.Conn, error) {
+func (s *fairListener) Accept() (net.Conn, error) {
 	for {
 		c, err := s.Listener.Accept()
 		if err != nil {
 			return nil, err
 		}
-		if leave, ok := s.places.Enter(c.RemoteAddr().String()); ok {
-			return &shared{c, leave}, nil
+		if leave, ok := s.places.Acquire(c.RemoteAddr().String()); ok {
+			return &fairConn{c, leave}, nil
 		}
 		_ = c.Close()
 	}
 }
 
-type shared struct {
+type fairConn struct {
 	net.Conn
 	leave func()
 }
 
 // Close implements net.Conn.
-func (s *shared) Close() error {
+func (s *fairConn) Close() error {
 	defer s.leave()
 	return s.Conn.Close()
 }
 
 // Stop refuses new requests, and waits until the running ones end or ctx ends.
-func (w *Web) Stop(ctx context.Context) {
+func (w *httpServer) Stop(ctx context.Context) {
 	if w.server().Shutdown(ctx) != nil {
 		_ = w.server().Close()
 	}
 }
 
-// watched logs and counts requests.
-func (w *Web) watched(next http.Handler) http.Handler {
+// instrumented logs and counts requests.
+func (w *httpServer) instrumented(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
-		began, answer := time.Now(), &answerWriter{ResponseWriter: out, status: http.StatusOK}
+		began, answer := time.Now(), &responseRecorder{ResponseWriter: out, status: http.StatusOK}
 		if r.ContentLength != 0 { // net/http drains the unread body. Without a body, the deadline would abort a long answer
 			_ = http.NewResponseController(out).SetReadDeadline(began.Add(idleWait))
 		}
@@ -132,20 +126,20 @@ func (w *Web) watched(next http.Handler) http.Handler {
 	})
 }
 
-// answerWriter records the answer for the log. It sets a write deadline, unless the handler sets its own.
-type answerWriter struct {
+// responseRecorder records the response for the log. It sets a write deadline, unless the handler sets its own.
+type responseRecorder struct {
 	http.ResponseWriter
 	status int
 	bytes  int64
 	begun  bool
 }
 
-func (w *answerWriter) WriteHeader(status int) {
+func (w *responseRecorder) WriteHeader(status int) {
 	w.status = status
 	w.ResponseWriter.WriteHeader(status)
 }
 
-func (w *answerWriter) Write(p []byte) (int, error) {
+func (w *responseRecorder) Write(p []byte) (int, error) {
 	if !w.begun {
 		w.begun = true
 		_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(idleWait))
@@ -156,46 +150,4 @@ func (w *answerWriter) Write(p []byte) (int, error) {
 }
 
 // Unwrap is for http.ResponseController.
-func (w *answerWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
-
-// ownCertificate creates the certificate of a key, signed by the key itself.
-func ownCertificate(key crypto.Signer) (tls.Certificate, error) {
-	about := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "aergo-git"},
-		NotBefore: time.Unix(0, 0), NotAfter: time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // RFC 5280: no end
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
-	}
-	der, err := x509.CreateCertificate(nil, about, about, key.Public(), key) // no randomness: the same certificate each time
-	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("making the certificate: %w", err)
-	}
-	made, err := x509.ParseCertificate(der)
-	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("making the certificate: %w", err)
-	}
-	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: made}, nil
-}
-
-type fileCertificate struct {
-	cert, key string
-
-	mu   sync.Mutex
-	at   time.Time // time of the certificate file
-	read *tls.Certificate
-}
-
-func (f *fileCertificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	info, err := os.Stat(f.cert)
-	if err == nil && (f.read == nil || !info.ModTime().Equal(f.at)) {
-		var c tls.Certificate
-		if c, err = tls.LoadX509KeyPair(f.cert, f.key); err == nil {
-			f.read, f.at = &c, info.ModTime()
-		}
-	}
-	if f.read != nil {
-		return f.read, nil // use the old certificate while the files are being replaced
-	}
-	return nil, err
-}
+func (w *responseRecorder) Unwrap() http.ResponseWriter { return w.ResponseWriter }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/metadir"
 	"github.com/aergo-git/aergo-git/internal/server/pgwire"
+	"github.com/aergo-git/aergo-git/internal/server/tlscert"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -24,14 +25,14 @@ func (s *server) serveSQL(ctx context.Context, opts pgwire.Options) error {
 	if !s.sql.Addr().(*net.TCPAddr).IP.IsLoopback() {
 		if s.web != nil && s.web.TLS != nil {
 			opts.TLS = s.web.TLS
-		} else if _, opts.TLS, err = OwnCertificate(key); err != nil {
+		} else if _, opts.TLS, err = tlscert.SelfSigned(key); err != nil {
 			return err
 		}
 	}
 	return pgwire.New(opts).Serve(ctx, s.sql)
 }
 
-// serveSQL answers tools for PostgreSQL until ctx ends.
+// serveSQL runs the PostgreSQL port until ctx ends.
 func (o ledgerService) serveSQL(ctx context.Context, s *server) error {
 	opts := pgwire.Options{Ledger: o.gatewayLedger(s), Name: o.place, Log: s.Log, User: func(name string) (u pgwire.User, ok bool, err error) {
 		list, err := token.List(metadir.Path(o.Dir(), ""))

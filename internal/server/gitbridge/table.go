@@ -25,8 +25,8 @@ const (
 	partRows  = 256
 )
 
-// begins tells whether a key begins a file of a large table.
-func begins(key []byte) bool {
+// beginsFile tells whether a key begins a file of a large table.
+func beginsFile(key []byte) bool {
 	h := sha256.Sum256(key)
 	return binary.BigEndian.Uint32(h[:])%partRows == 0
 }
@@ -114,7 +114,7 @@ func (t table) text(from []byte, part bool) (text, next []byte, err error) {
 	c, first := t.rows.Cursor(), true
 	ok, err := c.Seek(from, t.end)
 	for ; ok; ok, err = c.Next() {
-		if part && !first && begins(c.Key()) {
+		if part && !first && beginsFile(c.Key()) {
 			return text, bytes.Clone(c.Key()), nil
 		}
 		first = false
@@ -150,7 +150,7 @@ func (t table) before(key []byte) ([]byte, error) {
 		ok, err = c.Last()
 	}
 	for ; ok && string(c.Key()) > string(t.prefix); ok, err = c.Prev() {
-		if begins(c.Key()) {
+		if beginsFile(c.Key()) {
 			return bytes.Clone(c.Key()), nil
 		}
 	}
@@ -169,7 +169,7 @@ func (t table) nameOf(key []byte) (string, error) {
 }
 
 // tableFiles writes the files of a table. changed has the keys of the rows that differ from the first parent; nil: perhaps all do.
-func (g *Gate) tableFiles(in *folder, t table, changed [][]byte) error {
+func (g *Projection) tableFiles(in *folder, t table, changed [][]byte) error {
 	name := portable(t.Name)
 	whole := name + ".csv"
 	small, err := t.isSmall()
@@ -216,7 +216,7 @@ func (g *Gate) tableFiles(in *folder, t table, changed [][]byte) error {
 		if starts[0], err = t.before(key); err != nil {
 			return err
 		}
-		if begins(key) {
+		if beginsFile(key) {
 			starts[1] = key
 		}
 		for _, from := range starts {
@@ -233,7 +233,7 @@ func (g *Gate) tableFiles(in *folder, t table, changed [][]byte) error {
 }
 
 // partFile writes the file that a key begins, or removes it if the key is gone. It returns the key that begins the next file.
-func (g *Gate) partFile(in *folder, t table, from []byte) (next []byte, err error) {
+func (g *Projection) partFile(in *folder, t table, from []byte) (next []byte, err error) {
 	name, err := t.nameOf(from)
 	if err != nil {
 		return nil, err
@@ -245,7 +245,7 @@ func (g *Gate) partFile(in *folder, t table, from []byte) (next []byte, err erro
 	} else if c := t.rows.Cursor(); true {
 		if ok, err := c.Seek(from, t.end); err != nil || !ok {
 			return nil, errors.Join(err, g.remove(in, name))
-		} else if begins(c.Key()) { // there are no rows before it
+		} else if beginsFile(c.Key()) { // there are no rows before it
 			return bytes.Clone(c.Key()), g.remove(in, name)
 		}
 	}

@@ -34,7 +34,7 @@ type Member struct {
 	State   string              `json:"state"`          // admitted, In, left or Out
 	Until   time.Time           `json:"until,omitzero"` // when a node that is Out may join again
 	Address string              `json:"address"`        // of the folder with its ledgers
-	Lockbox string              `json:"-"`              // see Lock
+	Lockbox string              `json:"-"`              // see EncryptHooks
 	Store   int64               `json:"store"`          // bytes that it offers
 	Blocks  int64               `json:"blocks"`         // that it holds, by its own word
 	Used    int64               `json:"used"`           // bytes, by its own word
@@ -58,7 +58,7 @@ type Job struct {
 	Copies  int
 	Nodes   []objectstore.Account // that may have it; empty: all
 	Standby bool                  // the first node takes over if Address does not answer
-	Hooks   string                // see Lock
+	Hooks   string                // see EncryptHooks
 }
 
 // Seen is what a witness has seen of a node in one round.
@@ -220,13 +220,13 @@ func (t Tables) Status() []Status {
 	return list
 }
 
-// Hub is a copy of the hub's ledger, with a connection to the hub.
+// Hub is a replica of the hub's ledger, with a connection to the hub.
 type Hub struct {
 	*repo.Repository
 	Client *sync.Client
 }
 
-// OpenHub opens the copy in a folder. If there is none, it makes one without history.
+// OpenHub opens the replica in a folder. If there is none, it makes one without history.
 func OpenHub(ctx context.Context, dir string, c *sync.Client, o repo.Options) (h Hub, err error) {
 	h.Client = c
 	if h.Repository, _, err = repo.Clone(ctx, dir, c.Address.Ledger, c, repo.FetchOptions{Depth: repo.StateOnly, Branches: onlyMain.Branches}, o); !fault.Is(err, fault.AlreadyExists) {
@@ -243,7 +243,7 @@ func OpenHub(ctx context.Context, dir string, c *sync.Client, o repo.Options) (h
 
 var onlyMain = repo.FetchOptions{Branches: []string{"main"}}
 
-// Close closes the copy and the connection.
+// Close closes the replica and the connection.
 func (h Hub) Close() error {
 	h.Client.Close()
 	return h.Repository.Close()

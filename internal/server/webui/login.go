@@ -13,12 +13,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/sso"
 )
 
-// logins adds the handlers for company logins, from a browser or from aergo login. Each request needs a session, which proves
+// logins adds the handlers for single sign-on, from a browser or from aergo login. Each request needs a session, which proves
 // possession of a key.
 func (p *Pages) logins(mux *http.ServeMux) {
 	step := func(do func(ctx context.Context, key []byte, body *json.Decoder) (any, error)) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
-			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(patience))
+			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(renderTimeout))
 			slot, err := p.Acquire(r.Context(), fairshare.Sender(r))
 			if err != nil {
 				return // the client has disconnected
@@ -27,22 +27,22 @@ func (p *Pages) logins(mux *http.ServeMux) {
 			key, err := p.proven(r)
 			var answer any
 			if err == nil {
-				answer, err = do(r.Context(), key, json.NewDecoder(http.MaxBytesReader(w, r.Body, mostLogin)))
+				answer, err = do(r.Context(), key, json.NewDecoder(http.MaxBytesReader(w, r.Body, maxLogin)))
 			}
 			w.Header().Set("Content-Type", "application/json")
 			w.Header().Set("Cache-Control", "no-store")
 			switch f := fault.Of(err); {
 			case err == nil:
-			case errors.Is(err, sso.ErrWaiting):
+			case errors.Is(err, sso.ErrPending):
 				w.WriteHeader(http.StatusAccepted)
 				return
-			case f == nil || f.ID == fault.Unreachable || f.Class() == fault.ClassLocal || fault.Trouble(err): // details go only to the log
+			case f == nil || f.ID == fault.Unreachable || f.Class() == fault.ClassLocal || fault.IsLocalFailure(err): // details go only to the log
 				p.Failed(r.URL.Path, err)
 				err = fault.New(fault.Unreachable, "Try again later. The reason is in the log of the server.", "the login server of the company does not answer")
 				fallthrough
 			default:
 				if f != nil && f.ID == fault.LoginRefused {
-					time.Sleep(guess) // hold the client's slot, to slow down password guessing
+					time.Sleep(failedLoginDelay) // hold the client's slot, to slow down password guessing
 				}
 				answer = jsonview.Problem(err)
 				w.WriteHeader(http.StatusForbidden)
@@ -58,14 +58,14 @@ func (p *Pages) logins(mux *http.ServeMux) {
 		return p.Login.Begin(ctx, key, in.Terminal)
 	}))
 	mux.HandleFunc("POST /-/login/end", step(func(ctx context.Context, key []byte, body *json.Decoder) (any, error) {
-		var in sso.Answer
+		var in sso.Response
 		if err := body.Decode(&in); err != nil {
 			return nil, badLogin(err)
 		}
 		return p.Login.End(ctx, key, in)
 	}))
-	mux.HandleFunc("GET /-/login", func(w http.ResponseWriter, r *http.Request) { // the company sends browsers back to it
-		guard(w.Header())
+	mux.HandleFunc("GET /-/login", func(w http.ResponseWriter, r *http.Request) { // the identity provider sends browsers back to it
+		securityHeaders(w.Header())
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		w.Header().Set("Cache-Control", "no-store")
 		if err := templates()["login"].ExecuteTemplate(w, "back", p.Server); err != nil {

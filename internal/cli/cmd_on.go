@@ -1,0 +1,396 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/url"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) onCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "on", Usage: "run a program, or tell a URL, when something happens", ArgsUsage: "[list] | EVENT URL | EVENT -- PROGRAM…", Category: "work", Action: a.inRepo(a.on),
+		Flags: []ucli.Flag{
+			&ucli.StringSliceFlag{Name: "call", Usage: "let the program call the action `CONTRACT.ACTION`; may be repeated"},
+			&ucli.StringSliceFlag{Name: "fetch", Usage: "let a program FILE.wasm ask `HOST` by https; may be repeated"},
+			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "events of branch `B`, not of the current one"},
+			&ucli.StringFlag{Name: "name", Usage: "name the hook `N` (default: the name of the program or of the URL's host)"},
+			&ucli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "stop the program after `TIME`"},
+			&ucli.BoolFlag{Name: "rows", Usage: "with the event block: also send the rows that changed"},
+			&ucli.StringFlag{Name: "as", Usage: "send only what `WHO` may read, not what you may read"},
+		},
+		Subcommands: []*ucli.Command{
+			{Name: "list", Usage: "list the hooks: what ran, what waits and what failed", Action: a.inRepo(a.hooks)},
+			{Name: "again", Usage: "run a hook that failed again now", ArgsUsage: "NAME", Action: a.inRepo(a.onAgain)},
+			{Name: "skip", Usage: "leave out the events at which a hook has failed", ArgsUsage: "NAME", Action: a.inRepo(a.onAgain)},
+			{Name: "remove", Usage: "remove a hook", ArgsUsage: "NAME", Action: a.inRepo(a.onRemove)},
+		},
+	}
+}
+
+// hookJSON is a hook with its progress.
+type hookJSON struct {
+	hook.Hook
+	hook.State
+	Waiting int       `json:"waiting"`              // undelivered messages, at most MaxCounted
+	Next    time.Time `json:"next,omitzero"`        // next run of a scheduled hook
+	Key     string    `json:"public_key,omitempty"` // the key that signs webhook messages
+}
+
+func (a *app) on(c *ucli.Context, r *repo.Repository) error {
+	switch {
+	case c.NArg() == 0:
+		return a.hooks(c, r)
+	case c.NArg() == 1:
+		return fault.New(fault.InvalidArgument, fmt.Sprintf("aergo on %q -- PROGRAM · aergo on %[1]q URL", c.Args().First()), "there is no program and no URL after the event")
+	case a.forwarded != nil && a.forwarded.HooksChanged == nil:
+		return fault.New(fault.InvalidArgument, "In the owner's copy: aergo on …, then aergo node use", "a node runs only the hooks that owners hand to it")
+	}
+	h, err := a.newHook(c, r)
+	if err != nil {
+		return err
+	}
+	if h.URL == "" && !h.Sandboxed() && a.forwarded != nil && a.forwarded.Follower == nil {
+		return fault.New(fault.InvalidArgument, "Compile the program to FILE.wasm. Or run it on a machine of yours: aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers runs only WebAssembly modules")
+	}
+	done, err := a.allow(r, &h, c.StringSlice("call"))
+	if done || err != nil {
+		return err
+	}
+	dir := metadir.Path(r.Dir(), "")
+	if h, err = hook.Set(dir, h); err != nil {
+		return err
+	}
+	a.hooksChanged()
+	j, err := a.hookRecord(r, h)
+	if err != nil {
+		return err
+	}
+	if a.JSON {
+		return a.emit(j)
+	}
+	when := "at each " + h.On + " of " + human.Clean(h.Branch)
+	if !j.Next.IsZero() {
+		when = "at " + h.On + ", next " + human.LocalDate(j.Next)
+	}
+	if h.URL != "" {
+		a.Done("%s gets a message %s.", human.Clean(j.URL), when)
+		a.Say("  The receiver checks signatures with these two\n  endpoint  %s\n  key       %s", h.ID, j.Key)
+	} else {
+		a.Done("%s runs %s.", human.Clean(h.Target()), when)
+		if h.Sandboxed() {
+			a.Say("  It runs in a sandbox, without files, and can reach %s.", cmp.Or(human.Clean(strings.Join(h.Fetch, ", ")), "no network"))
+		}
+		if h.Signs {
+			a.Say("  With its own key it can call %s.", strings.Join(c.StringSlice("call"), ", "))
+		}
+	}
+	if a.forwarded == nil {
+		a.Next("aergo serve, which does it")
+	}
+	return nil
+}
+
+// newHook reads a hook from the command line.
+func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err error) {
+	account := a.account()
+	if c.IsSet("as") {
+		if account, err = a.accountOf(c.String("as")); err != nil {
+			return h, err
+		}
+	}
+	h = hook.Hook{On: c.Args().First(), Branch: c.String("branch"), Name: c.String("name"), Account: string(account), Rows: c.Bool("rows")}
+	h.Branch = cmp.Or(h.Branch, r.Ledger().Current())
+	b, err := r.As(account).Ledger().Branch(h.Branch)
+	if err != nil {
+		return h, err
+	}
+	h.After = jsonview.ID(b.Head)
+	if err := a.checkEvent(r, h); err != nil {
+		return h, err
+	}
+	if h.Rows && h.On != hook.Block {
+		return h, fault.New(fault.UnknownFlag, "aergo on block URL --rows", "--rows works only with the event block")
+	}
+	name, target := "", c.Args().Tail()
+	if len(target) == 1 && strings.Contains(target[0], "://") {
+		if c.IsSet("call") {
+			return h, fault.New(fault.UnknownFlag, "aergo on EVENT --call CONTRACT.ACTION -- PROGRAM", "--call works only with a program, because a URL cannot make calls")
+		}
+		h.URL = target[0]
+		if u, err := url.Parse(h.URL); err == nil {
+			name = u.Hostname()
+		}
+	} else {
+		if c.IsSet("call") && h.On == hook.Block {
+			return h, fault.New(fault.UnknownFlag, "aergo on CONTRACT.EVENT --call CONTRACT.ACTION -- PROGRAM", "--call does not work with the event block: each call makes a block, and the program would never end")
+		}
+		h.Program, h.Seconds = slices.Clone(target), int(c.Duration("timeout").Seconds())
+		if h.Seconds < 1 {
+			return h, fault.New(fault.InvalidFlagValue, "aergo on … --timeout 10m", "--timeout must be 1s or more")
+		}
+		if h.Folder, err = filepath.Abs(a.absolutePath(".")); err != nil {
+			return h, err
+		}
+		if line := h.Folder + ": " + strings.Join(h.Program, " "); !utf8.ValidString(line) {
+			return h, fault.New(fault.InvalidArgument, "", "a hook can store only a folder and a command in UTF-8, not %q", line)
+		}
+		path := target[0] // a name alone is looked up in PATH
+		if filepath.Base(path) != path && !filepath.IsAbs(path) {
+			path = filepath.Join(h.Folder, path)
+		}
+		if h.Sandboxed() {
+			if _, err := hook.ReadModule(h.Module()); err != nil {
+				return h, fault.New(fault.FileAccess, "", "the module cannot be used: %w", err)
+			}
+		} else if _, err := exec.LookPath(path); errors.Is(err, fs.ErrPermission) {
+			return h, fault.New(fault.FileAccess, "chmod +x "+target[0], "%s is not executable", path)
+		} else if err != nil {
+			return h, fault.New(fault.FileAccess, "", "there is no program %s", path)
+		}
+		name = strings.TrimSuffix(filepath.Base(target[0]), filepath.Ext(target[0]))
+	}
+	if h.Fetch = c.StringSlice("fetch"); len(h.Fetch) > 0 && !h.Sandboxed() {
+		return h, fault.New(fault.UnknownFlag, "aergo on EVENT --fetch HOST -- FILE.wasm", "--fetch works only with a WebAssembly module, because other programs can reach any host")
+	}
+	if i := slices.IndexFunc(h.Fetch, func(host string) bool { return host == "" || strings.ContainsAny(host, "/, *") }); i >= 0 {
+		return h, fault.New(fault.InvalidFlagValue, "--fetch api.example.org", "--fetch takes HOST or HOST:PORT, not %q", h.Fetch[i])
+	}
+	if h.Name == "" {
+		h.Name = strings.Trim(unnamed.ReplaceAllString(strings.ToLower(name), "-"), ".-_")
+	}
+	return h, nil
+}
+
+var unnamed = regexp.MustCompile(`[^a-z0-9._-]+`)
+
+// checkEvent fails if an event can never happen.
+func (a *app) checkEvent(r *repo.Repository, h hook.Hook) error {
+	if h.On == hook.Block {
+		return nil
+	}
+	contract, event, ok := strings.Cut(h.On, ".")
+	if !ok || !contractName.MatchString(contract) {
+		_, err := hook.ParseSchedule(h.On)
+		return err
+	}
+	k, err := a.contract(r, h.Branch, contract)
+	if err != nil {
+		return err
+	}
+	var events []string
+	for _, action := range k.Actions {
+		for s := range action.Statements() {
+			if s.Emit != nil {
+				events = append(events, s.Emit.Event)
+			}
+		}
+	}
+	if slices.Contains(events, event) {
+		return nil
+	}
+	hint := "Its events: " + strings.Join(events, ", ")
+	if len(events) == 0 {
+		hint = "For each new block: aergo on block …"
+	} else if best := suggest.Closest(event, events); best != "" {
+		hint = "Did you mean " + contract + "." + best + "?  " + hint
+	}
+	return fault.New(fault.NoSuchAction, hint, "contract %s has no event %s", contract, event)
+}
+
+// allow gives a hook a key of its own, if its program makes calls. If others must sign first, it returns done.
+func (a *app) allow(r *repo.Repository, h *hook.Hook, names []string) (done bool, err error) {
+	if len(names) == 0 {
+		return false, nil
+	}
+	actions, err := a.tokenActions(r, names)
+	if err != nil {
+		return false, err
+	}
+	dir := metadir.Path(r.Dir(), "")
+	t, err := token.Make(dir, h.Name)
+	if err != nil {
+		return false, err
+	}
+	if t.Hash != nil {
+		return false, fault.New(fault.AlreadyExists, "aergo on … --name NAME", "the name %s belongs to a token, and a hook needs another name", h.Name)
+	}
+	if done, err := a.admit(r, t, h.Branch, true); done || err != nil {
+		return done, err
+	}
+	if t, err = token.Allow(dir, t.Name, names); err != nil {
+		return false, err
+	}
+	h.Signs, h.Account = true, string(keys.Account(t.Key))
+	return false, a.missingRoles(r, t, actions)
+}
+
+// hooksChanged tells the server, if there is one.
+func (a *app) hooksChanged() {
+	if a.forwarded != nil && a.forwarded.HooksChanged != nil {
+		a.forwarded.HooksChanged()
+	}
+}
+
+func (a *app) hookRecord(r *repo.Repository, h hook.Hook) (j hookJSON, err error) {
+	j = hookJSON{Hook: h, State: hook.StateOf(metadir.Path(r.Dir(), ""), h)}
+	if h.URL != "" {
+		j.URL = human.WithoutPasswords(h.URL)
+		machine, err := repo.MachineKey(r.Dir())
+		if err != nil {
+			return j, err
+		}
+		key, err := keys.PublicKey(machine)
+		if err != nil {
+			return j, err
+		}
+		j.Key = hook.PublicKey(key)
+	}
+	if t, err := hook.ParseSchedule(h.On); err == nil {
+		j.Next = t.Next(time.Now())
+		return j, nil
+	}
+	j.Waiting, err = daemon.CountWaiting(a.ctx, r.As(objectstore.Account(h.Account)).Ledger(), h, j.Last)
+	if fault.Of(err) != nil { // the hook may no longer read the branch; its own error reports that
+		err = nil
+	}
+	return j, err
+}
+
+func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
+	list, err := hook.List(metadir.Path(r.Dir(), ""))
+	if err != nil {
+		return err
+	}
+	records, lines, below := []hookJSON{}, [][]string{}, map[int]string{}
+	for _, h := range list {
+		j, err := a.hookRecord(r, h)
+		if err != nil {
+			return err
+		}
+		how := "has not run yet"
+		if !j.Ran.IsZero() {
+			how = "ran " + a.Date(j.Ran)
+		}
+		if j.Error != "" {
+			how = "fails since " + a.Date(j.Failing)
+			if j.Resting {
+				how = "failed for a day, and rests since"
+			}
+		}
+		if j.Failures > 0 {
+			how += fmt.Sprintf(", %d failed", j.Failures)
+		}
+		if text := a.failures(j); text != "" {
+			below[len(lines)] = text
+		}
+		if j.Waiting == daemon.MaxCounted {
+			how += fmt.Sprintf(", %d or more wait", daemon.MaxCounted)
+		} else if j.Waiting > 0 {
+			how += fmt.Sprintf(", %d waiting", j.Waiting)
+		}
+		if !j.Next.IsZero() {
+			how += ", next " + human.LocalDate(j.Next)
+		}
+		records = append(records, j)
+		lines = append(lines, []string{h.Name, human.Clean(h.On), human.Clean(h.Branch), human.Clean(human.WithoutPasswords(h.Target())), how})
+	}
+	if a.JSON {
+		return a.emit(records)
+	}
+	a.ColumnsWithNotes(lines, below)
+	return nil
+}
+
+// mostShown is how many failures of a hook are listed. The others are often the same.
+const mostShown = 3
+
+// failures describes the failed deliveries of a hook, or returns "".
+func (a *app) failures(j hookJSON) string {
+	var list []string
+	add := func(where string, t hook.Trial) {
+		list = append(list, where+human.Clean(t.Error))
+		if t.Said != "" {
+			list = append(list, "  "+strings.ReplaceAll(human.CleanLines(t.Said), "\n", "\n      "))
+		}
+	}
+	for i, x := range j.Failed {
+		if i == mostShown {
+			list = append(list, fmt.Sprintf("and %d more: aergo on --json", j.Failures-i))
+			break
+		}
+		what := x.Message // for a scheduled hook, the id is a time
+		if tx, _, ok := strings.Cut(what, "."); ok {
+			what = "transaction " + tx[:7]
+		}
+		when := "next attempt " + a.Date(x.Next)
+		if x.Resting {
+			when = "no more attempts"
+		}
+		add(what+", "+when+": ", x.Trial)
+	}
+	if j.Error != "" {
+		add("", j.Trial)
+	}
+	if len(list) == 0 {
+		return ""
+	}
+	return strings.Join(append(list, "To try again now: aergo on again "+j.Name+" · To leave out what failed: aergo on skip "+j.Name), "\n    ")
+}
+
+func (a *app) onAgain(c *ucli.Context, r *repo.Repository) error {
+	skip := c.Command.Name == "skip"
+	h, err := hook.RetryFailed(metadir.Path(r.Dir(), ""), c.Args().First(), skip)
+	if err != nil {
+		return err
+	}
+	a.hooksChanged()
+	if skip {
+		a.Done("%s leaves out what failed.", h.Name)
+	} else {
+		a.Done("%s runs again.", h.Name)
+	}
+	if a.forwarded == nil {
+		a.Next("aergo serve, which does it")
+	}
+	return nil
+}
+
+func (a *app) onRemove(c *ucli.Context, r *repo.Repository) error {
+	name, dir := c.Args().First(), metadir.Path(r.Dir(), "")
+	h, err := hook.Get(dir, name)
+	if err != nil {
+		return err
+	}
+	if err := hook.Remove(dir, name); err != nil {
+		return err
+	}
+	a.hooksChanged()
+	a.Done("Hook %s is removed.", name)
+	if h.Signs {
+		a.Next("aergo token revoke %s, if no other host runs the hook: its key can still call", name)
+	}
+	return nil
+}

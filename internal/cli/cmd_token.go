@@ -1,0 +1,332 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+func (a *app) tokenCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "token", Usage: "let tools that cannot sign use the ledger over HTTP", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(a.tokens),
+		Subcommands: []*ucli.Command{
+			{Name: "list", Usage: "list the tokens", Action: a.inRepo(a.tokens)},
+			{
+				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: a.inRepo(a.tokenNew),
+				Flags: []ucli.Flag{&ucli.StringSliceFlag{Name: "call", Usage: "let it call the action `CONTRACT.ACTION`; may be repeated"}},
+			},
+			{
+				Name: "edit", Usage: "change what a token may call, or its secret", ArgsUsage: "NAME", Action: a.inRepo(a.tokenEdit),
+				Flags: []ucli.Flag{
+					&ucli.StringSliceFlag{Name: "call", Usage: "let it call the action `CONTRACT.ACTION`, and no others; may be repeated"},
+					&ucli.BoolFlag{Name: "new-secret", Usage: "give it a new secret; the old one is worthless at once"},
+					&ucli.StringFlag{Name: "sender", Usage: "let it bring only messages signed with `KEY`, as Standard Webhooks say: whsec_… or whpk_…"},
+				},
+			},
+			{Name: "revoke", Usage: "make a token worthless", ArgsUsage: "NAME", Action: a.inRepo(a.tokenRevoke)},
+		},
+	}
+}
+
+type tokenJSON struct {
+	Name    string              `json:"name"`
+	Account objectstore.Account `json:"account"`
+	Calls   []string            `json:"calls"`
+	Secret  string              `json:"secret,omitempty"` // of a new token
+}
+
+func tokenOf(t token.Token) tokenJSON {
+	return tokenJSON{Name: t.Name, Account: keys.Account(t.Key), Calls: append([]string{}, t.Calls...)}
+}
+
+func (a *app) tokens(c *ucli.Context, r *repo.Repository) error {
+	list, err := token.List(metadir.Path(r.Dir(), ""))
+	if err != nil {
+		return err
+	}
+	records, lines := []tokenJSON{}, [][]string{}
+	for _, t := range list {
+		records = append(records, tokenOf(t))
+		grants, err := grantsOf(r, keys.Account(t.Key))
+		if err != nil {
+			return err
+		}
+		roles := slicesx.Map(grants, func(g dd.RoleRecord) string { return string(g.Role) + " of " + human.Clean(g.Pattern) })
+		lines = append(lines, []string{human.Clean(t.Name), cmp.Or(strings.Join(roles, ", "), "no role"), "calls " + cmp.Or(strings.Join(t.Calls, ", "), "nothing")})
+	}
+	a.Columns(lines)
+	return a.document(records)
+}
+
+// grantsOf returns the roles of an account on branches.
+func grantsOf(r *repo.Repository, account objectstore.Account) ([]dd.RoleRecord, error) {
+	list, err := r.Ledger().Grants()
+	return slices.DeleteFunc(list, func(g dd.RoleRecord) bool { return g.Account != account }), err
+}
+
+func (a *app) tokenNew(c *ucli.Context, r *repo.Repository) error {
+	name, dir := c.Args().First(), metadir.Path(r.Dir(), "")
+	actions, err := a.tokenActions(r, c.StringSlice("call"))
+	if err != nil {
+		return err
+	}
+	// The key is stored before the directory knows it, and has no secret until then. So the command can be
+	// repeated if it was interrupted, or if others must sign its changes.
+	t, err := token.Make(dir, name)
+	if err != nil {
+		return err
+	}
+	if t.Hash != nil {
+		return fault.New(fault.AlreadyExists, fmt.Sprintf("To change what it may call: aergo token edit %s --call CONTRACT.ACTION\nFor a new secret: aergo token edit %[1]s --new-secret", name), "there is a token %s already", name)
+	}
+	err = a.issueToken(r, t, actions, true)
+	if i, known, e := r.Ledger().Identity(name); err != nil && e == nil && (!known || i.Account != keys.Account(t.Key)) {
+		err = errors.Join(err, token.Remove(dir, name))
+	}
+	return err
+}
+
+func (a *app) tokenEdit(c *ucli.Context, r *repo.Repository) error {
+	name := c.Args().First()
+	t, err := token.Get(metadir.Path(r.Dir(), ""), name)
+	if err != nil {
+		return err
+	}
+	if !c.IsSet("call") && !c.Bool("new-secret") && !c.IsSet("sender") {
+		return fault.New(fault.InvalidArgument, "aergo token edit "+name+" --call CONTRACT.ACTION", "token edit needs --call, --new-secret or --sender")
+	}
+	if c.IsSet("sender") {
+		if t, err = token.SignedBy(metadir.Path(r.Dir(), ""), name, c.String("sender")); err != nil {
+			return err
+		}
+	}
+	calls := t.Calls
+	if c.IsSet("call") {
+		calls = c.StringSlice("call")
+	}
+	actions, err := a.tokenActions(r, calls)
+	if err != nil {
+		return err
+	}
+	return a.issueToken(r, t, actions, c.Bool("new-secret"))
+}
+
+// tokenAction is an action that a token may call.
+type tokenAction struct {
+	contract string
+	*sqlcontract.Action
+}
+
+func (x tokenAction) String() string {
+	if x.contract == "" {
+		return token.All
+	}
+	return x.contract + "." + x.Name
+}
+
+// tokenActions finds the actions with these names. A token cannot be the owner of a contract.
+func (a *app) tokenActions(r *repo.Repository, names []string) (list []tokenAction, err error) {
+	for _, full := range names {
+		if full == token.All {
+			list = append(list, tokenAction{"", &sqlcontract.Action{Name: "*", Visibility: sqlcontract.Public}})
+			continue
+		}
+		if name, ok := strings.CutSuffix(full, ".*"); ok { // INSERT, UPDATE and DELETE
+			contract, err := a.contract(r, "", name)
+			if err != nil {
+				return nil, err
+			}
+			if len(contract.Writers) == 0 {
+				return nil, fault.New(fault.CallerNotAllowed, "Save the contract: aergo contract show "+name+" > "+name+".sql. Add the line ROLE (clerk) MAY WRITE; to the file. Then: aergo deploy "+name+".sql", "only the owner of %s can write with SQL, and no token can be the owner", name)
+			}
+			list = append(list, tokenAction{name, &sqlcontract.Action{Name: "*", Visibility: sqlcontract.Role, Roles: contract.Writers}})
+			continue
+		}
+		contract, action, err := a.findAction(r, "", full)
+		if err != nil {
+			return nil, err
+		}
+		if action.Visibility != sqlcontract.Public && action.Visibility != sqlcontract.Role {
+			return nil, fault.New(fault.CallerNotAllowed, "Choose an action that is PUBLIC or has a ROLE: aergo contract show "+contract, "no token can call %s, because it is %s", full, strings.ToUpper(action.Visibility.String()))
+		}
+		list = append(list, tokenAction{contract, action})
+	}
+	return list, nil
+}
+
+// issueToken gives a token its rights and, if asked, a new secret.
+func (a *app) issueToken(r *repo.Repository, t token.Token, actions []tokenAction, renew bool) error {
+	curl, err := a.curl()
+	if err != nil {
+		return err
+	}
+	if done, err := a.admit(r, t, r.Ledger().Current(), len(actions) > 0); done || err != nil {
+		return err
+	}
+	dir, calls, example := metadir.Path(r.Dir(), ""), []string{}, "/status"
+	for _, x := range actions {
+		if example == "/status" && x.Name != "*" {
+			example = "/calls --json '" + exampleCall(x.contract, x.Action) + "'"
+		}
+		calls = append(calls, x.String())
+	}
+	if t, err = token.Allow(dir, t.Name, calls); err != nil {
+		return err
+	}
+	secret := ""
+	if renew {
+		if secret, err = token.Issue(dir, t.Name); err != nil {
+			return err
+		}
+	}
+	if a.JSON {
+		j := tokenOf(t)
+		j.Secret = secret
+		return a.emit(j)
+	}
+	if what := cmp.Or(strings.Join(calls, ", "), "nothing"); t.Sender != "" {
+		a.Done("Token %s can bring signed messages to %s, and do nothing else.", t.Name, what)
+	} else {
+		a.Done("Token %s can read, and call %s.", t.Name, what)
+	}
+	if renew {
+		a.Say("  Its secret is shown only now: %s", secret)
+		if curl != "" {
+			a.Say("  curl -u %s:%s %s%s", t.Name, secret, curl, example)
+		}
+	}
+	if err := a.missingRoles(r, t, actions); err != nil {
+		return err
+	}
+	if curl == "" {
+		a.Next("aergo serve --listen :7070, because now the server answers no other machines")
+	} else if a.forwarded == nil {
+		a.Next("aergo serve")
+	}
+	return nil
+}
+
+// missingRoles says which roles of contracts a token still needs.
+func (a *app) missingRoles(r *repo.Repository, t token.Token, actions []tokenAction) error {
+	for _, x := range actions {
+		has := x.Visibility == sqlcontract.Public
+		for _, role := range x.Roles {
+			held, err := a.holdsRole(r, "", x.contract, role, keys.Account(t.Key))
+			if err != nil {
+				return err
+			}
+			has = has || held
+		}
+		if !has {
+			a.Say("  %s needs the role %s. Grant it: aergo grant %s --contract %s --to %s", x, strings.Join(x.Roles, " or "), x.Roles[0], x.contract, t.Name)
+		}
+	}
+	return nil
+}
+
+// exampleCall returns the body of a call with the names and types of its arguments.
+func exampleCall(contract string, action *sqlcontract.Action) string {
+	args := make([]string, len(action.Params))
+	for i, p := range action.Params {
+		args[i] = fmt.Sprintf("%q: %q", p.Name, p.Type)
+		if p.Type == "INTEGER" {
+			args[i] = fmt.Sprintf("%q: 1", p.Name)
+		}
+	}
+	return fmt.Sprintf(`{"contract": %q, "action": %q, "args": {%s}}`, contract, action.Name, strings.Join(args, ", "))
+}
+
+// admit registers the name of a token's account, and grants it a role on a branch unless it has a sufficient one. If others must
+// sign first, it returns done.
+func (a *app) admit(r *repo.Repository, t token.Token, branch string, calls bool) (done bool, err error) {
+	descriptor, account, err := keys.Descriptor(keys.PublicLine(t.Key, ""))
+	if err != nil {
+		return false, err
+	}
+	var list []dd.Change
+	switch i, known, err := r.Ledger().Identity(t.Name); {
+	case err != nil:
+		return false, err
+	case !known:
+		list = append(list, dd.AddIdentity{Name: t.Name, Descriptor: descriptor})
+	case i.Account != account:
+		roles, err := grantsOf(r, i.Account)
+		if err != nil {
+			return false, err
+		}
+		next := "Choose another name. If the token is on another server of yours, copy the file .aergo/tokens.json from that server."
+		if len(roles) == 0 {
+			next = "A name stays with its account, also after its token is revoked. Choose another name: aergo token new NAME"
+		}
+		return false, fault.New(fault.StateConflict, next, "the name %s belongs to the account %s, and this server has no token for it", t.Name, i.Account)
+	}
+	grants, err := grantsOf(r, account)
+	if err != nil {
+		return false, err
+	}
+	role := dd.Reader
+	if calls {
+		role = dd.Writer
+	}
+	if !slices.ContainsFunc(grants, func(g dd.RoleRecord) bool { return !calls || g.Role == dd.Writer || g.Role == dd.Producer }) {
+		list = append(list, dd.Grant{Role: role, Pattern: branch, Account: account})
+	}
+	return a.changes(r, list)
+}
+
+// curl returns the end of a command line for the API; see serving.curl.
+func (a *app) curl() (string, error) {
+	if a.forwarded != nil {
+		return a.forwarded.Curl, nil
+	}
+	dir := a.repo.Dir()
+	set, err := daemon.ReadSettings(dir)
+	if err != nil {
+		return "", err
+	}
+	return daemon.Curl(dir, a.daemonConfig(set).Settings)
+}
+
+func (a *app) tokenRevoke(c *ucli.Context, r *repo.Repository) error {
+	t, err := token.Revoke(metadir.Path(r.Dir(), ""), c.Args().First())
+	if err != nil {
+		return err
+	}
+	return a.revoking(r, keys.Account(t.Key), func() error { return a.removeToken(r, t) })
+}
+
+// removeToken revokes the roles of a stopped token, and then deletes its key.
+func (a *app) removeToken(r *repo.Repository, t token.Token) error {
+	name, dir := t.Name, metadir.Path(r.Dir(), "")
+	grants, err := grantsOf(r, keys.Account(t.Key))
+	if err != nil {
+		return err
+	}
+	list := slicesx.Map(grants, func(g dd.RoleRecord) dd.Change {
+		return dd.Revoke{Role: g.Role, Pattern: g.Pattern, Account: g.Account}
+	})
+	if done, err := a.changes(r, list); done || err != nil {
+		return err
+	}
+	if err := token.Remove(dir, name); err != nil {
+		return err
+	}
+	a.Done("Token %s is worthless. What it did stays in the ledger under its name.", name)
+	return a.document(tokenOf(t))
+}
