@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 	"testing"
@@ -105,6 +104,9 @@ var allowed = map[string]string{
 	"bench":                       "*",
 }
 
+// positions has the positions of all parsed files.
+var positions = token.NewFileSet()
+
 // files yields every Go file of the module that is not a test, with its
 // package's path inside the module. It reads the tree in this process: a test
 // that shells out would be cached over changes.
@@ -115,7 +117,6 @@ func files(t *testing.T) map[string][]*ast.File {
 		t.Fatal(err)
 	}
 	found := map[string][]*ast.File{}
-	set := token.NewFileSet()
 	err = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -137,7 +138,7 @@ func files(t *testing.T) map[string][]*ast.File {
 		if err != nil {
 			return err
 		}
-		f, err := parser.ParseFile(set, path, src, parser.SkipObjectResolution)
+		f, err := parser.ParseFile(positions, path, src, parser.SkipObjectResolution)
 		if err != nil {
 			return err
 		}
@@ -324,25 +325,21 @@ func exportedReceiver(d *ast.FuncDecl) bool {
 	return ast.IsExported(name)
 }
 
-// TestSizes keeps files readable: a file over 600 lines is two ideas.
+// TestSizes keeps files and packages readable: a file over 600 lines, or a package over 16,000, has more than one job.
 func TestSizes(t *testing.T) {
-	root, _ := filepath.Abs("../../..")
-	var long []string
-	for _, dir := range []string{"repo", "aergofs", "request", "ledger", "keys", "branch", "dd", "merge", "sqlcontract", "states", "objectstore", "sqldriver", "server", "internal", "cmd"} {
-		_ = filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
-				return nil
+	for pkg, list := range files(t) {
+		total, limit := 0, 16_000
+		if pkg == "internal/cli" { // it has a file for each command
+			limit = 18_000
+		}
+		for _, f := range list {
+			file := positions.File(f.Pos())
+			if total += file.LineCount(); file.LineCount() > 600 {
+				t.Errorf("%s has %d lines", file.Name(), file.LineCount())
 			}
-			b, err := os.ReadFile(path)
-			if err == nil && strings.Count(string(b), "\n") > 600 {
-				rel, _ := filepath.Rel(root, path)
-				long = append(long, rel)
-			}
-			return nil
-		})
-	}
-	sort.Strings(long)
-	if len(long) > 0 {
-		t.Errorf("files over 600 lines: %s", strings.Join(long, " "))
+		}
+		if total > limit {
+			t.Errorf("package %s has %d lines, more than %d", pkg, total, limit)
+		}
 	}
 }
