@@ -33,7 +33,9 @@ func load(t *testing.T, dir string) []*packages.Package {
 	return all
 }
 
-func isInternal(p *types.Package) bool { return strings.HasPrefix(p.Path(), modulePath+"/internal/") }
+func isInternal(p *types.Package) bool {
+	return strings.HasPrefix(p.Path(), modulePath) && strings.Contains(p.Path(), "/internal/")
+}
 
 // public returns the packages that other modules can import.
 func public(all []*packages.Package) (list []*types.Package) {
@@ -76,11 +78,11 @@ func TestSourceOfEveryRelease(t *testing.T) {
 		before := releasedPackages(release)
 		var broken []string
 		for _, c := range apidiff.ModuleChanges(&apidiff.Module{Path: modulePath, Packages: before}, &apidiff.Module{Path: modulePath, Packages: now}).Changes {
-			if !c.Compatible {
+			if !c.Compatible && !onlyMoved(c.Message, now) {
 				broken = append(broken, c.Message)
 			}
 		}
-		broken = slices.Concat(broken, changedElsewhere(before, now), lostLines(linesOf(filepath.Join(release, "source.txt")), lines))
+		broken = slices.Concat(broken, changedElsewhere(before, now), changedConstants(before, now), lostLines(linesOf(filepath.Join(release, "source.txt")), lines))
 		for _, what := range broken {
 			t.Errorf("this breaks programs of release %s: %s", filepath.Base(release), what)
 		}
@@ -109,7 +111,7 @@ func changedElsewhere(before, now []*types.Package) (broken []string) {
 	return broken
 }
 
-// reachable returns the module's types that a program can get from the public packages, by package name and name.
+// reachable returns the module's types that a program can get from the public packages, by package and name. Internal packages may move, so they count as one.
 func reachable(list []*types.Package) map[string]*types.Named {
 	found := map[string]*types.Named{}
 	var visit func(types.Type)
@@ -125,7 +127,7 @@ func reachable(list []*types.Package) map[string]*types.Named {
 		switch t := types.Unalias(t).(type) {
 		case *types.Named:
 			if p := t.Obj().Pkg(); p != nil && isInternal(p) {
-				add(p.Name()+"."+t.Obj().Name(), t.Origin())
+				add("internal."+t.Obj().Name(), t.Origin())
 			}
 			for argument := range t.TypeArgs().Types() {
 				visit(argument)
