@@ -126,7 +126,7 @@ func Summary(at contracts, b Body, receipt sqlcontract.Receipt) CallSummary {
 		s.Reason = sqlcontract.Explain(receipt)
 		if at != nil {
 			if c, _, _, err := at.Contract(b.Header.Contract); err == nil { // otherwise the code has to suffice
-				s.Reason = c.ExplainCall(receipt, b.Header.Action)
+				s.Reason = sqlcontract.ExplainCall(c, receipt, b.Header.Action)
 			}
 		}
 	}
@@ -168,7 +168,7 @@ func revertText(b Body) string {
 // Failed turns the error of a check into a failed verification, and adds where it happened. A local failure or a clock
 // difference (AG0508) only stops the verification.
 func Failed(where string, err error) error {
-	if fault.Trouble(err) || fault.Is(err, fault.ClockSkew) {
+	if fault.IsLocalFailure(err) || fault.Is(err, fault.ClockSkew) {
 		return fmt.Errorf("verification stopped at %s: %w", where, err)
 	}
 	next := "Fetch the ledger again from somebody you trust. This copy was not changed."

@@ -5,14 +5,18 @@ import (
 	"context"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
@@ -260,7 +264,7 @@ func errorReference(t *testing.T) string {
 		"The first two digits of a code are its class, and decide the [exit status](command.md#exit-status).\n")
 	class := ""
 	all := explanations()
-	for _, code := range sortedNames(all) {
+	for _, code := range slices.Sorted(maps.Keys(all)) {
 		if code[:4] != class {
 			if class = code[:4]; classes[class] == "" {
 				t.Errorf("the class of %s has no title", code)
@@ -302,12 +306,12 @@ func commandReference() string {
 		}
 		b.WriteString("\n")
 	}
-	flags(flagLines(globalFlags()))
+	flags(cmdline.FlagLines(globalFlags()))
 	verbs := (&app{}).commands()
-	for _, f := range families {
-		b.WriteString("## " + f.title + "\n\n")
-		for _, c := range describeAll(verbs) {
-			if c.Family != f.name {
+	for _, f := range cmdline.Families {
+		b.WriteString("## " + f.Title + "\n\n")
+		for _, c := range cmdline.DescribeCommands(verbs) {
+			if c.Family != f.Name {
 				continue
 			}
 			b.WriteString("### " + c.Command + "\n\n`" + c.Form + "`\n\n" + strings.ToUpper(c.Usage[:1]) + c.Usage[1:] + ".\n\n")
@@ -324,8 +328,8 @@ func commandReference() string {
 		}
 	}
 	b.WriteString("## Settings\n\n`aergo config` reads and writes them. They are in `.aergo/config.toml`.\n\n| name | |\n|---|---|\n")
-	for _, s := range (&settings{}).list() {
-		b.WriteString("| `serve." + s.name + "` | " + s.usage + " |\n")
+	for _, s := range (&daemon.Settings{}).List() {
+		b.WriteString("| `serve." + s.Name + "` | " + s.Usage + " |\n")
 	}
 	b.WriteString(`
 ## Exit status

@@ -54,7 +54,7 @@ func (c *Clone) Check(ctx context.Context, r *repo.Repository, dir string) error
 				continue
 			}
 			checked[p.ID] = true
-			if _, err := c.sound(p.ID); err != nil {
+			if _, err := c.readVerified(p.ID); err != nil {
 				return err
 			}
 		}
@@ -66,7 +66,7 @@ func (c *Clone) Check(ctx context.Context, r *repo.Repository, dir string) error
 			}
 			continue
 		}
-		text, err := c.sound(ID(f.Hash()))
+		text, err := c.readVerified(ID(f.Hash()))
 		if err == nil {
 			err = g.checkTag(ctx, ledgerName(strings.TrimPrefix(f.Name().String(), "refs/tags/")), text)
 		}
@@ -77,8 +77,8 @@ func (c *Clone) Check(ctx context.Context, r *repo.Repository, dir string) error
 	return nil
 }
 
-// sound reads an object and verifies its hash, which go-git does not do.
-func (c *Clone) sound(id ID) ([]byte, error) {
+// readVerified reads an object and verifies its hash, which go-git does not do.
+func (c *Clone) readVerified(id ID) ([]byte, error) {
 	o, err := c.git.Storer.EncodedObject(plumbing.AnyObject, plumbing.Hash(id))
 	if err != nil {
 		return nil, invalid("git object %s cannot be read: %w", id, err)
@@ -97,14 +97,14 @@ func (c *Clone) sound(id ID) ([]byte, error) {
 
 // checkTag checks an annotated tag. It must be a tag of the directory, or contain the head statement of a branch. An SSH signature,
 // if present, must be the producer's.
-func (g *Gate) checkTag(ctx context.Context, name string, text []byte) error {
+func (g *Projection) checkTag(ctx context.Context, name string, text []byte) error {
 	bad := func(err error) error {
-		if fault.Trouble(err) {
+		if fault.IsLocalFailure(err) {
 			return err
 		}
 		return invalid("tag %s is not what the ledger says: %w", name, err)
 	}
-	w, err := wordIn(string(text))
+	w, err := headStatementIn(string(text))
 	if err != nil {
 		return bad(err)
 	}
@@ -159,7 +159,7 @@ func (g *Gate) checkTag(ctx context.Context, name string, text []byte) error {
 }
 
 // differs reports where a commit differs from the commit that is derived from its block.
-func (g *Gate) differs(c *Clone, want ID, id plumbing.Hash) error {
+func (g *Projection) differs(c *Clone, want ID, id plumbing.Hash) error {
 	got, err := c.git.CommitObject(id)
 	if err != nil {
 		return invalid("commit %s cannot be read: %w", id, err)
@@ -179,7 +179,7 @@ func (g *Gate) differs(c *Clone, want ID, id plumbing.Hash) error {
 }
 
 // firstOther finds the first file that differs between the expected folder and the clone's folder.
-func (g *Gate) firstOther(c *Clone, f *folder, other plumbing.Hash, path string) (string, error) {
+func (g *Projection) firstOther(c *Clone, f *folder, other plumbing.Hash, path string) (string, error) {
 	if err := g.load(f); err != nil {
 		return "", err
 	}

@@ -68,7 +68,7 @@ const maxDeltas = 50
 //	o + id     number of deltas below the object, its type, and its entry as in a pack
 //	c + block  commit of a block, then the objects that the first parent does not have, see commitRecord
 //	b + commit block of a commit
-//	v          what the objects were made from, see Gate.Open
+//	v          what the objects were made from, see Open
 type objects struct {
 	db    *pebble.DB
 	alive context.Context // ends when the disk fails
@@ -90,18 +90,18 @@ func (o *objects) keep(id ID, content []byte) {
 	o.recent[id] = content
 }
 
-// blocks is the block cache that all gates of the process share.
-var blocks = sync.OnceValue(func() *pebble.Cache { return pebble.NewCache(64 << 20) })
+// blockCache is the block cache that all projections of the process share.
+var blockCache = sync.OnceValue(func() *pebble.Cache { return pebble.NewCache(64 << 20) })
 
 func openObjects(dir string) (*objects, error) {
-	o := pebble.Options{Cache: blocks(), MemTableSize: 8 << 20, FormatMajorVersion: pebble.FormatNewest}
+	o := pebble.Options{Cache: blockCache(), MemTableSize: 8 << 20, FormatMajorVersion: pebble.FormatNewest}
 	for i := range o.Levels {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10) // each new object is looked up first
 		o.Levels[i].Compression = func() *sstable.CompressionProfile { return sstable.NoCompression }
 	}
 	db, alive, err := objectstore.OpenCache(dir, &o)
 	if err != nil {
-		return nil, fmt.Errorf("opening the git objects: %w", fault.Here(err))
+		return nil, fmt.Errorf("opening the git objects: %w", fault.MarkOS(err))
 	}
 	return &objects{db: db, alive: alive}, nil
 }
@@ -141,7 +141,7 @@ func (o *objects) clear() error {
 	o.mu.Unlock()
 	first, last := []byte{0}, []byte{0xff}
 	err := errors.Join(o.db.DeleteRange(first, last, pebble.NoSync), o.db.Compact(o.alive, first, last, false))
-	return cmp.Or(context.Cause(o.alive), fault.Here(err))
+	return cmp.Or(context.Cause(o.alive), fault.MarkOS(err))
 }
 
 // entry is a stored object.

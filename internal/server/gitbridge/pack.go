@@ -36,7 +36,7 @@ type step struct {
 
 // plan computes which objects a client lacks. The client may request only objects that its visible refs reach, and cannot learn
 // whether other objects exist.
-func (g *Gate) plan(ctx context.Context, q request, refs []ref) (p plan, err error) {
+func (g *Projection) plan(ctx context.Context, q request, refs []ref) (p plan, err error) {
 	p.filter = q.filter
 	named := map[ID]ref{}
 	for _, f := range refs {
@@ -83,7 +83,7 @@ func (g *Gate) plan(ctx context.Context, q request, refs []ref) (p plan, err err
 	if err != nil {
 		return p, err
 	}
-	if p.ready, err = g.meets(list, want, have); err != nil {
+	if p.ready, err = g.negotiationDone(list, want, have); err != nil {
 		return p, err
 	}
 	if q.depth > 0 || len(cut) > 0 {
@@ -107,12 +107,13 @@ func blocksOf(refs []ref) []objectstore.Hash {
 	return heads.list()
 }
 
-// mostLooks is how often a request may look for a block on the line of a head, which takes as long as some steps of a walk.
-const mostLooks = 2000
+// maxLookups is how often a request may look for a block in the first-parent history of a head, which takes as long as some
+// steps of a walk.
+const maxLookups = 2000
 
-// visible gives the blocks of those commits that heads reach. Most are on the line of a head, where the index finds them however old
-// they are. One walk finds the others: a client can name a hundred thousand.
-func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[]ID) (map[ID]objectstore.Hash, error) {
+// visible gives the blocks of those commits that heads reach. Most are in the first-parent history of a head, where the
+// index finds them however old they are. One walk finds the others: a client can name a hundred thousand.
+func (g *Projection) visible(ctx context.Context, heads []objectstore.Hash, lists ...[]ID) (map[ID]objectstore.Hash, error) {
 	asked, found := map[objectstore.Hash]ID{}, map[ID]objectstore.Hash{}
 	lowest, looks := uint64(math.MaxUint64), 0
 	for _, id := range slices.Concat(lists...) {
@@ -130,7 +131,7 @@ func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[
 		if err != nil {
 			return nil, err
 		}
-		if slices.ContainsFunc(heads[:min(len(heads), mostLooks-looks)], func(head objectstore.Hash) bool {
+		if slices.ContainsFunc(heads[:min(len(heads), maxLookups-looks)], func(head objectstore.Hash) bool {
 			looks++
 			on, err := g.ledger.History().OnLine(block, head)
 			return on && err == nil // the walk reports an error
@@ -156,7 +157,7 @@ func (g *Gate) visible(ctx context.Context, heads []objectstore.Hash, lists ...[
 }
 
 // lacking lists the blocks that want reaches and have does not, the newest first.
-func (g *Gate) lacking(ctx context.Context, want, have set) (list []objectstore.Hash, err error) {
+func (g *Projection) lacking(ctx context.Context, want, have set) (list []objectstore.Hash, err error) {
 	const wanted, had = 1, 2
 	reached := map[objectstore.Hash]byte{}
 	open := 0 // unvisited blocks that only want reaches
@@ -193,9 +194,9 @@ func (g *Gate) lacking(ctx context.Context, want, have set) (list []objectstore.
 	return list, nil
 }
 
-// meets tells whether each wanted block descends from a block that the client has named. If not, the client may have more blocks
+// negotiationDone tells whether each wanted block descends from a block that the client has named. If not, the client may have more blocks
 // than it has named so far. lacking is the result of the function lacking.
-func (g *Gate) meets(lacking []objectstore.Hash, want, have set) (bool, error) {
+func (g *Projection) negotiationDone(lacking []objectstore.Hash, want, have set) (bool, error) {
 	if len(have) == 0 {
 		return false, nil
 	}
@@ -217,7 +218,7 @@ func (g *Gate) meets(lacking []objectstore.Hash, want, have set) (bool, error) {
 }
 
 // someOf plans a fetch for a client that has or wants a shallow history.
-func (g *Gate) someOf(ctx context.Context, p *plan, want, have, cut set, depth int) error {
+func (g *Projection) someOf(ctx context.Context, p *plan, want, have, cut set, depth int) error {
 	// walk calls fn for blocks and their ancestors, the nearest first, with the distance from 1 on, until fn returns false.
 	walk := func(from []objectstore.Hash, fn func(b objectstore.Hash, far int) bool) error {
 		seen := map[objectstore.Hash]bool{}
@@ -287,7 +288,7 @@ func (g *Gate) someOf(ctx context.Context, p *plan, want, have, cut set, depth i
 }
 
 // reach fails unless commits reach all these files and folders.
-func (g *Gate) reach(ctx context.Context, heads []objectstore.Hash, ids []ID) error {
+func (g *Projection) reach(ctx context.Context, heads []objectstore.Hash, ids []ID) error {
 	if len(ids) == 0 {
 		return nil
 	}
@@ -317,7 +318,7 @@ type sent struct {
 }
 
 // objectsOf lists the objects of a plan.
-func (g *Gate) objectsOf(ctx context.Context, p plan) ([]sent, error) {
+func (g *Projection) objectsOf(ctx context.Context, p plan) ([]sent, error) {
 	var list []sent
 	listed := map[ID]bool{}
 	add := func(id ID, whole bool) error {
@@ -345,7 +346,7 @@ func (g *Gate) objectsOf(ctx context.Context, p plan) ([]sent, error) {
 		if s.whole {
 			tree, err := g.treeOf(commit)
 			if err == nil {
-				err = g.below(&folder{id: tree}, func(id ID) error { return add(id, true) })
+				err = g.walkFolder(&folder{id: tree}, func(id ID) error { return add(id, true) })
 			}
 			if err == nil {
 				err = add(commit, true)
@@ -370,8 +371,8 @@ func (g *Gate) objectsOf(ctx context.Context, p plan) ([]sent, error) {
 	return list, nil
 }
 
-// below calls fn for a folder and all that is in it.
-func (g *Gate) below(f *folder, fn func(ID) error) error {
+// walkFolder calls fn for a folder and all that is in it.
+func (g *Projection) walkFolder(f *folder, fn func(ID) error) error {
 	if err := fn(f.id); err != nil {
 		return err
 	}
@@ -381,7 +382,7 @@ func (g *Gate) below(f *folder, fn func(ID) error) error {
 	for _, n := range f.entries {
 		err := error(nil)
 		if n.folder != nil {
-			err = g.below(n.folder, fn)
+			err = g.walkFolder(n.folder, fn)
 		} else {
 			err = fn(n.id)
 		}
@@ -395,7 +396,7 @@ func (g *Gate) below(f *folder, fn func(ID) error) error {
 // writePack writes objects as a pack (https://git-scm.com/docs/gitformat-pack). In a thin pack, an object can be a delta against
 // an object that the reader has. written gets each object with its offset and checksum, and may be nil. writePack returns the
 // checksum of the pack.
-func (g *Gate) writePack(ctx context.Context, to io.Writer, list []sent, thin bool, written func(id ID, at uint64, sum uint32)) (sum ID, err error) {
+func (g *Projection) writePack(ctx context.Context, to io.Writer, list []sent, thin bool, written func(id ID, at uint64, sum uint32)) (sum ID, err error) {
 	all := sha1.New()
 	w := io.MultiWriter(to, all)
 	in := map[ID]bool{}

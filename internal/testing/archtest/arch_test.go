@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 	"testing"
@@ -23,6 +22,7 @@ const module = "github.com/aergo-git/aergo-git/"
 // internal/base/fault, internal/base/atomicfile, internal/base/health, internal/base/jsontext and internal/base/slicesx are open to all. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
+	"internal/base/metadir":       "",
 	"internal/base/fault":         "",
 	"internal/base/fairshare":     "",
 	"internal/base/atomicfile":    "",
@@ -92,6 +92,10 @@ var allowed = map[string]string{
 	"internal/server/webdav":      "aergofs files internal/server/gateway internal/base/fairshare internal/server/jsonview repo sync request ledger sqlcontract keys objectstore",
 	"internal/server/tenant":      "internal/server/gateway repo sync keys dd branch objectstore objectstore/bucket internal/base/fairshare internal/base/sign internal/base/wire",
 	"internal/server/horde":       "internal/server/tenant internal/server/hook internal/server/token internal/base/sign repo sync ledger/change ledger sqlcontract keys dd branch objectstore",
+	"internal/server/human":       "internal/server/jsonview ledger sqlcontract objectstore",
+	"internal/server/daemon":      "*",
+	"internal/server/tlscert":     "",
+	"server":                      "internal/cli internal/server/daemon internal/server/hook repo",
 	"internal/cli":                "*",
 	"internal/tool/templates":     "",
 	"internal/tool/sim":           "internal/server/horde internal/server/tenant internal/tool/bridge internal/tool/templates repo sync keys objectstore",
@@ -100,6 +104,9 @@ var allowed = map[string]string{
 	"cmd/aergo":                   "internal/cli",
 	"bench":                       "*",
 }
+
+// positions has the positions of all parsed files.
+var positions = token.NewFileSet()
 
 // files yields every Go file of the module that is not a test, with its
 // package's path inside the module. It reads the tree in this process: a test
@@ -111,7 +118,6 @@ func files(t *testing.T) map[string][]*ast.File {
 		t.Fatal(err)
 	}
 	found := map[string][]*ast.File{}
-	set := token.NewFileSet()
 	err = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -133,7 +139,7 @@ func files(t *testing.T) map[string][]*ast.File {
 		if err != nil {
 			return err
 		}
-		f, err := parser.ParseFile(set, path, src, parser.SkipObjectResolution)
+		f, err := parser.ParseFile(positions, path, src, parser.SkipObjectResolution)
 		if err != nil {
 			return err
 		}
@@ -161,7 +167,7 @@ func TestImportDirection(t *testing.T) {
 			t.Errorf("package %s has no import rule yet: add it to allowed", pkg)
 			continue
 		}
-		may := map[string]bool{"internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/slicesx": true}
+		may := map[string]bool{"internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true}
 		for _, p := range strings.Fields(rule) {
 			may[p] = true
 		}
@@ -247,7 +253,7 @@ func TestErrorCodesAreNamed(t *testing.T) {
 // TestExportedSignaturesNameNoInternalType holds that a program outside this
 // module can name every type that the public packages hand out.
 func TestExportedSignaturesNameNoInternalType(t *testing.T) {
-	public := []string{"objectstore", "files", "branch", "dd", "sqlcontract", "states", "merge", "keys", "ledger", "ledger/audit", "ledger/proof", "ledger/history", "ledger/change", "sync", "request", "repo", "aergofs", "sqldriver"}
+	public := []string{"objectstore", "files", "branch", "dd", "sqlcontract", "states", "merge", "keys", "ledger", "ledger/audit", "ledger/proof", "ledger/history", "ledger/change", "sync", "request", "repo", "aergofs", "sqldriver", "server"}
 	all := files(t)
 	for _, pkg := range public {
 		for _, f := range all[pkg] {
@@ -304,7 +310,7 @@ func TestExportedSignaturesNameNoInternalType(t *testing.T) {
 
 // excused are fields whose internal type behaves as the plain map it is, and what
 // only the packages beside use.
-var excused = map[string]bool{"Header.Extensions": true, "Genesis.Extensions": true, "Nodes": true, "MayChoose": true, "PresentKeys": true}
+var excused = map[string]bool{"Header.Extensions": true, "Genesis.Extensions": true, "Nodes": true, "MayChoose": true, "PresentKeys": true, "Error": true}
 
 func exportedReceiver(d *ast.FuncDecl) bool {
 	if d.Recv == nil {
@@ -320,25 +326,21 @@ func exportedReceiver(d *ast.FuncDecl) bool {
 	return ast.IsExported(name)
 }
 
-// TestSizes keeps files readable: a file over 600 lines is two ideas.
+// TestSizes keeps files and packages readable: a file over 600 lines, or a package over 16,000, has more than one job.
 func TestSizes(t *testing.T) {
-	root, _ := filepath.Abs("../../..")
-	var long []string
-	for _, dir := range []string{"repo", "aergofs", "request", "ledger", "keys", "branch", "dd", "merge", "sqlcontract", "states", "objectstore", "sqldriver", "internal", "cmd"} {
-		_ = filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
-				return nil
+	for pkg, list := range files(t) {
+		total, limit := 0, 16_000
+		if pkg == "internal/cli" { // it has a file for each command
+			limit = 18_000
+		}
+		for _, f := range list {
+			file := positions.File(f.Pos())
+			if total += file.LineCount(); file.LineCount() > 600 {
+				t.Errorf("%s has %d lines", file.Name(), file.LineCount())
 			}
-			b, err := os.ReadFile(path)
-			if err == nil && strings.Count(string(b), "\n") > 600 {
-				rel, _ := filepath.Rel(root, path)
-				long = append(long, rel)
-			}
-			return nil
-		})
-	}
-	sort.Strings(long)
-	if len(long) > 0 {
-		t.Errorf("files over 600 lines: %s", strings.Join(long, " "))
+		}
+		if total > limit {
+			t.Errorf("package %s has %d lines, more than %d", pkg, total, limit)
+		}
 	}
 }

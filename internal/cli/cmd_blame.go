@@ -1,0 +1,165 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"strconv"
+	"strings"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/cli/shell"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) blameCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "blame", Usage: "show who last wrote each row", ArgsUsage: "CONTRACT.TABLE [KEY…]", Category: "work",
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "at", Usage: "read the rows at revision `REV`"},
+		},
+		Action: a.inRepo(a.blame),
+	}
+}
+
+func (a *app) blame(c *ucli.Context, r *repo.Repository) error {
+	name := c.Args().First()
+	contract, table, ok := strings.Cut(name, ".")
+	if !ok {
+		return fault.New(fault.InvalidArgument, "aergo blame "+cmp.Or(tableNamed(r, c.String("at"), name), "CONTRACT.TABLE [KEY…]"), "%q does not name a table: write CONTRACT.TABLE", name)
+	}
+	key, err := a.keyBegin(r, c.String("at"), contract, table, c.Args().Tail(), false)
+	if err != nil {
+		return err
+	}
+	a.noteBlock(r, c.String("at"))
+	args := append([]any{contract + "." + table}, key...)
+	marks := "?1"
+	for i := range key {
+		marks += ", ?" + strconv.Itoa(i+2)
+	}
+	list := []jsonview.Blame{}
+	l := &lister{
+		a: a,
+		document: func(row []any) error {
+			list = append(list, jsonview.Blame{Key: json.RawMessage(row[0].(string)), Number: row[1].(int64), Block: row[2].(string),
+				Time: jsonview.Time(time.UnixMilli(row[3].(int64))), Transaction: row[4].(string), Account: row[5].(string)})
+			return nil
+		},
+		text: func(row []any) []string {
+			return []string{fieldsText(row[0].(string)), "#" + strconv.FormatInt(row[1].(int64), 10), row[2].(string)[:7],
+				a.Date(time.UnixMilli(row[3].(int64))), a.Who(objectstore.Account(row[5].(string))), row[4].(string)[:7]}
+		},
+	}
+	if err := l.run(c.String("at"), "SELECT key, number, block, time, tx AS \"transaction\", account FROM blame("+marks+")", args...); err != nil {
+		return err
+	}
+	if a.JSON {
+		return a.emit(list)
+	}
+	return l.close()
+}
+
+// tableNamed returns CONTRACT.TABLE for the name of a table, or for the name of a contract with
+// tables; otherwise "".
+func tableNamed(r *repo.Repository, rev, name string) string {
+	list, _ := shell.DeployedContracts(r, rev) // after an error the hint may be missing
+	for _, c := range list {
+		for _, t := range c.Tables {
+			if full := c.Name + "." + t.Name; t.Name == name || c.Name == name || full == name {
+				return full
+			}
+		}
+	}
+	return ""
+}
+
+// lister prints the rows of queries that all have the same columns: as lines for people, in the
+// chosen format, or as JSON.
+type lister struct {
+	a        *app
+	document func(row []any) error    // for --json
+	text     func(row []any) []string // a line for people, in columns
+	rows     *render.RowWriter        // for csv and md; nil before the first query
+}
+
+func (l *lister) run(rev, sql string, args ...any) (err error) {
+	a := l.a
+	format, err := a.RowFormat()
+	if err != nil {
+		return err
+	}
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	rows, err := r.Query(a.ctx, rev, sql, args...)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, rows.Close()) }()
+	if l.rows == nil && (format == "csv" || format == "md") {
+		if l.rows, err = a.Rows(rows.Columns()); err != nil {
+			return err
+		}
+	}
+	var lines [][]string
+	for rows.Next() {
+		switch {
+		case l.rows != nil:
+			err = l.rows.Row(rows.Values())
+		case a.JSON:
+			err = l.document(rows.Values())
+		default:
+			if lines = append(lines, l.text(rows.Values())); len(lines) == render.TableSample {
+				a.Columns(lines)
+				lines = lines[:0]
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	a.Columns(lines)
+	return rows.Err()
+}
+
+func (l *lister) flush() error { return l.a.Out.Flush() }
+
+func (l *lister) close() error {
+	if l.rows == nil {
+		return nil
+	}
+	return l.rows.Close()
+}
+
+// fieldsText is a JSON object of cells in a line: "sku=tea n=8".
+func fieldsText(object string) string {
+	d := json.NewDecoder(strings.NewReader(object))
+	d.UseNumber()
+	var parts []string
+	name := ""
+	for {
+		t, err := d.Token()
+		if err != nil {
+			return strings.Join(parts, " ")
+		}
+		switch {
+		case t == json.Delim('{') || t == json.Delim('}'):
+		case name == "":
+			name = t.(string) + "="
+		default:
+			if n, ok := t.(json.Number); ok {
+				t = n.String()
+			}
+			parts, name = append(parts, human.Clean(name)+human.Cell(t)), ""
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package cli
+
+import (
+	"cmp"
+	"path/filepath"
+	"strings"
+	"unicode/utf8"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// applyServeFlags overrides the settings with the values of flags.
+func (a *app) applyServeFlags(s *daemon.Settings) {
+	for _, x := range s.List() {
+		if a.cmd.IsSet(x.Name) {
+			a.setSetting(x, cmp.Or(strings.Join(a.cmd.StringSlice(x.Name), ","), a.cmd.String(x.Name)))
+		}
+	}
+}
+
+// setSetting changes a setting. File names are made absolute, so that they work from any folder.
+func (a *app) setSetting(x daemon.Setting, value string) {
+	if file := strings.HasPrefix(x.Name, "tls-") || x.Name == "gossip-key"; file && value != "" {
+		if path, err := filepath.Abs(a.path(value)); err == nil {
+			value = path
+		}
+	}
+	*x.Value = value
+}
+
+func (a *app) configCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "config", Usage: "show or change the settings of this repository", ArgsUsage: "[NAME [VALUE]]", Category: "care",
+		Description: "Prints the settings as TOML, or the one named NAME, such as serve.listen. With VALUE it changes the\n" +
+			"setting; '' removes it. They are in .aergo/config.toml. A flag of a command takes precedence.",
+		Action: a.config,
+	}
+}
+
+func (a *app) config(c *ucli.Context) error {
+	dir, err := repo.Find(a.repoDir())
+	if err != nil {
+		return err
+	}
+	s, err := daemon.ReadSettings(dir)
+	if err != nil {
+		return err
+	}
+	if c.NArg() == 0 {
+		if a.JSON {
+			return a.emit(s)
+		}
+		_, err := a.Out.WriteString(s.Text())
+		return err
+	}
+	var names []string
+	for _, x := range s.List() {
+		name := "serve." + x.Name
+		names = append(names, name)
+		if name != c.Args().First() {
+			continue
+		}
+		if c.NArg() == 1 {
+			a.Say("%s", human.Clean(*x.Value))
+			return nil
+		}
+		a.setSetting(x, c.Args().Get(1))
+		if !utf8.ValidString(*x.Value) {
+			return fault.New(fault.InvalidArgument, "", "the value %q is not UTF-8, so the configuration cannot store it", *x.Value)
+		}
+		if err := atomicfile.Replace(daemon.SettingsFile(dir), []byte(s.Text()), 0o644); err != nil {
+			return fault.New(fault.FileAccess, "", "the configuration cannot be written: %w", err)
+		}
+		a.Done("%s is set. It counts when aergo serve starts again.", name)
+		return nil
+	}
+	return fault.New(fault.InvalidArgument, suggest.JoinHints(suggest.DidYouMean(c.Args().First(), names), "aergo config"), "there is no setting %q", c.Args().First())
+}

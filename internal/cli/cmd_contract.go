@@ -1,0 +1,131 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+func (a *app) contractCommand() *ucli.Command {
+	at := &ucli.StringFlag{Name: "at", Usage: "read the contract at revision `REV`"}
+	return &ucli.Command{
+		Name: "contract", Usage: "show contracts", Category: "work",
+		Subcommands: []*ucli.Command{
+			{
+				Name: "list", Usage: "list the contracts in force", Action: a.inRepo(a.contractList),
+				Flags: []ucli.Flag{at, &ucli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "list earlier versions too"}},
+			},
+			a.contractNewCommand(),
+			a.contractGetCommand(),
+			a.contractFmtCommand(),
+			{Name: "show", Usage: "print a contract's source", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(a.contractShow)},
+			a.contractDiffCommand(),
+			{Name: "abi", Usage: "describe its actions and tables in JSON", ArgsUsage: "NAME[@VERSION]", Flags: []ucli.Flag{at}, Action: a.inRepo(a.contractABI)},
+		},
+	}
+}
+
+func nameVersion(c ledger.ContractInfo) string { return fmt.Sprintf("%s@%d", c.Name, c.Version) }
+
+func (a *app) contractList(c *ucli.Context, r *repo.Repository) error {
+	contracts, err := r.Ledger().Contracts(c.String("at"))
+	if err != nil {
+		return err
+	}
+	if c.Bool("all") {
+		if contracts, err = versions(r, c.String("at"), contracts); err != nil {
+			return err
+		}
+	}
+	list := []jsonview.Contract{}
+	var lines [][]string
+	for _, k := range contracts {
+		list = append(list, jsonview.ContractOf(k))
+		lines = append(lines, []string{nameVersion(k), a.Date(k.Created), "owner " + a.Who(k.Owner), k.Code.Short()})
+	}
+	if len(lines) == 0 {
+		a.Say("No contract is deployed yet.")
+		a.Next("aergo contract new NAME · aergo deploy FILE.sql")
+	}
+	a.Columns(lines)
+	return a.document(list)
+}
+
+// versions lists every version of the given contracts, newest first.
+func versions(r *repo.Repository, rev string, newest []ledger.ContractInfo) ([]ledger.ContractInfo, error) {
+	var list []ledger.ContractInfo
+	for _, k := range newest {
+		list = append(list, k)
+		for v := k.Version - 1; v > 0; v-- {
+			_, info, err := r.Ledger().Contract(rev, fmt.Sprintf("%s@%d", k.Name, v))
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, info)
+		}
+	}
+	return list, nil
+}
+
+func (a *app) contractShow(c *ucli.Context, r *repo.Repository) error {
+	k, err := a.contract(r, c.String("at"), c.Args().First())
+	if err != nil {
+		return err
+	}
+	_, info, err := r.Ledger().Contract(c.String("at"), c.Args().First())
+	if err != nil {
+		return err
+	}
+	if a.JSON {
+		return a.emit(struct {
+			jsonview.Contract
+			Source string `json:"source"`
+		}{jsonview.ContractOf(info), k.Source})
+	}
+	source := k.Source
+	if a.OutTerminal {
+		source = human.CleanLines(source)
+	}
+	if _, err = a.Out.WriteString(source); err == nil && info.Origin != "" {
+		err = a.Out.Flush()
+		a.Note("%s@%d came from %s", info.Name, info.Version, human.Clean(info.Origin))
+	}
+	return err
+}
+
+// printActions prints a table of the actions that can be called.
+func (a *app) printActions(contracts ...*sqlcontract.Contract) error {
+	var rows [][]any
+	for _, c := range contracts {
+		for _, x := range c.Actions {
+			if x.Visibility == sqlcontract.Private || x.Constructor {
+				continue
+			}
+			who := map[sqlcontract.Visibility]string{sqlcontract.Public: "every writer", sqlcontract.Owner: "owner"}[x.Visibility]
+			if x.Visibility == sqlcontract.Role {
+				who = "role " + strings.Join(x.Roles, ", ")
+			}
+			does := "writes"
+			if x.ReadOnly {
+				does = "reads"
+			}
+			rows = append(rows, []any{c.Name + "." + x.Name, human.ActionForm(x), who, does})
+		}
+	}
+	return a.PrintRows([]string{"action", "arguments", "who", "does"}, rows)
+}
+
+func (a *app) contractABI(c *ucli.Context, r *repo.Repository) error {
+	k, err := a.contract(r, c.String("at"), c.Args().First())
+	if err != nil {
+		return err
+	}
+	return a.emit(k.ABI())
+}

@@ -1,0 +1,119 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/rogpeppe/go-internal/diff"
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+func (a *app) contractDiffCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "diff", Usage: "compare versions of a contract", ArgsUsage: "NAME[@VERSION] [NAME[@VERSION]|FILE.sql]",
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "at", Usage: "read the contract at revision `REV`"},
+			&ucli.BoolFlag{Name: "exit-code", Usage: "exit with status 1 if there is a difference"},
+		},
+		Action: a.inRepo(a.contractDiff),
+	}
+}
+
+// side is one of the two sources that are compared.
+type side struct {
+	title   string // "shop@2", or the file's name
+	source  string
+	version int // 0 for a file
+}
+
+func (a *app) contractDiff(c *ucli.Context, r *repo.Repository) error {
+	const form = "contract diff NAME[@VERSION] [NAME[@VERSION]|FILE.sql]"
+	first, second := c.Args().Get(0), c.Args().Get(1)
+	name, _, _ := strings.Cut(first, "@")
+	if isSourceFile(first) {
+		return fault.New(fault.InvalidArgument, form, "the first argument must be a deployed contract such as shop or shop@2, not the file %s", first)
+	}
+	to, err := a.contractSide(r, c.String("at"), first)
+	if err != nil {
+		return err
+	}
+	var from side
+	if second == "" {
+		if to.version < 2 {
+			return fault.New(fault.NoSuchObject, "To compare it with a file: aergo contract diff "+name+" FILE.sql", "%s is the first version, so there is no earlier one to compare it with", to.title)
+		}
+		if from, err = a.contractSide(r, c.String("at"), fmt.Sprintf("%s@%d", name, to.version-1)); err != nil {
+			return err
+		}
+	} else {
+		from = to
+		if other, _, _ := strings.Cut(second, "@"); other != name && !isSourceFile(second) {
+			return fault.New(fault.InvalidArgument, form, "%s and %s are different contracts", first, second)
+		}
+		if to, err = a.contractSide(r, c.String("at"), second); err != nil {
+			return err
+		}
+	}
+	return a.compareSources(name, from, to, c.Bool("exit-code"))
+}
+
+// isSourceFile tells whether an argument is a file: it contains a slash or ends in .sql, or is - for standard input.
+func isSourceFile(arg string) bool {
+	return arg == "-" || strings.ContainsAny(arg, "/\\") || strings.HasSuffix(arg, ".sql")
+}
+
+// contractSide reads a version of a contract, or a file as a version of it.
+func (a *app) contractSide(r *repo.Repository, at, arg string) (side, error) {
+	if isSourceFile(arg) {
+		source, _, err := a.readContract(arg, arg)
+		return side{title: arg, source: source}, err
+	}
+	k, err := a.contract(r, at, arg)
+	if err != nil {
+		return side{}, err
+	}
+	_, info, err := r.Ledger().Contract(at, arg)
+	return side{nameVersion(info), k.Source, info.Version}, err
+}
+
+func (a *app) compareSources(name string, from, to side, exitCode bool) error {
+	older, err := sqlcontract.Compile(name, from.source)
+	if err != nil {
+		return err
+	}
+	newer, err := sqlcontract.Compile(name, to.source)
+	if err != nil {
+		return err
+	}
+	plan, err := sqlcontract.PlanDeploy(older, newer, from.version)
+	if err != nil {
+		return err
+	}
+	lines := string(diff.Diff(from.title, []byte(from.source), to.title, []byte(to.source)))
+	if _, rest, ok := strings.Cut(lines, "\n"); ok { // its first line is "diff A B"
+		lines = rest
+	}
+	if exitCode && lines != "" {
+		a.status = 1
+	}
+	if a.JSON {
+		return a.emit(jsonview.ContractDiff{Contract: name, From: from.title, To: to.title, Plan: planLines(plan), Class: plan.Summary(), Diff: lines})
+	}
+	if lines == "" {
+		a.Say("%s and %s are identical.", from.title, to.title)
+		return nil
+	}
+	a.Say("%s", strings.TrimSpace(human.CleanLines(plan.String())))
+	a.Say("")
+	if a.OutTerminal {
+		lines = human.CleanLines(lines)
+	}
+	_, err = a.Out.WriteString(lines)
+	return err
+}

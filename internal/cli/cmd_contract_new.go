@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"regexp"
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
+	"github.com/aergo-git/aergo-git/internal/tool/templates"
+)
+
+type newContractJSON struct {
+	Contract string   `json:"contract"`
+	Template string   `json:"template"`
+	Files    []string `json:"files"`
+}
+
+func (a *app) contractNewCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "new", Usage: "write a contract and its test from a template", ArgsUsage: "NAME",
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "template", Usage: "use template `T` (default: the template called NAME, or else shop)"},
+			&ucli.StringFlag{Name: "supply", Usage: "of a coin: there are `N` coins (default: 1000000)"},
+			&ucli.StringFlag{Name: "split", Usage: "of a coin: the CSV `FILE` says who gets them"},
+		},
+		Action: a.contractNew,
+	}
+}
+
+var contractName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}$`)
+
+func (a *app) contractNew(c *ucli.Context) error {
+	name := c.Args().First()
+	if !contractName.MatchString(name) || strings.HasPrefix(name, "aergo_") || strings.HasSuffix(name, "_test") {
+		return fault.New(fault.InvalidArgument, "aergo contract new shop", "%q cannot be the name of a contract: use small letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", name)
+	}
+	template := c.String("template")
+	switch {
+	case !c.IsSet("template") && slices.Contains(templates.Names[:], name):
+		template = name
+	case !c.IsSet("template"):
+		template = templates.Names[0]
+	case !slices.Contains(templates.Names[:], template):
+		hint := "Templates: " + strings.Join(templates.Names[:], ", ")
+		return fault.New(fault.InvalidFlagValue, suggest.JoinHints(suggest.DidYouMean(template, templates.Names[:]), hint), "there is no template %q", template)
+	}
+	var texts [2][]byte
+	for i, suffix := range []string{".sql", contracttest.Suffix} {
+		var err error
+		if texts[i], err = templates.Files.ReadFile(template + suffix); err != nil {
+			return fmt.Errorf("reading template %s: %w", template, err)
+		}
+	}
+	// A test names its own contract where the contract holds coins.
+	source, tests := string(texts[0]), strings.NewReplacer("'"+template+"'", "'"+name+"'", "'"+template+"/", "'"+name+"/").Replace(string(texts[1]))
+	if template == "coin" {
+		var err error
+		if source, tests, err = a.shapeCoin(c, source, tests); err != nil {
+			return err
+		}
+	} else if c.IsSet("supply") || c.IsSet("split") {
+		return fault.New(fault.InvalidArgument, "aergo contract new "+name+" --template coin", "--supply and --split are for a coin, and this is the template %s", template)
+	}
+	files, err := a.writeContract(name, []byte(source), []byte(tests))
+	if err != nil {
+		return err
+	}
+	a.Done("%s and %s, from template %s.", files[0], files[1], template)
+	if _, err := a.disk.Lstat(a.path("coin.sql")); err != nil && strings.Contains(source, "\nUSE coin ") {
+		a.Say("  It pays with the contract coin, which its tests need in this folder: aergo contract new coin")
+	}
+	a.Next("aergo test · aergo deploy %s", files[0])
+	return a.document(newContractJSON{name, template, files})
+}
+
+// writeContract writes a contract and its tests, or none of them if one of the files exists.
+func (a *app) writeContract(name string, source, tests []byte) ([]string, error) {
+	files := []string{name + ".sql", name + contracttest.Suffix}
+	for _, f := range files {
+		path, err := a.output(f)
+		if err != nil {
+			return nil, err
+		}
+		if _, err := a.disk.Lstat(path); err == nil {
+			return nil, fault.New(fault.OutputExists, "Work in another folder, or move the file away.", "%s exists already", f)
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			return nil, fault.New(fault.FileAccess, "", "%s cannot be written: %w", f, err)
+		}
+	}
+	for i, text := range [][]byte{source, tests} {
+		if err := a.disk.WriteNew(a.path(files[i]), text); err != nil {
+			return nil, fault.New(fault.FileAccess, "", "%s cannot be written: %w", files[i], err)
+		}
+	}
+	return files, nil
+}

@@ -1,0 +1,86 @@
+package cli
+
+import (
+	"errors"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+type createdJSON struct {
+	Ledger string `json:"ledger"`
+	Dir    string `json:"dir"`
+	Clone  string `json:"clone"` // the address for aergo clone
+	API    string `json:"api"`
+	SQL    string `json:"sql,omitempty"` // for psql, if the host has a port for it
+}
+
+// dbCreate makes a ledger and stores it on a host of many, or makes nothing.
+func (a *app) dbCreate(c *ucli.Context) error {
+	name := c.Args().First()
+	if !c.IsSet("on") || filepath.Base(name) != name {
+		return fault.New(fault.InvalidArgument, "aergo db create shop --on https://HOST:7070/OWNER", "db create needs a name for the ledger, and --on with the address of your folder on a host")
+	}
+	at, err := sync.ParseAddress(c.String("on"))
+	if err != nil {
+		return err
+	}
+	at.URL += "/" + name
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	dir, err := filepath.Abs(a.path(name))
+	if err != nil {
+		return err
+	}
+	if err := os.Mkdir(dir, 0o755); errors.Is(err, fs.ErrExist) {
+		return fault.New(fault.OutputExists, "aergo -C "+human.ShellWord(name)+" push "+at.String(), "there is a folder %s already. If it has the ledger, push it", name)
+	} else if err != nil {
+		return fault.New(fault.FileAccess, "", "the folder of the ledger cannot be made: %w", err)
+	}
+	if a.repo, err = repo.Init(dir, key, repo.Options{Threshold: 1}); err == nil {
+		err = a.recordKey(dir)
+	}
+	if err == nil {
+		to := &sync.Client{Address: at, Key: key}
+		var did repo.Pushed
+		did, err = a.repo.Push(a.ctx, key, to, nil, repo.FetchOptions{})
+		to.Close()
+		if err = errors.Join(err, did.Err()); err != nil {
+			err = a.unlisted(a.repo, key, at.String(), err)
+		}
+	}
+	if err != nil {
+		return errors.Join(err, a.close(), os.RemoveAll(dir))
+	}
+	if err := a.setRemotes([]daemon.Remote{{Name: defaultRemote, Address: at.String()}}); err != nil {
+		return err
+	}
+	at.Ledger = a.repo.Ledger().ID()
+	j := createdJSON{Ledger: jsonview.ID(at.Ledger), Dir: dir, Clone: at.String()}
+	if u, err := url.Parse(at.URL); err == nil {
+		u.Path = "/api/v1" + u.Path
+		j.API = u.String()
+	}
+	psql := "aergo serve --sql localhost:5432, in the folder " + name
+	if j.SQL, err = newPassword(a.ctx, at, key); err == nil {
+		psql = j.SQL + "  (it only reads; the password is shown only now)"
+	} else if !fault.Is(err, fault.PasswordNotAccepted) {
+		a.Note("The ledger has no password for psql yet: %s. To try again: aergo db password", err)
+	}
+	a.Done("Ledger %s is on the host, and in the folder %[1]s.", name)
+	a.Say("  aergo clone %s\n  API   %s\n  psql  %s", j.Clone, j.API, psql)
+	a.Next("cd %s && aergo deploy FILE.sql && aergo push", human.ShellWord(name))
+	return a.document(j)
+}

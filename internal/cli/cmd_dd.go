@@ -1,0 +1,87 @@
+package cli
+
+import (
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) directoryCommand() *ucli.Command {
+	output := &ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write to `FILE`"}
+	return &ucli.Command{
+		Name: "dd", Usage: "show and change the directory: rights, names, registered branches and admins", Category: "trust",
+		Subcommands: append([]*ucli.Command{
+			{
+				Name: "show", Usage: "show identities, grants, branches and tags", Action: a.inRepo(a.directoryShow),
+				Flags: []ucli.Flag{&ucli.BoolFlag{Name: "all", Usage: "print all entries of long lists"}},
+			},
+			{
+				Name: "log", Usage: "list the changes of the directory, newest first", Flags: []ucli.Flag{&ucli.IntFlag{Name: "limit", Aliases: []string{"n"}, Usage: "show `N` changes"}, allFlag()}, Action: a.directoryLog,
+			},
+			{
+				Name: "verify", Usage: "verify the directory from the genesis on", ArgsUsage: "[FILE]", Action: a.directoryVerify,
+				Flags: []ucli.Flag{&ucli.StringFlag{Name: "ledger", Usage: "the directory must belong to ledger `ID` (default: the ledger of this folder)"}},
+			},
+			{
+				Name: "export", Usage: "write the whole directory to a file that anybody can verify", Flags: []ucli.Flag{output}, Action: a.inRepo(a.directoryExport),
+			},
+			a.directoryImportCommand(),
+		}, a.rootCommands()...),
+	}
+}
+
+func (a *app) directoryVerify(c *ucli.Context) error {
+	ledger, err := a.expectedLedger(c)
+	if err != nil {
+		return err
+	}
+	var rep dd.Report
+	if c.NArg() == 1 {
+		data, err := a.readText(c.Args().First(), maxProof)
+		if err != nil {
+			return err
+		}
+		rep, err = dd.VerifyFile([]byte(data), ledger)
+		if err != nil {
+			return err
+		}
+	} else {
+		r, err := a.open()
+		if err != nil {
+			return err
+		}
+		if *ledger != r.Ledger().ID() {
+			return otherLedger(r, *ledger)
+		}
+		if rep, err = audit.VerifyDirectory(a.ctx, r.Ledger()); err != nil {
+			return err
+		}
+	}
+	a.Done("%s, %s: all signatures, rights and states are valid.", human.Plural(rep.Blocks, "directory block"), human.Plural(rep.Operations, "change"))
+	a.Columns([][]string{{"  ledger", jsonview.ID(rep.Ledger)}, {"  owner", a.WhoFull(rep.Owner)}, {"  last", "block " + rep.Block.Short() + ", " + a.Date(rep.Time)}})
+	if rep.Fork != nil {
+		a.Say("  %s AG0607 %s. The admins have not decided yet which chain counts.", a.Paint("33", "!"), human.Clean(a.forkText(*rep.Fork)))
+	}
+	if ledger == nil {
+		a.Say("  Ask somebody you trust for the ledger id and compare it, or add --ledger ID.")
+	}
+	return a.document(jsonview.DirectoryReportOf(rep, ledger != nil))
+}
+
+func (a *app) directoryExport(_ *ucli.Context, r *repo.Repository) error {
+	data, err := r.Ledger().ExportDirectory(a.account())
+	if err != nil {
+		return err
+	}
+	out, done, err := a.writeBinary(data, "aergo dd export -o FILE", "the directory", "the directory")
+	if done || err != nil {
+		return err
+	}
+	a.Done("Directory in %s, %d bytes.", out, len(data))
+	a.Next("aergo dd verify %s --ledger %s", out, jsonview.ID(r.Ledger().ID()))
+	return a.document(map[string]any{"file": out, "bytes": len(data), "ledger": jsonview.ID(r.Ledger().ID())})
+}

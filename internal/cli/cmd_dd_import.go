@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) directoryImportCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "import", Usage: "import the directory of another copy of this ledger", ArgsUsage: "FILE", Action: a.directoryImport,
+	}
+}
+
+func (a *app) directoryImport(c *ucli.Context) error {
+	data, err := a.readText(c.Args().First(), maxProof)
+	if err != nil {
+		return err
+	}
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	t, err := r.TakeDirectory(a.ctx, []byte(data))
+	if err != nil && t.Fork != nil { // the directory was taken, the head statement was not
+		return fault.New(fault.DirectoryFork, "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this copy follows one of the chains until the admins choose. The rest of the proof was not imported: %w", a.forkText(*t.Fork), err)
+	}
+	if err != nil {
+		return err
+	}
+	a.names = nil
+	j := jsonview.DirectoryImportOf(t)
+	var contested error
+	if f := t.Fork; f != nil {
+		contested = fault.New(fault.DirectoryFork, "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this copy follows one of the chains until the admins choose", a.forkText(*f))
+	}
+	if e := t.Contested; e != nil {
+		other := e.A.Block
+		if other == t.Statement.Block {
+			other = e.B.Block
+		}
+		j.Contested = jsonview.ID(other)
+		contested = fault.New(fault.BranchEquivocation, "An admin chooses one of them: aergo dd resolve BRANCH BLOCK",
+			"%s published two heads of one branch with the same number %d: %s and %s. Both are stored as evidence, and the branch takes no more blocks",
+			a.Who(t.Statement.Producer), t.Statement.Sequence, other.Short(), t.Statement.Block.Short())
+	}
+	a.told(t)
+	return cmp.Or(a.document(j), contested)
+}
+
+// told prints the result of an import.
+func (a *app) told(t repo.Taken) {
+	number := strconv.FormatUint(t.Number, 10)
+	switch {
+	case t.Before == t.Block:
+		a.Say("The directory is up to date: #%s %s.", number, t.Block.Short())
+	case t.Left:
+		a.Done("The directory is now at #%s %s. Block %s, which was the newest here before, is no longer part of it.", number, t.Block.Short(), t.Before.Short())
+	default:
+		a.Done("The directory is now at #%s %s.", number, t.Block.Short())
+	}
+	for _, b := range t.Renamed {
+		a.Say("Branch %s is now called %s.", human.Clean(b.Old), human.Clean(b.New))
+	}
+	for _, name := range t.Deleted {
+		a.Say("Branch %s was deleted from the directory. This copy keeps its blocks.", human.Clean(name))
+		a.Next("to continue with these blocks: aergo switch -c NAME %s · to delete them: aergo branch -D %s", name, name)
+	}
+	if t.Statement != nil {
+		a.Say("Published: block %s, until %s.", t.Statement.Block.Short(), a.Date(time.UnixMilli(t.Statement.Expiry)))
+	}
+	a.unusual(t.Notices, true)
+}
+
+// forkText says which blocks show that a producer made two chains.
+func (a *app) forkText(f dd.Fork) string {
+	return fmt.Sprintf("the directory's producer %s made two chains: block #%d %s and block #%d %s", a.Who(f.Producer), f.A.Number, f.A.ID.Short(), f.B.Number, f.B.ID.Short())
+}

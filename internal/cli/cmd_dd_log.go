@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"strconv"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+)
+
+func (a *app) directoryLog(c *ucli.Context) error {
+	limit := c.Int("limit")
+	if limit < 0 || limit == 0 && c.IsSet("limit") {
+		return fault.New(fault.InvalidFlagValue, "aergo dd log -n 5", "-n must be 1 or more")
+	}
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	shown, left := 0, 0
+	if limit == 0 && a.OutTerminal && !a.JSON && !c.Bool("all") {
+		left = render.LongList
+	}
+	err = r.Ledger().DirectoryLog(a.ctx, 0, func(o dd.Entry) error {
+		if limit > 0 && shown == limit {
+			return errEnough
+		}
+		shown++
+		if left > 0 && shown > left {
+			a.Say("… and more. To see all: aergo dd log --all")
+			return errEnough
+		}
+		return a.showOperation(o)
+	})
+	return enough(err)
+}
+
+func (a *app) showOperation(o dd.Entry) error {
+	if a.JSON {
+		return a.emitLine(jsonview.OperationOf(o))
+	}
+	a.Say("%s  %s  %s  %s  %s", a.Paint("33", o.Block.Short()), "#"+strconv.FormatUint(o.Number, 10), a.Date(o.Time), a.Who(o.Account), human.Clean(o.Text(a.Who)))
+	return nil
+}

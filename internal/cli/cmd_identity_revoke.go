@@ -1,0 +1,92 @@
+package cli
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger/change"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) identityRevokeCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "revoke", Usage: "revoke a stolen key", ArgsUsage: "NAME [KEY|FILE…]", Action: a.inRepo(a.identityRevoke),
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "replace", Usage: "replace the revoked key by `KEY`"},
+			&ucli.StringSliceFlag{Name: "last", Usage: "the last block of a branch that stays valid, `BRANCH=BLOCK`; may be repeated"},
+			&ucli.StringFlag{Name: "reason", Usage: "give the reason, `TEXT`, which everybody can read"},
+		},
+	}
+}
+
+func (a *app) identityRevoke(c *ucli.Context, r *repo.Repository) error {
+	name, key := c.Args().First(), strings.Join(c.Args().Tail(), " ")
+	i, err := a.identity(r, name)
+	if err != nil {
+		return err
+	}
+	if key != "" && (a.keyring.Own(key).Line != "" || strings.HasSuffix(key, ".pub")) {
+		if key, err = a.keyring.PublicLine(key); err != nil {
+			return err
+		}
+	}
+	last := map[string]string{}
+	for _, text := range c.StringSlice("last") {
+		branch, block, ok := strings.Cut(text, "=")
+		if !ok || branch == "" || block == "" {
+			return fault.New(fault.InvalidFlagValue, "aergo identity revoke bob 3de3f1fa --last main=51d7af0", "--last takes BRANCH=BLOCK, not %q", text)
+		}
+		last[branch] = block
+	}
+	w := change.Revoking{Key: key, Last: last, Reason: c.String("reason")}
+	if c.IsSet("replace") {
+		if key == "" {
+			return fault.New(fault.InvalidArgument, "To revoke one key: aergo identity revoke "+human.ShellWord(name)+" KEY --replace NEWKEY", "--replace needs the key that it replaces; without a key the whole account is revoked")
+		}
+		if w.Instead, err = a.keyring.PublicLine(c.String("replace")); err != nil {
+			return err
+		}
+	}
+	change, kept, err := change.Revocation(r.Ledger(), i, w)
+	if err != nil {
+		return err
+	}
+	what := "the whole account " + human.Clean(i.Name)
+	if key != "" {
+		what = "this key of " + human.Clean(i.Name)
+	}
+	a.Say("The signatures of %s stay valid up to these blocks", what)
+	lines := make([][]string, len(kept))
+	for n, k := range kept {
+		lost := ""
+		if k.Lost > 0 {
+			lost = human.Plural(k.Lost, "block") + " of " + human.Clean(i.Name) + " after it"
+		}
+		lines[n] = []string{"  " + human.Clean(k.Branch), k.Block.Short(), "#" + strconv.FormatUint(k.Number, 10), lost}
+	}
+	a.Columns(lines)
+	a.Say("On other branches nothing that it signed stays valid. This cannot be undone.")
+	if change.Keys != nil { // the account continues with other keys
+		if _, err := a.tellUnsettled(r, i); err != nil {
+			return err
+		}
+	}
+	if err := a.confirm("Revoke?", "aergo identity revoke "+human.ShellWord(name)+" … --yes"); err != nil {
+		return err
+	}
+	signing, err := a.keyring.Find(a.chosenKey())
+	mine := err == nil && keys.Same(signing.Line, change.Key)
+	if err := a.revoking(r, i.Account, func() error { return a.changeAndTell(r, change) }); err != nil || a.JSON || !mine || w.Instead == "" {
+		return err
+	}
+	if _, lines, _, err := r.Ledger().KeysOf(i); err != nil || !slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(w.Instead, l) }) {
+		return err // the revocation still waits for other admins
+	}
+	return a.useKey(r, c.String("replace"))
+}

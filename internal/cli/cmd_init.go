@@ -1,0 +1,140 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+type initJSON struct {
+	Dir     string `json:"dir"`
+	Ledger  string `json:"ledger"`
+	Owner   string `json:"owner"`
+	Key     string `json:"key"`
+	NewKey  bool   `json:"new_key"`
+	Branch  string `json:"branch"`
+	Private bool   `json:"private"`
+
+	Origin *jsonview.Copied `json:"origin,omitempty"`
+}
+
+func (a *app) initCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "init", Usage: "create a ledger", ArgsUsage: "[NAME]", Category: "start",
+		Flags: []ucli.Flag{
+			&ucli.StringFlag{Name: "origin", Usage: "continue the ledger in `PATH[:REV]` as a private branch"},
+			&ucli.Uint64Flag{Name: "threshold", Usage: "once there are `N` admins, let root matters need the signatures of N", Value: 1},
+			&ucli.StringFlag{Name: "store", Usage: "keep it in `ADDRESS`, too: s3://BUCKET/NAME, or a folder"},
+			&ucli.StringFlag{Name: "ledger", Usage: "with --origin: check that the origin is ledger `ID`"},
+			&ucli.BoolFlag{Name: "final", Usage: "with --origin: a quorum of several producers must have signed the block"},
+		},
+		Action: a.init,
+	}
+}
+
+func (a *app) init(c *ucli.Context) error {
+	threshold := c.Uint64("threshold")
+	if threshold == 0 || threshold > dd.MaxThreshold {
+		return fault.New(fault.InvalidFlagValue, "aergo init NAME --threshold 2", "--threshold is %d, but it must be from 1 to %d", threshold, dd.MaxThreshold)
+	}
+	if c.Bool("final") && !c.IsSet("origin") {
+		return fault.New(fault.InvalidArgument, "aergo init NAME --origin PATH --final", "--final needs --origin")
+	}
+	given := cmp.Or(c.Args().First(), ".")
+	dir, err := filepath.Abs(a.path(given))
+	if err != nil {
+		return fmt.Errorf("finding the folder %s: %w", given, err)
+	}
+	name := a.chosenKey()
+	path, err := a.keyFiles().File(name)
+	if err != nil {
+		return err
+	}
+	made := false
+	_, noPublic := keyring.ReadPublic(path) // a hardware key may have only its .pub file
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) && noPublic != nil && !strings.HasPrefix(name, keyring.AgentPrefix) && !strings.ContainsAny(name, `/\`) {
+		if _, err := os.Stat(filepath.Join(dir, ".aergo")); err == nil {
+			return fault.New(fault.AlreadyExists, "aergo -C "+human.ShellWord(given)+" status", "%s holds a ledger already", dir)
+		}
+		if err := keyring.CheckName(name); err != nil {
+			return err
+		}
+		if _, err := a.keyFiles().Create(name, nil); err != nil {
+			return err
+		}
+		made = true
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	var r *repo.Repository
+	var taken *repo.Copied
+	if c.IsSet("origin") {
+		r, taken, err = a.initPrivate(c, dir, key, threshold)
+	} else if c.IsSet("ledger") {
+		return fault.New(fault.InvalidArgument, "aergo init NAME --origin PATH --ledger ID", "--ledger works only with --origin")
+	} else {
+		r, err = repo.Init(dir, key, repo.Options{Threshold: threshold})
+	}
+	if err != nil {
+		return err
+	}
+	a.repo = r
+	if err := a.recordKey(dir); err != nil {
+		return err
+	}
+	kept := ""
+	if c.IsSet("store") {
+		if err := r.Close(); err != nil {
+			return err
+		}
+		a.repo = nil
+		if kept, err = a.attach(dir, c.String("store"), false); err != nil {
+			return err
+		}
+		r = a.repo
+	}
+	if a.JSON {
+		return a.emit(initJSON{dir, jsonview.ID(r.Ledger().ID()), string(r.Ledger().Owner()), name, made, r.Ledger().Current(), true, jsonview.CopiedOf(taken)})
+	}
+	if made {
+		a.Done("Key %s made, account %s", name, r.Ledger().Owner())
+		a.Say("  %s, not encrypted. For an encrypted key: aergo key new NAME --passphrase", path)
+	} else {
+		a.Done("Key %s, account %s", name, r.Ledger().Owner())
+	}
+	if taken != nil {
+		a.sayTaken(*taken, filepath.Base(dir), c.IsSet("ledger"))
+		if given != "." {
+			a.Next("cd %s && aergo status", human.ShellWord(given))
+		}
+		return nil
+	}
+	a.Done("Empty private ledger %s, branch %s.  id %s", filepath.Base(dir), r.Ledger().Current(), jsonview.ID(r.Ledger().ID()))
+	if kept != "" {
+		a.Done("The ledger is kept in %s, too.", kept)
+	}
+	if threshold > 1 {
+		a.Say("  Once there are %d admins, all root matters need that many signatures. To add an admin: aergo grant admin --to WHO", threshold)
+	}
+	if given == "." {
+		a.Next("aergo contract new NAME · aergo deploy FILE.sql")
+	} else {
+		a.Next("cd %s && aergo contract new NAME · aergo deploy FILE.sql", human.ShellWord(given))
+	}
+	return nil
+}

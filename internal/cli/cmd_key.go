@@ -1,0 +1,149 @@
+package cli
+
+import (
+	"bytes"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+type keyJSON struct {
+	Name    string `json:"name"`
+	Account string `json:"account"`
+	Public  string `json:"public"`
+	Path    string `json:"path"`
+	Used    bool   `json:"used"`            // the default key of this folder
+	Agent   bool   `json:"agent,omitempty"` // the key is in ssh-agent
+}
+
+// record returns the JSON of a key. used is the account of this folder's default key.
+func keyRecord(k keyring.Key, used objectstore.Account) keyJSON {
+	return keyJSON{k.Name, string(k.Account), k.Line, k.Path, k.Account == used, k.Path == ""}
+}
+
+func (a *app) keyCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "key", Usage: "create and show keys", Category: "start",
+		Subcommands: []*ucli.Command{
+			{
+				Name: "new", Usage: "create a key", ArgsUsage: "NAME",
+				Flags: []ucli.Flag{
+					&ucli.BoolFlag{Name: "passphrase", Usage: "ask for a passphrase and encrypt the key with it"},
+				},
+				Action: a.keyNew,
+			},
+			{Name: "list", Usage: "list the keys in the key folder and in ssh-agent", Action: a.keyList},
+			{
+				Name: "show", Usage: "show a key's account", ArgsUsage: "[NAME]",
+				Flags: []ucli.Flag{
+					&ucli.BoolFlag{Name: "public", Usage: "print only the public key"},
+					&ucli.BoolFlag{Name: "account", Usage: "print only the account"},
+				},
+				Action: a.keyShow,
+			},
+		},
+	}
+}
+
+func (a *app) keyNew(c *ucli.Context) error {
+	name := c.Args().First()
+	if err := keyring.CheckName(name); err != nil {
+		return err
+	}
+	phrase, err := a.newPassphrase(name)
+	if err != nil {
+		return err
+	}
+	k, err := a.keyFiles().Create(name, phrase)
+	if err != nil {
+		return err
+	}
+	a.Done("Key %s, account %s", k.Name, k.Account)
+	how := "not encrypted"
+	if len(phrase) > 0 {
+		how = "encrypted with its passphrase"
+	}
+	a.Say("  %s, %s. Keep a copy in a safe place: without this file you cannot sign, and anybody who has it can sign as you.", k.Path, how)
+	return a.document(keyRecord(k, ""))
+}
+
+// newPassphrase returns the passphrase for a new key, or nil for a key without one.
+func (a *app) newPassphrase(name string) ([]byte, error) {
+	if !a.cmd.Bool("passphrase") && a.cmd.String("passphrase-file") == "" {
+		return nil, nil
+	}
+	ask := a.passphrase("New passphrase of key " + name + ": ")
+	if ask == nil {
+		return nil, fault.New(fault.PassphraseNeeded, "aergo key new "+name+" --passphrase-file FILE", "a new key needs a passphrase, but there is no terminal to enter it")
+	}
+	phrase, err := ask()
+	if err != nil {
+		return nil, err
+	}
+	if len(phrase) == 0 {
+		return nil, fault.New(fault.PassphraseNeeded, "For a key without a passphrase leave --passphrase out.", "the passphrase is empty")
+	}
+	if a.cmd.String("passphrase-file") == "" {
+		again, err := a.passphrase("Repeat the passphrase: ")()
+		if err != nil {
+			return nil, err
+		}
+		if !bytes.Equal(phrase, again) {
+			return nil, fault.New(fault.PassphraseNeeded, "Try again.", "the two passphrases differ")
+		}
+	}
+	return phrase, nil
+}
+
+func (a *app) keyList(c *ucli.Context) error {
+	a.openQuietly()
+	own := a.account()
+	keys := append(a.keyring.List(), a.keyring.Agent()...)
+	list := slicesx.Map(keys, func(k keyring.Key) keyJSON { return keyRecord(k, own) })
+	if len(keys) == 0 {
+		a.Say("There are no keys yet.")
+		a.Next("aergo key new NAME")
+	}
+	var rows [][]string
+	for _, k := range keys {
+		mark := ""
+		if k.Account == own {
+			mark = "*"
+		}
+		rows = append(rows, []string{mark, k.Name, string(k.Account)})
+	}
+	a.Columns(rows)
+	return a.document(list)
+}
+
+// openQuietly opens the repository, if there is one, to find the name of its default key.
+func (a *app) openQuietly() {
+	_, _ = a.open() // outside of a repository use the default key
+}
+
+func (a *app) keyShow(c *ucli.Context) error {
+	name := c.Args().First()
+	if name == "" {
+		a.openQuietly()
+		name = a.chosenKey()
+	}
+	k, err := a.keyring.Find(name)
+	if err != nil {
+		return err
+	}
+	switch {
+	case a.JSON:
+		return a.emit(keyRecord(k, a.account()))
+	case c.Bool("public"):
+		a.Say("%s", k.Line)
+	case c.Bool("account"):
+		a.Say("%s", k.Account)
+	default:
+		a.Columns([][]string{{"name", k.Name}, {"account", string(k.Account)}, {"public", k.Line}, {"file", k.Path}})
+	}
+	return nil
+}

@@ -1,0 +1,326 @@
+package cli
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/cli/render"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+func (a *app) logCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "log", Usage: "list blocks, or the changes of rows", ArgsUsage: "[REV|A..B|CONTRACT.TABLE [KEY…]]", Category: "work",
+		Flags: []ucli.Flag{
+			&ucli.BoolFlag{Name: "graph", Usage: "draw how the branches are connected"},
+			&ucli.BoolFlag{Name: "all", Usage: "show the blocks of all branches"},
+			&ucli.BoolFlag{Name: "stat", Usage: "print how many rows each block changed"},
+			&ucli.StringFlag{Name: "author", Usage: "show only blocks with a call that `WHO` signed"},
+			&ucli.StringFlag{Name: "since", Usage: "leave out blocks of revision `REV`, or blocks before a time: yesterday, 2026-11-01"},
+			&ucli.BoolFlag{Name: "first-parent", Usage: "leave out the blocks of merged branches"},
+			&ucli.IntFlag{Name: "limit", Aliases: []string{"n"}, Usage: "show `N` blocks; short form: -5"},
+			&ucli.BoolFlag{Name: "full-id", Usage: "print ids in full"},
+		},
+		Action: a.log,
+	}
+}
+
+func (a *app) log(c *ucli.Context) error {
+	limit, args := c.Int("limit"), c.Args().Slice()
+	if len(args) == 2 && !strings.Contains(strings.ReplaceAll(args[0], "..", ""), ".") && strings.HasPrefix(args[1], "-") { // log main -5; after a table, -5 is a key
+		args = []string{args[1], args[0]}
+	}
+	if len(args) > 0 && strings.HasPrefix(args[0], "-") { // log -5
+		n, err := strconv.Atoi(args[0])
+		if err != nil {
+			return fault.New(fault.InvalidArgument, "aergo log -5", "%q is not a number", args[0])
+		}
+		limit, args = -n, args[1:]
+	}
+	if limit < 0 || limit == 0 && (c.IsSet("limit") || len(args) < c.NArg()) {
+		return fault.New(fault.InvalidFlagValue, "aergo log -n 5", "-n must be 1 or more")
+	}
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	if a.namesTable(r, args) {
+		return a.logRows(c, r, args, limit)
+	}
+	if len(args) > 1 {
+		if full := tableNamed(r, "", args[0]); full != "" {
+			return fault.New(fault.InvalidArgument, "aergo log "+full+" "+strings.Join(slicesx.Map(args[1:], human.ShellWord), " "), "%q does not name a table: write CONTRACT.TABLE", args[0])
+		}
+		return fault.New(fault.InvalidArgument, "aergo log [REV|A..B] [--graph] [-n N] · aergo log CONTRACT.TABLE [KEY…]", "unexpected argument %q", args[1])
+	}
+	return a.logBlocks(c, r, strings.Join(args, ""), limit)
+}
+
+// logBlocks prints the blocks of a revision or range, newest first. limit 0 means all.
+func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit int) (err error) {
+	if c.Bool("all") {
+		if rev != "" {
+			return fault.New(fault.InvalidArgument, "aergo log --all", "--all shows all branches, so it cannot be combined with the revision %s", rev)
+		}
+		rev = "--all"
+	}
+	l := &blockLog{app: a, filter: logFilter{r: r}, limit: limit, stat: c.Bool("stat"), full: c.Bool("full-id"), firstParent: c.Bool("first-parent")}
+	if c.Bool("graph") && !a.JSON {
+		l.graph = &render.Graph{}
+	}
+	if rev, err = l.filter.since(c.String("since"), rev); err != nil {
+		return err
+	}
+	if who := c.String("author"); who != "" {
+		if l.filter.author, err = a.accountOf(who); err != nil {
+			return err
+		}
+	}
+	if rev == "" && !a.JSON {
+		waiting, err := a.waiting(r, "")
+		if err != nil {
+			return err
+		}
+		if len(waiting) > 0 { // a follower gets blocks meanwhile, so both parts of the log use one head
+			head, err := r.Ledger().Resolve("")
+			if err != nil {
+				return err
+			}
+			if waiting, err = waitingAfter(r.Ledger(), head, waiting); err != nil {
+				return err
+			}
+			rev = head.String()
+		}
+		for _, w := range slices.Backward(waiting) {
+			a.Say("%s  %s", a.Paint("33", "waiting"), a.waitingLine(w))
+		}
+	}
+	err = enough(r.Ledger().Log(a.ctx, rev, l.firstParent, 0, l.block))
+	if l.shallow {
+		a.Note("This copy has only the headers of older blocks. To get their transactions: aergo fetch --unshallow")
+	}
+	if err == nil && l.shown == 0 {
+		a.Note("No block fits.")
+	}
+	if fault.Is(err, fault.NoSuchObject) {
+		if full := tableNamed(r, "", rev); full != "" {
+			return fault.New(fault.NoSuchObject, "For the changes of a table: aergo log "+full, "%w", err)
+		}
+	}
+	return err
+}
+
+// waitingAfter returns the calls that are neither in the block head nor in one of its ancestors.
+func waitingAfter(l *ledger.Ledger, head objectstore.Hash, calls []repo.Answer) (waiting []repo.Answer, err error) {
+	for _, c := range calls {
+		places, err := l.Appearances(c.Summary.Transaction)
+		ran := false
+		for i := 0; i < len(places) && !ran && err == nil; i++ {
+			ran, err = ledger.Before(l.History(), places[i].Block, head)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if !ran {
+			waiting = append(waiting, c)
+		}
+	}
+	return waiting, nil
+}
+
+// blockLog prints the blocks of a log.
+type blockLog struct {
+	*app
+	filter      logFilter
+	graph       *render.Graph // nil without --graph
+	firstParent bool
+	stat, full  bool
+	limit       int
+
+	shown   int
+	shallow bool // a printed block has only its header here
+}
+
+// block prints a block, if the filter shows it, with its calls and its part of the graph.
+func (l *blockLog) block(e ledger.Entry) error {
+	var node, margin string
+	var below []string
+	if l.graph != nil { // the graph also needs the blocks that are not printed
+		var joins []string
+		joins, node, below = l.graph.Row(e.ID, e.Parents, l.firstParent)
+		for _, j := range joins {
+			l.Say("%s", j)
+		}
+		margin = l.graph.Margin()
+	}
+	ok, err := l.filter.shows(e)
+	switch {
+	case err != nil:
+		return err
+	case !ok:
+		for _, line := range below {
+			l.Say("%s", line)
+		}
+		return nil
+	case l.JSON:
+		err = l.emitLine(jsonview.EntryOf(e))
+	default:
+		l.logEntry(e, node, margin, below, l.full)
+		l.shallow = l.shallow || e.Shallow
+		if l.stat && len(e.Parents) > 0 && !e.Shallow {
+			err = l.logStat(l.filter.r, e, margin)
+		}
+	}
+	if l.shown++; err == nil && l.shown == l.limit {
+		return errEnough
+	}
+	return err
+}
+
+// logStat counts the rows that a block changed.
+func (a *app) logStat(r *repo.Repository, e ledger.Entry, margin string) error {
+	var rows []ledger.RowDiff
+	err := r.Ledger().Diff(a.ctx, e.Parents[0].String(), e.ID.String(), func(d ledger.RowDiff) error {
+		rows = append(rows, d)
+		return nil
+	})
+	a.Say("%s  %s", margin, human.ChangeSummary(rows))
+	return err
+}
+
+// logFilter chooses blocks of a log.
+type logFilter struct {
+	r      *repo.Repository
+	from   time.Time           // print only blocks after this time
+	author objectstore.Account // print only blocks with a call by this account; "" for all
+}
+
+// since applies --since, a time or a revision, and returns the revisions that the log must read.
+func (f *logFilter) since(since, rev string) (string, error) {
+	from, before, ok := beginning(f.r, since)
+	switch {
+	case since == "":
+	case ok:
+		if f.from = from; rev == "" && before != "" {
+			return before + "..", nil // the log can stop at this block
+		}
+	case rev == "--all" || strings.Contains(rev, ".."):
+		return "", fault.New(fault.InvalidArgument, "aergo log A..B", "--since %s cannot be combined with the range %s", since, rev)
+	default:
+		return since + ".." + rev, nil
+	}
+	return rev, nil
+}
+
+// beginning parses a --since that is a time. It returns this time, and the last block before it as
+// a revision, or "" if there is none. ok is false if --since is not a time.
+func beginning(r *repo.Repository, since string) (from time.Time, before string, ok bool) {
+	from, _, err := r.Ledger().Period(strings.TrimPrefix(since, "@"))
+	if err != nil {
+		return from, "", false
+	}
+	before = "@" + from.Add(-time.Millisecond).UTC().Format("2006-01-02T15:04:05.000Z")
+	if _, err := r.Ledger().Resolve(before); err != nil {
+		before = ""
+	}
+	return from, before, true
+}
+
+func (f *logFilter) shows(e ledger.Entry) (bool, error) {
+	if e.Time.Before(f.from) {
+		return false, nil
+	}
+	if f.author == "" || e.Shallow { // the signers in a shallow block are unknown
+		return true, nil
+	}
+	calls := e.Calls
+	if e.Transactions > len(calls) {
+		b, err := f.r.Ledger().Block(e.ID.String())
+		if err != nil {
+			return false, err
+		}
+		calls = b.Calls
+	}
+	return slices.ContainsFunc(calls, func(c ledger.CallSummary) bool { return c.Account == f.author }), nil
+}
+
+// errEnough stops an iteration early without an error.
+var errEnough = errors.New("enough")
+
+// enough returns the error of an iteration, or nil if errEnough has ended it.
+func enough(err error) error {
+	if errors.Is(err, errEnough) {
+		return nil
+	}
+	return err
+}
+
+// logEntry prints a block and, below it, the graph's lines and its calls.
+func (a *app) logEntry(e ledger.Entry, node, margin string, below []string, full bool) {
+	name := e.ID.Short()
+	if full {
+		name = e.ID.String()
+	}
+	refs := ""
+	if len(e.Refs) > 0 {
+		refs = "  (" + human.Clean(strings.Join(e.Refs, ", ")) + ")"
+	}
+	head := node + a.Paint("33", name) + "  #" + strconv.FormatUint(e.Number, 10) + "  " + a.Date(e.Time) + "  " + a.Who(e.Producer) + a.Paint("36", refs)
+	switch {
+	case len(e.Parents) == 0:
+		a.Say("%s  start of the ledger", head)
+	case len(e.Parents) == 2:
+		a.Say("%s  merge of %s", head, e.Parents[1].Short())
+	case e.Shallow:
+		a.Say("%s  %s, not here", head, human.Plural(e.Transactions, "transaction"))
+	case e.Transactions == 1 && len(e.Calls) == 1:
+		a.Say("%s  %s", head, a.callLine(e.Calls[0], e.Producer))
+		return
+	default:
+		a.Say("%s  %s", head, human.Plural(e.Transactions, "transaction"))
+	}
+	for _, l := range below {
+		a.Say("%s", l)
+	}
+	for _, c := range e.Calls {
+		a.Say("%s  %s", margin, a.callLine(c, e.Producer))
+	}
+	if more := e.Transactions - len(e.Calls); more > 0 && !e.Shallow {
+		a.Say("%s  … %d more: aergo show %s", margin, more, e.ID.Short())
+	}
+}
+
+// callLine describes a transaction in one line. It names the caller only if the block's producer
+// is somebody else.
+func (a *app) callLine(c ledger.CallSummary, producer objectstore.Account) string {
+	s := human.Clean(c.Text)
+	if c.Account != "" && c.Account != producer {
+		s += " by " + a.Who(c.Account)
+	}
+	if c.Status != sqlcontract.StatusOK && c.Status != 0 {
+		s += "  " + a.Paint("31", c.Status.String()+": "+reason(c))
+	}
+	return s
+}
+
+func reason(c ledger.CallSummary) string {
+	switch {
+	case c.Reason != "" && c.Code != "":
+		return human.Clean(c.Reason) + " [" + c.Code + "]"
+	case c.Reason != "":
+		return human.Clean(c.Reason)
+	}
+	return c.Code
+}

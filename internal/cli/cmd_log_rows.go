@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"strconv"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/ledger/history"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// namesTable tells whether the arguments of log name a table: CONTRACT.TABLE [KEY…]. If a revision
+// has the same name, the argument means the revision.
+func (a *app) namesTable(r *repo.Repository, args []string) bool {
+	if len(args) == 0 || strings.Contains(args[0], "..") {
+		return false
+	}
+	contract, _, dotted := strings.Cut(args[0], ".")
+	if !dotted {
+		return false
+	}
+	if len(args) > 1 {
+		return true
+	}
+	if _, err := r.Ledger().Resolve(args[0]); err == nil {
+		return false
+	}
+	_, err := a.contract(r, "", contract)
+	return err == nil
+}
+
+// logRows prints the changes of a table's rows, newest first.
+func (a *app) logRows(c *ucli.Context, r *repo.Repository, args []string, limit int) error {
+	for _, flag := range []string{"graph", "all", "stat", "first-parent", "since"} {
+		if c.IsSet(flag) {
+			return fault.New(fault.InvalidArgument, "aergo log "+args[0], "--%s applies to blocks, but %s is a table", flag, args[0])
+		}
+	}
+	contract, table, _ := strings.Cut(args[0], ".")
+	key, err := a.keyBegin(r, "", contract, table, args[1:], false)
+	if err != nil {
+		return err
+	}
+	f := logFilter{r: r}
+	if who := c.String("author"); who != "" {
+		if f.author, err = a.accountOf(who); err != nil {
+			return err
+		}
+	}
+	shown := 0
+	err = history.RowLog(a.ctx, r.Ledger(), "", args[0], key, func(e history.RowEntry) error {
+		if f.author != "" && e.Call.Account != f.author {
+			return nil
+		}
+		if a.JSON {
+			if err := a.emitLine(jsonview.RowChange{Cause: causeOf(e), Row: jsonview.Row(e.Change)}); err != nil {
+				return err
+			}
+		} else {
+			block := e.Block.Short()
+			if c.Bool("full-id") {
+				block = e.Block.String()
+			}
+			a.Say("%s  #%s  %s  %s  %s", a.Paint("33", block), strconv.FormatUint(e.Number, 10), a.Date(e.Time), a.Who(e.Call.Account), human.Clean(e.Call.Text))
+			a.Say("  %s", a.RowText(e.Change))
+		}
+		if shown++; shown == limit {
+			return errEnough
+		}
+		return nil
+	})
+	if err = enough(err); err == nil && shown == 0 {
+		a.Say("There is no change of %s in this history.", strings.Join(args, " "))
+		if len(args) > 1 {
+			a.Next("to list all rows, also those with a key of an earlier version: aergo log %s", args[0])
+		}
+	}
+	return err
+}
+
+func causeOf(e history.RowEntry) jsonview.Cause {
+	return jsonview.Cause{Block: jsonview.ID(e.Block), Number: e.Number, Time: jsonview.Time(e.Time), Call: jsonview.CallOf(e.Call)}
+}

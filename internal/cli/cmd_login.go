@@ -1,0 +1,124 @@
+package cli
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/sso"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+func (a *app) loginCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "login", Usage: "get your rights in a ledger with the account of your company", ArgsUsage: "ADDRESS", Category: "start",
+		Flags:  []ucli.Flag{&ucli.StringFlag{Name: "user", Usage: "your `NAME` in the company, where the server asks for a password"}},
+		Action: a.login,
+	}
+}
+
+func (a *app) login(c *ucli.Context) error {
+	at, err := sync.ParseAddress(c.Args().First())
+	if err != nil {
+		return err
+	}
+	key, err := a.reader()
+	if err == nil && key == nil {
+		if _, err = a.keyFiles().Create(a.chosenKey(), nil); err == nil {
+			key, err = a.key()
+			a.Done("Key %s made, account %s", a.chosenKey(), keys.Account(key))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	server := &sync.Client{Address: at, Key: key}
+	defer server.Close()
+	var step sso.Step
+	if _, err := a.asksDoor(server, "begin", map[string]bool{"terminal": true}, &step); err != nil {
+		return err
+	}
+	answer := sso.Response{State: step.State}
+	if step.Password {
+		if answer.User = c.String("user"); answer.User == "" {
+			return fault.New(fault.InvalidArgument, "aergo login "+c.Args().First()+" --user NAME", "the server needs the user name and password of your company account")
+		}
+		if answer.Password, err = a.password(answer.User); err != nil {
+			return err
+		}
+	} else {
+		a.Say("Open %s", step.URL)
+		a.Say("  and enter the code %s", step.Code)
+		if err := a.Out.Flush(); err != nil {
+			return err
+		}
+	}
+	var w sso.Identity
+	for waits := true; waits; {
+		if waits, err = a.asksDoor(server, "end", answer, &w); err != nil {
+			return err
+		}
+	}
+	a.Done("You are %s in this ledger: %s.", w.Name, strings.Join(w.Roles, ", "))
+	a.Next("aergo clone %s", c.Args().First())
+	return a.document(w)
+}
+
+// password reads a password from the terminal, or the first line of the input.
+func (a *app) password(user string) (string, error) {
+	if ask := a.hidden("Password of " + user + ": "); ask != nil {
+		text, err := ask()
+		return string(text), err
+	}
+	line, err := bufio.NewReader(a.stdin).ReadString('\n')
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return strings.TrimRight(line, "\r\n"), err
+}
+
+// asksDoor sends a step of a login to the server. waits is true if the user has not logged in yet.
+func (a *app) asksDoor(server *sync.Client, step string, what, into any) (waits bool, err error) {
+	body, err := json.Marshal(what)
+	if err != nil {
+		return false, err
+	}
+	u, err := url.Parse(server.Address.URL)
+	if err != nil {
+		return false, err
+	}
+	u.Path = "/-/login/" + step
+	r, err := http.NewRequestWithContext(a.ctx, http.MethodPost, u.String(), bytes.NewReader(body))
+	if err != nil {
+		return false, err
+	}
+	answer, err := server.Do(r)
+	if err != nil {
+		return false, err
+	}
+	defer answer.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(answer.Body, 1<<20))
+	var no jsonview.Error
+	switch {
+	case err != nil:
+		return false, fault.New(fault.Unreachable, "Try again.", "the server has stopped in the middle of its answer: %w", err)
+	case answer.StatusCode == http.StatusAccepted:
+		return true, nil
+	case answer.StatusCode == http.StatusOK && json.Unmarshal(text, into) == nil:
+		return false, nil
+	case json.Unmarshal(text, &no) == nil && no.Code != "":
+		return false, fault.New(no.Code, human.Clean(no.Next), "%s", human.Clean(no.What))
+	}
+	return false, fault.New(fault.LoginRefused, "Ask the person who runs the server for the role reader or writer.", "%s offers no login with a company account", u.Host)
+}

@@ -1,0 +1,94 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"github.com/rogpeppe/go-internal/diff"
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// joined handles contracts of which both sides of a merge deployed a new version. It writes a file
+// with both changes for each, and prints how to deploy it.
+func (a *app) joined(m repo.MergeResult, into string) ([]jsonview.Joined, error) {
+	var list []jsonview.Joined
+	for _, j := range m.Joined {
+		file, how, err := a.writeJoined(j, into)
+		if err != nil {
+			return list, err
+		}
+		list = append(list, jsonview.Joined{Contract: j.Contract, File: file, Open: j.Open})
+		a.Say("Both branches have deployed a new version of %s. %s keeps its own version, %s@%d. To apply the other change as well, these lines would differ:", j.Contract, into, j.Contract, j.Version)
+		a.lines(fmt.Sprintf("%s@%d", j.Contract, j.Version), j.Ours, file, j.Source)
+		a.Next("%s", how)
+	}
+	return list, nil
+}
+
+// writeJoined writes a contract with both changes to a new file. how is the command that deploys
+// it.
+func (a *app) writeJoined(j repo.Joined, into string) (file, how string, err error) {
+	file = j.Contract + ".merged.sql"
+	for n := 2; ; n++ {
+		if _, err := a.disk.Lstat(a.path(file)); errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+		file = fmt.Sprintf("%s.merged-%d.sql", j.Contract, n)
+	}
+	if j.Open > 0 {
+		how = fmt.Sprintf("settle %s between <<<<<<< and >>>>>>> in %s, then ", human.Plural(j.Open, "place"), file)
+	}
+	how += fmt.Sprintf("aergo deploy %s --name %s --branch %s", file, j.Contract, into)
+	return file, how, a.disk.WriteNew(a.path(file), []byte(j.Source))
+}
+
+// lines prints the lines in which two texts differ.
+func (a *app) lines(oldName, old, newName, text string) {
+	lines := strings.Split(strings.TrimSpace(string(diff.Diff(oldName, []byte(old), newName, []byte(text)))), "\n")[1:]
+	for i, line := range lines {
+		if i == maxVerdicts {
+			a.Say("  … and %s more", human.Plural(len(lines)-i, "line"))
+			break
+		}
+		a.Say("  %s", human.Clean(line))
+	}
+}
+
+// outdated refuses a deploy if the file was edited from an older version than the one in force,
+// since it would silently undo newer changes. It writes a file with both changes. With --replaces
+// the user allows the deploy.
+func (a *app) outdated(c *ucli.Context, r *repo.Repository, file, name, source string) error {
+	j, err := r.Outdated(c.String("branch"), name, source)
+	if err != nil {
+		return err
+	}
+	if n := c.Int("replaces"); c.IsSet("replaces") {
+		if n != j.Version {
+			return fault.New(fault.DeployOutdated, fmt.Sprintf("To see the version in force: aergo contract show %s", name), "the version in force is %s@%d, not %s@%d", name, j.Version, name, n)
+		}
+		return nil
+	}
+	if j.From == 0 {
+		return nil
+	}
+	into := cmp.Or(c.String("branch"), r.Ledger().Current())
+	next := fmt.Sprintf("To discard the newer changes on purpose: aergo deploy %s --name %s --branch %s --replaces %d", file, name, into, j.Version)
+	if j.Source != j.Ours && !c.Bool("dry-run") {
+		_, how, err := a.writeJoined(j, into)
+		if err != nil {
+			return err
+		}
+		next = "To keep both changes: " + how + "\n" + next
+	}
+	a.Say("%s lacks these changes, made after %s@%d:", file, name, j.From)
+	a.lines(file, source, fmt.Sprintf("%s@%d", name, j.Version), j.Source)
+	return fault.New(fault.DeployOutdated, next, "%s was edited from %s@%d, but %s@%d is in force, so the deploy would undo newer changes", file, name, j.From, name, j.Version)
+}

@@ -1,0 +1,148 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) peersCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "peers", Usage: "list and change the machines that copy the ledger", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(a.peers),
+		Subcommands: []*ucli.Command{
+			{Name: "list", Usage: "list the peers", Action: a.inRepo(a.peers)},
+			{
+				Name: "add", Usage: "add or change a peer", ArgsUsage: "NAME [KEY|WHO] ADDRESS…", Action: a.inRepo(a.peersAdd),
+				Flags: []ucli.Flag{&ucli.BoolFlag{Name: "mirror", Usage: "the peer is a mirror: it only passes on data that others can verify"}},
+			},
+			{Name: "remove", Usage: "remove a peer", ArgsUsage: "NAME", Action: a.inRepo(a.peersRemove)},
+		},
+	}
+}
+
+func (a *app) peerLine(p dd.Peer) []string {
+	kind := "peer"
+	if p.Mirror {
+		kind = "mirror"
+	}
+	where := "connects to others only"
+	if len(p.Addresses) > 0 {
+		where = strings.Join(p.Addresses, " ")
+	}
+	return []string{human.Clean(p.Name), kind, a.Who(p.Account), human.Clean(where), "by " + a.Who(p.By), a.Date(time.UnixMilli(p.Since))}
+}
+
+func (a *app) peers(c *ucli.Context, r *repo.Repository) error {
+	list, err := r.Ledger().Peers()
+	if err != nil {
+		return err
+	}
+	if len(list) == 0 {
+		a.Say("There are no peers in the directory.")
+		a.Next("aergo peers add NAME KEY https://HOST:PORT/PATH")
+	}
+	a.Columns(slicesx.Map(list, a.peerLine))
+	return a.document(jsonview.PeersOf(list))
+}
+
+func (a *app) peersAdd(c *ucli.Context, r *repo.Repository) error {
+	name, rest := c.Args().First(), c.Args().Tail()
+	// A public key contains spaces: all arguments before the first address are the key.
+	at := slices.IndexFunc(rest, func(s string) bool { return strings.Contains(s, "://") })
+	if at < 0 {
+		at = len(rest)
+	}
+	given := strings.Join(rest[:at], " ")
+	known, there, err := r.Ledger().Peer(name)
+	if err != nil {
+		return err
+	}
+	change := dd.SetPeer{Name: name, Descriptor: known.Descriptor, Mirror: known.Mirror}
+	if change.Addresses, err = peerAddresses(r, rest[at:]); err != nil {
+		return err
+	}
+	switch {
+	case given != "":
+		if change.Descriptor, err = a.descriptorFor(r, given); err != nil {
+			return err
+		}
+	case !there:
+		return fault.New(fault.InvalidArgument, "aergo peers add NAME KEY ADDRESS…", "there is no peer %s yet, and a new peer needs a key", human.Clean(name))
+	}
+	if c.IsSet("mirror") {
+		change.Mirror = c.Bool("mirror")
+	}
+	if done, err := a.change(r, change); done || err != nil {
+		return err
+	}
+	p, _, err := r.Ledger().Peer(name)
+	if err != nil {
+		return err
+	}
+	line := a.peerLine(p)
+	a.Done("%s %s: %s, %s.", line[1], line[0], line[2], line[3])
+	if !there && r.Ledger().CheckRead(p.Account, objectstore.Hash{}) != nil {
+		a.Next("the peer cannot read the ledger yet: aergo grant reader --to %s", p.Account)
+	}
+	return a.document(jsonview.PeersOf([]dd.Peer{p})[0])
+}
+
+// peerAddresses converts addresses as aergo serve prints them to the form of the directory. That form has no part after #,
+// because the directory has the ledger's id and the peer's key already.
+func peerAddresses(r *repo.Repository, given []string) ([]string, error) {
+	addresses := make([]string, len(given))
+	for i, text := range given {
+		address, about, _ := strings.Cut(text, "#")
+		if strings.HasPrefix(address, "http://") {
+			return nil, fault.New(fault.InvalidValue, "write it like https://ledger.example.org:7070/shop. A server prints such an address if it listens on more than localhost: aergo serve --listen :PORT",
+				"%q is not a valid address of a peer, because peers connect to each other only with https", address)
+		}
+		if id, _, _ := strings.Cut(about, "."); id != "" && id != r.Ledger().ID().String() {
+			return nil, fault.New(fault.BadSignature, "Copy the address from the server of this ledger.", "%s serves the ledger %s, not %s", address, id, r.Ledger().ID())
+		}
+		addresses[i] = address
+	}
+	return addresses, nil
+}
+
+// descriptorFor is the descriptor of an account that the directory knows, or of
+// a key.
+func (a *app) descriptorFor(r *repo.Repository, given string) ([]byte, error) {
+	account, err := a.accountOf(given)
+	if err != nil && !fault.Is(err, fault.NoSuchKey) {
+		return nil, err
+	}
+	if i, ok, err := r.Ledger().Identity(r.Ledger().NameOf(account)); err != nil || ok {
+		return i.Descriptor, err
+	}
+	line, err := a.keyring.PublicLine(given)
+	if err != nil {
+		return nil, err
+	}
+	descriptor, _, err := keys.Descriptor(line)
+	return descriptor, err
+}
+
+func (a *app) peersRemove(c *ucli.Context, r *repo.Repository) error {
+	name := c.Args().First()
+	if done, err := a.change(r, dd.SetPeer{Name: name, Off: true}); done || err != nil {
+		if fault.Is(err, fault.NoSuchEntry) {
+			list, _ := r.Ledger().Peers() // without them there is no hint
+			return withSuggestion(err, name, slicesx.Map(list, func(p dd.Peer) string { return p.Name }))
+		}
+		return err
+	}
+	a.Done("%s is no longer a peer.", human.Clean(name))
+	return a.document(map[string]any{"name": name, "removed": true})
+}

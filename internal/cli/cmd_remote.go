@@ -1,0 +1,108 @@
+package cli
+
+import (
+	"cmp"
+	"slices"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/keyring"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// defaultRemote is the name of the copy from which a clone was made.
+const defaultRemote = "origin"
+
+func (a *app) remoteCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "remote", Usage: "list and change the copies that fetch asks", ArgsUsage: "[list]", Category: "work", Action: a.inRepo(a.remotes),
+		Subcommands: []*ucli.Command{
+			{Name: "list", Usage: "list the copies", Action: a.inRepo(a.remotes)},
+			{Name: "add", Usage: "add or change a copy", ArgsUsage: "NAME SOURCE", Action: a.inRepo(a.remoteSet)},
+			{Name: "remove", Usage: "forget a copy", ArgsUsage: "NAME", Action: a.inRepo(a.remoteRemove)},
+		},
+	}
+}
+
+func (a *app) readRemotes() (list []daemon.Remote, err error) {
+	return daemon.ReadRemotes(a.repo.Dir())
+}
+
+func (a *app) setRemotes(list []daemon.Remote) error {
+	return daemon.WriteRemotes(a.repo.Dir(), list)
+}
+
+// remoteOr returns the address of a copy. given is the name of the copy or an address; empty means
+// origin.
+func (a *app) remoteOr(given string) (string, error) {
+	list, err := a.readRemotes()
+	if err != nil {
+		return "", err
+	}
+	name := cmp.Or(given, defaultRemote)
+	for _, r := range list {
+		if r.Name == name {
+			return r.Address, nil
+		}
+	}
+	if name == defaultRemote {
+		return "", fault.New(fault.NoRemote, "aergo remote add origin SOURCE · to join a branch of this copy: aergo merge BRANCH", "this ledger was not cloned, so it has no remote to ask")
+	}
+	return given, nil
+}
+
+func (a *app) remotes(c *ucli.Context, _ *repo.Repository) error {
+	list, err := a.readRemotes()
+	if err != nil {
+		return err
+	}
+	lines := make([][]string, len(list))
+	for i, r := range list {
+		lines[i] = []string{human.Clean(r.Name), human.Clean(r.Address)}
+		if r.Followed {
+			lines[i] = append(lines[i], "followed")
+		}
+	}
+	a.Columns(lines)
+	return a.document(append([]daemon.Remote{}, list...))
+}
+
+func (a *app) remoteSet(c *ucli.Context, _ *repo.Repository) error {
+	name := c.Args().First()
+	if err := keyring.CheckName(name); err != nil {
+		return fault.New(fault.InvalidArgument, "aergo remote add backup SOURCE", "%q cannot be the name of a copy", name)
+	}
+	from, address, _, err := a.source(c.Args().Get(1), nil)
+	if err != nil {
+		return err
+	}
+	from.Close()
+	list, err := a.readRemotes()
+	if err != nil {
+		return err
+	}
+	now := daemon.Remote{Name: name, Address: address}
+	if i := slices.IndexFunc(list, func(r daemon.Remote) bool { return r.Name == name }); i >= 0 {
+		now.Followed, list = list[i].Followed, slices.Delete(list, i, i+1) // the same copy at another place
+	}
+	if err := a.setRemotes(append(list, now)); err != nil {
+		return err
+	}
+	a.Done("%s is %s", name, human.Clean(address))
+	return a.document(now)
+}
+
+func (a *app) remoteRemove(c *ucli.Context, _ *repo.Repository) error {
+	list, err := a.readRemotes()
+	if err != nil {
+		return err
+	}
+	left := slices.DeleteFunc(slices.Clone(list), func(r daemon.Remote) bool { return r.Name == c.Args().First() })
+	if len(left) == len(list) {
+		return fault.New(fault.NoRemote, "aergo remote", "there is no copy %s", human.Clean(c.Args().First()))
+	}
+	return a.setRemotes(left)
+}

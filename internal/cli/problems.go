@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/sso"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+// problems returns the background work of a repository that fails. Without a daemon, that is what earlier processes have recorded.
+func (a *app) problems(r *repo.Repository) []health.Problem {
+	dir := metadir.Path(r.Dir(), "")
+	err := errors.Join(r.Node(nil).Failed(), r.Node(nil).CannotSign(a.account()), hook.Failing(dir))
+	if _, e := os.Stat(metadir.Path(r.Dir(), "login.toml")); e == nil {
+		err = errors.Join(err, sso.Failed(dir))
+	}
+	list := health.Of(err)
+	if a.forwarded != nil {
+		for _, p := range a.forwarded.Problems {
+			if !slices.ContainsFunc(list, func(q health.Problem) bool { return q.Task == p.Task }) {
+				list = append(list, p)
+			}
+		}
+	}
+	for i := range list {
+		list[i].Ledger, list[i].What = "", human.WithoutPasswords(list[i].What)
+	}
+	return list
+}
+
+// problemLines describes problems for aergo status.
+func (a *app) problemLines(list []health.Problem) (lines [][]string) {
+	for _, p := range list {
+		text := a.Paint("33", "!") + " " + p.Task
+		if !p.Since.IsZero() {
+			text += ", since " + a.Date(p.Since)
+		}
+		lines = append(lines, []string{"  failing", text + ": " + causeText(p)})
+		for next := range strings.Lines(p.Next) {
+			lines = append(lines, []string{"", "  " + human.Clean(strings.TrimSpace(next))})
+		}
+	}
+	return lines
+}
+
+func causeText(p health.Problem) string {
+	if p.Code == "" {
+		return human.Clean(p.What)
+	}
+	return p.Code + " " + human.Clean(p.What)
+}
+
+// warnOfStore says on standard error that the work with the store fails, so the result of a command may be out of date. It also
+// does so with --quiet and --json.
+func (a *app) warnOfStore() {
+	if a.repo == nil || a.cmd.Command.Name == "status" {
+		return
+	}
+	list := health.Of(a.repo.Ledger().Store().Failed())
+	for i, p := range list {
+		if list[i].What = human.WithoutPasswords(p.What); !a.JSON {
+			fmt.Fprintf(a.Err, "! %s fails: %s\n", p.Task, causeText(list[i]))
+		}
+	}
+	if a.JSON && len(list) > 0 {
+		a.writeJSON(a.Err, map[string]any{"problems": list})
+	}
+}

@@ -1,0 +1,173 @@
+package suggest
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+)
+
+// habits are words from Git, Dolt, psql and sqlite3 that are not commands of aergo. Each has an
+// explanation, and the command to use instead.
+var habits = []habit{
+	{"commit add stage begin", "each call is stored in a block at once, so there is nothing to commit", "aergo call CONTRACT.ACTION NAME=VALUE"},
+	{"insert update delete upsert", "only the actions of a contract write rows", "aergo call CONTRACT.ACTION NAME=VALUE"},
+	{"select with values grep find", "to read tables write query before the SQL", `aergo query "SELECT …"`},
+	{"checkout co", "switch changes the branch", "aergo switch BRANCH · aergo switch -c NEW"},
+	{"reset", "undo removes blocks that nobody else has, and revert undoes the changes of others", "aergo undo · aergo revert BLOCK"},
+	{"restore rollback", "revert undoes the changes of a block with a new block", "aergo revert BLOCK"},
+	{"stash", "use a scratch branch for work that you will not publish", "aergo branch NEW --scratch"},
+	{"reflog history shortlog whatchanged notes", "the log keeps all blocks, and blame shows who changed a row", "aergo log · aergo blame CONTRACT.TABLE"},
+	{"rev-parse cat-file rev-list merge-base", "show prints a block with its id and calls", "aergo show BLOCK"},
+	{"fsck check constraints", "verify checks the whole ledger", "aergo verify"},
+	{"prune vacuum repack clean", "this command removes what nobody needs", "aergo gc"},
+	{"fork worktree submodule", "init copies a ledger on this machine as a private branch", "aergo init DIR --origin PATH"},
+	{"tables table schema describe desc show dt dn dv di d l", "these commands list the contracts and their tables", "aergo contract list · aergo contract show CONTRACT"},
+	{"mv cp ls-files ls-tree upload download", "put and get copy files, and ls lists them", "aergo ls"},
+	{"prove", "proof proves a row, a transaction or a file", "aergo help proof"},
+	{"dump copy archive unload", "export writes the tables to files", "aergo export OUT.sqlite · aergo export DIR"},
+	{"mode headers x pset", "--format sets how rows are printed", `aergo query "SELECT …" --format csv`},
+	{"exit quit q bye end", "each command ends by itself; only the shell for SQL has to be left, with Ctrl-D", "aergo sql"},
+	{"psql sqlite3 shell sql-client", "sql opens a shell for SQL", "aergo sql"},
+	{"ls-remote", "remote lists the copies that this one knows", "aergo remote"},
+	{"creds account accounts", "an account is made from a key", "aergo key list · aergo key new NAME"},
+	{"read i source", "sql runs the statements of a file", "aergo sql < QUERY.sql"},
+	{"c connect use open attach database databases", "each ledger is a folder, and -C chooses it", "aergo -C FOLDER status"},
+	{"create alter drop truncate", "a new version of a contract changes its tables", "aergo deploy FILE.sql"},
+	{"user users role roles du whoami", "users are keys with names in the directory", "aergo identity list · aergo key show"},
+	{"apply am patch", "submit runs calls that others have signed", "aergo submit FILE"},
+	{"format-patch", "request signs a call that others will run", "aergo request call CONTRACT.ACTION NAME=VALUE -o CALLS"},
+	{"squash amend", "blocks cannot be changed, only reverted", "aergo revert BLOCK"},
+	{"sql-server", "serve --sql answers SQL tools, in the protocol of PostgreSQL", "aergo help serve"},
+	{"start server run daemon", "serve keeps a ledger open for other commands; they work without it, too", "aergo help serve"},
+	{"webhook webhooks hook hooks trigger cron", "on runs a program, or tells a URL, after an event or at a time", `aergo on CONTRACT.EVENT -- PROGRAM · aergo on block URL · aergo on "0 6 * * *" -- PROGRAM`},
+	{"backup", "a bundle is a backup", "aergo bundle create BACKUP"},
+}
+
+// flagHabits has the same for flags, by command.
+var flagHabits = map[string][]habit{
+	"": {{"-v -V", "the flag is --version", "aergo --version"}},
+	"log": {
+		{"--oneline --pretty --decorate --reverse", "log already prints one line for each block, newest first", "aergo log"},
+		{"--merges --not", "the graph shows which blocks are merges", "aergo log --graph"},
+		{"-p --patch", "log --stat counts the changed rows, and diff prints them", "aergo log --stat · aergo diff BLOCK~1 BLOCK"},
+		{"--before --until", "a time stands for the block at that time", "aergo log yesterday"},
+		{"--after", "the flag is --since", "aergo log --since yesterday"},
+		{"--max-count", "the flag is -n", "aergo log -n 5"},
+		{"--grep -S", "you can search the history with SQL", `aergo query "SELECT * FROM txs()"`},
+	},
+	"branch":      {{"-a --all -r -v -vv -l --list --show-current", "branch already lists all branches and marks the current one", "aergo branch"}, {"--merged --no-merged --contains", "log lists the blocks that a branch has and the current one lacks", "aergo log ..BRANCH"}},
+	"diff":        {{"--cached --staged", "nothing is staged, because each call is stored in a block at once", "aergo diff BLOCK~1 BLOCK"}},
+	"merge":       {{"--squash", "a merge keeps each call with its signature", "aergo merge BRANCH"}, {"-m --message -X -s --strategy", "a merge has no message, and --consistent compares cells", "aergo merge BRANCH --dry-run"}},
+	"cherry-pick": {{"-x -n -e", "the new block always names the transactions that it repeats", "aergo cherry-pick BLOCK"}},
+	"fetch":       {{"--all --prune -p --tags", "fetch takes all branches and tags of one copy; remote lists the copies", "aergo remote"}},
+	"undo":        {{"--hard --soft", "undo always removes the rows of the blocks, too", "aergo undo"}},
+	"remote":      {{"-v --verbose", "remote always lists the addresses", "aergo remote"}},
+	"rebase":      {{"-i --interactive", "cherry-pick picks single blocks or calls", "aergo cherry-pick BLOCK"}},
+	"status":      {{"-s --short -sb -b --porcelain", "status is always short; programs can use --json", "aergo status"}},
+	"init":        {{"--bare", "a ledger has no working files that --bare could leave out", "aergo init DIR"}},
+	"tag":         {{"-l --list", "tag without a name lists the tags", "aergo tag"}, {"-a --annotate -s", "every tag is signed", "aergo tag NEW -m TEXT"}, {"-d --delete -f --force", "a tag can never be moved or deleted", "aergo tag NEW"}},
+	"revert":      {{"-n --no-commit", "a revert always makes a block; --dry-run only shows it", "aergo revert BLOCK --dry-run"}},
+	"switch":      {{"-C --detach", "you can query an older block without switching to it", `aergo query "SELECT …" --at BLOCK`}},
+	"sql":         {{"-c -e -cmd --command --execute", "the statement needs no flag", `aergo sql "SELECT …"`}},
+	"query":       {{"-c -e -q --command --execute", "the statement needs no flag", `aergo query "SELECT …"`}, {"--csv -csv --markdown -line -column -header", "--format sets how rows are printed", `aergo query "SELECT …" --format csv`}},
+}
+
+// sqlHabits are statements of other databases that the shell does not have, by their first word.
+var sqlHabits = []habit{
+	{"set reset", "it has no settings, and each statement is committed at once", "BEGIN; begins a transaction"},
+	{"pragma", "it has no settings", ".tables TABLE lists the columns of a table"},
+	{"vacuum analyze optimize reindex", "it does this by itself", "aergo gc removes what nobody needs"},
+	{"use", "a query finds its table in every contract", ".tables lists them; .branch B goes to another branch"},
+	{"show", "it shows only the tables and the branches", "SHOW TABLES; or .branch"},
+	{"truncate", "DELETE does the same", "DELETE FROM t;"},
+	{"copy load", "files are imported by a command", "aergo import FILE.csv"},
+	{"grant revoke", "contracts have roles, and commands grant them", "aergo grant ROLE --contract CONTRACT --to WHO"},
+	{"lock unlock", "nothing needs a lock: COMMIT fails if somebody else has changed what you read", "BEGIN;"},
+	{"merge", "an INSERT can update rows that exist", "INSERT INTO t VALUES (1, 2) ON CONFLICT DO UPDATE SET n = excluded.n;"},
+}
+
+// ForeignStatement returns the error for a statement in sqlHabits; otherwise nil.
+func ForeignStatement(text string) error {
+	words := strings.Fields(strings.ToLower(strings.TrimRight(text, "; \n")))
+	if len(words) == 0 || len(words) > 1 && words[0] == "set" && words[1] == "transaction" {
+		return nil
+	}
+	for _, h := range sqlHabits {
+		if h.answers(words[0]) {
+			return fault.New(fault.UnknownCommand, h.next, "the shell has no %s: %s", strings.ToUpper(words[0]), h.why)
+		}
+	}
+	return nil
+}
+
+// sqlDialects are pieces of other databases' SQL, and what to write instead.
+var sqlDialects = []struct {
+	is   *regexp.Regexp
+	next string
+}{
+	{regexp.MustCompile(`(?i)\bilike\b`), "write LIKE, which ignores the case of a-z"},
+	{regexp.MustCompile(`\w::\w`), "write CAST(x AS TEXT) for x::text"},
+	{regexp.MustCompile(`(?i)\bon\s+duplicate\s+key\b`), "write ON CONFLICT DO UPDATE SET n = excluded.n"},
+	{regexp.MustCompile(`(?i)^insert\s+ignore\b`), "write INSERT OR IGNORE"},
+	{regexp.MustCompile(`(?i)^insert\s+into\s+\S+\s+set\b`), "write INSERT INTO t (a, b) VALUES (1, 2)"},
+	{regexp.MustCompile(`(?i)^select\s+top\b`), "write LIMIT 1 at the end"},
+	{regexp.MustCompile(`(?is)^(update|delete)\b.*\blimit\b`), "write WHERE id IN (SELECT id FROM t ORDER BY id LIMIT 1)"},
+	{regexp.MustCompile(`(?i)\b(now|getdate)\s*\(`), "write @time, the block's time in milliseconds, in a statement that writes, and datetime('now') in a query"},
+}
+
+// WithDialectAdvice adds the equivalent in SQLite's SQL to an error that another database's syntax caused.
+func WithDialectAdvice(text string, err error) error {
+	f := fault.Of(err)
+	if f == nil || !slices.Contains([]string{fault.InvalidQuery, fault.ContractSyntax, fault.NotDeterministic, fault.UnknownName, fault.ArgumentMismatch}, f.ID) {
+		return err
+	}
+	for _, d := range sqlDialects {
+		if d.is.MatchString(text) {
+			return fault.New(f.ID, d.next, "%w", err)
+		}
+	}
+	return err
+}
+
+type habit struct{ words, why, next string }
+
+func (h habit) answers(word string) bool { return slices.Contains(strings.Fields(h.words), word) }
+
+// ForeignCommand returns the error for a word in habits, or for a statement that begins with such a
+// word; otherwise nil. It ignores a \ or . before the word, which the shells of psql and sqlite3
+// use. where is the command that got the word.
+func ForeignCommand(where, given string) error {
+	given, _, _ = strings.Cut(strings.TrimSpace(given), " ")
+	word := strings.ToLower(strings.Trim(given, `\.;`))
+	for _, h := range habits {
+		if h.answers(word) {
+			return fault.New(fault.UnknownCommand, h.next, "%s has no %s: %s", where, given, h.why)
+		}
+	}
+	return nil
+}
+
+// MisspeltForeignCommand returns the word in habits that differs from the given one by one letter, or "".
+func MisspeltForeignCommand(given string) string {
+	for _, h := range habits {
+		for _, word := range strings.Fields(h.words) {
+			if len(word) > 4 && distance(given, word) == 1 {
+				return word
+			}
+		}
+	}
+	return ""
+}
+
+// ForeignFlag returns the error for a flag in flagHabits; otherwise nil.
+func ForeignFlag(verb, flag string) error {
+	flag, _, _ = strings.Cut(flag, "=")
+	for _, h := range flagHabits[verb] {
+		if h.answers(flag) {
+			return fault.New(fault.UnknownFlag, h.next, "%s has no flag %s: %s", strings.TrimSpace("aergo "+verb), flag, h.why)
+		}
+	}
+	return nil
+}

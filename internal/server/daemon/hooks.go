@@ -1,0 +1,276 @@
+package daemon
+
+import (
+	"bytes"
+	"context"
+	"crypto"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	gosync "sync"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/server/hook"
+	"github.com/aergo-git/aergo-git/internal/server/httpapi"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// newHookRunner returns the hook runner of a ledger. The machine's key signs webhooks.
+func newHookRunner(r *repo.Repository, producer, machine crypto.Signer, connected func() bool, log *slog.Logger) *hook.Runner {
+	return &hook.Runner{Dir: metadir.Path(r.Dir(), ""), Ledger: &hookLedger{Repository: r, served: gateway.Ledger{Repository: r, Producer: producer, Connected: connected}}, Key: machine, Log: log}
+}
+
+// hookLedger implements hook.Ledger.
+type hookLedger struct {
+	*repo.Repository
+	served gateway.Ledger
+
+	mu    gosync.Mutex
+	known []knownUpdate // cache, newest last: all hooks of a branch ask for the same updates
+}
+
+// knownUpdate caches the update that follows a block, for one head of the branch.
+type knownUpdate struct {
+	from, head objectstore.Hash
+	ledger.Update
+}
+
+// cachedUpdates is how many updates are kept. One can have many megabytes.
+const cachedUpdates = 4
+
+// next returns the update that follows a block of a branch, or false.
+func (l *hookLedger) next(ctx context.Context, on branch.Record, from objectstore.Hash) (u ledger.Update, ok bool, err error) {
+	head, err := branch.Head(l.Ledger().Store(), on.ID)
+	if err != nil || head == from {
+		return u, false, err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if i := slices.IndexFunc(l.known, func(k knownUpdate) bool { return k.from == from && k.head == head }); i >= 0 {
+		return l.known[i].Update, true, nil
+	}
+	err = l.Ledger().Updates(ctx, string(on.Name), from, func(next ledger.Update) error {
+		u = next
+		return errStop
+	})
+	if err != errStop {
+		return u, false, err
+	}
+	l.known = append(l.known[max(0, len(l.known)-cachedUpdates+1):], knownUpdate{from, head, u})
+	return u, true, nil
+}
+
+// Follow implements hook.Ledger. A position is a block id, optionally with the last delivered event of the next block.
+func (l *hookLedger) Follow(ctx context.Context, h hook.Hook, after string, send func(hook.Message) error) error {
+	at, last, _ := strings.Cut(after, "/")
+	from, err := objectstore.ParseHash(at)
+	if err != nil {
+		return err
+	}
+	sees, served := l.As(objectstore.Account(h.Account)), l.Node(nil)
+	for {
+		moved := served.Moved() // before reading, otherwise a block could be missed
+		for {
+			if err := gateway.CheckBan(l.Dir(), objectstore.Account(h.Account)); err != nil {
+				return err
+			}
+			on, err := sees.Ledger().Record(h.Branch) // the hook's rights may be revoked while it catches up
+			if err != nil {
+				return err
+			}
+			u, ok, err := l.next(ctx, on, from)
+			if err != nil {
+				return err
+			}
+			if !ok {
+				break
+			}
+			list, err := messages(h, from, u)
+			if err != nil {
+				return err
+			}
+			taken := slices.IndexFunc(list, func(m hook.Message) bool { return m.ID == last })
+			for _, m := range append(list[taken+1:], hook.Message{At: jsonview.ID(u.Block)}) {
+				if err := send(m); err != nil {
+					return err
+				}
+			}
+			from, last = u.Block, ""
+		}
+		select {
+		case <-moved:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// messages returns a hook's messages for the update after a block.
+func messages(h hook.Hook, from objectstore.Hash, u ledger.Update) (list []hook.Message, err error) {
+	if h.On == hook.Block {
+		if !h.Rows {
+			u.Rows = nil
+		}
+		text, err := jsonview.Line(jsonview.UpdateOf(u))
+		return []hook.Message{{ID: jsonview.ID(u.Block), At: jsonview.ID(u.Block), Text: []byte(text)}}, err
+	}
+	for i, n := 0, 0; i < len(u.Events); i, n = i+1, n+1 {
+		e := u.Events[i]
+		if i > 0 && u.Events[i-1].Transaction != e.Transaction {
+			n = 0
+		}
+		if e.Contract+"."+e.Name != h.On || h.Signs && string(e.Account) == h.Account { // its own events could cause a loop
+			continue
+		}
+		fields, err := json.Marshal(jsonview.Object(e.Fields, e.Values))
+		if err != nil {
+			return nil, err
+		}
+		text, err := jsonview.Line(jsonview.EmittedEvent{Contract: e.Contract, Name: e.Name, Fields: fields, Transaction: jsonview.ID(e.Transaction), Block: jsonview.ID(e.Block), Number: int64(u.Number), Time: jsonview.Time(u.Time)})
+		if err != nil {
+			return nil, err
+		}
+		id := fmt.Sprintf("%s.%d", e.Transaction, n)
+		list = append(list, hook.Message{ID: id, At: jsonview.ID(from) + "/" + id, Text: []byte(text)})
+	}
+	return list, nil
+}
+
+// MaxCounted bounds the work of counting.
+const MaxCounted = 100
+
+// CountWaiting counts a hook's messages after a position, up to MaxCounted.
+func CountWaiting(ctx context.Context, l *ledger.Ledger, h hook.Hook, after string) (n int, err error) {
+	at, last, _ := strings.Cut(after, "/")
+	from, err := objectstore.ParseHash(at)
+	if err != nil {
+		return 0, fault.Mark(fmt.Errorf("the position of hook %s is damaged: %w", h.Name, err), fault.LocalFailure, "Remove the hook, and add it again: aergo on remove "+h.Name)
+	}
+	blocks := 0
+	err = l.Updates(ctx, h.Branch, from, func(u ledger.Update) error {
+		list, err := messages(h, from, u)
+		n += len(list) - 1 - slices.IndexFunc(list, func(m hook.Message) bool { return m.ID == last })
+		if blocks++; err == nil && (n >= MaxCounted || blocks >= MaxCounted) {
+			err = errStop
+		}
+		return err
+	})
+	if errors.Is(err, errStop) {
+		err = nil
+	}
+	return min(n, MaxCounted), err
+}
+
+// hookKey is the idempotency key of call i of n for a message. The key of the last call marks the message as done.
+func hookKey(id string, i, n int) string {
+	if i == n-1 {
+		return "on " + id
+	}
+	return fmt.Sprintf("on %s, call %d", id, i+1)
+}
+
+func (l *hookLedger) token(h hook.Hook) (token.Token, error) {
+	return token.Get(metadir.Path(l.Dir(), ""), h.Name)
+}
+
+// Done implements hook.Ledger.
+func (l *hookLedger) Done(h hook.Hook, id string) (bool, error) {
+	t, err := l.token(h)
+	if err != nil {
+		return false, err
+	}
+	return l.Ledger().Used(h.Branch, keys.Account(t.Key), hookKey(id, 0, 1))
+}
+
+// callLine is a call that a hook's program has printed.
+type callLine struct {
+	Call string          `json:"call"`
+	Args json.RawMessage `json:"args"`
+}
+
+// errStop ends a walk through the updates of a branch.
+var errStop = errors.New("enough updates were read")
+
+// printedCall parses a line of a program's output. An unknown field is an error, because it may be misspelled.
+func printedCall(text []byte) (line callLine, err error) {
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.DisallowUnknownFields()
+	if err = d.Decode(&line); err == nil && line.Call == "" {
+		err = errors.New(`it has no "call"`)
+	}
+	if err == nil && d.More() {
+		err = errors.New("something follows the call")
+	}
+	return line, err
+}
+
+// requests signs the calls for a message.
+func (l *hookLedger) requests(ctx context.Context, h hook.Hook, id string, calls []json.RawMessage) (t token.Token, list []request.Request, err error) {
+	if !h.Signs {
+		return t, nil, fault.New(fault.PermissionDenied, "aergo on … --call CONTRACT.ACTION", "%s printed a call, but the hook may not make calls: %s", h.Program[0], calls[0])
+	}
+	if t, err = l.token(h); err != nil {
+		return t, nil, err
+	}
+	for i, text := range calls {
+		line, err := printedCall(text)
+		if err != nil {
+			return t, nil, fmt.Errorf("%s printed a line that is no call: %.300s: %w", h.Program[0], text, err)
+		}
+		contract, action, _ := strings.Cut(line.Call, ".")
+		if err := t.May(contract, action); err != nil {
+			return t, nil, fmt.Errorf("%s printed the call %s: %w", h.Program[0], line.Call, err)
+		}
+		call, err := httpapi.CallRequest{Contract: contract, Action: action, Args: line.Args, Branch: h.Branch, Key: hookKey(id, i, len(calls))}.Read(l.Ledger())
+		if err != nil {
+			return t, nil, fmt.Errorf("%s printed the call %s: %w", h.Program[0], line.Call, err)
+		}
+		call.AnyAction = true
+		st, err := l.Ask(ctx, t.Key, call, "")
+		if err != nil {
+			return t, nil, fmt.Errorf("%s printed the call %s: %w", h.Program[0], line.Call, err)
+		}
+		list = append(list, st.Request)
+	}
+	return t, list, nil
+}
+
+// Make implements hook.Ledger.
+func (l *hookLedger) Make(ctx context.Context, h hook.Hook, id string, calls []json.RawMessage) (refused string, err error) {
+	t, list, err := l.requests(ctx, h, id, calls)
+	if err != nil {
+		return "", err
+	}
+	session, err := gateway.Attach(l.served, gateway.TokenClient(t))
+	if err != nil {
+		return "", err
+	}
+	answers, err := session.Submit(ctx, list, nil)
+	if err != nil {
+		return "", err
+	}
+	for i, a := range answers {
+		switch {
+		case fault.Is(a.Err, fault.IdempotencyKeyReused): // another host ran the hook first, and the program printed other calls there
+			err = errors.Join(err, l.Drop(list[i].ID()))
+		case a.Err != nil:
+			return refused, a.Err
+		case !a.Waiting && a.Receipt.Status != sqlcontract.StatusOK:
+			refused = fmt.Sprintf("%s: %s", a.Summary.Text, sqlcontract.Explain(a.Receipt))
+		}
+	}
+	return refused, err
+}
