@@ -13,9 +13,10 @@ test: ## all tests
 	go test -timeout 30m ./...
 
 # Only code that runs at once can race, so the race detector gets the tests of such code. SQLite is 40 times slower under
-# it, so of repo it gets a few short ones.
+# it, so of repo it gets a few short ones. TestModules is left out, because the detector needs more memory than its sandbox allows.
 race: ## the tests of what runs at once, with the race detector
-	CGO_ENABLED=1 go test -vet=off -race -short ./internal/server/gossip ./internal/server/hook ./objectstore
+	CGO_ENABLED=1 go test -vet=off -race -skip TestModules ./internal/server/gossip ./internal/server/hook
+	CGO_ENABLED=1 go test -vet=off -race -short ./objectstore
 	CGO_ENABLED=1 go test -vet=off -race -short -run 'Batch|ReadersWhileEditing' ./internal/base/sign ./internal/base/prolly
 	CGO_ENABLED=1 go test -vet=off -race -short -run 'TheSameStock|TestSubmit|TestObserve|ManyAtOnce|CallersShare|WatchWaits' ./repo
 
@@ -105,7 +106,7 @@ fuzz: ## every decoder, FUZZTIME each
 
 SOAK ?= 2m
 soak: ## random histories and contracts, for SOAK each
-	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TakenBackLater' ./repo
+	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TakenBackLater|TakeOversS' ./repo
 	AERGO_SOAK=$(SOAK) AERGO_WORLDS=100000 go test -count=1 -timeout 6h -run 'Worlds|Planted' ./internal/bft/simplex
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomContracts' ./sqlcontract
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'SameAsSQLite' ./internal/server/sqlsession

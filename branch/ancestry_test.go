@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -200,6 +201,7 @@ func TestFarApart(t *testing.T) {
 }
 
 func TestAncestryIsWhatBruteForceFinds(t *testing.T) {
+	tier.Slow(t)
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	for range 25 {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -157,6 +158,7 @@ func registeredID(s State, name string) objectstore.Hash {
 }
 
 func TestDecideIsWhatTheModelSays(t *testing.T) {
+	tier.Slow(t)
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 2))
 	var yes, no int

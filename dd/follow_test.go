@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -122,6 +123,7 @@ func TestWhoHasTheDeposedProducersBlocksComesBack(t *testing.T) {
 // producer made two chains in his term. The second time is needed because a node does not
 // store a chain that loses against another producer's.
 func TestAnyOrderOfArrival(t *testing.T) {
+	tier.Slow(t)
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	accused := 0

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // named is the change that gives a person's account a name.
@@ -106,6 +107,7 @@ func TestARegistrarDoesNothingElse(t *testing.T) {
 // TestAStolenRegistrar lets a thief try random changes with the key of a registrar, and whatever her own new accounts may
 // do then. Nobody else may notice: his name, his keys, his roles, and for whom his key signs.
 func TestAStolenRegistrar(t *testing.T) {
+	tier.Slow(t)
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 5))
 	others := []string{"alice", "bob", "carol", "dave 2", "heidi"}

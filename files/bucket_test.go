@@ -15,6 +15,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/storetest"
 )
@@ -61,6 +62,7 @@ func attached(t *testing.T, name string, on vfs.FS, b objectstore.Bucket, first 
 
 // TestFilesInABucket tells of a machine whose disk is too small for its files, and of another one that goes on when the first one is lost.
 func TestFilesInABucket(t *testing.T) {
+	tier.Slow(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	bucket, disk := &storetest.Memory{}, smallDisk{vfs.NewMem(), 100 << 20}
 	m := start(t, disk)
@@ -164,6 +166,7 @@ func (h *hangsUp) Part(ctx context.Context, name string, offset, length int64) (
 
 // TestABucketKeepsWhatTheDiskLoses tells of a small disk that drops files, of a server that hangs up, and of a damaged sector.
 func TestABucketKeepsWhatTheDiskLoses(t *testing.T) {
+	tier.Slow(t)
 	r := rand.New(rand.NewPCG(3, 4))
 	bucket, disk := &hangsUp{Bucket: &storetest.Memory{}}, smallDisk{vfs.NewMem(), 74 << 20}
 	m := attached(t, "first", disk, bucket, true)

@@ -20,6 +20,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -278,10 +279,16 @@ func TestStory(t *testing.T) {
 }
 
 // TestCrash stops the machine at many moments. Every file whose Flush had returned must be there.
-func TestCrash(t *testing.T) { testFaults(t, false) }
+func TestCrash(t *testing.T) {
+	tier.Slow(t)
+	testFaults(t, false)
+}
 
 // TestDiskErrors lets the disk fail again and again. Every file whose Flush has succeeded is there, and the store goes on when the disk works again.
-func TestDiskErrors(t *testing.T) { testFaults(t, true) }
+func TestDiskErrors(t *testing.T) {
+	tier.Slow(t)
+	testFaults(t, true)
+}
 
 func testFaults(t *testing.T, fails bool) {
 	seed := seed.New(t)

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -65,6 +66,7 @@ func (c *counted) PutHashed(_ objectstore.Hash, kind objectstore.Kind, _ []byte)
 // The cost of a merge grows with the changes, not with the table: with ten times the rows and
 // as many changes, a merge reads and writes about as many nodes.
 func TestMergeCostFollowsTheChanges(t *testing.T) {
+	tier.Slow(t)
 	seed := seed.New(t)
 	random := rand.New(rand.NewPCG(seed, 2))
 	changes := 10 + random.IntN(20)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -210,6 +211,8 @@ func TestAnAnchorDoesNotUnpublish(t *testing.T) {
 // TestAnOlderCopyIsNoForgery: copies are told that main was protected since, and that eu
 // began again since. They go on with neither, and what they hold is as good as before.
 func TestAnOlderCopyIsNoForgery(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(167))
 	s.tea(100)
 	s.branch("eu")
@@ -297,6 +300,8 @@ func TestABranchIsRegisteredAfterItCameHome(t *testing.T) {
 // TestAnEpochBeginsWhereNothingIsGivenUpThatIsHere: an admin names an older block of a
 // branch that still has all that others rely on. Nothing died, so nothing is given up.
 func TestAnEpochBeginsWhereNothingIsGivenUpThatIsHere(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(174))
 	s.tea(10)
 	s.branch("eu")

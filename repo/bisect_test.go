@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/history"
@@ -18,6 +19,8 @@ import (
 
 // TestBisectAgreesWithEachBlock compares what Bisect finds with the answers at each block.
 func TestBisectAgreesWithEachBlock(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(77))
 	s.deploy("", "shop", shop)
 	rng := rand.New(rand.NewPCG(7, 7))

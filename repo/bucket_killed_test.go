@@ -16,6 +16,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
@@ -69,6 +70,8 @@ func attachOrDie(t *testing.T, dir string, requests int) {
 // TestKilledInAttach kills aergo store attach at its first request to the store, the next time at the second one, and so on.
 // The next one goes on, until the ledger is there.
 func TestKilledInAttach(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, repo.Options{})
 	s.deploy("", "journal", journal)
 	if err := s.Close(); err != nil {
@@ -168,6 +171,7 @@ func lostRace(err error) bool {
 //
 // AERGO_KILLS is how many machines are killed under load. Then the store is an S3 engine behind a bad network.
 func TestKilledMachinesAreReplaced(t *testing.T) {
+	tier.Slow(t)
 	address, kills := t.TempDir(), 4
 	spoil := func() {}
 	if n, err := strconv.Atoi(os.Getenv("AERGO_KILLS")); err == nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
@@ -24,6 +25,8 @@ import (
 // TestMachinesReplaceEachOther keeps a ledger in a bucket behind a bad network. Again and again a new machine takes over
 // under load, while the one before does not know it and goes on. No acknowledged call is lost, and there is one line.
 func TestMachinesReplaceEachOther(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	memory := &storetest.Memory{}
 	replaceMachines(t, seed, 12, func(round int) objectstore.Bucket { return storetest.NewFaulty(memory, seed+uint64(round), 8) })
@@ -31,6 +34,7 @@ func TestMachinesReplaceEachOther(t *testing.T) {
 
 // TestMachinesReplaceEachOtherOnS3 is the same story with a real engine. A proxy spoils the requests.
 func TestMachinesReplaceEachOtherOnS3(t *testing.T) {
+	tier.Slow(t)
 	address, seed := storetest.Engine(t)+"/books", seed.New(t)
 	sound, err := bucket.Open(address)
 	if err != nil {
@@ -177,6 +181,8 @@ func replaceMachines(t *testing.T, seed uint64, rounds int, reach func(round int
 
 // TestReplacedMachineCloses has a machine that would store a state at its end, and has been replaced. It has lost nothing.
 func TestReplacedMachineCloses(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	memory := &storetest.Memory{}
 	o, at := repo.Options{Bucket: func(string) (objectstore.Bucket, error) { return memory, nil }}, repo.Kept{Address: "the bucket"}
 	must := func(err error) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -60,6 +61,7 @@ func answers(got []repo.Answer) string {
 // TestHeavyCallAmongOthers: one signer asks for more than any block takes. His call
 // fails, with the number of rows that fit, and those of the others run.
 func TestHeavyCallAmongOthers(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(8))
 	s.deploy("", "fat", fat)
 	got, err := s.Submit(ctx, s.key, "", s.signed(goodCall(1), fatCall(0, 4600, 60_000), goodCall(2)))

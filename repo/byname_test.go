@@ -5,12 +5,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 )
 
 // A MIGRATION may give a table other columns, another order or another key. Diffs and
 // history go by the names of columns, whatever the stored bytes are.
 func TestHistoryGoesByNames(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	const filled = "(id INTEGER, debit INTEGER, credit INTEGER, PRIMARY KEY (id))"
 	const wide = "(year INTEGER, id INTEGER, sum INTEGER, PRIMARY KEY (year, id))"
 	for _, c := range []struct {

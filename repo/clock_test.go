@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/ledger/proof"
@@ -17,6 +18,8 @@ import (
 // or by twenty years, and is then set right. On every path what was acknowledged is
 // there, what is refused is refused naming the clock, and there is a way on.
 func TestAMachineWithAWrongClock(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	const day = 24 * time.Hour
 	for _, off := range []time.Duration{time.Second, time.Hour, 30 * time.Hour, 365 * day, 20 * 365 * day, -time.Hour, -365 * day, -50 * 365 * day} {
 		t.Run(off.String(), func(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -41,6 +42,8 @@ func (s *story) missing(id objectstore.Hash) bool {
 // Undone blocks and those of deleted branches go, with their index and working trees. What a branch, a tag, a
 // head statement or a merge needs stays, and all answers are as before.
 func TestCollect(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := museum(t, 93)
 	s.reopenClosed()
 	sell := func(on string) objectstore.Hash {
@@ -128,6 +131,8 @@ func TestCollectWithoutClose(t *testing.T) {
 
 // Old states of the directory go, and can still be read.
 func TestOldDirectories(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := town(t, 94)
 	for i := range 150 {
 		s.grant(dd.Reader, fmt.Sprint("x", i, "/*"), "bob")
@@ -175,6 +180,8 @@ func TestOldDirectories(t *testing.T) {
 // TestPowerFailsInCollect stops the machine at each operation on the disk while garbage is removed. What is
 // kept stays whole, and the next call removes the rest.
 func TestPowerFailsInCollect(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 6))
 	mem := vfs.NewCrashableMem()

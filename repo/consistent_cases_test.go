@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -115,6 +116,8 @@ func conflictsOf(m repo.MergeResult) string {
 
 // Every case begins with the row a (n=100) on main and a branch eu.
 func TestMergeByCellCases(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for _, c := range []struct{ name, script, want, sql, rows string }{
 		{"the same 100 spent twice", "eu spend id=a n=100\nmain spend id=a n=100", "check box[a]", "", ""},
 		{"spent on both, enough there", "eu spend id=a n=30\nmain spend id=a n=30", "", "SELECT n FROM box.box", "40\n"},
@@ -194,6 +197,8 @@ func TestMergeByCellCases(t *testing.T) {
 // the columns of the other. One more on one side only, or the same on both, is
 // fine; a MIGRATION is not.
 func TestMergeByCellOfSchemas(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	with := func(column string) string { return strings.Replace(box, "v TEXT);", "v TEXT"+column+");", 1) }
 	x, y := with(", x INTEGER NOT NULL DEFAULT 1"), with(", y INTEGER NOT NULL DEFAULT 2")
 	migrated := strings.Replace(strings.Replace(box, "v TEXT);", "w TEXT NOT NULL DEFAULT 'w', v TEXT);", 1), "INVARIANT few", "MIGRATION FROM 1 AS BEGIN INSERT INTO flag(id, v) SELECT id, v FROM old.flag; END;\nINVARIANT few", 1)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -30,6 +31,8 @@ CREATE ACTION top(:id INTEGER, :v INTEGER) PUBLIC AS BEGIN UPDATE acc SET top = 
 // base plus all deltas, both ways give one state where neither side is chosen,
 // the TOTAL holds, and a replay agrees.
 func TestRandomCellsAgreeWithTheModel(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	manyTimes(t, 2, func(t *testing.T, seed uint64) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		s := begin(t, fixed(seed))

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -68,6 +69,8 @@ func (s *story) waits() {
 // TestABackupWaitsForNews: alice restores her ledger from a bundle that lacks three blocks and a change of
 // the directory, which bob's copy has.
 func TestABackupWaitsForNews(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(161))
 	s.tea(100)
 	if err := s.Direct(s.key, dd.SetVisibility{Public: true}); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -16,6 +17,8 @@ import (
 // in a round that it leads. Its memory of them may be missing, or old, and the folder may look as if nobody had copied it, as
 // after the snapshot of a disk. It never signs two ballots that exclude each other.
 func TestAnOldFolderSignsNothingAgain(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for _, x := range []struct {
 		name   string
 		before int // sales that the copy has
@@ -107,6 +110,8 @@ func TestAnOldFolderSignsNothingAgain(t *testing.T) {
 // TestAnOldFolderVotesInTheNextHour, also if it has heard nothing since its start, and gets the block that ends its epoch
 // together with later ones.
 func TestAnOldFolderVotesInTheNextHour(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		names := []string{"acme", "bolt", "cargo", "dock"}
 		s, c, machines := gather(t, repo.Options{}, names...)
@@ -130,6 +135,8 @@ func TestAnOldFolderVotesInTheNextHour(t *testing.T) {
 // TestTwoOldFolders: two of four producers are restored in one hour. Nothing is final any more, and each of the four can tell who does
 // not vote. The owner of one says that his folder is no old copy, and all go on.
 func TestTwoOldFolders(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		names := []string{"acme", "bolt", "cargo", "dock"}
 		_, c, machines := gather(t, repo.Options{}, names...)

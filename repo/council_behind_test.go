@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -38,6 +39,8 @@ func leaveBehind(t *testing.T, later int64) (c *council, machines map[string]*st
 // TestNobodyIsKeptBehind: dock was off for an hour, and gets no proposals. Whenever it asks for a block, acme is the first to answer,
 // with rubbish, and names a head that does not exist. It still comes after the others, because each of them has a word.
 func TestNobodyIsKeptBehind(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		var rubbish atomic.Int64
 		c, machines, nameOf, sells := leaveBehind(t, 1)
@@ -94,6 +97,7 @@ func TestNobodyIsKeptBehind(t *testing.T) {
 // TestSlowAnswersMoveTheHead: dock was off, and the blocks that it asks for take five seconds. By then the others have made
 // further blocks final. The head of dock moves all the same, without a fetch.
 func TestSlowAnswersMoveTheHead(t *testing.T) {
+	tier.Slow(t)
 	for name, later := range map[string]int64{"in the same hour": 0, "in the next hour": 1} {
 		t.Run(name, func(t *testing.T) {
 			virtually(t, func(t *testing.T) {

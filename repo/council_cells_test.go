@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -13,6 +14,8 @@ import (
 
 // TestFourCompaniesMergeByCell: without conflicts, with a conflict that the requester settles, and with a choice that a later call outdates.
 func TestFourCompaniesMergeByCell(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		acme := machines["acme"]
@@ -71,6 +74,8 @@ func TestFourCompaniesMergeByCell(t *testing.T) {
 
 // TestAMergeThatBringsNothing: the calls of its source came by a cherry-pick after the request was made. The request ends, and the producers rest.
 func TestAMergeThatBringsNothing(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		acme := machines["acme"]

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -15,6 +16,8 @@ import (
 // TestTheProducersChange replaces the producers of a branch before and after their first block, ends their work, and
 // begins it again.
 func TestTheProducersChange(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, _, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock", "echo")
 		for _, name := range []string{"acme", "bolt", "cargo", "dock", "echo"} {
@@ -64,6 +67,8 @@ func TestTheProducersChange(t *testing.T) {
 
 // TestThreeJoinFour: the quorum grows to five, so the branch stands still unless a new server votes at once.
 func TestThreeJoinFour(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		names := []string{"acme", "bolt", "cargo", "dock", "echo", "fox", "golf"}
 		s, c, machines := gather(t, repo.Options{}, names[:4]...)
@@ -106,6 +111,8 @@ func TestThreeJoinFour(t *testing.T) {
 // TestTheProducerWasAhead: an admin appoints producers after a block, and the single producer has made another one before he
 // learns of it.
 func TestTheProducerWasAhead(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		names := []string{"acme", "bolt", "cargo", "dock"}
 		s, _, machines := gatherLate(t, repo.Options{}, func(s *story) { s.call("", "shop", "sell", args{"sku": "tea", "n": int64(5)}) }, names...)
@@ -127,6 +134,8 @@ func TestTheProducerWasAhead(t *testing.T) {
 // TestTheFoldersMove: the machines of all producers get new disks at once. Nobody can tell the folders from old copies, but their
 // owners can.
 func TestTheFoldersMove(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		_, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil {
@@ -158,6 +167,8 @@ func TestTheFoldersMove(t *testing.T) {
 
 // TestAllChangeTheirKeys between two calls.
 func TestAllChangeTheirKeys(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil {
@@ -191,6 +202,8 @@ func TestAllChangeTheirKeys(t *testing.T) {
 
 // TestProducersWhoNeverBegin: half of the machines that were appointed do not exist. Others take their place after an hour.
 func TestProducersWhoNeverBegin(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		var hours atomic.Int64
 		s, c, machines := gather(t, repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(hours.Load()) * time.Hour) }}, "acme", "bolt", "cargo", "dock")

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/internal/testing/evmtest"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -14,6 +15,7 @@ func tokenSource() string {
 
 // TestProducersWithoutTheEVMGoOn: a merge that no producer can run keeps no later merge and no call from running.
 func TestProducersWithoutTheEVMGoOn(t *testing.T) {
+	tier.Slow(t)
 	virtually(t, func(t *testing.T) {
 		t.Setenv("AERGO_EVM", t.TempDir())
 		sure(evmtest.Install(evm.Dir()))

@@ -5,12 +5,15 @@ import (
 	"os"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // TestSeveralProducersDeployAModule deploys a module that is larger than any call. The other producers get it with the block.
 func TestSeveralProducersDeployAModule(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	_, _, machines := gatherLate(t, repo.Options{}, func(*story) {}, "acme", "bolt", "cargo", "dock")
 	code := append(sure(os.ReadFile("../internal/engine/function/testdata/sample.wasm")), 0, 0x80, 0x80, 0x50) // a custom section
 	code = append(code, make([]byte, 0x50<<14)...)

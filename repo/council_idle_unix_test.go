@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -20,6 +21,7 @@ import (
 
 // TestIdleBranches lets a producer have a seat on 100 branches, or 1,000 with AERGO_SOAK, on which nothing happens.
 func TestIdleBranches(t *testing.T) {
+	tier.Slow(t)
 	n, wait := 100, time.Second
 	if os.Getenv("AERGO_SOAK") != "" {
 		n, wait = 1000, 10*time.Second

@@ -23,6 +23,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	rules "github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -33,6 +34,7 @@ import (
 // all talk over HTTPS. The others name it, keep the proof, and go on without it when the hour ends. AERGO_SOAK=10m lets it lie for
 // so long.
 func TestALiar(t *testing.T) {
+	tier.Slow(t)
 	if os.Getenv("AERGO_LIAR") != "" {
 		lie(t, os.Getenv("AERGO_LIAR"))
 		return

@@ -3,12 +3,17 @@ package repo_test
 import (
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 // TestALinkTakesWhatSeveralProducersHaveSigned lets a row count in another ledger by the certificate of a real council.
-func TestALinkTakesWhatSeveralProducersHaveSigned(t *testing.T) { virtually(t, linksToCouncil) }
+func TestALinkTakesWhatSeveralProducersHaveSigned(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	virtually(t, linksToCouncil)
+}
 
 func linksToCouncil(t *testing.T) {
 	var alone proof.Parts

@@ -5,12 +5,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 // TestALargeMerge: one of four producers merges a branch with more calls than a round has time for, which the others do not have yet.
 func TestALargeMerge(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, _, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		acme := machines["acme"]
@@ -35,6 +38,8 @@ func TestALargeMerge(t *testing.T) {
 
 // TestALongMerge: who merges gets his answer although the merge takes longer than he would wait for a call. He sees that it goes on.
 func TestALongMerge(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		const calls, wait = 20, 1500 * time.Millisecond
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
@@ -66,6 +71,8 @@ func TestALongMerge(t *testing.T) {
 // TestPicksThatOneCanMake: only the producer where somebody asks for a cherry-pick has its calls. The others know that he needs his turn, and
 // let the rounds before it pass at once.
 func TestPicksThatOneCanMake(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		repo.SetRoundTime(t, time.Second)
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	voting "github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -139,6 +140,8 @@ func (l *lyingLeader) lie(p simplex.Proposal) {
 
 // TestALyingLeaderMerges: a producer merges with other results than the rules give. Nobody votes for his blocks, and the others go on.
 func TestALyingLeaderMerges(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		dock := machines["dock"]
@@ -183,6 +186,8 @@ func TestALyingLeaderMerges(t *testing.T) {
 // TestTheOthersMerge: the machine where somebody asks for a merge makes no blocks and does not vote. The others get the source from it,
 // and merge.
 func TestTheOthersMerge(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		acme := machines["acme"]
@@ -216,6 +221,8 @@ func TestTheOthersMerge(t *testing.T) {
 // TestAWriterCrowdsNoMergeOut: somebody who may not merge asks for as many merges as the producers look at, of blocks that never come.
 // He chooses small ids, which are read first.
 func TestAWriterCrowdsNoMergeOut(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		mallory := keyOf("mallory")
 		s, c, machines := gatherLate(t, repo.Options{}, func(s *story) { s.grant(dd.Writer, "main", "mallory") }, "acme", "bolt", "cargo", "dock")
@@ -252,6 +259,8 @@ func TestAWriterCrowdsNoMergeOut(t *testing.T) {
 
 // A producer of main forwards a call that waits for another branch, as if it were for main. The others neither refuse nor delete it.
 func TestAProducerDropsNoCallOfAnotherBranch(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, _, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		acme, call := machines["acme"], sells(1)

@@ -10,13 +10,18 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 // TestMergesInAStorm: four producers take calls, merges, cherry-picks and reverts, while messages are lost, and machines are cut off
 // and die. Each merge has its effect once in all copies. AERGO_SEED=n draws one storm, AERGO_SOAK=1h draws for so long.
-func TestMergesInAStorm(t *testing.T) { manyTimes(t, 1, inVirtualTime(mergeStorm)) }
+func TestMergesInAStorm(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	manyTimes(t, 1, inVirtualTime(mergeStorm))
+}
 
 // mergeStorm lets every branch bring an item of its own, so that the rows tell what was merged.
 func mergeStorm(t *testing.T, seed uint64) {

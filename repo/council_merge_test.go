@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -33,6 +34,8 @@ func (s *story) works(by *story, name, from string, sold ...int64) {
 // TestFourCompaniesMerge: what somebody has tried on a branch of his own comes to the branch of four producers by a merge or a
 // cherry-pick, with a verdict for each call, and goes by a revert.
 func TestFourCompaniesMerge(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		acme := machines["acme"]
@@ -71,6 +74,8 @@ func TestFourCompaniesMerge(t *testing.T) {
 
 // TestApprovalsReachAllProducers: somebody approves a merge at one company, and it is made at another.
 func TestApprovalsReachAllProducers(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		s.protect("main", ledger.Protection{Council: accountsOf("acme", "bolt", "cargo", "dock"), Approvals: 1})
@@ -115,6 +120,8 @@ func TestApprovalsReachAllProducers(t *testing.T) {
 // TestWhoMakesNoBlocksAsksForAMerge: a clerk tries sales on a branch in a copy of his own, and pushes the request for the merge to one of
 // four producers. Who may only write there cannot decide what is merged.
 func TestWhoMakesNoBlocksAsksForAMerge(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		at := machines["cargo"].serveAs(keyOf("cargo"))
@@ -144,6 +151,8 @@ func TestWhoMakesNoBlocksAsksForAMerge(t *testing.T) {
 // TestBranchesOfSeveralProducersMeet: two branches of four producers, and one of a single producer, merge into one another. A block
 // that is not final is on no other branch.
 func TestBranchesOfSeveralProducersMeet(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		names := []string{"acme", "bolt", "cargo", "dock"}
@@ -232,6 +241,8 @@ func TestBranchesOfSeveralProducersMeet(t *testing.T) {
 // TestAnOldDirectoryAvoidsNoApproval: the admins have just asked for approvals. A producer who does not know it yet, or says so, merges
 // without one. Nobody votes for that.
 func TestAnOldDirectoryAvoidsNoApproval(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		s.protect("main", ledger.Protection{Council: accountsOf("acme", "bolt", "cargo", "dock"), Approvals: 1})

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -12,6 +13,8 @@ import (
 
 // TestNoHeadWithoutAQuorum: a copy whose head no quorum has signed neither opens, nor do others take that head from it.
 func TestNoHeadWithoutAQuorum(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil {

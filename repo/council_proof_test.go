@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	seats "github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -19,6 +20,8 @@ import (
 // TestAStrangerChecksWhatIsFinal: he has a proof file and the id of the ledger. Whoever forges the file, also with the keys of too few
 // producers or of those who were replaced, does not convince him.
 func TestAStrangerChecksWhatIsFinal(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, _, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock", "echo")
 		for name, m := range machines {
@@ -204,6 +207,8 @@ func signs(p *proof.ProofFile, by seats.Set, names ...string) {
 
 // TestProofsOfOldBlocksStayShort: there is a certificate near each block, also when the branch has gone on for long.
 func TestProofsOfOldBlocksStayShort(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, _, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		m := machines["acme"]
@@ -234,6 +239,8 @@ func TestProofsOfOldBlocksStayShort(t *testing.T) {
 // TestNothingStandsOnAProposal: a machine stores blocks before the producers have agreed on them. Nobody can merge one, or begin a
 // branch or another ledger there.
 func TestNothingStandsOnAProposal(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		m := machines["acme"]

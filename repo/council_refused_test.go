@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -12,6 +13,8 @@ import (
 // TestAStandbyHearsARefusal: a call that no producer can run is refused soon also where it came to a stand-by, or to a
 // producer who only listens, because his folder is a copy. Neither of them ever leads a round.
 func TestAStandbyHearsARefusal(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		names := []string{"acme", "bolt", "cargo", "dock"}
 		s, c, machines := gather(t, repo.Options{}, names...)

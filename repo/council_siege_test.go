@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -28,6 +29,8 @@ func (c *council) stands(machines map[string]*story, stock string) {
 
 // TestOneKeyAtTwoProducers: an order that is sent twice, to two producers, counts once, and both tell the same answer.
 func TestOneKeyAtTwoProducers(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		_, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		order := sells(7)
@@ -61,6 +64,8 @@ func TestOneKeyAtTwoProducers(t *testing.T) {
 
 // TestNobodyTakesAFinalBlockBack, not even who has made it.
 func TestNobodyTakesAFinalBlockBack(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil {
@@ -112,6 +117,7 @@ func (s *story) gets(from string, message []byte) error {
 
 // TestAFloodOfMessages: one producer asks the others for blocks without end. They go on.
 func TestAFloodOfMessages(t *testing.T) {
+	tier.Slow(t)
 	repo.SetRoundTime(t, time.Second)
 	s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 	id := s.head("main").ID
@@ -157,6 +163,8 @@ func TestAFloodOfMessages(t *testing.T) {
 
 // TestAProposalHasOneBlock: a leader cannot keep the others busy with a long line of blocks. Who has asked for such a line gets it.
 func TestAProposalHasOneBlock(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		_, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		acme, dock := machines["acme"], machines["dock"]
@@ -175,6 +183,8 @@ func TestAProposalHasOneBlock(t *testing.T) {
 
 // TestADeployOfSeveralProducers: a new contract comes into a block like a call.
 func TestADeployOfSeveralProducers(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		if _, err := machines["bolt"].Deploy(ctx, s.key, "", "journal", journal); err != nil {

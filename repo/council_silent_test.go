@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -13,6 +14,8 @@ import (
 // TestWhoIsSilent: the others wait once for a producer that has stopped, and name it, also after the branch has come to rest.
 // When a second one stops, they say that nothing becomes final. A pause alone makes nobody silent.
 func TestWhoIsSilent(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		acme := machines["acme"]
@@ -72,6 +75,8 @@ func TestWhoIsSilent(t *testing.T) {
 
 // TestVotesStayAtHome: no copy of a producer's ledger gets what the producer remembers of its ballots.
 func TestVotesStayAtHome(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, _, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		acme := machines["acme"]

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -16,6 +17,8 @@ import (
 
 // TestSomebodyChangesHisKeysWhileHisCallWaits at every producer. Only his own call is lost.
 func TestSomebodyChangesHisKeysWhileHisCallWaits(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		s.grant(dd.Writer, "main", "erin")
@@ -45,6 +48,8 @@ func TestSomebodyChangesHisKeysWhileHisCallWaits(t *testing.T) {
 
 // TestWhatWasPickedIsMerged: the producers have a block of the source already, but not those before it.
 func TestWhatWasPickedIsMerged(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		acme := machines["acme"]
@@ -93,6 +98,8 @@ func TestWhatWasPickedIsMerged(t *testing.T) {
 
 // TestTheLastHalfHourIsQuiet: others were appointed, and calls wait for them. Those before do not go round and round meanwhile.
 func TestTheLastHalfHourIsQuiet(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		var minutes, messages atomic.Int64
 		s, c, machines := gather(t, repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(minutes.Load()) * time.Minute) }}, "acme", "bolt", "cargo", "dock", "echo")
@@ -123,6 +130,8 @@ func TestTheLastHalfHourIsQuiet(t *testing.T) {
 
 // TestOneProducerSpoilsTheCallOfAnother: he passes it on with a wrong signature before the other one tells of it.
 func TestOneProducerSpoilsTheCallOfAnother(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		_, _, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		bolt := machines["bolt"]
@@ -144,6 +153,8 @@ func TestOneProducerSpoilsTheCallOfAnother(t *testing.T) {
 
 // TestOtherRulesBeforeTheFirstBlock: the owner appoints producers, and asks for approvals later. Nobody has to make room for others.
 func TestOtherRulesBeforeTheFirstBlock(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		var minutes atomic.Int64
 		names := []string{"acme", "bolt", "cargo", "dock"}

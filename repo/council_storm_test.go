@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -21,7 +22,11 @@ import (
 // the network splits, machines die and come back with wrong clocks or with an old copy of their folder, and hours pass. In every third
 // storm one producer lies in all ways of TestALiar. At no time may two honest producers have different blocks with one number, and when
 // the storm is over, all that was final is in all copies. AERGO_SEED=n draws one storm, AERGO_SOAK=1h draws for so long.
-func TestCouncilStorm(t *testing.T) { manyTimes(t, 3, inVirtualTime(storm)) }
+func TestCouncilStorm(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	manyTimes(t, 3, inVirtualTime(storm))
+}
 
 func inVirtualTime(draw func(t *testing.T, seed uint64)) func(t *testing.T, seed uint64) {
 	return func(t *testing.T, seed uint64) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -142,6 +143,8 @@ func accountsOf(names ...string) (list []objectstore.Account) {
 }
 
 func TestFourCompaniesShareABranch(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		names := []string{"acme", "bolt", "cargo", "dock"}
 		s, c, machines := gather(t, repo.Options{}, names...)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -225,6 +226,8 @@ func kill(t *testing.T, after time.Duration, env ...string) (acked []string, end
 // holds that everything that was acknowledged is there, nothing is half there,
 // and the ledger goes on.
 func TestKilled(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	s := begin(t, repo.Options{})
@@ -326,6 +329,8 @@ func (s *story) whole(branch string) {
 // TestKilledInInit kills the making of a ledger. Either there is a good ledger,
 // or there is none and Init makes one.
 func TestKilledInInit(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 2))
 	made, unmade := 0, 0
@@ -395,6 +400,8 @@ func power(s *story, acked func(step int)) error {
 // some or all of the unsynced bytes on it, while a ledger is written. What was
 // acknowledged is there, whatever has become of the working tree.
 func TestPowerFails(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 3))
 	var total atomic.Int64

@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -42,6 +43,8 @@ func back(s *story, acked func()) error {
 // before or as after, where a branch begins goes with its head, and the working
 // tree, whatever became of it, follows.
 func TestPowerFailsInUndo(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 4))
 	where := func(s *story) string {

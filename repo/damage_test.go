@@ -16,6 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -78,6 +79,8 @@ func (quiet) Fatalf(format string, args ...any) {
 // store's own checksums. Verify names it. A node of a state is only a cache: all
 // answers stay right without it.
 func TestDamagedObjects(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 4))
 	s := museum(t, seed)
@@ -296,6 +299,8 @@ func (s *story) answers() string {
 // places, and cuts each file. What is read is right, or is an error that says
 // what cannot be read; never a panic.
 func TestDamagedFilesOfTheLedger(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 5))
 	s := museum(t, seed)
@@ -346,6 +351,8 @@ func TestDamagedFilesOfTheLedger(t *testing.T) {
 // ledger loses nothing: what is read is right or an error, and after the folder
 // is deleted everything is right.
 func TestDamagedWorkingTree(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 6))
 	s := museum(t, seed)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -17,6 +18,8 @@ import (
 // exists in a newer program only. This one reads, keeps the directory, and
 // verifies what the other made; it makes and executes nothing.
 func TestAnEngineThatThisProgramLacks(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := town(t, 91)
 	before, err := s.State()
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -49,6 +50,8 @@ func filesWith(t *testing.T, disk vfs.FS, dir, text string) (files []string) {
 // TestPowerFailsInErase stops the machine at each operation on the disk while a value is deleted. When the ledger is
 // used again, no file keeps the value.
 func TestPowerFailsInErase(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	const secret = "Xaverl Ypsilon"
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 7))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -133,6 +134,8 @@ func TestEraseRevertsAndChoices(t *testing.T) {
 // A copy takes the erasure with the directory. One that comes later lacks what is gone, and is whole; what else is
 // missing makes it false. What a source has not deleted yet is deleted by who takes it.
 func TestCopiesErase(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	const secret, kept = "Xaverl Ypsilon", "Zenzi Quirin"
 	s := begin(t, fixed(94))
 	s.deploy("", "people", people)
@@ -210,6 +213,8 @@ func (s *story) strip(rev string) {
 // A shallow copy has no list of the block that wrote the value, and gets none of the block that changes it. All the
 // same the value goes, whatever the copy asks for after it was erased.
 func TestShallowCopiesErase(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	const secret = "Xaverl Ypsilon"
 	s := steady(begin(t, fixed(97)))
 	s.deploy("", "people", people)

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -63,6 +64,8 @@ func TestWithheldArguments(t *testing.T) {
 
 // One block has a payment, a call of people, and another payment. An erasure hides only what the call of people has done.
 func TestLiesBesideAnErasure(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for _, c := range []struct {
 		what, code string
 		unproven   []string
@@ -146,6 +149,8 @@ func TestMergeTakesNoRowsThatItCannotCheck(t *testing.T) {
 
 // A leader proposes a call whose arguments are erased, with rows of his choice.
 func TestNobodyVotesForAnErasedCall(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		var tx sqlcontract.Transaction
 		s, c, machines := gatherLate(t, repo.Options{}, func(s *story) {

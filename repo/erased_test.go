@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -46,6 +47,8 @@ func (s *story) kept(rev string) (restore func()) {
 // What was erased before a merge or a pick was excluded by it. Who has a copy with
 // the arguments agrees: the directory alone says what is erased.
 func TestExcludedAsErasedForEverybody(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for _, kind := range []string{"consistent", "automatic", "pick"} {
 		s := begin(t, fixed(79))
 		s.deploy("", "box", box)
@@ -85,6 +88,8 @@ func TestExcludedAsErasedForEverybody(t *testing.T) {
 // A merge by cell needs the rows of the source's calls, not their arguments: it is computed again where these are
 // erased. A merge that runs the calls again needs them, and any merge those of roles.
 func TestVerifyMergesOfErasedCalls(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for _, kind := range []branch.MergeKind{branch.Consistent, branch.Automatic} {
 		s := begin(t, fixed(78))
 		s.deploy("", "box", box)

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -48,6 +49,7 @@ func judged(t *testing.T, by sync.Repository, key crypto.Signer, list [][]byte, 
 // TestSlowCallsLetOthersIn: a writer pushes many calls that take too long. The producer's own call does not wait
 // for all of them.
 func TestSlowCallsLetOthersIn(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(120))
 	s.deploy("", "slow", `DIALECT 1;
 CREATE TABLE n (i INTEGER PRIMARY KEY);
@@ -106,6 +108,8 @@ func TestWhoIsRefusedWaits(t *testing.T) {
 // TestBoxIsFairAtOnce has one writer push requests to a host over two connections at the same time. Others still have
 // room.
 func TestBoxIsFairAtOnce(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(121))
 	s.deploy("", "shop", shop)
 	s.grant(dd.Writer, "main", "bob")
@@ -140,6 +144,8 @@ func TestBoxIsFairAtOnce(t *testing.T) {
 // TestKeysAreNotChangedForEver: each change of keys stays in the directory, which everybody has to copy. So a reader
 // cannot have a server make thousands.
 func TestKeysAreNotChangedForEver(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(122))
 	s.grant(dd.Reader, "main", "bob")
 	key, word := keyOf("bob"), sync.Included
@@ -195,6 +201,8 @@ func TestWaitingCostsOthersNothing(t *testing.T) {
 
 // TestDraftsAreLimited: a writer pushes many branches that only he and the owner see. The owner can still fetch.
 func TestDraftsAreLimited(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(124))
 	s.grant(dd.Writer, "*", "bob")
 	what, err := s.Node(s.key).Readable(publicOf(s.key))
@@ -277,6 +285,7 @@ func TestBlocksBringNoRequests(t *testing.T) {
 
 // TestHeavyCallsAreExecutedSeldom: somebody sends blocks with heavy calls. They do not keep busy who gets them.
 func TestHeavyCallsAreExecutedSeldom(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(127))
 	s.deploy("", "slow", `DIALECT 1;
 CREATE TABLE n (i INTEGER PRIMARY KEY);

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -51,6 +52,8 @@ func long(t *testing.T, seed uint64) *story {
 
 // TestFetchIsCut cuts the cable at random bytes until everything has come: what was verified is kept.
 func TestFetchIsCut(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	s := long(t, 96)
@@ -115,6 +118,8 @@ func copying(t *testing.T, mode, dir string, from sync.Address, most int) (came,
 // TestKilledInCopy kills clones and fetches at random blocks. The next one goes on where the last one was: at most
 // one batch comes twice.
 func TestKilledInCopy(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 2))
 	s := harbour(t, 97)

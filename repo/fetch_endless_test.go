@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -31,6 +32,8 @@ func (parrot) Close() {}
 
 // TestEndlessBlocks: a source repeats blocks that the copy has, or that it has refused. The fetch ends, and says why.
 func TestEndlessBlocks(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := harbour(t, 1501)
 	what, err := s.Node(s.key).Readable(publicOf(s.key))
 	if err != nil {
@@ -71,6 +74,8 @@ func TestEndlessBlocks(t *testing.T) {
 // TestOutdatedMirror fetches from a mirror that is far behind. It does not send all that it has: no more than half of what it
 // lacks.
 func TestOutdatedMirror(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := long(t, 1502)
 	mirror, _ := s.clone(s.key, liar{from: s.Node(s.key)}, full)
 	for i := range 100 {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -121,6 +122,8 @@ func besides(t *testing.T, fn func([]byte) []byte) func([]byte) []byte {
 // TestLyingPeer fetches from copies that lie. Each lie is named, heads stay, and the next honest
 // copy gives everything.
 func TestLyingPeer(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := harbour(t, 91)
 	honest := liar{from: s.Node(s.key)}
 	base, _ := s.clone(keyOf("bob"), honest, full)

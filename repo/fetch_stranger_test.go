@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -58,6 +59,8 @@ func (s *story) asked(a sync.Address, key crypto.Signer, q sync.Request) string 
 // not read a ledger, or a branch of it, gets the same answer for what is there and for what is not, after the same number
 // of store reads.
 func TestStrangerLearnsNothing(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(95))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})

@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -91,6 +92,8 @@ func settled(base, ours, theirs map[string]string, side merge.Side) map[string]s
 
 // TestFilesLikeFolders compares random histories of files with plain folders: put, remove, branch, merge, look back, gc, clone.
 func TestFilesLikeFolders(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	for end := time.Now().Add(soak()); ; seed++ {
 		t.Logf("AERGO_SEED=%d", seed)
@@ -225,6 +228,8 @@ func putAndErase(s *story, seed uint64) {
 // TestKilledWithFiles kills a process while it stores files, erases some, and rewrites volumes. Afterwards every acknowledged file is there, no
 // row lacks its bytes, and a gc leaves nothing of the erased ones.
 func TestKilledWithFiles(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	s := begin(t, repo.Options{})

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -211,6 +212,8 @@ func TestPrivateBranchProofs(t *testing.T) {
 // TestPrivateBranchesInside works on branches of a private branch that begin in
 // the origin's part, and makes a private branch of a private branch.
 func TestPrivateBranchesInside(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := harbour(t, 43)
 	p, _ := s.private("bob", repo.From{Revision: "v1"})
 	if _, err := p.CreateBranch("old", "#2", p.key, false); err != nil {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -63,6 +64,8 @@ func twoBanks(t *testing.T, hers bool) *story {
 // Mallory takes the name of alice's bank on main before alice's shop comes there.
 // Nothing that was signed for alice's bank runs on mallory's, whichever way it comes.
 func TestANameThatMalloryTookFirst(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for name, bring := range map[string]func(s *story) repo.MergeResult{
 		"merge": func(s *story) repo.MergeResult { return s.merge("eu", "main", repo.MergeOptions{}) },
 		"pick":  func(s *story) repo.MergeResult { return s.pick("main..eu", repo.PickOptions{Empty: true}) },

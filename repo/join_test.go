@@ -7,12 +7,15 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestJoinLines joins random texts that consist of parts between lines of their own.
 // A part that one side changed, or both alike, comes changed; one that both changed
 // stands there twice, between markers.
 func TestJoinLines(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 0))
 	some := func(part int) (s string) {

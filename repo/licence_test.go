@@ -5,11 +5,14 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 func TestLicences(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	const day = 24 * time.Hour
 	now := time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)
 	s := begin(t, repo.Options{Now: func() time.Time { return now }})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -105,6 +106,8 @@ func TestMainKeepsWhatABranchExcluded(t *testing.T) {
 // ancestors, but not on its line, is refused: by Open, which knows where the head
 // stood, and by Verify, which sees who made the blocks.
 func TestHeadMovedThroughASecondParent(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for _, quiet := range []bool{false, true} {
 		for _, to := range []branch.Name{"eu", "other"} {
 			s := giros(t, fixed(122), "alice")

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -147,6 +148,8 @@ func TestNothingIsLost(t *testing.T) {
 // TestLostOlderLog: a killed process may leave several logs. Where one is gone or damaged
 // that others follow, this is told as a loss, and there is a way on from what stands before it.
 func TestLostOlderLog(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, repo.Options{})
 	s.deploy("", "notes", "DIALECT 1;\nCREATE TABLE note (id INTEGER PRIMARY KEY, s TEXT);\n"+
 		"CREATE ACTION add(:id INTEGER, :s TEXT) PUBLIC AS BEGIN INSERT INTO note VALUES (:id, :s); END;\n")

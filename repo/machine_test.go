@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/merge"
@@ -44,6 +45,8 @@ func (s *story) machine() crypto.Signer {
 
 // TestMachine has a machine make the blocks of main. People sign what happens in them.
 func TestMachine(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(101))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})
@@ -272,6 +275,8 @@ func TestMachineAlone(t *testing.T) {
 // TestAStolenMachineAppliesNoOutdatedChoice: alice signs a choice, main goes on, and a thief of the machine makes the merge without
 // looking at the block that she saw. The merge is valid exactly if an honest machine would have made it.
 func TestAStolenMachineAppliesNoOutdatedChoice(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	credit := func(s *story, n int64) { s.call("", "bank", "credit", args{"id": "a", "n": n}) }
 	pay := func(s *story) { s.call("", "bank", "pay", args{"id": "a", "n": int64(1)}) }
 	for _, c := range []struct {

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
@@ -266,6 +267,8 @@ func (c *cells) lists(keep func(sqlcontract.RowChange) bool) ([]objectstore.Leaf
 // made honestly. Verify names each. What the rows of a patch must be only a full
 // verification knows: it computes the merge again.
 func TestForgedMergesByCell(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := banks(t)
 	alice, bob, mallory := s.key, keyOf("bob"), keyOf("mallory")
 	if err := s.Close(); err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -55,6 +56,8 @@ func (f *forger) move(name branch.Name, to objectstore.Hash) {
 // TestMovedHeads moves heads as undo and rebase do, past their conditions, by
 // writing the store: Open sees it, and Verify where Open was deceived.
 func TestMovedHeads(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := lines(t)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)

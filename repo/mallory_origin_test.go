@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -71,6 +72,8 @@ func forge(t *testing.T, dir string, key, value []byte) {
 
 // TestHostileOrigin lets mallory offer a folder from which nobody should go on.
 func TestHostileOrigin(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s, hers := pirates(t, 51)
 	other := begin(t, fixed(52))
 	otherLedger := other.Ledger().ID()

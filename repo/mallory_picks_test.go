@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -227,6 +228,8 @@ func both(what, says string, forge func(c *cells) objectstore.Hash) forged {
 // TestForgedPicks puts picked blocks into the store that nobody could have made
 // honestly.
 func TestForgedPicks(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := stalls(t)
 	alice := keyOf("alice")
 	const otherVerdicts = "other verdicts than the merge record"

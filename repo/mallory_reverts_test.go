@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -136,6 +137,8 @@ func (c *cells) only(tx sqlcontract.Transaction, rows ...sqlcontract.RowChange) 
 // TestForgedReverts puts reverts into blocks that would refuse them, and rows
 // beside reverts that they do not have.
 func TestForgedReverts(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := reverts(t)
 	alice, bob := keyOf("alice"), keyOf("bob")
 	price := func(c *cells) sqlcontract.PatchRow { return c.item("tea", "price", int64(5), int64(4)) }

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/proof"
@@ -311,6 +312,8 @@ func (f *forger) publish(h branch.Header, key crypto.Signer) objectstore.Hash {
 
 // TestForgedHeads puts blocks straight into the store. Verify names each.
 func TestForgedHeads(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := town(t, 13)
 	alice, mallory := s.key, keyOf("mallory")
 	if _, err := s.CreateBranch("m/x", "", mallory, false); err != nil {

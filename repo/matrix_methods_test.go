@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -260,6 +261,8 @@ func TestMethodsMatrix(t *testing.T) {
 // TestVehiclesMatrix has alice bring what mallory made on a branch of her own, by
 // every path that brings something: nothing of it takes effect on main.
 func TestVehiclesMatrix(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	mallory := keyOf("mallory")
 	for what, bring := range map[string]func(s *story) ([]ledger.Verdict, error){
 		"automatic": func(s *story) ([]ledger.Verdict, error) {

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -437,6 +438,8 @@ func (o *office) stays(file []byte) error {
 // TestNoPermissionIsForgotten: every kind of operation, and every right that is
 // asked for one, has a row; the other rights have theirs in otherRights.
 func TestNoPermissionIsForgotten(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	kinds, rights := map[dd.OperationKind]bool{}, map[dd.Right]bool{}
 	for _, p := range permissions {
 		kinds[p.kind], rights[p.right] = true, true
@@ -463,6 +466,8 @@ func TestNoPermissionIsForgotten(t *testing.T) {
 
 // TestOperationsMatrix tries every kind of operation by every way.
 func TestOperationsMatrix(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := uint64(4000)
 	for _, p := range permissions {
 		for _, w := range ways {

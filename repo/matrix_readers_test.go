@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/history"
@@ -183,6 +184,8 @@ func logOf(l *ledger.Ledger, rev string) (any, error) {
 // TestReaderSeesOnlyHisOwn asks every reading method as four readers. To who may not read the
 // branch vault, each answer is the same as if there was none.
 func TestReaderSeesOnlyHisOwn(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	var known []string
 	for _, q := range questions {
 		name, _, _ := strings.Cut(q.name, ": ")

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -151,6 +152,7 @@ func branched(t *testing.T) *story {
 // TestReplayKeepsMeaning: a merge, its preview, a cherry-pick and a rebase all stop at the same calls, and change nothing.
 // A cherry-pick that skips these calls brings the rest.
 func TestReplayKeepsMeaning(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, c := range replayCases() {
 		t.Run(c.name, func(t *testing.T) {
@@ -211,6 +213,7 @@ func (s *story) typedCall(sql string) repo.Call {
 // TestWaitingCallsKeepMeaning: the producer refuses the same calls when they have waited at a site, whether they come by a
 // push or one by one in files.
 func TestWaitingCallsKeepMeaning(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, c := range replayCases() {
 		if c.name == "the site's own migration" { // only the owner may deploy
@@ -296,6 +299,7 @@ func TestReplayInBothDirections(t *testing.T) {
 
 // TestReusedKey: the office deletes a customer, and a new one gets the same number. The site's call was meant for the old one.
 func TestReusedKey(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const ann, remove = "CALL app.enroll('ann')", "CALL app.remove(1)"
 	for _, c := range []replayCase{
@@ -387,6 +391,8 @@ func TestCallBeforeADeployInItsBlock(t *testing.T) {
 // TestValidatorsKeepMeaning: the leader of a BFT validator set refuses a waiting call and a requested merge that were made before
 // a change, and the sender learns why.
 func TestValidatorsKeepMeaning(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	virtually(t, func(t *testing.T) {
 		s, c, machines := gather(t, repo.Options{}, "acme", "bolt", "cargo", "dock")
 		acme := machines["acme"]

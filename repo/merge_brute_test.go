@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -40,6 +41,8 @@ type brute struct {
 // TestBruteMerges draws schemas, rules and histories, and holds every merge
 // against the model: AERGO_SEED=n draws one, AERGO_SOAK=1h draws for so long.
 func TestBruteMerges(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	kinds := map[string]int{}
 	manyTimes(t, 8, func(t *testing.T, seed uint64) {
 		w := newBrute(t, seed)

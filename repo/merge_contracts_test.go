@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -80,6 +81,8 @@ func (s *story) wantMerge(m repo.MergeResult, want string) {
 // TestMergeOfOneNameDeployedTwice: two branches deploy a contract of one name.
 // The target keeps its own, and the source's calls run under that only if a person allows it.
 func TestMergeOfOneNameDeployedTwice(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for _, c := range []struct {
 		name, eu, want, rows string
 		strict               bool
@@ -150,6 +153,8 @@ func TestMergeOfANameOfTwoOwners(t *testing.T) {
 // under the version in force where they arrive, if a person allows it; calls that were made under the
 // version of the source run under it, because its deploy comes first.
 func TestMergeOfAnUpgradeAndCalls(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	start := func(t *testing.T, seed uint64) *story {
 		s := begin(t, fixed(seed))
 		s.deploy("main", "till", till(0))

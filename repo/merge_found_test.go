@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -216,6 +217,8 @@ func TestExcludedAndPickedInVain(t *testing.T) {
 // main and eu both take a payment back, by its block or its transaction: DELTA
 // would refund it twice. What they take back of different payments adds up.
 func TestTwoRevertsOfOne(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for _, c := range []struct{ main, eu, balances string }{
 		{"block", "block", ""},
 		{"block", "transaction", ""},
@@ -471,6 +474,8 @@ func TestExcludedHereAndRanOnAMergedLine(t *testing.T) {
 // payment. eu goes on from us and reverts it. If main has merged us, us is the merge base: it has the
 // payment, and neither side has it any more. Else the base is main, which never had it.
 func TestExcludedBeforeTheBase(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for _, base := range []string{"us", "main"} {
 		s := begin(t, fixed(84))
 		s.deploy("", "box", box)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -189,6 +190,8 @@ func runMarket(t *testing.T, s modelState, steps []string, values args) (modelSt
 // TestRandomMergesOfAMarket: the merges of a contract with foreign keys, a
 // trigger, a TOTAL and versions agree with serial execution on plain SQLite.
 func TestRandomMergesOfAMarket(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	manyTimes(t, 3, func(t *testing.T, seed uint64) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		s := begin(t, fixed(seed))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -292,6 +293,8 @@ func purseCall(from, to, n int64) (repo.Call, modelTx) {
 // merges of merges, and holds that every merge gives the verdicts and rows that
 // the model gives: that its result is the serial execution of what it included.
 func TestRandomMergesAgreeWithTheModel(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	manyTimes(t, 6, func(t *testing.T, seed uint64) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		s := begin(t, fixed(seed))

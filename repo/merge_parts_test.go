@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -59,6 +60,8 @@ func TestMergeInParts(t *testing.T) {
 // TestPartsChangeNoRow draws histories with branches and merges twice: with the usual
 // budget, and with one that has room for one transaction. All branches hold the same.
 func TestPartsChangeNoRow(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	manyTimes(t, 2, func(t *testing.T, seed uint64) {
 		wide, tight := begin(t, fixed(seed)), begin(t, fixed(seed))
 		tight.SetBudget(1, 1)
@@ -122,6 +125,8 @@ func (s *story) log(rev string) string {
 // was approved is the block that was asked for: that holds for each part, and for no
 // other block.
 func TestMergeGoesOn(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := heavyBranch(t, 311)
 	s.grant(dd.Writer, "main", "bob")
 	s.grant(dd.Reader, "*", "bob")

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -164,6 +165,8 @@ func (m mergeStory) dolt(t *testing.T, binary string) string {
 // TestMergeStories plays the histories of merge-stories.md and holds that its table says how they
 // end. UPDATE=1 writes the table. The column of Dolt is checked if DOLT names its binary.
 func TestMergeStories(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	b, err := os.ReadFile(mergeStories)
 	if err != nil {
 		t.Fatal(err)

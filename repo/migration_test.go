@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -125,6 +126,8 @@ insert  {"id":3,"amount":"3.50","who":"ann"}
 // its deploy is excluded, and says so: it neither runs on rows that it does not
 // know, nor is it left out in silence.
 func TestMigrationMeetsAnotherVersion(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	noted := strings.Replace(ledger1, "who TEXT);", "who TEXT, note TEXT);", 1)
 	noted = strings.Replace(noted, "'ann')", "'ann', NULL)", 1)
 	shouted := ledger1 + "MIGRATION FROM 1 AS BEGIN UPDATE entry SET who = upper(who); END;\n"

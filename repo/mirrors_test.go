@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -41,6 +42,8 @@ func (s *story) head(name string) (b ledger.Branch) {
 
 // TestFollowedMerge: a request to merge brings the branch with it, also if nobody has pushed the branch.
 func TestFollowedMerge(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := shared(t, 211)
 	mirror, _ := s.clone(keyOf("eve"), s.asks(s.serve(), keyOf("eve")), full)
 	at := mirror.serveAs(nil)

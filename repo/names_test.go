@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -169,6 +170,8 @@ func idOf(s *story, name string) branch.ID {
 // TestDeletedForEverybody: the other copy keeps its blocks, and nobody goes on
 // with them under the branch's id or name.
 func TestDeletedForEverybody(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := town(t, 93)
 	c := s.copied(193)
 	c.call("eu", "shop", "sell", args{"sku": "tea", "n": int64(4)}) // only there

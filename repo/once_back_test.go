@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -16,6 +17,8 @@ import (
 // merged in all ways, while time goes on by seconds or by months. On each branch each payment
 // counts once or not at all. AERGO_SEED=n draws one history, AERGO_SOAK=1h draws for so long.
 func TestTakenBackLater(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	kinds := map[string]int{}
 	manyTimes(t, 6, func(t *testing.T, seed uint64) {
 		b := &backs{rng: rand.New(rand.NewPCG(seed, 6)), names: []string{"main"}, kinds: kinds, later: newLater(t, seed)}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -58,6 +59,8 @@ type signedSlip struct {
 // stays there, unless a merge by cell shows that it goes. AERGO_SEED=n draws one
 // history, AERGO_SOAK=1h draws for so long.
 func TestTimesThatJump(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	kinds := map[string]int{}
 	manyTimes(t, 6, func(t *testing.T, seed uint64) {
 		j := &jumps{rng: rand.New(rand.NewPCG(seed, 5)), names: []string{"main"}, which: map[objectstore.Hash]int{},

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -244,6 +245,8 @@ func TestASourceAheadOfTheClock(t *testing.T) {
 // states have forgotten it; also where a and b took it in by a fourth branch, whose
 // state never knew it.
 func TestABaseWithoutTheCall(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for _, days := range []int{0, 92} {
 		for _, over := range []string{"c", "d"} {
 			t.Run(fmt.Sprint(days, " days, over ", over), func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/repo"
@@ -54,6 +55,8 @@ func (s *story) valueText(m repo.MergeResult, d ledger.RowDiff) string {
 // parted is named if the merge replaces or removes it, with who had set it. Everything
 // else is no news, and --strict lets it in.
 func TestMergeNamesWhatItOverwrites(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	call := func(action, sku string, value any) repo.Call {
 		c := repo.Call{Contract: "shop", Action: action, Args: args{"sku": sku}}
 		if value != nil {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -49,6 +50,7 @@ func (c *pausing) Err() error {
 
 // TestCallsDoNotWaitForPreviews calls while a preview stands still in the middle of its merge, and others want to look too.
 func TestCallsDoNotWaitForPreviews(t *testing.T) {
+	tier.Slow(t)
 	const calls = 100
 	s := begin(t, fixed(74))
 	s.deploy("", "box", box)

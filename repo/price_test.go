@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/bft/simplex"
 	rules "github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
@@ -251,6 +252,8 @@ func TestAMergeByCellLeavesNoFeeUncovered(t *testing.T) {
 
 // A coin that fails stops all calls without a trace, and its owner can repair it.
 func TestABrokenCoin(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := priced(t, fixed(6803))
 	data, err := os.ReadFile("../internal/tool/templates/coin.sql")
 	if err != nil {
@@ -284,6 +287,7 @@ func TestABrokenCoin(t *testing.T) {
 // TestTheSumOfCoinsStays draws histories of three branches, two of which have a price. After each step the branch has the whole
 // supply and no debt, and each holder's fees are those in the receipts of its line.
 func TestTheSumOfCoinsStays(t *testing.T) {
+	tier.Slow(t)
 	first := seed.New(t)
 	soak, _ := time.ParseDuration(os.Getenv("AERGO_SOAK"))
 	seen := map[string]int{}
@@ -403,7 +407,11 @@ func (s *story) feesAreThoseOfTheReceipts(branch string) {
 }
 
 // TestStakeElects lets a stand-by win a seat, pays the backers of a producer, and takes 5 % from those of a liar.
-func TestStakeElects(t *testing.T) { virtually(t, stakeElects) }
+func TestStakeElects(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	virtually(t, stakeElects)
+}
 
 func stakeElects(t *testing.T) {
 	var hours atomic.Int64

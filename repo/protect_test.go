@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -50,6 +51,8 @@ func (s *story) wants(code string, err error) {
 // TestMergesNeedApprovals has two of three approve, and holds that nothing else
 // will do in their place.
 func TestMergesNeedApprovals(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := guardedTown(t, 200, ledger.Protection{Approvals: 2})
 	merge := func(o repo.MergeOptions) error { _, err := s.Merge(ctx, s.key, "dev", o); return err }
 	for _, o := range []repo.MergeOptions{{}, {Consistent: true}, {NoFF: true}} {
@@ -185,6 +188,8 @@ func TestKeptInvariants(t *testing.T) {
 // TestForgedProtection moves heads and forges records behind the back of the
 // package; Open or Verify refuses each.
 func TestForgedProtection(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for i, c := range []struct {
 		what  string
 		forge func(f *forger, s *story, dev branch.Block)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -277,6 +278,8 @@ END;`)
 
 // TestPushBranch works on a branch of a copy, and asks the producer of main to merge it.
 func TestPushBranch(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(99))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})
@@ -350,6 +353,8 @@ func TestPushBranch(t *testing.T) {
 // TestBoxIsFair fills the box of a server with calls of one account. Others still have room, and what has
 // expired makes room.
 func TestBoxIsFair(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(104))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100000)})
@@ -415,6 +420,8 @@ func TestBoxIsFair(t *testing.T) {
 
 // TestPushTogether has several people push calls and branches at the same time, while the producer calls.
 func TestPushTogether(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(106))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(1000)})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -143,6 +144,8 @@ func (s *story) walks(source, target string) int {
 // where main could take the site's block; an evening without calls makes no block and
 // moves no head; and a merge reads the blocks of that evening only.
 func TestHundredEvenings(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	rng := rand.New(rand.NewPCG(95, 1))
 	now := time.Date(2026, 1, 1, 18, 0, 0, 0, time.UTC)
 	o := fixed(95)
@@ -211,6 +214,8 @@ func TestHundredEvenings(t *testing.T) {
 // TestMergesBothWays: four sites merge main, and are merged by it, in either order. They all end each evening with
 // the same rows, and then there is nothing to merge. No site begins again.
 func TestMergesBothWays(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	var ends []string
 	for _, first := range []string{"main", "sites"} {
 		rng := rand.New(rand.NewPCG(96, 1))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -54,6 +55,8 @@ CREATE ACTION drop(:sku TEXT) PUBLIC AS BEGIN DELETE FROM item WHERE sku = :sku;
 
 // TestReverts tells what a revert takes back, and when it does not.
 func TestReverts(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	rows := func(s *story) string {
 		return strings.TrimSpace(strings.ReplaceAll(s.query("", "SELECT sku, price, stock, kind, code FROM stall.item ORDER BY sku"), "\n", " "))
 	}
@@ -305,6 +308,8 @@ func TestWhoMayRevert(t *testing.T) {
 // TestLargeReverts reverts calls with many rows. A revert that no transaction can hold is refused
 // with advice that can be followed.
 func TestLargeReverts(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(85))
 	s.deploy("", "big", `DIALECT 1;
 CREATE TABLE row (id INTEGER PRIMARY KEY, text TEXT NOT NULL);

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -335,6 +336,8 @@ func TestMergeByCellOfReplacedKeys(t *testing.T) {
 // TestRevocationAmongManyBranches: a revocation lists MaxLast branches at most, so it
 // lists those on which the account signed what main does not have.
 func TestRevocationAmongManyBranches(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(34))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -37,6 +38,8 @@ func (s *story) sealAgain(tx sqlcontract.Transaction, next string) sqlcontract.T
 // again. The id says by which keys it counts, so that two blocks with one list of
 // transactions, of before and after, cannot need two seals for it.
 func TestATransactionSealedTwice(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	sell := func(on string) repo.Call {
 		return repo.Call{Branch: on, Contract: "shop", Action: "sell", Args: args{"sku": "tea", "n": int64(1)}, IdempotencyKey: "one"}
 	}

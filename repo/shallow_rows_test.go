@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -26,6 +27,8 @@ func (s *story) refusal(from repo.Source, f repo.FetchOptions) string {
 
 // TestRowsStay fetches into copies with rows from copies without: no copy loses its rows by that.
 func TestRowsStay(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := steady(harbour(t, 154))
 	s.deploy("", "kiosk", shop)
 	sells := func(contract string) {

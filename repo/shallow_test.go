@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -26,6 +27,8 @@ func steady(s *story) *story {
 // TestShallowCopy copies the newest blocks of a ledger whose branches merge each other, follows it, and completes
 // the copy in the end. At each time the copy verifies, and has the rows of all heads.
 func TestShallowCopy(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 15))
 	s := steady(harbour(t, 151))
@@ -135,6 +138,8 @@ func large(t *testing.T, seed uint64) *story {
 
 // TestStateIsCut cuts the cable while a state comes. The next time it goes on there.
 func TestStateIsCut(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 16))
 	s := large(t, 152)
@@ -170,6 +175,8 @@ func TestStateIsCut(t *testing.T) {
 
 // TestLyingAboutStates takes states from copies that lie. Each is dropped at the false object.
 func TestLyingAboutStates(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := large(t, 153)
 	f := full
 	f.Depth = repo.StateOnly

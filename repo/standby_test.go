@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -68,6 +69,8 @@ func (s *story) fetched(from repo.Source, others ...string) repo.FetchedBranch {
 // TestTheOldLineIsLeft has alice's machine die with a block that only carol got. In every second case
 // the block names a directory block that bob did not get either.
 func TestTheOldLineIsLeft(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for i := range uint64(4) {
 		directory, blocks := i%2 == 1, i >= 2
 		t.Run(fmt.Sprintf("directory %v, new blocks %v", directory, blocks), func(t *testing.T) {
@@ -143,6 +146,8 @@ func TestTheOldLineIsLeft(t *testing.T) {
 // TestAMergeBringsTheLostBlock has carol with a branch on a block that went down with alice's machine. bob merges it,
 // so the call in that block counts, and only once.
 func TestAMergeBringsTheLostBlock(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := company(t, 1205)
 	old := s.serve()
 	bob, _ := s.clone(keyOf("bob"), s.asks(old, keyOf("bob")), full)
@@ -231,6 +236,8 @@ func (s *story) runs() {
 // TestFollowersChangeOver has a mirror and carol with blocks that bob did not get. All follow by
 // themselves, and the calls of these blocks reach bob.
 func TestFollowersChangeOver(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := company(t, 1220)
 	from := s.serve()
 	bob, _ := s.clone(keyOf("bob"), s.asks(from, keyOf("bob")), full)
@@ -375,6 +382,8 @@ func TestWhoIsPutBackKnowsWhatWasPublished(t *testing.T) {
 // TestEveryCallThatIsLeftIsCounted has the admins let bob go on before the newest block of main. carol has that
 // block. Its call runs again, unless it came from another branch; without its calls, carol hears that, too.
 func TestEveryCallThatIsLeftIsCounted(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for name, want := range map[string]repo.Left{"own": {Calls: 1}, "forwarded": {Lost: 1}, "shallow": {Unread: 1}} {
 		t.Run(name, func(t *testing.T) {
 			s := begin(t, fixed(911))

@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -73,6 +74,8 @@ func (s *story) spoilStates(spoil func(p *pebble.DB, key []byte) error) int {
 // A ledger without any stored state answers, verifies and goes on as before. So does a private branch
 // of it.
 func TestWithoutStates(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := museum(t, 91)
 	want := s.answers()
 	s.reopenClosed()
@@ -142,6 +145,8 @@ func TestOldBlocksWithoutTheirStates(t *testing.T) {
 // Where the disk has changed bytes of states, the ledger makes the states again. The next write of the states
 // replaces the damaged nodes.
 func TestDamagedStates(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 6))
 	s := museum(t, 96)
@@ -178,6 +183,8 @@ func TestDamagedStates(t *testing.T) {
 
 // No block depends on when states are stored: after every block, after every seventh, or never.
 func TestSameBlocksWhereverStatesAreStored(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	want := ""
 	for _, every := range []int{1, 7, 1e9} {
@@ -204,6 +211,8 @@ func TestSameBlocksWhereverStatesAreStored(t *testing.T) {
 // TestPowerFailsInSave stops the machine at each operation on the disk while states are stored and the
 // ledger is closed. No block is lost, and a state whose root is stored has all its nodes.
 func TestPowerFailsInSave(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 5))
 	mem := vfs.NewCrashableMem()
@@ -278,6 +287,8 @@ func TestPowerFailsInSave(t *testing.T) {
 // TestThinRemovesWhatNobodyHas: states with many large values, some of them in several rows, are stored and removed.
 // Each state that stays has all it names, and nothing else stays.
 func TestThinRemovesWhatNobodyHas(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 7))
 	s := begin(t, fixed(seed))

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -43,6 +44,8 @@ func forgedBranch(t *testing.T, s *story) (dir string) {
 // of a branch whose producer may not make blocks of the target. Otherwise a merge by cell would bring
 // his false rows, and after an automatic merge nobody could verify the target.
 func TestNobodyMergesForgedResults(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for kind, o := range map[string]repo.MergeOptions{"by cell": {Consistent: true}, "automatic": {Automatic: true}, "preview": {Consistent: true, DryRun: true}} {
 		t.Run(kind, func(t *testing.T) {
 			s := begin(t, fixed(120))

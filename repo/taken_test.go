@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -11,6 +12,8 @@ import (
 // rows would take it back. The merge says so before and after, and refuses to with Keep, or if somebody
 // else asks for it.
 func TestMergeByCellTellsWhatItTakesBack(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	pay := func(n int64) args { return args{"id": "a", "n": n} }
 	for _, way := range []struct {
 		what  string

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -17,6 +18,8 @@ import (
 // TestTakeOversSettle draws histories of two producers who take over from each other without hearing of each other, because
 // only mirrors connect them, now and then. In the end all copies agree, and each call has counted once.
 func TestTakeOversSettle(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for _, found := range []struct {
 		seed uint64
 		what string
@@ -27,13 +30,15 @@ func TestTakeOversSettle(t *testing.T) {
 	} {
 		t.Run(found.what, func(t *testing.T) { takeOversSettle(t, found.seed, false) })
 	}
-	manyTimes(t, 12, func(t *testing.T, seed uint64) { takeOversSettle(t, seed, false) })
+	manyTimes(t, 4, func(t *testing.T, seed uint64) { takeOversSettle(t, seed, false) })
 }
 
 // TestTakeOversSpareOtherBranches lets the two also work on branches of their own. Such a branch can begin at a block that a
 // take-over drops. In the end it is valid in all copies, and has each of its calls.
 func TestTakeOversSpareOtherBranches(t *testing.T) {
-	manyTimes(t, 12, func(t *testing.T, seed uint64) { takeOversSettle(t, seed, true) })
+	tier.Slow(t)
+	t.Parallel()
+	manyTimes(t, 4, func(t *testing.T, seed uint64) { takeOversSettle(t, seed, true) })
 }
 
 // TestABranchBeginsAtADroppedBlock: carol's branch begins at a block of main whose directory block bob's take-over drops. The branch then

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -21,6 +22,8 @@ import (
 // and then meets the others for a moment. Nothing is sold twice. Each sale gets one answer, at its till. The
 // answers are those of a single till that sold everything in the order of the blocks. AERGO_SOAK=1 plays ten longer histories.
 func TestTills(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	if os.Getenv("AERGO_SOAK") == "" {
 		tillsSell(t, seed, 150)

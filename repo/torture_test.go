@@ -20,6 +20,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // sagaChild is the variable that makes TestTortureKills the process that is killed: "SEED STEPS FOLDER".
@@ -76,6 +77,7 @@ func playUntilKilled(t *testing.T, order string) {
 // exactly the heads and rows of the last acknowledged step, or those of the step that was under way. At its end, each saga must
 // pass a full verification.
 func TestTortureKills(t *testing.T) {
+	tier.Slow(t)
 	if order := os.Getenv(sagaChild); order != "" {
 		playUntilKilled(t, order)
 	}
@@ -175,6 +177,7 @@ func digest(t *testing.T, to io.Writer, disk vfs.FS, dir string) {
 // TestTorturePowerCuts cuts the power before every write of a saga, and after every step. None, some or all of the pages that were
 // not synced have reached the disk. The working tree is gone, or is that of another time. Equal disks count once.
 func TestTorturePowerCuts(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	type cut struct {
 		disk         *vfs.MemFS

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -29,6 +30,8 @@ func (s *story) wantStocks(want map[string]int) {
 
 // TestManyBranchesShareATree: branches whose rows are nearly the same need no files of their own.
 func TestManyBranchesShareATree(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(83))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(1000)})
@@ -53,6 +56,8 @@ func TestManyBranchesShareATree(t *testing.T) {
 
 // TestFarBranchesHaveTreesOfTheirOwn: where many rows differ, a tree is not moved to and fro.
 func TestFarBranchesHaveTreesOfTheirOwn(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(84))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(1000)})
@@ -75,6 +80,8 @@ func TestFarBranchesHaveTreesOfTheirOwn(t *testing.T) {
 // TestBranchesWrittenAtOnceShareTrees: however many branches are written and read at the same time, there are a
 // few working trees.
 func TestBranchesWrittenAtOnceShareTrees(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	s := begin(t, fixed(85))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(1000)})

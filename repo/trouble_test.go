@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -90,6 +91,8 @@ func troubled(t *testing.T, seed uint64) *story {
 // TestTroubleOfSQLiteIsNoVerdict has each result of SQLite that speaks of this machine
 // come up at a random statement of all that judges.
 func TestTroubleOfSQLiteIsNoVerdict(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 7))
 	s := troubled(t, seed)
@@ -136,6 +139,8 @@ func TestTroubleOfSQLiteIsNoVerdict(t *testing.T) {
 
 // TestTroubleOfTheStoreIsNoVerdict has reads of the store's files fail at random.
 func TestTroubleOfTheStoreIsNoVerdict(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 8))
 	s := troubled(t, seed)

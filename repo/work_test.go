@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -76,6 +77,8 @@ func (s *story) wantStock() {
 // After Verify no query shows a row that the ledger does not have, and no
 // transaction meets one: on no branch.
 func TestVerifyLeavesNoFalseRow(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	for what, sql := range hostile {
 		t.Run(what, func(t *testing.T) {
 			s := shopOfTwoBranches(t)
@@ -109,6 +112,8 @@ func TestVerifyLeavesNoFalseRow(t *testing.T) {
 // A folder that was copied or moved may come from anybody: its tables are made
 // anew before the first answer, once, and the caller hears why.
 func TestTreesOfAnotherPlace(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
 	told := 0
 	for what, move := range map[string]func(from, to string) error{
 		"moved":  os.Rename,

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -127,6 +128,7 @@ func TestTypedReads(t *testing.T) {
 // TestTypedBombs runs texts that no client would make. Their gas has to pay for the time that they take,
 // and the memory for their compiled statements ends with their transaction.
 func TestTypedBombs(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, "")
 	join := "SELECT t0.k FROM t t0"
 	for i := 1; i < 60; i++ {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
@@ -153,6 +154,7 @@ func TestCheck(t *testing.T) {
 
 // TestCheckAgrees holds that Check refuses whatever Compile refuses.
 func TestCheckAgrees(t *testing.T) {
+	tier.Slow(t)
 	datadriven.Walk(t, "testdata/refused", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			if _, err := Compile("shop", d.Input); err != nil {

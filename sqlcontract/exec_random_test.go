@@ -16,6 +16,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
@@ -63,6 +64,7 @@ func (w *world) stateRows(c *Contract, t *Table) string {
 // AERGO_SEED=n runs the one history of that seed; AERGO_SOAK=10m draws for so
 // long.
 func TestRandomContracts(t *testing.T) {
+	tier.Slow(t)
 	if s := os.Getenv("AERGO_SEED"); s != "" {
 		seed, err := strconv.ParseUint(s, 10, 64)
 		if err != nil {
@@ -72,9 +74,6 @@ func TestRandomContracts(t *testing.T) {
 		return
 	}
 	rounds := 12
-	if testing.Short() {
-		rounds = 6
-	}
 	soak, _ := time.ParseDuration(os.Getenv("AERGO_SOAK"))
 	until := time.Now().Add(soak)
 	var count historyCount

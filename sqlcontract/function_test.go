@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 const postSource = `DIALECT 1;
@@ -263,6 +264,7 @@ func TestLibrariesOfATransaction(t *testing.T) {
 
 // No gas pays for loading, so a block has no more libraries than one transaction may have.
 func TestLibrariesOfABlock(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, "")
 	call := func(c int) VerifiedTransaction {
 		return w.tx("owner", fmt.Sprint("c", c, ".SELECT f0(), f1(), f2(), f3(), f4(), f5(), f6(), f7(), f8(), f9();"), nil)

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // temporaryFiles is the size of all deleted files that this process has open, which
@@ -24,6 +26,7 @@ func temporaryFiles() (sum uint64) {
 
 // What a call puts on the temporary disk is bounded by its gas.
 func TestTemporaryBytesCost(t *testing.T) {
+	tier.Slow(t)
 	const gas = 300_000
 	shapes := []struct{ name, query string }{
 		{"sort of wide rows", "SELECT sum(length(s)) FROM (SELECT a.s || b.k AS s FROM doc AS a, doc AS b, doc AS c ORDER BY b.k + c.k LIMIT -1 OFFSET 1)"},

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // searchWrites and searchReads are what a random shape is made of. # is a number
@@ -246,6 +248,7 @@ func (s *searched) measure(w *world, name string) bool {
 // AERGO_SEED with which random numbers; times are printed, not judged. With
 // AERGO_GASFIT=frames the frames of triggers cost nothing, and it has to find that.
 func TestGasSearch(t *testing.T) {
+	tier.Slow(t)
 	soak, _ := time.ParseDuration(os.Getenv("AERGO_SOAK"))
 	free := os.Getenv("AERGO_GASFIT") == "frames"
 	if free {

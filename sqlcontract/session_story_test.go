@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
@@ -433,6 +434,7 @@ CREATE ACTION pay(:id INTEGER) PUBLIC AS BEGIN DELETE FROM loan WHERE id = :id; 
 
 // Totals and their checks against a model that adds everything up anew.
 func TestTotalsAgainstBruteForce(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, "")
 	w.deploy("alice", "ledger", ledger)
 	random := rand.New(rand.NewPCG(7, 8))

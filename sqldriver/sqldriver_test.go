@@ -18,6 +18,7 @@ import (
 	_ "modernc.org/sqlite"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqldriver"
@@ -363,6 +364,7 @@ func TestDataSources(t *testing.T) {
 // TestSameAsSQLite asks random queries of a ledger and, through modernc's own
 // driver, of a database with the same rows.
 func TestSameAsSQLite(t *testing.T) {
+	tier.Slow(t)
 	seed := seed.New(t)
 	random := rand.New(rand.NewPCG(seed, 1))
 	r, key := ledger(t, "")

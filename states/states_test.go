@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -28,6 +29,7 @@ BEGIN UPDATE note SET n = :n WHERE id = 1; END;
 
 // Whoever looks at many old states does not fill the memory, also if nothing can be written.
 func TestOldStatesDoNotFillTheMemory(t *testing.T) {
+	tier.Slow(t)
 	const size, blocks, limit = 300, 30, 60_000
 	ctx := context.Background()
 	must := func(err error) {

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // advisedFlags is the file that says which commands can show a flag that an advice names without its command.
@@ -51,6 +52,7 @@ var formatVerb = regexp.MustCompile(`%(\[\d+\])?[-+#.\d]*[a-z]`)
 // TestAdviceInSource gives each aergo command in a text of the source or of explain.txt to the parser of the command line, and
 // checks each flag that an advice names alone. With -v it prints how much advice there is.
 func TestAdviceInSource(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	shownBy := readAdvisedFlags(t)
 	var all, naming, others int

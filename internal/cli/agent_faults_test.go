@@ -17,6 +17,7 @@ import (
 	"golang.org/x/crypto/ssh/agent"
 
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // moodyAgent is an ssh-agent with keys in memory that does something else at one
@@ -81,6 +82,7 @@ func signed(format string, blob []byte) []byte {
 // the command says so, the branch and the directory stay where they were, and the
 // same command works once the agent does.
 func TestAgentFaults(t *testing.T) {
+	tier.Slow(t)
 	home, err := os.MkdirTemp("", "moody") // a socket's path is short
 	if err != nil {
 		t.Fatal(err)

@@ -3,10 +3,13 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestResolveOnATerminal walks through two conflicts, and back.
 func TestResolveOnATerminal(t *testing.T) {
+	tier.Slow(t)
 	home, dir := shopOnDisk(t)
 	run := func(fails bool, args ...string) string {
 		t.Helper()

@@ -18,6 +18,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // receiver is somebody's program, with all its faults.
@@ -57,6 +59,7 @@ func (r *receiver) blocks() []string {
 
 // TestWebhookThroughKills plays a receiver that loses answers and fails, and a server that is killed meanwhile.
 func TestWebhookThroughKills(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	home := t.TempDir()
 	command := func(args ...string) *exec.Cmd {

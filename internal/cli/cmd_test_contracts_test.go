@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
@@ -14,6 +15,7 @@ import (
 // TestContracts runs the tests of all templates and examples. These are copied,
 // so they reach every action and every REQUIRE, and ask for the order they need.
 func TestContracts(t *testing.T) {
+	tier.Slow(t)
 	files, err := filepath.Glob("../../examples/*/*" + contracttest.Suffix)
 	if err != nil {
 		t.Fatal(err)

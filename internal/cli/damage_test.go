@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // testShell runs commands in this process, in one folder with one key folder.
@@ -44,6 +46,7 @@ func (s *testShell) must(args ...string) string {
 // places. Whatever it hits, no command crashes, and verify either finds the
 // damage (6) or the bit did not matter (0).
 func TestDamagedFiles(t *testing.T) {
+	tier.Slow(t)
 	s := newShell(t)
 	shop, err := filepath.Abs("../tool/templates/shop.sql")
 	if err != nil {

@@ -34,6 +34,7 @@ func evidence(t *testing.T, dir string) string {
 // TestReadOnlyChangesNothing compares a ledger's whole folder before and after each command that
 // reads, and each one that fails because it would write.
 func TestReadOnlyChangesNothing(t *testing.T) {
+	tier.Slow(t)
 	s, out := newShell(t), t.TempDir()
 	t.Setenv("TMPDIR", t.TempDir())
 	book := filepath.Join(s.dir, "book")

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 	"unsafe"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // terminal is a pseudo-terminal with a program on it.
@@ -100,6 +102,7 @@ func (x *terminal) ends() int {
 // TestShellOnATerminal types at the shell: completion, history, Ctrl-C while a
 // query runs and while nothing does, and the ledger is free in between.
 func TestShellOnATerminal(t *testing.T) {
+	tier.Slow(t)
 	t.Run("alone", shellOnATerminal)
 	t.Run("served", func(t *testing.T) { // the daemon runs the statements, the command edits the lines
 		list := filepath.Join(t.TempDir(), "daemons")

@@ -10,12 +10,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
 
 // TestTemplates: what `contract new` writes passes `aergo test`, which calls
 // every action, and the tests notice a contract that is wrong.
 func TestTemplates(t *testing.T) {
+	tier.Slow(t)
 	run := func(dir string, args ...string) (int, string) {
 		var out bytes.Buffer
 		env := func(name string) string { return map[string]string{"AERGO_KEYS": dir, "NO_COLOR": "1"}[name] }

@@ -13,12 +13,14 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestTortureBitRot damages one file of a folder with a ledger, its keys, its store, a bundle and a proof. Then each question gets the
 // right answer or an error with a code, and a new block is valid. The short form damages one file of each kind once. The long form
 // goes on with all files for AERGO_SOAK.
 func TestTortureBitRot(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s, rng := newScene(t), rand.New(rand.NewPCG(seed.New(t), 0))
 	for _, a := range tortureStories(t)["rot"] {

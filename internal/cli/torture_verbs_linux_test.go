@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // plagues are the faults of TestTortureVerbs. Each begins at a change of a file.
@@ -60,6 +61,7 @@ func errnoIf(is bool, errno syscall.Errno) syscall.Errno {
 // The short form gives a plague to some commands. The long form gives each plague to each command, kills it at each change of a key
 // or setting, and goes on with random changes for AERGO_SOAK.
 func TestTortureVerbs(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	first, kinds := seed.New(t), slices.Sorted(maps.Keys(plagues))
 	var mu sync.Mutex

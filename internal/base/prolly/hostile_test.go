@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -35,6 +36,7 @@ func grind(n, tries int, pad int, better func(i int, a, b rank) bool) []Edit {
 // have no good boundaries, or boundaries depend on each other. Even then an edit in the
 // middle must rewrite only a few nodes.
 func TestGroundKeysKeepEditsCheap(t *testing.T) {
+	tier.Slow(t)
 	nearest := func(target func(i int) rank) func(int, rank, rank) bool {
 		distance := func(a, b rank) rank { return max(a, b) - min(a, b) }
 		return func(i int, a, b rank) bool { return distance(a, target(i)) < distance(b, target(i)) }

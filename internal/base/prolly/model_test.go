@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -246,10 +247,7 @@ func mustApply(t testing.TB, m *Map, edits []Edit) *Map {
 // diffs and proofs with a plain Go map.
 func TestRandomEditsAgainstModel(t *testing.T) {
 	r := newRand(t)
-	rounds := 300
-	if testing.Short() {
-		rounds = 50
-	}
+	rounds := tier.Rounds(50, 300)
 	for round := range rounds {
 		w := world{r, round % styles}
 		store := memory{}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -134,6 +135,7 @@ func sendSome(t *testing.T, from memory, m *Map, spans ...Span) memory {
 
 // TestStreamOfSomeRows follows a map of which it has some tables. The others change, too, most of all beside these.
 func TestStreamOfSomeRows(t *testing.T) {
+	tier.Slow(t)
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 4))
 	from, to := memory{}, memory{}

@@ -361,6 +361,7 @@ func sshKeygen(t *testing.T, args ...string) string {
 }
 
 func TestKeyFilesJudgedBySSHKeygen(t *testing.T) {
+	tier.Slow(t)
 	dir := t.TempDir()
 	for _, passphrase := range []string{"", "correct horse"} {
 		// ssh-keygen reads our file.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 func (b Ballot) bytes() []byte {
@@ -17,6 +19,7 @@ func (b Ballot) bytes() []byte {
 
 // TestReal runs with true signatures and says what they cost.
 func TestReal(t *testing.T) {
+	tier.Slow(t)
 	const blocks = 20
 	for _, n := range []int{1, 4, 7, 21} {
 		var keys []ed25519.PrivateKey

@@ -3,6 +3,8 @@ package simplex
 import (
 	"math/rand"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestRules checks the three rules themselves, not the code: four nodes, one of
@@ -14,6 +16,7 @@ import (
 // choices of three nodes: each is tried, and must not make two blocks final that
 // are not in one line.
 func TestRules(t *testing.T) {
+	tier.Slow(t)
 	for _, x := range []struct {
 		name                  string
 		honest                int // signatures besides the liar's that a quorum needs

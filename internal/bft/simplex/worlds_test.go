@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // number reads a setting of a test from the environment.
@@ -876,6 +878,7 @@ var tales = []tale{
 }
 
 func TestStories(t *testing.T) {
+	tier.Slow(t)
 	for i, x := range tales {
 		bad, blocks := 0, 0
 		for k := range 30 {
@@ -890,9 +893,13 @@ func TestStories(t *testing.T) {
 	}
 }
 
-// TestWorlds plays 1,000 worlds, or AERGO_WORLDS, from the seed AERGO_WORLD on, up to the fifth bad one.
+// TestWorlds plays 300 worlds (1,000 with AERGO_SOAK), or AERGO_WORLDS, from the seed AERGO_WORLD on, up to the fifth bad one.
 func TestWorlds(t *testing.T) {
-	from, seeds := number("AERGO_WORLD", 1), number("AERGO_WORLDS", 1000)
+	usual := tier.Rounds(30, 300)
+	if os.Getenv("AERGO_SOAK") != "" {
+		usual = 1000
+	}
+	from, seeds := number("AERGO_WORLD", 1), number("AERGO_WORLDS", int64(usual))
 	var next, bad, broken, forgot, copied, blocks, crashes, lies, turns atomic.Int64
 	next.Store(from)
 	var mu sync.Mutex

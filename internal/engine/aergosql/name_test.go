@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -82,6 +83,7 @@ func TestName(t *testing.T) {
 
 // TestKeywordsInContracts has each keyword as the name of everything that a contract declares.
 func TestKeywordsInContracts(t *testing.T) {
+	tier.Slow(t)
 	for _, word := range keywords() {
 		for _, source := range []string{`
 CREATE TABLE NAME (NAME INTEGER PRIMARY KEY, n INTEGER NOT NULL DEFAULT 0, CHECK (NAME > 0)) APPEND ONLY;

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // The table of statements that PostgreSQL judges is in internal/server/pgwire/testdata/types.txt.
@@ -85,6 +86,7 @@ func TestRewriting(t *testing.T) {
 
 // TestLimits refuses statements that would take too much stack, time or memory, and accepts those that are only long.
 func TestLimits(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	n := strings.Repeat
 	wide := "WITH w AS (SELECT " + n("1 a, ", 1900) + "1 z) "

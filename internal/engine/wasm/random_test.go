@@ -17,6 +17,7 @@ import (
 	"github.com/tetratelabs/wazero"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // module is what assemble writes. All functions have the type i64 -> i64, are in the table, and are exported as f0, f1, ….
@@ -272,6 +273,7 @@ func whole(im *Image, steps uint64, name string, args ...uint64) (o outcome, mem
 // TestRandomModules compares the two engines with each other, and with the module before the rewriting. AERGO_SOAK=1m goes on
 // for so long.
 func TestRandomModules(t *testing.T) {
+	tier.Slow(t)
 	ctx, first := context.Background(), seed.New(t)
 	soak, _ := time.ParseDuration(os.Getenv("AERGO_SOAK"))
 	plain := wazero.NewRuntimeWithConfig(ctx, wazero.NewRuntimeConfigInterpreter())

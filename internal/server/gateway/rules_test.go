@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestAccessRules runs each rule of access against each protocol. All clients are connected before the rule takes effect.
@@ -199,6 +200,7 @@ func (f follower) stock(sku string) {
 // TestFollowerReportsTheProducersAnswer writes at a connected follower, once with success and once after the producer has sold
 // the last item, or stored the file, without the follower knowing it yet.
 func TestFollowerReportsTheProducersAnswer(t *testing.T) {
+	tier.Slow(t)
 	f, n := newFollower(t), 0
 	for name, write := range f.writers() {
 		n++

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 func sorted(list []string) []string { slices.Sort(list); return list }
@@ -167,6 +169,7 @@ func read(t *testing.T, file string) string {
 
 // TestManyMachines: all machines find each other, and miss a dead one within two minutes. The benchmark costs reads the figures.
 func TestManyMachines(t *testing.T) {
+	tier.Slow(t)
 	sizes := []int{3, 30}
 	if os.Getenv("AERGO_SOAK") != "" {
 		sizes = append(sizes, 100)

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/internal/testing/wasmtest"
 )
 
@@ -26,9 +27,7 @@ func TestMain(m *testing.M) {
 
 // A stranger's module is stopped and named.
 func TestModules(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the race detector needs more memory than the sandbox allows")
-	}
+	tier.Slow(t)
 	reached := false
 	server := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { reached = true }))
 	t.Cleanup(func() {

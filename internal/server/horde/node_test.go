@@ -23,6 +23,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/hook"
 	"github.com/aergo-git/aergo-git/internal/server/tenant"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -187,6 +188,7 @@ func (w *world) hold(nodes []*Node, now Placement, earlier ...Placement) {
 // Nodes take their shares. One leaves, and only its jobs move. One claims a disk that it lacks, and loses its jobs within a day.
 // With AERGO_SOAK there are ten nodes and 1,000 ledgers.
 func TestHorde(t *testing.T) {
+	tier.Slow(t)
 	nodes, ledgers := 5, 6
 	if os.Getenv("AERGO_SOAK") != "" {
 		nodes, ledgers = 10, 1000
@@ -262,6 +264,7 @@ func (w *world) note(r *repo.Repository, id int, paper any) objectstore.Hash {
 
 // Witnesses find a node that falls behind, loses a file or dies. They do not blame it for what the ledger's owner does.
 func TestWitnesses(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, 3)
 	a, b, c := w.nodes[0], w.nodes[1], w.nodes[2]
 	var tx objectstore.Hash

@@ -20,6 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -198,6 +199,7 @@ func TestPages(t *testing.T) {
 // TestLongAnswer: a query gives all its rows in one answer, without a limit, and the server does not hold them. If
 // it fails on the way, the client sees that rows are missing.
 func TestLongAnswer(t *testing.T) {
+	tier.Slow(t)
 	m := open(t)
 	server := httptest.NewServer(m)
 	defer server.Close()

@@ -23,6 +23,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/httpapi"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -65,6 +66,7 @@ func serveUntilKilled(dir string) error {
 // TestKilled kills the server again and again while clients send signed calls: make torture sends 10,000. A client that gets no
 // answer sends the same bytes once more. Each answer that was given stands, and each call counts once.
 func TestKilled(t *testing.T) {
+	tier.Slow(t)
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 5))
 	dir, ctx := t.TempDir(), context.Background()

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 )
@@ -201,6 +202,7 @@ func TestValues(t *testing.T) {
 
 // TestBranchesOfATool lets an agent work on branches below agent/. He reaches no other branch, and changes no contract of others.
 func TestBranchesOfATool(t *testing.T) {
+	tier.Slow(t)
 	m := open(t)
 	m.change(dd.Grant{Role: dd.Reader, Pattern: "main", Account: keys.Account(keyOf("agent"))})
 	for _, name := range []string{"agent", "excel"} {

@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // typedTables are valid for a ledger and for PostgreSQL. The column id has another type in each table.
@@ -153,6 +154,7 @@ func (x typedCase) run(t *testing.T, c *pgx.Conn) string {
 
 // TestTypes checks the types of parameters and results, and the rows, of all statements in the table.
 func TestTypes(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := typedMarket(t).user("excel", "market")
 	for _, x := range typedCases(t) {

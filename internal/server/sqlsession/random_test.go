@@ -26,6 +26,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/pgwire"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 )
 
@@ -343,6 +344,7 @@ func viaShell(t *testing.T, steps []step) (got []string) {
 // TestSameAsSQLite sends a random history through the shell, the driver and the port. Each must give the rows, the row counts
 // and the errors that SQLite gives. With AERGO_SOAK=1m it draws histories for so long.
 func TestSameAsSQLite(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	clients := map[string]func(*testing.T, []step) []string{
 		"shell":  viaShell,

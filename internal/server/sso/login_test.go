@@ -20,6 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/ssotest"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -194,6 +195,7 @@ func TestChrisLogsInFromATerminal(t *testing.T) {
 
 // TestForgedLogins: none of these answers lets anybody in, or changes anything.
 func TestForgedLogins(t *testing.T) {
+	tier.Slow(t)
 	part := func(text string) string { return base64.RawURLEncoding.EncodeToString([]byte(text)) }
 	for what, forge := range map[string]func(o *office){
 		"for another client": func(o *office) { o.Spoil = func(says map[string]any) { says["aud"] = "other" } },

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // answer is a response of the issuer that replaces its own. A zero status changes nothing.
@@ -56,6 +57,7 @@ func (o *office) passes(d time.Duration) {
 }
 
 func TestARefusedRenewalRevokes(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, x := range []struct {
 		path string

@@ -21,6 +21,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/storetest"
@@ -123,6 +124,7 @@ func (f *fleet) denied(what string, err error) {
 
 // TestHostsShareAStore: what one host has acknowledged counts on all others at once, rights too.
 func TestHostsShareAStore(t *testing.T) {
+	tier.Slow(t)
 	for name, address := range map[string]func(*testing.T) string{"folder": (*testing.T).TempDir, "s3": storetest.Engine} {
 		t.Run(name, func(t *testing.T) {
 			f, r := newFleet(t, address(t), 3), ledger(t)

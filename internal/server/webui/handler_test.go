@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -359,6 +360,7 @@ func TestEndlessQuery(t *testing.T) {
 
 // TestLongValues has a query make values that would not fit into memory.
 func TestLongValues(t *testing.T) {
+	tier.Slow(t)
 	s := open(t)
 	s.change(dd.SetVisibility{Public: true})
 	q := url.QueryEscape("WITH RECURSIVE c(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM c LIMIT 90) SELECT hex(zeroblob(1000000)) FROM c")
@@ -438,6 +440,7 @@ func TestProofs(t *testing.T) {
 // TestNobodySeesMore has a reader of one branch ask for another one in each way. The answers are those about what does not
 // exist.
 func TestNobodySeesMore(t *testing.T) {
+	tier.Slow(t)
 	s := open(t)
 	s.change(dd.Grant{Role: dd.Reader, Pattern: "main", Account: keys.Account(keyOf("erin"))})
 	if _, err := s.CreateBranch("vault", "main", keyOf("alice"), false); err != nil {

@@ -10,11 +10,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestNamesOfTheFirstRelease holds that each command, flag, setting, route and field of every release is still there, with its type.
 // New ones may be added.
 func TestNamesOfTheFirstRelease(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	now := newShell(t).names(root)
 	files := []string{stored("names-1.0.txt")}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/cli"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // asProgram is set for every program that a shell starts. It makes the test binary act as a build with another SQLite.
@@ -34,6 +35,7 @@ var accuses = regexp.MustCompile(`(?i)AG060\d|not valid|invalid|damaged|forged|t
 // TestAnotherSQLite uses a ledger with a build that has another SQLite. make other-sqlite gives it a real one. Otherwise only the
 // source id differs.
 func TestAnotherSQLite(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newShell(t)
 	other := s.with(must(os.Executable()))

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/lightclient"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/internal/tool/bridge"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -67,6 +68,7 @@ CREATE ACTION twice(:proof BLOB) PUBLIC AS BEGIN CALL c.receive(:proof); CALL c.
 
 // TestAccidentsOfOtherBridges tries the kinds of attack that public reports on bridges describe.
 func TestAccidentsOfOtherBridges(t *testing.T) {
+	tier.Slow(t)
 	tell(t, map[string]story{
 		"double claim, with another proof of the same row (Polygon Plasma, 2021)": func(home, guest *company, id string, sent proof.Parts) {
 			guest.ok(guest.claim("main", "receive", sent))
@@ -194,6 +196,7 @@ func TestAccidentsOfOtherBridges(t *testing.T) {
 
 // TestWaysAroundAProof tries what only this kind of ledger offers: branches, merges, reverts, undo, typed statements, erasure.
 func TestWaysAroundAProof(t *testing.T) {
+	tier.Slow(t)
 	tell(t, map[string]story{
 		"the owner takes a sent row back": func(home, guest *company, id string, sent proof.Parts) {
 			_, err := home.Undo(ctx, home.Key, "main", 1, "")

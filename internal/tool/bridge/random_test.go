@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/internal/tool/bridge"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	cells "github.com/aergo-git/aergo-git/merge"
@@ -58,6 +59,7 @@ func TestTheModelMakesNoMoney(t *testing.T) {
 // TestEachRuleIsNeeded lets the model find a history that makes money without a rule. The same history makes money on real
 // repositories without the rule, and none with it.
 func TestEachRuleIsNeeded(t *testing.T) {
+	tier.Slow(t)
 	for _, rule := range rules {
 		t.Run(rule.name, func(t *testing.T) {
 			tried := 0
@@ -82,6 +84,7 @@ func TestEachRuleIsNeeded(t *testing.T) {
 
 // TestRandomHistoriesMakeNoMoney also demands that no coin is lost: in the end, a relay settles all of them.
 func TestRandomHistoriesMakeNoMoney(t *testing.T) {
+	tier.Slow(t)
 	n, end := seed.New(t), soak()
 	done := map[op]int{}
 	for i := uint64(0); !t.Failed() && (i < 4 || time.Now().Before(end)); i++ {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // failures gives the first line of each failed test's error, "" where it passed.
@@ -29,6 +31,7 @@ func failures(t *testing.T, text string) []string {
 // TestFailures: what does not hold is told with its place; the next test runs
 // all the same and sees nothing of it.
 func TestFailures(t *testing.T) {
+	tier.Slow(t)
 	for _, c := range []struct{ step, want string }{
 		{"CALL sel('tea', 1);", "1:15: contract shop has no action sel; it has: add_item, set_price, sell, price"},
 		{"CALL shp.sell('tea', 1);", "1:15: there is no contract shp here"},

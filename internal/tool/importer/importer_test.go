@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
@@ -418,6 +419,7 @@ func sameDecimal(t *Table, i int, v string) string {
 
 // TestInterrupted interrupts imports after some blocks and continues them.
 func TestInterrupted(t *testing.T) {
+	tier.Slow(t)
 	var b strings.Builder
 	b.WriteString("CREATE TABLE node (id INTEGER PRIMARY KEY, up INTEGER REFERENCES node, text TEXT, n INTEGER DEFAULT 0);\nCREATE TRIGGER count AFTER INSERT ON node BEGIN UPDATE node SET n = n + 1 WHERE id = new.up; END;\n")
 	for i := range 300 {

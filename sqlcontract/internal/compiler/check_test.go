@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestCheckTellsOneMistakeOnce leaves a word out of real contracts. Most times that is
 // one error, and nothing is told that only follows from it.
 func TestCheckTellsOneMistakeOnce(t *testing.T) {
+	tier.Slow(t)
 	files, err := filepath.Glob("../../../internal/tool/templates/*.sql")
 	if err != nil {
 		t.Fatal(err)

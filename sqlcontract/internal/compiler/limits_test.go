@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestLimits builds contracts at a limit, which compile, and past it, which are
@@ -63,6 +64,7 @@ func TestLimits(t *testing.T) {
 
 // TestBombs compiles sources whose work grows faster than their length.
 func TestBombs(t *testing.T) {
+	tier.Slow(t)
 	views := "CREATE TABLE t (a TEXT PRIMARY KEY); CREATE VIEW v0 AS SELECT a FROM t;"
 	for i := range 40 {
 		views += fmt.Sprintf("CREATE VIEW v%d AS SELECT x.a FROM v%d x, v%d y;", i+1, i, i)
