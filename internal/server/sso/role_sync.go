@@ -158,5 +158,5 @@ func (d *Provider) refresh(ctx context.Context, p *userRecord) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	return d.refresh(ctx, p)
+	return d.backend.refresh(ctx, p)
 }
