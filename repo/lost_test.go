@@ -148,8 +148,7 @@ func TestNothingIsLost(t *testing.T) {
 // TestLostOlderLog: a killed process may leave several logs. Where one is gone or damaged
 // that others follow, this is told as a loss, and there is a way on from what stands before it.
 func TestLostOlderLog(t *testing.T) {
-	tier.Slow(t)
-	t.Parallel()
+	tier.Slow(t) // not parallel: the size of a log depends on how many stores are open
 	s := begin(t, repo.Options{})
 	s.deploy("", "notes", "DIALECT 1;\nCREATE TABLE note (id INTEGER PRIMARY KEY, s TEXT);\n"+
 		"CREATE ACTION add(:id INTEGER, :s TEXT) PUBLIC AS BEGIN INSERT INTO note VALUES (:id, :s); END;\n")

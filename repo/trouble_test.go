@@ -91,8 +91,7 @@ func troubled(t *testing.T, seed uint64) *story {
 // TestTroubleOfSQLiteIsNoVerdict has each result of SQLite that speaks of this machine
 // come up at a random statement of all that judges.
 func TestTroubleOfSQLiteIsNoVerdict(t *testing.T) {
-	tier.Slow(t)
-	t.Parallel()
+	tier.Slow(t) // not parallel: sqlite.Fail affects the whole process
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 7))
 	s := troubled(t, seed)

@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -279,6 +280,7 @@ func settles(t *testing.T, seed uint64) {
 
 // TestCopiesSettle draws networks with cut cables, machines that die and new blocks. Afterwards all copies are alike.
 func TestCopiesSettle(t *testing.T) {
+	tier.Slow(t)
 	if s := os.Getenv("AERGO_SEED"); s != "" {
 		seed, err := strconv.ParseUint(s, 10, 64)
 		if err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -294,6 +295,7 @@ func FuzzParts(f *testing.F) {
 
 // TestEndlessAnswers: messages that a receiver keeps, or passes over, do not come for ever.
 func TestEndlessAnswers(t *testing.T) {
+	tier.Slow(t)
 	next := func(r io.Reader) error {
 		from := NewReader(r)
 		for {

@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 }
 
 // quickScripts are the scripts of go test -short. They start no program but aergo.
-var quickScripts = []string{"first_five_minutes", "calls", "clone", "exit_codes", "json", "keys", "taken_back", "token"}
+var quickScripts = []string{"first_five_minutes", "exit_codes", "json", "keys", "taken_back", "token"}
 
 // TestScripts plays the stories in testdata/script: alice, bob and mallory at
 // their shells.

@@ -228,6 +228,7 @@ func TestFollowerReportsTheProducersAnswer(t *testing.T) {
 // TestFollowerWithoutItsProducer writes at a follower that is not connected. A protocol that can say "pending" stores the write.
 // The others fail and store nothing, and succeed when they follow the advice.
 func TestFollowerWithoutItsProducer(t *testing.T) {
+	tier.Slow(t)
 	f := newFollower(t)
 	writers := f.writers()
 	f.ok("replica", "follow", "--end")
