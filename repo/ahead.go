@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/states"
@@ -85,8 +86,8 @@ func (r *Repository) CallAhead(ctx context.Context, key crypto.Signer, what Matt
 	var a answer
 	_, err = r.runAhead(ctx, st.Branch, func(d *draft) (err error) {
 		a, err = d.line(call, t.Header().Account, t.Header().Salt, func() (sqlcontract.VerifiedTransaction, error) { return t, nil })
-		if err == nil && a.err == nil && !a.res.Repeated {
-			a.res.Changes, err = d.changes()
+		if err == nil {
+			err = d.addChanges(&a)
 		}
 		return err
 	})
@@ -94,7 +95,7 @@ func (r *Repository) CallAhead(ctx context.Context, key crypto.Signer, what Matt
 		return st, res, err
 	}
 	if a.settle(objectstore.Hash{}); a.err == nil && !a.res.Repeated {
-		a.err = r.update(func(b objectstore.Batch) (err error) {
+		a.err = r.pipeline.Update(func(b objectstore.Batch) (err error) {
 			if st, err = request.Keep(r.ledger, b, st.Request); err != nil {
 				return err
 			}
@@ -177,11 +178,11 @@ func (r *Repository) runAhead(ctx context.Context, name string, more func(*draft
 	a := &ahead{}
 	var verified []sqlcontract.VerifiedTransaction
 	a.answers, verified = r.verified(waiting)
-	d, err := r.begin(by, r.ledger.Now(), ordinary)
+	d, err := r.begin(by, r.ledger.Now(), commit.Ordinary)
 	if err != nil {
 		return nil, err
 	}
-	defer d.abandon()
+	defer d.Abort()
 	for i, t := range verified {
 		if err := ctx.Err(); err != nil {
 			return nil, err
@@ -201,12 +202,12 @@ func (r *Repository) runAhead(ctx context.Context, name string, more func(*draft
 		if err != nil {
 			return nil, err
 		}
-		a.answers[i].Summary = ledger.Summary(d.session, ledger.Body{Id: t.ID(), Header: t.Header(), Args: t.Arguments()}, receipt)
+		a.answers[i].Summary = ledger.Summary(d.Session(), ledger.Body{Id: t.ID(), Header: t.Header(), Args: t.Arguments()}, receipt)
 		a.answers[i].Result = Result{Transaction: t.ID(), Branch: string(by.record.Name), Receipt: receipt}
 		if a.answers[i].Changes, err = d.changes(); err != nil {
 			return nil, err
 		}
-		d.keyed[t.ID()] = keyed{Call{Contract: t.Header().Contract, Action: t.Header().Action, Args: t.Arguments()}, receipt}
+		d.RecordKeyed(t.ID(), commit.KeyedCall{Contract: t.Header().Contract, Action: t.Header().Action, Args: t.Arguments(), Receipt: receipt})
 	}
 	if more != nil {
 		if err = more(d); errors.Is(err, sqlcontract.ErrFull) {
@@ -214,15 +215,15 @@ func (r *Repository) runAhead(ctx context.Context, name string, more func(*draft
 		}
 		return a, err
 	}
-	made, err := d.session.Seal()
+	made, err := d.Session().Seal()
 	if err != nil {
 		return nil, err
 	}
-	nodes := &aheadNodes{Unstored: states.NewUnstored(r.ledger.States()), base: d.parent.State}
+	nodes := &aheadNodes{Unstored: states.NewUnstored(r.ledger.States()), base: d.Parent().State}
 	if err := made.WriteState(nodes.Add); err != nil {
 		return nil, err
 	}
-	a.at, a.engine = d.parent, r.ledger.Engine().Over(nodes)
+	a.at, a.engine = d.Parent(), r.ledger.Engine().Over(nodes)
 	a.at.State = made.State
 	return a, nil
 }

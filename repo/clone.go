@@ -127,7 +127,7 @@ func (r *Repository) cloned(did Fetched, wanted []string) error {
 	if _, err := branch.Lookup(r.ledger.Store(), branch.Main); err == nil {
 		current = branch.Main
 	}
-	return r.update(func(b objectstore.Batch) error {
+	return r.pipeline.Update(func(b objectstore.Batch) error {
 		if err := b.SetRef(refCloning, []byte{1}, nil); err != nil {
 			return err
 		}

@@ -62,7 +62,7 @@ func (r *Repository) collect(ctx context.Context, at int64, now, dry bool) (g Ga
 	gone, err := r.collectBlocks(ctx, at, now, true, &g)
 	if err != nil || g.Blocks+g.Waiting > 0 {
 		g = Garbage{}
-		done := r.alone()
+		done := r.pipeline.Exclusive()
 		gone, err = r.collectBlocks(ctx, at, now, dry, &g)
 		done()
 	}
@@ -75,7 +75,7 @@ func (r *Repository) collect(ctx context.Context, at int64, now, dry bool) (g Ga
 	if g.Files, err = r.collectFiles(ctx, dry); err != nil {
 		return g, err
 	}
-	defer r.alone()()
+	defer r.pipeline.Exclusive()()
 	if err := r.collectDirectories(at, dry, &g); err != nil {
 		return g, err
 	}
@@ -334,23 +334,7 @@ func (r *Repository) collectTrees(dry bool, g *Garbage) error {
 	for _, rec := range records {
 		live[rec.ID] = true
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if err := r.settleWork(); err != nil {
-		return err
-	}
-	r.trees = slices.DeleteFunc(r.trees, func(b *openBranch) bool {
-		if live[b.id] {
-			return false
-		}
-		g.Trees++
-		if dry {
-			return false
-		}
-		err = errors.Join(err, b.close(), os.RemoveAll(b.folder))
-		delete(r.branches, b.id)
-		return true
-	})
+	g.Trees, err = r.pipeline.PruneTrees(live, dry)
 	return err
 }
 
@@ -368,7 +352,7 @@ func (r *Repository) sizes() (s Sizes, err error) {
 	if err != nil || r.dir == "" {
 		return s, err
 	}
-	s.States, s.Trees = states.Bytes, bytesBelow(r.workDir())
+	s.States, s.Trees = states.Bytes, bytesBelow(r.pipeline.TreeDir())
 	s.Blocks = max(0, bytesBelow(filepath.Join(r.dir, metaDir, "db"))-s.States)
 	return s, nil
 }

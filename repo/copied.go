@@ -126,7 +126,7 @@ func (r *Repository) compare(from *sync.Reader, did *Fetched) error {
 	if err != nil {
 		return err
 	}
-	return r.update(func(b objectstore.Batch) error {
+	return r.pipeline.Update(func(b objectstore.Batch) error {
 		if !did.directory.IsZero() && !slices.Contains(from.Producers, string(state.Producer())) {
 			if err := goesOn(b, l.Store(), l.ID()); err != nil {
 				return err

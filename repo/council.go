@@ -155,7 +155,7 @@ func (r *Repository) store(ctx context.Context, on branch.ID, q request.Request)
 }
 
 func (r *Repository) keepNew(q request.Request) error {
-	return r.update(func(b objectstore.Batch) error { return request.KeepNew(r.ledger, b, []request.Request{q}) })
+	return r.pipeline.Update(func(b objectstore.Batch) error { return request.KeepNew(r.ledger, b, []request.Request{q}) })
 }
 
 // callTogether is Call on a branch that several producers make together.

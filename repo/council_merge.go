@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -89,7 +90,7 @@ func (r *Repository) settleTogether(ctx context.Context, key crypto.Signer, by s
 	if err != nil && !fault.Is(err, fault.OutcomeUnknown) {
 		return res, err
 	}
-	return res, errors.Join(err, r.update(func(b objectstore.Batch) error { return r.dropMerge(b, by.record.ID) }))
+	return res, errors.Join(err, r.pipeline.Update(func(b objectstore.Batch) error { return r.dropMerge(b, by.record.ID) }))
 }
 
 // mayMergeTogether checks that the requesting account has the right to merge, because no producer decides about the merge.
@@ -120,11 +121,11 @@ func (r *Repository) isApproved(by signer, st request.Status) error {
 		return err
 	}
 	ask.choose, ask.turn = []objectstore.Account{st.Account}, &validator.Turn{Onto: head}
-	d, err := r.begin(ask, r.ledger.Now(), automatic)
+	d, err := r.begin(ask, r.ledger.Now(), commit.ReplayMerge)
 	if err != nil {
 		return err
 	}
-	defer d.abandon()
+	defer d.Abort()
 	kind := branch.Automatic
 	if st.Merging().ByCell {
 		kind = branch.Consistent
@@ -367,12 +368,12 @@ func pickLess(rec branch.Record) error {
 
 // pickAsked runs the transactions of a requested cherry-pick in one block. For a preview it does not store the block.
 func (r *Repository) pickAsked(ctx context.Context, by signer, m request.Merging, at time.Time) (MergeResult, error) {
-	d, err := r.begin(by, at, picked)
+	d, err := r.begin(by, at, commit.Pick)
 	if err != nil {
 		return MergeResult{}, err
 	}
-	defer d.abandon()
-	res := MergeResult{Merged: ledger.Merged{Kind: branch.Picked.String(), Target: d.parent.ID}, Blocks: 1}
+	defer d.Abort()
+	res := MergeResult{Merged: ledger.Merged{Kind: branch.Picked.String(), Target: d.Parent().ID}, Blocks: 1}
 	if _, _, err := d.mayBring(branch.Picked, objectstore.Hash{}); err != nil {
 		return res, err
 	}
@@ -429,11 +430,11 @@ func (r *Repository) tryRevert(by signer, rev, transaction string) (res RevertRe
 	if err != nil {
 		return res, patch, err
 	}
-	d, err := r.begin(ask, r.ledger.Now(), ordinary)
+	d, err := r.begin(ask, r.ledger.Now(), commit.Ordinary)
 	if err != nil {
 		return res, patch, err
 	}
-	defer d.abandon()
+	defer d.Abort()
 	d.party, d.state = by.party, by.state
 	return d.revert(rev, transaction)
 }

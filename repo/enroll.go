@@ -15,7 +15,7 @@ func (s Node) Enroll(registrar crypto.Signer, list ...dd.Change) error {
 	if len(list) == 0 {
 		return nil
 	}
-	defer s.alone()()
+	defer s.pipeline.Exclusive()()
 	head, err := s.ledger.DD().Head()
 	if err != nil {
 		return err

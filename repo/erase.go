@@ -73,7 +73,7 @@ func (r *Repository) eraseDue() error {
 	if err := forget(); err != nil {
 		return err
 	}
-	return r.update(func(b objectstore.Batch) error { return b.SetIndex([]byte(deletedKey), nil) })
+	return r.pipeline.Update(func(b objectstore.Batch) error { return b.SetIndex([]byte(deletedKey), nil) })
 }
 
 // GitDir is the folder for the ledger's git commits. They have values of the ledger, so an erasure deletes it.
@@ -110,7 +110,7 @@ func (r *Repository) followErased(b objectstore.Batch, before, after dd.State) e
 
 // eraseAlone deletes erased values. files tells whether files may have the bytes still.
 func (r *Repository) eraseAlone() (files bool, err error) {
-	defer r.alone()()
+	defer r.pipeline.Exclusive()()
 	due, err := r.noted(eraseKey)
 	if err != nil {
 		return false, err
@@ -163,7 +163,7 @@ func (r *Repository) erasing() (rows []ledger.HeldRow, err error) {
 	return rows, err
 }
 
-// erase deletes erased values. The caller holds alone.
+// erase deletes erased values. The caller holds Exclusive.
 func (r *Repository) erase() error {
 	ids, err := r.ledger.ErasedIDs()
 	if err != nil {
@@ -376,12 +376,9 @@ func (r *Repository) eraseStates(rows []ledger.HeldRow) error {
 		}
 		return false, nil
 	})
-	if err != nil || r.dir == "" || r.untouched {
-		return err
+	if err == nil {
+		_, err = r.pipeline.ResetTrees()
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	_, err = r.renewWork()
 	return err
 }
 

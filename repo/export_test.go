@@ -1,13 +1,12 @@
 package repo
 
 import (
-	"time"
-
 	"context"
 	"crypto"
 	"fmt"
 	"io"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
@@ -44,7 +44,7 @@ func SetRoundTime(t *testing.T, round time.Duration) { set(t, &validator.RoundTi
 func SetFinalWait(t *testing.T, wait time.Duration) { set(t, &finalWait, wait) }
 
 // SetStretch changes how long blocks follow each other without a pause, until the test ends.
-func SetStretch(t *testing.T, most time.Duration) { set(t, &mostStretch, most) }
+func SetStretch(t *testing.T, most time.Duration) { set(t, &commit.MaxGroupTime, most) }
 
 func set(t *testing.T, what *time.Duration, now time.Duration) {
 	was := *what
@@ -75,7 +75,7 @@ func (r *Repository) Direct(key crypto.Signer, change dd.Change) error {
 // Order makes a directory block by a producer of one change that an author
 // signed.
 func (r *Repository) Order(producer, author crypto.Signer, change dd.Change) error {
-	defer r.alone()()
+	defer r.pipeline.Exclusive()()
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ func (r *Repository) State() (dd.State, error) { return r.ledger.DD().Head() }
 
 // Append makes a directory block of signed operations, by whoever may.
 func (r *Repository) Append(producer crypto.Signer, ops ...dd.SignedOperation) error {
-	defer r.alone()()
+	defer r.pipeline.Exclusive()()
 	batch := r.ledger.Store().NewBatch()
 	defer batch.Close()
 	if _, err := r.ledger.DD().Append(batch, r.ledger.Now().UnixMilli(), ops, nil, producer); err != nil {
@@ -238,20 +238,14 @@ func (r *Repository) Queued(name string) int {
 	if err != nil {
 		return 0
 	}
-	on, n := r.branch(rec.ID), 0
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, l := range on.lines {
-		n += int(l.open.Load())
-	}
-	return n
+	return r.pipeline.Queued(rec.ID)
 }
 
 // Overfill brings more calls to the current branch than can wait for it, and returns the refusal.
 func Overfill(r *Repository, key crypto.Signer) error {
 	by, err := r.signer(key, "")
 	if err == nil {
-		_, err = r.bring(&brought{by: by, n: maxWaiting + 1})
+		_, err = r.enqueue(by, commit.Submission{Len: commit.MaxQueued + 1}, nil)
 	}
 	return err
 }

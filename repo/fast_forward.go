@@ -17,14 +17,14 @@ import (
 // be on the source's line, and the newest directory must allow the new blocks on the branch.
 func (d *draft) mayFastForward(source objectstore.Hash) (bool, error) {
 	r := d.r
-	if ok, err := r.ledger.History().OnLine(d.parent.ID, source); !ok || err != nil {
+	if ok, err := r.ledger.History().OnLine(d.Parent().ID, source); !ok || err != nil {
 		return false, err
 	}
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return false, err
 	}
-	in, err := audit.ClaimsOf(r.ledger.History(), d.parent.ID, source, r.ledger.ID(), d.record)
+	in, err := audit.ClaimsOf(r.ledger.History(), d.Parent().ID, source, r.ledger.ID(), d.record)
 	if err == nil {
 		err = in.Allowed(state, func(s dd.State, right dd.Right, a objectstore.Account, rec branch.Record) error {
 			return dd.Decide(s, ledger.Question(right, a, rec))
@@ -38,5 +38,5 @@ func (d *draft) mayFastForward(source objectstore.Hash) (bool, error) {
 
 // fastForward moves the head to an existing block.
 func (d *draft) fastForward(to objectstore.Hash) error {
-	return d.r.ledger.Store().Update(func(b objectstore.Batch) error { return branch.Advance(b, d.record.ID, d.parent.ID, to) })
+	return d.r.ledger.Store().Update(func(b objectstore.Batch) error { return branch.Advance(b, d.record.ID, d.Parent().ID, to) })
 }

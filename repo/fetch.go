@@ -118,7 +118,7 @@ func (r *Repository) Fetch(ctx context.Context, from Source, o FetchOptions) (di
 		if len(list[0].blocks)+len(list[0].other) == 0 {
 			return nil
 		}
-		defer r.alone()()
+		defer r.pipeline.Exclusive()()
 		_, err := r.takeChains(&did.Directory, list[0].blocks, list[0].other, r.ledger.Now().UnixMilli())
 		return err
 	})
@@ -437,8 +437,8 @@ func (r *Repository) saveBranch(in *arriving, is *FetchedBranch) error {
 	if err := in.ledger.States().Close(); err != nil { // store the state of the new head if the last stored state is far away
 		return err
 	}
-	defer r.changed.Send() // also for requests of blocks that a branch has left
-	defer r.alone()()      // no block is made while heads move
+	defer r.changed.Send()         // also for requests of blocks that a branch has left
+	defer r.pipeline.Exclusive()() // no block is made while heads move
 	return in.db.Save()
 }
 

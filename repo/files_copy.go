@@ -50,7 +50,7 @@ func (r *Repository) fetchFiles(ctx context.Context, from Source, o FetchOptions
 		if without {
 			was, is = is, was
 		}
-		if err := r.update(func(b objectstore.Batch) error { return b.SetRef(refNoFiles, was, is) }); err != nil {
+		if err := r.pipeline.Update(func(b objectstore.Batch) error { return b.SetRef(refNoFiles, was, is) }); err != nil {
 			return err
 		}
 		without = !without
@@ -116,7 +116,7 @@ func (r *Repository) wantFiles() error {
 	if len(lacks) == 0 {
 		return nil
 	}
-	return r.update(func(b objectstore.Batch) error {
+	return r.pipeline.Update(func(b objectstore.Batch) error {
 		for _, name := range lacks {
 			if err := ledger.WantFile(b, name); err != nil {
 				return err
@@ -138,7 +138,7 @@ func (r *Repository) takeFiles(ctx context.Context, from fileSource, names []obj
 			return 0, len(names), err
 		}
 	}
-	err = r.update(func(b objectstore.Batch) error {
+	err = r.pipeline.Update(func(b objectstore.Batch) error {
 		for _, name := range names {
 			missing, err := r.files.Lacks(name)
 			if err != nil {

@@ -367,7 +367,7 @@ func (s Node) NoteFile(by objectstore.Account, name objectstore.Hash) error {
 		return err
 	}
 	f := sharedFiles{account: by}
-	return s.update(func(b objectstore.Batch) (err error) {
+	return s.pipeline.Update(func(b objectstore.Batch) (err error) {
 		for _, id := range parts {
 			err = errors.Join(err, b.SetIndex(f.sentKey(id), []byte{}))
 		}

@@ -215,7 +215,7 @@ func (p *pair) answered() error {
 }
 
 func (p *pair) drop(ids []objectstore.Hash) error {
-	return p.update(func(b objectstore.Batch) error { return request.Drop(p.ledger, b, ids...) })
+	return p.pipeline.Update(func(b objectstore.Batch) error { return request.Drop(p.ledger, b, ids...) })
 }
 
 // showed updates there with the heads that the other copy showed in a fetch.

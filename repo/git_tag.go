@@ -39,7 +39,7 @@ func (s Node) KeepGitTag(id branch.ID, tag []byte) error {
 	if s.ledger.Store().Writable() != nil {
 		return nil // the tag is still good for Git
 	}
-	return s.update(func(b objectstore.Batch) error { return keepGitTag(s.ledger, b, id, tag) })
+	return s.pipeline.Update(func(b objectstore.Batch) error { return keepGitTag(s.ledger, b, id, tag) })
 }
 
 // takeGitTag stores the tag that came with a head.

@@ -43,7 +43,7 @@ func (d *draft) join(outcomes []merge.Outcome) ([]Joined, error) {
 	}
 	var list []Joined
 	for _, name := range names {
-		ours, _, version, err := d.session.Contract(name)
+		ours, _, version, err := d.Session().Contract(name)
 		if err != nil {
 			return nil, err
 		}
@@ -59,7 +59,7 @@ func (d *draft) join(outcomes []merge.Outcome) ([]Joined, error) {
 		if theirs.Source == ours.Source {
 			continue
 		}
-		base, err := sqlcontract.CommonVersion(prolly.Load(d.r.ledger.Nodes(), d.parent.State).Get, there.Get, name)
+		base, err := sqlcontract.CommonVersion(prolly.Load(d.r.ledger.Nodes(), d.Parent().State).Get, there.Get, name)
 		if err != nil {
 			return nil, err
 		}

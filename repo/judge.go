@@ -344,7 +344,7 @@ func (r *Repository) runKept(ctx context.Context, producer crypto.Signer) error 
 		}
 	}
 	answers, err := r.Node(producer).Accept(ctx, "", list)
-	return errors.Join(err, r.update(func(b objectstore.Batch) error {
+	return errors.Join(err, r.pipeline.Update(func(b objectstore.Batch) error {
 		for i, a := range answers {
 			why, err := r.refuses(producer, list[i], a.Err)
 			if err != nil {
@@ -370,7 +370,7 @@ func (j *judge) hear(q request.Request) error {
 	if err := q.Refused.Verify(state, q); err != nil {
 		return fault.New(fault.PermissionDenied, "Only its producer can refuse a request.", "%w", err)
 	}
-	if err := j.update(func(b objectstore.Batch) error { return request.Refuse(j.ledger, b, q.ID(), q.Refused) }); err != nil {
+	if err := j.pipeline.Update(func(b objectstore.Batch) error { return request.Refuse(j.ledger, b, q.ID(), q.Refused) }); err != nil {
 		return err
 	}
 	return q.Refused.Fault()
@@ -468,7 +468,7 @@ func (r *Repository) keepOthers(list []request.Request) (refused []error, err er
 	}
 	r.seats.Again(list...)
 	refused = make([]error, len(list))
-	return refused, r.update(func(b objectstore.Batch) error { // nobody else stores requests meanwhile
+	return refused, r.pipeline.Update(func(b objectstore.Batch) error { // nobody else stores requests meanwhile
 		box, err := request.OpenBox(r.ledger)
 		if err != nil {
 			return err

@@ -83,7 +83,7 @@ func (r *Repository) leave(ctx context.Context, rec branch.Record) (*Left, error
 	}
 	defer in.close()
 	defer r.changed.Send()
-	defer r.alone()()
+	defer r.pipeline.Exclusive()()
 	state, err := in.ledger.DD().Head()
 	if err != nil {
 		return nil, err

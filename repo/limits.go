@@ -1,32 +1,19 @@
 package repo
 
-import "time"
+import (
+	"time"
+
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
+)
 
 // DefaultBlockSize is the number of transactions that a Writer puts into one block.
-const DefaultBlockSize = 1000
+const DefaultBlockSize = commit.BlockSize
 
 // maxBlockSize is the largest block size of a Writer, because a block must fit one synced batch and one list object.
 const maxBlockSize = 20_000
 
-// maxWaiting is how many calls can wait for the blocks of a branch. One account can have half of
-// them.
-const maxWaiting = 20_000
-
-// much is the number of queued calls at which the next block starts while its parent is still being synced.
-const much = 32
-
-// mostStretch is how long a stretch of calls can delay merges and changes of the directory. Tests change it.
-var mostStretch = 50 * time.Millisecond
-
 // defaultWait is how long Open waits for another process.
 const defaultWait = 10 * time.Second
-
-// openTrees is the number of branches whose working tree stays open. Each open contract needs a few
-// file handles.
-const openTrees = 8
-
-// maxTouch is how long blocks of other branches wait while people have to touch their keys.
-const maxTouch = 10 * time.Second
 
 // quickTransactions is the maximum number of transactions of an origin that InitPrivate executes
 // again, which takes about ten seconds. If there are more, it checks only states and signatures;

@@ -33,43 +33,22 @@ func MeaningChanged(err error) bool {
 	return fault.Is(err, sqlcontract.CodeMeaningChanged) || fault.Is(err, sqlcontract.CodeKeyChanged)
 }
 
-// newGuard returns a guard for a block on target. stored may be nil, see merge.Sources.
-func (r *Repository) newGuard(target objectstore.Hash, stored func() error) *merge.Guard {
-	states := r.ledger.ContractStates()
-	return merge.NewGuard(r.ledger.PastOf(target), merge.Sources{Scan: r.ledger.Store().ScanIndex, Stored: stored,
-		Contracts: func(block objectstore.Hash) (objectstore.Hash, error) {
-			b, err := r.ledger.History().Read(block)
-			if err != nil {
-				return objectstore.Hash{}, err
-			}
-			return states.Of(b)
-		}})
-}
-
-// replayGuard returns the guard of the draft's session.
-func (d *draft) replayGuard() *merge.Guard {
-	if d.replays == nil {
-		d.replays = d.r.newGuard(d.parent.ID, d.below)
-	}
-	return d.replays
-}
-
 // past returns the history for a merge or a cherry-pick in the draft.
 func (d *draft) past() (*merge.Past, error) {
-	directory, err := d.r.ledger.DD().At(d.directory)
+	directory, err := d.r.ledger.DD().At(d.Directory())
 	if err != nil {
 		return nil, err
 	}
-	past := d.r.ledger.PastFor(directory, d.parent.ID)
+	past := d.r.ledger.PastFor(directory, d.Parent().ID)
 	if !d.r.allowChanged {
-		past.Guard = d.replayGuard()
+		past.Guard = d.Guard()
 	}
 	return past, nil
 }
 
 // stopped returns the calls that the guard has kept out of the draft.
 func (d *draft) stopped() (list []ledger.CallSummary) {
-	for _, stop := range d.replayGuard().Stopped {
+	for _, stop := range d.Guard().Stopped {
 		list = append(list, d.stopSummary(stop))
 	}
 	return list
@@ -77,7 +56,7 @@ func (d *draft) stopped() (list []ledger.CallSummary) {
 
 func (d *draft) stopSummary(stop merge.Stop) ledger.CallSummary {
 	t := stop.Transaction
-	text := ledger.Body{Id: t.ID(), Header: t.Header(), Args: t.Arguments()}.Text(d.session)
+	text := ledger.Body{Id: t.ID(), Header: t.Header(), Args: t.Arguments()}.Text(d.Session())
 	return ledger.CallSummary{Transaction: t.ID(), Text: text, Account: t.Header().Account, Code: stop.Code, Reason: stop.Cause}
 }
 
@@ -115,16 +94,16 @@ const pickAdvice = "Add --skip-changed to pick the other calls. Then make the sk
 func (d *draft) branchAdvice(source objectstore.Hash, then string) string {
 	name := "redo-" + source.Short()
 	return fmt.Sprintf("Copy the other calls to a new branch: aergo branch %[1]s %[2]s && aergo cherry-pick ..%[3]s --into %[1]s --skip-changed\n"+
-		"Make the skipped calls again on %[1]s, and %[4]s.\n%[5]s", name, d.parent.ID.Short(), source.Short(), then, allowAdvice)
+		"Make the skipped calls again on %[1]s, and %[4]s.\n%[5]s", name, d.Parent().ID.Short(), source.Short(), then, allowAdvice)
 }
 
 // runSigned runs a transaction in an ordinary block. It refuses a call whose recorded basis does not hold any more.
 func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receipt, error) {
 	if len(t.Header().Extensions) == 0 || d.r.allowChanged {
-		return d.session.Run(t)
+		return d.Session().Run(t)
 	}
-	g := d.replayGuard()
-	receipt, err := g.Run(d.session, t)
+	g := d.Guard()
+	receipt, err := g.Run(d.Session(), t)
 	if !errors.Is(err, sqlcontract.ErrDeclined) {
 		return receipt, err
 	}
@@ -153,7 +132,7 @@ func (r *Repository) basisOf(ctx context.Context, s dd.State, by signer, q sqlco
 	if len(waiting) > 0 || sqlcontract.IsTyped(q.Action) {
 		var b sqlcontract.Basis
 		_, err = r.runAhead(ctx, string(by.record.Name), func(d *draft) (err error) {
-			b, err = d.replayGuard().BasisFor(d.session, q)
+			b, err = d.Guard().BasisFor(d.Session(), q)
 			return err
 		})
 		if !fault.Is(err, branch.ShallowCode) { // without the rows, the sender has not seen any results either

@@ -25,7 +25,7 @@ const _ = uint(branch.MaxVerdicts - sqlcontract.MaxTransactions)
 // single source block does not fit, bring merges it all the same, and excludes the transactions for
 // which there is no room (AG0423).
 func (d *draft) bring(ctx context.Context, source objectstore.Hash, strict bool) (branch.MergeRecord, []merge.Outcome, error) {
-	part, steps, err := d.r.fitting(source, d.parent.ID, false, d.most())
+	part, steps, err := d.r.fitting(source, d.Parent().ID, false, d.most())
 	if err != nil {
 		return branch.MergeRecord{}, nil, err
 	}
@@ -46,7 +46,7 @@ func (d *draft) bring(ctx context.Context, source objectstore.Hash, strict bool)
 		if part, err = d.r.back(part, back); err != nil {
 			return record, nil, err
 		}
-		if err := d.again(); err != nil {
+		if err := d.Restart(nil); err != nil {
 			return record, nil, err
 		}
 	}
@@ -125,7 +125,7 @@ func (r *Repository) takes(room *sqlcontract.Room, b branch.Block) (bool, error)
 // tooMuch returns the error for a merge by cell that does not fit one block. It names a smaller
 // part if one fits.
 func (d *draft) tooMuch(source objectstore.Hash) error {
-	part, steps, err := d.r.fitting(source, d.parent.ID, true, 0)
+	part, steps, err := d.r.fitting(source, d.Parent().ID, true, 0)
 	if err != nil {
 		return err
 	}

@@ -73,7 +73,7 @@ func FuzzOpenMerge(f *testing.F) {
 		if name != "" && len(name) < 100 {
 			refs[ledger.OpenRef(rec.ID)+"/"+name[1:]] = choice
 		}
-		err := r.update(func(b objectstore.Batch) error {
+		err := r.pipeline.Update(func(b objectstore.Batch) error {
 			for name, value := range refs {
 				if len(value) > 0 {
 					if err := objectstore.ReplaceRef(b, r.ledger.Store(), name, value); err != nil {

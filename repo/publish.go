@@ -73,7 +73,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 	} else if b.Ledger != r.ledger.ID() && at != r.ledger.Parts()[1].Newest {
 		return word, ofTheOrigin("block "+at.Short(), b.Ledger)
 	}
-	defer r.alone()()
+	defer r.pipeline.Exclusive()()
 	rec, head, err := r.publisher(at, rev)
 	if err != nil {
 		return word, err
@@ -148,7 +148,7 @@ func (r *Repository) notGivenUp(st dd.Statement, at objectstore.Hash) (bool, err
 	return uint64(b.Number) <= known.Anchor.Number, err
 }
 
-// publishHead publishes the head of a branch with the key of its producer. The caller holds alone.
+// publishHead publishes the head of a branch with the key of its producer. The caller holds Exclusive.
 func (r *Repository) publishHead(key crypto.Signer, rec branch.Record) (dd.Statement, []byte, error) {
 	fail := func(err error) (dd.Statement, []byte, error) { return dd.Statement{}, nil, err }
 	state, err := r.ledger.DD().Head()

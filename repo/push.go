@@ -171,7 +171,7 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 			judged = append(judged, a)
 		}
 	}
-	err = r.update(func(b objectstore.Batch) error {
+	err = r.pipeline.Update(func(b objectstore.Batch) error {
 		for i, v := range verdicts {
 			if v.Word != sync.Waiting {
 				continue

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -139,7 +140,7 @@ func (r *Repository) runAgain(ctx context.Context, key crypto.Signer, in *Reposi
 	if err != nil {
 		return nil, err
 	}
-	guard, repeated := r.newGuard(r.ledger.Parts()[1].Newest, nil), map[objectstore.Hash]objectstore.Hash{} // ids here -> ids there
+	guard, repeated := commit.NewGuard(r.ledger, r.ledger.Parts()[1].Newest, nil), map[objectstore.Hash]objectstore.Hash{} // ids here -> ids there
 	for _, id := range ids {
 		b, err := r.ledger.History().Read(id)
 		if err != nil {

@@ -61,7 +61,7 @@ func (r *Repository) Ask(ctx context.Context, key crypto.Signer, what Matter, as
 // Keep stores a request while it waits for signatures, and joins it with stored copies.
 // request.Kept lists the stored requests.
 func (r *Repository) Keep(q request.Request) (st request.Status, err error) {
-	err = r.update(func(b objectstore.Batch) (err error) {
+	err = r.pipeline.Update(func(b objectstore.Batch) (err error) {
 		st, err = request.Keep(r.ledger, b, q)
 		return err
 	})
@@ -70,7 +70,7 @@ func (r *Repository) Keep(q request.Request) (st request.Status, err error) {
 
 // Drop deletes a stored request. Copies elsewhere stay valid.
 func (r *Repository) Drop(id objectstore.Hash) error {
-	return r.update(func(b objectstore.Batch) error { return request.Drop(r.ledger, b, id) })
+	return r.pipeline.Update(func(b objectstore.Batch) error { return request.Drop(r.ledger, b, id) })
 }
 
 func (c Call) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {

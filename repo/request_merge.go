@@ -182,7 +182,7 @@ func (r *Repository) dropMerged() error {
 	}); err != nil || len(gone) == 0 {
 		return err
 	}
-	return r.update(func(b objectstore.Batch) error { return request.Drop(r.ledger, b, gone...) })
+	return r.pipeline.Update(func(b objectstore.Batch) error { return request.Drop(r.ledger, b, gone...) })
 }
 
 // mergesAlone tells whether a server may make a requested merge without review by a person. The requesting account must have the

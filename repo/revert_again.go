@@ -63,7 +63,7 @@ func (d *draft) revertOf(id objectstore.Hash) ([]objectstore.Hash, error) {
 // notReverted fails (AG0721) if an earlier revert undid one of the listed changes, unless that revert
 // was reverted itself. named is the block or transaction to revert.
 func (d *draft) notReverted(named objectstore.Hash, of []objectstore.Hash) error {
-	past := d.r.ledger.PastOf(d.parent.ID)
+	past := d.r.ledger.PastOf(d.Parent().ID)
 	by, err := past.AlreadyReverted(of)
 	if err != nil || by.IsZero() {
 		return err
@@ -79,7 +79,7 @@ func (d *draft) notReverted(named objectstore.Hash, of []objectstore.Hash) error
 // inForce fails (AG0721) if a change has no effect on this branch. This happens if a merge excluded
 // the call or gave it another effect, or if a merge by cell removed the effect.
 func (d *draft) inForce(b branch.Block, of []objectstore.Hash) error {
-	own, err := d.r.ledger.History().OnLine(b.ID, d.parent.ID)
+	own, err := d.r.ledger.History().OnLine(b.ID, d.Parent().ID)
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (d *draft) inForce(b branch.Block, of []objectstore.Hash) error {
 		if own && i < 0 { // the transaction is in a block that b merged
 			continue
 		}
-		block, position, err := d.r.ledger.PastOf(d.parent.ID).Execution(id)
+		block, position, err := d.r.ledger.PastOf(d.Parent().ID).Execution(id)
 		if err != nil {
 			return err
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	syncing "github.com/aergo-git/aergo-git/sync"
@@ -33,9 +34,11 @@ type seated struct {
 	rec branch.Record
 }
 
-func (s seated) Changed() <-chan struct{}                          { return s.r.changed.Next() }
-func (s seated) Update(change func(objectstore.Batch) error) error { return s.r.update(change) }
-func (s seated) Place() (string, error)                            { return s.r.votesHere() }
+func (s seated) Changed() <-chan struct{} { return s.r.changed.Next() }
+func (s seated) Update(change func(objectstore.Batch) error) error {
+	return s.r.pipeline.Update(change)
+}
+func (s seated) Place() (string, error) { return s.r.votesHere() }
 
 func (s seated) Approve(a dd.SignedApproval, id objectstore.Hash) error {
 	_, err := s.r.keepApproval(a, id)
@@ -44,7 +47,7 @@ func (s seated) Approve(a dd.SignedApproval, id objectstore.Hash) error {
 
 func (r *Repository) votesDir() string { return filepath.Join(r.dir, metaDir, "votes") }
 
-// votesHere identifies the repository's folder with placeOf.
+// votesHere identifies the repository's folder with commit.FolderIdentity.
 func (r *Repository) votesHere() (string, error) {
 	if r.dir == "" {
 		return "", nil
@@ -53,17 +56,14 @@ func (r *Repository) votesHere() (string, error) {
 		return "", err
 	}
 	dir := r.votesDir()
-	here, err := placeOf(dir)
+	here, err := commit.FolderIdentity(dir)
 	if !errors.Is(err, os.ErrNotExist) {
 		return here, err
 	}
-	if err = os.MkdirAll(dir, 0o700); err == nil {
-		err = os.WriteFile(filepath.Join(dir, markFile), nil, 0o600)
-	}
-	if err != nil {
+	if err := commit.MarkFolder(dir); err != nil {
 		return "", fmt.Errorf("marking the folder of a producer: %w", err)
 	}
-	return placeOf(dir)
+	return commit.FolderIdentity(dir)
 }
 
 // maker returns the signer of a block in a turn.
@@ -96,13 +96,13 @@ func (s seated) Run(ctx context.Context, turn *validator.Turn, calls []sqlcontra
 	}
 	verified, invalid := s.r.ledger.Verifier().VerifyAll(calls)
 	refused := make([]error, len(calls))
-	d, err := s.r.begin(by, s.r.ledger.Now(), ordinary)
+	d, err := s.r.begin(by, s.r.ledger.Now(), commit.Ordinary)
 	if err != nil {
 		return ran, err
 	}
-	defer d.abandon()
+	defer d.Abort()
 	until := time.Now().Add(validator.RoundTime / 4)
-	_, err = d.runAll(0, len(calls), func(d *draft, i int) error {
+	_, err = d.RunAll(0, len(calls), func(i int) error {
 		if invalid[i] != nil || time.Now().After(until) {
 			return nil
 		}
@@ -115,8 +115,8 @@ func (s seated) Run(ctx context.Context, turn *validator.Turn, calls []sqlcontra
 	if err != nil {
 		return ran, err
 	}
-	ran = validator.Ran{OnHead: d.parent.ID == d.head, Invalid: invalid, Refused: refused}
-	if turn == nil || d.session.Len() == 0 {
+	ran = validator.Ran{OnHead: d.Parent().ID == d.Head(), Invalid: invalid, Refused: refused}
+	if turn == nil || d.Session().Len() == 0 {
 		return ran, nil
 	}
 	block, err := d.finish(ctx, nil)
@@ -241,7 +241,7 @@ func (s seated) takeOnce(ctx context.Context, last objectstore.Hash, body []byte
 	if err := in.ledger.States().Save(); err != nil {
 		return nil, err
 	}
-	defer r.alone()()
+	defer r.pipeline.Exclusive()()
 	return blocks, in.db.Save()
 }
 
@@ -272,7 +272,7 @@ func (s seated) takeDirectory(c chain) error {
 		return err
 	}
 	defer s.r.changed.Send()
-	defer s.r.alone()()
+	defer s.r.pipeline.Exclusive()()
 	_, err := s.r.takeChains(&Taken{}, c.blocks, c.other, s.r.ledger.Now().UnixMilli())
 	return err
 }
@@ -291,41 +291,37 @@ func (s seated) execute(ctx context.Context, blocks []objectstore.Hash) ([]objec
 			others = append(others, id)
 		}
 	}
-	others, err := s.executeIn(ctx, s.r.branch(sources), others)
+	others, err := s.executeIn(ctx, commit.SourceLane, others)
 	if err != nil {
 		return nil, err
 	}
-	own, err = s.executeIn(ctx, s.r.branch(s.rec.ID), own)
+	own, err = s.executeIn(ctx, s.rec.ID, own)
 	return append(others, own...), err
 }
 
-func (s seated) executeIn(ctx context.Context, on *openBranch, blocks []objectstore.Hash) (skipped []objectstore.Hash, err error) {
-	if len(blocks) == 0 {
-		return nil, nil
-	}
+// executeIn executes blocks in the working tree of the branch on.
+func (s seated) executeIn(ctx context.Context, on branch.ID, blocks []objectstore.Hash) (skipped []objectstore.Hash, err error) {
 	r := s.r
-	defer r.take(on)()
-	blocks = slices.DeleteFunc(blocks, func(id objectstore.Hash) bool {
+	executed := func(id objectstore.Hash) bool {
 		_, err := r.ledger.Store().Index(unexecutedIndex(id))
 		return errors.Is(err, objectstore.ErrNotFound)
-	})
-	if len(blocks) == 0 {
+	}
+	if blocks = slices.DeleteFunc(blocks, executed); len(blocks) == 0 {
 		return nil, nil
 	}
-	head, err := branch.Head(r.ledger.Store(), s.rec.ID)
+	err = r.pipeline.WithTree(on, s.rec.ID, r.slow, func(tree *sqlcontract.Tree) (err error) {
+		if blocks = slices.DeleteFunc(blocks, executed); len(blocks) == 0 { // another goroutine was faster
+			return nil
+		}
+		if skipped, err = audit.Execute(ctx, r.ledger, tree, blocks); err != nil {
+			return err
+		}
+		return r.executed(blocks, skipped)
+	})
 	if err != nil {
 		return nil, err
 	}
-	tree, err := r.lend(on, head)
-	if err != nil {
-		return nil, err
-	}
-	skipped, err = audit.Execute(ctx, r.ledger, tree, blocks)
-	r.giveBack(on, err != nil)
-	if err != nil {
-		return nil, err
-	}
-	return skipped, r.executed(blocks, skipped)
+	return skipped, nil
 }
 
 func (s seated) Prepare(ctx context.Context, source, target objectstore.Hash, byCell bool) error {
@@ -374,7 +370,7 @@ func (s seated) CheckMerge(ctx context.Context, b branch.Block) error {
 func (s seated) Advance(id objectstore.Hash, certificate []byte, then func(before objectstore.Hash) error) error {
 	r := s.r
 	defer r.changed.Send()
-	defer r.alone()()
+	defer r.pipeline.Exclusive()()
 	head, err := branch.Head(r.ledger.Store(), s.rec.ID)
 	if err != nil {
 		return err

@@ -175,7 +175,7 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 		return h, err
 	}
 	if s.key != nil && (!known || st.Block != now.ID || st.Epoch != in.Epoch || st.Due(l.Now().UnixMilli())) {
-		done := s.alone()
+		done := s.pipeline.Exclusive()
 		newer, its, err := s.publishHead(s.key, rec)
 		done()
 		if err == nil {
@@ -231,7 +231,7 @@ func (s Node) Take(key []byte) (sync.Take, error) {
 		did, err := s.Fetch(ctx, pushed{from}, o)
 		moved := slices.ContainsFunc(did.Branches, func(b FetchedBranch) bool { return b.Head != b.Before })
 		if err == nil && moved { // the blocks have the requests that waited here for their producer
-			err = s.update(func(b objectstore.Batch) error { return request.Settle(s.ledger, b) })
+			err = s.pipeline.Update(func(b objectstore.Batch) error { return request.Settle(s.ledger, b) })
 		}
 		if _, ok := errors.AsType[*objectstore.ConflictError](err); ok {
 			err = fault.New(fault.Unreachable, "Push again.", "somebody else pushed the same branch at the same time")

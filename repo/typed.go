@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -200,16 +201,16 @@ func (t *Transaction) tryAt(r *Repository, at branch.Block, more bool, now time.
 		return sqlcontract.Answer{}, err
 	}
 	by.account, by.state = t.who, at.State
-	d, err := r.beginAt(by, now, ordinary, at.ID, branch.Block{})
+	d, err := r.beginOnto(by, now, commit.Ordinary, at.ID)
 	if err != nil {
 		return sqlcontract.Answer{}, err
 	}
-	defer d.abandon()
+	defer d.Abort()
 	q, err := d.complete(t.call().request())
 	if err != nil {
 		return sqlcontract.Answer{}, err
 	}
-	receipt, answer, err := d.session.Try(q, more)
+	receipt, answer, err := d.Session().Try(q, more)
 	answer.Columns = sqlcontract.NamesWithValues(answer.Columns, t.args)
 	if err != nil {
 		return answer, err

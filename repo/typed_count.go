@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -46,18 +46,18 @@ func (r *Repository) replayedCount(ctx context.Context, res Result) (int, error)
 	if err != nil {
 		return 0, err
 	}
-	d, err := r.beginAt(by, time.UnixMilli(block.Time), ordinary, block.Parents[0], branch.Block{})
+	d, err := r.beginOnto(by, time.UnixMilli(block.Time), commit.Ordinary, block.Parents[0])
 	if err != nil {
 		return 0, err
 	}
-	defer d.abandon()
+	defer d.Abort()
 	var got sqlcontract.Receipt
 	for i, body := range bodies[:at+1] {
 		tx, err := r.ledger.Verifier().Verify(body.Raw)
 		if err = errors.Join(err, ctx.Err()); err != nil {
 			return 0, err
 		}
-		if got, err = d.session.Run(tx); err != nil {
+		if got, err = d.Session().Run(tx); err != nil {
 			return 0, err
 		}
 		if want := receipts[i]; got.Status != want.Status || got.Gas != want.Gas || got.Changed != want.Changed || !bytes.Equal(got.SaidHash, want.SaidHash) {

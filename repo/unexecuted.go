@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // A fetch verifies that the changes of a block lead to its state, and seldom executes its
@@ -30,11 +31,11 @@ func unexecutedIndex(id objectstore.Hash) []byte { return append([]byte(unexecut
 // execute executes the blocks that a merge of source needs and that never ran here. inCouncil tells whether other producers will
 // check the merge.
 func (d *draft) execute(ctx context.Context, source objectstore.Hash, byCell, inCouncil bool) error {
-	all, relied, err := d.r.unexecuted(source, d.parent.ID, byCell)
+	all, relied, err := d.r.unexecuted(source, d.Parent().ID, byCell)
 	if err != nil || len(all) == 0 {
 		return err
 	}
-	state, err := d.r.ledger.DD().At(d.directory)
+	state, err := d.r.ledger.DD().At(d.Directory())
 	if err != nil {
 		return err
 	}
@@ -56,11 +57,10 @@ func (d *draft) execute(ctx context.Context, source objectstore.Hash, byCell, in
 	if len(blocks) == 0 {
 		return nil
 	}
-	if err := d.session.Rollback(); err != nil {
-		return err
-	}
-	skipped, err := audit.Execute(ctx, d.r.ledger, d.tree, blocks)
-	if err := errors.Join(err, d.open()); err != nil {
+	var skipped []objectstore.Hash
+	var invalid error
+	err = d.Restart(func(tree *sqlcontract.Tree) { skipped, invalid = audit.Execute(ctx, d.r.ledger, tree, blocks) })
+	if err := errors.Join(invalid, err); err != nil {
 		return fault.New(fault.VerificationFailed, "Merge only the blocks before it, and do not trust the account that made it.", "the source is not merged: %w", err)
 	}
 	if !d.nobody && d.r.ledger.Store().Writable() == nil {

@@ -1,6 +1,6 @@
 //go:build unix
 
-package repo
+package commit
 
 import (
 	"fmt"
@@ -9,13 +9,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// writable tells whether this user can write to a folder.
-func writable(dir string) bool { return unix.Access(dir, unix.W_OK) == nil }
-
-// placeOf identifies the folder of working trees by its path, and by the disk, number and last
+// FolderIdentity identifies a folder of MarkFolder by its path, and by the disk, number and last
 // change of its mark file. No program can set the time of the last change in a copy. The number
 // alone is not enough, because the system uses numbers again.
-func placeOf(dir string) (string, error) {
+func FolderIdentity(dir string) (string, error) {
 	path, err := filepath.EvalSymlinks(dir)
 	if err != nil {
 		return "", err

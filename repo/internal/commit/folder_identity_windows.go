@@ -1,4 +1,4 @@
-package repo
+package commit
 
 import (
 	"fmt"
@@ -7,13 +7,9 @@ import (
 	"syscall"
 )
 
-// writable always returns true, because Windows reports a missing permission only when a program
-// writes.
-func writable(string) bool { return true }
-
-// placeOf identifies the folder of working trees by its path, and by the disk, number and time of
+// FolderIdentity identifies a folder of MarkFolder by its path, and by the disk, number and time of
 // its mark file.
-func placeOf(dir string) (string, error) {
+func FolderIdentity(dir string) (string, error) {
 	path, err := filepath.EvalSymlinks(dir)
 	if err != nil {
 		return "", err

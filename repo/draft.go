@@ -1,0 +1,141 @@
+package repo
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
+)
+
+// A draft is a block under construction, together with the signer for whom it is built. Defer Abort.
+type draft struct {
+	signer
+	*commit.Builder
+	approvals approvals // of a merge, see mayBring
+}
+
+// draftOf returns the signer's draft of a block that the pipeline has begun.
+func (s signer) draftOf(b *commit.Builder) *draft {
+	s.state, s.offer = b.Parent().State, b.Offer()
+	return &draft{signer: s, Builder: b}
+}
+
+// begin starts a block on the head of a branch.
+func (r *Repository) begin(by signer, at time.Time, kind commit.Kind) (*draft, error) {
+	return r.beginOnto(by, at, kind, objectstore.Hash{})
+}
+
+// beginOnto is begin with another parent than the head.
+func (r *Repository) beginOnto(by signer, at time.Time, kind commit.Kind, parent objectstore.Hash) (*draft, error) {
+	spec := by.spec(kind)
+	spec.Time, spec.Onto = at, parent
+	return r.beginSpec(by, spec)
+}
+
+// beginMerge starts the block of a merge. Its time is not before the time of the source.
+func (r *Repository) beginMerge(by signer, at time.Time, source objectstore.Hash, byCell bool) (_ *draft, err error) {
+	kind := commit.ReplayMerge
+	if byCell {
+		kind = commit.CellMerge
+	}
+	spec := by.spec(kind)
+	if spec.Source, err = r.ledger.History().Read(source); err != nil {
+		return nil, err
+	}
+	spec.Time = at
+	return r.beginSpec(by, spec)
+}
+
+func (r *Repository) beginSpec(by signer, spec commit.Spec) (*draft, error) {
+	b, err := r.pipeline.Begin(spec)
+	if err != nil {
+		return nil, err
+	}
+	return by.draftOf(b), nil
+}
+
+// spec describes a block of the signer to the pipeline, except for its time and parents.
+func (s signer) spec(kind commit.Kind) commit.Spec {
+	return commit.Spec{
+		Branch: s.record, Kind: kind, Round: s.turn,
+		Producer: commit.Producer{Key: s.sealer.key, Account: s.sealer.account, Keys: s.sealer.keys},
+		Preview:  s.nobody, PreviewAs: s.account,
+		Observer: s.r.observed(), Slow: s.r.slow,
+		Authorize: func(state dd.State, parent branch.Block) error { return s.authorize(state, parent, kind) },
+	}
+}
+
+// authorize checks that the signer may make a block on parent, in this replica.
+func (s signer) authorize(state dd.State, parent branch.Block, kind commit.Kind) error {
+	r, rec, producer := s.r, s.record, s.sealer.account
+	if err := cmp.Or(r.ledger.Store().Writable(), mayMakeBlocks()); err != nil {
+		return err
+	}
+	if s.turn == nil { // otherwise the validators have made the producer the leader of this round
+		if err := r.mayProduce(state, producer, rec); err != nil {
+			return err
+		}
+	}
+	if kind != commit.Ordinary && s.asked == nil && s.account != producer {
+		if err := r.mayDecide(state, s, rec); err != nil {
+			return err
+		}
+	}
+	if err := ledger.MaySign(state, producer, s.sealer.keys); err != nil {
+		return err // the account's keys have changed since the signer was made
+	}
+	if err := r.ledger.MayContinue(state, rec, parent); err != nil || s.turn != nil {
+		return err
+	}
+	return r.mayBegin(state, rec, parent)
+}
+
+// mayDecide checks that the requesting account may merge into a branch whose blocks another key signs.
+// Only a machine merges on behalf of others: a person who signs the block decides about the merge.
+func (r *Repository) mayDecide(state dd.State, by signer, rec branch.Record) error {
+	machine, err := state.IsMachine(by.sealer.account)
+	if err != nil {
+		return err
+	}
+	if !machine {
+		return r.ledger.MayProduce(state, by.account, rec)
+	}
+	return dd.Decide(state, ledger.Question(dd.RightMerge, by.account, rec))
+}
+
+// finish stores the block and moves the head to it. record is set for a merge and for a cherry-pick.
+func (d *draft) finish(ctx context.Context, record *branch.MergeRecord) (branch.Block, error) {
+	if err := d.prepare(ctx, record); err != nil {
+		return branch.Block{}, err
+	}
+	return d.Finish(record)
+}
+
+// finishPart stores a block of a cherry-pick without moving the head, and returns the draft of the next one.
+func (d *draft) finishPart(ctx context.Context, record *branch.MergeRecord) (*draft, error) {
+	if err := d.prepare(ctx, record); err != nil {
+		return nil, err
+	}
+	next, err := d.Continue(record)
+	if err != nil {
+		return nil, err
+	}
+	return d.draftOf(next), nil
+}
+
+// prepare makes the last checks before a block is sealed, and completes its merge record. It aborts the draft if they fail.
+func (d *draft) prepare(ctx context.Context, record *branch.MergeRecord) error {
+	err := ctx.Err()
+	if err == nil && record != nil {
+		err = d.guard(record)
+	}
+	if err != nil {
+		d.Abort()
+	}
+	return err
+}

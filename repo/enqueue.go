@@ -1,0 +1,94 @@
+package repo
+
+import (
+	"context"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/evm"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Every transaction takes the same path to the disk, whether it comes from Call, Deploy, Run or Accept. Only the bulk loader
+// (Writer) and a revert build their own blocks.
+//
+//	enqueue -> commit.Pipeline.Submit -> draft.runTransaction -> group commit
+
+// enqueue queues transactions for the group commit of the signer's branch, and waits until they are durable. It fills in the
+// block and the function Run of s, for which it calls run.
+func (r *Repository) enqueue(by signer, s commit.Submission, run func(d *draft, i int) error) (stored int, err error) {
+	s.Block, s.WantsPromises = by.spec(commit.Ordinary), r.ordered != nil
+	s.Run = func(b *commit.Builder, i int) error {
+		b.Session().Observe(r.observed()) // the block may be shared with other views of the repository
+		return run(by.draftOf(b), i)
+	}
+	return r.pipeline.Submit(s)
+}
+
+// enqueueOwn is enqueue for one transaction that this process signs, whose signature therefore needs no check. run returns only
+// local errors; those of the transaction are in the outcome.
+func (r *Repository) enqueueOwn(ctx context.Context, by signer, run func(*draft) (answer, error)) (Result, error) {
+	var out answer
+	s := commit.Submission{Account: by.account, Len: 1, Stored: func(_ int, block objectstore.Hash) { out.settle(block) }}
+	_, err := r.enqueue(by, s, func(d *draft, _ int) (err error) {
+		if out = (answer{err: ctx.Err()}); out.err != nil {
+			return nil
+		}
+		if out, err = run(d); err != nil {
+			return err
+		}
+		return d.addChanges(&out)
+	})
+	if err != nil {
+		return Result{}, err
+	}
+	return out.res, out.err
+}
+
+// answer is what a caller gets for a transaction: its result, or the reason why it was not admitted or has failed.
+type answer struct {
+	res Result
+	err error
+}
+
+// settle completes the outcome when the block is durable.
+func (a *answer) settle(block objectstore.Hash) {
+	if a.res.Repeated && a.res.Block.IsZero() { // the first call with this idempotency key is in the same block
+		a.res.Block = block
+	}
+	if a.err == nil && !a.res.Repeated {
+		a.res.Block = block
+		a.err = refusal(a.res.Receipt)
+	}
+}
+
+// runTransaction executes a transaction in an ordinary block, within a timeout unless that is zero. It returns only
+// sqlcontract.ErrFull and local errors. If the transaction is not admitted, the outcome says why.
+func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.Duration) (answer, error) {
+	if timeout != 0 {
+		d.Session().SetPatience(timeout)
+		defer d.Session().SetPatience(0)
+	}
+	receipt, err := d.runSigned(t)
+	if sqlcontract.NotAdmitted(err) {
+		// Nobody pays for the work on such a transaction, and its signer can send it again and again. So let other accounts go next.
+		if fault.Is(err, fault.ExecutionTimeout) || fault.Is(err, evm.CodeMissing) {
+			d.Cut()
+		}
+		return answer{err: err}, nil
+	}
+	if err != nil {
+		return answer{}, err
+	}
+	return answer{res: Result{Transaction: t.ID(), Branch: string(d.record.Name), Receipt: receipt}}, nil
+}
+
+// addChanges adds the changed rows to the outcome of the last transaction, if it was executed.
+func (d *draft) addChanges(out *answer) (err error) {
+	if out.err == nil && !out.res.Repeated {
+		out.res.Changes, err = d.changes()
+	}
+	return err
+}

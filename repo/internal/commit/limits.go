@@ -1,0 +1,25 @@
+package commit
+
+import "time"
+
+// BlockSize is the number of transactions at which the group commit stops adding to a block.
+const BlockSize = 1000
+
+// MaxQueued is how many transactions can wait for the blocks of a branch. One account can have half of them.
+const MaxQueued = 20_000
+
+// MaxGroupTime is how long a group commit can delay merges and changes of the directory. Only tests change it.
+var MaxGroupTime = 50 * time.Millisecond
+
+// pipelineDepth is the number of queued transactions at which the next block starts while its parent is still being synced.
+const pipelineDepth = 32
+
+// idleTimeout is how long the goroutines of a queue stay alive while it is empty. New goroutines would first have to grow their
+// stacks for SQLite and Pebble.
+const idleTimeout = 10 * time.Millisecond
+
+// maxTrees is the number of branches whose working tree stays open. Each open contract needs a few file handles.
+const maxTrees = 8
+
+// slotTimeout is how long a block waits for a slot while no other block ends, for example because users have to touch their keys.
+const slotTimeout = 10 * time.Second

@@ -1,0 +1,228 @@
+package commit
+
+import (
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fairshare"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+	protocol "github.com/aergo-git/aergo-git/sync"
+)
+
+// A Submission has the transactions that one caller queues for a branch. They run in order, perhaps in several blocks, which they
+// may share with other submissions. The functions are called on the pipeline's goroutines, with the index of a transaction.
+type Submission struct {
+	// Block describes an ordinary block that could hold the transactions. Submit sets its time. A shared block follows the Spec of
+	// the submission that began the group commit.
+	Block   Spec
+	Account objectstore.Account // whose share of the queue the submission uses
+	Len     int
+	// WantsPromises is set if Run calls Builder.Promise. The block then does not wait for more transactions.
+	WantsPromises bool
+
+	// Unverified has the transactions if their signatures are not verified yet; it is nil for those that this process signs.
+	// Verified gets the result for each of them, before Run.
+	Unverified []sqlcontract.Transaction
+	Verified   func(i int, t sqlcontract.VerifiedTransaction, err error)
+
+	// Run executes a transaction. It returns only sqlcontract.ErrFull and local errors, which end the submission. It is called again
+	// if its block is given up.
+	Run func(b *Builder, i int) error
+	// Stored is called when the block is durable. The block is zero if it admitted no transaction and was not made.
+	Stored func(i int, block objectstore.Hash)
+}
+
+// A ticket tracks a queued submission.
+type ticket struct {
+	Submission
+	verified []bool        // for each of Unverified, so that a requeued entry is not verified again
+	done     chan struct{} // closed when pending is zero
+
+	mu      sync.Mutex // guards the following fields
+	pending int
+	stored  int
+	err     error // the first local error; later transactions do not run
+}
+
+func (t *ticket) failed() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.err != nil
+}
+
+// An entry is one transaction of a submission.
+type entry struct {
+	*ticket
+	i int
+}
+
+// A queue has the entries for the blocks that one producer signs on a branch.
+type queue struct {
+	waiting      *fairshare.Queue[entry]
+	arrived      chan struct{} // signals a new entry
+	pending      atomic.Int64  // entries without a response
+	timePerEntry atomic.Int64  // of the last block, in ns
+	promiseDue   atomic.Bool   // a waiting caller wants a promise
+	hasWorker    bool          // guarded by Pipeline.mu
+}
+
+// Submit queues transactions for the group commit, and waits until all are in durable blocks or a local error occurs. It returns
+// for how many of them it has called Stored. If the queue is full, it fails with a Busy of package sync.
+func (p *Pipeline) Submit(s Submission) (stored int, err error) {
+	t := &ticket{Submission: s, verified: make([]bool, len(s.Unverified)), pending: s.Len, done: make(chan struct{})}
+	entries := make([]entry, s.Len)
+	for i := range entries {
+		entries[i] = entry{t, i}
+	}
+	if s.Unverified != nil && p.ledger.Now().UnixMilli() < p.verifySinglyUntil.Load() {
+		p.verify(entries)
+	}
+	t.Block.Time = p.ledger.Now()
+	if err := p.enqueue(t, entries); err != nil {
+		return 0, err
+	}
+	<-t.done
+	return t.stored, t.err
+}
+
+// enqueue adds the entries of a ticket to their queue, and starts its worker if necessary.
+func (p *Pipeline) enqueue(t *ticket, entries []entry) error {
+	producer := string(t.Block.Producer.Account) + string(t.Block.Producer.Keys)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	l := p.laneLocked(t.Block.Branch.ID)
+	q := l.queues[producer]
+	if q == nil {
+		q = &queue{waiting: fairshare.NewQueue[entry](MaxQueued), arrived: make(chan struct{}, 1)}
+		l.queues[producer] = q
+	}
+	if !q.waiting.Add(string(t.Account), entries...) {
+		after := time.Duration(q.timePerEntry.Load()*q.pending.Load()).Round(time.Millisecond) + time.Millisecond // never 0
+		return &protocol.Busy{After: after, Why: fault.New(fault.TooManyRequests, fmt.Sprintf("Try again in %v.", after), "too many calls wait for branch %s", t.Block.Branch.Name)}
+	}
+	q.pending.Add(int64(len(entries)))
+	if t.WantsPromises {
+		q.promiseDue.Store(true)
+	}
+	if !q.hasWorker {
+		q.hasWorker = true
+		go p.work(q)
+	}
+	select {
+	case q.arrived <- struct{}{}:
+	default:
+	}
+	return nil
+}
+
+// Queued returns the number of submitted transactions of a branch that have no response yet.
+func (p *Pipeline) Queued(id branch.ID) (n int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, q := range p.laneLocked(id).queues {
+		n += int(q.pending.Load())
+	}
+	return n
+}
+
+// work runs group commits until the queue has been empty for idleTimeout.
+func (p *Pipeline) work(q *queue) {
+	disk := make(chan func(), 1)
+	defer close(disk)
+	go func() {
+		for store := range disk {
+			store()
+		}
+	}()
+	for {
+		if entries := q.waiting.Take(BlockSize); len(entries) > 0 {
+			p.runGroupCommit(q, disk, entries)
+			continue
+		}
+		select {
+		case <-q.arrived:
+			continue
+		case <-time.After(idleTimeout):
+		}
+		p.mu.Lock()
+		more := q.waiting.Len() > 0
+		q.hasWorker = more
+		p.mu.Unlock()
+		if !more {
+			return
+		}
+	}
+}
+
+// verify verifies the signatures of entries in one batch, which takes a third of the time. One invalid signature forces all to be
+// verified singly. So for a second after that, Submit verifies each submission by itself, before it enters the queue.
+func (p *Pipeline) verify(entries []entry) (allValid bool) {
+	var txs []sqlcontract.Transaction
+	var owners []entry
+	for _, e := range entries {
+		if e.Unverified != nil && !e.verified[e.i] {
+			txs, owners = append(txs, e.Unverified[e.i]), append(owners, e)
+		}
+	}
+	verified, errs := p.ledger.Verifier().VerifyAll(txs)
+	for i, e := range owners {
+		e.Verified(e.i, verified[i], errs[i])
+		e.verified[e.i] = true
+	}
+	return errors.Join(errs...) == nil
+}
+
+// next returns more entries when the earlier blocks are stored, or sooner if many entries wait or a caller wants a promise.
+// Waiting pays, because signatures are verified faster in large batches.
+func (q *queue) next(stored <-chan struct{}) []entry {
+	take := func() []entry {
+		runtime.Gosched() // let runnable callers queue first: a block costs about the same whatever its size
+		return q.waiting.Take(BlockSize)
+	}
+	for {
+		if q.promiseDue.Swap(false) || q.waiting.Len() >= pipelineDepth {
+			if entries := take(); len(entries) > 0 { // empty if the promise was for an earlier block
+				return entries
+			}
+		}
+		select {
+		case <-q.arrived:
+		case <-stored:
+			return take()
+		}
+	}
+}
+
+// requeue puts entries back, in front of the other entries of their accounts.
+func (q *queue) requeue(entries []entry) {
+	for _, e := range slices.Backward(entries) {
+		q.waiting.Back(string(e.Account), e)
+	}
+}
+
+// respond reports the block of the entries, or a local error, to their callers.
+func (q *queue) respond(entries []entry, block objectstore.Hash, err error) {
+	for _, e := range entries {
+		e.mu.Lock()
+		if e.err == nil {
+			e.err = err
+		}
+		if e.err == nil {
+			e.Stored(e.i, block)
+			e.stored++
+		}
+		q.pending.Add(-1)
+		if e.pending--; e.pending == 0 {
+			close(e.done)
+		}
+		e.mu.Unlock()
+	}
+}

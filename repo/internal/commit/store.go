@@ -1,0 +1,165 @@
+package commit
+
+import (
+	"fmt"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A group has consecutive blocks that are stored in one batch, with one sync.
+type group struct {
+	batch         objectstore.Batch
+	head          objectstore.Hash // the head of the branch before the group
+	keepHead      bool
+	last          branch.Block
+	changesErased bool
+
+	// Only a group commit uses the following fields.
+	blocks   []sealedBlock
+	promised bool
+}
+
+func (b *Builder) newGroup() *group {
+	return &group{batch: b.p.ledger.Store().NewBatch(), head: b.head, keepHead: b.keepHead}
+}
+
+// seal signs the block, and adds it to a group with its lists and index entries. After an error the group cannot be stored.
+func (b *Builder) seal(g *group, record *branch.MergeRecord) error {
+	l := b.p.ledger
+	sealed, err := b.session.Seal()
+	if err != nil {
+		return err
+	}
+	h, err := b.header(g.batch, record)
+	if err != nil {
+		return err
+	}
+	h.State = sealed.State
+	h.Transactions = branch.List{Root: sealed.Transactions, Count: sealed.Count}
+	h.Receipts = branch.List{Root: sealed.Receipts, Count: sealed.Count}
+	h.Changes = branch.List{Root: sealed.Changes, Count: sealed.Leaves}
+	block, err := PutBlock(l, g.batch, h, b.spec.Producer)
+	if err != nil {
+		return err
+	}
+	if err := sealed.WriteLists(g.batch); err != nil {
+		return fmt.Errorf("storing block %s: %w", block.ID.Short(), err)
+	}
+	if err := l.States().Hold(b.parent, block, sealed); err != nil {
+		return fmt.Errorf("keeping the state of block %s: %w", block.ID.Short(), err)
+	}
+	if err := b.index(g.batch, block); err != nil {
+		return err
+	}
+	if !b.keepHead {
+		if err := b.writeLocalChanges(g.batch); err != nil {
+			return err
+		}
+	}
+	g.last, g.changesErased = block, g.changesErased || b.p.config.ChangesErased(b.session)
+	return nil
+}
+
+// store makes a group durable and moves the head to its last block. This is the commit point of every block that is built here;
+// the package comment explains what a crash before or after it leaves. In a group commit it runs on another goroutine than the
+// Builder's other methods, so it reads only fields that next does not change.
+func (b *Builder) store(g *group) (err error) {
+	if !g.keepHead {
+		err = branch.Advance(g.batch, b.spec.Branch.ID, g.head, g.last.ID)
+	}
+	if err == nil {
+		err = g.batch.Commit()
+	}
+	if err != nil {
+		return fmt.Errorf("storing block %s: %w", g.last.ID.Short(), err)
+	}
+	b.lane.lastBuilt = g.last.ID
+	b.p.ledger.History().Made(g.last)
+	b.p.config.Stored(g.last, g.changesErased)
+	if b.spec.Round == nil { // a proposal is visible only when it is final
+		b.p.showHead(b.lane, g.last.ID)
+	}
+	return nil
+}
+
+// header returns the header of the block without its state and lists, and adds the merge record to the batch.
+func (b *Builder) header(batch objectstore.Batch, record *branch.MergeRecord) (branch.Header, error) {
+	l := b.p.ledger
+	h := branch.Header{
+		Version: 1, Ledger: l.ID(), Branch: b.spec.Branch.ID, Parents: []objectstore.Hash{b.parent.ID},
+		Time: b.block.Time, Engine: sqlcontract.EngineNumber, Directory: b.directory, Producer: b.spec.Producer.Account,
+	}
+	parents := []branch.Header{b.parent.Header}
+	if record != nil {
+		data, err := record.Encode()
+		if err != nil {
+			return h, err
+		}
+		if h.MergeRecord, err = batch.Put(objectstore.KindMergeRecord, data); err != nil {
+			return h, err
+		}
+		if record.Kind != branch.Picked {
+			source, err := l.History().Read(record.Source)
+			if err != nil {
+				return h, err
+			}
+			h.Parents, parents = append(h.Parents, record.Source), append(parents, source.Header)
+		}
+	}
+	h.Number, h.Generation = branch.Child(parents...)
+	if round := b.spec.Round; round != nil {
+		h.Epoch, h.Round, h.Conduct = round.Epoch, round.Round, validatorset.Ranked(round.Conduct, b.ranking)
+	} else if b.parent.Branch == b.spec.Branch.ID {
+		h.Epoch = b.parent.Epoch
+	}
+	return h, nil
+}
+
+// index adds the entries that lead from transactions, rows and reverts to the block.
+func (b *Builder) index(batch objectstore.Batch, block branch.Block) error {
+	s := b.session
+	if err := branch.PutPlaces(batch, block.ID, s.IDs()); err != nil {
+		return err
+	}
+	for i := range s.Len() {
+		if err := ledger.PutChanged(batch, block, func() (sqlcontract.Transaction, error) { return s.Transaction(i), nil }, s.Changes(i)); err != nil {
+			return err
+		}
+	}
+	return s.Reverts(func(revert objectstore.Hash, of []objectstore.Hash) error {
+		return branch.PutReverts(batch, revert, of)
+	})
+}
+
+// writeLocalChanges deletes the stored requests for the block's transactions, and runs the writes of AlsoWrite.
+func (b *Builder) writeLocalChanges(batch objectstore.Batch) error {
+	if b.spec.Kind == Ordinary {
+		if err := request.Drop(b.p.ledger, batch, b.session.IDs()...); err != nil {
+			return err
+		}
+	}
+	for _, write := range b.writes {
+		if err := write(batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// PutBlock signs a header and adds the block to a batch, without its lists.
+func PutBlock(l *ledger.Ledger, batch objectstore.Batch, h branch.Header, by Producer) (branch.Block, error) {
+	block, err := branch.NewBlock(h)
+	if err != nil {
+		return branch.Block{}, err
+	}
+	seal, err := branch.SignBlock(block, by.Keys, by.Key)
+	if err != nil {
+		return branch.Block{}, err
+	}
+	return block, l.History().Put(batch, block, seal)
+}

@@ -1,0 +1,135 @@
+package repo
+
+import (
+	"crypto"
+	"crypto/ed25519"
+	"io"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/bft/validator"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// signer has the keys that sign transactions and blocks on a branch.
+type signer struct {
+	r      *Repository
+	party        // signs transactions
+	sealer party // makes the blocks
+	record branch.Record
+	state  objectstore.Hash      // state of the head, whose contracts the transaction is for
+	offer  uint64                // price to which the transactions agree
+	nobody bool                  // preview: needs no right, and its block is never stored
+	choose []objectstore.Account // accounts that must have the right to make the choices of the merge
+	asked  *request.Status       // the request for the next merge, if somebody signed it before
+	turn   *validator.Turn       // round in a council; nil: the signer makes the blocks alone
+}
+
+// party is an account that signs with a key.
+type party struct {
+	key     crypto.Signer
+	account objectstore.Account
+	keys    []byte // descriptor by which the account signs
+}
+
+func partyOf(state dd.State, key crypto.Signer) (p party, err error) {
+	p.key = key
+	p.account, p.keys, err = state.Signer(nil, key)
+	return p, err
+}
+
+// sealerFor returns the party that signs the blocks of a producer: Options.Sealer if it has the producer's key, otherwise asks.
+func (r *Repository) sealerFor(state dd.State, producer objectstore.Account, asks party) (party, error) {
+	if r.sealer == nil {
+		return asks, nil
+	}
+	p, err := partyOf(state, r.sealer)
+	if err == nil && p.account != producer {
+		p = asks
+	}
+	return p, err
+}
+
+// makerOf returns the party that signs the blocks of a branch for the requests of asks.
+func (r *Repository) makerOf(state dd.State, rec branch.Record, asks party) (party, error) {
+	known, registered, err := state.Branch(rec.ID)
+	if err != nil {
+		return party{}, err
+	}
+	if registered {
+		return r.sealerFor(state, known.Producer, asks)
+	}
+	return r.sealerFor(state, rec.Creator, asks)
+}
+
+// signer prepares a key for a branch. An empty name means the current branch.
+func (r *Repository) signer(key crypto.Signer, name string) (signer, error) {
+	rec, err := r.ledger.Record(name)
+	if err != nil {
+		return signer{}, err
+	}
+	s, err := r.sealing(key, rec)
+	if err == nil {
+		s.state, err = r.ledger.HeadState(rec.ID)
+	}
+	return s, err
+}
+
+// sealing prepares a key to make the blocks of a branch.
+func (r *Repository) sealing(key crypto.Signer, rec branch.Record) (signer, error) {
+	if _, err := keys.PublicKey(key); err != nil {
+		return signer{}, err
+	}
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return signer{}, err
+	}
+	asks, err := partyOf(state, key)
+	if err != nil {
+		return signer{}, err
+	}
+	s := signer{r: r, party: asks, record: rec, choose: []objectstore.Account{asks.account}}
+	if s.offer, err = state.Offer(rec.ID); err != nil {
+		return signer{}, err
+	}
+	s.sealer, err = r.makerOf(state, rec, asks)
+	return s, err
+}
+
+// complete fills in a request for the branch and its present contracts.
+func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
+	q.Ledger, q.Branch, q.Account = s.r.ledger.ID(), s.record.ID, s.account
+	q.Keys, q.Price = s.keys, s.offer
+	q.Created, q.Stays = s.r.ledger.Now(), s.record.Scratch
+	err := s.r.ledger.Engine().Complete(s.state, &q)
+	return q, err
+}
+
+func (s signer) sign(q sqlcontract.Request) (sqlcontract.VerifiedTransaction, error) {
+	q, err := s.complete(q)
+	if err == nil {
+		err = s.r.stored(q.Args)
+	}
+	if err != nil {
+		return sqlcontract.VerifiedTransaction{}, err
+	}
+	return s.r.ledger.Verifier().Sign(q, s.key, s.r.random)
+}
+
+// previewer returns a signer without a key, which can only compute a preview.
+func (r *Repository) previewer(name string) (signer, error) {
+	rec, err := r.ledger.Record(name)
+	if err != nil {
+		return signer{}, err
+	}
+	seed := make([]byte, ed25519.SeedSize)
+	if _, err := io.ReadFull(r.random, seed); err != nil {
+		return signer{}, err
+	}
+	key := ed25519.NewKeyFromSeed(seed)
+	me := party{key: key, account: keys.Account(key)}
+	return signer{r: r, party: me, sealer: me, record: rec, nobody: true}, nil
+}

@@ -1,0 +1,10 @@
+//go:build unix
+
+package repo
+
+import (
+	"golang.org/x/sys/unix"
+)
+
+// writable tells whether this user can write to a folder.
+func writable(dir string) bool { return unix.Access(dir, unix.W_OK) == nil }
