@@ -31,7 +31,7 @@ type ref struct {
 
 // refs returns the refs for a reader: HEAD first, then branches and tags. heads has the branches that the reader may read. key
 // signs heads, or is nil.
-func (g *Gate) refs(ctx context.Context, r *repo.Repository, heads []sync.Head, key crypto.Signer) ([]ref, error) {
+func (g *Projection) refs(ctx context.Context, r *repo.Repository, heads []sync.Head, key crypto.Signer) ([]ref, error) {
 	var list []ref
 	add := func(name string, block objectstore.Hash) (*ref, error) {
 		commit, err := g.Commit(ctx, block)
@@ -71,7 +71,7 @@ func (g *Gate) refs(ctx context.Context, r *repo.Repository, heads []sync.Head, 
 	for _, t := range tags {
 		if ok, err := g.reached(t.Block, heads); err != nil {
 			return nil, err
-		} else if !ok { // it names a block of another branch, or one that is not in this copy
+		} else if !ok { // it names a block of another branch, or one that is not in this replica
 			continue
 		}
 		f, err := add("refs/tags/"+t.Name, t.Block)
@@ -91,11 +91,11 @@ func (g *Gate) refs(ctx context.Context, r *repo.Repository, heads []sync.Head, 
 	return list, nil
 }
 
-// besides is appended to a ref that is a path prefix of other refs: Git cannot have both eu and eu/dev, so eu becomes eu/_. No
+// clashSuffix is appended to a ref that is a path prefix of other refs: Git cannot have both eu and eu/dev, so eu becomes eu/_. No
 // name in a ledger has this suffix.
-const besides = "/_"
+const clashSuffix = "/_"
 
-func ledgerName(ref string) string { return strings.TrimSuffix(ref, besides) }
+func ledgerName(ref string) string { return strings.TrimSuffix(ref, clashSuffix) }
 
 // withoutClashes sorts refs, and renames those that would clash in Git.
 func withoutClashes(list []ref) []ref {
@@ -109,7 +109,7 @@ func withoutClashes(list []ref) []ref {
 	}
 	for i, f := range list {
 		if folders[f.name] {
-			list[i].name += besides
+			list[i].name += clashSuffix
 		}
 	}
 	slices.SortStableFunc(list, func(a, b ref) int { return cmp.Compare(a.name, b.name) })
@@ -118,7 +118,7 @@ func withoutClashes(list []ref) []ref {
 
 // tags returns the tags of the newest directory block that the commits of the heads contain. A later tag appears with the commit
 // of the next block, which contains its proof.
-func (g *Gate) tags(heads []sync.Head) ([]dd.Tag, error) {
+func (g *Projection) tags(heads []sync.Head) ([]dd.Tag, error) {
 	d := g.ledger.DD()
 	var newest dd.Block
 	for _, h := range heads {
@@ -147,7 +147,7 @@ func (g *Gate) tags(heads []sync.Head) ([]dd.Tag, error) {
 	return state.Tags()
 }
 
-func (g *Gate) reached(block objectstore.Hash, heads []sync.Head) (bool, error) {
+func (g *Projection) reached(block objectstore.Hash, heads []sync.Head) (bool, error) {
 	for _, h := range heads {
 		if ok, err := g.ledger.History().IsAncestor(block, h.Block); ok || err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 			return ok, err
@@ -162,11 +162,11 @@ func tagText(commit ID, name string, by objectstore.Account, seconds int64, mess
 }
 
 func textOfTag(commit ID, t dd.Tag) []byte {
-	return tagText(commit, t.Name, t.Tagger, t.Time/1000, plain(t.Message, 0))
+	return tagText(commit, t.Name, t.Tagger, t.Time/1000, escapeText(t.Message, 0))
 }
 
 // textOfHead gives the annotated tag of a head. w is the head statement.
-func textOfHead(commit ID, branch string, w word) []byte {
+func textOfHead(commit ID, branch string, w headStatement) []byte {
 	return tagText(commit, nameOfHead(branch, w.Number), w.Producer, w.Time/1000, fmt.Sprintf("Head of %s\n\nLedger: %s\nBlock: %s\nStatement: %s\nSeal: %s", branch, w.Ledger, w.Block,
 		base64.StdEncoding.EncodeToString(w.data), base64.StdEncoding.EncodeToString(w.seal)))
 }
@@ -179,7 +179,7 @@ func nameOfHead(branch string, number uint64) string {
 }
 
 // tag stores an annotated tag.
-func (g *Gate) tag(text []byte) (ID, error) {
+func (g *Projection) tag(text []byte) (ID, error) {
 	id, _, err := g.objects.put(kindTag, text, ID{})
 	return id, err
 }
@@ -196,8 +196,8 @@ type headTag struct {
 }
 
 // headTag returns an annotated tag that vouches for a head and all its ancestors, such as head/main/1204. The tag has the head
-// statement and, if key is the producer's key, a signature. r passes a signed tag on to other copies.
-func (g *Gate) headTag(ctx context.Context, r *repo.Repository, h sync.Head, key crypto.Signer) (t headTag, err error) {
+// statement and, if key is the producer's key, a signature. r passes a signed tag on to other replicas.
+func (g *Projection) headTag(ctx context.Context, r *repo.Repository, h sync.Head, key crypto.Signer) (t headTag, err error) {
 	branch := objectstore.Sum(objectstore.KindBranch, h.Descriptor)
 	data, err := g.objects.get('h', branch[:])
 	if err == nil && data != nil {
@@ -233,7 +233,7 @@ func (g *Gate) headTag(ctx context.Context, r *repo.Repository, h sync.Head, key
 		}
 	}
 	t = headTag{Name: nameOfHead(h.Name, st.Number), Block: st.Block, Time: now}
-	text := textOfHead(commit, h.Name, word{st, h.Statement, h.Seal})
+	text := textOfHead(commit, h.Name, headStatement{st, h.Statement, h.Seal})
 	if key != nil {
 		signature, err := sign.SignText(key, sign.GitNamespace, text)
 		if err != nil {
@@ -253,10 +253,10 @@ func (g *Gate) headTag(ctx context.Context, r *repo.Repository, h sync.Head, key
 	return t, g.objects.set('h', branch[:], data)
 }
 
-// signedTag returns the tag that the producer has signed, if one came with the head and fits the commits of this copy. It does
+// signedTag returns the tag that the producer has signed, if one came with the head and fits the commits of this replica. It does
 // not fit after an erasure, for example.
-func (g *Gate) signedTag(ctx context.Context, h sync.Head) (t headTag, err error) {
-	w, err := wordIn(string(h.GitTag))
+func (g *Projection) signedTag(ctx context.Context, h sync.Head) (t headTag, err error) {
+	w, err := headStatementIn(string(h.GitTag))
 	if err != nil || w.Branch != objectstore.Sum(objectstore.KindBranch, h.Descriptor) {
 		return t, nil
 	}
@@ -264,7 +264,7 @@ func (g *Gate) signedTag(ctx context.Context, h sync.Head) (t headTag, err error
 		return t, err
 	}
 	name := nameOfHead(h.Name, w.Number)
-	if err := g.checkTag(ctx, name, h.GitTag); fault.Trouble(err) {
+	if err := g.checkTag(ctx, name, h.GitTag); fault.IsLocalFailure(err) {
 		return t, err
 	} else if err != nil {
 		return t, nil
@@ -275,7 +275,7 @@ func (g *Gate) signedTag(ctx context.Context, h sync.Head) (t headTag, err error
 
 // proves tells whether the commit of a head contains the directory block that authorizes the producer. If the directory has
 // changed since, only the commit of the next block contains it.
-func (g *Gate) proves(st dd.Statement) (bool, error) {
+func (g *Projection) proves(st dd.Statement) (bool, error) {
 	b, err := g.ledger.History().Read(st.Block)
 	if err != nil || b.Ledger != st.Ledger {
 		return false, err

@@ -46,7 +46,7 @@ var sabotages = []sabotage{
 	{"a clone cannot go on", "repo/clone.go", "_, err = r.ledger.Store().Ref(refCloning)", "SAME\nif BROKEN { err = objectstore.ErrNotFound }", []notice{
 		{"the process is killed", "repo.TestKilledInCopy", "has a ledger already"},
 		{"the network splits and heals", "repo.TestFetchIsCut", "cut 1 after .* has a ledger already"}}},
-	{"a setting is written in place", "internal/base/atomicfile/durable.go", "return write(path, data, mode, robustio.Rename)",
+	{"a setting is written in place", "internal/base/atomicfile/atomicfile.go", "return write(path, data, mode, robustio.Rename)",
 		"if BROKEN { return os.WriteFile(path, data, mode) }\nSAME", []notice{
 			{"a command is killed", "internal/cli.TestTortureVerbs/trust", `writes \S+ in place`}}},
 	{"a new verb is not tortured", "internal/cli/run.go", "for _, c := range verbs {\n\t\ta.prepare(",
@@ -103,9 +103,9 @@ var sabotages = []sabotage{
 	{"a copy does not connect again", "sync/follow.go", "worked, err := l.connected(ctx)", "SAME\nif BROKEN && worked { return }", []notice{
 		{"the network splits and heals", "sync.TestCopiesSettle", "copies are not alike"},
 		{"the network splits and heals", "internal/cli.TestChaos/ledger0@5s", `after \w+: m\d.* (has another head|waits)`}}},
-	{"nobody looks for a machine that has gone", "internal/server/gossip/list.go", "begin(p.at, false)", "if !BROKEN { SAME }", []notice{
+	{"nobody looks for a machine that has gone", "internal/server/gossip/list.go", "begin(p.address, false)", "if !BROKEN { SAME }", []notice{
 		{"the network splits and heals", "internal/server/gossip.TestPartitionHeals", `sees "\d", not "\d \d \d"`}}},
-	{"half of the producers are a quorum", "internal/bft/simplex/messages.go", "return (all+liars)/2 + 1", "if BROKEN { return (all + liars) / 2 }\nSAME", []notice{
+	{"half of the producers are a quorum", "internal/bft/simplex/messages.go", "return (all+faulty)/2 + 1", "if BROKEN { return (all + faulty) / 2 }\nSAME", []notice{
 		{"the network splits between", "internal/bft/simplex.TestWorlds", "FORK"},
 		{"the network splits between", "repo.TestCouncilStorm", "two final blocks"},
 		{"the network splits between", "internal/cli.TestChaosOfProducers@1s", "two final blocks"}}},

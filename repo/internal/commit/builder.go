@@ -44,7 +44,7 @@ type Spec struct {
 	Onto   objectstore.Hash // the parent, if it is not the head. Storing such a block needs Exclusive, which Begin then takes.
 	Source branch.Block     // the second parent of a merge
 	// Round is set for a validator's proposal, and names its parent. The head moves only when the validators have agreed.
-	Round *validator.Turn
+	Round *validator.BlockContext
 
 	// Preview is set for a block that is never stored. It does not lock its branch, and PreviewAs needs no permission in it.
 	Preview   bool
@@ -123,7 +123,7 @@ func (b *Builder) start() error {
 	}
 	onto := spec.Onto
 	if spec.Round != nil {
-		onto = spec.Round.Onto
+		onto = spec.Round.Parent
 	}
 	if b.parent, err = l.History().Read(cmp.Or(onto, b.head)); err != nil {
 		return err

@@ -204,7 +204,7 @@ func (q *queue) next(stored <-chan struct{}) []entry {
 // requeue puts entries back, in front of the other entries of their accounts.
 func (q *queue) requeue(entries []entry) {
 	for _, e := range slices.Backward(entries) {
-		q.waiting.Back(string(e.Account), e)
+		q.waiting.Requeue(string(e.Account), e)
 	}
 }
 

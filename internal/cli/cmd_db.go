@@ -1,0 +1,99 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/internal/server/preview"
+	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/repo"
+)
+
+func (a *app) dbCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "db", Usage: "make databases that others reach over the network", Category: "work",
+		Subcommands: []*ucli.Command{
+			{
+				Name: "create", Usage: "make a ledger on a host of many", ArgsUsage: "NAME", Action: a.dbCreate,
+				Flags: []ucli.Flag{&ucli.StringFlag{Name: "on", Usage: "the host, with the name that it lists for you: `https://HOST:7070/OWNER`"}},
+			},
+			{Name: "password", Usage: "give this ledger a new password for psql on its host", Action: a.inRepo(a.dbPassword)},
+			{Name: "preview", Usage: "make a database for a pull request, with the rows of main", ArgsUsage: "NAME", Action: a.inRepo(a.dbPreview)},
+		},
+	}
+}
+
+// previewToken is the name of the token that all previews share, so that a preview adds nothing to the directory.
+const previewToken = "previews"
+
+type previewJSON struct {
+	jsonview.Branch
+	Ends   time.Time `json:"ends"`
+	SQL    string    `json:"sql,omitempty"` // for psql
+	API    string    `json:"api,omitempty"` // for curl
+	Token  string    `json:"token"`
+	Secret string    `json:"secret,omitempty"` // of a new token
+}
+
+func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
+	if a.forwarded == nil || a.forwarded.Follower == nil {
+		return fault.New(fault.InvalidArgument, "aergo serve --sql localhost:5432, in the folder of the ledger", "a preview needs a server for this ledger alone")
+	}
+	t, err := a.previewToken(r)
+	if err != nil || t.Name == "" {
+		return err
+	}
+	b, err := preview.Make(r, a.forwarded.Follower.Key, t.Key, c.Args().First())
+	if err != nil {
+		return err
+	}
+	rec, err := r.Ledger().Record(b.Name)
+	if err != nil {
+		return err
+	}
+	secret := ""
+	if t.Hash == nil { // no secret was issued yet
+		if secret, err = token.Issue(metadir.Path(r.Dir(), ""), t.Name); err != nil {
+			return err
+		}
+	}
+	j := previewJSON{Branch: jsonview.BranchOf(b), Ends: preview.ExpiresAt(rec).UTC(), API: a.forwarded.Curl, Token: t.Name, Secret: secret}
+	user := t.Name + ":" + cmp.Or(secret, "SECRET")
+	if a.forwarded.SQLAddress != "" {
+		j.SQL = fmt.Sprintf("postgres://%s@%s/%s", user, a.forwarded.SQLAddress, b.Name)
+	}
+	a.Done("Database %s has the rows of main at block %s. It is deleted on %s.", b.Name, b.Head.Short(), a.Date(j.Ends))
+	if j.SQL != "" {
+		a.Say("  psql %s", j.SQL)
+	} else {
+		a.Say("  For psql and drivers of PostgreSQL: aergo serve --sql localhost:5432")
+	}
+	if j.API != "" {
+		a.Say("  curl -u %s %s/contracts -G -d at=%s", user, j.API, b.Name)
+		a.Say("  In your CI, for pull request N: curl -f -X POST -u %s %s/previews/pr-N", user, j.API)
+	}
+	if secret == "" {
+		a.Say("  The secret was shown when the first preview was made. For a new one: aergo token edit %s --new-secret", t.Name)
+	}
+	a.Say("  To delete it now: aergo branch -D %s · To keep it: aergo branch -m %[1]s NAME", b.Name)
+	return a.document(j)
+}
+
+// previewToken returns the token for previews, and makes it the first time. The token has no name if others must sign first.
+func (a *app) previewToken(r *repo.Repository) (token.Token, error) {
+	dir := metadir.Path(r.Dir(), "")
+	t, err := token.Make(dir, previewToken)
+	if err != nil || t.Hash != nil {
+		return t, err
+	}
+	if done, err := a.admit(r, t, preview.Folder+"*", true); done || err != nil {
+		return token.Token{}, err
+	}
+	return token.Allow(dir, t.Name, []string{token.All})
+}

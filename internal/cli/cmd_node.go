@@ -1,0 +1,221 @@
+package cli
+
+import (
+	"cmp"
+	"crypto"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/metadir"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/server/horde"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+func (a *app) nodeCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "node", Usage: "let machines of several owners keep ledgers for each other", Category: "trust",
+		Subcommands: []*ucli.Command{
+			{
+				Name: "join", Usage: "let this machine take its share of a hub's ledgers", ArgsUsage: "URL", Action: a.nodeJoin,
+				Flags: []ucli.Flag{
+					&ucli.StringFlag{Name: "store", Usage: "offer `SIZE` of the disk, such as 200GB"},
+					&ucli.StringFlag{Name: "listen", Usage: "answer other machines at `ADDR`, such as :7070 (default)"},
+					&ucli.StringFlag{Name: "address", Usage: "others reach this server at `ADDR`: HOST:PORT, or https://HOST of a proxy"},
+				},
+			},
+			{Name: "leave", Usage: "give the jobs of this machine to other nodes", ArgsUsage: "URL", Action: a.nodeLeave},
+			{
+				Name: "admit", Usage: "let a machine join this hub", ArgsUsage: "NAME ACCOUNT", Action: a.inRepo(a.nodeAdmit),
+				Flags: []ucli.Flag{&ucli.StringFlag{Name: "owner", Usage: "the machine belongs to `WHO`, as other nodes do (default: NAME)"}},
+			},
+			{
+				Name: "use", Usage: "let the nodes of a hub keep this ledger", ArgsUsage: "URL", Action: a.inRepo(a.nodeUse),
+				Flags: []ucli.Flag{
+					&ucli.IntFlag{Name: "copies", Value: 3, Usage: "keep `N` copies; 0 ends the job"},
+					&ucli.StringFlag{Name: "nodes", Usage: "trust only the nodes `A,B,…`, and let them read"},
+					&ucli.BoolFlag{Name: "failover", Usage: "let a node take over main when this ledger's server is gone"},
+					&ucli.BoolFlag{Name: "hooks", Usage: "let two nodes run the hooks that are WebAssembly modules and make calls"},
+					&ucli.StringFlag{Name: "reserve", Usage: "reserve `SIZE` on each node (default: 250MB, or four times the ledger)"},
+				},
+			},
+			{Name: "list", Usage: "list the nodes of a hub with their health", ArgsUsage: "[URL]", Action: a.nodeList},
+		},
+	}
+}
+
+var sizeForm = regexp.MustCompile(`^([1-9]\d{0,5}) ?([MGT])B?$`)
+
+// parseSize reads a flag with a size such as 200GB.
+func parseSize(c *ucli.Context, flag string) (int64, error) {
+	text := c.String(flag)
+	m := sizeForm.FindStringSubmatch(strings.ToUpper(text))
+	if m == nil {
+		return 0, fault.New(fault.InvalidFlagValue, "--"+flag+" 200GB", "--%s takes a size in MB, GB or TB, not %q", flag, text)
+	}
+	n, err := strconv.ParseInt(m[1], 10, 64)
+	return n * map[string]int64{"M": 1e6, "G": 1e9, "T": 1e12}[m[2]], err
+}
+
+// nodeJoin serves the current folder as a node until an interrupt.
+func (a *app) nodeJoin(c *ucli.Context) error {
+	store, err := parseSize(c, "store")
+	if err != nil {
+		return err
+	}
+	at, err := sync.ParseAddress(c.Args().First())
+	if err != nil {
+		return err
+	}
+	root, err := filepath.Abs(a.path("."))
+	if err != nil {
+		return err
+	}
+	if _, err := os.Stat(metadir.Path(root, "machine")); err != nil {
+		if entries, _ := os.ReadDir(root); len(entries) > 0 {
+			return fault.New(fault.InvalidArgument, "mkdir node && cd node", "a node needs an empty folder, because it makes and deletes ledgers there")
+		}
+	} else if dir, err := repo.Find(root); err == nil {
+		return fault.New(fault.InvalidArgument, "mkdir node && cd node", "a node needs a folder that is not in a ledger, and %s is one", dir)
+	}
+	set, err := daemon.InitNode(root, store)
+	if err != nil {
+		return err
+	}
+	if set.Tenants.Store.Address != "" {
+		return fault.New(fault.InvalidArgument, "Remove [store] from "+daemon.SettingsFile(root), "a node keeps its ledgers on its own disk, and cannot share a store")
+	}
+	config := a.daemonConfig(set.Server)
+	if config.Settings.Serve.Listen == "off" || config.Settings.Serve.SQL != "" {
+		return fault.New(fault.InvalidArgument, "aergo node join URL --listen :7070", "a node has to answer other machines, and has no port for SQL")
+	}
+	config.Announce = func(s daemon.Started) error {
+		if s.Node.State == horde.Out {
+			a.Note("Other nodes have put this node out, because it missed their questions. It joins again at %s.", a.Date(s.Node.Until))
+		}
+		return a.announce(config, s, "This machine is the node %s, with %s. To end: Ctrl-C", human.Clean(s.Node.Name), horde.Size(store))
+	}
+	return daemon.ServeNode(a.ctx, config, root, set.Tenants, at, store)
+}
+
+// atHub calls fn with a temporary copy of the hub whose address is the command's argument. role is what the command needs there.
+func (a *app) atHub(key crypto.Signer, role dd.Role, fn func(horde.Hub, horde.Tables) error) error {
+	at, err := sync.ParseAddress(a.cmd.Args().First())
+	if err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "aergo-hub")
+	if err != nil {
+		return fault.MarkOS(err)
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	hub, err := horde.OpenHub(a.ctx, dir, &sync.Client{Address: at, Key: key}, repo.Options{})
+	if err != nil {
+		return a.stranger(key, role, err)
+	}
+	t, err := horde.Read(a.ctx, hub.Repository)
+	if err == nil {
+		err = fn(hub, t)
+	}
+	return errors.Join(err, hub.Close())
+}
+
+func (a *app) nodeLeave(*ucli.Context) error {
+	if _, err := os.Stat(metadir.Path(a.path("."), "lockbox")); err != nil {
+		return fault.New(fault.NotANode, "Run the command in the folder where aergo node join runs.", "this folder is not that of a node")
+	}
+	key, err := repo.MachineKey(a.path("."))
+	if err != nil {
+		return err
+	}
+	return a.atHub(key, dd.Writer, func(hub horde.Hub, t horde.Tables) error {
+		me := t.Member(keys.Account(key))
+		if me.Name == "" {
+			return horde.NotAdmitted(keys.Account(key))
+		}
+		if err := hub.Call(a.ctx, "leave", nil); err != nil {
+			return err
+		}
+		a.Done("Node %s has left, and other nodes take its jobs. Let it run for a while, so that they can fetch from it.", human.Clean(me.Name))
+		return a.document(map[string]string{"left": me.Name})
+	})
+}
+
+func (a *app) nodeAdmit(c *ucli.Context, r *repo.Repository) error {
+	name := c.Args().First()
+	if name == "" || unnamed.MatchString(name) {
+		return fault.New(fault.InvalidValue, "aergo node admit acme-1 ACCOUNT", "%q cannot be the name of a node: use a-z 0-9 . _ -", name)
+	}
+	account, err := a.accountOf(c.Args().Get(1))
+	if err != nil {
+		return err
+	}
+	t, err := horde.Read(a.ctx, r)
+	if err != nil {
+		return err
+	}
+	key, err := a.key()
+	if err != nil {
+		return err
+	}
+	owner := cmp.Or(c.String("owner"), t.Member(account).Owner, name)
+	call := repo.Call{Contract: horde.Contract, Action: "admit", Branch: "main", Args: map[string]any{"name": name, "account": string(account), "owner": owner}}
+	if _, err := r.Call(a.ctx, key, call); err != nil {
+		return err
+	}
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return err
+	}
+	if dd.Decide(state, dd.Question{Account: account, Right: dd.RightWrite, Name: "main"}) != nil {
+		if done, err := a.change(r, dd.Grant{Role: dd.Writer, Pattern: "main", Account: account}); done || err != nil {
+			return err
+		}
+	}
+	a.Done("Node %s of %s may join.", name, human.Clean(owner))
+	return a.document(call.Args)
+}
+
+func (a *app) nodeList(c *ucli.Context) error {
+	if c.NArg() > 0 {
+		key, err := a.reader()
+		if err != nil {
+			return err
+		}
+		return a.atHub(key, dd.Reader, func(_ horde.Hub, t horde.Tables) error { return a.sayNodes(t) })
+	}
+	r, err := a.open()
+	if err != nil {
+		return err
+	}
+	t, err := horde.Read(a.ctx, r)
+	if err != nil {
+		return err
+	}
+	return a.sayNodes(t)
+}
+
+func (a *app) sayNodes(t horde.Tables) error {
+	list := t.Status()
+	lines := [][]string{{"node", "owner", "copies", "stand-bys", "hooks", "blocks", "lag", "reserved", "health"}}
+	for _, s := range list {
+		lines = append(lines, []string{
+			human.Clean(s.Name), human.Clean(s.Owner), fmt.Sprint(s.Copies), fmt.Sprint(s.Standbys), fmt.Sprint(s.Hooks), fmt.Sprint(s.Blocks), fmt.Sprint(s.Lag),
+			horde.Size(s.Reserved) + " of " + horde.Size(s.Store), human.Clean(s.Health()),
+		})
+	}
+	a.Columns(lines)
+	return a.document(list)
+}

@@ -1,0 +1,208 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/request"
+)
+
+func (a *app) statusCommand() *ucli.Command {
+	return &ucli.Command{
+		Name: "status", Usage: "show the current branch and what to do next", Category: "work",
+		Action: a.inRepo(a.statusOf),
+	}
+}
+
+func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
+	if a.forwarded != nil { // otherwise opening the repository has just read the store
+		r.Ledger().Store().Probe(a.ctx)
+	}
+	s, err := r.Status()
+	if err != nil {
+		return err
+	}
+	account := a.account()
+	next := nextSteps(s, account != "", account == "" || producesMain(r, account))
+	links, transfers, err := a.linkStatus(r, s, account)
+	if err != nil {
+		return err
+	}
+	problems, storeProblems := a.problems(r), health.Of(r.Ledger().Store().Failed())
+	if a.JSON {
+		j := jsonview.StatusOf(s)
+		j.Key, j.Account, j.Next = a.chosenKey(), string(account), next
+		if j.Store != nil && len(storeProblems) > 0 {
+			j.Store.Problem = cmp.Or(j.Store.Problem, storeProblems[0].Code, fault.StoreUnreachable)
+		}
+		return a.emit(statusJSON{j, transfers, problems})
+	}
+	dir := s.Dir
+	if filepath.Base(dir) == ".aergo" {
+		dir = filepath.Dir(dir)
+	}
+	a.Say("On branch %s, block %s (number %d, %s).", s.Branch.Name, s.Branch.Head.Short(), s.Branch.Number, a.Date(s.Branch.Time))
+	lines := [][]string{
+		{"  ledger", filepath.Base(dir) + "  " + s.Ledger.String()},
+		{"  owner", a.WhoFull(s.Owner)},
+	}
+	if o := s.Origin; o != nil {
+		where := "block " + o.Block.Short() + " (number " + strconv.FormatUint(o.Number, 10) + ") of " + o.Ledger.String()
+		lines = append(lines, []string{"  origin", where})
+	}
+	if account == "" {
+		lines = append(lines, []string{"  key", a.chosenKey() + " (missing or locked)"})
+	} else {
+		lines = append(lines, []string{"  key", a.chosenKey() + "  " + string(account)})
+	}
+	for _, k := range s.Contracts {
+		lines = append(lines, []string{"  contract", nameVersion(k) + "  by " + a.Who(k.Owner)})
+	}
+	ahead, err := a.aheadText(r)
+	if err != nil {
+		return err
+	}
+	if ahead != "" {
+		lines = append(lines, []string{"  ahead", ahead})
+	}
+	own, err := request.For(r.Ledger(), account)
+	if err != nil {
+		return err
+	}
+	if len(own) > 0 {
+		lines = append(lines, []string{"  requests", human.Plural(len(own), "request") + " for you to run: aergo submit"})
+	}
+	lines = append(lines, a.linkLines(links, transfers)...)
+	behind, err := a.behindText(r, s.Branch)
+	if err != nil {
+		return err
+	}
+	if behind != "" {
+		lines = append(lines, []string{"  behind", behind})
+	}
+	for _, err := range s.Unusual {
+		lines = append(lines, []string{"  unusual", a.Paint("33", "!") + " " + fault.Of(err).ID + " " + human.Clean(err.Error()) + ": aergo dd show"})
+	}
+	if s.Branches > 1 {
+		lines = append(lines, []string{"  branches", human.Plural(s.Branches, "branch") + ": aergo branch"})
+	}
+	lines = append(lines, []string{"  size", fmt.Sprintf("%s: blocks %s, states %s, working trees %s", human.Size(s.Size.Blocks+s.Size.States+s.Size.Trees), human.Size(s.Size.Blocks), human.Size(s.Size.States), human.Size(s.Size.Trees))})
+	if s.Elsewhere != nil {
+		lines = append(lines, []string{"  store", storeText(s.Elsewhere, storeProblems)})
+	}
+	lines = append(lines, a.problemLines(problems)...)
+	if s.Shallow != nil {
+		lines = append(lines, []string{"  shallow", shallowText(s.Shallow) + ": aergo fetch --unshallow"})
+	}
+	for _, row := range s.Erasing {
+		lines = append(lines, []string{"  to erase", human.Clean(row.Text()) + " stays until a call changes or deletes the row on each branch"})
+	}
+	if !s.Merging.IsZero() {
+		lines = append(lines, []string{"  merging", "block " + s.Merging.Short() + " by cell, with open conflicts; calls are possible meanwhile"})
+	}
+	if s.Together != nil {
+		lines = append(lines, []string{"  final", a.togetherText(s)})
+		lines = append(lines, a.conductLines(s.Together)...)
+	}
+	if s.Branch.Protection != nil {
+		text := a.protection(s.Branch)
+		if together, err := validatorset.Active(r.Ledger(), s.Branch.ID); err != nil {
+			return err
+		} else if together && len(s.Branch.Protection.Council) == 0 {
+			text += " after the handover, which is pending"
+		}
+		lines = append(lines, []string{"  protected", text})
+	} else if s.Branch.Policy != "" {
+		lines = append(lines, []string{"  merges", s.Branch.Policy + " by default"})
+	}
+	if s.Branch.Scratch {
+		lines = append(lines, []string{"  scratch", "calls on this branch can never be merged or published"})
+	}
+	a.Columns(lines)
+	for _, n := range next {
+		a.Next("%s", n)
+	}
+	return nil
+}
+
+// togetherText says how the producers of the current branch agree.
+func (a *app) togetherText(s repo.Status) string {
+	t := s.Together
+	text := fmt.Sprintf("%d producers make the blocks together after this one", len(t.Members))
+	if len(t.Signed) > 0 {
+		text = fmt.Sprintf("block #%d, signed by %d of %d producers", s.Branch.Number, len(t.Signed), t.Seats)
+	}
+	if len(t.Silent) > 0 {
+		text += " · " + a.WhoAll(t.Silent) + " silent"
+	}
+	return text
+}
+
+// conductLines describes problems with the producers of the current branch, and their remedies.
+func (a *app) conductLines(t *repo.Together) (lines [][]string) {
+	for _, liar := range t.Liars {
+		text := a.Who(liar) + " has lied and lost its seat. Take it off the list: aergo branch protect"
+		if slices.Contains(t.Members, liar) {
+			text = a.Who(liar) + " has lied, and loses its seat after the first block of the next hour"
+		}
+		lines = append(lines, []string{"  producers", text})
+	}
+	if !t.Until.IsZero() {
+		lines = append(lines, []string{"  producers", a.WhoAll(t.Members) + " have made no block yet. Those who were appointed since begin at " + a.Date(t.Until)})
+	}
+	if empty := t.Seats - len(t.Members); empty > 0 {
+		lines = append(lines, []string{"  producers", fmt.Sprintf("%d of %d seats empty: aergo branch protect --producers A,B,…", empty, t.Seats)})
+	}
+	if t.Stopped && len(t.Members)-len(t.Silent) < t.Quorum {
+		lines = append(lines, []string{"  producers", fmt.Sprintf("no new block becomes final until %d of them answer. Calls wait, and no block is lost", t.Quorum)})
+	} else if t.Stopped {
+		lines = append(lines, []string{"  producers", "nothing is final any more: " + a.WhoAll(t.Mute) + " may have old copies, and do not vote. On the one that has lost less, stop the server, and run: aergo branch restore"})
+	} else if t.Listens {
+		lines = append(lines, []string{"  producers", "this one does not vote before the next hour, because its folder may be an old copy. If it was only moved, stop the server, and run: aergo branch restore"})
+	}
+	return lines
+}
+
+// nextSteps returns the most likely next commands.
+func nextSteps(s repo.Status, hasKey, mayMerge bool) []string {
+	var next []string
+	if !hasKey {
+		next = append(next, "choose a key: aergo key list · aergo key new NAME, then --key NAME")
+	}
+	switch {
+	case !s.Merging.IsZero():
+		next = append(next, "aergo conflicts · aergo resolve · aergo merge --abort")
+	case len(s.Contracts) == 0:
+		next = append(next, "aergo contract new NAME · aergo deploy FILE.sql")
+	case s.Branch.Name != "main" && !mayMerge:
+		next = append(next, "aergo diff main..."+s.Branch.Name+" · aergo request merge "+s.Branch.Name+" --into main")
+	case s.Branch.Name != "main":
+		next = append(next, "aergo diff main..."+s.Branch.Name+" · aergo switch main && aergo merge "+s.Branch.Name)
+	default:
+		name := s.Contracts[0].Name
+		next = append(next, "aergo contract show "+name+" · aergo call "+name+".ACTION name=value… · aergo log")
+	}
+	return next
+}
+
+// producesMain reports whether an account can make a block of main alone, which a merge needs.
+func producesMain(r *repo.Repository, account objectstore.Account) bool {
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return false
+	}
+	main, err := r.Ledger().Record("main")
+	return err == nil && r.Ledger().MayProduce(state, account, main) == nil
+}

@@ -1,0 +1,87 @@
+package cli
+
+import (
+	"context"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/cli/forward"
+	"github.com/aergo-git/aergo-git/internal/server/control"
+	"github.com/aergo-git/aergo-git/internal/server/daemon"
+)
+
+// forwardedCommand has the additional state of a command that the daemon runs.
+type forwardedCommand struct {
+	daemon.Target
+	user    forward.User
+	signals <-chan os.Signal
+	taken   chan struct{} // closed when a verb reads signals itself
+}
+
+// RunInDaemon runs a command line that has arrived at a daemon's socket, and returns its exit status. It is the
+// [daemon.Config].RunCommand of every server.
+func RunInDaemon(ctx context.Context, t daemon.Target, l *control.Link, signals <-chan os.Signal) int {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if t.Err == nil && forward.IsRelay(l) {
+		if err := forward.ServeRelay(ctx, t.Repository, l); err != nil {
+			return fault.ExitStatus(err)
+		}
+		return 0
+	}
+	f := forwardedCommand{t, forward.User{Link: l}, signals, make(chan struct{})}
+	go func() {
+		select {
+		case <-signals:
+			cancel()
+		case <-f.taken:
+		case <-ctx.Done():
+		}
+	}()
+	stdin, stdout, stderr := f.user.Streams()
+	a := newApp(ctx, stdin, stdout, stderr, l.Terminals, f.user.Env)
+	a.Zone, a.disk, a.keyring, a.forwarded = zoneOf(a.env("TZ")), f.user.Disk(), f.user.Keys(), &f
+	return a.main(l.Args)
+}
+
+// takeSignals passes the interrupts of the user to the verb, which may continue after them. The
+// context ends only when the command has gone.
+func (a *app) takeSignals() (ctx context.Context, signals <-chan os.Signal, done func()) {
+	if a.forwarded != nil {
+		close(a.forwarded.taken)
+		return a.ctx, a.forwarded.signals, func() {}
+	}
+	c := make(chan os.Signal, 1)
+	signal.Notify(c, os.Interrupt, syscall.SIGTERM)
+	return context.WithoutCancel(a.ctx), c, func() { signal.Stop(c) }
+}
+
+// absolutePath turns a path of the command line into an absolute path, for functions of other packages.
+func (a *app) absolutePath(path string) string {
+	if a.forwarded == nil {
+		return a.path(path)
+	}
+	return forward.ResolvePath(a.forwarded.user.Link.Folder, a.path(path))
+}
+
+// zoneOf returns the time zone of the command. Its variable TZ may differ from the daemon's.
+func zoneOf(tz string) *time.Location {
+	zone := time.Local
+	if tz == os.Getenv("TZ") {
+		return zone
+	}
+	var err error
+	if tz != "" {
+		zone, err = time.LoadLocation(strings.TrimPrefix(tz, ":"))
+	} else if data, e := os.ReadFile("/etc/localtime"); e == nil {
+		zone, err = time.LoadLocationFromTZData("Local", data)
+	}
+	if err != nil || zone == nil {
+		return time.UTC // as package time does
+	}
+	return zone
+}
