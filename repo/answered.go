@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -81,4 +82,37 @@ func operation(l *ledger.Ledger, st request.Status) (dd.Entry, error) {
 		}
 	}
 	return st.Change, nil
+}
+
+// effects reads the changes of transactions. Transactions of the same block share the work.
+type effects struct {
+	l       *ledger.Ledger
+	block   objectstore.Hash
+	tree    *sqlcontract.Tree
+	groups  map[int][]sqlcontract.RowChange
+	layouts ledger.Layouts
+}
+
+func (e *effects) of(f ledger.Found) (rows []ledger.RowDiff, err error) {
+	if f.Block.ID != e.block {
+		e.close()
+		if e.groups, err = e.l.RecentChanges(f.Block); err != nil {
+			return nil, err
+		}
+		if e.tree, err = e.l.TreeOf(f.Block.State); err != nil {
+			return nil, err
+		}
+		if e.layouts, err = ledger.LayoutsOf(e.tree, e.groups); err != nil {
+			return nil, err
+		}
+		e.block = f.Block.ID
+	}
+	return e.layouts.RowDiffs(f.At.Position, e.groups[f.At.Position])
+}
+
+func (e *effects) close() {
+	if e.tree != nil {
+		_ = e.tree.Close() // it was only read
+		e.tree = nil
+	}
 }

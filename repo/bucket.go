@@ -165,7 +165,7 @@ func (s Node) TakeStore() error {
 	if err := s.ledger.Load(); err != nil {
 		return err
 	}
-	return errors.Join(s.wantFiles(), s.files.Send(context.Background(), false))
+	return errors.Join(s.replica().WantMissingFiles(), s.files.Send(context.Background(), false))
 }
 
 // grant signs with the node's key that this machine may write to the bucket.
@@ -327,7 +327,7 @@ func Detach(dir string, o Options) (away int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	err = r.wantFiles()
+	err = r.replica().WantMissingFiles()
 	wanted, e := r.ledger.WantedFiles()
 	return len(wanted), errors.Join(err, e, r.Close())
 }

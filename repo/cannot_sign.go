@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -25,8 +26,8 @@ func (s Node) CannotSign(accounts ...objectstore.Account) error {
 }
 
 func (r *Repository) signingObstacle(accounts []objectstore.Account) error {
-	l, otherSQLite, marked := r.ledger, sqlcontract.CheckSQLite(), false
-	err := l.Store().Refs(refRestored, func(string, []byte) error { marked = true; return nil })
+	l, otherSQLite := r.ledger, sqlcontract.CheckSQLite()
+	marked, err := marks.AnyRestored(l.Store())
 	if err != nil || !marked && otherSQLite == nil { // the health check asks often
 		return err
 	}
@@ -49,13 +50,13 @@ func (r *Repository) signingObstacle(accounts []objectstore.Account) error {
 		if otherSQLite != nil && (produces || votes) {
 			return otherSQLite
 		}
-		if is, err := isRestored(l.Store(), rec.ID); err != nil {
+		if is, err := marks.Restored(l.Store(), rec.ID); err != nil {
 			return err
 		} else if is && produces {
 			return fmt.Errorf(cause, r.branchMayBeOld(rec))
 		}
 	}
-	if is, err := isRestored(l.Store(), l.ID()); err != nil || !is || !slices.Contains(accounts, state.Producer()) {
+	if is, err := marks.Restored(l.Store(), l.ID()); err != nil || !is || !slices.Contains(accounts, state.Producer()) {
 		return err
 	}
 	return fmt.Errorf(cause, mayBeOld("the directory", l.Current(), state.Block().Number, state.Block().ID))

@@ -6,17 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"strings"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 	"github.com/aergo-git/aergo-git/sync"
 )
-
-// refCloning is a ref that exists until a clone is complete.
-const refCloning = "cloning"
 
 // Clone copies a ledger to dir. It trusts only the ledger id; a zero id accepts any ledger of the
 // source. If a clone was interrupted, call Clone again to continue it. Fetched.Err returns the errors of
@@ -29,24 +25,23 @@ func Clone(ctx context.Context, dir string, ledger objectstore.Hash, from Source
 	if err != nil {
 		return nil, did, err
 	}
-	f.partial = true
 	undo := func() {}
 	if r != nil {
-		did, err = r.Fetch(ctx, from, f)
+		did, err = r.replica().ResumeClone(ctx, from, f)
 	} else {
 		undo = undoMaking(filepath.Join(dir, metaDir, "db"))
 		r = &Repository{dir: dir}
 		if err := r.make(nil, o); err != nil {
 			return nil, did, err
 		}
-		if did, err = r.clone(ctx, ledger, from, f); err != nil && r.ledger.ID().IsZero() {
+		if did, err = r.replica().Clone(ctx, ledger, from, f); err != nil && r.ledger.ID().IsZero() {
 			_ = r.ledger.Store().Close() // the first error counts
 			undo()
 			return nil, did, err
 		}
 	}
 	if err == nil {
-		err = r.cloned(did, f.Branches)
+		err = r.replica().FinishClone(did, f.Branches)
 	}
 	if err != nil {
 		if err = errors.Join(err, r.Close()); fault.Is(err, fault.NoSuchBranch) { // there is no branch with which to continue
@@ -69,70 +64,14 @@ func openCloning(dir string, ledger objectstore.Hash, o Options) (*Repository, e
 	if err != nil {
 		return nil, err
 	}
-	_, err = r.ledger.Store().Ref(refCloning)
-	if err == nil && (ledger.IsZero() || ledger == r.ledger.ID()) {
+	cloning, err := r.replica().Cloning()
+	if cloning && (ledger.IsZero() || ledger == r.ledger.ID()) {
 		return r, nil
 	}
-	if err == nil || errors.Is(err, objectstore.ErrNotFound) {
+	if err == nil {
 		err = fault.New(fault.AlreadyExists, "To fetch its new blocks: aergo -C "+dir+" fetch", "%s has a ledger already", dir)
 	}
 	return nil, errors.Join(err, r.Close())
-}
-
-// clone fetches a ledger into an empty store.
-func (r *Repository) clone(ctx context.Context, ledger objectstore.Hash, from Source, o FetchOptions) (did Fetched, err error) {
-	defer r.eraseAfter(&err)
-	o.folder = isFolder(from)
-	answer, err := from.Fetch(ctx, sync.Request{Ledger: ledger, Branches: o.Branches, Shallow: o.shallow()})
-	if err != nil {
-		return did, err
-	}
-	defer answer.Close()
-	did.Stale = staleness(ctx, from)
-	err = r.receive(ctx, answer.Reader, &did, o, ledger, func(list []chain) error {
-		batch := r.ledger.Store().NewBatch()
-		defer batch.Close()
-		if err := adopt(batch, list, true); err != nil {
-			return err
-		}
-		if err := errors.Join(batch.SetRef(refCloning, nil, []byte{1}), copied(batch, r.ledger.Store(), list[0].ledger)); err != nil {
-			return err
-		}
-		if err := batch.Commit(); err != nil {
-			return err
-		}
-		return r.ledger.Load()
-	})
-	return did, r.fetchFiles(ctx, from, o, &did, err)
-}
-
-// cloned completes a clone. It sets the current branch: main, if the clone has it.
-func (r *Repository) cloned(did Fetched, wanted []string) error {
-	records, err := branch.Branches(r.ledger.Store())
-	if err != nil {
-		return err
-	}
-	if len(records) == 0 {
-		for _, b := range did.Branches {
-			if b.Refused != nil {
-				return b.Refused
-			}
-		}
-		if len(wanted) > 0 {
-			return fault.New(fault.NoSuchBranch, "Check the pattern, or leave out --branch to get all branches that you can read.", "the source has no branch %s that you can read", strings.Join(wanted, " or "))
-		}
-		return fault.New(fault.NoSuchBranch, "Ask the owner which branches you may read.", "the source has no branch that you can read")
-	}
-	current := records[0].Name
-	if _, err := branch.Lookup(r.ledger.Store(), branch.Main); err == nil {
-		current = branch.Main
-	}
-	return r.pipeline.Update(func(b objectstore.Batch) error {
-		if err := b.SetRef(refCloning, []byte{1}, nil); err != nil {
-			return err
-		}
-		return branch.SetCurrent(b, r.ledger.Store(), current)
-	})
 }
 
 // OpenFolder opens the ledger in a local folder read-only. The Source offers only the parts that key may
@@ -161,10 +100,9 @@ type folder struct {
 	store *objectstore.Remote // nil if the ledger is not kept in a bucket
 }
 
-// staleness returns an error if a source is a folder that may lack blocks of its store.
-func staleness(ctx context.Context, from Source) error {
-	f, ok := from.(folder)
-	if !ok || f.store == nil {
+// Staleness returns an error if the folder may lack blocks of its bucket.
+func (f folder) Staleness(ctx context.Context) error {
+	if f.store == nil {
 		return nil
 	}
 	next := "To update the folder, run aergo status in it. Then fetch again."
@@ -182,11 +120,6 @@ func staleness(ctx context.Context, from Source) error {
 // IsFolder marks the Source of a local folder. Another Source that reads one, for example through its daemon, has the method too.
 func (folder) IsFolder() {}
 
-func isFolder(from Source) bool {
-	_, is := from.(interface{ IsFolder() })
-	return is
-}
-
 func (f folder) Fetch(ctx context.Context, q sync.Request) (sync.Answer, error) {
 	what, err := f.Readable(f.key)
 	if err != nil {
@@ -196,3 +129,19 @@ func (f folder) Fetch(ctx context.Context, q sync.Request) (sync.Answer, error) 
 }
 
 func (f folder) Close() { _ = f.Repository.Close() } // it was only read
+
+// Files calls fn for each listed part of a file that the folder has.
+func (f folder) Files(_ context.Context, list []sync.Parts, fn func(objectstore.Kind, []byte) error) error {
+	from, err := f.Node.Files(f.key, false)
+	if err != nil {
+		return err
+	}
+	for _, p := range list {
+		for _, id := range p.Chunks {
+			if err := replicate.CopyPart(from, p.File, id, fn); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/states"
 )
@@ -304,7 +305,7 @@ func (r *Repository) forget(batch objectstore.Batch, b branch.Block, parts map[o
 			return err
 		}
 	}
-	err = errors.Join(r.ledger.States().Superseded(batch, b.ID), ledger.PutTransactions(index, b.ID, txs), r.ledger.History().Forget(batch, b), batch.SetIndex(undoneIndex(b.ID), nil), batch.SetIndex(unexecutedIndex(b.ID), nil))
+	err = errors.Join(r.ledger.States().Superseded(batch, b.ID), ledger.PutTransactions(index, b.ID, txs), r.ledger.History().Forget(batch, b), batch.SetIndex(undoneIndex(b.ID), nil), marks.Unexecuted(b.ID).Clear(batch))
 	for _, id := range partsOf(b) {
 		if parts[id]--; parts[id] != 0 || err != nil {
 			continue

@@ -53,7 +53,7 @@ func (r *Repository) sit(ctx context.Context, sitting *sync.WaitGroup, key crypt
 	if err != nil {
 		return err
 	}
-	if _, err := r.leaveOld(ctx); err != nil {
+	if _, err := r.replica().DropSuperseded(ctx); err != nil {
 		return err
 	}
 	for _, rec := range records {

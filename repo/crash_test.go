@@ -91,7 +91,7 @@ func TestCrashChild(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		from, o := &sync.Client{Address: at}, repo.FetchOptions{}.InBatches(1)
+		from, o := &sync.Client{Address: at}, repo.InBatches(repo.FetchOptions{}, 1)
 		o.Progress = func(branch string, done, total int) { fmt.Println("ACK", branch, done, total) }
 		if mode == "clone" {
 			_, _, err = repo.Clone(ctx, dir, objectstore.Hash{}, from, o, repo.Options{})

@@ -40,3 +40,13 @@ func VerifyProof(data []byte, of any) (proof.Report, error) {
 	}
 	return proof.Report{}, fault.New(fault.InvalidArgument, "Call proof.Verify with a pointer to the id of the ledger.", "this %T does not name a ledger", of)
 }
+
+// Left describes blocks that a branch has dropped.
+//
+// Deprecated: Use [DroppedBlocks].
+type Left = DroppedBlocks
+
+// Taken is the result of TakeDirectory.
+//
+// Deprecated: Use [DirectoryUpdate].
+type Taken = DirectoryUpdate

@@ -11,13 +11,14 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
+	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -27,25 +28,8 @@ import (
 // Until then the change lists keep the value, because a clone computes the state of the head from
 // them.
 
-// erasingKey is the index key of a CBOR array of the rows with erased values that heads still had at the last check. eraseKey
-// exists while there may be other values to delete. deletedKey exists from the first deletion until no file has the bytes.
-const (
-	erasingKey = "erasing"
-	eraseKey   = "erase"
-	deletedKey = "deleted"
-)
-
-// mayErase notes that erased values may have arrived.
-func mayErase(b objectstore.Batch) error { return b.SetIndex([]byte(eraseKey), []byte{}) }
-
-// erasesMore notes that the directory erases more values.
-func erasesMore(b objectstore.Batch) error {
-	return errors.Join(mayErase(b), b.SetIndex([]byte(deletedKey), []byte{}))
-}
-
-func (r *Repository) noted(key string) (bool, error) {
-	return objectstore.Exists(r.ledger.Store().Index([]byte(key)))
-}
+// erasingKey is the index key of a CBOR array of the rows with erased values that heads still had at the last check.
+const erasingKey = "erasing"
 
 // eraseDue deletes erased values, if there may be any: after a change of the directory, a fetch or
 // a moved head. Call it without locks.
@@ -73,7 +57,7 @@ func (r *Repository) eraseDue() error {
 	if err := forget(); err != nil {
 		return err
 	}
-	return r.pipeline.Update(func(b objectstore.Batch) error { return b.SetIndex([]byte(deletedKey), nil) })
+	return r.pipeline.Update(marks.PurgePending.Clear)
 }
 
 // GitDir is the folder for the ledger's git commits. They have values of the ledger, so an erasure deletes it.
@@ -98,20 +82,10 @@ func (r *Repository) eraseAfter(err *error) {
 	}
 }
 
-// followErased notes that a directory from another copy erases more values.
-func (r *Repository) followErased(b objectstore.Batch, before, after dd.State) error {
-	was, err1 := before.ErasedIDs()
-	is, err2 := after.ErasedIDs()
-	if err := errors.Join(err1, err2); err != nil || slices.Equal(was, is) {
-		return err
-	}
-	return erasesMore(b)
-}
-
 // eraseAlone deletes erased values. files tells whether files may have the bytes still.
 func (r *Repository) eraseAlone() (files bool, err error) {
 	defer r.pipeline.Exclusive()()
-	due, err := r.noted(eraseKey)
+	due, err := marks.ErasePending.IsSet(r.ledger.Store())
 	if err != nil {
 		return false, err
 	}
@@ -132,7 +106,7 @@ func (r *Repository) eraseAlone() (files bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	return r.noted(deletedKey)
+	return marks.PurgePending.IsSet(r.ledger.Store())
 }
 
 // changesErased tells whether a new block changes a row with an erased value.
@@ -196,7 +170,7 @@ func (r *Repository) erase() error {
 		delete(gone, valueID(row))
 	}
 	if slices.ContainsFunc(old, func(row ledger.HeldRow) bool { return gone[valueID(row)] }) {
-		if err := r.ledger.Store().Update(erasesMore); err != nil {
+		if err := r.ledger.Store().Update(marks.SetErasing); err != nil {
 			return err
 		}
 	}
@@ -208,7 +182,7 @@ func (r *Repository) erase() error {
 	}
 	r.ledger.Forget()
 	if len(due) > 0 {
-		if deleted, err := r.noted(deletedKey); err != nil {
+		if deleted, err := marks.PurgePending.IsSet(r.ledger.Store()); err != nil {
 			return err
 		} else if deleted {
 			if err := r.eraseStates(due); err != nil {
@@ -227,7 +201,7 @@ func (r *Repository) erase() error {
 			return err
 		}
 	}
-	if err := errors.Join(batch.SetIndex([]byte(erasingKey), left), batch.SetIndex([]byte(eraseKey), nil)); err != nil {
+	if err := errors.Join(batch.SetIndex([]byte(erasingKey), left), marks.ErasePending.Clear(batch)); err != nil {
 		return err
 	}
 	return batch.Commit()
@@ -303,7 +277,7 @@ func (r *Repository) erasedInStates(gone map[objectstore.Hash]bool) (rows []ledg
 			return nil
 		}
 		known[b.State] = true
-		spans, err := rowsOf(contract)
+		spans, err := replicate.ContractSpans(contract)
 		if err == nil && spans == nil {
 			spans = []prolly.Span{{}}
 		}
@@ -359,7 +333,7 @@ func (r *Repository) eraseIn(b branch.Block, gone func(objectstore.Hash) bool) e
 	if !changed {
 		return nil
 	}
-	if err := erasesMore(batch); err != nil {
+	if err := marks.SetErasing(batch); err != nil {
 		return err
 	}
 	return batch.Commit()

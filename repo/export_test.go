@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
@@ -59,7 +60,7 @@ func (r *Repository) SetBudget(gas, bytes uint64) { r.ledger.Engine().SetBudget(
 func (r *Repository) Meet(ctx context.Context, key crypto.Signer, to Peer) (answers []Answer, err error) {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
-	p := &pair{Repository: r, key: key, to: to, tell: func(did Pushed) { answers = append(answers, did.Answers...) }}
+	p := r.Node(key).Follow(to, func(did Pushed) { answers = append(answers, did.Answers...) }).Pair
 	var there *sync.News
 	if err := to.Watch(ctx, func(n sync.News) { there = &n; end() }); there == nil {
 		return nil, err
@@ -254,10 +255,7 @@ func Overfill(r *Repository, key crypto.Signer) error {
 func (r *Repository) Beside() { r.beside.Wait() }
 
 // InBatches has a fetch store what arrives in batches of so many bytes.
-func (o FetchOptions) InBatches(bytes int) FetchOptions {
-	o.batch = bytes
-	return o
-}
+func InBatches(o FetchOptions, bytes int) FetchOptions { return replicate.WithBatchSize(o, bytes) }
 
 // ServedPatience is how long what others push may run.
 func (r *Repository) ServedPatience() time.Duration { return r.Node(nil).patience }

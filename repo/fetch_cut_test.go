@@ -65,7 +65,7 @@ func TestFetchIsCut(t *testing.T) {
 	cuts := 0
 	for ; ; cuts++ {
 		from.left = 2*batch + rng.IntN(2*batch)
-		r, _, err := repo.Clone(ctx, dir, objectstore.Hash{}, from, full.InBatches(batch), s.o)
+		r, _, err := repo.Clone(ctx, dir, objectstore.Hash{}, from, repo.InBatches(full, batch), s.o)
 		if err == nil {
 			c := &story{T: t, Repository: r, key: keyOf("bob"), dir: dir, o: s.o}
 			defer c.Close()

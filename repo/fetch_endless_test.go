@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
@@ -55,7 +56,7 @@ func TestEndlessBlocks(t *testing.T) {
 		parrot
 	}{"known blocks": {whole, parrot{all[:first], blocks}}, "refused blocks": {early, parrot{all[:first], bad}}} {
 		before := heads(t, c.story)
-		_, err := c.story.Repository.Fetch(ctx, c.parrot, full.InBatches(1<<20))
+		_, err := c.story.Repository.Fetch(ctx, c.parrot, repo.InBatches(full, 1<<20))
 		if code(err) != "AG0805" || !strings.Contains(err.Error(), "here already, or cannot be taken") {
 			t.Errorf("%s: %v", what, err)
 		}

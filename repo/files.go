@@ -5,12 +5,10 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -18,7 +16,7 @@ import (
 func (r *Repository) Files() *files.Store { return r.files }
 
 // stored fails with AG0228 if an argument names a file that nobody here has heard of. That tells which files are here, so Ask, which
-// servers call for their clients, leaves it to lacksFile.
+// servers call for their clients, leaves it to Check.
 func (r *Repository) stored(args map[string]any) error {
 	for name, v := range args {
 		text, _ := v.(string)
@@ -45,48 +43,15 @@ func (r *Repository) collectFiles(ctx context.Context, dry bool) (files.Garbage,
 		return files.Garbage{}, err
 	}
 	if !dry {
-		if err := errors.Join(r.forgetSent(), r.files.Send(ctx, false)); err != nil {
+		if err := errors.Join(r.replica().ForgetUploads(), r.files.Send(ctx, false)); err != nil {
 			return files.Garbage{}, err
 		}
 	}
 	return r.files.Collect(ctx, func() (named, erased []objectstore.Hash, err error) {
 		if erased, err = r.ledger.ErasedIDs(); err == nil {
-			named, err = r.namedFiles()
+			named, err = r.replica().ReferencedFiles()
 		}
 		gone := slicesx.Set(erased)
 		return slices.DeleteFunc(named, func(name objectstore.Hash) bool { return gone[name] }), erased, err
 	}, dry)
-}
-
-// namedFiles returns the files that are named by a block, a received state of a shallow copy, or a stored request.
-func (r *Repository) namedFiles() ([]objectstore.Hash, error) {
-	named, err := r.ledger.Files()
-	if err != nil {
-		return nil, err
-	}
-	if err := request.Each(r.ledger, func(_ objectstore.Hash, data []byte) error {
-		named = append(named, sqlcontract.NamesIn(data)...)
-		return nil
-	}); err != nil {
-		return nil, err
-	}
-	err = r.stateFiles(func(branch.Block) bool { return true }, func(name objectstore.Hash) { named = append(named, name) })
-	return named, err
-}
-
-// stateFiles calls fn for each file in the states of a shallow copy, which lacks the blocks that wrote these rows.
-func (r *Repository) stateFiles(wants func(branch.Block) bool, fn func(name objectstore.Hash)) error {
-	if partial, err := r.ledger.Partial(); err != nil || !partial {
-		return err
-	}
-	return r.ledger.States().Lasting(func(b branch.Block, contract string) error {
-		if !wants(b) {
-			return nil
-		}
-		err := r.ledger.FilesOf(b.State, contract, fn)
-		if fault.Is(err, branch.ShallowCode) { // that state is not here
-			return nil
-		}
-		return err
-	})
 }

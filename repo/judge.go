@@ -12,9 +12,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
-	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
@@ -26,11 +26,11 @@ const judgedTogether = 1000
 
 // Judge implements sync.Repository.
 func (s Node) Judge(key []byte) (sync.Judge, error) {
-	account, err := s.member(key)
+	account, err := s.replica().Member(key)
 	if err != nil {
 		return nil, err
 	}
-	j := &judge{Node: s, account: account, sees: s.ledger.For(account)}
+	j := s.newJudge(account, false)
 	return func(ctx context.Context, list [][]byte, tell func([]sync.Verdict) error) error {
 		for part := range slices.Chunk(list, judgedTogether) {
 			if err := ctx.Err(); err != nil {
@@ -83,13 +83,13 @@ func (s Node) Accept(ctx context.Context, account objectstore.Account, list []re
 				n = 1 + other
 			}
 		}
-		if err := s.isMember(by); fault.Of(err) != nil && account == "" { // refuse only this account's requests
+		if err := s.replica().CheckMember(by); fault.Of(err) != nil && account == "" { // refuse only this account's requests
 			answers, list = append(answers, slices.Repeat([]Answer{{Err: err}}, n)...), list[n:]
 			continue
 		} else if err != nil {
 			return answers, err
 		}
-		j := &judge{Node: s, account: by, sees: s.ledger.For(by), stranger: account == ""}
+		j := s.newJudge(by, account == "")
 		more, err := j.all(ctx, list[:n])
 		for i := range more {
 			if err == nil && fault.Is(more[i].Err, fault.IdempotencyKeyReused) {
@@ -106,37 +106,17 @@ func (s Node) Accept(ctx context.Context, account objectstore.Account, list []re
 	return answers, nil
 }
 
-// member returns the account for which a key signs. It fails if the account has no role.
-func (s Node) member(key []byte) (account objectstore.Account, err error) {
-	state, err := s.ledger.DD().Head()
-	if err == nil && key != nil {
-		account, _, err = state.Signer(nil, keys.Public(key))
-	}
-	if err != nil {
-		return account, err
-	}
-	return account, s.isMember(account)
-}
-
-func (s Node) isMember(account objectstore.Account) error {
-	state, err := s.ledger.DD().Head()
-	if err != nil {
-		return err
-	}
-	member, err := state.IsMember(account)
-	if err == nil && !member {
-		err = fault.New(fault.PermissionDenied, "Ask the owner for the role writer.", "you may not write here")
-	}
-	return err
-}
-
 type judge struct {
 	Node
 	account objectstore.Account // the client
 	sees    *ledger.Ledger      // the ledger as the client may read it
 	// stranger is set if only the signature of a request shows who has sent it.
-	stranger bool
-	known    map[objectstore.Hash]bool // files that he has sent or may read
+	stranger  bool
+	fileCheck *replicate.FileCheck
+}
+
+func (s Node) newJudge(account objectstore.Account, stranger bool) *judge {
+	return &judge{Node: s, account: account, sees: s.ledger.For(account), stranger: stranger, fileCheck: s.replica().FileCheck(account)}
 }
 
 // all answers requests in order. It runs a request if the server's key can produce the branch, and
@@ -195,7 +175,7 @@ func (j *judge) quick(ctx context.Context, list []request.Request) ([]Answer, er
 	if j.key == nil || list[0].Kind != request.Transaction {
 		return nil, nil
 	}
-	if j.lacksFile(list[0]) != nil {
+	if j.fileCheck.Check(list[0]) != nil {
 		return nil, nil //nolint:nilerr // one says why
 	}
 	txs, on, err := j.together(list[:min(DefaultBlockSize, len(list))])
@@ -209,7 +189,7 @@ func (j *judge) quick(ctx context.Context, list []request.Request) ([]Answer, er
 	if reads, err := ledger.Reads(state, j.account, on); err != nil || !reads { // j.one gives the denial
 		return nil, err
 	}
-	if i := slices.IndexFunc(list[1:len(txs)], func(q request.Request) bool { return j.lacksFile(q) != nil }); i >= 0 {
+	if i := slices.IndexFunc(list[1:len(txs)], func(q request.Request) bool { return j.fileCheck.Check(q) != nil }); i >= 0 {
 		txs = txs[:1+i]
 	}
 	answers, err := j.submit(ctx, j.key, on, txs)
@@ -275,7 +255,7 @@ func (j *judge) careful(ctx context.Context, q request.Request) (a Answer, err e
 		err = st.Whole(j.sees)
 	}
 	if err == nil {
-		err = j.lacksFile(q)
+		err = j.fileCheck.Check(q)
 	}
 	if err != nil {
 		return a, err

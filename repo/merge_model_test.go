@@ -325,7 +325,7 @@ func manyTimes(t *testing.T, rounds int, draw func(t *testing.T, seed uint64)) {
 	}
 }
 
-// rowsOf lists the rows of a query as a model has them: the first column is the
+// ContractSpans lists the rows of a query as a model has them: the first column is the
 // key.
 func (s *story) rowsOf(branch, table, sql string) modelState {
 	s.Helper()

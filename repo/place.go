@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
 )
 
 // A folder that was restored from a file backup may lack blocks that its producer has signed since. To recognise such a folder,
@@ -22,7 +23,7 @@ import (
 // A program that copies files cannot give the copy that identity, and a rename keeps it. The stamp is replaced when the producer
 // signs, so the record of a backup that is restored over the existing files names a stamp that no longer exists.
 //
-// A restored folder gets the marks of a clone (see refCopied), and the same rules apply to it. A folder without a record was
+// A restored folder gets the marks of a clone (see package marks), and the same rules apply to it. A folder without a record was
 // last written by a version without stamps, and is trusted.
 const (
 	stampRecord = "PLACE"
@@ -63,7 +64,7 @@ func (r *Repository) checkPlace() error {
 	return p.stamp()
 }
 
-// beforeSigning makes all earlier backups of the folder recognisable. Call it before reading the marks of refCopied.
+// beforeSigning makes all earlier backups of the folder recognisable. Call it before reading marks.MayBeStale.
 func (r *Repository) beforeSigning() error {
 	p := &r.place
 	p.mu.Lock()
@@ -119,11 +120,11 @@ func (r *Repository) markIfRestored() (valid bool, err error) {
 	}
 	return false, store.Update(func(b objectstore.Batch) error {
 		for _, rec := range records {
-			if err := restored(b, store, rec.ID); err != nil {
+			if err := marks.SetRestored(b, store, rec.ID); err != nil {
 				return err
 			}
 		}
-		return restored(b, store, r.ledger.ID())
+		return marks.SetRestored(b, store, r.ledger.ID())
 	})
 }
 

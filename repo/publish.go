@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 )
 
 // ProveRow proves that a table has a row at a revision, or that it does not. It publishes the head of the revision's
@@ -86,7 +87,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 		if err != nil {
 			return word, err
 		}
-		if gets, err := shares(state, *r.reader, rec); err != nil {
+		if gets, err := replicate.SharesBranch(state, *r.reader, rec); err != nil {
 			return word, err
 		} else if !gets {
 			key = nil

@@ -1,13 +1,11 @@
 package repo
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,13 +16,12 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/bft/validator"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
-	syncing "github.com/aergo-git/aergo-git/sync"
 )
 
 // seated is the repository as the seat of one branch sees it. It implements [seat.Repository], which describes the exported methods.
@@ -124,47 +121,13 @@ func (s seated) Run(ctx context.Context, turn *validator.BlockContext, calls []s
 	return ran, err
 }
 
-// short is a buffer that is limited to the size of a message.
-type short struct{ bytes.Buffer }
-
-func (b *short) Write(data []byte) (int, error) {
-	if b.Len()+len(data) > validator.MaxBlocks {
-		return 0, validator.ErrTooLarge
-	}
-	return b.Buffer.Write(data)
-}
-
 func (s seated) Encode(ctx context.Context, id objectstore.Hash, has ...objectstore.Hash) ([]byte, error) {
-	l := s.r.ledger
-	what := syncing.Readable{Store: l.Store(), History: l.History()}
-	for _, p := range l.Parts() {
-		what.Directories = append(what.Directories, p.Directory)
-	}
-	_, descriptor, err := l.Store().Get(s.rec.ID)
-	if err != nil {
-		return nil, err
-	}
-	state, err := l.DD().Head()
-	if err != nil {
-		return nil, err
-	}
-	what.Heads = []syncing.Head{{Name: string(s.rec.Name), Descriptor: descriptor, Block: id}}
-	known := syncing.Request{Directory: []objectstore.Hash{state.Block().ID}, Blocks: slices.DeleteFunc(slices.Clone(has), objectstore.Hash.IsZero)}
-	if len(known.Blocks) > 0 { // the receiver has the directory up to that block, but perhaps no newer part
-		if b, err := l.History().Read(known.Blocks[0]); err == nil {
-			known.Directory = []objectstore.Hash{b.Directory}
-		} else if !errors.Is(err, objectstore.ErrNotFound) {
-			return nil, err
-		}
-	}
-	var body short
-	err = syncing.Send(ctx, &body, what, known)
-	return body.Bytes(), err
+	return s.r.replica().EncodeBlocks(ctx, s.rec, id, has...)
 }
 
 func (s seated) Take(ctx context.Context, last objectstore.Hash, body []byte, as validator.Purpose) error {
 	for {
-		blocks, err := s.takeOnce(ctx, last, body, as == validator.Proposal)
+		blocks, err := s.r.replica().ReceiveBlocks(ctx, s.rec, last, body, as == validator.Proposal)
 		if err == nil && as != validator.Missed {
 			if blocks, err = s.execute(ctx, blocks); as == validator.Proposal && len(blocks) > 0 { // its leader may have put false rows beside an erased call
 				err = errors.New("it cannot be executed in full, because something that it needs was erased or is not in this copy")
@@ -175,106 +138,6 @@ func (s seated) Take(ctx context.Context, last objectstore.Hash, body []byte, as
 			return err
 		}
 	}
-}
-
-func (s seated) takeOnce(ctx context.Context, last objectstore.Hash, body []byte, single bool) ([]objectstore.Hash, error) {
-	r := s.r
-	if here, err := r.ledger.History().Whole(last); err != nil {
-		return nil, err
-	} else if here {
-		return []objectstore.Hash{last}, nil
-	}
-	if err := r.ledger.States().Save(); err != nil { // or the states before the blocks would have to be computed again
-		return nil, err
-	}
-	from := syncing.NewReader(bytes.NewReader(body))
-	list, next, err := chains(from)
-	if _, ok := next.(syncing.Head); err == nil && (!ok || len(list) == 0 || list[0].ledger != r.ledger.ID()) {
-		err = errors.New("it has no branch of this ledger")
-	}
-	if err == nil {
-		err = s.takeDirectory(list[0])
-	}
-	if err != nil {
-		return nil, err
-	}
-	in, err := r.arriving(ctx, 0, (*ledger.Ledger).Load)
-	if err != nil {
-		return nil, err
-	}
-	defer in.close()
-	in.toward = s.rec.ID
-	var blocks []objectstore.Hash
-	for n := 0; err == nil; n++ {
-		if next, err = from.Next(); err == io.EOF && n > 0 {
-			break
-		} else if err != nil {
-			return nil, err
-		}
-		b, ok := next.(syncing.Block)
-		if !ok {
-			return nil, errors.New("it has a second branch")
-		}
-		if single && b.Part.InHistory() && b.Is.ID != last {
-			return nil, fmt.Errorf("it has a second block, %s", b.Is.ID.Short())
-		}
-		if len(b.Is.Parents) == 2 && b.Part.InHistory() {
-			if err := s.hasSource(in, b); err != nil {
-				return nil, err
-			}
-			if b.Is.Branch == s.rec.ID {
-				if err := validator.CheckSteps(in.ledger.History(), b.Is.Parents[1], b.Is.Parents[0]); err != nil {
-					return nil, err
-				}
-			}
-		}
-		if err = in.block(b, from); b.Part.InHistory() {
-			blocks = append(blocks, b.Is.ID)
-		}
-	}
-	if err != io.EOF {
-		return nil, err
-	}
-	if here, err := in.whole(last); err != nil || !here {
-		return nil, errors.Join(err, fmt.Errorf("it lacks block %s", last.Short()))
-	}
-	if err := in.ledger.States().Save(); err != nil {
-		return nil, err
-	}
-	defer r.pipeline.Exclusive()()
-	return blocks, in.db.Save()
-}
-
-// hasSource returns seat.Lacking if the source of a merge block that arrives is not here.
-func (s seated) hasSource(in *arriving, b syncing.Block) error {
-	source := b.Is.Parents[1]
-	here, err := in.whole(source)
-	if err == nil && here {
-		var rec branch.MergeRecord
-		if rec, err = branch.DecodeMergeRecord(b.Record); err == nil && !rec.Asked.IsZero() {
-			source = rec.Asked // the leader sends no headers up to this block, so it must be here
-			here, err = in.db.Has(source)
-		}
-	}
-	if err == nil && !here {
-		err = &validator.MissingSourceError{Source: source}
-	}
-	return err
-}
-
-// takeDirectory takes the directory blocks that came with a block, if they are new.
-func (s seated) takeDirectory(c chain) error {
-	if len(c.blocks) == 0 {
-		return nil
-	}
-	last := objectstore.Sum(objectstore.KindDirectoryBlock, c.blocks[len(c.blocks)-1].Data)
-	if here, err := s.r.ledger.Store().Has(last); here || err != nil {
-		return err
-	}
-	defer s.r.changed.Send()
-	defer s.r.pipeline.Exclusive()()
-	_, err := s.r.takeChains(&Taken{}, c.blocks, c.other, s.r.ledger.Now().UnixMilli())
-	return err
 }
 
 // execute runs the transactions of the blocks that never ran here. Blocks of other branches use a
@@ -303,8 +166,8 @@ func (s seated) execute(ctx context.Context, blocks []objectstore.Hash) ([]objec
 func (s seated) executeIn(ctx context.Context, on branch.ID, blocks []objectstore.Hash) (skipped []objectstore.Hash, err error) {
 	r := s.r
 	executed := func(id objectstore.Hash) bool {
-		_, err := r.ledger.Store().Index(unexecutedIndex(id))
-		return errors.Is(err, objectstore.ErrNotFound)
+		unexecuted, err := marks.Unexecuted(id).IsSet(r.ledger.Store())
+		return err == nil && !unexecuted
 	}
 	if blocks = slices.DeleteFunc(blocks, executed); len(blocks) == 0 {
 		return nil, nil

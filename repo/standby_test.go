@@ -375,7 +375,7 @@ func TestWhoIsPutBackKnowsWhatWasPublished(t *testing.T) {
 // TestEveryCallThatIsLeftIsCounted has the admins let bob go on before the newest block of main. carol has that
 // block. Its call runs again, unless it came from another branch; without its calls, carol hears that, too.
 func TestEveryCallThatIsLeftIsCounted(t *testing.T) {
-	for name, want := range map[string]repo.Left{"own": {Calls: 1}, "forwarded": {Lost: 1}, "shallow": {Unread: 1}} {
+	for name, want := range map[string]repo.DroppedBlocks{"own": {Calls: 1}, "forwarded": {Lost: 1}, "shallow": {Unread: 1}} {
 		t.Run(name, func(t *testing.T) {
 			s := begin(t, fixed(911))
 			s.tea(1000)

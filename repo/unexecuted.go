@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -22,11 +23,6 @@ import (
 //
 // A block that needs something erased cannot be executed in full, and any writer can make such a block once the directory has erased
 // a row. An automatic merge takes no rows from it. A merge by cell refuses it.
-
-// unexecutedKey, with the id of a block, is in the index while its transactions did not run here.
-const unexecutedKey = "unexecuted/"
-
-func unexecutedIndex(id objectstore.Hash) []byte { return append([]byte(unexecutedKey), id[:]...) }
 
 // execute executes the blocks that a merge of source needs and that never ran here. inCouncil tells whether other producers will
 // check the merge.
@@ -87,25 +83,16 @@ func (r *Repository) executed(blocks, skipped []objectstore.Hash) error {
 	for _, id := range blocks {
 		if len(skipped) > 0 && skipped[0] == id { // both have the same order
 			skipped = skipped[1:]
-		} else if err := batch.SetIndex(unexecutedIndex(id), nil); err != nil {
+		} else if err := marks.Unexecuted(id).Clear(batch); err != nil {
 			return err
 		}
 	}
 	return batch.Commit()
 }
 
-func (r *Repository) anyUnexecuted() (bool, error) {
-	found := errors.New("there is one")
-	err := r.ledger.Store().ScanIndex([]byte(unexecutedKey), func(_, _ []byte) error { return found })
-	if errors.Is(err, found) {
-		return true, nil
-	}
-	return false, err
-}
-
 // unexecuted returns the blocks that never ran here, of those that a merge brings or relies on. Only a merge by cell relies on blocks.
 func (r *Repository) unexecuted(source, target objectstore.Hash, byCell bool) (list []objectstore.Hash, relied map[objectstore.Hash]bool, err error) {
-	if some, err := r.anyUnexecuted(); err != nil || !some {
+	if some, err := marks.AnyUnexecuted(r.ledger.Store()); err != nil || !some {
 		return nil, nil, err
 	}
 	var blocks []objectstore.Hash
@@ -118,10 +105,10 @@ func (r *Repository) unexecuted(source, target objectstore.Hash, byCell bool) (l
 	}
 	relied = map[objectstore.Hash]bool{}
 	for i, id := range slices.Concat(blocks, brought) {
-		if _, err := r.ledger.Store().Index(unexecutedIndex(id)); err == nil && !relied[id] {
-			list, relied[id] = append(list, id), i < len(blocks)
-		} else if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+		if unexecuted, err := marks.Unexecuted(id).IsSet(r.ledger.Store()); err != nil {
 			return nil, nil, err
+		} else if unexecuted && !relied[id] {
+			list, relied[id] = append(list, id), i < len(blocks)
 		}
 	}
 	return list, relied, nil

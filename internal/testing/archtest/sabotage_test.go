@@ -43,7 +43,7 @@ var sabotages = []sabotage{
 			{"the power fails", "repo.TestTorturePowerCuts", halfThere}}},
 	{"gc removes a volume before the copy of its files is stored", "files/collect.go", "if err := s.flush(); err != nil {", "if BROKEN {} else SAME", []notice{
 		{"the process is killed", "repo.TestKilledWithFiles@5s", `/stays/\S+ has 0 bytes`}}},
-	{"a clone cannot go on", "repo/clone.go", "_, err = r.ledger.Store().Ref(refCloning)", "SAME\nif BROKEN { err = objectstore.ErrNotFound }", []notice{
+	{"a clone cannot go on", "repo/clone.go", "cloning, err := r.replica().Cloning()", "SAME\nif BROKEN { cloning = false }", []notice{
 		{"the process is killed", "repo.TestKilledInCopy", "has a ledger already"},
 		{"the network splits and heals", "repo.TestFetchIsCut", "cut 1 after .* has a ledger already"}}},
 	{"a setting is written in place", "internal/base/atomicfile/atomicfile.go", "return write(path, data, mode, robustio.Rename)",
@@ -92,7 +92,7 @@ var sabotages = []sabotage{
 	{"a key is not checked", "keys/keys.go", "if !key.Equal(", "if BROKEN {} else SAME", []notice{
 		{"a bit flips in a key file", "keys.TestDamagedKeyFile", "signs wrongly"}}},
 
-	{"a block may follow one from the future", "repo/commit.go", "made := time.UnixMilli(parent.Time).UTC()", "if BROKEN { return nil }\nSAME", []notice{
+	{"a block may follow one from the future", "repo/internal/commit/clock.go", "made := time.UnixMilli(parent.Time).UTC()", "if BROKEN { return nil }\nSAME", []notice{
 		{"the clock jumps", "repo.TestAMachineWithAWrongClock", "got <nil>, want AG0508"}}},
 	{"a call runs again when its receipt is forgotten", "sqlcontract/session_admit.go", "if s.block.Time > h.Expiry {", "if BROKEN {} else SAME", []notice{
 		{"the clock jumps", "repo.TestTimesThatJump", "ran twice"}}},

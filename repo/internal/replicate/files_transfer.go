@@ -1,10 +1,9 @@
-package repo
+package replicate
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -36,9 +35,9 @@ type fileTarget interface {
 const refNoFiles = "no-files"
 
 // fetchFiles gets the files that the received blocks name, unless the blocks came with an error.
-func (r *Repository) fetchFiles(ctx context.Context, from Source, o FetchOptions, did *Fetched, err error) error {
+func (r *Replica) fetchFiles(ctx context.Context, from Source, o FetchOptions, did *Fetched, err error) error {
 	src, ok := from.(fileSource)
-	if !ok || o.may != nil || err != nil {
+	if !ok || o.admitBranch != nil || err != nil {
 		return err
 	}
 	without, err := objectstore.Exists(r.ledger.Store().Ref(refNoFiles))
@@ -56,7 +55,7 @@ func (r *Repository) fetchFiles(ctx context.Context, from Source, o FetchOptions
 		without = !without
 	}
 	if did.Shallow > 0 { // the rows of a state came without the blocks that wrote them
-		if err := r.wantFiles(); err != nil {
+		if err := r.WantMissingFiles(); err != nil {
 			return err
 		}
 	}
@@ -80,22 +79,22 @@ func (r *Repository) fetchFiles(ctx context.Context, from Source, o FetchOptions
 	if err != nil || len(wanted) == 0 {
 		return err
 	}
-	did.Files, did.NoFiles, err = r.takeFiles(ctx, src, wanted, o.FileProgress)
+	did.Files, did.NoFiles, err = r.receiveFiles(ctx, src, wanted, o.FileProgress)
 	return err
 }
 
 // FetchFile gets the bytes of a file that this copy lacks.
-func (r *Repository) FetchFile(ctx context.Context, from Source, name objectstore.Hash) error {
+func (r *Replica) FetchFile(ctx context.Context, from Source, name objectstore.Hash) error {
 	src, ok := from.(fileSource)
 	if !ok {
 		return nil
 	}
-	_, _, err := r.takeFiles(ctx, src, []objectstore.Hash{name}, nil)
+	_, _, err := r.receiveFiles(ctx, src, []objectstore.Hash{name}, nil)
 	return err
 }
 
-// wantFiles notes the files of which bytes are missing, for the next fetch.
-func (r *Repository) wantFiles() error {
+// WantMissingFiles notes the files of which bytes are missing, for the next fetch.
+func (r *Replica) WantMissingFiles() error {
 	names, err := r.ledger.Files()
 	if err != nil {
 		return err
@@ -126,12 +125,12 @@ func (r *Repository) wantFiles() error {
 	})
 }
 
-// takeFiles fetches the missing parts of files. got counts the complete files, without the files that
+// receiveFiles fetches the missing parts of files. got counts the complete files, without the files that
 // the source lacks. Received parts stay stored if the connection breaks.
-func (r *Repository) takeFiles(ctx context.Context, from fileSource, names []objectstore.Hash, progress func(bytes int)) (got, without int, err error) {
+func (r *Replica) receiveFiles(ctx context.Context, from fileSource, names []objectstore.Hash, progress func(bytes int)) (got, without int, err error) {
 	w := r.files.NewWriter()
 	for range 2 { // lists, then chunks
-		if err := r.askFiles(ctx, from, names, w, progress); err != nil {
+		if err := r.requestMissingParts(ctx, from, names, w, progress); err != nil {
 			return 0, len(names), errors.Join(err, w.Flush())
 		}
 		if err := w.Flush(); err != nil {
@@ -164,8 +163,8 @@ func (r *Repository) takeFiles(ctx context.Context, from fileSource, names []obj
 	return got, without, err
 }
 
-// askFiles makes one pass over the files, and fetches the parts that are known to be missing.
-func (r *Repository) askFiles(ctx context.Context, from fileSource, names []objectstore.Hash, w *files.Writer, progress func(int)) error {
+// requestMissingParts makes one pass over the files, and fetches the parts that are known to be missing.
+func (r *Replica) requestMissingParts(ctx context.Context, from fileSource, names []objectstore.Hash, w *files.Writer, progress func(int)) error {
 	var ask []sync.Parts
 	asked := map[objectstore.Hash]bool{}
 	send := func() error {
@@ -189,7 +188,7 @@ func (r *Repository) askFiles(ctx context.Context, from fileSource, names []obje
 		ask = ask[:0]
 		clear(asked)
 		if err != nil {
-			return blame(ctx, err)
+			return BlamePeer(ctx, err)
 		}
 		return nil
 	}
@@ -219,8 +218,8 @@ func (r *Repository) askFiles(ctx context.Context, from fileSource, names []obje
 	return send()
 }
 
-// giveFiles sends the files that some requests name.
-func (r *Repository) giveFiles(ctx context.Context, to Target, ready []request.Status) error {
+// SendRequestFiles sends the files that some requests name.
+func (r *Replica) SendRequestFiles(ctx context.Context, to Target, ready []request.Status) error {
 	target, ok := to.(fileTarget)
 	if !ok {
 		return nil
@@ -229,11 +228,11 @@ func (r *Repository) giveFiles(ctx context.Context, to Target, ready []request.S
 	if err != nil {
 		return err
 	}
-	return r.offer(ctx, target, ask)
+	return r.sendMissingParts(ctx, target, ask)
 }
 
 // requestParts lists the parts of the files that some requests name.
-func (r *Repository) requestParts(ready []request.Status) (ask []sync.Parts, err error) {
+func (r *Replica) requestParts(ready []request.Status) (ask []sync.Parts, err error) {
 	for _, st := range ready {
 		named, asked := filesOf(st.Request), map[objectstore.Hash]bool{}
 		old := map[objectstore.Hash]bool{} // files that the server has; a new version shares parts with them
@@ -265,28 +264,28 @@ func (r *Repository) requestParts(ready []request.Status) (ask []sync.Parts, err
 	return ask, nil
 }
 
-// giveNamed sends the files that some branches name. known has the blocks that the other copy has already.
-func (r *Repository) giveNamed(ctx context.Context, to Target, of []sync.Head, known []objectstore.Hash) error {
+// sendBranchFiles sends the files that some branches name. known has the blocks that the other copy has already.
+func (r *Replica) sendBranchFiles(ctx context.Context, to Target, of []sync.Head, known []objectstore.Hash) error {
 	target, ok := to.(fileTarget)
 	if !ok {
 		return nil
 	}
-	ask, err := r.namedParts(of, known)
+	ask, err := r.branchParts(of, known)
 	if err != nil {
 		return err
 	}
-	return r.offer(ctx, target, ask)
+	return r.sendMissingParts(ctx, target, ask)
 }
 
-// namedParts lists the parts of the files that some branches name, and the known blocks do not.
-func (r *Repository) namedParts(of []sync.Head, known []objectstore.Hash) ([]sync.Parts, error) {
-	old, given := r.readerOf(known), r.readerOf(heads(of))
+// branchParts lists the parts of the files that some branches name, and the known blocks do not.
+func (r *Replica) branchParts(of []sync.Head, known []objectstore.Hash) ([]sync.Parts, error) {
+	old, given := r.filesOfBlocks(known), r.filesOfBlocks(headBlocks(of))
 	old.rows, given.rows = map[objectstore.Hash]bool{}, map[objectstore.Hash]bool{}
 	names, err := r.ledger.Files()
 	var ask []sync.Parts
 	for _, name := range names {
-		gives, err1 := given.may(name)
-		had, err2 := old.may(name)
+		gives, err1 := given.mayRead(name)
+		had, err2 := old.mayRead(name)
 		parts, err3 := r.files.Parts(name)
 		if errors.Is(err3, objectstore.ErrNotFound) {
 			continue // the server reports the missing file
@@ -298,13 +297,13 @@ func (r *Repository) namedParts(of []sync.Head, known []objectstore.Hash) ([]syn
 	return ask, err
 }
 
-// offer sends the parts of files that another copy lacks.
-func (r *Repository) offer(ctx context.Context, target fileTarget, ask []sync.Parts) error {
-	return lacking(ctx, target, ask, func(lacks []sync.Parts) error { return r.sendParts(ctx, target, lacks) })
+// sendMissingParts sends the parts of files that another copy lacks.
+func (r *Replica) sendMissingParts(ctx context.Context, target fileTarget, ask []sync.Parts) error {
+	return queryMissingParts(ctx, target, ask, func(lacks []sync.Parts) error { return r.sendParts(ctx, target, lacks) })
 }
 
-// lacking asks another copy which of some parts it lacks, and calls fn with each answer.
-func lacking(ctx context.Context, target fileTarget, ask []sync.Parts, fn func([]sync.Parts) error) error {
+// queryMissingParts asks another copy which of some parts it lacks, and calls fn with each answer.
+func queryMissingParts(ctx context.Context, target fileTarget, ask []sync.Parts, fn func([]sync.Parts) error) error {
 	for len(ask) > 0 {
 		n, size := 0, 0
 		for n < len(ask) && (n == 0 || size+len(ask[n].Chunks) <= sync.MostParts) {
@@ -317,18 +316,18 @@ func lacking(ctx context.Context, target fileTarget, ask []sync.Parts, fn func([
 		}
 		lacks, err := target.FilesLacking(ctx, ask[:n])
 		if err == nil {
-			err = fn(among(lacks, ask[:n]))
+			err = fn(onlyOffered(lacks, ask[:n]))
 		}
 		if err != nil {
-			return blame(ctx, err)
+			return BlamePeer(ctx, err)
 		}
 		ask = ask[n:]
 	}
 	return nil
 }
 
-// among removes the chunks that were not offered. Another copy could ask for any chunk whose hash it knows or guesses.
-func among(lacks, offered []sync.Parts) []sync.Parts {
+// onlyOffered removes the chunks that were not offered. Another copy could ask for any chunk whose hash it knows or guesses.
+func onlyOffered(lacks, offered []sync.Parts) []sync.Parts {
 	open := map[objectstore.Hash]bool{}
 	for _, p := range offered {
 		for _, id := range p.Chunks {
@@ -341,21 +340,21 @@ func among(lacks, offered []sync.Parts) []sync.Parts {
 	return lacks
 }
 
-// giveWanted sends the files that another copy lacks, if one of its blocks or their ancestors names them.
+// sendWantedFiles sends the files that another copy lacks, if one of its blocks or their ancestors names them.
 // It returns their number.
-func (r *Repository) giveWanted(ctx context.Context, to Target, its []objectstore.Hash) (int, error) {
+func (r *Replica) sendWantedFiles(ctx context.Context, to Target, its []objectstore.Hash) (int, error) {
 	target, ok := to.(fileTarget)
 	if empty, err := r.files.Empty(); !ok || err != nil || empty {
 		return 0, err
 	}
-	reader, sent, names := r.readerOf(its), map[objectstore.Hash]bool{}, map[objectstore.Hash]bool{}
+	reader, sent, names := r.filesOfBlocks(its), map[objectstore.Hash]bool{}, map[objectstore.Hash]bool{}
 	for {
 		lacks, err := r.wantedParts(ctx, target, reader, sent)
 		if err != nil || len(lacks) == 0 {
 			return len(names), err
 		}
 		if err := r.sendParts(ctx, target, lacks); err != nil {
-			return len(names), blame(ctx, err)
+			return len(names), BlamePeer(ctx, err)
 		}
 		for _, p := range lacks {
 			names[p.File] = true
@@ -367,19 +366,19 @@ func (r *Repository) giveWanted(ctx context.Context, to Target, its []objectstor
 }
 
 // wantedParts returns the parts that another copy asks for, that it may have as reader, and that are here and not among sent.
-func (r *Repository) wantedParts(ctx context.Context, target fileTarget, reader *sharedFiles, sent map[objectstore.Hash]bool) ([]sync.Parts, error) {
+func (r *Replica) wantedParts(ctx context.Context, target fileTarget, reader *fileAccess, sent map[objectstore.Hash]bool) ([]sync.Parts, error) {
 	lacks, err := target.FilesLacking(ctx, nil)
 	if fault.Is(err, fault.PermissionDenied) { // the server takes no files from this key
 		return nil, nil
 	}
 	if err != nil {
-		return nil, blame(ctx, err)
+		return nil, BlamePeer(ctx, err)
 	}
 	listed := map[objectstore.Hash]bool{}
 	for i, p := range lacks {
-		reader.lists = 0 // the limit is for servers
+		reader.listed = 0 // the limit is for servers
 		lacks[i].Chunks = slices.DeleteFunc(p.Chunks, func(id objectstore.Hash) bool {
-			may, err1 := reader.has(p.File, id)
+			may, err1 := reader.mayReadChunk(p.File, id)
 			here, err2 := r.files.Has(id)
 			err = errors.Join(err, err1, err2)
 			return !may || !here || sent[id] || listed[id]
@@ -391,16 +390,16 @@ func (r *Repository) wantedParts(ctx context.Context, target fileTarget, reader 
 	return slices.DeleteFunc(lacks, func(p sync.Parts) bool { return len(p.Chunks) == 0 }), err
 }
 
-// readerOf returns the files of somebody who has some blocks.
-func (r *Repository) readerOf(blocks []objectstore.Hash) *sharedFiles {
-	f := &sharedFiles{Repository: r, blocks: map[objectstore.Hash]bool{}}
+// filesOfBlocks returns the files of somebody who has some blocks.
+func (r *Replica) filesOfBlocks(blocks []objectstore.Hash) *fileAccess {
+	f := &fileAccess{Replica: r, blocks: map[objectstore.Hash]bool{}}
 	for _, id := range blocks {
 		f.heads = append(f.heads, sync.Head{Block: id})
 	}
 	return f
 }
 
-func (r *Repository) sendParts(ctx context.Context, to fileTarget, list []sync.Parts) error {
+func (r *Replica) sendParts(ctx context.Context, to fileTarget, list []sync.Parts) error {
 	if !slices.ContainsFunc(list, func(p sync.Parts) bool { return len(p.Chunks) > 0 }) {
 		return nil
 	}
@@ -420,24 +419,8 @@ func (r *Repository) sendParts(ctx context.Context, to fileTarget, list []sync.P
 	})
 }
 
-// Files implements fileSource.
-func (f folder) Files(_ context.Context, list []sync.Parts, fn func(objectstore.Kind, []byte) error) error {
-	from, err := f.Node.Files(f.key, false)
-	if err != nil {
-		return err
-	}
-	for _, p := range list {
-		for _, id := range p.Chunks {
-			if err := passOn(from, p.File, id, fn); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// passOn calls fn with a part of a file, unless the part is missing.
-func passOn(from sync.Files, file, part objectstore.Hash, fn func(objectstore.Kind, []byte) error) error {
+// CopyPart calls fn with a part of a file, unless the part is missing.
+func CopyPart(from sync.Files, file, part objectstore.Hash, fn func(objectstore.Kind, []byte) error) error {
 	kind, data, err := from.Read(file, part)
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return nil
@@ -446,65 +429,4 @@ func passOn(from sync.Files, file, part objectstore.Hash, fn func(objectstore.Ki
 		return err
 	}
 	return fn(kind, data)
-}
-
-// Files implements fileSource. The files follow the blocks.
-func (b bundle) Files(_ context.Context, list []sync.Parts, fn func(objectstore.Kind, []byte) error) error {
-	asked := map[objectstore.Hash]bool{}
-	for _, p := range list {
-		for _, id := range p.Chunks {
-			asked[id] = true
-		}
-	}
-	if _, err := b.file.Seek(0, io.SeekStart); err != nil {
-		return fmt.Errorf("reading the bundle: %w", err)
-	}
-	return sync.BundleParts(b.file, func(kind objectstore.Kind, data []byte) error {
-		id, err := files.ID(kind, data)
-		if err != nil || !asked[id] {
-			return err
-		}
-		delete(asked, id)
-		return fn(kind, data)
-	})
-}
-
-// writeFiles adds the files of some branches to a bundle. known has the blocks that the reader has already.
-func (r *Repository) writeFiles(ctx context.Context, to io.Writer, of []sync.Head, known []objectstore.Hash) error {
-	reader, old := r.readerOf(heads(of)), r.readerOf(known)
-	old.rows = map[objectstore.Hash]bool{}
-	names, err := r.namedFiles()
-	if err != nil {
-		return err
-	}
-	written := map[objectstore.Hash]bool{}
-	return sync.WriteParts(to, func(send func(objectstore.Kind, []byte) error) error {
-		for _, name := range names {
-			may, err := reader.may(name)
-			had, e := old.may(name)
-			if err = errors.Join(err, e, ctx.Err()); err != nil {
-				return err
-			}
-			if !may || had || written[name] {
-				continue
-			}
-			ids, err := r.files.Parts(name)
-			if errors.Is(err, objectstore.ErrNotFound) {
-				continue // this copy does not have it
-			}
-			if err != nil {
-				return err
-			}
-			for _, id := range ids {
-				if written[id] {
-					continue
-				}
-				written[id] = true
-				if err := passOn(reader, name, id, send); err != nil {
-					return err
-				}
-			}
-		}
-		return nil
-	})
 }

@@ -1,4 +1,4 @@
-package repo
+package replicate
 
 import (
 	"context"
@@ -13,8 +13,8 @@ import (
 
 // survey compares another copy with this one by the headers of its blocks, and stores nothing. The result has the heads that
 // a fetch would leave, and the newest directory block that both copies have. It is not verified, so it is good only for reports.
-func (r *Repository) survey(ctx context.Context, from Source) (has Fetched, err error) {
-	q, err := r.asking(FetchOptions{Unshallow: true}) // asks for no states, so it prepares none
+func (r *Replica) survey(ctx context.Context, from Source) (has Fetched, err error) {
+	q, err := r.fetchRequest(FetchOptions{Unshallow: true}) // asks for no states, so it prepares none
 	if err != nil {
 		return has, err
 	}
@@ -24,7 +24,7 @@ func (r *Repository) survey(ctx context.Context, from Source) (has Fetched, err 
 		return has, err
 	}
 	defer answer.Close()
-	list, next, err := chains(answer.Reader)
+	list, next, err := readChains(answer.Reader)
 	var offered []sync.Head
 	parents := map[objectstore.Hash][]objectstore.Hash{}
 	for ; err == nil; next, err = answer.Next() {
@@ -35,14 +35,14 @@ func (r *Repository) survey(ctx context.Context, from Source) (has Fetched, err 
 			parents[m.Is.ID] = m.Is.Parents
 		}
 		if err := answer.Lists(func(objectstore.Kind, branch.List, []byte) error { return nil }); err != nil {
-			return has, blame(ctx, err)
+			return has, BlamePeer(ctx, err)
 		}
 	}
 	if err != io.EOF {
-		return has, blame(ctx, err)
+		return has, BlamePeer(ctx, err)
 	}
 	if len(list) == 0 || list[0].ledger != r.ledger.ID() {
-		return has, blame(ctx, errors.New("this ledger is not in it"))
+		return has, BlamePeer(ctx, errors.New("this ledger is not in it"))
 	}
 	theirs := map[objectstore.Hash]bool{}
 	for _, b := range list[0].blocks {
@@ -53,7 +53,7 @@ func (r *Repository) survey(ctx context.Context, from Source) (has Fetched, err 
 			return has, err
 		}
 		if theirs[b.ID] {
-			has.directory = b.ID
+			has.commonDirectory = b.ID
 			break
 		}
 	}
@@ -66,7 +66,7 @@ func (r *Repository) survey(ctx context.Context, from Source) (has Fetched, err 
 		names[rec.ID] = string(rec.Name)
 	}
 	for _, h := range offered {
-		b := FetchedBranch{Head: h.Block, id: objectstore.Sum(objectstore.KindBranch, h.Descriptor), shown: h.Block, offered: printable(h.Name)}
+		b := FetchedBranch{Head: h.Block, id: objectstore.Sum(objectstore.KindBranch, h.Descriptor), remoteHead: h.Block, remoteName: printable(h.Name)}
 		b.Name = names[b.id]
 		shared, err := r.sharedBelow(h.Block, parents)
 		if err == nil && b.Name != "" {
@@ -78,7 +78,7 @@ func (r *Repository) survey(ctx context.Context, from Source) (has Fetched, err 
 		has.Branches = append(has.Branches, b)
 		for _, id := range shared {
 			if id != h.Block {
-				has.Branches = append(has.Branches, FetchedBranch{Head: id, shown: id})
+				has.Branches = append(has.Branches, FetchedBranch{Head: id, remoteHead: id})
 			}
 		}
 	}
@@ -87,7 +87,7 @@ func (r *Repository) survey(ctx context.Context, from Source) (has Fetched, err 
 
 // sharedBelow returns the newest blocks of this copy that are a head of another copy or its ancestors. parents describes the
 // blocks that only the other copy has.
-func (r *Repository) sharedBelow(head objectstore.Hash, parents map[objectstore.Hash][]objectstore.Hash) (shared []objectstore.Hash, err error) {
+func (r *Replica) sharedBelow(head objectstore.Hash, parents map[objectstore.Hash][]objectstore.Hash) (shared []objectstore.Hash, err error) {
 	seen := map[objectstore.Hash]bool{}
 	for queue := []objectstore.Hash{head}; len(queue) > 0; queue = queue[1:] {
 		id := queue[0]
@@ -107,7 +107,7 @@ func (r *Repository) sharedBelow(head objectstore.Hash, parents map[objectstore.
 }
 
 // compareHead sets the head that a fetch would leave on a branch of this copy. shared is the result of sharedBelow.
-func (r *Repository) compareHead(b *FetchedBranch, shared []objectstore.Hash) error {
+func (r *Replica) compareHead(b *FetchedBranch, shared []objectstore.Hash) error {
 	ours, err := branch.Head(r.ledger.Store(), b.id)
 	if err != nil {
 		return err
@@ -117,7 +117,7 @@ func (r *Repository) compareHead(b *FetchedBranch, shared []objectstore.Hash) er
 		if ahead, err := r.ledger.History().IsAncestor(ours, id); err != nil || ahead {
 			return err
 		}
-		if id == b.shown {
+		if id == b.remoteHead {
 			if behind, err = r.ledger.History().IsAncestor(id, ours); err != nil {
 				return err
 			}

@@ -1,8 +1,9 @@
-package repo
+package replicate
 
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
@@ -12,9 +13,11 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
+	"github.com/aergo-git/aergo-git/sync"
 )
 
-// Taken is the result of TakeDirectory.
+// Taken (repo.DirectoryUpdate) is the result of TakeDirectory.
 type Taken struct {
 	Before, Block objectstore.Hash // the best directory block before and after
 	Number        uint64           // of Block
@@ -37,19 +40,16 @@ type Taken struct {
 	Contested *dd.Evidence
 }
 
-// TakeDirectory imports the directory of an export or a proof of this ledger if its chain is better than ours
-// (dd.State.Better), and the head statement of a proof. It verifies everything. A statement that contradicts a known
-// one is kept as evidence, and its branch is contested: no block is made there until an admin decides (AG0606). Two
-// directory chains by one producer are also kept as evidence, and the better chain is followed as usual.
-func (r *Repository) TakeDirectory(ctx context.Context, data []byte) (t Taken, err error) {
-	defer r.eraseAfter(&err)
+// TakeDirectory imports the directory in an export or a proof, see repo.Repository.TakeDirectory.
+func (r *Replica) TakeDirectory(ctx context.Context, data []byte) (t Taken, err error) {
+	defer r.hooks.EraseAfter(&err)
 	defer func() {
 		if t.Left {
-			_, e := r.leaveOld(ctx)
+			_, e := r.DropSuperseded(ctx)
 			err = errors.Join(err, e)
 		}
 	}()
-	p, other, err := decodeTaken(data)
+	p, other, err := decodeDirectoryFile(data)
 	if err != nil {
 		return t, fault.New(fault.InvalidProof, "Use the file of a proof, or write the directory to a file: aergo dd export -o FILE", "this is neither a directory nor a proof: %w", format0.Or(data, err))
 	}
@@ -63,9 +63,9 @@ func (r *Repository) TakeDirectory(ctx context.Context, data []byte) (t Taken, e
 	}
 	defer r.pipeline.Exclusive()()
 	now := r.ledger.Now().UnixMilli()
-	after, err := r.takeChains(&t, p.Directory, other, now)
+	after, err := r.importChains(&t, p.Directory, other, now)
 	if err == nil && p.Statement != nil {
-		err = r.takeStatement(&t, p, after, now)
+		err = r.importStatement(&t, p, after, now)
 	}
 	if err == nil {
 		t.Notices, err = r.ledger.Behind(after)
@@ -73,9 +73,9 @@ func (r *Repository) TakeDirectory(ctx context.Context, data []byte) (t Taken, e
 	return t, err
 }
 
-// takeChains takes received blocks of the directory, of which the first follows a known block.
+// importChains takes received blocks of the directory, of which the first follows a known block.
 // other is a second chain that proves a fork together with the first one. The caller holds Exclusive.
-func (r *Repository) takeChains(t *Taken, chain, other []dd.SealedBlock, now int64) (after dd.State, err error) {
+func (r *Replica) importChains(t *Taken, chain, other []dd.SealedBlock, now int64) (after dd.State, err error) {
 	before, err := r.ledger.DD().Head()
 	if err != nil {
 		return after, err
@@ -84,14 +84,14 @@ func (r *Repository) takeChains(t *Taken, chain, other []dd.SealedBlock, now int
 	if err != nil {
 		return after, err
 	}
-	if after, err = r.takeChain(t, before, chain, now); err != nil {
+	if after, err = r.importChain(t, before, chain, now); err != nil {
 		return after, err
 	}
 	if len(other) > 0 {
 		if i, err := dd.PartingOf(chain, other); err == nil { // else the parting block is known
 			other = append(chain[:i:i], other...)
 		}
-		if after, err = r.takeChain(t, after, other, now); err != nil {
+		if after, err = r.importChain(t, after, other, now); err != nil {
 			return after, err
 		}
 	}
@@ -105,15 +105,15 @@ func (r *Repository) takeChains(t *Taken, chain, other []dd.SealedBlock, now int
 	return after, err
 }
 
-// takeChain takes one chain of the directory if it is better than the present one.
-func (r *Repository) takeChain(t *Taken, before dd.State, chain []dd.SealedBlock, now int64) (dd.State, error) {
+// importChain takes one chain of the directory if it is better than the present one.
+func (r *Replica) importChain(t *Taken, before dd.State, chain []dd.SealedBlock, now int64) (dd.State, error) {
 	batch := r.ledger.Store().NewBatch()
 	defer batch.Close()
 	after, err := r.ledger.DD().Accept(batch, chain, now)
 	if err != nil {
 		return after, err
 	}
-	renamed, deleted, err := r.followNames(batch, before, after)
+	renamed, deleted, err := r.FollowRenames(batch, before, after)
 	if err != nil {
 		return after, err
 	}
@@ -124,7 +124,7 @@ func (r *Repository) takeChain(t *Taken, before dd.State, chain []dd.SealedBlock
 	return after, batch.Commit()
 }
 
-func decodeTaken(data []byte) (p proof.ProofFile, other []dd.SealedBlock, err error) {
+func decodeDirectoryFile(data []byte) (p proof.ProofFile, other []dd.SealedBlock, err error) {
 	var f dd.File
 	if err := wire.UnmarshalLimit(data, &f, dd.MaxDirectory); err == nil && f.Version == 1 {
 		return proof.ProofFile{Genesis: f.Genesis, Directory: f.Directory}, f.Other, nil
@@ -136,7 +136,7 @@ func decodeTaken(data []byte) (p proof.ProofFile, other []dd.SealedBlock, err er
 	return p, nil, err
 }
 
-func (r *Repository) takeStatement(t *Taken, p proof.ProofFile, s dd.State, now int64) error {
+func (r *Replica) importStatement(t *Taken, p proof.ProofFile, s dd.State, now int64) error {
 	st, err := dd.DecodeStatement(p.Statement)
 	if err != nil {
 		return err
@@ -174,4 +174,115 @@ func (r *Repository) takeStatement(t *Taken, p proof.ProofFile, s dd.State, now 
 	}
 	t.Statement, t.Contested = &st, e
 	return batch.Commit()
+}
+
+// FollowRenames renames local branches after a change of the directory. A branch gets its new name if
+// it had the old name of the directory, and if the new name is free here. deleted has the local
+// names of branches that were deleted in the directory; they keep their blocks.
+func (r *Replica) FollowRenames(b objectstore.Batch, before, after dd.State) (renamed []ledger.Renamed, deleted []string, err error) {
+	records, err := branch.Branches(r.ledger.Store())
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, rec := range records {
+		was, ok, err := before.Branch(rec.ID)
+		if err != nil {
+			return nil, nil, err
+		}
+		if !ok {
+			continue
+		}
+		is, ok, err := after.Branch(rec.ID)
+		if err != nil {
+			return nil, nil, err
+		}
+		if !ok {
+			deleted = append(deleted, string(rec.Name))
+			continue
+		}
+		if is.Name == was.Name || string(rec.Name) != was.Name {
+			continue
+		}
+		to := branch.Name(is.Name)
+		if _, err := branch.Lookup(r.ledger.Store(), to); fault.Is(err, fault.NoSuchBranch) {
+			if err := branch.Rename(b, r.ledger.Store(), rec.Name, to); err != nil {
+				return nil, nil, err
+			}
+			renamed = append(renamed, ledger.Renamed{Old: string(rec.Name), New: is.Name})
+		} // otherwise aergo dd show prints a notice
+	}
+	return renamed, deleted, nil
+}
+
+// followErased notes that a directory from another copy erases more values.
+func (r *Replica) followErased(b objectstore.Batch, before, after dd.State) error {
+	was, err1 := before.ErasedIDs()
+	is, err2 := after.ErasedIDs()
+	if err := errors.Join(err1, err2); err != nil || slices.Equal(was, is) {
+		return err
+	}
+	return marks.SetErasing(b)
+}
+
+// chain is a directory as it arrives.
+type chain struct {
+	ledger  objectstore.Hash
+	genesis []byte
+	blocks  []dd.SealedBlock
+	other   []dd.SealedBlock // a second chain of its producer
+}
+
+// readChains reads the directories at the beginning of an answer. next is the message after them.
+func readChains(from *sync.Reader) (list []chain, next any, err error) {
+	for {
+		if next, err = from.Next(); err != nil {
+			return list, nil, err
+		}
+		switch m := next.(type) {
+		case sync.Genesis:
+			list = append(list, chain{ledger: objectstore.Sum(objectstore.KindGenesis, m), genesis: m})
+		case sync.DirectoryBlock:
+			if len(list) == 0 {
+				return nil, nil, errors.New("it sent a directory without its genesis")
+			}
+			c := &list[len(list)-1]
+			if m.Other {
+				c.other = append(c.other, m.SealedBlock)
+			} else {
+				c.blocks = append(c.blocks, m.SealedBlock)
+			}
+		default:
+			return list, next, nil
+		}
+	}
+}
+
+// startsAtGenesis tells whether the chain can begin at block 0. It verifies nothing.
+func (c chain) startsAtGenesis() bool {
+	if len(c.blocks) == 0 {
+		return false
+	}
+	first, err := dd.DecodeBlock(c.blocks[0].Data)
+	return err != nil || first.Number == 0
+}
+
+// adoptChains verifies directories from their genesis on, and writes them to a new store. If own is true,
+// the first one becomes the directory of the store's ledger.
+func adoptChains(batch objectstore.Batch, list []chain, own bool) error {
+	for i, c := range list {
+		if _, _, err := dd.DecodeGenesis(c.genesis); err != nil {
+			return err
+		}
+		if !c.startsAtGenesis() {
+			return fault.New(fault.ProtocolViolation, "A bundle from aergo bundle create --since has only what is new. Run this in a copy that has the earlier blocks: aergo fetch FILE", "the beginning of the ledger is missing")
+		}
+		take := dd.AdoptOrigin
+		if own && i == 0 {
+			take = dd.Adopt
+		}
+		if _, err := take(batch, c.ledger, c.genesis, c.blocks); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -1,4 +1,4 @@
-package repo
+package replicate
 
 import (
 	"context"
@@ -27,10 +27,10 @@ type PushPlan struct {
 
 // PlanPush returns what Push would send with the same arguments. It asks the server for its heads, and changes nothing
 // here or there.
-func (r *Repository) PlanPush(ctx context.Context, key crypto.Signer, to Target, branches []string) (plan PushPlan, err error) {
+func (r *Replica) PlanPush(ctx context.Context, key crypto.Signer, to Target, branches []string) (plan PushPlan, err error) {
 	has, err := r.survey(ctx, to)
 	if plan.New = fault.Is(err, fault.PermissionDenied); plan.New {
-		branches, err = r.wholeLedger(key, branches, err)
+		branches, err = r.firstPushBranches(key, branches, err)
 	}
 	if err != nil {
 		return plan, err
@@ -40,20 +40,20 @@ func (r *Repository) PlanPush(ctx context.Context, key crypto.Signer, to Target,
 			return plan, err
 		}
 	}
-	out, err := r.outgoing(key, nil, branches, plan.Requests, has)
+	out, err := r.planBlocks(key, nil, branches, plan.Requests, has)
 	if err != nil {
 		return plan, err
 	}
 	plan.Branches, plan.Unsent = append(out.branches, out.rejected...), out.unsent
-	if plan.Directory, err = r.changesAfter(ctx, has.directory); err != nil {
+	if plan.Directory, err = r.changesAfter(ctx, has.commonDirectory); err != nil {
 		return plan, err
 	}
-	plan.Files, err = r.filesToGive(ctx, to, out, plan)
+	plan.Files, err = r.countFilesToSend(ctx, to, out, plan)
 	return plan, err
 }
 
-// outgoing is the part of a push that consists of blocks.
-type outgoing struct {
+// blockPlan is the part of a push that consists of blocks.
+type blockPlan struct {
 	heads    []sync.Head
 	branches []SentBranch // describes heads
 	known    sync.Request // what the other copy has
@@ -61,9 +61,9 @@ type outgoing struct {
 	unsent   []string     // see Pushed.Unsent
 }
 
-// outgoing chooses the branches of a push: the named ones, those that key produces and on which the other copy is behind, and
+// planBlocks chooses the branches of a push: the named ones, those that key produces and on which the other copy is behind, and
 // the sources of the ready merges. has describes the other copy. publisher signs the head statements; with nil nothing is written.
-func (r *Repository) outgoing(key, publisher crypto.Signer, named []string, ready []request.Status, has Fetched) (out outgoing, err error) {
+func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready []request.Status, has Fetched) (out blockPlan, err error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return out, err
@@ -83,18 +83,18 @@ func (r *Repository) outgoing(key, publisher crypto.Signer, named []string, read
 			records, chosen[rec.ID] = append(records, rec), true
 		}
 	}
-	if !has.directory.IsZero() {
-		out.known.Directory = []objectstore.Hash{has.directory}
+	if !has.commonDirectory.IsZero() {
+		out.known.Directory = []objectstore.Hash{has.commonDirectory}
 	}
 	there := map[branch.ID]FetchedBranch{}
 	for _, b := range has.Branches {
-		if whole, err := r.ledger.History().Whole(b.shown); err != nil {
+		if whole, err := r.ledger.History().Whole(b.remoteHead); err != nil {
 			return out, err
 		} else if whole && len(out.known.Blocks) < sync.MaxKnown {
-			out.known.Blocks = append(out.known.Blocks, b.shown)
+			out.known.Blocks = append(out.known.Blocks, b.remoteHead)
 		}
 		there[b.id] = b
-		if b.Head == b.shown || chosen[b.id] {
+		if b.Head == b.remoteHead || chosen[b.id] {
 			continue
 		}
 		rec, err := r.ledger.Record(b.Name)
@@ -114,7 +114,7 @@ func (r *Repository) outgoing(key, publisher crypto.Signer, named []string, read
 			}
 			continue
 		}
-		if has, err := r.hasBranch(state, rec, b.shown); err != nil {
+		if has, err := r.hasBranch(state, rec, b.remoteHead); err != nil {
 			return out, err
 		} else if has && denied == nil {
 			records = append(records, rec)
@@ -123,7 +123,7 @@ func (r *Repository) outgoing(key, publisher crypto.Signer, named []string, read
 		}
 	}
 	for _, rec := range records {
-		h, err := Node{Repository: r, key: publisher, all: true}.head(state, rec)
+		h, err := r.Server(publisher, true).head(state, rec)
 		if err != nil {
 			return out, err
 		}
@@ -133,7 +133,7 @@ func (r *Repository) outgoing(key, publisher crypto.Signer, named []string, read
 		if st.Request.Kind != request.Merge {
 			continue
 		}
-		h, err := r.sourceOf(st.Merging().Source, slices.Concat(out.known.Blocks, heads(out.heads)))
+		h, err := r.sourceOf(st.Merging().Source, slices.Concat(out.known.Blocks, headBlocks(out.heads)))
 		if err != nil {
 			return out, err
 		}
@@ -145,13 +145,13 @@ func (r *Repository) outgoing(key, publisher crypto.Signer, named []string, read
 		return out, err
 	}
 	for i, b := range out.branches {
-		out.branches[i].StoredAs, out.branches[i].Err = there[b.id].offered, there[b.id].Refused
+		out.branches[i].StoredAs, out.branches[i].Err = there[b.id].remoteName, there[b.id].Refused
 	}
 	return out, nil
 }
 
 // describeHeads counts the blocks that are sent with each head to a copy that has the known blocks.
-func (r *Repository) describeHeads(list []sync.Head, known []objectstore.Hash) (branches []SentBranch, err error) {
+func (r *Replica) describeHeads(list []sync.Head, known []objectstore.Hash) (branches []SentBranch, err error) {
 	has := slicesx.Set(known)
 	for _, h := range list {
 		b := SentBranch{Name: h.Name, Head: h.Block, id: objectstore.Sum(objectstore.KindBranch, h.Descriptor)}
@@ -168,9 +168,9 @@ func (r *Repository) describeHeads(list []sync.Head, known []objectstore.Hash) (
 	return branches, nil
 }
 
-// wholeLedger returns the branches of the first push to a host, or denied if key is not the owner's. It checks the named
+// firstPushBranches returns the branches of the first push to a host, or denied if key is not the owner's. It checks the named
 // branches, which are among them.
-func (r *Repository) wholeLedger(key crypto.Signer, named []string, denied error) (names []string, err error) {
+func (r *Replica) firstPushBranches(key crypto.Signer, named []string, denied error) (names []string, err error) {
 	if account, err := r.ledger.AccountFor(key); err != nil || account != r.ledger.Owner() {
 		return nil, errors.Join(err, denied)
 	}
@@ -183,12 +183,12 @@ func (r *Repository) wholeLedger(key crypto.Signer, named []string, denied error
 	if err != nil {
 		return nil, err
 	}
-	shared, err := r.Node(nil).sharedHeads(state, r.ledger.Owner())
+	shared, err := r.Server(nil, false).sharedHeads(state, r.ledger.Owner())
 	return slicesx.Map(shared, func(h sync.Head) string { return h.Name }), err
 }
 
 // changesAfter lists the changes of the directory after one of its blocks, oldest first. Zero stands for the beginning.
-func (r *Repository) changesAfter(ctx context.Context, block objectstore.Hash) (list []dd.Entry, err error) {
+func (r *Replica) changesAfter(ctx context.Context, block objectstore.Hash) (list []dd.Entry, err error) {
 	from := uint64(0)
 	if !block.IsZero() {
 		b, err := r.ledger.DD().Block(block)
@@ -205,13 +205,13 @@ func (r *Repository) changesAfter(ctx context.Context, block objectstore.Hash) (
 	return list, err
 }
 
-// filesToGive counts the files of which a push would send bytes.
-func (r *Repository) filesToGive(ctx context.Context, to Target, out outgoing, plan PushPlan) (int, error) {
+// countFilesToSend counts the files of which a push would send bytes.
+func (r *Replica) countFilesToSend(ctx context.Context, to Target, out blockPlan, plan PushPlan) (int, error) {
 	target, ok := to.(fileTarget)
 	if empty, err := r.files.Empty(); !ok || err != nil || empty {
 		return 0, err
 	}
-	parts, err := r.namedParts(out.heads, out.known.Blocks)
+	parts, err := r.branchParts(out.heads, out.known.Blocks)
 	if err != nil {
 		return 0, err
 	}
@@ -221,10 +221,10 @@ func (r *Repository) filesToGive(ctx context.Context, to Target, out outgoing, p
 			return 0, err
 		}
 		offered := append(parts, ofRequests...)
-		if parts, err = r.wantedParts(ctx, target, r.readerOf(out.known.Blocks), nil); err != nil {
+		if parts, err = r.wantedParts(ctx, target, r.filesOfBlocks(out.known.Blocks), nil); err != nil {
 			return 0, err
 		}
-		if err := lacking(ctx, target, offered, func(lacks []sync.Parts) error {
+		if err := queryMissingParts(ctx, target, offered, func(lacks []sync.Parts) error {
 			parts = append(parts, lacks...)
 			return nil
 		}); err != nil {

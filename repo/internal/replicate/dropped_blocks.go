@@ -1,4 +1,4 @@
-package repo
+package replicate
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// Left describes blocks that a branch has dropped, because the directory let another producer continue
+// Left (repo.DroppedBlocks) describes blocks that a branch has dropped, because the directory let another producer continue
 // from an earlier block. Their successful calls are stored as requests, and Push sends them to the new
 // producer. The blocks stay in the store until Collect removes them.
 type Left struct {
@@ -30,9 +30,9 @@ type Left struct {
 	Unread int
 }
 
-// leaveOld moves each branch back to its newest block that is still valid (ledger.Remains). This is
+// DropSuperseded moves each branch back to its newest block that is still valid (ledger.Remains). This is
 // needed when the directory names a new producer that has not made a block yet.
-func (r *Repository) leaveOld(ctx context.Context) (list []FetchedBranch, err error) {
+func (r *Replica) DropSuperseded(ctx context.Context) (list []FetchedBranch, err error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return nil, err
@@ -53,31 +53,31 @@ func (r *Repository) leaveOld(ctx context.Context) (list []FetchedBranch, err er
 		if b.ID == head {
 			continue
 		}
-		left, err := r.leave(ctx, rec)
+		left, err := r.dropBlocks(ctx, rec)
 		if err != nil {
 			return nil, err
 		}
 		if left != nil {
-			list = append(list, FetchedBranch{Name: string(rec.Name), Before: head, Head: b.ID, Number: uint64(b.Number), Left: left, id: rec.ID, shown: b.ID})
+			list = append(list, FetchedBranch{Name: string(rec.Name), Before: head, Head: b.ID, Number: uint64(b.Number), Left: left, id: rec.ID, remoteHead: b.ID})
 		}
 	}
 	return list, nil
 }
 
-// leaveFetched calls leaveOld if a fetch has changed the directory.
-func (r *Repository) leaveFetched(ctx context.Context, did *Fetched, o FetchOptions) error {
+// dropAfterFetch calls DropSuperseded if a fetch has changed the directory.
+func (r *Replica) dropAfterFetch(ctx context.Context, did *Fetched, o FetchOptions) error {
 	if did.Directory.Before == did.Directory.Block {
 		return nil
 	}
-	left, err := r.leaveOld(ctx)
-	if o.may == nil { // a push gets verdicts only for the pushed branches
+	left, err := r.DropSuperseded(ctx)
+	if o.admitBranch == nil { // a push gets verdicts only for the pushed branches
 		did.Branches = append(did.Branches, left...)
 	}
 	return err
 }
 
-func (r *Repository) leave(ctx context.Context, rec branch.Record) (*Left, error) {
-	in, err := r.arriving(ctx, 0, (*ledger.Ledger).Load)
+func (r *Replica) dropBlocks(ctx context.Context, rec branch.Record) (*Left, error) {
+	in, err := r.newReceiver(ctx, 0, (*ledger.Ledger).Load)
 	if err != nil {
 		return nil, err
 	}
@@ -114,32 +114,32 @@ func (r *Repository) leave(ctx context.Context, rec branch.Record) (*Left, error
 	}); err != nil {
 		return nil, err
 	}
-	left, err := in.keepLeft(rec.ID, list)
+	left, err := in.requeueDropped(rec.ID, list)
 	if err == nil {
 		err = in.db.Save()
 	}
 	return left, err
 }
 
-// epochs compares the blocks of a branch with its present epoch in the directory.
-type epochs struct {
-	in      *arriving
-	now     dd.State
-	known   dd.Branch
-	earlier map[objectstore.Hash]bool // by directory block: it is off the chain, or names another epoch or producer
+// epoch compares the blocks of a branch with its present epoch in the directory.
+type epoch struct {
+	receiver *receiver
+	now      dd.State
+	known    dd.Branch
+	earlier  map[objectstore.Hash]bool // by directory block: it is off the chain, or names another epoch or producer
 }
 
-func (in *arriving) epochs(id branch.ID) (e epochs, err error) {
-	e.in, e.earlier = in, map[objectstore.Hash]bool{}
+func (in *receiver) epochOf(id branch.ID) (e epoch, err error) {
+	e.receiver, e.earlier = in, map[objectstore.Hash]bool{}
 	if e.now, err = in.ledger.DD().Head(); err == nil {
 		e.known, _, err = e.now.Branch(id)
 	}
 	return e, err
 }
 
-// before reports whether a block was made before the present epoch.
-func (e epochs) before(b branch.Block) (bool, error) {
-	if b.Ledger != e.in.ledger.ID() {
+// predates reports whether a block was made before the present epoch.
+func (e epoch) predates(b branch.Block) (bool, error) {
+	if b.Ledger != e.receiver.ledger.ID() {
 		return false, nil
 	}
 	if is, asked := e.earlier[b.Directory]; asked {
@@ -150,7 +150,7 @@ func (e epochs) before(b branch.Block) (bool, error) {
 		return false, err
 	}
 	if on {
-		state, err := e.in.ledger.DD().At(b.Directory)
+		state, err := e.receiver.ledger.DD().At(b.Directory)
 		if err != nil {
 			return false, err
 		}
@@ -164,31 +164,31 @@ func (e epochs) before(b branch.Block) (bool, error) {
 	return !on, nil
 }
 
-// has reports whether h supersedes earlier epochs: the present producer has made or published h, or h
+// supersedes reports whether h supersedes earlier epochs: the present producer has made or published h, or h
 // contains the last anchor and ours does not. The head statement is verified later.
-func (e epochs) has(h sync.Head, ours objectstore.Hash) (bool, error) {
+func (e epoch) supersedes(h sync.Head, ours objectstore.Hash) (bool, error) {
 	if st, err := dd.DecodeStatement(h.Statement); err == nil && st.Epoch == e.known.Epoch {
 		return true, nil
 	}
-	history, may := e.in.ledger.History(), ledger.MayHave(e.known)
+	history, may := e.receiver.ledger.History(), ledger.MayHave(e.known)
 	if here, err := may(history, e.known.Anchor.Block, ours); err != nil {
 		return false, err
 	} else if !here {
 		return may(history, e.known.Anchor.Block, h.Block)
 	}
-	b, err := e.in.ledger.History().Read(h.Block)
+	b, err := e.receiver.ledger.History().Read(h.Block)
 	if err != nil {
 		return false, err
 	}
-	old, err := e.before(b)
+	old, err := e.predates(b)
 	return !old, err
 }
 
-// given returns the blocks that are on the line of left but not on the line of kept, newest first. It
+// droppable returns the blocks that are on the line of left but not on the line of kept, newest first. It
 // returns none unless all of them were made before the present epoch and kept contains the last anchor.
 // Some may still be ancestors of kept, through a merged branch that began at them.
-func (e epochs) given(left, kept objectstore.Hash) ([]branch.Block, error) {
-	history := e.in.ledger.History()
+func (e epoch) droppable(left, kept objectstore.Hash) ([]branch.Block, error) {
+	history := e.receiver.ledger.History()
 	if has, err := ledger.MayHave(e.known)(history, e.known.Anchor.Block, kept); err != nil || !has {
 		return nil, err
 	}
@@ -201,31 +201,31 @@ func (e epochs) given(left, kept objectstore.Hash) ([]branch.Block, error) {
 		if err != nil {
 			return nil, err
 		}
-		if old, err := e.before(b); err != nil || !old || len(b.Parents) == 0 {
+		if old, err := e.predates(b); err != nil || !old || len(b.Parents) == 0 {
 			return nil, err
 		}
 		list, at = append(list, b), b.Parents[0]
 	}
 }
 
-// compared compares the local head of a branch with the head in another copy. news is false if there is nothing to take. given
+// compareHeads compares the local head of a branch with the head in another copy. news is false if there is nothing to take. given
 // has the local blocks to drop in favour of the present producer's blocks. compared fails if both copies have new blocks.
-func (in *arriving) compared(rec branch.Record, ours objectstore.Hash, h sync.Head) (given []branch.Block, news bool, err error) {
+func (in *receiver) compareHeads(rec branch.Record, ours objectstore.Hash, h sync.Head) (given []branch.Block, news bool, err error) {
 	if ours.IsZero() || ours == h.Block {
 		return nil, true, nil
 	}
-	e, err := in.epochs(rec.ID)
+	e, err := in.epochOf(rec.ID)
 	if err != nil {
 		return nil, false, err
 	}
 	if e.known.Epoch > 0 {
-		if now, err := e.has(h, ours); err != nil {
+		if now, err := e.supersedes(h, ours); err != nil {
 			return nil, false, err
 		} else if now {
-			if given, err = e.given(ours, h.Block); err != nil || len(given) > 0 {
+			if given, err = e.droppable(ours, h.Block); err != nil || len(given) > 0 {
 				return given, true, err
 			}
-		} else if old, err := e.given(h.Block, ours); err != nil || len(old) > 0 {
+		} else if old, err := e.droppable(h.Block, ours); err != nil || len(old) > 0 {
 			return nil, false, err // the other copy does not know the present producer yet
 		}
 	}
@@ -234,14 +234,14 @@ func (in *arriving) compared(rec branch.Record, ours objectstore.Hash, h sync.He
 	}
 	on, err := in.ledger.History().IsAncestor(ours, h.Block)
 	if err == nil && !on {
-		err = in.parted(rec, ours, h.Block)
+		err = in.divergedError(rec, ours, h.Block)
 	}
 	return nil, on, err
 }
 
-// outdated reports whether a block comes from a copy that still follows an earlier producer of the branch and the
+// fromOldEpoch reports whether a block comes from a copy that still follows an earlier producer of the branch and the
 // directory: the block names a directory block that is off the present chain. The blocks of such a copy are ignored.
-func (in *arriving) outdated(b sync.Block) (bool, error) {
+func (in *receiver) fromOldEpoch(b sync.Block) (bool, error) {
 	if b.Is.Ledger != in.ledger.ID() {
 		return false, nil
 	}
@@ -249,20 +249,20 @@ func (in *arriving) outdated(b sync.Block) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	known, _, err := state.Branch(in.toward)
+	known, _, err := state.Branch(in.target)
 	if err != nil || known.Epoch == 0 {
 		return false, err
 	}
-	if _, err := branch.Head(in.db, in.toward); err != nil {
+	if _, err := branch.Head(in.db, in.target); err != nil {
 		return false, nil //nolint:nilerr // the branch is new here, so let the verification report the error
 	}
 	on, err := state.Includes(b.Is.Directory)
 	return !on, err
 }
 
-// stays fills in the FetchedBranch of a branch whose head does not move.
-func (in *arriving) stays(is *FetchedBranch) error {
-	rec, err := in.ledger.BranchByID(in.toward)
+// reportUnmoved fills in the FetchedBranch of a branch whose head does not move.
+func (in *receiver) reportUnmoved(is *FetchedBranch) error {
+	rec, err := in.ledger.BranchByID(in.target)
 	if err != nil {
 		return err
 	}
@@ -272,8 +272,8 @@ func (in *arriving) stays(is *FetchedBranch) error {
 	return err
 }
 
-// parted returns the error for a branch that got different new blocks in two copies.
-func (in *arriving) parted(rec branch.Record, ours, theirs objectstore.Hash) error {
+// divergedError returns the error for a branch that got different new blocks in two copies.
+func (in *receiver) divergedError(rec branch.Record, ours, theirs objectstore.Hash) error {
 	base, err := in.ledger.History().Fork(ours, theirs)
 	if err != nil {
 		return err
@@ -282,9 +282,9 @@ func (in *arriving) parted(rec branch.Record, ours, theirs objectstore.Hash) err
 		"branch %s has new blocks in both copies since block %s: its head is %s here, and %s there", rec.Name, base.Short(), ours.Short(), theirs.Short())
 }
 
-// keepLeft stores the calls and merges of dropped blocks as requests. The head of the branch has moved already.
-func (in *arriving) keepLeft(id branch.ID, list []branch.Block) (*Left, error) {
-	e, err := in.epochs(id)
+// requeueDropped stores the calls and merges of dropped blocks as requests. The head of the branch has moved already.
+func (in *receiver) requeueDropped(id branch.ID, list []branch.Block) (*Left, error) {
+	e, err := in.epochOf(id)
 	if err != nil {
 		return nil, err
 	}
@@ -297,7 +297,7 @@ func (in *arriving) keepLeft(id branch.ID, list []branch.Block) (*Left, error) {
 			left.Unread++
 			continue
 		}
-		signed, lost, err := in.signed(id, b)
+		signed, lost, err := in.requestsIn(id, b)
 		if err != nil {
 			return nil, err
 		}
@@ -307,9 +307,9 @@ func (in *arriving) keepLeft(id branch.ID, list []branch.Block) (*Left, error) {
 	return left, in.db.Update(func(batch objectstore.Batch) error { return request.KeepAgain(in.ledger, batch, again) })
 }
 
-// signed returns requests for the merge or the successful calls of a dropped block, unless the branch
+// requestsIn returns requests for the merge or the successful calls of a dropped block, unless the branch
 // still has them. lost counts the calls and merges that cannot run again.
-func (in *arriving) signed(id branch.ID, b branch.Block) (list []request.Request, lost int, err error) {
+func (in *receiver) requestsIn(id branch.ID, b branch.Block) (list []request.Request, lost int, err error) {
 	var made []request.Request
 	var record branch.MergeRecord
 	if !b.MergeRecord.IsZero() {
@@ -376,7 +376,7 @@ func (in *arriving) signed(id branch.ID, b branch.Block) (list []request.Request
 }
 
 // requestOf returns the request in the record of a merge. That of a merge by cell is the patch, with its arguments.
-func (in *arriving) requestOf(b branch.Block, record branch.MergeRecord) (request.Request, error) {
+func (in *receiver) requestOf(b branch.Block, record branch.MergeRecord) (request.Request, error) {
 	if record.Kind != branch.Consistent {
 		return request.OfMerging(record.Request, record.RequestSeal)
 	}

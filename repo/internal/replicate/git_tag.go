@@ -1,4 +1,4 @@
-package repo
+package replicate
 
 import (
 	"bytes"
@@ -35,15 +35,15 @@ func gitTag(l *ledger.Ledger, id branch.ID) ([]byte, error) {
 
 // KeepGitTag stores the signed Git tag of a branch's head, so that it goes to other copies with the head statement. It ignores a
 // tag that is older than the stored one, or that no key of the newest head statement has signed.
-func (s Node) KeepGitTag(id branch.ID, tag []byte) error {
+func (s Server) KeepGitTag(id branch.ID, tag []byte) error {
 	if s.ledger.Store().Writable() != nil {
 		return nil // the tag is still good for Git
 	}
 	return s.pipeline.Update(func(b objectstore.Batch) error { return keepGitTag(s.ledger, b, id, tag) })
 }
 
-// takeGitTag stores the tag that came with a head.
-func (in *arriving) takeGitTag(h sync.Head) error {
+// receiveGitTag stores the tag that came with a head.
+func (in *receiver) receiveGitTag(h sync.Head) error {
 	if len(h.GitTag) == 0 {
 		return nil
 	}

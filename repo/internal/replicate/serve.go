@@ -1,4 +1,4 @@
-package repo
+package replicate
 
 import (
 	"bytes"
@@ -19,7 +19,20 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-func (s Node) Readable(key []byte) (sync.Readable, error) {
+// Server is a replica that serves others. If its key is the producer of a branch, it publishes the branch's head on demand.
+type Server struct {
+	*Replica
+	key         crypto.Signer // may be nil
+	unpublished bool
+}
+
+// Server returns the replica as a server with a key. With unpublished, it also sends heads that have no head statement.
+func (r *Replica) Server(key crypto.Signer, unpublished bool) Server {
+	return Server{r, key, unpublished}
+}
+
+// Readable returns what the client with a public key may read. key is nil for an anonymous client.
+func (s Server) Readable(key []byte) (sync.Readable, error) {
 	l := s.ledger
 	state, err := l.DD().Head()
 	if err != nil {
@@ -45,22 +58,22 @@ func (s Node) Readable(key []byte) (sync.Readable, error) {
 		}
 		what.Producers = append(what.Producers, string(by))
 	}
-	what.State = func(b branch.Block) (sync.SendState, error) { return stateOf(l, b) }
+	what.State = func(b branch.Block) (sync.SendState, error) { return stateSender(l, b) }
 	if what.Heads, err = s.sharedHeads(state, account); err != nil {
 		return what, err
 	}
-	return what, s.requestsFor(account, &what)
+	return what, s.addRequests(account, &what)
 }
 
 // sharedHeads returns the heads that an account gets. A branch that the directory has deleted is left out, because no other
 // copy would accept it.
-func (s Node) sharedHeads(state dd.State, account objectstore.Account) (list []sync.Head, err error) {
+func (s Server) sharedHeads(state dd.State, account objectstore.Account) (list []sync.Head, err error) {
 	records, err := branch.Branches(s.ledger.Store())
 	if err != nil {
 		return nil, err
 	}
 	for _, rec := range records {
-		ok, err := shares(state, account, rec)
+		ok, err := SharesBranch(state, account, rec)
 		if err != nil {
 			return nil, err
 		}
@@ -86,11 +99,8 @@ func readable(l *ledger.Ledger, heads ...sync.Head) sync.Readable {
 	return sync.Readable{Store: l.Store(), History: l.History(), Directories: directories, Heads: heads}
 }
 
-// Moved implements sync.Repository.
-func (s Node) Moved() <-chan struct{} { return s.changed.Next() }
-
-// requestsFor adds the stored requests for branches that the client produces, and the ids of refused requests.
-func (s Node) requestsFor(account objectstore.Account, what *sync.Readable) (err error) {
+// addRequests adds the stored requests for branches that the client produces, and the ids of refused requests.
+func (s Server) addRequests(account objectstore.Account, what *sync.Readable) (err error) {
 	if account == "" {
 		return nil
 	}
@@ -114,7 +124,7 @@ func (s Node) requestsFor(account objectstore.Account, what *sync.Readable) (err
 		if st.Request.Kind != request.Merge {
 			continue
 		}
-		source, err := s.sourceOf(st.Merging().Source, heads(what.Heads)) // perhaps a draft, which only its creator and the owner get
+		source, err := s.sourceOf(st.Merging().Source, headBlocks(what.Heads)) // perhaps a draft, which only its creator and the owner get
 		if err != nil {
 			return err
 		}
@@ -125,10 +135,10 @@ func (s Node) requestsFor(account objectstore.Account, what *sync.Readable) (err
 	return nil
 }
 
-// shares tells whether an account gets a branch. It must be able to read the branch. An
+// SharesBranch tells whether an account gets a branch. It must be able to read the branch. An
 // unregistered branch is a draft of its creator, so only the creator and the owner of the ledger
 // get it.
-func shares(state dd.State, account objectstore.Account, rec branch.Record) (bool, error) {
+func SharesBranch(state dd.State, account objectstore.Account, rec branch.Record) (bool, error) {
 	_, registered, err := state.Branch(rec.ID)
 	if err != nil || !registered && (account == "" || account != rec.Creator && account != state.Owner()) {
 		return false, err
@@ -139,7 +149,7 @@ func shares(state dd.State, account objectstore.Account, rec branch.Record) (boo
 // head returns the published head of a branch, or the present head if none was published. It
 // returns zero if this copy must not show a head, because the producer has published two heads with
 // one number.
-func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
+func (s Server) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 	l := s.ledger
 	if _, h.Descriptor, err = l.Store().Get(rec.ID); err != nil {
 		return h, err
@@ -149,7 +159,7 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 		h.Begin = rec.From
 	}
 	var now branch.Block
-	if now, h.Certificate, err = certified(l, state, rec); err == nil {
+	if now, h.Certificate, err = certifiedHead(l, state, rec); err == nil {
 		err = l.MayContinue(state, rec, now)
 	}
 	if fault.Is(err, fault.BranchBehind) { // show the head, so that a copy with the missing blocks sends them
@@ -176,7 +186,7 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 	}
 	if s.key != nil && (!known || st.Block != now.ID || st.Epoch != in.Epoch || st.Due(l.Now().UnixMilli())) {
 		done := s.pipeline.Exclusive()
-		newer, its, err := s.publishHead(s.key, rec)
+		newer, its, err := s.hooks.PublishHead(s.key, rec)
 		done()
 		if err == nil {
 			st, seal, known = newer, its, true
@@ -184,7 +194,7 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 			return h, err
 		}
 	}
-	if !known || s.all && st.Block != now.ID {
+	if !known || s.unpublished && st.Block != now.ID {
 		h.Block = now.ID
 		return h, nil
 	}
@@ -196,8 +206,8 @@ func (s Node) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 	return h, err
 }
 
-// certified returns the head of a branch with the certificate for that head, although the producers may move both meanwhile.
-func certified(l *ledger.Ledger, state dd.State, rec branch.Record) (head branch.Block, certificate []byte, err error) {
+// certifiedHead returns the head of a branch with the certificate for that head, although the producers may move both meanwhile.
+func certifiedHead(l *ledger.Ledger, state dd.State, rec branch.Record) (head branch.Block, certificate []byte, err error) {
 	for read := false; ; read = true {
 		newest, err := validatorset.Certificate(l, rec.ID)
 		if err != nil || read && bytes.Equal(newest, certificate) {
@@ -210,25 +220,21 @@ func certified(l *ledger.Ledger, state dd.State, rec branch.Record) (head branch
 	}
 }
 
-// pushedExecute is how many transactions of pushed blocks a server executes again, which takes a
-// few seconds. A server without a key makes no blocks of its own, and executes none.
-const pushedExecute = 50_000
-
-// Take implements sync.Repository. A client can push blocks of the branches that it produces, published
+// Take returns the function that receives a push from the client with a public key. A client can push blocks of the branches that it produces, published
 // blocks of other producers, and the sources of requested merges.
-func (s Node) Take(key []byte) (sync.Take, error) {
-	account, err := s.member(key)
+func (s Server) Take(key []byte) (sync.Take, error) {
+	account, err := s.Member(key)
 	if err != nil {
 		return nil, err
 	}
-	execute := pushedExecute
+	execute := maxPushExecuted
 	if s.key == nil {
 		execute = 0
 	}
 	return func(ctx context.Context, from *sync.Reader) ([]sync.Verdict, error) {
-		o := FetchOptions{Execute: execute, may: func(h sync.Head) error { return s.mayPush(account, h) }, by: account}
-		o.names = func(b branch.Block, file objectstore.Hash) error { return s.mayName(account, b, file) }
-		did, err := s.Fetch(ctx, pushed{from}, o)
+		o := FetchOptions{Execute: execute, admitBranch: func(h sync.Head) error { return s.mayPush(account, h) }, pusher: account}
+		o.mayNameFile = func(b branch.Block, file objectstore.Hash) error { return s.mayNameFile(account, b, file) }
+		did, err := s.Fetch(ctx, Stream(from), o)
 		moved := slices.ContainsFunc(did.Branches, func(b FetchedBranch) bool { return b.Head != b.Before })
 		if err == nil && moved { // the blocks have the requests that waited here for their producer
 			err = s.pipeline.Update(func(b objectstore.Batch) error { return request.Settle(s.ledger, b) })
@@ -236,21 +242,12 @@ func (s Node) Take(key []byte) (sync.Take, error) {
 		if _, ok := errors.AsType[*objectstore.ConflictError](err); ok {
 			err = fault.New(fault.Unreachable, "Push again.", "somebody else pushed the same branch at the same time")
 		}
-		return did.verdicts(), err
+		return Verdicts(did), err
 	}, nil
 }
 
-// Take creates a copy of a ledger in dir from a pushed stream, and returns a verdict for each branch. It
-// executes no transactions.
-func Take(ctx context.Context, dir string, from *sync.Reader) ([]sync.Verdict, error) {
-	r, did, err := Clone(ctx, dir, objectstore.Hash{}, pushed{from}, FetchOptions{}, Options{})
-	if err == nil {
-		err = r.Close()
-	}
-	return did.verdicts(), err
-}
-
-func (f Fetched) verdicts() (list []sync.Verdict) {
+// Verdicts returns the response to a push that was received as f.
+func Verdicts(f Fetched) (list []sync.Verdict) {
 	for _, b := range f.Branches {
 		v := sync.Verdict{Word: sync.Included, Block: b.Head}
 		if b.Refused != nil {
@@ -261,7 +258,7 @@ func (f Fetched) verdicts() (list []sync.Verdict) {
 	return list
 }
 
-func (s Node) mayPush(account objectstore.Account, h sync.Head) error {
+func (s Server) mayPush(account objectstore.Account, h sync.Head) error {
 	d, err := branch.DecodeDescriptor(h.Descriptor)
 	if err != nil {
 		return fault.New(fault.ProtocolViolation, "Try again.", "the branch is not valid: %w", err)
@@ -285,14 +282,14 @@ func (s Node) mayPush(account objectstore.Account, h sync.Head) error {
 		}
 	}
 	if !registered && own {
-		return s.fewDrafts(state, d.Creator, id)
+		return s.checkDraftLimit(state, d.Creator, id)
 	}
 	return fault.New(fault.NotProducer, "Push your calls instead: the producer will make the blocks.", "you are not the producer of branch %s", printable(h.Name))
 }
 
-// fewDrafts fails if a new unregistered branch would exceed the account's limit, maxDrafts. The limit exists
+// checkDraftLimit fails if a new unregistered branch would exceed the account's limit, maxDrafts. The limit exists
 // because the owner fetches the drafts of all accounts, and a fetch takes at most sync.MaxHeads branches.
-func (s Node) fewDrafts(state dd.State, account objectstore.Account, id branch.ID) error {
+func (s Server) checkDraftLimit(state dd.State, account objectstore.Account, id branch.ID) error {
 	records, err := branch.Branches(s.ledger.Store())
 	if err != nil || slices.ContainsFunc(records, func(rec branch.Record) bool { return rec.ID == id }) {
 		return err
@@ -314,11 +311,39 @@ func (s Node) fewDrafts(state dd.State, account objectstore.Account, id branch.I
 	return fault.New(fault.InvalidChoice, "Ask an admin to register the branches that others need, and the person who runs the server to delete the rest.", "you have %d unregistered branches here, which is the limit", n)
 }
 
-// pushed is the stream of blocks that a client sends.
-type pushed struct{ from *sync.Reader }
+// Stream returns the Source of the blocks that a client pushes.
+func Stream(from *sync.Reader) Source { return pushStream{from} }
 
-func (p pushed) Fetch(context.Context, sync.Request) (sync.Answer, error) {
+// pushStream is the stream of blocks that a client sends.
+type pushStream struct{ from *sync.Reader }
+
+func (p pushStream) Fetch(context.Context, sync.Request) (sync.Answer, error) {
 	return sync.Answer{Reader: p.from, Close: func() {}}, nil
 }
 
-func (p pushed) Close() {}
+func (p pushStream) Close() {}
+
+// Member returns the account for which a key signs. It fails if the account has no role.
+func (r *Replica) Member(key []byte) (account objectstore.Account, err error) {
+	state, err := r.ledger.DD().Head()
+	if err == nil && key != nil {
+		account, _, err = state.Signer(nil, keys.Public(key))
+	}
+	if err != nil {
+		return account, err
+	}
+	return account, r.CheckMember(account)
+}
+
+// CheckMember fails if an account has no role.
+func (r *Replica) CheckMember(account objectstore.Account) error {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return err
+	}
+	member, err := state.IsMember(account)
+	if err == nil && !member {
+		err = fault.New(fault.PermissionDenied, "Ask the owner for the role writer.", "you may not write here")
+	}
+	return err
+}

@@ -1,10 +1,9 @@
-package repo
+package replicate
 
 import (
 	"bytes"
 	"errors"
 	"fmt"
-	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -28,7 +27,7 @@ const StateOnly = -1
 // refReceiving, with the id of a branch, is a ref with the progress of a partly received state.
 const refReceiving = "receiving/"
 
-type receiving struct {
+type stateProgress struct {
 	_        struct{} `cbor:",toarray"`
 	Block    objectstore.Hash
 	Number   uint64
@@ -36,99 +35,9 @@ type receiving struct {
 	After    []byte // the first key of the last rows that are stored
 }
 
-// shallow returns the Shallow part of a request for these options, or nil for a full fetch.
-func (o FetchOptions) shallow() *sync.Shallow {
-	if o.Depth == 0 && !o.Headers && o.Contract == "" {
-		return nil
-	}
-	return &sync.Shallow{Blocks: uint64(max(0, o.Depth)), Headers: o.Headers, Contract: o.Contract}
-}
-
-// usual returns the Shallow part for a Fetch without options. The first branch with rows decides, starting with
-// the current one: all blocks (nil), or the newest rows of one contract. A copy without rows gets headers.
-func (r *Repository) usual(records []branch.Record) (q *sync.Shallow, err error) {
-	current := r.ledger.CurrentName()
-	records = slices.Clone(records)
-	slices.SortStableFunc(records, func(a, b branch.Record) int { return ledger.Rank(b.Name == current) - ledger.Rank(a.Name == current) })
-	for _, rec := range records {
-		head, err := branch.Head(r.ledger.Store(), rec.ID)
-		if err != nil {
-			return nil, err
-		}
-		shallow, err := r.ledger.History().Shallow(head)
-		if err != nil {
-			return nil, err
-		}
-		contract, received, err := r.ledger.States().HasReceived(head)
-		switch {
-		case err != nil || !shallow || received && contract == "":
-			return nil, err
-		case received:
-			return &sync.Shallow{Contract: contract}, nil
-		}
-		q = &sync.Shallow{Headers: true}
-	}
-	return q, nil
-}
-
-// shallow returns the Shallow part of a request with the states that this copy has, or nil for a full fetch.
-func (r *Repository) shallow(o FetchOptions) (*sync.Shallow, error) {
-	records, err := branch.Branches(r.ledger.Store())
-	if err != nil || o.Unshallow {
-		return nil, err
-	}
-	q := o.shallow()
-	if q == nil {
-		if q, err = r.usual(records); q == nil || err != nil {
-			return nil, err
-		}
-	}
-	var known []sync.Known
-	for _, rec := range records {
-		top, err := r.ledger.History().ReadHead(r.ledger.Store(), rec.ID)
-		if err != nil {
-			return nil, err
-		}
-		contract, received, err := r.ledger.States().HasReceived(top.ID)
-		if err != nil {
-			return nil, err
-		}
-		shallow, err := r.ledger.History().Shallow(top.ID)
-		if err != nil {
-			return nil, err
-		}
-		if q.Headers || shallow && !received || contract != "" && contract != q.Contract {
-			continue
-		}
-		since, _, err := r.ledger.Since(top)
-		if err != nil {
-			return nil, err
-		}
-		if contract == "" { // otherwise its nodes are stored
-			if err := r.ledger.States().Need(top); err != nil {
-				return nil, err
-			}
-		}
-		known = append(known, sync.Known{Block: top.ID, Number: uint64(top.Number), Since: uint64(since.Number)})
-	}
-	if err := r.ledger.States().Save(); err != nil { // received states share nodes with these states
-		return nil, err
-	}
-	err = r.ledger.Store().Refs(refReceiving, func(_ string, data []byte) error {
-		var part receiving
-		err := wire.Unmarshal(data, &part)
-		if err == nil && part.Contract == q.Contract {
-			known = append([]sync.Known{{Block: part.Block, Number: part.Number, After: part.After}}, known...)
-		}
-		return err
-	})
-	q.States = known[:min(len(known), sync.MaxKnown)]
-	return q, err
-}
-
-// rowsOf returns the key ranges of a contract and of the system contracts, which hold its source and
+// ContractSpans returns the key ranges of a contract and of the system contracts, which hold its source and
 // roles. An empty contract means all rows.
-func rowsOf(contract string) (spans []prolly.Span, err error) {
+func ContractSpans(contract string) (spans []prolly.Span, err error) {
 	if contract == "" {
 		return nil, nil
 	}
@@ -145,10 +54,10 @@ func rowsOf(contract string) (spans []prolly.Span, err error) {
 	return spans, nil
 }
 
-// state takes the state of a shallow block. Its nodes are verified by the root in the header, and stored at
+// receiveState takes the state of a shallow block. Its nodes are verified by the root in the header, and stored at
 // once: there may be more than the memory holds.
-func (a *arriving) state(b branch.Block, from *sync.Reader) error {
-	spans, err := rowsOf(a.contract)
+func (a *receiver) receiveState(b branch.Block, from *sync.Reader) error {
+	spans, err := ContractSpans(a.contract)
 	if err != nil {
 		return err
 	}
@@ -160,14 +69,14 @@ func (a *arriving) state(b branch.Block, from *sync.Reader) error {
 			return a.erased[sqlcontract.ValueID(key, wire.Erased(value))]
 		},
 	}
-	load := &loader{db: a.store, branch: b.Branch, place: func() *receiving {
-		return &receiving{Block: b.ID, Number: uint64(b.Number), Contract: a.contract, After: bytes.Clone(in.Last)}
+	load := &stateLoader{db: a.store, branch: b.Branch, progress: func() *stateProgress {
+		return &stateProgress{Block: b.ID, Number: uint64(b.Number), Contract: a.contract, After: bytes.Clone(in.Last)}
 	}}
 	in.Put = func(id objectstore.Hash, kind objectstore.Kind, data []byte) error {
 		size += int64(len(data))
 		return load.put(id, kind, data)
 	}
-	err = takeState(b, from, &in)
+	err = readState(b, from, &in)
 	if err == nil && !in.Done() {
 		err = &sync.Lie{Err: fmt.Errorf("the state of block %s: it was announced and did not come", b.ID.Short())}
 	}
@@ -186,13 +95,13 @@ func (a *arriving) state(b branch.Block, from *sync.Reader) error {
 		return err
 	}
 	return a.db.Update(func(batch objectstore.Batch) error {
-		return errors.Join(store.Received(batch, b, a.contract, size), noteReceiving(batch, a.db, b.Branch, nil))
+		return errors.Join(store.Received(batch, b, a.contract, size), saveStateProgress(batch, a.db, b.Branch, nil))
 	})
 }
 
-// takeState reads the state of a block, if one follows it. It stops at the first object that is not the right one: the
+// readState reads the state of a block, if one follows it. It stops at the first object that is not the right one: the
 // stream may be endless.
-func takeState(b branch.Block, from *sync.Reader, in *prolly.Receiver) error {
+func readState(b branch.Block, from *sync.Reader, in *prolly.Receiver) error {
 	lie := func(err error) error {
 		return &sync.Lie{Err: fmt.Errorf("the state of block %s: %w", b.ID.Short(), err)}
 	}
@@ -211,9 +120,9 @@ func takeState(b branch.Block, from *sync.Reader, in *prolly.Receiver) error {
 	return err
 }
 
-// keepsRows refuses a new head of a branch if only its header came, but the rows of the old head are here.
-func (a *arriving) keepsRows(rec branch.Record, was, is objectstore.Hash) error {
-	if was.IsZero() || a.headers {
+// checkRowsKept refuses a new head of a branch if only its header came, but the rows of the old head are here.
+func (a *receiver) checkRowsKept(rec branch.Record, was, is objectstore.Hash) error {
+	if was.IsZero() || a.headersOnly {
 		return nil
 	}
 	if had, err := a.hasRows(was); err != nil || !had {
@@ -227,7 +136,7 @@ func (a *arriving) keepsRows(rec branch.Record, was, is objectstore.Hash) error 
 	return err
 }
 
-func (a *arriving) hasRows(id objectstore.Hash) (bool, error) {
+func (a *receiver) hasRows(id objectstore.Hash) (bool, error) {
 	if shallow, err := a.ledger.History().Shallow(id); err != nil || !shallow {
 		return err == nil, err
 	}
@@ -235,8 +144,8 @@ func (a *arriving) hasRows(id objectstore.Hash) (bool, error) {
 	return received, err
 }
 
-// release allows the received state of an earlier head to be deleted, unless a branch still builds on it.
-func (a *arriving) release(before objectstore.Hash) error {
+// releaseState allows the received state of an earlier head to be deleted, unless a branch still builds on it.
+func (a *receiver) releaseState(before objectstore.Hash) error {
 	if _, received, err := a.ledger.States().HasReceived(before); err != nil || !received {
 		return err
 	}
@@ -256,15 +165,15 @@ func (a *arriving) release(before objectstore.Hash) error {
 	return a.db.Update(func(batch objectstore.Batch) error { return a.ledger.States().Superseded(batch, before) })
 }
 
-// noteReceiving replaces the progress in refReceiving for a branch.
-func noteReceiving(batch objectstore.Batch, db *objectstore.DB, of branch.ID, now *receiving) error {
+// saveStateProgress replaces the progress in refReceiving for a branch.
+func saveStateProgress(batch objectstore.Batch, db *objectstore.DB, of branch.ID, now *stateProgress) error {
 	name := refReceiving + of.String()
 	was, err := db.Ref(name)
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 		return err
 	}
 	var data []byte
-	var old receiving
+	var old stateProgress
 	if was != nil && now != nil && wire.Unmarshal(was, &old) == nil && old.Contract == now.Contract && bytes.Compare(now.After, old.After) <= 0 {
 		return nil // keep the further position: the new state has not passed it yet
 	}
@@ -279,18 +188,18 @@ func noteReceiving(batch objectstore.Batch, db *objectstore.DB, of branch.ID, no
 	return batch.SetRef(name, was, data)
 }
 
-// loader stores the objects of a state. It writes one batch while the next one arrives.
-type loader struct {
-	db      *objectstore.DB
-	branch  branch.ID
-	place   func() *receiving // how far the state has come
-	held    []objectstore.Loaded
-	size    int
-	writing errgroup.Group
+// stateLoader stores the objects of a state. It writes one batch while the next one arrives.
+type stateLoader struct {
+	db       *objectstore.DB
+	branch   branch.ID
+	progress func() *stateProgress // how far the state has come
+	buffered []objectstore.Loaded
+	size     int
+	writing  errgroup.Group
 }
 
-func (l *loader) put(id objectstore.Hash, kind objectstore.Kind, data []byte) error {
-	l.held = append(l.held, objectstore.Loaded{ID: id, Kind: kind, Data: data})
+func (l *stateLoader) put(id objectstore.Hash, kind objectstore.Kind, data []byte) error {
+	l.buffered = append(l.buffered, objectstore.Loaded{ID: id, Kind: kind, Data: data})
 	if l.size += len(data); l.size < stateBatch {
 		return nil
 	}
@@ -298,20 +207,20 @@ func (l *loader) put(id objectstore.Hash, kind objectstore.Kind, data []byte) er
 }
 
 // save begins to write the held objects, after the batch before them is on the disk.
-func (l *loader) save() error {
-	if err := l.wait(); err != nil || len(l.held) == 0 {
+func (l *stateLoader) save() error {
+	if err := l.wait(); err != nil || len(l.buffered) == 0 {
 		return err
 	}
-	list, place := l.held, l.place()
-	l.held, l.size = nil, 0
+	list, place := l.buffered, l.progress()
+	l.buffered, l.size = nil, 0
 	l.writing.Go(func() error { return l.write(list, place) })
 	return nil
 }
 
 // wait waits for the batch that is being written. After an error it returns that error again.
-func (l *loader) wait() error { return l.writing.Wait() }
+func (l *stateLoader) wait() error { return l.writing.Wait() }
 
-func (l *loader) write(list []objectstore.Loaded, place *receiving) error {
+func (l *stateLoader) write(list []objectstore.Loaded, place *stateProgress) error {
 	if err := l.db.Update(func(batch objectstore.Batch) error {
 		for _, o := range list {
 			if err := states.Note(batch, o.ID, o.Kind, o.Data); err != nil {
@@ -325,11 +234,11 @@ func (l *loader) write(list []objectstore.Loaded, place *receiving) error {
 	if err := l.db.Load(list); err != nil {
 		return err
 	}
-	return l.db.Update(func(batch objectstore.Batch) error { return noteReceiving(batch, l.db, l.branch, place) })
+	return l.db.Update(func(batch objectstore.Batch) error { return saveStateProgress(batch, l.db, l.branch, place) })
 }
 
-// stateOf returns a function that sends the state of a block, or nil if this copy lacks the state.
-func stateOf(l *ledger.Ledger, b branch.Block) (sync.SendState, error) {
+// stateSender returns a function that sends the state of a block, or nil if this copy lacks the state.
+func stateSender(l *ledger.Ledger, b branch.Block) (sync.SendState, error) {
 	shallow, err := l.History().Shallow(b.ID)
 	if err != nil {
 		return nil, err
@@ -345,7 +254,7 @@ func stateOf(l *ledger.Ledger, b branch.Block) (sync.SendState, error) {
 	}
 	return func(has branch.Block, after []byte, contract string, emit func(data, follows []byte) error) error {
 		w := prolly.Wanted{Root: b.State, Has: prolly.EmptyRoot(), After: after}
-		if w.Spans, err = rowsOf(contract); err != nil {
+		if w.Spans, err = ContractSpans(contract); err != nil {
 			return err
 		}
 		if !has.ID.IsZero() {
@@ -360,21 +269,4 @@ func stateOf(l *ledger.Ledger, b branch.Block) (sync.SendState, error) {
 		}
 		return prolly.Send(states.Outgoing{Store: l.States()}, w, emit)
 	}, nil
-}
-
-// complete keeps only the ids of blocks that are here with their lists and those of all ancestors.
-func (r *Repository) complete(ids []objectstore.Hash) ([]objectstore.Hash, error) {
-	var failed error
-	return slices.DeleteFunc(ids, func(id objectstore.Hash) bool {
-		for b, err := range r.ledger.History().Walk(false, id) {
-			shallow := false
-			if err == nil {
-				shallow, err = r.ledger.History().Shallow(b.ID)
-			}
-			if failed = errors.Join(failed, err); err != nil || shallow {
-				return true
-			}
-		}
-		return false
-	}), failed
 }

@@ -1,0 +1,216 @@
+package replicate
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// Source is an untrusted source from which a ledger is fetched: a *sync.Client, or the result of
+// OpenFolder or OpenBundle.
+type Source interface {
+	Fetch(ctx context.Context, q sync.Request) (sync.Answer, error)
+	Close()
+}
+
+// FetchOptions say what to fetch.
+type FetchOptions struct {
+	Branches []string // names, or patterns such as eu/*; empty means all branches of the source
+	// Execute is the largest number of transactions that are executed again; heavy transactions count as several.
+	// For the rest, Fetch verifies signatures and rights, and that the changes lead to the state of the block. So it does
+	// for a block whose EVM module is not installed (Fetched.WithoutEVM). With math.MaxInt, it fails at such a block (AG0930).
+	Execute  int
+	Progress func(branch string, done, total int) // blocks of a branch
+
+	// Depth is the number of newest blocks of each branch that are fetched with their transactions. For
+	// older blocks, Fetch gets the headers and one state. 0 means all blocks, StateOnly none.
+	Depth     int
+	Contract  string // with StateOnly: only the rows of this contract
+	Headers   bool   // only headers, and no state
+	Unshallow bool   // also the transactions that an earlier Fetch left out
+
+	// NoFiles leaves out the bytes of files, also in later fetches. AllFiles ends that and fetches the missing bytes.
+	NoFiles, AllFiles bool
+	FileProgress      func(bytes int) // called with the size of each received part
+
+	batchSize      int                                        // number of bytes that are saved together; 0 means receiveBatch
+	admitBranch    func(h sync.Head) error                    // decides whether a branch is fetched; nil means all branches
+	pusher         objectstore.Account                        // the pushing account; its own new branches may be empty
+	mayNameFile    func(branch.Block, objectstore.Hash) error // decides whether a block may name a file; nil means yes
+	probeDirectory bool                                       // find out whether the source has the newest directory block, see Fetched.directory
+	partial        bool                                       // accept blocks without their lists
+	folder         bool                                       // the source is a local folder, see arriving.folder
+}
+
+// Fetch receives and verifies what is new in a source, see repo.Repository.Fetch.
+func (r *Replica) Fetch(ctx context.Context, from Source, o FetchOptions) (did Fetched, err error) {
+	defer r.hooks.EraseAfter(&err)
+	o.folder = isFolder(from)
+	q, err := r.fetchRequest(o)
+	if err != nil {
+		return did, err
+	}
+	if q.Shallow != nil {
+		o.Contract, o.partial = q.Shallow.Contract, true
+	}
+	answer, err := from.Fetch(ctx, q)
+	if err != nil {
+		return did, err
+	}
+	defer answer.Close()
+	did.Stale = staleness(ctx, from)
+	err = r.receive(ctx, answer.Reader, &did, o, r.ledger.ID(), func(list []chain) error {
+		if len(list[0].blocks)+len(list[0].other) == 0 {
+			return nil
+		}
+		defer r.pipeline.Exclusive()()
+		_, err := r.importChains(&did.Directory, list[0].blocks, list[0].other, r.ledger.Now().UnixMilli())
+		return err
+	})
+	return did, r.fetchFiles(ctx, from, o, &did, errors.Join(err, r.dropAfterFetch(ctx, &did, o)))
+}
+
+// receive reads an answer. take receives the directories. The first one must belong to the given
+// ledger, or to any ledger if it is zero.
+func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, o FetchOptions, ledger objectstore.Hash, take func([]chain) error) error {
+	list, next, err := readChains(from)
+	if err != nil && err != io.EOF {
+		return BlamePeer(ctx, err)
+	}
+	if len(list) == 0 {
+		return BlamePeer(ctx, errors.New("there is no ledger in it"))
+	}
+	if got := list[0].ledger; !ledger.IsZero() && got != ledger {
+		return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got in another way.", "this copy is of ledger %s, not %s", got, ledger)
+	}
+	if err := take(list); err != nil {
+		return BlamePeer(ctx, err)
+	}
+	var e error
+	did.commonDirectory, e = r.directoryHeadIn(list[0])
+	from.Kept = 0
+	if e == nil && err != io.EOF {
+		e = r.receiveBranches(ctx, did, next, from, o)
+	}
+	if e == nil && o.admitBranch == nil { // in a push, requests are sent separately from blocks
+		e = r.storeRequestsOf(from, did)
+	}
+	if e != nil {
+		return e
+	}
+	if err := r.markUpToDate(from, did); err != nil {
+		return err
+	}
+	return checkNamed(o.Branches, slicesx.Map(did.Branches, func(b FetchedBranch) string { return b.remoteName }))
+}
+
+// storeRequestsOf stores the requests that waited in the other copy for this producer.
+func (r *Replica) storeRequestsOf(from *sync.Reader, did *Fetched) error {
+	var list []request.Request
+	for _, data := range from.Requests {
+		if q, err := request.Parse(data); err == nil { // an invalid request is no reason to refuse the blocks
+			list = append(list, q)
+		}
+	}
+	refused, err := r.hooks.StoreRequests(list)
+	for _, why := range refused {
+		if why == nil {
+			did.Requests++
+		}
+	}
+	return err
+}
+
+// BlamePeer returns AG0805 if the source sent invalid data. It does not change errors that are not the
+// fault of the source.
+func BlamePeer(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return fault.New(fault.Unreachable, "Try again. Verified blocks are stored already.", "the answer was cut off")
+	}
+	var refused *sync.Refused
+	f := fault.Of(err)
+	if fault.IsLocalFailure(err) || fault.Local(err) || errors.As(err, &refused) || f.Class() == fault.ClassNetwork {
+		return err
+	}
+	return fault.New(fault.ProtocolViolation, "Fetch from another copy. Only verified blocks were stored.", "the received data is not valid: %w", err)
+}
+
+// markUpToDate notes which branches are up to date after a fetch: those with the same head on the server
+// as here. It ignores branches whose blocks the server makes itself, because the server can make
+// another block at any time.
+func (r *Replica) markUpToDate(from *sync.Reader, did *Fetched) error {
+	if !from.Live {
+		return nil
+	}
+	l := r.ledger
+	state, err := l.DD().Head()
+	if err != nil {
+		return err
+	}
+	return r.pipeline.Update(func(b objectstore.Batch) error {
+		if !did.commonDirectory.IsZero() && !slices.Contains(from.Producers, string(state.Producer())) {
+			if err := marks.SetUpToDate(b, l.Store(), l.ID()); err != nil {
+				return err
+			}
+		}
+		for _, is := range did.Branches {
+			if is.Refused != nil || is.Head != is.remoteHead {
+				continue
+			}
+			rec, err := l.Record(is.Name)
+			if err != nil {
+				return err
+			}
+			if slices.ContainsFunc(from.Producers, func(a string) bool { return l.MayProduce(state, objectstore.Account(a), rec) == nil }) {
+				continue
+			}
+			if err := marks.SetUpToDate(b, l.Store(), rec.ID); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// directoryHeadIn returns the newest directory block of this copy if a chain has it, otherwise zero.
+func (r *Replica) directoryHeadIn(c chain) (objectstore.Hash, error) {
+	head, err := r.ledger.DD().Head()
+	if err == nil && slices.ContainsFunc(c.blocks, func(b dd.SealedBlock) bool {
+		return objectstore.Sum(objectstore.KindDirectoryBlock, b.Data) == head.Block().ID
+	}) {
+		return head.Block().ID, nil
+	}
+	return objectstore.Hash{}, err
+}
+
+func isFolder(from Source) bool {
+	_, is := from.(interface{ IsFolder() })
+	return is
+}
+
+// staleness returns an error if a source knows that it may lack blocks, as a folder does that is behind its bucket.
+func staleness(ctx context.Context, from Source) error {
+	if s, ok := from.(interface{ Staleness(context.Context) error }); ok {
+		return s.Staleness(ctx)
+	}
+	return nil
+}
+
+// WithBatchSize returns options with which a fetch saves the received blocks in batches of so many bytes. It is for tests.
+func WithBatchSize(o FetchOptions, bytes int) FetchOptions {
+	o.batchSize = bytes
+	return o
+}

@@ -1,0 +1,105 @@
+package replicate
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// Err returns the reasons of all branches that were refused, or nil. A fetch or clone is complete only if both its error and Err
+// are nil.
+func (f Fetched) Err() error {
+	var all []error
+	for _, b := range f.Branches {
+		if b.Refused != nil {
+			all = append(all, fmt.Errorf("branch %s did not move: %w", b.Name, b.Refused))
+		}
+	}
+	return errors.Join(all...)
+}
+
+// checkNamed fails if a name among the wanted branches is not one of the offered names. A pattern may match nothing.
+func checkNamed(wanted, offered []string) error {
+	for _, name := range wanted {
+		if name == "*" || strings.HasSuffix(name, "/*") || slices.Contains(offered, name) {
+			continue
+		}
+		return fault.New(fault.NoSuchBranch, "Check the name, or leave out --branch to get all branches that you can read.", "the source has no branch %q that you can read", name)
+	}
+	return nil
+}
+
+// wants reports whether a branch of the source is among FetchOptions.Branches.
+func (o FetchOptions) wants(h sync.Head) bool {
+	return len(sync.Wanted([]sync.Head{h}, sync.Request{Branches: o.Branches})) > 0
+}
+
+// Fetched is the result of a fetch.
+type Fetched struct {
+	Directory Taken
+	Branches  []FetchedBranch
+	audit.Report
+
+	// Requests is the number of requests that waited in the other copy for this producer. They are stored
+	// here now, and Run runs them.
+	Requests int
+
+	Files, NoFiles int // files whose bytes came, and files whose bytes are not here
+
+	// Stale is nil, or says that the source is a folder that may lack blocks of its store. What was fetched is valid.
+	Stale error
+
+	commonDirectory objectstore.Hash // a directory block of this copy that the source has; set only with FetchOptions.compare
+}
+
+// FetchedBranch is a branch of the source.
+type FetchedBranch struct {
+	Name   string
+	New    bool
+	Before objectstore.Hash // head, zero if the branch is new
+	Head   objectstore.Hash // head now
+	Number uint64           // of Head
+	Blocks int              // number of received blocks
+	// Refused says why the head did not move, or is nil. Other branches are not affected.
+	Refused error
+
+	// Left describes the blocks that the branch dropped because another producer took over, or is nil.
+	Left *Left
+
+	id          branch.ID
+	remoteHead  objectstore.Hash // head in the other copy
+	notAdmitted bool             // FetchOptions.may has refused the branch
+	remoteName  string           // name in the other copy
+}
+
+// Accumulate adds the result of a later fetch to f.
+func Accumulate(f *Fetched, more Fetched) {
+	if before := f.Directory.Before; !more.Directory.Block.IsZero() {
+		f.Directory = more.Directory
+		f.Directory.Before = before
+	}
+	for _, b := range more.Branches {
+		i := slices.IndexFunc(f.Branches, func(was FetchedBranch) bool { return was.Name == b.Name })
+		if i < 0 {
+			f.Branches = append(f.Branches, b)
+			continue
+		}
+		b.Before, b.New, b.Blocks = f.Branches[i].Before, f.Branches[i].New, f.Branches[i].Blocks+b.Blocks
+		b.Left = cmp.Or(b.Left, f.Branches[i].Left)
+		f.Branches[i] = b
+	}
+	f.Blocks += more.Blocks
+	f.Transactions += more.Transactions
+	f.Executed += more.Executed
+	f.WithoutEVM += more.WithoutEVM
+	f.WithoutGas += more.WithoutGas
+	f.Unexecuted += more.Unexecuted
+}

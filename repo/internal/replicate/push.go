@@ -1,0 +1,238 @@
+package replicate
+
+import (
+	"cmp"
+	"context"
+	"crypto"
+	"errors"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// Target is a copy of the ledger to which requests and blocks can be pushed: a *sync.Client.
+type Target interface {
+	Source
+	// Push sends requests in their stored form, and calls fn with the verdict for each.
+	Push(ctx context.Context, requests [][]byte, fn func(sync.Verdict) error) error
+	// Give sends branches, and returns the verdict for each.
+	Give(ctx context.Context, what sync.Readable, known sync.Request) ([]sync.Verdict, error)
+}
+
+// SentBranch is a branch whose blocks were sent, or had to be.
+type SentBranch struct {
+	Name string
+	Head objectstore.Hash
+	Err  error // why the other copy does not have the head, or nil
+
+	Blocks   int    // number of blocks that the other copy lacked
+	StoredAs string // name of the branch in the other copy, which differs if Name was taken there; empty if it is unknown
+
+	id branch.ID
+}
+
+// PushResult is the result of PushBlocks.
+type PushResult struct {
+	Fetched   Fetched
+	Sent      []SentBranch
+	Unsent    []string // branches that have newer blocks here, but another producer
+	SentFiles int
+	Directory bool             // newer directory blocks were sent
+	Ready     []request.Status // the stored requests that the caller should send next, in order
+}
+
+// PushBlocks is the first half of a push. It fetches, and then sends the directory, the named branches, the new blocks of the
+// branches that key produces, and the sources of the merges that are ready. After an error it returns the results so far.
+func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions) (did PushResult, err error) {
+	o.probeDirectory = true
+	if did.Fetched, err = r.Fetch(ctx, to, o); fault.Is(err, fault.PermissionDenied) {
+		return r.pushToEmptyHost(ctx, key, to, branches, err)
+	} else if err != nil {
+		return did, err
+	}
+	ready, err := r.readyToPush(key) // includes the calls of blocks that the fetch has just dropped
+	if err != nil {
+		return did, err
+	}
+	out, err := r.planBlocks(key, key, branches, ready, did.Fetched)
+	if err != nil {
+		return did, err
+	}
+	did.Sent, did.SentFiles, err = r.sendPlan(ctx, to, out)
+	if err == nil {
+		err = r.learnNames(ctx, to, did.Sent)
+	}
+	if did.Sent, did.Unsent = append(did.Sent, out.rejected...), out.unsent; err != nil {
+		return did, err
+	}
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return did, err
+	}
+	did.Directory, did.Ready = did.Fetched.commonDirectory != state.Block().ID, ready
+	return did, nil
+}
+
+// learnNames asks the other copy under which names it has stored the branches that are new there.
+func (r *Replica) learnNames(ctx context.Context, to Target, sent []SentBranch) error {
+	if !slices.ContainsFunc(sent, func(b SentBranch) bool { return b.Err == nil && b.StoredAs == "" }) {
+		return nil
+	}
+	has, err := r.survey(ctx, to)
+	names := map[branch.ID]string{}
+	for _, b := range has.Branches {
+		names[b.id] = b.remoteName
+	}
+	for i, b := range sent {
+		sent[i].StoredAs = cmp.Or(names[b.id], b.StoredAs)
+	}
+	return err
+}
+
+// readyToPush is forwardable for all stored requests.
+func (r *Replica) readyToPush(key crypto.Signer) ([]request.Status, error) {
+	kept, err := request.Kept(r.ledger)
+	if err != nil {
+		return nil, err
+	}
+	return r.forwardable(key, kept)
+}
+
+// forwardable returns the stored requests that have all signatures and that another producer must run.
+func (r *Replica) forwardable(key crypto.Signer, kept []request.Status) (ready []request.Status, err error) {
+	own, err := r.locallyRunnable(key)
+	for _, st := range kept {
+		if !own[st.ID] && (st.Ready || st.Ran()) { // a request that has run is pushed to get its answer
+			ready = append(ready, st)
+		}
+	}
+	return ready, err
+}
+
+// pushToEmptyHost sends the owner's whole ledger to a host that denied the fetch. The host accepts it if the
+// owner has an empty place there.
+func (r *Replica) pushToEmptyHost(ctx context.Context, key crypto.Signer, to Target, named []string, denied error) (did PushResult, err error) {
+	names, err := r.firstPushBranches(key, named, denied)
+	if err != nil {
+		return did, err
+	}
+	out, err := r.planBlocks(key, key, names, nil, Fetched{})
+	if err != nil {
+		return did, err
+	}
+	if did.Sent, did.SentFiles, err = r.sendPlan(ctx, to, out); fault.Is(err, fault.PermissionDenied) && len(did.Sent) == 0 {
+		return did, denied
+	}
+	return did, err
+}
+
+// locallyRunnable returns the requests that the key can run here, so that nobody else has to.
+func (r *Replica) locallyRunnable(key crypto.Signer) (map[objectstore.Hash]bool, error) {
+	account, err := r.ledger.AccountFor(key)
+	if err != nil {
+		return nil, err
+	}
+	list, err := request.For(r.ledger, account)
+	own := map[objectstore.Hash]bool{}
+	for _, st := range list {
+		of := r.ledger.ID()
+		if st.Request.Kind != request.Change {
+			rec, err := r.ledger.Record(st.Branch)
+			if err != nil {
+				return nil, err
+			}
+			of = rec.ID
+		}
+		if old, err := marks.MayBeStale(r.ledger.Store(), of); err != nil {
+			return nil, err
+		} else if !old {
+			own[st.ID] = true
+		}
+	}
+	return own, err
+}
+
+// sendBranches sends the blocks that the other copy does not have. It must follow a fetch from this copy.
+func (r *Replica) sendBranches(ctx context.Context, key crypto.Signer, to Target, named []string, ready []request.Status, has Fetched) ([]SentBranch, error) {
+	out, err := r.planBlocks(key, key, named, ready, has)
+	if err != nil {
+		return nil, err
+	}
+	sent, _, err := r.sendPlan(ctx, to, out)
+	return sent, err
+}
+
+// sendPlan sends the directory and the chosen branches, and then the files that the other copy lacks, also those of an
+// interrupted push. It returns the branches that got a verdict.
+func (r *Replica) sendPlan(ctx context.Context, to Target, out blockPlan) (sent []SentBranch, files int, err error) {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return nil, 0, err
+	}
+	if len(out.heads) > 0 || !slices.Contains(out.known.Directory, state.Block().ID) {
+		what := readable(r.ledger, out.heads...)
+		verdicts, err := to.Give(ctx, what, out.known)
+		if slices.ContainsFunc(verdicts, func(v sync.Verdict) bool { return fault.Is(v.Err, fault.FileIncomplete) }) {
+			if err = r.sendBranchFiles(ctx, to, out.heads, out.known.Blocks); err == nil {
+				verdicts, err = to.Give(ctx, what, out.known)
+			}
+		}
+		sent = out.branches[:min(len(verdicts), len(out.branches))]
+		for i := range sent {
+			sent[i].Err = verdicts[i].Err
+		}
+		if err != nil {
+			return sent, 0, BlamePeer(ctx, err)
+		}
+	}
+	files, err = r.sendWantedFiles(ctx, to, append(headBlocks(out.heads), out.known.Blocks...))
+	return sent, files, err
+}
+
+// hasBranch tells whether a copy that announces head for a branch really has the branch, so that it may
+// get newer blocks. Every reader of the directory knows the ids and beginnings of all branches. So head
+// must have been made on the branch, unless the branch is public or unregistered.
+func (r *Replica) hasBranch(state dd.State, rec branch.Record, head objectstore.Hash) (bool, error) {
+	if b, err := r.ledger.History().Read(head); err == nil && b.Branch == rec.ID {
+		return true, nil
+	} else if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+		return false, err
+	}
+	if _, registered, err := state.Branch(rec.ID); err != nil || !registered {
+		return err == nil, err
+	}
+	return ledger.Reads(state, "", rec)
+}
+
+func headBlocks(list []sync.Head) []objectstore.Hash {
+	return slicesx.Map(list, func(h sync.Head) objectstore.Hash { return h.Block })
+}
+
+// sourceOf returns the branch on which the source of a merge was made, with this block as its head. It returns
+// zero if one of the known blocks has the source among its ancestors.
+func (r *Replica) sourceOf(source objectstore.Hash, known []objectstore.Hash) (h sync.Head, err error) {
+	for _, id := range known {
+		if has, err := r.ledger.History().IsAncestor(source, id); has || err != nil {
+			return h, err
+		}
+	}
+	b, err := r.ledger.History().Read(source)
+	if err != nil || b.Ledger != r.ledger.ID() {
+		return h, err
+	}
+	rec, err := r.ledger.BranchByID(b.Branch)
+	if err != nil {
+		return h, err
+	}
+	h = sync.Head{Name: string(rec.Name), Scratch: rec.Scratch, Policy: rec.Policy, Block: source, Begin: rec.From}
+	_, h.Descriptor, err = r.ledger.Store().Get(rec.ID)
+	return h, err
+}
