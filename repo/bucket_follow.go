@@ -56,7 +56,7 @@ func (s Node) FollowBucket(ctx context.Context, trouble func(error)) error {
 			if s.key != nil && db.Writable() == nil {
 				err = s.publishAll(s.key)
 			}
-			if s.background.current.Report(publishTask, err); err != nil {
+			if s.publishing.Report("publishing the heads", err); err != nil {
 				moved = first // try again without waiting for a change
 			}
 		default:

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/repo/internal/gc"
 	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -252,7 +253,7 @@ func Overfill(r *Repository, key crypto.Signer) error {
 }
 
 // Beside waits for what runs beside calls.
-func (r *Repository) Beside() { r.beside.Wait() }
+func (r *Repository) Beside() { r.collector.Wait() }
 
 // InBatches has a fetch store what arrives in batches of so many bytes.
 func InBatches(o FetchOptions, bytes int) FetchOptions { return replicate.WithBatchSize(o, bytes) }
@@ -272,7 +273,7 @@ func (r *Repository) Tag(ctx context.Context, key crypto.Signer, name, rev, mess
 	return r.ledger.Tag(name)
 }
 
-const KeepUndone = keepUndone
+const KeepUndone = gc.Retention
 
 // Losing returns the options with a function that drops nodes of states, see states.Store.Lose.
 func (o Options) Losing(lose func() bool) Options {

@@ -50,7 +50,7 @@ type DirectoryUpdate = replicate.Taken
 func (r *Repository) replica() *replicate.Replica {
 	return replicate.New(replicate.Config{
 		Ledger: r.ledger, Files: r.files, Pipeline: r.pipeline, Changed: r.changed, Clock: r.clock, Sealer: r.sealer, Fetching: r.fetching,
-		Hooks: replicate.Hooks{PublishHead: r.publishHead, StoreRequests: r.keepOthers, EraseAfter: r.eraseAfter},
+		Hooks: replicate.Hooks{PublishHead: r.publishHead, StoreRequests: r.keepOthers, EraseAfter: r.collector.EraseAfter},
 	})
 }
 

@@ -1,14 +1,10 @@
 package repo
 
 import (
-	"context"
 	"errors"
-	"slices"
 
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -35,23 +31,4 @@ func (r *Repository) stored(args map[string]any) error {
 		return fault.New(fault.FileIncomplete, "Give the path of a file on this machine as the argument. The command then stores the file.", "the bytes of argument %s are not here", name)
 	}
 	return nil
-}
-
-// collectFiles removes the chunks that no file of this copy has.
-func (r *Repository) collectFiles(ctx context.Context, dry bool) (files.Garbage, error) {
-	if empty, err := r.files.Empty(); err != nil || empty {
-		return files.Garbage{}, err
-	}
-	if !dry {
-		if err := errors.Join(r.replica().ForgetUploads(), r.files.Send(ctx, false)); err != nil {
-			return files.Garbage{}, err
-		}
-	}
-	return r.files.Collect(ctx, func() (named, erased []objectstore.Hash, err error) {
-		if erased, err = r.ledger.ErasedIDs(); err == nil {
-			named, err = r.replica().ReferencedFiles()
-		}
-		gone := slicesx.Set(erased)
-		return slices.DeleteFunc(named, func(name objectstore.Hash) bool { return gone[name] }), erased, err
-	}, dry)
 }

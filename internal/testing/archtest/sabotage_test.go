@@ -52,10 +52,10 @@ var sabotages = []sabotage{
 	{"a new verb is not tortured", "internal/cli/run.go", "for _, c := range verbs {\n\t\ta.prepare(",
 		"if BROKEN { verbs = append(verbs, &ucli.Command{Name: \"shred\"}) }\nSAME", []notice{
 			{"a command is killed", "internal/cli.TestTortureHasEveryVerb", "aergo shred is in no story"}}},
-	{"an erasure counts as done before the bytes are gone", "repo/erase.go", "if err := db.Compact(",
-		"if BROKEN { r.update(func(b objectstore.Batch) error { return b.SetIndex([]byte(deletedKey), nil) }) }\nSAME", []notice{
+	{"an erasure counts as done before the bytes are gone", "repo/internal/gc/erase.go", "if err := db.Compact(",
+		"if BROKEN { c.pipeline.Update(marks.PurgePending.Clear) }\nSAME", []notice{
 			{"the power fails", "repo.TestPowerFailsInErase", "have the name"}}},
-	{"gc removes parents before their children", "repo/collect.go", "for i, b := range gone {", "if BROKEN { slices.Reverse(gone) }\nSAME", []notice{
+	{"gc removes parents before their children", "repo/internal/gc/collect.go", "for i, b := range gone {", "if BROKEN { slices.Reverse(gone) }\nSAME", []notice{
 		{"the power fails", "repo.TestPowerFailsInCollect", "lacks its parent"}}},
 	{"the bytes of a file are acknowledged without a sync", "files/store.go", "if err := s.file.Sync(); err != nil {", "if BROKEN {} else SAME", []notice{
 		{"the power fails while files are stored", "files.TestCrash", `file \w+ of \d+ bytes: `}}},

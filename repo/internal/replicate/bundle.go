@@ -115,7 +115,7 @@ func (b bundle) Files(_ context.Context, list []sync.Parts, fn func(objectstore.
 func (r *Replica) writeFiles(ctx context.Context, to io.Writer, of []sync.Head, known []objectstore.Hash) error {
 	reader, old := r.filesOfBlocks(headBlocks(of)), r.filesOfBlocks(known)
 	old.rows = map[objectstore.Hash]bool{}
-	names, err := r.ReferencedFiles()
+	names, err := ReferencedFiles(r.ledger)
 	if err != nil {
 		return err
 	}

@@ -68,7 +68,7 @@ func (f *fileAccess) mayRead(file objectstore.Hash) (bool, error) {
 		reads := func(b branch.Block) bool {
 			return slices.ContainsFunc(f.heads, func(h sync.Head) bool { return h.Block == b.ID })
 		}
-		if err := f.stateFiles(reads, func(name objectstore.Hash) { f.rows[name] = true }); err != nil {
+		if err := stateFiles(f.ledger, reads, func(name objectstore.Hash) { f.rows[name] = true }); err != nil {
 			return false, err
 		}
 	}
@@ -252,8 +252,8 @@ func (f *fileAccess) Flush() error {
 }
 
 // ForgetUploads deletes the index entries of uploaded parts.
-func (r *Replica) ForgetUploads() error {
-	db := r.ledger.Store()
+func ForgetUploads(l *ledger.Ledger) error {
+	db := l.Store()
 	return db.Update(func(b objectstore.Batch) error {
 		return db.ScanIndex([]byte(uploadPrefix), func(key, _ []byte) error { return b.SetIndex(bytes.Clone(key), nil) })
 	})

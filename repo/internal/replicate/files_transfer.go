@@ -99,7 +99,7 @@ func (r *Replica) WantMissingFiles() error {
 	if err != nil {
 		return err
 	}
-	if err := r.stateFiles(func(branch.Block) bool { return true }, func(name objectstore.Hash) { names = append(names, name) }); err != nil {
+	if err := stateFiles(r.ledger, func(branch.Block) bool { return true }, func(name objectstore.Hash) { names = append(names, name) }); err != nil {
 		return err
 	}
 	var lacks []objectstore.Hash

@@ -1,4 +1,4 @@
-package repo
+package gc
 
 import (
 	"bytes"
@@ -6,8 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -23,101 +21,78 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// The directory says which values are erased (dd.Erase), and each copy deletes them. It deletes
-// arguments and answers at once, and the value of a row when no branch head has the value any more.
-// Until then the change lists keep the value, because a clone computes the state of the head from
-// them.
+// heldRowsKey is the index key of a CBOR array of the rows with erased values that heads still had at the last check.
+const heldRowsKey = "erasing"
 
-// erasingKey is the index key of a CBOR array of the rows with erased values that heads still had at the last check.
-const erasingKey = "erasing"
-
-// eraseDue deletes erased values, if there may be any: after a change of the directory, a fetch or
+// erasePending deletes erased values, if there may be any: after a change of the directory, a fetch or
 // a moved head. Call it without locks.
-func (r *Repository) eraseDue() error {
-	db := r.ledger.Store()
+func (c *Collector) erasePending() error {
+	db := c.ledger.Store()
 	if db.Writable() != nil {
 		return nil
 	}
-	changed, err := r.eraseAlone()
+	changed, err := c.eraseExclusively()
 	if err != nil || !changed {
 		return err
 	}
-	if _, err := r.collectFiles(context.Background(), false); err != nil {
+	if _, err := c.collectFiles(context.Background(), false); err != nil {
 		return err
 	}
 	if err := db.Compact(context.Background()); err != nil { // otherwise the bytes stay in Pebble's files
 		return err
 	}
-	r.mu.Lock()
-	forget := r.onErase
-	r.mu.Unlock()
-	if forget == nil {
-		forget = func() error { return os.RemoveAll(r.gitDir()) }
-	}
-	if err := forget(); err != nil {
+	if err := c.dropDerived(); err != nil {
 		return err
 	}
-	return r.pipeline.Update(marks.PurgePending.Clear)
+	return c.pipeline.Update(marks.PurgePending.Clear)
 }
 
-// GitDir is the folder for the ledger's git commits. They have values of the ledger, so an erasure deletes it.
-func (s Node) GitDir() string { return s.gitDir() }
-
-func (r *Repository) gitDir() string { return filepath.Join(r.dir, metaDir, "git") }
-
-// OnErase sets a function that an erasure calls instead of deleting GitDir. It applies until the repository is closed.
-func (s Node) OnErase(forget func() error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.onErase = forget
-}
-
-// eraseAfter calls eraseDue after a change that may have erased values.
-func (r *Repository) eraseAfter(err *error) {
+// EraseAfter calls erasePending after a change that may have erased values.
+func (c *Collector) EraseAfter(err *error) {
 	if *err != nil {
 		return
 	}
-	if e := r.eraseDue(); e != nil {
+	if e := c.erasePending(); e != nil {
 		*err = fmt.Errorf("some erased values are not deleted in this copy yet; the next command continues with that: %w", e)
 	}
 }
 
-// eraseAlone deletes erased values. files tells whether files may have the bytes still.
-func (r *Repository) eraseAlone() (files bool, err error) {
-	defer r.pipeline.Exclusive()()
-	due, err := marks.ErasePending.IsSet(r.ledger.Store())
+// eraseExclusively deletes erased values. files tells whether files may have the bytes still.
+func (c *Collector) eraseExclusively() (files bool, err error) {
+	defer c.pipeline.Exclusive()()
+	due, err := marks.ErasePending.IsSet(c.ledger.Store())
 	if err != nil {
 		return false, err
 	}
 	if !due {
-		rows, err := r.erasing()
+		rows, err := c.lastHeldRows()
 		if err != nil {
 			return false, err
 		}
-		held, err := r.ledger.Held(rows)
+		held, err := c.ledger.Held(rows)
 		if err != nil {
 			return false, err
 		}
 		due = len(held) < len(rows)
 	}
 	if due {
-		err = r.erase()
+		err = c.erase()
 	}
 	if err != nil {
 		return false, err
 	}
-	return marks.PurgePending.IsSet(r.ledger.Store())
+	return marks.PurgePending.IsSet(c.ledger.Store())
 }
 
-// changesErased tells whether a new block changes a row with an erased value.
-func (r *Repository) changesErased(s *sqlcontract.Session) bool {
-	rows, err := r.erasing()
+// ChangesErased tells whether a new block changes a row with an erased value.
+func (c *Collector) ChangesErased(s *sqlcontract.Session) bool {
+	rows, err := c.lastHeldRows()
 	if err != nil || len(rows) == 0 {
-		return err != nil // then eraseDue finds out, or reports the error
+		return err != nil // then erasePending finds out, or reports the error
 	}
 	for i := range s.Len() {
-		for _, c := range s.Changes(i) {
-			if slices.ContainsFunc(rows, func(row ledger.HeldRow) bool { return bytes.Equal(row.Key, c.Key) }) {
+		for _, change := range s.Changes(i) {
+			if slices.ContainsFunc(rows, func(row ledger.HeldRow) bool { return bytes.Equal(row.Key, change.Key) }) {
 				return true
 			}
 		}
@@ -125,9 +100,9 @@ func (r *Repository) changesErased(s *sqlcontract.Session) bool {
 	return false
 }
 
-// erasing returns the rows with erased values that heads had at the last check.
-func (r *Repository) erasing() (rows []ledger.HeldRow, err error) {
-	data, err := r.ledger.Store().Index([]byte(erasingKey))
+// lastHeldRows returns the rows with erased values that heads had at the last check.
+func (c *Collector) lastHeldRows() (rows []ledger.HeldRow, err error) {
+	data, err := c.ledger.Store().Index([]byte(heldRowsKey))
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return nil, nil
 	}
@@ -138,21 +113,21 @@ func (r *Repository) erasing() (rows []ledger.HeldRow, err error) {
 }
 
 // erase deletes erased values. The caller holds Exclusive.
-func (r *Repository) erase() error {
-	ids, err := r.ledger.ErasedIDs()
+func (c *Collector) erase() error {
+	ids, err := c.ledger.ErasedIDs()
 	if err != nil {
 		return err
 	}
 	gone := slicesx.Set(ids)
-	blocks, rows, err := r.erasedPlaces(gone)
+	blocks, rows, err := c.findErased(gone)
 	if err != nil {
 		return err
 	}
-	old, err := r.erasedInStates(gone)
+	old, err := c.erasedInStates(gone)
 	if err != nil {
 		return err
 	}
-	last, err := r.erasing() // a head that had these rows may have moved on
+	last, err := c.lastHeldRows() // a head that had these rows may have moved on
 	if err != nil {
 		return err
 	}
@@ -162,7 +137,7 @@ func (r *Repository) erase() error {
 		return cmp.Or(bytes.Compare(a.Key, b.Key), bytes.Compare(a.Value[:], b.Value[:]))
 	})
 	rows = slices.CompactFunc(rows, func(a, b ledger.HeldRow) bool { return bytes.Equal(a.Key, b.Key) && a.Value == b.Value })
-	held, err := r.ledger.Held(rows)
+	held, err := c.ledger.Held(rows)
 	if err != nil {
 		return err
 	}
@@ -170,29 +145,29 @@ func (r *Repository) erase() error {
 		delete(gone, valueID(row))
 	}
 	if slices.ContainsFunc(old, func(row ledger.HeldRow) bool { return gone[valueID(row)] }) {
-		if err := r.ledger.Store().Update(marks.SetErasing); err != nil {
+		if err := c.ledger.Store().Update(marks.SetErasing); err != nil {
 			return err
 		}
 	}
 	due := slices.DeleteFunc(rows, func(row ledger.HeldRow) bool { return !gone[valueID(row)] })
 	for _, b := range blocks {
-		if err := r.eraseIn(b, func(id objectstore.Hash) bool { return gone[id] }); err != nil {
+		if err := c.eraseFromBlock(b, func(id objectstore.Hash) bool { return gone[id] }); err != nil {
 			return err
 		}
 	}
-	r.ledger.Forget()
+	c.ledger.Forget()
 	if len(due) > 0 {
-		if deleted, err := marks.PurgePending.IsSet(r.ledger.Store()); err != nil {
+		if deleted, err := marks.PurgePending.IsSet(c.ledger.Store()); err != nil {
 			return err
 		} else if deleted {
-			if err := r.eraseStates(due); err != nil {
+			if err := c.eraseStates(due); err != nil {
 				return err
 			}
 		}
 	}
-	batch := r.ledger.Store().NewBatch()
+	batch := c.ledger.Store().NewBatch()
 	defer batch.Close()
-	if err := request.Drop(r.ledger, batch, ids...); err != nil {
+	if err := request.Drop(c.ledger, batch, ids...); err != nil {
 		return err
 	}
 	var left []byte
@@ -201,7 +176,7 @@ func (r *Repository) erase() error {
 			return err
 		}
 	}
-	if err := errors.Join(batch.SetIndex([]byte(erasingKey), left), marks.ErasePending.Clear(batch)); err != nil {
+	if err := errors.Join(batch.SetIndex([]byte(heldRowsKey), left), marks.ErasePending.Clear(batch)); err != nil {
 		return err
 	}
 	return batch.Commit()
@@ -211,11 +186,11 @@ func valueID(row ledger.HeldRow) objectstore.Hash {
 	return sqlcontract.ValueID(row.Key, wire.Erased(row.Value))
 }
 
-// erasedPlaces returns the blocks that may have erased values, and the erased values of rows.
-func (r *Repository) erasedPlaces(gone map[objectstore.Hash]bool) (blocks []branch.Block, rows []ledger.HeldRow, err error) {
+// findErased returns the blocks that may have erased values, and the erased values of rows.
+func (c *Collector) findErased(gone map[objectstore.Hash]bool) (blocks []branch.Block, rows []ledger.HeldRow, err error) {
 	var next []objectstore.Hash
 	for id := range gone {
-		places, err := r.ledger.BlocksOf(id)
+		places, err := c.ledger.BlocksOf(id)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -228,32 +203,32 @@ func (r *Repository) erasedPlaces(gone map[objectstore.Hash]bool) (blocks []bran
 			continue
 		}
 		seen[at] = true
-		b, err := r.ledger.History().Read(at)
+		b, err := c.ledger.History().Read(at)
 		if err != nil {
 			return nil, nil, err
 		}
 		blocks = append(blocks, b)
-		groups, err := r.ledger.Changes(b)
+		groups, err := c.ledger.Changes(b)
 		if err != nil {
 			return nil, nil, err
 		}
 		for _, group := range groups {
-			for _, c := range group {
-				for _, value := range [][]byte{c.Old, c.New} {
+			for _, change := range group {
+				for _, value := range [][]byte{change.Old, change.New} {
 					if len(value) == 0 {
 						continue
 					}
-					id := sqlcontract.ValueID(c.Key, value)
+					id := sqlcontract.ValueID(change.Key, value)
 					if !gone[id] || known[id] {
 						continue
 					}
 					known[id] = true
-					rows = append(rows, ledger.HeldRow{Key: c.Key, Value: sqlcontract.HashOfValue(value)})
-					if keys[string(c.Key)] {
+					rows = append(rows, ledger.HeldRow{Key: change.Key, Value: sqlcontract.HashOfValue(value)})
+					if keys[string(change.Key)] {
 						continue
 					}
-					keys[string(c.Key)] = true
-					others, err := branch.ChangedAnywhere(r.ledger.Store(), c.Key)
+					keys[string(change.Key)] = true
+					others, err := branch.ChangedAnywhere(c.ledger.Store(), change.Key)
 					if err != nil {
 						return nil, nil, err
 					}
@@ -266,13 +241,13 @@ func (r *Repository) erasedPlaces(gone map[objectstore.Hash]bool) (blocks []bran
 }
 
 // erasedInStates returns the rows with erased values in the states of a shallow copy, which lacks the older change lists.
-func (r *Repository) erasedInStates(gone map[objectstore.Hash]bool) (rows []ledger.HeldRow, err error) {
-	if some, err := r.ledger.Partial(); err != nil || !some || len(gone) == 0 {
+func (c *Collector) erasedInStates(gone map[objectstore.Hash]bool) (rows []ledger.HeldRow, err error) {
+	if some, err := c.ledger.Partial(); err != nil || !some || len(gone) == 0 {
 		return nil, err
 	}
 	known := map[objectstore.Hash]bool{}
-	empty := prolly.Load(r.ledger.Nodes(), prolly.EmptyRoot())
-	return rows, r.ledger.States().Lasting(func(b branch.Block, contract string) error {
+	empty := prolly.Load(c.ledger.Nodes(), prolly.EmptyRoot())
+	return rows, c.ledger.States().Lasting(func(b branch.Block, contract string) error {
 		if known[b.State] {
 			return nil
 		}
@@ -282,7 +257,7 @@ func (r *Repository) erasedInStates(gone map[objectstore.Hash]bool) (rows []ledg
 			spans = []prolly.Span{{}}
 		}
 		for _, s := range spans {
-			err = errors.Join(err, prolly.Diff(empty, prolly.Load(r.ledger.Nodes(), b.State), s.From, s.To, func(key, _, value []byte) error {
+			err = errors.Join(err, prolly.Diff(empty, prolly.Load(c.ledger.Nodes(), b.State), s.From, s.To, func(key, _, value []byte) error {
 				if id := sqlcontract.ValueID(key, value); gone[id] && !known[id] {
 					known[id] = true
 					rows = append(rows, ledger.HeldRow{Key: bytes.Clone(key), Value: sqlcontract.HashOfValue(value)})
@@ -297,10 +272,10 @@ func (r *Repository) erasedInStates(gone map[objectstore.Hash]bool) (rows []ledg
 	})
 }
 
-// eraseIn deletes erased values from the lists of a block.
-func (r *Repository) eraseIn(b branch.Block, gone func(objectstore.Hash) bool) error {
+// eraseFromBlock deletes erased values from the lists of a block.
+func (c *Collector) eraseFromBlock(b branch.Block, gone func(objectstore.Hash) bool) error {
 	changed := false
-	db := r.ledger.Store()
+	db := c.ledger.Store()
 	batch := db.NewBatch()
 	defer batch.Close()
 	for _, one := range []struct {
@@ -341,8 +316,8 @@ func (r *Repository) eraseIn(b branch.Block, gone func(objectstore.Hash) bool) e
 
 // eraseStates deletes the stored states with erased rows. It also deletes the working trees,
 // because SQLite's files keep deleted values.
-func (r *Repository) eraseStates(rows []ledger.HeldRow) error {
-	err := r.ledger.States().Forget(func(hash func(key []byte) (objectstore.Hash, bool, error)) (bool, error) {
+func (c *Collector) eraseStates(rows []ledger.HeldRow) error {
+	err := c.ledger.States().Forget(func(hash func(key []byte) (objectstore.Hash, bool, error)) (bool, error) {
 		for _, row := range rows {
 			if is, ok, err := hash(row.Key); err != nil || ok && is == row.Value {
 				return err == nil, err
@@ -351,16 +326,16 @@ func (r *Repository) eraseStates(rows []ledger.HeldRow) error {
 		return false, nil
 	})
 	if err == nil {
-		_, err = r.pipeline.ResetTrees()
+		_, err = c.pipeline.ResetTrees()
 	}
 	return err
 }
 
-// erasingRows returns the rows whose erased value stays, because the head of a branch still has it.
-func (r *Repository) erasingRows() ([]ledger.HeldRow, error) {
-	rows, err := r.erasing()
+// HeldRows returns the rows whose erased value stays, because the head of a branch still has it.
+func (c *Collector) HeldRows() ([]ledger.HeldRow, error) {
+	rows, err := c.lastHeldRows()
 	if err != nil {
 		return nil, err
 	}
-	return r.ledger.Held(rows)
+	return c.ledger.Held(rows)
 }

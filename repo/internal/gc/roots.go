@@ -1,0 +1,99 @@
+package gc
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+)
+
+// Root is a block that must stay with all its ancestors, and the reason. This store may lack the
+// block.
+type Root struct {
+	Block  objectstore.Hash
+	Reason string
+}
+
+// Roots returns the blocks that must stay with all their ancestors: heads of other branches than
+// except, tags, open merges, and published heads of all branches.
+func Roots(l *ledger.Ledger, except branch.ID) ([]Root, error) {
+	var list []Root
+	records, err := branch.Branches(l.Store())
+	if err != nil {
+		return nil, err
+	}
+	for _, rec := range records {
+		if rec.ID != except {
+			head, err := branch.Head(l.Store(), rec.ID)
+			if err != nil {
+				return nil, err
+			}
+			list = append(list, Root{head, "branch " + string(rec.Name) + " has the block"})
+		}
+		if open, _, ok, err := l.Opened(rec.ID); err != nil {
+			return nil, err
+		} else if ok {
+			list = append(list, Root{open.Source, "the open merge into " + string(rec.Name) + " needs the block"})
+		}
+	}
+	tags, err := l.Tags()
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range tags {
+		list = append(list, Root{t.Block, "tag " + t.Name + " names the block"})
+	}
+	directory, err := l.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	ids, err := l.DD().Statements()
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range ids {
+		st, _, err := l.DD().LatestStatement(id)
+		if errors.Is(err, objectstore.ErrNotFound) {
+			continue // the branch has no valid head statement
+		}
+		if err != nil {
+			return nil, err
+		}
+		if binds, err := directory.Binds(st); err != nil {
+			return nil, err
+		} else if !binds {
+			// The blocks below the anchor must stay. The anchor may have been signed before the
+			// statement, at an older block. Then others also rely on the published blocks above the
+			// anchor.
+			known, _, err := directory.Branch(id)
+			if err != nil {
+				return nil, err
+			}
+			if above, err := ledger.OnLine(l.History(), known.Anchor.Block, st.Block); err != nil {
+				return nil, err
+			} else if !above || known.Epoch != st.Epoch {
+				continue
+			}
+		}
+		list = append(list, Root{st.Block, "the block was published by head statement " + fmt.Sprint(st.Sequence)})
+	}
+	known, err := directory.Branches()
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range known {
+		if b.Anchor != nil {
+			list = append(list, Root{b.Anchor.Block, "branch " + b.Name + " is anchored at this block or a later one"})
+		}
+		if b.Protection != nil {
+			list = append(list, Root{b.Protection.From, "branch " + b.Name + " is protected since this block"})
+		}
+		if !b.First.IsZero() {
+			list = append(list, Root{b.First, "branch " + b.Name + " begins at this block"})
+		}
+	}
+	return slices.DeleteFunc(list, func(x Root) bool { return x.Block.IsZero() }), nil
+}
