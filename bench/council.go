@@ -140,7 +140,7 @@ func appoint(ctx context.Context, b *bench, r *repo.Repository, owner crypto.Sig
 			})
 		}
 		sitting.Go(func() {
-			m.Node(m.key).Sit(ctx, func(to objectstore.Account, message []byte) {
+			m.Node(m.key).RunValidator(ctx, func(to objectstore.Account, message []byte) {
 				at := time.Now().Add(delay)
 				select {
 				case lines[to] <- func() {

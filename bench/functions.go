@@ -53,7 +53,7 @@ func functions(b *bench) {
 	defer r.Close()
 	source, modules, err := sqlcontract.PinModules("post", fareSource, func(string) ([]byte, error) { return code, nil })
 	check(err)
-	must(r.Deploy(ctx, key, "", "post", source, repo.With{Modules: modules}))
+	must(r.Deploy(ctx, key, "", "post", source, repo.DeployOptions{Modules: modules}))
 	const n = 10_000
 	id := 0
 	calls := func(action string) cost {

@@ -22,7 +22,7 @@ func paying(b *bench) {
 		address := b.fresh()
 		check(r.Close())
 		bill := &storetest.Bill{Bucket: must(bucket.Open(address))}
-		r = must(repo.Attach(r.Dir(), repo.Kept{Address: address}, key, repo.Options{Bucket: func(string) (objectstore.Bucket, error) { return bill, nil }}))
+		r = must(repo.Attach(r.Dir(), repo.BucketConfig{Address: address}, key, repo.Options{Bucket: func(string) (objectstore.Bucket, error) { return bill, nil }}))
 		ctx := context.Background()
 		must(r.Deploy(ctx, key, "", "shop", storedContract))
 		must(r.Call(ctx, key, repo.Call{Contract: "shop", Action: "add", Args: map[string]any{"first": int64(1), "n": int64(1000)}}))

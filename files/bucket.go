@@ -329,7 +329,7 @@ func (s *Store) sweepFar(ctx context.Context) error {
 		return err
 	}
 	for i := 0; ; i++ { // with Remote.Behind, the commit reaches the bucket later
-		if far, err := s.db.Far(); err != nil || far.Refused != nil {
+		if far, err := s.db.BucketStatus(); err != nil || far.Refused != nil {
 			return err
 		} else if far.Waiting == 0 {
 			break

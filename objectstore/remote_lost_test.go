@@ -84,7 +84,7 @@ func TestBehindComesBack(t *testing.T) {
 		one, err = openFar(disk, far)
 		must(t, err)
 		must(t, st.check(one, 2, 2))
-		state, err := one.Far()
+		state, err := one.BucketStatus()
 		must(t, err)
 		if code := map[bool]string{false: "AG0910", true: "AG0915"}[waits]; !fault.Is(state.Refused, code) {
 			t.Errorf("want %s, got %v", code, state.Refused)

@@ -117,7 +117,7 @@ func TestAnotherMachineGoesOn(t *testing.T) {
 	must(t, errors.Join(st.commit(mallory, 7), mallory.Close()))
 	two, err = openFar(disk, machine("two", b))
 	must(t, err)
-	far, err := two.Far()
+	far, err := two.BucketStatus()
 	must(t, err)
 	if !fault.Is(far.Refused, "AG0912") {
 		t.Errorf("the turn of a stranger is accepted: %v", far.Refused)

@@ -64,8 +64,8 @@ func (r *remote) more() error {
 	}
 }
 
-// Far is the status of a store with respect to its bucket.
-type Far struct {
+// BucketStatus is the status of a store with respect to its bucket.
+type BucketStatus struct {
 	Name    string
 	Grant   []byte // of the machine that has the turn
 	Refused error  // why this machine does not write, or nil
@@ -74,15 +74,15 @@ type Far struct {
 	Cold    int64 // bytes that are only in the bucket
 }
 
-// Far returns nil for a store without a bucket.
-func (db *DB) Far() (*Far, error) {
+// BucketStatus returns nil for a store without a bucket.
+func (db *DB) BucketStatus() (*BucketStatus, error) {
 	r := db.remote
 	if r == nil {
 		return nil, nil
 	}
 	n, err := r.behind()
 	cold, _ := r.cold.tables()
-	return &Far{Cold: bytesOf(cold), Name: r.Name, Grant: r.shown.Load().Grant, Refused: r.writable(), Behind: r.Behind, Waiting: n}, err
+	return &BucketStatus{Cold: bytesOf(cold), Name: r.Name, Grant: r.shown.Load().Grant, Refused: r.writable(), Behind: r.Behind, Waiting: n}, err
 }
 
 // Bucket returns the bucket in which the store is kept, or nil. The name of an object there must not begin with log/, base/ or file/.

@@ -22,8 +22,8 @@ import (
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
-// Kept is the address of the bucket that stores a ledger. It is saved in the file .aergo/store and has no credentials.
-type Kept struct {
+// BucketConfig is the address of the bucket that stores a ledger. It is saved in the file .aergo/store and has no credentials.
+type BucketConfig struct {
 	Address string `json:"address"`          // s3://BUCKET/PREFIX, or a folder
 	Ledger  string `json:"ledger,omitempty"` // ledger id
 	Behind  bool   `json:"behind,omitempty"` // see objectstore.Remote
@@ -33,11 +33,11 @@ type Kept struct {
 	Hosts string `json:"hosts,omitempty"`
 }
 
-// keptName is the name of the file that holds a Kept.
-const keptName = "store"
+// bucketFile is the name of the file that holds a BucketConfig.
+const bucketFile = "store"
 
-func keptIn(dir string) (at Kept, ok bool, err error) {
-	data, err := os.ReadFile(filepath.Join(dir, metaDir, keptName))
+func readBucketConfig(dir string) (at BucketConfig, ok bool, err error) {
+	data, err := os.ReadFile(filepath.Join(dir, metaDir, bucketFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return at, false, nil
 	}
@@ -50,10 +50,10 @@ func keptIn(dir string) (at Kept, ok bool, err error) {
 	return at, true, nil
 }
 
-func (at Kept) note(dir string) error {
+func (at BucketConfig) write(dir string) error {
 	data, err := json.Marshal(at)
 	if err == nil {
-		err = atomicfile.Replace(filepath.Join(dir, metaDir, keptName), append(data, '\n'), 0o600)
+		err = atomicfile.Replace(filepath.Join(dir, metaDir, bucketFile), append(data, '\n'), 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("noting where the ledger is kept: %w", err)
@@ -61,12 +61,12 @@ func (at Kept) note(dir string) error {
 	return nil
 }
 
-// remote returns the connection to the ledger's bucket, or nil. kept tells whether the ledger has a bucket.
-func (r *Repository) remote(o Options) (_ *objectstore.Remote, kept bool, err error) {
+// connectBucket returns the connection to the ledger's bucket, or nil. kept reports whether the ledger has a bucket.
+func (r *Repository) connectBucket(o Options) (_ *objectstore.Remote, kept bool, err error) {
 	if r.dir == "" {
 		return nil, false, nil
 	}
-	at, kept, err := keptIn(r.dir)
+	at, kept, err := readBucketConfig(r.dir)
 	if err != nil || !kept {
 		return nil, kept, err
 	}
@@ -110,7 +110,7 @@ type grant struct {
 
 // admit checks by the directory whether a machine may write. It verifies the directory first, because a stranger may
 // have written to the bucket.
-func (at Kept) admit(db *objectstore.DB, host, data []byte) error {
+func (at BucketConfig) admit(db *objectstore.DB, host, data []byte) error {
 	var g grant
 	if err := wire.Unmarshal(data, &g); err != nil {
 		return err
@@ -141,10 +141,10 @@ func (at Kept) admit(db *objectstore.DB, host, data []byte) error {
 }
 
 // TakeStore makes this machine the only writer of the bucket, authorised by the node's key. Writes of
-// other machines are refused from then on. Call TakeStore before any other method. Only with Kept.Hosts may other goroutines
+// other machines are refused from then on. Call TakeStore before any other method. Only with BucketConfig.Hosts may other goroutines
 // read meanwhile.
 func (s Node) TakeStore() error {
-	at, _, err := keptIn(s.dir)
+	at, _, err := readBucketConfig(s.dir)
 	if err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func (s Node) TakeStore() error {
 }
 
 // grant signs with the node's key that this machine may write to the bucket.
-func (s Node) grant(at Kept) (g grant, err error) {
+func (s Node) grant(at BucketConfig) (g grant, err error) {
 	machine, err := MachineKey(s.dir)
 	if err != nil {
 		return g, err
@@ -193,7 +193,7 @@ func (s Node) grant(at Kept) (g grant, err error) {
 	if err != nil {
 		return g, err
 	}
-	by, err := partyOf(state, s.key)
+	by, err := identityOf(state, s.key)
 	if err != nil {
 		return g, err
 	}
@@ -210,11 +210,11 @@ func (s Node) grant(at Kept) (g grant, err error) {
 
 // Attach stores the ledger in dir in a bucket, too, from now on. The ledger must not be open. If an
 // earlier Attach to the same address was interrupted, Attach starts over.
-func Attach(dir string, at Kept, key crypto.Signer, o Options) (_ *Repository, err error) {
+func Attach(dir string, at BucketConfig, key crypto.Signer, o Options) (_ *Repository, err error) {
 	if dir, err = Find(dir); err != nil {
 		return nil, err
 	}
-	was, kept, err := keptIn(dir)
+	was, kept, err := readBucketConfig(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -235,7 +235,7 @@ func Attach(dir string, at Kept, key crypto.Signer, o Options) (_ *Repository, e
 			err = errors.Join(r.files.Forget(), r.Close())
 		}
 		if err == nil {
-			err = at.note(dir)
+			err = at.write(dir)
 		}
 		if err != nil {
 			return nil, err
@@ -260,8 +260,8 @@ func Attach(dir string, at Kept, key crypto.Signer, o Options) (_ *Repository, e
 	return nil, err
 }
 
-// MendStore replaces the content of the bucket with the ledger on this disk.
-func (s Node) MendStore(ctx context.Context) error {
+// RepairStore replaces the content of the bucket with the ledger on this disk.
+func (s Node) RepairStore(ctx context.Context) error {
 	return errors.Join(s.ledger.Store().Rebase(ctx), s.files.Send(ctx, true))
 }
 
@@ -274,25 +274,25 @@ func forgetBucket(dir string, o Options) error {
 	if err := errors.Join(r.ledger.Store().Recall(context.Background()), r.Close()); err != nil {
 		return err
 	}
-	return os.Remove(filepath.Join(dir, metaDir, keptName))
+	return os.Remove(filepath.Join(dir, metaDir, bucketFile))
 }
 
 func noBucket() error {
 	return fault.New(fault.StoreInUse, "aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
 }
 
-// SetCache sets Kept.Cache of the ledger in dir, and drops what is beyond that from this disk. With zero, it reads all cold parts
+// SetCache sets BucketConfig.Cache of the ledger in dir, and drops what is beyond that from this disk. With zero, it reads all cold parts
 // back. It returns the open ledger. The ledger must not be open before.
 func SetCache(ctx context.Context, dir string, bytes int64, o Options) (_ *Repository, err error) {
 	if dir, err = Find(dir); err != nil {
 		return nil, err
 	}
-	at, kept, err := keptIn(dir)
+	at, kept, err := readBucketConfig(dir)
 	if err != nil || !kept {
 		return nil, cmp.Or(err, noBucket())
 	}
 	at.Cache = bytes
-	if err := at.note(dir); err != nil {
+	if err := at.write(dir); err != nil {
 		return nil, err
 	}
 	r, err := openOn(nil, dir, o)
@@ -310,7 +310,7 @@ func SetCache(ctx context.Context, dir string, bytes int64, o Options) (_ *Repos
 	return r, nil
 }
 
-// Detach turns an attached ledger into an ordinary copy and leaves the bucket unchanged. It needs Options.Bucket only to read cold
+// Detach turns an attached ledger into an ordinary replica and leaves the bucket unchanged. It needs Options.Bucket only to read cold
 // parts back. away is the number of files that are complete only in the bucket. The ledger must not be open.
 func Detach(dir string, o Options) (away int, err error) {
 	if dir, err = Find(dir); err != nil {
@@ -332,9 +332,9 @@ func Detach(dir string, o Options) (away int, err error) {
 	return len(wanted), errors.Join(err, e, r.Close())
 }
 
-// Restore copies a ledger from its bucket to dir. It believes only the ledger id; a zero id accepts any ledger. The copy
+// Restore copies a ledger from its bucket to dir. It trusts only the ledger id; a zero id accepts any ledger. The replica
 // follows the machine that writes, until Node.TakeStore.
-func Restore(dir string, at Kept, ledger objectstore.Hash, o Options) (_ *Repository, err error) {
+func Restore(dir string, at BucketConfig, ledger objectstore.Hash, o Options) (_ *Repository, err error) {
 	if dir, err = filepath.Abs(dir); err != nil {
 		return nil, fmt.Errorf("making a copy: %w", err)
 	}
@@ -345,7 +345,7 @@ func Restore(dir string, at Kept, ledger objectstore.Hash, o Options) (_ *Reposi
 	if err := os.MkdirAll(meta, 0o700); err != nil {
 		return nil, fmt.Errorf("making a copy: %w", err)
 	}
-	if err = at.note(dir); err == nil { // after this, Open goes on if the process dies
+	if err = at.write(dir); err == nil { // after this, Open goes on if the process dies
 		err = os.Mkdir(filepath.Join(meta, "db"), 0o700)
 	}
 	var r *Repository
@@ -354,7 +354,7 @@ func Restore(dir string, at Kept, ledger objectstore.Hash, o Options) (_ *Reposi
 	}
 	if err == nil {
 		at.Ledger = r.ledger.ID().String()
-		if err = at.note(dir); err == nil && !ledger.IsZero() && r.ledger.ID() != ledger {
+		if err = at.write(dir); err == nil && !ledger.IsZero() && r.ledger.ID() != ledger {
 			err = fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got in another way.", "%s has ledger %s, not %s", at.Address, r.ledger.ID(), ledger)
 		}
 		if err != nil {
@@ -367,8 +367,8 @@ func Restore(dir string, at Kept, ledger objectstore.Hash, o Options) (_ *Reposi
 	return r, nil
 }
 
-// Elsewhere is the status of a ledger's bucket.
-type Elsewhere struct {
+// BucketStatus is the status of a ledger's bucket.
+type BucketStatus struct {
 	Address string
 	Writer  objectstore.Account // account that authorised the present writer
 	Refused error               // why this machine does not write, or nil
@@ -377,15 +377,15 @@ type Elsewhere struct {
 	Cold    int64 // bytes of blocks and states that are only in the bucket
 }
 
-// Elsewhere returns nil if only this machine has the ledger.
-func (s Node) Elsewhere() (*Elsewhere, error) {
-	far, err := s.ledger.Store().Far()
-	if far == nil || err != nil {
+// BucketStatus returns nil if only this machine has the ledger.
+func (s Node) BucketStatus() (*BucketStatus, error) {
+	status, err := s.ledger.Store().BucketStatus()
+	if status == nil || err != nil {
 		return nil, err
 	}
 	var g grant
-	if err := wire.Unmarshal(far.Grant, &g); err != nil {
+	if err := wire.Unmarshal(status.Grant, &g); err != nil {
 		return nil, err
 	}
-	return &Elsewhere{Address: far.Name, Writer: g.Account, Refused: far.Refused, Behind: far.Behind, Waiting: far.Waiting, Cold: far.Cold}, nil
+	return &BucketStatus{Address: status.Name, Writer: g.Account, Refused: status.Refused, Behind: status.Behind, Waiting: status.Waiting, Cold: status.Cold}, nil
 }

@@ -11,17 +11,17 @@ import (
 )
 
 const (
-	// followEvery is how often an open copy asks its bucket for news. followLater is the longest pause after errors.
-	followEvery = time.Second
-	followLater = time.Minute
+	// followInterval is how often an open replica asks its bucket for changes. maxFollowPause is the longest pause after errors.
+	followInterval = time.Second
+	maxFollowPause = time.Minute
 )
 
-// FollowBucket keeps an open copy of a ledger in sync with its bucket until ctx ends, about a second behind
+// FollowBucket keeps an open replica of a ledger in sync with its bucket until ctx ends, about a second behind
 // the writing machine. On the writing machine, it publishes the heads of the branches that the node's key
-// produces, because others can fetch only published blocks from the copies; a nil key publishes nothing.
+// produces, because others can fetch only published blocks from the replicas; a nil key publishes nothing.
 //
-// After objectstore.ErrReplaced, close the repository and open it again. After other errors it calls trouble and tries again.
-func (s Node) FollowBucket(ctx context.Context, trouble func(error)) error {
+// After objectstore.ErrReplaced, close the repository and open it again. After other errors it calls onError and tries again.
+func (s Node) FollowBucket(ctx context.Context, onError func(error)) error {
 	db := s.ledger.Store()
 	if db.Bucket() == nil {
 		return nil
@@ -29,7 +29,7 @@ func (s Node) FollowBucket(ctx context.Context, trouble func(error)) error {
 	first := make(chan struct{}) // closed, so that earlier blocks are published, too
 	close(first)
 	moved := (<-chan struct{})(first)
-	for pause := followEvery; ; {
+	for pause := followInterval; ; {
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
@@ -43,13 +43,13 @@ func (s Node) FollowBucket(ctx context.Context, trouble func(error)) error {
 			return err
 		}
 		if err != nil {
-			if trouble != nil {
-				trouble(err)
+			if onError != nil {
+				onError(err)
 			}
-			pause = min(2*pause, followLater)
+			pause = min(2*pause, maxFollowPause)
 			continue
 		}
-		pause = followEvery
+		pause = followInterval
 		select {
 		case <-moved:
 			moved = s.changed.Next()

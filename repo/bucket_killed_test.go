@@ -54,7 +54,7 @@ func (l *lastRequest) List(ctx context.Context, prefix, after string) ([]string,
 // attachOrDie is the process of TestKilledInAttach.
 func attachOrDie(t *testing.T, dir string, requests int) {
 	fmt.Println("GO")
-	r, err := repo.Attach(dir, repo.Kept{Address: os.Getenv(crashFrom)}, keyOf("alice"), repo.Options{Bucket: func(at string) (objectstore.Bucket, error) {
+	r, err := repo.Attach(dir, repo.BucketConfig{Address: os.Getenv(crashFrom)}, keyOf("alice"), repo.Options{Bucket: func(at string) (objectstore.Bucket, error) {
 		b, err := bucket.Open(at)
 		return &lastRequest{Bucket: b, left: requests}, err
 	}})
@@ -93,7 +93,7 @@ func TestKilledInAttach(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := &story{T: t, key: s.key, dir: filepath.Join(t.TempDir(), "other")}
-	if other.Repository, err = repo.Restore(other.dir, repo.Kept{Address: address}, s.Ledger().ID(), o); err != nil {
+	if other.Repository, err = repo.Restore(other.dir, repo.BucketConfig{Address: address}, s.Ledger().ID(), o); err != nil {
 		t.Fatal(err)
 	}
 	other.whole("main")
@@ -112,7 +112,7 @@ func takeOver(t *testing.T, dir, name string) {
 	o := repo.Options{Bucket: bucket.Open, Wait: time.Minute}
 	r, err := repo.Open(dir, o)
 	if fault.Is(err, "AG0204") { // an empty machine
-		r, err = repo.Restore(dir, repo.Kept{Address: os.Getenv(crashFrom), Cache: rand.Int64N(2)}, objectstore.Hash{}, o)
+		r, err = repo.Restore(dir, repo.BucketConfig{Address: os.Getenv(crashFrom), Cache: rand.Int64N(2)}, objectstore.Hash{}, o)
 	}
 	if lostRace(err) {
 		return
@@ -182,7 +182,7 @@ func TestKilledMachinesAreReplaced(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := repo.Options{Bucket: bucket.Open}
-	first, err := repo.Attach(s.dir, repo.Kept{Address: address}, s.key, o)
+	first, err := repo.Attach(s.dir, repo.BucketConfig{Address: address}, s.key, o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -210,7 +210,7 @@ func TestKilledMachinesAreReplaced(t *testing.T) {
 		running.Wait()
 		last := &story{T: t, key: s.key, dir: filepath.Join(t.TempDir(), "look")}
 		var err error
-		if last.Repository, err = repo.Restore(last.dir, repo.Kept{Address: address}, id, o); err != nil {
+		if last.Repository, err = repo.Restore(last.dir, repo.BucketConfig{Address: address}, id, o); err != nil {
 			t.Fatalf("round %d: %v", round, err)
 		}
 		there := map[string]bool{}

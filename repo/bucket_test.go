@@ -64,7 +64,7 @@ func replaceMachines(t *testing.T, seed uint64, rounds int, reach func(round int
 		t.Fatal(err)
 	}
 	// Attach needs a network; without an answer the user tries again, elsewhere.
-	first, err := repo.Attach(s.dir, repo.Kept{Address: "the bucket"}, s.key, repo.Options{Bucket: func(string) (objectstore.Bucket, error) {
+	first, err := repo.Attach(s.dir, repo.BucketConfig{Address: "the bucket"}, s.key, repo.Options{Bucket: func(string) (objectstore.Bucket, error) {
 		if f, ok := reach(0).(*storetest.Faulty); ok {
 			return f.Bucket, nil
 		}
@@ -112,7 +112,7 @@ func replaceMachines(t *testing.T, seed uint64, rounds int, reach func(round int
 		time.Sleep(time.Duration(20+rng.IntN(80)) * time.Millisecond)
 		began := time.Now()
 		dir := filepath.Join(t.TempDir(), fmt.Sprint("machine", round))
-		r, err := repo.Restore(dir, repo.Kept{Address: "the bucket"}, id, o)
+		r, err := repo.Restore(dir, repo.BucketConfig{Address: "the bucket"}, id, o)
 		if err == nil {
 			if err = r.Node(s.key).TakeStore(); err != nil {
 				err = errors.Join(err, r.Close())
@@ -132,7 +132,7 @@ func replaceMachines(t *testing.T, seed uint64, rounds int, reach func(round int
 	busy.Wait()
 	last := &story{T: t, key: s.key, dir: filepath.Join(t.TempDir(), "last")}
 	for range 20 {
-		if last.Repository, err = repo.Restore(last.dir, repo.Kept{Address: "the bucket"}, id, o); !network(err) {
+		if last.Repository, err = repo.Restore(last.dir, repo.BucketConfig{Address: "the bucket"}, id, o); !network(err) {
 			break
 		}
 	}
@@ -178,7 +178,7 @@ func replaceMachines(t *testing.T, seed uint64, rounds int, reach func(round int
 // TestReplacedMachineCloses has a machine that would store a state at its end, and has been replaced. It has lost nothing.
 func TestReplacedMachineCloses(t *testing.T) {
 	memory := &storetest.Memory{}
-	o, at := repo.Options{Bucket: func(string) (objectstore.Bucket, error) { return memory, nil }}, repo.Kept{Address: "the bucket"}
+	o, at := repo.Options{Bucket: func(string) (objectstore.Bucket, error) { return memory, nil }}, repo.BucketConfig{Address: "the bucket"}
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -216,7 +216,7 @@ CREATE ACTION remove(:id INTEGER) PUBLIC AS BEGIN DELETE FROM person WHERE id = 
 	}
 	must(s.Close())
 	var err error
-	s.Repository, err = repo.Attach(s.dir, repo.Kept{Address: "the bucket"}, s.key, o)
+	s.Repository, err = repo.Attach(s.dir, repo.BucketConfig{Address: "the bucket"}, s.key, o)
 	must(err)
 	picture := make([]byte, 4000)
 	rng := rand.New(rand.NewPCG(1, 2))

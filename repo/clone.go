@@ -29,9 +29,9 @@ func Clone(ctx context.Context, dir string, ledger objectstore.Hash, from Source
 	if r != nil {
 		did, err = r.replica().ResumeClone(ctx, from, f)
 	} else {
-		undo = undoMaking(filepath.Join(dir, metaDir, "db"))
+		undo = cleanupFor(filepath.Join(dir, metaDir, "db"))
 		r = &Repository{dir: dir}
-		if err := r.make(nil, o); err != nil {
+		if err := r.createStore(nil, o); err != nil {
 			return nil, did, err
 		}
 		if did, err = r.replica().Clone(ctx, ledger, from, f); err != nil && r.ledger.ID().IsZero() {
@@ -87,11 +87,11 @@ func OpenFolder(path string, key crypto.Signer, o Options) (_ Source, err error)
 	if err != nil {
 		return nil, err
 	}
-	store, _, err := r.remote(Options{ReadOnly: true, Bucket: o.Bucket})
+	store, _, err := r.connectBucket(Options{ReadOnly: true, Bucket: o.Bucket})
 	if err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
-	return folder{Node{Repository: r, all: true}, pub, store}, nil
+	return folder{Node{Repository: r, unpublished: true}, pub, store}, nil
 }
 
 type folder struct {

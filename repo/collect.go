@@ -3,7 +3,6 @@ package repo
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 
 	"github.com/aergo-git/aergo-git/repo/internal/gc"
@@ -37,36 +36,3 @@ func (s Node) Failed() error {
 // RetryFailed erases and collects garbage again if the last attempt has failed. Close does that, too, so only a program that keeps
 // the repository open needs it.
 func (s Node) RetryFailed() { s.collector.RetryFailed() }
-
-// Sizes has the approximate sizes of the parts of a ledger on the disk in bytes. The size of the
-// states is from before compression.
-type Sizes struct {
-	Blocks int64 // includes the directory and the index
-	States int64
-	Trees  int64 // working trees
-}
-
-// sizes adds up the files of the ledger.
-func (r *Repository) sizes() (s Sizes, err error) {
-	states, err := r.ledger.States().Size()
-	if err != nil || r.dir == "" {
-		return s, err
-	}
-	s.States, s.Trees = states.Bytes, bytesBelow(r.pipeline.TreeDir())
-	s.Blocks = max(0, bytesBelow(filepath.Join(r.dir, metaDir, "db"))-s.States)
-	return s, nil
-}
-
-// bytesBelow adds up the files below a folder. Files may disappear meanwhile.
-func bytesBelow(dir string) (total int64) {
-	_ = filepath.WalkDir(dir, func(_ string, e os.DirEntry, err error) error {
-		if err != nil {
-			return nil
-		}
-		if info, err := e.Info(); err == nil && !e.IsDir() {
-			total += info.Size()
-		}
-		return nil
-	})
-	return total
-}

@@ -11,8 +11,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// With is what a deploy may have besides its source.
-type With struct {
+// DeployOptions are the optional parts of a deploy.
+type DeployOptions struct {
 	Origin  string              // where the source comes from, such as the URL of a commit
 	Modules sqlcontract.Modules // of its functions; [sqlcontract.PinModules] returns them with the source
 	// DryRun makes Repository.Deploy run the deploy on the stored rows and roll it back. Deploy then needs no key, and
@@ -20,22 +20,22 @@ type With struct {
 	DryRun bool
 }
 
-// Deploy puts a contract, or a new version of it, in force. Use Plan to see the effect first.
-func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, contract, source string, with ...With) (Result, error) {
-	request, err := r.deployRequest(branch, contract, source, with...)
+// Deploy deploys a contract, or a new version of it. Use Plan to see the effect first.
+func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, contract, source string, opts ...DeployOptions) (Result, error) {
+	request, err := r.deployRequest(branch, contract, source, opts...)
 	if err != nil {
 		return Result{}, err
 	}
-	if slices.ContainsFunc(with, func(w With) bool { return w.DryRun }) {
+	if slices.ContainsFunc(opts, func(o DeployOptions) bool { return o.DryRun }) {
 		return Result{}, r.tryDeploy(branch, request)
 	}
 	by, err := r.signer(key, branch)
 	if err != nil {
 		return Result{}, err
 	}
-	if together, err := r.sits(by.record.ID); err != nil {
+	if bft, err := r.validates(by.record.ID); err != nil {
 		return Result{}, err
-	} else if together {
+	} else if bft {
 		q, err := by.complete(request)
 		if err != nil {
 			return Result{}, err
@@ -44,35 +44,35 @@ func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, cont
 		if err != nil {
 			return Result{}, err
 		}
-		return r.callTogether(ctx, t)
+		return r.callBFT(ctx, t)
 	}
-	return r.enqueueOwn(ctx, by, func(d *draft) (answer, error) { return d.deploy(ctx, request) })
+	return r.enqueueOwn(ctx, by, func(d *draft) (outcome, error) { return d.deploy(ctx, request) })
 }
 
 // deploy signs a deploy and runs it in a block of its own. The transaction names the version that it replaces, so it is signed
 // only now, when the parent of its block is known.
-func (d *draft) deploy(ctx context.Context, q sqlcontract.Request) (answer, error) {
+func (d *draft) deploy(ctx context.Context, q sqlcontract.Request) (outcome, error) {
 	if d.Session().Len() > 0 {
-		return answer{}, sqlcontract.ErrFull
+		return outcome{}, sqlcontract.ErrFull
 	}
 	if err := d.WaitForParent(); err != nil {
-		return answer{}, err
+		return outcome{}, err
 	}
 	t, err := d.sign(q)
 	if err != nil {
-		return answer{err: err}, nil
+		return outcome{err: err}, nil
 	}
 	d.Cut()
-	out, err := d.runTransaction(t, d.r.patience)
+	out, err := d.runTransaction(t, d.r.timeout)
 	if err == nil && out.err == nil && ctx.Err() != nil { // a migration can take long enough to be interrupted
-		return answer{err: ctx.Err()}, d.Restart(nil)
+		return outcome{err: ctx.Err()}, d.Restart(nil)
 	}
 	return out, err
 }
 
 // tryDeploy runs a deploy as the contract's owner, and rolls it back.
 func (r *Repository) tryDeploy(branch string, request sqlcontract.Request) error {
-	by, err := r.previewer(branch)
+	by, err := r.previewSigner(branch)
 	if err != nil {
 		return err
 	}
@@ -92,16 +92,16 @@ func (r *Repository) tryDeploy(branch string, request sqlcontract.Request) error
 	if err != nil {
 		return err
 	}
-	return refusal(receipt)
+	return receiptError(receipt)
 }
 
 // deployRequest compiles a source and loads its functions, to return their errors in full: a receipt would have only a code.
-func (r *Repository) deployRequest(branch, contract, source string, with ...With) (sqlcontract.Request, error) {
+func (r *Repository) deployRequest(branch, contract, source string, opts ...DeployOptions) (sqlcontract.Request, error) {
 	q := sqlcontract.Request{Kind: sqlcontract.KindDeploy, Contract: contract, Args: map[string]any{"source": source}, GasLimit: sqlcontract.MaxGas}
 	var modules sqlcontract.Modules
-	for _, w := range with {
-		if modules = append(modules, w.Modules...); w.Origin != "" {
-			q.Args[sqlcontract.OriginArg] = w.Origin
+	for _, o := range opts {
+		if modules = append(modules, o.Modules...); o.Origin != "" {
+			q.Args[sqlcontract.OriginArg] = o.Origin
 		}
 	}
 	c, err := sqlcontract.Compile(contract, source)
@@ -116,15 +116,15 @@ func (r *Repository) deployRequest(branch, contract, source string, with ...With
 	if err != nil {
 		return q, err
 	}
-	inForce, err := r.ledger.Engine().ContractAt(state, contract)
+	deployed, err := r.ledger.Engine().ContractAt(state, contract)
 	if err != nil && !fault.Is(err, fault.NotDeployed) {
 		return q, err
 	}
-	modules.Without(inForce).AddTo(q.Args)
-	return q, r.ledger.Engine().CheckFunctions(state, c, modules, r.patience)
+	modules.Without(deployed).AddTo(q.Args)
+	return q, r.ledger.Engine().CheckFunctions(state, c, modules, r.timeout)
 }
 
-// Plan compares the source of a contract with the version in force on a branch. It needs no
+// Plan compares the source of a contract with the deployed version on a branch. It needs no
 // permission and writes nothing.
 func (r *Repository) Plan(_ context.Context, branch, contract, source string) (sqlcontract.Plan, error) {
 	rec, err := r.ledger.Record(branch)

@@ -1,15 +1,18 @@
 package repo
 
 import (
+	"context"
 	"crypto"
 	"io"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
 )
 
 // NewKey makes an ed25519 key from random, or from crypto/rand if random is nil.
@@ -50,3 +53,57 @@ type Left = DroppedBlocks
 //
 // Deprecated: Use [DirectoryUpdate].
 type Taken = DirectoryUpdate
+
+// With has the optional parts of a deploy.
+//
+// Deprecated: Use [DeployOptions].
+type With = DeployOptions
+
+// Matter is the content of a request.
+//
+// Deprecated: Use [RequestBody].
+type Matter = RequestBody
+
+// Kept is the address of the bucket that stores a ledger.
+//
+// Deprecated: Use [BucketConfig].
+type Kept = BucketConfig
+
+// Elsewhere is the status of a ledger's bucket.
+//
+// Deprecated: Use [BucketStatus].
+type Elsewhere = BucketStatus
+
+// Together is the status of a branch with a validator set.
+//
+// Deprecated: Use [ValidatorStatus].
+type Together = ValidatorStatus
+
+// Together returns the status of a branch's validator set.
+//
+// Deprecated: Use [Node.ValidatorStatus].
+func (s Node) Together(id branch.ID) (*ValidatorStatus, error) { return s.ValidatorStatus(id) }
+
+// Sit takes part in consensus until ctx ends.
+//
+// Deprecated: Use [Node.RunValidator].
+func (s Node) Sit(ctx context.Context, send func(to objectstore.Account, message []byte), log func(error)) {
+	s.RunValidator(ctx, send, log)
+}
+
+// Carried waits for the answers to stored requests that a link forwards.
+//
+// Deprecated: Use [Node.AwaitForwarded].
+func (s Node) Carried(ctx context.Context, list []request.Request, answers []Answer) error {
+	return s.AwaitForwarded(ctx, list, answers)
+}
+
+// Elsewhere returns the status of the ledger's bucket.
+//
+// Deprecated: Use [Node.BucketStatus].
+func (s Node) Elsewhere() (*BucketStatus, error) { return s.BucketStatus() }
+
+// MendStore replaces the content of the bucket with the ledger on this disk.
+//
+// Deprecated: Use [Node.RepairStore].
+func (s Node) MendStore(ctx context.Context) error { return s.RepairStore(ctx) }

@@ -16,7 +16,7 @@ import (
 type draft struct {
 	signer
 	*commit.Builder
-	approvals approvals // of a merge, see mayBring
+	approvals approvals // of a merge, see checkProtection
 }
 
 // draftOf returns the signer's draft of a block that the pipeline has begun.
@@ -62,9 +62,9 @@ func (r *Repository) beginSpec(by signer, spec commit.Spec) (*draft, error) {
 // spec describes a block of the signer to the pipeline, except for its time and parents.
 func (s signer) spec(kind commit.Kind) commit.Spec {
 	return commit.Spec{
-		Branch: s.record, Kind: kind, Round: s.turn,
+		Branch: s.record, Kind: kind, Round: s.round,
 		Producer: commit.Producer{Key: s.sealer.key, Account: s.sealer.account, Keys: s.sealer.keys},
-		Preview:  s.nobody, PreviewAs: s.account,
+		Preview:  s.preview, PreviewAs: s.account,
 		Observer: s.r.observed(), Slow: s.r.slow,
 		Authorize: func(state dd.State, parent branch.Block) error { return s.authorize(state, parent, kind) },
 	}
@@ -76,12 +76,12 @@ func (s signer) authorize(state dd.State, parent branch.Block, kind commit.Kind)
 	if err := cmp.Or(r.ledger.Store().Writable(), mayMakeBlocks()); err != nil {
 		return err
 	}
-	if s.turn == nil { // otherwise the validators have made the producer the leader of this round
+	if s.round == nil { // otherwise the validators have made the producer the leader of this round
 		if err := r.mayProduce(state, producer, rec); err != nil {
 			return err
 		}
 	}
-	if kind != commit.Ordinary && s.asked == nil && s.account != producer {
+	if kind != commit.Ordinary && s.mergeRequest == nil && s.account != producer {
 		if err := r.mayDecide(state, s, rec); err != nil {
 			return err
 		}
@@ -89,10 +89,10 @@ func (s signer) authorize(state dd.State, parent branch.Block, kind commit.Kind)
 	if err := ledger.MaySign(state, producer, s.sealer.keys); err != nil {
 		return err // the account's keys have changed since the signer was made
 	}
-	if err := r.ledger.MayContinue(state, rec, parent); err != nil || s.turn != nil {
+	if err := r.ledger.MayContinue(state, rec, parent); err != nil || s.round != nil {
 		return err
 	}
-	return r.mayBegin(state, rec, parent)
+	return r.checkHandover(state, rec, parent)
 }
 
 // mayDecide checks that the requesting account may merge into a branch whose blocks another key signs.
@@ -132,7 +132,7 @@ func (d *draft) finishPart(ctx context.Context, record *branch.MergeRecord) (*dr
 func (d *draft) prepare(ctx context.Context, record *branch.MergeRecord) error {
 	err := ctx.Err()
 	if err == nil && record != nil {
-		err = d.guard(record)
+		err = d.applyProtection(record)
 	}
 	if err != nil {
 		d.Abort()

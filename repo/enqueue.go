@@ -19,7 +19,7 @@ import (
 // enqueue queues transactions for the group commit of the signer's branch, and waits until they are durable. It fills in the
 // block and the function Run of s, for which it calls run.
 func (r *Repository) enqueue(by signer, s commit.Submission, run func(d *draft, i int) error) (stored int, err error) {
-	s.Block, s.WantsPromises = by.spec(commit.Ordinary), r.ordered != nil
+	s.Block, s.WantsPromises = by.spec(commit.Ordinary), r.onPromise != nil
 	s.Run = func(b *commit.Builder, i int) error {
 		b.Session().Observe(r.observed()) // the block may be shared with other views of the repository
 		return run(by.draftOf(b), i)
@@ -29,11 +29,11 @@ func (r *Repository) enqueue(by signer, s commit.Submission, run func(d *draft, 
 
 // enqueueOwn is enqueue for one transaction that this process signs, whose signature therefore needs no check. run returns only
 // local errors; those of the transaction are in the outcome.
-func (r *Repository) enqueueOwn(ctx context.Context, by signer, run func(*draft) (answer, error)) (Result, error) {
-	var out answer
-	s := commit.Submission{Account: by.account, Len: 1, Stored: func(_ int, block objectstore.Hash) { out.settle(block) }}
+func (r *Repository) enqueueOwn(ctx context.Context, by signer, run func(*draft) (outcome, error)) (Result, error) {
+	var out outcome
+	s := commit.Submission{Account: by.account, Len: 1, Stored: func(_ int, block objectstore.Hash) { out.setBlock(block) }}
 	_, err := r.enqueue(by, s, func(d *draft, _ int) (err error) {
-		if out = (answer{err: ctx.Err()}); out.err != nil {
+		if out = (outcome{err: ctx.Err()}); out.err != nil {
 			return nil
 		}
 		if out, err = run(d); err != nil {
@@ -47,26 +47,26 @@ func (r *Repository) enqueueOwn(ctx context.Context, by signer, run func(*draft)
 	return out.res, out.err
 }
 
-// answer is what a caller gets for a transaction: its result, or the reason why it was not admitted or has failed.
-type answer struct {
+// outcome is what a caller gets for a transaction: its result, or the reason why it was not admitted or has failed.
+type outcome struct {
 	res Result
 	err error
 }
 
-// settle completes the outcome when the block is durable.
-func (a *answer) settle(block objectstore.Hash) {
+// setBlock completes the outcome when the block is durable.
+func (a *outcome) setBlock(block objectstore.Hash) {
 	if a.res.Repeated && a.res.Block.IsZero() { // the first call with this idempotency key is in the same block
 		a.res.Block = block
 	}
 	if a.err == nil && !a.res.Repeated {
 		a.res.Block = block
-		a.err = refusal(a.res.Receipt)
+		a.err = receiptError(a.res.Receipt)
 	}
 }
 
 // runTransaction executes a transaction in an ordinary block, within a timeout unless that is zero. It returns only
 // sqlcontract.ErrFull and local errors. If the transaction is not admitted, the outcome says why.
-func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.Duration) (answer, error) {
+func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.Duration) (outcome, error) {
 	if timeout != 0 {
 		d.Session().SetPatience(timeout)
 		defer d.Session().SetPatience(0)
@@ -77,16 +77,16 @@ func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.D
 		if fault.Is(err, fault.ExecutionTimeout) || fault.Is(err, evm.CodeMissing) {
 			d.Cut()
 		}
-		return answer{err: err}, nil
+		return outcome{err: err}, nil
 	}
 	if err != nil {
-		return answer{}, err
+		return outcome{}, err
 	}
-	return answer{res: Result{Transaction: t.ID(), Branch: string(d.record.Name), Receipt: receipt}}, nil
+	return outcome{res: Result{Transaction: t.ID(), Branch: string(d.record.Name), Receipt: receipt}}, nil
 }
 
 // addChanges adds the changed rows to the outcome of the last transaction, if it was executed.
-func (d *draft) addChanges(out *answer) (err error) {
+func (d *draft) addChanges(out *outcome) (err error) {
 	if out.err == nil && !out.res.Repeated {
 		out.res.Changes, err = d.changes()
 	}

@@ -20,11 +20,11 @@ func (s Node) Enroll(registrar crypto.Signer, list ...dd.Change) error {
 	if err != nil {
 		return err
 	}
-	producer, _, err := s.orderer(head, s.key, list[0], "")
+	producer, _, err := s.directorySigner(head, s.key, list[0], "")
 	if err != nil {
 		return err
 	}
-	if err := s.mayDirect(head); err != nil {
+	if err := s.mayExtendDirectory(head); err != nil {
 		return err
 	}
 	var ops []dd.SignedOperation

@@ -43,10 +43,10 @@ func init() { validator.RoundTime = RoundTime }
 func SetRoundTime(t *testing.T, round time.Duration) { set(t, &validator.RoundTime, round) }
 
 // SetFinalWait changes how long callers wait for the producers of a branch, until the test ends.
-func SetFinalWait(t *testing.T, wait time.Duration) { set(t, &finalWait, wait) }
+func SetFinalWait(t *testing.T, wait time.Duration) { set(t, &finalityTimeout, wait) }
 
-// SetStretch changes how long blocks follow each other without a pause, until the test ends.
-func SetStretch(t *testing.T, most time.Duration) { set(t, &commit.MaxGroupTime, most) }
+// SetMaxGroupTime changes how long blocks follow each other without a pause, until the test ends.
+func SetMaxGroupTime(t *testing.T, most time.Duration) { set(t, &commit.MaxGroupTime, most) }
 
 func set(t *testing.T, what *time.Duration, now time.Duration) {
 	was := *what
@@ -71,7 +71,7 @@ func (r *Repository) Meet(ctx context.Context, key crypto.Signer, to Peer) (answ
 
 // Direct makes a directory block of one change.
 func (r *Repository) Direct(key crypto.Signer, change dd.Change) error {
-	return r.direct(context.Background(), key, change)
+	return r.changeDirectory(context.Background(), key, change)
 }
 
 // Order makes a directory block by a producer of one change that an author
@@ -140,13 +140,13 @@ func (r *Repository) Store() *objectstore.DB { return r.ledger.Store() }
 
 // CheckStore does what Open does with heads that something else has moved.
 func (r *Repository) CheckStore() error {
-	return r.checkMoved(false)
+	return r.checkMovedHeads(false)
 }
 
 // Unseen writes to the store as another program would, which notes no heads.
 func (r *Repository) Unseen(write func()) {
 	r.ledger.Store().Watch(nil)
-	defer r.ledger.Store().Watch(r.watched)
+	defer r.ledger.Store().Watch(r.onRefChange)
 	write()
 }
 
@@ -185,7 +185,7 @@ func (r *Repository) Submit(ctx context.Context, producer crypto.Signer, branch 
 
 // Inspect says what transactions ask for. Nothing runs.
 func (r *Repository) Inspect(txs []sqlcontract.Transaction) []Answer {
-	answers, _ := r.verified(txs)
+	answers, _ := r.verifyAll(txs)
 	return answers
 }
 
@@ -207,7 +207,7 @@ func (r *Repository) Propose(key crypto.Signer, change dd.Change) (dd.SignedOper
 
 // SubmitOperation makes a directory block of an operation, with the seals that it has.
 func (r *Repository) SubmitOperation(_ context.Context, key crypto.Signer, op dd.SignedOperation) (dd.Entry, error) {
-	return r.order(key, r.ledger.Now().UnixMilli(), op, func(objectstore.Batch) error { return nil })
+	return r.commitOperation(key, r.ledger.Now().UnixMilli(), op, func(objectstore.Batch) error { return nil })
 }
 
 // Transactions gives what a block lists, as it was signed: to submit again what
@@ -259,7 +259,7 @@ func (r *Repository) Beside() { r.collector.Wait() }
 func InBatches(o FetchOptions, bytes int) FetchOptions { return replicate.WithBatchSize(o, bytes) }
 
 // ServedPatience is how long what others push may run.
-func (r *Repository) ServedPatience() time.Duration { return r.Node(nil).patience }
+func (r *Repository) ServedPatience() time.Duration { return r.Node(nil).timeout }
 
 // Tag gives a block a permanent name in the directory.
 func (r *Repository) Tag(ctx context.Context, key crypto.Signer, name, rev, message string) (ledger.Tag, error) {
@@ -267,7 +267,7 @@ func (r *Repository) Tag(ctx context.Context, key crypto.Signer, name, rev, mess
 	if err != nil {
 		return ledger.Tag{}, err
 	}
-	if err := r.direct(ctx, key, change); err != nil {
+	if err := r.changeDirectory(ctx, key, change); err != nil {
 		return ledger.Tag{}, err
 	}
 	return r.ledger.Tag(name)
@@ -294,9 +294,9 @@ func (r *Repository) MergeUnseen(machine crypto.Signer, q request.Request) (Merg
 		return MergeResult{}, err
 	}
 	o := optionsOf(st.Merging())
-	if o.seen, err = r.ledger.Resolve(st.Branch); err != nil {
+	if o.choicesAt, err = r.ledger.Resolve(st.Branch); err != nil {
 		return MergeResult{}, err
 	}
-	by.choose, by.asked = []objectstore.Account{st.Account}, &st
+	by.choosers, by.mergeRequest = []objectstore.Account{st.Account}, &st
 	return r.mergeBlock(context.Background(), by, st.Merging().Source, "", o)
 }

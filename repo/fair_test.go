@@ -20,7 +20,7 @@ import (
 )
 
 // signedBy gives the stored form of a request that somebody signs.
-func (s *story) signedBy(key crypto.Signer, what repo.Matter) []byte {
+func (s *story) signedBy(key crypto.Signer, what repo.RequestBody) []byte {
 	s.Helper()
 	st, err := s.Ask(ctx, key, what, "")
 	if err != nil {

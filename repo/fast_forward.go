@@ -9,12 +9,12 @@ import (
 )
 
 // A fast-forward moves the head of a branch to a block of another branch. The results of earlier
-// calls stay valid only if the old head is on the first-parent line of the new head. Merge checks
-// this before it moves a head. Verify checks it for each block on a line that was made on another
+// calls stay valid only if the old head is on the first-parent history of the new head. Merge checks
+// this before it moves a head. Verify checks it for each block in a first-parent history that was made on another
 // branch.
 
-// mayFastForward tells whether the draft's branch can move to a source. The head of the branch must
-// be on the source's line, and the newest directory must allow the new blocks on the branch.
+// mayFastForward reports whether the draft's branch can move to a source. The head of the branch must
+// be in the source's first-parent history, and the newest directory must allow the new blocks on the branch.
 func (d *draft) mayFastForward(source objectstore.Hash) (bool, error) {
 	r := d.r
 	if ok, err := r.ledger.History().OnLine(d.Parent().ID, source); !ok || err != nil {

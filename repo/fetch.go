@@ -50,11 +50,11 @@ type DirectoryUpdate = replicate.Taken
 func (r *Repository) replica() *replicate.Replica {
 	return replicate.New(replicate.Config{
 		Ledger: r.ledger, Files: r.files, Pipeline: r.pipeline, Changed: r.changed, Clock: r.clock, Sealer: r.sealer, Fetching: r.fetching,
-		Hooks: replicate.Hooks{PublishHead: r.publishHead, StoreRequests: r.keepOthers, EraseAfter: r.collector.EraseAfter},
+		Hooks: replicate.Hooks{PublishHead: r.publishHead, StoreRequests: r.storeForeignRequests, EraseAfter: r.collector.EraseAfter},
 	})
 }
 
-// Fetch takes the new parts of another copy of this ledger: directory, blocks and heads. It
+// Fetch takes the new parts of another replica of this ledger: directory, blocks and heads. It
 // verifies everything before it stores it. A branch only moves forward. After an error, verified
 // blocks stay stored, and the next Fetch continues there. A branch that is refused does not stop the others, and
 // Fetched.Err returns its error.
@@ -62,7 +62,7 @@ func (r *Repository) Fetch(ctx context.Context, from Source, o FetchOptions) (Fe
 	return r.replica().Fetch(ctx, from, o)
 }
 
-// FetchFile gets the bytes of a file that this copy lacks.
+// FetchFile gets the bytes of a file that this replica lacks.
 func (r *Repository) FetchFile(ctx context.Context, from Source, name objectstore.Hash) error {
 	return r.replica().FetchFile(ctx, from, name)
 }

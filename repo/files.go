@@ -11,9 +11,9 @@ import (
 // Files returns the store of the files' bytes. Write there first, and call aergofs.Put when Flush has returned.
 func (r *Repository) Files() *files.Store { return r.files }
 
-// stored fails with AG0228 if an argument names a file that nobody here has heard of. That tells which files are here, so Ask, which
-// servers call for their clients, leaves it to Check.
-func (r *Repository) stored(args map[string]any) error {
+// checkFilesStored fails with AG0228 if an argument names a file that nobody here has heard of. That tells which files are here,
+// so Ask, which servers call for their clients, leaves it to Check.
+func (r *Repository) checkFilesStored(args map[string]any) error {
 	for name, v := range args {
 		text, _ := v.(string)
 		f, ok := sqlcontract.ParseFile(text)

@@ -15,7 +15,7 @@ import (
 // machine, which gets the ledger back.
 func TestFilesReachTheNextMachine(t *testing.T) {
 	memory := &storetest.Memory{}
-	at, o := repo.Kept{Address: "the bucket"}, repo.Options{Bucket: func(string) (objectstore.Bucket, error) { return memory, nil }}
+	at, o := repo.BucketConfig{Address: "the bucket"}, repo.Options{Bucket: func(string) (objectstore.Bucket, error) { return memory, nil }}
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -76,7 +76,7 @@ func TestFilesMoveToAnotherBucket(t *testing.T) {
 	must(s.Close())
 	for _, name := range []string{"old", "new"} {
 		var err error
-		s.Repository, err = repo.Attach(s.dir, repo.Kept{Address: name}, s.key, o)
+		s.Repository, err = repo.Attach(s.dir, repo.BucketConfig{Address: name}, s.key, o)
 		must(err)
 		must(s.Close())
 		if name == "old" {
@@ -90,7 +90,7 @@ func TestFilesMoveToAnotherBucket(t *testing.T) {
 		t.Helper()
 		next := &story{T: t, key: s.key}
 		var err error
-		next.Repository, err = repo.Restore(t.TempDir(), repo.Kept{Address: "new"}, objectstore.Hash{}, o)
+		next.Repository, err = repo.Restore(t.TempDir(), repo.BucketConfig{Address: "new"}, objectstore.Hash{}, o)
 		must(err)
 		defer next.Close()
 		if got, err := next.folder(""); err != nil || got["/contract"] != "We pay 100." {
@@ -104,13 +104,13 @@ func TestFilesMoveToAnotherBucket(t *testing.T) {
 	must(buckets["new"].Delete(ctx, blobs...))
 	s.Repository, err = repo.Open(s.dir, o)
 	must(err)
-	must(s.Node(nil).MendStore(ctx))
+	must(s.Node(nil).RepairStore(ctx))
 	must(s.Close())
 	reads("after store mend")
 
 	// A machine that never had the bytes says so when it leaves the bucket.
 	dir := t.TempDir()
-	r, err := repo.Restore(dir, repo.Kept{Address: "new"}, objectstore.Hash{}, o)
+	r, err := repo.Restore(dir, repo.BucketConfig{Address: "new"}, objectstore.Hash{}, o)
 	must(err)
 	must(r.Close())
 	if away, err := repo.Detach(dir, repo.Options{}); err != nil || away != 1 {
@@ -118,7 +118,7 @@ func TestFilesMoveToAnotherBucket(t *testing.T) {
 	}
 	// It gets them from another copy, which reads them in the bucket.
 	other := t.TempDir()
-	r, err = repo.Restore(other, repo.Kept{Address: "new"}, objectstore.Hash{}, o)
+	r, err = repo.Restore(other, repo.BucketConfig{Address: "new"}, objectstore.Hash{}, o)
 	must(err)
 	must(r.Close())
 	from, err := repo.OpenFolder(other, s.key, o)

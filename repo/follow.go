@@ -14,12 +14,12 @@ import (
 // Peer is a replica that announces its changes. It is a Target with the method Watch of a *sync.Client.
 type Peer = replicate.Peer
 
-// Follow returns a link whose Run keeps this copy and another one in sync. The directory and the blocks of all
-// producers go both ways. A branch that the other copy does not show is not sent until it has been pushed once, because
+// Follow returns a link whose Run keeps this replica and another one in sync. The directory and the blocks of all
+// producers go both ways. A branch that the other replica does not show is not sent until it has been pushed once, because
 // perhaps nobody there may read it. Requests are forwarded towards the producers of their branches; if the node's key
 // is the producer, the link runs them. A refused request comes back with the reason, and request.Kept lists it.
 //
-// The node's key authenticates the link to the other copy; with a nil key the link is anonymous and only
+// The node's key authenticates the link to the other replica; with a nil key the link is anonymous and only
 // fetches. The link calls tell with the result of each fetch and push; tell may be nil.
 func (s Node) Follow(to Peer, tell func(Pushed)) *sync.Link {
 	if tell == nil {
@@ -29,10 +29,10 @@ func (s Node) Follow(to Peer, tell func(Pushed)) *sync.Link {
 	return &sync.Link{Pair: s.replica().Pair(s.key, to, linkRequests{s, to, tell}, report)}
 }
 
-// Carried waits for the answers to stored requests that a link forwards to their producer, see Follow. It
+// AwaitForwarded waits for the answers to stored requests that a link forwards to their producer, see Follow. It
 // replaces each waiting entry of answers until none is left or ctx ends. answers[i] belongs to list[i].
-func (s Node) Carried(ctx context.Context, list []request.Request, answers []Answer) error {
-	effects := effects{l: s.ledger}
+func (s Node) AwaitForwarded(ctx context.Context, list []request.Request, answers []Answer) error {
+	effects := changeReader{l: s.ledger}
 	defer effects.close()
 	for {
 		changed := s.changed.Next() // before looking, otherwise an answer could be missed
@@ -41,7 +41,7 @@ func (s Node) Carried(ctx context.Context, list []request.Request, answers []Ans
 			if !answers[i].Waiting {
 				continue
 			}
-			a, ran, err := answered(s.ledger, list[i], effects.of)
+			a, ran, err := priorAnswer(s.ledger, list[i], effects.read)
 			if err != nil {
 				return err
 			}
@@ -73,7 +73,7 @@ type linkRequests struct {
 	tell func(Pushed)
 }
 
-func (p linkRequests) RunStored(ctx context.Context) error { return p.runKept(ctx, p.key) }
+func (p linkRequests) RunStored(ctx context.Context) error { return p.runStored(ctx, p.key) }
 
 func (p linkRequests) Forward(ctx context.Context, ready []request.Status) (Fetched, map[objectstore.Hash]error, error) {
 	retry := map[objectstore.Hash]error{}
@@ -102,7 +102,7 @@ func (p linkRequests) Forward(ctx context.Context, ready []request.Status) (Fetc
 		return request.Refuse(p.ledger, b, id, why)
 	})
 	for i, a := range did.Answers {
-		// With AG0806 the block comes later, or the other copy is about to drop it.
+		// With AG0806 the block comes later, or the other replica is about to drop it.
 		if fault.Is(a.Err, fault.BlockWithheld) || retry[a.Summary.Transaction] != nil {
 			did.Answers[i].Waiting, did.Answers[i].Err = true, nil
 		}
@@ -115,7 +115,7 @@ func (p linkRequests) Forward(ctx context.Context, ready []request.Status) (Fetc
 
 func (p linkRequests) ReportCompleted() error {
 	var did Pushed
-	effects := effects{l: p.ledger}
+	effects := changeReader{l: p.ledger}
 	defer effects.close()
 	var ran []objectstore.Hash
 	if err := request.Each(p.ledger, func(id objectstore.Hash, data []byte) error {
@@ -128,7 +128,7 @@ func (p linkRequests) ReportCompleted() error {
 				return err
 			}
 		}
-		a, ok, err := answered(p.ledger, q, effects.of)
+		a, ok, err := priorAnswer(p.ledger, q, effects.read)
 		if ok {
 			did.Answers, ran = append(did.Answers, a), append(ran, id)
 		}

@@ -88,7 +88,7 @@ func TestFollow(t *testing.T) {
 	clerk.verify()
 }
 
-func (s *story) askedBy(key crypto.Signer, what repo.Matter) request.Request {
+func (s *story) askedBy(key crypto.Signer, what repo.RequestBody) request.Request {
 	s.Helper()
 	st, err := s.Ask(ctx, key, what, "")
 	if err != nil {

@@ -132,7 +132,7 @@ func TestOnlyTheProducerRefuses(t *testing.T) {
 	s := shared(t, 940)
 	mirror, _ := s.clone(keyOf("eve"), s.asks(s.serve(), keyOf("eve")), full)
 	at := mirror.serveAs(nil)
-	for _, what := range []repo.Matter{sells(5), repo.Change{Change: dd.Grant{Role: dd.Reader, Pattern: "main", Account: accountOf("zoe")}}} {
+	for _, what := range []repo.RequestBody{sells(5), repo.Change{Change: dd.Grant{Role: dd.Reader, Pattern: "main", Account: accountOf("zoe")}}} {
 		q := mirror.askedBy(s.key, what)
 		s.pushes(s.asks(at, s.key), q)
 		forged := request.New(q.Kind, q.Data)

@@ -18,9 +18,9 @@ const defaultWait = 10 * time.Second
 // statementLife is the time after which a head statement expires.
 const statementLife = 30 * 24 * time.Hour
 
-// servedPatience is how long a pushed call or deploy may run, because other callers of the branch
+// servedTimeout is how long a pushed call or deploy may run, because other callers of the branch
 // have to wait.
-const servedPatience = 10 * time.Second
+const servedTimeout = 10 * time.Second
 
-// changesInDay is how many directory changes a server runs per day for an account that is not an admin of all branches.
-const changesInDay = 100
+// maxDailyChanges is how many directory changes a server runs per day for an account that is not an admin of all branches.
+const maxDailyChanges = 100

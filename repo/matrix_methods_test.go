@@ -55,7 +55,7 @@ var methods = []method{
 		return err
 	}},
 	{"Ask", "AG0501", func(s *story, k crypto.Signer) error {
-		for _, what := range []repo.Matter{pay("main"), repo.Deploy{Branch: "main", Contract: "shop", Source: shop}, repo.Merge{Source: "dev", MergeOptions: repo.MergeOptions{Into: "main"}}, repo.Approve{Source: "dev", Into: "main"}} {
+		for _, what := range []repo.RequestBody{pay("main"), repo.Deploy{Branch: "main", Contract: "shop", Source: shop}, repo.Merge{Source: "dev", MergeOptions: repo.MergeOptions{Into: "main"}}, repo.Approve{Source: "dev", Into: "main"}} {
 			if _, err := s.Ask(ctx, k, what, ""); code(err) != "AG0501" {
 				return err
 			}
@@ -156,16 +156,16 @@ var methods = []method{
 
 // harmless are the methods that no right is asked for, and why not.
 var harmless = map[string]string{
-	"it reads what is here, and who reads the folder asks nobody": `Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close Dir GitDir Inspect Ledger
+	"it reads what is here, and who reads the folder asks nobody": `AwaitForwarded BucketStatus CannotSign ValidatorStatus Elsewhere Names Ahead IsAhead Waiting Begin CallReadOnly Carried Close Dir GitDir Inspect Ledger
 		AllowChanged Failed RetryFailed Observe OnErase Outdated Plan PlanPush Query RowsAffected Status Together Typed Verify Watch With WithoutQueue WithPromises`,
-	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `Sit`,
+	"it signs only ballots, and the directory says whose count: TestFourCompaniesShareABranch": `RunValidator Sit`,
 	"it signs what its key's account asks for; Submit and the origin judge it":                 `Sign CallAhead CallFinal Follow Push`,
 	"it changes what only this repository has: names, an open merge, what is kept of files": `AbortMerge Collect DeleteBranch Drop
 		RenameBranch Switch Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile TakeDirectory`,
 	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable Take Unpublished WriteBundle`,
 	"it puts a head back to where this package had it":                                                                `RestoreHead`,
-	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `TakeStore MendStore`,
+	"a grant of its key's account stands in the bucket, and whoever reads there judges it: TestScripts/mallory_verbs": `TakeStore MendStore RepairStore`,
 	"the tests' own": `Append Beside ServedPatience ChangesAt CheckStore Contents Direct MayBring Meet MergeCarelessly MergeUnseen Order Queued SetBudget State Store TakeFrom Transactions Unseen`,
 }
 

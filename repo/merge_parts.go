@@ -21,11 +21,11 @@ import (
 // MaxVerdicts must be large enough for all transactions of a block.
 const _ = uint(branch.MaxVerdicts - sqlcontract.MaxTransactions)
 
-// bring runs as much of the source again as fits the block, and writes the merge record. If a
-// single source block does not fit, bring merges it all the same, and excludes the transactions for
+// replayFitting runs as much of the source again as fits the block, and writes the merge record. If a
+// single source block does not fit, it merges it all the same, and excludes the transactions for
 // which there is no room (AG0423).
-func (d *draft) bring(ctx context.Context, source objectstore.Hash, strict bool) (branch.MergeRecord, []merge.Outcome, error) {
-	part, steps, err := d.r.fitting(source, d.Parent().ID, false, d.most())
+func (d *draft) replayFitting(ctx context.Context, source objectstore.Hash, strict bool) (branch.MergeRecord, []merge.Outcome, error) {
+	part, steps, err := d.r.largestFittingPart(source, d.Parent().ID, false, d.maxTransactions())
 	if err != nil {
 		return branch.MergeRecord{}, nil, err
 	}
@@ -43,7 +43,7 @@ func (d *draft) bring(ctx context.Context, source objectstore.Hash, strict bool)
 		// The transactions need more room here than on the source.
 		back := steps / 2
 		steps -= back
-		if part, err = d.r.back(part, back); err != nil {
+		if part, err = d.r.ancestorAt(part, back); err != nil {
 			return record, nil, err
 		}
 		if err := d.Restart(nil); err != nil {
@@ -52,16 +52,16 @@ func (d *draft) bring(ctx context.Context, source objectstore.Hash, strict bool)
 	}
 }
 
-// most is how many transactions a merge should bring at once; 0: as many as fit.
-func (s signer) most() int {
-	if s.turn == nil {
+// maxTransactions is how many transactions a merge should bring at once; 0: as many as fit.
+func (s signer) maxTransactions() int {
+	if s.round == nil {
 		return 0
 	}
-	return s.turn.MaxTransactions
+	return s.round.MaxTransactions
 }
 
-// back returns the block that is some steps before another one on its line.
-func (r *Repository) back(b branch.Block, steps int) (branch.Block, error) {
+// ancestorAt returns the block that is some steps before another one in its first-parent history.
+func (r *Repository) ancestorAt(b branch.Block, steps int) (branch.Block, error) {
 	id, err := r.ledger.History().AtNumber(b.ID, b.Number-branch.Number(steps))
 	if err != nil {
 		return b, err
@@ -69,15 +69,15 @@ func (r *Repository) back(b branch.Block, steps int) (branch.Block, error) {
 	return r.ledger.History().Read(id)
 }
 
-// fitting returns the last block of the source's first-parent line up to which a merge fits one block on the target.
+// largestFittingPart returns the last block of the source's first-parent history up to which a merge fits one block on the target.
 // steps is the number of these blocks, at least one. If most is not 0, it limits their transactions, except in the first
-// block; an empty block counts as one transaction. fitting assumes that transactions need the same room as on the source.
-func (r *Repository) fitting(source, target objectstore.Hash, cells bool, most int) (last branch.Block, steps int, err error) {
+// block; an empty block counts as one transaction. It assumes that transactions need the same room as on the source.
+func (r *Repository) largestFittingPart(source, target objectstore.Hash, cells bool, most int) (last branch.Block, steps int, err error) {
 	head, err := r.ledger.History().Read(source)
 	if err != nil {
 		return head, 0, err
 	}
-	// The ancestors of the target are at the beginning of the line.
+	// The ancestors of the target are at the beginning of the first-parent history.
 	first := sort.Search(int(head.Number), func(n int) bool {
 		id, e := r.ledger.History().AtNumber(source, branch.Number(n))
 		known := false
@@ -101,7 +101,7 @@ func (r *Repository) fitting(source, target objectstore.Hash, cells bool, most i
 			break
 		}
 		var fits bool
-		if fits, err = r.takes(room, b); !fits && steps > 0 {
+		if fits, err = r.addIfFits(room, b); !fits && steps > 0 {
 			break
 		}
 		last, steps = b, steps+1
@@ -109,9 +109,9 @@ func (r *Repository) fitting(source, target objectstore.Hash, cells bool, most i
 	return last, steps, err
 }
 
-// takes adds the transactions of a block to room, and tells whether they fit. It assumes that they
+// addIfFits adds the transactions of a block to room, and reports whether they fit. It assumes that they
 // need the same room as in that block.
-func (r *Repository) takes(room *sqlcontract.Room, b branch.Block) (bool, error) {
+func (r *Repository) addIfFits(room *sqlcontract.Room, b branch.Block) (bool, error) {
 	var lists [3][]objectstore.Leaf
 	for i, kind := range []objectstore.Kind{objectstore.KindTransactionList, objectstore.KindReceiptList, objectstore.KindChangeList} {
 		var err error
@@ -122,10 +122,10 @@ func (r *Repository) takes(room *sqlcontract.Room, b branch.Block) (bool, error)
 	return room.Take(lists[0], lists[1], lists[2])
 }
 
-// tooMuch returns the error for a merge by cell that does not fit one block. It names a smaller
+// tooLargeError returns the error for a merge by cell that does not fit one block. It names a smaller
 // part if one fits.
-func (d *draft) tooMuch(source objectstore.Hash) error {
-	part, steps, err := d.r.fitting(source, d.Parent().ID, true, 0)
+func (d *draft) tooLargeError(source objectstore.Hash) error {
+	part, steps, err := d.r.largestFittingPart(source, d.Parent().ID, true, 0)
 	if err != nil {
 		return err
 	}

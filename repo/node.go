@@ -16,8 +16,8 @@ import (
 // A Node is cheap to make, needs no Close, and several goroutines may use it.
 type Node struct {
 	*Repository
-	key crypto.Signer
-	all bool // also send unpublished heads, to somebody who can read the folder
+	key         crypto.Signer
+	unpublished bool // also send unpublished heads, to somebody who can read the folder
 
 	noQueue bool // see WithoutQueue
 }
@@ -25,8 +25,8 @@ type Node struct {
 // Node returns the repository as a node with a key, which may be nil. The node refuses calls and deploys of others (AG0439)
 // if they take longer than Options.Patience; zero means 10 seconds here.
 func (r *Repository) Node(key crypto.Signer) Node {
-	if r.patience == 0 {
-		r = r.With(Options{Patience: servedPatience, Slow: r.slow})
+	if r.timeout == 0 {
+		r = r.With(Options{Patience: servedTimeout, Slow: r.slow})
 	}
 	return Node{Repository: r, key: key}
 }
@@ -47,7 +47,7 @@ func (s Node) mayQueue(name string) error {
 	if err != nil {
 		return err
 	}
-	if validates, err := s.sits(rec.ID); err != nil || validates {
+	if validates, err := s.validates(rec.ID); err != nil || validates {
 		return err
 	}
 	return fault.New(fault.ProducerNotConnected, "Try again when this server is connected to the producer, or write to the producer's server.",
@@ -57,6 +57,6 @@ func (s Node) mayQueue(name string) error {
 // Unpublished returns a node that also sends unpublished heads, as OpenFolder does. It serves a local
 // process that may read the folder, but cannot open it while this process has it open.
 func (s Node) Unpublished() Node {
-	s.all = true
+	s.unpublished = true
 	return s
 }

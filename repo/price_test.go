@@ -159,7 +159,7 @@ func TestFailuresInOneBlockPay(t *testing.T) {
 	const endless = "DIALECT 1; CREATE TABLE t (i INTEGER PRIMARY KEY); CREATE ACTION fill() PUBLIC AS BEGIN INSERT INTO t WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c) SELECT i FROM c; END;"
 	s.deploy("", "endless", endless)
 	gives := coinCall("transfer", args{"to": holder("dave"), "amount": 1})
-	matters := []repo.Matter{gives, repo.Call{Contract: "endless", Action: "fill", GasLimit: 20_000},
+	matters := []repo.RequestBody{gives, repo.Call{Contract: "endless", Action: "fill", GasLimit: 20_000},
 		repo.Deploy{Contract: "refuses", Source: "DIALECT 1; CREATE ACTION start() CONSTRUCTOR AS BEGIN REQUIRE 0; END;"},
 		repo.Deploy{Contract: "spends", Source: "DIALECT 1; USE coin AS c; CREATE ACTION start() CONSTRUCTOR AS BEGIN CALL c.transfer(@contract, 0); END;"}}
 	for gas := uint64(100); gas < 500; gas += 20 { // the coin runs out of gas at each of its statements

@@ -11,6 +11,6 @@ type Ordered struct {
 // runs here, as soon as its place and its result are certain unless this process dies.
 func (s Node) WithPromises(tell func(Ordered)) Node {
 	s.Repository = s.view()
-	s.ordered = tell
+	s.onPromise = tell
 	return s
 }

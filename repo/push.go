@@ -31,18 +31,18 @@ type Pushed struct {
 	Sent    []SentBranch
 	Answers []Answer // to the requests
 	Rights  bool     // newer directory blocks were sent: names, roles, tags
-	Fetched          // new blocks of the other copy
+	Fetched          // new blocks of the other replica
 
 	SentFiles int // files of which bytes were sent, not counting those of requests
 	// Unsent has the branches that have newer blocks here, but another producer. Push sends them if they are named.
 	Unsent []string
 }
 
-// Push sends the missing parts to another copy: new blocks of the branches that key produces,
+// Push sends the missing parts to another replica: new blocks of the branches that key produces,
 // the named branches, and then the stored requests that have all signatures, in order. A
 // request for a merge also sends the source of the merge. Push fetches before and after.
 //
-// Push deletes a request here when a block with the request has arrived, or when the other copy did
+// Push deletes a request here when a block with the request has arrived, or when the other replica did
 // not admit it. Other requests stay and can be pushed again, because no request runs twice. If the
 // connection breaks, Push returns the error and the results so far. Pushed.Err returns the errors of single branches and requests.
 func (r *Repository) Push(ctx context.Context, key crypto.Signer, to Target, branches []string, o FetchOptions) (Pushed, error) {
@@ -95,10 +95,10 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 		return errors.Join(cut, err)
 	}
 	var judged []Answer
-	effects := effects{l: r.ledger}
+	effects := changeReader{l: r.ledger}
 	defer effects.close()
 	for i, v := range verdicts {
-		a, done, err := r.believe(ready[i], v, &effects)
+		a, done, err := r.checkVerdict(ready[i], v, &effects)
 		if err != nil {
 			return err
 		}
@@ -135,10 +135,10 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 	return err
 }
 
-// believe returns the answer to a pushed request. If the server says that the request ran, this copy must have
-// the block with the request, or its header if the copy is shallow. done is false if the request stays stored.
-func (r *Repository) believe(st request.Status, v sync.Verdict, e *effects) (a Answer, done bool, err error) {
-	if a, done, err = answered(r.ledger, st.Request, e.of); done || err != nil {
+// checkVerdict returns the answer to a pushed request. If the server says that the request ran, this replica must have
+// the block with the request, or its header if the replica is shallow. done is false if the request stays stored.
+func (r *Repository) checkVerdict(st request.Status, v sync.Verdict, e *changeReader) (a Answer, done bool, err error) {
+	if a, done, err = priorAnswer(r.ledger, st.Request, e.read); done || err != nil {
 		return a, done, err
 	}
 	onlyHeader, err := r.ledger.History().Shallow(v.Block)
@@ -151,7 +151,7 @@ func (r *Repository) believe(st request.Status, v sync.Verdict, e *effects) (a A
 		a.Waiting = true
 	case v.Word == sync.NotAdmitted:
 		a.Err, done = v.Err, true
-	case st.Request.Kind == request.Transaction && onlyHeader: // a shallow copy has to trust the server's verdict
+	case st.Request.Kind == request.Transaction && onlyHeader: // a shallow replica has to trust the server's verdict
 		a.Result = Result{Transaction: st.ID, Block: v.Block, Branch: st.Branch, Receipt: sqlcontract.Receipt{Status: sqlcontract.StatusOK}}
 		a.Err, done = v.Err, true
 	case st.Request.Kind == request.Transaction || st.Request.Kind == request.Change:
@@ -186,7 +186,7 @@ func (p Pushed) Err() error {
 		if a.Err != nil {
 			all = append(all, a.Err)
 		} else if a.Receipt.Code != "" {
-			all = append(all, refusal(a.Receipt))
+			all = append(all, receiptError(a.Receipt))
 		}
 	}
 	return errors.Join(append(all, p.Fetched.Err())...)

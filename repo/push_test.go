@@ -18,7 +18,7 @@ import (
 )
 
 // keeps asks for something and keeps the request.
-func (s *story) keeps(what repo.Matter) request.Request {
+func (s *story) keeps(what repo.RequestBody) request.Request {
 	s.Helper()
 	st, err := s.Ask(ctx, s.key, what, "")
 	if err == nil {

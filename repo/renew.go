@@ -38,7 +38,7 @@ func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Opti
 			err = errors.Join(err, r.Close())
 		}
 	}()
-	if at, kept, err := keptIn(r.dir); kept || err != nil { // the new ledger would not continue the old one there
+	if at, kept, err := readBucketConfig(r.dir); kept || err != nil { // the new ledger would not continue the old one there
 		return nil, did, cmp.Or[error](err, fault.New(fault.StoreInUse, "Run aergo store detach first. Afterwards attach the ledger under another name.", "the ledger is kept in %s", at.Address))
 	}
 	if err := r.renewable(); err != nil {
@@ -54,7 +54,7 @@ func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Opti
 	if err != nil {
 		return nil, did, err
 	}
-	if did.Answers, err = r.runAgain(ctx, key, n); err != nil {
+	if did.Answers, err = r.replayInto(ctx, key, n); err != nil {
 		return nil, did, errors.Join(err, n.Close())
 	}
 	if err := errors.Join(n.Close(), r.Close()); err != nil {
@@ -86,7 +86,7 @@ func replaceStore(dir, next string) error {
 	return err
 }
 
-// hasStore tells whether the folder dir has a ledger. If replaceStore has moved the store away and put no new
+// hasStore reports whether the folder dir has a ledger. If replaceStore has moved the store away and put no new
 // one in its place, hasStore moves it back.
 func hasStore(dir string) (bool, error) {
 	db, before := filepath.Join(dir, metaDir, "db"), filepath.Join(dir, metaDir, beforeDir)
@@ -122,8 +122,8 @@ func (r *Repository) renewable() error {
 	return nil
 }
 
-// runAgain runs the calls and deploys of a private branch in another one, unless the origin of that one has them.
-func (r *Repository) runAgain(ctx context.Context, key crypto.Signer, in *Repository) (answers []Answer, err error) {
+// replayInto runs the calls and deploys of a private branch in another one, unless the origin of that one has them.
+func (r *Repository) replayInto(ctx context.Context, key crypto.Signer, in *Repository) (answers []Answer, err error) {
 	main, err := branch.Lookup(r.ledger.Store(), branch.Main)
 	if err != nil {
 		return nil, err
@@ -136,7 +136,7 @@ func (r *Repository) runAgain(ctx context.Context, key crypto.Signer, in *Reposi
 	if err != nil {
 		return nil, err
 	}
-	given, err := in.givenSince(r.ledger.Parts()[1].Newest, keys.Account(key))
+	given, err := in.contributedSince(r.ledger.Parts()[1].Newest, keys.Account(key))
 	if err != nil {
 		return nil, err
 	}
@@ -178,9 +178,9 @@ func (r *Repository) runAgain(ctx context.Context, key crypto.Signer, in *Reposi
 	return answers, nil
 }
 
-// givenSince returns the ids of the private transactions that an account gave to the origin, and that ran there with success after a block.
-// It maps them to their ids in the origin.
-func (r *Repository) givenSince(old objectstore.Hash, account objectstore.Account) (map[objectstore.Hash]objectstore.Hash, error) {
+// contributedSince returns the ids of the private transactions that an account gave to the origin, and that ran there with success
+// after a block. It maps them to their ids in the origin.
+func (r *Repository) contributedSince(old objectstore.Hash, account objectstore.Account) (map[objectstore.Hash]objectstore.Hash, error) {
 	given := map[objectstore.Hash]objectstore.Hash{}
 	for id := r.ledger.Parts()[1].Newest; id != old; {
 		b, err := r.ledger.History().Read(id)
@@ -212,7 +212,7 @@ func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Bod
 	case h.Kind == sqlcontract.KindDeploy:
 		source, _ := t.Args["source"].(string)
 		_, modules := sqlcontract.SplitModules(t.Args)
-		return r.Deploy(ctx, key, "", h.Contract, source, With{Modules: modules})
+		return r.Deploy(ctx, key, "", h.Contract, source, DeployOptions{Modules: modules})
 	case h.Kind == sqlcontract.KindCall:
 		return r.Call(ctx, key, Call{Contract: h.Contract, Action: h.Action, Args: t.Args, GasLimit: h.GasLimit, provenance: t.First(), basis: basis})
 	}

@@ -15,16 +15,16 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Matter is the content of a request: a Call, a Deploy, a Merge, an Approve or a Change.
-type Matter interface {
+// RequestBody is the content of a request: a Call, a Deploy, a Merge, an Approve or a Change.
+type RequestBody interface {
 	ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error)
 }
 
-// Deploy requests that the source of a contract is put in force on a branch (empty: the current
+// Deploy requests that the source of a contract is deployed on a branch (empty: the current
 // one).
 type Deploy struct {
 	Branch, Contract, Source string
-	With
+	With                     // the DeployOptions
 }
 
 // Approve states that Source, a revision, may be merged into a branch (empty: the current one).
@@ -36,7 +36,7 @@ type Change struct{ dd.Change }
 // Ask makes a request for an account (empty: the account of the key) and signs it with the key.
 // Without a key (nil), the request has no signature yet. Ask does not run or store the request. It
 // fails if the request could not run with all signatures.
-func (r *Repository) Ask(ctx context.Context, key crypto.Signer, what Matter, as objectstore.Account) (request.Status, error) {
+func (r *Repository) Ask(ctx context.Context, key crypto.Signer, what RequestBody, as objectstore.Account) (request.Status, error) {
 	s, err := r.ledger.DD().Head()
 	if err == nil && as == "" {
 		as, _, err = s.Signer(nil, key)
@@ -93,7 +93,7 @@ func (r *Repository) askTransaction(ctx context.Context, s dd.State, as objectst
 	if err != nil {
 		return request.Request{}, err
 	}
-	by := signer{r: r, party: party{account: as}, record: rec}
+	by := signer{r: r, identity: identity{account: as}, record: rec}
 	if by.keys, err = s.Described(as); err != nil {
 		return request.Request{}, err
 	}

@@ -30,7 +30,7 @@ type Merge struct {
 }
 
 func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
-	by, err := r.asker(s, as, m.Into)
+	by, err := r.requestSigner(s, as, m.Into)
 	if err != nil {
 		return request.Request{}, err
 	}
@@ -39,8 +39,8 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	o, going := m.MergeOptions, m.Source == ""
 	if o.DryRun, o.Keep = true, true; going {
 		o.Consistent, o.Disclose = true, true // the merge could only open if the user allowed this
-		res, choices, err = r.opened(ctx, by, true, false)
-	} else if o, _, err = r.obey(o, m.Source, by.record); err == nil {
+		res, choices, err = r.computeOpenMerge(ctx, by, true, false)
+	} else if o, _, err = r.applyMergePolicy(o, m.Source, by.record); err == nil {
 		res, err = r.merge(ctx, by, m.Source, o)
 	}
 	if err == nil && len(m.Choices) > 0 {
@@ -62,7 +62,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	}
 	if len(res.Conflicts) > 0 {
 		if !going {
-			if err = r.nothingOpen(by.record); err == nil {
+			if err = r.checkNoOpenMerge(by.record); err == nil {
 				err = r.saveMerge(by.record.ID, ledger.OpenMerge{Source: res.Source, Account: as}, nil)
 			}
 		}
@@ -92,7 +92,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 
 // withChoices computes a merge again, with choices for its conflicts.
 func (r *Repository) withChoices(ctx context.Context, by signer, res MergeResult, more []request.Choice) (MergeResult, []merge.Choice, error) {
-	choices, lost, err := expand(more, res.Conflicts)
+	choices, lost, err := matchChoices(more, res.Conflicts)
 	if err == nil {
 		err = refuseGivenUp(lost, res.Source)
 	}
@@ -100,19 +100,19 @@ func (r *Repository) withChoices(ctx context.Context, by signer, res MergeResult
 		return res, nil, err
 	}
 	seen := res.Target
-	res, err = r.consistent(ctx, by, res.Source, seen, choices, false)
+	res, err = r.mergeWithChoices(ctx, by, res.Source, seen, choices, false)
 	res.Target = seen // the request names the head for which the choices were made
 	return res, choices, err
 }
 
-// asker returns the signer of a merge that an account asks for. The account needs the right to write
+// requestSigner returns the signer of a merge that an account asks for. The account needs the right to write
 // on the branch. The signer makes no block.
-func (r *Repository) asker(s dd.State, as objectstore.Account, into string) (signer, error) {
-	by, err := r.previewer(into)
+func (r *Repository) requestSigner(s dd.State, as objectstore.Account, into string) (signer, error) {
+	by, err := r.previewSigner(into)
 	if err != nil {
 		return by, err
 	}
-	by.choose = []objectstore.Account{as}
+	by.choosers = []objectstore.Account{as}
 	return by, r.ledger.MayWrite(s, as, by.record)
 }
 
@@ -122,18 +122,18 @@ func (r *Repository) runMerge(ctx context.Context, producer crypto.Signer, st re
 	if err != nil {
 		return err
 	}
-	if by.asked, err = r.answers(by, st); err != nil {
+	if by.mergeRequest, err = r.requestToRecord(by, st); err != nil {
 		return err
 	}
-	if by.asked == nil {
-		by.choose = append(by.choose, st.Account)
+	if by.mergeRequest == nil {
+		by.choosers = append(by.choosers, st.Account)
 	} else {
-		by.choose = []objectstore.Account{st.Account}
+		by.choosers = []objectstore.Account{st.Account}
 	}
 	m := st.Merging()
 	res, err := r.mergeBlock(ctx, by, m.Source, "", optionsOf(m))
 	if err == nil {
-		err = outdated(res, st)
+		err = checkChoicesCurrent(res, st)
 	}
 	if err != nil {
 		return err
@@ -144,11 +144,11 @@ func (r *Repository) runMerge(ctx context.Context, producer crypto.Signer, st re
 
 // optionsOf returns the options of a requested merge.
 func optionsOf(m request.Merging) MergeOptions {
-	return MergeOptions{Consistent: m.ByCell, Automatic: !m.ByCell, Strict: m.Strict, NoFF: m.NoFF, Disclose: m.Disclose, requested: true, seen: m.Target, choices: m.Choices}
+	return MergeOptions{Consistent: m.ByCell, Automatic: !m.ByCell, Strict: m.Strict, NoFF: m.NoFF, Disclose: m.Disclose, requested: true, choicesAt: m.Target, choices: m.Choices}
 }
 
-// outdated returns AG0734 if the choices of a request are not exactly those that its merge needs now.
-func outdated(res MergeResult, st request.Status) (err error) {
+// checkChoicesCurrent returns AG0734 if the choices of a request are not exactly those that its merge needs now.
+func checkChoicesCurrent(res MergeResult, st request.Status) (err error) {
 	again := fmt.Sprintf("Nothing was merged. Ask for the merge again: aergo request merge %s --into %s --consistent", st.Merging().Source.Short(), st.Branch)
 	if len(res.unused) > 0 {
 		gone := make([]Conflict, len(res.unused))
@@ -158,7 +158,7 @@ func outdated(res MergeResult, st request.Status) (err error) {
 				return err
 			}
 		}
-		return fault.New(fault.MergeRequestOutdated, again, "branch %s has changed since the request was made: %s", st.Branch, paths(gone))
+		return fault.New(fault.MergeRequestOutdated, again, "branch %s has changed since the request was made: %s", st.Branch, conflictPaths(gone))
 	}
 	if len(res.Conflicts) > 0 {
 		return fault.New(fault.MergeRequestOutdated, again, "branch %s has changed since the request was made: the merge has %s", st.Branch, openConflicts(res.Conflicts))
@@ -185,16 +185,16 @@ func (r *Repository) dropMerged() error {
 	return r.pipeline.Update(func(b objectstore.Batch) error { return request.Drop(r.ledger, b, gone...) })
 }
 
-// mergesAlone tells whether a server may make a requested merge without review by a person. The requesting account must have the
+// mayMergeUnattended reports whether a server may make a requested merge without review by a person. The requesting account must have the
 // right to merge, and other accounts must have approved.
-func (r *Repository) mergesAlone(by signer, st request.Status) (bool, error) {
+func (r *Repository) mayMergeUnattended(by signer, st request.Status) (bool, error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return false, err
 	}
 	err = dd.Decide(state, ledger.Question(dd.RightMerge, st.Account, by.record))
 	if err == nil {
-		err = r.nothingOpen(by.record)
+		err = r.checkNoOpenMerge(by.record)
 	}
 	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
 		return false, nil
@@ -206,10 +206,10 @@ func (r *Repository) mergesAlone(by signer, st request.Status) (bool, error) {
 	return missing == 0, err
 }
 
-// answers returns the request for the merge record, if a machine makes the merge and the account
+// requestToRecord returns the request for the merge record, if a machine makes the merge and the account
 // that asks has the right to merge. Otherwise the account that runs the request decides about the
 // merge.
-func (r *Repository) answers(by signer, st request.Status) (*request.Status, error) {
+func (r *Repository) requestToRecord(by signer, st request.Status) (*request.Status, error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return nil, err
@@ -229,12 +229,12 @@ func (r *Repository) answers(by signer, st request.Status) (*request.Status, err
 // openConflicts returns the number of conflicts and the paths of the first ones, as text.
 func openConflicts(list []Conflict) string {
 	if len(list) == 1 {
-		return "1 open conflict, " + paths(list)
+		return "1 open conflict, " + conflictPaths(list)
 	}
-	return fmt.Sprintf("%d open conflicts, %s", len(list), paths(list))
+	return fmt.Sprintf("%d open conflicts, %s", len(list), conflictPaths(list))
 }
 
-func paths(list []Conflict) string {
+func conflictPaths(list []Conflict) string {
 	const most = 5
 	var names []string
 	for _, c := range list[:min(most, len(list))] {

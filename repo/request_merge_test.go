@@ -177,7 +177,7 @@ func TestServerMerges(t *testing.T) {
 		s.grant(role, "*", who)
 	}
 	s.protect("main", ledger.Protection{Approvals: 1})
-	asks := func(who string, what repo.Matter) repo.Answer {
+	asks := func(who string, what repo.RequestBody) repo.Answer {
 		t.Helper()
 		st, err := s.Ask(ctx, keyOf(who), what, "")
 		if err != nil {

@@ -180,7 +180,7 @@ func TestForgedSignaturesOfABoard(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	ask := func(who string, what repo.Matter) request.Request {
+	ask := func(who string, what repo.RequestBody) request.Request {
 		t.Helper()
 		p, err := s.Ask(ctx, keyOf(who), what, account)
 		if err != nil {
@@ -278,7 +278,7 @@ func TestRequestsInAFile(t *testing.T) {
 	s.tea(10)
 	s.grant(dd.Writer, "*", "bob")
 	s.branch("eu")
-	ask := func(s *story, by string, what repo.Matter) request.Request {
+	ask := func(s *story, by string, what repo.RequestBody) request.Request {
 		t.Helper()
 		p, err := s.Ask(ctx, keyOf(by), what, "")
 		if err != nil {

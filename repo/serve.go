@@ -9,7 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-func (s Node) server() replicate.Server { return s.replica().Server(s.key, s.all) }
+func (s Node) server() replicate.Server { return s.replica().Server(s.key, s.unpublished) }
 
 // Readable implements sync.Repository.
 func (s Node) Readable(key []byte) (sync.Readable, error) { return s.server().Readable(key) }
@@ -26,7 +26,7 @@ func (s Node) Files(key []byte, writes bool) (sync.Files, error) {
 	return s.server().Files(key, writes)
 }
 
-// Names tells whether a file is named by a block that this view may read.
+// Names reports whether a file is named by a block that this view may read.
 func (s Node) Names(file objectstore.Hash) (bool, error) { return s.server().Names(file) }
 
 // NoteFile notes that an account has uploaded a stored file. Accept refuses calls that name the uploads of other accounts.
@@ -34,11 +34,11 @@ func (s Node) NoteFile(by objectstore.Account, name objectstore.Hash) error {
 	return s.server().NoteFile(by, name)
 }
 
-// KeepGitTag stores the signed Git tag of a branch's head, so that it goes to other copies with the head statement. It ignores a
+// KeepGitTag stores the signed Git tag of a branch's head, so that it goes to other replicas with the head statement. It ignores a
 // tag that is older than the stored one, or that no key of the newest head statement has signed.
 func (s Node) KeepGitTag(id branch.ID, tag []byte) error { return s.server().KeepGitTag(id, tag) }
 
-// Take creates a copy of a ledger in dir from a pushed stream, and returns a verdict for each branch. It
+// Take creates a replica of a ledger in dir from a pushed stream, and returns a verdict for each branch. It
 // executes no transactions.
 func Take(ctx context.Context, dir string, from *sync.Reader) ([]sync.Verdict, error) {
 	r, did, err := Clone(ctx, dir, objectstore.Hash{}, replicate.Stream(from), FetchOptions{}, Options{})

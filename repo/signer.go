@@ -16,48 +16,48 @@ import (
 
 // signer has the keys that sign transactions and blocks on a branch.
 type signer struct {
-	r      *Repository
-	party        // signs transactions
-	sealer party // makes the blocks
-	record branch.Record
-	state  objectstore.Hash        // state of the head, whose contracts the transaction is for
-	offer  uint64                  // price to which the transactions agree
-	nobody bool                    // preview: needs no right, and its block is never stored
-	choose []objectstore.Account   // accounts that must have the right to make the choices of the merge
-	asked  *request.Status         // the request for the next merge, if somebody signed it before
-	turn   *validator.BlockContext // round in a council; nil: the signer makes the blocks alone
+	r            *Repository
+	identity              // signs transactions
+	sealer       identity // makes the blocks
+	record       branch.Record
+	state        objectstore.Hash        // state of the head, whose contracts the transaction is for
+	offer        uint64                  // price to which the transactions agree
+	preview      bool                    // preview: needs no right, and its block is never stored
+	choosers     []objectstore.Account   // accounts that must have the right to make the choices of the merge
+	mergeRequest *request.Status         // the request for the next merge, if somebody signed it before
+	round        *validator.BlockContext // consensus round; nil: the signer makes the blocks alone
 }
 
-// party is an account that signs with a key.
-type party struct {
+// identity is an account that signs with a key.
+type identity struct {
 	key     crypto.Signer
 	account objectstore.Account
 	keys    []byte // descriptor by which the account signs
 }
 
-func partyOf(state dd.State, key crypto.Signer) (p party, err error) {
+func identityOf(state dd.State, key crypto.Signer) (p identity, err error) {
 	p.key = key
 	p.account, p.keys, err = state.Signer(nil, key)
 	return p, err
 }
 
 // sealerFor returns the party that signs the blocks of a producer: Options.Sealer if it has the producer's key, otherwise asks.
-func (r *Repository) sealerFor(state dd.State, producer objectstore.Account, asks party) (party, error) {
+func (r *Repository) sealerFor(state dd.State, producer objectstore.Account, asks identity) (identity, error) {
 	if r.sealer == nil {
 		return asks, nil
 	}
-	p, err := partyOf(state, r.sealer)
+	p, err := identityOf(state, r.sealer)
 	if err == nil && p.account != producer {
 		p = asks
 	}
 	return p, err
 }
 
-// makerOf returns the party that signs the blocks of a branch for the requests of asks.
-func (r *Repository) makerOf(state dd.State, rec branch.Record, asks party) (party, error) {
+// producerOf returns the party that signs the blocks of a branch for the requests of asks.
+func (r *Repository) producerOf(state dd.State, rec branch.Record, asks identity) (identity, error) {
 	known, registered, err := state.Branch(rec.ID)
 	if err != nil {
-		return party{}, err
+		return identity{}, err
 	}
 	if registered {
 		return r.sealerFor(state, known.Producer, asks)
@@ -71,15 +71,15 @@ func (r *Repository) signer(key crypto.Signer, name string) (signer, error) {
 	if err != nil {
 		return signer{}, err
 	}
-	s, err := r.sealing(key, rec)
+	s, err := r.signerOn(key, rec)
 	if err == nil {
 		s.state, err = r.ledger.HeadState(rec.ID)
 	}
 	return s, err
 }
 
-// sealing prepares a key to make the blocks of a branch.
-func (r *Repository) sealing(key crypto.Signer, rec branch.Record) (signer, error) {
+// signerOn prepares a key to make the blocks of a branch.
+func (r *Repository) signerOn(key crypto.Signer, rec branch.Record) (signer, error) {
 	if _, err := keys.PublicKey(key); err != nil {
 		return signer{}, err
 	}
@@ -87,15 +87,15 @@ func (r *Repository) sealing(key crypto.Signer, rec branch.Record) (signer, erro
 	if err != nil {
 		return signer{}, err
 	}
-	asks, err := partyOf(state, key)
+	asks, err := identityOf(state, key)
 	if err != nil {
 		return signer{}, err
 	}
-	s := signer{r: r, party: asks, record: rec, choose: []objectstore.Account{asks.account}}
+	s := signer{r: r, identity: asks, record: rec, choosers: []objectstore.Account{asks.account}}
 	if s.offer, err = state.Offer(rec.ID); err != nil {
 		return signer{}, err
 	}
-	s.sealer, err = r.makerOf(state, rec, asks)
+	s.sealer, err = r.producerOf(state, rec, asks)
 	return s, err
 }
 
@@ -111,7 +111,7 @@ func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
 func (s signer) sign(q sqlcontract.Request) (sqlcontract.VerifiedTransaction, error) {
 	q, err := s.complete(q)
 	if err == nil {
-		err = s.r.stored(q.Args)
+		err = s.r.checkFilesStored(q.Args)
 	}
 	if err != nil {
 		return sqlcontract.VerifiedTransaction{}, err
@@ -119,8 +119,8 @@ func (s signer) sign(q sqlcontract.Request) (sqlcontract.VerifiedTransaction, er
 	return s.r.ledger.Verifier().Sign(q, s.key, s.r.random)
 }
 
-// previewer returns a signer without a key, which can only compute a preview.
-func (r *Repository) previewer(name string) (signer, error) {
+// previewSigner returns a signer without a key, which can only compute a preview.
+func (r *Repository) previewSigner(name string) (signer, error) {
 	rec, err := r.ledger.Record(name)
 	if err != nil {
 		return signer{}, err
@@ -130,6 +130,6 @@ func (r *Repository) previewer(name string) (signer, error) {
 		return signer{}, err
 	}
 	key := ed25519.NewKeyFromSeed(seed)
-	me := party{key: key, account: keys.Account(key)}
-	return signer{r: r, party: me, sealer: me, record: rec, nobody: true}, nil
+	me := identity{key: key, account: keys.Account(key)}
+	return signer{r: r, identity: me, sealer: me, record: rec, preview: true}, nil
 }

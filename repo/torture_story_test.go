@@ -233,7 +233,7 @@ func (s *saga) survived(states []string, step int, acknowledged, full bool) (err
 	return nil
 }
 
-// goOn returns the condition of a torture's loop. The loop runs until it has counted short faults, or AERGO_TIMES faults, and until
+// continueMerge returns the condition of a torture's loop. The loop runs until it has counted short faults, or AERGO_TIMES faults, and until
 // AERGO_SOAK is over.
 func goOn(short int) func(count int) bool {
 	if n, err := strconv.Atoi(os.Getenv("AERGO_TIMES")); err == nil {

@@ -27,7 +27,7 @@ func (r *Repository) Typed(ctx context.Context, branch, sql string, args ...any)
 		if err != nil {
 			return Call{}, err
 		}
-		return r.called(ctx, c, branch, args)
+		return r.callOfStatement(ctx, c, branch, args)
 	}
 	state, err := r.ledger.StateOf(branch)
 	if err != nil {
@@ -106,7 +106,7 @@ func (t *Transaction) Query(ctx context.Context, r *Repository, sql string, args
 			return rows, e
 		}
 		if err != nil || t.contract != "" && t.contract != typed.Contract {
-			if e := t.apart(sql); e != nil {
+			if e := t.noteUnrepeatable(sql); e != nil {
 				return nil, errors.Join(e, rows.Close())
 			}
 			return rows, nil
@@ -144,13 +144,13 @@ func (t *Transaction) onlyReturns(r *Repository, at branch.Block, c *sqlcontract
 
 // callReadOnly runs such an action. Commit cannot check its rows, so the transaction must not write.
 func (t *Transaction) callReadOnly(ctx context.Context, r *Repository, c *sqlcontract.CallStatement, args []any) (*sqlcontract.Rows, error) {
-	call, err := r.called(ctx, c, t.Block.String(), args)
+	call, err := r.callOfStatement(ctx, c, t.Block.String(), args)
 	if err != nil {
 		return nil, err
 	}
 	receipt, err := r.CallReadOnly(ctx, t.Block.String(), t.who, call)
 	if err == nil {
-		err = t.apart(c.Text)
+		err = t.noteUnrepeatable(c.Text)
 	}
 	if err != nil {
 		return nil, err
@@ -158,8 +158,8 @@ func (t *Transaction) callReadOnly(ctx context.Context, r *Repository, c *sqlcon
 	return sqlcontract.Answer{Columns: receipt.Columns, Rows: receipt.Rows}.Result(ctx), nil
 }
 
-// apart notes a query that Commit cannot repeat. A transaction that writes must not have one.
-func (t *Transaction) apart(sql string) error {
+// noteUnrepeatable notes a query that Commit cannot repeat. A transaction that writes must not have one.
+func (t *Transaction) noteUnrepeatable(sql string) error {
 	if t.writes {
 		return t.cannotRepeat(sql)
 	}
@@ -196,7 +196,7 @@ func (t *Transaction) try(r *Repository, at branch.Block, more bool) (sqlcontrac
 }
 
 func (t *Transaction) tryAt(r *Repository, at branch.Block, more bool, now time.Time) (sqlcontract.Answer, error) {
-	by, err := r.previewer(t.Branch)
+	by, err := r.previewSigner(t.Branch)
 	if err != nil {
 		return sqlcontract.Answer{}, err
 	}
@@ -215,7 +215,7 @@ func (t *Transaction) tryAt(r *Repository, at branch.Block, more bool, now time.
 	if err != nil {
 		return answer, err
 	}
-	return answer, refusal(receipt)
+	return answer, receiptError(receipt)
 }
 
 func (t *Transaction) call() Call {

@@ -11,8 +11,8 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// called gives the call of a CALL statement.
-func (r *Repository) called(ctx context.Context, c *sqlcontract.CallStatement, branch string, params []any) (Call, error) {
+// callOfStatement gives the call of a CALL statement.
+func (r *Repository) callOfStatement(ctx context.Context, c *sqlcontract.CallStatement, branch string, params []any) (Call, error) {
 	contract, _, err := r.ledger.Contract(branch, c.Contract)
 	if err != nil {
 		return Call{}, err

@@ -42,7 +42,7 @@ func (r *Repository) replayedCount(ctx context.Context, res Result) (int, error)
 	if at < 0 || len(block.Parents) != 1 {
 		return 0, errors.New("a merge has brought its transaction")
 	}
-	by, err := r.previewer(res.Branch)
+	by, err := r.previewSigner(res.Branch)
 	if err != nil {
 		return 0, err
 	}

@@ -6,5 +6,5 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// writable tells whether this user can write to a folder.
+// writable reports whether this user can write to a folder.
 func writable(dir string) bool { return unix.Access(dir, unix.W_OK) == nil }

@@ -117,7 +117,7 @@ func (a *app) sayRan(r *repo.Repository) error {
 			continue
 		}
 		answers := []repo.Answer{{Waiting: true}}
-		if err := r.Node(nil).Carried(a.ctx, []request.Request{st.Request}, answers); err != nil {
+		if err := r.Node(nil).AwaitForwarded(a.ctx, []request.Request{st.Request}, answers); err != nil {
 			return err
 		}
 		a.answer(answers[0], false)

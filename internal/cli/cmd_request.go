@@ -43,7 +43,7 @@ func (a *app) requestCommand() *ucli.Command {
 }
 
 // ask makes the request that the user wrote after aergo request, and prints it.
-func (a *app) ask(r *repo.Repository, what repo.Matter) error {
+func (a *app) ask(r *repo.Repository, what repo.RequestBody) error {
 	st, err := a.makeRequest(r, what)
 	if err != nil {
 		return err
@@ -55,7 +55,7 @@ func (a *app) ask(r *repo.Repository, what repo.Matter) error {
 	return a.leave(r, out, st)
 }
 
-func (a *app) makeRequest(r *repo.Repository, what repo.Matter) (request.Status, error) {
+func (a *app) makeRequest(r *repo.Repository, what repo.RequestBody) (request.Status, error) {
 	key, as, err := a.asks()
 	if err != nil {
 		return request.Status{}, err

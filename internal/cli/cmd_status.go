@@ -151,7 +151,7 @@ func (a *app) togetherText(s repo.Status) string {
 }
 
 // conductLines describes problems with the producers of the current branch, and their remedies.
-func (a *app) conductLines(t *repo.Together) (lines [][]string) {
+func (a *app) conductLines(t *repo.ValidatorStatus) (lines [][]string) {
 	for _, liar := range t.Liars {
 		text := a.Who(liar) + " has lied and lost its seat. Take it off the list: aergo branch protect"
 		if slices.Contains(t.Members, liar) {

@@ -124,7 +124,7 @@ func (a *app) attach(dir, given string, behind bool) (address string, err error)
 	if err := a.goodStore(address); err != nil {
 		return "", err
 	}
-	a.repo, err = repo.Attach(dir, repo.Kept{Address: address, Behind: behind}, key, repo.Options{Bucket: bucket.Open})
+	a.repo, err = repo.Attach(dir, repo.BucketConfig{Address: address, Behind: behind}, key, repo.Options{Bucket: bucket.Open})
 	return address, err
 }
 
@@ -143,7 +143,7 @@ func (a *app) cloneStore(c *ucli.Context) error {
 		return err
 	}
 	given := cmp.Or(c.Args().Get(1), path.Base(filepath.ToSlash(address)))
-	r, err := repo.Restore(a.path(given), repo.Kept{Address: address}, id, repo.Options{Bucket: bucket.Open})
+	r, err := repo.Restore(a.path(given), repo.BucketConfig{Address: address}, id, repo.Options{Bucket: bucket.Open})
 	if err != nil {
 		return err
 	}
@@ -207,7 +207,7 @@ func (a *app) storeTake(c *ucli.Context) error {
 		return err
 	}
 	a.repo = r
-	at, err := r.Node(nil).Elsewhere()
+	at, err := r.Node(nil).BucketStatus()
 	if err != nil {
 		return err
 	}
@@ -262,7 +262,7 @@ func (a *app) storeCache(c *ucli.Context) error {
 		return err
 	}
 	a.repo = r
-	at, err := r.Node(nil).Elsewhere()
+	at, err := r.Node(nil).BucketStatus()
 	if err != nil {
 		return err
 	}
@@ -350,14 +350,14 @@ func (a *app) storeStandby(c *ucli.Context, r *repo.Repository) error {
 }
 
 func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
-	at, err := r.Node(nil).Elsewhere()
+	at, err := r.Node(nil).BucketStatus()
 	if err != nil {
 		return err
 	}
 	if at == nil {
 		return fault.New(fault.StoreInUse, "aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
 	}
-	if err := r.Node(nil).MendStore(a.ctx); err != nil {
+	if err := r.Node(nil).RepairStore(a.ctx); err != nil {
 		return err
 	}
 	a.Done("%s has the whole ledger as it is here, and nothing older.", at.Address)
@@ -365,7 +365,7 @@ func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
 }
 
 // storeText describes the state of the ledger's store for aergo status.
-func storeText(at *repo.Elsewhere, problems []health.Problem) string {
+func storeText(at *repo.BucketStatus, problems []health.Problem) string {
 	address := at.Address
 	if at.Cold > 0 {
 		address += " (" + human.Size(at.Cold) + " only there)"

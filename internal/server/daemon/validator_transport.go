@@ -37,7 +37,7 @@ const maxQueued = 64
 func (o ledgerService) runValidator(ctx context.Context, key crypto.Signer, log *slog.Logger) {
 	v := newValidatorTransport(ctx, o.Repository, key, log)
 	defer v.ended.Wait()
-	o.Node(key).Sit(ctx, v.send, func(err error) { log.Warn("the producers of a branch", "error", err) })
+	o.Node(key).RunValidator(ctx, v.send, func(err error) { log.Warn("the producers of a branch", "error", err) })
 }
 
 func newValidatorTransport(ctx context.Context, r *repo.Repository, key crypto.Signer, log *slog.Logger) *validatorTransport {

@@ -141,7 +141,7 @@ func (l Ledger) Await(ctx context.Context, list []request.Request, answers []rep
 	}
 	ctx, cancel := context.WithTimeout(ctx, producerTimeout)
 	defer cancel()
-	return l.Node(nil).Carried(ctx, list, answers)
+	return l.Node(nil).AwaitForwarded(ctx, list, answers)
 }
 
 // ProducerFollows reports whether one of the replicas that follow this server makes the blocks of main in its place. That

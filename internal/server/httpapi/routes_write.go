@@ -145,7 +145,7 @@ func writeRoutes(api huma.API) {
 }
 
 // prepare makes an unsigned request for the holder of a key to sign.
-func (c *call) prepare(ctx context.Context, key []byte, what repo.Matter) (out Prepared, err error) {
+func (c *call) prepare(ctx context.Context, key []byte, what repo.RequestBody) (out Prepared, err error) {
 	l := c.view.Ledger()
 	if _, err := keys.PublicKey(keys.Public(key)); err != nil {
 		return out, err

@@ -463,7 +463,7 @@ func (h *Host) writeEntry(place string, r *repo.Repository, stamp string) error 
 		return err
 	} // otherwise the clone is incomplete: nobody can read it, but its bytes count against the quota
 	away, err := r.Files().Away()
-	far, failed := r.Ledger().Store().Far()
+	far, failed := r.Ledger().Store().BucketStatus()
 	if err = errors.Join(err, failed); err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func (h *Host) hasForeignData(place, log string) (bool, error) {
 	if log == "" || !hasDatabase(dir) {
 		return false, nil
 	}
-	var at repo.Kept
+	var at repo.BucketConfig
 	data, err := os.ReadFile(filepath.Join(dir, ".aergo", "store"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return true, nil
@@ -100,7 +100,7 @@ func (h *Host) openShared(place string) (*repo.Repository, error) {
 	if hasDatabase(dir) {
 		return repo.Open(dir, o)
 	}
-	return repo.Restore(dir, repo.Kept{Address: h.store.addressOf(place, log), Hosts: h.store.public}, objectstore.Hash{}, o)
+	return repo.Restore(dir, repo.BucketConfig{Address: h.store.addressOf(place, log), Hosts: h.store.public}, objectstore.Hash{}, o)
 }
 
 // adopt sends the ledger in the folder of a place to the store. Each attempt writes a log with a new name, and one object gives
@@ -121,7 +121,7 @@ func (h *Host) adopt(place string, o repo.Options) (*repo.Repository, error) {
 	if e.Directory.IsZero() { // a push has not brought all of it
 		return nil, answers.Denied()
 	}
-	r, err := repo.Attach(dir, repo.Kept{Address: h.store.addressOf(place, log), Hosts: h.store.public}, h.store.key, o)
+	r, err := repo.Attach(dir, repo.BucketConfig{Address: h.store.addressOf(place, log), Hosts: h.store.public}, h.store.key, o)
 	if err != nil {
 		return nil, err
 	}

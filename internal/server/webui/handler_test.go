@@ -112,7 +112,7 @@ func (s *shop) get(who, path string) (status int, text string) {
 }
 
 // asks has somebody ask for something that waits.
-func (s *shop) asks(who string, what repo.Matter) {
+func (s *shop) asks(who string, what repo.RequestBody) {
 	s.Helper()
 	st, err := s.Ask(context.Background(), keyOf(who), what, "")
 	if err == nil {

@@ -34,7 +34,7 @@ const lookBack = 100
 
 // producers returns nil for a branch with one producer.
 func (v *visit) producers(b ledger.Branch) (*Producers, error) {
-	t, err := v.repo.Node(nil).Together(b.ID)
+	t, err := v.repo.Node(nil).ValidatorStatus(b.ID)
 	if err != nil || t == nil {
 		return nil, err
 	}

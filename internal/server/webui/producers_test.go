@@ -61,7 +61,7 @@ func TestProducers(t *testing.T) {
 	defer end()
 	sit := func(r, to *repo.Repository, key crypto.Signer) {
 		works.Go(func() {
-			r.Node(key).Sit(ctx, func(_ objectstore.Account, message []byte) {
+			r.Node(key).RunValidator(ctx, func(_ objectstore.Account, message []byte) {
 				works.Go(func() { _ = to.Node(key).Hear(must(keys.PublicKey(key)), message) })
 			}, func(error) {})
 		})

@@ -223,7 +223,7 @@ func (s Side) oneProducer() bool {
 	if err != nil {
 		return false
 	}
-	several, err := s.Node(nil).Together(b.ID)
+	several, err := s.Node(nil).ValidatorStatus(b.ID)
 	return err == nil && several == nil
 }
 

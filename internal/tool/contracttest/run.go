@@ -326,7 +326,7 @@ func (w *world) deploy(name string) error {
 	if err != nil {
 		return err
 	}
-	_, err = w.repo.Deploy(w.ctx, w.owner, w.real(w.branch), name, source, repo.With{Modules: modules})
+	_, err = w.repo.Deploy(w.ctx, w.owner, w.real(w.branch), name, source, repo.DeployOptions{Modules: modules})
 	return err
 }
 

@@ -211,7 +211,7 @@ func (c *Collector) collectIfDue() error {
 	return err
 }
 
-// expired tells whether a block has been unneeded for Retention. If the block is found for the first
+// expired reports whether a block has been unneeded for Retention. If the block is found for the first
 // time, due notes the time.
 func (c *Collector) expired(batch objectstore.Batch, id objectstore.Hash, now int64) (bool, error) {
 	since, err := c.ledger.Store().Index(unreachableKey(id))
@@ -319,7 +319,7 @@ func (c *Collector) collectTrees(dry bool, g *Garbage) error {
 	return err
 }
 
-// collectFiles removes the chunks that no file of this copy has.
+// collectFiles removes the chunks that no file of this replica has.
 func (c *Collector) collectFiles(ctx context.Context, dry bool) (files.Garbage, error) {
 	if empty, err := c.files.Empty(); err != nil || empty {
 		return files.Garbage{}, err

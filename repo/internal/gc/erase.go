@@ -57,7 +57,7 @@ func (c *Collector) EraseAfter(err *error) {
 	}
 }
 
-// eraseExclusively deletes erased values. files tells whether files may have the bytes still.
+// eraseExclusively deletes erased values. files reports whether files may have the bytes still.
 func (c *Collector) eraseExclusively() (files bool, err error) {
 	defer c.pipeline.Exclusive()()
 	due, err := marks.ErasePending.IsSet(c.ledger.Store())
@@ -84,7 +84,7 @@ func (c *Collector) eraseExclusively() (files bool, err error) {
 	return marks.PurgePending.IsSet(c.ledger.Store())
 }
 
-// ChangesErased tells whether a new block changes a row with an erased value.
+// ChangesErased reports whether a new block changes a row with an erased value.
 func (c *Collector) ChangesErased(s *sqlcontract.Session) bool {
 	rows, err := c.lastHeldRows()
 	if err != nil || len(rows) == 0 {
@@ -240,7 +240,7 @@ func (c *Collector) findErased(gone map[objectstore.Hash]bool) (blocks []branch.
 	return blocks, rows, nil
 }
 
-// erasedInStates returns the rows with erased values in the states of a shallow copy, which lacks the older change lists.
+// erasedInStates returns the rows with erased values in the states of a shallow replica, which lacks the older change lists.
 func (c *Collector) erasedInStates(gone map[objectstore.Hash]bool) (rows []ledger.HeldRow, err error) {
 	if some, err := c.ledger.Partial(); err != nil || !some || len(gone) == 0 {
 		return nil, err

@@ -132,7 +132,7 @@ func (r *Replica) writeFiles(ctx context.Context, to io.Writer, of []sync.Head, 
 			}
 			ids, err := r.files.Parts(name)
 			if errors.Is(err, objectstore.ErrNotFound) {
-				continue // this copy does not have it
+				continue // this replica does not have it
 			}
 			if err != nil {
 				return err

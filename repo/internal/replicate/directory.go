@@ -25,7 +25,7 @@ type Taken struct {
 	// producer or the producer made two chains. Then blocks of branches are invalid if they name a
 	// directory block outside of the chain. Their transactions must be submitted again.
 	Left bool
-	// Notices lists branches of which this copy is outdated.
+	// Notices lists branches of which this replica is outdated.
 	Notices []ledger.Notice
 	// Fork is a new proof that the producer of the directory made two chains, or nil.
 	Fork *dd.Fork
@@ -214,7 +214,7 @@ func (r *Replica) FollowRenames(b objectstore.Batch, before, after dd.State) (re
 	return renamed, deleted, nil
 }
 
-// followErased notes that a directory from another copy erases more values.
+// followErased notes that a directory from another replica erases more values.
 func (r *Replica) followErased(b objectstore.Batch, before, after dd.State) error {
 	was, err1 := before.ErasedIDs()
 	is, err2 := after.ErasedIDs()
@@ -257,7 +257,7 @@ func readChains(from *sync.Reader) (list []chain, next any, err error) {
 	}
 }
 
-// startsAtGenesis tells whether the chain can begin at block 0. It verifies nothing.
+// startsAtGenesis reports whether the chain can begin at block 0. It verifies nothing.
 func (c chain) startsAtGenesis() bool {
 	if len(c.blocks) == 0 {
 		return false

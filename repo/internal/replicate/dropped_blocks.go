@@ -26,7 +26,7 @@ type Left struct {
 	// Lost is the number of calls and merges that the branch does not have any more, and that cannot run
 	// again as they were signed. Some were signed for another branch, and came with its blocks.
 	Lost int
-	// Unread is the number of dropped blocks whose transactions are unknown, because this copy has only their headers.
+	// Unread is the number of dropped blocks whose transactions are unknown, because this replica has only their headers.
 	Unread int
 }
 
@@ -184,7 +184,7 @@ func (e epoch) supersedes(h sync.Head, ours objectstore.Hash) (bool, error) {
 	return !old, err
 }
 
-// droppable returns the blocks that are on the line of left but not on the line of kept, newest first. It
+// droppable returns the blocks that are in the first-parent history of left but not in the first-parent history of kept, newest first. It
 // returns none unless all of them were made before the present epoch and kept contains the last anchor.
 // Some may still be ancestors of kept, through a merged branch that began at them.
 func (e epoch) droppable(left, kept objectstore.Hash) ([]branch.Block, error) {
@@ -208,9 +208,9 @@ func (e epoch) droppable(left, kept objectstore.Hash) ([]branch.Block, error) {
 	}
 }
 
-// compareHeads compares the local head of a branch with the head in another copy. news is false if there is nothing to take. given
-// has the local blocks to drop in favour of the present producer's blocks. compared fails if both copies have new blocks.
-func (in *receiver) compareHeads(rec branch.Record, ours objectstore.Hash, h sync.Head) (given []branch.Block, news bool, err error) {
+// compareHeads compares the local head of a branch with the head in another replica. newer is false if there is nothing to take. given
+// has the local blocks to drop in favour of the present producer's blocks. It fails if both replicas have new blocks.
+func (in *receiver) compareHeads(rec branch.Record, ours objectstore.Hash, h sync.Head) (given []branch.Block, newer bool, err error) {
 	if ours.IsZero() || ours == h.Block {
 		return nil, true, nil
 	}
@@ -226,11 +226,11 @@ func (in *receiver) compareHeads(rec branch.Record, ours objectstore.Hash, h syn
 				return given, true, err
 			}
 		} else if old, err := e.droppable(h.Block, ours); err != nil || len(old) > 0 {
-			return nil, false, err // the other copy does not know the present producer yet
+			return nil, false, err // the other replica does not know the present producer yet
 		}
 	}
 	if old, err := ledger.Before(in.ledger.History(), h.Block, ours); err != nil || old {
-		return nil, false, err // the other copy is older, or does not have our blocks yet
+		return nil, false, err // the other replica is older, or does not have our blocks yet
 	}
 	on, err := in.ledger.History().IsAncestor(ours, h.Block)
 	if err == nil && !on {
@@ -239,8 +239,8 @@ func (in *receiver) compareHeads(rec branch.Record, ours objectstore.Hash, h syn
 	return nil, on, err
 }
 
-// fromOldEpoch reports whether a block comes from a copy that still follows an earlier producer of the branch and the
-// directory: the block names a directory block that is off the present chain. The blocks of such a copy are ignored.
+// fromOldEpoch reports whether a block comes from a replica that still follows an earlier producer of the branch and the
+// directory: the block names a directory block that is off the present chain. The blocks of such a replica are ignored.
 func (in *receiver) fromOldEpoch(b sync.Block) (bool, error) {
 	if b.Is.Ledger != in.ledger.ID() {
 		return false, nil
@@ -272,7 +272,7 @@ func (in *receiver) reportUnmoved(is *FetchedBranch) error {
 	return err
 }
 
-// divergedError returns the error for a branch that got different new blocks in two copies.
+// divergedError returns the error for a branch that got different new blocks in two replicas.
 func (in *receiver) divergedError(rec branch.Record, ours, theirs objectstore.Hash) error {
 	base, err := in.ledger.History().Fork(ours, theirs)
 	if err != nil {

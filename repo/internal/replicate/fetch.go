@@ -47,9 +47,9 @@ type FetchOptions struct {
 	admitBranch    func(h sync.Head) error                    // decides whether a branch is fetched; nil means all branches
 	pusher         objectstore.Account                        // the pushing account; its own new branches may be empty
 	mayNameFile    func(branch.Block, objectstore.Hash) error // decides whether a block may name a file; nil means yes
-	probeDirectory bool                                       // find out whether the source has the newest directory block, see Fetched.directory
+	probeDirectory bool                                       // find out whether the source has the newest directory block, see Fetched.commonDirectory
 	partial        bool                                       // accept blocks without their lists
-	folder         bool                                       // the source is a local folder, see arriving.folder
+	folder         bool                                       // the source is a local folder, see receiver.folder
 }
 
 // Fetch receives and verifies what is new in a source, see repo.Repository.Fetch.
@@ -114,7 +114,7 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 	return checkNamed(o.Branches, slicesx.Map(did.Branches, func(b FetchedBranch) string { return b.remoteName }))
 }
 
-// storeRequestsOf stores the requests that waited in the other copy for this producer.
+// storeRequestsOf stores the requests that waited in the other replica for this producer.
 func (r *Replica) storeRequestsOf(from *sync.Reader, did *Fetched) error {
 	var list []request.Request
 	for _, data := range from.Requests {
@@ -185,7 +185,7 @@ func (r *Replica) markUpToDate(from *sync.Reader, did *Fetched) error {
 	})
 }
 
-// directoryHeadIn returns the newest directory block of this copy if a chain has it, otherwise zero.
+// directoryHeadIn returns the newest directory block of this replica if a chain has it, otherwise zero.
 func (r *Replica) directoryHeadIn(c chain) (objectstore.Hash, error) {
 	head, err := r.ledger.DD().Head()
 	if err == nil && slices.ContainsFunc(c.blocks, func(b dd.SealedBlock) bool {

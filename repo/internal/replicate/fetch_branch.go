@@ -29,7 +29,7 @@ func (r *Replica) receiveBranches(ctx context.Context, did *Fetched, next any, f
 	}
 	in.contract, in.headersOnly, in.folder = o.Contract, o.Headers, o.folder
 	in.audit.NeedsEVM = o.pusher != ""                    // else one Solidity call in a push would hide a forged receipt
-	if in.partial, err = r.ledger.Partial(); err != nil { // a whole copy stays whole
+	if in.partial, err = r.ledger.Partial(); err != nil { // a whole replica stays whole
 		in.close()
 		return err
 	}
@@ -94,7 +94,7 @@ func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o 
 	is.id = objectstore.Sum(objectstore.KindBranch, h.Descriptor)
 	in.target, in.tips = is.id, nil
 	var bad error // error of a block; later blocks cannot be taken then
-	old := false  // the other copy does not know the present producer yet
+	old := false  // the other replica does not know the present producer yet
 	if o.admitBranch != nil {
 		if bad = o.admitBranch(h); bad != nil && fault.Of(bad) == nil {
 			return is, nil, bad
@@ -159,7 +159,7 @@ func (r *Replica) receiveBranch(in *receiver, h sync.Head, from *sync.Reader, o 
 	return is, next, err // perhaps io.EOF
 }
 
-// tryMoveHead moves a branch, or sets is.Refused to the reason why it cannot move. It returns only errors of this machine.
+// tryMoveHead moves a branch, or sets is.Refused to the reason why it cannot move. It returns only local errors.
 func (r *Replica) tryMoveHead(in *receiver, h sync.Head, is *FetchedBranch) error {
 	is.Refused = nil
 	back := in.db.Mark()
@@ -299,8 +299,8 @@ func (r *Replica) receiveStatement(in *receiver, rec branch.Record, h sync.Head)
 	return st, contested, err
 }
 
-// branchStart returns the block at which the line of a branch begins. The block that the source names
-// must be on the line.
+// branchStart returns the block at which the first-parent history of a branch begins. The block that the source names
+// must be in the first-parent history.
 func (r *Replica) branchStart(l *ledger.Ledger, rec branch.Record, begin, head objectstore.Hash) (objectstore.Hash, error) {
 	if rec.Name == branch.Main && len(l.Parts()) > 1 {
 		return l.Parts()[1].Newest, nil
@@ -322,7 +322,7 @@ func (r *Replica) branchStart(l *ledger.Ledger, rec branch.Record, begin, head o
 // or is the beginning of a registered branch. Otherwise a source could offer any branch of the same producer in its place.
 //
 // A local folder cannot publish. Its heads get the checks that opening it applies, but they never move a branch whose blocks
-// are made in this copy.
+// are made in this replica.
 func (in *receiver) checkHeadBelongs(rec branch.Record, h sync.Head) error {
 	b, err := in.ledger.History().Read(h.Block)
 	if err != nil || b.Branch == rec.ID || len(h.Statement) > 0 {
@@ -342,7 +342,7 @@ func (in *receiver) checkHeadBelongs(rec branch.Record, h sync.Head) error {
 	return fault.New(fault.HeadMovedExternally, "Ask the branch's producer to push or serve the branch, which publishes its head.", "block %s was made on another branch, and nobody has published it as the head of %s", h.Block.Short(), rec.Name)
 }
 
-// recordOf returns the record of a branch. For a branch that is new in this copy, From is zero, and
+// recordOf returns the record of a branch. For a branch that is new in this replica, From is zero, and
 // the name is free.
 func (r *Replica) recordOf(in *receiver, h sync.Head) (branch.Record, error) {
 	d, err := branch.DecodeDescriptor(h.Descriptor)

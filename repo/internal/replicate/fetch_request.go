@@ -12,7 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// fetchRequest returns the request for everything that this copy does not have.
+// fetchRequest returns the request for everything that this replica does not have.
 func (r *Replica) fetchRequest(o FetchOptions) (q sync.Request, err error) {
 	q = sync.Request{Ledger: r.ledger.ID(), Branches: o.Branches}
 	if q.Shallow, err = r.shallowRequest(o); err != nil {
@@ -28,7 +28,7 @@ func (r *Replica) fetchRequest(o FetchOptions) (q sync.Request, err error) {
 		if err != nil {
 			return q, err
 		}
-		if n == 0 && mayBeOld { // leave the newest block out, so that the answer shows whether the other copy has it
+		if n == 0 && mayBeOld { // leave the newest block out, so that the answer shows whether the other replica has it
 			n++
 			continue
 		}
@@ -44,7 +44,7 @@ func (r *Replica) fetchRequest(o FetchOptions) (q sync.Request, err error) {
 			id := objectstore.Hash(ids[:objectstore.HashSize])
 			if shallow, err := r.ledger.History().Shallow(id); err != nil {
 				return err
-			} else if !shallow || q.Shallow != nil { // otherwise this copy wants the lists of the block
+			} else if !shallow || q.Shallow != nil { // otherwise this replica wants the lists of the block
 				q.Blocks = append(q.Blocks, id)
 			}
 		}
@@ -95,7 +95,7 @@ func (o FetchOptions) shallow() *sync.Shallow {
 }
 
 // defaultShallow returns the Shallow part for a Fetch without options. The first branch with rows decides, starting with
-// the current one: all blocks (nil), or the newest rows of one contract. A copy without rows gets headers.
+// the current one: all blocks (nil), or the newest rows of one contract. A replica without rows gets headers.
 func (r *Replica) defaultShallow(records []branch.Record) (q *sync.Shallow, err error) {
 	current := r.ledger.CurrentName()
 	records = slices.Clone(records)
@@ -121,7 +121,7 @@ func (r *Replica) defaultShallow(records []branch.Record) (q *sync.Shallow, err 
 	return q, nil
 }
 
-// shallowRequest returns the Shallow part of a request with the states that this copy has, or nil for a full fetch.
+// shallowRequest returns the Shallow part of a request with the states that this replica has, or nil for a full fetch.
 func (r *Replica) shallowRequest(o FetchOptions) (*sync.Shallow, error) {
 	records, err := branch.Branches(r.ledger.Store())
 	if err != nil || o.Unshallow {

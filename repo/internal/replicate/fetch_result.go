@@ -48,7 +48,7 @@ type Fetched struct {
 	Branches  []FetchedBranch
 	audit.Report
 
-	// Requests is the number of requests that waited in the other copy for this producer. They are stored
+	// Requests is the number of requests that waited in the other replica for this producer. They are stored
 	// here now, and Run runs them.
 	Requests int
 
@@ -57,7 +57,7 @@ type Fetched struct {
 	// Stale is nil, or says that the source is a folder that may lack blocks of its store. What was fetched is valid.
 	Stale error
 
-	commonDirectory objectstore.Hash // a directory block of this copy that the source has; set only with FetchOptions.compare
+	commonDirectory objectstore.Hash // a directory block of this replica that the source has; set only with FetchOptions.probeDirectory
 }
 
 // FetchedBranch is a branch of the source.
@@ -75,9 +75,9 @@ type FetchedBranch struct {
 	Left *Left
 
 	id          branch.ID
-	remoteHead  objectstore.Hash // head in the other copy
-	notAdmitted bool             // FetchOptions.may has refused the branch
-	remoteName  string           // name in the other copy
+	remoteHead  objectstore.Hash // head in the other replica
+	notAdmitted bool             // FetchOptions.admitBranch has refused the branch
+	remoteName  string           // name in the other replica
 }
 
 // Accumulate adds the result of a later fetch to f.

@@ -71,7 +71,7 @@ func (s Server) mayNameFile(account objectstore.Account, b branch.Block, file ob
 	return fault.New(fault.FileIncomplete, "Send the file first, with aergo push. If this copy lacks it, get it: aergo fetch --files", "block %s names a file whose bytes are not here", b.ID.Short())
 }
 
-// senderHas tells whether the sender has uploaded, or may read, each part of the named files.
+// senderHas reports whether the sender has uploaded, or may read, each part of the named files.
 func (c *FileCheck) senderHas(named []sqlcontract.File) (bool, error) {
 	f, err := c.filesFor(c.view, c.account)
 	if err != nil {

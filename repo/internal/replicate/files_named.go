@@ -9,7 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// ReferencedFiles returns the files that are named by a block, a received state of a shallow copy, or a stored request.
+// ReferencedFiles returns the files that are named by a block, a received state of a shallow replica, or a stored request.
 func ReferencedFiles(l *ledger.Ledger) ([]objectstore.Hash, error) {
 	named, err := l.Files()
 	if err != nil {
@@ -25,7 +25,7 @@ func ReferencedFiles(l *ledger.Ledger) ([]objectstore.Hash, error) {
 	return named, err
 }
 
-// stateFiles calls fn for each file in the states of a shallow copy, which lacks the blocks that wrote these rows.
+// stateFiles calls fn for each file in the states of a shallow replica, which lacks the blocks that wrote these rows.
 func stateFiles(l *ledger.Ledger, wants func(branch.Block) bool, fn func(name objectstore.Hash)) error {
 	if partial, err := l.Partial(); err != nil || !partial {
 		return err

@@ -21,7 +21,7 @@ type fileAccess struct {
 	account  objectstore.Account // the client
 	heads    []sync.Head         // of the branches that the client can read
 	blocks   map[objectstore.Hash]bool
-	rows     map[objectstore.Hash]bool // files in the states of a shallow copy; nil: not read yet
+	rows     map[objectstore.Hash]bool // files in the states of a shallow replica; nil: not read yet
 	calls    map[objectstore.Hash]bool // files in requests that wait for the client; nil: not read yet
 	file     objectstore.Hash          // the file that was read last
 	chunks   map[objectstore.Hash]bool // of file
@@ -46,7 +46,7 @@ func (s Server) Files(key []byte, writes bool) (sync.Files, error) {
 	return f, err
 }
 
-// mayRead tells whether the client can read a branch that names the file.
+// mayRead reports whether the client can read a branch that names the file.
 func (f *fileAccess) mayRead(file objectstore.Hash) (bool, error) {
 	blocks, err := f.ledger.FileBlocks(file)
 	if err != nil {
@@ -87,7 +87,7 @@ func (f *fileAccess) mayRead(file objectstore.Hash) (bool, error) {
 	return f.rows[file] || f.calls[file], nil
 }
 
-// Names tells whether a file is named by a block that this view may read.
+// Names reports whether a file is named by a block that this view may read.
 func (s Server) Names(file objectstore.Hash) (bool, error) {
 	f, err := s.filesFor(s.ledger, "")
 	if err != nil {
@@ -106,7 +106,7 @@ func (r *Replica) filesFor(sees *ledger.Ledger, account objectstore.Account) (*f
 	return f, err
 }
 
-// mayReadChunk tells whether a chunk belongs to a file that the client can read.
+// mayReadChunk reports whether a chunk belongs to a file that the client can read.
 func (f *fileAccess) mayReadChunk(file, chunk objectstore.Hash) (bool, error) {
 	if file != f.file {
 		f.file, f.chunks = file, nil

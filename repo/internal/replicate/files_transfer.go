@@ -31,7 +31,7 @@ type fileTarget interface {
 	GiveFiles(ctx context.Context, each func(send func(objectstore.Kind, []byte) error) error) error
 }
 
-// refNoFiles is a ref of a copy that leaves out the bytes of files.
+// refNoFiles is a ref of a replica that leaves out the bytes of files.
 const refNoFiles = "no-files"
 
 // fetchFiles gets the files that the received blocks name, unless the blocks came with an error.
@@ -67,7 +67,7 @@ func (r *Replica) fetchFiles(ctx context.Context, from Source, o FetchOptions, d
 		did.NoFiles = len(wanted)
 		return nil
 	}
-	kept, err := request.Kept(r.ledger) // others may have sent calls to that server, and this copy runs them
+	kept, err := request.Kept(r.ledger) // others may have sent calls to that server, and this replica runs them
 	for _, st := range kept {
 		for _, f := range filesOf(st.Request) {
 			missing, e := r.files.Lacks(f.Name)
@@ -83,7 +83,7 @@ func (r *Replica) fetchFiles(ctx context.Context, from Source, o FetchOptions, d
 	return err
 }
 
-// FetchFile gets the bytes of a file that this copy lacks.
+// FetchFile gets the bytes of a file that this replica lacks.
 func (r *Replica) FetchFile(ctx context.Context, from Source, name objectstore.Hash) error {
 	src, ok := from.(fileSource)
 	if !ok {
@@ -264,7 +264,7 @@ func (r *Replica) requestParts(ready []request.Status) (ask []sync.Parts, err er
 	return ask, nil
 }
 
-// sendBranchFiles sends the files that some branches name. known has the blocks that the other copy has already.
+// sendBranchFiles sends the files that some branches name. known has the blocks that the other replica has already.
 func (r *Replica) sendBranchFiles(ctx context.Context, to Target, of []sync.Head, known []objectstore.Hash) error {
 	target, ok := to.(fileTarget)
 	if !ok {
@@ -297,12 +297,12 @@ func (r *Replica) branchParts(of []sync.Head, known []objectstore.Hash) ([]sync.
 	return ask, err
 }
 
-// sendMissingParts sends the parts of files that another copy lacks.
+// sendMissingParts sends the parts of files that another replica lacks.
 func (r *Replica) sendMissingParts(ctx context.Context, target fileTarget, ask []sync.Parts) error {
 	return queryMissingParts(ctx, target, ask, func(lacks []sync.Parts) error { return r.sendParts(ctx, target, lacks) })
 }
 
-// queryMissingParts asks another copy which of some parts it lacks, and calls fn with each answer.
+// queryMissingParts asks another replica which of some parts it lacks, and calls fn with each answer.
 func queryMissingParts(ctx context.Context, target fileTarget, ask []sync.Parts, fn func([]sync.Parts) error) error {
 	for len(ask) > 0 {
 		n, size := 0, 0
@@ -326,7 +326,7 @@ func queryMissingParts(ctx context.Context, target fileTarget, ask []sync.Parts,
 	return nil
 }
 
-// onlyOffered removes the chunks that were not offered. Another copy could ask for any chunk whose hash it knows or guesses.
+// onlyOffered removes the chunks that were not offered. Another replica could ask for any chunk whose hash it knows or guesses.
 func onlyOffered(lacks, offered []sync.Parts) []sync.Parts {
 	open := map[objectstore.Hash]bool{}
 	for _, p := range offered {
@@ -340,7 +340,7 @@ func onlyOffered(lacks, offered []sync.Parts) []sync.Parts {
 	return lacks
 }
 
-// sendWantedFiles sends the files that another copy lacks, if one of its blocks or their ancestors names them.
+// sendWantedFiles sends the files that another replica lacks, if one of its blocks or their ancestors names them.
 // It returns their number.
 func (r *Replica) sendWantedFiles(ctx context.Context, to Target, its []objectstore.Hash) (int, error) {
 	target, ok := to.(fileTarget)
@@ -365,7 +365,7 @@ func (r *Replica) sendWantedFiles(ctx context.Context, to Target, its []objectst
 	}
 }
 
-// wantedParts returns the parts that another copy asks for, that it may have as reader, and that are here and not among sent.
+// wantedParts returns the parts that another replica asks for, that it may have as reader, and that are here and not among sent.
 func (r *Replica) wantedParts(ctx context.Context, target fileTarget, reader *fileAccess, sent map[objectstore.Hash]bool) ([]sync.Parts, error) {
 	lacks, err := target.FilesLacking(ctx, nil)
 	if fault.Is(err, fault.PermissionDenied) { // the server takes no files from this key

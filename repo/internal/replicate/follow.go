@@ -17,10 +17,10 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// Peer is a copy of the ledger that announces its changes: a *sync.Client.
+// Peer is a replica of the ledger that announces its changes: a *sync.Client.
 type Peer interface {
 	Target
-	// Watch calls tell with the copy's heads, at once and after each change, until the connection ends.
+	// Watch calls tell with the replica's heads, at once and after each change, until the connection ends.
 	Watch(ctx context.Context, tell func(sync.News)) error
 }
 
@@ -51,11 +51,11 @@ type pair struct {
 
 	declined       declined
 	forwarded      map[objectstore.Hash]int // requests that were sent or need not be, with their sizes
-	acceptedHeads  map[objectstore.Hash]int // how often the other copy took a head
+	acceptedHeads  map[objectstore.Hash]int // how often the other replica took a head
 	ranAtDirectory objectstore.Hash         // directory block for which runAfterDirectoryChange ran the requests
 }
 
-// declined has the ids of blocks and requests that one copy offered and the other did not take, each with the reason.
+// declined has the ids of blocks and requests that one replica offered and the other did not take, each with the reason.
 type declined map[objectstore.Hash]error // nil: skipped without an error
 
 func (u declined) refuse(id objectstore.Hash, why error) { u[id] = why }
@@ -154,7 +154,7 @@ func (p *pair) fetchMissing(ctx context.Context, there *sync.News, anew bool) er
 	return p.requests.ReportCompleted()
 }
 
-// updateNews updates there with the heads that the other copy showed in a fetch.
+// updateNews updates there with the heads that the other replica showed in a fetch.
 func updateNews(there *sync.News, did Fetched) {
 	now := *there
 	now.Heads, now.Refused = nil, nil
@@ -177,7 +177,7 @@ func (p *pair) awaitOtherFetch(ctx context.Context) (done func()) {
 	return func() {}
 }
 
-// missing returns the ids of the announced blocks and requests that are missing here, except those in p.untaken.
+// missing returns the ids of the announced blocks and requests that are missing here, except those in p.declined.
 func (p *pair) missing(there sync.News) (list []objectstore.Hash, err error) {
 	l := p.ledger
 	missing := func(id objectstore.Hash, has func() (bool, error)) {
@@ -218,7 +218,7 @@ func (p *pair) missing(there sync.News) (list []objectstore.Hash, err error) {
 	return list, err
 }
 
-// runAfterDirectoryChange runs the stored requests once after each change of the directory: this copy may have become
+// runAfterDirectoryChange runs the stored requests once after each change of the directory: this replica may have become
 // their producer, or a signer may have got a role back.
 func (p *pair) runAfterDirectoryChange(ctx context.Context) error {
 	state, err := p.ledger.DD().Head()
@@ -262,7 +262,7 @@ func (p *pair) returnRefused(ctx context.Context, there *sync.News) error {
 	return p.pipeline.Update(func(b objectstore.Batch) error { return request.Drop(p.ledger, b, ids...) })
 }
 
-// sendBlocks sends the newer blocks of the branches and the directory on which the other copy is behind.
+// sendBlocks sends the newer blocks of the branches and the directory on which the other replica is behind.
 func (p *pair) sendBlocks(ctx context.Context, there *sync.News) error {
 	l := p.ledger
 	state, err := l.DD().Head()
@@ -276,7 +276,7 @@ func (p *pair) sendBlocks(ctx context.Context, there *sync.News) error {
 	now := *there
 	now.Directory, now.Heads, now.Refused = state.Block().ID, nil, nil
 	var names []string
-	said := map[objectstore.Hash]bool{} // heads for which the other copy lacks only the present producer's statement
+	said := map[objectstore.Hash]bool{} // heads for which the other replica lacks only the present producer's statement
 	for _, h := range there.Heads {
 		here, err := branch.Head(l.Store(), h.Branch)
 		if err == nil && here == h.Block {
@@ -341,7 +341,7 @@ func (p *pair) sendBlocks(ctx context.Context, there *sync.News) error {
 	return err
 }
 
-// lacksTakeover tells whether the other copy has the same head, but lacks the head statement of the present producer. A new
+// lacksTakeover reports whether the other replica has the same head, but lacks the head statement of the present producer. A new
 // producer signs that statement even before its first block, and it makes the earlier producer drop its later blocks.
 func (p *pair) lacksTakeover(state dd.State, there sync.NewHead) (bool, error) {
 	known, _, err := state.Branch(there.Branch)
@@ -365,7 +365,7 @@ func (p *pair) latestStatement(id branch.ID) (dd.Statement, error) {
 	return st, err
 }
 
-// peerState converts the other copy's News to the Fetched that send needs.
+// peerState converts the other replica's News to the Fetched that send needs.
 func (p *pair) peerState(there sync.News) (has Fetched, err error) {
 	for _, h := range there.Heads {
 		has.Branches = append(has.Branches, FetchedBranch{Head: h.Block, remoteHead: h.Block})
@@ -375,7 +375,7 @@ func (p *pair) peerState(there sync.News) (has Fetched, err error) {
 		return has, err
 	}
 	if older, err := state.Includes(there.Directory); err != nil || !older {
-		return has, err // the other copy is on another directory chain, so it gets our whole chain
+		return has, err // the other replica is on another directory chain, so it gets our whole chain
 	}
 	has.commonDirectory = there.Directory
 	return has, nil

@@ -13,8 +13,8 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// Only the producer of a branch can sign the tag of a head for Git (docs/formats/git.md). Each copy keeps the newest such tag,
-// and passes it on with the head statement. A copy checks the signature; whoever shows the tag to Git checks the text.
+// Only the producer of a branch can sign the tag of a head for Git (docs/formats/git.md). Each replica keeps the newest such tag,
+// and passes it on with the head statement. A replica checks the signature; whoever shows the tag to Git checks the text.
 
 // refGitTag, followed by the id of a branch, is the ref with its tag.
 const refGitTag = "git-tag/"
@@ -33,7 +33,7 @@ func gitTag(l *ledger.Ledger, id branch.ID) ([]byte, error) {
 	return tag, err
 }
 
-// KeepGitTag stores the signed Git tag of a branch's head, so that it goes to other copies with the head statement. It ignores a
+// KeepGitTag stores the signed Git tag of a branch's head, so that it goes to other replicas with the head statement. It ignores a
 // tag that is older than the stored one, or that no key of the newest head statement has signed.
 func (s Server) KeepGitTag(id branch.ID, tag []byte) error {
 	if s.ledger.Store().Writable() != nil {

@@ -12,7 +12,7 @@ const receiveBatch = 32 << 20
 // maxSkippedBatches limits the duplicate or unusable blocks in an answer, in multiples of the batch size. Half a million calls fit.
 const maxSkippedBatches = 8
 
-// maxAncestorsNamed is how many blocks below its heads a copy names to the source of a fetch.
+// maxAncestorsNamed is how many blocks below its heads a replica names to the source of a fetch.
 const maxAncestorsNamed = 256
 
 // stateBatch is how many bytes of a state are stored together. One batch is written while the next one arrives.

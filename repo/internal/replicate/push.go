@@ -18,7 +18,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// Target is a copy of the ledger to which requests and blocks can be pushed: a *sync.Client.
+// Target is a replica of the ledger to which requests and blocks can be pushed: a *sync.Client.
 type Target interface {
 	Source
 	// Push sends requests in their stored form, and calls fn with the verdict for each.
@@ -31,10 +31,10 @@ type Target interface {
 type SentBranch struct {
 	Name string
 	Head objectstore.Hash
-	Err  error // why the other copy does not have the head, or nil
+	Err  error // why the other replica does not have the head, or nil
 
-	Blocks   int    // number of blocks that the other copy lacked
-	StoredAs string // name of the branch in the other copy, which differs if Name was taken there; empty if it is unknown
+	Blocks   int    // number of blocks that the other replica lacked
+	StoredAs string // name of the branch in the other replica, which differs if Name was taken there; empty if it is unknown
 
 	id branch.ID
 }
@@ -81,7 +81,7 @@ func (r *Replica) PushBlocks(ctx context.Context, key crypto.Signer, to Target, 
 	return did, nil
 }
 
-// learnNames asks the other copy under which names it has stored the branches that are new there.
+// learnNames asks the other replica under which names it has stored the branches that are new there.
 func (r *Replica) learnNames(ctx context.Context, to Target, sent []SentBranch) error {
 	if !slices.ContainsFunc(sent, func(b SentBranch) bool { return b.Err == nil && b.StoredAs == "" }) {
 		return nil
@@ -160,7 +160,7 @@ func (r *Replica) locallyRunnable(key crypto.Signer) (map[objectstore.Hash]bool,
 	return own, err
 }
 
-// sendBranches sends the blocks that the other copy does not have. It must follow a fetch from this copy.
+// sendBranches sends the blocks that the other replica does not have. It must follow a fetch from this replica.
 func (r *Replica) sendBranches(ctx context.Context, key crypto.Signer, to Target, named []string, ready []request.Status, has Fetched) ([]SentBranch, error) {
 	out, err := r.planBlocks(key, key, named, ready, has)
 	if err != nil {
@@ -170,7 +170,7 @@ func (r *Replica) sendBranches(ctx context.Context, key crypto.Signer, to Target
 	return sent, err
 }
 
-// sendPlan sends the directory and the chosen branches, and then the files that the other copy lacks, also those of an
+// sendPlan sends the directory and the chosen branches, and then the files that the other replica lacks, also those of an
 // interrupted push. It returns the branches that got a verdict.
 func (r *Replica) sendPlan(ctx context.Context, to Target, out blockPlan) (sent []SentBranch, files int, err error) {
 	state, err := r.ledger.DD().Head()
@@ -197,7 +197,7 @@ func (r *Replica) sendPlan(ctx context.Context, to Target, out blockPlan) (sent 
 	return sent, files, err
 }
 
-// hasBranch tells whether a copy that announces head for a branch really has the branch, so that it may
+// hasBranch reports whether a replica that announces head for a branch really has the branch, so that it may
 // get newer blocks. Every reader of the directory knows the ids and beginnings of all branches. So head
 // must have been made on the branch, unless the branch is public or unregistered.
 func (r *Replica) hasBranch(state dd.State, rec branch.Record, head objectstore.Hash) (bool, error) {

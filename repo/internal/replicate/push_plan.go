@@ -56,13 +56,13 @@ func (r *Replica) PlanPush(ctx context.Context, key crypto.Signer, to Target, br
 type blockPlan struct {
 	heads    []sync.Head
 	branches []SentBranch // describes heads
-	known    sync.Request // what the other copy has
-	rejected []SentBranch // branches of this producer that have diverged from the other copy
+	known    sync.Request // what the other replica has
+	rejected []SentBranch // branches of this producer that have diverged from the other replica
 	unsent   []string     // see Pushed.Unsent
 }
 
-// planBlocks chooses the branches of a push: the named ones, those that key produces and on which the other copy is behind, and
-// the sources of the ready merges. has describes the other copy. publisher signs the head statements; with nil nothing is written.
+// planBlocks chooses the branches of a push: the named ones, those that key produces and on which the other replica is behind, and
+// the sources of the ready merges. has describes the other replica. publisher signs the head statements; with nil nothing is written.
 func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready []request.Status, has Fetched) (out blockPlan, err error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
@@ -98,7 +98,7 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 			continue
 		}
 		rec, err := r.ledger.Record(b.Name)
-		if fault.Of(err) != nil || err == nil && rec.ID != b.id { // only the other copy has the branch
+		if fault.Of(err) != nil || err == nil && rec.ID != b.id { // only the other replica has the branch
 			continue
 		}
 		if err != nil {
@@ -150,7 +150,7 @@ func (r *Replica) planBlocks(key, publisher crypto.Signer, named []string, ready
 	return out, nil
 }
 
-// describeHeads counts the blocks that are sent with each head to a copy that has the known blocks.
+// describeHeads counts the blocks that are sent with each head to a replica that has the known blocks.
 func (r *Replica) describeHeads(list []sync.Head, known []objectstore.Hash) (branches []SentBranch, err error) {
 	has := slicesx.Set(known)
 	for _, h := range list {

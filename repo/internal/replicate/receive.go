@@ -30,7 +30,7 @@ type receiver struct {
 
 	store       *objectstore.DB     // the repository's store
 	contract    string              // states contain only the rows of this contract; empty: all rows
-	pusher      objectstore.Account // see FetchOptions.by
+	pusher      objectstore.Account // see FetchOptions.pusher
 	mayNameFile func(branch.Block, objectstore.Hash) error
 	partial     bool // blocks may come without their lists
 	headersOnly bool // blocks may also come without a state: the user wants only headers
@@ -85,7 +85,7 @@ func (r *Replica) newReceiver(ctx context.Context, execute int, load func(*ledge
 	return a, nil
 }
 
-// readErased reads which values the directory erases. Another copy may still send such values, so
+// readErased reads which values the directory erases. Another replica may still send such values, so
 // delete them after the blocks have arrived.
 func (a *receiver) readErased() error {
 	ids, err := a.ledger.ErasedIDs()
@@ -101,7 +101,7 @@ func (a *receiver) close() {
 	_ = a.db.Close() // it is in memory
 }
 
-// hasHistory reports whether this copy has a block with all its ancestors.
+// hasHistory reports whether this replica has a block with all its ancestors.
 func (a *receiver) hasHistory(id objectstore.Hash) (bool, error) { return a.ledger.History().Whole(id) }
 
 // receiveBlock verifies a block with its lists, and keeps it in memory. When there are many blocks, it
@@ -121,7 +121,7 @@ func (a *receiver) receiveBlock(b sync.Block, from *sync.Reader) error {
 	}
 	back := a.db.Mark()
 	err = a.verifyBlock(b, from)
-	if fault.Is(err, branch.ShallowCode) && b.Part == sync.Whole { // this copy lacks the state of the parent
+	if fault.Is(err, branch.ShallowCode) && b.Part == sync.Whole { // this replica lacks the state of the parent
 		b.Part = sync.OnlyHeader
 		if err = errors.Join(back(), a.skip(b, from)); err == nil {
 			back = a.db.Mark()
@@ -146,7 +146,7 @@ func (a *receiver) receiveBlock(b sync.Block, from *sync.Reader) error {
 	return a.db.Save()
 }
 
-// has reports whether this copy already has all parts of the block that the source sends.
+// has reports whether this replica already has all parts of the block that the source sends.
 func (a *receiver) has(b sync.Block) (bool, error) {
 	here, err := a.hasHistory(b.Is.ID)
 	if err != nil || !here || !b.Part.InHistory() || b.Part == sync.OnlyHeader {

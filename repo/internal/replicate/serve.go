@@ -66,7 +66,7 @@ func (s Server) Readable(key []byte) (sync.Readable, error) {
 }
 
 // sharedHeads returns the heads that an account gets. A branch that the directory has deleted is left out, because no other
-// copy would accept it.
+// replica would accept it.
 func (s Server) sharedHeads(state dd.State, account objectstore.Account) (list []sync.Head, err error) {
 	records, err := branch.Branches(s.ledger.Store())
 	if err != nil {
@@ -135,7 +135,7 @@ func (s Server) addRequests(account objectstore.Account, what *sync.Readable) (e
 	return nil
 }
 
-// SharesBranch tells whether an account gets a branch. It must be able to read the branch. An
+// SharesBranch reports whether an account gets a branch. It must be able to read the branch. An
 // unregistered branch is a draft of its creator, so only the creator and the owner of the ledger
 // get it.
 func SharesBranch(state dd.State, account objectstore.Account, rec branch.Record) (bool, error) {
@@ -147,7 +147,7 @@ func SharesBranch(state dd.State, account objectstore.Account, rec branch.Record
 }
 
 // head returns the published head of a branch, or the present head if none was published. It
-// returns zero if this copy must not show a head, because the producer has published two heads with
+// returns zero if this replica must not show a head, because the producer has published two heads with
 // one number.
 func (s Server) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
 	l := s.ledger
@@ -162,7 +162,7 @@ func (s Server) head(state dd.State, rec branch.Record) (h sync.Head, err error)
 	if now, h.Certificate, err = certifiedHead(l, state, rec); err == nil {
 		err = l.MayContinue(state, rec, now)
 	}
-	if fault.Is(err, fault.BranchBehind) { // show the head, so that a copy with the missing blocks sends them
+	if fault.Is(err, fault.BranchBehind) { // show the head, so that a replica with the missing blocks sends them
 		h.Block = now.ID
 		return h, nil
 	}
@@ -220,8 +220,8 @@ func certifiedHead(l *ledger.Ledger, state dd.State, rec branch.Record) (head br
 	}
 }
 
-// Take returns the function that receives a push from the client with a public key. A client can push blocks of the branches that it produces, published
-// blocks of other producers, and the sources of requested merges.
+// Take returns the function that receives a push from the client with a public key. A client can push blocks of the branches that
+// it produces, published blocks of other producers, and the sources of requested merges.
 func (s Server) Take(key []byte) (sync.Take, error) {
 	account, err := s.Member(key)
 	if err != nil {

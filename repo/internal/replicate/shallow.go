@@ -18,10 +18,10 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// A shallow copy has the headers of all blocks, the lists of the newest blocks, and the state before these, which was received
+// A shallow replica has the headers of all blocks, the lists of the newest blocks, and the state before these, which was received
 // as nodes. So it can check the blocks of each branch and their producers' rights, but reports older transactions as missing.
 
-// StateOnly is the FetchOptions.Depth of a copy that gets the state of each head and no lists.
+// StateOnly is the FetchOptions.Depth of a replica that gets the state of each head and no lists.
 const StateOnly = -1
 
 // refReceiving, with the id of a branch, is a ref with the progress of a partly received state.
@@ -237,7 +237,7 @@ func (l *stateLoader) write(list []objectstore.Loaded, place *stateProgress) err
 	return l.db.Update(func(batch objectstore.Batch) error { return saveStateProgress(batch, l.db, l.branch, place) })
 }
 
-// stateSender returns a function that sends the state of a block, or nil if this copy lacks the state.
+// stateSender returns a function that sends the state of a block, or nil if this replica lacks the state.
 func stateSender(l *ledger.Ledger, b branch.Block) (sync.SendState, error) {
 	shallow, err := l.History().Shallow(b.ID)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// survey compares another copy with this one by the headers of its blocks, and stores nothing. The result has the heads that
-// a fetch would leave, and the newest directory block that both copies have. It is not verified, so it is good only for reports.
+// survey compares another replica with this one by the headers of its blocks, and stores nothing. The result has the heads that
+// a fetch would leave, and the newest directory block that both replicas have. It is not verified, so it is good only for reports.
 func (r *Replica) survey(ctx context.Context, from Source) (has Fetched, err error) {
 	q, err := r.fetchRequest(FetchOptions{Unshallow: true}) // asks for no states, so it prepares none
 	if err != nil {
@@ -85,8 +85,8 @@ func (r *Replica) survey(ctx context.Context, from Source) (has Fetched, err err
 	return has, nil
 }
 
-// sharedBelow returns the newest blocks of this copy that are a head of another copy or its ancestors. parents describes the
-// blocks that only the other copy has.
+// sharedBelow returns the newest blocks of this replica that are a head of another replica or its ancestors. parents describes the
+// blocks that only the other replica has.
 func (r *Replica) sharedBelow(head objectstore.Hash, parents map[objectstore.Hash][]objectstore.Hash) (shared []objectstore.Hash, err error) {
 	seen := map[objectstore.Hash]bool{}
 	for queue := []objectstore.Hash{head}; len(queue) > 0; queue = queue[1:] {
@@ -106,7 +106,7 @@ func (r *Replica) sharedBelow(head objectstore.Hash, parents map[objectstore.Has
 	return shared, nil
 }
 
-// compareHead sets the head that a fetch would leave on a branch of this copy. shared is the result of sharedBelow.
+// compareHead sets the head that a fetch would leave on a branch of this replica. shared is the result of sharedBelow.
 func (r *Replica) compareHead(b *FetchedBranch, shared []objectstore.Hash) error {
 	ours, err := branch.Head(r.ledger.Store(), b.id)
 	if err != nil {

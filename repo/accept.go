@@ -1,0 +1,450 @@
+package repo
+
+import (
+	"context"
+	"crypto"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/replicate"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// verdictBatch is how many requests are answered at a time. The client gets the answers early,
+// and others can write in between.
+const verdictBatch = 1000
+
+// Judge implements sync.Repository.
+func (s Node) Judge(key []byte) (sync.Judge, error) {
+	account, err := s.replica().Member(key)
+	if err != nil {
+		return nil, err
+	}
+	ac := s.newAcceptor(account, false)
+	return func(ctx context.Context, list [][]byte, tell func([]sync.Verdict) error) error {
+		for part := range slices.Chunk(list, verdictBatch) {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			requests, unread := make([]request.Request, len(part)), make([]error, len(part))
+			for i, data := range part {
+				if requests[i], unread[i] = request.Parse(data); unread[i] != nil {
+					requests[i] = request.Request{}
+				}
+			}
+			// If the client has gone, it gets the same answers when it pushes the requests again.
+			answers, err := ac.acceptAll(context.WithoutCancel(ctx), requests)
+			for busy := (*sync.Busy)(nil); errors.As(err, &busy) && ctx.Err() == nil; {
+				time.Sleep(busy.After)
+				answers, err = ac.acceptAll(context.WithoutCancel(ctx), requests)
+			}
+			verdicts := make([]sync.Verdict, len(answers))
+			for i, a := range answers {
+				if fault.Is(unread[i], fault.NewerFormat) {
+					a.Err = unread[i]
+				}
+				verdicts[i] = verdictOf(a)
+				if a.Err != nil && err == nil {
+					verdicts[i].Refusal, err = ac.encodedRefusal(requests[i], a.Err)
+				}
+			}
+			if err == nil {
+				err = tell(verdicts)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	}, nil
+}
+
+// Accept is like Run, for requests that a client sends over a network. account is the client; if it is empty, each request
+// counts as sent by its signer. A request that ran before gets its first answer again (Result.Repeated), and so does a call with
+// the idempotency key and content of an earlier call. A request for another producer is stored (Answer.Waiting). Branches that
+// the account cannot read are treated as nonexistent. If too many calls are queued, Accept fails with a Busy of package sync.
+func (s Node) Accept(ctx context.Context, account objectstore.Account, list []request.Request) ([]Answer, error) {
+	answers := make([]Answer, 0, len(list))
+	for len(list) > 0 {
+		by, n := account, len(list)
+		if account == "" {
+			by = list[0].Account()
+			if other := slices.IndexFunc(list[1:], func(q request.Request) bool { return q.Account() != by }); other >= 0 {
+				n = 1 + other
+			}
+		}
+		if err := s.replica().CheckMember(by); fault.Of(err) != nil && account == "" { // refuse only this account's requests
+			answers, list = append(answers, slices.Repeat([]Answer{{Err: err}}, n)...), list[n:]
+			continue
+		} else if err != nil {
+			return answers, err
+		}
+		ac := s.newAcceptor(by, account == "")
+		more, err := ac.acceptAll(ctx, list[:n])
+		for i := range more {
+			if err == nil && fault.Is(more[i].Err, fault.IdempotencyKeyReused) {
+				if err = ac.replaceWithPriorAnswer(list[i], &more[i]); fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+					more[i].Err, err = err, nil
+				}
+			}
+		}
+		if answers = append(answers, more...); err != nil {
+			return answers, err
+		}
+		list = list[n:]
+	}
+	return answers, nil
+}
+
+type acceptor struct {
+	Node
+	account objectstore.Account // the client
+	visible *ledger.Ledger      // the ledger as the client may read it
+	// unauthenticated is set if only the signature of a request shows who has sent it.
+	unauthenticated bool
+	fileCheck       *replicate.FileCheck
+}
+
+func (s Node) newAcceptor(account objectstore.Account, stranger bool) *acceptor {
+	return &acceptor{Node: s, account: account, visible: s.ledger.For(account), unauthenticated: stranger, fileCheck: s.replica().FileCheck(account)}
+}
+
+// acceptAll answers requests in order. It runs a request if the server's key can produce the branch, and
+// otherwise stores it for the producer, after all others have run.
+func (ac *acceptor) acceptAll(ctx context.Context, requests []request.Request) ([]Answer, error) {
+	answers := make([]Answer, 0, len(requests))
+	var waiting []request.Request
+	var at []int // indexes in answers of the waiting requests
+	for len(requests) > 0 {
+		more, err := ac.submitBatch(ctx, requests)
+		if err != nil {
+			return nil, err
+		}
+		for i := range more {
+			// Answer a refused transaction again with acceptOne, which reveals only data that the client may
+			// read, and gives a repeated transaction its first answer.
+			if more[i].Err != nil {
+				if more[i], err = ac.acceptOne(ctx, requests[i]); err != nil {
+					return nil, err
+				}
+			}
+		}
+		if len(more) == 0 {
+			a, err := ac.acceptOne(ctx, requests[0])
+			if err != nil {
+				return nil, err
+			}
+			more = []Answer{a}
+		}
+		for i, a := range more {
+			if a.Waiting {
+				waiting, at = append(waiting, requests[i]), append(at, len(answers)+i)
+			}
+		}
+		answers, requests = append(answers, more...), requests[len(more):]
+	}
+	refused, err := ac.storeForeignRequests(waiting)
+	soon, cancel := context.WithTimeout(ctx, finalityTimeout)
+	defer cancel()
+	for i, why := range refused {
+		if why != nil {
+			answers[at[i]] = Answer{Err: why}
+		} else if err == nil {
+			answers[at[i]], err = ac.awaitIfValidating(soon, waiting[i], answers[at[i]])
+		}
+	}
+	if err == nil && slices.ContainsFunc(answers, func(a Answer) bool { return a.Approval != nil }) {
+		err = ac.runStored(ctx, ac.key) // a stored merge may have waited for this approval
+	}
+	return answers, err
+}
+
+// submitBatch runs the requests at the beginning of a list that can share a block: transactions with a single
+// signature, for one branch of this producer.
+func (ac *acceptor) submitBatch(ctx context.Context, list []request.Request) ([]Answer, error) {
+	if ac.key == nil || list[0].Kind != request.Transaction {
+		return nil, nil
+	}
+	if ac.fileCheck.Check(list[0]) != nil {
+		return nil, nil //nolint:nilerr // acceptOne says why
+	}
+	txs, on, err := ac.leadingTransactions(list[:min(DefaultBlockSize, len(list))])
+	if err != nil || len(txs) == 0 {
+		return nil, err
+	}
+	state, err := ac.ledger.DD().Head()
+	if err != nil {
+		return nil, err
+	}
+	if reads, err := ledger.Reads(state, ac.account, on); err != nil || !reads { // acceptOne gives the denial
+		return nil, err
+	}
+	if i := slices.IndexFunc(list[1:len(txs)], func(q request.Request) bool { return ac.fileCheck.Check(q) != nil }); i >= 0 {
+		txs = txs[:1+i]
+	}
+	answers, err := ac.submit(ctx, ac.key, on, txs)
+	if fault.Is(err, fault.NotProducer) || fault.Is(err, fault.NotDirectoryProducer) { // another producer, or none
+		return nil, nil
+	}
+	return answers, err
+}
+
+// produces reports whether the server's key makes the blocks of a branch that the client can read.
+func (ac *acceptor) produces(state dd.State, scope []byte) (bool, error) {
+	rec := ac.visible.SignedFor(scope)
+	if ac.key == nil || rec.Name == "" {
+		return false, nil
+	}
+	by, err := ac.signer(ac.key, string(rec.Name))
+	if err == nil {
+		err = ac.ledger.MayProduce(state, by.sealer.account, by.record)
+	}
+	if fault.Of(err) != nil {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// acceptOne answers one request. It returns only local errors and Busy; other errors are in the answer.
+func (ac *acceptor) acceptOne(ctx context.Context, q request.Request) (Answer, error) {
+	a, err := ac.checkAndRun(ctx, q)
+	if fault.Local(a.Err) { // the client would drop a request that is not admitted
+		err = a.Err
+	}
+	if busy := (*sync.Busy)(nil); fault.Of(err) == nil || fault.Local(err) || errors.As(err, &busy) {
+		return a, err
+	}
+	return Answer{Err: err}, nil
+}
+
+func (ac *acceptor) checkAndRun(ctx context.Context, q request.Request) (a Answer, err error) {
+	if q.Version == 0 {
+		return a, fault.New(fault.InvalidRequest, "Make a new request.", "this is not a valid request")
+	}
+	if q.Refused != nil {
+		return a, ac.storeRefusal(q)
+	}
+	if ac.unauthenticated {
+		st, err := request.Look(ac.ledger, q)
+		if err != nil {
+			return a, err
+		}
+		if !slices.Contains(st.Signed, st.Account) { // do not say more about the ledger
+			return a, fault.New(fault.MalformedTransaction, "Sign the request again.", "the signature of account %s is not valid", st.Account)
+		}
+	}
+	if a, ok, err := priorAnswer(ac.visible, q, nil); ok || err != nil {
+		a.Repeated = true
+		return a, err
+	}
+	st, err := request.Look(ac.visible, q)
+	if err == nil && st.LacksSource() {
+		return Answer{Waiting: true}, nil
+	}
+	if err == nil {
+		err = st.Whole(ac.visible)
+	}
+	if err == nil {
+		err = ac.fileCheck.Check(q)
+	}
+	if err != nil {
+		return a, err
+	}
+	state, err := ac.ledger.DD().Head()
+	if err != nil {
+		return a, err
+	}
+	may := ac.key != nil
+	if q.Kind != request.Change {
+		rec, err := ac.visible.Record(st.Branch)
+		if err != nil {
+			return a, err
+		}
+		if may, err = ac.produces(state, rec.ID[:]); err == nil && !may && q.Kind == request.Approval {
+			may, err = ac.validates(rec.ID) // the validator forwards the approval to the other validators
+		}
+		if err != nil {
+			return a, err
+		}
+	} else if may {
+		if may, err = ac.withinChangeLimit(state, st.Account); err != nil {
+			return a, err
+		}
+	}
+	if q.Kind == request.Merge && may {
+		// The choices of the merge can discard other people's changes. So a person must read it before it
+		// runs, unless the account that asks has the right to merge.
+		by, err := ac.signer(ac.key, st.Branch)
+		if err != nil {
+			return a, err
+		}
+		if may, err = ac.mayMergeUnattended(by, st); err != nil {
+			return a, err
+		}
+	}
+	if may {
+		answers, err := ac.Run(ctx, ac.key, q)
+		if err == nil {
+			return answers[0], nil
+		}
+		if !fault.Is(err, fault.NotProducer) && !fault.Is(err, fault.NotDirectoryProducer) {
+			return a, err
+		}
+	}
+	return Answer{Waiting: true}, ac.mayQueue(st.Branch)
+}
+
+// runStored runs the stored requests for this producer, and stores a signed refusal with each request that cannot run.
+func (r *Repository) runStored(ctx context.Context, producer crypto.Signer) error {
+	var list []request.Request
+	for _, key := range []crypto.Signer{producer, r.sealer} {
+		if key == nil {
+			continue
+		}
+		account, err := r.ledger.AccountFor(key)
+		if err != nil {
+			return err
+		}
+		own, err := request.For(r.ledger, account)
+		if err != nil {
+			return err
+		}
+		for _, st := range own {
+			list = append(list, st.Request)
+		}
+	}
+	answers, err := r.Node(producer).Accept(ctx, "", list)
+	return errors.Join(err, r.pipeline.Update(func(b objectstore.Batch) error {
+		for i, a := range answers {
+			why, err := r.signRefusal(producer, list[i], a.Err)
+			if err != nil {
+				return err
+			}
+			if why != nil {
+				if err := request.Refuse(r.ledger, b, list[i].ID(), why); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	}))
+}
+
+// withinChangeLimit reports whether a server may run another directory change for an account today. Every replica
+// stores all changes forever, and any account may change its own keys. So changes above maxDailyChanges
+// wait for a person, unless the account is an admin of all branches.
+func (ac *acceptor) withinChangeLimit(state dd.State, account objectstore.Account) (bool, error) {
+	err := dd.Decide(state, dd.Question{Account: account, Right: dd.RightAdmin, Name: "*"})
+	if fault.Of(err) == nil {
+		return err == nil, err
+	}
+	day := ac.ledger.Now().AddDate(0, 0, -1).UnixMilli()
+	n := 0
+	for b, err := range ac.ledger.DD().Log() {
+		if err != nil || b.Time < day {
+			return err == nil, err
+		}
+		entries, err := dd.OperationsOf(b)
+		if err != nil {
+			return false, err
+		}
+		for _, e := range entries {
+			if e.Account == account {
+				n++
+			}
+		}
+		if n >= maxDailyChanges {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+// storeForeignRequests stores requests from another replica or client, within each account's quota. refused[i] says
+// why request i was not stored, or is nil.
+func (r *Repository) storeForeignRequests(list []request.Request) (refused []error, err error) {
+	if len(list) == 0 {
+		return nil, nil
+	}
+	r.validators.ForgetRefusals(list...)
+	refused = make([]error, len(list))
+	return refused, r.pipeline.Update(func(b objectstore.Batch) error { // nobody else stores requests meanwhile
+		box, err := request.OpenBox(r.ledger)
+		if err != nil {
+			return err
+		}
+		kept := map[objectstore.Hash]bool{}
+		for i, q := range list {
+			if kept[q.ID()] { // it came twice
+				continue
+			}
+			_, err := box.Keep(b, q)
+			if err != nil && (fault.Of(err) == nil || fault.IsLocalFailure(err)) {
+				return err
+			}
+			refused[i], kept[q.ID()] = err, err == nil
+		}
+		return nil
+	})
+}
+
+// replaceWithPriorAnswer replaces the refusal of a reused idempotency key with the first answer, if both calls are the
+// same. A client that lost the answer may also have lost the signed call, and signs it anew.
+func (ac *acceptor) replaceWithPriorAnswer(q request.Request, a *Answer) error {
+	h, args, err := sqlcontract.Transaction{Data: q.Data, Blind: q.Blind, Arguments: q.Arguments}.Read()
+	if err != nil || !h.Keyed {
+		return err
+	}
+	rec := ac.visible.SignedFor(h.Branch)
+	if rec.Name == "" {
+		return nil
+	}
+	head, err := branch.Head(ac.visible.Store(), rec.ID)
+	if err != nil {
+		return err
+	}
+	tree, err := ac.readTree(head.String())
+	if err != nil {
+		return err
+	}
+	defer tree.Close()
+	id, status, err := tree.Seen(sqlcontract.KeyedOnce(h.Account, h.Salt))
+	if err != nil {
+		return err
+	}
+	f, err := ac.visible.FindOn(head, id, status)
+	if err == nil && (Call{Contract: h.Contract, Action: h.Action, Args: args}).matches(f.Header.Contract, f.Header.Action, f.Args) {
+		a.Summary.Transaction = id
+		a.Result, a.Err = Result{Transaction: id, Block: f.Block.ID, Branch: string(rec.Name), Receipt: f.Receipt, Repeated: true}, nil
+		a.Final, err = validatorset.IsFinal(ac.visible, rec.ID, f.Block.ID)
+	}
+	return err
+}
+
+func verdictOf(a Answer) sync.Verdict {
+	switch {
+	case a.Err != nil:
+		if fault.Of(a.Err) == nil {
+			a.Err = fault.New(fault.InvalidRequest, "Make a new request.", "the request is not valid: %w", a.Err)
+		}
+		return sync.Verdict{Word: sync.NotAdmitted, Err: a.Err}
+	case a.Waiting:
+		return sync.Verdict{Word: sync.Waiting}
+	case a.Approval != nil || a.Merge != nil:
+		return sync.Verdict{Word: sync.Included}
+	case a.Operation.Change != nil:
+		return sync.Verdict{Word: sync.Included, Block: a.Operation.Block}
+	case a.Receipt.Status != sqlcontract.StatusOK:
+		return sync.Verdict{Word: sync.Failed, Block: a.Block, Err: fault.New(a.Receipt.Code, "", "%s", sqlcontract.Explain(a.Receipt))}
+	}
+	return sync.Verdict{Word: sync.Included, Block: a.Block}
+}

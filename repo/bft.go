@@ -1,0 +1,192 @@
+package repo
+
+import (
+	"context"
+	"crypto"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/validator"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// finalityTimeout is how long a caller waits for a call to become final, or for a merge to make progress. Tests shorten it.
+var finalityTimeout = 30 * time.Second
+
+// RunValidator takes part in consensus until ctx ends, on all branches where the node's account is a validator.
+// send passes a message to another producer, which calls Hear with it. send may lose messages, and must not block.
+func (s Node) RunValidator(ctx context.Context, send func(to objectstore.Account, message []byte), log func(error)) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	for {
+		moved := s.changed.Next()
+		if err := s.startValidators(ctx, &running, s.key, send, log); err != nil {
+			log(err)
+		}
+		select {
+		case <-moved:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// startValidators starts a validator for each branch that needs one and has none.
+func (r *Repository) startValidators(ctx context.Context, running *sync.WaitGroup, key crypto.Signer, send func(objectstore.Account, []byte), log func(error)) error {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return err
+	}
+	by, err := identityOf(state, key)
+	if err != nil {
+		return err
+	}
+	records, err := branch.Branches(r.ledger.Store())
+	if err != nil {
+		return err
+	}
+	if _, err := r.replica().DropSuperseded(ctx); err != nil {
+		return err
+	}
+	for _, rec := range records {
+		run, err := r.validators.Join(r.ledger, rec, validator.Config{Account: by.account, Key: key, Send: send, Log: log}, bftAdapter{r, key, rec})
+		if err != nil {
+			return err
+		}
+		if run != nil {
+			running.Go(func() { run(ctx) })
+		}
+	}
+	return nil
+}
+
+// Hear implements sync.Repository. With a nil message it only checks whether the key may send messages.
+func (s Node) Hear(key []byte, message []byte) error {
+	if key == nil {
+		return validator.NotValidatorError()
+	}
+	state, err := s.ledger.DD().Head()
+	if err != nil {
+		return err
+	}
+	account, _, err := state.Signer(nil, keys.Public(key))
+	if err != nil {
+		return err
+	}
+	return s.validators.Receive(account, message)
+}
+
+// validates reports whether this open repository makes the next block of a branch together with others.
+func (r *Repository) validates(id branch.ID) (bool, error) {
+	if !r.validators.Has(id) {
+		return false, nil
+	}
+	return validatorset.Active(r.ledger, id)
+}
+
+// checkHandover refuses a single producer's block on parent while an earlier validator set may still make its first block there.
+func (r *Repository) checkHandover(state dd.State, rec branch.Record, parent branch.Block) error {
+	p, err := state.Protection(rec.ID)
+	if err != nil || p == nil || p.From != parent.ID {
+		return err
+	}
+	c, bft, err := validatorset.Next(r.ledger, rec.ID, parent)
+	if err == nil && bft {
+		err = fault.New(fault.NotProducer, "Wait until then.", "the previous producers of %s may still make its next block until %s", rec.Name, time.UnixMilli(c.Until).UTC().Format(time.RFC3339))
+	}
+	return err
+}
+
+// awaitIfValidating waits for the final answer to a stored request if this repository has a validator on its branch. Otherwise it
+// returns a.
+func (r *Repository) awaitIfValidating(ctx context.Context, q request.Request, a Answer) (Answer, error) {
+	if q.Kind == request.Merge {
+		return r.awaitMergeIfValidating(ctx, q, a)
+	}
+	if q.Kind != request.Transaction {
+		return a, nil
+	}
+	h, err := sqlcontract.DecodeHeader(q.Data)
+	if err != nil || len(h.Branch) != objectstore.HashSize {
+		return a, nil //nolint:nilerr // the error is reported when the request runs
+	}
+	if bft, err := r.validates(branch.ID(h.Branch)); err != nil || !bft {
+		return a, err
+	}
+	return r.awaitFinal(ctx, q)
+}
+
+// awaitFinal waits until a final block has a stored request, and returns its answer. If ctx ends first, the request stays stored.
+func (r *Repository) awaitFinal(ctx context.Context, q request.Request) (a Answer, err error) {
+	h, err := sqlcontract.DecodeHeader(q.Data)
+	if err != nil {
+		return a, err
+	}
+	effects := changeReader{l: r.ledger}
+	defer effects.close()
+	done, err := r.validators.Await(ctx, q.ID(), func(refusal error) (done bool, err error) {
+		if done, err = r.ledger.Ran(q.ID(), branch.ID(h.Branch)); done && err == nil {
+			a, done, err = priorAnswer(r.ledger, q, effects.read)
+		}
+		if err == nil && !done && refusal != nil {
+			a, done = Answer{Err: refusal}, true
+		}
+		return done, err
+	})
+	if err == nil && !done {
+		a = Answer{Waiting: true}
+	}
+	return a, err
+}
+
+// submitToValidators stores a call for a branch with a validator set.
+func (r *Repository) submitToValidators(ctx context.Context, on branch.ID, q request.Request) error {
+	if kept, err := r.validators.Submit(ctx, on, q); kept || err != nil {
+		return err
+	}
+	return r.storeNewRequest(q)
+}
+
+func (r *Repository) storeNewRequest(q request.Request) error {
+	return r.pipeline.Update(func(b objectstore.Batch) error { return request.KeepNew(r.ledger, b, []request.Request{q}) })
+}
+
+// callBFT is Call on a branch with a validator set.
+func (r *Repository) callBFT(ctx context.Context, t sqlcontract.VerifiedTransaction) (Result, error) {
+	q, err := request.Of(t.Raw())
+	if err != nil {
+		return Result{}, err
+	}
+	st, err := request.Look(r.ledger, q)
+	if err == nil && st.Problem == nil {
+		err = r.submitToValidators(ctx, branch.ID(t.Header().Branch), st.Request)
+	}
+	if err != nil {
+		return Result{}, err
+	}
+	a := Answer{Err: st.Problem}
+	if a.Err == nil {
+		soon, cancel := context.WithTimeout(ctx, finalityTimeout)
+		defer cancel()
+		a, err = r.awaitFinal(soon, q)
+	}
+	if err == nil && fault.Is(a.Err, fault.IdempotencyKeyReused) { // another call used the idempotency key first, perhaps elsewhere
+		ac := &acceptor{Node: Node{Repository: r}, visible: r.ledger.For(t.Header().Account)}
+		err = ac.replaceWithPriorAnswer(q, &a)
+	}
+	if err == nil && a.Waiting {
+		err = fault.New(fault.OutcomeUnknown, "aergo status shows which producers do not answer. The call is stored and runs when enough of them answer again.", "the producers of the branch have not agreed on a block with the call in %v", finalityTimeout)
+	}
+	if err = errors.Join(err, a.Err); err != nil {
+		return Result{Transaction: t.ID()}, err
+	}
+	return a.Result, receiptError(a.Receipt)
+}

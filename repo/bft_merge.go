@@ -1,0 +1,467 @@
+package repo
+
+import (
+	"cmp"
+	"context"
+	"crypto"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/bft/validator"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A merge into a branch with a validator set is a signed request that goes to all of them. The leader of a round
+// makes the block, the other validators compute it again and vote, and the answer is read from the final block.
+
+// mergeBFT is Merge on a branch with a validator set.
+func (r *Repository) mergeBFT(ctx context.Context, key crypto.Signer, by signer, source string, o MergeOptions) (MergeResult, error) {
+	o, policy, err := r.applyMergePolicy(o, source, by.record)
+	if err != nil {
+		return MergeResult{}, err
+	}
+	o.Automatic = !o.Consistent && !o.Strict
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return MergeResult{}, err
+	}
+	if o.DryRun {
+		if by, err = r.requestSigner(state, by.account, o.Into); err != nil {
+			return MergeResult{}, err
+		}
+		return r.merge(ctx, by, source, o)
+	}
+	if err = mayMergeBFT(state, by.account, by.record); err == nil {
+		err = r.checkNoOpenMerge(by.record)
+	}
+	if err != nil {
+		return MergeResult{}, err
+	}
+	res, err := r.requestMergeBFT(ctx, key, by, Merge{Source: source, MergeOptions: o})
+	switch {
+	case fault.Is(err, fault.RequestDone):
+		return r.upToDateResult(source, by.record)
+	case fault.Is(err, fault.OpenConflicts): // Ask has opened the merge
+		res, err = r.Conflicts(ctx, key, o.Into)
+	}
+	res.Policy = policy
+	return res, err
+}
+
+// requestMergeBFT signs the request for a merge, and waits for the validators' answer.
+func (r *Repository) requestMergeBFT(ctx context.Context, key crypto.Signer, by signer, m Merge) (MergeResult, error) {
+	st, err := r.Ask(ctx, key, m, by.account)
+	if f := fault.Of(err); f != nil && f.ID == fault.ExcludedCallsLost { // no confirmation helps here
+		err = fault.New(fault.WrongMergeKind, f.Next, "several producers never take calls back: %s", f)
+	}
+	if err == nil {
+		err = st.Whole(r.ledger)
+	}
+	if err == nil {
+		err = r.checkApprovals(by, st)
+	}
+	if err != nil {
+		return MergeResult{}, err
+	}
+	return r.submitMerge(ctx, st)
+}
+
+// settleBFT is Settle on a branch with a validator set. The merge stays open if they refuse it.
+func (r *Repository) settleBFT(ctx context.Context, key crypto.Signer, by signer, choices []request.Choice) (MergeResult, error) {
+	into := string(by.record.Name)
+	res, err := r.continueMerge(ctx, key, into, choices, len(choices) > 0)
+	if err != nil || len(res.Conflicts) > 0 || len(choices) > 0 && res.Kind == upToDate {
+		return res, err
+	}
+	if res.Kind != upToDate {
+		res, err = r.requestMergeBFT(ctx, key, by, Merge{MergeOptions: MergeOptions{Into: into}})
+	}
+	if err != nil && !fault.Is(err, fault.OutcomeUnknown) {
+		return res, err
+	}
+	return res, errors.Join(err, r.pipeline.Update(func(b objectstore.Batch) error { return r.dropMerge(b, by.record.ID) }))
+}
+
+// mayMergeBFT checks that the requesting account has the right to merge, because no producer decides about the merge.
+func mayMergeBFT(state dd.State, account objectstore.Account, rec branch.Record) error {
+	err := dd.Decide(state, ledger.Question(dd.RightMerge, account, rec))
+	if ledger.IsDenial(err) {
+		err = fault.New(fault.PermissionDenied, "Ask an account with the role producer or admin there to merge.", "%s may write on %s, but may not merge there", nameOf(state, account), rec.Name)
+	}
+	return err
+}
+
+func (r *Repository) upToDateResult(source string, rec branch.Record) (res MergeResult, err error) {
+	res.Kind = upToDate
+	if res.Source, err = r.ledger.Resolve(source); err == nil {
+		res.Target, err = branch.Head(r.ledger.Store(), rec.ID)
+	}
+	return res, err
+}
+
+// checkApprovals returns AG0551 if a merge lacks approvals here.
+func (r *Repository) checkApprovals(by signer, st request.Status) error {
+	head, err := branch.Head(r.ledger.Store(), by.record.ID)
+	if err != nil {
+		return err
+	}
+	ask, err := r.previewSigner(st.Branch)
+	if err != nil {
+		return err
+	}
+	ask.choosers, ask.round = []objectstore.Account{st.Account}, &validator.BlockContext{Parent: head}
+	d, err := r.begin(ask, r.ledger.Now(), commit.ReplayMerge)
+	if err != nil {
+		return err
+	}
+	defer d.Abort()
+	kind := branch.Automatic
+	if st.Merging().ByCell {
+		kind = branch.Consistent
+	}
+	_, _, err = d.checkProtection(kind, st.Merging().Source)
+	return err
+}
+
+// submitMerge stores a merge or a cherry-pick for all validators of its branch, and returns its answer.
+func (r *Repository) submitMerge(ctx context.Context, st request.Status) (MergeResult, error) {
+	since, err := branch.Head(r.ledger.Store(), st.Merging().Branch)
+	if err == nil {
+		r.validators.ForgetRefusals(st.Request)
+		err = r.storeNewRequest(st.Request)
+	}
+	if err != nil {
+		return MergeResult{}, err
+	}
+	soon, cancel := context.WithCancel(ctx)
+	defer cancel()
+	timeout := time.AfterFunc(finalityTimeout, cancel)
+	defer timeout.Stop()
+	res, done, err := r.awaitMerge(soon, st, since, func() { timeout.Reset(finalityTimeout) })
+	if err == nil && !done {
+		err = fault.New(fault.OutcomeUnknown, "aergo status shows which producers do not answer. The request is stored, and they merge when enough of them answer again.", "the producers of %s have not agreed on the merge in %v", st.Branch, finalityTimeout)
+	}
+	return res, err
+}
+
+// awaitMerge waits until the final blocks after since complete a requested merge or cherry-pick, and returns
+// its result. done is false if ctx ends first. It calls progress whenever the validators make progress.
+func (r *Repository) awaitMerge(ctx context.Context, st request.Status, since objectstore.Hash, progress func()) (res MergeResult, done bool, err error) {
+	m := st.Merging()
+	res = MergeResult{Merged: ledger.Merged{Kind: upToDate, Source: m.Source, Target: since}}
+	done, err = r.validators.Await(ctx, st.ID, func(refusal error) (done bool, err error) {
+		head, err := branch.Head(r.ledger.Store(), m.Branch)
+		if err != nil {
+			return false, err
+		}
+		blocks, err := r.blocksOfRequest(st, since, head)
+		if err != nil {
+			return false, err
+		}
+		for _, b := range blocks {
+			part, err := r.recomputeMerge(context.WithoutCancel(ctx), st, b)
+			if err != nil {
+				return false, err
+			}
+			if done = len(m.Picks) > 0; res.Blocks == 0 {
+				res = part
+			} else {
+				res.addPart(part)
+			}
+		}
+		if since = head; len(m.Picks) == 0 {
+			if done, err = r.ledger.History().IsAncestor(m.Source, head); err != nil {
+				return false, err
+			}
+			done = done || fault.Is(refusal, fault.RequestDone) // the rest of the source changes nothing
+		}
+		switch {
+		case done:
+			res.Source, res.Part = m.Source, objectstore.Hash{}
+		case refusal != nil:
+			return true, refusal
+		case len(blocks) > 0 || r.validators.Checking(m.Branch, m.Source):
+			progress()
+		}
+		return done, nil
+	})
+	return res, done, err
+}
+
+// blocksOfRequest returns the blocks in the range (after, last] that were made for a request, oldest first.
+func (r *Repository) blocksOfRequest(st request.Status, after, last objectstore.Hash) (list []branch.Block, err error) {
+	for id := last; id != after; {
+		b, err := r.ledger.History().Read(id)
+		if err != nil || len(b.Parents) == 0 {
+			return nil, err
+		}
+		if !b.MergeRecord.IsZero() {
+			rec, err := branch.ReadMergeRecord(r.ledger.Store(), b.MergeRecord)
+			if err != nil {
+				return nil, err
+			}
+			if request.New(request.Merge, rec.Request).ID() == st.ID {
+				list = append(list, b)
+			}
+		}
+		id = b.Parents[0]
+	}
+	slices.Reverse(list)
+	return list, nil
+}
+
+// recomputeMerge computes a merge block again, because the block does not record all fields of a MergeResult.
+func (r *Repository) recomputeMerge(ctx context.Context, st request.Status, b branch.Block) (res MergeResult, err error) {
+	info, err := r.ledger.Block(b.ID.String())
+	if err != nil {
+		return res, err
+	}
+	by, err := r.previewSigner(st.Branch)
+	if err != nil {
+		return res, err
+	}
+	by.choosers, by.mergeRequest, by.round = []objectstore.Account{st.Account}, &st, &validator.BlockContext{Parent: b.Parents[0]}
+	m, at := st.Merging(), time.UnixMilli(b.Time)
+	if len(m.Picks) > 0 {
+		res, err = r.runRequestedPick(ctx, by, m, at)
+	} else {
+		o := optionsOf(m)
+		o.NoFF, o.DryRun = true, true
+		res, err = r.mergePart(ctx, by, info.Merge.Source, "", at, o)
+	}
+	if fault.IsLocalFailure(err) {
+		return res, err
+	}
+	if err != nil || res.Included != info.Merge.Included || res.Excluded != info.Merge.Excluded { // the directory has changed since
+		res = MergeResult{Merged: *info.Merge}
+	}
+	res.Block, res.Blocks, res.Approved, res.Missing = b.ID, 1, info.Merge.Approved, 0
+	return res, nil
+}
+
+// proposeMerge makes the next block of a requested merge or cherry-pick, in the signer's round. It fails with
+// AG0705 if the merge changes nothing.
+func (r *Repository) proposeMerge(ctx context.Context, by signer, st request.Status) (objectstore.Hash, error) {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return objectstore.Hash{}, err
+	}
+	m := st.Merging()
+	if err := mayMergeBFT(state, st.Account, by.record); err != nil {
+		return objectstore.Hash{}, err
+	}
+	by.choosers, by.mergeRequest = []objectstore.Account{st.Account}, &st
+	if len(m.Picks) > 0 {
+		res, err := r.runRequestedPick(ctx, by, m, r.ledger.Now())
+		return res.Block, err
+	}
+	// The replica that accepted the request has checked who may read the source: only that replica knows its branch names.
+	o := optionsOf(m)
+	o.NoFF, o.Disclose = true, true
+	res, err := r.mergePart(ctx, by, m.Source, "", r.ledger.Now(), o)
+	if err == nil {
+		err = checkChoicesCurrent(res, st)
+	}
+	if err == nil && res.Block.IsZero() {
+		err = fault.New(fault.RequestDone, "", "branch %s already has all that block %s would bring", st.Branch, m.Source.Short())
+	}
+	return res.Block, err
+}
+
+// checkNoOverwrite checks what only the requester could allow in a proposed merge by cell, and did not: that a choice replaces a
+// value which the requester has not seen, or that the merge discards a call.
+func (r *Repository) checkNoOverwrite(state dd.State, b branch.Block, rec branch.MergeRecord) error {
+	m, err := request.VerifyMerging(state, rec.Request, rec.RequestSeal)
+	if err != nil {
+		return err
+	}
+	txs, _, err := r.ledger.Bodies(b)
+	if err != nil || len(txs) == 0 {
+		return cmp.Or(err, errors.New("it has no patch"))
+	}
+	choices, err := merge.ChoicesOf(txs[len(txs)-1].Args)
+	if err != nil {
+		return err
+	}
+	parent, err := r.ledger.History().Read(b.Parents[0])
+	if err != nil {
+		return err
+	}
+	if changed, err := audit.StaleChoices(r.ledger, r.ledger.History(), m.Target, parent.ID, choices); err != nil || len(changed) > 0 {
+		return cmp.Or(err, errors.New("a cell has changed since the requester made a choice for it"))
+	}
+	tree, err := r.ledger.TreeOf(parent.State)
+	if err != nil {
+		return err
+	}
+	defer tree.Close()
+	if lost, err := r.ledger.TakenBack(tree, rec.Source, parent.ID); err != nil || len(lost) > 0 {
+		return cmp.Or(err, errors.New("it takes back calls of the branch"))
+	}
+	return nil
+}
+
+// cherryPickBFT is CherryPick on a branch with a validator set.
+func (r *Repository) cherryPickBFT(ctx context.Context, key crypto.Signer, by signer, rev string, o PickOptions) (MergeResult, error) {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return MergeResult{}, err
+	}
+	ask, err := r.requestSigner(state, by.account, o.Into)
+	if err != nil {
+		return MergeResult{}, err
+	}
+	dry := o
+	dry.DryRun = true
+	res, err := r.cherryPick(ctx, ask, rev, dry)
+	if err != nil || o.DryRun {
+		return res, err
+	}
+	m := request.Merging{Version: 1, Ledger: r.ledger.ID(), Branch: by.record.ID, Target: res.Target, Account: by.account, Created: r.ledger.Now().UnixMilli(), Disclose: len(res.Shown) > 0}
+	var chosen []chosenTx
+	for _, v := range res.Verdicts {
+		m.Picks, chosen = append(m.Picks, v.Transaction), append(chosen, chosenTx{block: v.From})
+	}
+	if _, err = r.disclosedByPicks(chosen, by.record, o.Disclose); err == nil {
+		err = mayMergeBFT(state, by.account, by.record)
+	}
+	switch {
+	case err != nil:
+		return res, err
+	case res.Left > 0 || len(m.Picks) > request.MaxMerge/2/objectstore.HashSize:
+		return res, pickTooLargeError(by.record)
+	case res.Included == 0 && !o.Empty:
+		return res, nil
+	case res.Included == 0:
+		return res, fault.New(fault.InvalidChoice, "Leave --allow-empty out.", "--allow-empty is not possible, because several producers make the blocks of %s", by.record.Name)
+	}
+	data, err := wire.Marshal(m)
+	if err != nil {
+		return res, err
+	}
+	st, err := request.Sign(r.ledger, key, request.New(request.Merge, data), by.account)
+	if err == nil {
+		err = st.Whole(r.ledger)
+	}
+	if err != nil {
+		return res, err
+	}
+	done, err := r.submitMerge(ctx, st)
+	done.Skipped = res.Skipped
+	return done, err
+}
+
+func pickTooLargeError(rec branch.Record) error {
+	return fault.New(fault.MergeTooLarge, "Pick fewer at once: aergo cherry-pick --tx ID", "the transactions are too many for one block, and several producers make only one block of a cherry-pick into %s", rec.Name)
+}
+
+// runRequestedPick runs the transactions of a requested cherry-pick in one block. For a preview it does not store the block.
+func (r *Repository) runRequestedPick(ctx context.Context, by signer, m request.Merging, at time.Time) (MergeResult, error) {
+	d, err := r.begin(by, at, commit.Pick)
+	if err != nil {
+		return MergeResult{}, err
+	}
+	defer d.Abort()
+	res := MergeResult{Merged: ledger.Merged{Kind: branch.Picked.String(), Target: d.Parent().ID}, Blocks: 1}
+	if _, _, err := d.checkProtection(branch.Picked, objectstore.Hash{}); err != nil {
+		return res, err
+	}
+	ids := make([]string, len(m.Picks))
+	for i, id := range m.Picks {
+		ids[i] = id.String()
+	}
+	chosen, err := r.findTransactions(ids, objectstore.Hash{}, true)
+	if err != nil {
+		return res, err
+	}
+	picks, err := d.verifyPicks(chosen, false)
+	if err != nil {
+		return res, err
+	}
+	record, err := d.pick(ctx, picks, &res)
+	if err == nil {
+		err = d.refuseStopped("Pick these calls into a new branch with --skip-changed or --allow-changed, and merge that branch.")
+	}
+	switch {
+	case err != nil || by.preview:
+		return res, err
+	case len(record.Verdicts) < len(picks):
+		return res, pickTooLargeError(by.record)
+	case res.Included == 0:
+		first := res.Verdicts[0]
+		return res, fault.New(first.Code, "To see why: aergo cherry-pick --dry-run", "all transactions were excluded meanwhile, so no block was made: %s", first.Text)
+	}
+	block, err := d.finish(ctx, &record)
+	res.Block = block.ID
+	return res, err
+}
+
+// revertBFT is Revert on a branch with a validator set. It submits the patch like a call. If
+// other calls change the rows first, the patch fails and revertBFT computes it again.
+func (r *Repository) revertBFT(ctx context.Context, by signer, rev string, o RevertOptions) (res RevertResult, err error) {
+	for range 3 {
+		var patch sqlcontract.VerifiedTransaction
+		if res, patch, err = r.tryRevert(by, rev, o.Transaction); err != nil || len(res.Conflicts) > 0 || o.DryRun {
+			return res, err
+		}
+		var done Result
+		done, err = r.callBFT(ctx, patch)
+		if res.Block = done.Block; done.Receipt.Status != sqlcontract.StatusFailed {
+			return res, err
+		}
+	}
+	return res, err
+}
+
+// tryRevert computes the patch of a revert on the head of a branch.
+func (r *Repository) tryRevert(by signer, rev, transaction string) (res RevertResult, patch sqlcontract.VerifiedTransaction, err error) {
+	ask, err := r.previewSigner(string(by.record.Name))
+	if err != nil {
+		return res, patch, err
+	}
+	d, err := r.begin(ask, r.ledger.Now(), commit.Ordinary)
+	if err != nil {
+		return res, patch, err
+	}
+	defer d.Abort()
+	d.identity, d.state = by.identity, by.state
+	return d.revert(rev, transaction)
+}
+
+// awaitMergeIfValidating returns the answer to a merge that waits here for the validators of its branch.
+func (r *Repository) awaitMergeIfValidating(ctx context.Context, q request.Request, a Answer) (Answer, error) {
+	st, err := request.Look(r.ledger, q)
+	if err != nil || !st.Ready {
+		return a, err
+	}
+	if bft, err := r.validates(st.Merging().Branch); err != nil || !bft {
+		return a, err
+	}
+	if _, missing, err := request.Approved(r.ledger, st.Branch, st.Merging().Source, st.Account); err != nil || missing > 0 {
+		return a, err
+	}
+	since, err := branch.Head(r.ledger.Store(), st.Merging().Branch)
+	if err != nil {
+		return a, err
+	}
+	res, done, err := r.awaitMerge(ctx, st, since, func() {})
+	if fault.Of(err) != nil {
+		return Answer{Err: err}, nil
+	}
+	if err == nil && done {
+		a = Answer{Merge: &res, Summary: ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(r.ledger.Called)}}
+		a.Block, a.Branch = res.Block, st.Branch
+	}
+	return a, err
+}

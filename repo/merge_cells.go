@@ -1,0 +1,263 @@
+package repo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// mergeByCell turns the draft into a consistent merge, if no conflict is open.
+func (d *draft) mergeByCell(ctx context.Context, res *MergeResult, choices []merge.Choice, write bool) error {
+	directory, err := d.r.ledger.DD().At(d.Directory())
+	if err != nil {
+		return err
+	}
+	in := d.r.ledger.MergeInput(directory, d.record, res.Source, d.Parent().ID)
+	plan, err := merge.Consistent(ctx, in, d.Session(), choices)
+	if errors.Is(err, sqlcontract.ErrFull) {
+		return d.tooLargeError(res.Source)
+	}
+	if err != nil {
+		return err
+	}
+	state := prolly.Load(d.r.ledger.Nodes(), d.Parent().State)
+	for _, who := range d.choosers {
+		if err := audit.MayChoose(d.r.ledger.Engine(), state, who, choices); err != nil {
+			return err
+		}
+	}
+	if err := d.describePlan(plan, state, res); err != nil {
+		return err
+	}
+	if len(plan.Unused) > 0 {
+		res.unused = plan.Unused
+		return nil
+	}
+	if plan.Open > 0 {
+		return d.addConflictAuthors(res)
+	}
+	patch, err := d.patch(directory, res.Source, choices)
+	if err != nil {
+		return err
+	}
+	violations, err := plan.Write(in, d.Session(), patch)
+	if errors.Is(err, sqlcontract.ErrFull) {
+		return d.tooLargeError(res.Source)
+	}
+	if err != nil {
+		return err
+	}
+	if len(violations) > 0 {
+		for _, v := range violations {
+			c, err := d.violationConflict(plan, v)
+			if err != nil {
+				return err
+			}
+			res.Conflicts = append(res.Conflicts, c)
+		}
+		return d.addConflictAuthors(res)
+	}
+	if plan.Nothing {
+		res.Kind = upToDate
+	}
+	if !write || plan.Nothing {
+		return nil
+	}
+	record := branch.MergeRecord{Version: 1, Kind: branch.Consistent, Source: res.Source, Bases: plan.Bases}
+	if len(patch.Header().Merge) > 0 {
+		record.Request, record.RequestSeal = patch.Raw().Data, patch.Raw().Seal
+	}
+	for _, o := range plan.Outcomes {
+		record.Verdicts = append(record.Verdicts, o.Verdict)
+	}
+	block, err := d.finish(ctx, &record)
+	res.Block = block.ID
+	return err
+}
+
+// describePlan adds to res the row changes that a merge by cell makes in state, the state of the target.
+func (d *draft) describePlan(plan merge.Plan, state *prolly.Map, res *MergeResult) error {
+	res.Kind, res.Bases, res.Rows = branch.Consistent.String(), plan.Bases, len(plan.Rows)
+	l, err := d.addVerdicts(plan.Outcomes, res)
+	if err != nil {
+		return err
+	}
+	tables := ledger.Remember(func(contract, table string) (before, after *sqlcontract.Table, err error) {
+		return l.Tables(contract, table, len(plan.Outcomes)) // the deployed tables after all outcomes
+	})
+	for _, row := range plan.Rows {
+		if len(row.Conflicts) > 0 {
+			c, err := conflictsOf(state, row)
+			if err != nil {
+				return err
+			}
+			res.Conflicts = append(res.Conflicts, c...)
+		}
+		c, ok, err := row.Change()
+		if err != nil {
+			return err
+		}
+		if ok {
+			diffs, err := ledger.DiffRow(tables, c.Key, c.Old, c.New)
+			if err != nil {
+				return err
+			}
+			res.Changes = ledger.AppendLean(res.Changes, diffs)
+		}
+	}
+	res.Overwritten, err = d.r.ledger.OverwrittenByCell(plan.Bases, tables, plan.Rows)
+	return err
+}
+
+// patch returns the transaction that writes the merged rows and records the choices. If the producer does not decide about
+// the merge, the patch is also the request for it.
+func (d *draft) patch(state dd.State, source objectstore.Hash, choices []merge.Choice) (none sqlcontract.VerifiedTransaction, err error) {
+	if d.mergeRequest != nil {
+		return d.r.ledger.Verifier().Verify(d.mergeRequest.Transaction())
+	}
+	var m request.Merging
+	if own, err := d.producerDecides(state); err != nil {
+		return none, err
+	} else if !own {
+		m = d.newMergeRequest()
+		m.Source, m.ByCell = source, true
+	}
+	if m.Choices = choices; len(choices) > 0 {
+		m.Target = d.Parent().ID
+	}
+	q, err := m.Patch()
+	if err != nil {
+		return none, err
+	}
+	return d.sign(q)
+}
+
+func conflictsOf(state *prolly.Map, row merge.Row) ([]Conflict, error) {
+	_, _, primary, err := sqlcontract.RowKey(row.Key)
+	if err != nil {
+		return nil, err
+	}
+	names, keyNames := row.Table.Names(row.Table.Values), row.Table.KeyNames()
+	cell := func(cells []any, i int) any {
+		if i < len(cells) {
+			return cells[i]
+		}
+		return nil
+	}
+	var list []Conflict
+	for _, x := range row.Conflicts {
+		c := Conflict{Kind: string(x.Kind), Contract: row.Contract, Table: row.Table.Name, KeyNames: keyNames, Key: primary, key: row.Key,
+			InBase: row.Base != nil, InOurs: row.Ours != nil, InTheirs: row.Theirs != nil}
+		if x.Column == merge.WholeRow {
+			c.Columns, c.Base, c.Ours, c.Theirs = names, row.Base, row.Ours, row.Theirs
+			c.BaseUnknown = slices.Contains(row.Unknown, true)
+		} else {
+			c.Column, c.Columns = names[x.Column], names[x.Column:x.Column+1]
+			c.Base, c.Ours, c.Theirs = []any{cell(row.Base, x.Column)}, []any{cell(row.Ours, x.Column)}, []any{cell(row.Theirs, x.Column)}
+			c.BaseUnknown = row.Unknown != nil && row.Unknown[x.Column]
+		}
+		rule, ok, err := sqlcontract.MergeRuleIn(state.Get, c.Contract, c.Table, c.Column)
+		if err == nil && !ok && c.Column != "" {
+			rule, ok, err = sqlcontract.MergeRuleIn(state.Get, c.Contract, c.Table, "")
+		}
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			c.Rule = rule.String()
+		}
+		list = append(list, c)
+	}
+	return list, nil
+}
+
+// violationConflict makes the violation of a declaration readable, with the row as each side has it.
+func (d *draft) violationConflict(plan merge.Plan, v sqlcontract.Violation) (Conflict, error) {
+	c := Conflict{Kind: violationKind(v.Code), Contract: v.Contract, Table: v.Table, Text: v.Text, Code: v.Code}
+	i := slices.IndexFunc(plan.Rows, func(r merge.Row) bool { return slices.Equal(r.Key, v.Key) })
+	if i < 0 {
+		return c, nil
+	}
+	row := plan.Rows[i]
+	row.Conflicts = []merge.Conflict{{Kind: merge.Kind(c.Kind), Column: merge.WholeRow}}
+	full, err := conflictsOf(prolly.Load(d.r.ledger.Nodes(), d.Parent().State), row)
+	if err != nil {
+		return c, err
+	}
+	full[0].Text, full[0].Code, full[0].Merged, full[0].Rule = v.Text, v.Code, row.Merged, ""
+	return full[0], nil
+}
+
+func violationKind(code string) string {
+	switch code {
+	case fault.CheckViolation, fault.NumericOverflow, fault.InvalidJSON, fault.StatementFailed: // all except AG0411 mean that the CHECK could not be computed for this row
+		return "check"
+	case fault.UniqueViolation:
+		return "unique"
+	case fault.NotNullViolation:
+		return "not null"
+	case fault.ForeignKeyViolation:
+		return "foreign key"
+	case fault.InvariantViolation:
+		return "invariant"
+	}
+	return fmt.Sprintf("limit (%s)", code)
+}
+
+// addConflictAuthors adds to each conflict the calls that wrote the row on each side.
+func (d *draft) addConflictAuthors(res *MergeResult) error {
+	keys := map[string][]int{}
+	for i, c := range res.Conflicts {
+		keys[string(c.key)] = append(keys[string(c.key)], i)
+	}
+	side := func(head, other objectstore.Hash, add func(c *Conflict, by ledger.CallSummary)) error {
+		blocks, err := d.r.ledger.History().Only(head, other)
+		if err != nil {
+			return err
+		}
+		for _, id := range blocks {
+			b, err := d.r.ledger.History().Read(id)
+			if err != nil {
+				return err
+			}
+			changes, err := d.r.ledger.Changes(b)
+			if err != nil {
+				return err
+			}
+			var calls []ledger.CallSummary
+			for _, position := range slices.Sorted(maps.Keys(changes)) {
+				for _, row := range changes[position] {
+					for _, i := range keys[string(row.Key)] {
+						if calls == nil {
+							e, err := d.r.ledger.Entry(b, ledger.Names{}, -1)
+							if err != nil {
+								return err
+							}
+							calls = e.Calls
+						}
+						add(&res.Conflicts[i], calls[position])
+					}
+				}
+			}
+		}
+		return nil
+	}
+	err := side(d.Parent().ID, res.Source, func(c *Conflict, by ledger.CallSummary) { c.OursBy = append(c.OursBy, by) })
+	if err != nil {
+		return err
+	}
+	return side(res.Source, d.Parent().ID, func(c *Conflict, by ledger.CallSummary) { c.TheirsBy = append(c.TheirsBy, by) })
+}

@@ -1,0 +1,207 @@
+package repo
+
+import (
+	"context"
+	"crypto"
+	"errors"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/proof"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/replicate"
+)
+
+// ProveRow proves that a table has a row at a revision, or that it does not. It publishes the head of the revision's
+// branch with a signed head statement, so it needs the producer's key. With a nil key, it uses the head that was
+// published last. On a branch with a validator set it needs no key, because the proof has the signatures of a quorum.
+func (r *Repository) ProveRow(_ context.Context, key crypto.Signer, rev, contract, table string, pk []any) ([]byte, error) {
+	at, err := r.resolveForProof(key, rev)
+	if err != nil {
+		return nil, err
+	}
+	word, err := r.publishFor(key, at, rev)
+	if err != nil {
+		return nil, err
+	}
+	return proof.RowProof(r.ledger, word, at, contract, table, pk)
+}
+
+// ProveTransaction proves that a transaction is in the history of the current branch, and proves
+// its receipt. For the key, see ProveRow.
+func (r *Repository) ProveTransaction(_ context.Context, key crypto.Signer, id string) ([]byte, error) {
+	if err := r.mayProve(key, objectstore.Hash{}); err != nil {
+		return nil, err
+	}
+	info, err := r.ledger.Transaction(id)
+	if err != nil {
+		return nil, err
+	}
+	if !info.Origin.IsZero() {
+		return nil, originNotProvableError("transaction "+info.ID.Short(), info.Origin)
+	}
+	if err := r.mayProve(key, info.Block); err != nil {
+		return nil, err
+	}
+	word, err := r.publishFor(key, info.Block, "")
+	if err != nil {
+		return nil, err
+	}
+	return proof.TransactionProof(r.ledger, word, info.Block, info.Position)
+}
+
+// resolveForProof resolves a revision for a proof.
+func (r *Repository) resolveForProof(key crypto.Signer, rev string) (objectstore.Hash, error) {
+	if err := r.mayProve(key, objectstore.Hash{}); err != nil {
+		return objectstore.Hash{}, err
+	}
+	at, err := r.ledger.Resolve(rev)
+	if err == nil {
+		err = r.mayProve(key, at)
+	}
+	return at, err
+}
+
+// publishFor publishes the head of a branch under which a block can be proven. key must belong to
+// the producer of the branch. If rev names a registered branch, that is the branch, although others may have the block, too.
+func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev string) (proof.HeadWord, error) {
+	var word proof.HeadWord
+	if b, err := r.ledger.History().Read(at); err != nil {
+		return word, err
+	} else if b.Ledger != r.ledger.ID() && at != r.ledger.Parts()[1].Newest {
+		return word, originNotProvableError("block "+at.Short(), b.Ledger)
+	}
+	defer r.pipeline.Exclusive()()
+	rec, head, err := r.publisher(at, rev)
+	if err != nil {
+		return word, err
+	}
+	if rec.Scratch { // a server signs its blocks, but whoever tests there chooses contracts and rows
+		return word, fault.New(fault.ScratchOnly, "Make the proof on another branch.", "%s is a scratch branch, so nobody vouches for its rows", rec.Name)
+	}
+	if r.reader != nil { // a reader publishes no more than by a fetch: a published block of a draft cannot be undone
+		state, err := r.ledger.DD().Head()
+		if err != nil {
+			return word, err
+		}
+		if gets, err := replicate.SharesBranch(state, *r.reader, rec); err != nil {
+			return word, err
+		} else if !gets {
+			key = nil
+		}
+	}
+	word.Branch = rec
+	if b, err := r.ledger.History().Read(head); err != nil {
+		return word, err
+	} else if b.Together(rec.ID) {
+		word.Certificate, err = validatorset.CoveringCertificate(r.ledger, rec.ID, at)
+		return word, err
+	} else if bft, err := validatorset.Active(r.ledger, rec.ID); err != nil {
+		return word, err
+	} else if bft && key != nil {
+		return word, fault.New(fault.NotProducer, "Make the proof after their first block.", "several producers make the next block of %s, and have signed none yet", rec.Name)
+	}
+	if key == nil {
+		word.Statement, word.Seal, err = r.published(rec, at)
+	} else {
+		word.Statement, word.Seal, err = r.publishHead(key, rec)
+	}
+	return word, err
+}
+
+// publisher returns the branch under whose head a block is proven, and that head.
+func (r *Repository) publisher(at objectstore.Hash, rev string) (branch.Record, objectstore.Hash, error) {
+	if named, err := r.ledger.Branch(rev); err == nil && named.Registered {
+		if has, err := ledger.OnLine(r.ledger.History(), at, named.Head); has && err == nil {
+			rec, err := r.ledger.Record(rev)
+			return rec, named.Head, err
+		}
+	}
+	return r.ledger.PublishedBy(at, ledger.OnLine)
+}
+
+// published gives the newest published head of a branch, if it has a block.
+func (r *Repository) published(rec branch.Record, at objectstore.Hash) (dd.Statement, []byte, error) {
+	st, seal, err := r.ledger.DD().LatestStatement(rec.ID)
+	has := false
+	if err == nil {
+		has, err = ledger.OnLine(r.ledger.History(), at, st.Block)
+	}
+	if has {
+		has, err = r.survivesEpoch(st, at)
+	}
+	if errors.Is(err, objectstore.ErrNotFound) || err == nil && !has {
+		err = fault.New(fault.NotProducer, "Try again after the producer has pushed the branch, or has served it to somebody.", "the producer of branch %s has not published block %s yet", rec.Name, at.Short())
+	}
+	return st, seal, err
+}
+
+// survivesEpoch reports whether a block below a statement still counts: a later producer may have gone on from an earlier block.
+func (r *Repository) survivesEpoch(st dd.Statement, at objectstore.Hash) (bool, error) {
+	known, _, err := r.ledger.DD().Branch(st.Branch)
+	if err != nil || known.Epoch <= st.Epoch {
+		return err == nil, err
+	}
+	b, err := r.ledger.History().Read(at)
+	return uint64(b.Number) <= known.Anchor.Number, err
+}
+
+// publishHead publishes the head of a branch with the key of its producer. The caller holds Exclusive.
+func (r *Repository) publishHead(key crypto.Signer, rec branch.Record) (dd.Statement, []byte, error) {
+	fail := func(err error) (dd.Statement, []byte, error) { return dd.Statement{}, nil, err }
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return fail(err)
+	}
+	by, err := identityOf(state, key)
+	if err == nil {
+		by, err = r.producerOf(state, rec, by)
+	}
+	if err == nil {
+		err = r.mayProduce(state, by.account, rec)
+	}
+	if err != nil {
+		return fail(err)
+	}
+	head, err := r.ledger.Speaker(state, rec)
+	if err != nil {
+		return fail(err)
+	}
+	batch := r.ledger.Store().NewBatch()
+	defer batch.Close()
+	st, seal, err := r.publish(batch, by, rec, head)
+	if err != nil {
+		return fail(err)
+	}
+	return st, seal, batch.Commit()
+}
+
+// publish signs a head statement: the branch has this head, and its first-parent history begins at rec.From.
+func (r *Repository) publish(batch objectstore.Batch, by identity, rec branch.Record, head branch.Block) (dd.Statement, []byte, error) {
+	h := dd.Head{Branch: rec.ID, Block: head.ID, Number: uint64(head.Number)}
+	if rec.Name != branch.Main {
+		h.Begin = rec.From
+	}
+	return r.ledger.DD().MakeStatement(batch, h, r.ledger.Now().UnixMilli(), statementLife.Milliseconds(), ledger.Question(dd.RightProduce, by.account, rec), nil, by.key)
+}
+
+// mayProve calls CheckRead for the account of a key.
+func (r *Repository) mayProve(key crypto.Signer, block objectstore.Hash) error {
+	if key == nil { // the view's ledger has checked the right to read, see As
+		return nil
+	}
+	account, err := r.ledger.AccountFor(key)
+	if err != nil {
+		return err
+	}
+	return r.ledger.CheckRead(account, block)
+}
+
+// originNotProvableError refuses to prove blocks that only the producer of another ledger can publish.
+func originNotProvableError(what string, ledger objectstore.Hash) error {
+	return fault.New(fault.OriginNotProvable, "Make the proof in the origin: aergo -C ORIGIN proof … You can prove the present rows of this ledger here.",
+		"%s belongs to the origin: only the producers of ledger %s can prove it", what, ledger.Short())
+}

@@ -1,0 +1,166 @@
+package repo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/merge"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Every call that runs on other rows or contracts than it was made for goes through a merge.Guard: in a merge, a cherry-pick
+// or a rebase, and after it has waited for its producer. This file connects the guard to drafts, and words its errors.
+
+// AllowChanged returns a view of the same open repository that runs calls even if their meaning has changed since they were
+// made. Other views refuse such calls with AG0750 or AG0751. Use it only for calls that a person has checked.
+func (r *Repository) AllowChanged() *Repository {
+	v := r.view()
+	v.observer.Store(r.observer.Load())
+	v.allowChanged = true
+	return v
+}
+
+// MeaningChanged reports whether a call was refused because it would have had another meaning than when it was made.
+func MeaningChanged(err error) bool {
+	return fault.Is(err, sqlcontract.CodeMeaningChanged) || fault.Is(err, sqlcontract.CodeKeyChanged)
+}
+
+// past returns the history for a merge or a cherry-pick in the draft.
+func (d *draft) past() (*merge.Past, error) {
+	directory, err := d.r.ledger.DD().At(d.Directory())
+	if err != nil {
+		return nil, err
+	}
+	past := d.r.ledger.PastFor(directory, d.Parent().ID)
+	if !d.r.allowChanged {
+		past.Guard = d.Guard()
+	}
+	return past, nil
+}
+
+// stopped returns the calls that the guard has kept out of the draft.
+func (d *draft) stopped() (list []ledger.CallSummary) {
+	for _, stop := range d.Guard().Stopped {
+		list = append(list, d.stopSummary(stop))
+	}
+	return list
+}
+
+func (d *draft) stopSummary(stop merge.Stop) ledger.CallSummary {
+	t := stop.Transaction
+	text := ledger.Body{Id: t.ID(), Header: t.Header(), Args: t.Arguments()}.Text(d.Session())
+	return ledger.CallSummary{Transaction: t.ID(), Text: text, Account: t.Header().Account, Code: stop.Code, Reason: stop.Cause}
+}
+
+// listedStops is the number of calls that the error of a merge, a cherry-pick or a rebase names.
+const listedStops = 5
+
+// refuseStopped fails if the guard has stopped calls. next is the advice.
+func (d *draft) refuseStopped(next string) error {
+	list := d.stopped()
+	if len(list) == 0 {
+		return nil
+	}
+	var text strings.Builder
+	if len(list) == 1 {
+		fmt.Fprintf(&text, "1 call would have another meaning on %s than when it was made:", d.record.Name)
+	} else {
+		fmt.Fprintf(&text, "%d calls would have another meaning on %s than when they were made:", len(list), d.record.Name)
+	}
+	for _, c := range list[:min(len(list), listedStops)] {
+		fmt.Fprintf(&text, "\n  %s %s: %s", c.Transaction.Short(), c.Text, c.Reason)
+	}
+	if more := len(list) - listedStops; more > 0 {
+		fmt.Fprintf(&text, "\n  and %d more", more)
+	}
+	return fault.New(list[0].Code, next, "%s", text.String())
+}
+
+const allowAdvice = "If you have checked that these calls are still right, use --allow-changed instead of --skip-changed."
+
+// pickAdvice is the advice for a cherry-pick with stopped calls.
+const pickAdvice = "Add --skip-changed to pick the other calls. Then make the skipped calls again.\n" + allowAdvice
+
+// branchAdvice is the advice for a merge or a rebase with stopped calls. It goes through a new branch, because this also
+// works for a target that is protected or that others produce.
+func (d *draft) branchAdvice(source objectstore.Hash, then string) string {
+	name := "redo-" + source.Short()
+	return fmt.Sprintf("Copy the other calls to a new branch: aergo branch %[1]s %[2]s && aergo cherry-pick ..%[3]s --into %[1]s --skip-changed\n"+
+		"Make the skipped calls again on %[1]s, and %[4]s.\n%[5]s", name, d.Parent().ID.Short(), source.Short(), then, allowAdvice)
+}
+
+// runSigned runs a transaction in an ordinary block. It refuses a call whose recorded basis does not hold any more.
+func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receipt, error) {
+	if len(t.Header().Extensions) == 0 || d.r.allowChanged {
+		return d.Session().Run(t)
+	}
+	g := d.Guard()
+	receipt, err := g.Run(d.Session(), t)
+	if !errors.Is(err, sqlcontract.ErrDeclined) {
+		return receipt, err
+	}
+	c := d.stopSummary(g.Stopped[len(g.Stopped)-1])
+	next := fmt.Sprintf("Its sender should fetch, drop it with aergo request drop %s, and make the call again.\n"+
+		"If it is still right, the sender can run aergo request -o FILE, and the producer aergo submit FILE --allow-changed.", t.ID().Short())
+	return receipt, fault.New(c.Code, next, "%s would have another meaning than when it was made: %s", c.Text, c.Reason)
+}
+
+// basisOf returns the basis to record in a requested call, or nil if the call needs none because this replica runs it at
+// once. In a view of Ahead, the call follows the transactions that wait here.
+func (r *Repository) basisOf(ctx context.Context, s dd.State, by signer, q sqlcontract.Request) (*sqlcontract.Basis, error) {
+	if q.Kind != sqlcontract.KindCall {
+		return nil, nil
+	}
+	if !r.includePending {
+		if here, err := r.producesFor(s, by); here || err != nil {
+			return nil, err
+		}
+		return by.basisAtHead(q.Contract)
+	}
+	waiting, err := request.Waiting(r.ledger, by.record.ID)
+	if err != nil {
+		return nil, err
+	}
+	if len(waiting) > 0 || sqlcontract.IsTyped(q.Action) {
+		var b sqlcontract.Basis
+		_, err = r.runPending(ctx, string(by.record.Name), func(d *draft) (err error) {
+			b, err = d.Guard().BasisFor(d.Session(), q)
+			return err
+		})
+		if !fault.Is(err, branch.ShallowCode) { // without the rows, the sender has not seen any results either
+			return &b, err
+		}
+	}
+	return by.basisAtHead(q.Contract)
+}
+
+// basisAtHead returns the basis of a call that relies on no waiting call.
+func (s signer) basisAtHead(contract string) (*sqlcontract.Basis, error) {
+	head, err := s.r.ledger.History().ReadHead(s.r.ledger.Store(), s.record.ID)
+	if err != nil {
+		return nil, err
+	}
+	versions, err := s.r.ledger.Engine().VersionsAt(s.state, contract, nil)
+	return &sqlcontract.Basis{Versions: versions, Seen: uint64(head.Number)}, err
+}
+
+// producesFor reports whether the signer, or Options.Sealer, makes the blocks of the signer's branch.
+func (r *Repository) producesFor(s dd.State, by signer) (bool, error) {
+	known, registered, err := s.Branch(by.record.ID)
+	if err != nil {
+		return false, err
+	}
+	if !registered {
+		known.Producer = by.record.Creator
+	}
+	maker, err := r.sealerFor(s, known.Producer, by.identity)
+	return maker.account == known.Producer, err
+}

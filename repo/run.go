@@ -1,0 +1,221 @@
+package repo
+
+import (
+	"bytes"
+	"context"
+	"crypto"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// Answer is the result of one request.
+type Answer struct {
+	Result                          // if the request was a transaction
+	Summary   ledger.CallSummary    // the request in one line; empty if the signature of a transaction is invalid
+	Call      *Call                 // if the request was a call
+	Operation dd.Entry              // if the request was a change of the directory: the change and its block
+	Approval  *request.KeptApproval // if the request was an approval, which is stored for the merge
+	Merge     *MergeResult          // if the request was a merge
+	Chosen    []ledger.Chosen       // if the request was a merge: the choices for its conflicts
+	Err       error                 // why the request was not admitted; then no block has it
+	Waiting   bool                  // the other replica stores the request for its producer, see Push
+	Ahead     *sqlcontract.Said     // the earlier answer of CallAhead, if the producer's answer differs
+
+	refusal []byte // see sync.Verdict
+}
+
+// Run runs requests in order. Neighbouring transactions for one branch share blocks. A change of
+// the directory gets a directory block, and a merge its own blocks. An approval is stored for the
+// merge. If a request lacks signatures, Run stores it together with the signatures of earlier
+// copies (AG0505). Answer i belongs to request i. Run stops at a local error, and at a
+// block that key may not make (AG0502, AG0503). Then it returns the error and the answers so far.
+func (r *Repository) Run(ctx context.Context, key crypto.Signer, list ...request.Request) ([]Answer, error) {
+	answers := make([]Answer, 0, len(list))
+	for len(answers) < len(list) {
+		txs, on, err := r.leadingTransactions(list[len(answers):min(len(answers)+DefaultBlockSize, len(list))])
+		if err != nil {
+			return answers, err
+		}
+		if len(txs) == 0 {
+			a, err := r.runOne(ctx, key, list[len(answers)])
+			if err != nil {
+				return answers, err
+			}
+			answers = append(answers, a)
+			continue
+		}
+		more, err := r.submit(ctx, key, on, txs)
+		if answers = append(answers, more...); err != nil {
+			return answers, err
+		}
+	}
+	return answers, nil
+}
+
+// leadingTransactions returns the transactions at the beginning of a list that are for one branch and have all
+// signatures.
+func (r *Repository) leadingTransactions(list []request.Request) (txs []sqlcontract.Transaction, on branch.Record, err error) {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return nil, on, err
+	}
+	var scope []byte
+	for _, q := range list {
+		t, quick, err := q.Quick(state)
+		if !quick || err != nil {
+			break
+		}
+		h, err := sqlcontract.DecodeHeader(t.Data)
+		if err != nil || txs != nil && !bytes.Equal(h.Branch, scope) {
+			break
+		}
+		if txs == nil {
+			if scope, on = h.Branch, r.ledger.SignedFor(h.Branch); on.Name == "" {
+				break
+			}
+		}
+		txs = append(txs, t)
+	}
+	return txs, on, nil
+}
+
+// runOne runs a request alone, or returns an error that says what is missing.
+func (r *Repository) runOne(ctx context.Context, key crypto.Signer, q request.Request) (a Answer, err error) {
+	st, err := request.Look(r.ledger, q)
+	if err != nil {
+		return a, err
+	}
+	if !st.Ready && st.Problem == nil { // together with the stored signatures it may be complete
+		if kept, err := r.Keep(q); err == nil {
+			st = kept
+		} else if fault.Of(err) == nil || fault.IsLocalFailure(err) {
+			return a, err
+		}
+	}
+	a.Summary, a.Operation = ledger.CallSummary{Transaction: st.ID, Account: st.Account, Text: st.Text(r.ledger.Called)}, st.Change
+	if a.Err = st.Whole(r.ledger); a.Err != nil {
+		return a, nil
+	}
+	switch q.Kind {
+	case request.Transaction:
+		var answers []Answer
+		rec, err := r.ledger.Record(st.Branch)
+		if err != nil {
+			return a, err
+		}
+		if answers, err = r.submit(ctx, key, rec, []sqlcontract.Transaction{st.Transaction()}); err == nil {
+			return answers[0], nil
+		}
+	case request.Merge:
+		a.Chosen = st.Chosen
+		err = r.runMerge(ctx, key, st, &a)
+	case request.Approval:
+		a.Approval, err = r.storeApproval(st.Approval(), st.ID)
+	default:
+		err = r.runChange(key, st, &a)
+	}
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) && !fault.Is(err, fault.NotProducer) && !fault.Is(err, fault.NotDirectoryProducer) {
+		a.Err, err = err, nil
+	}
+	return a, err
+}
+
+func (r *Repository) runChange(key crypto.Signer, st request.Status, a *Answer) error {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return err
+	}
+	if state, err = r.ledger.StateFor(state, st.Change.Change); err != nil {
+		return err
+	}
+	op, err := st.Operation(state)
+	if err != nil {
+		return err
+	}
+	done, err := r.commitOperation(key, r.ledger.Now().UnixMilli(), op, func(b objectstore.Batch) error { return request.Drop(r.ledger, b, st.ID) })
+	if err == nil {
+		a.Operation = done
+	}
+	return err
+}
+
+// submit runs transactions that others have signed, in order, in blocks of the producer, which they
+// may share with other callers. It
+// verifies each transaction first, and the signer must have the right to write on the branch.
+// Answer i belongs to transaction i. If the contract refused the transaction, the answer has a
+// failed receipt. If the transaction was not admitted, the answer has an Err, and no block has the
+// transaction. If no transaction is admitted, there is no block. If submit returns an error, it
+// also returns the answers of the earlier blocks.
+func (r *Repository) submit(ctx context.Context, producer crypto.Signer, on branch.Record, txs []sqlcontract.Transaction) ([]Answer, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	by, err := r.signerOn(producer, on)
+	if err != nil {
+		return nil, err
+	}
+	h, _ := sqlcontract.DecodeHeader(txs[0].Data) // an invalid header is reported below
+	answers, verified := make([]Answer, len(txs)), make([]sqlcontract.VerifiedTransaction, len(txs))
+	stored, err := r.enqueue(by, commit.Submission{
+		Account: h.Account, Len: len(txs), Unverified: txs,
+		Verified: func(i int, t sqlcontract.VerifiedTransaction, err error) {
+			answers[i], verified[i] = initialAnswer(t, err), t
+		},
+		Stored: func(i int, block objectstore.Hash) {
+			if answers[i].Err == nil {
+				answers[i].Block = block
+			}
+		},
+	}, func(d *draft, i int) error {
+		a := &answers[i]
+		if a.Err != nil {
+			return nil
+		}
+		out, err := d.runTransaction(verified[i], r.timeout)
+		if err == nil {
+			err = d.addChanges(&out)
+		}
+		if err != nil {
+			return err
+		}
+		if a.Result, a.Err = out.res, out.err; a.Err == nil && r.onPromise != nil {
+			promised := *a
+			d.Promise(func(block objectstore.Hash, promise []byte) {
+				promised.Block = block
+				r.onPromise(Ordered{promised, promise})
+			})
+		}
+		return nil
+	})
+	return answers[:stored], err
+}
+
+func (r *Repository) verifyAll(txs []sqlcontract.Transaction) ([]Answer, []sqlcontract.VerifiedTransaction) {
+	verified, errs := r.ledger.Verifier().VerifyAll(txs)
+	answers := make([]Answer, len(txs))
+	for i, t := range verified {
+		answers[i] = initialAnswer(t, errs[i])
+	}
+	return answers, verified
+}
+
+// initialAnswer returns the initial answer to a transaction. err is the result of verifying its signatures.
+func initialAnswer(t sqlcontract.VerifiedTransaction, err error) Answer {
+	if err != nil {
+		return Answer{Err: err}
+	}
+	h := t.Header()
+	a := Answer{Summary: ledger.CallSummary{Transaction: t.ID(), Account: h.Account, Text: ledger.KindName(h.Kind) + " " + h.Contract}}
+	if h.Kind == sqlcontract.KindCall {
+		a.Summary.Text = ledger.CallText(h.Contract, h.Action, nil, t.Arguments())
+		a.Call = &Call{Contract: h.Contract, Action: h.Action, Args: t.Arguments()}
+	}
+	return a
+}
