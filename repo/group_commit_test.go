@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -18,7 +19,7 @@ import (
 // TestBlocksFallTogether holds the sync of a block. The next block runs meanwhile, and nobody gets an answer or sees
 // a row. Then the sync fails: both calls fail, and neither the ledger nor the working tree has their rows.
 func TestBlocksFallTogether(t *testing.T) {
-	repo.SetMaxGroupTime(t, time.Hour) // a slow machine must not end the stretch after the first block
+	repo.SetMaxGroupTime(t, time.Hour) // a slow machine must not end the group commit after the first block
 	mem := vfs.NewCrashableMem()
 	var holds atomic.Bool
 	held, fail := make(chan struct{}), make(chan struct{})
@@ -90,5 +91,40 @@ func TestBlocksFallTogether(t *testing.T) {
 	}
 	defer s.Close()
 	stock("after the failure")
+	s.verify()
+}
+
+// TestDeploysShareTheQueue deploys versions of one contract while calls of another one are queued. Each deploy must be signed for
+// the version before it, and be alone in its block.
+func TestDeploysShareTheQueue(t *testing.T) {
+	s := begin(t, repo.Options{})
+	s.deploy("", "shop", shop)
+	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})
+	results := make([]repo.Result, 40)
+	isDeploy := func(i int) bool { return i%5 == 0 }
+	var wg sync.WaitGroup
+	for i := range results {
+		wg.Go(func() {
+			var err error
+			if isDeploy(i) {
+				results[i], err = s.Deploy(ctx, s.key, "", "bank", fmt.Sprintf("%s\n-- version %d\n", bank, i))
+			} else {
+				results[i], err = s.Call(ctx, s.key, repo.Call{Contract: "shop", Action: "sell", Args: args{"sku": "tea", "n": int64(1)}})
+			}
+			if err != nil {
+				t.Errorf("transaction %d: %v", i, err)
+			}
+		})
+	}
+	wg.Wait()
+	for i, res := range results {
+		b, err := s.Ledger().History().Read(res.Block)
+		if err != nil || isDeploy(i) && b.Transactions.Count != 1 {
+			t.Errorf("the block of transaction %d has %d transactions: %v", i, b.Transactions.Count, err)
+		}
+	}
+	if got := s.query("", "SELECT stock FROM shop.item"); got != "68\n" {
+		t.Errorf("the stock is %s", got)
+	}
 	s.verify()
 }

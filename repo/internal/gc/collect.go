@@ -212,7 +212,7 @@ func (c *Collector) collectIfDue() error {
 }
 
 // expired reports whether a block has been unneeded for Retention. If the block is found for the first
-// time, due notes the time.
+// time, it records the time.
 func (c *Collector) expired(batch objectstore.Batch, id objectstore.Hash, now int64) (bool, error) {
 	since, err := c.ledger.Store().Index(unreachableKey(id))
 	if errors.Is(err, objectstore.ErrNotFound) {
