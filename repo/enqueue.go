@@ -68,8 +68,8 @@ func (a *outcome) setBlock(block objectstore.Hash) {
 // sqlcontract.ErrFull and local errors. If the transaction is not admitted, the outcome says why.
 func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.Duration) (outcome, error) {
 	if timeout != 0 {
-		d.Session().SetPatience(timeout)
-		defer d.Session().SetPatience(0)
+		d.Session().SetTimeout(timeout)
+		defer d.Session().SetTimeout(0)
 	}
 	receipt, err := d.runSigned(t)
 	if sqlcontract.NotAdmitted(err) {

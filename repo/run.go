@@ -26,7 +26,7 @@ type Answer struct {
 	Chosen    []ledger.Chosen       // if the request was a merge: the choices for its conflicts
 	Err       error                 // why the request was not admitted; then no block has it
 	Waiting   bool                  // the other replica stores the request for its producer, see Push
-	Ahead     *sqlcontract.Said     // the earlier answer of CallAhead, if the producer's answer differs
+	Ahead     *sqlcontract.Output   // the earlier answer of CallAhead, if the producer's answer differs
 
 	refusal []byte // see sync.Verdict
 }
