@@ -49,11 +49,6 @@ func VerifyProof(data []byte, of any) (proof.Report, error) {
 // Deprecated: Use [DroppedBlocks].
 type Left = DroppedBlocks
 
-// Taken is the result of TakeDirectory.
-//
-// Deprecated: Use [DirectoryUpdate].
-type Taken = DirectoryUpdate
-
 // With has the optional parts of a deploy.
 //
 // Deprecated: Use [DeployOptions].

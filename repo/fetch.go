@@ -29,7 +29,7 @@ type FetchOptions = replicate.FetchOptions
 // StateOnly is the FetchOptions.Depth of a replica that gets the state of each head and no transactions.
 const StateOnly = replicate.StateOnly
 
-// Fetched is the result of a fetch: a DirectoryUpdate (Directory), a FetchedBranch for each branch (Branches), the embedded
+// Fetched is the result of a fetch: the change of the Directory, a FetchedBranch for each branch (Branches), the embedded
 // audit.Report, and the numbers of received Requests and Files. Its method Err returns the errors of refused branches.
 type Fetched = replicate.Fetched
 
@@ -42,9 +42,9 @@ type FetchedBranch = replicate.FetchedBranch
 // cannot run again. The blocks stay in the store until Collect removes them.
 type DroppedBlocks = replicate.Left
 
-// DirectoryUpdate is the result of receiving a directory: its newest block Before and afterwards (Block, Number), whether the
+// Taken is the result of receiving a directory: its newest block Before and afterwards (Block, Number), whether the
 // old one was dropped (Left), the Renamed and Deleted branches, and new evidence of equivocation (Fork, Contested).
-type DirectoryUpdate = replicate.Taken
+type Taken = replicate.Taken
 
 // replica returns the replication of this view of the repository.
 func (r *Repository) replica() *replicate.Replica {
@@ -71,7 +71,7 @@ func (r *Repository) FetchFile(ctx context.Context, from Source, name objectstor
 // (dd.State.Better), and the head statement of a proof. It verifies everything. A statement that contradicts a known
 // one is kept as evidence, and its branch is contested: no block is made there until an admin decides (AG0606). Two
 // directory chains by one producer are also kept as evidence, and the better chain is followed as usual.
-func (r *Repository) TakeDirectory(ctx context.Context, data []byte) (DirectoryUpdate, error) {
+func (r *Repository) TakeDirectory(ctx context.Context, data []byte) (Taken, error) {
 	return r.replica().TakeDirectory(ctx, data)
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 // tell takes what one copy's directory says to another.
-func (s *story) tell(other *story) repo.DirectoryUpdate {
+func (s *story) tell(other *story) repo.Taken {
 	s.Helper()
 	file, err := s.Ledger().ExportDirectory(keys.Account(s.key))
 	if err != nil {

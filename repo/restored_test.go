@@ -33,7 +33,7 @@ func (s *story) publish() []byte {
 	return proof
 }
 
-func (s *story) take(data []byte) repo.DirectoryUpdate {
+func (s *story) take(data []byte) repo.Taken {
 	s.Helper()
 	t, err := s.TakeDirectory(ctx, data)
 	if err != nil {

@@ -58,7 +58,7 @@ func (a *app) directoryImport(c *ucli.Context) error {
 }
 
 // told prints the result of an import.
-func (a *app) told(t repo.DirectoryUpdate) {
+func (a *app) told(t repo.Taken) {
 	number := strconv.FormatUint(t.Number, 10)
 	switch {
 	case t.Before == t.Block:

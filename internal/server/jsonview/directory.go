@@ -215,7 +215,7 @@ func DirectoryReportOf(r dd.Report, known bool) DirectoryReport {
 	}
 }
 
-func DirectoryImportOf(t repo.DirectoryUpdate) DirectoryImport {
+func DirectoryImportOf(t repo.Taken) DirectoryImport {
 	j := DirectoryImport{Before: ID(t.Before), Block: ID(t.Block), Number: t.Number, Left: t.Left,
 		Notices: Notices(t.Notices), Deleted: t.Deleted, Fork: ForkOf(t.Fork)}
 	if t.Statement != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// Taken (repo.DirectoryUpdate) is the result of TakeDirectory.
+// Taken is the result of TakeDirectory.
 type Taken struct {
 	Before, Block objectstore.Hash // the best directory block before and after
 	Number        uint64           // of Block
