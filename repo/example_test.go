@@ -20,7 +20,7 @@ const teaShop = `
 DIALECT 1;
 CREATE TABLE item (sku TEXT PRIMARY KEY, price INTEGER NOT NULL, stock INTEGER NOT NULL CHECK (stock >= 0));
 CREATE ACTION open() CONSTRUCTOR AS BEGIN INSERT INTO item VALUES ('tea', 400, 10); END;
-CREATE ACTION sell(:sku TEXT, :n INTEGER) PUBLIC AS
+CREATE ACTION sell(:sku TEXT, :n INTEGER) PUBLIC RETURNS (total INTEGER) AS
 BEGIN
   REQUIRE :n > 0 ELSE 'sell at least one';
   UPDATE item SET stock = stock - :n WHERE sku = :sku;
