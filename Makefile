@@ -1,23 +1,30 @@
-# The longer jobs. A newcomer needs only: go test -timeout 30m ./...
+# CONTRIBUTING.md says when to run which job. A newcomer needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: build test race served judges evm languages starlark modules engines released freeze other-sqlite kills fuzz soak torture sabotage services corpus cross bench scale release newcomer abroad ci
+.PHONY: build quick test race served limits judges evm languages starlark modules engines released freeze other-sqlite kills fuzz soak torture sabotage services corpus cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
 
-test:
+quick: ## the fast tests of all packages; starts no other program
+	go test -short ./...
+
+test: ## all tests
 	go test -timeout 30m ./...
 
 # Only code that runs at once can race, so the race detector gets the tests of such code. SQLite is 40 times slower under
-# it, so of repo it gets a few short ones.
+# it, so of repo it gets a few short ones. TestModules is left out, because the detector needs more memory than its sandbox allows.
 race: ## the tests of what runs at once, with the race detector
-	CGO_ENABLED=1 go test -vet=off -race -short ./internal/server/gossip ./internal/server/hook ./objectstore
+	CGO_ENABLED=1 go test -vet=off -race -skip TestModules ./internal/server/gossip ./internal/server/hook
+	CGO_ENABLED=1 go test -vet=off -race -short ./objectstore
 	CGO_ENABLED=1 go test -vet=off -race -short -run 'Batch|ReadersWhileEditing' ./internal/base/sign ./internal/base/prolly
 	CGO_ENABLED=1 go test -vet=off -race -short -run 'TheSameStock|TestSubmit|TestObserve|ManyAtOnce|CallersShare|WatchWaits' ./repo
 
 served: ## all stories of the command once more, with a daemon in each repository
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestScriptsServed' ./internal/cli
+
+limits: ## the stories that reach a large limit or a long timeout
+	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestLimits' ./internal/cli
 
 judges: engines languages evm ## PostgreSQL's tools, rclone and Firefox read and write a ledger, OpenLDAP lets people in, Varnish caches and Mosquitto carries messages; says which program is missing
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestDocs/use-a-cache' -v ./internal/cli
@@ -99,7 +106,7 @@ fuzz: ## every decoder, FUZZTIME each
 
 SOAK ?= 2m
 soak: ## random histories and contracts, for SOAK each
-	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TakenBackLater' ./repo
+	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'FilesLikeFolders|SameBlocks|RandomMerges|RandomCells|BruteMerges|BerkaBranches|TakenBackLater|TakeOversS' ./repo
 	AERGO_SOAK=$(SOAK) AERGO_WORLDS=100000 go test -count=1 -timeout 6h -run 'Worlds|Planted' ./internal/bft/simplex
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'RandomContracts' ./sqlcontract
 	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'SameAsSQLite' ./internal/server/sqlsession

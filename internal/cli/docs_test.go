@@ -17,6 +17,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestDocs runs the documents that teach the command. In a ```console block a
@@ -25,6 +26,7 @@ import (
 // a block whose info string names a file, as in ```sql shop.sql, is that file.
 // UPDATE=1 writes what is printed now into the document.
 func TestDocs(t *testing.T) {
+	tier.Needs(t)
 	played := 0
 	for _, dir := range []string{"docs", "examples"} {
 		err := filepath.WalkDir(filepath.Join("../..", dir), func(path string, d fs.DirEntry, err error) error {

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // evidence lists every file and folder below a folder, with a hash of its bytes.
@@ -32,6 +34,7 @@ func evidence(t *testing.T, dir string) string {
 // TestReadOnlyChangesNothing compares a ledger's whole folder before and after each command that
 // reads, and each one that fails because it would write.
 func TestReadOnlyChangesNothing(t *testing.T) {
+	tier.Slow(t)
 	s, out := newShell(t), t.TempDir()
 	t.Setenv("TMPDIR", t.TempDir())
 	book := filepath.Join(s.dir, "book")
@@ -123,6 +126,7 @@ func TestReadOnlyChangesNothing(t *testing.T) {
 // TestReadOnlyMedium reads a ledger on a disk that is mounted for reading only, and one whose
 // files may not be written. Neither needs a flag.
 func TestReadOnlyMedium(t *testing.T) {
+	tier.Needs(t)
 	if out, err := exec.Command("unshare", "--user", "--map-root-user", "--mount", "true").CombinedOutput(); err != nil {
 		t.Skipf("NOT JUDGED: only Linux with user namespaces can mount a folder for reading only: %v %s", err, out)
 	}

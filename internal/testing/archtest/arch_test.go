@@ -31,13 +31,14 @@ var allowed = map[string]string{
 	"internal/base/slicesx":       "",
 	"internal/base/jsontext":      "",
 	"internal/testing/seed":       "",
+	"internal/testing/tier":       "",
 	"internal/base/wire":          "",
 	"internal/bft/simplex":        "",
 	"internal/base/sign":          "internal/base/wire",
 	"objectstore":                 "internal/base/wire",
 	"files":                       "objectstore",
 	"objectstore/bucket":          "objectstore",
-	"objectstore/storetest":       "objectstore",
+	"objectstore/storetest":       "objectstore internal/testing/tier",
 	"internal/base/prolly":        "objectstore internal/base/wire",
 	"internal/engine/sqlite":      "",
 	"internal/engine/wasm":        "",
@@ -286,7 +287,7 @@ func TestExportedSignaturesNameNoInternalType(t *testing.T) {
 				case *ast.GenDecl:
 					for _, s := range d.Specs {
 						ts, ok := s.(*ast.TypeSpec)
-						if !ok || !ts.Name.IsExported() {
+						if !ok || !ts.Name.IsExported() || ts.Assign.IsValid() { // an alias is the public name of its type
 							continue
 						}
 						if st, ok := ts.Type.(*ast.StructType); ok {

@@ -49,7 +49,7 @@ var sabotages = []sabotage{
 	{"a setting is written in place", "internal/base/atomicfile/atomicfile.go", "return write(path, data, mode, robustio.Rename)",
 		"if BROKEN { return os.WriteFile(path, data, mode) }\nSAME", []notice{
 			{"a command is killed", "internal/cli.TestTortureVerbs/trust", `writes \S+ in place`}}},
-	{"a new verb is not tortured", "internal/cli/run.go", "for _, c := range verbs {\n\t\ta.prepare(",
+	{"a new verb is not tortured", "internal/cli/commands.go", "for _, c := range verbs {\n\t\ta.prepare(",
 		"if BROKEN { verbs = append(verbs, &ucli.Command{Name: \"shred\"}) }\nSAME", []notice{
 			{"a command is killed", "internal/cli.TestTortureHasEveryVerb", "aergo shred is in no story"}}},
 	{"an erasure counts as done before the bytes are gone", "repo/internal/gc/erase.go", "if err := db.Compact(",
@@ -106,7 +106,7 @@ var sabotages = []sabotage{
 	{"nobody looks for a machine that has gone", "internal/server/gossip/list.go", "begin(p.address, false)", "if !BROKEN { SAME }", []notice{
 		{"the network splits and heals", "internal/server/gossip.TestPartitionHeals", `sees "\d", not "\d \d \d"`}}},
 	{"half of the producers are a quorum", "internal/bft/simplex/messages.go", "return (all+faulty)/2 + 1", "if BROKEN { return (all + faulty) / 2 }\nSAME", []notice{
-		{"the network splits between", "internal/bft/simplex.TestWorlds", "FORK"},
+		{"the network splits between", "internal/bft/simplex.TestWorlds@1s", "FORK"},
 		{"the network splits between", "repo.TestCouncilStorm", "two final blocks"},
 		{"the network splits between", "internal/cli.TestChaosOfProducers@1s", "two final blocks"}}},
 }
