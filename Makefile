@@ -27,11 +27,11 @@ limits: ## the stories that reach a large limit or a long timeout
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestLimits' ./internal/cli
 
 judges: engines languages evm ## PostgreSQL's tools, rclone and Firefox read and write a ledger, OpenLDAP lets people in, Varnish caches and Mosquitto carries messages; says which program is missing
-	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestDocs/use-a-cache' -v ./internal/cli
+	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestFirefox|TestDocs/use-the-http-api' -v ./internal/cli
 	AERGO_REQUIRE_ALL_JUDGES=1 go test -count=1 -run 'TestJudges|TestQuestions' -v ./internal/server/pgwire ./internal/server/sso ./internal/server/webdav
 
 languages: starlark modules ## the pages on functions, with Go, npm, clang and rustc; the whole WebAssembly test suite
-	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestDocs/write-a-function' -v ./internal/cli
+	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_REQUIRE_JUDGES=1 go test -count=1 -run 'TestDocs/write-functions' -v ./internal/cli
 	AERGO_SOAK=1s go test -count=1 -run 'TestSpecification|TestGolden' -v ./internal/engine/wasm ./internal/engine/function
 
 # Every byte of this module decides gas, so the version of Go is fixed. UPDATE=1 embeds another module: that makes a new engine.
@@ -52,7 +52,7 @@ evm: ## installs the EVM module, and runs OpenZeppelin's tokens, hostile contrac
 	go -C evm run ./install
 	go -C evm test ./...
 	cd evm/solidity && npm install --silent --no-package-lock && npx solcjs --standard-json --base-path . --include-path node_modules <input.json >output.json
-	AERGO_SOLIDITY=$(CURDIR)/evm/solidity/output.json go test -count=1 -p 1 -timeout 1h -run 'TestSolidity|TestDocs/run-solidity' ./internal/engine/evm ./internal/cli ./internal/testing/compat
+	AERGO_SOLIDITY=$(CURDIR)/evm/solidity/output.json go test -count=1 -p 1 -timeout 1h -run 'TestSolidity|TestDocs/write-functions' ./internal/engine/evm ./internal/cli ./internal/testing/compat
 	ETHEREUM_TESTS=$(abspath $(ETHEREUM_TESTS)) go -C evm/statetest test -count=1 -timeout 2h -v
 
 # The programs of Versity, SeaweedFS and Ceph. The usual tests take MinIO.

@@ -1,0 +1,189 @@
+package cli
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
+)
+
+// TestDocs plays each page that has a console block, as a person would. UPDATE=1 writes the present output into the page.
+//
+// In a ```console block, a shell runs each line that begins with a prompt, and the lines below it must be its output. A command
+// may fail only where the page shows an error. A block whose info string names a file, as in ```sql shop.sql, is that file; it
+// is written to the folder of the last prompt.
+//
+//	$ aergo status        the reader, who starts in a copy of the example that the page links to
+//	ben$ aergo key new    another person, with a separate home folder (../ben beside the others) and separate keys
+//	$ aergo serve &       a job: it runs on once it has printed the lines below. Its standard error is not shown.
+//	$ kill %1             ends that person's first job, and waits for it. The other jobs end with the story.
+//
+// Ids, accounts, secrets and ports differ in each run. Once an output has shown such a value, later commands and files may use it as
+// the page spells it, like a person who copies it. Comments, which readers do not see, direct the test:
+//
+//	<!-- new story -->       what follows starts from nothing, as a test of its own
+//	<!-- needs: judges -->   only make judges plays this story; "needs: evm" is for make evm
+//	<!-- eventually -->      each command of the next block is repeated until it has its output
+//	<!-- setup: COMMAND -->  runs a command that the page describes in prose; it may begin with a prompt
+func TestDocs(t *testing.T) {
+	tier.Needs(t)
+	t.Parallel()
+	pages := []string{"../../README.md"}
+	for _, dir := range []string{"../../docs", "../../examples"} {
+		err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+			if err == nil && filepath.Ext(path) == ".md" && d.Name() != "testing.md" { // package contracttest plays that one
+				pages = append(pages, path)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	played := 0
+	for _, path := range pages {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(string(text), "\n```console\n") {
+			played++
+			t.Run(strings.TrimPrefix(strings.TrimPrefix(filepath.ToSlash(path), "../../"), "docs/how-to/"), func(t *testing.T) { playPage(t, path, string(text)) })
+		}
+	}
+	if played < 20 {
+		t.Errorf("only %d pages have commands", played)
+	}
+}
+
+const newStory = "<!-- new story -->\n"
+
+var (
+	exampleFolder = regexp.MustCompile(`examples/(bank|books|supply|registry|dumps)|clients/`)
+	prompt        = regexp.MustCompile(`^([a-z][a-z0-9-]*)?\$ `)
+	setupComment  = regexp.MustCompile(`^<!-- setup: (.*) -->`)
+)
+
+func playPage(t *testing.T, path, text string) {
+	t.Parallel()
+	stories := strings.Split(text, newStory)
+	t.Cleanup(func() {
+		if os.Getenv("UPDATE") != "" {
+			if err := os.WriteFile(path, []byte(strings.Join(stories, newStory)), 0o644); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+	for i, story := range stories {
+		if !strings.Contains(story, "\n```console\n") {
+			continue
+		}
+		t.Run(strconv.Itoa(i+1), func(t *testing.T) {
+			if strings.Contains(story, "<!-- needs: judges -->") && os.Getenv("AERGO_REQUIRE_ALL_JUDGES") == "" {
+				t.Skip("it needs other programs: make judges")
+			}
+			if strings.Contains(story, "<!-- needs: evm -->") && os.Getenv("AERGO_SOLIDITY") == "" {
+				t.Skip("it needs the EVM module and solc: make evm")
+			}
+			t.Parallel()
+			example := "examples/bank"
+			if named := exampleFolder.FindString(filepath.ToSlash(path) + " " + story); named != "" {
+				example = named
+			}
+			stories[i] = playStory(newStage(t, filepath.Join("../..", example)), story)
+		})
+	}
+}
+
+// playStory plays a part of a page, and returns it with the present output.
+func playStory(s *stage, story string) string {
+	var result strings.Builder
+	lines, eventually := strings.SplitAfter(story, "\n"), false
+	for i := 0; i < len(lines); i++ {
+		result.WriteString(lines[i])
+		if m := setupComment.FindStringSubmatch(lines[i]); m != nil {
+			s.setUp(m[1])
+		}
+		eventually = eventually || strings.HasPrefix(lines[i], "<!-- eventually -->")
+		info, fence := strings.CutPrefix(strings.TrimSpace(lines[i]), "```")
+		if !fence {
+			continue
+		}
+		first := i + 1
+		for i++; i < len(lines) && strings.TrimSpace(lines[i]) != "```"; i++ {
+		}
+		block := lines[first:i]
+		if _, name, ok := strings.Cut(info, " "); ok {
+			s.writeFile(name, strings.Join(block, ""))
+		}
+		if info == "console" {
+			block, eventually = playBlock(s, block, eventually), false
+		}
+		result.WriteString(strings.Join(block, "") + strings.Join(lines[i:min(i+1, len(lines))], ""))
+	}
+	return result.String()
+}
+
+// playBlock plays the lines of a console block, and returns them with the present output.
+func playBlock(s *stage, block []string, eventually bool) (now []string) {
+	for len(block) > 0 {
+		if !prompt.MatchString(block[0]) {
+			s.Fatalf("a console block must begin with a prompt: %s", block[0])
+		}
+		end := 1
+		for end < len(block) && !prompt.MatchString(block[end]) {
+			end++
+		}
+		want := strings.Join(block[1:end], "")
+		got := s.play(block[0], want, eventually)
+		if steady(got) == steady(want) {
+			s.learn(got, want)
+			got = want
+		} else if got = s.asShown(got); os.Getenv("UPDATE") == "" {
+			s.Errorf("%s%s\nbut the page says\n%s", block[0], got, want)
+		}
+		if got != "" && !strings.HasSuffix(got, "\n") {
+			got += "\n"
+		}
+		now, block = append(now, block[0], got), block[end:]
+	}
+	return now
+}
+
+// changing has the parts of an output that differ from run to run.
+var changing = []struct {
+	pattern *regexp.Regexp
+	instead string
+}{
+	{regexp.MustCompile(`ag1[a-z0-9]{7,}…?`), "ag1…"},
+	{regexp.MustCompile(`\b[0-9a-f]{64}\b`), "id"},
+	{regexp.MustCompile(`\b[0-9a-f]{40}\b`), "commit"},
+	{regexp.MustCompile(`blob/[0-9a-f]+…`), "blob/commit…"},
+	{regexp.MustCompile(`\b[0-9a-f]{7}\b`), "short"},
+	{regexp.MustCompile(`directory block #\d+`), "directory block"},                 // servers add their keys in any order
+	{regexp.MustCompile(`[A-Z][a-z]{2} [A-Z][a-z]{2} \d+ [\d:]{8} 20\d\d`), "date"}, // of Git
+	{regexp.MustCompile(`20\d\d-\d\d-\d\d( \d\d:\d\d|T[\d:.]+Z)`), "date"},
+	{regexp.MustCompile(`\bgas +\d+(  fee [\d.]+)?`), "gas"},
+	{regexp.MustCompile(` *\b\d+\.\d( |$)`), " units "},
+	{regexp.MustCompile(`\d+ (bytes|KB|MB)`), "bytes"},
+	{regexp.MustCompile(`\b1[78]\d{11}\b`), "time"}, // milliseconds
+	{regexp.MustCompile(`AAAAC3[A-Za-z0-9+/]+`), "public key"},
+	{regexp.MustCompile(`\b[0-9a-f]{8}\b`), "key"},
+	{regexp.MustCompile(`localhost:\d+`), "localhost:port"},
+	{regexp.MustCompile(`\b[A-Z2-7]{26}\b`), "secret"},
+	{regexp.MustCompile(`\bwh_[0-9a-z]+`), "endpoint"},
+	{regexp.MustCompile(`\bwhpk_[A-Za-z0-9+/]+`), "public key"},
+	{regexp.MustCompile(`sha256//[A-Za-z0-9+/]+=`), "pin"},
+}
+
+func steady(s string) string {
+	for _, c := range changing {
+		s = c.pattern.ReplaceAllString(s, c.instead)
+	}
+	return strings.TrimRight(s, "\n ")
+}
