@@ -225,8 +225,12 @@ func (s *stage) learn(got, want string) {
 	now, old := copiedValue.FindAllString(got, -1), copiedValue.FindAllString(want, -1)
 	for i := 0; i < len(now) && len(now) == len(old); i++ {
 		s.actual[old[i]], s.shown[now[i]] = now[i], old[i]
-		if len(now[i]) == 64 && len(old[i]) == 64 {
-			s.actual[old[i][:7]], s.shown[now[i][:7]] = now[i][:7], old[i][:7]
+		short := 7 // outputs abbreviate ids and accounts
+		if strings.HasPrefix(now[i], "ag1") {
+			short = 10
+		}
+		if len(now[i]) > 40 && len(old[i]) > 40 {
+			s.actual[old[i][:short]], s.shown[now[i][:short]] = now[i][:short], old[i][:short]
 		}
 	}
 }
