@@ -1,13 +1,12 @@
 package repo
 
 import (
-	"time"
-
 	"context"
 	"crypto"
 	"fmt"
 	"io"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -16,6 +15,9 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/repo/internal/gc"
+	"github.com/aergo-git/aergo-git/repo/internal/replicate"
 	"github.com/aergo-git/aergo-git/request"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 	"github.com/aergo-git/aergo-git/sync"
@@ -41,10 +43,10 @@ func init() { validator.RoundTime = RoundTime }
 func SetRoundTime(t *testing.T, round time.Duration) { set(t, &validator.RoundTime, round) }
 
 // SetFinalWait changes how long callers wait for the producers of a branch, until the test ends.
-func SetFinalWait(t *testing.T, wait time.Duration) { set(t, &finalWait, wait) }
+func SetFinalWait(t *testing.T, wait time.Duration) { set(t, &finalityTimeout, wait) }
 
-// SetStretch changes how long blocks follow each other without a pause, until the test ends.
-func SetStretch(t *testing.T, most time.Duration) { set(t, &mostStretch, most) }
+// SetMaxGroupTime changes how long blocks follow each other without a pause, until the test ends.
+func SetMaxGroupTime(t *testing.T, most time.Duration) { set(t, &commit.MaxGroupTime, most) }
 
 func set(t *testing.T, what *time.Duration, now time.Duration) {
 	was := *what
@@ -59,7 +61,7 @@ func (r *Repository) SetBudget(gas, bytes uint64) { r.ledger.Engine().SetBudget(
 func (r *Repository) Meet(ctx context.Context, key crypto.Signer, to Peer) (answers []Answer, err error) {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
-	p := &pair{Repository: r, key: key, to: to, tell: func(did Pushed) { answers = append(answers, did.Answers...) }}
+	p := r.Node(key).Follow(to, func(did Pushed) { answers = append(answers, did.Answers...) }).Pair
 	var there *sync.News
 	if err := to.Watch(ctx, func(n sync.News) { there = &n; end() }); there == nil {
 		return nil, err
@@ -69,13 +71,13 @@ func (r *Repository) Meet(ctx context.Context, key crypto.Signer, to Peer) (answ
 
 // Direct makes a directory block of one change.
 func (r *Repository) Direct(key crypto.Signer, change dd.Change) error {
-	return r.direct(context.Background(), key, change)
+	return r.changeDirectory(context.Background(), key, change)
 }
 
 // Order makes a directory block by a producer of one change that an author
 // signed.
 func (r *Repository) Order(producer, author crypto.Signer, change dd.Change) error {
-	defer r.alone()()
+	defer r.pipeline.Exclusive()()
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return err
@@ -124,7 +126,7 @@ func (r *Repository) State() (dd.State, error) { return r.ledger.DD().Head() }
 
 // Append makes a directory block of signed operations, by whoever may.
 func (r *Repository) Append(producer crypto.Signer, ops ...dd.SignedOperation) error {
-	defer r.alone()()
+	defer r.pipeline.Exclusive()()
 	batch := r.ledger.Store().NewBatch()
 	defer batch.Close()
 	if _, err := r.ledger.DD().Append(batch, r.ledger.Now().UnixMilli(), ops, nil, producer); err != nil {
@@ -138,13 +140,13 @@ func (r *Repository) Store() *objectstore.DB { return r.ledger.Store() }
 
 // CheckStore does what Open does with heads that something else has moved.
 func (r *Repository) CheckStore() error {
-	return r.checkMoved(false)
+	return r.checkMovedHeads(false)
 }
 
 // Unseen writes to the store as another program would, which notes no heads.
 func (r *Repository) Unseen(write func()) {
 	r.ledger.Store().Watch(nil)
-	defer r.ledger.Store().Watch(r.watched)
+	defer r.ledger.Store().Watch(r.onRefChange)
 	write()
 }
 
@@ -183,7 +185,7 @@ func (r *Repository) Submit(ctx context.Context, producer crypto.Signer, branch 
 
 // Inspect says what transactions ask for. Nothing runs.
 func (r *Repository) Inspect(txs []sqlcontract.Transaction) []Answer {
-	answers, _ := r.verified(txs)
+	answers, _ := r.verifyAll(txs)
 	return answers
 }
 
@@ -205,7 +207,7 @@ func (r *Repository) Propose(key crypto.Signer, change dd.Change) (dd.SignedOper
 
 // SubmitOperation makes a directory block of an operation, with the seals that it has.
 func (r *Repository) SubmitOperation(_ context.Context, key crypto.Signer, op dd.SignedOperation) (dd.Entry, error) {
-	return r.order(key, r.ledger.Now().UnixMilli(), op, func(objectstore.Batch) error { return nil })
+	return r.commitOperation(key, r.ledger.Now().UnixMilli(), op, func(objectstore.Batch) error { return nil })
 }
 
 // Transactions gives what a block lists, as it was signed: to submit again what
@@ -238,35 +240,26 @@ func (r *Repository) Queued(name string) int {
 	if err != nil {
 		return 0
 	}
-	on, n := r.branch(rec.ID), 0
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, l := range on.lines {
-		n += int(l.open.Load())
-	}
-	return n
+	return r.pipeline.Queued(rec.ID)
 }
 
 // Overfill brings more calls to the current branch than can wait for it, and returns the refusal.
 func Overfill(r *Repository, key crypto.Signer) error {
 	by, err := r.signer(key, "")
 	if err == nil {
-		_, err = r.bring(&brought{by: by, n: maxWaiting + 1})
+		_, err = r.enqueue(by, commit.Submission{Len: commit.MaxQueued + 1}, nil)
 	}
 	return err
 }
 
 // Beside waits for what runs beside calls.
-func (r *Repository) Beside() { r.beside.Wait() }
+func (r *Repository) Beside() { r.collector.Wait() }
 
 // InBatches has a fetch store what arrives in batches of so many bytes.
-func (o FetchOptions) InBatches(bytes int) FetchOptions {
-	o.batch = bytes
-	return o
-}
+func InBatches(o FetchOptions, bytes int) FetchOptions { return replicate.WithBatchSize(o, bytes) }
 
 // ServedPatience is how long what others push may run.
-func (r *Repository) ServedPatience() time.Duration { return r.Node(nil).patience }
+func (r *Repository) ServedPatience() time.Duration { return r.Node(nil).timeout }
 
 // Tag gives a block a permanent name in the directory.
 func (r *Repository) Tag(ctx context.Context, key crypto.Signer, name, rev, message string) (ledger.Tag, error) {
@@ -274,13 +267,13 @@ func (r *Repository) Tag(ctx context.Context, key crypto.Signer, name, rev, mess
 	if err != nil {
 		return ledger.Tag{}, err
 	}
-	if err := r.direct(ctx, key, change); err != nil {
+	if err := r.changeDirectory(ctx, key, change); err != nil {
 		return ledger.Tag{}, err
 	}
 	return r.ledger.Tag(name)
 }
 
-const KeepUndone = keepUndone
+const KeepUndone = gc.Retention
 
 // Losing returns the options with a function that drops nodes of states, see states.Store.Lose.
 func (o Options) Losing(lose func() bool) Options {
@@ -301,9 +294,9 @@ func (r *Repository) MergeUnseen(machine crypto.Signer, q request.Request) (Merg
 		return MergeResult{}, err
 	}
 	o := optionsOf(st.Merging())
-	if o.seen, err = r.ledger.Resolve(st.Branch); err != nil {
+	if o.choicesAt, err = r.ledger.Resolve(st.Branch); err != nil {
 		return MergeResult{}, err
 	}
-	by.choose, by.asked = []objectstore.Account{st.Account}, &st
+	by.choosers, by.mergeRequest = []objectstore.Account{st.Account}, &st
 	return r.mergeBlock(context.Background(), by, st.Merging().Source, "", o)
 }

@@ -384,7 +384,7 @@ func TestWhoIsPutBackKnowsWhatWasPublished(t *testing.T) {
 func TestEveryCallThatIsLeftIsCounted(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	for name, want := range map[string]repo.Left{"own": {Calls: 1}, "forwarded": {Lost: 1}, "shallow": {Unread: 1}} {
+	for name, want := range map[string]repo.DroppedBlocks{"own": {Calls: 1}, "forwarded": {Lost: 1}, "shallow": {Unread: 1}} {
 		t.Run(name, func(t *testing.T) {
 			s := begin(t, fixed(911))
 			s.tea(1000)

@@ -43,19 +43,19 @@ var sabotages = []sabotage{
 			{"the power fails", "repo.TestTorturePowerCuts", halfThere}}},
 	{"gc removes a volume before the copy of its files is stored", "files/collect.go", "if err := s.flush(); err != nil {", "if BROKEN {} else SAME", []notice{
 		{"the process is killed", "repo.TestKilledWithFiles@5s", `/stays/\S+ has 0 bytes`}}},
-	{"a clone cannot go on", "repo/clone.go", "_, err = r.ledger.Store().Ref(refCloning)", "SAME\nif BROKEN { err = objectstore.ErrNotFound }", []notice{
+	{"a clone cannot go on", "repo/clone.go", "cloning, err := r.replica().Cloning()", "SAME\nif BROKEN { cloning = false }", []notice{
 		{"the process is killed", "repo.TestKilledInCopy", "has a ledger already"},
 		{"the network splits and heals", "repo.TestFetchIsCut", "cut 1 after .* has a ledger already"}}},
 	{"a setting is written in place", "internal/base/atomicfile/atomicfile.go", "return write(path, data, mode, robustio.Rename)",
 		"if BROKEN { return os.WriteFile(path, data, mode) }\nSAME", []notice{
 			{"a command is killed", "internal/cli.TestTortureVerbs/trust", `writes \S+ in place`}}},
-	{"a new verb is not tortured", "internal/cli/run.go", "for _, c := range verbs {\n\t\ta.prepare(",
+	{"a new verb is not tortured", "internal/cli/commands.go", "for _, c := range verbs {\n\t\ta.prepare(",
 		"if BROKEN { verbs = append(verbs, &ucli.Command{Name: \"shred\"}) }\nSAME", []notice{
 			{"a command is killed", "internal/cli.TestTortureHasEveryVerb", "aergo shred is in no story"}}},
-	{"an erasure counts as done before the bytes are gone", "repo/erase.go", "if err := db.Compact(",
-		"if BROKEN { r.update(func(b objectstore.Batch) error { return b.SetIndex([]byte(deletedKey), nil) }) }\nSAME", []notice{
+	{"an erasure counts as done before the bytes are gone", "repo/internal/gc/erase.go", "if err := db.Compact(",
+		"if BROKEN { c.pipeline.Update(marks.PurgePending.Clear) }\nSAME", []notice{
 			{"the power fails", "repo.TestPowerFailsInErase", "have the name"}}},
-	{"gc removes parents before their children", "repo/collect.go", "for i, b := range gone {", "if BROKEN { slices.Reverse(gone) }\nSAME", []notice{
+	{"gc removes parents before their children", "repo/internal/gc/collect.go", "for i, b := range gone {", "if BROKEN { slices.Reverse(gone) }\nSAME", []notice{
 		{"the power fails", "repo.TestPowerFailsInCollect", "lacks its parent"}}},
 	{"the bytes of a file are acknowledged without a sync", "files/store.go", "if err := s.file.Sync(); err != nil {", "if BROKEN {} else SAME", []notice{
 		{"the power fails while files are stored", "files.TestCrash", `file \w+ of \d+ bytes: `}}},
@@ -92,7 +92,7 @@ var sabotages = []sabotage{
 	{"a key is not checked", "keys/keys.go", "if !key.Equal(", "if BROKEN {} else SAME", []notice{
 		{"a bit flips in a key file", "keys.TestDamagedKeyFile", "signs wrongly"}}},
 
-	{"a block may follow one from the future", "repo/commit.go", "made := time.UnixMilli(parent.Time).UTC()", "if BROKEN { return nil }\nSAME", []notice{
+	{"a block may follow one from the future", "repo/internal/commit/clock.go", "made := time.UnixMilli(parent.Time).UTC()", "if BROKEN { return nil }\nSAME", []notice{
 		{"the clock jumps", "repo.TestAMachineWithAWrongClock", "got <nil>, want AG0508"}}},
 	{"a call runs again when its receipt is forgotten", "sqlcontract/session_admit.go", "if s.block.Time > h.Expiry {", "if BROKEN {} else SAME", []notice{
 		{"the clock jumps", "repo.TestTimesThatJump", "ran twice"}}},

@@ -1,0 +1,152 @@
+package repo
+
+import (
+	"context"
+	"crypto"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// DeployOptions are the optional parts of a deploy.
+type DeployOptions struct {
+	Origin  string              // where the source comes from, such as the URL of a commit
+	Modules sqlcontract.Modules // of its functions; [sqlcontract.PinModules] returns them with the source
+	// DryRun makes Repository.Deploy run the deploy on the stored rows and roll it back. Deploy then needs no key, and
+	// returns the error that the owner would get.
+	DryRun bool
+}
+
+// Deploy deploys a contract, or a new version of it. Use Plan to see the effect first.
+func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, contract, source string, opts ...DeployOptions) (Result, error) {
+	request, err := r.deployRequest(branch, contract, source, opts...)
+	if err != nil {
+		return Result{}, err
+	}
+	if slices.ContainsFunc(opts, func(o DeployOptions) bool { return o.DryRun }) {
+		return Result{}, r.tryDeploy(branch, request)
+	}
+	by, err := r.signer(key, branch)
+	if err != nil {
+		return Result{}, err
+	}
+	if bft, err := r.validates(by.record.ID); err != nil {
+		return Result{}, err
+	} else if bft {
+		q, err := by.complete(request)
+		if err != nil {
+			return Result{}, err
+		}
+		t, err := r.ledger.Verifier().Sign(q, key, r.random)
+		if err != nil {
+			return Result{}, err
+		}
+		return r.callBFT(ctx, t)
+	}
+	return r.enqueueOwn(ctx, by, func(d *draft) (outcome, error) { return d.deploy(ctx, request) })
+}
+
+// deploy signs a deploy and runs it in a block of its own. The transaction names the version that it replaces, so it is signed
+// only now, when the parent of its block is known.
+func (d *draft) deploy(ctx context.Context, q sqlcontract.Request) (outcome, error) {
+	if d.Session().Len() > 0 {
+		return outcome{}, sqlcontract.ErrFull
+	}
+	if err := d.WaitForParent(); err != nil {
+		return outcome{}, err
+	}
+	t, err := d.sign(q)
+	if err != nil {
+		return outcome{err: err}, nil
+	}
+	d.Cut()
+	out, err := d.runTransaction(t, d.r.timeout)
+	if err == nil && out.err == nil && ctx.Err() != nil { // a migration can take long enough to be interrupted
+		return outcome{err: ctx.Err()}, d.Restart(nil)
+	}
+	return out, err
+}
+
+// tryDeploy runs a deploy as the contract's owner, and rolls it back.
+func (r *Repository) tryDeploy(branch string, request sqlcontract.Request) error {
+	by, err := r.previewSigner(branch)
+	if err != nil {
+		return err
+	}
+	if _, info, err := r.ledger.Contract(branch, request.Contract); err == nil {
+		by.account = info.Owner
+	}
+	d, err := r.begin(by, r.ledger.Now(), commit.Ordinary)
+	if err != nil {
+		return err
+	}
+	defer d.Abort()
+	q, err := d.complete(request)
+	if err != nil {
+		return err
+	}
+	receipt, _, err := d.Session().Try(q, false)
+	if err != nil {
+		return err
+	}
+	return receiptError(receipt)
+}
+
+// deployRequest compiles a source and loads its functions, to return their errors in full: a receipt would have only a code.
+func (r *Repository) deployRequest(branch, contract, source string, opts ...DeployOptions) (sqlcontract.Request, error) {
+	q := sqlcontract.Request{Kind: sqlcontract.KindDeploy, Contract: contract, Args: map[string]any{"source": source}, GasLimit: sqlcontract.MaxGas}
+	var modules sqlcontract.Modules
+	for _, o := range opts {
+		if modules = append(modules, o.Modules...); o.Origin != "" {
+			q.Args[sqlcontract.OriginArg] = o.Origin
+		}
+	}
+	c, err := sqlcontract.Compile(contract, source)
+	if err != nil || len(c.Functions) == 0 {
+		return q, err
+	}
+	rec, err := r.ledger.Record(branch)
+	if err != nil {
+		return q, err
+	}
+	state, err := r.ledger.HeadState(rec.ID)
+	if err != nil {
+		return q, err
+	}
+	deployed, err := r.ledger.Engine().ContractAt(state, contract)
+	if err != nil && !fault.Is(err, fault.NotDeployed) {
+		return q, err
+	}
+	modules.Without(deployed).AddTo(q.Args)
+	return q, r.ledger.Engine().CheckFunctions(state, c, modules, r.timeout)
+}
+
+// Plan compares the source of a contract with the deployed version on a branch. It needs no
+// permission and writes nothing.
+func (r *Repository) Plan(_ context.Context, branch, contract, source string) (sqlcontract.Plan, error) {
+	rec, err := r.ledger.Record(branch)
+	if err != nil {
+		return sqlcontract.Plan{}, err
+	}
+	tree, err := r.readTree(branch)
+	if err != nil {
+		return sqlcontract.Plan{}, err
+	}
+	defer tree.Close()
+	plan, err := tree.Plan(contract, source)
+	if err != nil {
+		return plan, err
+	}
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return plan, err
+	}
+	keep, err := audit.KeepsInvariants(state, rec.ID)
+	if keep {
+		plan.KeepInvariants()
+	}
+	return plan, err
+}

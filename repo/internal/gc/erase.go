@@ -1,0 +1,341 @@
+package gc
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
+	"github.com/aergo-git/aergo-git/repo/internal/replicate"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// heldRowsKey is the index key of a CBOR array of the rows with erased values that heads still had at the last check.
+const heldRowsKey = "erasing"
+
+// erasePending deletes erased values, if there may be any: after a change of the directory, a fetch or
+// a moved head. Call it without locks.
+func (c *Collector) erasePending() error {
+	db := c.ledger.Store()
+	if db.Writable() != nil {
+		return nil
+	}
+	changed, err := c.eraseExclusively()
+	if err != nil || !changed {
+		return err
+	}
+	if _, err := c.collectFiles(context.Background(), false); err != nil {
+		return err
+	}
+	if err := db.Compact(context.Background()); err != nil { // otherwise the bytes stay in Pebble's files
+		return err
+	}
+	if err := c.dropDerived(); err != nil {
+		return err
+	}
+	return c.pipeline.Update(marks.PurgePending.Clear)
+}
+
+// EraseAfter calls erasePending after a change that may have erased values.
+func (c *Collector) EraseAfter(err *error) {
+	if *err != nil {
+		return
+	}
+	if e := c.erasePending(); e != nil {
+		*err = fmt.Errorf("some erased values are not deleted in this copy yet; the next command continues with that: %w", e)
+	}
+}
+
+// eraseExclusively deletes erased values. files reports whether files may have the bytes still.
+func (c *Collector) eraseExclusively() (files bool, err error) {
+	defer c.pipeline.Exclusive()()
+	due, err := marks.ErasePending.IsSet(c.ledger.Store())
+	if err != nil {
+		return false, err
+	}
+	if !due {
+		rows, err := c.lastHeldRows()
+		if err != nil {
+			return false, err
+		}
+		held, err := c.ledger.Held(rows)
+		if err != nil {
+			return false, err
+		}
+		due = len(held) < len(rows)
+	}
+	if due {
+		err = c.erase()
+	}
+	if err != nil {
+		return false, err
+	}
+	return marks.PurgePending.IsSet(c.ledger.Store())
+}
+
+// ChangesErased reports whether a new block changes a row with an erased value.
+func (c *Collector) ChangesErased(s *sqlcontract.Session) bool {
+	rows, err := c.lastHeldRows()
+	if err != nil || len(rows) == 0 {
+		return err != nil // then erasePending finds out, or reports the error
+	}
+	for i := range s.Len() {
+		for _, change := range s.Changes(i) {
+			if slices.ContainsFunc(rows, func(row ledger.HeldRow) bool { return bytes.Equal(row.Key, change.Key) }) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// lastHeldRows returns the rows with erased values that heads had at the last check.
+func (c *Collector) lastHeldRows() (rows []ledger.HeldRow, err error) {
+	data, err := c.ledger.Store().Index([]byte(heldRowsKey))
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return nil, nil
+	}
+	if err == nil {
+		err = wire.Unmarshal(data, &rows)
+	}
+	return rows, err
+}
+
+// erase deletes erased values. The caller holds Exclusive.
+func (c *Collector) erase() error {
+	ids, err := c.ledger.ErasedIDs()
+	if err != nil {
+		return err
+	}
+	gone := slicesx.Set(ids)
+	blocks, rows, err := c.findErased(gone)
+	if err != nil {
+		return err
+	}
+	old, err := c.erasedInStates(gone)
+	if err != nil {
+		return err
+	}
+	last, err := c.lastHeldRows() // a head that had these rows may have moved on
+	if err != nil {
+		return err
+	}
+	old = append(old, last...)
+	rows = append(rows, old...)
+	slices.SortFunc(rows, func(a, b ledger.HeldRow) int {
+		return cmp.Or(bytes.Compare(a.Key, b.Key), bytes.Compare(a.Value[:], b.Value[:]))
+	})
+	rows = slices.CompactFunc(rows, func(a, b ledger.HeldRow) bool { return bytes.Equal(a.Key, b.Key) && a.Value == b.Value })
+	held, err := c.ledger.Held(rows)
+	if err != nil {
+		return err
+	}
+	for _, row := range held {
+		delete(gone, valueID(row))
+	}
+	if slices.ContainsFunc(old, func(row ledger.HeldRow) bool { return gone[valueID(row)] }) {
+		if err := c.ledger.Store().Update(marks.SetErasing); err != nil {
+			return err
+		}
+	}
+	due := slices.DeleteFunc(rows, func(row ledger.HeldRow) bool { return !gone[valueID(row)] })
+	for _, b := range blocks {
+		if err := c.eraseFromBlock(b, func(id objectstore.Hash) bool { return gone[id] }); err != nil {
+			return err
+		}
+	}
+	c.ledger.Forget()
+	if len(due) > 0 {
+		if deleted, err := marks.PurgePending.IsSet(c.ledger.Store()); err != nil {
+			return err
+		} else if deleted {
+			if err := c.eraseStates(due); err != nil {
+				return err
+			}
+		}
+	}
+	batch := c.ledger.Store().NewBatch()
+	defer batch.Close()
+	if err := request.Drop(c.ledger, batch, ids...); err != nil {
+		return err
+	}
+	var left []byte
+	if len(held) > 0 {
+		if left, err = wire.Marshal(held); err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(batch.SetIndex([]byte(heldRowsKey), left), marks.ErasePending.Clear(batch)); err != nil {
+		return err
+	}
+	return batch.Commit()
+}
+
+func valueID(row ledger.HeldRow) objectstore.Hash {
+	return sqlcontract.ValueID(row.Key, wire.Erased(row.Value))
+}
+
+// findErased returns the blocks that may have erased values, and the erased values of rows.
+func (c *Collector) findErased(gone map[objectstore.Hash]bool) (blocks []branch.Block, rows []ledger.HeldRow, err error) {
+	var next []objectstore.Hash
+	for id := range gone {
+		places, err := c.ledger.BlocksOf(id)
+		if err != nil {
+			return nil, nil, err
+		}
+		next = append(next, places...)
+	}
+	seen, keys, known := map[objectstore.Hash]bool{}, map[string]bool{}, map[objectstore.Hash]bool{}
+	for len(next) > 0 {
+		at := next[0]
+		if next = next[1:]; seen[at] {
+			continue
+		}
+		seen[at] = true
+		b, err := c.ledger.History().Read(at)
+		if err != nil {
+			return nil, nil, err
+		}
+		blocks = append(blocks, b)
+		groups, err := c.ledger.Changes(b)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, group := range groups {
+			for _, change := range group {
+				for _, value := range [][]byte{change.Old, change.New} {
+					if len(value) == 0 {
+						continue
+					}
+					id := sqlcontract.ValueID(change.Key, value)
+					if !gone[id] || known[id] {
+						continue
+					}
+					known[id] = true
+					rows = append(rows, ledger.HeldRow{Key: change.Key, Value: sqlcontract.HashOfValue(value)})
+					if keys[string(change.Key)] {
+						continue
+					}
+					keys[string(change.Key)] = true
+					others, err := branch.ChangedAnywhere(c.ledger.Store(), change.Key)
+					if err != nil {
+						return nil, nil, err
+					}
+					next = append(next, others...)
+				}
+			}
+		}
+	}
+	return blocks, rows, nil
+}
+
+// erasedInStates returns the rows with erased values in the states of a shallow replica, which lacks the older change lists.
+func (c *Collector) erasedInStates(gone map[objectstore.Hash]bool) (rows []ledger.HeldRow, err error) {
+	if some, err := c.ledger.Partial(); err != nil || !some || len(gone) == 0 {
+		return nil, err
+	}
+	known := map[objectstore.Hash]bool{}
+	empty := prolly.Load(c.ledger.Nodes(), prolly.EmptyRoot())
+	return rows, c.ledger.States().Lasting(func(b branch.Block, contract string) error {
+		if known[b.State] {
+			return nil
+		}
+		known[b.State] = true
+		spans, err := replicate.ContractSpans(contract)
+		if err == nil && spans == nil {
+			spans = []prolly.Span{{}}
+		}
+		for _, s := range spans {
+			err = errors.Join(err, prolly.Diff(empty, prolly.Load(c.ledger.Nodes(), b.State), s.From, s.To, func(key, _, value []byte) error {
+				if id := sqlcontract.ValueID(key, value); gone[id] && !known[id] {
+					known[id] = true
+					rows = append(rows, ledger.HeldRow{Key: bytes.Clone(key), Value: sqlcontract.HashOfValue(value)})
+				}
+				return nil
+			}))
+		}
+		if fault.Is(err, branch.ShallowCode) { // that state is not here
+			return nil
+		}
+		return err
+	})
+}
+
+// eraseFromBlock deletes erased values from the lists of a block.
+func (c *Collector) eraseFromBlock(b branch.Block, gone func(objectstore.Hash) bool) error {
+	changed := false
+	db := c.ledger.Store()
+	batch := db.NewBatch()
+	defer batch.Close()
+	for _, one := range []struct {
+		kind objectstore.Kind
+		list branch.List
+	}{{objectstore.KindTransactionList, b.Transactions}, {objectstore.KindReceiptList, b.Receipts}, {objectstore.KindChangeList, b.Changes}} {
+		leaves, err := branch.ReadList(db, one.kind, one.list)
+		if err != nil {
+			return err
+		}
+		less := false
+		for i, l := range leaves {
+			if leaves[i], err = sqlcontract.Erase(one.kind, l, gone); err != nil {
+				return err
+			}
+			less = less || len(leaves[i].Beside) < len(l.Beside)
+		}
+		if !less {
+			continue
+		}
+		changed = true
+		data, err := objectstore.EncodeList(leaves)
+		if err == nil {
+			_, err = batch.ReplaceBeside(one.kind, data)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if !changed {
+		return nil
+	}
+	if err := marks.SetErasing(batch); err != nil {
+		return err
+	}
+	return batch.Commit()
+}
+
+// eraseStates deletes the stored states with erased rows. It also deletes the working trees,
+// because SQLite's files keep deleted values.
+func (c *Collector) eraseStates(rows []ledger.HeldRow) error {
+	err := c.ledger.States().Forget(func(hash func(key []byte) (objectstore.Hash, bool, error)) (bool, error) {
+		for _, row := range rows {
+			if is, ok, err := hash(row.Key); err != nil || ok && is == row.Value {
+				return err == nil, err
+			}
+		}
+		return false, nil
+	})
+	if err == nil {
+		_, err = c.pipeline.ResetTrees()
+	}
+	return err
+}
+
+// HeldRows returns the rows whose erased value stays, because the head of a branch still has it.
+func (c *Collector) HeldRows() ([]ledger.HeldRow, error) {
+	rows, err := c.lastHeldRows()
+	if err != nil {
+		return nil, err
+	}
+	return c.ledger.Held(rows)
+}

@@ -1,0 +1,287 @@
+package replicate
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/ledger/audit"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/marks"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// receiver stores blocks from an untrusted source. It keeps the blocks in memory, over the store,
+// and saves them only after their verification.
+type receiver struct {
+	db        *objectstore.DB // in-memory overlay on store
+	ledger    *ledger.Ledger  // reads db
+	audit     *audit.Arrival
+	batchSize int                       // bytes that are stored together
+	erased    map[objectstore.Hash]bool // values that the directory has erased
+
+	store       *objectstore.DB     // the repository's store
+	contract    string              // states contain only the rows of this contract; empty: all rows
+	pusher      objectstore.Account // see FetchOptions.pusher
+	mayNameFile func(branch.Block, objectstore.Hash) error
+	partial     bool // blocks may come without their lists
+	headersOnly bool // blocks may also come without a state: the user wants only headers
+	folder      bool // the source is a local folder, which is read without a key and so cannot sign head statements
+	skipped     int  // bytes of blocks that were not taken
+
+	// target is the branch whose blocks arrive. tips are the received blocks without a received
+	// child. They are noted in refArrived until the head moves, so that no source sends them again.
+	target branch.ID
+	tips   []objectstore.Hash
+}
+
+// refArrived, with the id of a branch, is a ref with the ids of blocks that have arrived before the
+// head of the branch moved to them.
+const refArrived = "arrived/"
+
+// maxTips is the largest number of blocks in refArrived. Only merges of merges have several.
+const maxTips = 64
+
+// saveTips writes the tips to refArrived, or deletes the ref if there are none.
+func (a *receiver) saveTips() error {
+	name := refArrived + a.target.String()
+	old, err := a.db.Ref(name)
+	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+		return err
+	}
+	var now []byte
+	for _, id := range a.tips[max(0, len(a.tips)-maxTips):] {
+		now = append(now, id[:]...)
+	}
+	if bytes.Equal(old, now) {
+		return nil
+	}
+	return a.db.Update(func(batch objectstore.Batch) error { return batch.SetRef(name, old, now) })
+}
+
+// newReceiver starts to take blocks. load finds the ledger in the store. At most execute transactions
+// are executed again.
+func (r *Replica) newReceiver(ctx context.Context, execute int, load func(*ledger.Ledger) error) (*receiver, error) {
+	a := &receiver{db: r.ledger.Store().Over(), store: r.ledger.Store(), batchSize: receiveBatch}
+	a.ledger = ledger.New(a.db, r.clock)
+	err := load(a.ledger)
+	if err == nil {
+		err = a.readErased()
+	}
+	if err == nil {
+		a.audit, err = audit.Arriving(ctx, a.ledger, execute)
+	}
+	if err != nil {
+		return nil, errors.Join(err, a.db.Close())
+	}
+	return a, nil
+}
+
+// readErased reads which values the directory erases. Another replica may still send such values, so
+// delete them after the blocks have arrived.
+func (a *receiver) readErased() error {
+	ids, err := a.ledger.ErasedIDs()
+	if err != nil || len(ids) == 0 {
+		return err
+	}
+	a.erased = slicesx.Set(ids)
+	return a.db.Update(marks.ErasePending.Set)
+}
+
+func (a *receiver) close() {
+	a.audit.Close()
+	_ = a.db.Close() // it is in memory
+}
+
+// hasHistory reports whether this replica has a block with all its ancestors.
+func (a *receiver) hasHistory(id objectstore.Hash) (bool, error) { return a.ledger.History().Whole(id) }
+
+// receiveBlock verifies a block with its lists, and keeps it in memory. When there are many blocks, it
+// saves them. An invalid block leaves nothing behind.
+func (a *receiver) receiveBlock(b sync.Block, from *sync.Reader) error {
+	here, err := a.has(b)
+	if err != nil {
+		return err
+	}
+	if here {
+		return a.skip(b, from)
+	}
+	if b.Part == sync.WithState { // save the verified headers first, because the state may be cut off
+		if err := errors.Join(a.saveTips(), a.db.Save()); err != nil {
+			return err
+		}
+	}
+	back := a.db.Mark()
+	err = a.verifyBlock(b, from)
+	if fault.Is(err, branch.ShallowCode) && b.Part == sync.Whole { // this replica lacks the state of the parent
+		b.Part = sync.OnlyHeader
+		if err = errors.Join(back(), a.skip(b, from)); err == nil {
+			back = a.db.Mark()
+			err = a.verifyBlock(b, from)
+		}
+	}
+	if err != nil {
+		return errors.Join(err, back())
+	}
+	if b.Part.InHistory() {
+		a.tips = append(slices.DeleteFunc(a.tips, func(id objectstore.Hash) bool { return slices.Contains(b.Is.Parents, id) }), b.Is.ID)
+	}
+	if a.db.Held() < a.batchSize {
+		return nil
+	}
+	if err := a.saveTips(); err != nil {
+		return err
+	}
+	if err := a.ledger.States().Save(); err != nil { // save the states, too, or the next fetch would have to compute them again
+		return err
+	}
+	return a.db.Save()
+}
+
+// has reports whether this replica already has all parts of the block that the source sends.
+func (a *receiver) has(b sync.Block) (bool, error) {
+	here, err := a.hasHistory(b.Is.ID)
+	if err != nil || !here || !b.Part.InHistory() || b.Part == sync.OnlyHeader {
+		return here, err
+	}
+	shallow, err := a.ledger.History().Shallow(b.Is.ID)
+	if err != nil || !shallow || b.Part == sync.Whole {
+		return !shallow, err
+	}
+	contract, here, err := a.ledger.States().HasReceived(b.Is.ID)
+	return here && contract == a.contract, err
+}
+
+// skip reads and discards the lists and state of a block. Their total size is limited, because a source
+// could send such blocks endlessly.
+func (a *receiver) skip(b sync.Block, from *sync.Reader) error {
+	a.skipped += len(b.Header) + len(b.Seal) + len(b.Record)
+	if err := from.Lists(func(_ objectstore.Kind, _ branch.List, data []byte) error { a.skipped += len(data); return nil }); err != nil {
+		return err
+	}
+	if a.skipped > maxSkippedBatches*a.batchSize {
+		return &sync.Lie{Err: fmt.Errorf("it sent %d MB of blocks that are here already, or cannot be taken", a.skipped>>20)}
+	}
+	return readState(b.Is, from, &prolly.Receiver{
+		Wanted: prolly.Wanted{Root: b.Is.State}, MayLack: func([]byte, objectstore.Hash) bool { return true },
+		Stored: func(objectstore.Hash) (bool, error) { return true, nil }, Put: func(objectstore.Hash, objectstore.Kind, []byte) error { return nil },
+	})
+}
+
+// verifyBlock verifies a block. It checks the producer before it reads the lists.
+func (a *receiver) verifyBlock(b sync.Block, from *sync.Reader) error {
+	for _, p := range b.Is.Parents {
+		if here, err := a.hasHistory(p); err != nil {
+			return err
+		} else if !here && b.Part.InHistory() {
+			return fmt.Errorf("its parent %s is missing in this copy", p.Short())
+		}
+	}
+	shallow := b.Part.InHistory() && b.Part != sync.Whole
+	if shallow && !a.partial {
+		return fault.New(branch.ShallowCode, "Fetch from a whole copy. To take only the newest rows: aergo fetch --state-only", "the other copy has only the header of block #%d %s", b.Is.Number, b.Is.ID.Short())
+	}
+	if err := a.db.Update(func(batch objectstore.Batch) error { return putHeader(batch, a.ledger.History(), b) }); err != nil {
+		return err
+	}
+	if err := a.audit.Maker(b.Is); err != nil {
+		return err
+	}
+	if err := a.db.Update(func(batch objectstore.Batch) error {
+		return from.Lists(func(kind objectstore.Kind, l branch.List, data []byte) error { return a.putList(batch, kind, l, data) })
+	}); err != nil {
+		return err
+	}
+	if !b.Part.InHistory() {
+		return a.audit.Signed(b.Is)
+	}
+	if err := a.db.Update(func(batch objectstore.Batch) error {
+		if shallow {
+			return branch.SetShallow(batch, b.Is.ID, true)
+		}
+		wanting := ledger.Wanting{Batch: batch}
+		if a.mayNameFile != nil {
+			wanting.Admit = func(name objectstore.Hash) error { return a.mayNameFile(b.Is, name) }
+		}
+		return errors.Join(a.ledger.Index(wanting, b.Is), a.markComplete(batch, b.Is))
+	}); err != nil {
+		return err
+	}
+	executed, err := a.audit.Block(b.Is.ID)
+	if err == nil && !executed && (b.Is.Transactions.Count > 0 || !b.Is.MergeRecord.IsZero() || b.Is.Round > 0) { // only execution shows what a block has left out
+		err = a.db.Update(marks.Unexecuted(b.Is.ID).Set)
+	}
+	if err != nil || b.Part != sync.WithState {
+		return err
+	}
+	return a.receiveState(b.Is, from)
+}
+
+// markComplete marks a shallow block as complete after its lists have arrived.
+func (a *receiver) markComplete(batch objectstore.Batch, b branch.Block) error {
+	shallow, err := a.ledger.History().Shallow(b.ID)
+	if err != nil || !shallow {
+		return err
+	}
+	return errors.Join(branch.SetShallow(batch, b.ID, false), a.ledger.States().Superseded(batch, b.ID))
+}
+
+// putHeader writes a block without its lists. A complete block becomes part of the history.
+func putHeader(batch objectstore.Batch, history *branch.History, b sync.Block) error {
+	is := func(want objectstore.Hash, kind objectstore.Kind, data []byte) error {
+		id, err := batch.Put(kind, data)
+		if err == nil && id != want {
+			err = fmt.Errorf("its %s should have the id %s, but has %s", kind, want.Short(), id.Short())
+		}
+		return err
+	}
+	if b.Branch != nil {
+		if err := is(b.Is.Branch, objectstore.KindBranch, b.Branch); err != nil {
+			return err
+		}
+	}
+	if !b.Is.MergeRecord.IsZero() {
+		if err := is(b.Is.MergeRecord, objectstore.KindMergeRecord, b.Record); err != nil {
+			return err
+		}
+	}
+	if b.Part.InHistory() {
+		return history.Put(batch, b.Is, b.Seal)
+	}
+	if err := is(b.Is.ID, objectstore.KindBlock, b.Header); err != nil {
+		return err
+	}
+	return batch.PutSeal(b.Is.ID, b.Seal)
+}
+
+// putList writes a list of a block with the unhashed parts of its leaves. An unhashed part can be
+// missing without changing the root, so check that the directory has erased every missing part.
+func (a *receiver) putList(batch objectstore.Batch, kind objectstore.Kind, l branch.List, data []byte) error {
+	root, err := batch.Put(kind, data)
+	if err != nil {
+		return err
+	}
+	if root != l.Root {
+		return fmt.Errorf("its %s should have the id %s, but has %s", kind, l.Root.Short(), root.Short())
+	}
+	leaves, err := objectstore.DecodeList(data)
+	if err != nil {
+		return err
+	}
+	for i, leaf := range leaves {
+		if missing, err := sqlcontract.Missing(kind, leaf); err != nil {
+			return err
+		} else if slices.ContainsFunc(missing, func(id objectstore.Hash) bool { return !a.erased[id] }) {
+			return fmt.Errorf("the content of leaf %d of its %s is missing, although the directory did not erase it", i, kind)
+		}
+	}
+	return nil
+}

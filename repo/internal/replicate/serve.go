@@ -1,0 +1,349 @@
+package replicate
+
+import (
+	"bytes"
+	"context"
+	"crypto"
+	"errors"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/branch"
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sync"
+)
+
+// Server is a replica that serves others. If its key is the producer of a branch, it publishes the branch's head on demand.
+type Server struct {
+	*Replica
+	key         crypto.Signer // may be nil
+	unpublished bool
+}
+
+// Server returns the replica as a server with a key. With unpublished, it also sends heads that have no head statement.
+func (r *Replica) Server(key crypto.Signer, unpublished bool) Server {
+	return Server{r, key, unpublished}
+}
+
+// Readable returns what the client with a public key may read. key is nil for an anonymous client.
+func (s Server) Readable(key []byte) (sync.Readable, error) {
+	l := s.ledger
+	state, err := l.DD().Head()
+	if err != nil {
+		return sync.Readable{}, err
+	}
+	var account objectstore.Account
+	if key != nil {
+		if account, _, err = state.Signer(nil, keys.Public(key)); err != nil {
+			return sync.Readable{}, err
+		}
+	}
+	if err := ledger.MayRead(state, account, nil); err != nil {
+		return sync.Readable{}, err
+	}
+	what := readable(l)
+	for _, key := range []crypto.Signer{s.key, s.sealer} {
+		if key == nil {
+			continue
+		}
+		by, _, err := state.Signer(nil, key)
+		if err != nil && fault.Of(err) == nil {
+			return sync.Readable{}, err
+		}
+		what.Producers = append(what.Producers, string(by))
+	}
+	what.State = func(b branch.Block) (sync.SendState, error) { return stateSender(l, b) }
+	if what.Heads, err = s.sharedHeads(state, account); err != nil {
+		return what, err
+	}
+	return what, s.addRequests(account, &what)
+}
+
+// sharedHeads returns the heads that an account gets. A branch that the directory has deleted is left out, because no other
+// replica would accept it.
+func (s Server) sharedHeads(state dd.State, account objectstore.Account) (list []sync.Head, err error) {
+	records, err := branch.Branches(s.ledger.Store())
+	if err != nil {
+		return nil, err
+	}
+	for _, rec := range records {
+		ok, err := SharesBranch(state, account, rec)
+		if err != nil {
+			return nil, err
+		}
+		if _, deleted, err := state.Deleted(rec.ID); err != nil {
+			return nil, err
+		} else if deleted || !ok {
+			continue
+		}
+		h, err := s.head(state, rec)
+		if err != nil {
+			return nil, err
+		}
+		if !h.Block.IsZero() {
+			list = append(list, h)
+		}
+	}
+	return list, nil
+}
+
+// readable offers the directories of a ledger and of its origins, and the given heads.
+func readable(l *ledger.Ledger, heads ...sync.Head) sync.Readable {
+	directories := slicesx.Map(l.Parts(), func(p *ledger.Part) *dd.Directory { return p.Directory })
+	return sync.Readable{Store: l.Store(), History: l.History(), Directories: directories, Heads: heads}
+}
+
+// addRequests adds the stored requests for branches that the client produces, and the ids of refused requests.
+func (s Server) addRequests(account objectstore.Account, what *sync.Readable) (err error) {
+	if account == "" {
+		return nil
+	}
+	reads := map[branch.ID]bool{}
+	for _, h := range what.Heads {
+		reads[objectstore.Sum(objectstore.KindBranch, h.Descriptor)] = true
+	}
+	if what.Refused, err = request.Refused(s.ledger, account, reads); err != nil || slices.Contains(what.Producers, string(account)) {
+		return err // this server runs the client's requests itself
+	}
+	list, err := request.For(s.ledger, account)
+	if err != nil {
+		return err
+	}
+	for _, st := range list {
+		data, err := st.Request.Bytes()
+		if err != nil {
+			return err
+		}
+		what.Requests, what.Waiting = append(what.Requests, data), append(what.Waiting, st.ID)
+		if st.Request.Kind != request.Merge {
+			continue
+		}
+		source, err := s.sourceOf(st.Merging().Source, headBlocks(what.Heads)) // perhaps a draft, which only its creator and the owner get
+		if err != nil {
+			return err
+		}
+		if !source.Block.IsZero() {
+			what.Heads = append(what.Heads, source)
+		}
+	}
+	return nil
+}
+
+// SharesBranch reports whether an account gets a branch. It must be able to read the branch. An
+// unregistered branch is a draft of its creator, so only the creator and the owner of the ledger
+// get it.
+func SharesBranch(state dd.State, account objectstore.Account, rec branch.Record) (bool, error) {
+	_, registered, err := state.Branch(rec.ID)
+	if err != nil || !registered && (account == "" || account != rec.Creator && account != state.Owner()) {
+		return false, err
+	}
+	return ledger.Reads(state, account, rec)
+}
+
+// head returns the published head of a branch, or the present head if none was published. It
+// returns zero if this replica must not show a head, because the producer has published two heads with
+// one number.
+func (s Server) head(state dd.State, rec branch.Record) (h sync.Head, err error) {
+	l := s.ledger
+	if _, h.Descriptor, err = l.Store().Get(rec.ID); err != nil {
+		return h, err
+	}
+	h.Name, h.Scratch, h.Policy = string(rec.Name), rec.Scratch, rec.Policy
+	if rec.Name != branch.Main {
+		h.Begin = rec.From
+	}
+	var now branch.Block
+	if now, h.Certificate, err = certifiedHead(l, state, rec); err == nil {
+		err = l.MayContinue(state, rec, now)
+	}
+	if fault.Is(err, fault.BranchBehind) { // show the head, so that a replica with the missing blocks sends them
+		h.Block = now.ID
+		return h, nil
+	}
+	if fault.Of(err) != nil {
+		return h, nil
+	}
+	if err != nil {
+		return h, err
+	}
+	st, seal, err := l.DD().LatestStatement(rec.ID)
+	known := err == nil
+	if known { // an anchor may have superseded the statement
+		known, err = state.Binds(st)
+	}
+	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
+		return h, err
+	}
+	in, _, err := state.Branch(rec.ID)
+	if err != nil {
+		return h, err
+	}
+	if s.key != nil && (!known || st.Block != now.ID || st.Epoch != in.Epoch || st.Due(l.Now().UnixMilli())) {
+		done := s.pipeline.Exclusive()
+		newer, its, err := s.hooks.PublishHead(s.key, rec)
+		done()
+		if err == nil {
+			st, seal, known = newer, its, true
+		} else if fault.Of(err) == nil { // a denial only means that another account is the producer
+			return h, err
+		}
+	}
+	if !known || s.unpublished && st.Block != now.ID {
+		h.Block = now.ID
+		return h, nil
+	}
+	if h.Statement, err = st.Encode(); err != nil {
+		return h, err
+	}
+	h.Block, h.Begin, h.Seal = st.Block, st.Begin, seal
+	h.GitTag, err = gitTag(l, rec.ID)
+	return h, err
+}
+
+// certifiedHead returns the head of a branch with the certificate for that head, although the producers may move both meanwhile.
+func certifiedHead(l *ledger.Ledger, state dd.State, rec branch.Record) (head branch.Block, certificate []byte, err error) {
+	for read := false; ; read = true {
+		newest, err := validatorset.Certificate(l, rec.ID)
+		if err != nil || read && bytes.Equal(newest, certificate) {
+			return head, newest, err
+		}
+		if head, err = l.Remains(state, rec); err != nil {
+			return head, newest, err
+		}
+		certificate = newest
+	}
+}
+
+// Take returns the function that receives a push from the client with a public key. A client can push blocks of the branches that
+// it produces, published blocks of other producers, and the sources of requested merges.
+func (s Server) Take(key []byte) (sync.Take, error) {
+	account, err := s.Member(key)
+	if err != nil {
+		return nil, err
+	}
+	execute := maxPushExecuted
+	if s.key == nil {
+		execute = 0
+	}
+	return func(ctx context.Context, from *sync.Reader) ([]sync.Verdict, error) {
+		o := FetchOptions{Execute: execute, admitBranch: func(h sync.Head) error { return s.mayPush(account, h) }, pusher: account}
+		o.mayNameFile = func(b branch.Block, file objectstore.Hash) error { return s.mayNameFile(account, b, file) }
+		did, err := s.Fetch(ctx, Stream(from), o)
+		moved := slices.ContainsFunc(did.Branches, func(b FetchedBranch) bool { return b.Head != b.Before })
+		if err == nil && moved { // the blocks have the requests that waited here for their producer
+			err = s.pipeline.Update(func(b objectstore.Batch) error { return request.Settle(s.ledger, b) })
+		}
+		if _, ok := errors.AsType[*objectstore.ConflictError](err); ok {
+			err = fault.New(fault.Unreachable, "Push again.", "somebody else pushed the same branch at the same time")
+		}
+		return Verdicts(did), err
+	}, nil
+}
+
+// Verdicts returns the response to a push that was received as f.
+func Verdicts(f Fetched) (list []sync.Verdict) {
+	for _, b := range f.Branches {
+		v := sync.Verdict{Word: sync.Included, Block: b.Head}
+		if b.Refused != nil {
+			v = sync.Verdict{Word: sync.NotAdmitted, Err: b.Refused}
+		}
+		list = append(list, v)
+	}
+	return list
+}
+
+func (s Server) mayPush(account objectstore.Account, h sync.Head) error {
+	d, err := branch.DecodeDescriptor(h.Descriptor)
+	if err != nil {
+		return fault.New(fault.ProtocolViolation, "Try again.", "the branch is not valid: %w", err)
+	}
+	state, err := s.ledger.DD().Head()
+	if err != nil {
+		return err
+	}
+	id := objectstore.Sum(objectstore.KindBranch, h.Descriptor)
+	b, registered, err := state.Branch(id)
+	if err != nil {
+		return err
+	}
+	if registered && (b.Producer == account || len(h.Statement) > 0) { // anybody may forward published blocks
+		return nil
+	}
+	own := d.Creator == account
+	if !registered && !own {
+		if own, err = request.WantsSource(s.ledger, h.Block); err != nil {
+			return err
+		}
+	}
+	if !registered && own {
+		return s.checkDraftLimit(state, d.Creator, id)
+	}
+	return fault.New(fault.NotProducer, "Push your calls instead: the producer will make the blocks.", "you are not the producer of branch %s", printable(h.Name))
+}
+
+// checkDraftLimit fails if a new unregistered branch would exceed the account's limit, maxDrafts. The limit exists
+// because the owner fetches the drafts of all accounts, and a fetch takes at most sync.MaxHeads branches.
+func (s Server) checkDraftLimit(state dd.State, account objectstore.Account, id branch.ID) error {
+	records, err := branch.Branches(s.ledger.Store())
+	if err != nil || slices.ContainsFunc(records, func(rec branch.Record) bool { return rec.ID == id }) {
+		return err
+	}
+	n := 0
+	for _, rec := range records {
+		if rec.Creator != account {
+			continue
+		}
+		if _, registered, err := state.Branch(rec.ID); err != nil {
+			return err
+		} else if !registered {
+			n++
+		}
+	}
+	if n < maxDrafts {
+		return nil
+	}
+	return fault.New(fault.InvalidChoice, "Ask an admin to register the branches that others need, and the person who runs the server to delete the rest.", "you have %d unregistered branches here, which is the limit", n)
+}
+
+// Stream returns the Source of the blocks that a client pushes.
+func Stream(from *sync.Reader) Source { return pushStream{from} }
+
+// pushStream is the stream of blocks that a client sends.
+type pushStream struct{ from *sync.Reader }
+
+func (p pushStream) Fetch(context.Context, sync.Request) (sync.Answer, error) {
+	return sync.Answer{Reader: p.from, Close: func() {}}, nil
+}
+
+func (p pushStream) Close() {}
+
+// Member returns the account for which a key signs. It fails if the account has no role.
+func (r *Replica) Member(key []byte) (account objectstore.Account, err error) {
+	state, err := r.ledger.DD().Head()
+	if err == nil && key != nil {
+		account, _, err = state.Signer(nil, keys.Public(key))
+	}
+	if err != nil {
+		return account, err
+	}
+	return account, r.CheckMember(account)
+}
+
+// CheckMember fails if an account has no role.
+func (r *Replica) CheckMember(account objectstore.Account) error {
+	state, err := r.ledger.DD().Head()
+	if err != nil {
+		return err
+	}
+	member, err := state.IsMember(account)
+	if err == nil && !member {
+		err = fault.New(fault.PermissionDenied, "Ask the owner for the role writer.", "you may not write here")
+	}
+	return err
+}
