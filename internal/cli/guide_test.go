@@ -64,7 +64,7 @@ func TestDocs(t *testing.T) {
 const newStory = "<!-- new story -->\n"
 
 var (
-	exampleFolder = regexp.MustCompile(`examples/(bank|books|supply|registry|dumps)|clients/`)
+	exampleFolder = regexp.MustCompile(`examples/(bank|books|supply|registry|dumps|functions)|clients/`)
 	prompt        = regexp.MustCompile(`^([a-z][a-z0-9-]*)?\$ `)
 	setupComment  = regexp.MustCompile(`^<!-- setup: (.*) -->`)
 )
@@ -141,8 +141,7 @@ func playBlock(s *stage, block []string, eventually bool) (now []string) {
 		}
 		want := strings.Join(block[1:end], "")
 		got := s.play(block[0], want, eventually)
-		if steady(got) == steady(want) {
-			s.learn(got, want)
+		if s.learn(got, want); steady(got) == steady(want) {
 			got = want
 		} else if got = s.asShown(got); os.Getenv("UPDATE") == "" {
 			s.Errorf("%s%s\nbut the page says\n%s", block[0], got, want)
