@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -21,11 +20,10 @@ func TestFinalScript(t *testing.T) {
 	if err := exec.Command("python3", "-c", "import cryptography").Run(); err != nil {
 		tier.Missing(t, "the Python package cryptography")
 	}
-	document, err := os.ReadFile("../../docs/how-to/make-blocks-together.md")
+	script, err := os.ReadFile("../../examples/final/final.py")
 	if err != nil {
 		t.Fatal(err)
 	}
-	script := regexp.MustCompile("(?s)```python final.py\n(.*?)```").FindSubmatch(document)
 	data, err := os.ReadFile("../../testdata/vectors/final.json")
 	if err != nil {
 		t.Fatal(err)
@@ -47,7 +45,7 @@ func TestFinalScript(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write("final.py", string(script[1]))
+	write("final.py", string(script))
 	write("producers", strings.Join(golden.Producers, "\n"))
 	run := func(forge func(p *proof.ProofFile)) (string, error) {
 		var p proof.ProofFile
