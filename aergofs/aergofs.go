@@ -49,7 +49,7 @@ func Start(ctx context.Context, r *repo.Repository, key crypto.Signer, branch st
 		_, _, err := r.CallAhead(ctx, key, repo.Deploy{Branch: branch, Contract: ledger.FilesContract, Source: filesSource})
 		return err
 	}
-	return fault.New(fault.NotProducer, "Ask the producer of the branch to put the first file there.", "the branch has no files yet, and only its producer can store the first file: %w", err)
+	return fault.New(fault.NotProducer, "Ask the producer of the branch to store the first file there.", "the branch has no files yet, and only its producer can store the first file: %w", err)
 }
 
 // hasFiles tells whether there is a table of files at a revision.
@@ -73,7 +73,7 @@ func Put(r *repo.Repository, branch string, f File, was File) (*repo.Call, error
 	if erased, err := r.Ledger().ErasedFile(f.Name); err != nil {
 		return nil, err
 	} else if erased {
-		return nil, fault.New(fault.Erased, "Put another version of the file.", "%s was erased from this ledger, and the same bytes cannot be stored again", f.Path)
+		return nil, fault.New(fault.Erased, "Store another version of the file.", "%s was erased from this ledger, and the same bytes cannot be stored again", f.Path)
 	}
 	args := map[string]any{"path": f.Path, "version": version(f)}
 	if !was.Name.IsZero() {
@@ -222,7 +222,7 @@ func Open(r *repo.Repository, f File) (*files.File, error) {
 	}
 	missing, err := r.Files().Lacks(f.Name)
 	if err == nil && len(missing) > 0 {
-		err = fault.New(fault.FileIncomplete, "To get the files that are missing: aergo fetch --files", "the bytes of %s are not in this copy", f.Path)
+		err = fault.New(fault.FileIncomplete, "To get the files that are missing: aergo fetch --files", "the contents of %s are not in this replica", f.Path)
 	}
 	if err != nil {
 		return nil, err

@@ -154,7 +154,7 @@ func (h Header) Check() error {
 		}
 	}
 	if h.Conduct != nil && (h.Round == 0 || h.Conduct.Empty()) {
-		return bad("it speaks of the conduct of several producers, but one has made it, or there is nothing to say")
+		return bad("it has a record of validator conduct that is empty, or although a single producer made it")
 	}
 	if h.Transactions.Count != h.Receipts.Count {
 		return bad("%d transactions but %d receipts", h.Transactions.Count, h.Receipts.Count)

@@ -247,7 +247,7 @@ func headRef(id ID) string { return refHead + id.String() }
 // CheckPolicy fails if a policy is neither automatic nor consistent.
 func CheckPolicy(policy string) error {
 	if policy != Automatic.String() && policy != Consistent.String() {
-		return fault.New(fault.InvalidValue, "automatic runs the source's transactions again; consistent merges rows by cell", "%q is not a merge policy: write automatic or consistent", policy)
+		return fault.New(fault.InvalidValue, "automatic replays the source's transactions; consistent is a three-way merge, by cell", "%q is not a merge policy: write automatic or consistent", policy)
 	}
 	return nil
 }

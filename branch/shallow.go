@@ -63,5 +63,5 @@ func (h *History) Leaves(b Block, kind objectstore.Kind) ([]objectstore.Leaf, er
 
 // OnlyHeader is the error (AG0205) for something that needs more of a block than its header.
 func OnlyHeader(b Block) error {
-	return fault.New(ShallowCode, "To get the older blocks, too: aergo fetch --unshallow", "this copy has only the header of block #%d %s, not its transactions and rows", b.Number, b.ID.Short())
+	return fault.New(ShallowCode, "To get the older blocks, too: aergo fetch --unshallow", "this replica has only the header of block #%d %s, not its transactions and rows", b.Number, b.ID.Short())
 }

@@ -128,7 +128,7 @@ func Begin(genesis []byte, first SealedBlock) (State, error) {
 		if s.isFormat0(first) {
 			return State{}, fault.Format0("ledger " + ledger.Short())
 		}
-		return State{}, fault.New(fault.BadSignature, "take the directory from its producer, or from a copy that you trust", "directory block 0 of ledger %s does not follow from the genesis", ledger.Short())
+		return State{}, fault.New(fault.BadSignature, "fetch the directory from its producer, or from a replica that you trust", "directory block 0 of ledger %s does not follow from the genesis", ledger.Short())
 	}
 	var sl seals
 	if err = wire.UnmarshalLimit(first.Seal, &sl, MaxSeals); err == nil {
@@ -138,7 +138,7 @@ func Begin(genesis []byte, first SealedBlock) (State, error) {
 		err = fmt.Errorf("it has seals for operations but no operations")
 	}
 	if err != nil {
-		return State{}, fault.New(fault.BadSignature, "take the directory from its producer, or from a copy that you trust", "directory block 0 of ledger %s is not signed by the owner: %w", ledger.Short(), err)
+		return State{}, fault.New(fault.BadSignature, "fetch the directory from its producer, or from a replica that you trust", "directory block 0 of ledger %s is not signed by the owner: %w", ledger.Short(), err)
 	}
 	return s, nil
 }
@@ -208,7 +208,7 @@ func (s State) next(sealed SealedBlock, v *signatures) (State, error) {
 		return State{}, err
 	}
 	bad := func(what string, args ...any) (State, error) {
-		return State{}, fault.New(fault.BadSignature, "take the directory from its producer, or from a copy that you trust", "directory block %d of ledger %s: "+what,
+		return State{}, fault.New(fault.BadSignature, "fetch the directory from its producer, or from a replica that you trust", "directory block %d of ledger %s: "+what,
 			append([]any{b.Number, s.Ledger().Short()}, args...)...)
 	}
 	last := s.block

@@ -180,7 +180,7 @@ func (c Grant) records(s State, op Operation) ([]record, error) {
 		return nil, err
 	}
 	if known && (m.Machine > 0) != (c.Role == Machine) || c.Role == Machine && c.Account == s.Owner() {
-		return nil, fault.New(fault.InvalidValue, "Use another key for the machine.", "an account with the role machine cannot have other roles, and %s would get one", s.who(c.Account))
+		return nil, fault.New(fault.InvalidValue, "Use another key for the account with the role machine.", "an account with the role machine cannot have other roles, and %s would get one", s.who(c.Account))
 	}
 	return s.grantRecords(r)
 }
@@ -216,7 +216,7 @@ func (c Revoke) records(s State, op Operation) ([]record, error) {
 		}
 	}
 	if !had {
-		return nil, fault.New(fault.NoSuchEntry, "Revoke a role with the same pattern with which it was granted.", "%s has no role %s on %s", s.who(c.Account), c.Role, c.Pattern)
+		return nil, fault.New(fault.NoSuchEntry, "Revoke a role with the same branch pattern with which it was granted. To list the roles and their patterns: aergo dd show", "%s has no role %s on %s", s.who(c.Account), c.Role, c.Pattern)
 	}
 	return s.revokeRecords(c.Role, c.Pattern, c.Account)
 }
@@ -271,7 +271,7 @@ func (c AddIdentity) records(s State, op Operation) ([]record, error) {
 	if name, ok, err := s.NameOf(account); err != nil {
 		return nil, err
 	} else if ok {
-		return nil, fault.New(fault.StateConflict, "An account keeps its name. Use "+name+".", "%s has the name %s already", account, name)
+		return nil, fault.New(fault.StateConflict, "The name of an account cannot be changed. Use "+name+".", "%s has the name %s already", account, name)
 	}
 	list := []record{
 		{keyIdentity(c.Name), Identity{Name: c.Name, Account: account, Descriptor: c.Descriptor, Added: op.Created}},

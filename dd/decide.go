@@ -228,7 +228,7 @@ func (s State) need(q Question, t target, roles ...Role) error {
 	who := s.who(q.Account)
 	return fault.New(fault.PermissionDenied,
 		fmt.Sprintf("ask an admin for: aergo grant %s --to %s --branch '%s'", roles[0], who, t.name),
-		"%s may not %s %s: that needs the role %s there; %s may", who, q.Right, t.name, either(roles), s.holders(t.name, roles...))
+		"%s may not %s %s: that needs the role %s there; accounts with this right: %s", who, q.Right, t.name, either(roles), s.holders(t.name, roles...))
 }
 
 func either(roles []Role) string {
@@ -260,7 +260,7 @@ func (s State) mayProduce(q Question, t target) error {
 	if q.Account != t.branch.Producer {
 		next := "Sign with its producer's key (--key), or work on a branch of your own: aergo switch -c NAME"
 		if p := t.branch.Protection; p != nil && slices.Contains(p.Standbys, q.Account) {
-			next = "You are its stand-by: aergo branch takeover " + t.name
+			next = "You are a standby of this branch and can take it over: aergo branch takeover " + t.name
 		}
 		return fault.New(fault.NotProducer, next, "%s may not make blocks of %s: its producer is %s",
 			s.who(q.Account), t.name, s.who(t.branch.Producer))

@@ -251,14 +251,14 @@ func TestDenialsSayWhoMayAndWhatToDo(t *testing.T) {
 		says, next string
 	}{
 		{Question{Account: account("bob"), Right: RightWrite, Branch: main.ID}, "AG0501",
-			"bob may not write to main: that needs the role writer or producer there; owner may",
+			"bob may not write to main: that needs the role writer or producer there; accounts with this right: owner",
 			"ask an admin for: aergo grant writer --to bob --branch 'main'"},
 		{Question{Account: account("bob"), Right: RightProduce, Branch: main.ID}, "AG0502",
 			"bob may not make blocks of main: its producer is owner", "Sign with its producer's key (--key), or work on a branch of your own: aergo switch -c NAME"},
 		{Question{Account: account("bob"), Right: RightDirect}, "AG0503",
 			"bob may not make directory blocks: only owner may", "Send a request to owner."},
 		{Question{Account: account("mallory"), Right: RightWrite, Name: "eu/x"}, "AG0501",
-			fmt.Sprintf("%s may not write to eu/x: that needs the role writer or producer there; bob, owner may", account("mallory")), ""},
+			fmt.Sprintf("%s may not write to eu/x: that needs the role writer or producer there; accounts with this right: bob, owner", account("mallory")), ""},
 		{Question{Account: account("mallory"), Right: RightRead, Branch: main.ID}, "AG0501",
 			"you may not read this, or it does not exist", ""},
 		{Question{Account: account("mallory"), Right: RightRead, Branch: hash("no such branch")}, "AG0501",

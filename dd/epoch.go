@@ -31,7 +31,7 @@ func (b *Branch) anchor(s State, op Operation, next Anchor, without bool) error 
 			return err
 		}
 		if seen < was.Since {
-			return fault.New(fault.StaleBranch, "Run aergo fetch, and decide again.", "this request is out of date: after it was signed, directory block %d anchored branch %s at block %d, %s",
+			return fault.New(fault.StaleBranch, "Run aergo fetch, and sign a new request if the change is still needed.", "this request is out of date: after it was signed, directory block %d anchored branch %s at block %d, %s",
 				was.Since, b.Name, was.Number, was.Block.Short())
 		}
 		if was.Epoch == b.Epoch {
@@ -67,7 +67,7 @@ func (c AnchorBranch) records(s State, op Operation) ([]record, error) {
 	}
 	denied := Decide(s, Question{Account: op.Account, Right: RightProduce, Branch: c.Branch})
 	if denied == nil && b.Together() { // else one of them could stop the others with a block that is not final
-		denied = fault.New(fault.NotProducer, "Ask an admin.", "several producers make the blocks of %s, so a single producer cannot anchor the branch", b.Name)
+		denied = fault.New(fault.NotProducer, "Ask an admin.", "a validator set makes the blocks of %s, so a single producer cannot anchor the branch", b.Name)
 	}
 	if denied != nil {
 		if err := Decide(s, Question{Account: op.Account, Right: RightAdmin, Name: b.Name}); err != nil {
@@ -118,14 +118,14 @@ func (c BeginEpoch) records(s State, op Operation) ([]record, error) {
 		return nil, fault.New(fault.NoSuchBranch, "", "branch %s is not registered", c.Branch.Short())
 	}
 	if b.Together() {
-		return nil, fault.New(fault.NotProducer, "To let one of them go on alone: aergo branch protect --producers WHO", "the blocks of %s are made by several producers together", b.Name)
+		return nil, fault.New(fault.NotProducer, "To let one validator continue as the only producer: aergo branch protect --producers WHO", "the blocks of %s are made by a validator set", b.Name)
 	}
 	denied := Decide(s, Question{Account: op.Account, Right: RightAdmin, Name: b.Name})
 	if denied != nil && b.Producer == op.Account && c.Producer == op.Account {
 		return nil, fault.New(fault.NoChange, "", "%s is the producer of branch %s already", s.who(op.Account), b.Name)
 	}
 	if denied != nil && (b.Protection == nil || c.Producer != op.Account || !slices.Contains(b.Protection.Standbys, op.Account)) {
-		return nil, fault.New(fault.NotProducer, "Ask an admin.", "%s is neither an admin nor a stand-by of branch %s: %w", s.who(op.Account), b.Name, denied)
+		return nil, fault.New(fault.NotProducer, "Ask an admin.", "%s is neither an admin nor a standby of branch %s: %w", s.who(op.Account), b.Name, denied)
 	}
 	if c.Block.IsZero() || c.Number > MaxTime {
 		return nil, fault.New(fault.InvalidValue, "", "a new epoch of %s needs a block to continue from", b.Name)

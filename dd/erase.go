@@ -115,7 +115,7 @@ func (c Erase) records(s State, op Operation) ([]record, error) {
 		}
 	}
 	if len(list) == 0 {
-		return nil, fault.New(fault.NoChange, "", "this is erased already")
+		return nil, fault.New(fault.NoChange, "", "this data is erased already")
 	}
 	return list, nil
 }

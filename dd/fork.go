@@ -108,7 +108,7 @@ func VerifyFork(from State, a, b []SealedBlock) (Fork, error) {
 	}
 	// If both chains begin with the same block, they branch off later than claimed.
 	if len(list) == 0 || lines[0][0].ID == lines[1][0].ID {
-		return Fork{}, fault.New(fault.InvalidEvidence, "", "the directory has two chains after block %d, but they prove no lie, because no producer signed both while he was in office", from.block.Number)
+		return Fork{}, fault.New(fault.InvalidEvidence, "", "the directory has two chains after block %d, but this is not equivocation, because no producer signed both within one term", from.block.Number)
 	}
 	return list[len(list)-1], nil // of the latest term
 }
@@ -230,7 +230,7 @@ func (s State) Refusal(f Fork) error {
 	if on, err := s.Includes(f.B.ID); err == nil && on {
 		other = f.A
 	}
-	return fault.New(fault.DirectoryFork, fmt.Sprintf("The admins choose the chain to continue and its producer: aergo dd producer WHO --after %s for the chain that is followed here, --after %s for the other", s.block.ID.Short(), other.ID.Short()),
+	return fault.New(fault.DirectoryFork, fmt.Sprintf("The admins choose the chain to continue and its producer: aergo dd producer WHO --after %s for the chain that this replica follows, --after %s for the other", s.block.ID.Short(), other.ID.Short()),
 		"the directory's producer %s made two chains: block %d, %s, and block %d, %s", s.who(f.Producer), f.A.Number, f.A.ID.Short(), f.B.Number, f.B.ID.Short())
 }
 

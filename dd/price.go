@@ -50,12 +50,12 @@ func (c SetPrice) records(s State, op Operation) ([]record, error) {
 		b.Price = nil
 		return []record{{keyBranch(b.ID), b}}, nil
 	case c.PerMillion == 0 || c.PerMillion > MaxPrice || !contractName.MatchString(c.Coin) || checkAccount("owner", c.Owner) != nil:
-		return nil, fault.New(fault.InvalidValue, "", "a price is above 0 and at most a million coins, and names a contract and its owner")
+		return nil, fault.New(fault.InvalidValue, "", "a price must be above 0 and at most a million coins, and must name a contract and its owner")
 	case l.Coin != "" && (l.Coin != c.Coin || l.CoinOwner != c.Owner):
 		return nil, fault.New(fault.WrongCoin, "Leave out --coin, and merge the coin into the branch if it is missing there.",
-			"the coin of this ledger is the contract %s of %s, for ever", l.Coin, s.who(l.CoinOwner))
+			"the coin of this ledger is the contract %s of %s, and it cannot be changed", l.Coin, s.who(l.CoinOwner))
 	case c.Stake && !b.Together():
-		return nil, fault.New(fault.InvalidValue, "Name the candidates first: aergo branch protect --producers A,B,C,D --standby E", "one producer makes the blocks of %s, so stake has nobody to elect", b.Name)
+		return nil, fault.New(fault.InvalidValue, "Name the candidates first: aergo branch protect --producers A,B,C,D --standby E", "one producer makes the blocks of %s, so there are no validators to elect by stake", b.Name)
 	}
 	l.Coin, l.CoinOwner = c.Coin, c.Owner
 	b.Price = &Price{PerMillion: c.PerMillion, Payee: op.Account, Stake: c.Stake}

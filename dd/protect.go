@@ -86,7 +86,7 @@ func (c ProtectBranch) records(s State, op Operation) ([]record, error) {
 		}
 	}
 	if slices.Contains(c.Standbys, b.Producer) {
-		return nil, fault.New(fault.InvalidValue, "", "%s is the producer of %s and cannot be a stand-by too", s.who(b.Producer), b.Name)
+		return nil, fault.New(fault.InvalidValue, "", "%s is the producer of %s and cannot be a standby too", s.who(b.Producer), b.Name)
 	}
 	if err := b.anchor(s, op, Anchor{Block: c.From, Number: c.Number}, false); err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func (c ProtectBranch) check(s State, name string) error {
 		return err
 	}
 	if c.Approvals > MaxApprovals || len(c.Standbys) > MaxStandbys {
-		return fault.New(fault.InvalidValue, "", "at most %d approvals and %d stand-bys are allowed", MaxApprovals, MaxStandbys)
+		return fault.New(fault.InvalidValue, "", "at most %d approvals and %d standbys are allowed", MaxApprovals, MaxStandbys)
 	}
 	if c.Producer != "" {
 		if err := s.mayBeProducer(c.Producer, name); err != nil {
@@ -125,11 +125,11 @@ func (c ProtectBranch) check(s State, name string) error {
 		}
 	}
 	if n := len(c.Council); n > MaxCouncil || n == 1 || n == 0 && c.Crash {
-		return fault.New(fault.InvalidValue, "", "a council has 2 to %d producers", MaxCouncil)
+		return fault.New(fault.InvalidValue, "", "a validator set has 2 to %d validators", MaxCouncil)
 	}
 	for i, a := range c.Council {
 		if i > 0 && c.Council[i-1] >= a {
-			return fault.New(fault.InvalidValue, "", "the producers of a council must be in ascending order, each once")
+			return fault.New(fault.InvalidValue, "", "the validators of a validator set must be in ascending order, each once")
 		}
 		if err := s.mayBeProducer(a, name); err != nil {
 			return err

@@ -33,7 +33,7 @@ func (s State) isRoot(op Operation, c Change) (bool, error) {
 		admin, err := s.hasRecord(keyRole(Admin, "*", c.Account))
 		if err == nil && !admin {
 			err = fault.New(fault.PermissionDenied, "Ask an admin for: aergo identity rotate "+s.who(c.Account)+" KEY",
-				"%s makes the directory or is a stand-by for that, so only admins can change its keys", s.who(c.Account))
+				"%s is the directory's producer or one of its standbys, so only admins can change its keys", s.who(c.Account))
 		}
 		return true, err
 	case SetThreshold, SetEngine, RevokeKey, SetProducer:
@@ -66,7 +66,7 @@ func (s State) spares(a objectstore.Account) error {
 		return err
 	}
 	return fault.New(fault.SignaturesMissing, "Grant admin on * to somebody else first, or lower the threshold.",
-		"there are only %d admins, and root matters need %d", len(admins), s.ledger.Threshold)
+		"there are only %d admins, and multi-admin operations need %d", len(admins), s.ledger.Threshold)
 }
 
 // Needed returns how many admins must sign a root matter now: the threshold, or all if
@@ -90,7 +90,7 @@ func (s State) mayRoot(q Question) error {
 		}
 		if !ok {
 			return fault.New(fault.PermissionDenied, "Collect the signatures of admins of the whole ledger.",
-				"%s may not decide this; only the admins of all branches may: %s", s.who(a), s.holders("*", Admin))
+				"%s may not make this change; only the admins of all branches may: %s", s.who(a), s.holders("*", Admin))
 		}
 		if slices.Contains(all[:i], a) {
 			return fault.New(fault.SignaturesMissing, "Each admin must sign once.", "%s has signed twice", s.who(a))
@@ -98,7 +98,7 @@ func (s State) mayRoot(q Question) error {
 	}
 	if len(all) != needed {
 		return fault.New(fault.SignaturesMissing, "Collect the signatures with aergo request.",
-			"this needs the signatures of exactly %d admins, but has %d: %s", needed, len(all), s.names(all))
+			"this operation needs the signatures of exactly %d admins, but has %d: %s", needed, len(all), s.names(all))
 	}
 	return nil
 }
@@ -116,7 +116,7 @@ func (s State) checkConsents(o SignedOperation, op Operation, c Change, v *signa
 	}
 	if !root {
 		if len(o.Consents) > 0 {
-			return fault.New(fault.BadSignature, "Remove these signatures.", "only a root matter can have signatures of other admins")
+			return fault.New(fault.BadSignature, "Remove these signatures.", "only a multi-admin operation can have signatures of other admins")
 		}
 		return nil
 	}
@@ -177,7 +177,7 @@ func (c SetEngine) records(s State, _ Operation) ([]record, error) {
 		return nil, err
 	}
 	if c.Engine != now+1 || c.Engine > MaxTime {
-		return nil, fault.New(fault.InvalidValue, fmt.Sprintf("With a program that has the next engine: aergo dd engine %d", now+1), "engine %d cannot follow engine %d, which is in force: the number goes up by one", c.Engine, now)
+		return nil, fault.New(fault.InvalidValue, fmt.Sprintf("With a program that has the next engine: aergo dd engine %d", now+1), "engine %d cannot follow engine %d, which is current: the engine number can only go up by one", c.Engine, now)
 	}
 	return []record{{keyEngine(), c.Engine}}, nil
 }

@@ -345,7 +345,7 @@ func (s State) fresh(op Operation, id objectstore.Hash, at int64) error {
 		return err
 	}
 	if seen {
-		return s.refusal(op, id, fault.RequestDone, "To list the changes: aergo dd log. To make the same change again, make a new request.", "it is in force already, or another change has used its salt")
+		return s.refusal(op, id, fault.RequestDone, "To list the changes: aergo dd log. To make the same change again, make a new request.", "it has taken effect already, or another change has used its salt")
 	}
 	if op.Created > at+maxAhead || op.Created < at-MaxOperationLife {
 		return s.refusal(op, id, fault.ClockSkew, "Check the clock and make a new request.", "it is dated %d ms before its block; the limit is %d days", at-op.Created, MaxOperationLife/day)

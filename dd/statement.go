@@ -103,7 +103,7 @@ func VerifyStatement(s State, st Statement, seal []byte, local Question) error {
 		return err
 	}
 	if b.Protection != nil && len(b.Protection.Council) > 0 {
-		return bad("the branch has several producers, whose votes publish its head")
+		return bad("the branch has a validator set, whose votes publish its head")
 	}
 	if st.Epoch != b.Epoch { // 0 if the branch is not registered
 		return bad("it has epoch %d, but the branch is in epoch %d", st.Epoch, b.Epoch)
@@ -112,7 +112,7 @@ func VerifyStatement(s State, st Statement, seal []byte, local Question) error {
 		return bad("it says that main begins at block %s, but main begins with the genesis", st.Begin.Short())
 	}
 	if a := b.Anchor; a != nil && b.Fixed() && (st.Number < a.Number || st.Number == a.Number && st.Block != a.Block) {
-		return fault.New(fault.AnchorMissing, "The producer has an outdated copy of the ledger and must copy it again. This is not evidence of fraud.",
+		return fault.New(fault.AnchorMissing, "The producer has an outdated replica of the ledger and must clone it again. This is not evidence of fraud.",
 			"head statement %d of branch %s publishes block %d, %s, but the branch was already anchored at block %d, %s", st.Sequence, b.Name, st.Number, st.Block.Short(), a.Number, a.Block.Short())
 	}
 	local.Account, local.Right, local.Branch = st.Producer, RightProduce, st.Branch

@@ -75,13 +75,13 @@ func standbyRecord(standbys []objectstore.Account) record {
 // standbys checks the stand-bys of a new producer.
 func (c SetProducer) standbys(s State) ([]objectstore.Account, error) {
 	if len(c.Standbys) > MaxStandbys {
-		return nil, fault.New(fault.InvalidValue, "", "at most %d stand-bys are allowed", MaxStandbys)
+		return nil, fault.New(fault.InvalidValue, "", "at most %d standbys are allowed", MaxStandbys)
 	}
 	for i, a := range c.Standbys {
 		if a == c.Account || slices.Contains(c.Standbys[:i], a) {
-			return nil, fault.New(fault.InvalidValue, "", "%s is the producer or is listed twice, and cannot be a stand-by too", s.who(a))
+			return nil, fault.New(fault.InvalidValue, "", "%s is the producer or is listed twice, and cannot be a standby too", s.who(a))
 		}
-		if err := checkAccount("stand-by", a); err != nil {
+		if err := checkAccount("standby", a); err != nil {
 			return nil, err
 		}
 		if err := s.notGone(a); err != nil {
@@ -105,12 +105,12 @@ func (TakeDirectory) records(s State, op Operation) ([]record, error) {
 	}
 	i := slices.Index(standbys, op.Account)
 	if i < 0 {
-		return nil, fault.New(fault.NotDirectoryProducer, "Ask the admins for: aergo dd producer "+s.who(op.Account), "%s is not a stand-by of the directory's producer, %s", s.who(op.Account), s.who(s.Producer()))
+		return nil, fault.New(fault.NotDirectoryProducer, "Ask the admins for: aergo dd producer "+s.who(op.Account), "%s is not a standby of the directory's producer, %s", s.who(op.Account), s.who(s.Producer()))
 	}
 	if seen, _, err := s.numberOf(op.Base); err != nil {
 		return nil, err
 	} else if seen < s.ledger.Appointed {
-		return nil, fault.New(fault.StaleBranch, "Run aergo fetch, and decide again.", "this request is out of date: after it was signed, directory block %d changed the directory's producer or its keys: %s", s.ledger.Appointed, s.who(s.Producer()))
+		return nil, fault.New(fault.StaleBranch, "Run aergo fetch, and sign a new request if the change is still needed.", "this request is out of date: after it was signed, directory block %d changed the directory's producer or its keys: %s", s.ledger.Appointed, s.who(s.Producer()))
 	}
 	standbys = slices.Delete(slices.Clone(standbys), i, i+1)
 	if _, gone, err := s.Revoked(s.Producer(), nil); err != nil {

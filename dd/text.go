@@ -77,7 +77,7 @@ func (o Entry) Text(who func(objectstore.Account) string) string {
 			s += ", producer " + who(c.Producer)
 		}
 		for _, a := range c.Standbys {
-			s += ", stand-by " + who(a)
+			s += ", standby " + who(a)
 		}
 		if c.Policy != "" {
 			s += ", merges " + c.Policy
@@ -108,17 +108,17 @@ func (o Entry) Text(who func(objectstore.Account) string) string {
 		return fmt.Sprintf("anchor branch %s at block %d, %s", c.Branch.Short(), c.Number, c.Block.Short())
 	case SetThreshold:
 		if c.Threshold == 1 {
-			return "root matters take 1 admin"
+			return "multi-admin operations need 1 admin"
 		}
-		return fmt.Sprintf("root matters take %d admins", c.Threshold)
+		return fmt.Sprintf("multi-admin operations need %d admins", c.Threshold)
 	case SetEngine:
-		return fmt.Sprintf("engine %d is in force", c.Engine)
+		return fmt.Sprintf("activate engine %d", c.Engine)
 	case SetPeer:
 		return peerText(c, who)
 	case SetProducer:
 		s := "directory producer " + who(c.Account)
 		for _, a := range c.Standbys {
-			s += ", stand-by " + who(a)
+			s += ", standby " + who(a)
 		}
 		if !c.After.IsZero() {
 			s += ", after directory block " + c.After.Short()
@@ -140,7 +140,7 @@ func (o Entry) Text(who func(objectstore.Account) string) string {
 		}
 		s := fmt.Sprintf("a million gas on branch %s costs %d billionths of %s", c.ID.Short(), c.PerMillion, c.Coin)
 		if c.Stake {
-			s += ", stake elects the producers"
+			s += ", stake elects the validators"
 		}
 		return s
 	}

@@ -97,7 +97,7 @@ func (s *Store) send(l parcel) (map[objectstore.Hash]place, error) {
 		}
 	}
 	if err != nil && !errors.Is(err, objectstore.ErrExists) {
-		return nil, fault.MarkOS(fmt.Errorf("the bucket did not take the bytes of files: %w", err))
+		return nil, fault.MarkOS(fmt.Errorf("the bucket did not accept the contents of files: %w", err))
 	}
 	for id, p := range l.there {
 		p.blob = b

@@ -55,7 +55,7 @@ func encodeNeedle(id objectstore.Hash, kind objectstore.Kind, data []byte) ([]by
 // decodeNeedle returns the bytes of a needle, and checks that they have the id.
 func decodeNeedle(id objectstore.Hash, needle []byte) (kind objectstore.Kind, data []byte, err error) {
 	if len(needle) < needleHead || objectstore.Hash(needle[:objectstore.HashSize]) != id || int(binary.BigEndian.Uint32(needle[needleHead-4:])) != len(needle)-needleHead {
-		return 0, nil, fmt.Errorf("something else stands in its place")
+		return 0, nil, fmt.Errorf("other data is stored at its position")
 	}
 	kind, data = objectstore.Kind(needle[objectstore.HashSize]), needle[needleHead:]
 	switch needle[objectstore.HashSize+1] {
@@ -86,7 +86,7 @@ func ID(kind objectstore.Kind, data []byte) (objectstore.Hash, error) {
 		l, err := DecodeList(data)
 		return l.Name(), err
 	}
-	return objectstore.Hash{}, fmt.Errorf("a %s is no part of a file", kind)
+	return objectstore.Hash{}, fmt.Errorf("a %s is not a part of a file", kind)
 }
 
 // Check checks that bytes are the chunk or list with an id.

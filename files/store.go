@@ -210,7 +210,7 @@ func (s *Store) Get(id objectstore.Hash) (kind objectstore.Kind, data []byte, er
 				continue // the bucket has it
 			}
 		}
-		return 0, nil, fault.Mark(fmt.Errorf("part %s of a file is damaged on this disk: %w", id.Short(), err), fault.Damaged, "Get it from another copy: aergo fetch --files")
+		return 0, nil, fault.Mark(fmt.Errorf("part %s of a file is damaged on this disk: %w", id.Short(), err), fault.Damaged, "Get it from another replica: aergo fetch --files")
 	}
 }
 
@@ -364,7 +364,7 @@ func (s *Store) write() error {
 	}
 	n, err := s.file.WriteAt(s.buffer, s.end-int64(len(s.buffer)))
 	if err == nil && n < len(s.buffer) {
-		err = errors.New("the disk took only a part")
+		err = errors.New("the disk wrote only a part of the data")
 	}
 	s.buffer = s.buffer[:0]
 	return err

@@ -34,7 +34,7 @@ func (w *Writer) Write(from io.Reader) (Info, error) {
 	work.SetLimit(runtime.GOMAXPROCS(0))
 	err := cut(from, func(data []byte) error {
 		if len(list) == MaxChunks {
-			return fault.New(fault.InvalidChoice, "Cut it into several files.", "%w", errTooLong)
+			return fault.New(fault.InvalidChoice, "Split the file into several smaller files.", "%w", errTooLong)
 		}
 		c := &Chunk{Length: uint32(len(data))}
 		list = append(list, c)

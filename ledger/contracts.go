@@ -157,7 +157,7 @@ func NeedEngine(n uint64, what string) error {
 // whoever puts an engine in force must have that engine.
 func MayAsk(change dd.Change) error {
 	if c, ok := change.(dd.SetEngine); ok {
-		return NeedEngine(c.Engine, "putting it in force")
+		return NeedEngine(c.Engine, "activating it")
 	}
 	return nil
 }
@@ -167,7 +167,7 @@ func MayAsk(change dd.Change) error {
 func CheckEngine(state dd.State, b branch.Header) error {
 	engine, err := state.Engine()
 	if err == nil && b.Engine != engine {
-		err = fmt.Errorf("it was made with engine %d, but engine %d is in force", b.Engine, engine)
+		err = fmt.Errorf("it was made with engine %d, but engine %d is current", b.Engine, engine)
 	}
 	return err
 }

@@ -315,7 +315,7 @@ func (r *Ledger) DirectoryBlock(text string) (dd.Block, error) {
 	}
 	switch len(found) {
 	case 0:
-		return dd.Block{}, fault.New(fault.NoSuchObject, "To list the directory blocks: aergo dd log", "there is no directory block %s in this copy", text)
+		return dd.Block{}, fault.New(fault.NoSuchObject, "To list the directory blocks: aergo dd log", "there is no directory block %s in this replica", text)
 	case 1:
 		return found[0], nil
 	}
@@ -331,7 +331,7 @@ func (r *Ledger) StateFor(s dd.State, change dd.Change) (dd.State, error) {
 	}
 	at, err := r.directory.At(c.After)
 	if errors.Is(err, objectstore.ErrNotFound) {
-		err = fault.New(fault.BadSignature, "Import the directory from a copy that has the block: aergo dd export there, aergo dd import FILE here.", "directory block %s is not in this copy", c.After.Short())
+		err = fault.New(fault.BadSignature, "Import the directory from a replica that has the block: aergo dd export there, aergo dd import FILE here.", "directory block %s is not in this replica", c.After.Short())
 	}
 	return at, err
 }
@@ -378,7 +378,7 @@ func (r *Ledger) deletedHere(s dd.State, registered []DirectoryBranch) (list []N
 			return nil, err
 		}
 		if ok {
-			list = append(list, Notice{fault.BranchDeleted, "branch " + string(rec.Name) + " was deleted by " + r.Called(d.By) + "; this copy keeps its blocks",
+			list = append(list, Notice{fault.BranchDeleted, "branch " + string(rec.Name) + " was deleted by " + r.Called(d.By) + "; this replica keeps its blocks",
 				"aergo switch -c NAME " + string(rec.Name) + " continues with these blocks; aergo branch -D " + string(rec.Name) + " deletes them"})
 		}
 	}

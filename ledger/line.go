@@ -213,7 +213,7 @@ func (r *Ledger) MayContinue(s dd.State, rec branch.Record, at branch.Block) err
 		if ok, err := Keeps(r.history, p.Block, at.ID, Begin(known, rec)); err != nil {
 			return err
 		} else if !ok {
-			return fault.New(fault.BranchBehind, "This copy may be an old backup. Clone the ledger from a machine that has the block. If only this copy has some calls, submit them in the clone.",
+			return fault.New(fault.BranchBehind, "This replica may be an old backup. Clone the ledger from a machine that has the block. If only this replica has some calls, submit them in the clone.",
 				"block %s of branch %s %s, but the branch does not have this block here", p.Block.Short(), rec.Name, p.Why)
 		}
 	}

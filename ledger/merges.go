@@ -94,7 +94,7 @@ func ChoiceRef(id branch.ID, c merge.Choice) string {
 // cannot be read, the error is AG0714, and AbortMerge removes the refs.
 func (r *Ledger) Opened(id branch.ID) (open OpenMerge, choices []merge.Choice, ok bool, err error) {
 	unreadable := func(why error) error {
-		return fault.New(fault.OpenMergeDamaged, "Give the merge up with aergo merge --abort, and merge again. The branch itself is not affected.",
+		return fault.New(fault.OpenMergeDamaged, "Abort the merge with aergo merge --abort, and merge again. The branch itself is not affected.",
 			"the stored data of the open merge cannot be read: %w", why)
 	}
 	err = r.db.Refs(OpenRef(id), func(name string, value []byte) error {

@@ -68,7 +68,7 @@ func (r *Ledger) notices(s dd.State, info DirectoryInfo) ([]Notice, error) {
 			continue
 		}
 		if err := r.directory.CheckContested(s, b.ID); fault.Is(err, fault.BranchEquivocation) {
-			list = append(list, Notice{fault.BranchEquivocation, err.Error(), "aergo dd resolve " + b.Name + " BLOCK chooses the head that stays"})
+			list = append(list, Notice{fault.BranchEquivocation, err.Error(), "aergo dd resolve " + b.Name + " BLOCK chooses the head to keep"})
 		} else if err != nil {
 			return nil, err
 		}

@@ -145,8 +145,8 @@ func (r *Ledger) checkTagged(name string, block objectstore.Hash) error {
 	if here, err := r.history.Whole(block); here || err != nil {
 		return err
 	}
-	return fault.New(fault.NoSuchObject, "Fetch the branch that has the block: aergo fetch. If it does not come, ask an admin for the role reader on that branch.",
-		"tag %s names block %s, which is on no branch of this copy", name, block.Short())
+	return fault.New(fault.NoSuchObject, "Fetch the branch that has the block: aergo fetch. If it is not fetched, ask an admin for the role reader on that branch.",
+		"tag %s names block %s, which is on no branch of this replica", name, block.Short())
 }
 
 // unreadable reports whether an error comes from the disk or the store, and so says nothing about what the ledger has.
@@ -158,7 +158,7 @@ func unreadable(err error) bool {
 // idPrefix finds the only object of a kind whose id begins with prefix.
 func (r *Ledger) idPrefix(prefix string, want objectstore.Kind) (objectstore.Hash, error) {
 	none := func() (objectstore.Hash, error) {
-		next := `aergo branch, aergo tag and aergo log show what there is. Times are written like this: 2026-11-01, "2026-11-01 12:00", 12:00, yesterday, "2 days ago".`
+		next := `aergo branch, aergo tag and aergo log list the branches, tags and blocks. Times are written like this: 2026-11-01, "2026-11-01 12:00", 12:00, yesterday, "2 days ago".`
 		if _, err := strconv.ParseUint(prefix, 10, 53); err == nil {
 			next = "To name a block by its number write '#" + prefix + "'."
 		}

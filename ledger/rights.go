@@ -26,7 +26,7 @@ func (r *Ledger) MayProduce(s dd.State, a objectstore.Account, rec branch.Record
 
 // NotAlone returns the error for a block that a single producer makes on a branch with several producers.
 func NotAlone(rec branch.Record) error {
-	return fault.New(fault.NotProducer, "Send calls, deploys and reverts to the producers with aergo push. For a merge: aergo request merge SRC, then aergo push. A cherry-pick must run on the server of a producer.", "%w", Together(rec.Name))
+	return fault.New(fault.NotProducer, "Send calls, deploys and reverts to the validators with aergo push. For a merge: aergo request merge SRC, then aergo push. A cherry-pick must run on the server of a validator.", "%w", Together(rec.Name))
 }
 
 // Together is the cause in the error of NotAlone. It is the name of the branch.
@@ -34,7 +34,7 @@ type Together string
 
 // Error implements error.
 func (t Together) Error() string {
-	return "the blocks of " + string(t) + " are made by several producers together"
+	return "the blocks of " + string(t) + " are made by a validator set"
 }
 
 func (r *Ledger) MayWrite(s dd.State, a objectstore.Account, rec branch.Record) error {

@@ -56,7 +56,7 @@ func (r *Ledger) known(ask func(id objectstore.Hash) ([]objectstore.Hash, error)
 		} else if shallow, err := r.history.Shallow(id); err != nil || whole && !shallow {
 			return nil, err
 		}
-		return nil, fault.New(branch.ShallowCode, "To get the older blocks, too: aergo fetch --unshallow", "this copy cannot tell what became of %s, because it has only the headers of older blocks", id.Short())
+		return nil, fault.New(branch.ShallowCode, "To get the older blocks, too: aergo fetch --unshallow", "this replica cannot tell the outcome of %s, because it has only the headers of older blocks", id.Short())
 	}
 }
 

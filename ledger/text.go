@@ -106,9 +106,9 @@ func (b Body) Text(at contracts) string {
 	}
 	if b.Header.Kind == sqlcontract.KindPatch {
 		if choices, err := merge.ChoicesOf(b.Args); err == nil && b.Args != nil {
-			return fmt.Sprintf("patch of a merge by cell (chosen: %d)", len(choices))
+			return fmt.Sprintf("patch of a consistent merge (chosen: %d)", len(choices))
 		}
-		return "patch of a merge by cell"
+		return "patch of a consistent merge"
 	}
 	var action *sqlcontract.Action
 	if at != nil {
@@ -171,7 +171,7 @@ func Failed(where string, err error) error {
 	if fault.IsLocalFailure(err) || fault.Is(err, fault.ClockSkew) {
 		return fmt.Errorf("verification stopped at %s: %w", where, err)
 	}
-	next := "Fetch the ledger again from somebody you trust. This copy was not changed."
+	next := "Fetch the ledger again from somebody you trust. This replica was not changed."
 	if f := fault.Of(err); f.Class() == fault.ClassVerification && f.Next != "" {
 		next = f.Next
 	} else if f != nil && f.ID == fault.KeyRevoked {

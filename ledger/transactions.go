@@ -269,7 +269,7 @@ func (r *Ledger) FindOn(head, id objectstore.Hash, status sqlcontract.Status) (F
 			return Found{places: places, At: p.Place, Block: p.Block, Body: txs[p.Position], Receipt: receipts[p.Position]}, nil
 		}
 	}
-	return Found{}, fault.New(fault.HistoryMissing, "Use a copy with the full history.", "transaction %s was %s in a block that this copy does not have", id.Short(), status)
+	return Found{}, fault.New(fault.HistoryMissing, "Use a replica with the full history.", "transaction %s was %s in a block that this replica does not have", id.Short(), status)
 }
 
 // recent caches the transactions and the changes of the last block that was read, because a reader of one

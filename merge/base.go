@@ -114,7 +114,7 @@ func (j *joiner) join(ids []objectstore.Hash) (base, error) {
 		return b, nil
 	}
 	if len(j.done) >= maxJoins {
-		return base{}, errors.New("the two branches were merged into each other too often for a merge by cell")
+		return base{}, errors.New("the two branches were merged into each other too often for a consistent merge")
 	}
 	if len(ids) == 0 {
 		return base{}, errors.New("the two branches have no common block")

@@ -80,7 +80,7 @@ func (in Input) sameMeaning(base, ours, theirs *prolly.Map) error {
 				return err
 			}
 			if migrated {
-				return fault.New(fault.NotMergeableByCell, "Merge automatically: aergo merge SRC --automatic. After a rebase of the source, merges by cell work again.",
+				return fault.New(fault.NotMergeableByCell, "Merge automatically: aergo merge SRC --automatic. After a rebase of the source, consistent merges work again.",
 					"contract %s ran a MIGRATION since the merge base, so its cells cannot be compared", name)
 			}
 		}
@@ -122,7 +122,7 @@ func (in Input) sameColumns(s *sqlcontract.Session, theirs *prolly.Map) error {
 }
 
 // joinNext tells people how to reconcile two versions of a contract.
-const joinNext = "aergo merge SRC --automatic keeps the target's version, and writes a version with both changes to a file. Deploy that version on the target. After a rebase of the source, merges by cell work again."
+const joinNext = "aergo merge SRC --automatic keeps the target's version, and writes a version with both changes to a file. Deploy that version on the target. After a rebase of the source, consistent merges work again."
 
 // begins reports whether the columns of was are a prefix of the columns of is. Then the layout is can read the rows of was.
 func begins(is, was *sqlcontract.Table) bool {
@@ -231,7 +231,7 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 	p.table = m.table
 	p.Unused, err = m.each(ctx, func(r Row) error {
 		if len(p.Rows) == MaxRows {
-			return fmt.Errorf("the merge by cell changes more than %d rows", MaxRows)
+			return fmt.Errorf("the consistent merge changes more than %d rows", MaxRows)
 		}
 		p.Rows = append(p.Rows, r)
 		p.Open += len(r.Conflicts)

@@ -23,7 +23,7 @@ func runAgain(why string, args ...any) error {
 func (in Input) sameTaken(base, theirs *prolly.Map) error {
 	same, err := in.Engine.SameTaken(base.Root(), theirs.Root())
 	if err == nil && !same {
-		err = runAgain("calls on the source took rows of other ledgers, and what they wrote counts only on their own branch")
+		err = runAgain("calls on the source used rows of other ledgers, and what they wrote is valid only on their own branch")
 	}
 	return err
 }
@@ -68,7 +68,7 @@ func (in Input) keepsPromises(s *sqlcontract.Session, p Plan, theirs *prolly.Map
 			continue
 		}
 		if t.appends && t.decides { // a choice could keep the sent row and drop the payment
-			return runAgain("contract %s says OWNER MAY NOT (WRITE) and has new APPEND ONLY rows, so nobody may choose in its conflicts", name)
+			return runAgain("contract %s says OWNER MAY NOT (WRITE) and has new APPEND ONLY rows, so nobody may resolve its conflicts", name)
 		}
 		if !t.brings {
 			continue
@@ -80,7 +80,7 @@ func (in Input) keepsPromises(s *sqlcontract.Session, p Plan, theirs *prolly.Map
 			return err
 		}
 		if version != 1 || there[name].Version != 1 || source.Code != merged.Code {
-			return runAgain("contract %s says OWNER MAY NOT (WRITE) and has had several versions, so only the version in force may write its rows", name)
+			return runAgain("contract %s says OWNER MAY NOT (WRITE) and has had several versions, so only the current version may write its rows", name)
 		}
 	}
 	return nil

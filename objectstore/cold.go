@@ -344,7 +344,7 @@ func (c *coldFS) unread(f baseFile, cause error) error {
 	next := "Check the network and the credentials, and try again."
 	if errors.Is(cause, ErrNotFound) {
 		c.missed.Store(true)
-		next = "Run the command again: the machine that writes may have replaced the object."
+		next = "Run the command again: the machine with the write lease may have replaced the object."
 	}
 	return fault.Mark(fmt.Errorf("%w, and %s in %s cannot be read: %v", errCold, f.Object, c.remote.Name, cause), fault.ColdDataUnreadable, next)
 }

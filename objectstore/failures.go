@@ -20,7 +20,7 @@ const (
 	readTask  = "reading the store"
 	coldTask  = "reading cold files from the store"
 	writeTask = "writing to the store"
-	baseTask  = "writing a base to the store"
+	baseTask  = "writing a base snapshot to the store"
 	sweepTask = "deleting old objects from the store"
 )
 

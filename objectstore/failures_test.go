@@ -87,7 +87,7 @@ func TestAFailureIsKnownUntilTheWorkSucceeds(t *testing.T) {
 		"read":          {"read", "reading the store", false, func(db *objectstore.DB) error { return db.Refresh(context.Background()) }},
 		"write":         {"create log/", "writing to the store", false, commit},
 		"delayed write": {"create log/", "writing to the store", true, commit},
-		"base":          {"create base/", "writing a base to the store", false, func(db *objectstore.DB) error { return db.Trim(context.Background()) }},
+		"base":          {"create base/", "writing a base snapshot to the store", false, func(db *objectstore.DB) error { return db.Trim(context.Background()) }},
 		"sweep":         {"delete", "deleting old objects from the store", false, func(db *objectstore.DB) error { return db.Rebase(context.Background()) }},
 	} {
 		t.Run(name, func(t *testing.T) {

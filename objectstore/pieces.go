@@ -27,7 +27,7 @@ const (
 	maxFile = 1 << 36
 )
 
-var errOtherBytes = errors.New("it has other bytes than its machine signed")
+var errOtherBytes = errors.New("its contents differ from what its writer signed")
 
 // hashPieces returns the hashes of the pieces of a file, one after another, and the hash of them all.
 func hashPieces(data []byte) (list []byte, sum Hash) {

@@ -115,7 +115,7 @@ type waiting struct {
 var (
 	// ErrReplaced means that the store must be opened again: the bucket no longer has the entries that this machine lacks, or
 	// another machine has erased data.
-	ErrReplaced = errors.New("the bucket has replaced what this machine lacks; open the ledger again to read it")
+	ErrReplaced = errors.New("the bucket has replaced objects that this machine has not read yet; open the ledger again to read it")
 	errTaken    = errors.New("another process has written to the bucket")
 )
 
@@ -201,7 +201,7 @@ func (r *remote) join(db *DB, restored bool) error {
 		return err
 	}
 	if r.at.Entry == 0 && !r.New {
-		return fault.New(fault.StoreInUse, "If aergo store attach was cut off, run it again. Otherwise run aergo store detach, and attach the ledger under another name.", "the ledger here is not the one that %s has", r.Name)
+		return fault.New(fault.StoreInUse, "If aergo store attach was cut off, run it again. Otherwise run aergo store detach, and attach the ledger under another name.", "the local ledger is not the one that is stored in %s", r.Name)
 	}
 	r.replaced = fresh
 	at := r.at

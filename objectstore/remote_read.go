@@ -72,8 +72,8 @@ func (r *remote) gap(ctx context.Context, number uint64) error {
 	case number > r.at.Entry:
 		return r.damaged(entryName(number), ErrNotFound)
 	}
-	return fault.New(fault.StoreDamaged, "On the copy with the newest blocks, run aergo store detach. Then attach that copy under another name.",
-		"%s has lost %s, which this copy has read. Nothing was changed here", r.Name, entryName(number))
+	return fault.New(fault.StoreDamaged, "On the replica with the newest blocks, run aergo store detach. Then attach that replica under another name.",
+		"%s has lost %s, which this replica has read. Nothing was changed here", r.Name, entryName(number))
 }
 
 // thrice tries a read from the bucket up to three times, because a network may lose requests.
@@ -153,7 +153,7 @@ func (r *remote) apply(data []byte) error {
 	case e.Grant != nil:
 		err = r.Admit(db, e.Host, e.Grant)
 	case !bytes.Equal(e.Host, r.at.Host):
-		err = errors.New("its machine did not have the turn")
+		err = errors.New("the machine that wrote it did not hold the write lease")
 	case e.Compact && db.remote != nil && !bytes.Equal(e.Host, r.Host):
 		return ErrReplaced // data derived from the erased bytes is still in use
 	case e.Compact && !bytes.Equal(e.Host, r.Host) && r.cold.some.Load() && r.newerBase(r.ctx, r.at.Entry):

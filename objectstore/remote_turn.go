@@ -103,8 +103,8 @@ func (r *remote) writable() error {
 func (r *remote) refuse(why error) { r.why.Store(&why) }
 
 func (r *remote) other() error {
-	return fault.New(fault.Fenced, "To go on here: aergo store take. Then the other machine is refused.",
-		"another machine writes this ledger now, in %s. Nothing was written", r.Name)
+	return fault.New(fault.Fenced, "To write from this machine instead: aergo store take. The other machine can then no longer write.",
+		"another machine holds the write lease of this ledger, in %s. Nothing was written", r.Name)
 }
 
 func (r *remote) parted(n int) error {
@@ -118,10 +118,10 @@ func (r *remote) silent(err error) error {
 }
 
 func (r *remote) damaged(what string, err error) error {
-	next := "On the machine that writes: aergo store mend. On another one that has these blocks: aergo store take, then aergo store mend"
+	next := "On the machine with the write lease: aergo store mend. On another one that has these blocks: aergo store take, then aergo store mend"
 	if strings.HasPrefix(what, "log/") {
 		next += ". If no such machine is left: delete this object and all later ones of log/ in the store. Their blocks are lost, and the rest can be read again."
 	}
 	return fault.New(fault.StoreDamaged, next,
-		"%s in %s is damaged or forged, and was not taken: %w", what, r.Name, err)
+		"%s in %s is damaged or forged, and was rejected: %w", what, r.Name, err)
 }

@@ -66,7 +66,7 @@ func (r *remote) readBase(ctx context.Context, name string) (b base, payload []b
 		err = r.Check(b.Host, signature, id)
 	}
 	if err == nil && (baseName(b.Entry) != name || b.Payload != sha256.Sum256(payload)) {
-		err = errors.New("it is another base than its name says")
+		err = errors.New("the base snapshot does not match its name")
 	}
 	for _, f := range b.Files {
 		if err == nil && f.Object != "" {
@@ -168,7 +168,7 @@ func (r *remote) admitBase() (restored bool, err error) {
 	}
 	var b base
 	if err = wire.Unmarshal(data, &b); err == nil && (!bytes.Equal(b.Host, r.at.Host) || b.Entry != r.at.Entry) {
-		err = errors.New("the machine that signed it did not have the turn")
+		err = errors.New("the machine that signed it did not hold the write lease")
 	}
 	if err == nil {
 		err = r.Admit(r.db, r.at.Host, r.at.Grant)

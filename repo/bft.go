@@ -100,7 +100,7 @@ func (r *Repository) checkHandover(state dd.State, rec branch.Record, parent bra
 	}
 	c, bft, err := validatorset.Next(r.ledger, rec.ID, parent)
 	if err == nil && bft {
-		err = fault.New(fault.NotProducer, "Wait until then.", "the previous producers of %s may still make its next block until %s", rec.Name, time.UnixMilli(c.Until).UTC().Format(time.RFC3339))
+		err = fault.New(fault.NotProducer, "Wait until then.", "the previous validators of %s may still make its next block until %s", rec.Name, time.UnixMilli(c.Until).UTC().Format(time.RFC3339))
 	}
 	return err
 }
@@ -183,7 +183,7 @@ func (r *Repository) callBFT(ctx context.Context, t sqlcontract.VerifiedTransact
 		err = ac.replaceWithPriorAnswer(q, &a)
 	}
 	if err == nil && a.Waiting {
-		err = fault.New(fault.OutcomeUnknown, "aergo status shows which producers do not answer. The call is stored and runs when enough of them answer again.", "the producers of the branch have not agreed on a block with the call in %v", finalityTimeout)
+		err = fault.New(fault.OutcomeUnknown, "aergo status shows which validators do not answer. The call is stored and runs when enough of them answer again.", "the validators of the branch have not agreed on a block with the call in %v", finalityTimeout)
 	}
 	if err = errors.Join(err, a.Err); err != nil {
 		return Result{Transaction: t.ID()}, err

@@ -59,7 +59,7 @@ func (r *Repository) votesFolderIdentity() (string, error) {
 		return here, err
 	}
 	if err := commit.MarkFolder(dir); err != nil {
-		return "", fmt.Errorf("marking the folder of a producer: %w", err)
+		return "", fmt.Errorf("marking the folder of a validator: %w", err)
 	}
 	return commit.FolderIdentity(dir)
 }
@@ -131,7 +131,7 @@ func (s bftAdapter) Take(ctx context.Context, last objectstore.Hash, body []byte
 		blocks, err := s.r.replica().ReceiveBlocks(ctx, s.rec, last, body, as == validator.Proposal)
 		if err == nil && as != validator.Missed {
 			if blocks, err = s.execute(ctx, blocks); as == validator.Proposal && len(blocks) > 0 { // its leader may have put false rows beside an erased call
-				err = errors.New("it cannot be executed in full, because something that it needs was erased or is not in this copy")
+				err = errors.New("it cannot be executed in full, because something that it needs was erased or is not in this replica")
 			}
 		}
 		var other *objectstore.ConflictError // a fetch stored blocks at the same time

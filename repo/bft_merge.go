@@ -63,7 +63,7 @@ func (r *Repository) mergeBFT(ctx context.Context, key crypto.Signer, by signer,
 func (r *Repository) requestMergeBFT(ctx context.Context, key crypto.Signer, by signer, m Merge) (MergeResult, error) {
 	st, err := r.Ask(ctx, key, m, by.account)
 	if f := fault.Of(err); f != nil && f.ID == fault.ExcludedCallsLost { // no confirmation helps here
-		err = fault.New(fault.WrongMergeKind, f.Next, "several producers never take calls back: %s", f)
+		err = fault.New(fault.WrongMergeKind, f.Next, "a validator set never undoes calls by a merge: %s", f)
 	}
 	if err == nil {
 		err = st.Whole(r.ledger)
@@ -150,7 +150,7 @@ func (r *Repository) submitMerge(ctx context.Context, st request.Status) (MergeR
 	defer timeout.Stop()
 	res, done, err := r.awaitMerge(soon, st, since, func() { timeout.Reset(finalityTimeout) })
 	if err == nil && !done {
-		err = fault.New(fault.OutcomeUnknown, "aergo status shows which producers do not answer. The request is stored, and they merge when enough of them answer again.", "the producers of %s have not agreed on the merge in %v", st.Branch, finalityTimeout)
+		err = fault.New(fault.OutcomeUnknown, "aergo status shows which validators do not answer. The request is stored, and they merge when enough of them answer again.", "the validators of %s have not agreed on the merge in %v", st.Branch, finalityTimeout)
 	}
 	return res, err
 }
@@ -307,7 +307,7 @@ func (r *Repository) checkNoOverwrite(state dd.State, b branch.Block, rec branch
 	}
 	defer tree.Close()
 	if lost, err := r.ledger.TakenBack(tree, rec.Source, parent.ID); err != nil || len(lost) > 0 {
-		return cmp.Or(err, errors.New("it takes back calls of the branch"))
+		return cmp.Or(err, errors.New("it undoes calls of the branch"))
 	}
 	return nil
 }
@@ -344,7 +344,7 @@ func (r *Repository) cherryPickBFT(ctx context.Context, key crypto.Signer, by si
 	case res.Included == 0 && !o.Empty:
 		return res, nil
 	case res.Included == 0:
-		return res, fault.New(fault.InvalidChoice, "Leave --allow-empty out.", "--allow-empty is not possible, because several producers make the blocks of %s", by.record.Name)
+		return res, fault.New(fault.InvalidChoice, "Leave --allow-empty out.", "--allow-empty is not possible, because a validator set makes the blocks of %s", by.record.Name)
 	}
 	data, err := wire.Marshal(m)
 	if err != nil {
@@ -363,7 +363,7 @@ func (r *Repository) cherryPickBFT(ctx context.Context, key crypto.Signer, by si
 }
 
 func pickTooLargeError(rec branch.Record) error {
-	return fault.New(fault.MergeTooLarge, "Pick fewer at once: aergo cherry-pick --tx ID", "the transactions are too many for one block, and several producers make only one block of a cherry-pick into %s", rec.Name)
+	return fault.New(fault.MergeTooLarge, "Pick fewer at once: aergo cherry-pick --tx ID", "the transactions are too many for one block, and a validator set makes only one block of a cherry-pick into %s", rec.Name)
 }
 
 // runRequestedPick runs the transactions of a requested cherry-pick in one block. For a preview it does not store the block.

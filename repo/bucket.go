@@ -56,7 +56,7 @@ func (at BucketConfig) write(dir string) error {
 		err = atomicfile.Replace(filepath.Join(dir, metaDir, bucketFile), append(data, '\n'), 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("noting where the ledger is kept: %w", err)
+		return fmt.Errorf("recording where the ledger is kept: %w", err)
 	}
 	return nil
 }
@@ -185,7 +185,7 @@ func (s Node) grant(at BucketConfig) (g grant, err error) {
 	}
 	if at.Hosts != "" {
 		if hex.EncodeToString(signature.Key) != at.Hosts {
-			return g, fault.New(fault.PermissionDenied, "Start aergo serve --root, which takes over the store when it writes.", "this ledger belongs to a host of many, and only the key of the hosts lets a machine write")
+			return g, fault.New(fault.PermissionDenied, "Start aergo serve --root, which takes over the store when it writes.", "this ledger belongs to a server that hosts many ledgers, and writing to its store needs the key of those hosts")
 		}
 		return grant{Account: keys.Account(s.key), Seal: signature.Bytes}, nil
 	}

@@ -128,7 +128,7 @@ func TestMergeTakesNoRowsThatItCannotCheck(t *testing.T) {
 			t.Fatal(err)
 		}
 		res, err := s.Merge(ctx, s.key, "m/x", repo.MergeOptions{Consistent: true, Disclose: true})
-		if code(err) != "AG0713" || !strings.Contains(err.Error(), "may be false") {
+		if code(err) != "AG0713" || !strings.Contains(err.Error(), "may be wrong") {
 			t.Fatalf("%s, the merge by cell: %v, with %d conflicts\n%s", when, err, len(res.Conflicts), s.query("", "SELECT * FROM bank.account"))
 		}
 	}

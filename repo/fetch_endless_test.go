@@ -60,7 +60,7 @@ func TestEndlessBlocks(t *testing.T) {
 	}{"known blocks": {whole, parrot{all[:first], blocks}}, "refused blocks": {early, parrot{all[:first], bad}}} {
 		before := heads(t, c.story)
 		_, err := c.story.Repository.Fetch(ctx, c.parrot, repo.InBatches(full, 1<<20))
-		if code(err) != "AG0805" || !strings.Contains(err.Error(), "here already, or cannot be taken") {
+		if code(err) != "AG0805" || !strings.Contains(err.Error(), "here already, or cannot be accepted") {
 			t.Errorf("%s: %v", what, err)
 		}
 		if now := heads(t, c.story); now != before {

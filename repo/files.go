@@ -28,7 +28,7 @@ func (r *Repository) checkFilesStored(args map[string]any) error {
 		if len(missing) == 0 || len(blocks) > 0 {
 			continue
 		}
-		return fault.New(fault.FileIncomplete, "Give the path of a file on this machine as the argument. The command then stores the file.", "the bytes of argument %s are not here", name)
+		return fault.New(fault.FileIncomplete, "Give the path of a file on this machine as the argument. The command then stores the file.", "the contents of the file in argument %s are not in this replica", name)
 	}
 	return nil
 }

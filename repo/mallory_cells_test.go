@@ -274,7 +274,7 @@ func TestForgedMergesByCell(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	const otherResults = "gives other results"
+	const otherResults = "gives results that differ"
 	for _, c := range []struct {
 		what  string
 		plain string // what Verify says, "" where it accepts
@@ -425,7 +425,7 @@ func TestForgedMergesByCell(t *testing.T) {
 			c.record.Verdicts = nil
 			return c.put(alice)
 		}},
-		{"a candidate left out with its verdict", "", "other verdicts than the merge record", func(c *cells) objectstore.Hash {
+		{"a candidate left out with its verdict", "", "verdicts that differ from the merge record", func(c *cells) objectstore.Hash {
 			c.record.Verdicts = nil
 			c.txs, c.receipts, c.rows = c.txs[1:], c.receipts[1:], c.rows[1:]
 			return c.put(alice)

@@ -232,7 +232,7 @@ func TestForgedPicks(t *testing.T) {
 	t.Parallel()
 	s := stalls(t)
 	alice := keyOf("alice")
-	const otherVerdicts = "other verdicts than the merge record"
+	const otherVerdicts = "verdicts that differ from the merge record"
 	refuses(t, s, []forged{
 		both("honest, signed again", "", func(c *cells) objectstore.Hash {
 			c.h.Time++
@@ -332,7 +332,7 @@ func TestForgedPicks(t *testing.T) {
 			c.rows[0] = nil
 			return c.put(alice)
 		}},
-		{"other rows", "", "gives other results", func(c *cells) objectstore.Hash {
+		{"other rows", "", "gives results that differ", func(c *cells) objectstore.Hash {
 			c.rows[0] = nil
 			return c.put(alice)
 		}},

@@ -227,7 +227,7 @@ func TestForgedReverts(t *testing.T) {
 			seen := sqlcontract.RowChange{Key: c.key("aergo_seen", "seen", int64(30000), string(keys.Account(alice)), salt[:]), New: c.value(id[:], int64(1))}
 			return c.only(c.revert(alice, "stall", price(c)), append([]sqlcontract.RowChange{seen}, c.does(alice, price(c))...)...).loose()
 		}),
-		{"a total", "", "gives other results", func(c *cells) objectstore.Hash {
+		{"a total", "", "gives results that differ", func(c *cells) objectstore.Hash {
 			earlier := c.block(c.read("main", 1))
 			c = c.open("rev")
 			rows := c.does(alice, price(c))
@@ -291,7 +291,7 @@ func TestForgedReverts(t *testing.T) {
 			c.rows[1] = c.does(alice, c.item("tea", "price", int64(8), int64(4)))
 			return c.put(alice)
 		}),
-		{"included by a merge, turned excluded", "", "gives other verdicts", func(c *cells) objectstore.Hash {
+		{"included by a merge, turned excluded", "", "gives verdicts that differ", func(c *cells) objectstore.Hash {
 			c = c.open("same")
 			c.receipts[1] = sqlcontract.Receipt{Transaction: c.txs[1].ID(), Status: sqlcontract.StatusExcluded, Code: "AG0436"}
 			c.record.Verdicts[1].Code, c.record.Verdicts[1].Reason, c.rows[1] = branch.Excluded, 436, nil

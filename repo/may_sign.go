@@ -58,8 +58,8 @@ func (r *Repository) mayExtendDirectory(head dd.State) error {
 }
 
 func staleError(what, name string, number uint64, id objectstore.Hash) error {
-	return fault.New(fault.RestoredFolder, fmt.Sprintf("Fetch the newest blocks from a server: aergo fetch ADDRESS\nIf no other copy has newer blocks or will make any: aergo branch restore %s\nIf you only moved the folder, and no longer use the old one: aergo branch restore --all", name),
-		"%s was copied up to block #%d %s, and the other copy may have newer blocks. If you make a second block #%d here, the two blocks contradict each other, and anybody can prove it", what, number, id.Short(), number+1)
+	return fault.New(fault.RestoredFolder, fmt.Sprintf("Fetch the newest blocks from a server: aergo fetch ADDRESS\nIf no other replica has newer blocks or will make any: aergo branch restore %s\nIf you only moved the folder, and no longer use the old one: aergo branch restore --all", name),
+		"%s was copied up to block #%d %s, and the original may have newer blocks. If you make a second block #%d here, the two blocks contradict each other, and anybody can prove it", what, number, id.Short(), number+1)
 }
 
 // mayMakeBlocks fails if other programs would reject the blocks of this one.

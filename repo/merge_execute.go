@@ -69,8 +69,8 @@ func (d *draft) executeSource(ctx context.Context, source objectstore.Hash, byCe
 func checkReliedOn(skipped []objectstore.Hash, relied map[objectstore.Hash]bool) error {
 	for _, id := range skipped {
 		if relied[id] {
-			return fault.New(fault.NotMergeableByCell, "Run the calls again: aergo merge SRC --automatic. After a rebase of the source, merges by cell work again.",
-				"the rows of block %s may be false: it cannot be executed again, because something that it needs was erased or is not in this copy", id.Short())
+			return fault.New(fault.NotMergeableByCell, "Run the calls again: aergo merge SRC --automatic. After a rebase of the source, consistent merges work again.",
+				"the rows of block %s may be wrong: it cannot be executed again, because something that it needs was erased or is not in this replica", id.Short())
 		}
 	}
 	return nil

@@ -133,5 +133,5 @@ func (d *draft) tooLargeError(source objectstore.Hash) error {
 	if part.ID != source && steps > 0 {
 		next = fmt.Sprintf("Merge a part first: aergo merge %s --consistent", part.ID.Short())
 	}
-	return fault.New(fault.MergeTooLarge, next, "this merge by cell changes more rows than one block can hold")
+	return fault.New(fault.MergeTooLarge, next, "this consistent merge changes more rows than one block can hold")
 }

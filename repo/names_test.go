@@ -211,7 +211,7 @@ func TestDeletedForEverybody(t *testing.T) {
 	if got := c.names(); got != "eu (deleted), m/taken, main*" {
 		t.Errorf("there: %s", got)
 	}
-	if n := c.notice("AG0532"); !strings.Contains(n, "branch eu was deleted by owner; this copy keeps its blocks") {
+	if n := c.notice("AG0532"); !strings.Contains(n, "branch eu was deleted by owner; this replica keeps its blocks") {
 		t.Errorf("notice: %q", n)
 	}
 	if got := c.query("eu", "SELECT stock FROM shop.item"); !strings.Contains(got, "93") {

@@ -272,7 +272,7 @@ func (r *Repository) CallFinal(ctx context.Context, key crypto.Signer, call Call
 		}
 	}
 	if cut == nil {
-		cut = fault.New(fault.OutcomeUnknown, "The server keeps it. Its block comes with: aergo fetch", "the producers have not agreed on a block with the call yet")
+		cut = fault.New(fault.OutcomeUnknown, "The server keeps the call. To get its block later: aergo fetch", "the validators have not agreed on a block with the call yet")
 	}
 	return st, res, cut
 }

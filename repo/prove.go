@@ -80,7 +80,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 		return word, err
 	}
 	if rec.Scratch { // a server signs its blocks, but whoever tests there chooses contracts and rows
-		return word, fault.New(fault.ScratchOnly, "Make the proof on another branch.", "%s is a scratch branch, so nobody vouches for its rows", rec.Name)
+		return word, fault.New(fault.ScratchOnly, "Make the proof on another branch.", "%s is a scratch branch, so its rows cannot be proven", rec.Name)
 	}
 	if r.reader != nil { // a reader publishes no more than by a fetch: a published block of a draft cannot be undone
 		state, err := r.ledger.DD().Head()
@@ -102,7 +102,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 	} else if bft, err := validatorset.Active(r.ledger, rec.ID); err != nil {
 		return word, err
 	} else if bft && key != nil {
-		return word, fault.New(fault.NotProducer, "Make the proof after their first block.", "several producers make the next block of %s, and have signed none yet", rec.Name)
+		return word, fault.New(fault.NotProducer, "Make the proof after the validators have made their first block.", "a validator set makes the next block of %s, and has signed none yet", rec.Name)
 	}
 	if key == nil {
 		word.Statement, word.Seal, err = r.published(rec, at)

@@ -155,7 +155,7 @@ func (r *Repository) checkVerdict(st request.Status, v sync.Verdict, e *changeRe
 		a.Result = Result{Transaction: st.ID, Block: v.Block, Branch: st.Branch, Receipt: sqlcontract.Receipt{Status: sqlcontract.StatusOK}}
 		a.Err, done = v.Err, true
 	case st.Request.Kind == request.Transaction || st.Request.Kind == request.Change:
-		a.Err = fault.New(fault.BlockWithheld, "Fetch again: aergo fetch. The request is stored until the block arrives.", "the server says that block %s has the request, but this copy did not get that block", v.Block.Short())
+		a.Err = fault.New(fault.BlockWithheld, "Fetch again: aergo fetch. The request is stored until the block arrives.", "the server says that block %s has the request, but this replica did not get that block", v.Block.Short())
 	default: // a merge or an approval, whose verdict names no block
 		done = true
 		if a.Receipt.Status = sqlcontract.StatusOK; st.Request.Kind == request.Approval {

@@ -206,7 +206,7 @@ func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Bod
 	h := t.Header
 	switch {
 	case h.Account != keys.Account(key):
-		return Result{}, fault.New(fault.NotForOrigin, "Its signer can call again.", "somebody else signed the call")
+		return Result{}, fault.New(fault.NotForOrigin, "The signer of the call can make it again.", "somebody else signed the call")
 	case t.Args == nil:
 		return Result{}, fault.New(fault.NotForOrigin, "", "its arguments are erased")
 	case h.Kind == sqlcontract.KindDeploy:

@@ -67,7 +67,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 			}
 		}
 		if err == nil {
-			err = fault.New(fault.OpenConflicts, "Settle the conflicts with aergo resolve. Then: aergo request merge --continue",
+			err = fault.New(fault.OpenConflicts, "Resolve the conflicts with aergo resolve. Then: aergo request merge --continue",
 				"the merge of %s into %s has %s", res.Source.Short(), by.record.Name, openConflicts(res.Conflicts))
 		}
 		return request.Request{}, err

@@ -169,7 +169,7 @@ func (t *Transaction) noteUnrepeatable(sql string) error {
 
 func (t *Transaction) cannotRepeat(sql string) error {
 	return fault.New(fault.NotInTransaction, "Run the query before BEGIN or after COMMIT. Inside the transaction, a query can read only the contract that is written, and use only functions that contracts have: sum and count, but not avg.",
-		"this query cannot be part of a transaction that writes, because COMMIT could not check whether its answer is still true: %s", sql)
+		"this query cannot be part of a transaction that writes, because COMMIT could not check whether its result is still the same: %s", sql)
 }
 
 func (t *Transaction) add(s sqlcontract.Typed) {
@@ -189,7 +189,7 @@ func (t *Transaction) try(r *Repository, at branch.Block, more bool) (sqlcontrac
 	if err == nil && strings.Contains(t.text, "@") { // @time, for instance
 		var later sqlcontract.Answer
 		if later, err = t.tryAt(r, at, more, now.Add(time.Second)); err == nil && later.Hash != answer.Hash {
-			err = fault.New(fault.NotInTransaction, "Statements may store the time, but must not return it.", "COMMIT could not check an answer that depends on the time")
+			err = fault.New(fault.NotInTransaction, "Statements may store the time, but must not return it.", "COMMIT could not check a result that depends on the time")
 		}
 	}
 	return answer, err

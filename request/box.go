@@ -64,7 +64,7 @@ func (x *Box) Keep(b objectstore.Batch, r Request) (Status, error) {
 	return keep(x.l, b, r, func() error {
 		has, more := x.of[by], load{1, len(r.Data) + len(r.Arguments)}
 		if has.requests+1 > fairshare.Share(has.requests, x.total.requests, MaxKept) || has.bytes+more.bytes > fairshare.Share(has.bytes, x.total.bytes, maxKeptSize) {
-			return fault.New(fault.InvalidRequest, "Push again after the producer has run the waiting requests.", "%d of your requests, with %d KB, wait here for a producer, and there is no room for more", has.requests, has.bytes/1000)
+			return fault.New(fault.InvalidRequest, "Push again after the producer has run the waiting requests.", "%d of your requests, with %d KB, wait here for a producer, and that is the limit", has.requests, has.bytes/1000)
 		}
 		x.add(by, more)
 		return nil

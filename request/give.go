@@ -103,7 +103,7 @@ func mayGive(l *ledger.Ledger, f ledger.Found, account objectstore.Account) erro
 	case f.Header.Kind == sqlcontract.KindPatch:
 		return no("Send the calls that changed these rows.", "it is a patch, which fits only the rows of this branch")
 	case f.Header.Account != account:
-		return no("The signer can send it with his own key.", "%s signed it, and only the signer can send it", f.Header.Account)
+		return no("The signer can send it with their own key.", "%s signed it, and only the signer can send it", f.Header.Account)
 	case f.Header.Stays:
 		return no("", "it was made on a scratch branch")
 	case f.Receipt.Status != sqlcontract.StatusOK:

@@ -82,7 +82,7 @@ func decodeMerging(data []byte) (m Merging, err error) {
 	case m.Created < 0 || m.Created > dd.MaxTime:
 		return m, fmt.Errorf("created %d is not a valid time", m.Created)
 	case m.ByCell != byCell || m.ByCell && m.Strict:
-		return m, errors.New("a merge by cell must have a patch and cannot be strict, and no other merge can have a patch")
+		return m, errors.New("a consistent merge must have a patch and cannot be strict, and no other merge can have a patch")
 	case byCell && (patch.Ledger != m.Ledger || !bytes.Equal(patch.Branch, m.Branch[:]) || patch.Account != m.Account || patch.Expiry != m.Created+dd.MaxOperationLife):
 		return m, errors.New("its patch has another ledger, branch, account or expiry")
 	case len(m.Picks) > 0 && (m.ByCell || m.Strict || m.NoFF || !m.Source.IsZero()):
@@ -221,7 +221,7 @@ func (s *Status) mayMerge(l *ledger.Ledger) (problem, err error) {
 		if here, err := l.History().Whole(id); err != nil { // a cherry-pick can bring a block without its ancestors
 			return nil, err
 		} else if !here {
-			return fault.New(fault.NoSuchBranch, "Merge on a copy that has the block.", "block %s is not in this copy", id.Short()), nil
+			return fault.New(fault.NoSuchBranch, "Merge on a replica that has the block.", "block %s is not in this replica", id.Short()), nil
 		}
 	}
 	if problem, err := s.mayShow(l, s.merging.Source); problem != nil || err != nil {
@@ -251,7 +251,7 @@ func (s *Status) mayPick(l *ledger.Ledger) (problem, err error) {
 			return nil, err
 		}
 		if len(places) == 0 {
-			return fault.New(fault.NoSuchBranch, "Pick on a copy that has the transaction.", "transaction %s is not in this copy", id.Short()), nil
+			return fault.New(fault.NoSuchBranch, "Pick on a replica that has the transaction.", "transaction %s is not in this replica", id.Short()), nil
 		}
 		var problem error
 		for _, p := range places { // any readable block will do; nobody may read a block that was only proposed

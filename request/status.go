@@ -137,7 +137,7 @@ func Look(l *ledger.Ledger, r Request) (Status, error) {
 // settle says whether the request can run. signed tells whether it came with signatures.
 func (s *Status) settle(signed bool) {
 	if s.Problem == nil && signed && len(s.Request.Signatures) == 0 {
-		s.Problem = fault.New(fault.InvalidRequest, "Ask the author to sign a new request with his present keys.", "request %s has no valid signature", s.ID.Short())
+		s.Problem = fault.New(fault.InvalidRequest, "Ask the author to sign a new request with their current keys.", "request %s has no valid signature", s.ID.Short())
 	}
 	if s.Request.Refused != nil && !fault.Is(s.Problem, fault.RequestDone) { // AG0705: it ran despite the refusal
 		s.Problem = s.Request.Refused.Fault()
@@ -244,7 +244,7 @@ func (s *Status) lookAtChange(l *ledger.Ledger, state dd.State) error {
 	if done, err := p.Done(state); err != nil {
 		return err
 	} else if done {
-		s.Problem = fault.New(fault.RequestDone, "To list the changes: aergo dd log", "the change that request %s asks for is in force already", s.ID.Short())
+		s.Problem = fault.New(fault.RequestDone, "To list the changes: aergo dd log", "the change that request %s asks for has taken effect already", s.ID.Short())
 	} else {
 		s.Problem = p.Check(state, l.Now().UnixMilli())
 	}
@@ -321,7 +321,7 @@ func (s *Status) mayRun(l *ledger.Ledger, state dd.State, keys []byte) (problem,
 	case l.Now().After(s.Expires):
 		return fault.New(fault.Expired, "Make a new request.", "%s %s has expired, %s", s.Kind, s.ID.Short(), s.Expires.Format(time.RFC3339)), nil
 	case s.Branch == "":
-		return fault.New(fault.NoSuchBranch, "Run the request on a copy that has the branch.", "branch %s is not in this copy", on.Short()), nil
+		return fault.New(fault.NoSuchBranch, "Run the request on a replica that has the branch.", "branch %s is not in this replica", on.Short()), nil
 	}
 	rec, err := l.Record(s.Branch)
 	if err != nil {
@@ -348,7 +348,7 @@ func (s *Status) mayRun(l *ledger.Ledger, state dd.State, keys []byte) (problem,
 			if data, err := s.Request.Bytes(); err != nil {
 				return nil, err
 			} else if len(data) > MaxMerge {
-				return fault.New(fault.MergeTooLarge, "Merge an earlier block of the source first, which has fewer conflicts.", "the request has %d bytes, and several producers take a merge of at most %d", len(data), MaxMerge), nil
+				return fault.New(fault.MergeTooLarge, "Merge an earlier block of the source first, which has fewer conflicts.", "the request has %d bytes, and a validator set accepts a merge of at most %d", len(data), MaxMerge), nil
 			}
 		}
 		return s.mayMerge(l)

@@ -284,7 +284,7 @@ func room(l *ledger.Ledger, more int) error {
 	n, size := 0, 0
 	err := l.Store().Refs(refRequest, func(_ string, data []byte) error { n++; size += len(data); return nil })
 	if err == nil && (n+more > MaxKept || size >= maxKeptSize) {
-		err = fault.New(fault.InvalidRequest, "To list the requests: aergo request. To delete one: aergo request drop ID", "this copy has %d waiting requests, which is the limit", n)
+		err = fault.New(fault.InvalidRequest, "To list the requests: aergo request. To delete one: aergo request drop ID", "this replica has %d waiting requests, which is the limit", n)
 	}
 	return err
 }

@@ -63,7 +63,7 @@ func TestTypedStatements(t *testing.T) {
 		"UPDATE item SET price = random()":                       "AG0302",
 		"UPDATE aergo_role.member SET role = 'x'":                "AG0302",
 		"DROP TABLE item":                                        "AG0301",
-		"INSERT INTO sale SELECT * FROM item a JOIN (SELECT 1)":  "AG0304 the star is not clear here",
+		"INSERT INTO sale SELECT * FROM item a JOIN (SELECT 1)":  "AG0304 the columns that * selects are ambiguous here",
 		"UPDATE item SET price = ?":                              "AG0403",
 		"UPDATE item SET sku = 'M\xfcller'":                      "AG0301 this text is not UTF-8",
 		"DELETE FROM item; DROP TABLE item":                      "AG0302",

@@ -110,7 +110,7 @@ func (r *Receipt) setOutput(said Output, blind []byte) error {
 	salt := objectstore.Sum(objectstore.KindSaid, blind)
 	var err error
 	if r.encodedOutput, err = wire.Marshal(outputForm{Salt: salt[:], Text: said.Text, Columns: said.Columns, Rows: said.Rows, Events: said.Events}); err != nil {
-		return fmt.Errorf("encoding the answer to %s: %w", r.Transaction.Short(), err)
+		return fmt.Errorf("encoding the result of %s: %w", r.Transaction.Short(), err)
 	}
 	hash := objectstore.Sum(objectstore.KindSaid, r.encodedOutput)
 	r.SaidHash = hash[:]
@@ -147,13 +147,13 @@ func DecodeReceipt(l objectstore.Leaf) (Receipt, error) {
 		return fail(fmt.Errorf("status %d is unknown", r.Status))
 	}
 	if n := len(r.SaidHash); n != 0 && n != objectstore.HashSize {
-		return fail(fmt.Errorf("the hash of its answer has %d bytes", n))
+		return fail(fmt.Errorf("the hash of its result has %d bytes", n))
 	}
 	if len(l.Beside) == 0 {
 		return r, nil
 	}
 	if hash := objectstore.Sum(objectstore.KindSaid, l.Beside); !bytes.Equal(r.SaidHash, hash[:]) {
-		return fail(errors.New("the stored answer does not match the hash in the receipt"))
+		return fail(errors.New("the stored result does not match the hash in the receipt"))
 	}
 	var f outputForm
 	if err := wire.UnmarshalLimit(l.Beside, &f, maxReceipt); err != nil {
@@ -188,11 +188,11 @@ func checkCells(cells []any) error {
 // reasons explains the codes of receipts. %s stands for Text.
 var reasons = map[string]string{
 	fault.NotDeployed:            "there is no such contract or action: %s",
-	fault.CallerNotAllowed:       "this account cannot call the action: %s",
+	fault.CallerNotAllowed:       "this account cannot call the action, because of this restriction: %s",
 	fault.ArgumentMismatch:       "the arguments do not fit: %s",
 	fault.ReentrantCall:          "contract %s was called again while it was running",
 	fault.CallsTooDeep:           "actions call each other more than 16 levels deep: %s",
-	fault.PinnedVersion:          "this version of a contract is not in force: %s",
+	fault.PinnedVersion:          "this version of a contract is not the current one: %s",
 	fault.RequireFailed:          "%s",
 	fault.CheckViolation:         "CHECK would break: %s",
 	fault.UniqueViolation:        "this key is taken: %s",
@@ -221,7 +221,7 @@ var reasons = map[string]string{
 	fault.ScratchOnly:            "it was made on a scratch branch",
 	fault.DeployDoesNotCompile:   "the contract does not compile: %s",
 	fault.DeployLosesRows:        "the new version would delete or change stored rows, or remove a permanent guarantee: %s",
-	fault.DeployCallMismatch:     "a CALL or USE does not fit the contracts in force: %s",
+	fault.DeployCallMismatch:     "a CALL or USE does not fit the deployed contracts: %s",
 	fault.KeyRotated:             "the keys of its signer were changed later, so it must be signed again",
 	fault.KeyRevoked:             "the key of its signer was revoked",
 	fault.InvariantProtected:     "the branch protects its INVARIANTs, and this one would be removed or changed: %s",
@@ -232,16 +232,16 @@ var reasons = map[string]string{
 	fault.CoinUnusable:           "the coin of this branch cannot take fees",
 	fault.FeeSpent:               "it would leave too few coins for its own fee",
 	fault.ContractOwnerChanged:   "on this branch the contract %s belongs to another owner",
-	fault.DeployOutdated:         "it was made for an older version than the one in force, %s",
+	fault.DeployOutdated:         "it was made for an older version than the current one, %s",
 	fault.DeployBreaksConstraint: "the stored rows break the new contract: %s",
 
-	codeNoLink:       "no link lets this count: %s",
+	codeNoLink:       "no link authorizes this: %s",
 	codeFrozen:       "the link is frozen: %s",
 	codeNotPublished: "the link does not accept the block: %s",
-	codeNoHead:       "nobody has brought the block %s yet",
+	codeNoHead:       "the block %s has not been relayed to this ledger yet",
 	codeNotProven:    "the argument is not proven: %s",
 	codeOtherVersion: "the contract %s has another version than the link has pinned",
-	codeDayLimit:     "the row is over the link's limit a day: %s",
+	codeDayLimit:     "the row is over the link's daily limit: %s",
 }
 
 // ExplainCall is Explain for a call of the contract c. If ad-hoc statements did not compile, the receipt has only the code of

@@ -31,7 +31,7 @@ func (s Snapshot) Before(changes []RowChange) (Snapshot, error) {
 	}
 	state, err := s.state.Apply(edits)
 	if err != nil {
-		return Snapshot{}, fmt.Errorf("taking back changes for a query: %w", err)
+		return Snapshot{}, fmt.Errorf("undoing changes for a query: %w", err)
 	}
 	return Snapshot{s.engine, state}, nil
 }

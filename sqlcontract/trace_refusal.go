@@ -188,7 +188,7 @@ func (f *Refusal) constraint(l inspector, q *Query) {
 		f.Rule = f.Text + " is NOT NULL"
 		if name, column, _ := strings.Cut(f.Text, "."); written && w.table.Name == name && len(w.table.Key) == 1 {
 			if key := w.table.Columns[w.table.Key[0]]; key.Name == column && key.Type == "INTEGER" {
-				f.Notes = append(f.Notes, "a key does not count by itself, because two branches would count alike: give a number, or use a TEXT key and @txid")
+				f.Notes = append(f.Notes, "keys are not generated automatically, because two branches would generate the same numbers: give a number, or use a TEXT key and @txid")
 			}
 		}
 	case fault.ForeignKeyViolation:
@@ -270,7 +270,7 @@ func (f *Refusal) called(l inspector, k *Call) {
 		f.permission(d.contract, a)
 		if k.Use != nil {
 			f.Caller = l.contract.Name
-			f.Notes = append(f.Notes, "the contract "+f.Caller+" called the action, so the rights of this contract count, not those of the signer")
+			f.Notes = append(f.Notes, "the contract "+f.Caller+" called the action, so the rights of this contract apply, not those of the signer")
 		}
 	case fault.ArgumentMismatch:
 		f.Rule = d.contract.Name + "." + actionSignature(a)
@@ -292,7 +292,7 @@ func (f *Refusal) adhocPermission(c *Contract) {
 			"to let others write, the owner adds the line ROLE (clerk) MAY WRITE; to the contract, deploys it, and grants the role: aergo grant clerk --contract "+c.Name+" --to WHO")
 	default:
 		f.Roles, f.Grantable = c.Writers, grantableRole(c, c.Writers)
-		f.Notes = append(f.Notes, "to write with SQL one needs the role "+strings.Join(c.Writers, " or ")+" of "+c.Name+", or owns the contract")
+		f.Notes = append(f.Notes, "to write with SQL, an account must have the role "+strings.Join(c.Writers, " or ")+" of "+c.Name+", or own the contract")
 	}
 }
 

@@ -149,7 +149,7 @@ func (c *Client) greet(ctx context.Context) (string, error) {
 	if status != http.StatusOK {
 		var refused *Refused
 		if _, err = a.Next(); !errors.As(err, &refused) {
-			err = fault.New(fault.Unauthenticated, "Use the address that aergo serve prints.", "%s does not answer like a server of ledgers", u.Host)
+			err = fault.New(fault.Unauthenticated, "Use the address that aergo serve prints.", "%s does not answer like a ledger server", u.Host)
 		}
 		return "", err
 	}
@@ -181,7 +181,7 @@ func (c *Client) Do(r *http.Request) (*http.Response, error) {
 }
 
 // errSlow ends a request whose answer has stopped.
-var errSlow = errors.New("nothing comes, or less than 1 KB in a second")
+var errSlow = errors.New("the connection delivers less than 1 KB per second")
 
 // post sends a request. It cancels the request if the answer stops.
 func (c *Client) post(ctx context.Context, to, token string, b body, p pace) (Answer, int, error) {

@@ -241,7 +241,7 @@ func (c *Client) Watch(ctx context.Context, tell func(News)) error {
 		case k == kindEnd:
 			return fault.New(fault.Unreachable, "Wait until the server runs again.", "the server %s has shut down", c.Address.URL)
 		default:
-			return lie("it sent other data than news")
+			return lie("it sent other data than change notifications")
 		}
 	}
 }

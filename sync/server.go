@@ -209,7 +209,7 @@ func (h *Server) Greeted(w http.ResponseWriter, r *http.Request) ([]byte, error)
 		body, err = h.sessions.token(body, r.Host, h.Now())
 	}
 	if err != nil && !fault.Is(err, fault.Unauthenticated) && !fault.Is(err, fault.NewerFormat) { // keep the more specific errors
-		err = fault.New(fault.Unauthenticated, "Use the address that aergo serve prints.", "your key signed a greeting that is not valid for this server")
+		err = fault.New(fault.Unauthenticated, "Use the address that aergo serve prints.", "your key signed a handshake that is not valid for this server")
 	}
 	return body, err
 }

@@ -80,7 +80,7 @@ func (s *sessions) token(body []byte, host string, now time.Time) ([]byte, error
 	off := now.Sub(time.UnixMilli(g.Time))
 	switch {
 	case g.Version != 1 || g.Host != host || g.Server != s.server:
-		return nil, lie("the greeting was made for another server, %q", g.Host)
+		return nil, lie("the handshake was made for another server, %q", g.Host)
 	case off > clockAhead || off < -clockAhead:
 		return nil, fault.New(fault.Unauthenticated, "Set the clock of the machine that is wrong.", "the clock of your machine differs from the server's by %v", off.Abs().Round(time.Second))
 	}
@@ -95,7 +95,7 @@ func (s *sessions) token(body []byte, host string, now time.Time) ([]byte, error
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, ok := s.greeted.get(string(id[:])); ok {
-		return nil, lie("the greeting was used before")
+		return nil, lie("the handshake was used before")
 	}
 	s.greeted.set(string(id[:]), struct{}{}, now, 2*clockAhead)
 	if s.secret != nil {

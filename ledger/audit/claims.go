@@ -51,7 +51,7 @@ func ClaimsOf(history *branch.History, from, to, ledger objectstore.Hash, rec br
 			if kept, err := history.OnLine(id, to); err != nil {
 				return in, err
 			} else if !kept {
-				return in, fault.New(fault.FastForwardForbidden, "", "a fast-forward cannot bring block %s back to branch %s, because a merge on another branch ran its calls again, perhaps with other results; use a merge", id.Short(), rec.Name)
+				return in, fault.New(fault.FastForwardForbidden, "", "a fast-forward cannot bring block %s back to branch %s, because a merge on another branch replayed its calls, perhaps with other results; use a merge", id.Short(), rec.Name)
 			}
 		}
 		needs(claim{dd.RightProduce, b.Producer})
@@ -88,7 +88,7 @@ func (in Claims) Allowed(state dd.State, may func(dd.State, dd.Right, objectstor
 	} else if machine, err := state.IsMachine(known.Producer); err != nil {
 		return err
 	} else if machine {
-		return fault.New(fault.FastForwardForbidden, "", "the head of branch %s cannot be moved to blocks of another branch, because a machine makes its blocks: merge them", in.branch.Name)
+		return fault.New(fault.FastForwardForbidden, "", "the head of branch %s cannot be moved to blocks of another branch, because a server with the role machine makes its blocks: merge them", in.branch.Name)
 	}
 	for _, c := range in.rights {
 		if err := may(state, c.Right, c.Account, in.branch); err != nil {

@@ -78,7 +78,7 @@ func (v *run) execute(part *ledger.Part, b branch.Block, parent branch.Header, s
 	}
 	if sealed.State != b.State || sealed.Receipts != b.Receipts.Root || sealed.Changes != b.Changes.Root || sealed.Transactions != b.Transactions.Root {
 		_ = s.Rollback()
-		return fmt.Errorf("executing the block again gives other results than the block has")
+		return fmt.Errorf("executing the block again gives results that differ from those in the block")
 	}
 	if v.late {
 		if err := v.r.States().Hold(branch.Block{ID: b.Parents[0], Header: parent}, b, sealed); err != nil {
@@ -104,7 +104,7 @@ func (v *run) again(part *ledger.Part, s *sqlcontract.Session, parent objectstor
 			return nil, err
 		}
 		if !slices.EqualFunc(outcomes, m.Verdicts, func(o merge.Outcome, was branch.Verdict) bool { return o.Verdict == was }) {
-			return nil, fmt.Errorf("merging again gives other verdicts than the merge record has")
+			return nil, fmt.Errorf("merging again gives verdicts that differ from the merge record")
 		}
 		return s.Seal()
 	}
@@ -196,7 +196,7 @@ func runs(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, receipt sql
 	if err := errors.Join(err1, err2); err != nil || bytes.Equal(is, would) && slices.EqualFunc(rows, changed, sqlcontract.RowChange.Same) {
 		return err
 	}
-	return fmt.Errorf("executing transaction %s again gives other results than the block has", t.ID().Short())
+	return fmt.Errorf("executing transaction %s again gives results that differ from those in the block", t.ID().Short())
 }
 
 // withoutEVM notes that a block could not be executed, because this machine lacks its EVM module.
@@ -225,7 +225,7 @@ func (r Report) Incomplete() error {
 	if r.WithoutGas > 0 {
 		why = "; it has not recomputed gas, because this program was built with another SQLite than that of engine 1"
 	}
-	return fault.New(IncompleteCode, "Nothing false was found. For the results that were not checked, you rely on the producers.",
+	return fault.New(IncompleteCode, "No error was found. For the results that were not checked, you rely on the producers.",
 		"the verification is not complete: it could not check %d of the blocks in full%s", r.skipped(), why)
 }
 
@@ -237,6 +237,6 @@ func (v *run) incomplete() error {
 	if v.missing == nil {
 		return v.report.Incomplete()
 	}
-	return evm.Stopped(fmt.Errorf("the verification is not complete: %d of %d blocks could not be executed again, so their results may be false. Their signatures and changes are valid, and so are the other blocks. The first is %w",
+	return evm.Stopped(fmt.Errorf("the verification is not complete: %d of %d blocks could not be executed again, so their results may be wrong. Their signatures and changes are valid, and so are the other blocks. The first is %w",
 		v.report.WithoutEVM, v.report.Blocks, v.missing))
 }

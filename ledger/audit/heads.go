@@ -91,7 +91,7 @@ func (v *run) final(rec branch.Record, known dd.Branch, b branch.Block) error {
 	if after, err := v.history.IsAncestor(p.From, b.ID); err != nil || !after {
 		return err // the head is older than the council
 	}
-	return fault.New(fault.HeadMovedExternally, "Fetch from a producer of the branch.", "several producers make the blocks of %s after block %s, and no quorum has signed block %s", rec.Name, p.From.Short(), b.ID.Short())
+	return fault.New(fault.HeadMovedExternally, "Fetch from a validator of the branch.", "a validator set makes the blocks of %s after block %s, and no quorum has signed block %s", rec.Name, p.From.Short(), b.ID.Short())
 }
 
 // wentOn checks that a branch did not lose calls when its head moved from was to now. If was is an
@@ -113,7 +113,7 @@ func (v *run) wentOn(from, was, now objectstore.Hash) error {
 			return err
 		}
 	}
-	return fmt.Errorf("its line does not have block %s, which was the head of the branch before", was.Short())
+	return fmt.Errorf("its first-parent history does not have block %s, which was the head of the branch before", was.Short())
 }
 
 // line checks each block on the line of a branch in one part. It starts at head and ends at the

@@ -26,6 +26,6 @@ func (i indexed) SetIndex(key, value []byte) error {
 	if err == nil && bytes.Equal(is, value) {
 		return nil
 	}
-	return fault.Mark(fmt.Errorf("the index of this copy lacks something of block %s, so queries of the history can lack it, too. The blocks themselves are good", i.of.Short()),
-		fault.Damaged, "Make a copy, which gets an index of its own: aergo clone . ../COPY")
+	return fault.Mark(fmt.Errorf("the index of this replica lacks entries for block %s, so history queries can be incomplete. The blocks themselves are valid", i.of.Short()),
+		fault.Damaged, "Make a clone, which builds a new index: aergo clone . ../COPY")
 }

@@ -27,7 +27,7 @@ func (v *run) parted(b branch.Block, rec branch.MergeRecord) error {
 		if on, err := v.history.OnLine(rec.Source, rec.Asked); err != nil {
 			return fmt.Errorf("the block that the user asked to merge: %w", err)
 		} else if !on {
-			return fmt.Errorf("its merge record says that the user asked to merge block %s, but the source of this merge is not on the line of that block", rec.Asked.Short())
+			return fmt.Errorf("its merge record says that the user asked to merge block %s, but the source of this merge is not in the first-parent history of that block", rec.Asked.Short())
 		}
 	}
 	if !slices.ContainsFunc(rec.Verdicts, func(x branch.Verdict) bool { return x.Reason == fullReason }) {
@@ -75,7 +75,7 @@ func (v *run) mergeAgain(part *ledger.Part, s *sqlcontract.Session, b branch.Blo
 		return nil, fmt.Errorf("it does not settle %d conflicts", plan.Open)
 	}
 	if !slices.EqualFunc(plan.Outcomes, m.Verdicts, func(o merge.Outcome, was branch.Verdict) bool { return o.Verdict == was }) {
-		return nil, errors.New("merging again gives other verdicts than the merge record has")
+		return nil, errors.New("merging again gives verdicts that differ from the merge record")
 	}
 	violations, err := plan.Write(in, s, patch)
 	if err == nil && plan.Nothing {

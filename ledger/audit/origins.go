@@ -50,7 +50,7 @@ func (v *run) heads() ([]objectstore.Hash, error) {
 			return nil, err
 		}
 		if v.outdated[b.ID] {
-			v.report.Notices = append(v.report.Notices, ledger.Notice{Code: fault.DirectoryBlockDropped, Text: "branch " + b.Name + " was not verified: it stands on blocks that were given up for another producer",
+			v.report.Notices = append(v.report.Notices, ledger.Notice{Code: fault.DirectoryBlockDropped, Text: "branch " + b.Name + " was not verified: it is based on blocks that were abandoned when the producer changed",
 				Next: "Make its calls again on a new branch, and delete it: aergo branch -D " + b.Name})
 			continue
 		}

@@ -155,7 +155,7 @@ func (v *run) pickAgain(s *sqlcontract.Session, b branch.Block, state dd.State, 
 		return nil, err
 	}
 	if !slices.EqualFunc(outcomes, m.Verdicts, func(o merge.Outcome, was branch.Verdict) bool { return o.Verdict == was }) {
-		return nil, errors.New("picking again gives other verdicts than the merge record has")
+		return nil, errors.New("picking again gives verdicts that differ from the merge record")
 	}
 	return s.Seal()
 }

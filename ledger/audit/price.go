@@ -79,7 +79,7 @@ func ranked(s *sqlcontract.Session, b branch.Block) error {
 	}
 	is, err := s.Ranking()
 	if err == nil && string(is) != string(says) {
-		err = fmt.Errorf("it ranks its producers as %v, but their stake ranks them as %v", says, is)
+		err = fmt.Errorf("it ranks its validators as %v, but their stake ranks them as %v", says, is)
 	}
 	return err
 }

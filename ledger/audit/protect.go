@@ -46,7 +46,7 @@ func Guard(state dd.State, b branch.Header, rec branch.MergeRecord) error {
 	}
 	for _, a := range rec.Approvals {
 		if a.Account == asks {
-			return fmt.Errorf("its merge record has an approval by %s, which does not count because this account merges", asks)
+			return fmt.Errorf("its merge record has an approval by %s, which is not valid because the same account makes the merge", asks)
 		}
 		err := dd.VerifyApproval(state, dd.SignedApproval{Seal: a.Seal, Approval: dd.Approval{
 			Version: 1, Ledger: state.Ledger(), Branch: b.Branch, Source: rec.AskedFor(), Account: a.Account, Created: a.Created}})
@@ -69,7 +69,7 @@ func AskedBy(state dd.State, b branch.Header, rec branch.MergeRecord) (objectsto
 	}
 	if !machine && b.Round == 0 {
 		if len(rec.Request)+len(rec.RequestSeal) > 0 {
-			err = errors.New("its merge record has a request, although its producer is not a machine")
+			err = errors.New("its merge record has a request, although its producer does not have the role machine")
 		}
 		return b.Producer, err
 	}

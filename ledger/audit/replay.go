@@ -16,7 +16,7 @@ import (
 )
 
 // ErrCostly is the error of Replay if cheap is set and the execution would take too long.
-var ErrCostly = errors.New("executing the transaction again would take long")
+var ErrCostly = errors.New("executing the transaction again would take too long")
 
 // Replay executes a recorded transaction again, on the same state as in the block that Transaction
 // names. It reports the result of each statement and, for a failed transaction, the reason. It also
@@ -137,7 +137,7 @@ func (p *replay) run() (_ *sqlcontract.Report, err error) {
 	switch {
 	case p.Header.Kind == sqlcontract.KindPatch:
 		return nil, fault.New(fault.PatchNotApplicable, "aergo show "+b.ID.Short()+" shows the choices of the merge. To compute the merge again: aergo verify --full",
-			"transaction %s is the patch of a merge by cell, which has no statements to execute", p.Id.Short())
+			"transaction %s is the patch of a consistent merge, which has no statements to execute", p.Id.Short())
 	case p.merging():
 		again, err = p.merge(s)
 	default:

@@ -31,7 +31,7 @@ func MayChoose(engine *sqlcontract.Engine, state *prolly.Map, account objectstor
 			return err
 		}
 		if !ok {
-			return fault.New(fault.PermissionDenied, "Take a side with aergo resolve --ours or --theirs. Or ask the contract's owner, or an account with a role that RESOLVE ROLE names, to set the value.",
+			return fault.New(fault.PermissionDenied, "Choose one side with aergo resolve --ours or --theirs. Or ask the contract's owner, or an account with a role that RESOLVE ROLE names, to set the value.",
 				"%s may not set %s.%s.%s to a new value", account, contract, table, c.Column)
 		}
 	}

@@ -93,7 +93,7 @@ func (v *run) all(o Options) error {
 		return err
 	}
 	if v.ahead > 0 {
-		v.report.Notices = append(v.report.Notices, ledger.Notice{Code: fault.ClockSkew, Text: fmt.Sprintf("the newest blocks are dated up to %v ahead of this machine's clock", v.ahead), Next: "Compare the clocks. Other machines take these blocks when their clocks get there."})
+		v.report.Notices = append(v.report.Notices, ledger.Notice{Code: fault.ClockSkew, Text: fmt.Sprintf("the newest blocks are dated up to %v ahead of this machine's clock", v.ahead), Next: "Compare the clocks. Other machines accept these blocks once their own clocks reach that time."})
 	}
 	if err := v.lines(); err != nil {
 		return err

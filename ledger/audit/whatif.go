@@ -71,7 +71,7 @@ func WhatIf(ctx context.Context, r *ledger.Ledger, since, head string, with If) 
 	if ok, err := r.History().OnLine(res.Since.ID, res.Head.ID); err != nil {
 		return res, err
 	} else if !ok {
-		return res, fault.New(fault.NoSuchObject, "To see the blocks of the line: aergo log --first-parent", "block %s is not on the line of block %s", res.Since.ID.Short(), res.Head.ID.Short())
+		return res, fault.New(fault.NoSuchObject, "To see the first-parent history: aergo log --first-parent", "block %s is not in the first-parent history of block %s", res.Since.ID.Short(), res.Head.ID.Short())
 	}
 	tree, err := r.TreeOf(res.Since.State)
 	if err != nil {
@@ -162,7 +162,7 @@ func (w *whatIf) deploy(q sqlcontract.Request) error {
 	q.Args["source"] = w.Source
 	receipt, err := w.run.Deploy(q)
 	if err == nil && receipt.Status != sqlcontract.StatusOK {
-		err = fault.New(receipt.Code, "To see what the new version changes: aergo deploy FILE --dry-run", "the other contract %s cannot be deployed: %s", q.Contract, sqlcontract.Explain(receipt))
+		err = fault.New(receipt.Code, "To see what the new version changes: aergo deploy FILE --dry-run", "the alternative contract %s cannot be deployed: %s", q.Contract, sqlcontract.Explain(receipt))
 	}
 	return err
 }

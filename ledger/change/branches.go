@@ -150,7 +150,7 @@ func Epoch(r *ledger.Ledger, name string, producer objectstore.Account, rev stri
 	if on, err := ledger.OnLine(r.History(), at, head); err != nil {
 		return change, "", err
 	} else if !on {
-		return change, "", refuse("the block is not on the line of the branch in this copy")
+		return change, "", refuse("the block is not in the first-parent history of the branch in this replica")
 	}
 	pins, err := r.Pins(s, rec.ID)
 	if err != nil {
@@ -176,7 +176,7 @@ func Epoch(r *ledger.Ledger, name string, producer objectstore.Account, rev stri
 			return change, "", refuse(fmt.Sprintf("the later block %s %s", p.Block.Short(), p.Why))
 		}
 		if rev == "" && known.Anchor != nil && p.Block == known.Anchor.Block {
-			return change, "", fault.New(fault.BranchBehind, fmt.Sprintf("Fetch a newer copy. If there is none, an admin chooses the block from which the branch continues: aergo branch producer %s WHO --at REV", rec.Name),
+			return change, "", fault.New(fault.BranchBehind, fmt.Sprintf("Fetch from a newer replica. If there is none, an admin chooses the block from which the branch continues: aergo branch producer %s WHO --at REV", rec.Name),
 				"block #%d %s of branch %s %s, but the branch does not have this block here", p.Number, p.Block.Short(), rec.Name, p.Why)
 		}
 		lost = fmt.Sprintf("Block #%d %s, which %s", p.Number, p.Block.Short(), p.Why)
@@ -279,7 +279,7 @@ func Deletion(r *ledger.Ledger, name string, force bool) (dd.Change, error) {
 		case e != nil || !ok:
 			return nil, err
 		case !force:
-			return nil, fault.New(fault.StateConflict, "To delete it anyway: aergo branch -D "+name, "branch %s is not in this copy, so the command cannot check whether another branch has its blocks", name)
+			return nil, fault.New(fault.StateConflict, "To delete it anyway: aergo branch -D "+name, "branch %s is not in this replica, so the command cannot check whether another branch has its blocks", name)
 		}
 		return dd.DeleteBranch{ID: known.ID, Name: known.Name}, nil
 	}

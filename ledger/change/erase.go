@@ -37,7 +37,7 @@ func EraseTransaction(r *ledger.Ledger, reason dd.Reason, id objectstore.Hash) (
 		return Erasure{}, err
 	}
 	if f.Header.Kind == sqlcontract.KindDeploy {
-		return Erasure{}, fault.New(fault.InvalidValue, "Deploy a version without the text, then erase the rows that the transaction wrote.", "transaction %s cannot be erased, because it deploys a contract and every copy needs the source", id.Short())
+		return Erasure{}, fault.New(fault.InvalidValue, "Deploy a version without the text, then erase the rows that the transaction wrote.", "transaction %s cannot be erased, because it deploys a contract and every replica needs the source", id.Short())
 	}
 	e.transactions[id] = true
 	places, err := r.BlocksOf(id)
@@ -71,7 +71,7 @@ func EraseRow(r *ledger.Ledger, reason dd.Reason, key []byte) (Erasure, error) {
 	}
 	switch {
 	case sqlcontract.IsSystem(contract):
-		return Erasure{}, fault.New(fault.InvalidValue, "", "the rows of %s cannot be erased, because every copy needs them", contract)
+		return Erasure{}, fault.New(fault.InvalidValue, "", "the rows of %s cannot be erased, because every replica needs them", contract)
 	case len(blocks) == 0:
 		return Erasure{}, fault.New(fault.NoSuchEntry, "aergo blame "+contract+"."+table+" lists the present rows.", "%s.%s has never had a row with this key", contract, table)
 	}

@@ -125,7 +125,7 @@ func Revocation(r *ledger.Ledger, i dd.Identity, w Revoking) (dd.RevokeKey, []Ke
 		}
 		if b.Local == "" {
 			if given {
-				return fail(fault.New(fault.NoSuchBranch, "", "branch %s is not in this copy", b.Name))
+				return fail(fault.New(fault.NoSuchBranch, "", "branch %s is not in this replica", b.Name))
 			}
 			continue
 		}
@@ -143,7 +143,7 @@ func Revocation(r *ledger.Ledger, i dd.Identity, w Revoking) (dd.RevokeKey, []Ke
 		c.Last = append(c.Last, dd.Last{Branch: b.ID, Block: block})
 	}
 	if seen < len(last) {
-		return fail(fault.New(fault.NoSuchBranch, "To list the branches: aergo branch", "--last names a branch that is neither registered nor in this copy"))
+		return fail(fault.New(fault.NoSuchBranch, "To list the branches: aergo branch", "--last names a branch that is neither registered nor in this replica"))
 	}
 	if len(c.Last) > dd.MaxLast {
 		return fail(fault.New(fault.InvalidValue, "Merge these branches into main first. Then delete them: aergo branch -D NAME",
@@ -213,7 +213,7 @@ func keptOf(r *ledger.Ledger, b ledger.DirectoryBranch, last objectstore.Hash, a
 			return k, err
 		}
 		if uint64(x.Number) <= k.Number || len(x.Parents) == 0 {
-			return k, fault.New(fault.NoSuchObject, "To list the blocks of the branch: aergo log "+b.Name, "block %s is not on the line of branch %s", last.Short(), b.Name)
+			return k, fault.New(fault.NoSuchObject, "To list the blocks of the branch: aergo log "+b.Name, "block %s is not in the first-parent history of branch %s", last.Short(), b.Name)
 		}
 		if x.Producer == account {
 			k.Lost++

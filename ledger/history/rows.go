@@ -334,7 +334,7 @@ func (t *tableRows) key(layout *sqlcontract.Table, key []byte) ([]any, error) {
 		t.last, t.tuple = append(t.last[:0], key...), primary
 	}
 	if layout == nil || len(t.tuple) != len(layout.Key) {
-		return nil, fmt.Errorf("a state key of table %s fits no version of the contract that was in force", t.table.Name)
+		return nil, fmt.Errorf("a state key of table %s fits no version of the contract that was deployed", t.table.Name)
 	}
 	return t.tuple, nil
 }

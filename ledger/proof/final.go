@@ -68,7 +68,7 @@ func (in *Proven) final(d branch.Descriptor, states map[objectstore.Hash]dd.Stat
 		return fmt.Errorf("its certificate has the headers of %d blocks before", len(parents))
 	}
 	if p.Statement != nil || p.Seal != nil || d.Ledger != in.state.Ledger() || b.Branch != id {
-		return fmt.Errorf("its certificate is about another branch, or stands beside a head statement")
+		return fmt.Errorf("its certificate is about another branch, or comes with a head statement")
 	}
 	by, err := validatorset.FromHeaders(b, func(block objectstore.Hash) (branch.Block, error) {
 		parent, ok := parents[block]
@@ -90,7 +90,7 @@ func (in *Proven) final(d branch.Descriptor, states map[objectstore.Hash]dd.Stat
 		return err
 	}
 	if p.Final.Since != by.Since() {
-		return fmt.Errorf("directory block %d did not appoint the producers of block %s", p.Final.Since, b.ID.Short())
+		return fmt.Errorf("directory block %d did not appoint the validators of block %s", p.Final.Since, b.ID.Short())
 	}
 	if err := by.VerifyCertificate(b.ID, p.Final.Certificate); err != nil {
 		return err
@@ -138,7 +138,7 @@ func (p Proven) agrees(r *ledger.Ledger) (here bool, err error) {
 	}
 	at, err := r.History().AtNumber(id, branch.Number(p.Statement.Number))
 	if err == nil && at != p.Statement.Block {
-		err = fault.New(fault.BranchEquivocation, "Keep the proof, and ask an admin of the ledger.", "producers have signed two final blocks with the same number %d: this copy has %s, the proof has %s", p.Statement.Number, at.Short(), p.Statement.Block.Short())
+		err = fault.New(fault.BranchEquivocation, "Keep the proof, and ask an admin of the ledger.", "validators have signed two final blocks with the same number %d: this replica has %s, the proof has %s", p.Statement.Number, at.Short(), p.Statement.Block.Short())
 	}
 	return err == nil, err
 }
@@ -154,6 +154,6 @@ func (p Proven) replaced(s dd.State, r *ledger.Ledger, rep *Report) error {
 			return err
 		}
 	}
-	rep.notice("", "directory block %d has appointed other producers since, and the proof does not show whether they have its block: ask them for a new one", known.Anchor.Since)
+	rep.notice("", "directory block %d has appointed other validators since, and the proof does not show whether they have its block: ask them for a new one", known.Anchor.Since)
 	return nil
 }

@@ -250,6 +250,6 @@ func (p Proven) undisputed(s dd.State, r *ledger.Ledger) error {
 	if binds, err := s.Binds(p.Statement); err != nil || !binds {
 		return err // a newer anchor has decided
 	}
-	return fault.New(fault.BranchEquivocation, "To store both as evidence: aergo dd import FILE", "the producer published two heads with the same number %d: this copy has %s, the proof has %s",
+	return fault.New(fault.BranchEquivocation, "To store both as evidence: aergo dd import FILE", "the producer published two heads with the same number %d: this replica has %s, the proof has %s",
 		p.Statement.Sequence, other.Block.Short(), p.Statement.Block.Short())
 }

@@ -63,19 +63,19 @@ func CheckLicence(file, challenge, answer []byte, t Terms, now time.Time) (Licen
 	again := "Ask for a new file: aergo proof row " + contract + ".licence ID -o FILE"
 	switch {
 	case !registered || known.ID != rep.BranchID:
-		err = fault.New(fault.WrongLicence, "Use a licence of branch "+name+".", "the licence stands on branch %s, where anybody may have written it", rep.Branch)
+		err = fault.New(fault.WrongLicence, "Use a licence of branch "+name+".", "the licence is stored on branch %s, where anybody may have written it", rep.Branch)
 	case rep.Contract != contract || l.Offer != t.Offer:
 		err = fault.New(fault.WrongLicence, "Use a licence for this product.", "the licence is for offer %q of %s, not for %q of %s", l.Offer, rep.Contract, t.Offer, contract)
 	case !now.Before(l.Until):
 		err = fault.New(fault.LicenceExpired, "Buy a new licence.", "the licence ended on %s", l.Until.Format(day))
 	case !now.Before(l.Renew):
-		err = fault.New(fault.LicenceExpired, again, "the licence file stopped counting on %s, because it cannot know of a later refund", l.Renew.Format(day))
+		err = fault.New(fault.LicenceExpired, again, "the licence file expired on %s, because an old file cannot show a later refund", l.Renew.Format(day))
 	case now.Add(24 * time.Hour).Before(l.Renew.Add(-LicenceLife)):
 		err = fault.New(fault.LicenceExpired, "Correct the clock.", "this machine's clock says %s, but the licence file is newer", now.Format(day))
 	case len(challenge) < minChallenge:
 		err = fault.New(fault.LicenceChallengeFailed, "Make a new random challenge for each check.", "a challenge has at least %d bytes", minChallenge)
 	case p.state.CheckAnswer(l.Holder, answer, asked(rep, l, challenge)) != nil:
-		err = fault.New(fault.LicenceChallengeFailed, "Answer with the key of the holder.", "the licence belongs to %s, who has not signed this challenge", l.Holder)
+		err = fault.New(fault.LicenceChallengeFailed, "Sign the challenge with the key of the holder.", "the licence belongs to %s, who has not signed this challenge", l.Holder)
 	}
 	if err != nil {
 		return Licence{}, err
@@ -106,7 +106,7 @@ func AnswerChallenge(file, challenge []byte, key crypto.Signer) ([]byte, error) 
 		}
 	}
 	if seal == nil {
-		return nil, fault.New(fault.LicenceChallengeFailed, "Answer with the key of the holder.", "the licence belongs to %s, and this key does not sign for that account alone", l.Holder)
+		return nil, fault.New(fault.LicenceChallengeFailed, "Sign the challenge with the key of the holder.", "the licence belongs to %s, and this key does not sign for that account alone", l.Holder)
 	}
 	return seal, nil
 }

@@ -51,7 +51,7 @@ func Split(data []byte, ledger *objectstore.Hash) (Parts, error) {
 	}
 	if rep.Kind == "transaction" || sqlcontract.IsSystem(rep.Contract) || rep.FromOrigin || len(in.headers) > lightclient.MaxHeaders {
 		return Parts{}, fault.New(fault.InvalidProof, "Make one at the head of the branch: aergo proof row CONTRACT.TABLE KEY -o FILE",
-			"another ledger takes only the proof of a row of a deployed contract, in one of the newest %d blocks", lightclient.MaxHeaders)
+			"a linked ledger accepts only the proof of a row of a deployed contract, in one of the newest %d blocks", lightclient.MaxHeaders)
 	}
 	p := Parts{Report: rep, terms: lightclient.Terms{Ledger: rep.Ledger, Branch: rep.BranchID}}
 	if err := p.head(in); err != nil {
@@ -117,7 +117,7 @@ func (p *Parts) row(in Proven) error {
 func (p Parts) Link(name string, term int64, pins []sqlcontract.Pin) (map[string]any, error) {
 	if !p.fixed {
 		return nil, fault.New(fault.InvalidValue, "Link to main, or let its owner protect the branch: aergo branch protect "+p.Branch,
-			"branch %s is not protected, so its producer could rebase it and drop rows that he has proven", p.Branch)
+			"branch %s is not protected, so its producer could rebase it and drop rows that were proven", p.Branch)
 	}
 	list, err := sqlcontract.PinsArgument(pins)
 	return map[string]any{"name": name, "ledger": p.Ledger.String(), "branch": p.BranchID.String(), "term": term, "signers": strings.Join(p.terms.Signers, ","),

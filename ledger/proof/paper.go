@@ -69,21 +69,21 @@ func Paper(file []byte) ([]byte, error) {
 		return nil, err
 	}
 	if f.Final != nil {
-		return nil, errors.New("several producers have signed it, and a code has no room for that")
+		return nil, errors.New("a validator set has signed it, and so many signatures do not fit into a QR code")
 	}
 	st, err := dd.DecodeStatement(f.Statement)
 	if err != nil {
 		return nil, err
 	}
 	if len(f.Headers) != 1 || len(f.Rows) == 0 {
-		return nil, errors.New("a code can only show a row of the newest block that the producer of the branch has published")
+		return nil, errors.New("a QR code can only show a row of the newest block that the producer of the branch has published")
 	}
 	seal, err := sign.ParseSeal(f.Seal)
 	if err != nil {
 		return nil, err
 	}
 	if len(seal.Signatures) != 1 || seal.Signatures[0].Scheme != sign.SchemeEd25519 {
-		return nil, errors.New("the producer of the branch signs with several keys or a hardware key, and a code has room for one plain signature")
+		return nil, errors.New("the producer of the branch signs with several keys or a hardware key, and a QR code can hold only one plain signature")
 	}
 	p := paper{Version: 1, Branch: st.Branch[:shortID], Signature: seal.Signatures[0].Bytes}
 	if err := errors.Join(wire.Unmarshal(f.Statement, &p.Statement), wire.Unmarshal(f.Headers[0], &p.Header), wire.UnmarshalLimit(f.Rows[0].Proof, &p.Row, MaxProof)); err != nil {
@@ -184,7 +184,7 @@ func (k Known) check(data []byte) (rep Report, err error) {
 		return rep, errors.New("the producer of the branch has not signed it")
 	}
 	if by.Last != nil && st.Number > *by.Last {
-		return rep, fmt.Errorf("the branch went on without its block: another producer began after block %d", *by.Last)
+		return rep, fmt.Errorf("the branch continued without its block: another producer began after block %d", *by.Last)
 	}
 	rep = Report{
 		Kind: "row", Ledger: k.Ledger, Branch: k.Name, BranchID: k.Branch, Block: block.ID, Number: st.Number, Time: time.UnixMilli(block.Time).UTC(),

@@ -206,13 +206,13 @@ func (f Promises) Broken(history func(objectstore.Hash) (branch.Block, error)) (
 			broken, err := Broken(p, later, func(id objectstore.Hash) (b branch.Block, err error) {
 				b, ok := f.headers[id]
 				if !ok && history == nil {
-					return b, fault.New(fault.NoSuchBranch, "Run the command in a copy of the ledger.", "the file does not have block %s, which lies between the two promises", id.Short())
+					return b, fault.New(fault.NoSuchBranch, "Run the command in a replica of the ledger.", "the file does not have block %s, which lies between the two promises", id.Short())
 				}
 				if !ok {
 					b, err = history(id)
 				}
 				if errors.Is(err, objectstore.ErrNotFound) {
-					return b, fault.New(fault.NoSuchBranch, "Run aergo fetch, and this command again. If no copy has the block, the server stopped before it could store the block; then it broke no promise.", "this copy does not have block %s, which lies between the two promises", id.Short())
+					return b, fault.New(fault.NoSuchBranch, "Run aergo fetch, and this command again. If no replica has the block, the server stopped before it could store the block; then it broke no promise.", "this replica does not have block %s, which lies between the two promises", id.Short())
 				}
 				if err != nil {
 					return b, err

@@ -291,7 +291,7 @@ func (in *Proven) published(states map[objectstore.Hash]dd.State, rep *Report) (
 	} else if ok {
 		rep.Branch = string(known.Name)
 	} else {
-		rep.notice("", "branch %s is not registered, so nobody has signed its name: any writer can make such a branch, and call it as he likes", p.Name)
+		rep.notice("", "branch %s is not registered, so nobody has signed its name: any writer can make such a branch, and give it any name", p.Name)
 	}
 	if err := in.Line(); err != nil {
 		return branch.Block{}, err

@@ -39,7 +39,7 @@ func New(id, next, what string, args ...any) *Error {
 // Anybody can claim such a version, so the data is refused like invalid data. But the error accuses nobody.
 func Unknown(what string, number any) error {
 	return New(NewerFormat, "Upgrade the program that gave this error. If it is the newest version already, do not trust the data.",
-		"this was made by a newer version of aergo, and was not taken: %s %v is unknown here", what, number)
+		"this data was made by a newer version of aergo, and was rejected: %s %v is unknown here", what, number)
 }
 
 // Format0 returns the error for data of format 0, such as "the ledger in shop".

@@ -195,7 +195,7 @@ func (d Descriptor) String() string {
 	if d.kind == KindKey {
 		return "key " + keys[0]
 	}
-	return fmt.Sprintf("%d of the keys %s", d.threshold, strings.Join(keys, " "))
+	return fmt.Sprintf("any %d of the keys %s", d.threshold, strings.Join(keys, " "))
 }
 
 // Has reports whether the descriptor has this key.

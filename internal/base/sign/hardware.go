@@ -91,7 +91,7 @@ func Point(key []byte) []byte { return key[:min(len(key), ed25519.PublicKeySize)
 // KeyOf returns the stored form of a signer's key. It fails if signer is nil.
 func KeyOf(signer crypto.Signer) ([]byte, error) {
 	if signer == nil {
-		return nil, fault.New(fault.InvalidValue, "Make a key with: aergo key new NAME", "this needs a key, but none was given")
+		return nil, fault.New(fault.InvalidValue, "Make a key with: aergo key new NAME", "this operation needs a key, but none was given")
 	}
 	switch k := signer.Public().(type) {
 	case ed25519.PublicKey:

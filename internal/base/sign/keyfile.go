@@ -63,11 +63,11 @@ func unreadable(file []byte, err error) error {
 	case block == nil && bytes.HasPrefix(file, []byte("ssh-")), block != nil && strings.HasSuffix(block.Type, "PUBLIC KEY"):
 		return errors.New("it is a public key, and only the private key can sign")
 	case block == nil:
-		return errors.New("it is no private key file, as ssh-keygen or openssl writes it")
+		return errors.New("it is not a private key file, as ssh-keygen or openssl writes it")
 	case block.Type == "ENCRYPTED PRIVATE KEY":
 		return errors.New("it is encrypted by openssl. Convert it, then protect it again: openssl pkey -in FILE -out NEW && chmod 600 NEW && ssh-keygen -p -f NEW")
 	}
-	return fmt.Errorf("its key is no ed25519 key in a form that can be read: %w", err)
+	return fmt.Errorf("its key is not an ed25519 key in a form that can be read: %w", err)
 }
 
 // MarshalPrivateKey returns an OpenSSH private key file. It is encrypted unless

@@ -184,7 +184,7 @@ func Sign(signer crypto.Signer, p Purpose, ledger, hash [32]byte) (Signature, er
 		return Signature{}, fault.New(fault.UserPresenceMissing, "Touch the device, and enter its PIN if the account requires it.", "sign %s: %w", p, err)
 	}
 	if err := Verify(s, p, ledger, hash); err != nil {
-		return Signature{}, badAnswer("sign %s: the answer is not a signature by key %s: %w", p, Fingerprint(key), err)
+		return Signature{}, badAnswer("sign %s: the response is not a signature by key %s: %w", p, Fingerprint(key), err)
 	}
 	return s, nil
 }
@@ -192,7 +192,7 @@ func Sign(signer crypto.Signer, p Purpose, ledger, hash [32]byte) (Signature, er
 // badAnswer returns the error for a signer whose answer is not a signature by the
 // requested key.
 func badAnswer(what string, args ...any) error {
-	return fault.New(fault.AgentSignatureInvalid, "The answer was ignored. Restart ssh-agent and add the key again: ssh-add FILE. If this happens again, another program answers in place of ssh-agent.", what, args...)
+	return fault.New(fault.AgentSignatureInvalid, "The response was ignored. Restart ssh-agent and add the key again: ssh-add FILE. If this happens again, another program answers in place of ssh-agent.", what, args...)
 }
 
 // Newer returns an error with the code fault.Newer if the signature has a later scheme, and otherwise nil. No later

@@ -58,7 +58,7 @@ func SignText(signer crypto.Signer, namespace string, text []byte) ([]byte, erro
 		return nil, fmt.Errorf("sign a file: %w", err)
 	}
 	if len(signature) < ed25519.SignatureSize {
-		return nil, badAnswer("sign a file: the answer of key %s has %d bytes", Fingerprint(key), len(signature))
+		return nil, badAnswer("sign a file: the response of key %s has %d bytes", Fingerprint(key), len(signature))
 	}
 	return sshsigFile(public, namespace, signature), nil
 }
@@ -79,13 +79,13 @@ func CheckText(file []byte, namespace string, text, seal []byte) error {
 	}
 	block, _ := pem.Decode(file)
 	if block == nil || block.Type != sshsigPEM {
-		return errors.New("it is no SSH signature")
+		return errors.New("it is not an SSH signature")
 	}
 	data, ok := bytes.CutPrefix(block.Bytes, []byte(sshsigMagic))
 	var w sshsigWire
 	var sig signatureWire
 	if !ok || ssh.Unmarshal(data, &w) != nil || ssh.Unmarshal(w.Signature, &sig) != nil || w.Version != 1 || w.Namespace != namespace || w.Hash != sshsigHash {
-		return errors.New("it is no SSH signature of this kind")
+		return errors.New("it is not an SSH signature of this kind")
 	}
 	for _, s := range by.Signatures {
 		if public, err := sshKey(s.Key); err == nil && bytes.Equal(public.Marshal(), w.Key) {

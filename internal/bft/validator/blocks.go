@@ -67,7 +67,7 @@ func (n *node) awaitBlock(ctx context.Context, set validatorset.Set, id objectst
 		case <-time.After(RoundTime / 10):
 			n.requestBlock(set.Members, id)
 		case <-ctx.Done():
-			return fault.Mark(fmt.Errorf("block %s, which the producers have accepted, has not come", id.Short()), fault.Unreachable, "")
+			return fault.Mark(fmt.Errorf("block %s, which the validators have accepted, has not arrived", id.Short()), fault.Unreachable, "")
 		}
 	}
 }
@@ -161,7 +161,7 @@ func (n *node) propose(ctx context.Context, set validatorset.Set, p simplex.Prop
 func (n *node) checkProposal(ctx context.Context, set validatorset.Set, p simplex.Proposal) error {
 	id, parent := objectstore.Hash(p.Block), objectstore.Hash(p.Parent)
 	if set.HandoverDue(n.ledger.Now().UnixMilli()) { // even a repeated proposal could conflict with the next validator set
-		return errors.New("it comes too late: others were appointed to make the first block")
+		return errors.New("the block comes too late: other validators were appointed to make the first block")
 	}
 	if err := n.awaitBlock(ctx, set, parent); err != nil || id == parent { // a voter needs a repeated block, too
 		return err
@@ -180,7 +180,7 @@ func (n *node) checkProposal(ctx context.Context, set validatorset.Set, p simple
 		err = fmt.Errorf("the proposal has another block, %s", id.Short())
 	}
 	if err == nil && skippedRounds(p) != declaredSkips(b) {
-		err = fmt.Errorf("it says that %d turns were missed before it, not %d", declaredSkips(b), skippedRounds(p))
+		err = fmt.Errorf("it says that %d rounds were missed before it, not %d", declaredSkips(b), skippedRounds(p))
 	}
 	if err == nil {
 		err = n.repo.CheckMerge(ctx, b)

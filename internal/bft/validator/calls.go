@@ -46,7 +46,7 @@ const (
 func (c *callPool) add(from objectstore.Account, on branch.ID, state dd.State, data []byte, refused func(objectstore.Hash) bool, verify func(sqlcontract.Transaction) (sqlcontract.VerifiedTransaction, error)) error {
 	q, err := request.Parse(data)
 	if err != nil || q.Kind != request.Transaction {
-		return errors.Join(err, errors.New("a request that waits is no transaction"))
+		return errors.Join(err, errors.New("a pending request is not a transaction"))
 	}
 	t, quick, err := q.Quick(state)
 	if err != nil || !quick || refused(t.ID()) { // a call with several signers is included only by the validator that stores it

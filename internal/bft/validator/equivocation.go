@@ -10,12 +10,12 @@ import (
 func (n *node) reportEquivocation(set validatorset.Set, evidence validatorset.Equivocation) error {
 	isNew, err := set.StoreEquivocation(n.ledger, evidence)
 	if err != nil {
-		return fmt.Errorf("the proof that a producer has lied: %w", err)
+		return fmt.Errorf("the proof that a validator has equivocated: %w", err)
 	}
 	if !isNew {
 		return nil
 	}
-	n.log(fmt.Errorf("%s has lied: it has signed two ballots that exclude each other, in round %d of epoch %d. It loses its seat when the epoch ends", evidence.By, evidence.Ballots[0].Round, evidence.Ballots[0].Epoch))
+	n.log(fmt.Errorf("%s has equivocated: it has signed two conflicting ballots in round %d of epoch %d. It is removed from the validator set when the epoch ends", evidence.By, evidence.Ballots[0].Round, evidence.Ballots[0].Epoch))
 	data, err := evidence.Encode()
 	if err == nil {
 		n.sendToSet(-1, envelope{Lie: data})

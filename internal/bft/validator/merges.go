@@ -120,7 +120,7 @@ func (n *node) handleMergeRequest(from objectstore.Account, data []byte) error {
 		return nil
 	}
 	if q.Kind != request.Approval {
-		return errors.New("a request that waits is no transaction, merge or approval")
+		return errors.New("a pending request is not a transaction, merge or approval")
 	}
 	a, count := st.Approval(), 0
 	if merged, err := n.hasMerged(a.Approval.Source); merged || err != nil || !st.Ready {
@@ -309,10 +309,10 @@ func (n *node) proposeMerge(ctx context.Context, bc BlockContext, merges []reque
 			return objectstore.Hash{}, nil
 		case late && st.Merging().ByCell:
 			n.slowMerges.Store(0)
-			refusals[st.ID] = fault.New(fault.MergeTooLarge, adviceMergeLess, "the producers cannot compute this merge by cell within their time limit for a block")
+			refusals[st.ID] = fault.New(fault.MergeTooLarge, adviceMergeLess, "the validators cannot compute this consistent merge within their time limit for a block")
 		case late:
 			n.slowMerges.Store(0)
-			refusals[st.ID] = fault.New(fault.MergeTooLarge, "Run its calls again here, or split them: aergo cherry-pick --tx ID", "the producers cannot merge one block of the source within their time limit for a block")
+			refusals[st.ID] = fault.New(fault.MergeTooLarge, "Replay the calls of the source block on this branch, or split them: aergo cherry-pick --tx ID", "the validators cannot merge one block of the source within their time limit for a block")
 		case fault.IsLocalFailure(err):
 			return made, err
 		case fault.Of(err) == nil:
@@ -382,7 +382,7 @@ func CheckSteps(h *branch.History, source, target objectstore.Hash) error {
 	if has, err := h.IsAncestor(id, target); has || err != nil {
 		return err
 	}
-	return fault.New(fault.MergeTooLarge, adviceMergeLess, "several producers merge at most %d blocks at once", maxSteps)
+	return fault.New(fault.MergeTooLarge, adviceMergeLess, "a validator set merges at most %d blocks at once", maxSteps)
 }
 
 // mayShare tells whether other validators may get a block: it is in the branch, was made on it, or is the

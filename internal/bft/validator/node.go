@@ -410,7 +410,7 @@ func (n *node) enterEpoch(ctx context.Context, head branch.Block) error {
 }
 
 func (n *node) staleStateError() error {
-	return fmt.Errorf("this may be an old copy, which lacks what this producer has signed on %s, so he does not vote before the next hour. If the folder was only moved, stop the server, and run: aergo branch restore %[1]s", n.rec.Name)
+	return fmt.Errorf("this folder may be an old copy that lacks votes which this validator has signed on %s, so the validator does not vote before the next hour. If the folder was only moved, stop the server, and run: aergo branch restore %[1]s", n.rec.Name)
 }
 
 // lostNow returns State.Lost for a node that has lost its state now: it may vote only in epochs that begin after this time.
@@ -424,7 +424,7 @@ func (n *node) step(ctx context.Context, in simplex.Input) {
 	in.Now, in.Work = uint64(n.startedAt.Add(time.Since(n.startedMono)).UnixMilli()), len(n.localCalls)+n.calls.len()+n.readyMerges > 0 && !n.set.HandoverDue(n.ledger.Now().UnixMilli())
 	out := n.core.Step(in)
 	if n.signErr != nil { // the core has counted votes that could not be signed
-		n.log(fmt.Errorf("this producer cannot vote: %w", n.signErr))
+		n.log(fmt.Errorf("this validator cannot vote: %w", n.signErr))
 		n.core, n.signErr = nil, nil
 		return
 	}
@@ -436,7 +436,7 @@ func (n *node) step(ctx context.Context, in simplex.Input) {
 		}
 		out.Save.Lost = max(out.Save.Lost, n.lost)
 		if err := n.saveState(*out.Save); err != nil { // never send a ballot that is not saved
-			n.log(fmt.Errorf("saving what this producer signs: %w", err))
+			n.log(fmt.Errorf("saving the votes of this validator: %w", err))
 			n.core = nil
 			return
 		}

@@ -121,7 +121,7 @@ func (r *Registry) Receive(from objectstore.Account, message []byte) error {
 
 // NotValidatorError returns the error for a message from an account that is not a validator of the branch.
 func NotValidatorError() error {
-	return fault.New(fault.PermissionDenied, "Ask the owner to appoint you: aergo branch protect --producers", "you are not one of the producers of this branch")
+	return fault.New(fault.PermissionDenied, "Ask the owner to appoint you: aergo branch protect --producers", "you are not one of the validators of this branch")
 }
 
 // Submit lets the node of a branch store a call, so that callers who come at the same time share the sync of the disk. It returns

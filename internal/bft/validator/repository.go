@@ -87,5 +87,5 @@ var ErrTooLarge = errors.New("the blocks do not fit into a message")
 type MissingSourceError struct{ Source objectstore.Hash }
 
 func (l *MissingSourceError) Error() string {
-	return "the source of the merge, " + l.Source.Short() + ", has not come"
+	return "the source of the merge, " + l.Source.Short() + ", has not arrived"
 }

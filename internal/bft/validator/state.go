@@ -38,7 +38,7 @@ func (n *node) loadState(head branch.Block) (simplex.State, error) {
 	} else if err != nil {
 		return m.State, err
 	} else if err := wire.UnmarshalLimit(data, &m, objectstore.MaxRef); err != nil {
-		return m.State, fmt.Errorf("what this producer has signed: %w", err)
+		return m.State, fmt.Errorf("the saved votes of this validator: %w", err)
 	} else if here, err := n.repo.Place(); err != nil || here == m.Place {
 		return m.State, err
 	}

@@ -111,7 +111,7 @@ func (c *Set) inheritConduct(was Set, declared branch.Conduct) error {
 	return nil
 }
 
-var errBadConduct = errors.New("what a block says of its producers' conduct does not follow from the blocks before it")
+var errBadConduct = errors.New("a block's record of validator conduct does not follow from the blocks before it")
 
 // assignMembers fills Members and Standbys from the result of order.
 func (c *Set) assignMembers() {
@@ -154,7 +154,7 @@ func (c Set) Conduct(parent branch.Header, round, missed uint64, evidence []byte
 		proposed = parent.Round
 	}
 	if missed >= round || round-missed-1 < proposed {
-		return nil, fmt.Errorf("%d turns cannot have been missed between the rounds %d and %d", missed, proposed, round)
+		return nil, fmt.Errorf("%d rounds cannot have been missed between the rounds %d and %d", missed, proposed, round)
 	}
 	is := branch.Conduct{Missed: missed, Lie: evidence, Seats: c.conduct.Seats, Liars: slices.Clone(c.conduct.Liars)}
 	late, order := make([]byte, len(c.appointed)), c.order()

@@ -26,7 +26,7 @@ const maxEvidence = branch.MaxHeader / 2
 func (l Equivocation) Encode() ([]byte, error) {
 	data, err := wire.Marshal(l)
 	if err == nil && len(data) > maxEvidence {
-		err = fmt.Errorf("a proof of a lie has %d bytes, more than %d", len(data), maxEvidence)
+		err = fmt.Errorf("a proof of equivocation has %d bytes, more than %d", len(data), maxEvidence)
 	}
 	return data, err
 }
@@ -34,7 +34,7 @@ func (l Equivocation) Encode() ([]byte, error) {
 // DecodeEquivocation reads a proof. CheckEquivocation verifies it.
 func DecodeEquivocation(data []byte) (l Equivocation, err error) {
 	if err = wire.UnmarshalLimit(data, &l, maxEvidence); err != nil {
-		err = fmt.Errorf("the proof of a lie: %w", err)
+		err = fmt.Errorf("the proof of equivocation: %w", err)
 	}
 	return l, err
 }
@@ -43,7 +43,7 @@ func DecodeEquivocation(data []byte) (l Equivocation, err error) {
 // ballots must be signed with its current keys.
 func (c Set) CheckEquivocation(l Equivocation) error {
 	if !slices.Contains(c.appointed, l.By) || slices.Contains(c.Equivocators, l.By) {
-		return fmt.Errorf("%s is no producer any more, or is known to lie", l.By)
+		return fmt.Errorf("%s is no longer a validator, or is already known to have equivocated", l.By)
 	}
 	if !simplex.Contradict(l.Ballots[0], l.Ballots[1]) {
 		return errors.New("the two ballots do not contradict each other")

@@ -27,7 +27,7 @@ func CheckCanFinalize(l *ledger.Ledger, name string) error {
 	if active, err := Active(l, rec.ID); err != nil || active {
 		return err
 	}
-	return fault.New(fault.UnknownFlag, "Call without waiting for a final block: the answer then comes when the producer has stored the block. To make blocks final, let several producers agree: aergo branch protect "+string(rec.Name)+" --producers A,B,C,D",
+	return fault.New(fault.UnknownFlag, "Call without waiting for a final block: the response then comes when the producer has stored the block. To make blocks final, give the branch a BFT validator set: aergo branch protect "+string(rec.Name)+" --producers A,B,C,D",
 		"no block of %s is ever final, because its single producer could replace the blocks", rec.Name)
 }
 
@@ -80,7 +80,7 @@ func CheckFinal(l *ledger.Ledger, b branch.Block) error {
 	if final, err := IsFinal(l, b.Branch, b.ID); err != nil || final {
 		return err
 	}
-	return fault.New(fault.NotFinal, "Name a block that is final. The head of a branch always is.", "block %s is not final: no quorum of its producers has signed it", b.ID.Short())
+	return fault.New(fault.NotFinal, "Name a block that is final. The head of a branch always is.", "block %s is not final: no quorum of its validators has signed it", b.ID.Short())
 }
 
 // CheckMerge calls CheckFinal for each block that a merge of source into target would bring.

@@ -322,7 +322,7 @@ func (c Set) VerifyBallot(place int, b simplex.Ballot, seal []byte) bool {
 // VerifyCertificate checks the certificate of a final block.
 func (c Set) VerifyCertificate(block objectstore.Hash, x simplex.Certificate) error {
 	if x.Kind != simplex.Final || x.Epoch != c.Epoch || objectstore.Hash(x.Block) != block || !x.Verify(c.Set, c.VerifyBallot) {
-		return fault.New(fault.HeadMovedExternally, "Fetch from another copy.", "block %s is not final, because too few of its producers have signed it", block.Short())
+		return fault.New(fault.HeadMovedExternally, "Fetch from another replica.", "block %s is not final, because too few of its validators have signed it", block.Short())
 	}
 	return nil
 }
@@ -331,7 +331,7 @@ func (c Set) VerifyCertificate(block objectstore.Hash, x simplex.Certificate) er
 // correct. If the block has evidence of equivocation, CheckRound returns the equivocator.
 func (c Set) CheckRound(b, parent branch.Header) (equivocator objectstore.Account, err error) {
 	if b.Epoch != c.Epoch || b.Round == 0 || b.Producer != c.Members[c.Leader(b.Round)] {
-		return "", fault.New(fault.NotProducer, "Fetch from another copy.", "round %d of epoch %d does not belong to %s, and the present epoch is %d", b.Round, b.Epoch, b.Producer, c.Epoch)
+		return "", fault.New(fault.NotProducer, "Fetch from another replica.", "round %d of epoch %d does not belong to %s, and the present epoch is %d", b.Round, b.Epoch, b.Producer, c.Epoch)
 	}
 	if parent.Branch == b.Branch && parent.Epoch == b.Epoch && parent.Round >= b.Round {
 		return "", fmt.Errorf("its round %d is not after its parent's, %d", b.Round, parent.Round)

@@ -148,7 +148,7 @@ func (s *Source) checkVariable(t Token, x string) error {
 	case strings.Contains(x, "("):
 		return s.Fail(CodeSyntax, t.Start, "put a blank before the parenthesis", "SQLite would read %s as one parameter", x)
 	case strings.Contains(x, ":") && x[1:] != strings.ReplaceAll(x[1:], ":", ""):
-		return s.Fail(CodeSyntax, t.Start, "", "%s has a colon too many", x)
+		return s.Fail(CodeSyntax, t.Start, "", "%s has one colon too many", x)
 	case strings.Contains(x, "$"):
 		return s.Fail(CodeSyntax, t.Start, "write a column of a FOR row as :row.column", "the name %s has a $", x)
 	}

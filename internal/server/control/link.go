@@ -164,7 +164,7 @@ func serve(ctx context.Context, c net.Conn, version string, run Runner) {
 }
 
 // ErrNobody means that a daemon stopped before it began to run the command.
-var ErrNobody = errors.New("nobody serves this repository any more")
+var ErrNobody = errors.New("aergo serve no longer runs for this repository")
 
 // SlowAfter is how long a command waits silently before it tells the user the reason.
 const SlowAfter = 3 * time.Second

@@ -31,7 +31,7 @@ type Socket struct {
 func Listen(dir string) (*Socket, error) {
 	lock, err := vfs.Default.Lock(filepath.Join(dir, lockFile))
 	if err != nil {
-		return nil, fault.New(fault.LedgerLocked, "To end it: kill its process. aergo serve can serve one repository only once.", "another aergo serve has this repository: %w", err)
+		return nil, fault.New(fault.LedgerLocked, "To end it: kill its process. aergo serve can serve one repository only once.", "another aergo serve is serving this repository: %w", err)
 	}
 	path := filepath.Join(dir, socketFile)
 	_ = os.Remove(path) // a killed daemon may have left its socket file

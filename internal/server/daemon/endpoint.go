@@ -39,7 +39,7 @@ func PlaceOf(dir string) string {
 func (s *server) listen() (err error) {
 	set := s.Settings.Serve
 	if (set.Certificate == "") != (set.Key == "") {
-		return fault.New(fault.InvalidArgument, "aergo serve --tls-cert FILE --tls-key FILE", "--tls-cert and --tls-key belong together")
+		return fault.New(fault.InvalidArgument, "aergo serve --tls-cert FILE --tls-key FILE", "--tls-cert and --tls-key must be given together")
 	}
 	if set.Listen == "off" {
 		return nil
@@ -124,7 +124,7 @@ func Curl(dir string, set Settings) (line string, err error) {
 		return "", nil
 	}
 	if s.tcp, err = net.ResolveTCPAddr("tcp", listen); err != nil {
-		return "", fault.New(fault.InvalidArgument, "aergo config serve.listen :7070", "the server cannot answer at %s: %w", listen, err)
+		return "", fault.New(fault.InvalidArgument, "aergo config serve.listen :7070", "the server cannot listen at %s: %w", listen, err)
 	}
 	if s.tcp.IP == nil {
 		s.tcp.IP = net.IPv6unspecified

@@ -198,7 +198,7 @@ func (f *Follower) wanted() (map[string]Remote, error) {
 // addressOf gives the address of a peer with the pin of its key.
 func addressOf(p dd.Peer, r *repo.Repository) (at sync.Address, err error) {
 	if len(p.Addresses) == 0 {
-		return at, fault.New(fault.NoSuchEntry, "", "peer %s has no address, so this copy cannot connect to it", p.Name)
+		return at, fault.New(fault.NoSuchEntry, "", "peer %s has no address, so this replica cannot connect to it", p.Name)
 	}
 	if at, err = sync.ParseAddress(p.Addresses[0]); err != nil {
 		return at, err
@@ -234,7 +234,7 @@ func (f *Follower) logChanges(name string, did repo.Pushed) {
 		case !answer.Block.IsZero() && answer.Receipt.Status != sqlcontract.StatusOK:
 			f.log.Warn("a call failed", "call", answer.Summary.Text, "error", sqlcontract.Explain(answer.Receipt), "block", answer.Block.Short())
 		case answer.Ahead != nil:
-			f.log.Warn("the answer to a call changed", "call", answer.Summary.Text, "answer", human.DiffersText(jsonview.DiffersOf(*answer.Ahead, answer.Receipt.Said)), "block", answer.Block.Short())
+			f.log.Warn("the result of a call changed", "call", answer.Summary.Text, "answer", human.DiffersText(jsonview.DiffersOf(*answer.Ahead, answer.Receipt.Said)), "block", answer.Block.Short())
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 // retryEvery is how often a server repeats rare background work that has failed.
 const retryEvery = time.Minute
 
-const sqlTask = "answering at the SQL port"
+const sqlTask = "serving the SQL port"
 
 // healthOf returns the health check of a server: the ledger or host is usable, and no background work fails.
 func (s *server) healthOf(what service) func() error {

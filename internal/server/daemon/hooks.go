@@ -228,7 +228,7 @@ func (l *hookLedger) requests(ctx context.Context, h hook.Hook, id string, calls
 	for i, text := range calls {
 		line, err := printedCall(text)
 		if err != nil {
-			return t, nil, fmt.Errorf("%s printed a line that is no call: %.300s: %w", h.Program[0], text, err)
+			return t, nil, fmt.Errorf("%s printed a line that is not a call: %.300s: %w", h.Program[0], text, err)
 		}
 		contract, action, _ := strings.Cut(line.Call, ".")
 		if err := t.May(contract, action); err != nil {

@@ -90,7 +90,7 @@ func (m hostService) reload(ctx context.Context, s *server) {
 		set, err := readHost(m.root)
 		switch {
 		case err != nil:
-			err = fmt.Errorf("the old settings stay in force: %w", err)
+			err = fmt.Errorf("the old settings stay in effect: %w", err)
 		case !reflect.DeepEqual(set.Tenants, m.set):
 			m.Set(set.Tenants)
 			m.set = set.Tenants

@@ -19,9 +19,9 @@ type HostSettings struct {
 }
 
 // hostConfig is the file of a new host.
-const hostConfig = `# [accounts] and [quota] count as soon as this file is saved, [serve] when the server starts again.
+const hostConfig = `# [accounts] and [quota] take effect as soon as this file is saved, [serve] when the server starts again.
 
-[accounts] # who may store ledgers here, each in the folder of his name
+[accounts] # who may store ledgers here, each in a folder with the account's name
 # acme = "ag1..."
 
 [quota] # what the ledgers of one owner may use together; 0: no limit

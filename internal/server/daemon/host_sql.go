@@ -88,7 +88,7 @@ func (h *hostedDatabase) User(name string) (u pgwire.User, ok bool, err error) {
 	}
 	h.key = p.Key
 	return pgwire.User{Login: p.Login, Key: keys.Public(p.Key), May: func(string, string) error {
-		return fault.New(fault.NotProducer, "Write in your own copy, and then: aergo push. For a database that psql can write: aergo serve --sql ADDR", "a host of many ledgers has no key, so psql can only read here")
+		return fault.New(fault.NotProducer, "Write in your own replica, and then: aergo push. For a database that psql can write: aergo serve --sql ADDR", "this server hosts many ledgers and has no key to sign writes, so psql can only read here")
 	}}, err == nil, err
 }
 

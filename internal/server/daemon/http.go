@@ -58,7 +58,7 @@ func (w *httpServer) Serve(l net.Listener) error {
 		l = tls.NewListener(l, w.TLS)
 	}
 	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-		return fmt.Errorf("answering at %s: %w", l.Addr(), err)
+		return fmt.Errorf("serving HTTP at %s: %w", l.Addr(), err)
 	}
 	return nil
 }

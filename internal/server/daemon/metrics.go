@@ -25,7 +25,7 @@ type metrics struct {
 func newMetrics() *metrics {
 	m := &metrics{
 		registry: prometheus.NewRegistry(),
-		requests: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "aergo_request_seconds", Help: "Time to answer requests of other machines.", Buckets: buckets}, []string{"status"}),
+		requests: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "aergo_request_seconds", Help: "Time to respond to requests from other machines.", Buckets: buckets}, []string{"status"}),
 		sent:     prometheus.NewCounter(prometheus.CounterOpts{Name: "aergo_sent_bytes_total", Help: "Bytes sent to other machines."}),
 		commands: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "aergo_command_seconds", Help: "Time to run commands of this machine.", Buckets: buckets}, []string{"status"}),
 	}

@@ -46,7 +46,7 @@ func WriteRemotes(dir string, list []Remote) error {
 		text += r.Name + " " + r.Address + "\n"
 	}
 	if err := atomicfile.Replace(metadir.Path(dir, "remotes"), []byte(text), 0o644); err != nil {
-		return fmt.Errorf("noting where the copies are: %w", err)
+		return fmt.Errorf("recording the state of the replicas: %w", err)
 	}
 	return nil
 }

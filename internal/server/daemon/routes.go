@@ -89,7 +89,7 @@ func (s *server) syncOptions() sync.Options {
 
 // logFailure logs an internal error of a request.
 func (s *server) logFailure(place string, err error) {
-	s.Log.Error("an answer was cut", "place", place, "error", err)
+	s.Log.Error("a response was cut off", "place", place, "error", err)
 }
 
 // handshake returns the key for which the replication protocol has given a request its token, or nil.

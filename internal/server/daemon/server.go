@@ -60,7 +60,7 @@ type service interface {
 }
 
 // errStuck ends a server so that it opens its ledger again.
-var errStuck = errors.New("a write has failed, or the full disk has room again")
+var errStuck = errors.New("a write has failed, or the full disk has free space again")
 
 func newServer(dir string, c Config) *server {
 	c.Settings.Serve.Listen = cmp.Or(c.Settings.Serve.Listen, defaultListen)

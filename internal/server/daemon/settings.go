@@ -40,15 +40,15 @@ type Setting struct {
 // List are the settings of aergo serve, in the order of the file.
 func (s *Settings) List() []Setting {
 	return []Setting{
-		{"listen", &s.Serve.Listen, "where to answer other machines; off: only commands of this machine"},
+		{"listen", &s.Serve.Listen, "address to listen on for other machines; off: accept only commands from this machine"},
 		{"address", &s.Serve.Address, "how others reach this server: HOST:PORT, or https://HOST of a proxy"},
 		{"tls-cert", &s.Serve.Certificate, "certificate from a known authority, with its chain"},
 		{"tls-key", &s.Serve.Key, "private key of tls-cert"},
-		{"sql", &s.Serve.SQL, "where to answer psql, dashboards and other tools for PostgreSQL"},
+		{"sql", &s.Serve.SQL, "address to listen on for psql, dashboards and other tools for PostgreSQL"},
 		{"metrics", &s.Serve.Metrics, "where Prometheus finds /metrics"},
-		{"gossip-key", &s.Serve.GossipKey, "your machines with the same keys in this file find each other"},
-		{"join", &s.Serve.Join, "some of these machines: HOST,HOST"},
-		{"gossip", &s.Serve.Gossip, "how these machines reach this one: :PORT or HOST:PORT"},
+		{"gossip-key", &s.Serve.GossipKey, "file of gossip keys; servers that share a key discover each other"},
+		{"join", &s.Serve.Join, "servers to contact first for gossip: HOST,HOST"},
+		{"gossip", &s.Serve.Gossip, "gossip address of this server: :PORT or HOST:PORT"},
 	}
 }
 

@@ -23,7 +23,7 @@ func (s *server) openSSO(r *repo.Repository, producer crypto.Signer) (*sso.Provi
 	if s.web != nil {
 		o.URL = s.url()
 	}
-	if err := readConfig(path, "docs/how-to/log-in-with-the-companys-account.md has an example.", &o.Config); err != nil {
+	if err := readConfig(path, "docs/how-to/share-rights.md has an example.", &o.Config); err != nil {
 		return nil, err
 	}
 	if o.Secret != "" && !filepath.IsAbs(o.Secret) {

@@ -37,7 +37,7 @@ const maxQueued = 64
 func (o ledgerService) runValidator(ctx context.Context, key crypto.Signer, log *slog.Logger) {
 	v := newValidatorTransport(ctx, o.Repository, key, log)
 	defer v.ended.Wait()
-	o.Node(key).RunValidator(ctx, v.send, func(err error) { log.Warn("the producers of a branch", "error", err) })
+	o.Node(key).RunValidator(ctx, v.send, func(err error) { log.Warn("the validators of a branch", "error", err) })
 }
 
 func newValidatorTransport(ctx context.Context, r *repo.Repository, key crypto.Signer, log *slog.Logger) *validatorTransport {
@@ -78,11 +78,11 @@ func (v *validatorTransport) deliver(to objectstore.Account, line chan []byte) {
 			cancel()
 		}
 		if err != nil && !silent && v.ctx.Err() == nil {
-			next := "It is told again what it misses."
+			next := "The messages that this validator misses are sent again."
 			if f := fault.Of(err); f != nil { // else the connection broke
 				next = f.Next
 			}
-			v.log.Warn("a producer does not answer", "account", to, "error", err, "next", next)
+			v.log.Warn("a validator does not answer", "account", to, "error", err, "next", next)
 		}
 		if silent = err != nil; silent && client != nil {
 			client.Close()
@@ -102,7 +102,7 @@ func (v *validatorTransport) connect(to objectstore.Account, client **sync.Clien
 	}
 	i := slices.IndexFunc(peers, func(p dd.Peer) bool { return p.Account == to })
 	if i < 0 {
-		return fault.New(fault.NoSuchEntry, "An admin can add the address: aergo peers add NAME WHO https://HOST:PORT/PATH", "the directory has no address for this producer")
+		return fault.New(fault.NoSuchEntry, "An admin can add the address: aergo peers add NAME WHO https://HOST:PORT/PATH", "the directory has no address for this validator")
 	}
 	at, err := addressOf(peers[i], v.repo)
 	if err == nil {

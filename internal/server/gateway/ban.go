@@ -25,7 +25,7 @@ func Banned(dir string) (list []objectstore.Account, err error) {
 	}
 	data, err := atomicfile.Read(bannedFile(dir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("reading who is banned: %w", err)
+		return nil, fmt.Errorf("reading the list of banned accounts: %w", err)
 	}
 	for who := range strings.FieldsSeq(string(data)) {
 		list = append(list, objectstore.Account(who))
@@ -40,7 +40,7 @@ func Ban(dir string, list []objectstore.Account) error {
 		text.WriteString(string(who) + "\n")
 	}
 	if err := atomicfile.Replace(bannedFile(dir), []byte(text.String()), 0o644); err != nil {
-		return fmt.Errorf("noting who is banned: %w", err)
+		return fmt.Errorf("saving the list of banned accounts: %w", err)
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func (s *Session) Submit(ctx context.Context, list []request.Request, promised f
 		return nil, sync.Denied()
 	}
 	if len(list) > maxRequests {
-		return nil, fault.New(fault.InvalidArgument, "Send them in several parts.", "%d requests came together, and the limit is %d", len(list), maxRequests)
+		return nil, fault.New(fault.InvalidArgument, "Send them in several parts.", "%d requests were sent at once, and the limit is %d", len(list), maxRequests)
 	}
 	if s.Account == "" {
 		if err := CheckBan(s.Dir(), slicesx.Map(list, request.Request.Account)...); err != nil {
@@ -75,7 +75,7 @@ func (s *Session) Commit(ctx context.Context, call repo.Call) (repo.Result, erro
 		return repo.Result{}, a.Err
 	case a.Waiting:
 		return repo.Result{}, fault.New(fault.OutcomeUnknown, "Do not repeat the write before you have read whether it was applied.",
-			"the producer has not answered in time, so the outcome is unknown: transaction %s is stored, and may still be applied", id)
+			"the producer has not responded in time, so the outcome is unknown: transaction %s is stored, and may still be applied", id)
 	case a.Receipt.Status != sqlcontract.StatusOK:
 		return a.Result, fault.New(a.Receipt.Code, "No row changed. The ledger records the attempt: aergo show "+id, "%s", sqlcontract.Explain(a.Receipt))
 	}

@@ -57,10 +57,10 @@ type headStatement struct {
 }
 
 func invalid(what string, args ...any) error {
-	next := "Clone the ledger again, from somebody else."
+	next := "Clone the ledger again, from another source."
 	for _, a := range args {
 		if err, ok := a.(error); ok && errors.Is(err, plumbing.ErrObjectNotFound) {
-			next = "A clone needs everything. If it is a shallow one: git fetch --unshallow. Else run git clone again, without --filter."
+			next = "The Git clone must be complete. If it is a shallow one: git fetch --unshallow. Otherwise run git clone again, without --filter."
 		}
 	}
 	return fault.New(fault.VerificationFailed, next, what, args...)
@@ -183,7 +183,7 @@ func (c *Clone) commit(id plumbing.Hash, seen map[plumbing.Hash]bool) ([]plumbin
 		tree, err = tree.Tree("ledger")
 	}
 	if err != nil {
-		return nil, invalid("it has no folder ledger, so it is no block of a ledger: %w", err)
+		return nil, invalid("it has no folder ledger, so it is not a block of a ledger: %w", err)
 	}
 	b, files, err := c.block(tree)
 	if err != nil {

@@ -171,7 +171,7 @@ func (g *Projection) Push(ctx context.Context, r *repo.Repository, key crypto.Si
 		if u := (*url.Error)(nil); errors.As(err, &u) { // its text has the address, with a token in it
 			err = u.Err
 		}
-		return fault.New(fault.Unreachable, "Check the address and your rights with git ls-remote.", "the git host did not take the commits: %w", err)
+		return fault.New(fault.Unreachable, "Check the address and your rights with git ls-remote.", "the git host did not accept the commits: %w", err)
 	}
 	at, err := transport.NewEndpoint(to)
 	if err != nil {
@@ -201,8 +201,8 @@ func (g *Projection) Push(ctx context.Context, r *repo.Repository, key crypto.Si
 		return m, err
 	}
 	if m.Anew && !force {
-		return m, fault.New(fault.StateConflict, "If another copy of the ledger has sent them: aergo fetch. If something was erased since: aergo git push --force. Else name an empty repository.",
-			"the git host has branches or tags that this copy of the ledger does not have, and they would be lost")
+		return m, fault.New(fault.StateConflict, "If another replica of the ledger has sent them: aergo fetch. If something was erased since: aergo git push --force. Otherwise name an empty repository.",
+			"the git host has branches or tags that this replica of the ledger does not have, and they would be lost")
 	}
 	q := packp.NewReferenceUpdateRequestFromCapabilities(there.Capabilities)
 	update := func(name string, id ID) {

@@ -28,7 +28,7 @@ func (id ID) String() string { return hex.EncodeToString(id[:]) }
 
 func parseID(text string) (id ID, err error) {
 	if len(text) != 2*len(id) {
-		return id, fmt.Errorf("%q is no id of a git object", text)
+		return id, fmt.Errorf("%q is not the id of a git object", text)
 	}
 	_, err = hex.Decode(id[:], []byte(text))
 	return id, err

@@ -121,7 +121,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "no-store")
 	asked := r.URL.Query().Get("service")
 	if service == "/git-receive-pack" || asked == "git-receive-pack" {
-		writeError(w, asked, errors.New("a ledger takes no commits. To call an action: aergo call. To send blocks: aergo push"))
+		writeError(w, asked, errors.New("a ledger does not accept Git commits. To call an action: aergo call. To send blocks: aergo push"))
 		return
 	}
 	slot, err := s.gateway.Acquire(r.Context(), fairshare.Sender(r))
@@ -319,7 +319,7 @@ func readRequest(body io.Reader, second bool) (q request, err error) {
 			return q, errors.New("this server can shorten a history only by --depth")
 		case "filter":
 			if q.filter = rest; rest != "blob:none" && rest != "tree:0" {
-				return q, errors.New("this server knows the filters blob:none and tree:0")
+				return q, errors.New("this server supports only the filters blob:none and tree:0")
 			}
 		case "thin-pack":
 			q.thin = true

@@ -17,7 +17,7 @@ func (l *List) learn(n *memberlist.Node) {
 	}
 	m, err := decodeMember(n.Name, n.Addr, n.Meta)
 	if err != nil {
-		l.warnOnce(n.Name, "a machine cannot be understood; it may have a newer version of this program", "address", n.Address(), "error", err)
+		l.warnOnce(n.Name, "a gossip message of another machine cannot be read; it may have a newer version of this program", "address", n.Address(), "error", err)
 		return
 	}
 	l.mu.Lock()

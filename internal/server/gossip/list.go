@@ -246,7 +246,7 @@ func (l *List) tryJoin(ctx context.Context, m *memberlist.Memberlist, at string,
 	case strings.Contains(err.Error(), "no installed keys"): // the text of memberlist, from here or from there
 		l.warnOnce(at, "a machine has another gossip key: copy the file of the keys from there", "machine", at)
 	default:
-		l.warnOnce(at, "a machine cannot be reached; it is tried again and again", "machine", at, "error", err)
+		l.warnOnce(at, "a machine cannot be reached; this server keeps retrying", "machine", at, "error", err)
 	}
 }
 
@@ -324,7 +324,7 @@ func (l *List) Leave() {
 		return
 	}
 	if err := l.m.Leave(leaveTimeout); err != nil {
-		l.o.Log.Debug("the other machines may notice the end of this one late", "error", err)
+		l.o.Log.Debug("the other machines may notice late that this server has stopped", "error", err)
 	}
 	_ = l.m.Shutdown()
 	l.m = nil

@@ -38,7 +38,7 @@ func (a metadata) encode() ([]byte, error) {
 
 func decode(data []byte) (a metadata, err error) {
 	if len(data) > maxMetadata {
-		return a, fmt.Errorf("%d bytes about a machine are too many", len(data))
+		return a, fmt.Errorf("the gossip metadata of a machine is too large: %d bytes", len(data))
 	}
 	if err := wire.Unmarshal(data, &a); err != nil {
 		return a, err

@@ -133,7 +133,7 @@ type stream struct {
 // Read implements io.Reader.
 func (s *stream) Read(p []byte) (int, error) {
 	if s.left <= 0 {
-		return 0, fmt.Errorf("%s sends too much", s.RemoteAddr())
+		return 0, fmt.Errorf("%s sends too much data", s.RemoteAddr())
 	}
 	n, err := s.Conn.Read(p[:min(len(p), s.left)])
 	s.left -= n

@@ -131,7 +131,7 @@ func (f *follower) run(ctx context.Context) {
 }
 
 // errDeferred stops following after a failed message was queued for a retry.
-var errDeferred = errors.New("a message is tried again later")
+var errDeferred = errors.New("a delivery failed and will be retried")
 
 // deliverNew delivers new messages until one fails. It returns nil when a retry is due.
 func (f *follower) deliverNew(ctx context.Context, due time.Time) error {
@@ -241,7 +241,7 @@ func (f *follower) retryOne(ctx context.Context, number int) (next time.Time) {
 	x.begin(f.hook)
 	keep := func() {
 		if err := f.failed.put(number, x); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			f.log.Error("a failed event is not stored", "error", err)
+			f.log.Error("a failed event could not be stored", "error", err)
 		}
 	}
 	err := f.redeliver(ctx, &x, keep)

@@ -136,7 +136,7 @@ func Get(dir, name string) (Hook, error) {
 	}
 	i := slices.IndexFunc(list, func(h Hook) bool { return h.Name == name })
 	if i < 0 {
-		return Hook{}, fault.New(fault.NoRemote, "aergo on lists them.", "there is no hook %q", name)
+		return Hook{}, fault.New(fault.NoRemote, "aergo on lists the hooks.", "there is no hook %q", name)
 	}
 	return list[i], nil
 }

@@ -27,7 +27,7 @@ func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMe
 		}
 		places = []chan struct{}{s.moduleSlots, sandboxes}
 	} else if s.Strangers {
-		return nil, "", fmt.Errorf("%s does not run, because a host of many ledgers runs only WebAssembly modules", h.Program[0])
+		return nil, "", fmt.Errorf("%s does not run, because a server that hosts many ledgers runs only WebAssembly modules", h.Program[0])
 	}
 	for _, p := range places {
 		select {
@@ -89,7 +89,7 @@ func (s *Runner) run(ctx context.Context, h Hook, m Message) (calls []json.RawMe
 	case errors.As(err, &status):
 		err = fmt.Errorf("%s ended with %s", h.Program[0], status)
 	case unread != nil: // perhaps not all calls have come
-		err = fmt.Errorf("%s has left a program that keeps its output open", h.Program[0])
+		err = fmt.Errorf("%s has left a child process that keeps its output open", h.Program[0])
 	default:
 		err = nil // it has not read all of the message
 	}

@@ -28,7 +28,7 @@ func TestPrograms(t *testing.T) {
 		{`yes '{}'`, "sh was stopped, because it printed more than 1000 calls", ""},
 		{`echo y >&2; touch began; yes >&2`, "sh was stopped, because it ran longer than 1s", "y"},
 		{`(sleep 100; touch late) & echo '{"call": "a.b"}'`, "1 calls", ""},
-		{`setsid sh -c 'touch up; while test -e up; do sleep 1; done' & until test -e up; do sleep 0.1; done; echo '{"call": "a.b"}'`, "sh has left a program that keeps its output open", ""},
+		{`setsid sh -c 'touch up; while test -e up; do sleep 1; done' & until test -e up; do sleep 0.1; done; echo '{"call": "a.b"}'`, "sh has left a child process that keeps its output open", ""},
 		{`printf '\357\273\277{"call": "a.b"}\r\n  {"call": "c.d"}\n  {"said": 1}'`, "2 calls", `{"said"`},
 		{`kill -9 $$`, "sh ended with signal: killed", ""},
 	} {

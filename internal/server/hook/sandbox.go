@@ -175,7 +175,7 @@ func (s *sandbox) fetch(ctx context.Context, m api.Module, address, addressSize,
 				return data
 			}
 		}
-		s.stop("it gave fetch a place outside of its memory")
+		s.stop("it gave fetch an address outside of its memory")
 		return nil
 	}
 	if s.fetches++; s.fetches > maxFetches || addressSize+bodySize > maxOutput {

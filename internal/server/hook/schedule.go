@@ -61,8 +61,8 @@ func ParseSchedule(text string) (Schedule, error) {
 }
 
 var (
-	errNoTimes = errors.New("they need five fields: minute, hour, day, month, weekday")
-	errEvery   = errors.New("@every begins anew on each host")
+	errNoTimes = errors.New("a schedule needs five fields: minute, hour, day, month, weekday")
+	errEvery   = errors.New("@every is not supported, because its interval would restart on each host")
 	errNever   = errors.New("there is no such day")
 )
 

@@ -39,7 +39,7 @@ func (j Job) allowed(r *repo.Repository) error {
 			return nil
 		}
 	}
-	return fault.New(fault.NotProducer, "The owner of the ledger runs: aergo node use URL", "only an admin of a ledger can give it to nodes, and %s is not one", j.Client)
+	return fault.New(fault.NotProducer, "The owner of the ledger runs: aergo node use URL", "only an admin of a ledger can assign it to nodes, and %s is not one", j.Client)
 }
 
 // MayOffer fails if the nodes would refuse a job for a ledger from the client's key, or if another client has offered the ledger.

@@ -182,7 +182,7 @@ func (n *Node) reconcile(ctx context.Context, online bool) {
 		err := n.runJob(ctx, j, rank, h, online)
 		if err != nil && err.Error() != h.lastError && ctx.Err() == nil {
 			h.lastError = err.Error()
-			n.Log.Warn("a job is not done", "ledger", j.Ledger.Short(), "error", err)
+			n.Log.Warn("a job of this node has failed", "ledger", j.Ledger.Short(), "error", err)
 		}
 	}
 	var undeleted error
@@ -220,7 +220,7 @@ func (n *Node) release(id objectstore.Hash, h *replica) error {
 	if err := n.Host.Remove(placeOf(id)); err != nil {
 		return err
 	}
-	n.Log.Info("deleted, because other nodes have the job", "ledger", id.Short())
+	n.Log.Info("a ledger was deleted here, because other nodes store it", "ledger", id.Short())
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.replicas, id)

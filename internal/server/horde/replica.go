@@ -250,7 +250,7 @@ func (n *Node) takeOver(ctx context.Context, r *repo.Repository, j Job) error {
 		agreed = agreed || err == nil
 	}
 	if !agreed {
-		return errors.New("not taking over, because no other node confirms that the producer is silent")
+		return errors.New("not taking over, because no other node confirms that the producer is unreachable")
 	}
 	var list []dd.Change
 	if list, _, _, err = change.TakeOver(r.Ledger(), "main", n.account); err != nil {

@@ -39,12 +39,12 @@ func limitClient(ctx huma.Context, next func(huma.Context)) {
 		if c.client.Signer == nil {
 			err = &problem{status: http.StatusUnauthorized, Code: fault.PermissionDenied, What: "only a token can call without a signature", Next: "Sign the call yourself, or ask the person who runs the server for a token: aergo token new NAME"}
 		} else if strings.HasPrefix(op.OperationID, "preview") && c.client.May("*", "*") != nil { // the owner's key signs what it deploys
-			err = fault.New(fault.PermissionDenied, "Use the token that aergo db preview shows.", "only the token for previews can make or change one")
+			err = fault.New(fault.PermissionDenied, "Use the token that aergo db preview shows.", "only the token for previews can make or change a preview")
 		}
 	case "events": // A stream takes a slot for each block.
 		var ok bool
 		if leave, ok = c.streams.Acquire(c.sender); !ok {
-			err = busy("you have as many streams as the server can give you")
+			err = busy("you have reached the server's limit of open streams")
 		}
 	default:
 		waits, cancel := context.WithTimeout(ctx.Context(), listTimeout)
@@ -94,7 +94,7 @@ func (b *limitedBody) Read(p []byte) (n int, err error) {
 	}
 	var refused *problem
 	if max(came+int64(n), b.announced) > b.limit {
-		refused = &problem{status: http.StatusRequestEntityTooLarge, Code: fault.InvalidArgument, What: fmt.Sprintf("you send more than %d MB", b.limit>>20), Next: "Send it in several parts. " + seeReference}
+		refused = &problem{status: http.StatusRequestEntityTooLarge, Code: fault.InvalidArgument, What: fmt.Sprintf("the request is larger than %d MB", b.limit>>20), Next: "Send it in several parts. " + seeReference}
 	} else if !b.c.memory.Hold(b.c.sender, n*b.memoryFactor) {
 		refused = b.c.problem(busy("the server has too little free memory for your request"))
 	}

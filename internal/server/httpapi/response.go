@@ -30,7 +30,7 @@ func (c *call) writeRecord(to huma.Context, out any) {
 	text, err := jsonview.Line(out)
 	if err != nil {
 		_, w := humago.Unwrap(to)
-		writeError(w, c.problem(fmt.Errorf("writing an answer: %w", err)))
+		writeError(w, c.problem(fmt.Errorf("writing a response: %w", err)))
 		return
 	}
 	if c.notModified(to, text) {

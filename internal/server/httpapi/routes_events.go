@@ -32,7 +32,7 @@ func eventRoutes(api huma.API) {
 	}) (*huma.StreamResponse, error) {
 		c := callFrom(ctx)
 		if c.Done != nil {
-			return nil, c.problem(fault.New(fault.InvalidArgument, "Poll /log instead. Send the header If-None-Match, so that the answer is empty when nothing is new.", "a host of many ledgers has no streams"))
+			return nil, c.problem(fault.New(fault.InvalidArgument, "Poll /log instead. Send the header If-None-Match, so that the response is empty when nothing is new.", "a server that hosts many ledgers has no event streams"))
 		}
 		since := cmp.Or(in.Last, in.Since)
 		var after objectstore.Hash

@@ -65,7 +65,7 @@ func (c *session) branches(w wordList, args []any) (*result, error) {
 	case "rebase":
 		verdicts, err = preview.Rebase(c.rowsCtx, r, key, c.branch, id.String())
 	default:
-		err = &sqlError{"42883", "aergo_branch has no " + verb, "It has create, delete, merge, rebase, reset and revert."}
+		err = &sqlError{"42883", "aergo_branch has no " + verb, "The procedures are create, delete, merge, rebase, reset and revert."}
 	}
 	var rows [][]any
 	for _, v := range verdicts {
@@ -98,9 +98,9 @@ func (c *session) argument(w wordList, args []any) (string, error) {
 func (c *session) mayBranch() error {
 	switch {
 	case c.user.May("", "*") != nil:
-		return &sqlError{"42501", "only a token that may call everything can have branches", "aergo token edit " + c.name + " --call '*'"}
+		return &sqlError{"42501", "only a token that may call all actions can manage branches", "aergo token edit " + c.name + " --call '*'"}
 	case c.sql.InTransaction() || c.readsOnly():
-		return &sqlError{"25001", "branches and tables cannot change in a transaction, nor READ ONLY", "Switch on autocommit."}
+		return &sqlError{"25001", "branches and tables cannot be changed inside a transaction or in a READ ONLY session", "Switch on autocommit."}
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func (c *session) owns(name string) error {
 		return err
 	}
 	if _, registered, err := state.Branch(rec.ID); err != nil || registered || rec.Creator != c.account {
-		return cmp.Or[error](err, &sqlError{"42501", name + " is not a branch of this tool's own", "Make one, and connect to it: CALL aergo_branch.create('trial')"})
+		return cmp.Or[error](err, &sqlError{"42501", name + " is not a branch that this token has created", "Create a branch, and connect to it: CALL aergo_branch.create('trial')"})
 	}
 	return c.Repository.Ledger().MayProduce(state, c.account, rec)
 }

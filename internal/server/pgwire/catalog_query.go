@@ -25,8 +25,8 @@ func (c *session) prepareCatalogQuery(w wordList, t translation) (*sqlite.Stmt, 
 		if st != nil {
 			_ = st.Finalize()
 		}
-		c.Log.Warn("a tool asked what the catalog does not know", "question", w.String(), "error", err)
-		return nil, nil, &sqlError{"0A000", "the catalog cannot answer that: " + err.Error(), "Please report the question and the tool."}
+		c.Log.Warn("a client sent a catalog query that is not supported", "question", w.String(), "error", err)
+		return nil, nil, &sqlError{"0A000", "this catalog query is not supported: " + err.Error(), "Please report the query and the name of the client."}
 	}
 	columns := make([]column, st.ColumnCount())
 	for i := range columns {
@@ -63,7 +63,7 @@ func (c *session) queryCatalog(w wordList, args []any) (*result, error) {
 	for {
 		row, err := read()
 		if err != nil {
-			return nil, &sqlError{"0A000", "the catalog cannot answer that: " + err.Error(), ""}
+			return nil, &sqlError{"0A000", "this catalog query is not supported: " + err.Error(), ""}
 		}
 		if row == nil {
 			break
@@ -72,7 +72,7 @@ func (c *session) queryCatalog(w wordList, args []any) (*result, error) {
 			size += 32 + len(textValue(v))
 		}
 		if size > maxCatalogResult {
-			return nil, &sqlError{"54000", "the answer is too long", "Ask the catalog for less."}
+			return nil, &sqlError{"54000", "the result of the catalog query is too long", "Ask the catalog for less."}
 		}
 		rows = append(rows, row)
 	}

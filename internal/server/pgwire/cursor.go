@@ -89,7 +89,7 @@ func (c *session) direction(w wordList) (a *result, most int, err error) {
 		rest = rest[1:]
 	}
 	if rest = rest.skip("FROM", "IN"); err != nil || len(rest) > 1 || most == 0 && w[0].is("FETCH") { // FETCH 0 repeats the last row
-		return nil, 0, &sqlError{"0A000", "a cursor goes forward only", w.upper(0) + " FORWARD 10 FROM c"}
+		return nil, 0, &sqlError{"0A000", "a cursor can only move forward", w.upper(0) + " FORWARD 10 FROM c"}
 	}
 	a, err = c.cursorNamed(rest)
 	return a, most, err
@@ -184,7 +184,7 @@ func copyOptions(w wordList) (format string, header bool, err error) {
 		case w[0].is("HEADER"):
 			header = true
 		default:
-			return "", false, &sqlError{"0A000", "COPY knows the formats text and csv, and HEADER, not " + w.String(), ""}
+			return "", false, &sqlError{"0A000", "COPY supports the formats text and csv, and HEADER, not " + w.String(), ""}
 		}
 	}
 	return format, header, nil

@@ -64,7 +64,7 @@ func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Descriptio
 // types conflict here can be valid there. It runs as it is written.
 func (c *session) inferCatalogQuery(w wordList, params []sqltype.Type) (d sqltype.Description, err error) {
 	if len(w) > maxCatalogQuery {
-		return d, &sqlError{"54001", "the question about the catalog is too long", ""}
+		return d, &sqlError{"54001", "the catalog query is too long", ""}
 	}
 	k, err := c.catalogOf()
 	if err != nil {

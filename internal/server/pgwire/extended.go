@@ -49,7 +49,7 @@ func (c *session) extended(m pgproto3.FrontendMessage) error {
 		c.Send(&pgproto3.CloseComplete{})
 		return nil
 	}
-	return &sqlError{"0A000", "this server cannot do that", ""}
+	return &sqlError{"0A000", "this server does not support this protocol message", ""}
 }
 
 func (c *session) parse(m *pgproto3.Parse) error {

@@ -367,7 +367,7 @@ var likes = map[string]string{"~~": "LIKE", "!~~": "NOT LIKE", "~~*": "LIKE", "!
 func (w wordList) forLedger() (string, error) {
 	var err error
 	unknown := func(typ string) {
-		err = &sqlError{"0A000", "a ledger has no type " + typ, "It has bigint, text, bytea and float8. Times are milliseconds since 1970, see datetime()."}
+		err = &sqlError{"0A000", "a ledger has no type " + typ, "The supported types are bigint, text, bytea and float8. Times are milliseconds since 1970, see datetime()."}
 	}
 	w = slices.Clone(w).casts(func(typ string, x wordList) wordList {
 		unknown(typ)

@@ -110,13 +110,13 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 			return err
 		}
 		if err != nil { // a temporary error, such as too many open files
-			s.Log.Warn("a connection for SQL was not taken", "error", err)
+			s.Log.Warn("an SQL connection was not accepted", "error", err)
 			time.Sleep(acceptPause)
 			continue
 		}
 		all.Go(func() {
 			if err := s.serveConn(ctx, conn); err != nil && ctx.Err() == nil {
-				s.Log.Debug("a connection for SQL ended", "from", conn.RemoteAddr().String(), "error", err)
+				s.Log.Debug("an SQL connection ended", "from", conn.RemoteAddr().String(), "error", err)
 			}
 		})
 	}
@@ -126,7 +126,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener) error {
 func (s *Server) serveConn(ctx context.Context, conn net.Conn) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			s.Log.Error("a session for SQL ended by a defect: please report it", "panic", p, "stack", string(debug.Stack()))
+			s.Log.Error("an SQL session ended because of a bug: please report it", "panic", p, "stack", string(debug.Stack()))
 		}
 		_ = conn.Close()
 	}()
@@ -201,7 +201,7 @@ func (c *session) begin() (*pgproto3.StartupMessage, error) {
 			return nil, nil
 		case *pgproto3.StartupMessage:
 			if c.TLS != nil && !secure {
-				return nil, c.refuse("28000", "this server wants TLS", "Connect with sslmode=require.")
+				return nil, c.refuse("28000", "this server requires TLS", "Connect with sslmode=require.")
 			}
 			return m, nil
 		}
@@ -250,7 +250,7 @@ func (c *session) login(place, name string) error {
 		case *pgproto3.SASLResponse:
 			said = string(m.Data)
 		default:
-			return fmt.Errorf("a %T came instead of the login", m)
+			return fmt.Errorf("the client sent a %T instead of the login", m)
 		}
 		reply, err := talk.Step(said)
 		switch {

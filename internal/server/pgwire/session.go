@@ -63,7 +63,7 @@ type session struct {
 var (
 	errCancelled = &sqlError{"57014", "the statement was cancelled", ""}
 	errOpen      = &sqlError{"53200", fmt.Sprintf("%d queries have unread rows", maxOpenPortals), "Close some of them."}
-	errSlow      = &sqlError{"57014", "no row came for " + statementTimeout.String(), "Ask for less, or by a key or an index."}
+	errSlow      = &sqlError{"57014", "the query produced no row for " + statementTimeout.String(), "Select fewer rows, or filter by a key or an indexed column."}
 )
 
 // interrupt ends the running statement and all open rows.
@@ -349,7 +349,7 @@ func (c *session) fail(err error) {
 		e.Code, e.Message, e.Hint = known.state, known.what, known.next
 	} else {
 		c.Log.Error("a statement failed", "error", err)
-		e.Message = "the server could not do that; its log says why"
+		e.Message = "the server could not run the statement; its log says why"
 	}
 	c.Send(e)
 }

@@ -58,7 +58,7 @@ func (c *session) execute(sql string, args []any) (*result, error) {
 	case "CREATE", "ALTER", "DROP":
 		_, err := c.runStatement(sql, nil)
 		if errors.Is(err, sqlsession.ErrSchemaInTransaction) {
-			err = &sqlError{"25001", "tables cannot change in a transaction, nor after a write of the same batch", "Switch on autocommit, and send the statement alone."}
+			err = &sqlError{"25001", "tables cannot be changed inside a transaction, or after a write in the same batch", "Switch on autocommit, and send the statement alone."}
 		}
 		return tagResult(verb + " " + w.upper(1)), err
 	}
@@ -111,7 +111,7 @@ func (c *session) target() sqlsession.Target {
 		return err
 	}
 	if c.past {
-		t.Unwritable = &sqlError{"25006", c.database + " is the past, and nobody can write it", ""}
+		t.Unwritable = &sqlError{"25006", c.database + " is an earlier revision, which is read-only", ""}
 	}
 	return t
 }
@@ -134,7 +134,7 @@ func (c *session) runStatement(text string, args []any) (sqlsession.Result, erro
 // alter runs CREATE, ALTER or DROP.
 func (c *session) alter(sql string) error {
 	if c.owns(c.branch) != nil {
-		return &sqlError{"42501", "a tool can change tables only on a branch of its own", `aergo sql "CREATE TABLE …", or aergo deploy FILE.sql`}
+		return &sqlError{"42501", "an SQL client can change tables only on a branch that it has created", `aergo sql "CREATE TABLE …", or aergo deploy FILE.sql`}
 	}
 	res, err := c.Repository.Exec(c.rowsCtx, c.user.Key, c.branch, sql)
 	c.committed = c.committed || err == nil && !res.Transaction.IsZero()

@@ -38,7 +38,7 @@ func convertTimes(r *repo.Repository, revision string, st Statement, args []any)
 		for _, i := range tokens {
 			if st.Kind != Call && !uses.meetsInteger(i) {
 				return nil, uses.Fail(fault.AmbiguousTime, uses.Offset(i), "Pass t.UnixMilli() for an integer, or t.UTC().Format(layout) with the layout of the text.",
-					"a time.Time stands for milliseconds since 1970, but this parameter is not assigned to or compared with an INTEGER column")
+					"a time.Time is passed as milliseconds since 1970, but this parameter is not assigned to or compared with an INTEGER column")
 			}
 		}
 	}

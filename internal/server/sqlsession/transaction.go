@@ -64,7 +64,7 @@ func (s *Session) Fail() {
 // Err returns the error that statements get in a failed transaction, or nil.
 func (s *Session) Err() error {
 	if s.tx != nil && s.tx.failed {
-		return fault.New(fault.TransactionAborted, "ROLLBACK;", "the transaction has failed, and waits for its end")
+		return fault.New(fault.TransactionAborted, "ROLLBACK;", "the transaction has failed, and accepts no statements until it is rolled back")
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ type Config struct {
 }
 
 // configAdvice is the advice for an invalid configuration.
-const configAdvice = "docs/how-to/log-in-with-the-companys-account.md has an example."
+const configAdvice = "docs/how-to/share-rights.md has an example."
 
 func configError(what string, args ...any) error {
 	return fault.New(fault.InvalidValue, configAdvice, ".aergo/login.toml is not valid: "+what, args...)

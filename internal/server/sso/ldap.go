@@ -32,7 +32,7 @@ func (d *ldapBackend) begin(context.Context, []byte, bool) (Step, error) {
 }
 
 func (d *ldapBackend) end(ctx context.Context, _ []byte, a Response) (p userRecord, err error) {
-	no := refused("Try again.", "the company does not know this user with this password")
+	no := refused("Try again.", "the identity provider does not accept this user name and password")
 	if a.User == "" || a.Password == "" { // many servers accept an empty password as an anonymous login
 		return p, no
 	}
@@ -121,7 +121,7 @@ func (d *ldapBackend) wrapError(err error) error {
 	if ldap.IsErrorAnyOf(err, ldap.LDAPResultInvalidCredentials, ldap.LDAPResultInsufficientAccessRights, ldap.LDAPResultNoSuchObject) {
 		err = refusal{err}
 	}
-	return fault.New(fault.Unreachable, "Try again later. The person who runs the server finds the reason in its log.", "the directory of the company does not answer as it should: %w", err)
+	return fault.New(fault.Unreachable, "Try again later. The person who runs the server finds the reason in its log.", "the request to the LDAP server failed: %w", err)
 }
 
 // findUser returns the only entry of a user that a filter finds, or nil.

@@ -37,7 +37,7 @@ type backend interface {
 // ErrPending says that the person has not logged in yet.
 var ErrPending = errors.New("nobody has logged in yet")
 
-var errGone = errors.New("the company does not know this account any more")
+var errGone = errors.New("the identity provider does not know this account any more")
 
 // refusal is a definite response of the identity provider that leaves the groups of a user unknown, such as a rejected client
 // secret. It revokes the user's roles, and the operator has to act.
@@ -168,7 +168,7 @@ func (d *Provider) End(ctx context.Context, key []byte, a Response) (Identity, e
 		return Identity{}, err
 	}
 	if len(d.rolesOf(p.groups)) == 0 {
-		return Identity{}, refused("Ask the person who runs the server, or who manages the groups of the company.", "no group of %s has rights here", p.name)
+		return Identity{}, refused("Ask the person who runs the server, or who manages the groups at the identity provider.", "no group of %s has rights here", p.name)
 	}
 	if needs, err := d.SetupCommands(); err != nil {
 		return Identity{}, err
@@ -206,7 +206,7 @@ func (d *Provider) enroll(key []byte, p userRecord) (w Identity, err error) {
 		case !known || other.Issuer == "" || same == (other.Account == account): // no conflict between the key's account and the person
 		case same:
 			line := keys.PublicLine(keys.Public(key), "")
-			return w, refused(fmt.Sprintf("On that device, accept this one: open your page under People there, or run aergo identity add-key %s \"%s\" · If you have lost that device, ask an admin for: aergo identity rotate %[1]s \"%[2]s\"", is, line),
+			return w, refused(fmt.Sprintf("On that device, accept this device: open your page under People there, or run aergo identity add-key %s \"%s\" · If you have lost that device, ask an admin for: aergo identity rotate %[1]s \"%[2]s\"", is, line),
 				"you are %s in this ledger already, on another device", is)
 		default:
 			return w, refused("Log in with a device or browser profile of your own.", "this device belongs to %s", is)

@@ -74,7 +74,7 @@ func (i *oidcBackend) connect(ctx context.Context) (context.Context, *oidc.Provi
 }
 
 func (i *oidcBackend) wrapError(err error) error {
-	return fault.New(fault.Unreachable, "Try again later. The person who runs the server finds the reason in its log.", "the login server of the company does not answer as it should: %w", err)
+	return fault.New(fault.Unreachable, "Try again later. The person who runs the server finds the reason in its log.", "the request to the identity provider failed: %w", err)
 }
 
 func (i *oidcBackend) begin(ctx context.Context, key []byte, terminal bool) (Step, error) {
@@ -136,18 +136,18 @@ func (i *oidcBackend) end(ctx context.Context, key []byte, a Response) (p userRe
 		}
 	}
 	if no := (*oauth2.RetrieveError)(nil); errors.As(err, &no) && no.ErrorCode != "" && no.ErrorCode != "invalid_client" {
-		return p, refused("Log in again.", "the login server of the company refuses this login: %s", no.ErrorCode)
+		return p, refused("Log in again.", "the identity provider refuses this login: %s", no.ErrorCode)
 	}
 	if err != nil {
 		return p, i.wrapError(err)
 	}
 	if t.RefreshToken == "" { // without it, the server could not notice that the user has left
-		return p, refused("Its admin has to allow the scope offline_access for "+i.Client+".", "the login server of the company gives no refresh token")
+		return p, refused("Its admin has to allow the scope offline_access for "+i.Client+".", "the identity provider gives no refresh token")
 	}
 	p.Issuer, p.Refresh, p.Public = i.Issuer, t.RefreshToken, a.Code == ""
 	is, err := i.read(ctx, provider, t, &p)
 	if err == nil && (is == nil || is.Nonce != nonce) {
-		err = errors.New("the answer belongs to another login")
+		err = errors.New("the response belongs to another login")
 	}
 	if err != nil {
 		return p, i.wrapError(err)
@@ -172,7 +172,7 @@ func (i *oidcBackend) read(ctx context.Context, provider *oidc.Provider, t *oaut
 		}
 	}
 	if says.Groups == nil && says.Elsewhere["groups"] != "" {
-		return nil, refusal{errors.New("it does not tell the groups of people who are in many. Let it tell only those that have rights here")}
+		return nil, refusal{errors.New("it omits the groups of users who are in many groups. Configure it to send only the groups that have rights here")}
 	}
 	if says.Groups == nil && provider.UserInfoEndpoint() != "" {
 		info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(t))
@@ -184,14 +184,14 @@ func (i *oidcBackend) read(ctx context.Context, provider *oidc.Provider, t *oaut
 			return nil, err
 		}
 		if info.Subject != p.Subject {
-			return nil, errors.New("it tells about somebody else")
+			return nil, errors.New("its response is about another user")
 		}
 		if err := info.Claims(&says); err != nil {
 			return nil, refusal{err}
 		}
 	}
 	if says.Groups == nil && is == nil { // at login, the groups came from an ID token
-		return nil, refusal{errors.New("it does not tell the groups")}
+		return nil, refusal{errors.New("it does not report the user's groups")}
 	}
 	p.groups, p.name = says.Groups, says.Name
 	return is, nil

@@ -133,13 +133,13 @@ func (d *Provider) syncUser(ctx context.Context, p userRecord) error {
 		p.groups, err = nil, nil
 	case isRefusal:
 		p.groups, err = nil, fault.New(fault.IdentityProviderRefused, "Correct .aergo/login.toml, its secret or the settings at the identity provider. After a change here, restart the server. The roles then return by themselves.",
-			"%s has no roles, because the identity provider refuses to tell the groups: %w", d.nameOf(p), err)
+			"%s has no roles, because the identity provider refuses to report the groups: %w", d.nameOf(p), err)
 	case ctx.Err() != nil: // the server is stopping, so the provider had no chance to answer
 		return errors.Join(err, unsaved)
 	case now.Before(deadline):
 		return errors.Join(fault.New(fault.IdentityProviderSilent, silenceAdvice, "%s keeps the roles until %s: %w", d.nameOf(p), deadline.Format(time.RFC3339), err), unsaved)
 	default:
-		p.groups, err = nil, fault.New(fault.IdentityProviderSilent, silenceAdvice, "%s has no roles, because there was no answer since %s: %w", d.nameOf(p), p.Answered.Format(time.RFC3339), err)
+		p.groups, err = nil, fault.New(fault.IdentityProviderSilent, silenceAdvice, "%s has no roles, because there was no response from the identity provider since %s: %w", d.nameOf(p), p.Answered.Format(time.RFC3339), err)
 	}
 	if failed := d.applyRoles(p, nil); failed != nil && !fault.Is(failed, fault.AccountRevoked) { // AG0525: an admin has revoked the account
 		return errors.Join(fmt.Errorf("the roles of %s cannot be changed: %w", d.nameOf(p), failed), unsaved)

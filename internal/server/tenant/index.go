@@ -94,7 +94,7 @@ func (x index) each(fn func(place string, e entry)) error {
 	return x.db.ScanIndex(placeKey(""), func(key, value []byte) error {
 		var e entry
 		if err := wire.Unmarshal(value, &e); err != nil {
-			return fmt.Errorf("the index of the host is damaged. Delete its folder, and it is made anew: %w", err)
+			return fmt.Errorf("the index of the host is damaged. Delete its folder, and it is rebuilt: %w", err)
 		}
 		fn(string(key[1:]), e)
 		return nil

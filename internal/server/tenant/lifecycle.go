@@ -141,7 +141,7 @@ func (h *Host) Remove(place string) error {
 // withExclusive closes the repository at a place, and keeps others from opening it until done is called.
 func (h *Host) withExclusive(place string) (done func(), err error) {
 	if _, _, ok := split(place); !ok {
-		return nil, fmt.Errorf("%q cannot be the place of a ledger", place)
+		return nil, fmt.Errorf("%q cannot be the path of a ledger", place)
 	}
 	for {
 		h.mu.Lock()

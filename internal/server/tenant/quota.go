@@ -116,7 +116,7 @@ func (h *Host) reserveBytes(place string, who objectstore.Account, n int64) erro
 	defer h.mu.Unlock()
 	u := h.usageOf(place)
 	if !h.checkQuota(place, who, u.pushed[who]+n, u.bytes+n, h.settings.Quota.Bytes) {
-		return quotaError("%d bytes, and there is no room for more of yours", h.settings.Quota.Bytes)
+		return quotaError("%d bytes, and your share of them is used up", h.settings.Quota.Bytes)
 	}
 	u.bytes += n
 	u.pushed[who] += n

@@ -156,7 +156,7 @@ func (h *Host) setAside(place string) error {
 	if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o700), os.Rename(h.dir(place), to)); err != nil {
 		return err
 	}
-	h.log.Warn("the folder was detached, or the store has another ledger at this place, or none. Delete the old folder if you do not need it", "place", place, "folder", to)
+	h.log.Warn("the folder was detached, or the store has another ledger at this path, or none. Delete the old folder if you do not need it", "place", place, "folder", to)
 	return h.forget(place)
 }
 

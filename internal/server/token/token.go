@@ -203,7 +203,7 @@ func Remove(dir, name string) error {
 }
 
 func notFound(name string) error {
-	return fault.New(fault.NoSuchKey, "aergo token lists them.", "there is no token %q", name)
+	return fault.New(fault.NoSuchKey, "aergo token lists the tokens.", "there is no token %q", name)
 }
 
 // fileMu is held while the file changes. Only one process has a repository open, but a server runs many

@@ -220,7 +220,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, session *gateway.
 		}
 		if to, err := url.Parse(r.Header.Get("Destination")); err == nil && to.Path != "" { // of COPY and MOVE
 			if a, b := clean(r.URL.Path)+"/", clean(to.Path)+"/"; strings.HasPrefix(a, b) || strings.HasPrefix(b, a) {
-				return fault.New(fault.InvalidArgument, "Choose another name.", "%s cannot go to itself, into itself, or in place of its folder", name)
+				return fault.New(fault.InvalidArgument, "Choose another name.", "%s cannot be copied or moved onto itself, into itself, or over its parent folder", name)
 			}
 		}
 		if status, err := t.admit(r, clean(name)); err != nil {

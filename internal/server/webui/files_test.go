@@ -64,7 +64,7 @@ func TestFiles(t *testing.T) {
 		"/2026/acme.pdf": {`<iframe class="preview" src="/-/files/shop/2026/acme.pdf"`},
 		"/2026/rows.csv": {"tea,1"},
 		"/2026/disk":     {"Browsers cannot show this kind of file"},
-		"/long.txt":      {"가가</pre><p>The file goes on.</p>"},
+		"/long.txt":      {"가가</pre><p>Only the beginning of the file is shown.</p>"},
 		"/nothing":       {"there is no file /nothing"},
 	} {
 		_, text := s.get("alice", "/shop/files?path="+path)

@@ -200,7 +200,7 @@ func TestPages(t *testing.T) {
 		}
 	}
 	for path, says := range map[string]string{
-		"/shop/tables/shop/nothing": "contract shop has no table nothing", "/shop/blocks/nothing": "there is no branch, tag or block", "/shop/search?q=nothing": "nothing here is called",
+		"/shop/tables/shop/nothing": "contract shop has no table nothing", "/shop/blocks/nothing": "there is no branch, tag or block", "/shop/search?q=nothing": "nothing in this ledger is called",
 		"/shop/sql?q=DELETE+FROM+shop.item": "alert", "/shop/rows/shop/item": "the key of table item has 1 values, not 0", "/shop/nothing": "this ledger has no page /nothing",
 	} {
 		if status, text := s.get("", path); status < 400 || status >= 500 || !strings.Contains(text, says) {

@@ -77,7 +77,7 @@ func searchPage(v *visit) (page, error) {
 	}
 	id, err := v.Resolve(q)
 	if err != nil || q == "" {
-		return page{}, fault.New(fault.NoSuchRevision, "You can look for a branch, a tag, a day such as 2026-11-01, a contract, a table such as shop.item, a person, or the beginning of an id.", "nothing here is called %q", q)
+		return page{}, fault.New(fault.NoSuchRevision, "You can look for a branch, a tag, a day such as 2026-11-01, a contract, a table such as shop.item, a person, or the beginning of an id.", "nothing in this ledger is called %q", q)
 	}
 	return page{to: "/blocks/" + id.String()}, nil
 }

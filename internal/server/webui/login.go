@@ -38,7 +38,7 @@ func (p *Pages) logins(mux *http.ServeMux) {
 				return
 			case f == nil || f.ID == fault.Unreachable || f.Class() == fault.ClassLocal || fault.IsLocalFailure(err): // details go only to the log
 				p.Failed(r.URL.Path, err)
-				err = fault.New(fault.Unreachable, "Try again later. The reason is in the log of the server.", "the login server of the company does not answer")
+				err = fault.New(fault.Unreachable, "Try again later. The reason is in the log of the server.", "the identity provider does not answer")
 				fallthrough
 			default:
 				if f != nil && f.ID == fault.LoginRefused {

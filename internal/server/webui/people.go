@@ -80,7 +80,7 @@ func personPage(v *visit) (page, error) {
 	}
 	i := slices.IndexFunc(all, func(p Person) bool { return p.Name == who || p.Account == who })
 	if i < 0 {
-		return page{}, fault.New(fault.NoSuchRevision, "The page People lists everybody with a name or a role.", "nobody here is called %s", who)
+		return page{}, fault.New(fault.NoSuchRevision, "The page People lists everybody with a name or a role.", "no account in this ledger is called %s", who)
 	}
 	return page{name: "person", Title: who, Data: all[i], list: all[i].Grants}, nil
 }

@@ -48,7 +48,7 @@ func TestProducers(t *testing.T) {
 			t.Errorf("%s does not say %q:\n%s", path, text, page)
 		}
 	}
-	says("/shop/", "2 producers make the blocks together after block 2.")
+	says("/shop/", "2 validators make the blocks after block 2.")
 
 	other, _, err := repo.Clone(t.Context(), t.TempDir(), objectstore.Hash{}, folder{s.Node(keyOf("alice"))}, repo.FetchOptions{Execute: 100}, repo.Options{})
 	if err != nil {
@@ -72,10 +72,10 @@ func TestProducers(t *testing.T) {
 		time.Sleep(time.Millisecond)
 	}
 	sale := s.call("", "sell", map[string]any{"sku": "tea", "day": 1, "n": 2})
-	says("/shop/", "✓ Block 3 is final:</span> 2 of 2 producers have signed it")
+	says("/shop/", "✓ Block 3 is final:</span> 2 of 2 validators have signed it")
 	says("/shop/transactions/"+sale.Transaction.String(), `<span class="yes">final</span>`)
 	says("/shop/trust", "each block")
-	says("/shop/rows/shop/item?key=tea&code=yes", "several producers have signed it")
+	says("/shop/rows/shop/item?key=tea&code=yes", "a validator set has signed it")
 	if _, file := s.get("alice", "/shop/rows/shop/item.proof?key=tea"); !strings.Contains(file, "tea") {
 		t.Errorf("no proof: %s", file)
 	}

@@ -147,7 +147,7 @@ func (v *visit) code(prove func(by crypto.Signer) ([]byte, error)) (*Code, error
 		_, err = drawCode(c.Text)
 	}
 	if err != nil {
-		return nil, fault.New(fault.NotForThisBranch, "Download the proof file instead.", "this row cannot have a printed code: %w", err)
+		return nil, fault.New(fault.NotForThisBranch, "Download the proof file instead.", "this row cannot have a QR code: %w", err)
 	}
 	return c, nil
 }

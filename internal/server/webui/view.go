@@ -42,7 +42,7 @@ func (v *visit) chargeBytes(values ...[]any) error {
 		}
 	}
 	if v.bytes > maxPageBytes {
-		return fault.New(fault.TooManyRequests, "Ask for fewer or shorter rows. The command aergo query gives all.", "this page would have more than %d MB", maxPageBytes>>20)
+		return fault.New(fault.TooManyRequests, "Ask for fewer or shorter rows. The command aergo query gives all rows.", "this page would have more than %d MB", maxPageBytes>>20)
 	}
 	return nil
 }

@@ -102,7 +102,7 @@ func TestAccidentsOfOtherBridges(t *testing.T) {
 		},
 		"a root that nobody has confirmed (Nomad, 2022)": func(home, guest *company, id string, sent proof.Parts) {
 			forged := home.forge(keyOf("mallory"), guest, "x", int64(50), sent.Number)
-			guest.refuses("AG0473", "nobody has brought", guest.try("main", "coin.receive", args{"sent": forged.Argument}))
+			guest.refuses("AG0473", "has not been relayed", guest.try("main", "coin.receive", args{"sent": forged.Argument}))
 			guest.refuses("AG0472", "another block", guest.try("main", "aergo_link.head", with(sent.Head, "state", forged.Head["state"])))
 			guest.refuses("AG0472", "another block", guest.try("main", "aergo_link.head", with(sent.Head, "time", int64(1)<<50)))
 			guest.ok(guest.Bring(ctx, sent))
@@ -246,7 +246,7 @@ func TestWaysAroundAProof(t *testing.T) {
 			home.cheat(home.branch("eu"), coin, "x", guest, 1000)
 			home.pass(sqlcontract.DefaultLife + time.Hour) // the deploys expire
 			_, err := home.Merge(ctx, home.Key, "eu", repo.MergeOptions{Consistent: true, NoFF: true})
-			home.refuses("AG0713", "only the version in force", err)
+			home.refuses("AG0713", "only the current version", err)
 		},
 		"a choice in a merge keeps the sent row and drops the payment": func(home, guest *company, id string, sent proof.Parts) {
 			home.send(home.branch("eu"), guest, 1)

@@ -262,7 +262,7 @@ func (s Side) push(ctx context.Context, calls []repo.Call, refusals []error) err
 	err := s.Server.Push(ctx, requests, func(v sync.Verdict) error {
 		if n < len(refusals) {
 			if refusals[n] = v.Err; v.Word == sync.Waiting {
-				refusals[n] = fault.New(fault.OutcomeUnknown, "Relay again later.", "the server keeps the call for the producer")
+				refusals[n] = fault.New(fault.OutcomeUnknown, "Relay again later.", "the server has queued the call until the branch's producer runs it")
 			}
 		}
 		n++

@@ -79,7 +79,7 @@ func (w *world) compare(off int, what string, columns []string, want, came [][]a
 	if len(expected)+len(got) < 60 {
 		return w.failed(off, "%s %s, expected %s", what, got, expected)
 	}
-	err := fault.Of(w.failed(off, "%s other rows (- expected, + came)", what))
+	err := fault.Of(w.failed(off, "%s other rows (- expected, + actual)", what))
 	err.What += difference(columns, want, came)
 	return err
 }

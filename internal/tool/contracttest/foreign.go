@@ -92,7 +92,7 @@ func (w *world) prove(action *sqlcontract.Action, args map[string]any) error {
 			}
 		}
 		if of == nil {
-			return w.failed(w.step.off, "%s is no parameter ROW OF or NO ROW OF", name)
+			return w.failed(w.step.off, "%s is not a ROW OF or NO ROW OF parameter", name)
 		}
 		if blocks[row.link] == nil {
 			blocks[row.link] = &fakeBlock{time: w.now.UnixMilli(), rows: map[string][]byte{}, args: map[string][]byte{}}

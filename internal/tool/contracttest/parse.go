@@ -329,7 +329,7 @@ func (p *parser) clock() (statement, error) {
 	for _, form := range clockForms {
 		if t, err := time.Parse(form, strings.TrimSuffix(text, "Z")); err == nil {
 			if t.Before(start) {
-				return nil, p.fail(off, "", "a test begins at "+start.Format(clockForms[0])+", and time does not go back")
+				return nil, p.fail(off, "", "a test begins at "+start.Format(clockForms[0])+", and its time cannot go back")
 			}
 			return clock{t}, nil
 		}

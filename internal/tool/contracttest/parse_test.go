@@ -35,13 +35,13 @@ func TestRefusals(t *testing.T) {
 		{"TEST 'a' AS EXPECT |stock = 1; END;", "SELECT"},
 		{"TEST 'a' AS EXPECT |SELECT 1; END;", "no expected value"},
 		{"TEST 'a' AS EXPECT |SELECT (1 = 1); END;", "no expected value"},
-		{"TEST 'a' AS EXPECT SELECT 1 = 1 |+ 1; END;", "behind the expected value"},
+		{"TEST 'a' AS EXPECT SELECT 1 = 1 |+ 1; END;", "after the expected value"},
 		{"TEST 'a' AS EXPECT EVENT b(|1); END;", "name => value"},
 		{"TEST 'a' AS MERGE eu EXPECT |1; END;", "INCLUDED"},
 		{"TEST 'a' AS MERGE eu EXPECT INCLUDED |-1; END;", "a number of transactions"},
 		{"TEST 'a' AS GRANT m |FROM bob; END;", "TO persona"},
 		{"TEST 'a' AS AT |'noon'; END;", "write a time as"},
-		{"TEST 'a' AS AT |'2025-12-31'; END;", "does not go back"},
+		{"TEST 'a' AS AT |'2025-12-31'; END;", "cannot go back"},
 		{"TEST 'a' AS BRANCH |; END;", "the name of a branch"},
 	} {
 		place := strings.IndexByte(c.text, '|')

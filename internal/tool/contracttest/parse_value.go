@@ -105,7 +105,7 @@ func (p *parser) literal() (any, error) {
 		}
 	}
 	p.at--
-	return nil, p.wrong("a value: 5, 'text', x'00ff', NULL, or @bob for his account")
+	return nil, p.wrong("a value: 5, 'text', x'00ff', NULL, or @bob for that persona's account")
 }
 
 func unquote(text string) string {
@@ -187,7 +187,7 @@ func (p *parser) expect(s step) (step, error) {
 		e.want.list, e.one = [][]any{{v}}, true
 	}
 	if err == nil && p.at != end-1 {
-		err = p.wrong("; behind the expected value")
+		err = p.wrong("; after the expected value")
 	}
 	p.at = end
 	s.do = e

@@ -70,7 +70,7 @@ func TestDifference(t *testing.T) {
   CALL add_item('apple juice', 1); CALL add_item('beer', 2); CALL add_item('cider', 3); CALL add_item('milk', 4); CALL add_item('water', 5);
   EXPECT SELECT sku, price FROM item ORDER BY sku = ('apple juice', 1), ('beer', 2), ('cider', 4), ('coffee', NULL), ('milk', 4), ('water', 5);
 END;`)
-	want := `shop_test.sql:3:53: the query gives other rows (- expected, + came)
+	want := `shop_test.sql:3:53: the query gives other rows (- expected, + actual)
  3 |   EXPECT SELECT sku, price FROM item ORDER BY sku = ('apple juice', 1), ('beer', 2), ('cider', 4), ('coffee', NU…
    |                                                     ^
      sku            price

@@ -73,13 +73,13 @@ var formats = []struct {
 	{like(`^[^\x00]\x00[^\x00]\x00`), "UTF-16 without a byte order mark", "Convert it: iconv -f UTF-16LE -t UTF-8 FILE > NEW.csv"},
 	{like(`^\x00[^\x00]\x00`), "UTF-16 without a byte order mark", "Convert it: iconv -f UTF-16BE -t UTF-8 FILE > NEW.csv"},
 	// psql, MySQL and Markdown draw the first or second line.
-	{like(`^([^\n]*\n)?[-+|: ]*(--[-+|: ]*[+|]|[+|][-+|: ]*--)[-+|: ]*\r?(\n|$)`), "output for people, with drawn lines",
+	{like(`^([^\n]*\n)?[-+|: ]*(--[-+|: ]*[+|]|[+|][-+|: ]*--)[-+|: ]*\r?(\n|$)`), "formatted text with drawn borders",
 		"Let the program that printed it write CSV: psql --csv, or in the shells of MySQL and SQLite an option."},
 	{like(`(?i)^\s*(<!doctype|<html|<head|<body|<table|<\?xml|<[a-z][a-z0-9:]*[ >])`), "a web page or XML",
 		"Open it in a browser or spreadsheet program and save the table as CSV."},
 	// A CSV file may begin with a name that is an SQL keyword.
 	{like(`(?is)^(\s+|(--|\\(restrict|connect) )[^\n]*(\n|$)|/\*.*?\*/;?)*(create\s+(or\s+replace\s+)?(temp\w*\s+|unique\s+)?(table|database|schema|index|view|extension|type|sequence)\b|insert\s+(or\s+\w+\s+)?into\b|replace\s+into\b|begin(\s+transaction)?\s*;|start\s+transaction\s*;|pragma\s+\w+\s*[=;(]|drop\s+(table|database|schema|view)\b|set\s+[@\w.]+\s*(=|to\b)|use\s+\S+\s*;|copy\s+\S+\s*(\([^)]*\)\s*)?from\b)`),
-		"SQL", "Of SQL, import reads what pg_dump and dolt dump write for one database. If this is the SQL of SQLite, import its database: sqlite3 dump.sqlite < FILE"},
+		"SQL", "aergo import reads only the SQL that pg_dump and dolt dump write for one database. If this is the SQL of SQLite, import its database: sqlite3 dump.sqlite < FILE"},
 	{like(`^\s*(\{\s*("|\})|\[\s*[\[{"\]])`), "JSON",
 		"Save it as CSV: jq -r '[\"id\", \"name\"], (.[] | [.id, .name]) | @csv' FILE > NEW.csv. If the file has one call per line, run: aergo call --batch FILE"},
 	{like(`^[^\n]*\x00`), "a binary file", "Save the table as CSV with the program that made the file."},

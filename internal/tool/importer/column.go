@@ -151,12 +151,12 @@ func (c *Column) chooseType() (note string) {
 	switch unfit := s.unfit(); {
 	case s.has[blob]:
 		if c.Type = "BLOB"; s.mixed() {
-			return "is BLOB, with the bytes of its texts and numbers: some of its values are no texts in UTF-8"
+			return "is BLOB, with the bytes of its texts and numbers: some of its values are not UTF-8 text"
 		}
 	case s.has[text]:
 		c.Type = "TEXT"
 		if first := s.first[text]; !digits(first) && (s.mixed() || isNumber(strings.TrimSpace(first))) { // keep leading zeros
-			return fmt.Sprintf("stays TEXT: %q is no plain number", short(first))
+			return fmt.Sprintf("stays TEXT: %q is not a plain number", short(first))
 		}
 	case c.empty(): // the declared type stays
 	case !s.has[decimal]:

@@ -105,7 +105,7 @@ func (s *csvSource) scan(t *Table, fn func(at int64, row []cell) error) error {
 			return err
 		}
 		if len(record.Fields) != width {
-			return fault.New(fault.ImportRefused, "Correct the line, or delete what stands above the names of the columns; nothing was written. If another character separates the fields, add --separator C.",
+			return fault.New(fault.ImportRefused, "Correct the line, or delete the lines above the names of the columns; nothing was written. If another character separates the fields, add --separator C.",
 				"%s: it has %s, but the first line has %d", t.place(record.Line), aergosql.Plural(len(record.Fields), "field"), width)
 		}
 		for i := range t.Columns {

@@ -173,7 +173,7 @@ func (s *dumpSource) declare(ts tokens) {
 	case ts.take("SELECT pg_catalog . lo_create"):
 		s.omit("large objects", "all")
 	case ts.take("UPDATE"), ts.take("DELETE"), ts.take("REPLACE"), ts.take("INSERT"):
-		s.fail(notPlain, "a dump has no such statement")
+		s.fail(notPlain, "this statement is not expected in a dump")
 	}
 }
 

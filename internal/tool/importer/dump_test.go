@@ -111,7 +111,7 @@ func TestRefusedDumps(t *testing.T) {
 		{"postgresql.sql", "what text\n)", "what text\n) INHERITS (public.customer)", "inherits"},
 		{"dolt.sql", "`y` year", "`y` bit(3)", "odd name.y is BIT"},
 		{"dolt.sql", "'Bob'", "upper('Bob')", "plain value"},
-		{"dolt.sql", "DROP TABLE IF EXISTS `orders`", "DELETE FROM `customer`", "no such statement"},
+		{"dolt.sql", "DROP TABLE IF EXISTS `orders`", "DELETE FROM `customer`", "not expected in a dump"},
 	} {
 		data := bytes.Replace(dumped(t, c[0]), []byte(c[1]), []byte(c[2]), 1)
 		if _, err := openBytes(t, data, Options{}); !fault.Is(err, "AG0122") || !strings.Contains(err.Error(), c[3]) {

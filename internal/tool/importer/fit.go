@@ -16,7 +16,7 @@ import (
 // Prepare returns the deployed source, or "" if there is none. It fails if two rows of the file would get the same key.
 func (f *File) Prepare(ctx context.Context, r *repo.Repository, branch string) (inForce string, err error) {
 	if f.Rows() == 0 {
-		return "", fault.New(fault.ImportRefused, "The first line of a CSV names the columns and is no row. To get the contract without rows: aergo import "+f.Draft.From+" --draft", "%s has no rows", f.Draft.From)
+		return "", fault.New(fault.ImportRefused, "The first line of a CSV names the columns and is not a row. To get the contract without rows: aergo import "+f.Draft.From+" --draft", "%s has no rows", f.Draft.From)
 	}
 	switch c, _, err := r.Ledger().Contract(branch, f.Draft.Contract); {
 	case fault.Is(err, fault.NotDeployed) || fault.Is(err, fault.NoSuchAction):

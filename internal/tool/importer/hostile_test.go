@@ -30,9 +30,9 @@ func TestHostileCSV(t *testing.T) {
 		"a\n" + strings.Repeat("x", 64<<10): "line 2 of x.csv: a has 65536 bytes",
 		"a,b\n" + strings.Repeat("x", 40<<10) + "," + strings.Repeat("y", 40<<10): "line 2 of x.csv: the row has",
 		"a\n\"" + strings.Repeat("x\n", 2<<20):                                    "perhaps a quote is not closed",
-		" id | name\n----+------\n  1 | a\n":                                      "is output for people, with drawn lines",
-		"| id |\n|----|\n| 1 |\n":                                                 "is output for people, with drawn lines",
-		"+----+\n| id |\n+----+\n|  1 |\n":                                        "is output for people, with drawn lines",
+		" id | name\n----+------\n  1 | a\n":                                      "is formatted text with drawn borders",
+		"| id |\n|----|\n| 1 |\n":                                                 "is formatted text with drawn borders",
+		"+----+\n| id |\n+----+\n|  1 |\n":                                        "is formatted text with drawn borders",
 		strings.Repeat("a,", 256) + "\n":                                          "it has 257 columns",
 		"a" + strings.Repeat(",a", 70) + "\n" + strings.Repeat(",", 69) + "," + strings.Repeat("\"\"", 35<<10) + "\n": "line 2 of x.csv",
 	} {
@@ -146,11 +146,11 @@ func TestNames(t *testing.T) {
 // TestNotes: the report says what a table of the file may not mean.
 func TestNotes(t *testing.T) {
 	for text, want := range map[string]string{
-		"id,n\n1,5\n2,n/a\n":         `x.n: stays TEXT: "n/a" is no plain number`,
-		"id,n\nid,n\n1,5\n":          `x.n: stays TEXT: "n" is no plain number`,
-		"id,n\n1,5\n2,\"1,250\"\n":   `x.n: stays TEXT: "1,250" is no plain number`,
-		"id;n\n1;1.250,50\n2;3,00\n": `x.n: stays TEXT: "1.250,50" is no plain number`,
-		"id, n\n1, 2.50\n":           `x.n: stays TEXT: " 2.50" is no plain number`,
+		"id,n\n1,5\n2,n/a\n":         `x.n: stays TEXT: "n/a" is not a plain number`,
+		"id,n\nid,n\n1,5\n":          `x.n: stays TEXT: "n" is not a plain number`,
+		"id,n\n1,5\n2,\"1,250\"\n":   `x.n: stays TEXT: "1,250" is not a plain number`,
+		"id;n\n1;1.250,50\n2;3,00\n": `x.n: stays TEXT: "1.250,50" is not a plain number`,
+		"id, n\n1, 2.50\n":           `x.n: stays TEXT: " 2.50" is not a plain number`,
 		"id,zip\n1,01234\n2,80331":   "",
 		"id^name\n1^a\n":             "each line is one field; if a character separates several, add --separator C",
 		"Sales,,\nid,name,\n1,a,\n":  `x.column_2: the first line calls it "": does it name the columns?`,

@@ -106,7 +106,7 @@ func (p *Pipeline) enqueue(t *ticket, entries []entry) error {
 	}
 	if !q.waiting.Add(string(t.Account), entries...) {
 		after := time.Duration(q.timePerEntry.Load()*q.pending.Load()).Round(time.Millisecond) + time.Millisecond // never 0
-		return &protocol.Busy{After: after, Why: fault.New(fault.TooManyRequests, fmt.Sprintf("Try again in %v.", after), "too many calls wait for branch %s", t.Block.Branch.Name)}
+		return &protocol.Busy{After: after, Why: fault.New(fault.TooManyRequests, fmt.Sprintf("Try again in %v.", after), "too many calls are queued for branch %s", t.Block.Branch.Name)}
 	}
 	q.pending.Add(int64(len(entries)))
 	if t.WantsPromises {

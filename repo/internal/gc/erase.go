@@ -53,7 +53,7 @@ func (c *Collector) EraseAfter(err *error) {
 		return
 	}
 	if e := c.erasePending(); e != nil {
-		*err = fmt.Errorf("some erased values are not deleted in this copy yet; the next command continues with that: %w", e)
+		*err = fmt.Errorf("some erased values are not deleted in this replica yet; the next command continues with that: %w", e)
 	}
 }
 

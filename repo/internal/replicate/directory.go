@@ -157,7 +157,7 @@ func (r *Replica) importStatement(t *Taken, p proof.ProofFile, s dd.State, now i
 		return err
 	}
 	if left {
-		return fault.New(fault.AnchorMissing, "This is no evidence of fraud. The producer has an outdated copy of the ledger and must copy it again.",
+		return fault.New(fault.AnchorMissing, "This is not evidence of fraud. The producer has an outdated replica of the ledger and must clone it again.",
 			"head statement %d names block %s, which does not descend from the anchor of branch %s", st.Sequence, st.Block.Short(), p.Name)
 	}
 	if binds, err := s.Binds(st); err != nil {
@@ -274,7 +274,7 @@ func adoptChains(batch objectstore.Batch, list []chain, own bool) error {
 			return err
 		}
 		if !c.startsAtGenesis() {
-			return fault.New(fault.ProtocolViolation, "A bundle from aergo bundle create --since has only what is new. Run this in a copy that has the earlier blocks: aergo fetch FILE", "the beginning of the ledger is missing")
+			return fault.New(fault.ProtocolViolation, "A bundle from aergo bundle create --since has only what is new. Run this in a replica that has the earlier blocks: aergo fetch FILE", "the beginning of the ledger is missing")
 		}
 		take := dd.AdoptOrigin
 		if own && i == 0 {

@@ -88,10 +88,10 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 		return BlamePeer(ctx, err)
 	}
 	if len(list) == 0 {
-		return BlamePeer(ctx, errors.New("there is no ledger in it"))
+		return BlamePeer(ctx, errors.New("the source contains no ledger"))
 	}
 	if got := list[0].ledger; !ledger.IsZero() && got != ledger {
-		return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got in another way.", "this copy is of ledger %s, not %s", got, ledger)
+		return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got in another way.", "this replica is of ledger %s, not %s", got, ledger)
 	}
 	if err := take(list); err != nil {
 		return BlamePeer(ctx, err)
@@ -138,14 +138,14 @@ func BlamePeer(ctx context.Context, err error) error {
 		return ctx.Err()
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return fault.New(fault.Unreachable, "Try again. Verified blocks are stored already.", "the answer was cut off")
+		return fault.New(fault.Unreachable, "Try again. Verified blocks are stored already.", "the response was cut off")
 	}
 	var refused *sync.Refused
 	f := fault.Of(err)
 	if fault.IsLocalFailure(err) || fault.Local(err) || errors.As(err, &refused) || f.Class() == fault.ClassNetwork {
 		return err
 	}
-	return fault.New(fault.ProtocolViolation, "Fetch from another copy. Only verified blocks were stored.", "the received data is not valid: %w", err)
+	return fault.New(fault.ProtocolViolation, "Fetch from another replica. Only verified blocks were stored.", "the received data is not valid: %w", err)
 }
 
 // markUpToDate notes which branches are up to date after a fetch: those with the same head on the server

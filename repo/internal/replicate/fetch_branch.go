@@ -177,7 +177,7 @@ func (r *Replica) tryMoveHead(in *receiver, h sync.Head, is *FetchedBranch) erro
 // saveBranch saves the received blocks and the head of a branch.
 func (r *Replica) saveBranch(in *receiver, is *FetchedBranch) error {
 	if is.Refused != nil && fault.Of(is.Refused) == nil {
-		is.Refused = fault.New(fault.VerificationFailed, "Fetch from another copy. If every copy gives this error, ask the branch's producer.", "%w", is.Refused)
+		is.Refused = fault.New(fault.VerificationFailed, "Fetch from another replica. If every replica gives this error, ask the branch's producer.", "%w", is.Refused)
 	}
 	if is.Refused == nil {
 		in.tips = nil
@@ -313,7 +313,7 @@ func (r *Replica) branchStart(l *ledger.Ledger, rec branch.Record, begin, head o
 	}
 	on, err := ledger.OnLine(l.History(), begin, head)
 	if err == nil && !on {
-		err = fmt.Errorf("it says that the branch begins at block %s, which is not on the line of the branch", begin.Short())
+		err = fmt.Errorf("it says that the branch begins at block %s, which is not in the first-parent history of the branch", begin.Short())
 	}
 	return begin, err
 }

@@ -48,7 +48,7 @@ func (c *FileCheck) Check(q request.Request) error {
 			return err
 		}
 	}
-	return fault.New(fault.FileIncomplete, "Send the call with its file, from a clone that has the file: aergo submit REQUEST && aergo push", "the call names a file whose bytes are not here")
+	return fault.New(fault.FileIncomplete, "Send the call with its file, from a clone that has the file: aergo submit REQUEST && aergo push", "the call names a file whose contents are not here")
 }
 
 // mayNameFile fails if a pushed block of an unregistered branch names a file that the pushing account
@@ -68,7 +68,7 @@ func (s Server) mayNameFile(account objectstore.Account, b branch.Block, file ob
 	if knows, err := s.FileCheck(account).senderHas([]sqlcontract.File{{Name: file}}); err != nil || knows {
 		return err
 	}
-	return fault.New(fault.FileIncomplete, "Send the file first, with aergo push. If this copy lacks it, get it: aergo fetch --files", "block %s names a file whose bytes are not here", b.ID.Short())
+	return fault.New(fault.FileIncomplete, "Send the file first, with aergo push. If this replica lacks it, get it: aergo fetch --files", "block %s names a file whose contents are not here", b.ID.Short())
 }
 
 // senderHas reports whether the sender has uploaded, or may read, each part of the named files.

@@ -174,7 +174,7 @@ func (r *Replica) requestMissingParts(ctx context.Context, from fileSource, name
 		err := from.Files(ctx, ask, func(kind objectstore.Kind, data []byte) error {
 			id, err := files.ID(kind, data)
 			if err == nil && !asked[id] {
-				err = errors.New("nobody has asked for it")
+				err = errors.New("it was not requested")
 			}
 			if err != nil {
 				return &sync.Lie{Err: fmt.Errorf("it sent a wrong part of a file: %w", err)}

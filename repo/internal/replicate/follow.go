@@ -137,7 +137,7 @@ func (p *pair) fetchMissing(ctx context.Context, there *sync.News, anew bool) er
 	if err == nil {
 		lacks, err = p.missing(*there)
 	}
-	why := fault.New(fault.ProtocolViolation, "Follow another copy, too: aergo follow ADDRESS", "the other copy announced %d more blocks, but did not send them", len(lacks))
+	why := fault.New(fault.ProtocolViolation, "Follow another replica, too: aergo follow ADDRESS", "the other replica announced %d more blocks, but did not send them", len(lacks))
 	for _, id := range lacks {
 		if slices.ContainsFunc(there.Heads, func(h sync.NewHead) bool { return h.Block == id }) {
 			p.declined.refuse(id, why)
@@ -289,7 +289,7 @@ func (p *pair) sendBlocks(ctx context.Context, there *sync.News) error {
 			return err
 		}
 		if p.acceptedHeads[here] > 2 && !said[here] { // once or twice, the news was older than the blocks
-			p.declined.refuse(here, fault.New(fault.ProtocolViolation, "Follow another copy, too: aergo follow ADDRESS", "the other copy accepted block %s, but now reports an older head", here.Short()))
+			p.declined.refuse(here, fault.New(fault.ProtocolViolation, "Follow another replica, too: aergo follow ADDRESS", "the other replica accepted block %s, but now reports an older head", here.Short()))
 			continue
 		}
 		old, err := ledger.Before(l.History(), h.Block, here)

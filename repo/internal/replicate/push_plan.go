@@ -156,7 +156,7 @@ func (r *Replica) describeHeads(list []sync.Head, known []objectstore.Hash) (bra
 	for _, h := range list {
 		b := SentBranch{Name: h.Name, Head: h.Block, id: objectstore.Sum(objectstore.KindBranch, h.Descriptor)}
 		if h.Block.IsZero() {
-			return nil, fault.New(fault.BranchEquivocation, "To see why, and what to do: aergo dd show", "branch %s has no valid head in this copy, so it cannot be pushed", h.Name)
+			return nil, fault.New(fault.BranchEquivocation, "To see why, and what to do: aergo dd show", "branch %s has no valid head in this replica, so it cannot be pushed", h.Name)
 		}
 		ids, err := r.ledger.History().Unknown(h.Block, has)
 		if err != nil {

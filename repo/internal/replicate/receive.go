@@ -168,7 +168,7 @@ func (a *receiver) skip(b sync.Block, from *sync.Reader) error {
 		return err
 	}
 	if a.skipped > maxSkippedBatches*a.batchSize {
-		return &sync.Lie{Err: fmt.Errorf("it sent %d MB of blocks that are here already, or cannot be taken", a.skipped>>20)}
+		return &sync.Lie{Err: fmt.Errorf("it sent %d MB of blocks that are here already, or cannot be accepted", a.skipped>>20)}
 	}
 	return readState(b.Is, from, &prolly.Receiver{
 		Wanted: prolly.Wanted{Root: b.Is.State}, MayLack: func([]byte, objectstore.Hash) bool { return true },
@@ -182,12 +182,12 @@ func (a *receiver) verifyBlock(b sync.Block, from *sync.Reader) error {
 		if here, err := a.hasHistory(p); err != nil {
 			return err
 		} else if !here && b.Part.InHistory() {
-			return fmt.Errorf("its parent %s is missing in this copy", p.Short())
+			return fmt.Errorf("its parent %s is missing in this replica", p.Short())
 		}
 	}
 	shallow := b.Part.InHistory() && b.Part != sync.Whole
 	if shallow && !a.partial {
-		return fault.New(branch.ShallowCode, "Fetch from a whole copy. To take only the newest rows: aergo fetch --state-only", "the other copy has only the header of block #%d %s", b.Is.Number, b.Is.ID.Short())
+		return fault.New(branch.ShallowCode, "Fetch from a full replica. To fetch only the newest rows: aergo fetch --state-only", "the other replica has only the header of block #%d %s", b.Is.Number, b.Is.ID.Short())
 	}
 	if err := a.db.Update(func(batch objectstore.Batch) error { return putHeader(batch, a.ledger.History(), b) }); err != nil {
 		return err

@@ -78,7 +78,7 @@ func (a *receiver) receiveState(b branch.Block, from *sync.Reader) error {
 	}
 	err = readState(b, from, &in)
 	if err == nil && !in.Done() {
-		err = &sync.Lie{Err: fmt.Errorf("the state of block %s: it was announced and did not come", b.ID.Short())}
+		err = &sync.Lie{Err: fmt.Errorf("the state of block %s: it was announced and did not arrive", b.ID.Short())}
 	}
 	if fault.IsLocalFailure(err) {
 		return errors.Join(err, load.wait())
@@ -130,8 +130,8 @@ func (a *receiver) checkRowsKept(rec branch.Record, was, is objectstore.Hash) er
 	}
 	has, err := a.hasRows(is)
 	if err == nil && !has {
-		err = fault.New(branch.ShallowCode, "Fetch from a copy that has its rows. To go on without rows: aergo fetch --verify headers",
-			"the other copy has only the header of block %s, the new head of %s, so this copy keeps the rows of block %s", is.Short(), rec.Name, was.Short())
+		err = fault.New(branch.ShallowCode, "Fetch from a replica that has its rows. To continue without rows: aergo fetch --verify headers",
+			"the other replica has only the header of block %s, the new head of %s, so this replica keeps the rows of block %s", is.Short(), rec.Name, was.Short())
 	}
 	return err
 }

@@ -42,7 +42,7 @@ func (r *Replica) survey(ctx context.Context, from Source) (has Fetched, err err
 		return has, BlamePeer(ctx, err)
 	}
 	if len(list) == 0 || list[0].ledger != r.ledger.ID() {
-		return has, BlamePeer(ctx, errors.New("this ledger is not in it"))
+		return has, BlamePeer(ctx, errors.New("the source does not contain this ledger"))
 	}
 	theirs := map[objectstore.Hash]bool{}
 	for _, b := range list[0].blocks {
@@ -124,7 +124,7 @@ func (r *Replica) compareHead(b *FetchedBranch, shared []objectstore.Hash) error
 		}
 	}
 	if b.Head = ours; !behind {
-		b.Refused = fault.New(fault.Diverged, "To see what can be done: aergo fetch", "branch %s has diverged: each copy has blocks that the other lacks", b.Name)
+		b.Refused = fault.New(fault.Diverged, "To see what can be done: aergo fetch", "branch %s has diverged: each replica has blocks that the other lacks", b.Name)
 	}
 	return nil
 }

@@ -76,7 +76,7 @@ func (s *ddl) read() error {
 		case "DATABASE", "SCHEMA":
 			next = "a ledger is a folder, aergo init DIR, and contracts keep tables apart: CREATE TABLE shop.item (…)"
 		case "TEMP", "TEMPORARY":
-			next = "no table is temporary; WITH x AS (SELECT …) names rows within a statement"
+			next = "temporary tables are not supported; WITH x AS (SELECT …) names rows within a statement"
 		case "USER", "ROLE":
 			next = "users are keys, aergo key new NAME, and contracts say what they may do: aergo grant"
 		case "SEQUENCE":

@@ -124,7 +124,7 @@ func (w *rewriter) find() (err error) {
 
 func (w *rewriter) use(contract string) (err error) {
 	if ir.IsSystem(contract) {
-		return w.Fail(fault.NotDeterministic, w.Offset(0), "aergo grant and aergo revoke write roles, aergo deploy writes contracts", "%s belongs to the system, and nobody writes its tables", contract)
+		return w.Fail(fault.NotDeterministic, w.Offset(0), "aergo grant and aergo revoke write roles, aergo deploy writes contracts", "%s belongs to the system, and its tables cannot be written with SQL", contract)
 	}
 	if w.contract, _, err = w.state.Contract(contract); err == nil && w.contract == nil {
 		err = ir.NoContractError(contract)

@@ -35,7 +35,7 @@ func (w *rewriter) star(i int) (string, error) {
 		}
 	}
 	if !ok || len(columns) == 0 {
-		return "", w.Fail(fault.InvalidSchema, w.Offset(i), "write out the columns: another version of the contract may have others", "the star is not clear here")
+		return "", w.Fail(fault.InvalidSchema, w.Offset(i), "list the columns by name: another version of the contract may have others", "the columns that * selects are ambiguous here")
 	}
 	return strings.Join(columns, ", "), nil
 }

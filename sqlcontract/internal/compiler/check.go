@@ -288,7 +288,7 @@ func (ch *checker) keyless(t *ir.Table, i int) {
 			if col.Type == "INTEGER" {
 				next += ", or count up: (SELECT coalesce(max(" + aergosql.Name(col.Name) + "), 0) + 1 FROM " + aergosql.Name(t.Name) + "); a merge can give the row another number"
 			}
-			ch.report(ch.Tokens[i].Start, fault.InvalidSchema, next, "this INSERT needs a value for "+col.Name+", the key of "+t.Name+": tables do not number their rows")
+			ch.report(ch.Tokens[i].Start, fault.InvalidSchema, next, "this INSERT needs a value for "+col.Name+", the key of "+t.Name+": tables do not generate keys automatically")
 			return
 		}
 	}

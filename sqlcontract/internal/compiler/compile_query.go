@@ -61,7 +61,7 @@ func (c *compiler) query(p *pending) error {
 	}
 	columns := st.ColumnCount()
 	if !p.q.ReadOnly && p.use != useStatement {
-		return c.Fail(fault.ContractSyntax, p.q.Offset, "write it as a statement of its own", "only a SELECT can stand here")
+		return c.Fail(fault.ContractSyntax, p.q.Offset, "write it as a statement of its own", "only a SELECT is allowed here")
 	}
 	if p.use == useCheck {
 		return c.checkNoScan(p)

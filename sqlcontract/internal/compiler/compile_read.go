@@ -101,7 +101,7 @@ func (c *compiler) unreadable(err error, from, to int) error {
 	if i := c.findWord(from, to, lastName(e.Message)); i >= 0 {
 		at = c.Tokens[i].Start
 	}
-	next := "leave out what the message names"
+	next := "remove what the message names"
 	switch {
 	case strings.Contains(e.Message, "already in use"):
 		next = "give the contract another name"

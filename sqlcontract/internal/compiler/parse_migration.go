@@ -24,7 +24,7 @@ func (p *parser) migration() error {
 	}
 	n, err := aergosql.ParseInteger(p.Val(p.i))
 	if err != nil || n < 1 || n > maxVersion {
-		return p.Fail(fault.InvalidSchema, at, "aergo contract list shows the version in force", "versions are counted from 1")
+		return p.Fail(fault.InvalidSchema, at, "aergo contract list shows the current version", "versions are counted from 1")
 	}
 	p.i++
 	m.From = int(n)
@@ -32,7 +32,7 @@ func (p *parser) migration() error {
 		return p.Fail(fault.InvalidSchema, at, "put both into one", "there is already a MIGRATION FROM %d, in line %d", m.From, old.Line)
 	}
 	if len(p.contract.Migrations) >= maxMigrations {
-		return p.Fail(fault.ContractTooLarge, at, "remove the blocks for versions that are no longer in force anywhere", "more than %d MIGRATION blocks", maxMigrations)
+		return p.Fail(fault.ContractTooLarge, at, "remove the blocks for versions that are no longer deployed anywhere", "more than %d MIGRATION blocks", maxMigrations)
 	}
 	if err := p.expect("AS", "BEGIN"); err != nil {
 		return err

@@ -45,7 +45,7 @@ func BrokenCalls(c *ir.Contract, find Finder) ([]BrokenCall, error) {
 			continue
 		}
 		if u.Version > 0 && version != int64(u.Version) {
-			list = append(list, BrokenCall{use: u, reason: fmt.Sprintf("%s@%d is not in force, but %s@%d", u.Contract, u.Version, u.Contract, version)})
+			list = append(list, BrokenCall{use: u, reason: fmt.Sprintf("%s@%d is not the current version, which is %s@%d", u.Contract, u.Version, u.Contract, version)})
 			continue
 		}
 		for _, a := range c.Actions {

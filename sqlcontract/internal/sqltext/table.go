@@ -12,14 +12,14 @@ var foreignTypes = []struct {
 	here, next string
 }{
 	{[]string{"INT", "BIGINT", "SMALLINT", "TINYINT", "MEDIUMINT", "INT2", "INT4", "INT8"}, "INTEGER", "write INTEGER"},
-	{[]string{"SERIAL", "BIGSERIAL"}, "INTEGER", "write INTEGER, and pass the number as an argument: counted numbers would be equal on two branches"},
+	{[]string{"SERIAL", "BIGSERIAL"}, "INTEGER", "write INTEGER, and pass the number as an argument: two branches would generate the same numbers"},
 	{[]string{"BOOL", "BOOLEAN", "BIT"}, "INTEGER", "write INTEGER; true is 1 and false is 0"},
 	{[]string{"DECIMAL", "NUMERIC", "NUMBER", "MONEY"}, "INTEGER", "write INTEGER and store the smallest unit: 12.50 is 1250 cents"},
 	{[]string{"REAL", "FLOAT", "DOUBLE"}, "INTEGER", "write INTEGER and store the smallest unit: 12.50 is 1250 cents. Machines may round fractions differently"},
 	{[]string{"DATE", "DATETIME", "TIMESTAMP", "TIMESTAMPTZ", "TIME"}, "TEXT", "write TEXT, as in '2026-11-01', or INTEGER for milliseconds since 1970, as @time gives them"},
 	{[]string{"VARCHAR", "CHAR", "CHARACTER", "NVARCHAR", "NCHAR", "STRING", "CLOB", "LONGTEXT", "MEDIUMTEXT", "TINYTEXT"}, "TEXT", "write TEXT; to limit the length: CHECK (length(name) <= 20)"},
 	{[]string{"ENUM"}, "TEXT", "write TEXT; to limit the values: CHECK (state IN ('open', 'paid'))"},
-	{[]string{"JSON", "JSONB"}, "TEXT", "write TEXT; to refuse what is no JSON: CHECK (json_valid(data))"},
+	{[]string{"JSON", "JSONB"}, "TEXT", "write TEXT; to refuse what is not JSON: CHECK (json_valid(data))"},
 	{[]string{"UUID", "XML", "INET"}, "TEXT", "write TEXT"},
 	{[]string{"BYTEA", "BINARY", "VARBINARY", "LONGBLOB"}, "BLOB", "write BLOB"},
 }
