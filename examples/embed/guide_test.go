@@ -1,10 +1,9 @@
 package main
 
 import (
+	"context"
 	"database/sql"
 	"errors"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"regexp"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/server"
 	"github.com/aergo-git/aergo-git/sqldriver"
 	"github.com/aergo-git/aergo-git/sync"
 )
@@ -118,44 +118,54 @@ func TestGuide(t *testing.T) {
 		}
 	}()
 
-	db := sql.OpenDB(sqldriver.Connector(r, sqldriver.Options{Branch: "main"}))
+	db := sql.OpenDB(sqldriver.Connector(r, sqldriver.Options{Branch: "main", Key: key}))
 	defer db.Close()
+	_, err = db.Exec("UPDATE visits.counter SET n = n + 1 WHERE name = ?", "front door")
+	check(err)
 	err = db.QueryRow("SELECT n FROM visits.counter WHERE name = :name", sql.Named("name", "front door")).Scan(&n)
-	if check(err); n != 16 {
+	if check(err); n != 17 {
 		t.Errorf("main has %d", n)
 	}
 
-	code := ""
+	code, hint := "", ""
 	_, err = r.Call(ctx, key, add(-100))
-	var coded interface{ Code() string }
-	if errors.As(err, &coded) {
-		code = coded.Code()
+	refused := errors.Is(err, repo.ErrRefused)
+	if e, ok := errors.AsType[*repo.Error](err); ok {
+		code, hint = e.Code(), e.Hint()
 	}
-	if code != "AG0411" {
-		t.Errorf("a negative count gives %v", err)
+	if !refused || code != "AG0411" {
+		t.Errorf("a negative count gives %v, with the hint %q", err, hint)
 	}
 
-	http.DefaultServeMux = http.NewServeMux()
-	served := r.Node(key)
-	http.Handle("/", sync.Handler(sync.Options{
-		Find: func(place string, _ []byte) (sync.Repository, bool) { return served, place == "books" },
-	}))
-	server := httptest.NewServer(http.DefaultServeMux)
-	defer server.Close()
-	address := server.URL + "/books#" + r.Ledger().ID().String()
+	ctx, stop := context.WithCancel(ctx)
+	addresses := make(chan string, 1)
+	go func() {
+		defer close(addresses)
+		err := server.Serve(ctx, r, server.Options{
+			Key: key, Listen: "localhost:0",
+			Ready: func(at server.Addresses) { addresses <- at.Clone },
+		})
+		if err != nil {
+			t.Error(err)
+		}
+	}()
+	address := <-addresses
+	defer func() { stop(); <-addresses }()
 
 	at, err := sync.ParseAddress(address)
 	check(err)
 	from := &sync.Client{Address: at, Key: key}
 	defer from.Close()
-	clone, _, err := repo.Clone(ctx, "copy", at.Ledger, from, repo.FetchOptions{}, repo.Options{})
-	check(err)
+	clone, fetched, err := repo.Clone(ctx, "replica", at.Ledger, from, repo.FetchOptions{}, repo.Options{})
+	check(errors.Join(err, fetched.Err()))
 	defer clone.Close()
 	res, err = r.Call(ctx, key, add(1))
 	check(err)
-	did, err := clone.Fetch(ctx, from, repo.FetchOptions{})
+	fetched, err = clone.Fetch(ctx, from, repo.FetchOptions{})
+	check(err)
+	err = fetched.Err()
 	check(err)
 	if head, err := clone.Ledger().Resolve("main"); head != res.Block {
-		t.Errorf("the clone is at %s after %+v: %v", head, did, err)
+		t.Errorf("the clone is at %s after %+v: %v", head, fetched, err)
 	}
 }

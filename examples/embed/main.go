@@ -1,6 +1,6 @@
 // Command embed shows a program in another module that keeps its books in a ledger. It creates a
-// ledger, deploys a contract, calls it, makes a branch, merges, verifies everything and proves a
-// row. It imports no internal package.
+// ledger, deploys a contract, calls it, makes a branch, merges, verifies everything, proves a
+// row and serves the ledger. It imports no internal package.
 package main
 
 import (
@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/proof"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/server"
 )
 
 const counter = `
@@ -64,11 +65,11 @@ func run(ctx context.Context, dir string) error {
 	}
 	// A refusal is an error with a stable code.
 	err = add("", -100)
-	var coded interface{ Code() string }
-	if !errors.As(err, &coded) {
+	refusal, ok := errors.AsType[*repo.Error](err)
+	if !ok || !errors.Is(err, repo.ErrRefused) {
 		return fmt.Errorf("a negative count was not refused: %w", err)
 	}
-	fmt.Printf("refused with %s: %v\n", coded.Code(), err)
+	fmt.Printf("refused with %s: %v\n", refusal.Code(), err)
 
 	m, err := r.Merge(ctx, key, "evening", repo.MergeOptions{})
 	if err != nil {
@@ -108,5 +109,12 @@ func run(ctx context.Context, dir string) error {
 		return err
 	}
 	fmt.Printf("proven by %d bytes: %v = %v\n", len(file), proven.Columns, proven.Row)
-	return nil
+
+	// Serve runs until its context ends. This example stops as soon as the server is ready.
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	return server.Serve(ctx, r, server.Options{Key: key, Listen: "localhost:0", Ready: func(at server.Addresses) {
+		fmt.Println("served at", at.Pages)
+		stop()
+	}})
 }
