@@ -52,7 +52,7 @@ evm: ## installs the EVM module, and runs OpenZeppelin's tokens, hostile contrac
 	go -C evm run ./install
 	go -C evm test ./...
 	cd evm/solidity && npm install --silent --no-package-lock && npx solcjs --standard-json --base-path . --include-path node_modules <input.json >output.json
-	AERGO_SOLIDITY=$(CURDIR)/evm/solidity/output.json go test -count=1 -p 1 -timeout 1h -run 'TestSolidity|TestDocs/write-functions' ./internal/engine/evm ./internal/cli ./internal/testing/compat
+	AERGO_SOLIDITY=$(CURDIR)/evm/solidity/output.json go test -count=1 -p 1 -timeout 1h -run 'TestSolidity|TestDocs/run-solidity' ./internal/engine/evm ./internal/cli ./internal/testing/compat
 	ETHEREUM_TESTS=$(abspath $(ETHEREUM_TESTS)) go -C evm/statetest test -count=1 -timeout 2h -v
 
 # The programs of Versity, SeaweedFS and Ceph. The usual tests take MinIO.
