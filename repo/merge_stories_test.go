@@ -16,9 +16,9 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-const mergeStories = "../docs/explanation/merge-stories.md"
+const mergeStories = "../examples/merges/README.md"
 
-// mergeStory is a history of merge-stories.md.
+// mergeStory is a scenario of examples/merges/README.md.
 type mergeStory struct {
 	title              string
 	base, main, branch []string // statements
@@ -162,7 +162,7 @@ func (m mergeStory) dolt(t *testing.T, binary string) string {
 	})
 }
 
-// TestMergeStories plays the histories of merge-stories.md and holds that its table says how they
+// TestMergeStories runs the scenarios of examples/merges/README.md and checks that its table says how they
 // end. UPDATE=1 writes the table. The column of Dolt is checked if DOLT names its binary.
 func TestMergeStories(t *testing.T) {
 	tier.Slow(t)

@@ -115,11 +115,12 @@ func many(n int, text string) string {
 
 // TestLimitsAreDocumented finds each limit of the compiler in the reference.
 func TestLimitsAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/aergosql.md")
+	page, err := os.ReadFile("../../../docs/reference/limits.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, limits, _ := strings.Cut(string(page), "## Limits")
+	_, limits, _ := strings.Cut(string(page), "## Contracts")
+	limits, _, _ = strings.Cut(limits, "\n## ")
 	for _, n := range []int{maxTables, maxColumns, maxObjects, maxActions, maxStatements, maxInvariants, maxRules, maxParams, maxRoles, maxUses, maxNesting} {
 		if !strings.Contains(limits, fmt.Sprint(n)) {
 			t.Errorf("the limit %d is not on the page", n)
