@@ -58,9 +58,13 @@ func TestReference(t *testing.T) {
 		t.Errorf("the page lists the functions\n%v\nthe code allows\n%v", listed, want)
 	}
 
+	limits, err := os.ReadFile("../docs/reference/limits.md")
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, n := range []int{aergosql.MaxSource >> 10, maxCalls, aergosql.MaxParens, sqlfunc.MaxValue >> 10} {
-		if !strings.Contains(page[strings.Index(page, "## Limits"):], fmt.Sprint(n)) {
-			t.Errorf("the limit %d is not on the page", n)
+		if !strings.Contains(string(limits), fmt.Sprint(n)) {
+			t.Errorf("the limit %d is not in limits.md", n)
 		}
 	}
 }
