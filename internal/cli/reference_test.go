@@ -11,8 +11,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 )
 
-// TestCommandReference holds the pages on verbs and on errors equal to what the
-// command says of itself; UPDATE=1 writes them.
+// TestCommandReference checks that the command and error reference pages match the
+// program's own help. UPDATE=1 regenerates them.
 func TestCommandReference(t *testing.T) {
 	samePage(t, "../../docs/reference/command.md", commandReference())
 	samePage(t, "../../docs/reference/errors.md", errorReference(t))
@@ -20,13 +20,13 @@ func TestCommandReference(t *testing.T) {
 
 func errorReference(t *testing.T) string {
 	classes := map[string]string{
-		"AG01": "The command line or an input is wrong", "AG02": "Not found", "AG03": "The text of a contract", "AG04": "A contract refused",
-		"AG05": "Denied", "AG06": "Verification failed", "AG07": "Conflicts", "AG08": "The network", "AG09": "This machine",
+		"AG01": "Invalid command line or input", "AG02": "Not found", "AG03": "Errors in contract source", "AG04": "Refused transactions",
+		"AG05": "Permission denied", "AG06": "Verification failed", "AG07": "Conflicts", "AG08": "Network errors", "AG09": "Local system and storage errors",
 	}
 	escape := strings.NewReplacer("<", `\<`, "*", `\*`, "](", `]\(`).Replace
 	var b strings.Builder
-	b.WriteString("# Error codes\n\nMade from the command itself by its test; `aergo explain CODE` says the same.\n" +
-		"The first two digits of a code are its class, and decide the [exit status](command.md#exit-status).\n")
+	b.WriteString("# Error codes\n\nThis page is generated from the program. `aergo explain CODE` prints the same text.\n" +
+		"The first two digits of a code are its class, which determines the [exit status](command.md#exit-status).\n")
 	class := ""
 	all := explanations()
 	for _, code := range slices.Sorted(maps.Keys(all)) {
@@ -56,16 +56,16 @@ func samePage(t *testing.T, file, want string) {
 		t.Fatal(err)
 	}
 	if string(got) != want {
-		t.Errorf("%s is not what the command says: UPDATE=1 go test ./internal/cli -run TestCommandReference", file)
+		t.Errorf("%s is out of date: UPDATE=1 go test ./internal/cli -run TestCommandReference", file)
 	}
 }
 
 func commandReference() string {
 	var b strings.Builder
-	b.WriteString("# The command\n\nMade from the command itself by its test; `aergo help -a` says the same.\n" +
-		"It is installed as `aergo-git` and as `aergo`.\n\n## Flags of every command\n\nFlags may stand anywhere, before the verb too; `--` ends them.\n\n")
+	b.WriteString("# Command reference\n\nThis page is generated from the program. `aergo help COMMAND` prints the same text.\n" +
+		"The program is installed as `aergo-git` and as `aergo`.\n\n## Flags of every command\n\nFlags may appear anywhere, even before the command name. Arguments after `--` are not treated as flags.\n\n")
 	flags := func(lines [][]string) {
-		b.WriteString("| flag | |\n|---|---|\n")
+		b.WriteString("| Flag | Description |\n|---|---|\n")
 		for _, l := range lines {
 			b.WriteString("| `" + strings.TrimSpace(l[0]) + "` | " + strings.ReplaceAll(l[1], "|", `\|`) + " |\n")
 		}
@@ -92,48 +92,51 @@ func commandReference() string {
 			}
 		}
 	}
-	b.WriteString("## Settings\n\n`aergo config` reads and writes them. They are in `.aergo/config.toml`.\n\n| name | |\n|---|---|\n")
+	b.WriteString("## Settings\n\n`aergo config` reads and writes these settings, which are stored in `.aergo/config.toml`.\n\n| Name | Description |\n|---|---|\n")
 	for _, s := range (&daemon.Settings{}).List() {
 		b.WriteString("| `serve." + s.Name + "` | " + s.Usage + " |\n")
 	}
 	b.WriteString(`
 ## Exit status
 
-| status | when | codes |
+| Status | Meaning | Error codes |
 |---|---|---|
-| 0 | done | |
-| 1 | conflict; or a difference, with ` + "`diff --exit-code`" + ` | AG07 |
-| 2 | the command line is wrong | AG01 |
+| 0 | success | |
+| 1 | a conflict, or a difference found by ` + "`diff --exit-code`" + ` | AG07 |
+| 2 | invalid command line or input | AG01 |
 | 3 | not found | AG02 |
-| 4 | denied | AG05 |
-| 5 | network | AG08 |
+| 4 | permission denied | AG05 |
+| 5 | network error | AG08 |
 | 6 | verification failed | AG06 |
-| 7 | refused by a contract; a contract refused; a batch with refused lines | AG03, AG04 |
-| 8 | this machine: its disk is full or fails, memory is short, another process has the ledger | AG09 |
+| 7 | invalid contract source, a refused transaction, or a batch with refused lines | AG03, AG04 |
+| 8 | local error, such as a full or failing disk, insufficient memory, or a ledger locked by another process | AG09 |
 | 70 | a bug | AG0999 |
 | 130 | interrupted | |
 
-An error has a code; ` + "`aergo explain CODE`" + ` and [the list of codes](errors.md) say what it means and what to do.
+Every error has a code. ` + "`aergo explain CODE`" + ` and [the list of codes](errors.md) say what it means and what to do.
 
 ## JSON
 
-With ` + "`--json`" + ` standard output is one JSON document, for ` + "`log`" + ` a line for each block, for ` + "`events`" + ` for each event, for ` + "`sql`" + ` a document for each statement; a proof or a key without
-` + "`-o`" + ` is printed as it is. An error is a document on
-standard error: ` + "`{\"error\": {\"code\", \"what\", \"next\", \"exit\"}}`" + `. Fields are added, never renamed. INTEGER is a number of
-64 bits, BLOB a string ` + "`0x…`" + `, NULL null, a time RFC 3339 in UTC. A contract's refusal is both: the receipt on standard
-output with its ` + "`status`" + `, and the error.
+With ` + "`--json`" + `, a command writes one JSON document to standard output. The exceptions are ` + "`log`" + ` (one line per block), ` + "`events`" + ` (one line per event)
+and ` + "`sql`" + ` (one document per statement). A proof or key printed without ` + "`-o`" + ` keeps its own format.
+
+An error is written to standard error as ` + "`{\"error\": {\"code\", \"what\", \"next\", \"exit\"}}`" + `.
+If a contract refuses a call, the command writes both the receipt, with its ` + "`status`" + `, to standard output and the error to standard error.
+
+An INTEGER is a 64-bit number, a BLOB is a string ` + "`0x…`" + `, NULL is null, and times are RFC 3339 in UTC.
+New fields may be added, but existing fields are never renamed.
 
 ## Environment
 
-| variable | |
+| Variable | Description |
 |---|---|
-| ` + "`AERGO_KEYS`" + ` | the folder of keys; otherwise aergo-git/keys in the user's configuration folder |
-| ` + "`AERGO_KEY`" + ` | the key to sign with where --key does not say, a name or a file; otherwise what ` + "`init`" + ` recorded in .aergo/key, otherwise your only key, otherwise ` + "`default`" + ` |
-| ` + "`AERGO_EVM`" + ` | the folder of EVM modules; otherwise aergo-git/evm in the user's configuration folder |
-| ` + "`AERGO_TEMP_MB`" + ` | the megabytes of [temporary disk space](health.md#temporary-disk-space-of-queries) for one query; otherwise 1000 |
-| ` + "`NO_COLOR`" + ` | set: no colours |
-| ` + "`TERM`" + ` | ` + "`dumb`" + `: no colours and no line editing |
-| ` + "`XDG_STATE_HOME`" + ` | the folder in which ` + "`sql`" + ` keeps its history, aergo-git/sql_history, for its owner alone; otherwise ~/.local/state |
+| ` + "`AERGO_KEYS`" + ` | the key folder; the default is aergo-git/keys in the user's configuration folder |
+| ` + "`AERGO_KEY`" + ` | the signing key (a name or file) when --key is not given; if unset, the key in .aergo/key, then your only key, then the key named ` + "`default`" + ` |
+| ` + "`AERGO_EVM`" + ` | the folder of EVM modules; the default is aergo-git/evm in the user's configuration folder |
+| ` + "`AERGO_TEMP_MB`" + ` | the megabytes of [temporary disk space](health.md#temporary-disk-space-of-queries) that one query may use; the default is 1000 |
+| ` + "`NO_COLOR`" + ` | if set, disables colours |
+| ` + "`TERM`" + ` | the value ` + "`dumb`" + ` disables colours and line editing |
+| ` + "`XDG_STATE_HOME`" + ` | the folder for the history file of ` + "`sql`" + `, aergo-git/sql_history, which only you can read; the default is ~/.local/state |
 `)
 	return b.String()
 }

@@ -172,9 +172,9 @@ type problem struct {
 	status int
 	after  time.Duration // when to try again; 0: not said
 
-	Code string `json:"code" doc:"stable code; aergo explain CODE tells more" example:"AG0203"`
-	What string `json:"what" doc:"what happened, and why" example:"there is no table shop.items"`
-	Next string `json:"next" doc:"what to do next" example:"aergo contract list names the contracts, aergo contract abi NAME its tables."`
+	Code string `json:"code" doc:"stable error code; see aergo explain CODE" example:"AG0203"`
+	What string `json:"what" doc:"error message" example:"there is no table shop.items"`
+	Next string `json:"next" doc:"suggested next step" example:"aergo contract list names the contracts, aergo contract abi NAME its tables."`
 }
 
 // Error implements error.

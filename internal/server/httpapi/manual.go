@@ -1,28 +1,28 @@
 package httpapi
 
 // about introduces the reference.
-const about = `A ledger as JSON over HTTP. In each address, LEDGER is the path in the line that aergo serve prints: the name of its folder or, on a host of many, OWNER/NAME.
+const about = `This API reads and writes a ledger as JSON over HTTP. In each URL, LEDGER is the path in the address that aergo serve prints: the name of the ledger's folder, or OWNER/NAME on a host with many ledgers.
 
-A revision names a block, as in the command: a branch, a tag, the first digits of a block id, main~3, #12 or @2026-11-01. In a path, write # as %23 and / as %2F.
+A revision names a block: a branch, a tag, a prefix of a block id, main~3, #12 or @2026-11-01. In a URL path, write # as %23 and / as %2F.
 
-INTEGER is a number of 64 bits. JavaScript reads it exactly up to 2^53; for larger ones ask for CAST(x AS TEXT). BLOB is a text of 0x and hexadecimal digits, NULL is null, a time is RFC 3339 in UTC. Fields are added, and never renamed or removed.
+An INTEGER is a 64-bit JSON number. JavaScript is exact only up to 2^53, so select larger values with CAST(x AS TEXT). A BLOB is a hexadecimal string that begins with 0x, NULL is null, and times are RFC 3339 in UTC. New fields may be added, but existing fields are never renamed or removed.
 
-The log comes in pages: an answer with the field next has more, and you get them with page=NEXT. A query and a diff give all their rows in one answer, each on a line of its own, even a million. The server sends them as it finds them, so a program can read them line by line. If something fails on the way, the connection breaks.
+The log is paginated: if a response has the field next, pass its value as page to get more. Queries and diffs are not paginated. The server streams their rows, one per line, so a client can process them incrementally. If an error occurs during streaming, the server aborts the connection.
 
-You can send 1 MB of JSON, or 2 MB of signed requests, at once. Members of the ledger who use a token or a key can send 32 MB of requests. The server runs 16 operations of one address at a time, over all protocols together, and the next ones wait. Signed requests and calls do not wait for them.
+A request body may hold 1 MB of JSON or 2 MB of signed requests. Members of the ledger who authenticate with a token or key may send 32 MB of signed requests. The server runs at most 16 operations per client address at a time, across all protocols, and queues the rest. Signed requests and calls bypass this queue.
 
-Who reads a public ledger needs no name. Otherwise use a token, with curl -u NAME:SECRET; the clients for Python and JavaScript use a key. What you may not read looks as if it did not exist.
+Reading a public ledger requires no authentication. Otherwise use a token, as in curl -u NAME:SECRET; the Python and JavaScript clients use a key. Anything that you may not read is reported as not found.
 
-Each answer to a GET has an ETag, except a list of over 256 KiB. Send it back as If-None-Match, and an answer that is still the same comes without content, with status 304. What all 64 digits of a block id name never changes, and caches keep it for a day.
+Every GET response has an ETag, except lists larger than 256 KiB. Send it as If-None-Match to get status 304 if nothing has changed. A resource addressed by a full 64-digit block id is immutable, and may be cached for a day.
 
-An error has a code, what happened, and what to do next. With status 429 or 503 and the header Retry-After, ask again after so many seconds.`
+An error response contains a code, a message and a suggested next step. After status 429 or 503 with a Retry-After header, wait that many seconds and retry.`
 
 // groups are the parts of the reference.
 var groups = []struct{ name, text string }{
-	{"Read", "What the ledger has, now and at any earlier block."},
-	{"Follow", "What happens from now on."},
-	{"Write", "Calls of actions, and merges. A key signs each of them, and no server can make one in somebody's name."},
-	{"Prove", "Files that convince somebody who knows nothing but the id of the ledger."},
+	{"Read", "These operations read the ledger at its head or at any earlier block."},
+	{"Follow", "This operation streams changes as they happen."},
+	{"Write", "These operations call actions and merge branches. Every write is signed, either by the client or with the key that the server keeps for a token."},
+	{"Prove", "A proof is a file that anyone can verify offline, given only the ledger id."},
 }
 
 // entry describes an operation in the reference. In its curl example, words like TABLE are placeholders, see sample.
@@ -32,41 +32,41 @@ type entry struct{ group, curl, text string }
 var manual = map[string]entry{
 	"status":   {"Read", `curl URL/status`, ""},
 	"branches": {"Read", `curl URL/branches`, ""},
-	"branch":   {"Read", `curl URL/branches/main`, "With If-None-Match, this is the cheapest way to ask whether something has happened."},
-	"log":      {"Read", `curl 'URL/log?limit=2'`, "The list follows the first parent of each block, so it has each merge as one block."},
-	"block":    {"Read", `curl URL/blocks/main`, "If you ask by all 64 digits of the id, refs is empty."},
+	"branch":   {"Read", `curl URL/branches/main`, "With If-None-Match, this is the cheapest way to poll for new blocks."},
+	"log":      {"Read", `curl 'URL/log?limit=2'`, "The list follows the first-parent history, so each merge appears as one block."},
+	"block":    {"Read", `curl URL/blocks/main`, "If you give the full 64-digit block id, refs is empty."},
 	"transaction": {"Read", `curl URL/transactions/TRANSACTION`,
-		"If several blocks have the transaction, after a merge, block is the one that counts on main."},
+		"After a merge, several blocks can contain the transaction; block is then the one that applies on main."},
 	"diff":      {"Read", `curl 'URL/diff?from=EARLIER&table=TABLE'`, ""},
 	"contracts": {"Read", `curl URL/contracts`, ""},
 	"contract":  {"Read", `curl URL/contracts/CONTRACT`, ""},
 	"query": {"Read", `curl URL/query -d '{"sql": "SELECT * FROM TABLE WHERE COLUMN = ?1", "params": [VALUE]}'`,
-		"A query may also read log(), txs(), events(), history(), blame() and diff(), which tell how the rows came about. For pages, end the query with LIMIT 100 OFFSET 200, and send the block of the first answer as at: so all pages are of one block."},
+		"A query can also use the history functions log(), txs(), events(), history(), blame() and diff(). To paginate, use LIMIT and OFFSET, and pass the block of the first response as at, so that all pages read the same state."},
 	"query-table": {"Read", `curl -G URL/query --data-urlencode 'sql=SELECT * FROM TABLE' -d format=csv`,
-		"A table of a million rows goes straight into a spreadsheet, DuckDB or pandas. In CSV an empty field is NULL, and \"\" the empty text. With one column, NULL is an empty line: pandas needs skip_blank_lines=False. A text that a spreadsheet would run as a formula gets a leading apostrophe; programs add raw=1 to get it unchanged."},
+		"Use this to load a table into a spreadsheet, DuckDB or pandas. In CSV, an empty field is NULL and \"\" is the empty string. With a single column, NULL is an empty line, so pandas needs skip_blank_lines=False. Text that a spreadsheet would run as a formula gets a leading apostrophe, unless you add raw=1."},
 	"events": {"Follow", `curl -N 'URL/events?since=0'`,
-		"Server-sent events: one message for each block, with the block as its id. Store the id together with what you make of a message, and you get each event once, also after a restart. After an undo or a rebase, one message leads to the new head. A host of many ledgers has no streams."},
+		"The response is a stream of server-sent events, one message per block, with the block id as message id. To process each event exactly once across restarts, store that id together with your results. After an undo or a rebase, a single message moves to the new head. A host with many ledgers does not offer streams."},
 	"submit": {"Write", `curl --data-binary @requests.txt URL/transactions`,
-		"Each line is a request as aergo request writes it: aergo request -o requests.txt call CONTRACT.ACTION. Answer i belongs to line i. If an answer got lost, send the line again: it counts once, and you get the first receipt with repeated=true."},
+		"Each line of the body is a signed request, as written by aergo request -o requests.txt call CONTRACT.ACTION. The results are in the same order as the lines. If a response is lost, resend the request: it is applied only once, and you get the original receipt with repeated=true."},
 	"prepare": {"Write", `curl URL/prepare -d '{"contract": "CONTRACT", "action": "ACTION", "args": ARGUMENTS, "key": "PUBLIC"}'`,
-		"For programs that can sign with ed25519 but cannot encode a transaction. Compare the text of the answer with what you want, sign the message, and send both to /prepared."},
+		"Use this if your program can sign with ed25519 but cannot encode a transaction. Review the text field of the response, sign its message field, and send the response with the signature to /prepared."},
 	"prepare-merge": {"Write", `curl URL/prepare/merge -d '{"source": "SOURCE", "key": "PUBLIC"}'`,
-		"Sign the answer as that of /prepare. If the signer may merge there, the server merges as soon as the branch has its approvals. Otherwise the request waits for the producer of the branch."},
+		"Sign and submit the response as for /prepare. If the signer may merge into the target branch, the server merges once the required approvals exist. Otherwise the request is queued for the branch's producer."},
 	"prepare-approval": {"Write", `curl URL/prepare/approval -d '{"source": "SOURCE", "key": "PUBLIC"}'`,
-		"An approval is for one block: after the next call on the source, it needs a new one."},
+		"An approval covers one block, so a new call on the source branch requires a new approval."},
 	"submit-prepared": {"Write", `curl URL/prepared -d @signed.json`, ""},
 	"call": {"Write", `curl URL/calls -u "$TOKEN" -d '{"contract": "CONTRACT", "action": "ACTION", "args": ARGUMENTS}'`,
-		"For tools that cannot sign. TOKEN is NAME:SECRET. The server keeps a key for each token, and the ledger shows the name of that key."},
+		"Use this from tools that cannot sign. TOKEN is NAME:SECRET. The server signs with a key dedicated to the token, and the ledger records the token's name."},
 	"receive": {"Write", `curl URL/in/shop.receive -u "$TOKEN" -d '{"order": 1017}'`,
-		"For webhooks of other services: the URL that they call is https://NAME:SECRET@…. The action takes the JSON apart with json_extract. Any status but 2xx means that the message must come again."},
+		"Use this to receive webhooks from other services, with a URL of the form https://NAME:SECRET@…. The action reads the JSON with json_extract. The sender should retry after any status other than 2xx."},
 	"preview": {"Write", `curl -X POST URL/previews/pr-41 -u "$TOKEN"`,
-		"It is the branch preview/pr-41, with the rows that main has now. A second time it begins again. Only the token that aergo db preview makes can do that. After 7 days, the branch is deleted."},
+		"The example creates the branch preview/pr-41 with the current rows of main. Repeating the request resets the branch. Only the token created by aergo db preview may use this operation. The branch is deleted after 7 days."},
 	"preview-deploy": {"Write", `curl --data-binary @shop.sql URL/previews/pr-41/shop -u "$TOKEN"`,
-		"The server signs the deploy with its own key, so the owner of the contract must be the one whose key it has. Nothing leaves the preview."},
+		"The server signs the deploy with its own key, which must belong to the contract's owner. The deploy affects only the preview branch."},
 	"preview-end": {"Write", `curl -X DELETE URL/previews/pr-41 -u "$TOKEN"`, ""},
 	"prove-row": {"Prove", `curl -o row.proof 'URL/proofs/rows/TABLE?key=KEY'`,
-		"The server publishes the head of the branch for it, as when somebody clones the ledger."},
+		"Creating a proof publishes the head of the branch, as a clone does."},
 	"prove-transaction": {"Prove", `curl -o transaction.proof URL/proofs/transactions/TRANSACTION`, ""},
 	"check-proof": {"Prove", `curl --data-binary @row.proof URL/proofs/check`,
-		"Who does not trust this server checks the file himself: aergo proof verify FILE --ledger ID."},
+		"If you do not trust this server, check the file locally: aergo proof verify FILE --ledger ID."},
 }

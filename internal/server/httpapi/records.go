@@ -8,26 +8,26 @@ import (
 
 // Summary tells which ledger this is.
 type Summary struct {
-	Ledger  string `json:"ledger" doc:"id of the ledger. Who knows it can check everything else"`
+	Ledger  string `json:"ledger" doc:"ledger id, from which all other data can be verified"`
 	Owner   string `json:"owner"`
-	Public  bool   `json:"public" doc:"everybody may read it"`
-	Account string `json:"account,omitempty" doc:"your account; absent: the server does not know who you are"`
-	By      string `json:"by,omitempty" doc:"field 19 of the transactions that you sign; absent while your account has its first keys"`
+	Public  bool   `json:"public" doc:"true if anyone may read the ledger"`
+	Account string `json:"account,omitempty" doc:"your account; absent if you are not authenticated"`
+	By      string `json:"by,omitempty" doc:"value for field 19 of the transactions that you sign; absent while your account has its original keys"`
 
-	Branches []jsonview.Branch `json:"branches" doc:"as /branches gives them"`
+	Branches []jsonview.Branch `json:"branches" doc:"the branches, as returned by /branches"`
 }
 
 // LogPage is a page of the log.
 type LogPage struct {
 	Blocks []jsonview.Entry `json:"blocks"`
-	Next   string           `json:"next,omitempty" doc:"page of the next blocks; absent: there are no more"`
+	Next   string           `json:"next,omitempty" doc:"value of the page parameter for the next page; absent on the last page"`
 }
 
 // FullContract is a contract with its interface.
 type FullContract struct {
 	jsonview.Contract
 	Source string          `json:"source"`
-	ABI    sqlcontract.ABI `json:"abi" doc:"its tables and actions"`
+	ABI    sqlcontract.ABI `json:"abi" doc:"tables and actions of the contract"`
 }
 
 func contractOf(c *sqlcontract.Contract, info ledger.ContractInfo) FullContract {
@@ -36,29 +36,29 @@ func contractOf(c *sqlcontract.Contract, info ledger.ContractInfo) FullContract 
 
 // Ended is the response when a preview is deleted.
 type Ended struct {
-	Branch string `json:"branch" doc:"its branch, which is gone"`
+	Branch string `json:"branch" doc:"name of the deleted preview branch"`
 }
 
 // Rows is the response to a query.
 type Rows struct {
-	Block   string           `json:"block" doc:"the block whose state the rows are from"`
+	Block   string           `json:"block" doc:"id of the block at which the query ran"`
 	Columns []string         `json:"columns"`
-	Rows    []map[string]any `json:"rows" doc:"each on a line of its own"`
+	Rows    []map[string]any `json:"rows" doc:"result rows, one per line"`
 }
 
 // Receipt is the response to one request.
 type Receipt struct {
 	jsonview.Result
-	Waiting bool   `json:"waiting,omitempty" doc:"the request waits here for the producer of its branch"`
-	Promise string `json:"promise,omitempty" doc:"with until=ordered: the producer's word that the block will have the transaction; keep it, and check it with aergo proof promise"`
-	Next    string `json:"next,omitempty" doc:"what to do next, if the request was not admitted or refused"`
+	Waiting bool   `json:"waiting,omitempty" doc:"true if this server has queued the request for the branch's producer"`
+	Promise string `json:"promise,omitempty" doc:"with until=ordered, the producer's signed promise to include the transaction; check it with aergo proof promise"`
+	Next    string `json:"next,omitempty" doc:"suggested next step if the request was refused or not admitted"`
 }
 
 // Prepared is a request that nobody has signed yet. With its signature it goes back to the server.
 type Prepared struct {
-	Transaction string `json:"transaction" doc:"its id"`
-	Text        string `json:"text" doc:"what the request says. Compare it before you sign."`
+	Transaction string `json:"transaction" doc:"transaction id"`
+	Text        string `json:"text" doc:"human-readable form of the request; review it before you sign"`
 	Request     string `json:"request"`
-	Key         []byte `json:"key" doc:"the public key; base64"`
-	Message     []byte `json:"message" doc:"sign these bytes with ed25519; base64"`
+	Key         []byte `json:"key" doc:"public key of the signer (base64)"`
+	Message     []byte `json:"message" doc:"bytes to sign with ed25519 (base64)"`
 }

@@ -85,11 +85,11 @@ func describe(api *huma.OpenAPI) *document {
 	api.Security = []map[string][]string{{}, {"token": {}}, {"session": {}}}
 	api.Components.SecuritySchemes = map[string]*huma.SecurityScheme{
 		"token":   {Type: "http", Scheme: "basic", Description: "name and secret of a token"},
-		"session": {Type: "http", Scheme: "bearer", Description: "of a key, which has signed a greeting to /v1/session"},
+		"session": {Type: "http", Scheme: "bearer", Description: "session obtained by signing a handshake at /v1/session"},
 	}
 	api.Components.Responses = map[string]*huma.Response{"Error": {
 		Description: "An error",
-		Headers:     map[string]*huma.Param{"Retry-After": {Description: "try again after so many seconds", Schema: &huma.Schema{Type: "integer"}}},
+		Headers:     map[string]*huma.Param{"Retry-After": {Description: "seconds to wait before retrying", Schema: &huma.Schema{Type: "integer"}}},
 		Content:     content{"application/json": {Schema: api.Components.Schemas.Schema(reflect.TypeFor[problem](), true, "")}},
 	}}
 	sent := map[string]bool{"": true} // records that clients send

@@ -22,13 +22,13 @@ import (
 func eventRoutes(api huma.API) {
 	update := jsonOf[jsonview.Update](api)["application/json"]
 	huma.Register(api, huma.Operation{
-		OperationID: "events", Method: "GET", Path: "/events", Summary: "New blocks of a branch with their events, as a stream",
+		OperationID: "events", Method: "GET", Path: "/events", Summary: "Stream the new blocks of a branch with their events",
 		Responses: map[string]*huma.Response{"200": {Description: "OK", Content: content{"text/event-stream": update}}},
 	}, func(ctx context.Context, in *struct {
-		Branch string `query:"branch" doc:"empty: main"`
-		Since  string `query:"since" doc:"begin after this block; empty: with what happens from now on; 0: with the first block"`
-		Last   string `header:"Last-Event-ID" doc:"id of the last message: the stream goes on after it. Browsers send it when they connect again"`
-		Rows   bool   `query:"rows" doc:"also the rows that changed"`
+		Branch string `query:"branch" doc:"branch name (default: main)"`
+		Since  string `query:"since" doc:"start after this block, or 0 to start at the first block (default: new blocks only)"`
+		Last   string `header:"Last-Event-ID" doc:"id of the last message received, after which the stream resumes; browsers send it when they reconnect"`
+		Rows   bool   `query:"rows" doc:"include the changed rows"`
 	}) (*huma.StreamResponse, error) {
 		c := callFrom(ctx)
 		if c.Done != nil {

@@ -14,14 +14,14 @@ func previewRoutes(api huma.API) {
 	type named struct {
 		Name string `path:"name" example:"pr-41"`
 	}
-	addRoute(api, "POST", "/previews/{name}", "preview", "Make a database for a pull request", func(_ context.Context, c *call, in *named) (jsonview.Branch, error) {
+	addRoute(api, "POST", "/previews/{name}", "preview", "Create a preview database for a pull request", func(_ context.Context, c *call, in *named) (jsonview.Branch, error) {
 		b, err := preview.Make(c.Repository, c.Producer, c.client.Signer, in.Name)
 		return jsonview.BranchOf(b), err
 	})
-	addRoute(api, "POST", "/previews/{name}/{contract}", "preview-deploy", "Deploy a contract in such a database", func(ctx context.Context, c *call, in *struct {
+	addRoute(api, "POST", "/previews/{name}/{contract}", "preview-deploy", "Deploy a contract to a preview database", func(ctx context.Context, c *call, in *struct {
 		Name     string `path:"name" example:"pr-41"`
 		Contract string `path:"contract" example:"shop"`
-		RawBody  []byte `contentType:"text/plain" doc:"the source"`
+		RawBody  []byte `contentType:"text/plain" doc:"source of the contract"`
 	}) (out jsonview.Result, err error) {
 		rec, err := preview.May(c.Repository, c.Account, in.Name)
 		if err != nil {
@@ -34,7 +34,7 @@ func previewRoutes(api huma.API) {
 		res, err := c.Node(nil).Deploy(ctx, preview.Producer(c.Repository, c.Producer, c.client.Signer, on), on, in.Contract, source) // a node has a time limit
 		return jsonview.ResultOf(res), err
 	})
-	addRoute(api, "DELETE", "/previews/{name}", "preview-end", "Delete such a database", func(_ context.Context, c *call, in *named) (Ended, error) {
+	addRoute(api, "DELETE", "/previews/{name}", "preview-end", "Delete a preview database", func(_ context.Context, c *call, in *named) (Ended, error) {
 		return Ended{preview.Folder + in.Name}, preview.Delete(c.Repository, c.Account, in.Name)
 	})
 }

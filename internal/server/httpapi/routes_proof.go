@@ -18,7 +18,7 @@ func proofRoutes(api huma.API) {
 	addRawRoute(api, "GET", "/proofs/rows/{table}", "prove-row", "Prove that a row exists, or that it does not", binary, func(ctx context.Context, c *call, in *struct {
 		Revision
 		Table string   `path:"table" example:"shop.item"`
-		Key   []string `query:"key,explode" required:"true" doc:"value of the first, second … column of the key" example:"tea"`
+		Key   []string `query:"key,explode" required:"true" doc:"primary key value; repeat the parameter for each key column" example:"tea"`
 	}) (func(huma.Context), error) {
 		contract, table, key, err := rowKey(c.view.Ledger(), in.At, in.Table, in.Key)
 		if err != nil {
@@ -27,12 +27,12 @@ func proofRoutes(api huma.API) {
 		return c.prove("row.proof", func(by crypto.Signer) ([]byte, error) { return c.view.ProveRow(ctx, by, in.At, contract, table, key) })
 	})
 	addRawRoute(api, "GET", "/proofs/transactions/{id}", "prove-transaction", "Prove a transaction and its receipt", binary, func(ctx context.Context, c *call, in *struct {
-		ID string `path:"id" doc:"the id, or its first digits"`
+		ID string `path:"id" doc:"transaction id, or a prefix of it"`
 	}) (func(huma.Context), error) {
 		return c.prove("transaction.proof", func(by crypto.Signer) ([]byte, error) { return c.view.ProveTransaction(ctx, by, in.ID) })
 	})
 	addRoute(api, "POST", "/proofs/check", "check-proof", "Check a proof", func(_ context.Context, c *call, in *struct {
-		RawBody []byte `contentType:"application/octet-stream" doc:"the file"`
+		RawBody []byte `contentType:"application/octet-stream" doc:"contents of the proof file"`
 	}) (jsonview.Proof, error) {
 		p, err := proof.JudgeHere(c.view.Ledger(), in.RawBody)
 		return jsonview.ProofOf(p, true), err

@@ -16,14 +16,14 @@ import (
 
 // Query is a read-only query.
 type Query struct {
-	SQL    string            `json:"sql" doc:"one SELECT; tables are called contract.table" example:"SELECT stock FROM shop.item WHERE sku = ?1"`
-	Params []json.RawMessage `json:"params,omitempty" doc:"values of ?1, ?2 …: numbers, texts or null"`
-	At     string            `json:"at,omitempty" doc:"revision; empty: the head of main"`
+	SQL    string            `json:"sql" doc:"one SELECT statement; write tables as contract.table" example:"SELECT stock FROM shop.item WHERE sku = ?1"`
+	Params []json.RawMessage `json:"params,omitempty" doc:"values for ?1, ?2 …: numbers, strings or null"`
+	At     string            `json:"at,omitempty" doc:"revision (default: the head of main)"`
 }
 
 // queryRoutes adds the routes that run read-only queries.
 func queryRoutes(api huma.API) {
-	addList(api, "POST", "/query", "query", "Rows of a read-only query", jsonOf[Rows](api), func(ctx context.Context, in *struct{ Body Query }, out *list) (err error) {
+	addList(api, "POST", "/query", "query", "Run a read-only query", jsonOf[Rows](api), func(ctx context.Context, in *struct{ Body Query }, out *list) (err error) {
 		params := make([]any, len(in.Body.Params))
 		for i, raw := range in.Body.Params {
 			if params[i], err = value(raw); err != nil {
@@ -34,12 +34,12 @@ func queryRoutes(api huma.API) {
 	})
 	answers := jsonOf[Rows](api)
 	answers["text/csv"] = &huma.MediaType{Schema: &huma.Schema{Type: "string"}}
-	addList(api, "GET", "/query", "query-table", "Rows of a read-only query, also as a table for spreadsheets", answers, func(ctx context.Context, in *struct {
+	addList(api, "GET", "/query", "query-table", "Run a read-only query, with optional CSV output", answers, func(ctx context.Context, in *struct {
 		Revision
-		SQL    string   `query:"sql" required:"true" doc:"one SELECT; tables are called contract.table" example:"SELECT * FROM shop.item"`
-		Params []string `query:"p,explode" doc:"value of ?1, ?2 …; a whole number is an INTEGER, anything else a TEXT"`
-		Format string   `query:"format" enum:"json,csv" doc:"empty: as the header Accept says"`
-		Raw    bool     `query:"raw" doc:"in CSV: leave texts unchanged; otherwise a text that a spreadsheet would run as a formula gets a leading apostrophe"`
+		SQL    string   `query:"sql" required:"true" doc:"one SELECT statement; write tables as contract.table" example:"SELECT * FROM shop.item"`
+		Params []string `query:"p,explode" doc:"values for ?1, ?2 …; a whole number is bound as INTEGER, anything else as TEXT"`
+		Format string   `query:"format" enum:"json,csv" doc:"response format (default: chosen by the Accept header)"`
+		Raw    bool     `query:"raw" doc:"in CSV, do not add an apostrophe before text that a spreadsheet would run as a formula"`
 		Accept string   `header:"Accept" hidden:"true"`
 	}, out *list) error {
 		params := make([]any, len(in.Params))

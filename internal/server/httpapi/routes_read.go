@@ -17,13 +17,13 @@ import (
 
 // Revision is the parameter that selects the block to read. It is exported because huma ignores unexported embedded structs.
 type Revision struct {
-	At string `query:"at" doc:"revision; empty: the head of main" example:"main~3"`
+	At string `query:"at" doc:"revision (default: the head of main)" example:"main~3"`
 }
 
 // readRoutes adds the routes that read branches, blocks, transactions and contracts.
 func readRoutes(api huma.API) {
 	api.OpenAPI().Components.Schemas.RegisterTypeAlias(reflect.TypeFor[jsonview.Row](), reflect.TypeFor[jsonview.RowDiff]())
-	addRoute(api, "GET", "/status", "status", "Which ledger this is, and who you are", func(_ context.Context, c *call, _ *struct{}) (out Summary, err error) {
+	addRoute(api, "GET", "/status", "status", "Get the ledger's identity and your account", func(_ context.Context, c *call, _ *struct{}) (out Summary, err error) {
 		d, err := c.view.Ledger().DirectoryHead()
 		if err != nil {
 			return out, err
@@ -40,15 +40,15 @@ func readRoutes(api huma.API) {
 		out.Branches, err = branches(c)
 		return out, err
 	})
-	addRoute(api, "GET", "/branches", "branches", "The branches with their heads", func(_ context.Context, c *call, _ *struct{}) ([]jsonview.Branch, error) { return branches(c) })
-	addRoute(api, "GET", "/branches/{name}", "branch", "One branch", func(_ context.Context, c *call, in *struct {
+	addRoute(api, "GET", "/branches", "branches", "List the branches with their heads", func(_ context.Context, c *call, _ *struct{}) ([]jsonview.Branch, error) { return branches(c) })
+	addRoute(api, "GET", "/branches/{name}", "branch", "Get one branch", func(_ context.Context, c *call, in *struct {
 		Name string `path:"name" example:"main"`
 	}) (jsonview.Branch, error) {
 		b, err := c.view.Ledger().Branch(in.Name)
 		return jsonview.BranchOf(b), err
 	})
-	addRoute(api, "GET", "/log", "log", "Blocks, the newest first", logPage)
-	addRoute(api, "GET", "/blocks/{revision}", "block", "A block with all its calls", func(_ context.Context, c *call, in *struct {
+	addRoute(api, "GET", "/log", "log", "List blocks, newest first", logPage)
+	addRoute(api, "GET", "/blocks/{revision}", "block", "Get a block with all its calls", func(_ context.Context, c *call, in *struct {
 		Revision string `path:"revision" doc:"revision" example:"main"`
 	}) (jsonview.Block, error) {
 		b, err := c.view.Ledger().Block(in.Revision)
@@ -57,21 +57,21 @@ func readRoutes(api huma.API) {
 		}
 		return jsonview.BlockOf(b), err
 	})
-	addRoute(api, "GET", "/transactions/{id}", "transaction", "A transaction with its receipt and the rows that it changed", func(_ context.Context, c *call, in *struct {
-		ID string `path:"id" doc:"the id, or its first digits"`
+	addRoute(api, "GET", "/transactions/{id}", "transaction", "Get a transaction with its receipt and changed rows", func(_ context.Context, c *call, in *struct {
+		ID string `path:"id" doc:"transaction id, or a prefix of it"`
 	}) (jsonview.Transaction, error) {
 		t, err := c.view.Ledger().Transaction(in.ID)
 		return jsonview.TransactionOf(t, nil), err
 	})
-	addList(api, "GET", "/diff", "diff", "Rows that differ between two revisions", jsonOf[jsonview.Diff](api), diff)
-	addRoute(api, "GET", "/contracts", "contracts", "The contracts in force", func(_ context.Context, c *call, in *Revision) ([]jsonview.Contract, error) {
+	addList(api, "GET", "/diff", "diff", "List the rows that differ between two revisions", jsonOf[jsonview.Diff](api), diff)
+	addRoute(api, "GET", "/contracts", "contracts", "List the deployed contracts", func(_ context.Context, c *call, in *Revision) ([]jsonview.Contract, error) {
 		c.dependsOn(in.At)
 		all, err := c.view.Ledger().Contracts(in.At)
 		return slicesx.Map(all, jsonview.ContractOf), err
 	})
-	addRoute(api, "GET", "/contracts/{name}", "contract", "A contract with its source, tables and actions", func(_ context.Context, c *call, in *struct {
+	addRoute(api, "GET", "/contracts/{name}", "contract", "Get a contract with its source, tables and actions", func(_ context.Context, c *call, in *struct {
 		Revision
-		Name string `path:"name" doc:"with @2 for version 2" example:"shop"`
+		Name string `path:"name" doc:"contract name; append @2 for version 2" example:"shop"`
 	}) (FullContract, error) {
 		c.dependsOn(in.At)
 		is, info, err := c.view.Ledger().Contract(in.At, in.Name)
@@ -88,9 +88,9 @@ func branches(c *call) ([]jsonview.Branch, error) {
 }
 
 func logPage(ctx context.Context, c *call, in *struct {
-	At    string `query:"at" doc:"revision, or A..B for the blocks of B that A does not have; empty: main" example:"main~3"`
-	Limit int    `query:"limit" minimum:"1" maximum:"1000" default:"50" doc:"most blocks in a page"`
-	Page  string `query:"page" doc:"next of the page before"`
+	At    string `query:"at" doc:"revision, or A..B for the blocks of B that are not in A (default: main)" example:"main~3"`
+	Limit int    `query:"limit" minimum:"1" maximum:"1000" default:"50" doc:"maximum number of blocks per page"`
+	Page  string `query:"page" doc:"the next field of the previous page"`
 }) (out LogPage, err error) {
 	at := cmp.Or(in.Page, in.At)
 	if at == "--all" {
@@ -120,8 +120,8 @@ func logPage(ctx context.Context, c *call, in *struct {
 
 func diff(ctx context.Context, in *struct {
 	From  string `query:"from" required:"true" doc:"revision" example:"main~1"`
-	To    string `query:"to" doc:"revision; empty: the head of main"`
-	Table string `query:"table" doc:"only rows of this table" example:"shop.item"`
+	To    string `query:"to" doc:"revision (default: the head of main)"`
+	Table string `query:"table" doc:"limit the diff to this table" example:"shop.item"`
 }, out *list) error {
 	out.dependsOn(in.From, in.To)
 	l := out.view.Ledger()

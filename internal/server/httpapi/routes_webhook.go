@@ -15,13 +15,13 @@ import (
 
 // webhookRoutes adds the operation for messages from programs that know nothing of the ledger, such as webhooks.
 func webhookRoutes(api huma.API) {
-	addRoute(api, "POST", "/in/{action}", "receive", "Hand any JSON to an action, with the key of a token", func(ctx context.Context, c *call, in *struct {
-		Action string `path:"action" doc:"as CONTRACT.ACTION; it needs one argument, a TEXT" example:"shop.receive"`
-		Branch string `query:"branch" doc:"empty: main"`
-		ID     string `header:"Webhook-Id" doc:"a message counts once, however often it comes with this id"`
-		Key    string `header:"Idempotency-Key" doc:"the same"`
-		At     string `header:"Webhook-Timestamp" doc:"of a signed message: when it was sent, in seconds since 1970"`
-		Signed string `header:"Webhook-Signature" doc:"signatures, as Standard Webhooks say, if the token needs one"`
+	addRoute(api, "POST", "/in/{action}", "receive", "Pass a JSON body to an action, signed with a token's key", func(ctx context.Context, c *call, in *struct {
+		Action string `path:"action" doc:"CONTRACT.ACTION; the action must take one TEXT argument" example:"shop.receive"`
+		Branch string `query:"branch" doc:"branch name (default: main)"`
+		ID     string `header:"Webhook-Id" doc:"message id; a message with the same id is applied only once"`
+		Key    string `header:"Idempotency-Key" doc:"alternative header for the message id"`
+		At     string `header:"Webhook-Timestamp" doc:"time at which a signed message was sent, in Unix seconds"`
+		Signed string `header:"Webhook-Signature" doc:"Standard Webhooks signatures, if the token requires them"`
 		Body   json.RawMessage
 		// RawBody keeps the exact bytes, because the sender's signature covers them.
 		RawBody []byte

@@ -27,24 +27,24 @@ import (
 type CallRequest struct {
 	Contract string          `json:"contract" example:"shop"`
 	Action   string          `json:"action" example:"sell"`
-	Args     json.RawMessage `json:"args,omitempty" doc:"an object with the arguments by name; a BLOB is a text of 0x and hexadecimal digits" example:"{\"sku\": \"tea\", \"n\": 2}"`
-	Branch   string          `json:"branch,omitempty" doc:"empty: main"`
-	Key      string          `json:"idempotency_key,omitempty" doc:"a call with a key that was used before gets the first answer"`
+	Args     json.RawMessage `json:"args,omitempty" doc:"arguments by name; write a BLOB as a hexadecimal string that begins with 0x" example:"{\"sku\": \"tea\", \"n\": 2}"`
+	Branch   string          `json:"branch,omitempty" doc:"branch name (default: main)"`
+	Key      string          `json:"idempotency_key,omitempty" doc:"repeating a call with the same key returns the original result"`
 	Gas      uint64          `json:"gas_limit,omitempty"`
 }
 
 // MergeChoice settles conflicts of a merge by cell.
 type MergeChoice struct {
-	Path  string  `json:"path" doc:"of a conflict" example:"shop.item[tea].price"`
-	Take  string  `json:"take" enum:"ours,theirs,set" doc:"the value of the target, of the source, or another one"`
-	Value *string `json:"value,omitempty" doc:"only with set, as text; absent: NULL"`
+	Path  string  `json:"path" doc:"path of the conflict" example:"shop.item[tea].price"`
+	Take  string  `json:"take" enum:"ours,theirs,set" doc:"which value to keep: the target's, the source's, or the one in value"`
+	Value *string `json:"value,omitempty" doc:"for set, the new value as a string; omit it for NULL"`
 }
 
 // writeRoutes adds the routes that prepare and submit requests.
 func writeRoutes(api huma.API) {
 	addRoute(api, "POST", "/transactions", "submit", "Run signed requests", func(ctx context.Context, c *call, in *struct {
-		Until   string `query:"until" enum:"ordered,sealed,final" default:"sealed" doc:"sealed: answer when the block is synced to disk, and on a branch of several producers when it is final; ordered: answer earlier, with a promise that ends if the server dies before that; final: refuse calls on a branch where no block is ever final"`
-		RawBody []byte `contentType:"text/plain" doc:"one request in each line"`
+		Until   string `query:"until" enum:"ordered,sealed,final" default:"sealed" doc:"when to respond. sealed: once the block is on disk, or final if the branch has validators; ordered: earlier, with a promise that a server crash cancels; final: as sealed, but refuse calls on branches without finality"`
+		RawBody []byte `contentType:"text/plain" doc:"signed requests, one per line"`
 	}) ([]Receipt, error) {
 		list, err := request.Decode(in.RawBody)
 		if err != nil {
@@ -60,10 +60,10 @@ func writeRoutes(api huma.API) {
 		}
 		return c.submit(ctx, list, nil)
 	})
-	addRoute(api, "POST", "/prepare", "prepare", "Make a call for somebody who signs it himself", func(ctx context.Context, c *call, in *struct {
+	addRoute(api, "POST", "/prepare", "prepare", "Prepare a call for the client to sign", func(ctx context.Context, c *call, in *struct {
 		Body struct {
 			CallRequest
-			Key []byte `json:"key" doc:"public ed25519 key that will sign, 32 bytes; base64"`
+			Key []byte `json:"key" doc:"ed25519 public key of the signer (32 bytes, base64)"`
 		} `nameHint:"UnsignedCall"`
 	}) (out Prepared, err error) {
 		call, err := c.call(in.Body.CallRequest)
@@ -72,14 +72,14 @@ func writeRoutes(api huma.API) {
 		}
 		return c.prepare(ctx, in.Body.Key, call)
 	})
-	addRoute(api, "POST", "/prepare/merge", "prepare-merge", "Make the request for a merge", func(ctx context.Context, c *call, in *struct {
+	addRoute(api, "POST", "/prepare/merge", "prepare-merge", "Prepare a merge request for the client to sign", func(ctx context.Context, c *call, in *struct {
 		Body struct {
 			Source   string        `json:"source" minLength:"1" doc:"revision" example:"eu"`
-			Into     string        `json:"into,omitempty" doc:"branch; empty: main"`
-			Kind     string        `json:"kind,omitempty" enum:"automatic,consistent" doc:"automatic runs the calls again, consistent compares rows cell by cell; absent: the policy of the branch decides"`
-			Disclose bool          `json:"disclose,omitempty" doc:"merge even if this shows the source to accounts that cannot read it now"`
-			Choices  []MergeChoice `json:"choices,omitempty" doc:"for all conflicts of a merge by cell"`
-			Key      []byte        `json:"key" doc:"public ed25519 key that will sign, 32 bytes; base64"`
+			Into     string        `json:"into,omitempty" doc:"target branch (default: main)"`
+			Kind     string        `json:"kind,omitempty" enum:"automatic,consistent" doc:"automatic replays transactions; consistent is a three-way merge by cell (default: the branch's merge policy)"`
+			Disclose bool          `json:"disclose,omitempty" doc:"merge even if this reveals the source branch to accounts that cannot read it"`
+			Choices  []MergeChoice `json:"choices,omitempty" doc:"resolutions for all conflicts of a consistent merge"`
+			Key      []byte        `json:"key" doc:"ed25519 public key of the signer (32 bytes, base64)"`
 		} `nameHint:"UnsignedMerge"`
 	}) (out Prepared, err error) {
 		w := in.Body
@@ -94,19 +94,19 @@ func writeRoutes(api huma.API) {
 		}
 		return c.prepare(ctx, in.Body.Key, what)
 	})
-	addRoute(api, "POST", "/prepare/approval", "prepare-approval", "Make the approval of a merge", func(ctx context.Context, c *call, in *struct {
+	addRoute(api, "POST", "/prepare/approval", "prepare-approval", "Prepare a merge approval for the client to sign", func(ctx context.Context, c *call, in *struct {
 		Body struct {
 			Source string `json:"source" doc:"revision" example:"eu"`
-			Into   string `json:"into,omitempty" doc:"branch; empty: main"`
-			Key    []byte `json:"key" doc:"public ed25519 key that will sign, 32 bytes; base64"`
+			Into   string `json:"into,omitempty" doc:"target branch (default: main)"`
+			Key    []byte `json:"key" doc:"ed25519 public key of the signer (32 bytes, base64)"`
 		} `nameHint:"UnsignedApproval"`
 	}) (Prepared, error) {
 		return c.prepare(ctx, in.Body.Key, repo.Approve{Source: in.Body.Source, Into: in.Body.Into})
 	})
-	addRoute(api, "POST", "/prepared", "submit-prepared", "Run what was prepared, with its signature", func(ctx context.Context, c *call, in *struct {
+	addRoute(api, "POST", "/prepared", "submit-prepared", "Submit a prepared request with its signature", func(ctx context.Context, c *call, in *struct {
 		Body struct {
 			Prepared
-			Signature []byte `json:"signature" doc:"signature of the message; base64"`
+			Signature []byte `json:"signature" doc:"ed25519 signature of the message (base64)"`
 		} `nameHint:"Signed"`
 	}) (out Receipt, err error) {
 		list, err := request.Decode([]byte(in.Body.Request))
@@ -124,8 +124,8 @@ func writeRoutes(api huma.API) {
 		}
 		return answers[0], nil
 	})
-	addRoute(api, "POST", "/calls", "call", "Call an action with the key of a token", func(ctx context.Context, c *call, in *struct {
-		Key  string `header:"Idempotency-Key" doc:"in place of idempotency_key in the body"`
+	addRoute(api, "POST", "/calls", "call", "Call an action, signed with a token's key", func(ctx context.Context, c *call, in *struct {
+		Key  string `header:"Idempotency-Key" doc:"alternative to idempotency_key in the body"`
 		Body CallRequest
 	}) (out Receipt, err error) { // share has let only tokens pass
 		in.Body.Key = cmp.Or(in.Body.Key, in.Key)

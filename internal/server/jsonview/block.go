@@ -20,9 +20,9 @@ type Row ledger.RowDiff
 type RowDiff struct {
 	Contract string         `json:"contract"`
 	Table    string         `json:"table"`
-	Key      map[string]any `json:"key" doc:"values of the key"`
-	Old      map[string]any `json:"old" nullable:"true" doc:"null: there was no such row"`
-	New      map[string]any `json:"new" nullable:"true" doc:"null: there is no such row any more"`
+	Key      map[string]any `json:"key" doc:"primary key values"`
+	Old      map[string]any `json:"old" nullable:"true" doc:"row before the change; null if it was inserted"`
+	New      map[string]any `json:"new" nullable:"true" doc:"row after the change; null if it was deleted"`
 }
 
 // MarshalJSON writes the row.
@@ -38,14 +38,14 @@ func Rows(rows []ledger.RowDiff) []Row {
 
 // Call is a transaction in a list.
 type Call struct {
-	Transaction string `json:"transaction" doc:"id"`
-	Call        string `json:"call" doc:"the call in words"`
-	Account     string `json:"account" doc:"who has signed it"`
+	Transaction string `json:"transaction" doc:"transaction id"`
+	Call        string `json:"call" doc:"human-readable form of the call"`
+	Account     string `json:"account" doc:"account that signed the transaction"`
 	Status      string `json:"status" doc:"ok, failed or excluded"`
-	Code        string `json:"code,omitempty" doc:"why it is not ok; aergo explain CODE tells more"`
-	Reason      string `json:"reason,omitempty" doc:"the same in words"`
-	Gas         uint64 `json:"gas" doc:"work that it took"`
-	Changed     uint64 `json:"changed" doc:"number of rows"`
+	Code        string `json:"code,omitempty" doc:"error code if the status is not ok; see aergo explain CODE"`
+	Reason      string `json:"reason,omitempty" doc:"error message if the status is not ok"`
+	Gas         uint64 `json:"gas" doc:"gas used by the transaction"`
+	Changed     uint64 `json:"changed" doc:"number of changed rows"`
 }
 
 func CallOf(c ledger.CallSummary) Call {
@@ -54,17 +54,17 @@ func CallOf(c ledger.CallSummary) Call {
 
 // Entry is a line of log.
 type Entry struct {
-	Block        string   `json:"block" doc:"id"`
-	Number       uint64   `json:"number" doc:"place on its branch; the first block has 0"`
-	Parents      []string `json:"parents" doc:"ids; a merge has two"`
+	Block        string   `json:"block" doc:"block id"`
+	Number       uint64   `json:"number" doc:"block number; the first block is 0"`
+	Parents      []string `json:"parents" doc:"ids of the parent blocks; a merge has two"`
 	Time         string   `json:"time"`
-	Producer     string   `json:"producer" doc:"who made it"`
-	Branch       string   `json:"branch" doc:"on which it was made"`
-	Origin       string   `json:"origin,omitempty" doc:"id of the origin, if the block was copied from there"`
-	Refs         []string `json:"refs" doc:"branches and tags that are at this block"`
-	Transactions int      `json:"transactions" doc:"how many it has"`
-	Calls        []Call   `json:"calls" doc:"the log shows the first three"`
-	Shallow      bool     `json:"shallow,omitempty" doc:"only the header is here, and calls is empty"`
+	Producer     string   `json:"producer" doc:"account that produced the block"`
+	Branch       string   `json:"branch" doc:"branch on which the block was produced"`
+	Origin       string   `json:"origin,omitempty" doc:"id of the origin ledger, if the block was inherited from one"`
+	Refs         []string `json:"refs" doc:"branches and tags that point to this block"`
+	Transactions int      `json:"transactions" doc:"number of transactions in the block"`
+	Calls        []Call   `json:"calls" doc:"calls in the block; the log includes only the first three"`
+	Shallow      bool     `json:"shallow,omitempty" doc:"true if this replica has only the block's header, so calls is empty"`
 }
 
 func EntryOf(e ledger.Entry) Entry {
@@ -78,21 +78,21 @@ func EntryOf(e ledger.Entry) Entry {
 type Branch struct {
 	Name       string `json:"name"`
 	ID         string `json:"id"`
-	Head       string `json:"head" doc:"id of its newest block"`
-	Number     uint64 `json:"number" doc:"of the head"`
-	Time       string `json:"time" doc:"of the head"`
+	Head       string `json:"head" doc:"id of the branch's newest block"`
+	Number     uint64 `json:"number" doc:"number of the head block"`
+	Time       string `json:"time" doc:"time of the head block"`
 	Creator    string `json:"creator"`
-	Current    bool   `json:"current" doc:"the branch of an empty revision"`
-	Registered bool   `json:"registered" doc:"it has this name for everybody"`
-	Deleted    bool   `json:"deleted" doc:"it takes no more blocks"`
-	Scratch    bool   `json:"scratch" doc:"its calls never leave it"`
-	Policy     string `json:"policy" doc:"the usual kind of merge: automatic, consistent or empty"`
+	Current    bool   `json:"current" doc:"true for the branch that is used when no revision is given"`
+	Registered bool   `json:"registered" doc:"true if the branch is registered in the directory, and so has this name in all replicas"`
+	Deleted    bool   `json:"deleted" doc:"true if the branch was deleted and accepts no more blocks"`
+	Scratch    bool   `json:"scratch" doc:"true for a scratch branch, whose calls cannot be merged"`
+	Policy     string `json:"policy" doc:"default kind of merge: automatic, consistent or empty"`
 	// Protection is null if the branch is not protected. On a protected branch, merges must use the
 	// policy.
 	Protection *Protection `json:"protection"`
-	Price      uint64      `json:"price,omitempty" doc:"of a million gas, in billionths of the ledger's coin"`
-	Offer      uint64      `json:"offer,omitempty" doc:"the price to sign in a transaction: the higher one of this branch and main"`
-	Stake      bool        `json:"stake,omitempty" doc:"stake elects the producers"`
+	Price      uint64      `json:"price,omitempty" doc:"price of a million gas, in billionths of the ledger's coin"`
+	Offer      uint64      `json:"offer,omitempty" doc:"price to sign in a transaction: the higher of this branch's price and main's"`
+	Stake      bool        `json:"stake,omitempty" doc:"true if the validators are elected by stake"`
 }
 
 func BranchOf(b ledger.Branch) Branch {
@@ -105,12 +105,12 @@ func BranchOf(b ledger.Branch) Branch {
 type Contract struct {
 	Name    string `json:"name"`
 	Version int    `json:"version"`
-	Current bool   `json:"current" doc:"it is in force"`
-	Owner   string `json:"owner" doc:"who deploys its versions"`
-	Author  string `json:"author" doc:"who deployed this one"`
+	Current bool   `json:"current" doc:"true if this is the current version"`
+	Owner   string `json:"owner" doc:"account that may deploy new versions"`
+	Author  string `json:"author" doc:"account that deployed this version"`
 	Created string `json:"created"`
 	Code    string `json:"code" doc:"hash of the compiled source"`
-	Origin  string `json:"origin,omitempty" doc:"where the source stands, as its author says"`
+	Origin  string `json:"origin,omitempty" doc:"location of the source, as stated by its author"`
 }
 
 func ContractOf(c ledger.ContractInfo) Contract {
@@ -120,14 +120,14 @@ func ContractOf(c ledger.ContractInfo) Contract {
 // Block is a block with the roots of its header.
 type Block struct {
 	Entry
-	State            string `json:"state" doc:"root of all rows"`
+	State            string `json:"state" doc:"root hash of all rows"`
 	TransactionsRoot string `json:"transactions_root"`
 	ReceiptsRoot     string `json:"receipts_root"`
 	ChangesRoot      string `json:"changes_root"`
-	Directory        string `json:"directory" doc:"directory block whose rights counted"`
-	Engine           uint64 `json:"engine" doc:"version of the rules that executed it"`
-	Rows             uint64 `json:"rows" doc:"how many changed"`
-	Merge            *Merge `json:"merge,omitempty" doc:"only of a merge"`
+	Directory        string `json:"directory" doc:"directory block against which rights were checked"`
+	Engine           uint64 `json:"engine" doc:"version of the execution rules used for the block"`
+	Rows             uint64 `json:"rows" doc:"number of changed rows"`
+	Merge            *Merge `json:"merge,omitempty" doc:"present only for a merge block"`
 }
 
 // Status is a summary of a repository. StatusOf does not set Key, Account and Next: they depend on
@@ -213,8 +213,8 @@ type Blame struct {
 
 // Diff is what differs between two revisions.
 type Diff struct {
-	From    string `json:"from" doc:"id of a block"`
-	To      string `json:"to" doc:"id of a block"`
+	From    string `json:"from" doc:"block id"`
+	To      string `json:"to" doc:"block id"`
 	Changes []Row  `json:"changes"`
 }
 
@@ -259,12 +259,12 @@ func WhatIfOf(w audit.WhatIfResult) WhatIf {
 
 // Protection is how the directory protects a branch.
 type Protection struct {
-	Producer   string   `json:"producer" doc:"who makes its blocks"`
-	Standbys   []string `json:"standbys" doc:"who may take over as producer"`
-	Invariants bool     `json:"require_invariants" doc:"a deploy cannot drop an INVARIANT"`
-	Approvals  int      `json:"approvals" doc:"how many a merge needs"`
-	Producers  []string `json:"producers" doc:"who make the blocks together; empty: the producer does it alone"`
-	Crash      bool     `json:"crash" doc:"more than half of the producers decide, because none of them lies"`
+	Producer   string   `json:"producer" doc:"account that produces the branch's blocks"`
+	Standbys   []string `json:"standbys" doc:"accounts that may take over as producer"`
+	Invariants bool     `json:"require_invariants" doc:"true if a deploy cannot drop an INVARIANT"`
+	Approvals  int      `json:"approvals" doc:"number of approvals that a merge needs"`
+	Producers  []string `json:"producers" doc:"the validator set; empty if the branch has a single producer"`
+	Crash      bool     `json:"crash" doc:"true if a simple majority of validators is a quorum, which tolerates crashes but not Byzantine faults"`
 }
 
 func ProtectionOf(p *ledger.Protection) *Protection {

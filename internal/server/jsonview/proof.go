@@ -11,35 +11,35 @@ import (
 type Proof struct {
 	Kind        string   `json:"kind" doc:"row, absent or transaction"`
 	Ledger      string   `json:"ledger"`
-	LedgerKnown bool     `json:"ledger_known" doc:"false: nobody named the ledger, so the proof may be about another one"`
+	LedgerKnown bool     `json:"ledger_known" doc:"false if no expected ledger id was given, so the proof may belong to another ledger"`
 	Branch      string   `json:"branch"`
 	BranchID    string   `json:"branch_id"`
 	Block       string   `json:"block"`
 	Number      uint64   `json:"number"`
 	Time        string   `json:"time"`
-	Producer    string   `json:"producer" doc:"who made the block"`
-	Published   string   `json:"published" doc:"the head that its producer has published, or a final block: this one, or a later one"`
-	Statement   uint64   `json:"statement,omitempty" doc:"number of the head statement, if one producer makes the blocks"`
-	Expires     string   `json:"expires,omitempty" doc:"when somebody should ask for a newer proof, if one producer makes the blocks"`
+	Producer    string   `json:"producer" doc:"account that produced the block"`
+	Published   string   `json:"published" doc:"published head or final block on which the proof rests; either the proven block or a descendant"`
+	Statement   uint64   `json:"statement,omitempty" doc:"number of the signed head statement (single producer only)"`
+	Expires     string   `json:"expires,omitempty" doc:"time after which to ask for a newer proof (single producer only)"`
 	Expired     bool     `json:"expired"`
-	Producers   []string `json:"producers,omitempty" doc:"who make the blocks, if several do"`
-	SignedBy    []string `json:"signed_by,omitempty" doc:"those producers who have signed that the block is final"`
+	Producers   []string `json:"producers,omitempty" doc:"the validator set, if the branch has one"`
+	SignedBy    []string `json:"signed_by,omitempty" doc:"validators that signed the block as final"`
 	// Directory is the directory block whose rights were used for the verification.
-	Directory       string         `json:"directory" doc:"directory block whose rights were used"`
+	Directory       string         `json:"directory" doc:"directory block against which rights were checked"`
 	DirectoryNumber uint64         `json:"directory_number"`
 	DirectoryTime   string         `json:"directory_time"`
 	Notices         []Notice       `json:"notices"`
 	Origin          string         `json:"origin,omitempty"` // id of the origin, if the ledger is a private branch; the origin did not sign the proof
 	Contract        string         `json:"contract,omitempty"`
 	Table           string         `json:"table,omitempty"`
-	Key             []any          `json:"key,omitempty" doc:"of the row"`
-	Row             map[string]any `json:"row,omitempty" doc:"absent: there is none"`
-	Values          []any          `json:"values,omitempty" doc:"of the row, if the proof does not name the columns"`
+	Key             []any          `json:"key,omitempty" doc:"primary key of the row"`
+	Row             map[string]any `json:"row,omitempty" doc:"the proven row; absent if the row does not exist"`
+	Values          []any          `json:"values,omitempty" doc:"values of the row, if the proof has no column names"`
 	Transaction     string         `json:"transaction,omitempty"`
-	Call            string         `json:"call,omitempty" doc:"the call in words"`
+	Call            string         `json:"call,omitempty" doc:"human-readable form of the call"`
 	Status          string         `json:"status,omitempty" doc:"ok, failed or excluded"`
 	Code            string         `json:"code,omitempty"`
-	Reason          string         `json:"reason,omitempty" doc:"why it is not ok"`
+	Reason          string         `json:"reason,omitempty" doc:"error message if the status is not ok"`
 }
 
 func ProofOf(p proof.Report, known bool) Proof {

@@ -13,7 +13,7 @@ import (
 type Event struct {
 	Contract string         `json:"contract"`
 	Name     string         `json:"name"`
-	Fields   map[string]any `json:"fields" doc:"values by name"`
+	Fields   map[string]any `json:"fields" doc:"the event's values, by field name"`
 }
 
 // Events gives events as records.
@@ -24,24 +24,24 @@ func Events(events []sqlcontract.Event) []Event {
 // Result answers call and deploy.
 type Result struct {
 	Call        string           `json:"call,omitempty"`
-	Contract    string           `json:"contract,omitempty" doc:"of a deploy"`
-	Version     int              `json:"version,omitempty" doc:"of a deploy"`
-	Plan        []string         `json:"plan,omitempty" doc:"of a deploy: what it changes"`
-	Class       string           `json:"class,omitempty" doc:"of the plan"`
-	Status      string           `json:"status" doc:"ok, failed or excluded; waiting or not admitted: no block has it"`
-	Code        string           `json:"code,omitempty" doc:"why it is not ok; aergo explain CODE tells more"`
-	Reason      string           `json:"reason,omitempty" doc:"the same in words"`
-	Transaction string           `json:"transaction,omitempty" doc:"id"`
-	Block       string           `json:"block,omitempty" doc:"id of the block that has it"`
-	Stage       string           `json:"stage,omitempty" enum:"promised,sealed,final" doc:"promised: the producer has given his word for the block; sealed: it is on his disk; final: several producers have agreed on it, and nothing replaces it"`
+	Contract    string           `json:"contract,omitempty" doc:"for a deploy, the contract name"`
+	Version     int              `json:"version,omitempty" doc:"for a deploy, the new version"`
+	Plan        []string         `json:"plan,omitempty" doc:"for a deploy, the changes that it makes"`
+	Class       string           `json:"class,omitempty" doc:"for a deploy, the classification of its changes"`
+	Status      string           `json:"status" doc:"ok, failed or excluded; waiting or not admitted if the transaction is in no block"`
+	Code        string           `json:"code,omitempty" doc:"error code if the status is not ok; see aergo explain CODE"`
+	Reason      string           `json:"reason,omitempty" doc:"error message if the status is not ok"`
+	Transaction string           `json:"transaction,omitempty" doc:"transaction id"`
+	Block       string           `json:"block,omitempty" doc:"id of the block that contains the transaction"`
+	Stage       string           `json:"stage,omitempty" enum:"promised,sealed,final" doc:"promised: the producer signed a promise of the block; sealed: the block is on the producer's disk; final: a validator quorum has made it irreversible"`
 	Branch      string           `json:"branch,omitempty"`
-	Repeated    bool             `json:"repeated,omitempty" doc:"it ran before, and this is its first receipt"`
-	Waiting     bool             `json:"waiting,omitempty" doc:"it waits for the producer of the branch"`
-	Gas         uint64           `json:"gas" doc:"work that it took"`
-	Fee         uint64           `json:"fee,omitempty" doc:"in billionths of the ledger's coin"`
-	Payer       string           `json:"payer,omitempty" doc:"who paid the fee"`
-	Columns     []string         `json:"columns,omitempty" doc:"of the returned rows"`
-	Rows        []map[string]any `json:"rows,omitzero" doc:"what the action returned"`
+	Repeated    bool             `json:"repeated,omitempty" doc:"true if the transaction ran earlier and this is its original receipt"`
+	Waiting     bool             `json:"waiting,omitempty" doc:"true if the transaction is queued for the branch's producer"`
+	Gas         uint64           `json:"gas" doc:"gas used by the transaction"`
+	Fee         uint64           `json:"fee,omitempty" doc:"fee paid, in billionths of the ledger's coin"`
+	Payer       string           `json:"payer,omitempty" doc:"account that paid the fee"`
+	Columns     []string         `json:"columns,omitempty" doc:"column names of the returned rows"`
+	Rows        []map[string]any `json:"rows,omitzero" doc:"rows that the action returned"`
 	Events      []Event          `json:"events,omitempty"`
 	Changes     []Row            `json:"changes" doc:"rows that changed; empty if repeated"`
 }
@@ -102,32 +102,32 @@ type Answered struct {
 
 // Transaction is a transaction with its receipt.
 type Transaction struct {
-	Transaction string           `json:"transaction" doc:"id"`
-	Call        string           `json:"call" doc:"the call in words"`
+	Transaction string           `json:"transaction" doc:"transaction id"`
+	Call        string           `json:"call" doc:"human-readable form of the call"`
 	Kind        string           `json:"kind" doc:"call, deploy or patch"`
 	Contract    string           `json:"contract"`
 	Action      string           `json:"action,omitempty"`
-	Args        map[string]any   `json:"args" nullable:"true" doc:"null: erased"`
-	Account     string           `json:"account" doc:"who has signed it"`
+	Args        map[string]any   `json:"args" nullable:"true" doc:"arguments of the call; null if they were erased"`
+	Account     string           `json:"account" doc:"account that signed the transaction"`
 	Created     string           `json:"created"`
-	Expiry      string           `json:"expiry" doc:"after which no block may take it"`
+	Expiry      string           `json:"expiry" doc:"time after which no block may include the transaction"`
 	GasLimit    uint64           `json:"gas_limit"`
 	Provenance  string           `json:"provenance,omitempty" doc:"id of the private transaction that this one repeats"`
-	Origin      string           `json:"origin,omitempty" doc:"id of the origin, if the transaction was signed there"`
-	Blocks      []string         `json:"blocks" doc:"all blocks that have it"`
-	Branches    []string         `json:"branches" doc:"all branches that have it"`
-	Block       string           `json:"block" doc:"the one whose receipt this is"`
-	Number      uint64           `json:"number" doc:"of the block"`
-	Position    int              `json:"position" doc:"in the block, from 0"`
+	Origin      string           `json:"origin,omitempty" doc:"id of the origin ledger, if the transaction was signed for it"`
+	Blocks      []string         `json:"blocks" doc:"all blocks that contain the transaction"`
+	Branches    []string         `json:"branches" doc:"all branches that contain the transaction"`
+	Block       string           `json:"block" doc:"block from which this receipt is taken"`
+	Number      uint64           `json:"number" doc:"block number"`
+	Position    int              `json:"position" doc:"position in the block, starting at 0"`
 	Status      string           `json:"status" doc:"ok, failed or excluded"`
-	Code        string           `json:"code,omitempty" doc:"why it is not ok; aergo explain CODE tells more"`
-	Reason      string           `json:"reason,omitempty" doc:"the same in words"`
+	Code        string           `json:"code,omitempty" doc:"error code if the status is not ok; see aergo explain CODE"`
+	Reason      string           `json:"reason,omitempty" doc:"error message if the status is not ok"`
 	Why         *Refusal         `json:"why,omitempty"`
-	Gas         uint64           `json:"gas" doc:"work that it took"`
-	Fee         uint64           `json:"fee,omitempty" doc:"in billionths of the ledger's coin"`
-	Payer       string           `json:"payer,omitempty" doc:"who paid the fee"`
-	Columns     []string         `json:"columns,omitempty" doc:"of the returned rows"`
-	Rows        []map[string]any `json:"rows,omitzero" doc:"what the action returned"`
+	Gas         uint64           `json:"gas" doc:"gas used by the transaction"`
+	Fee         uint64           `json:"fee,omitempty" doc:"fee paid, in billionths of the ledger's coin"`
+	Payer       string           `json:"payer,omitempty" doc:"account that paid the fee"`
+	Columns     []string         `json:"columns,omitempty" doc:"column names of the returned rows"`
+	Rows        []map[string]any `json:"rows,omitzero" doc:"rows that the action returned"`
 	Events      []Event          `json:"events,omitempty"`
 	Changes     []Row            `json:"changes" doc:"rows that changed"`
 	Trace       *Trace           `json:"trace,omitempty"` // absent if the transaction was not executed again
@@ -232,7 +232,7 @@ func TransactionOf(t ledger.TransactionInfo, trace *sqlcontract.Report) Transact
 // Update is a move of a branch's head, usually by one new block.
 type Update struct {
 	Block  string       `json:"block" doc:"id of the new head"`
-	Number uint64       `json:"number" doc:"of the block"`
+	Number uint64       `json:"number" doc:"block number"`
 	Time   string       `json:"time"`
 	Events []BlockEvent `json:"events"`
 	Rows   []Row        `json:"rows,omitempty" doc:"rows that changed"`
