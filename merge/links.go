@@ -11,7 +11,7 @@ import (
 )
 
 // A merge by cell brings rows without running the calls that wrote them. This file refuses such a merge where other ledgers rely
-// on these calls (docs/decisions/0067), and where it would mix the storage of a Solidity contract (docs/decisions/0072).
+// on these calls, and where it would mix the storage of a Solidity contract (docs/decisions/merging.md).
 
 func runAgain(why string, args ...any) error {
 	return fault.New(fault.NotMergeableByCell, "Merge automatically, which runs the calls again: aergo merge SRC --automatic", why, args...)

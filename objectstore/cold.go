@@ -20,7 +20,7 @@ import (
 
 // Pebble never changes a table or a blob file, and a base has the large ones as objects. So a store can be larger than its disk:
 // a small stub takes the place of such a file, and reads go to the bucket. The file is then called cold. A stub has the name of
-// its file, so Pebble lists, links and deletes it like the file. See docs/decisions/0062.
+// its file, so Pebble lists, links and deletes it like the file. See docs/decisions/storage.md.
 
 const (
 	// stubMark begins a stub. The baseFile follows.

@@ -20,7 +20,7 @@ import (
 )
 
 // A module arrives as an argument of a deploy, and stays in the rows of aergo_contract.module. So every copy that has a state
-// has the code to go on from it (docs/decisions/0071).
+// has the code to go on from it (docs/decisions/contracts.md).
 
 // moduleArgs begins the name of each argument that has a module.
 const moduleArgs = "@module:"

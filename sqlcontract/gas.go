@@ -15,7 +15,7 @@ import (
 
 // The gas table of engine 1. One unit is about one microsecond of one core, including a
 // transaction's signature check and updating the state. Changing a price here makes a new engine.
-// docs/decisions/0013 has the figures; TestGasFit measures them.
+// docs/decisions/contracts.md has the reasons; TestGasFit measures the prices.
 //
 // Costs are counted in 1/64 units and rounded up once at the end of the transaction: gas =
 // ceil(sum/64). SQLite counts VM steps for each statement (sqlite3_stmt_status), with triggers and
@@ -251,8 +251,8 @@ func (m *meter) read(cells ...any) {
 
 // The budget bounds the gas and bytes of all transactions of a block. It is part of engine 1, so a
 // verifier refuses a block over the budget. Gas and bytes follow from transactions, receipts and
-// change lists alone, so executing a block and rebuilding its state give the same sums. Decision 0032
-// has the measurements.
+// change lists alone, so executing a block and rebuilding its state give the same sums. docs/decisions/contracts.md
+// has the reasons.
 //
 // The first transaction of a block always fits: a transaction may use up to MaxGas if it has the
 // block for itself. So a transaction that does not fit this block fits the next one.

@@ -28,7 +28,7 @@ import (
 )
 
 // Several hosts can share a store. Then each of them answers for every ledger there, and its folder is a cache. The hosts do not
-// know each other. docs/formats/bucket.md lists the objects, and docs/decisions/0063 has the reasons.
+// know each other. docs/formats/bucket.md lists the objects, and docs/decisions/servers.md has the reasons.
 
 const (
 	hostsName    = "hosts"    // the public key that the hosts share

@@ -101,7 +101,7 @@ func fromEnd[T any](list []T, back int) (v T, ok bool) {
 	return list[len(list)-1-back%len(list)], true
 }
 
-// The model has the rules of docs/decisions/0066 and nothing else. It can leave out one of them.
+// The model has the rules of the table in docs/decisions/merging.md and nothing else. It can leave out one of them.
 
 type sending struct{ amount, deadline int64 }
 
