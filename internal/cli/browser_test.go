@@ -157,7 +157,7 @@ func shopServed(t *testing.T, flags []string, before ...func(aergo func(args ...
 	stop = sync.OnceFunc(func() { _ = serve.Process.Signal(os.Interrupt); _ = serve.Wait() })
 	t.Cleanup(stop)
 	for lines := bufio.NewScanner(out); invited == "" && lines.Scan(); {
-		_, invited, _ = strings.Cut(lines.Text(), "In your browser, once: ")
+		_, invited, _ = strings.Cut(lines.Text(), "One-time login link for your browser: ")
 	}
 	return aergo, invited, stop
 }

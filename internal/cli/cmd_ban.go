@@ -12,8 +12,8 @@ import (
 
 func (a *app) banCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "ban", Usage: "neither ask nor answer an account", ArgsUsage: "[WHO]", Category: "trust", Action: a.inRepo(a.ban),
-		Flags: []ucli.Flag{&ucli.BoolFlag{Name: "end", Usage: "answer WHO again"}},
+		Name: "ban", Usage: "block an account on this server", ArgsUsage: "[WHO]", Category: "trust", Action: a.inRepo(a.ban),
+		Flags: []ucli.Flag{&ucli.BoolFlag{Name: "end", Usage: "unblock WHO"}},
 	}
 }
 
@@ -33,9 +33,9 @@ func (a *app) ban(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	list = slices.DeleteFunc(list, func(known objectstore.Account) bool { return known == who })
-	text := "This copy answers %s again."
+	text := "This replica no longer blocks %s."
 	if !c.Bool("end") {
-		list, text = append(list, who), "This copy neither asks nor answers %s."
+		list, text = append(list, who), "This replica now blocks %s: it refuses requests from that account, and does not connect to it."
 	}
 	if err := gateway.Ban(r.Dir(), list); err != nil {
 		return err

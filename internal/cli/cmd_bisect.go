@@ -15,9 +15,9 @@ import (
 
 func (a *app) bisectCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "bisect", Usage: "find the call that changed the answer of a query", ArgsUsage: "SQL…", Category: "history",
+		Name: "bisect", Usage: "find the call that changed the result of a query", ArgsUsage: "SQL…", Category: "history",
 		Flags: []ucli.Flag{
-			&ucli.StringFlag{Name: "good", Usage: "search from revision `REV`, not from the first block at which the query has an answer"},
+			&ucli.StringFlag{Name: "good", Usage: "search from revision `REV`, not from the first block at which the query has a result"},
 			&ucli.StringFlag{Name: "bad", Usage: "search up to revision `REV`, not up to the current branch's head"},
 		},
 		Action: a.bisect,
@@ -27,7 +27,7 @@ func (a *app) bisectCommand() *ucli.Command {
 func (a *app) bisect(c *ucli.Context) error {
 	sql := strings.Join(c.Args().Slice(), " ")
 	if first, _, _ := strings.Cut(strings.ToLower(strings.TrimSpace(sql)), " "); first != "select" && first != "with" { // git bisect start
-		return fault.New(fault.InvalidArgument, `aergo bisect "SELECT stock FROM shop.item WHERE sku = 'tea'"`, "bisect needs a query, whose answer it compares")
+		return fault.New(fault.InvalidArgument, `aergo bisect "SELECT stock FROM shop.item WHERE sku = 'tea'"`, "bisect needs a query, whose results it compares between blocks")
 	}
 	r, err := a.open()
 	if err != nil {
@@ -46,15 +46,15 @@ func (a *app) bisect(c *ucli.Context) error {
 		return a.emit(j)
 	}
 	if t.Same {
-		a.Say("The answer is the same at block #%d and at block #%d:", t.Good.Number, t.Bad.Number)
+		a.Say("The result is the same at block #%d and at block #%d:", t.Good.Number, t.Bad.Number)
 		if err := a.showAnswer(t.Before); err != nil {
 			return err
 		}
-		a.Next("aergo bisect --good REV --bad REV, with a block where the answer was another one")
+		a.Next("aergo bisect --good REV --bad REV, with a block where the result was different")
 		return nil
 	}
 	id := t.Call.Transaction.Short()
-	a.Say("The answer changed with this call:")
+	a.Say("The result changed with this call:")
 	a.Columns([][]string{{"  " + id, human.Clean(t.Call.Text), a.Who(t.Call.Account), a.Date(time.UnixMilli(t.Block.Time)), fmt.Sprintf("block #%d %s", t.Block.Number, t.Block.ID.Short())}})
 	a.Say("\nbefore")
 	if err := a.showAnswer(t.Before); err != nil {
@@ -65,14 +65,14 @@ func (a *app) bisect(c *ucli.Context) error {
 		return err
 	}
 	a.Say("")
-	a.Next("aergo show %s · to take it back: aergo revert --tx %s", id, id)
+	a.Next("aergo show %s · to undo it: aergo revert --tx %s", id, id)
 	return nil
 }
 
 // showAnswer prints the result of a query, or its error.
 func (a *app) showAnswer(n history.Answer) error {
 	if n.Refused != nil {
-		a.Say("no answer: %s", human.Clean(n.Refused.Error()))
+		a.Say("no result: %s", human.Clean(n.Refused.Error()))
 		return nil
 	}
 	return a.PrintRows(n.Columns, n.Rows)

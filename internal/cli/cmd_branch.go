@@ -28,7 +28,7 @@ func (a *app) branchCommand() *ucli.Command {
 			&ucli.StringFlag{Name: "move", Aliases: []string{"m"}, Usage: "rename branch `OLD` to NAME; with one name, rename the current branch to it"},
 			&ucli.StringFlag{Name: "delete", Aliases: []string{"d"}, Usage: "delete branch `B`"},
 			&ucli.StringFlag{Name: "force-delete", Aliases: []string{"D"}, Usage: "delete branch `B` even if its blocks are on no other branch"},
-			&ucli.BoolFlag{Name: "local", Usage: "with -d or -D: delete it in this copy only, and keep it registered"},
+			&ucli.BoolFlag{Name: "unregistered", Usage: "with -d or -D: delete it in this replica only, and keep it registered"},
 			allFlag(),
 			&ucli.StringFlag{Name: "register", Usage: "register branch `B` in the directory, so that everybody sees it under this name"},
 		},
@@ -81,7 +81,7 @@ func checkBranchFlags(c *ucli.Context, edits bool) error {
 		return fault.New(fault.InvalidArgument, "Run one command for each.", "give only one of -d, -m and --register")
 	case c.IsSet("register") && c.NArg() > 0:
 		return fault.New(fault.InvalidArgument, "aergo branch --register NAME", "unexpected argument %q", c.Args().First())
-	case c.Bool("local") && !deletes:
+	case c.Bool("unregistered") && !deletes:
 		return fault.New(fault.InvalidArgument, "aergo branch -d NAME --local", "--local works only with -d or -D")
 	case c.Bool("scratch") && (edits || lists):
 		return fault.New(fault.InvalidArgument, "aergo branch NAME --scratch", "--scratch works only while a new branch is made")
@@ -135,7 +135,7 @@ func (a *app) listBranches(c *ucli.Context, r *repo.Repository) error {
 		if b.Current {
 			mark = "*"
 		}
-		kind := "local"
+		kind := "unregistered"
 		if b.Registered {
 			kind = ""
 		} else if b.Scratch {
@@ -147,7 +147,7 @@ func (a *app) listBranches(c *ucli.Context, r *repo.Repository) error {
 		if b.Protection != nil {
 			kind, below[len(lines)] = "", "protected: "+a.protection(b)
 		} else if b.Policy != "" {
-			kind = strings.TrimSpace(kind + " merges " + b.Policy)
+			kind = strings.TrimSpace(kind + " merge policy " + b.Policy)
 		}
 		if b.Price != nil {
 			below[len(lines)] = strings.TrimPrefix(below[len(lines)]+"; "+a.priceText(b.Price), "; ")
@@ -167,7 +167,7 @@ func (a *app) deleteBranches(c *ucli.Context, r *repo.Repository) error {
 	}
 	waiting := false
 	for _, name := range append([]string{c.String("delete") + c.String("force-delete")}, c.Args().Slice()...) {
-		waits, err := a.deleteBranch(r, name, force, c.Bool("local"))
+		waits, err := a.deleteBranch(r, name, force, c.Bool("unregistered"))
 		if err != nil {
 			return a.branchError(r, name, err)
 		}
@@ -205,7 +205,7 @@ func (a *app) deleteBranch(r *repo.Repository, name string, force, local bool) (
 	if err := r.DeleteBranch(name, force); err != nil && !fault.Is(err, fault.NoSuchBranch) { // the branch may exist only in the directory
 		return false, err
 	}
-	a.Done("Branch %s deleted for everybody. Other copies keep the blocks that they have.", name)
+	a.Done("Branch %s deleted for everybody. Other replicas keep the blocks that they have.", name)
 	return false, nil
 }
 
@@ -262,7 +262,7 @@ func (a *app) branchPolicy(c *ucli.Context) error {
 func branchNote(b ledger.Branch) string {
 	note := ""
 	if b.Policy != "" {
-		note = ", merges " + b.Policy
+		note = ", merge policy " + b.Policy
 	}
 	if b.Scratch {
 		note += ", a scratch branch: its calls can never be merged or published"

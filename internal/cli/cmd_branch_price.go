@@ -16,10 +16,10 @@ import (
 
 func (a *app) priceCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "price", Usage: "ask a fee in coins for each transaction on a branch", ArgsUsage: "NAME COINS", Action: a.inRepo(a.price),
+		Name: "price", Usage: "charge a fee in coins for each transaction on a branch", ArgsUsage: "NAME COINS", Action: a.inRepo(a.price),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "coin", Usage: "fees are paid in contract `NAME` (default: coin)"},
-			&ucli.BoolFlag{Name: "stake", Usage: "let stake elect the producers, and give the fees to their backers"},
+			&ucli.BoolFlag{Name: "stake", Usage: "elect the producers by stake, and pay the fees to the accounts that back them"},
 		},
 	}
 }
@@ -78,7 +78,7 @@ func nameCoin(r *repo.Repository, b ledger.Branch, given string, change *dd.SetP
 func (a *app) priceText(p *dd.Price) string {
 	text := "a million gas costs " + sqlcontract.Coins(p.PerMillion)
 	if p.Stake {
-		return text + ", and stake elects the producers"
+		return text + ", and the producers are elected by stake"
 	}
 	return text + ", paid to " + a.Who(p.Payee)
 }

@@ -27,12 +27,12 @@ func (a *app) protectCommands() []*ucli.Command {
 			Name: "protect", Usage: "set rules for merges and deploys on a registered branch", ArgsUsage: "[NAME]", Action: a.inRepo(a.protect),
 			Flags: []ucli.Flag{
 				&ucli.StringFlag{Name: "producer", Usage: "let `WHO` make the blocks of the branch"},
-				&ucli.StringFlag{Name: "producers", Usage: "let `A,B,…` make the blocks together; one name ends that"},
-				&ucli.BoolFlag{Name: "crash", Usage: "the producers may fail, but never lie: more than half of them decide"},
-				&ucli.StringSliceFlag{Name: "standby", Usage: "let `WHO` take over from a producer who fails or lies; may be repeated"},
+				&ucli.StringFlag{Name: "producers", Usage: "make `A,B,…` the BFT validator set of the branch; give one name to return to a single producer"},
+				&ucli.BoolFlag{Name: "crash", Usage: "tolerate only crashed validators, not malicious ones: a simple majority is a quorum"},
+				&ucli.StringSliceFlag{Name: "standby", Usage: "make `WHO` a standby, who may take over from a producer that fails or equivocates; may be repeated"},
 				&ucli.BoolFlag{Name: "require-invariants", Usage: "no deploy can remove an INVARIANT, and each new contract must declare one"},
 				&ucli.StringFlag{Name: "merge", Usage: "allow only this kind of merge, `automatic|consistent`"},
-				&ucli.IntFlag{Name: "approvals", Usage: "let a merge need the approval of `N` accounts, not counting its producer"},
+				&ucli.IntFlag{Name: "approvals", Usage: "require each merge to be approved by `N` accounts, not counting its producer"},
 			},
 		},
 		{
@@ -40,15 +40,15 @@ func (a *app) protectCommands() []*ucli.Command {
 		},
 		a.priceCommand(),
 		{
-			Name: "takeover", Usage: "take over a branch as its stand-by producer", ArgsUsage: "[NAME]", Action: a.inRepo(a.takeOver),
+			Name: "takeover", Usage: "take over a branch as its standby producer", ArgsUsage: "[NAME]", Action: a.inRepo(a.takeOver),
 		},
 		{
 			Name: "producer", Usage: "appoint the producer of a registered branch", ArgsUsage: "[NAME] WHO", Action: a.inRepo(a.appoint),
 			Flags: []ucli.Flag{&ucli.StringFlag{Name: "at", Usage: "continue after block `REV`"}},
 		},
 		{
-			Name: "restore", Usage: "continue a branch from where it was here, as in a restored backup", ArgsUsage: "[NAME]", Action: a.restoreHead,
-			Flags: []ucli.Flag{&ucli.BoolFlag{Name: "all", Usage: "continue all branches, as after moving the folder to another disk"}},
+			Name: "restore", Usage: "resume a branch from its local head, as after restoring a backup", ArgsUsage: "[NAME]", Action: a.restoreHead,
+			Flags: []ucli.Flag{&ucli.BoolFlag{Name: "all", Usage: "resume all branches, as after moving the folder to another disk"}},
 		},
 	}
 }
@@ -128,7 +128,7 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 		return slices.ContainsFunc(peers, func(p dd.Peer) bool { return p.Account == who })
 	})
 	if len(lost) > 0 && err == nil {
-		a.Say("  The directory has no address for %s. Calls will wait until enough producers reach each other.", a.approvers(lost))
+		a.Say("  The directory has no address for %s. Calls will wait until a quorum of validators can reach each other.", a.approvers(lost))
 		a.Next("for each of them: aergo peers add NAME WHO https://HOST:PORT/PATH")
 	}
 	return err
@@ -138,7 +138,7 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 func (a *app) sayHandover(r *repo.Repository, b ledger.Branch) error {
 	pending, err := validatorset.Active(r.Ledger(), b.ID)
 	if pending {
-		a.Say("  The handover is pending: the previous producers make the blocks of %s until they have agreed on it. Keep their servers running.", b.Name)
+		a.Say("  The handover is pending: the previous validators make the blocks of %s until they have agreed on it. Keep their servers running.", b.Name)
 	}
 	return err
 }
@@ -250,7 +250,7 @@ func (a *app) restoreBranch(r *repo.Repository, name string) (map[string]any, er
 		if err != nil {
 			return nil, err
 		}
-		a.Done("Branch %s goes on after block #%d %s, and the directory after block #%d %s.", name, b.Number, to.Short(), directory.Block().Number, directory.Block().ID.Short())
+		a.Done("Branch %s continues after block #%d %s, and the directory after block #%d %s.", name, b.Number, to.Short(), directory.Block().Number, directory.Block().ID.Short())
 		return did, nil
 	}
 	a.Done("The head of %s is restored to block %s; it was moved to %s.", name, to.Short(), from.Short())
@@ -269,7 +269,7 @@ func (a *app) protection(b ledger.Branch) string {
 	p := b.Protection
 	list := []string{"no fast-forward"}
 	if b.Policy != "" {
-		list = append(list, "merges "+b.Policy)
+		list = append(list, "merge policy "+b.Policy)
 	}
 	if p.Approvals > 0 {
 		list = append(list, human.Plural(p.Approvals, "approval"))
@@ -278,10 +278,10 @@ func (a *app) protection(b ledger.Branch) string {
 		list = append(list, "INVARIANTs cannot be removed")
 	}
 	if len(p.Standbys) > 0 {
-		list = append(list, "stand-by "+a.WhoAll(p.Standbys))
+		list = append(list, "standby "+a.WhoAll(p.Standbys))
 	}
 	if len(p.Council) > 0 {
-		return strings.Join(append(list, "producers "+a.approvers(p.Council)), ", ")
+		return strings.Join(append(list, "validators "+a.approvers(p.Council)), ", ")
 	}
 	return strings.Join(append(list, "producer "+a.Who(p.Producer)), ", ")
 }

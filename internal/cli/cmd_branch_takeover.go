@@ -81,7 +81,7 @@ func (a *app) standby(r *repo.Repository, standbys []objectstore.Account) (key c
 
 func (a *app) sayLost(lost string, epoch dd.BeginEpoch) {
 	if lost != "" {
-		a.Note("%s, is missing before block #%d %s and is given up. If another copy has these blocks, run aergo fetch and aergo push there: that repeats their calls.", lost, epoch.Number, epoch.Block.Short())
+		a.Note("%s, is missing before block #%d %s and is abandoned. If another replica has these blocks, run aergo fetch and aergo push there: that repeats their calls.", lost, epoch.Number, epoch.Block.Short())
 	}
 }
 
@@ -93,7 +93,7 @@ func (a *app) sayEpoch(r *repo.Repository, name string, epoch dd.BeginEpoch) err
 	}
 	a.Done("The producer of %s is now %s, after block #%d %s.", name, a.Who(epoch.Producer), b.Number, b.Head.Short())
 	if b.Head != epoch.Block {
-		a.Say("  Block #%d %s is the anchor, but --at removes no block: this copy keeps the later ones. To undo their changes: aergo revert BLOCK", epoch.Number, epoch.Block.Short())
+		a.Say("  Block #%d %s is the anchor, but --at removes no block: this replica keeps the later ones. To undo their changes: aergo revert BLOCK", epoch.Number, epoch.Block.Short())
 	}
 	return a.document(jsonview.BranchOf(b))
 }
@@ -153,7 +153,7 @@ func (a *app) nextStandby(r *repo.Repository, b ledger.Branch) error {
 		return nil
 	}
 	flags := slicesx.Map(standbys, func(s objectstore.Account) string { return "--standby " + human.ShellWord(a.Who(s)) })
-	a.Say("  The same key makes the directory. A stand-by that takes over needs both.")
+	a.Say("  The same key also produces the directory. To take over, a standby must be a standby of the directory, too.")
 	a.Next("aergo dd producer %s", strings.Join(flags, " "))
 	return nil
 }
@@ -165,11 +165,11 @@ func (a *app) sayLeft(b repo.FetchedBranch) {
 	if l.To != l.From {
 		blocks = fmt.Sprintf("Blocks #%d to #%d of %s are", l.From, l.To, human.Clean(b.Name))
 	}
-	why, verb := fmt.Sprintf("another producer goes on after block #%d: %s", l.From-1, a.Who(l.Producer)), "push"
+	why, verb := fmt.Sprintf("another producer continues after block #%d: %s", l.From-1, a.Who(l.Producer)), "push"
 	if l.Producer == "" {
-		why, verb = "a take-over has dropped the rights under which they were made", "submit"
+		why, verb = "a takeover has removed the rights under which they were made", "submit"
 	}
-	a.Say("  %s given up, because %s.", blocks, why)
+	a.Say("  %s abandoned, because %s.", blocks, why)
 	if l.Calls > 0 {
 		a.Say("  To repeat %s of these blocks: aergo %s", human.Plural(l.Calls, "call"), verb)
 	}
@@ -177,6 +177,6 @@ func (a *app) sayLeft(b repo.FetchedBranch) {
 		a.Say("  %s in these blocks cannot be repeated, because the signatures are for the old blocks. To read them: aergo log %s", human.Plural(l.Lost, "other change"), l.Head.Short())
 	}
 	if l.Unread > 0 {
-		a.Say("  This copy has only the headers of %s of them, so it does not know their calls.", human.Plural(l.Unread, "block"))
+		a.Say("  This replica has only the headers of %s of them, so it does not know their calls.", human.Plural(l.Unread, "block"))
 	}
 }

@@ -19,14 +19,14 @@ import (
 
 func (a *app) bundleCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "bundle", Usage: "put a ledger into one file: a backup, or for somebody without a network", Category: "trust",
+		Name: "bundle", Usage: "write a ledger to one file, for backup or offline transfer", Category: "trust",
 		Subcommands: []*ucli.Command{
 			{
 				Name: "create", Usage: "write a file that aergo clone and aergo fetch read", ArgsUsage: "FILE", Action: a.bundleCreate,
 				Flags: []ucli.Flag{
 					&ucli.StringFlag{Name: "since", Usage: "leave out block `REV` and all before it"},
 					&ucli.StringSliceFlag{Name: "branch", Aliases: []string{"b"}, Usage: "only branch `B`, or all under eu/*"},
-					&ucli.BoolFlag{Name: "no-files", Usage: "leave out the bytes of files"},
+					&ucli.BoolFlag{Name: "no-files", Usage: "leave out the contents of files"},
 				},
 			},
 			{
@@ -48,7 +48,7 @@ func (a *app) bundleCreate(c *ucli.Context) error {
 	if wanted, err := r.Ledger().WantedFiles(); err != nil {
 		return err
 	} else if len(wanted) > 0 && !c.Bool("no-files") {
-		a.Note("This copy lacks the bytes of %s, so the bundle cannot have them. To get them first: aergo fetch --files", human.Plural(len(wanted), "file"))
+		a.Note("This replica lacks the contents of %s, so the bundle omits them. To get them first: aergo fetch --files", human.Plural(len(wanted), "file"))
 	}
 	if c.Args().First() == "-" {
 		if a.OutTerminal {
@@ -81,13 +81,13 @@ func (a *app) bundleCreate(c *ucli.Context) error {
 	}
 	a.Done("%s written, %d KB.", c.Args().First(), (info.Size()+999)/1000)
 	if n := len(keptIn(r)); n > 0 {
-		a.Say("  A bundle has blocks only. To send the %s of this copy, too: aergo request -o FILE", human.Plural(n, "request"))
+		a.Say("  A bundle has blocks only. To send the %s of this replica, too: aergo request -o FILE", human.Plural(n, "request"))
 	}
 	if err := a.document(map[string]any{"file": c.Args().First(), "bytes": info.Size()}); err != nil {
 		return err
 	}
 	if c.IsSet("since") {
-		a.Next("aergo fetch %s, in a copy that has the earlier blocks", human.ShellWord(c.Args().First()))
+		a.Next("aergo fetch %s, in a replica that has the earlier blocks", human.ShellWord(c.Args().First()))
 	} else {
 		a.Next("aergo clone %s DIR", human.ShellWord(c.Args().First()))
 	}
@@ -121,7 +121,7 @@ func (a *app) bundleVerify(c *ucli.Context) error {
 	}
 	a.sayFetched(did)
 	if did.Err() != nil {
-		return fault.New(fault.VerificationFailed, "Ask for another copy.", "the bundle is not valid as a whole")
+		return fault.New(fault.VerificationFailed, "Ask the sender for a new bundle.", "parts of the bundle are not valid")
 	}
 	if err := did.Incomplete(); err != nil {
 		return err

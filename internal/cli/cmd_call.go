@@ -33,8 +33,8 @@ func (a *app) callCommand() *ucli.Command {
 			&ucli.StringSliceFlag{Name: "who", Usage: "for `ARG=WHO`, set argument ARG to the account of WHO, a key or a name in the directory; may be repeated"},
 			&ucli.StringSliceFlag{Name: "row", Usage: "for `ARG=KEY`, prove the row of a linked ledger with this key; ARG=@FILE takes a proof file; may be repeated"},
 			&ucli.Uint64Flag{Name: "gas", Usage: "let the call use at most `N` gas"},
-			&ucli.StringFlag{Name: "idempotency-key", Usage: "name the call `KEY`, so that a repetition changes nothing; in a batch: the field that holds this name"},
-			&ucli.BoolFlag{Name: "final", Usage: "return when several producers have agreed on the block, and nothing replaces it any more"},
+			&ucli.StringFlag{Name: "idempotency-key", Usage: "use `KEY` as idempotency key, so that a repeated call changes nothing; in a batch: the field that holds the key"},
+			&ucli.BoolFlag{Name: "final", Usage: "wait until the branch's validators have made the block final"},
 			&ucli.StringFlag{Name: "batch", Usage: "run the calls in `FILE`, one JSON object on each line; - reads standard input"},
 			&ucli.StringFlag{Name: "csv", Usage: "run the action once for each line of the table in `FILE`; - reads standard input"},
 			&ucli.StringFlag{Name: "separator", Usage: "with --csv: fields are separated by `C` (default: detected)"},
@@ -53,12 +53,12 @@ func (a *app) call(c *ucli.Context) error {
 	}
 	if c.IsSet("batch") || c.IsSet("csv") {
 		if a.request != nil {
-			return fault.New(fault.UnknownFlag, "Request each call by itself: aergo request call CONTRACT.ACTION …", "a batch cannot be requested from others")
+			return fault.New(fault.UnknownFlag, "Request each call separately: aergo request call CONTRACT.ACTION …", "a batch cannot be requested from others")
 		}
 		return a.callBatch(c)
 	}
 	if c.NArg() == 0 {
-		return fault.New(fault.InvalidArgument, "aergo call CONTRACT.ACTION NAME=VALUE · aergo call CONTRACT", "the action is missing; with a contract alone, call lists the actions")
+		return fault.New(fault.InvalidArgument, "aergo call CONTRACT.ACTION NAME=VALUE · aergo call CONTRACT", "no action was given; to list the actions of a contract, give only its name")
 	}
 	for _, f := range []string{"refused", "stop-on-error", "block-size", "map"} {
 		if c.IsSet(f) {
@@ -66,7 +66,7 @@ func (a *app) call(c *ucli.Context) error {
 		}
 	}
 	if c.Bool("final") && c.Bool("create") {
-		return fault.New(fault.UnknownFlag, "aergo call … -c", "--final cannot be used with -c: only blocks of several producers become final, and a new branch has one producer")
+		return fault.New(fault.UnknownFlag, "aergo call … -c", "--final cannot be used with -c: only the blocks of a validator set become final, and a new branch has one producer")
 	}
 	if c.Bool("scratch") && !c.Bool("create") || c.Bool("create") && c.String("branch") == "" {
 		return fault.New(fault.InvalidArgument, "aergo call … --branch NAME -c [--scratch]", "-c needs the name of the new branch, and --scratch needs -c")
@@ -219,7 +219,7 @@ func (a *app) callFinal(r *repo.Repository, key crypto.Signer, call repo.Call) (
 // ranIn names the block that contains a call, if any.
 func ranIn(res repo.Result) string {
 	if res.Block.IsZero() {
-		return "in this copy"
+		return "in this replica"
 	}
 	if res.Final {
 		return "final block " + res.Block.Short()

@@ -145,7 +145,7 @@ func (a *app) callBatch(c *ucli.Context) (failed error) {
 	}
 	if info, err := a.disk.Stat(refused); err == nil && info.Mode().IsRegular() { // it has the refused lines of an earlier run
 		if err := a.disk.RemoveAll(refused); err != nil {
-			return fault.New(fault.FileAccess, "", "%s has the refused lines of an earlier run, and cannot be removed: %w", refused, err)
+			return fault.New(fault.FileAccess, "", "%s contains the refused lines of an earlier run, and cannot be removed: %w", refused, err)
 		}
 	}
 	return b.run(key, next, c.Int("block-size"))
@@ -297,7 +297,7 @@ func (b *batch) parse(line []byte) (repo.Call, error) {
 	}
 	var l batchLine
 	if err := json.Unmarshal(line, &l); err != nil {
-		return bad(`"call" must be a text, such as "shop.sell"`)
+		return bad(`"call" must be a string, such as "shop.sell"`)
 	}
 	if l.Call == "" {
 		return bad(`the line has no field "call", which names the action`)
@@ -412,7 +412,7 @@ func (b *batch) finish(err error) error {
 			line += fmt.Sprintf(", %d skipped because they were applied before", b.sum.Repeated)
 		}
 		if b.sum.Applied > 0 && b.block.IsZero() {
-			line = human.Plural(b.sum.Applied, "call") + " applied in this copy" + b.a.onBranch(b.branch)
+			line = human.Plural(b.sum.Applied, "call") + " applied in this replica" + b.a.onBranch(b.branch)
 			defer b.a.nextPush()
 		}
 		if b.sum.Applied+b.sum.Repeated > 0 || b.sum.Refused == 0 {
@@ -463,7 +463,7 @@ func (f *refusedFile) close() error {
 // csvLines reads the batch of --csv. rereadable is false for a pipe.
 func (a *app) csvLines(c *ucli.Context, r *repo.Repository, in io.Reader, rereadable bool) (next batchfile.NextLine, unused []string, err error) {
 	if c.NArg() == 0 {
-		return nil, nil, fault.New(fault.InvalidArgument, batchfile.CSVForm, "--csv needs the action that it calls for each line")
+		return nil, nil, fault.New(fault.InvalidArgument, batchfile.CSVForm, "--csv needs the name of the action to call for each line")
 	}
 	at := c.String("branch")
 	if c.Bool("create") {

@@ -13,7 +13,7 @@ import (
 
 func (a *app) cherryPickCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "cherry-pick", Usage: "run chosen transactions of another branch on this one", ArgsUsage: "[REV|A..B]", Category: "history",
+		Name: "cherry-pick", Usage: "apply selected transactions of another branch to this one", ArgsUsage: "[REV|A..B]", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringSliceFlag{Name: "tx", Usage: "pick transaction `ID`"},
 			&ucli.StringFlag{Name: "contract", Usage: "pick calls and deploys of contract `C`"},

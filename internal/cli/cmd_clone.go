@@ -24,7 +24,7 @@ import (
 
 func (a *app) cloneCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "clone", Usage: "copy a ledger from another machine, a folder or a file", ArgsUsage: "SOURCE [DIR]", Category: "start",
+		Name: "clone", Usage: "clone a ledger from a server, a folder or a file", ArgsUsage: "SOURCE [DIR]", Category: "start",
 		Flags: append(fetchFlags(), &ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"}), Action: a.clone,
 	}
 }
@@ -63,20 +63,20 @@ func (a *app) clone(c *ucli.Context) error {
 	defer from.Close()
 	if !id.IsZero() {
 		if !ledger.IsZero() && ledger != id {
-			return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got in another way.", "this is the address of ledger %s, not %s", ledger, id)
+			return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got from a source you trust.", "this is the address of ledger %s, not %s", ledger, id)
 		}
 		ledger = id
 	}
 	if given == "" {
 		at, _, _ := strings.Cut(address, "#")
 		if given = strings.TrimSuffix(path.Base(filepath.ToSlash(at)), ".bundle"); a.disk.Same(a.path(given), at) || given == "." || given == "/" {
-			return fault.New(fault.InvalidArgument, "aergo clone SOURCE DIR", "the clone needs a folder of its own")
+			return fault.New(fault.InvalidArgument, "aergo clone SOURCE DIR", "the clone needs a folder name, because none can be derived from the source")
 		}
 	}
 	if is, err := serves(a.path(given)); err != nil {
 		return err
 	} else if is {
-		return fault.New(fault.AlreadyExists, "To take what is new there: aergo -C "+human.ShellWord(given)+" fetch", "there is a ledger in %s already", given)
+		return fault.New(fault.AlreadyExists, "To update it: aergo -C "+human.ShellWord(given)+" fetch", "there is a ledger in %s already", given)
 	}
 	bar := a.Progress("blocks", -1)
 	o.Progress = func(_ string, done, total int) { bar.Set(done, total) }
@@ -130,10 +130,10 @@ func (a *app) sayShallow() error {
 
 // shallowText says what a shallow copy lacks. The caller appends the command that gets the rest.
 func shallowText(s *ledger.Shallow) string {
-	text := fmt.Sprintf("Of block #%d and all before it, only the headers are here", s.Newest)
+	text := fmt.Sprintf("This replica has only the headers of block #%d and earlier blocks", s.Newest)
 	switch {
 	case s.Contract != "":
-		text += fmt.Sprintf(", and of the rows only those of contract %s", human.Clean(s.Contract))
+		text += fmt.Sprintf(", and only the rows of contract %s", human.Clean(s.Contract))
 	case s.NoState:
 		text += ", and no rows"
 	}

@@ -46,8 +46,8 @@ func (a *app) named(name string, accepted objectstore.Hash) (at sync.Address, re
 	}
 	now := at.Ledger.String()
 	if was != "" && was != now && accepted != at.Ledger {
-		return at, nil, fault.New(fault.LedgerNameChanged, "Ask the company in another way, for example by telephone. If it confirms the new id: aergo clone "+name+" --ledger ID",
-			"%s IS ANOTHER LEDGER NOW. Somebody may have taken over the domain, or replaced the history. Nothing was cloned.\n  before  %s\n  now     %s", name, was, now)
+		return at, nil, fault.New(fault.LedgerNameChanged, "Contact the owner of the domain through another channel, for example by telephone. If the owner confirms the new id: aergo clone "+name+" --ledger ID",
+			"%s NOW SERVES A DIFFERENT LEDGER. Somebody may have taken over the domain, or replaced the history. Nothing was cloned.\n  before  %s\n  now     %s", name, was, now)
 	}
 	return at, func() error {
 		if was == now {

@@ -78,7 +78,7 @@ func (a *app) config(c *ucli.Context) error {
 		if err := atomicfile.Replace(daemon.SettingsFile(dir), []byte(s.Text()), 0o644); err != nil {
 			return fault.New(fault.FileAccess, "", "the configuration cannot be written: %w", err)
 		}
-		a.Done("%s is set. It counts when aergo serve starts again.", name)
+		a.Done("%s is set. It takes effect when aergo serve restarts.", name)
 		return nil
 	}
 	return fault.New(fault.InvalidArgument, suggest.JoinHints(suggest.DidYouMean(c.Args().First(), names), "aergo config"), "there is no setting %q", c.Args().First())

@@ -21,7 +21,7 @@ func (a *app) conflictNext(m repo.MergeResult) {
 	}
 	i := slices.IndexFunc(list, repo.Conflict.Open)
 	if i < 0 {
-		a.Next("give the merge up with aergo merge --abort, correct the rows with a call on one of the branches, and merge again.")
+		a.Next("abort the merge with aergo merge --abort, correct the rows with a call on one of the branches, and merge again.")
 		return
 	}
 	path := list[i].Contract + "." + list[i].Table
@@ -114,7 +114,7 @@ func (a *app) byText(c repo.Conflict) string {
 
 func (a *app) conflictsCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "conflicts", Usage: "list the open conflicts of a merge by cell", Category: "history",
+		Name: "conflicts", Usage: "list the open conflicts of a consistent merge", Category: "history",
 		Flags: []ucli.Flag{&ucli.StringFlag{Name: "into", Usage: "for the merge into branch `B`, not the current one"}},
 		Action: func(c *ucli.Context) error {
 			r, key, err := a.openSigning()
@@ -139,7 +139,7 @@ func (a *app) openState(m repo.MergeResult) error {
 	}
 	a.conflictLines(m.Conflicts)
 	if len(m.Conflicts) == 0 {
-		a.Say("All conflicts are settled.")
+		a.Say("All conflicts are resolved.")
 		a.Next("%s --continue", mergeCommand(m))
 		return nil
 	}

@@ -36,7 +36,7 @@ func (a *app) confirmSums(m repo.MergeResult, choices []request.Choice, command 
 		a.Note("and %s more", human.Grouped(len(lost)-mostSums))
 	}
 	a.Note("  To keep both changes run the calls again: aergo merge --abort, then %s %s --automatic", mergeCommand(m), m.Source.Short())
-	if err := a.confirm("Take a side of "+human.Plural(len(lost), "sum")+"?", command); err != nil {
+	if err := a.confirm("Discard the other side's change of "+human.Plural(len(lost), "sum")+"?", command); err != nil {
 		return err
 	}
 	for i := range choices {

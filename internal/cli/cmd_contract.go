@@ -16,10 +16,10 @@ import (
 func (a *app) contractCommand() *ucli.Command {
 	at := &ucli.StringFlag{Name: "at", Usage: "read the contract at revision `REV`"}
 	return &ucli.Command{
-		Name: "contract", Usage: "show contracts", Category: "work",
+		Name: "contract", Usage: "list, show, create and format contracts", Category: "work",
 		Subcommands: []*ucli.Command{
 			{
-				Name: "list", Usage: "list the contracts in force", Action: a.inRepo(a.contractList),
+				Name: "list", Usage: "list the deployed contracts", Action: a.inRepo(a.contractList),
 				Flags: []ucli.Flag{at, &ucli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "list earlier versions too"}},
 			},
 			a.contractNewCommand(),

@@ -13,7 +13,7 @@ func (a *app) shapeCoin(c *ucli.Context, source, tests string) (string, string, 
 	if c.IsSet("supply") {
 		var ok bool
 		if supply, ok = templates.ParseCoins(c.String("supply")); !ok || supply == 0 {
-			return "", "", fault.New(fault.InvalidFlagValue, "--supply 500000000", "--supply is a number of coins, above 0 and at most 9 billion")
+			return "", "", fault.New(fault.InvalidFlagValue, "--supply 500000000", "--supply must be a number of coins, above 0 and at most 9 billion")
 		}
 	}
 	var parts []templates.CoinPart

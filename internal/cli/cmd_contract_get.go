@@ -21,7 +21,7 @@ import (
 )
 
 func (a *app) contractGetCommand() *ucli.Command {
-	return &ucli.Command{Name: "get", Usage: "copy a contract with its tests from a URL, and run them", ArgsUsage: "URL[#CODE]", Action: a.contractGet}
+	return &ucli.Command{Name: "get", Usage: "download a contract and its tests, and run the tests", ArgsUsage: "URL[#CODE]", Action: a.contractGet}
 }
 
 // gotContractJSON is a contract that came from a URL.
@@ -56,7 +56,7 @@ func (a *app) contractGet(c *ucli.Context) error {
 	code := jsonview.ID(contract.Code)
 	origin := (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path, RawPath: u.RawPath, Fragment: code}).String() // no password or token: a deploy keeps it for ever
 	if pin != "" && pin != code {
-		return fault.New(fault.BadSignature, "Compare the new source with the one that you know, before you use it: aergo contract get "+human.ShellWord(from), "the contract at %s has changed: its code is %s, not %s", u.Redacted(), code, pin)
+		return fault.New(fault.BadSignature, "Compare the new source with the one that you know, before you use it: aergo contract get "+human.ShellWord(from), "the contract at %s has changed: its code hash is %s, not %s", u.Redacted(), code, pin)
 	}
 	u.Path = strings.TrimSuffix(u.Path, ".sql") + contracttest.Suffix
 	tests, err := download(a.ctx, nil, u)
@@ -94,7 +94,7 @@ func download(ctx context.Context, via http.RoundTripper, u *url.URL) (string, e
 	}
 	client := http.Client{Transport: via, Timeout: 30 * time.Second, CheckRedirect: func(to *http.Request, before []*http.Request) error {
 		if to.URL.Scheme != "https" && before[len(before)-1].URL.Scheme == "https" {
-			return fault.New(fault.FileAccess, "Ask the author of the contract for an address with https.", "%s leads to an address without https, where others could change the contract", u.Redacted())
+			return fault.New(fault.FileAccess, "Ask the author of the contract for an address with https.", "%s redirects to an address without https, where others could change the contract", u.Redacted())
 		}
 		if len(before) > 10 {
 			return http.ErrUseLastResponse
@@ -110,7 +110,7 @@ func download(ctx context.Context, via http.RoundTripper, u *url.URL) (string, e
 	}
 	defer func() { _ = answer.Body.Close() }()
 	if answer.StatusCode != http.StatusOK {
-		return "", fault.New(fault.FileAccess, "Check the address.", "%s cannot be read: the server answered %s", u.Redacted(), human.Clean(answer.Status))
+		return "", fault.New(fault.FileAccess, "Check the address.", "%s cannot be read: the server responded with %s", u.Redacted(), human.Clean(answer.Status))
 	}
 	text, err := io.ReadAll(io.LimitReader(answer.Body, maxSource+1))
 	if err != nil {

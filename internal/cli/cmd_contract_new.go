@@ -27,8 +27,8 @@ func (a *app) contractNewCommand() *ucli.Command {
 		Name: "new", Usage: "write a contract and its test from a template", ArgsUsage: "NAME",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "template", Usage: "use template `T` (default: the template called NAME, or else shop)"},
-			&ucli.StringFlag{Name: "supply", Usage: "of a coin: there are `N` coins (default: 1000000)"},
-			&ucli.StringFlag{Name: "split", Usage: "of a coin: the CSV `FILE` says who gets them"},
+			&ucli.StringFlag{Name: "supply", Usage: "for a coin: issue `N` coins (default: 1000000)"},
+			&ucli.StringFlag{Name: "split", Usage: "for a coin: distribute the coins as listed in the CSV `FILE`"},
 		},
 		Action: a.contractNew,
 	}
@@ -39,7 +39,7 @@ var contractName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}$`)
 func (a *app) contractNew(c *ucli.Context) error {
 	name := c.Args().First()
 	if !contractName.MatchString(name) || strings.HasPrefix(name, "aergo_") || strings.HasSuffix(name, "_test") {
-		return fault.New(fault.InvalidArgument, "aergo contract new shop", "%q cannot be the name of a contract: use small letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", name)
+		return fault.New(fault.InvalidArgument, "aergo contract new shop", "%q cannot be the name of a contract: use lower-case letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", name)
 	}
 	template := c.String("template")
 	switch {
@@ -66,7 +66,7 @@ func (a *app) contractNew(c *ucli.Context) error {
 			return err
 		}
 	} else if c.IsSet("supply") || c.IsSet("split") {
-		return fault.New(fault.InvalidArgument, "aergo contract new "+name+" --template coin", "--supply and --split are for a coin, and this is the template %s", template)
+		return fault.New(fault.InvalidArgument, "aergo contract new "+name+" --template coin", "--supply and --split work only with the template coin, not with %s", template)
 	}
 	files, err := a.writeContract(name, []byte(source), []byte(tests))
 	if err != nil {
@@ -74,7 +74,7 @@ func (a *app) contractNew(c *ucli.Context) error {
 	}
 	a.Done("%s and %s, from template %s.", files[0], files[1], template)
 	if _, err := a.disk.Lstat(a.path("coin.sql")); err != nil && strings.Contains(source, "\nUSE coin ") {
-		a.Say("  It pays with the contract coin, which its tests need in this folder: aergo contract new coin")
+		a.Say("  This contract uses the contract coin for payments, so its tests need coin in this folder: aergo contract new coin")
 	}
 	a.Next("aergo test · aergo deploy %s", files[0])
 	return a.document(newContractJSON{name, template, files})

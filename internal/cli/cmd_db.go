@@ -17,11 +17,11 @@ import (
 
 func (a *app) dbCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "db", Usage: "make databases that others reach over the network", Category: "work",
+		Name: "db", Usage: "create hosted databases and pull-request previews", Category: "work",
 		Subcommands: []*ucli.Command{
 			{
-				Name: "create", Usage: "make a ledger on a host of many", ArgsUsage: "NAME", Action: a.dbCreate,
-				Flags: []ucli.Flag{&ucli.StringFlag{Name: "on", Usage: "the host, with the name that it lists for you: `https://HOST:7070/OWNER`"}},
+				Name: "create", Usage: "create a ledger on a multi-ledger host", ArgsUsage: "NAME", Action: a.dbCreate,
+				Flags: []ucli.Flag{&ucli.StringFlag{Name: "on", Usage: "the address of the host, followed by your owner name there: `https://HOST:7070/OWNER`"}},
 			},
 			{Name: "password", Usage: "give this ledger a new password for psql on its host", Action: a.inRepo(a.dbPassword)},
 			{Name: "preview", Usage: "make a database for a pull request, with the rows of main", ArgsUsage: "NAME", Action: a.inRepo(a.dbPreview)},
@@ -43,7 +43,7 @@ type previewJSON struct {
 
 func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 	if a.forwarded == nil || a.forwarded.Follower == nil {
-		return fault.New(fault.InvalidArgument, "aergo serve --sql localhost:5432, in the folder of the ledger", "a preview needs a server for this ledger alone")
+		return fault.New(fault.InvalidArgument, "aergo serve --sql localhost:5432, in the folder of the ledger", "previews need a server that serves only this ledger")
 	}
 	t, err := a.previewToken(r)
 	if err != nil || t.Name == "" {
@@ -72,7 +72,7 @@ func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 	if j.SQL != "" {
 		a.Say("  psql %s", j.SQL)
 	} else {
-		a.Say("  For psql and drivers of PostgreSQL: aergo serve --sql localhost:5432")
+		a.Say("  For psql and PostgreSQL drivers: aergo serve --sql localhost:5432")
 	}
 	if j.API != "" {
 		a.Say("  curl -u %s %s/contracts -G -d at=%s", user, j.API, b.Name)

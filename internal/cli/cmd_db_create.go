@@ -75,11 +75,11 @@ func (a *app) dbCreate(c *ucli.Context) error {
 	}
 	psql := "aergo serve --sql localhost:5432, in the folder " + name
 	if j.SQL, err = newPassword(a.ctx, at, key); err == nil {
-		psql = j.SQL + "  (it only reads; the password is shown only now)"
+		psql = j.SQL + "  (read-only; the password is shown only now)"
 	} else if !fault.Is(err, fault.PasswordNotAccepted) {
 		a.Note("The ledger has no password for psql yet: %s. To try again: aergo db password", err)
 	}
-	a.Done("Ledger %s is on the host, and in the folder %[1]s.", name)
+	a.Done("Ledger %s was created on the host, with a replica in the folder %[1]s.", name)
 	a.Say("  aergo clone %s\n  API   %s\n  psql  %s", j.Clone, j.API, psql)
 	a.Next("cd %s && aergo deploy FILE.sql && aergo push", human.ShellWord(name))
 	return a.document(j)

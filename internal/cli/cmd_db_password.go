@@ -39,7 +39,7 @@ func (a *app) dbPassword(_ *ucli.Context, _ *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	a.Done("The old password is worthless. The new one can read all of this ledger, and is shown only now.")
+	a.Done("The old password no longer works. The new one can read all of this ledger, and is shown only now.")
 	a.Say("  psql %s", address)
 	return a.document(map[string]string{"sql": address})
 }
@@ -71,7 +71,7 @@ func newPassword(ctx context.Context, at sync.Address, key crypto.Signer) (strin
 	defer func() { _ = answer.Body.Close() }()
 	var port uint16
 	if _, err := fmt.Fscan(io.LimitReader(answer.Body, 10), &port); err != nil || answer.StatusCode != http.StatusOK {
-		return "", fault.New(fault.PasswordNotAccepted, "Only the ledger's owner can set it, on a host that runs with: aergo serve --root DIR --sql :5432", "%s does not take a password for psql", at.URL)
+		return "", fault.New(fault.PasswordNotAccepted, "Only the ledger's owner can set it, on a host that runs with: aergo serve --root DIR --sql :5432", "%s did not accept a password for psql", at.URL)
 	}
 	return fmt.Sprintf("postgres://%s:%s@%s%s", daemon.PasswordUser, secret, net.JoinHostPort(u.Hostname(), fmt.Sprint(port)), u.Path), nil
 }

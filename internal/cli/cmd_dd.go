@@ -13,7 +13,7 @@ import (
 func (a *app) directoryCommand() *ucli.Command {
 	output := &ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write to `FILE`"}
 	return &ucli.Command{
-		Name: "dd", Usage: "show and change the directory: rights, names, registered branches and admins", Category: "trust",
+		Name: "dd", Usage: "manage the directory: identities, rights and registered branches", Category: "trust",
 		Subcommands: append([]*ucli.Command{
 			{
 				Name: "show", Usage: "show identities, grants, branches and tags", Action: a.inRepo(a.directoryShow),
@@ -23,7 +23,7 @@ func (a *app) directoryCommand() *ucli.Command {
 				Name: "log", Usage: "list the changes of the directory, newest first", Flags: []ucli.Flag{&ucli.IntFlag{Name: "limit", Aliases: []string{"n"}, Usage: "show `N` changes"}, allFlag()}, Action: a.directoryLog,
 			},
 			{
-				Name: "verify", Usage: "verify the directory from the genesis on", ArgsUsage: "[FILE]", Action: a.directoryVerify,
+				Name: "verify", Usage: "verify the directory from its first block", ArgsUsage: "[FILE]", Action: a.directoryVerify,
 				Flags: []ucli.Flag{&ucli.StringFlag{Name: "ledger", Usage: "the directory must belong to ledger `ID` (default: the ledger of this folder)"}},
 			},
 			{
@@ -64,7 +64,7 @@ func (a *app) directoryVerify(c *ucli.Context) error {
 	a.Done("%s, %s: all signatures, rights and states are valid.", human.Plural(rep.Blocks, "directory block"), human.Plural(rep.Operations, "change"))
 	a.Columns([][]string{{"  ledger", jsonview.ID(rep.Ledger)}, {"  owner", a.WhoFull(rep.Owner)}, {"  last", "block " + rep.Block.Short() + ", " + a.Date(rep.Time)}})
 	if rep.Fork != nil {
-		a.Say("  %s AG0607 %s. The admins have not decided yet which chain counts.", a.Paint("33", "!"), human.Clean(a.forkText(*rep.Fork)))
+		a.Say("  %s AG0607 %s. The admins have not decided yet which chain is valid.", a.Paint("33", "!"), human.Clean(a.forkText(*rep.Fork)))
 	}
 	if ledger == nil {
 		a.Say("  Ask somebody you trust for the ledger id and compare it, or add --ledger ID.")
@@ -81,7 +81,7 @@ func (a *app) directoryExport(_ *ucli.Context, r *repo.Repository) error {
 	if done || err != nil {
 		return err
 	}
-	a.Done("Directory in %s, %d bytes.", out, len(data))
+	a.Done("Directory written to %s, %d bytes.", out, len(data))
 	a.Next("aergo dd verify %s --ledger %s", out, jsonview.ID(r.Ledger().ID()))
 	return a.document(map[string]any{"file": out, "bytes": len(data), "ledger": jsonview.ID(r.Ledger().ID())})
 }

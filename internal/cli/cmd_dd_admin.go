@@ -15,20 +15,20 @@ import (
 func (a *app) rootCommands() []*ucli.Command {
 	return []*ucli.Command{
 		{
-			Name: "threshold", Usage: "set how many admins must sign a root matter", ArgsUsage: "N", Action: a.threshold,
+			Name: "threshold", Usage: "set how many admins must sign a multi-admin operation", ArgsUsage: "N", Action: a.threshold,
 		},
 		{
 			Name: "engine", Usage: "upgrade the engine of the ledger", ArgsUsage: "N", Action: a.setEngine,
 		},
 		{
-			Name: "producer", Usage: "appoint the producer of the directory, and who may take over from him", ArgsUsage: "[WHO]", Action: a.inRepo(a.directoryProducer),
-			Flags: []ucli.Flag{&ucli.StringSliceFlag{Name: "standby", Usage: "let `WHO` take over if needed; may be repeated, and without it nobody may"}, &ucli.StringFlag{Name: "after", Usage: "continue after directory block `BLOCK`, and drop the blocks after it"}},
+			Name: "producer", Usage: "appoint the producer of the directory, and its standbys", ArgsUsage: "[WHO]", Action: a.inRepo(a.directoryProducer),
+			Flags: []ucli.Flag{&ucli.StringSliceFlag{Name: "standby", Usage: "make `WHO` a standby, who may take over; may be repeated (default: no standby)"}, &ucli.StringFlag{Name: "after", Usage: "continue after directory block `BLOCK`, and drop the blocks after it"}},
 		},
 		{
 			Name: "anchor", Usage: "record a branch's head in the directory, so that its history cannot be rewritten", ArgsUsage: "[BRANCH]", Action: a.inRepo(a.anchorBranch),
 		},
 		{
-			Name: "resolve", Usage: "choose one of two heads that were published with the same number", ArgsUsage: "BRANCH BLOCK", Action: a.inRepo(a.resolveHeads),
+			Name: "resolve", Usage: "choose one of two heads that were published with the same sequence number", ArgsUsage: "BRANCH BLOCK", Action: a.inRepo(a.resolveHeads),
 		},
 	}
 }

@@ -17,7 +17,7 @@ import (
 
 func (a *app) directoryImportCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "import", Usage: "import the directory of another copy of this ledger", ArgsUsage: "FILE", Action: a.directoryImport,
+		Name: "import", Usage: "import the directory of another replica of this ledger", ArgsUsage: "FILE", Action: a.directoryImport,
 	}
 }
 
@@ -32,7 +32,7 @@ func (a *app) directoryImport(c *ucli.Context) error {
 	}
 	t, err := r.TakeDirectory(a.ctx, []byte(data))
 	if err != nil && t.Fork != nil { // the directory was taken, the head statement was not
-		return fault.New(fault.DirectoryFork, "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this copy follows one of the chains until the admins choose. The rest of the proof was not imported: %w", a.forkText(*t.Fork), err)
+		return fault.New(fault.DirectoryFork, "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this replica follows one of the chains until the admins choose. The rest of the proof was not imported: %w", a.forkText(*t.Fork), err)
 	}
 	if err != nil {
 		return err
@@ -41,7 +41,7 @@ func (a *app) directoryImport(c *ucli.Context) error {
 	j := jsonview.DirectoryImportOf(t)
 	var contested error
 	if f := t.Fork; f != nil {
-		contested = fault.New(fault.DirectoryFork, "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this copy follows one of the chains until the admins choose", a.forkText(*f))
+		contested = fault.New(fault.DirectoryFork, "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this replica follows one of the chains until the admins choose", a.forkText(*f))
 	}
 	if e := t.Contested; e != nil {
 		other := e.A.Block
@@ -50,7 +50,7 @@ func (a *app) directoryImport(c *ucli.Context) error {
 		}
 		j.Contested = jsonview.ID(other)
 		contested = fault.New(fault.BranchEquivocation, "An admin chooses one of them: aergo dd resolve BRANCH BLOCK",
-			"%s published two heads of one branch with the same number %d: %s and %s. Both are stored as evidence, and the branch takes no more blocks",
+			"%s published two heads of one branch with the same sequence number %d: %s and %s. Both are stored as evidence, and the branch accepts no more blocks",
 			a.Who(t.Statement.Producer), t.Statement.Sequence, other.Short(), t.Statement.Block.Short())
 	}
 	a.told(t)
@@ -72,7 +72,7 @@ func (a *app) told(t repo.Taken) {
 		a.Say("Branch %s is now called %s.", human.Clean(b.Old), human.Clean(b.New))
 	}
 	for _, name := range t.Deleted {
-		a.Say("Branch %s was deleted from the directory. This copy keeps its blocks.", human.Clean(name))
+		a.Say("Branch %s was deleted from the directory. This replica keeps its blocks.", human.Clean(name))
 		a.Next("to continue with these blocks: aergo switch -c NAME %s · to delete them: aergo branch -D %s", name, name)
 	}
 	if t.Statement != nil {

@@ -47,7 +47,7 @@ func (a *app) directoryShow(c *ucli.Context, r *repo.Repository) error {
 		producer = a.WhoFull(d.Producer)
 	}
 	if len(d.Standbys) > 0 {
-		producer += ", stand-by " + a.WhoAll(d.Standbys)
+		producer += ", standby " + a.WhoAll(d.Standbys)
 	}
 	a.Columns([][]string{
 		{"ledger", jsonview.ID(d.Ledger)},
@@ -81,9 +81,9 @@ func (a *app) directoryShow(c *ucli.Context, r *repo.Repository) error {
 
 func rule(threshold uint64) string {
 	if threshold == 1 {
-		return "1 admin decides root matters"
+		return "multi-admin operations need 1 admin's signature"
 	}
-	return strconv.FormatUint(threshold, 10) + " admins decide root matters"
+	return "multi-admin operations need " + strconv.FormatUint(threshold, 10) + " admins' signatures"
 }
 
 // foremost returns the indices of the most important entries of a list, which have the lowest
@@ -139,13 +139,13 @@ func (a *app) section(title string, places []int, n int, line func(i int) (cells
 }
 
 func (a *app) directoryBranch(b ledger.DirectoryBranch) (cells []string, below string) {
-	head := "not in this copy"
+	head := "not in this replica"
 	if b.Local != "" {
 		head = b.Head.Short() + "  #" + strconv.FormatUint(b.Number, 10)
 	}
 	state := "not published yet"
 	if st := b.Statement; st != nil {
-		state = fmt.Sprintf("published %s as %d until %s", st.Block.Short(), st.Sequence, a.Date(time.UnixMilli(st.Expiry)))
+		state = fmt.Sprintf("published head %s (statement %d, expires %s)", st.Block.Short(), st.Sequence, a.Date(time.UnixMilli(st.Expiry)))
 	}
 	if p := ledger.ProtectionOf(b.Branch); p != nil {
 		below = "protected: " + strings.TrimSuffix(a.protection(ledger.Branch{Policy: b.Policy, Protection: p}), ", producer "+a.Who(b.Producer))

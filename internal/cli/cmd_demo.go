@@ -33,7 +33,7 @@ var demoScript = []struct {
 	{"The merge runs the calls of eu again on main. A call that main's stock does not allow is excluded.", "aergo merge eu", 0},
 	{"", `aergo query "SELECT * FROM shop.item"`, 0},
 	{"A direct call follows the same rule. Exit status 7 means that the contract refused it.", "aergo call shop.sell sku=tea n=100", 7},
-	{"All blocks stay, and you can query each earlier state.", "aergo log --graph", 0},
+	{"All blocks are kept, and you can query any earlier state.", "aergo log --graph", 0},
 	{"", `aergo query --at main~2 "SELECT * FROM shop.item"`, 0},
 	{"Anybody can verify the whole ledger, from the first signature on.", "aergo verify --full", 0},
 	{"You can prove one row to somebody who knows only the id of the ledger.", "aergo proof row shop.item tea -o tea.proof", 0},
@@ -48,9 +48,9 @@ type demoJSON struct {
 
 func (a *app) demoCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "demo", Usage: "play the first five minutes", Category: "start",
+		Name: "demo", Usage: "run a short demonstration", Category: "start",
 		Flags: []ucli.Flag{
-			&ucli.StringFlag{Name: "keep", Usage: "play in the new folder `DIR`, and keep it"},
+			&ucli.StringFlag{Name: "keep", Usage: "run in the new folder `DIR`, and keep it"},
 		},
 		Action: a.demo,
 	}
@@ -84,7 +84,7 @@ func (a *app) demo(c *ucli.Context) error {
 	}
 	if c.IsSet("keep") {
 		a.Done("Kept in %s. Try it: cd %s && aergo status", dir, human.ShellWord(filepath.Join(c.String("keep"), "shop")))
-		a.Say("  Its key lies in %s: export AERGO_KEYS=%s", filepath.Join(dir, "keys"), human.ShellWord(filepath.Join(dir, "keys")))
+		a.Say("  Its key is in %s: export AERGO_KEYS=%s", filepath.Join(dir, "keys"), human.ShellWord(filepath.Join(dir, "keys")))
 	} else {
 		a.Done("The demo is over and its folder is deleted. To keep the folder: aergo demo --keep DIR")
 	}

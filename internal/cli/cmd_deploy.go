@@ -20,13 +20,13 @@ import (
 
 func (a *app) deployCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "deploy", Usage: "put a contract in force", ArgsUsage: "FILE.sql | Solidity.json [name=value…]", Category: "work",
+		Name: "deploy", Usage: "deploy a contract, or a new version of one", ArgsUsage: "FILE.sql | Solidity.json [name=value…]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "name", Usage: "name the contract `N` (default: the name of the file)"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "deploy on branch `B`, not the current one"},
-			&ucli.IntFlag{Name: "replaces", Usage: "replace version `V`, the one in force, even if the file was edited from an older version"},
-			&ucli.StringFlag{Name: "origin", Usage: "the source stands at `URL`, such as the address of a commit"},
-			&ucli.StringSliceFlag{Name: "use", Usage: "a Solidity contract calls a contract of the ledger through an interface: `CONTRACT=INTERFACE`"},
+			&ucli.IntFlag{Name: "replaces", Usage: "replace the current version `V`, even if the file was edited from an older version"},
+			&ucli.StringFlag{Name: "origin", Usage: "record that the source came from `URL`, such as the address of a commit"},
+			&ucli.StringSliceFlag{Name: "use", Usage: "let a Solidity contract call a contract of the ledger through an interface: `CONTRACT=INTERFACE`"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "try the deploy on the stored rows, and change nothing"},
 		},
 		Action: a.deploy,
@@ -72,7 +72,7 @@ func (a *app) putInForce(r *repo.Repository, name, branch, source string, module
 	}
 	if now, info, err := r.Ledger().Contract(branch, name); err == nil {
 		if now.Source == source {
-			a.Done("Nothing to deploy: %s@%d has the same source and is in force.", name, info.Version)
+			a.Done("Nothing to deploy: %s@%d is the current version and has the same source.", name, info.Version)
 			return a.document(jsonview.Result{Contract: name, Version: info.Version, Status: "unchanged", Plan: []string{}, Changes: []jsonview.Row{}})
 		}
 		if err := outdated(); err != nil {
@@ -157,7 +157,7 @@ func (a *app) readContract(name, file string) (string, sqlcontract.Modules, erro
 		return "", nil, err
 	}
 	if strings.HasPrefix(source, "\xff\xfe") || strings.HasPrefix(source, "\xfe\xff") {
-		return "", nil, fault.New(fault.ContractSyntax, "Save it as UTF-8. The > of Windows PowerShell writes UTF-16; that of cmd and of PowerShell 7 does not.", "%s is UTF-16, but a contract is UTF-8", file)
+		return "", nil, fault.New(fault.ContractSyntax, "Save it as UTF-8. Redirection with > writes UTF-16 in Windows PowerShell, but not in cmd or PowerShell 7.", "%s is UTF-16, but a contract must be UTF-8", file)
 	}
 	// Git for Windows checks files out with CRLF. The contract must be the same on every machine.
 	return sqlcontract.PinModules(name, strings.ReplaceAll(source, "\r\n", "\n"), func(path string) ([]byte, error) {

@@ -21,10 +21,10 @@ import (
 
 func (a *app) eraseCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "erase", Usage: "delete what a transaction was given, the values of a row, or files, in all copies", ArgsUsage: "TX | CONTRACT.TABLE KEY… | /PATH[@REV]…", Category: "trust",
+		Name: "erase", Usage: "erase call arguments, row values or files in all replicas", ArgsUsage: "TX | CONTRACT.TABLE KEY… | /PATH[@REV]…", Category: "trust",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "reason", Usage: "`WHY`: " + strings.Join(dd.Reasons, ", ")},
-			&ucli.BoolFlag{Name: "dry-run", Usage: "only say what would be erased"},
+			&ucli.BoolFlag{Name: "dry-run", Usage: "only show what would be erased"},
 		},
 		Action: a.inRepo(a.erase),
 	}
@@ -60,7 +60,7 @@ func (a *app) erase(c *ucli.Context, r *repo.Repository) error {
 		if done, err := a.changes(r, e.Changes); done || err != nil {
 			return err
 		}
-		a.Done("Erased here. Other copies erase it when they fetch the directory.")
+		a.Done("Erased in this replica. Other replicas erase the data when they fetch the directory.")
 	} else {
 		a.Say("Dry run: nothing was erased.")
 	}
@@ -93,14 +93,14 @@ func (a *app) erasure(r *repo.Repository, reason dd.Reason, args []string) (chan
 
 // tellErasure prints what will be erased, what stays, and which checks become impossible.
 func (a *app) tellErasure(e change.Erasure) {
-	a.Say("Arguments and answers of %s, and %s of rows.", human.Plural(e.Transactions, "transaction"), human.Plural(e.Values, "value"))
+	a.Say("To be erased: the arguments and results of %s, and %s in rows.", human.Plural(e.Transactions, "transaction"), human.Plural(e.Values, "value"))
 	if e.Unexecuted > 0 {
-		a.Say("aergo verify --full will execute %s only in part, and end with the status 1.", human.Plural(e.Unexecuted, "block"))
+		a.Say("aergo verify --full will execute %s only in part, and exit with status 1.", human.Plural(e.Unexecuted, "block"))
 	}
 	for _, text := range heldTexts(e.Staying) {
-		a.Say("%s stays as it is until a call changes or deletes the row on each branch.", text)
+		a.Say("%s is not erased until a call changes or deletes the row on each branch.", text)
 	}
-	a.Note("The keys of rows stay. Whoever guesses an erased value can check the guess by its hash.")
+	a.Note("Primary keys are not erased. Anybody who guesses an erased value can confirm the guess with its hash.")
 }
 
 func heldTexts(rows []ledger.HeldRow) []string {
@@ -124,7 +124,7 @@ func (a *app) eraseFiles(c *ucli.Context, r *repo.Repository, reason dd.Reason) 
 		if !slices.Contains(names, f.Name) {
 			names, list = append(names, f.Name), append(list, fileOf(f))
 		}
-		a.Say("%s: its bytes go, at every path that has the same. The row, its hash and all proofs stay.", human.Clean(given))
+		a.Say("%s: its contents are erased, also at every other path with the same contents. The row, its hash and all proofs remain.", human.Clean(given))
 	}
 	slices.SortFunc(names, func(a, b objectstore.Hash) int { return bytes.Compare(a[:], b[:]) })
 	if !c.Bool("dry-run") {
@@ -135,9 +135,9 @@ func (a *app) eraseFiles(c *ucli.Context, r *repo.Repository, reason dd.Reason) 
 	if a.JSON {
 		return a.emit(list)
 	}
-	a.Note("Other versions of the file stay: aergo erase PATH@REV. Whoever has the same file can check it by the hash.")
+	a.Note("Other versions of the file remain. To erase one: aergo erase PATH@REV. Anybody who has the same file can still match it to the hash.")
 	if !c.Bool("dry-run") {
-		a.Done("Erased here. Other copies erase it when they fetch the directory.")
+		a.Done("Erased in this replica. Other replicas erase the data when they fetch the directory.")
 	}
 	return nil
 }

@@ -20,9 +20,9 @@ import (
 
 func (a *app) fetchCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "fetch", Usage: "take what is new in another copy of the ledger", ArgsUsage: "[SOURCE]", Category: "work",
-		Flags: append(fetchFlags(), &ucli.BoolFlag{Name: "unshallow", Usage: "also the transactions that --depth left out"},
-			&ucli.BoolFlag{Name: "files", Usage: "also the files that --no-files left out"}), Action: a.fetch,
+		Name: "fetch", Usage: "download new blocks from another replica", ArgsUsage: "[SOURCE]", Category: "work",
+		Flags: append(fetchFlags(), &ucli.BoolFlag{Name: "unshallow", Usage: "also fetch the transactions that --depth left out"},
+			&ucli.BoolFlag{Name: "files", Usage: "also fetch the files that --no-files left out"}), Action: a.fetch,
 	}
 }
 
@@ -35,19 +35,19 @@ func (a *app) fetch(c *ucli.Context) error {
 		return err
 	}
 	if c.Bool("files") && did.NoFiles > 0 {
-		return fault.New(fault.FileIncomplete, "Fetch them from another copy: aergo fetch --files SOURCE", "the source did not send the bytes of %s", human.Plural(did.NoFiles, "file"))
+		return fault.New(fault.FileIncomplete, "Fetch them from another replica: aergo fetch --files SOURCE", "the source did not send the contents of %s", human.Plural(did.NoFiles, "file"))
 	}
 	switch {
 	case c.Bool("unshallow"):
 		if s, err := a.repo.Ledger().Shallow(); err != nil {
 			return err
 		} else if s != nil && !c.IsSet("branch") {
-			return fault.New(branch.ShallowCode, "Fetch from a whole copy: aergo fetch --unshallow SOURCE", "this copy is still shallow: the source did not send the transactions of block #%d", s.Newest)
+			return fault.New(branch.ShallowCode, "Fetch from a complete replica: aergo fetch --unshallow SOURCE", "this replica is still shallow: the source did not send the transactions of block #%d", s.Newest)
 		} else if s != nil {
 			a.Done("%s arrived.", human.Plural(did.Blocks, "block"))
 			return a.sayShallow()
 		}
-		a.Done("This copy is complete now: %s arrived.", human.Plural(did.Blocks, "block"))
+		a.Done("This replica is complete now: %s arrived.", human.Plural(did.Blocks, "block"))
 	case did.Blocks+did.Shallow == 0:
 		a.sayNoBlocks(did)
 	}
@@ -147,7 +147,7 @@ func (a *app) behindText(r *repo.Repository, b ledger.Branch) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("%s has %s more: aergo merge %s", up.Name, human.Plural(int(there.Number-uint64(base.Number)), "block"), up.Name), nil
+	return fmt.Sprintf("%s is %s ahead: aergo merge %s", up.Name, human.Plural(int(there.Number-uint64(base.Number)), "block"), up.Name), nil
 }
 
 // sayNoBlocks prints the result of a fetch that brought no blocks. sayFetched has already printed the requests.
@@ -157,7 +157,7 @@ func (a *app) sayNoBlocks(did repo.Fetched) {
 		a.Done("No new blocks. The directory has changed: aergo dd log")
 	case slices.ContainsFunc(did.Branches, func(b repo.FetchedBranch) bool { return b.Head != b.Before }): // a head moved to a known block
 	case did.Requests+did.Files == 0 && did.Stale == nil:
-		a.Done("Nothing new.")
+		a.Done("Nothing new to fetch.")
 	}
 }
 
@@ -170,7 +170,7 @@ func (a *app) sayFetched(did repo.Fetched) {
 		case b.New:
 			lines = append(lines, []string{"  " + human.Clean(b.Name), "new", b.Head.Short(), human.Plural(b.Blocks, "block")})
 		case b.Head != b.Before && b.Blocks+did.Shallow == 0:
-			lines = append(lines, []string{"  " + human.Clean(b.Name), b.Before.Short(), b.Head.Short(), "moved to a block that was here already"})
+			lines = append(lines, []string{"  " + human.Clean(b.Name), b.Before.Short(), b.Head.Short(), "moved to a block that this replica already had"})
 		case b.Head != b.Before:
 			lines = append(lines, []string{"  " + human.Clean(b.Name), b.Before.Short(), b.Head.Short(), human.Plural(b.Blocks, "block")})
 		}
@@ -188,7 +188,7 @@ func (a *app) sayFetched(did repo.Fetched) {
 		a.Say("  %s", human.Plural(did.Files, "file"))
 	}
 	if did.NoFiles > 0 {
-		a.Say("  The bytes of %s are not in this copy. To get them: aergo fetch --files", human.Plural(did.NoFiles, "file"))
+		a.Say("  The contents of %s are not in this replica. To get them: aergo fetch --files", human.Plural(did.NoFiles, "file"))
 	}
 	for _, b := range did.Branches {
 		if b.Left != nil {
@@ -196,7 +196,7 @@ func (a *app) sayFetched(did repo.Fetched) {
 		}
 	}
 	if did.Requests > 0 {
-		a.Say("  %s for you to run: aergo submit", human.Plural(did.Requests, "request"))
+		a.Say("  %s waiting for you to run: aergo submit", human.Plural(did.Requests, "request"))
 	}
 	for _, b := range did.Branches {
 		if b.Refused == nil || a.JSON {

@@ -17,8 +17,8 @@ import (
 
 func (a *app) followCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "follow", Usage: "keep this copy and another one alike", ArgsUsage: "[NAME|SOURCE]", Category: "work", Action: a.inRepo(a.follow),
-		Flags: []ucli.Flag{&ucli.BoolFlag{Name: "end", Usage: "do not follow that copy any more"}},
+		Name: "follow", Usage: "replicate continuously with a remote", ArgsUsage: "[NAME|SOURCE]", Category: "work", Action: a.inRepo(a.follow),
+		Flags: []ucli.Flag{&ucli.BoolFlag{Name: "end", Usage: "stop following that remote"}},
 	}
 }
 
@@ -29,14 +29,14 @@ func (a *app) follow(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if c.Bool("end") {
-		a.Done("This copy does not follow %s any more.", is.Name)
+		a.Done("This replica no longer follows %s.", is.Name)
 	}
 	if a.forwarded != nil {
 		if a.forwarded.Follower == nil {
-			return fault.New(fault.InvalidArgument, "aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers follows no other copies")
+			return fault.New(fault.InvalidArgument, "aergo clone ADDRESS DIR && cd DIR && aergo follow", "a multi-ledger host cannot follow a remote")
 		}
 		if a.forwarded.Follower.Refresh(); !c.Bool("end") {
-			a.Done("This copy follows %s.", is.Name)
+			a.Done("This replica follows %s.", is.Name)
 			a.Next("aergo sync")
 		}
 		return nil
@@ -53,7 +53,7 @@ func (a *app) follow(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	set.Serve.Listen = "off"
-	return a.serveLedger(dir, a.daemonConfig(set), "This copy follows "+is.Name)
+	return a.serveLedger(dir, a.daemonConfig(set), "This replica follows "+is.Name)
 }
 
 // followed changes whether a copy is followed. given is its name or its address; a new address gets the name of its host.
@@ -66,7 +66,7 @@ func (a *app) followed(given string, follow bool) (is daemon.Remote, err error) 
 	i := slices.IndexFunc(list, func(r daemon.Remote) bool { return r.Name == given || r.Address == given })
 	if i < 0 {
 		if !follow || !strings.Contains(given, "://") {
-			return is, fault.New(fault.NoRemote, "aergo remote lists the copies. To follow another one: aergo follow ADDRESS", "there is no copy %s", human.Clean(given))
+			return is, fault.New(fault.NoRemote, "aergo remote lists the remotes. To follow another one: aergo follow ADDRESS", "there is no remote %s", human.Clean(given))
 		}
 		at, err := sync.ParseAddress(given)
 		if err != nil {
@@ -83,7 +83,7 @@ func (a *app) followed(given string, follow bool) (is daemon.Remote, err error) 
 		i, list = len(list), append(list, daemon.Remote{Name: name, Address: at.String()})
 	}
 	if follow && !strings.Contains(list[i].Address, "://") {
-		return is, fault.New(fault.NoRemote, "Run there: aergo serve. Then: aergo remote add "+list[i].Name+" ADDRESS", "only a server can be followed, and %s is a folder or a file", human.Clean(list[i].Address))
+		return is, fault.New(fault.NoRemote, "Start a server for that replica: aergo serve. Then: aergo remote add "+list[i].Name+" ADDRESS", "only a server can be followed, and %s is a folder or a file", human.Clean(list[i].Address))
 	}
 	list[i].Followed = follow
 	return list[i], a.setRemotes(list)

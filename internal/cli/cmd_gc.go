@@ -12,14 +12,14 @@ import (
 
 func (a *app) gcCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "gc", Usage: "remove what nobody needs", Category: "history",
+		Name: "gc", Usage: "remove unreferenced blocks and old states", Category: "history",
 		Description: "Removes undone blocks and the blocks of deleted branches, 14 days after the first aergo gc that finds\n" +
 			"them unneeded. A block stays if a branch, a tag, a published head, a merge or the directory needs it.\n" +
 			"It also removes stored states. These stay: the newest state of each branch, and one for each hour of\n" +
 			"the last day, each day of the last month, and each earlier month. Other states are computed again when\n" +
-			"somebody asks for them.\n" +
-			"Parts of files that no block and no request names go a day after they were written.\n" +
-			"Aergo also does this by itself, every 14 days at the end of a command.",
+			"they are needed.\n" +
+			"File parts that no block or request refers to are removed a day after they were written.\n" +
+			"Aergo also does this automatically, every 14 days at the end of a command.",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "now", Usage: "do not wait 14 days"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be removed, and change nothing"},
@@ -32,7 +32,7 @@ func (a *app) gcCommand() *ucli.Command {
 			what := fmt.Sprintf("%s with %s, %s and %s of deleted branches, %s in all", human.Plural(g.Blocks, "block"), human.Plural(g.Transactions, "transaction"),
 				human.Plural(g.States.States, "stored state"), human.Plural(g.Trees, "working tree"), human.Size(g.Bytes+g.States.Bytes+g.Files.Bytes))
 			if g.Files.Parts > 0 {
-				what = fmt.Sprintf("%s of files that nothing names, %s", human.Plural(g.Files.Parts, "part"), what)
+				what = fmt.Sprintf("%s of unreferenced files, %s", human.Plural(g.Files.Parts, "part"), what)
 			}
 			if g.Blocks+g.States.States+g.Trees+g.Files.Parts == 0 {
 				a.Done("There is nothing to remove.")
@@ -42,7 +42,7 @@ func (a *app) gcCommand() *ucli.Command {
 				a.Done("Removed %s.", what)
 			}
 			if g.Waiting > 0 {
-				a.Next("%s that nothing needs will go after 14 days. To remove them now: aergo gc --now", human.Plural(g.Waiting, "more block"))
+				a.Next("%s will be removed after being unreferenced for 14 days. To remove them now: aergo gc --now", human.Plural(g.Waiting, "more block"))
 			}
 			return a.document(jsonview.GarbageOf(g))
 		}),

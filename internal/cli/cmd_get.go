@@ -20,7 +20,7 @@ import (
 func (a *app) getCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "get", Usage: "copy a file out of the ledger", ArgsUsage: "PATH[@REV] [FILE]", Category: "files",
-		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "copy a folder with all that is in it"}},
+		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "copy a folder recursively"}},
 		Action: a.inRepo(a.get),
 	}
 }
@@ -59,7 +59,7 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().Get(1)
 	if name == "" {
 		if name = filepath.Base(path); name == string(filepath.Separator) || name == "." {
-			return fault.New(fault.InvalidArgument, "aergo get -r / DIR", "the copy needs a folder of its own")
+			return fault.New(fault.InvalidArgument, "aergo get -r / DIR", "this path has no name of its own, so the command needs the name of a target folder")
 		}
 		if f.Type != "" { // a file in a table cell has its own type
 			name = name[strings.LastIndexByte(name, '.')+1:] + "." + f.Type
@@ -100,7 +100,7 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 	for _, f := range list {
 		below := filepath.FromSlash(strings.TrimPrefix(f.Path, strings.TrimRight(path, "/")+"/"))
 		if !filepath.IsLocal(below) { // somebody may have changed the rules of the contract
-			err = fault.New(fault.FileAccess, "", "%s cannot be written as a file of this machine", f.Path)
+			err = fault.New(fault.FileAccess, "", "%s cannot be written as a file on this machine", f.Path)
 		} else if err = a.makeFolders(filepath.Dir(filepath.Join(to, below)), to, made); err == nil {
 			err = a.writeFile(r, f, filepath.Join(to, below), wrote)
 		}

@@ -23,11 +23,11 @@ func (a *app) gitCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "git", Usage: "read the ledger with Git, editors and code hosts", Category: "trust",
 		Subcommands: []*ucli.Command{
-			{Name: "export", Usage: "write the ledger to a bare git repository, or what is new there", ArgsUsage: "DIR", Action: a.gitExport},
-			{Name: "push", Usage: "send the ledger to a git host, or what is new there", ArgsUsage: "REMOTE", Action: a.gitPush, Flags: []ucli.Flag{
-				&ucli.BoolFlag{Name: "force", Usage: "delete the branches and tags there that are not from this ledger"},
+			{Name: "export", Usage: "export the ledger to a bare Git repository, or update an export", ArgsUsage: "DIR", Action: a.gitExport},
+			{Name: "push", Usage: "push the ledger to a Git host", ArgsUsage: "REMOTE", Action: a.gitPush, Flags: []ucli.Flag{
+				&ucli.BoolFlag{Name: "force", Usage: "delete the branches and tags on the Git host that are not from this ledger"},
 			}},
-			{Name: "verify", Usage: "verify a git clone of a ledger, with nothing but the ledger's id", ArgsUsage: "CLONE", Flags: []ucli.Flag{ledger}, Action: a.gitVerify},
+			{Name: "verify", Usage: "verify a git clone of a ledger, using only the ledger's id", ArgsUsage: "CLONE", Flags: []ucli.Flag{ledger}, Action: a.gitVerify},
 			{Name: "import", Usage: "make a ledger from a git clone", ArgsUsage: "CLONE [DIR]", Flags: append(fetchFlags(), ledger), Action: a.clone},
 			{Name: "allowed-signers", Usage: "print the keys for git verify-tag", Action: a.inRepo(a.gitSigners)},
 		},
@@ -199,7 +199,7 @@ func (a *app) gitVerify(c *ucli.Context) error {
 	if err := from.Check(a.ctx, r, filepath.Join(dir, "git")); err != nil {
 		return err
 	}
-	a.Done("Every commit is what its block says: %s, %s, all signatures and rights.  id %s", human.Plural(did.Blocks, "block"), human.Plural(did.Transactions, "transaction"), jsonview.ID(r.Ledger().ID()))
+	a.Done("Every commit matches its block: %s, %s; all signatures and rights are valid.  id %s", human.Plural(did.Blocks, "block"), human.Plural(did.Transactions, "transaction"), jsonview.ID(r.Ledger().ID()))
 	if id.IsZero() {
 		a.Say("  Ask somebody you trust for the id of the ledger, and compare it.")
 	}

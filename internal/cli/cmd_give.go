@@ -13,7 +13,7 @@ func (a *app) giveCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "give", Usage: "send calls of a private branch to its origin", ArgsUsage: "TX…", Category: "work",
 		Flags: []ucli.Flag{
-			&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "add them to `FILE`"},
+			&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "add the calls to `FILE`"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "run them on the origin's branch `B` (default: the branch from which the private branch started)"},
 		},
 		Action: a.give,

@@ -19,7 +19,7 @@ import (
 const roleContract = "aergo_role"
 
 func (a *app) grantCommand() *ucli.Command {
-	return a.roleCommand("grant", "to", "grant an account a role, of a contract or on branches")
+	return a.roleCommand("grant", "to", "grant an account a role in a contract or on branches")
 }
 
 func (a *app) roleCommand(verb, who, usage string) *ucli.Command {
@@ -113,7 +113,7 @@ func (a *app) changeContractRole(c *ucli.Context, verb, who string, roles []stri
 		if strings.HasSuffix(owner, "…") {
 			owner = string(info.Owner)
 		}
-		return fault.New(fault.ContractOwnerChanged, "Only its owner, "+owner+", gives and takes its roles. If your key is one of the owner's keys: aergo request --as "+owner+" "+command, "%s %s: %w", verb, role, err)
+		return fault.New(fault.ContractOwnerChanged, "Only its owner, "+owner+", can grant and revoke its roles. If your key is one of the owner's keys: aergo request --as "+owner+" "+command, "%s %s: %w", verb, role, err)
 	}
 	if done || err != nil {
 		return a.callFailed(verb+" "+role, res, err)
@@ -163,7 +163,7 @@ func (a *app) changeRoleOn(r *repo.Repository, verb, role, pattern string, accou
 	}
 	a.Done("%s %s %s of %s.", a.WhoDoes(account, "is"), what, role, patternText(pattern))
 	if newcomer {
-		a.Note("  Now visible to %s: all blocks below the heads there, also merged ones, and the names and rights of all people and branches.", a.Who(account))
+		a.Note("  Now visible to %s: the whole history of these branches, including merged blocks, and the names and rights of all people and branches.", a.Who(account))
 	}
 	return a.document(jsonview.RoleChange{Role: role, Account: string(account), Branches: pattern, Granted: verb == "grant"})
 }

@@ -12,7 +12,7 @@ import (
 
 func (a *app) helpCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "help", Usage: "explain a command", ArgsUsage: "[COMMAND…]", Category: "care",
+		Name: "help", Usage: "show the help of a command", ArgsUsage: "[COMMAND…]", Category: "care",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "list every command"},
 		},

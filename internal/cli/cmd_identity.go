@@ -20,7 +20,7 @@ import (
 
 func (a *app) identityCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "identity", Usage: "name accounts for everybody, and manage their keys", Category: "trust",
+		Name: "identity", Usage: "name accounts in the directory, and manage their keys", Category: "trust",
 		Subcommands: []*ucli.Command{
 			{
 				Name: "add", Usage: "give an account a name in the directory", ArgsUsage: "NAME KEY|FILE|ACCOUNT…", Action: a.inRepo(a.identityAdd),

@@ -19,7 +19,7 @@ func (a *app) identityRevokeCommand() *ucli.Command {
 		Name: "revoke", Usage: "revoke a stolen key", ArgsUsage: "NAME [KEY|FILE…]", Action: a.inRepo(a.identityRevoke),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "replace", Usage: "replace the revoked key by `KEY`"},
-			&ucli.StringSliceFlag{Name: "last", Usage: "the last block of a branch that stays valid, `BRANCH=BLOCK`; may be repeated"},
+			&ucli.StringSliceFlag{Name: "last", Usage: "the last block of a branch in which the key's signatures stay valid, `BRANCH=BLOCK`; may be repeated"},
 			&ucli.StringFlag{Name: "reason", Usage: "give the reason, `TEXT`, which everybody can read"},
 		},
 	}
@@ -71,7 +71,7 @@ func (a *app) identityRevoke(c *ucli.Context, r *repo.Repository) error {
 		lines[n] = []string{"  " + human.Clean(k.Branch), k.Block.Short(), "#" + strconv.FormatUint(k.Number, 10), lost}
 	}
 	a.Columns(lines)
-	a.Say("On other branches nothing that it signed stays valid. This cannot be undone.")
+	a.Say("On other branches, none of its signatures stay valid. This cannot be undone.")
 	if change.Keys != nil { // the account continues with other keys
 		if _, err := a.tellUnsettled(r, i); err != nil {
 			return err

@@ -41,12 +41,12 @@ type importTableJSON struct {
 
 func (a *app) importCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "import", Usage: "create a contract from a CSV file, an SQLite database or a dump, and load its rows", ArgsUsage: "FILE.csv|FILE.sqlite|DUMP.sql", Category: "work",
+		Name: "import", Usage: "import a CSV file, an SQLite database or an SQL dump", ArgsUsage: "FILE.csv|FILE.sqlite|DUMP.sql", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "as", Usage: "name the contract `N` (default: the name of the file)"},
-			&ucli.StringSliceFlag{Name: "table", Usage: "of a database or dump: import only table `T`, may be repeated; of a CSV file: name its table T"},
-			&ucli.StringFlag{Name: "primary-key", Usage: "of a CSV file: use column `COL` as primary key, or several separated by commas"},
-			&ucli.StringFlag{Name: "separator", Usage: "of a CSV file: fields are separated by `C` (default: detected)"},
+			&ucli.StringSliceFlag{Name: "table", Usage: "for a database or dump: import only table `T`, may be repeated; for a CSV file: name its table T"},
+			&ucli.StringFlag{Name: "primary-key", Usage: "for a CSV file: use column `COL` as primary key, or several separated by commas"},
+			&ucli.StringFlag{Name: "separator", Usage: "for a CSV file: fields are separated by `C` (default: detected)"},
 			&ucli.BoolFlag{Name: "skip", Usage: "if a stored row has the same key and other values, keep the stored row"},
 			&ucli.BoolFlag{Name: "update", Usage: "if a stored row has the same key and other values, replace its values"},
 			&ucli.BoolFlag{Name: "draft", Usage: "print the contract, and deploy nothing"},
@@ -60,7 +60,7 @@ func (a *app) importCommand() *ucli.Command {
 func (a *app) importFile(c *ucli.Context) error {
 	name := c.Args().First()
 	if as := c.String("as"); as != "" && (!contractName.MatchString(as) || strings.HasPrefix(as, "aergo_") || strings.HasSuffix(as, "_test")) {
-		return fault.New(fault.InvalidArgument, "aergo import "+name+" --as shop", "%q cannot be the name of a contract: use small letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", as)
+		return fault.New(fault.InvalidArgument, "aergo import "+name+" --as shop", "%q cannot be the name of a contract: use lower-case letters, digits and _, begin with a letter, not with aergo_, and do not end in _test", as)
 	}
 	o := importer.Options{Contract: c.String("as"), Tables: c.StringSlice("table")}
 	if k := c.String("primary-key"); k != "" {
@@ -146,7 +146,7 @@ func (a *app) report(notes []importer.Note) {
 	if len(notes) == 0 {
 		return
 	}
-	a.Say("Changed, or left out:")
+	a.Say("The import changes or omits the following:")
 	for _, n := range notes {
 		a.Say("  %s", human.Clean(n.String()))
 	}
@@ -219,7 +219,7 @@ func (a *app) importLoad(c *ucli.Context, file *importer.File, j importJSON) err
 	for _, more := range []struct {
 		rows int64
 		what string
-	}{{loaded.Again, "now there twice, as the table has no key: aergo revert takes them back"}, {loaded.Repeated, "existed already"}, {loaded.Updated, "had other values and were updated"}, {loaded.Skipped, "had other values and were kept"},
+	}{{loaded.Again, "now stored twice, because the table has no key: aergo revert removes them"}, {loaded.Repeated, "existed already"}, {loaded.Updated, "had other values and were updated"}, {loaded.Skipped, "had other values and were kept"},
 		{loaded.Ignored, "NOT stored, because the contract's load action ignored them"}} {
 		if more.rows > 0 {
 			text += fmt.Sprintf("; %d %s", more.rows, more.what)
@@ -245,7 +245,7 @@ func (a *app) importPlan(r *repo.Repository, branch string, file *importer.File,
 		j.Plan = planLines(plan)
 	} else {
 		a.report(j.Notes)
-		a.Say("Contract %s is deployed already and fits the file.", j.Contract)
+		a.Say("Contract %s is deployed already and matches the file.", j.Contract)
 	}
 	for _, t := range file.Draft.Tables {
 		a.Say("  %s for table %s, key %s", human.Plural(int(t.Rows), "row"), t.Name, strings.Join(t.Key, ", "))

@@ -35,11 +35,11 @@ func (a *app) initCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "init", Usage: "create a ledger", ArgsUsage: "[NAME]", Category: "start",
 		Flags: []ucli.Flag{
-			&ucli.StringFlag{Name: "origin", Usage: "continue the ledger in `PATH[:REV]` as a private branch"},
-			&ucli.Uint64Flag{Name: "threshold", Usage: "once there are `N` admins, let root matters need the signatures of N", Value: 1},
-			&ucli.StringFlag{Name: "store", Usage: "keep it in `ADDRESS`, too: s3://BUCKET/NAME, or a folder"},
+			&ucli.StringFlag{Name: "origin", Usage: "create a private branch of the ledger in `PATH[:REV]`"},
+			&ucli.Uint64Flag{Name: "threshold", Usage: "once there are `N` admins, require N signatures for each multi-admin operation", Value: 1},
+			&ucli.StringFlag{Name: "store", Usage: "also keep the ledger in the store at `ADDRESS`: s3://BUCKET/NAME, or a folder"},
 			&ucli.StringFlag{Name: "ledger", Usage: "with --origin: check that the origin is ledger `ID`"},
-			&ucli.BoolFlag{Name: "final", Usage: "with --origin: a quorum of several producers must have signed the block"},
+			&ucli.BoolFlag{Name: "final", Usage: "with --origin: a quorum of validators must have signed the block"},
 		},
 		Action: a.init,
 	}
@@ -129,7 +129,7 @@ func (a *app) init(c *ucli.Context) error {
 		a.Done("The ledger is kept in %s, too.", kept)
 	}
 	if threshold > 1 {
-		a.Say("  Once there are %d admins, all root matters need that many signatures. To add an admin: aergo grant admin --to WHO", threshold)
+		a.Say("  Once there are %d admins, each multi-admin operation needs that many signatures. To add an admin: aergo grant admin --to WHO", threshold)
 	}
 	if given == "." {
 		a.Next("aergo contract new NAME · aergo deploy FILE.sql")

@@ -14,11 +14,11 @@ import (
 
 func (a *app) licenceCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "licence", Usage: "check a licence of a market without a network", Category: "trust",
+		Name: "licence", Usage: "check a licence from a market contract offline", Category: "trust",
 		Subcommands: []*ucli.Command{
 			{Name: "answer", Usage: "sign a challenge as the holder of a licence", ArgsUsage: "FILE CHALLENGE", Action: a.licenceAnswer},
 			{
-				Name: "check", Usage: "check a licence file, and its holder's answer", ArgsUsage: "FILE CHALLENGE ANSWER", Action: a.licenceCheck,
+				Name: "check", Usage: "check a licence file, and its holder's response to a challenge", ArgsUsage: "FILE CHALLENGE ANSWER", Action: a.licenceCheck,
 				Flags: []ucli.Flag{
 					&ucli.StringFlag{Name: "ledger", Usage: "the licence must belong to ledger `ID`"},
 					&ucli.StringFlag{Name: "offer", Usage: "the licence must be for offer `ID`"},
@@ -53,7 +53,7 @@ func (a *app) licenceCheck(c *ucli.Context) error {
 		return err
 	}
 	if ledger.IsZero() || c.String("offer") == "" {
-		return fault.New(fault.InvalidArgument, "aergo licence check FILE CHALLENGE ANSWER --ledger ID --offer ID", "--ledger and --offer are needed, because anybody can write licences into a ledger or for an offer of his own")
+		return fault.New(fault.InvalidArgument, "aergo licence check FILE CHALLENGE ANSWER --ledger ID --offer ID", "--ledger and --offer are needed, because anybody can issue licences in their own ledger or for their own offer")
 	}
 	file, err := a.readText(c.Args().First(), maxProof)
 	if err != nil {
@@ -61,13 +61,13 @@ func (a *app) licenceCheck(c *ucli.Context) error {
 	}
 	answer, err := hex.DecodeString(c.Args().Get(2))
 	if err != nil {
-		return fault.New(fault.InvalidFlagValue, "aergo licence answer FILE CHALLENGE prints the answer.", "the answer is not in hex digits")
+		return fault.New(fault.InvalidFlagValue, "aergo licence answer FILE CHALLENGE prints the response.", "ANSWER must consist of hexadecimal digits")
 	}
 	terms := proof.Terms{Ledger: ledger, Offer: c.String("offer"), Contract: c.String("contract"), Branch: c.String("branch")}
 	l, err := proof.CheckLicence([]byte(file), []byte(c.Args().Get(1)), answer, terms, time.Now())
 	if err != nil {
 		return err
 	}
-	a.Done("Licence %s for %s: %s of %s, until %s. This file counts until %s.", human.Clean(l.ID), human.Clean(l.Offer), human.Plural(int(l.Seats), "seat"), human.ShortAccount(l.Holder), a.Date(l.Until), a.Date(l.Renew))
+	a.Done("Licence %s for %s: %s of %s, until %s. This file is valid until %s.", human.Clean(l.ID), human.Clean(l.Offer), human.Plural(int(l.Seats), "seat"), human.ShortAccount(l.Holder), a.Date(l.Until), a.Date(l.Renew))
 	return a.document(map[string]any{"licence": l.ID, "offer": l.Offer, "holder": l.Holder, "seats": l.Seats, "until": jsonview.Time(l.Until), "renew": jsonview.Time(l.Renew)})
 }

@@ -33,28 +33,28 @@ import (
 
 // linkAdvice has the next step after a refusal by a link.
 var linkAdvice = map[string]string{
-	fault.NoLink:                "The owner of this ledger makes links: aergo link add NAME SOURCE",
-	fault.LinkFrozen:            "The owner of this ledger decides whether to trust the other one again: aergo link add NAME SOURCE",
+	fault.NoLink:                "The owner of this ledger can add a link: aergo link add NAME SOURCE",
+	fault.LinkFrozen:            "The owner of this ledger decides whether to trust the other ledger again: aergo link add NAME SOURCE",
 	fault.LinkBlockNotPublished: "If the other ledger has new producers, the owner of this one must agree: aergo link add NAME SOURCE",
-	fault.LinkVersionChanged:    "The owner of this ledger reads the new version, and agrees to it: aergo link add NAME SOURCE",
+	fault.LinkVersionChanged:    "The owner of this ledger must review the new version of the contract, and accept it: aergo link add NAME SOURCE",
 	fault.LinkDailyLimit:        "Try again tomorrow. aergo link shows the limit.",
 }
 
 func (a *app) linkCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "link", Usage: "let rows of other ledgers count here", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(a.linkList),
+		Name: "link", Usage: "accept proven rows from other ledgers", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(a.linkList),
 		Subcommands: []*ucli.Command{
 			{Name: "list", Usage: "list the links, and whom they trust", Action: a.inRepo(a.linkList)},
 			{
-				Name: "add", Usage: "make a link, or agree to what has changed in the other ledger", ArgsUsage: "NAME SOURCE", Action: a.inRepo(a.linkAdd),
+				Name: "add", Usage: "add a link, or accept changes of the linked ledger", ArgsUsage: "NAME SOURCE", Action: a.inRepo(a.linkAdd),
 				Flags: []ucli.Flag{
-					&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "count branch `B` of the other ledger (default: main)"},
-					&ucli.StringSliceFlag{Name: "contract", Usage: "count only the tables of contract `NAME`; may be repeated"},
-					&ucli.StringSliceFlag{Name: "limit", Usage: "for `TABLE[.COLUMN]=N`, take at most N rows a day, or this sum of the column; may be repeated"},
+					&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "accept rows from branch `B` of the other ledger (default: main)"},
+					&ucli.StringSliceFlag{Name: "contract", Usage: "accept only the tables of contract `NAME`; may be repeated"},
+					&ucli.StringSliceFlag{Name: "limit", Usage: "for `TABLE[.COLUMN]=N`, accept at most N rows a day, or a daily sum of N in the column; may be repeated"},
 					&ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"},
 				},
 			},
-			{Name: "relay", Usage: "move on the coins that are on their way", ArgsUsage: "[PROOF…]", Action: a.inRepo(a.linkRelay)},
+			{Name: "relay", Usage: "advance pending coin transfers between linked ledgers", ArgsUsage: "[PROOF…]", Action: a.inRepo(a.linkRelay)},
 		},
 	}
 }
@@ -88,7 +88,7 @@ func (a *app) linkList(_ *ucli.Context, r *repo.Repository) error {
 func (a *app) signersText(signers []objectstore.Account, needed int) string {
 	all := strings.Join(slicesx.Map(signers, a.WhoFull), ", ")
 	if needed == 0 {
-		return all + ", who makes the blocks alone, and could prove rows that no call wrote"
+		return all + ", who is the only producer, and could prove rows that no call wrote"
 	}
 	return fmt.Sprintf("any %d of %s", needed, all)
 }
@@ -96,7 +96,7 @@ func (a *app) signersText(signers []objectstore.Account, needed int) string {
 // pinLines describes pins. The amounts of the contracts in coins are shown in whole coins.
 func pinLines(pins []sqlcontract.Pin, coins []string) [][]string {
 	return slicesx.Map(pins, func(p sqlcontract.Pin) []string {
-		text := fmt.Sprintf("%s.%s, as version %d writes it (code %.7s)", p.Contract, p.Table, p.Version, p.Code)
+		text := fmt.Sprintf("%s.%s, as written by version %d (code %.7s)", p.Contract, p.Table, p.Version, p.Code)
 		switch {
 		case p.ADay == nil:
 		case p.Counts == "amount" && slices.Contains(coins, p.Contract):
@@ -104,14 +104,14 @@ func pinLines(pins []sqlcontract.Pin, coins []string) [][]string {
 		default:
 			text += fmt.Sprintf("; at most %d %s a day", *p.ADay, cmp.Or(p.Counts, "rows"))
 		}
-		return []string{"  counts", human.Clean(text)}
+		return []string{"  accepts", human.Clean(text)}
 	})
 }
 
 func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	name := c.Args().First()
 	if !contractName.MatchString(name) {
-		return fault.New(fault.InvalidArgument, "aergo link add home SOURCE", "%q cannot be the name of a link: use small letters, digits and _, and begin with a letter", name)
+		return fault.New(fault.InvalidArgument, "aergo link add home SOURCE", "%q cannot be the name of a link: use lower-case letters, digits and _, and begin with a letter", name)
 	}
 	links, err := bridge.Side{Repository: r}.Links(a.ctx)
 	if err != nil {
@@ -128,7 +128,7 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	}
 	decides := a.request != nil || account == r.Ledger().Owner()
 	if !known && !decides {
-		return fault.New(fault.CallerNotAllowed, "Ask its owner to run this command. If the owner is an account of several keys: aergo request --as OWNER link add …", "only the owner of a ledger makes links")
+		return fault.New(fault.CallerNotAllowed, "Ask its owner to run this command. If the owner is an account of several keys: aergo request --as OWNER link add …", "only the owner of a ledger can add links")
 	}
 	want, err := givenLedger(c)
 	if err != nil {
@@ -139,7 +139,7 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if !decides && address != "" {
-		a.Done("%s is at %s. Only the owner of this ledger changes whom the link trusts.", name, human.Clean(address))
+		a.Done("%s is at %s. Only the owner of this ledger can change whom the link trusts.", name, human.Clean(address))
 		return errors.Join(a.keepAddress(r, name, address), a.document(old))
 	}
 	pins, err := a.pinsOf(offers, old, address == "")
@@ -155,7 +155,7 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	if a.request != nil {
 		return errors.Join(a.ask(r, call), a.keepAddress(r, name, address))
 	}
-	if err := a.confirm("Trust them?", "aergo "+strings.Join(slicesx.Map(a.args[1:], human.ShellWord), " ")+" --yes"); err != nil {
+	if err := a.confirm("Trust these accounts?", "aergo "+strings.Join(slicesx.Map(a.args[1:], human.ShellWord), " ")+" --yes"); err != nil {
 		return err
 	}
 	res, done, err := a.runCall(r, key, call)
@@ -163,7 +163,7 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 		return a.callFailed("aergo_link.add", res, err)
 	}
 	if !done {
-		a.Done("Link %s is in force  term %d  %s", name, old.Term+1, ranIn(res))
+		a.Done("Link %s is active  term %d  %s", name, old.Term+1, ranIn(res))
 	}
 	return a.keepAddress(r, name, address)
 }
@@ -184,7 +184,7 @@ func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want obje
 			return nil, "", err
 		}
 		if on = cmp.Or(on, "main"); p.Branch != on && p.BranchID.String() != old.Branch {
-			return nil, "", fault.New(fault.InvalidArgument, "If that branch is to count: --branch "+human.ShellWord(p.Branch), "the proof is about branch %s, not %s", p.Branch, on)
+			return nil, "", fault.New(fault.InvalidArgument, "To link to that branch: --branch "+human.ShellWord(p.Branch), "the proof is about branch %s, not %s", p.Branch, on)
 		}
 		list = []proof.Parts{p}
 	} else {
@@ -217,9 +217,9 @@ func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want obje
 	})
 	switch {
 	case len(list) == 0:
-		err = fault.New(fault.NoSuchTable, "Its owner declares one: CREATE TABLE … (…) APPEND ONLY;", "the other ledger has no APPEND ONLY table, and other rows could be taken back behind a proof")
+		err = fault.New(fault.NoSuchTable, "Its owner declares one: CREATE TABLE … (…) APPEND ONLY;", "the other ledger has no APPEND ONLY table, and rows of other tables could be changed after they are proven")
 	case !want.IsZero() && list[0].Ledger != want:
-		err = fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got in another way.", "this is ledger %s, not %s", list[0].Ledger, want)
+		err = fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got from a source you trust.", "this is ledger %s, not %s", list[0].Ledger, want)
 	}
 	return list, address, err
 }
@@ -291,21 +291,21 @@ func (a *app) sayTrust(name string, offers []proof.Parts, pins []sqlcontract.Pin
 			lines = append(lines, []string{"  trusts", "the holders of each RESOLVE ROLE of " + o.Contract + ", who may set values without an action"})
 		}
 		if i := slices.IndexFunc(old.Pins, func(was sqlcontract.Pin) bool { return was.Contract == o.Contract }); i >= 0 && old.Pins[i].Version != int64(o.Version) {
-			lines = append(lines, []string{"  trusts", fmt.Sprintf("all that the versions of %s after %d have written: read them first", o.Contract, old.Pins[i].Version)})
+			lines = append(lines, []string{"  trusts", fmt.Sprintf("all rows written by versions of %s after version %d: review these versions first", o.Contract, old.Pins[i].Version)})
 		}
 	}
 	a.Columns(append(lines, pinLines(pins, coinsOf(offers))...))
 	warn := func(text string) { a.Say("  %s %s", a.Paint("33", "!"), human.Clean(text)) }
 	if old.Frozen != "" {
-		warn("The link is frozen, because " + old.Frozen + ". This ends the freeze.")
+		warn("The link is frozen, because " + old.Frozen + ". This command unfreezes it.")
 	}
 	for _, n := range p.Notices {
 		warn(n.Text)
 	}
 	if p.Needed == 0 && !slices.ContainsFunc(pins, func(p sqlcontract.Pin) bool { return p.ADay != nil }) {
-		warn("No limit a day bounds what a lie can cost. To set one: --limit CONTRACT.TABLE.COLUMN=N")
+		warn("The link has no daily limit, so a dishonest producer could cause unlimited loss. To set a limit: --limit CONTRACT.TABLE.COLUMN=N")
 	}
-	a.Say("  What depends on the link is as safe as the weaker of the two ledgers.")
+	a.Say("  Anything that depends on the link is only as safe as the weaker of the two ledgers.")
 }
 
 func linkFolder(r *repo.Repository, name string) string {
@@ -321,7 +321,7 @@ func (a *app) keepAddress(r *repo.Repository, name, address string) error {
 		err = atomicfile.Replace(filepath.Join(linkFolder(r, name), "address"), []byte(address+"\n"), 0o644)
 	}
 	if err != nil {
-		return fmt.Errorf("noting where the linked ledger is: %w", err)
+		return fmt.Errorf("recording the address of the linked ledger: %w", err)
 	}
 	return nil
 }
@@ -330,7 +330,7 @@ func (a *app) keepAddress(r *repo.Repository, name, address string) error {
 func (a *app) there(r *repo.Repository, l bridge.Link) (bridge.Side, func(), error) {
 	address, err := os.ReadFile(filepath.Join(linkFolder(r, l.Name), "address"))
 	if errors.Is(err, fs.ErrNotExist) {
-		err = fault.New(fault.NoRemote, "aergo link add "+l.Name+" ADDRESS", "this machine does not know where ledger %s is", l.Name)
+		err = fault.New(fault.NoRemote, "aergo link add "+l.Name+" ADDRESS", "this machine does not know the address of ledger %s", l.Name)
 	}
 	if err != nil {
 		return bridge.Side{}, nil, err
@@ -365,7 +365,7 @@ func (a *app) reach(r *repo.Repository, name, address string, l bridge.Link, bra
 	}
 	s.Branch = cmp.Or(branch, "main")
 	if id := s.Ledger().ID().String(); l.Name != "" && id != l.Ledger {
-		err = fault.New(fault.VerificationFailed, "A link leads to one ledger for ever. Correct the address, or choose another name.", "%s has ledger %.7s, but the link %s leads to %.7s", human.Clean(address), id, l.Name, l.Ledger)
+		err = fault.New(fault.VerificationFailed, "A link cannot be changed to another ledger. Correct the address, or choose another name.", "%s has ledger %.7s, but the link %s leads to %.7s", human.Clean(address), id, l.Name, l.Ledger)
 	} else if id, e := objectstore.ParseHash(l.Branch); e == nil && branch == "" {
 		if rec, e := s.Ledger().BranchByID(id); e == nil {
 			s.Branch = string(rec.Name)
@@ -399,9 +399,9 @@ func openLinked(r *repo.Repository, dir string) (*repo.Repository, error) {
 	case err != nil || at != dir:
 		return nil, fault.New(fault.FileAccess, "Name the address that aergo serve prints, the folder of a ledger, or a proof file.", "there is no ledger in %s", dir)
 	case at == r.Dir():
-		return nil, fault.New(fault.InvalidArgument, "Name another ledger.", "a ledger needs no link to itself")
+		return nil, fault.New(fault.InvalidArgument, "Name another ledger.", "a ledger cannot be linked to itself")
 	case forward.IsServed(dir):
-		return nil, fault.New(fault.LedgerLocked, "Use the address that it prints: aergo link add NAME ADDRESS", "aergo serve has the ledger in %s open", dir)
+		return nil, fault.New(fault.LedgerLocked, "Use the address that the server prints: aergo link add NAME ADDRESS", "aergo serve has the ledger in %s open", dir)
 	}
 	return repo.Open(dir, repo.Options{Bucket: bucket.Open})
 }
@@ -426,7 +426,7 @@ func (a *app) rowArgument(r *repo.Repository, action *sqlcontract.Action, given 
 	case absent && p.Kind != "absent":
 		return "", fault.New(fault.LinkRowNotProven, "", "%s needs the absence of a row, but the other ledger has the row %s", action.Name, row)
 	case !absent && p.Kind == "absent":
-		return "", fault.New(fault.LinkRowNotProven, "Check the key, or try again when the row is there.", "the other ledger has no row %s", row)
+		return "", fault.New(fault.LinkRowNotProven, "Check the key, or try again when the row exists.", "the other ledger has no row %s", row)
 	}
 	return fmt.Sprintf("%s=0x%x", name, p.Argument), a.bringHead(here, p)
 }
@@ -447,9 +447,9 @@ func (a *app) provenRow(here bridge.Side, of *sqlcontract.RowOf, value string) (
 	l, _ := linkNamed(links, name)
 	pin, ok := l.Pin(of.Contract, of.Table)
 	if !ok && of.Link == sqlcontract.AnyLink {
-		return p, fault.New(fault.NoLink, "The parameter takes rows of every link, so write LINK:KEY. aergo link lists the links.", "no link %s lets %s.%s count", human.Clean(name), of.Contract, of.Table)
+		return p, fault.New(fault.NoLink, "The parameter accepts rows from any link, so write LINK:KEY. aergo link lists the links.", "no link %s accepts rows of %s.%s", human.Clean(name), of.Contract, of.Table)
 	} else if !ok {
-		return p, fault.New(fault.NoLink, "aergo link add "+name+" SOURCE --contract "+of.Contract, "no link %s lets %s.%s count", name, of.Contract, of.Table)
+		return p, fault.New(fault.NoLink, "aergo link add "+name+" SOURCE --contract "+of.Contract, "no link %s accepts rows of %s.%s", name, of.Contract, of.Table)
 	}
 	key, err := pin.Layout().ParseKey(strings.SplitN(value, ",", int(pin.Keys)), true)
 	if err != nil {

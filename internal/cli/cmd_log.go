@@ -109,10 +109,10 @@ func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit i
 	}
 	err = enough(r.Ledger().Log(a.ctx, rev, l.firstParent, 0, l.block))
 	if l.shallow {
-		a.Note("This copy has only the headers of older blocks. To get their transactions: aergo fetch --unshallow")
+		a.Note("This replica has only the headers of older blocks. To get their transactions: aergo fetch --unshallow")
 	}
 	if err == nil && l.shown == 0 {
-		a.Note("No block fits.")
+		a.Note("No block matches.")
 	}
 	if fault.Is(err, fault.NoSuchObject) {
 		if full := tableNamed(r, "", rev); full != "" {
@@ -284,7 +284,7 @@ func (a *app) logEntry(e ledger.Entry, node, margin string, below []string, full
 	case len(e.Parents) == 2:
 		a.Say("%s  merge of %s", head, e.Parents[1].Short())
 	case e.Shallow:
-		a.Say("%s  %s, not here", head, human.Plural(e.Transactions, "transaction"))
+		a.Say("%s  %s, not in this replica", head, human.Plural(e.Transactions, "transaction"))
 	case e.Transactions == 1 && len(e.Calls) == 1:
 		a.Say("%s  %s", head, a.callLine(e.Calls[0], e.Producer))
 		return

@@ -22,8 +22,8 @@ import (
 
 func (a *app) loginCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "login", Usage: "get your rights in a ledger with the account of your company", ArgsUsage: "ADDRESS", Category: "start",
-		Flags:  []ucli.Flag{&ucli.StringFlag{Name: "user", Usage: "your `NAME` in the company, where the server asks for a password"}},
+		Name: "login", Usage: "log in to a ledger with single sign-on (SSO)", ArgsUsage: "ADDRESS", Category: "start",
+		Flags:  []ucli.Flag{&ucli.StringFlag{Name: "user", Usage: "your SSO user `NAME`, if the server asks for a password"}},
 		Action: a.login,
 	}
 }
@@ -52,7 +52,7 @@ func (a *app) login(c *ucli.Context) error {
 	answer := sso.Response{State: step.State}
 	if step.Password {
 		if answer.User = c.String("user"); answer.User == "" {
-			return fault.New(fault.InvalidArgument, "aergo login "+c.Args().First()+" --user NAME", "the server needs the user name and password of your company account")
+			return fault.New(fault.InvalidArgument, "aergo login "+c.Args().First()+" --user NAME", "the server needs the user name and password of your SSO account")
 		}
 		if answer.Password, err = a.password(answer.User); err != nil {
 			return err
@@ -112,7 +112,7 @@ func (a *app) asksDoor(server *sync.Client, step string, what, into any) (waits 
 	var no jsonview.Error
 	switch {
 	case err != nil:
-		return false, fault.New(fault.Unreachable, "Try again.", "the server has stopped in the middle of its answer: %w", err)
+		return false, fault.New(fault.Unreachable, "Try again.", "the server's response is incomplete: %w", err)
 	case answer.StatusCode == http.StatusAccepted:
 		return true, nil
 	case answer.StatusCode == http.StatusOK && json.Unmarshal(text, into) == nil:
@@ -120,5 +120,5 @@ func (a *app) asksDoor(server *sync.Client, step string, what, into any) (waits 
 	case json.Unmarshal(text, &no) == nil && no.Code != "":
 		return false, fault.New(no.Code, human.Clean(no.Next), "%s", human.Clean(no.What))
 	}
-	return false, fault.New(fault.LoginRefused, "Ask the person who runs the server for the role reader or writer.", "%s offers no login with a company account", u.Host)
+	return false, fault.New(fault.LoginRefused, "Ask the person who runs the server for the role reader or writer.", "%s does not offer single sign-on (SSO)", u.Host)
 }

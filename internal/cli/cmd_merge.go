@@ -22,14 +22,14 @@ func (a *app) mergeCommand() *ucli.Command {
 		Name: "merge", Usage: "merge another branch into this one", ArgsUsage: "SRC | --abort | --continue", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "into", Usage: "merge into branch `B`, not the current one"},
-			&ucli.BoolFlag{Name: "automatic", Usage: "run the transactions again, whatever the policy of the branch is"},
-			&ucli.BoolFlag{Name: "consistent", Usage: "compare rows cell by cell, whatever the policy of the branch is"},
+			&ucli.BoolFlag{Name: "automatic", Usage: "replay the source's transactions, regardless of the branch's merge policy"},
+			&ucli.BoolFlag{Name: "consistent", Usage: "merge three-way, cell by cell, regardless of the branch's merge policy"},
 			&ucli.BoolFlag{Name: "disclose", Usage: "merge even if this shows the source to accounts that cannot read it now"},
 			&ucli.BoolFlag{Name: "dry-run", Aliases: []string{"preview"}, Usage: "show what would happen, and change nothing"},
-			&ucli.BoolFlag{Name: "abort", Usage: "give up a merge that has open conflicts"},
-			&ucli.BoolFlag{Name: "continue", Usage: "complete a merge whose conflicts are all settled"},
+			&ucli.BoolFlag{Name: "abort", Usage: "abort a merge that has open conflicts"},
+			&ucli.BoolFlag{Name: "continue", Usage: "complete a merge whose conflicts are all resolved"},
 			&ucli.BoolFlag{Name: "no-ff", Usage: "make a merge block even if a fast-forward is possible"},
-			&ucli.BoolFlag{Name: "strict", Usage: "exclude transactions that would have another effect here than on SRC"},
+			&ucli.BoolFlag{Name: "strict", Usage: "exclude transactions whose effect on this branch would differ from their effect on SRC"},
 		},
 		Action: a.merge,
 	}
@@ -74,7 +74,7 @@ func (a *app) mergeFrom(r *repo.Repository, source string, o repo.MergeOptions) 
 	m, err := r.Merge(a.ctx, key, source, o)
 	if fault.Is(err, fault.ExcludedCallsLost) {
 		a.takenBack(m, into)
-		question := fmt.Sprintf("%s of %s will no longer count. Continue?", human.Plural(len(m.TakenBack), "call"), into)
+		question := fmt.Sprintf("%s of %s will be undone. Continue?", human.Plural(len(m.TakenBack), "call"), into)
 		if err := a.confirm(question, "aergo merge "+human.ShellWord(source)+" --into "+human.ShellWord(into)+" --consistent --yes"); err != nil {
 			return err
 		}
@@ -136,7 +136,7 @@ func (a *app) emitMerge(m repo.MergeResult, into string) error {
 // mergeNotes prints what the user may not expect: the policy that chose the kind of merge,
 // approvals, and who can read the source after it.
 func (a *app) mergeNotes(m repo.MergeResult, source string, dry bool) {
-	if how := map[string]string{"automatic": "Automatic", "consistent": "By cell (consistent)"}[m.Kind]; m.Policy != "" && how != "" {
+	if how := map[string]string{"automatic": "Automatic", "consistent": "Consistent merge (by cell)"}[m.Kind]; m.Policy != "" && how != "" {
 		a.Say("%s, by the policy of branch %s.", how, m.Policy)
 	}
 	if m.Missing > 0 {
@@ -193,7 +193,7 @@ func (a *app) renumbered(list []ledger.Verdict) {
 	}
 	i := slices.IndexFunc(list, func(v ledger.Verdict) bool { return v.Different && slices.ContainsFunc(v.Changes, numbered) })
 	if i >= 0 && slices.ContainsFunc(list[i+1:], func(v ledger.Verdict) bool { return v.Included }) {
-		a.Say("Check the calls after %s: it adds other rows here than on its branch. If these rows have other keys here, later calls may name the wrong rows.", human.Clean(list[i].Text))
+		a.Say("Check the calls after %s: it adds other rows here than on its source branch. If these rows get different keys here, later calls may refer to the wrong rows.", human.Clean(list[i].Text))
 	}
 }
 

@@ -32,7 +32,7 @@ func (a *app) byCells(m repo.MergeResult, into string) error {
 		return err
 	}
 	a.conflictLines(m.Conflicts)
-	a.Say("%s. The merge waits until they are settled; the branch is unchanged.", human.Plural(len(m.Conflicts), "conflict"))
+	a.Say("%s. The merge waits until they are resolved; the branch is unchanged.", human.Plural(len(m.Conflicts), "conflict"))
 	a.conflictNext(m)
 	return nil
 }

@@ -44,7 +44,7 @@ func (a *app) writeJoined(j repo.Joined, into string) (file, how string, err err
 		file = fmt.Sprintf("%s.merged-%d.sql", j.Contract, n)
 	}
 	if j.Open > 0 {
-		how = fmt.Sprintf("settle %s between <<<<<<< and >>>>>>> in %s, then ", human.Plural(j.Open, "place"), file)
+		how = fmt.Sprintf("resolve %s between <<<<<<< and >>>>>>> in %s, then ", human.Plural(j.Open, "place"), file)
 	}
 	how += fmt.Sprintf("aergo deploy %s --name %s --branch %s", file, j.Contract, into)
 	return file, how, a.disk.WriteNew(a.path(file), []byte(j.Source))
@@ -72,7 +72,7 @@ func (a *app) outdated(c *ucli.Context, r *repo.Repository, file, name, source s
 	}
 	if n := c.Int("replaces"); c.IsSet("replaces") {
 		if n != j.Version {
-			return fault.New(fault.DeployOutdated, fmt.Sprintf("To see the version in force: aergo contract show %s", name), "the version in force is %s@%d, not %s@%d", name, j.Version, name, n)
+			return fault.New(fault.DeployOutdated, fmt.Sprintf("To see the current version: aergo contract show %s", name), "the current version is %s@%d, not %s@%d", name, j.Version, name, n)
 		}
 		return nil
 	}
@@ -90,5 +90,5 @@ func (a *app) outdated(c *ucli.Context, r *repo.Repository, file, name, source s
 	}
 	a.Say("%s lacks these changes, made after %s@%d:", file, name, j.From)
 	a.lines(file, source, fmt.Sprintf("%s@%d", name, j.Version), j.Source)
-	return fault.New(fault.DeployOutdated, next, "%s was edited from %s@%d, but %s@%d is in force, so the deploy would undo newer changes", file, name, j.From, name, j.Version)
+	return fault.New(fault.DeployOutdated, next, "%s was edited from %s@%d, but %s@%d is the current version, so the deploy would undo newer changes", file, name, j.From, name, j.Version)
 }

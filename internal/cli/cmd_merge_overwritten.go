@@ -43,7 +43,7 @@ func (a *app) takenBack(m repo.MergeResult, into string) {
 	if len(m.TakenBack) == 0 {
 		return
 	}
-	a.Say("By cell, this merge takes back %s of %s that %s excludes:", human.Plural(len(m.TakenBack), "call"), into, m.Source.Short())
+	a.Say("This consistent merge undoes %s of %s that the source %s has excluded:", human.Plural(len(m.TakenBack), "call"), into, m.Source.Short())
 	var lines [][]string
 	for _, v := range m.TakenBack[:min(len(m.TakenBack), maxVerdicts)] {
 		lines = append(lines, []string{"  " + human.Clean(v.Text), "block " + v.From.Short(), "by " + a.Who(v.Account), reason(v.CallSummary)})
@@ -52,7 +52,7 @@ func (a *app) takenBack(m repo.MergeResult, into string) {
 	if more := len(m.TakenBack) - len(lines); more > 0 {
 		a.Say("  … and %d more. To list all: aergo merge %s --consistent --preview --json", more, m.Source.Short())
 	}
-	a.Say("  To keep what they did, run the calls of the source again: aergo merge %s --automatic", m.Source.Short())
+	a.Say("  To keep their changes, replay the calls of the source instead: aergo merge %s --automatic", m.Source.Short())
 }
 
 func (a *app) overwrittenRecords(m repo.MergeResult) ([]jsonview.Overwritten, error) {

@@ -54,7 +54,7 @@ func (a *app) preview(r *repo.Repository, source string, o repo.MergeOptions) er
 	}
 	a.Say("Dry run, this would happen: %s.", wouldBe(p))
 	if !p.Part.IsZero() {
-		a.Say("This merge needs several blocks. The first one brings the transactions of %s up to block %s, and the others follow automatically.", source, p.Part.Short())
+		a.Say("This merge needs several blocks. The first one merges the transactions of %s up to block %s, and the others follow automatically.", source, p.Part.Short())
 	}
 	a.callCounts(p.Calls)
 	if p.Kind == "consistent" {
@@ -107,7 +107,7 @@ func (a *app) guards(list []repo.Guard) {
 	if len(list) == 0 {
 		return
 	}
-	a.Say("  A merge by cell does not check these conditions again:")
+	a.Say("  A consistent merge does not check these conditions again:")
 	var lines [][]string
 	for i, g := range list {
 		if i == maxVerdicts {

@@ -26,27 +26,27 @@ import (
 
 func (a *app) nodeCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "node", Usage: "let machines of several owners keep ledgers for each other", Category: "trust",
+		Name: "node", Usage: "replicate ledgers on servers of several owners", Category: "trust",
 		Subcommands: []*ucli.Command{
 			{
-				Name: "join", Usage: "let this machine take its share of a hub's ledgers", ArgsUsage: "URL", Action: a.nodeJoin,
+				Name: "join", Usage: "run this machine as a node that stores ledgers for a hub", ArgsUsage: "URL", Action: a.nodeJoin,
 				Flags: []ucli.Flag{
 					&ucli.StringFlag{Name: "store", Usage: "offer `SIZE` of the disk, such as 200GB"},
-					&ucli.StringFlag{Name: "listen", Usage: "answer other machines at `ADDR`, such as :7070 (default)"},
+					&ucli.StringFlag{Name: "listen", Usage: "listen for connections at `ADDR`, such as :7070 (default)"},
 					&ucli.StringFlag{Name: "address", Usage: "others reach this server at `ADDR`: HOST:PORT, or https://HOST of a proxy"},
 				},
 			},
 			{Name: "leave", Usage: "give the jobs of this machine to other nodes", ArgsUsage: "URL", Action: a.nodeLeave},
 			{
-				Name: "admit", Usage: "let a machine join this hub", ArgsUsage: "NAME ACCOUNT", Action: a.inRepo(a.nodeAdmit),
-				Flags: []ucli.Flag{&ucli.StringFlag{Name: "owner", Usage: "the machine belongs to `WHO`, as other nodes do (default: NAME)"}},
+				Name: "admit", Usage: "allow a node to join this hub", ArgsUsage: "NAME ACCOUNT", Action: a.inRepo(a.nodeAdmit),
+				Flags: []ucli.Flag{&ucli.StringFlag{Name: "owner", Usage: "record `WHO` as the owner of the node; nodes can share an owner (default: NAME)"}},
 			},
 			{
-				Name: "use", Usage: "let the nodes of a hub keep this ledger", ArgsUsage: "URL", Action: a.inRepo(a.nodeUse),
+				Name: "use", Usage: "replicate this ledger on the nodes of a hub", ArgsUsage: "URL", Action: a.inRepo(a.nodeUse),
 				Flags: []ucli.Flag{
-					&ucli.IntFlag{Name: "copies", Value: 3, Usage: "keep `N` copies; 0 ends the job"},
+					&ucli.IntFlag{Name: "copies", Value: 3, Usage: "keep `N` replicas; 0 removes the ledger from the nodes"},
 					&ucli.StringFlag{Name: "nodes", Usage: "trust only the nodes `A,B,…`, and let them read"},
-					&ucli.BoolFlag{Name: "failover", Usage: "let a node take over main when this ledger's server is gone"},
+					&ucli.BoolFlag{Name: "failover", Usage: "let a node take over main when this ledger's server fails"},
 					&ucli.BoolFlag{Name: "hooks", Usage: "let two nodes run the hooks that are WebAssembly modules and make calls"},
 					&ucli.StringFlag{Name: "reserve", Usage: "reserve `SIZE` on each node (default: 250MB, or four times the ledger)"},
 				},
@@ -85,7 +85,7 @@ func (a *app) nodeJoin(c *ucli.Context) error {
 	}
 	if _, err := os.Stat(metadir.Path(root, "machine")); err != nil {
 		if entries, _ := os.ReadDir(root); len(entries) > 0 {
-			return fault.New(fault.InvalidArgument, "mkdir node && cd node", "a node needs an empty folder, because it makes and deletes ledgers there")
+			return fault.New(fault.InvalidArgument, "mkdir node && cd node", "a node needs an empty folder, because it creates and deletes ledgers there")
 		}
 	} else if dir, err := repo.Find(root); err == nil {
 		return fault.New(fault.InvalidArgument, "mkdir node && cd node", "a node needs a folder that is not in a ledger, and %s is one", dir)
@@ -99,13 +99,13 @@ func (a *app) nodeJoin(c *ucli.Context) error {
 	}
 	config := a.daemonConfig(set.Server)
 	if config.Settings.Serve.Listen == "off" || config.Settings.Serve.SQL != "" {
-		return fault.New(fault.InvalidArgument, "aergo node join URL --listen :7070", "a node has to answer other machines, and has no port for SQL")
+		return fault.New(fault.InvalidArgument, "aergo node join URL --listen :7070", "a node must listen for other nodes, and cannot have an SQL port")
 	}
 	config.Announce = func(s daemon.Started) error {
 		if s.Node.State == horde.Out {
-			a.Note("Other nodes have put this node out, because it missed their questions. It joins again at %s.", a.Date(s.Node.Until))
+			a.Note("Other nodes have evicted this node, because it missed their checks. It rejoins at %s.", a.Date(s.Node.Until))
 		}
-		return a.announce(config, s, "This machine is the node %s, with %s. To end: Ctrl-C", human.Clean(s.Node.Name), horde.Size(store))
+		return a.announce(config, s, "This machine is the node %s, with %s. To stop: Ctrl-C", human.Clean(s.Node.Name), horde.Size(store))
 	}
 	return daemon.ServeNode(a.ctx, config, root, set.Tenants, at, store)
 }
@@ -134,7 +134,7 @@ func (a *app) atHub(key crypto.Signer, role dd.Role, fn func(horde.Hub, horde.Ta
 
 func (a *app) nodeLeave(*ucli.Context) error {
 	if _, err := os.Stat(metadir.Path(a.path("."), "lockbox")); err != nil {
-		return fault.New(fault.NotANode, "Run the command in the folder where aergo node join runs.", "this folder is not that of a node")
+		return fault.New(fault.NotANode, "Run the command in the folder where aergo node join runs.", "this is not the folder of a node")
 	}
 	key, err := repo.MachineKey(a.path("."))
 	if err != nil {
@@ -148,7 +148,7 @@ func (a *app) nodeLeave(*ucli.Context) error {
 		if err := hub.Call(a.ctx, "leave", nil); err != nil {
 			return err
 		}
-		a.Done("Node %s has left, and other nodes take its jobs. Let it run for a while, so that they can fetch from it.", human.Clean(me.Name))
+		a.Done("Node %s has left, and other nodes take over its jobs. Let it run for a while, so that they can fetch from it.", human.Clean(me.Name))
 		return a.document(map[string]string{"left": me.Name})
 	})
 }
@@ -209,7 +209,7 @@ func (a *app) nodeList(c *ucli.Context) error {
 
 func (a *app) sayNodes(t horde.Tables) error {
 	list := t.Status()
-	lines := [][]string{{"node", "owner", "copies", "stand-bys", "hooks", "blocks", "lag", "reserved", "health"}}
+	lines := [][]string{{"node", "owner", "copies", "standbys", "hooks", "blocks", "lag", "reserved", "health"}}
 	for _, s := range list {
 		lines = append(lines, []string{
 			human.Clean(s.Name), human.Clean(s.Owner), fmt.Sprint(s.Copies), fmt.Sprint(s.Standbys), fmt.Sprint(s.Hooks), fmt.Sprint(s.Blocks), fmt.Sprint(s.Lag),

@@ -52,7 +52,7 @@ func (a *app) nodeUse(c *ucli.Context, r *repo.Repository) error {
 			if done, err := a.trustNodes(r, t, nil, false); done || err != nil {
 				return err
 			}
-			a.Done("The nodes do not keep this ledger any more, and delete it in a day.")
+			a.Done("The nodes no longer replicate this ledger, and will delete it in a day.")
 			return a.document(usedJSON{Nodes: []string{}})
 		}
 		named, err := namedNodes(c, r, t)
@@ -105,7 +105,7 @@ func namedNodes(c *ucli.Context, r *repo.Repository, t horde.Tables) (list []hor
 	if !c.IsSet("nodes") {
 		d, err := r.Ledger().DirectoryHead()
 		if err == nil && (!d.Public || c.Bool("failover") || c.Bool("hooks")) {
-			err = fault.New(fault.InvalidJob, "Name those that you trust: --nodes "+strings.Join(names, ","), "a private ledger, a stand-by and hooks go only to nodes that you name")
+			err = fault.New(fault.InvalidJob, "Name the nodes that you trust: --nodes "+strings.Join(names, ","), "a private ledger, failover and hooks require that you name the nodes")
 		}
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func namedNodes(c *ucli.Context, r *repo.Repository, t horde.Tables) (list []hor
 		list = append(list, joined[i])
 	}
 	if c.Bool("failover") && len(list) > dd.MaxStandbys {
-		return nil, fault.New(fault.InvalidJob, "Name fewer nodes.", "a branch has at most %d stand-bys", dd.MaxStandbys)
+		return nil, fault.New(fault.InvalidJob, "Name fewer nodes.", "a branch has at most %d standbys", dd.MaxStandbys)
 	}
 	return list, nil
 }
@@ -133,7 +133,7 @@ func (a *app) job(c *ucli.Context, r *repo.Repository, named []horde.Member) (ar
 		address = a.forwarded.CloneAddress
 	}
 	if address == "" && c.Bool("failover") {
-		return nil, nil, fault.New(fault.InvalidJob, "Start aergo serve here, and run the command again.", "a stand-by watches the server that makes the blocks, and none runs in this folder")
+		return nil, nil, fault.New(fault.InvalidJob, "Start aergo serve here, and run the command again.", "a standby monitors the producer's server, but no server is running in this folder")
 	}
 	if address == "" {
 		if address, _ = a.remoteOr(""); !strings.Contains(address, "://") { // a missing remote gets this message, too
@@ -269,13 +269,13 @@ func (a *app) sayPlaced(t horde.Tables, id objectstore.Hash, handed []horde.Dele
 	j := usedJSON{Nodes: []string{}, Hooks: slicesx.Map(handed, func(h horde.DelegatedHook) string { return h.Hook.Name })}
 	var lines [][]string
 	for rank, account := range horde.Place(t.Members, t.Jobs)[id] {
-		m, does := t.Member(account), "copy"
+		m, does := t.Member(account), "replica"
 		at, err := m.At(id)
 		if err != nil {
 			continue // other nodes put it out
 		}
 		if rank == 0 && a.cmd.Bool("failover") {
-			j.Standby, does = m.Name, does+", stand-by"
+			j.Standby, does = m.Name, does+", standby"
 		}
 		if rank < horde.HookCopies && len(handed) > 0 {
 			does += ", hooks " + strings.Join(j.Hooks, " ")
@@ -283,7 +283,7 @@ func (a *app) sayPlaced(t horde.Tables, id objectstore.Hash, handed []horde.Dele
 		j.Nodes, lines = append(j.Nodes, at.String()), append(lines, []string{"  " + human.Clean(m.Name), does, "aergo clone " + at.String()})
 	}
 	if len(lines) < a.cmd.Int("copies") {
-		a.Note("Only %d of %d copies have a node with room. The others are made when one joins.", len(lines), a.cmd.Int("copies"))
+		a.Note("Only %d of %d replicas found a node with enough space. The others are created when more nodes join.", len(lines), a.cmd.Int("copies"))
 	}
 	a.Done("%s will keep this ledger.", human.Plural(len(lines), "node"))
 	a.Columns(lines)

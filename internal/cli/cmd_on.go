@@ -31,10 +31,10 @@ import (
 
 func (a *app) onCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "on", Usage: "run a program, or tell a URL, when something happens", ArgsUsage: "[list] | EVENT URL | EVENT -- PROGRAM…", Category: "work", Action: a.inRepo(a.on),
+		Name: "on", Usage: "add a hook: run a program or notify a URL on an event", ArgsUsage: "[list] | EVENT URL | EVENT -- PROGRAM…", Category: "work", Action: a.inRepo(a.on),
 		Flags: []ucli.Flag{
 			&ucli.StringSliceFlag{Name: "call", Usage: "let the program call the action `CONTRACT.ACTION`; may be repeated"},
-			&ucli.StringSliceFlag{Name: "fetch", Usage: "let a program FILE.wasm ask `HOST` by https; may be repeated"},
+			&ucli.StringSliceFlag{Name: "fetch", Usage: "allow a WebAssembly module to send HTTPS requests to `HOST`; may be repeated"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "events of branch `B`, not of the current one"},
 			&ucli.StringFlag{Name: "name", Usage: "name the hook `N` (default: the name of the program or of the URL's host)"},
 			&ucli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "stop the program after `TIME`"},
@@ -43,8 +43,8 @@ func (a *app) onCommand() *ucli.Command {
 		},
 		Subcommands: []*ucli.Command{
 			{Name: "list", Usage: "list the hooks: what ran, what waits and what failed", Action: a.inRepo(a.hooks)},
-			{Name: "again", Usage: "run a hook that failed again now", ArgsUsage: "NAME", Action: a.inRepo(a.onAgain)},
-			{Name: "skip", Usage: "leave out the events at which a hook has failed", ArgsUsage: "NAME", Action: a.inRepo(a.onAgain)},
+			{Name: "again", Usage: "retry a failed hook now", ArgsUsage: "NAME", Action: a.inRepo(a.onAgain)},
+			{Name: "skip", Usage: "skip the events for which a hook has failed", ArgsUsage: "NAME", Action: a.inRepo(a.onAgain)},
 			{Name: "remove", Usage: "remove a hook", ArgsUsage: "NAME", Action: a.inRepo(a.onRemove)},
 		},
 	}
@@ -66,14 +66,14 @@ func (a *app) on(c *ucli.Context, r *repo.Repository) error {
 	case c.NArg() == 1:
 		return fault.New(fault.InvalidArgument, fmt.Sprintf("aergo on %q -- PROGRAM · aergo on %[1]q URL", c.Args().First()), "there is no program and no URL after the event")
 	case a.forwarded != nil && a.forwarded.HooksChanged == nil:
-		return fault.New(fault.InvalidArgument, "In the owner's copy: aergo on …, then aergo node use", "a node runs only the hooks that owners hand to it")
+		return fault.New(fault.InvalidArgument, "In the owner's replica: aergo on …, then aergo node use", "a node runs only the hooks that ledger owners assign to it")
 	}
 	h, err := a.newHook(c, r)
 	if err != nil {
 		return err
 	}
 	if h.URL == "" && !h.Sandboxed() && a.forwarded != nil && a.forwarded.Follower == nil {
-		return fault.New(fault.InvalidArgument, "Compile the program to FILE.wasm. Or run it on a machine of yours: aergo clone ADDRESS DIR && cd DIR && aergo follow", "a host of many ledgers runs only WebAssembly modules")
+		return fault.New(fault.InvalidArgument, "Compile the program to FILE.wasm. Or run it on your own machine: aergo clone ADDRESS DIR && cd DIR && aergo follow", "a multi-ledger host runs only WebAssembly modules")
 	}
 	done, err := a.allow(r, &h, c.StringSlice("call"))
 	if done || err != nil {
@@ -97,7 +97,7 @@ func (a *app) on(c *ucli.Context, r *repo.Repository) error {
 	}
 	if h.URL != "" {
 		a.Done("%s gets a message %s.", human.Clean(j.URL), when)
-		a.Say("  The receiver checks signatures with these two\n  endpoint  %s\n  key       %s", h.ID, j.Key)
+		a.Say("  The receiver can verify the signatures with these values:\n  endpoint  %s\n  key       %s", h.ID, j.Key)
 	} else {
 		a.Done("%s runs %s.", human.Clean(h.Target()), when)
 		if h.Sandboxed() {
@@ -108,7 +108,7 @@ func (a *app) on(c *ucli.Context, r *repo.Repository) error {
 		}
 	}
 	if a.forwarded == nil {
-		a.Next("aergo serve, which does it")
+		a.Next("aergo serve, because hooks run only while a server is running")
 	}
 	return nil
 }
@@ -295,9 +295,9 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 			how = "ran " + a.Date(j.Ran)
 		}
 		if j.Error != "" {
-			how = "fails since " + a.Date(j.Failing)
+			how = "failing since " + a.Date(j.Failing)
 			if j.Resting {
-				how = "failed for a day, and rests since"
+				how = "paused after failing for a day"
 			}
 		}
 		if j.Failures > 0 {
@@ -307,7 +307,7 @@ func (a *app) hooks(_ *ucli.Context, r *repo.Repository) error {
 			below[len(lines)] = text
 		}
 		if j.Waiting == daemon.MaxCounted {
-			how += fmt.Sprintf(", %d or more wait", daemon.MaxCounted)
+			how += fmt.Sprintf(", %d or more waiting", daemon.MaxCounted)
 		} else if j.Waiting > 0 {
 			how += fmt.Sprintf(", %d waiting", j.Waiting)
 		}
@@ -357,7 +357,7 @@ func (a *app) failures(j hookJSON) string {
 	if len(list) == 0 {
 		return ""
 	}
-	return strings.Join(append(list, "To try again now: aergo on again "+j.Name+" · To leave out what failed: aergo on skip "+j.Name), "\n    ")
+	return strings.Join(append(list, "To try again now: aergo on again "+j.Name+" · To skip the failed events: aergo on skip "+j.Name), "\n    ")
 }
 
 func (a *app) onAgain(c *ucli.Context, r *repo.Repository) error {
@@ -368,12 +368,12 @@ func (a *app) onAgain(c *ucli.Context, r *repo.Repository) error {
 	}
 	a.hooksChanged()
 	if skip {
-		a.Done("%s leaves out what failed.", h.Name)
+		a.Done("%s skips the events that failed.", h.Name)
 	} else {
 		a.Done("%s runs again.", h.Name)
 	}
 	if a.forwarded == nil {
-		a.Next("aergo serve, which does it")
+		a.Next("aergo serve, because hooks run only while a server is running")
 	}
 	return nil
 }
@@ -390,7 +390,7 @@ func (a *app) onRemove(c *ucli.Context, r *repo.Repository) error {
 	a.hooksChanged()
 	a.Done("Hook %s is removed.", name)
 	if h.Signs {
-		a.Next("aergo token revoke %s, if no other host runs the hook: its key can still call", name)
+		a.Next("aergo token revoke %s, if no other host runs the hook: its key can still call actions", name)
 	}
 	return nil
 }

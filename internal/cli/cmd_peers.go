@@ -19,7 +19,7 @@ import (
 
 func (a *app) peersCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "peers", Usage: "list and change the machines that copy the ledger", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(a.peers),
+		Name: "peers", Usage: "list and change the servers that replicate the ledger", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(a.peers),
 		Subcommands: []*ucli.Command{
 			{Name: "list", Usage: "list the peers", Action: a.inRepo(a.peers)},
 			{
@@ -36,7 +36,7 @@ func (a *app) peerLine(p dd.Peer) []string {
 	if p.Mirror {
 		kind = "mirror"
 	}
-	where := "connects to others only"
+	where := "outgoing connections only"
 	if len(p.Addresses) > 0 {
 		where = strings.Join(p.Addresses, " ")
 	}

@@ -26,7 +26,7 @@ import (
 func (a *app) proofCommand() *ucli.Command {
 	output := &ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the proof to `FILE`"}
 	return &ucli.Command{
-		Name: "proof", Usage: "prove a row or a transaction to somebody who knows only the ledger id", Category: "trust",
+		Name: "proof", Usage: "create and verify proofs of rows, files and transactions", Category: "trust",
 		Subcommands: []*ucli.Command{
 			{
 				Name: "row", Usage: "prove that a row exists, or that it does not", ArgsUsage: "CONTRACT.TABLE KEY…",
@@ -34,7 +34,7 @@ func (a *app) proofCommand() *ucli.Command {
 			},
 			{
 				Name: "file", Usage: "prove which file the ledger has at a path", ArgsUsage: "PATH[@REV]",
-				Flags: []ucli.Flag{output, &ucli.Int64Flag{Name: "part", Usage: "put the megabyte with byte `N` of the file into the proof"}}, Action: a.inRepo(a.proofFile),
+				Flags: []ucli.Flag{output, &ucli.Int64Flag{Name: "part", Usage: "include the 1 MB part of the file that contains byte `N`"}}, Action: a.inRepo(a.proofFile),
 			},
 			{Name: "tx", Usage: "prove a transaction and its result", ArgsUsage: "ID", Flags: []ucli.Flag{output}, Action: a.inRepo(a.proofTransaction)},
 			{
@@ -42,13 +42,13 @@ func (a *app) proofCommand() *ucli.Command {
 				Flags: []ucli.Flag{
 					&ucli.StringFlag{Name: "ledger", Usage: "the proof must belong to ledger `ID` (default: the ledger of this folder)"},
 					&ucli.StringFlag{Name: "directory", Usage: "use the newer directory in `FILE`, written by aergo dd export"},
-					&ucli.BoolFlag{Name: "final", Usage: "a quorum of several producers must have signed the block"},
+					&ucli.BoolFlag{Name: "final", Usage: "a quorum of validators must have signed the block"},
 					&ucli.StringFlag{Name: "file", Usage: "the proof must be about the file `F`"},
 					&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the proven part of a file to `FILE`"},
 				},
 				Action: a.proofVerify,
 			},
-			{Name: "promise", Usage: "check the promises of a server", ArgsUsage: "FILE [LATER]", Flags: []ucli.Flag{&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the evidence of a broken promise to `FILE`"}}, Action: a.proofPromise},
+			{Name: "promise", Usage: "check a server's signed promises to order transactions", ArgsUsage: "FILE [LATER]", Flags: []ucli.Flag{&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the evidence of a broken promise to `FILE`"}}, Action: a.proofPromise},
 		},
 	}
 }
@@ -171,8 +171,8 @@ func (a *app) proofVerify(c *ucli.Context) error {
 		return err
 	}
 	if c.Bool("final") && len(p.Quorum) == 0 {
-		return fault.New(fault.NotFinal, "Ask for a proof from a branch of several producers. To trust this one producer, leave --final out.",
-			"the proof is valid, but block %s is not final: one producer has signed it, who could sign another history", p.Block.Short())
+		return fault.New(fault.NotFinal, "Ask for a proof from a branch with a validator set. To trust this one producer, leave --final out.",
+			"the proof is valid, but block %s is not final: it was signed by a single producer, who could also sign a different history", p.Block.Short())
 	}
 	if err := a.judgeFile(c, p, part.Part, isPart); err != nil {
 		return err
@@ -188,7 +188,7 @@ func (a *app) proofVerify(c *ucli.Context) error {
 	}
 	published := []string{"  published", "block " + p.Published.Short() + ", statement " + strconv.FormatUint(p.Statement, 10)}
 	if len(p.Producers) > 0 {
-		published = []string{"  final", fmt.Sprintf("block %s, signed by %d of %d producers: %s", p.Published.Short(), len(p.Quorum), len(p.Producers), a.WhoAll(p.Quorum))}
+		published = []string{"  final", fmt.Sprintf("block %s, signed by %d of %d validators: %s", p.Published.Short(), len(p.Quorum), len(p.Producers), a.WhoAll(p.Quorum))}
 	}
 	lines = append(lines, []string{"  at", at + " of branch " + human.Clean(p.Branch)}, []string{"  block made by", a.WhoFull(p.Producer)}, published, []string{"  ledger", jsonview.ID(p.Ledger)})
 	if !p.Origin.IsZero() {

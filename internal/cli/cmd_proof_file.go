@@ -103,8 +103,8 @@ func (a *app) judgeFile(c *ucli.Context, p proof.Report, part files.Part, isPart
 		return fault.New(fault.FileAccess, "", "%s cannot be read: %w", given, err)
 	}
 	if !slices.Contains(names, is.Name) {
-		return fault.New(fault.InvalidProof, "Ask for the file, or for a proof of this version.", "%s is not the file of the proof: it has other bytes", given)
+		return fault.New(fault.InvalidProof, "Ask for the file, or for a proof of this version.", "%s is not the proven file: its contents differ", given)
 	}
-	a.Done("%s is the file of the proof, byte by byte.", given)
+	a.Done("%s is identical to the proven file.", given)
 	return nil
 }

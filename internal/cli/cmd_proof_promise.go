@@ -29,7 +29,7 @@ func (a *app) proofPromise(c *ucli.Context) error {
 		return err
 	}
 	if len(file.List) == 0 {
-		return fault.New(fault.InvalidProof, "To get a promise, send a call to the API with until=ordered, and save the promise of its answer.", "the file has no promise")
+		return fault.New(fault.InvalidProof, "To get a promise, send a call to the API with until=ordered, and save the promise in the response.", "the file has no promise")
 	}
 	var l *ledger.Ledger
 	if r, err := a.open(); err == nil && r.Ledger().ID() == file.List[0].Ledger {
@@ -56,7 +56,7 @@ func (a *app) proofPromise(c *ucli.Context) error {
 	}
 	p := file.List[0]
 	if evidence != "" {
-		return fault.New(fault.PromiseBroken, "Anybody can check this: aergo proof promise FILE. To write a file with all that is needed, add -o FILE.", "%s broke a promise: transaction %s was to be in block %s, number %d", a.WhoFull(p.By), p.Transaction.Short(), p.Block.Short(), p.Header.Number)
+		return fault.New(fault.PromiseBroken, "Anybody can check this: aergo proof promise FILE. To write the evidence to a file, add -o FILE.", "%s broke a promise: transaction %s was promised for block %s, number %d", a.WhoFull(p.By), p.Transaction.Short(), p.Block.Short(), p.Header.Number)
 	}
 	if len(file.List) > 1 && !a.JSON {
 		a.Done("The %d promises do not contradict each other. The first one:", len(file.List))
@@ -69,7 +69,7 @@ func (a *app) proofPromise(c *ucli.Context) error {
 	a.Columns([][]string{
 		{"  place", "number " + strconv.FormatUint(p.Position+1, 10) + " in block " + p.Block.Short() + " (number " + strconv.FormatUint(uint64(p.Header.Number), 10) + ")"},
 		{"  promised by", a.WhoFull(p.By) + ", " + a.Date(p.When())}, {"  ledger", jsonview.ID(p.Ledger)}, {"  kept", map[string]string{
-			"yes": "yes, a branch has the block", "no": "not yet, or the server died before it could store the block", "": "unknown here: run the command in a copy of the ledger",
+			"yes": "yes, a branch has the block", "no": "not yet, or the server crashed before it could store the block", "": "unknown here: run the command in a replica of the ledger",
 		}[kept]},
 	})
 	return a.document(jsonview.PromiseOf(p, kept))

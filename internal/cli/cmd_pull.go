@@ -11,7 +11,7 @@ import (
 
 func (a *app) pullCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "pull", Usage: "fetch, and merge what is new into your own branch", ArgsUsage: "[SOURCE]", Category: "work",
+		Name: "pull", Usage: "fetch new blocks, and merge them into your own branch", ArgsUsage: "[SOURCE]", Category: "work",
 		Flags: fetchFlags(), Action: a.pull,
 	}
 }

@@ -25,8 +25,8 @@ import (
 
 func (a *app) pushCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "push", Usage: "send your calls and the new blocks of your branches, and fetch the results", ArgsUsage: "[SOURCE [BRANCH…]]", Category: "work",
-		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, with the results on the newest blocks of this copy"}},
+		Name: "push", Usage: "send your calls and new blocks, and fetch the results", ArgsUsage: "[SOURCE [BRANCH…]]", Category: "work",
+		Flags:  []ucli.Flag{&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be sent, with the results on the newest blocks of this replica"}},
 		Action: a.inRepo(a.push),
 	}
 }
@@ -53,7 +53,7 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 		err = a.unlisted(r, key, given, err)
 	}
 	if fault.Is(err, fault.Unreachable) && len(keptIn(r)) > 0 {
-		err = fault.New(fault.Unreachable, "Your requests wait in this copy: push again later. To send them without a network: aergo request -o FILE", "%w", err)
+		err = fault.New(fault.Unreachable, "Your requests remain in this replica: push again later. To send them without a network: aergo request -o FILE", "%w", err)
 	}
 	fetched := did.Fetched // without the branches that the error of the push names
 	fetched.Branches = slices.DeleteFunc(slices.Clone(did.Branches), func(f repo.FetchedBranch) bool {
@@ -66,7 +66,7 @@ func (a *app) push(c *ucli.Context, r *repo.Repository) error {
 		}
 	}
 	if did.Rights {
-		a.Done("The changes of the directory are pushed: aergo dd log")
+		a.Done("Changes to identities, rights or branch registrations were pushed. To list them: aergo dd log")
 	}
 	if did.SentFiles > 0 {
 		a.Say("  %s sent", human.Plural(did.SentFiles, "file"))
@@ -149,7 +149,7 @@ func (a *app) rememberOrigin(address string) error {
 	if err := a.setRemotes(append(list, daemon.Remote{Name: defaultRemote, Address: address})); err != nil {
 		return err
 	}
-	a.Say("  This server is the remote origin now. To send what is new later: aergo push")
+	a.Say("  This server is now the remote named origin. To send later changes: aergo push")
 	return nil
 }
 
@@ -163,12 +163,12 @@ func (a *app) unlisted(r *repo.Repository, key crypto.Signer, address string, er
 	}
 	if at.Path = strings.TrimSuffix(at.Path, "/"); path.Dir(at.Path) == "/" {
 		at.Path = "/OWNER" + at.Path
-		return fault.New(fault.PermissionDenied, "The host has a folder name for your account, and takes new ledgers only there. Write that name instead of OWNER: aergo push "+at.String(), "%w", err)
+		return fault.New(fault.PermissionDenied, "The host has a folder name for your account, and accepts new ledgers only there. Write that name instead of OWNER: aergo push "+at.String(), "%w", err)
 	}
 	if place := path.Base(path.Dir(at.Path)) + "/" + path.Base(at.Path); !tenant.IsPlace(place) {
 		return fault.New(fault.InvalidValue, "Use lower-case letters, digits, dots, hyphens and underscores, and no dot at the end.", "%q cannot be the name of a ledger on a host", place)
 	}
-	return fault.New(fault.PermissionDenied, fmt.Sprintf("The host takes new ledgers only from accounts that it lists, each in its own folder. If the host does not list you yet, send this line to the person who runs the host, for [accounts] in .aergo/config.toml:\n%s = %q", path.Base(path.Dir(at.Path)), keys.Account(key)), "%w", err)
+	return fault.New(fault.PermissionDenied, fmt.Sprintf("The host accepts new ledgers only from accounts that it lists, each in its own folder. If the host does not list you yet, send this line to the person who runs the host, for [accounts] in .aergo/config.toml:\n%s = %q", path.Base(path.Dir(at.Path)), keys.Account(key)), "%w", err)
 }
 
 // nothingToPush says so, unless there are unsent branches, and prints which requests are not ready.
@@ -177,7 +177,7 @@ func (a *app) nothingToPush(r *repo.Repository, unsent []string) {
 		a.Done("Nothing to push.")
 	}
 	if n := len(keptIn(r)); n > 0 {
-		a.Say("  %s cannot run yet: aergo request", human.Plural(n, "request"))
+		a.Say("  %s not sent, and still waiting in this replica. To see why: aergo request", human.Plural(n, "request"))
 	}
 }
 
@@ -193,7 +193,7 @@ func (a *app) unsent(r *repo.Repository, to string, has repo.Fetched) error {
 	for _, b := range list {
 		there := slices.ContainsFunc(has.Branches, func(f repo.FetchedBranch) bool { return f.Name == b.Name })
 		if b.Current && !b.Scratch && !there {
-			a.Say("  Branch %s is only in this copy. To send it: aergo push %s %s", b.Name, human.ShellWord(to), b.Name)
+			a.Say("  Branch %s is only in this replica. To send it: aergo push %s %s", b.Name, human.ShellWord(to), b.Name)
 		}
 	}
 	return err

@@ -36,7 +36,7 @@ func (a *app) pushDry(c *ucli.Context, r *repo.Repository, key crypto.Signer) er
 		return err
 	}
 	if plan.New {
-		a.Say("  The server does not show this ledger. If it is a host with a place for it, all of the ledger would be sent.")
+		a.Say("  The server does not have this ledger, or hides it from you. If it is a host that accepts your ledgers, the whole ledger would be sent.")
 	}
 	for _, e := range plan.Directory {
 		a.Say("  Directory block #%d would be sent: %s", e.Number, human.Clean(e.Text(a.Who)))

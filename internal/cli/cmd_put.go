@@ -21,7 +21,7 @@ func (a *app) putCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "put", Usage: "store files in the ledger", ArgsUsage: "FILE… PATH", Category: "files",
 		Flags: []ucli.Flag{
-			&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "take folders with all that is in them"},
+			&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "store folders recursively"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "write to branch `B`, not the current one"},
 		},
 		Action: a.putFiles,
@@ -88,7 +88,7 @@ func (a *app) sources(from []string, to string) (list []local, total int64, err 
 			list, total = append(list, local{file, onePath(to)}), total+info.Size()
 			return nil
 		case !info.IsDir():
-			a.Note("%s is left out, because it is no regular file.", file)
+			a.Note("%s is left out, because it is not a regular file.", file)
 			return nil
 		case !a.cmd.Bool("recursive"):
 			return fault.New(fault.InvalidArgument, "aergo put -r "+human.ShellWord(from[0])+" "+human.ShellWord(to), "%s is a folder", file)
@@ -102,7 +102,7 @@ func (a *app) sources(from []string, to string) (list []local, total int64, err 
 				continue
 			}
 			if e.Type() == fs.ModeSymlink || e.Type() == fs.ModeIrregular { // a link, or a junction of Windows, may lead out of the folder, in a circle or nowhere
-				a.Note("%s is left out, because it is a link.", filepath.Join(file, e.Name()))
+				a.Note("%s is left out, because it is a symbolic link.", filepath.Join(file, e.Name()))
 				continue
 			}
 			if err := walk(filepath.Join(file, e.Name()), to+"/"+e.Name(), false); err != nil {

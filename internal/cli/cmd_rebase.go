@@ -11,7 +11,7 @@ import (
 
 func (a *app) rebaseCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "rebase", Usage: "restart a branch from the head of another branch", ArgsUsage: "UPSTREAM", Category: "history",
+		Name: "rebase", Usage: "replay a branch on top of another branch", ArgsUsage: "UPSTREAM", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "into", Usage: "rebase branch `B`, not the current one"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would happen, and change nothing"},
@@ -38,7 +38,7 @@ func (a *app) rebase(c *ucli.Context) error {
 	}
 	if !c.Bool("dry-run") && res.From != res.To {
 		if res.Excluded > 0 {
-			question := fmt.Sprintf("%s of %s will no longer count. Continue?", human.Plural(res.Excluded, "call"), res.Branch)
+			question := fmt.Sprintf("%s of %s will be undone. Continue?", human.Plural(res.Excluded, "call"), res.Branch)
 			if err := a.confirm(question, "aergo rebase "+human.ShellWord(upstream)+" --into "+human.ShellWord(res.Branch)+" --yes"); err != nil {
 				return err
 			}

@@ -18,11 +18,11 @@ const defaultRemote = "origin"
 
 func (a *app) remoteCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "remote", Usage: "list and change the copies that fetch asks", ArgsUsage: "[list]", Category: "work", Action: a.inRepo(a.remotes),
+		Name: "remote", Usage: "manage remotes: the named replicas to fetch from and push to", ArgsUsage: "[list]", Category: "work", Action: a.inRepo(a.remotes),
 		Subcommands: []*ucli.Command{
-			{Name: "list", Usage: "list the copies", Action: a.inRepo(a.remotes)},
-			{Name: "add", Usage: "add or change a copy", ArgsUsage: "NAME SOURCE", Action: a.inRepo(a.remoteSet)},
-			{Name: "remove", Usage: "forget a copy", ArgsUsage: "NAME", Action: a.inRepo(a.remoteRemove)},
+			{Name: "list", Usage: "list the remotes", Action: a.inRepo(a.remotes)},
+			{Name: "add", Usage: "add or change a remote", ArgsUsage: "NAME SOURCE", Action: a.inRepo(a.remoteSet)},
+			{Name: "remove", Usage: "remove a remote", ArgsUsage: "NAME", Action: a.inRepo(a.remoteRemove)},
 		},
 	}
 }
@@ -49,7 +49,7 @@ func (a *app) remoteOr(given string) (string, error) {
 		}
 	}
 	if name == defaultRemote {
-		return "", fault.New(fault.NoRemote, "aergo remote add origin SOURCE · to join a branch of this copy: aergo merge BRANCH", "this ledger was not cloned, so it has no remote to ask")
+		return "", fault.New(fault.NoRemote, "aergo remote add origin SOURCE · to merge a local branch: aergo merge BRANCH", "this ledger was not cloned, so it has no remote")
 	}
 	return given, nil
 }
@@ -73,7 +73,7 @@ func (a *app) remotes(c *ucli.Context, _ *repo.Repository) error {
 func (a *app) remoteSet(c *ucli.Context, _ *repo.Repository) error {
 	name := c.Args().First()
 	if err := keyring.CheckName(name); err != nil {
-		return fault.New(fault.InvalidArgument, "aergo remote add backup SOURCE", "%q cannot be the name of a copy", name)
+		return fault.New(fault.InvalidArgument, "aergo remote add backup SOURCE", "%q cannot be the name of a remote", name)
 	}
 	from, address, _, err := a.source(c.Args().Get(1), nil)
 	if err != nil {
@@ -102,7 +102,7 @@ func (a *app) remoteRemove(c *ucli.Context, _ *repo.Repository) error {
 	}
 	left := slices.DeleteFunc(slices.Clone(list), func(r daemon.Remote) bool { return r.Name == c.Args().First() })
 	if len(left) == len(list) {
-		return fault.New(fault.NoRemote, "aergo remote", "there is no copy %s", human.Clean(c.Args().First()))
+		return fault.New(fault.NoRemote, "aergo remote", "there is no remote %s", human.Clean(c.Args().First()))
 	}
 	return a.setRemotes(left)
 }

@@ -26,18 +26,18 @@ var requested = strings.Fields(`call sql deploy merge approve grant revoke visib
 	dd_producer dd_anchor dd_resolve link_add`)
 
 func (a *app) requestCommand() *ucli.Command {
-	as := &ucli.StringFlag{Name: "as", Usage: "sign for the joint account `WHO`, which has your key among its keys"}
+	as := &ucli.StringFlag{Name: "as", Usage: "sign for the joint account `WHO`, of which you hold one key"}
 	output := &ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the request to `FILE`, for another machine, instead of storing it here"}
 	return &ucli.Command{
 		Name: "request", Usage: "prepare a command that others must sign or run", ArgsUsage: "[COMMAND…]", Category: "work", Action: a.requestList,
-		Flags: []ucli.Flag{as, &ucli.BoolFlag{Name: "unsigned", Usage: "do not sign it; only others will"}, output},
+		Flags: []ucli.Flag{as, &ucli.BoolFlag{Name: "unsigned", Usage: "do not sign the request; only others will sign it"}, output},
 		Subcommands: []*ucli.Command{
 			{Name: "show", Usage: "show what a request will do, and who has signed it", ArgsUsage: "ID|FILE", Action: a.inRepo(a.requestShow)},
 			{
 				Name: "sign", Usage: "sign a request", ArgsUsage: "ID|FILE", Action: a.inRepo(a.requestSign),
 				Flags: []ucli.Flag{as, output},
 			},
-			{Name: "drop", Usage: "delete a request from this copy", ArgsUsage: "ID", Action: a.inRepo(a.requestDrop)},
+			{Name: "drop", Usage: "delete a request from this replica", ArgsUsage: "ID", Action: a.inRepo(a.requestDrop)},
 		},
 	}
 }
@@ -264,7 +264,7 @@ func (a *app) signatures(p request.Status) string {
 	}
 	switch left := p.Needed - len(p.Signed); {
 	case p.Ready:
-		return signed + ", which is enough"
+		return signed + "; no more signatures are needed"
 	case len(p.Missing) > 0 && p.Missing[0] == author && p.Needed == 1:
 		return signed
 	case len(p.Missing) > 0 && p.Missing[0] == author:
@@ -317,7 +317,7 @@ func (a *app) keptRequest(r *repo.Repository, prefix string) (request.Status, er
 	kept = slices.DeleteFunc(kept, func(p request.Status) bool { return !strings.HasPrefix(p.ID.String(), prefix) })
 	switch len(kept) {
 	case 0:
-		return request.Status{}, fault.New(fault.NoSuchRequest, "To list the requests: aergo request", "there is no request %s in this copy", prefix)
+		return request.Status{}, fault.New(fault.NoSuchRequest, "To list the requests: aergo request", "there is no request %s in this replica", prefix)
 	case 1:
 		return kept[0], nil
 	}
@@ -359,7 +359,7 @@ func (a *app) requestDrop(c *ucli.Context, r *repo.Repository) error {
 	if a.JSON {
 		return a.emitRequests([]request.Status{p})
 	}
-	a.Done("Request %s is deleted from this copy.", p.ID.Short())
+	a.Done("Request %s is deleted from this replica.", p.ID.Short())
 	return nil
 }
 

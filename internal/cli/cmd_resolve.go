@@ -14,7 +14,7 @@ import (
 
 func (a *app) resolveCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "resolve", Usage: "settle conflicts of a merge by cell", ArgsUsage: "[PATH…]", Category: "history",
+		Name: "resolve", Usage: "resolve the conflicts of a consistent merge", ArgsUsage: "[PATH…]", Category: "history",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "ours", Usage: "take the values of this branch"},
 			&ucli.BoolFlag{Name: "theirs", Usage: "take the values of the source branch"},

@@ -58,7 +58,7 @@ func (a *app) reverted(res repo.RevertResult, into string, dry bool) error {
 		return nil
 	}
 	if res.Block.IsZero() {
-		a.Done("Reverted %s in this copy of %s: %s.", res.Of.Short(), into, human.ChangeSummary(res.Changes))
+		a.Done("Reverted %s in this replica of %s: %s.", res.Of.Short(), into, human.ChangeSummary(res.Changes))
 		a.nextPush()
 		return nil
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 func (a *app) revokeCommand() *ucli.Command {
-	return a.roleCommand("revoke", "from", "revoke a role of an account")
+	return a.roleCommand("revoke", "from", "revoke a role from an account")
 }
 
 // revoking runs a command that revokes something, and then reports the access that the account has in the resulting state.
@@ -152,7 +152,7 @@ func (a *app) sayAccess(account objectstore.Account, did jsonview.Revoked) {
 		a.Say("  Access that still remains for %s: %s.", who, human.Clean(strings.Join(left, "; ")))
 	}
 	if len(is.Unchecked) > 0 {
-		a.Say("  This copy lacks the rows of %s, so roles of contracts may remain there.", human.Clean(strings.Join(is.Unchecked, ", ")))
+		a.Say("  This replica lacks the rows of %s, so roles of contracts may remain there.", human.Clean(strings.Join(is.Unchecked, ", ")))
 	}
 	for _, name := range did.Unpushed {
 		if a.sends() {

@@ -15,7 +15,7 @@ func (a *app) rmCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "rm", Usage: "remove files from a branch; earlier blocks keep them", ArgsUsage: "PATH…", Category: "files",
 		Flags: []ucli.Flag{
-			&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "remove folders with all that is in them"},
+			&ucli.BoolFlag{Name: "recursive", Aliases: []string{"r"}, Usage: "remove folders recursively"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "remove from branch `B`, not the current one"},
 		},
 		Action: a.rm,

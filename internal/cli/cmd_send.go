@@ -27,7 +27,7 @@ func (a *app) sendCommand() *ucli.Command {
 		Name: "send", Usage: "send coins to an account of a linked ledger", ArgsUsage: "AMOUNT COIN", Category: "work", Action: a.inRepo(a.send),
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "to", Usage: "send to `LINK:WHO`: an account, or the name of one of your keys"},
-			&ucli.DurationFlag{Name: "within", Value: time.Hour, Usage: "the coins come back unless they arrive within `TIME`"},
+			&ucli.DurationFlag{Name: "within", Value: time.Hour, Usage: "refund the coins unless they arrive within `TIME`"},
 		},
 	}
 }
@@ -37,7 +37,7 @@ func parseCoins(text string) (int64, error) {
 	if n, ok := templates.ParseCoins(text); ok {
 		return n, nil
 	}
-	return 0, fault.New(fault.InvalidFlagValue, "Write 50 or 0.25, with at most 9 decimals.", "%q is no amount of coins", text)
+	return 0, fault.New(fault.InvalidFlagValue, "Write 50 or 0.25, with at most 9 decimals.", "%q is not an amount of coins", text)
 }
 
 // coinsText is the reverse of parseCoins.
@@ -69,7 +69,7 @@ func (a *app) send(c *ucli.Context, r *repo.Repository) error {
 	}
 	name, who, ok := strings.Cut(c.String("to"), ":")
 	if !ok {
-		return fault.New(fault.InvalidArgument, "aergo send 50 coin --to shop:ag1… · within this ledger: aergo call "+human.ShellWord(coin)+".transfer", "--to names a link and an account")
+		return fault.New(fault.InvalidArgument, "aergo send 50 coin --to shop:ag1… · within this ledger: aergo call "+human.ShellWord(coin)+".transfer", "--to must name a link and an account, as LINK:WHO")
 	}
 	to, err := a.accountOf(who)
 	if err != nil {
@@ -108,7 +108,7 @@ func (a *app) send(c *ucli.Context, r *repo.Repository) error {
 	id := string(account) + ":" + reference
 	list, err := here.Transfers(a.ctx, coin, "id = ?", id)
 	if len(list) == 0 {
-		return cmp.Or(err, error(fault.New(fault.BlockWithheld, "Before you send again: aergo fetch && aergo status", "the server has taken the call, but this copy did not get its block")))
+		return cmp.Or(err, error(fault.New(fault.BlockWithheld, "Before you send again: aergo fetch && aergo status", "the server accepted the call, but this replica did not receive its block")))
 	}
 	if away == nil { // from here on the coins have left, so the command must not fail: somebody might run it again
 		var moved []bridge.Transfer
@@ -120,7 +120,7 @@ func (a *app) send(c *ucli.Context, r *repo.Repository) error {
 	a.Done("%s", a.transferText(t, "to "+name+":"))
 	if why := cmp.Or(t.Refused, away); t.State == bridge.Sent {
 		if why != nil {
-			a.Say("  It waits, because %s.", human.Clean(why.Error()))
+			a.Say("  The transfer is waiting, because %s.", human.Clean(why.Error()))
 		}
 		if fault.Is(why, fault.NoRemote) { // the address is unknown
 			a.Next("aergo link add %s ADDRESS · aergo link relay", l.Name)
@@ -150,7 +150,7 @@ func (a *app) coinLink(here bridge.Side, name, coin string) (l bridge.Link, err 
 	case l.Frozen != "":
 		err = fault.New(fault.LinkFrozen, linkAdvice[fault.LinkFrozen], "the link %s is frozen, because %s", name, l.Frozen)
 	case !slices.Contains(coins, coin):
-		err = fault.New(fault.NoLink, "Both ledgers deploy the template coin as "+coin+". Then: aergo link add "+name+" SOURCE --contract "+coin, "the link %s does not know a coin %s, so nothing could come back", name, coin)
+		err = fault.New(fault.NoLink, "Both ledgers must deploy the template coin as "+coin+". Then: aergo link add "+name+" SOURCE --contract "+coin, "the link %s does not include a coin %s, so a refund would be impossible", name, coin)
 	}
 	return l, err
 }
@@ -168,20 +168,20 @@ func (a *app) mayArrive(here, there bridge.Side, l bridge.Link, coin string) err
 	}
 	sent, _ := back.Pin(coin, "sent")
 	received, _ := l.Pin(coin, "received")
-	agree := "Its owner runs there: aergo link add " + cmp.Or(back.Name, "NAME") + " SOURCE --contract " + coin
+	agree := "The owner of that ledger must run: aergo link add " + cmp.Or(back.Name, "NAME") + " SOURCE --contract " + coin
 	switch {
 	case !linked || sent.Version == 0:
 		return fault.New(fault.NoLink, agree, "nothing was sent: %s has no link to %s of this ledger", l.Name, coin)
 	case back.Branch != b.ID.String():
-		return fault.New(fault.LinkBlockNotPublished, "aergo switch main", "nothing was sent: %s counts another branch of this ledger than %s", l.Name, b.Name)
+		return fault.New(fault.LinkBlockNotPublished, "aergo switch main", "nothing was sent: %s is linked to a branch of this ledger other than %s", l.Name, b.Name)
 	case back.Frozen != "":
 		return fault.New(fault.LinkFrozen, agree, "nothing was sent: %s has frozen its link to this ledger, because %s", l.Name, back.Frozen)
 	case sent.Version != int64(ours.Version):
-		return fault.New(fault.LinkVersionChanged, agree, "nothing was sent: %s has not agreed to version %d of %s", l.Name, ours.Version, coin)
+		return fault.New(fault.LinkVersionChanged, agree, "nothing was sent: %s has not accepted version %d of %s", l.Name, ours.Version, coin)
 	case received.Version != int64(theirs.Version):
-		return fault.New(fault.LinkVersionChanged, linkAdvice[fault.LinkVersionChanged], "nothing was sent: this ledger has not agreed to version %d of %s in %s", theirs.Version, coin, l.Name)
+		return fault.New(fault.LinkVersionChanged, linkAdvice[fault.LinkVersionChanged], "nothing was sent: this ledger has not accepted version %d of %s in %s", theirs.Version, coin, l.Name)
 	case home != other:
-		return fault.New(fault.RequireFailed, "If its coin is to hold this one, its owner runs there: aergo call "+coin+".guest_of home="+home, "nothing was sent: %s of %s is another coin", coin, l.Name)
+		return fault.New(fault.RequireFailed, "To let that contract hold this coin, its owner must run: aergo call "+coin+".guest_of home="+home, "nothing was sent: %s of %s is a different coin", coin, l.Name)
 	}
 	return nil
 }
@@ -190,7 +190,7 @@ func (a *app) mayArrive(here, there bridge.Side, l bridge.Link, coin string) err
 func (a *app) transferText(t bridge.Transfer, way string) string {
 	text := fmt.Sprintf("%s %s %s%s  %s", coinsText(t.Amount), t.Coin, way, a.Who(objectstore.Account(t.Receiver)), t.State)
 	if t.State == bridge.Sent {
-		text += "; comes back unless it arrives by " + a.Date(t.Deadline)
+		text += "; refunded unless it arrives by " + a.Date(t.Deadline)
 	}
 	return human.Clean(text)
 }
@@ -224,7 +224,7 @@ func (a *app) linkRelay(c *ucli.Context, r *repo.Repository) error {
 		all, failed = append(all, moved...), cmp.Or(failed, err) // the other links still get their turn
 	}
 	if len(all) == 0 && failed == nil {
-		a.Done("Nothing is on its way.")
+		a.Done("No transfers are pending.")
 	}
 	return cmp.Or(failed, a.document(all))
 }
@@ -251,7 +251,7 @@ func (a *app) relayLink(here bridge.Side, l bridge.Link) (all []bridge.Transfer,
 				if t.State != bridge.Sent {
 					a.Done("%s", a.transferText(t, way.name))
 				} else if a.Say("  %s", a.transferText(t, way.name)); t.Refused != nil {
-					a.Say("    It waits, because %s.", human.Clean(t.Refused.Error()))
+					a.Say("    The transfer is waiting, because %s.", human.Clean(t.Refused.Error()))
 				}
 			}
 		}

@@ -20,22 +20,22 @@ import (
 
 func (a *app) serveCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "serve", Usage: "let others clone and fetch this ledger", Category: "trust",
+		Name: "serve", Usage: "serve this ledger to replicas, browsers, HTTP and SQL clients", Category: "trust",
 		Flags: []ucli.Flag{
-			&ucli.StringFlag{Name: "listen", Usage: "answer other machines at `ADDR`, such as :7070 (default), localhost:7070 or off"},
+			&ucli.StringFlag{Name: "listen", Usage: "listen for connections at `ADDR`, such as :7070 (default), localhost:7070 or off"},
 			&ucli.BoolFlag{Name: "open", Usage: "open the ledger in your browser"},
 			&ucli.StringFlag{Name: "address", Usage: "others reach this server at `ADDR`: HOST:PORT, or https://HOST of a proxy"},
-			&ucli.StringFlag{Name: "tls-cert", Usage: "use the certificate in `FILE`, from a known authority"},
+			&ucli.StringFlag{Name: "tls-cert", Usage: "use the certificate in `FILE`, issued by a certificate authority"},
 			&ucli.StringFlag{Name: "tls-key", Usage: "`FILE` with the private key of --tls-cert"},
-			&ucli.StringFlag{Name: "sql", Usage: "answer psql, dashboards and other tools for PostgreSQL at `ADDR`, such as localhost:5432"},
+			&ucli.StringFlag{Name: "sql", Usage: "accept psql and other PostgreSQL clients at `ADDR`, such as localhost:5432"},
 			&ucli.StringFlag{Name: "metrics", Usage: "show metrics for Prometheus at http://`ADDR`/metrics"},
-			&ucli.StringFlag{Name: "gossip-key", Usage: "find your other machines, which have the same keys in `FILE`; the first machine makes the file"},
-			&ucli.StringSliceFlag{Name: "join", Usage: "find them through the one at `HOST`; may be repeated"},
-			&ucli.StringFlag{Name: "gossip", Usage: "they reach this machine at `ADDR`, such as :7946 (default)"},
-			&ucli.BoolFlag{Name: "appoint", Usage: "let this machine make the blocks, so that your key can stay elsewhere"},
-			&ucli.BoolFlag{Name: "revoke", Usage: "make the blocks with your key again, and end"},
-			&ucli.StringFlag{Name: "root", Usage: "serve all ledgers in `DIR`, each at OWNER/NAME, and take new ones by push"},
-			&ucli.BoolFlag{Name: "systemd", Usage: "print a systemd unit that runs this command, and end"},
+			&ucli.StringFlag{Name: "gossip-key", Usage: "discover your other servers, which share the gossip keys in `FILE`; the first server creates the file"},
+			&ucli.StringSliceFlag{Name: "join", Usage: "discover your other servers through the one at `HOST`; may be repeated"},
+			&ucli.StringFlag{Name: "gossip", Usage: "listen for gossip from your other servers at `ADDR`, such as :7946 (default)"},
+			&ucli.BoolFlag{Name: "appoint", Usage: "make this server's own key the producer, so that your key need not be on the server"},
+			&ucli.BoolFlag{Name: "revoke", Usage: "make your key the producer again, and exit"},
+			&ucli.StringFlag{Name: "root", Usage: "serve all ledgers in `DIR`, each at OWNER/NAME, and accept new ones by push"},
+			&ucli.BoolFlag{Name: "systemd", Usage: "print a systemd unit that runs this command, and exit"},
 		},
 		Action: a.serve,
 	}
@@ -100,7 +100,7 @@ func (a *app) announceLedger(config daemon.Config, s daemon.Started, doing strin
 	if a.cmd.Bool("open") && s.Invite == nil {
 		return fault.New(fault.InvalidArgument, "aergo serve --open", "a browser cannot reach a server with --listen off")
 	}
-	if err := a.announce(config, s, "%s. Other commands work here as before. To end: Ctrl-C", doing); err != nil {
+	if err := a.announce(config, s, "%s. Other commands work here as before. To stop: Ctrl-C", doing); err != nil {
 		return err
 	}
 	if s.SQLAddress != "" {
@@ -119,9 +119,9 @@ func (a *app) announceLedger(config daemon.Config, s daemon.Started, doing strin
 	}
 	at := s.Invite(public)
 	openBrowser(at)
-	a.Say("  In your browser, once: %s", at)
+	a.Say("  One-time login link for your browser: %s", at)
 	if s.SelfSigned {
-		a.Say("  Your browser will warn, because this server made its own certificate. Choose Advanced, then Proceed.")
+		a.Say("  Your browser will warn, because this server's certificate is self-signed. Choose Advanced, then Proceed.")
 	}
 	return a.Out.Flush()
 }
@@ -136,20 +136,20 @@ func (a *app) announce(config daemon.Config, s daemon.Started, format string, ar
 		return cmp.Or(a.emitLine(j), a.Out.Flush())
 	}
 	if s.NewGossipKey {
-		a.Done("A new key for your machines is in %s. Copy the file to each of them.", config.Settings.Serve.GossipKey)
+		a.Done("A new gossip key for your servers is in %s. Copy the file to each of them.", config.Settings.Serve.GossipKey)
 	}
 	a.Done(format, args...)
 	if j.Clone != "" {
 		a.Say("  aergo clone %s", j.Clone)
 	}
 	if j.Clone != "" && j.Ledger != "" {
-		a.Say("  Others can fetch each block at once. To undo the changes of a block: aergo revert")
+		a.Say("  Others can fetch each new block immediately, so it cannot be removed. To undo its changes: aergo revert")
 		if !a.cmd.Bool("open") {
 			a.Say("  The same address shows the ledger in a browser. To see it in yours: aergo serve --open")
 		}
 	}
 	if j.Join != "" {
-		a.Say("  On your other machines: aergo serve --join %s --gossip-key %s", j.Join, config.Settings.Serve.GossipKey)
+		a.Say("  On your other servers: aergo serve --join %s --gossip-key %s", j.Join, config.Settings.Serve.GossipKey)
 	}
 	return a.Out.Flush()
 }
@@ -182,9 +182,9 @@ func (a *app) announceSSO(d *sso.Provider) error {
 		return err
 	}
 	if len(needs) > 0 {
-		a.Say("  People of the company can log in as soon as an admin has run:")
+		a.Say("  SSO users can log in as soon as an admin has run:")
 	} else {
-		a.Say("  People of the company log in at the same address: in a browser, or with aergo login")
+		a.Say("  SSO users log in at the same address: in a browser, or with aergo login")
 	}
 	for _, command := range needs {
 		a.Say("  %s", command)
@@ -207,19 +207,19 @@ func (a *app) serveMany(root string) error {
 	}
 	config, store := a.daemonConfig(set.Server), set.Tenants.Store.Address
 	if config.Settings.Serve.SQL != "" && store != "" {
-		return fault.New(fault.InvalidArgument, "Clone the ledger, and there: aergo serve --sql ADDR", "--sql does not work with [store]: a new password would not end the old one on the other hosts")
+		return fault.New(fault.InvalidArgument, "Clone the ledger, and there: aergo serve --sql ADDR", "--sql does not work with [store]: a new password would not revoke the old one on the other hosts")
 	}
 	if a.cmd.Bool("systemd") {
 		return a.printSystemdUnit("--root", root, config.Settings)
 	}
 	config.Announce = func(s daemon.Started) error {
 		if len(set.Tenants.Accounts) == 0 {
-			a.Note("Nobody can store new ledgers here yet. Add who may to [accounts] in %s", daemon.SettingsFile(root))
+			a.Note("Nobody can store new ledgers here yet. To allow an account, add it to [accounts] in %s", daemon.SettingsFile(root))
 		}
 		if store != "" {
 			a.Note("The ledgers are kept in %s. Another host needs a copy of config.toml and store.key from %s", store, metadir.Path(root, ""))
 		}
-		return a.announce(config, s, "Serving the ledgers in %s. Other commands work there as before. To end: Ctrl-C", root)
+		return a.announce(config, s, "Serving the ledgers in %s. Other commands work there as before. To stop: Ctrl-C", root)
 	}
 	return daemon.ServeHost(a.ctx, config, root, set.Tenants)
 }

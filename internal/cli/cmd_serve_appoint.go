@@ -34,8 +34,8 @@ func (a *app) appointMachine(dir string) (done bool, err error) {
 		return false, nil
 	}
 	a.plan(list)
-	a.Say("  Your key signs what you do, and can stay elsewhere.")
-	if err := a.confirm("Appoint this machine?", "aergo serve --appoint --yes"); err != nil {
+	a.Say("  Your own key still signs your calls, and does not need to be on this machine.")
+	if err := a.confirm("Make this machine the producer?", "aergo serve --appoint --yes"); err != nil {
 		return false, err
 	}
 	return a.changes(r, list)
@@ -56,7 +56,7 @@ func (a *app) dismissMachine(dir string) error {
 		return err
 	}
 	if len(list) == 0 {
-		return fault.New(fault.NoChange, "", "this machine does not make any blocks")
+		return fault.New(fault.NoChange, "", "this machine is not the producer of any branch or of the directory")
 	}
 	a.plan(list)
 	if err := a.confirm("Make these blocks with your key again?", "aergo serve --revoke --yes"); err != nil {

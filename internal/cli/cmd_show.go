@@ -90,7 +90,7 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 	lines = append(lines, []string{"state", jsonview.ID(b.State)}, []string{"directory", jsonview.ID(b.Directory)})
 	if b.Shallow {
 		a.Columns(lines)
-		a.Say("  %s, not here: aergo fetch --unshallow", human.Plural(b.Transactions, "transaction"))
+		a.Say("  %s, not in this replica: aergo fetch --unshallow", human.Plural(b.Transactions, "transaction"))
 		return nil
 	}
 	a.Columns(append(lines, []string{"rows", strconv.FormatUint(b.Rows, 10) + " changed"}))
@@ -105,7 +105,7 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 		}
 		a.chosen(b.Merge.Chosen)
 		if unknown != "" {
-			a.Say("  This copy cannot tell which values were overwritten: %s.", human.CleanLines(unknown))
+			a.Say("  This replica cannot tell which values were overwritten: %s.", human.CleanLines(unknown))
 		}
 		return a.overwritten(m, "This "+map[bool]string{true: "cherry-pick", false: "merge"}[len(b.Parents) == 1]+" overwrote", b.Branch, "aergo show "+b.ID.Short()+" --json")
 	}

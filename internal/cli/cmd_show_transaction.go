@@ -31,7 +31,7 @@ func (a *app) replay(c *ucli.Context, r *repo.Repository, t ledger.TransactionIn
 	case errors.Is(err, audit.ErrCostly):
 		return nil, "The steps of this transaction are not shown, because it takes long to execute it again: aergo show " + t.ID.Short() + " --trace", nil
 	case f != nil && f.ID == fault.PatchNotApplicable:
-		return nil, "This is the patch of a merge by cell. To see who chose which value: aergo show " + t.Block.Short(), nil
+		return nil, "This is the patch of a consistent merge. To see who chose which value: aergo show " + t.Block.Short(), nil
 	case f != nil && f.ID == fault.ArgumentsErased && !c.Bool("trace"):
 		return nil, "The steps of this transaction cannot be shown: " + f.What + ".", nil
 	}
@@ -97,7 +97,7 @@ func (a *app) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.Tran
 		a.Say("  %s", a.RowText(r))
 	}
 	if rc.Erased() {
-		a.Say("answer erased")
+		a.Say("result erased")
 	}
 	for _, e := range rc.Events {
 		a.Say("  %s", eventText(e))
@@ -143,7 +143,7 @@ func (a *app) gasTable(t *sqlcontract.Report) {
 		}
 		rows = append(rows, []string{place, strconv.Itoa(l.Runs), strconv.Itoa(l.Rows), strconv.Itoa(l.Changes), units(l.Gas), truth + human.Shorten(human.Clean(l.Text), 60)})
 	}
-	rows = append(rows, []string{"", "", "", "", units(t.Rest), "signature, arguments and final checks"}, []string{"", "", "", "", units(sum), "together"})
+	rows = append(rows, []string{"", "", "", "", units(t.Rest), "signature, arguments and final checks"}, []string{"", "", "", "", units(sum), "total"})
 	for _, column := range []int{1, 2, 3, 4} { // align numbers to the right
 		width := 0
 		for _, r := range rows {

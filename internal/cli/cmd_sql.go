@@ -19,7 +19,7 @@ import (
 
 func (a *app) sqlCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "sql", Usage: "open a shell for SQL, or run statements", ArgsUsage: "[SQL…]", Category: "work",
+		Name: "sql", Usage: "open an SQL shell, or run statements", ArgsUsage: "[SQL…]", Category: "work",
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "at", Usage: "read at revision `REV`: eu, v1, 51d7a0e, main~3, #12, @2026-11-01T12:00"},
 			&ucli.StringFlag{Name: "branch", Aliases: []string{"b"}, Usage: "use branch `B` for queries and calls, not the current one"},
@@ -131,7 +131,7 @@ func (s sqlRun) target(r *repo.Repository) sqlsession.Target {
 		},
 	}
 	if s.At != "" {
-		t.Unwritable = fault.New(fault.InvalidArgument, ".at now", "the shell shows an older state, %s, but a statement writes at the head of branch %s; go there first", s.At, s.Branch)
+		t.Unwritable = fault.New(fault.InvalidArgument, ".at now", "the shell shows an older state, %s, but a statement writes at the head of branch %s; return to the head first", s.At, s.Branch)
 	}
 	return t
 }

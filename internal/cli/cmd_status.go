@@ -82,7 +82,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if len(own) > 0 {
-		lines = append(lines, []string{"  requests", human.Plural(len(own), "request") + " for you to run: aergo submit"})
+		lines = append(lines, []string{"  requests", human.Plural(len(own), "request") + " waiting for you to run: aergo submit"})
 	}
 	lines = append(lines, a.linkLines(links, transfers)...)
 	behind, err := a.behindText(r, s.Branch)
@@ -107,7 +107,7 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 		lines = append(lines, []string{"  shallow", shallowText(s.Shallow) + ": aergo fetch --unshallow"})
 	}
 	for _, row := range s.Erasing {
-		lines = append(lines, []string{"  to erase", human.Clean(row.Text()) + " stays until a call changes or deletes the row on each branch"})
+		lines = append(lines, []string{"  to erase", human.Clean(row.Text()) + " is not erased until a call changes or deletes the row on each branch"})
 	}
 	if !s.Merging.IsZero() {
 		lines = append(lines, []string{"  merging", "block " + s.Merging.Short() + " by cell, with open conflicts; calls are possible meanwhile"})
@@ -140,9 +140,9 @@ func (a *app) statusOf(c *ucli.Context, r *repo.Repository) error {
 // togetherText says how the producers of the current branch agree.
 func (a *app) togetherText(s repo.Status) string {
 	t := s.Together
-	text := fmt.Sprintf("%d producers make the blocks together after this one", len(t.Members))
+	text := fmt.Sprintf("%d validators produce the blocks after this one", len(t.Members))
 	if len(t.Signed) > 0 {
-		text = fmt.Sprintf("block #%d, signed by %d of %d producers", s.Branch.Number, len(t.Signed), t.Seats)
+		text = fmt.Sprintf("block #%d, signed by %d of %d validators", s.Branch.Number, len(t.Signed), t.Seats)
 	}
 	if len(t.Silent) > 0 {
 		text += " · " + a.WhoAll(t.Silent) + " silent"
@@ -153,24 +153,24 @@ func (a *app) togetherText(s repo.Status) string {
 // conductLines describes problems with the producers of the current branch, and their remedies.
 func (a *app) conductLines(t *repo.ValidatorStatus) (lines [][]string) {
 	for _, liar := range t.Liars {
-		text := a.Who(liar) + " has lied and lost its seat. Take it off the list: aergo branch protect"
+		text := a.Who(liar) + " signed conflicting votes (equivocation) and is no longer a validator. Remove it from the list: aergo branch protect"
 		if slices.Contains(t.Members, liar) {
-			text = a.Who(liar) + " has lied, and loses its seat after the first block of the next hour"
+			text = a.Who(liar) + " signed conflicting votes (equivocation), and stops being a validator after the first block of the next hour"
 		}
-		lines = append(lines, []string{"  producers", text})
+		lines = append(lines, []string{"  validators", text})
 	}
 	if !t.Until.IsZero() {
-		lines = append(lines, []string{"  producers", a.WhoAll(t.Members) + " have made no block yet. Those who were appointed since begin at " + a.Date(t.Until)})
+		lines = append(lines, []string{"  validators", a.WhoAll(t.Members) + " have made no block yet. The validators appointed after them begin at " + a.Date(t.Until)})
 	}
 	if empty := t.Seats - len(t.Members); empty > 0 {
-		lines = append(lines, []string{"  producers", fmt.Sprintf("%d of %d seats empty: aergo branch protect --producers A,B,…", empty, t.Seats)})
+		lines = append(lines, []string{"  validators", fmt.Sprintf("%d of %d validator positions are vacant: aergo branch protect --producers A,B,…", empty, t.Seats)})
 	}
 	if t.Stopped && len(t.Members)-len(t.Silent) < t.Quorum {
-		lines = append(lines, []string{"  producers", fmt.Sprintf("no new block becomes final until %d of them answer. Calls wait, and no block is lost", t.Quorum)})
+		lines = append(lines, []string{"  validators", fmt.Sprintf("no new block becomes final until %d validators respond. Calls wait, and no block is lost", t.Quorum)})
 	} else if t.Stopped {
-		lines = append(lines, []string{"  producers", "nothing is final any more: " + a.WhoAll(t.Mute) + " may have old copies, and do not vote. On the one that has lost less, stop the server, and run: aergo branch restore"})
+		lines = append(lines, []string{"  validators", "no new block can become final: " + a.WhoAll(t.Mute) + " may have outdated replicas, and do not vote. On the validator with the newest data, stop the server, and run: aergo branch restore"})
 	} else if t.Listens {
-		lines = append(lines, []string{"  producers", "this one does not vote before the next hour, because its folder may be an old copy. If it was only moved, stop the server, and run: aergo branch restore"})
+		lines = append(lines, []string{"  validators", "this validator does not vote before the next hour, because its folder may be an outdated copy. If the folder was only moved, stop the server, and run: aergo branch restore"})
 	}
 	return lines
 }

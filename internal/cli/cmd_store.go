@@ -28,18 +28,18 @@ import (
 
 func (a *app) storeCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "store", Usage: "keep a ledger beyond this machine, in S3 or a folder", Category: "trust",
+		Name: "store", Usage: "keep a ledger in a store: an S3 bucket or a shared folder", Category: "trust",
 		Subcommands: []*ucli.Command{
-			{Name: "check", Usage: "test whether a store keeps its word", ArgsUsage: "ADDRESS", Action: a.storeCheck},
+			{Name: "check", Usage: "test whether a store handles concurrent writes safely", ArgsUsage: "ADDRESS", Action: a.storeCheck},
 			{
 				Name: "attach", Usage: "keep this ledger in a store from now on", ArgsUsage: "ADDRESS", Action: a.storeAttach,
-				Flags: []ucli.Flag{&ucli.BoolFlag{Name: "behind", Usage: "answer when a write is on this disk, and send it to the store afterwards"}},
+				Flags: []ucli.Flag{&ucli.BoolFlag{Name: "behind", Usage: "acknowledge a write once it is on the local disk, and send it to the store afterwards"}},
 			},
-			{Name: "standby", Usage: "let another machine go on if this one is lost", ArgsUsage: "KEY", Action: a.inRepo(a.storeStandby)},
-			{Name: "take", Usage: "write the ledger on this machine from now on", Action: a.storeTake},
+			{Name: "standby", Usage: "allow another machine to take over if this one fails", ArgsUsage: "KEY", Action: a.inRepo(a.storeStandby)},
+			{Name: "take", Usage: "take over the write lease: make this machine the ledger's writer", Action: a.storeTake},
 			{Name: "cache", Usage: "limit how much of the ledger is on this disk", ArgsUsage: "SIZE", Action: a.storeCache},
-			{Name: "detach", Usage: "keep this ledger on this machine alone again", Action: a.storeDetach},
-			{Name: "mend", Usage: "replace all that is in the store by what is here", Action: a.inRepo(a.storeMend)},
+			{Name: "detach", Usage: "stop writing this ledger to its store", Action: a.storeDetach},
+			{Name: "mend", Usage: "replace the contents of the store with this replica", Action: a.inRepo(a.storeMend)},
 		},
 	}
 }
@@ -86,7 +86,7 @@ func (a *app) storeCheck(c *ucli.Context) error {
 	if err := a.goodStore(address); err != nil {
 		return err
 	}
-	a.Done("Of 20 writers that create the same object, one wins. Ledgers are safe in %s.", address)
+	a.Done("The store passed the test: of 20 concurrent writers of one object, exactly one succeeded. Ledgers are safe in %s.", address)
 	return a.document(map[string]any{"address": address, "good": true})
 }
 
@@ -102,14 +102,14 @@ func (a *app) storeAttach(c *ucli.Context) error {
 	}
 	a.Done("The ledger is kept in %s, too.", address)
 	if behind {
-		a.Say("  A write is answered when it is on this disk. If this machine is lost, so are the last moments: aergo status")
+		a.Say("  A write is acknowledged once it is on the local disk. If this machine is lost, writes not yet in the store are lost. To see the lag: aergo status")
 	}
 	a.Next("on another machine: aergo clone %s", human.ShellWord(address))
 	return a.document(map[string]any{"address": address, "behind": behind})
 }
 
 func servedAlready() error {
-	return fault.New(fault.LedgerLocked, "End aergo serve, run this command, and start aergo serve again.", "aergo serve has the ledger open")
+	return fault.New(fault.LedgerLocked, "Stop aergo serve, run this command, and start aergo serve again.", "aergo serve has the ledger open")
 }
 
 // attach checks a store and attaches it to the ledger in dir.
@@ -161,9 +161,9 @@ func (a *app) cloneStore(c *ucli.Context) error {
 	if id.IsZero() {
 		a.Say("  Ask somebody you trust for the id of the ledger, and compare it.")
 	}
-	a.Say("  This copy follows the machine that writes. To write here instead: aergo store take")
+	a.Say("  This replica follows the machine that writes the ledger. To write here instead: aergo store take")
 	if _, err := a.taker(r); err != nil {
-		a.Say("  This machine needs the right to do that. Where the ledger is written now, its owner runs:")
+		a.Say("  For that, this machine must be a standby. The owner must run this on the machine that writes the ledger now:")
 		a.Say("  aergo store standby '%s'", keys.PublicLine(machine, ""))
 	}
 	return a.document(map[string]any{"ledger": jsonview.ID(r.Ledger().ID()), "dir": r.Dir(), "machine": keys.PublicLine(machine, "")})
@@ -221,7 +221,7 @@ func (a *app) storeTake(c *ucli.Context) error {
 	if err := r.Node(key).TakeStore(); err != nil {
 		return err
 	}
-	a.Done("This machine writes the ledger in %s now. Every other one is refused.", at.Address)
+	a.Done("This machine writes the ledger in %s now. Writes from other machines are refused.", at.Address)
 	as, err := r.Ledger().AccountFor(key)
 	if err != nil {
 		return err
@@ -243,7 +243,7 @@ func (a *app) storeTake(c *ucli.Context) error {
 		return err
 	}
 	if len(lacks) > 0 {
-		a.Say("  The bytes of %s are not on this machine. From a copy that has them: aergo fetch --files SOURCE", human.Plural(len(lacks), "file"))
+		a.Say("  The contents of %s are not on this machine. To get them from another replica: aergo fetch --files SOURCE", human.Plural(len(lacks), "file"))
 	}
 	return a.document(map[string]any{"address": at.Address, "account": as})
 }
@@ -267,7 +267,7 @@ func (a *app) storeCache(c *ucli.Context) error {
 		return err
 	}
 	if bytes == 0 {
-		a.Done("This disk keeps all blocks and states, as long as it has room.")
+		a.Done("This disk keeps all blocks and states, as long as it has space.")
 	} else {
 		a.Done("This disk keeps about %s of blocks and states. The rest is read from %s.", c.Args().First(), at.Address)
 	}
@@ -294,9 +294,9 @@ func (a *app) storeDetach(c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	a.Done("This copy no longer writes to the store. The store keeps its data.")
+	a.Done("This replica no longer writes to the store. The store keeps its data.")
 	if away > 0 {
-		a.Say("  The bytes of %s are not on this machine. Clone the store to another folder, and here: aergo fetch --files FOLDER", human.Plural(away, "file"))
+		a.Say("  The contents of %s are not on this machine. Clone the store to another folder, and then run here: aergo fetch --files FOLDER", human.Plural(away, "file"))
 	}
 	return a.document(map[string]any{"detached": true})
 }
@@ -345,7 +345,7 @@ func (a *app) storeStandby(c *ucli.Context, r *repo.Repository) error {
 		}
 	}
 	a.Done("%s can take over the directory and %s.", a.Who(machine), strings.Join(names, ", "))
-	a.Next("there, if this machine is lost: aergo store take")
+	a.Next("on the standby, if this machine fails: aergo store take")
 	return a.document(map[string]any{"account": machine, "branches": names})
 }
 
@@ -360,7 +360,7 @@ func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
 	if err := r.Node(nil).RepairStore(a.ctx); err != nil {
 		return err
 	}
-	a.Done("%s has the whole ledger as it is here, and nothing older.", at.Address)
+	a.Done("%s now holds exactly the ledger of this replica; its earlier contents were replaced.", at.Address)
 	return a.document(map[string]any{"address": at.Address})
 }
 
@@ -368,15 +368,15 @@ func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
 func storeText(at *repo.BucketStatus, problems []health.Problem) string {
 	address := at.Address
 	if at.Cold > 0 {
-		address += " (" + human.Size(at.Cold) + " only there)"
+		address += " (" + human.Size(at.Cold) + " only in the store)"
 	}
 	switch {
 	case fault.Is(at.Refused, fault.StoreDamaged), fault.Is(at.Refused, fault.StoreLostWrites), fault.Is(at.Refused, fault.NewerFormat):
 		return address + ": " + human.Clean(at.Refused.Error())
 	case len(problems) > 0 && at.Waiting == 0:
-		return address + ": " + problems[0].Task + " fails"
+		return address + ": " + problems[0].Task + " is failing"
 	case at.Refused != nil:
-		return address + ", which another machine writes; this copy follows. To write here: aergo store take"
+		return address + ", which another machine writes; this replica follows. To write here: aergo store take"
 	case at.Waiting > 0:
 		return address + ", " + human.Plural(at.Waiting, "write") + " behind"
 	}

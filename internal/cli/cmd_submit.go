@@ -96,7 +96,7 @@ func (a *app) sayDraftRequests(r *repo.Repository) (n int, err error) {
 		if _, registered, err := state.Branch(rec.ID); err != nil {
 			return 0, err
 		} else if !registered {
-			a.Say("A request of %s waits on your unregistered branch, and is not run unless you name it: %s", a.Who(st.Account), human.Clean(st.Text(a.Who)))
+			a.Say("A request of %s is waiting on your unregistered branch, and is not run unless you name it: %s", a.Who(st.Account), human.Clean(st.Text(a.Who)))
 			a.Say("  To run it: aergo submit %s", st.ID.Short())
 			n++
 		}
@@ -193,7 +193,7 @@ func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
 		}
 	}
 	if s.Waiting {
-		j.Verdict, where = "waiting", "waits there for the producer"
+		j.Verdict, where = "waiting", "waiting on the server for the producer"
 	}
 	what := "a request whose signature is not valid"
 	if j.Account != "" {
@@ -207,7 +207,7 @@ func (a *app) answer(s repo.Answer, dry bool) jsonview.Answer {
 	if j.Code == "" {
 		a.Say("%s", strings.TrimRight("  "+a.Paint("32", "✓")+" "+what+"  "+where, " "))
 		if len(j.Differs) > 0 {
-			a.Say("      The answer changed since the call: %s", human.DiffersText(j.Differs))
+			a.Say("      Warning: the result has changed since the call was signed: %s", human.DiffersText(j.Differs))
 		}
 		return j
 	}

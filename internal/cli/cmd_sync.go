@@ -19,8 +19,8 @@ import (
 
 func (a *app) syncCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "sync", Usage: "compare this copy with the others", ArgsUsage: "[status]", Category: "work", Action: a.inRepo(a.copies),
-		Subcommands: []*ucli.Command{{Name: "status", Usage: "compare this copy with the others", Action: a.inRepo(a.copies)}},
+		Name: "sync", Usage: "compare this replica with its remotes and followers", ArgsUsage: "[status]", Category: "work", Action: a.inRepo(a.copies),
+		Subcommands: []*ucli.Command{{Name: "status", Usage: "compare this replica with its remotes and followers", Action: a.inRepo(a.copies)}},
 	}
 }
 
@@ -65,10 +65,10 @@ func (a *app) copies(_ *ucli.Context, r *repo.Repository) error {
 		a.sayCopy(c)
 	}
 	if len(all) == 0 && a.forwarded != nil && a.forwarded.Replication != nil {
-		a.Say("Nobody follows this copy now, and it follows no other one.")
+		a.Say("This replica has no connected followers, and follows no remote.")
 	} else if len(all) == 0 {
-		a.Say("This copy knows no other one that a server has.")
-		a.Next("aergo follow ADDRESS · to let others follow this one: aergo serve")
+		a.Say("This replica has no remote that is a server.")
+		a.Next("aergo follow ADDRESS · to let others follow this replica: aergo serve")
 	}
 	kept, err := request.Kept(r.Ledger())
 	refused := 0
@@ -114,10 +114,10 @@ func (a *app) askOnce(r daemon.Remote) (s sync.LinkState, err error) {
 }
 
 func (a *app) sayCopy(c jsonview.Copy) {
-	state := "reached now, not followed: aergo follow " + c.Name
+	state := "reachable, not followed: aergo follow " + c.Name
 	switch {
 	case c.Follower:
-		state = "follows this copy since " + a.Date(*c.Since)
+		state = "follows this replica since " + a.Date(*c.Since)
 	case c.Connected && c.Followed:
 		state = "connected since " + a.Date(*c.Since)
 	case !c.Connected && c.Since != nil:
@@ -141,26 +141,26 @@ func (a *app) sayCopy(c jsonview.Copy) {
 			same++
 			continue
 		case b.Diverged:
-			text = "other blocks there"
+			text = "has different blocks on the remote"
 		case b.There > b.Here:
-			text = human.Plural(int(b.There-b.Here), "block") + " more there" + fetch
+			text = human.Plural(int(b.There-b.Here), "block") + " more on the remote" + fetch
 		case b.There < b.Here:
 			text = human.Plural(int(b.Here-b.There), "block") + " more here" + push
 		default:
-			text = "other blocks there"
+			text = "has different blocks on the remote"
 		}
 		lines = append(lines, []string{"  " + human.Clean(b.Name), text})
 	}
 	differs := c.Directory != nil && !c.Directory.Same
 	if d := c.Directory; differs && d.Diverged {
-		lines = append(lines, []string{"  the directory", "has changes there that are not here" + fetch})
+		lines = append(lines, []string{"  the directory", "has changes on the remote that this replica lacks" + fetch})
 	} else if differs {
-		lines = append(lines, []string{"  the directory", human.Plural(int(d.Here-d.There), "block") + " more here, so other rights apply there" + push})
+		lines = append(lines, []string{"  the directory", human.Plural(int(d.Here-d.There), "block") + " more here, so the remote enforces outdated rights" + push})
 	}
 	if same > 0 {
-		text := "the same in both copies"
+		text := "the same in both replicas"
 		if differs {
-			text = "no other blocks"
+			text = "no difference in blocks"
 		}
 		if !c.Connected {
 			text = "the same when it was last connected"

@@ -24,22 +24,22 @@ import (
 
 func (a *app) tokenCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "token", Usage: "let tools that cannot sign use the ledger over HTTP", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(a.tokens),
+		Name: "token", Usage: "manage access tokens for HTTP and PostgreSQL clients", ArgsUsage: "[list]", Category: "trust", Action: a.inRepo(a.tokens),
 		Subcommands: []*ucli.Command{
 			{Name: "list", Usage: "list the tokens", Action: a.inRepo(a.tokens)},
 			{
 				Name: "new", Usage: "make a token", ArgsUsage: "NAME", Action: a.inRepo(a.tokenNew),
-				Flags: []ucli.Flag{&ucli.StringSliceFlag{Name: "call", Usage: "let it call the action `CONTRACT.ACTION`; may be repeated"}},
+				Flags: []ucli.Flag{&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`; may be repeated"}},
 			},
 			{
 				Name: "edit", Usage: "change what a token may call, or its secret", ArgsUsage: "NAME", Action: a.inRepo(a.tokenEdit),
 				Flags: []ucli.Flag{
-					&ucli.StringSliceFlag{Name: "call", Usage: "let it call the action `CONTRACT.ACTION`, and no others; may be repeated"},
-					&ucli.BoolFlag{Name: "new-secret", Usage: "give it a new secret; the old one is worthless at once"},
-					&ucli.StringFlag{Name: "sender", Usage: "let it bring only messages signed with `KEY`, as Standard Webhooks say: whsec_… or whpk_…"},
+					&ucli.StringSliceFlag{Name: "call", Usage: "let the token call the action `CONTRACT.ACTION`, and no others; may be repeated"},
+					&ucli.BoolFlag{Name: "new-secret", Usage: "give the token a new secret; the old one stops working immediately"},
+					&ucli.StringFlag{Name: "sender", Usage: "accept only Standard Webhooks messages signed with `KEY`: whsec_… or whpk_…"},
 				},
 			},
-			{Name: "revoke", Usage: "make a token worthless", ArgsUsage: "NAME", Action: a.inRepo(a.tokenRevoke)},
+			{Name: "revoke", Usage: "revoke a token", ArgsUsage: "NAME", Action: a.inRepo(a.tokenRevoke)},
 		},
 	}
 }
@@ -201,7 +201,7 @@ func (a *app) issueToken(r *repo.Repository, t token.Token, actions []tokenActio
 		return a.emit(j)
 	}
 	if what := cmp.Or(strings.Join(calls, ", "), "nothing"); t.Sender != "" {
-		a.Done("Token %s can bring signed messages to %s, and do nothing else.", t.Name, what)
+		a.Done("Token %s can deliver signed messages to %s, and do nothing else.", t.Name, what)
 	} else {
 		a.Done("Token %s can read, and call %s.", t.Name, what)
 	}
@@ -215,7 +215,7 @@ func (a *app) issueToken(r *repo.Repository, t token.Token, actions []tokenActio
 		return err
 	}
 	if curl == "" {
-		a.Next("aergo serve --listen :7070, because now the server answers no other machines")
+		a.Next("aergo serve --listen :7070, because the server does not accept connections from other machines now")
 	} else if a.forwarded == nil {
 		a.Next("aergo serve")
 	}
@@ -327,6 +327,6 @@ func (a *app) removeToken(r *repo.Repository, t token.Token) error {
 	if err := token.Remove(dir, name); err != nil {
 		return err
 	}
-	a.Done("Token %s is worthless. What it did stays in the ledger under its name.", name)
+	a.Done("Token %s is revoked. Its transactions remain in the ledger under its name.", name)
 	return a.document(tokenOf(t))
 }

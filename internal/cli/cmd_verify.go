@@ -81,10 +81,10 @@ func (a *app) verify(c *ucli.Context) error {
 		a.Say("  %s", line)
 	}
 	if len(report.Liars) > 0 {
-		a.Say("  Proven: %s signed two ballots that exclude each other, as a producer of a branch with several. No final block was lost.", a.WhoAll(report.Liars))
+		a.Say("  Proven: %s signed two conflicting votes as a validator (equivocation). No final block was lost.", a.WhoAll(report.Liars))
 	}
 	if report.Unchecked > 0 {
-		a.Say("  The tables below .aergo/work were not checked, because nothing may change. Queries with --read-only do not read them.")
+		a.Say("  The tables below .aergo/work were not checked, because of --read-only. Queries with --read-only do not use them.")
 		a.Next("before other queries: aergo verify")
 	}
 	a.unusual(report.Notices, true)
@@ -104,13 +104,13 @@ func otherLedger(r *repo.Repository, expected fmt.Stringer) error {
 // notExecuted warns that blocks have arrived which should have been executed again, and were not.
 func (a *app) notExecuted(r audit.Report) {
 	if r.Unexecuted > 0 {
-		a.Note("  %s executed again only in part, because arguments or rows were erased. The results of the other calls may be false.", human.Plural(r.Unexecuted, "block"))
+		a.Note("  %s executed again only in part, because arguments or rows were erased. The results of the other calls may be wrong.", human.Plural(r.Unexecuted, "block"))
 	}
 	if r.WithoutGas > 0 {
 		a.Note("  The gas of %s was not recomputed, because this program was built with another SQLite: aergo explain AG0940", human.Plural(r.WithoutGas, "block"))
 	}
 	if r.WithoutEVM > 0 {
-		a.Note("  %s not executed again, because this machine lacks the EVM module. The results of all calls in them may be false.", human.Plural(r.WithoutEVM, "block"))
+		a.Note("  %s not executed again, because this machine lacks the EVM module. The results of all calls in them may be wrong.", human.Plural(r.WithoutEVM, "block"))
 		a.Note("  Install it (aergo explain AG0446), then run: aergo verify --full")
 	}
 }

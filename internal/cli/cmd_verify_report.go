@@ -57,7 +57,7 @@ func (a *app) reported(out *signedReport, err error) {
 	case err != nil:
 		a.Note("There is no report: %s", human.Clean(err.Error()))
 	case out != nil && a.ctx.Err() == nil:
-		a.Note("What failed, and what was verified before: %s, signature in %s.sig.", out.name, out.name)
+		a.Note("Report of the failure and of what was verified before it in %s, signature in %s.sig.", out.name, out.name)
 	}
 }
 

@@ -26,7 +26,7 @@ func (a *app) visibility(c *ucli.Context, r *repo.Repository) error {
 	switch {
 	case want == "":
 	case want != "public" && want != "private":
-		return fault.New(fault.InvalidArgument, "aergo visibility public, or private", "the visibility is public or private, not %q", want)
+		return fault.New(fault.InvalidArgument, "aergo visibility public, or private", "the visibility must be public or private, not %q", want)
 	case want != words[d.Public]:
 		if done, err := a.change(r, dd.SetVisibility{Public: want == "public"}); done || err != nil {
 			return err

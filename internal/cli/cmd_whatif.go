@@ -17,9 +17,9 @@ import (
 
 func (a *app) whatIfCommand() *ucli.Command {
 	return &ucli.Command{
-		Name: "whatif", Usage: "run past calls again with another contract, or without one call", Category: "history",
+		Name: "whatif", Usage: "replay past calls with another contract, or without one call", Category: "history",
 		Flags: []ucli.Flag{
-			&ucli.StringFlag{Name: "contract", Usage: "use the contract `NAME=FILE.sql` in place of the one in force"},
+			&ucli.StringFlag{Name: "contract", Usage: "use the contract `NAME=FILE.sql` in place of the deployed one"},
 			&ucli.StringFlag{Name: "without", Usage: "leave out transaction `TX`"},
 			&ucli.StringFlag{Name: "since", Usage: "begin after revision `REV`, or at a time: yesterday, 2026-11-01"},
 		},
@@ -79,7 +79,7 @@ func (a *app) whatIf(c *ucli.Context) error {
 		now := "would fail with " + g.Now
 		switch {
 		case g.Was == g.Now:
-			now = "would get another answer"
+			now = "would get a different result"
 		case g.Now == "ok":
 			now = "would not fail with " + g.Was
 		case g.Was != "ok":

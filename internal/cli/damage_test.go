@@ -88,7 +88,7 @@ func TestDamagedFiles(t *testing.T) {
 			tried++
 			code, out := work.run("", "verify", "--full", "--report", "report.txt")
 			report, err := os.ReadFile(filepath.Join(work.dir, "report.txt"))
-			if err != nil || (strings.Contains(string(report), "\nTHE LEDGER IS NOT VALID") || strings.Contains(string(report), "\nTHIS COPY OF THE LEDGER IS DAMAGED")) != (code == 6) {
+			if err != nil || (strings.Contains(string(report), "\nTHE LEDGER IS NOT VALID") || strings.Contains(string(report), "\nTHIS REPLICA OF THE LEDGER IS DAMAGED")) != (code == 6) {
 				t.Errorf("%s, place %d: verify ended with %d and the report %v\n%s", rel, i, code, err, report)
 			}
 			if _, err := os.Stat(filepath.Join(work.dir, "report.txt.sig")); err != nil {

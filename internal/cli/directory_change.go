@@ -86,6 +86,6 @@ func (a *app) changeAndTellBy(r *repo.Repository, key crypto.Signer, as objectst
 		return err
 	}
 	a.names = nil
-	a.Done("In force, directory block #%d: %s.", last.Number, human.Clean(last.Text(a.Who)))
+	a.Done("Applied in directory block #%d: %s.", last.Number, human.Clean(last.Text(a.Who)))
 	return a.document(jsonview.OperationOf(last))
 }

@@ -73,7 +73,7 @@ func named(err error) error {
 	case fault.DiskFull(err), errors.Is(err, syscall.EROFS), errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EIO), errors.Is(err, syscall.EMFILE):
 		return fault.MarkOS(err)
 	case errors.Is(err, objectstore.ErrNotFound):
-		return fault.Mark(err, fault.Damaged, "Copy the ledger again from a backup or a peer, then check the copy: aergo verify --full")
+		return fault.Mark(err, fault.Damaged, "Copy the ledger again from a backup or a peer, then verify it: aergo verify --full")
 	}
 	return err
 }
@@ -96,5 +96,5 @@ func (a *app) serverDown(err error) error {
 	if e != nil || e2 != nil || b.Protection == nil || !slices.Contains(b.Protection.Council, machine) {
 		return err
 	}
-	return fault.New(fault.OutcomeUnknown, "Start the server: aergo serve. Then run the command again.", "this copy is one of the producers of %s, but its server does not run. Nothing was stored", string(name))
+	return fault.New(fault.OutcomeUnknown, "Start the server: aergo serve. Then run the command again.", "this replica is a validator of %s, but its server is not running. Nothing was stored", string(name))
 }

@@ -87,7 +87,7 @@ func (a *app) writeFiles(r *repo.Repository, key crypto.Signer, branch, verb str
 	case same == 0:
 		a.Done("%s %s%s", human.Plural(n, "file"), done, where)
 	case n == 0:
-		a.Done("Nothing to do: the ledger has the same.")
+		a.Done("Nothing to do: the ledger already has the same contents.")
 	default:
 		a.Done("%s %s, %d had the same version already%s", human.Plural(n, "file"), done, same, where)
 	}
@@ -118,7 +118,7 @@ func (a *app) fileArgument(r *repo.Repository, text string) (string, error) {
 	}
 	info, err := a.disk.Stat(a.path(text))
 	if err != nil {
-		return "", fault.New(fault.FileAccess, "Write the path of a file on this machine, or the text that a query shows of a file in the ledger.", "%s cannot be read: %w", text, err)
+		return "", fault.New(fault.FileAccess, "Write the path of a file on this machine, or the value that a query shows for a file in the ledger.", "%s cannot be read: %w", text, err)
 	}
 	stored, err := a.store(r, []local{{from: a.path(text)}}, info.Size())
 	if err != nil {
@@ -143,13 +143,13 @@ func (a *app) inSight(file string) error {
 		at = filepath.Join(at, name)
 		info, err := a.disk.Lstat(a.path(at))
 		if a.disk.Same(filepath.Dir(a.path(at)), keys) {
-			return fault.New(fault.InvalidArgument, "Run the command in another folder.", "a batch can name no key, and %s is in the folder of keys", at)
+			return fault.New(fault.InvalidArgument, "Run the command in another folder.", "a batch must not name a key file, and %s is in the key folder", at)
 		}
 		if long, err := filepath.EvalSymlinks(a.absolutePath(at)); err == nil && !strings.HasPrefix(name, ".") {
 			name = filepath.Base(long) // Windows has a second name for .ssh, such as SSH~1
 		}
 		if name != "." && strings.HasPrefix(name, ".") || err == nil && !info.IsDir() && !info.Mode().IsRegular() {
-			return fault.New(fault.InvalidArgument, "If others may read the file, copy it into this folder.", "a batch can name no hidden file and no link, and %s is one", at)
+			return fault.New(fault.InvalidArgument, "If others may read the file, copy it into this folder.", "a batch must not name a hidden file or a symbolic link, and %s is one", at)
 		}
 	}
 	return nil

@@ -7,7 +7,7 @@ import (
 )
 
 func allFlag() ucli.Flag {
-	return &ucli.BoolFlag{Name: "all", Usage: "show all entries, also of a long list on a terminal"}
+	return &ucli.BoolFlag{Name: "all", Usage: "show all entries; without this, long lists are shortened on a terminal"}
 }
 
 func allowChangedFlag() ucli.Flag {
@@ -28,7 +28,7 @@ func globalFlags() []ucli.Flag {
 		&ucli.StringFlag{Name: "repo", Usage: "use the repository in `DIR`"},
 		&ucli.StringFlag{Name: "key", Usage: "sign with key `K`: a name, a file, or agent:COMMENT for a key in ssh-agent"},
 		&ucli.StringFlag{Name: "passphrase-file", Usage: "read the key's passphrase from `FILE`"},
-		&ucli.BoolFlag{Name: "read-only", Usage: "change no byte of the repository's folder"},
+		&ucli.BoolFlag{Name: "read-only", Usage: "do not write to the repository's folder"},
 		&ucli.BoolFlag{Name: "json", Usage: "print JSON"},
 		&ucli.StringFlag{Name: "format", Usage: "print rows as `F`: table, csv, md or json"},
 		&ucli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "answer all questions with yes"},

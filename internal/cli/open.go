@@ -117,7 +117,7 @@ func inUse(dir string, err error) error {
 	if who == "" {
 		return err
 	}
-	return fault.New(fault.LedgerLocked, "Try again when that command is finished, or end it. Blocks that it has confirmed stay.", "the ledger is in use by %s", who)
+	return fault.New(fault.LedgerLocked, "Try again when that command is finished, or end it. Blocks that it has confirmed are not lost.", "the ledger is in use by %s", who)
 }
 
 // userOf returns the command that has the ledger in a folder open, or "" if it is not known.

@@ -54,7 +54,7 @@ func (a *app) nextPushChange() {
 // nextPush says how a call that waits here reaches its producer.
 func (a *app) nextPush() {
 	if a.sends() {
-		a.Say("  It is sent to the producer by itself, which can still refuse it. To see its block: aergo log")
+		a.Say("  The call is sent to the producer automatically, and the producer can still refuse it. To see its block: aergo log")
 		return
 	}
 	a.Next("%s", cmp.Or(a.sendBy(), "aergo push"))
@@ -97,7 +97,7 @@ func (a *app) ahead(r *repo.Repository, rev string) *repo.Repository {
 		if err != nil {
 			return r // the query finds the same error
 		}
-		a.Note("The result includes %s that no block has yet. %s", human.Plural(len(waiting), "call"), cmp.Or(how, "To send them to the producer: "+a.sendBy()))
+		a.Note("The result includes %s not yet in a block. %s", human.Plural(len(waiting), "call"), cmp.Or(how, "To send them to the producer: "+a.sendBy()))
 	}
 	a.toldAhead = true
 	return r.Ahead()
@@ -113,7 +113,7 @@ func (a *app) onTheWay(r *repo.Repository, waiting []repo.Answer) (string, error
 			return "", err
 		}
 	}
-	return "The server keeps them for the producer.", nil
+	return "The server holds them until the producer runs them.", nil
 }
 
 // aheadText describes the calls on the current branch that wait for the producer, or returns "".
@@ -132,9 +132,9 @@ func (a *app) aheadText(r *repo.Repository) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text := human.Plural(len(waiting), "call") + " that no block has yet: " + a.sendBy()
+	text := human.Plural(len(waiting), "call") + " not yet in a block: " + a.sendBy()
 	if how != "" {
-		text = human.Plural(len(waiting), "call") + " that no block has yet. " + how
+		text = human.Plural(len(waiting), "call") + " not yet in a block. " + how
 	}
 	if fail > 0 {
 		text += fmt.Sprintf(" (%d would fail now: aergo push --dry-run)", fail)
@@ -166,7 +166,7 @@ func (a *app) undoWaiting(r *repo.Repository, branch string, n int) (done bool, 
 		if err := a.dropRequest(r, w.Summary.Transaction); err != nil {
 			return false, err
 		}
-		a.Done("Call %s is deleted from this copy: %s", w.Summary.Transaction.Short(), human.Clean(w.Summary.Text))
+		a.Done("Call %s is deleted from this replica: %s", w.Summary.Transaction.Short(), human.Clean(w.Summary.Text))
 	}
 	return true, nil
 }

@@ -58,7 +58,7 @@ func (a *app) fromOrigin(from repo.From, key crypto.Signer, do func(repo.From) e
 // pullOrigin rebases a private branch onto the newest block of its origin.
 func (a *app) pullOrigin(c *ucli.Context) error {
 	if a.forwarded != nil {
-		return fault.New(fault.LedgerLocked, "End aergo serve, and run this command again.", "a private branch cannot be created again while aergo serve has it open")
+		return fault.New(fault.LedgerLocked, "Stop aergo serve, and run this command again.", "a private branch cannot be created again while aergo serve has it open")
 	}
 	key, err := a.key()
 	if err != nil {
@@ -91,7 +91,7 @@ func (a *app) pullOrigin(c *ucli.Context) error {
 		a.status = 1
 	}
 	a.Done("The private branch begins at block %s (number %d) of its origin now.  id %s", did.Block.Short(), did.Number, jsonview.ID(a.repo.Ledger().ID()))
-	a.Say("  The old one is in .aergo/before until the next aergo pull.")
+	a.Say("  The previous private branch is in .aergo/before until the next aergo pull.")
 	return nil
 }
 
@@ -105,10 +105,10 @@ func (a *app) sayTaken(t repo.Copied, name string, known bool) {
 	a.Done("Private branch %s of ledger %s, from block %s (number %d).  id %s", name, t.Ledger.Short(), t.Block.Short(), t.Number, jsonview.ID(a.repo.Ledger().ID()))
 	a.Say("  verified: %s, %s, %s", human.Plural(v.Blocks, "block"), human.Plural(v.Signatures, "signature"), executed)
 	if !t.Public {
-		a.Say("  The origin is private. You can read it because your key has a role there; think before you pass it on.")
+		a.Say("  The origin is private. You can read it because your key has a role there; anybody who gets this private branch can read the origin's data.")
 	}
 	if a.notExecuted(v); !t.Executed && v.Incomplete() == nil {
-		a.Say("  The origin is long, so only its states and signatures were verified. To execute all transactions again: aergo verify --full")
+		a.Say("  The origin's history is long, so only its states and signatures were verified. To execute all transactions again: aergo verify --full")
 	}
 	if !known {
 		a.Say("  Ask somebody you trust for the id of the origin's ledger. It must be %s", jsonview.ID(t.Ledger))

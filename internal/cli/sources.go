@@ -27,10 +27,10 @@ func fetchFlags() []ucli.Flag {
 	return []ucli.Flag{
 		&ucli.StringSliceFlag{Name: "branch", Aliases: []string{"b"}, Usage: "only branch `B`, or all under eu/*"},
 		&ucli.StringFlag{Name: "verify", Usage: "how to verify: headers, `state` or full"},
-		&ucli.IntFlag{Name: "depth", Usage: "only the transactions of the newest `N` blocks"},
-		&ucli.BoolFlag{Name: "state-only", Usage: "only the rows as they are now, without the transactions before"},
-		&ucli.StringFlag{Name: "contract", Usage: "only the rows of contract `NAME` as they are now"},
-		&ucli.BoolFlag{Name: "no-files", Usage: "leave out the bytes of files, now and later; aergo get then gets single files"},
+		&ucli.IntFlag{Name: "depth", Usage: "get only the transactions of the newest `N` blocks"},
+		&ucli.BoolFlag{Name: "state-only", Usage: "get only the current rows, without the transactions that led to them"},
+		&ucli.StringFlag{Name: "contract", Usage: "get only the current rows of contract `NAME`"},
+		&ucli.BoolFlag{Name: "no-files", Usage: "leave out the contents of files, now and later; aergo get then fetches files on demand"},
 	}
 }
 
@@ -44,7 +44,7 @@ func fetchOptions(c *ucli.Context, execute int) (o repo.FetchOptions, err error)
 	case "headers":
 		o.Headers = true
 	default:
-		return o, fault.New(fault.InvalidFlagValue, "--verify full", "--verify is headers, state or full, not %q", how)
+		return o, fault.New(fault.InvalidFlagValue, "--verify full", "--verify must be headers, state or full, not %q", how)
 	}
 	o.Branches, o.Contract, o.Unshallow, o.Depth = c.StringSlice("branch"), c.String("contract"), c.Bool("unshallow"), c.Int("depth")
 	if o.Depth < 0 || o.Depth == 0 && c.IsSet("depth") {
@@ -115,6 +115,6 @@ func (a *app) stranger(key crypto.Signer, role dd.Role, err error) error {
 	if key == nil {
 		return fault.New(fault.PermissionDenied, "To read a private ledger you need a key: aergo key new default. Then run this command again.", "%w", err)
 	}
-	return fault.New(fault.PermissionDenied, "If the ledger exists, send this command to its owner, who can let you in:\naergo grant "+string(role)+" --to "+string(keys.Account(key))+" --branch main\n"+
+	return fault.New(fault.PermissionDenied, "If the ledger exists, send this command to its owner, who can grant you access:\naergo grant "+string(role)+" --to "+string(keys.Account(key))+" --branch main\n"+
 		"To list you under a name, the owner also runs: aergo identity add NAME "+human.ShellWord(strings.TrimSpace(keys.PublicLine(key, ""))), "%w", err)
 }

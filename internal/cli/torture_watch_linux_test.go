@@ -166,7 +166,7 @@ type serverOutput struct {
 func (o *serverOutput) String() string { return string(o.text) }
 
 func (o *serverOutput) Write(p []byte) (int, error) {
-	const sign = "To end: Ctrl-C"
+	const sign = "To stop: Ctrl-C"
 	was := bytes.Contains(o.text, []byte(sign))
 	if o.text = append(o.text, p...); !was && bytes.Contains(o.text, []byte(sign)) {
 		close(o.ready)

@@ -23,22 +23,22 @@ import (
 func Verdict(failed error, full bool) string {
 	switch {
 	case failed == nil && full:
-		return "Every signature, right and state is valid. The transactions were executed again.\n"
+		return "All signatures, rights and states are valid. The transactions were executed again.\n"
 	case failed == nil:
-		return "Every signature, right and state is valid.\n"
+		return "All signatures, rights and states are valid.\n"
 	case fault.Is(failed, audit.IncompleteCode):
-		return "THE VERIFICATION IS NOT COMPLETE. Nothing false was found, but some blocks could not be checked in full: see NOT PROVEN.\n"
+		return "THE VERIFICATION IS NOT COMPLETE. No error was found, but some blocks could not be checked in full: see NOT PROVEN.\n"
 	}
 	what := "THE LEDGER IS NOT VALID."
 	switch {
 	case fault.ExitStatus(failed) != 6:
-		what = "THE VERIFICATION COULD NOT BE COMPLETED, because of trouble on this machine."
+		what = "THE VERIFICATION COULD NOT BE COMPLETED, because of an I/O error on this machine."
 	case fault.Is(failed, fault.NewerFormat):
 		what = "THE LEDGER WAS NOT VERIFIED, because this program is too old for it."
 	case fault.Is(failed, fault.EarlierFormat):
 		what = "THE LEDGER WAS NOT VERIFIED, because it is in an earlier format."
 	case fault.IsLocalFailure(failed):
-		what = "THIS COPY OF THE LEDGER IS DAMAGED."
+		what = "THIS REPLICA OF THE LEDGER IS DAMAGED."
 	}
 	code := ""
 	if f := fault.Shown(failed); f != nil {
@@ -88,7 +88,7 @@ func Text(r *ledger.Ledger, v Verification) (string, error) {
 		failed = nil
 	}
 	if failed != nil {
-		t.say("This report is about what was verified before the error.\n")
+		t.say("This report covers only what was verified before the error.\n")
 	}
 	content := human.Plural(found.Blocks, "block") + ", " + human.Plural(signed, "transaction")
 	if again := found.Transactions - signed; again > 0 {
@@ -116,7 +116,7 @@ func Text(r *ledger.Ledger, v Verification) (string, error) {
 	t.edits(done.Edits, failed != nil || found.Shallow > 0)
 	t.say("\nNOT PROVEN")
 	if failed != nil {
-		t.say("  - What is not named as verified above, and whether there are more errors: a verification ends at the first.")
+		t.say("  - Anything that is not listed as verified above. There may be more errors, because verification stops at the first one.")
 	}
 	for _, line := range notProven(found, v.Full, v.Known) {
 		t.say("  - %s", line)
@@ -167,7 +167,7 @@ func (t *reportWriter) heads(branches []ledger.Branch, failed bool, verified map
 	}
 	t.list("HEADS", "none", rows)
 	if local {
-		t.say("  * only this copy has the branch; the directory does not know it")
+		t.say("  * the branch is not registered in the directory, and exists only in this replica")
 	}
 }
 
@@ -247,12 +247,12 @@ func verifiedUpTo(r *ledger.Ledger, head objectstore.Hash, verified map[objectst
 // notProven lists what the report does not prove, although a reader might think so.
 func notProven(found audit.Report, full, known bool) []string {
 	lines := []string{
-		"That the ledger is complete. An older copy is valid, too: compare the heads above with the heads in other copies.",
+		"That the ledger is complete. An outdated replica is valid, too: compare the heads above with the heads in other replicas.",
 		"When a block was made. Its producer chooses the time; it is never before that of an earlier block.",
 		"Which person used a key, and that the rows are true outside of the ledger.",
 	}
 	if !known {
-		lines = append(lines, "That this is the right ledger. Its id was read from this copy: compare it with the id that somebody you trust gave you.")
+		lines = append(lines, "That this is the right ledger. Its id was read from this replica: compare it with the id that somebody you trust gave you.")
 	}
 	if !full {
 		lines = append(lines, "The results of the transactions. They were not executed again: aergo verify --full does that.")
@@ -279,7 +279,7 @@ func Skipped(report audit.Report) (lines []string) {
 	for _, n := range []struct {
 		n    int
 		what string
-	}{{report.Shallow, "blocks of which only the headers are here; their signatures and rights are valid. To get the rest: aergo fetch --unshallow"}, {report.Unjudged, "merges whose choice of calls was not checked, because their sources are not here; their signatures are valid, and their results may be false"}, {report.Erased, "transactions whose arguments were erased"}, {report.Unexecuted, "blocks executed again only in part, because arguments or rows were erased; the results of the other calls may be false"}, {report.WithoutEVM, "blocks not executed again, because this machine lacks the EVM module of their Solidity contracts; their signatures are valid, and their results may be false. See: aergo explain AG0446"}, {report.WithoutGas, "blocks whose rows and results are right, but whose gas was not recomputed, because this program was built with another SQLite. See: aergo explain AG0940"}, {report.OtherEngine, "blocks not executed again, because this program does not have their engine; their signatures are valid, and their results may be false"}} {
+	}{{report.Shallow, "blocks of which this replica has only the headers; their signatures and rights are valid. To get the rest: aergo fetch --unshallow"}, {report.Unjudged, "merges whose choice of calls was not checked, because this replica lacks their source blocks; their signatures are valid, and their results may be wrong"}, {report.Erased, "transactions whose arguments were erased"}, {report.Unexecuted, "blocks executed again only in part, because arguments or rows were erased; the results of the other calls may be wrong"}, {report.WithoutEVM, "blocks not executed again, because this machine lacks the EVM module of their Solidity contracts; their signatures are valid, and their results may be wrong. See: aergo explain AG0446"}, {report.WithoutGas, "blocks whose rows and results are right, but whose gas was not recomputed, because this program was built with another SQLite. See: aergo explain AG0940"}, {report.OtherEngine, "blocks not executed again, because this program does not have their engine; their signatures are valid, and their results may be wrong"}} {
 		if n.n > 0 {
 			lines = append(lines, fmt.Sprintf("%d %s", n.n, n.what))
 		}

@@ -177,10 +177,10 @@ func (t *csvTable) unused(head []string) (names []string, err error) {
 		words := strings.FieldsFunc(plain, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) })
 		if meant := cmp.Or(suggest.Closest(plain, defaults), slicesx.Find(defaults, func(arg string) bool { return slices.Contains(words, arg) })); meant != "" {
 			return nil, fault.New(fault.InvalidArgument, "To use the column, add --map "+human.ShellWord(meant+"="+name)+". Otherwise delete the column, or add "+meant+"=VALUE.",
-				"no argument is named like the column %q, and the argument %s would get its default in every call", name, meant)
+				"the column %q matches no argument, and the argument %s would get its default in every call", name, meant)
 		}
 		if at, ok := t.columns[plain]; ok && !t.mapped[plain] {
-			return nil, fault.New(fault.InvalidArgument, "Choose one of them: add --map "+human.ShellWord(plain+"="+head[at]), "the columns %q and %q both fit the argument %s", head[at], name, plain)
+			return nil, fault.New(fault.InvalidArgument, "Choose one of them: add --map "+human.ShellWord(plain+"="+head[at]), "the columns %q and %q both match the argument %s", head[at], name, plain)
 		}
 		names = append(names, name)
 	}

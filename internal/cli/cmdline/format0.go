@@ -41,7 +41,7 @@ var earlierForms = []earlierForm{
 	{commands: "approve", flags: "output o", now: "request *"},
 	{commands: "call,deploy", flags: "output o", why: "only a request is written to a file", next: "aergo request call CONTRACT.ACTION NAME=VALUE -o FILE · aergo request deploy FILE.sql -o FILE"},
 
-	{commands: "dd sign", flags: "detached signature", why: "a key that only SSH can reach signs through ssh-agent", next: "aergo request sign ID --key agent:COMMENT"},
+	{commands: "dd sign", flags: "detached signature", why: "to sign with a key that only SSH can access, use ssh-agent", next: "aergo request sign ID --key agent:COMMENT"},
 	{commands: "dd propose", now: "request"},
 	{commands: "dd pending ARGUMENT", now: "request show"},
 	{commands: "dd pending", now: "request"},
@@ -61,7 +61,7 @@ var earlierForms = []earlierForm{
 	{commands: "dev", why: "test watches the files, and deploy takes a scratch branch", next: "aergo test --watch · aergo branch NEW --scratch · aergo deploy FILE.sql --branch NEW"},
 	{commands: "merge-rule", why: "a MERGE RULE is part of the source of its contract", next: "aergo contract show CONTRACT · aergo deploy FILE.sql"},
 	{commands: "diff", flags: "conflicts", why: "a dry run of the merge lists the conflicts", next: "aergo merge SRC --consistent --dry-run"},
-	{commands: "resolve", flags: "reset", why: "--undo reopens single conflicts, and a new merge all of them", next: "aergo resolve --undo PATH · aergo merge --abort"},
+	{commands: "resolve", flags: "reset", why: "--undo reopens single conflicts, and a new merge reopens all of them", next: "aergo resolve --undo PATH · aergo merge --abort"},
 	{commands: "key export", why: "a key is an OpenSSH file, which you can copy", next: "aergo key show NAME"},
 	{commands: "key unlock", why: "ssh-add loads the file of a key into ssh-agent", next: "aergo key show NAME · ssh-add FILE"},
 	{commands: "help", flags: "man", why: "help has the same text", next: "aergo help -a"},

@@ -11,12 +11,14 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/human"
 )
 
-// everyday are the ten commands that `aergo help` shows.
-var everyday = [...]string{"init", "deploy", "call", "query", "status", "log", "branch", "switch", "merge", "verify"}
+// everyday are the commands that `aergo help` shows.
+var everyday = [...]string{
+	"init", "clone", "import", "deploy", "call", "query", "sql", "status", "log", "branch", "switch", "merge", "pull", "push", "serve", "verify",
+}
 
 // Families is the order of `aergo help -a`.
 var Families = [...]struct{ Name, Title string }{
-	{"start", "Start"}, {"work", "Work"}, {"files", "Files"}, {"history", "History"}, {"trust", "Trust"}, {"care", "Care"},
+	{"start", "Start"}, {"work", "Work"}, {"files", "Files"}, {"history", "History"}, {"trust", "Trust"}, {"care", "Maintenance"},
 }
 
 type CommandJSON struct {
@@ -54,18 +56,18 @@ func PrintCommand(p *render.Printer, verbs []*ucli.Command, path []string) (Comm
 
 // PrintOverview lists the everyday commands.
 func PrintOverview(p *render.Printer, verbs []*ucli.Command) {
-	p.Say("A ledger that works like Git: signed blocks, branches, merges, SQL contracts.\n")
-	p.Say("  aergo COMMAND [ARGUMENTS]     flags may stand anywhere\n")
+	p.Say("A ledger that works like Git: signed blocks, branches, merges, SQL contracts.")
+	p.Say("  aergo COMMAND [ARGUMENTS]     flags may appear anywhere\n")
 	var lines [][]string
 	for _, name := range everyday {
 		c := FindCommand(verbs, name)
 		lines = append(lines, []string{"  " + name, c.Usage})
 	}
 	p.Columns(lines)
-	p.Say("\n  aergo demo             plays the first five minutes in a temporary folder")
-	p.Say("  aergo help -a          every command")
-	p.Say("  aergo help COMMAND     its forms and flags")
-	p.Say("  aergo explain CODE     an error")
+	p.Say("\n  aergo demo             run a short demonstration in a temporary folder")
+	p.Say("  aergo help -a          list all commands")
+	p.Say("  aergo help COMMAND     show the usage and flags of a command")
+	p.Say("  aergo explain CODE     explain an error code")
 }
 
 // PrintAllCommands lists all commands by family, and the global flags.

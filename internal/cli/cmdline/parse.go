@@ -315,7 +315,7 @@ func UnknownCommand(verbs []*ucli.Command, where, given string) error {
 		case ".csv", ".tsv", ".db", ".sqlite", ".sqlite3":
 			return fault.New(fault.UnknownCommand, "aergo import "+human.ShellWord(given), "a file is not a command; to load its rows, use import")
 		case ".sql":
-			return fault.New(fault.UnknownCommand, "aergo deploy "+human.ShellWord(given), "a file is not a command; to put a contract in force, use deploy")
+			return fault.New(fault.UnknownCommand, "aergo deploy "+human.ShellWord(given), "a file is not a command; if it is a contract, use deploy")
 		}
 		if qualifiedName.MatchString(given) {
 			return fault.New(fault.UnknownCommand, "aergo call "+given+" NAME=VALUE", "an action is not a command; to run it, use call")

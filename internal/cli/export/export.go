@@ -72,7 +72,7 @@ func exportSQLite(path string, list []*sqlcontract.Contract, read RowReader) (er
 	for _, c := range list {
 		for _, o := range c.Schema {
 			if other, ok := of[o.Name]; ok {
-				return fault.New(fault.InvalidArgument, "aergo export FILE.sqlite --contract "+c.Name+" · aergo export DIR", "contracts %s and %s both have a %s named %s, and a database can have a name only once", other, c.Name, o.Type, o.Name)
+				return fault.New(fault.InvalidArgument, "aergo export FILE.sqlite --contract "+c.Name+" · aergo export DIR", "contracts %s and %s both have a %s named %s, but names in one SQLite database must be unique", other, c.Name, o.Type, o.Name)
 			}
 			of[o.Name] = c.Name
 		}

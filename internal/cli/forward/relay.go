@@ -84,7 +84,7 @@ func (f RelayedLedger) Files(ctx context.Context, list []sync.Parts, fn func(obj
 func (f RelayedLedger) ask(ctx context.Context, args ...string) (answer io.Reader, done func(), err error) {
 	c, err := Dial(f.Dir)
 	if c == nil {
-		return nil, nil, cmp.Or(err, error(fault.New(fault.DaemonEnded, "Run the command again.", "aergo serve in %s has just ended", f.Dir)))
+		return nil, nil, cmp.Or(err, error(fault.New(fault.DaemonEnded, "Run the command again.", "aergo serve in %s has just stopped", f.Dir)))
 	}
 	from, to := io.Pipe()
 	stop := context.AfterFunc(ctx, func() { _ = from.CloseWithError(ctx.Err()) })

@@ -107,7 +107,7 @@ func (s *remoteSigner) Public() crypto.PublicKey { return s.public }
 
 // Sign implements crypto.Signer. The client signs only if it knows the purpose.
 func (s *remoteSigner) Sign(io.Reader, []byte, crypto.SignerOpts) ([]byte, error) {
-	return nil, errors.New("a key of a command signs only for a purpose")
+	return nil, errors.New("the key of a forwarded command cannot sign without a stated purpose")
 }
 
 func (s *remoteSigner) SignFor(p sign.Purpose, ledger, hash [32]byte) ([]byte, error) {

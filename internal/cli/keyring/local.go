@@ -128,7 +128,7 @@ func (f *Local) Open(k string) (crypto.Signer, error) {
 // missingKeyAdvice says what to do if the file of the private key k does not exist.
 func (f *Local) missingKeyAdvice(k, path string) string {
 	if _, err := ReadPublic(path); err == nil {
-		return "Only its public half is there. Restore the file from a backup. If ssh-agent has the key, aergo key list shows its name: --key agent:COMMENT"
+		return "Only the public key exists. Restore the file from a backup. If ssh-agent has the key, aergo key list shows its name: --key agent:COMMENT"
 	}
 	names := slicesx.Map(f.List(), func(p Key) string { return p.Name })
 	hint := "aergo key list · aergo key new " + filepath.Base(k)
@@ -261,7 +261,7 @@ func (f *Local) PublicLine(given string) (string, error) {
 				return k.Line, nil
 			}
 		}
-		return "", fault.New(fault.NoSuchKey, "Its owner prints the public key with aergo key show NAME --public. Then: aergo identity add NAME 'ssh-ed25519 AAAA…'",
+		return "", fault.New(fault.NoSuchKey, "Ask the account's owner for the public key, which is printed by aergo key show NAME --public. Then: aergo identity add NAME 'ssh-ed25519 AAAA…'",
 			"the directory needs the public key of account %s, which is not in your key folder", given)
 	}
 	if strings.HasPrefix(given, AgentPrefix) {

@@ -26,7 +26,7 @@ func dotCommands() []dotCommand {
 		{"at", "[REV|now]", "read at a block, tag or time; .at now returns to the head", 1, (*Shell).dotAt},
 		{"branch", "[B]", "list the branches, or go to branch B", 1, (*Shell).dotBranch},
 		{"format", "[F]", "print rows as F: table, csv, md or json", 1, (*Shell).dotFormat},
-		{"quit", "", "end the shell", 0, func(s *Shell, _ []string) error { s.quit = true; return nil }},
+		{"quit", "", "leave the shell", 0, func(s *Shell, _ []string) error { s.quit = true; return nil }},
 	}
 }
 

@@ -164,7 +164,7 @@ func (e *editor) read(more bool) (string, error) {
 			}
 			// Without editing, the terminal has dropped the line itself and keeps reading.
 			e.s.Note("\n" +
-				"^C: the line is cancelled. To end the shell: .quit or Ctrl-D")
+				"^C: the line is cancelled. To leave the shell: .quit or Ctrl-D")
 			_, _ = io.WriteString(e.s.Err, prompt)
 		case got := <-answers:
 			switch {
