@@ -28,7 +28,7 @@ func (a *app) branchCommand() *ucli.Command {
 			&ucli.StringFlag{Name: "move", Aliases: []string{"m"}, Usage: "rename branch `OLD` to NAME; with one name, rename the current branch to it"},
 			&ucli.StringFlag{Name: "delete", Aliases: []string{"d"}, Usage: "delete branch `B`"},
 			&ucli.StringFlag{Name: "force-delete", Aliases: []string{"D"}, Usage: "delete branch `B` even if its blocks are on no other branch"},
-			&ucli.BoolFlag{Name: "unregistered", Usage: "with -d or -D: delete it in this replica only, and keep it registered"},
+			&ucli.BoolFlag{Name: "local", Usage: "with -d or -D: delete it in this replica only, and keep it registered"},
 			allFlag(),
 			&ucli.StringFlag{Name: "register", Usage: "register branch `B` in the directory, so that everybody sees it under this name"},
 		},
@@ -81,7 +81,7 @@ func checkBranchFlags(c *ucli.Context, edits bool) error {
 		return fault.New(fault.InvalidArgument, "Run one command for each.", "give only one of -d, -m and --register")
 	case c.IsSet("register") && c.NArg() > 0:
 		return fault.New(fault.InvalidArgument, "aergo branch --register NAME", "unexpected argument %q", c.Args().First())
-	case c.Bool("unregistered") && !deletes:
+	case c.Bool("local") && !deletes:
 		return fault.New(fault.InvalidArgument, "aergo branch -d NAME --local", "--local works only with -d or -D")
 	case c.Bool("scratch") && (edits || lists):
 		return fault.New(fault.InvalidArgument, "aergo branch NAME --scratch", "--scratch works only while a new branch is made")
@@ -167,7 +167,7 @@ func (a *app) deleteBranches(c *ucli.Context, r *repo.Repository) error {
 	}
 	waiting := false
 	for _, name := range append([]string{c.String("delete") + c.String("force-delete")}, c.Args().Slice()...) {
-		waits, err := a.deleteBranch(r, name, force, c.Bool("unregistered"))
+		waits, err := a.deleteBranch(r, name, force, c.Bool("local"))
 		if err != nil {
 			return a.branchError(r, name, err)
 		}

@@ -374,7 +374,7 @@ func storeText(at *repo.BucketStatus, problems []health.Problem) string {
 	case fault.Is(at.Refused, fault.StoreDamaged), fault.Is(at.Refused, fault.StoreLostWrites), fault.Is(at.Refused, fault.NewerFormat):
 		return address + ": " + human.Clean(at.Refused.Error())
 	case len(problems) > 0 && at.Waiting == 0:
-		return address + ": " + problems[0].Task + " is failing"
+		return address + ": " + problems[0].Task + " fails"
 	case at.Refused != nil:
 		return address + ", which another machine writes; this replica follows. To write here: aergo store take"
 	case at.Waiting > 0:

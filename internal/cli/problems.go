@@ -67,7 +67,7 @@ func (a *app) warnOfStore() {
 	list := health.Of(a.repo.Ledger().Store().Failed())
 	for i, p := range list {
 		if list[i].What = human.WithoutPasswords(p.What); !a.JSON {
-			fmt.Fprintf(a.Err, "! %s is failing: %s\n", p.Task, causeText(list[i]))
+			fmt.Fprintf(a.Err, "! %s fails: %s\n", p.Task, causeText(list[i]))
 		}
 	}
 	if a.JSON && len(list) > 0 {
