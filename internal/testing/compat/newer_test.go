@@ -32,7 +32,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-var blames = regexp.MustCompile(`(?i)not valid|invalid|damaged|forged|failed|not signed|another copy|store mend`)
+var blames = regexp.MustCompile(`(?i)not valid|invalid|damaged|forged|failed|not signed|another (?:copy|replica)|store mend`)
 
 func asksForUpgrade(out string) bool {
 	return strings.Contains(out, "made by a newer version") && strings.Contains(out, "Upgrade") && !blames.MatchString(out)
