@@ -47,10 +47,14 @@ func TestReference(t *testing.T) {
 	if ran < 4 {
 		t.Errorf("the page has %d examples only", ran)
 	}
-	_, limits, _ := strings.Cut(page, "| limit |")
+	if b, err = os.ReadFile("../../../docs/reference/limits.md"); err != nil {
+		t.Fatal(err)
+	}
+	_, limits, _ := strings.Cut(strings.ReplaceAll(string(b), ",", ""), "| A file of contract tests |")
+	limits, _, _ = strings.Cut(limits, "\n\n")
 	for _, n := range []int{maxFile >> 20, maxTests, maxPersonas, maxRows} {
 		if !strings.Contains(limits, fmt.Sprint(n)) {
-			t.Errorf("the limit %d is not on the page", n)
+			t.Errorf("the limit %d is not in limits.md", n)
 		}
 	}
 }
