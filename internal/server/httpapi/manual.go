@@ -5,15 +5,15 @@ const about = `This API reads and writes a ledger as JSON over HTTP. In each URL
 
 A revision names a block: a branch, a tag, a prefix of a block id, main~3, #12 or @2026-11-01. In a URL path, write # as %23 and / as %2F.
 
-An INTEGER is a 64-bit JSON number. JavaScript is exact only up to 2^53, so select larger values with CAST(x AS TEXT). A BLOB is a hexadecimal string that begins with 0x, NULL is null, and times are RFC 3339 in UTC. New fields may be added, but existing fields are never renamed or removed.
+In JSON, an SQL INTEGER is a 64-bit number. JavaScript is exact only up to 2^53, so select larger values with CAST(x AS TEXT). A BLOB is a hexadecimal string that begins with 0x, NULL is null, and times are RFC 3339 in UTC. Fields may be added, but never renamed or removed.
 
-The log is paginated: if a response has the field next, pass its value as page to get more. Queries and diffs are not paginated. The server streams their rows, one per line, so a client can process them incrementally. If an error occurs during streaming, the server aborts the connection.
+GET /log is paginated: if a response has the field next, pass its value as page to get more. Queries and diffs are not paginated. The server streams their rows, one per line. If an error occurs during streaming, the server aborts the connection.
 
 A request body may hold 1 MB of JSON or 2 MB of signed requests. Members of the ledger who authenticate with a token or key may send 32 MB of signed requests. The server runs at most 16 operations per client address at a time, across all protocols, and queues the rest. Signed requests and calls bypass this queue.
 
-Reading a public ledger requires no authentication. Otherwise use a token, as in curl -u NAME:SECRET; the Python and JavaScript clients use a key. Anything that you may not read is reported as not found.
+Reading a public ledger requires no authentication. For a private ledger, use a token, as in curl -u NAME:SECRET; the Python and JavaScript clients use a key. Anything that you may not read is reported as not found.
 
-Every GET response has an ETag, except lists larger than 256 KiB. Send it as If-None-Match to get status 304 if nothing has changed. A resource addressed by a full 64-digit block id is immutable, and may be cached for a day.
+Every GET response has an ETag, except lists larger than 256 KiB. Send it as If-None-Match to get status 304 if nothing changed. A resource addressed by a full 64-digit block id is immutable, and may be cached for a day.
 
 An error response contains a code, a message and a suggested next step. After status 429 or 503 with a Retry-After header, wait that many seconds and retry.`
 
@@ -21,7 +21,7 @@ An error response contains a code, a message and a suggested next step. After st
 var groups = []struct{ name, text string }{
 	{"Read", "These operations read the ledger at its head or at any earlier block."},
 	{"Follow", "This operation streams changes as they happen."},
-	{"Write", "These operations call actions and merge branches. Every write is signed, either by the client or with the key that the server keeps for a token."},
+	{"Write", "These operations call actions and merge branches. Every write is signed, either by the client or by the server on behalf of a token (a name and secret)."},
 	{"Prove", "A proof is a file that anyone can verify offline, given only the ledger id."},
 }
 
@@ -33,39 +33,39 @@ var manual = map[string]entry{
 	"status":   {"Read", `curl URL/status`, ""},
 	"branches": {"Read", `curl URL/branches`, ""},
 	"branch":   {"Read", `curl URL/branches/main`, "With If-None-Match, this is the cheapest way to poll for new blocks."},
-	"log":      {"Read", `curl 'URL/log?limit=2'`, "The list follows the first-parent history, so each merge appears as one block."},
-	"block":    {"Read", `curl URL/blocks/main`, "If you give the full 64-digit block id, refs is empty."},
+	"log":      {"Read", `curl 'URL/log?limit=2'`, "The list follows first parents, so a merge appears as one block."},
+	"block":    {"Read", `curl URL/blocks/main`, "If you give the full 64-digit block id, the field refs (branch and tag names) is empty."},
 	"transaction": {"Read", `curl URL/transactions/TRANSACTION`,
-		"After a merge, several blocks can contain the transaction; block is then the one that applies on main."},
+		"After a merge, several blocks can contain the transaction; the field block then names the one that takes effect on main."},
 	"diff":      {"Read", `curl 'URL/diff?from=EARLIER&table=TABLE'`, ""},
 	"contracts": {"Read", `curl URL/contracts`, ""},
 	"contract":  {"Read", `curl URL/contracts/CONTRACT`, ""},
 	"query": {"Read", `curl URL/query -d '{"sql": "SELECT * FROM TABLE WHERE COLUMN = ?1", "params": [VALUE]}'`,
-		"A query can also use the history functions log(), txs(), events(), history(), blame() and diff(). To paginate, use LIMIT and OFFSET, and pass the block of the first response as at, so that all pages read the same state."},
+		"A query can also use the history functions log(), txs(), events(), history(), blame() and diff(). To paginate, use LIMIT and OFFSET, and set the field at to the first response's block, so that all pages read the same state."},
 	"query-table": {"Read", `curl -G URL/query --data-urlencode 'sql=SELECT * FROM TABLE' -d format=csv`,
-		"Use this to load a table into a spreadsheet, DuckDB or pandas. In CSV, an empty field is NULL and \"\" is the empty string. With a single column, NULL is an empty line, so pandas needs skip_blank_lines=False. Text that a spreadsheet would run as a formula gets a leading apostrophe, unless you add raw=1."},
+		"In CSV, an empty field is NULL and \"\" is the empty string. With a single column, NULL is an empty line, so pandas needs skip_blank_lines=False. Text that a spreadsheet would run as a formula gets a leading apostrophe, unless you add raw=1."},
 	"events": {"Follow", `curl -N 'URL/events?since=0'`,
 		"The response is a stream of server-sent events, one message per block, with the block id as message id. To process each event exactly once across restarts, store that id together with your results. After an undo or a rebase, a single message moves to the new head. A host with many ledgers does not offer streams."},
 	"submit": {"Write", `curl --data-binary @requests.txt URL/transactions`,
 		"Each line of the body is a signed request, as written by aergo request -o requests.txt call CONTRACT.ACTION. The results are in the same order as the lines. If a response is lost, resend the request: it is applied only once, and you get the original receipt with repeated=true."},
 	"prepare": {"Write", `curl URL/prepare -d '{"contract": "CONTRACT", "action": "ACTION", "args": ARGUMENTS, "key": "PUBLIC"}'`,
-		"Use this if your program can sign with ed25519 but cannot encode a transaction. Review the text field of the response, sign its message field, and send the response with the signature to /prepared."},
+		"Use this operation if your program can sign with ed25519 but cannot encode a transaction. Review the text field of the response, sign its message field, and send the response with the signature to /prepared."},
 	"prepare-merge": {"Write", `curl URL/prepare/merge -d '{"source": "SOURCE", "key": "PUBLIC"}'`,
-		"Sign and submit the response as for /prepare. If the signer may merge into the target branch, the server merges once the required approvals exist. Otherwise the request is queued for the branch's producer."},
+		"Sign and submit the response as for /prepare. If the signer may merge into the target branch, the server merges once the required approvals exist. Otherwise the request waits for the account that signs that branch's blocks."},
 	"prepare-approval": {"Write", `curl URL/prepare/approval -d '{"source": "SOURCE", "key": "PUBLIC"}'`,
 		"An approval covers one block, so a new call on the source branch requires a new approval."},
 	"submit-prepared": {"Write", `curl URL/prepared -d @signed.json`, ""},
 	"call": {"Write", `curl URL/calls -u "$TOKEN" -d '{"contract": "CONTRACT", "action": "ACTION", "args": ARGUMENTS}'`,
-		"Use this from tools that cannot sign. TOKEN is NAME:SECRET. The server signs with a key dedicated to the token, and the ledger records the token's name."},
+		"This operation is for tools that cannot sign. TOKEN is NAME:SECRET. The server signs with a key dedicated to the token, and the ledger records the token's name."},
 	"receive": {"Write", `curl URL/in/shop.receive -u "$TOKEN" -d '{"order": 1017}'`,
-		"Use this to receive webhooks from other services, with a URL of the form https://NAME:SECRET@…. The action reads the JSON with json_extract. The sender should retry after any status other than 2xx."},
+		"Other services can send webhooks here, with a URL of the form https://NAME:SECRET@…. The action reads the JSON with json_extract. The sender should retry after any status other than 2xx."},
 	"preview": {"Write", `curl -X POST URL/previews/pr-41 -u "$TOKEN"`,
 		"The example creates the branch preview/pr-41 with the current rows of main. Repeating the request resets the branch. Only the token created by aergo db preview may use this operation. The branch is deleted after 7 days."},
 	"preview-deploy": {"Write", `curl --data-binary @shop.sql URL/previews/pr-41/shop -u "$TOKEN"`,
 		"The server signs the deploy with its own key, which must belong to the contract's owner. The deploy affects only the preview branch."},
 	"preview-end": {"Write", `curl -X DELETE URL/previews/pr-41 -u "$TOKEN"`, ""},
 	"prove-row": {"Prove", `curl -o row.proof 'URL/proofs/rows/TABLE?key=KEY'`,
-		"Creating a proof publishes the head of the branch, as a clone does."},
+		"Like a clone, a proof makes the branch's head known to others, so aergo undo cannot remove it."},
 	"prove-transaction": {"Prove", `curl -o transaction.proof URL/proofs/transactions/TRANSACTION`, ""},
 	"check-proof": {"Prove", `curl --data-binary @row.proof URL/proofs/check`,
 		"If you do not trust this server, check the file locally: aergo proof verify FILE --ledger ID."},
