@@ -73,7 +73,7 @@ func Put(r *repo.Repository, branch string, f File, was File) (*repo.Call, error
 	if erased, err := r.Ledger().ErasedFile(f.Name); err != nil {
 		return nil, err
 	} else if erased {
-		return nil, fault.New(fault.Erased, "Store another version of the file.", "%s was erased from this ledger, and the same bytes cannot be stored again", f.Path)
+		return nil, fault.New(fault.Erased, "Store another version of the file.", "file %s was erased from this ledger, and the same bytes cannot be stored again", f.Path)
 	}
 	args := map[string]any{"path": f.Path, "version": version(f)}
 	if !was.Name.IsZero() {
@@ -137,7 +137,7 @@ func cellFile(ctx context.Context, r *repo.Repository, rev, path string) (File, 
 			return File{path, f.Type, files.Info{Name: f.Name, Size: f.Size}}, nil
 		}
 	}
-	return File{}, errors.Join(rows.Err(), fault.New(fault.NoSuchPath, "", "there is no file in %s", path))
+	return File{}, errors.Join(rows.Err(), fault.New(fault.NoSuchPath, "", "there is no file in %s: the row does not exist, or the cell holds no FILE value", path))
 }
 
 // Below returns the files in a folder and its subfolders, sorted by path. "/" and "" mean all files.
@@ -218,7 +218,7 @@ func Open(r *repo.Repository, f File) (*files.File, error) {
 	if erased, err := r.Ledger().ErasedFile(f.Name); err != nil {
 		return nil, err
 	} else if erased {
-		return nil, fault.New(fault.Erased, "The row and its proofs stay valid.", "%s was erased from this ledger", f.Path)
+		return nil, fault.New(fault.Erased, "The row and its proofs stay valid.", "file %s was erased from this ledger", f.Path)
 	}
 	missing, err := r.Files().Lacks(f.Name)
 	if err == nil && len(missing) > 0 {

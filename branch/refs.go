@@ -182,7 +182,7 @@ func Delete(b objectstore.Batch, refs objectstore.Refs, name Name) error {
 		return err
 	}
 	if current == name {
-		return fault.New(fault.NotForThisBranch, "switch to another branch first, with: aergo switch main", "%s is the current branch", name)
+		return fault.New(fault.NotForThisBranch, "switch to another branch first, with: aergo switch main", "%s is the current branch, so it cannot be deleted", name)
 	}
 	old, err := wire.Marshal(r)
 	if err != nil {

@@ -128,7 +128,7 @@ func Begin(genesis []byte, first SealedBlock) (State, error) {
 		if s.isFormat0(first) {
 			return State{}, fault.Format0("ledger " + ledger.Short())
 		}
-		return State{}, fault.New(fault.BadSignature, "fetch the directory from its producer, or from a replica that you trust", "directory block 0 of ledger %s does not follow from the genesis", ledger.Short())
+		return State{}, fault.New(fault.BadSignature, "fetch the directory from its producer, or from a replica that you trust", "directory block 0 of ledger %s does not follow from the genesis, the document that created the ledger", ledger.Short())
 	}
 	var sl seals
 	if err = wire.UnmarshalLimit(first.Seal, &sl, MaxSeals); err == nil {
@@ -236,7 +236,7 @@ func (s State) next(sealed SealedBlock, v *signatures) (State, error) {
 		return State{}, err
 	}
 	if len(sl.Operations) != len(b.Operations) {
-		return bad("it has %d operations but %d seals", len(b.Operations), len(sl.Operations))
+		return bad("it has %d operations but %d seals (signatures of their authors)", len(b.Operations), len(sl.Operations))
 	}
 	ops := make([]SignedOperation, len(b.Operations))
 	consents := 0
@@ -258,7 +258,7 @@ func (s State) next(sealed SealedBlock, v *signatures) (State, error) {
 		return State{}, inBlock(err)
 	}
 	if next.Root() != b.State {
-		return bad("its operations lead to state %s, but the block names %s", next.Root().Short(), b.State.Short())
+		return bad("its operations lead to state %s, but the block names state %s", next.Root().Short(), b.State.Short())
 	}
 	next.block = b
 	return next, nil

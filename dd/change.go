@@ -37,7 +37,7 @@ func (c RegisterBranch) records(s State, op Operation) ([]record, error) {
 		if known.Name == c.Name && known.Producer == c.Producer {
 			code = fault.NoChange
 		}
-		return nil, fault.New(code, "", "branch %s is registered already, as %s", id.Short(), known.Name)
+		return nil, fault.New(code, "To list the branches and their names: aergo branch", "branch %s is registered already, as %s, so there is nothing to register", id.Short(), known.Name)
 	}
 	if err := s.notDeleted(id); err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func (c UpdateBranch) records(s State, op Operation) ([]record, error) {
 		return nil, err
 	}
 	if !ok {
-		return nil, fault.New(fault.NoSuchBranch, "List the branches with: aergo branch. Register a local branch before you change its entry.", "branch %s is not registered", c.ID.Short())
+		return nil, fault.New(fault.NoSuchBranch, "List the branches with: aergo branch. Register a local branch before you change its entry.", "branch %s is not registered in the ledger's directory (its record of branches and rights)", c.ID.Short())
 	}
 	if err := Decide(s, Question{Account: op.Account, Right: RightAdmin, Name: b.Name}); err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func (c AddTag) records(s State, op Operation) ([]record, error) {
 	if _, ok, err := s.Branch(c.Branch); err != nil {
 		return nil, err
 	} else if !ok {
-		return nil, fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register NAME", "tag %s: branch %s is not registered", c.Name, c.Branch.Short())
+		return nil, fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register NAME", "tag %s: branch %s is not registered in the ledger's directory, and a tag needs a registered branch", c.Name, c.Branch.Short())
 	}
 	if err := Decide(s, Question{Account: op.Account, Right: RightTag, Branch: c.Branch}); err != nil {
 		return nil, err
@@ -173,7 +173,7 @@ func (c Grant) records(s State, op Operation) ([]record, error) {
 		if over, err := s.overrules(op.Account, given); over || err != nil {
 			return []record{{keyRole(c.Role, c.Pattern, c.Account), r}}, err
 		}
-		return nil, fault.New(fault.NoChange, "", "%s is %s on %s already", s.who(c.Account), c.Role, c.Pattern)
+		return nil, fault.New(fault.NoChange, "", "%s is %s on %s already, so granting this role would change nothing", s.who(c.Account), c.Role, c.Pattern)
 	}
 	m, known, err := get[member](s, keyMember(c.Account))
 	if err != nil {
@@ -208,7 +208,7 @@ func (c Revoke) records(s State, op Operation) ([]record, error) {
 		return nil, err
 	}
 	if c.Account == s.Owner() {
-		return nil, fault.New(fault.PermissionDenied, "", "%s owns the ledger, and the owner always has every right", s.who(c.Account))
+		return nil, fault.New(fault.PermissionDenied, "", "%s owns the ledger, and the owner always has every right, so the owner's roles cannot be changed", s.who(c.Account))
 	}
 	if c.Role == Admin && c.Pattern == "*" {
 		if err := s.spares(c.Account); err != nil {
@@ -264,14 +264,14 @@ func (c AddIdentity) records(s State, op Operation) ([]record, error) {
 	if known, ok, err := s.Identity(c.Name); err != nil {
 		return nil, err
 	} else if ok && known.Account == account {
-		return nil, fault.New(fault.NoChange, "", "%s is the name of %s already", c.Name, account)
+		return nil, fault.New(fault.NoChange, "", "%s is the name of %s already, and two accounts cannot have the same name", c.Name, account)
 	} else if ok {
-		return nil, fault.New(fault.StateConflict, "Choose another name. To change the keys of "+c.Name+": aergo identity rotate "+c.Name+" KEY, or add-key", "%s is the name of %s already", c.Name, known.Account)
+		return nil, fault.New(fault.StateConflict, "Choose another name. To change the keys of "+c.Name+": aergo identity rotate "+c.Name+" KEY, or add-key", "%s is the name of %s already, and two accounts cannot have the same name", c.Name, known.Account)
 	}
 	if name, ok, err := s.NameOf(account); err != nil {
 		return nil, err
 	} else if ok {
-		return nil, fault.New(fault.StateConflict, "The name of an account cannot be changed. Use "+name+".", "%s has the name %s already", account, name)
+		return nil, fault.New(fault.StateConflict, "The name of an account cannot be changed. Use "+name+".", "account %s has the name %s already", account, name)
 	}
 	list := []record{
 		{keyIdentity(c.Name), Identity{Name: c.Name, Account: account, Descriptor: c.Descriptor, Added: op.Created}},
@@ -348,7 +348,7 @@ func (c DeleteBranch) records(s State, op Operation) ([]record, error) {
 		if err := s.notDeleted(c.ID); err != nil {
 			return nil, err
 		}
-		return nil, fault.New(fault.NoSuchBranch, "Delete a local branch with: aergo branch -d NAME", "branch %s is not registered", c.ID.Short())
+		return nil, fault.New(fault.NoSuchBranch, "Delete a local branch with: aergo branch -d NAME", "branch %s is not registered in the ledger's directory (its record of branches and rights)", c.ID.Short())
 	}
 	if err := Decide(s, Question{Account: op.Account, Right: RightAdmin, Name: b.Name}); err != nil {
 		return nil, err
@@ -357,9 +357,9 @@ func (c DeleteBranch) records(s State, op Operation) ([]record, error) {
 	case b.Name == mainBranch:
 		return nil, fault.New(fault.NotForThisBranch, "", "main cannot be deleted: every ledger has a branch main")
 	case b.Name != c.Name:
-		return nil, fault.New(fault.BranchLocked, "If you still want to delete the branch, sign a new request.", "branch %s is now called %s, not %s", b.ID.Short(), b.Name, c.Name)
+		return nil, fault.New(fault.BranchLocked, "If you still want to delete the branch, sign a new request.", "branch %s is now called %s, not %s: it was renamed after the request to delete it was signed", b.ID.Short(), b.Name, c.Name)
 	case b.Protection != nil:
-		return nil, fault.New(fault.BranchLocked, "End the protection first: aergo branch unprotect "+b.Name, "branch %s is protected", b.Name)
+		return nil, fault.New(fault.BranchLocked, "End the protection first: aergo branch unprotect "+b.Name, "branch %s is protected, so it cannot be deleted", b.Name)
 	}
 	gone := Deleted{ID: b.ID, Name: b.Name, By: op.Account, Since: s.block.Number + 1, Time: op.Created}
 	return []record{{keyBranch(b.ID), nil}, {keyName(b.Name), nil}, {keyDeleted(b.ID), gone}}, nil

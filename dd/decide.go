@@ -202,7 +202,7 @@ func (s State) find(q Question) (target, error) {
 		}
 		if ok {
 			return target{}, fault.New(fault.BranchNameTaken, "Give this branch another name: aergo branch -m NEW",
-				"the name %s is registered for the branch with the id %s, and this branch has the id %s", q.Name, other.ID.Short(), q.Branch.Short())
+				"the name %s is registered for the branch with the id %s, and this branch has the id %s, so they are different branches with the same name", q.Name, other.ID.Short(), q.Branch.Short())
 		}
 		return target{q.Name, nil}, nil
 	}

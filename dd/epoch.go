@@ -31,7 +31,7 @@ func (b *Branch) anchor(s State, op Operation, next Anchor, without bool) error 
 			return err
 		}
 		if seen < was.Since {
-			return fault.New(fault.StaleBranch, "Run aergo fetch, and sign a new request if the change is still needed.", "this request is out of date: after it was signed, directory block %d anchored branch %s at block %d, %s",
+			return fault.New(fault.StaleBranch, "Run aergo fetch, and sign a new request if the change is still needed.", "this request is out of date: after it was signed, directory block %d anchored branch %s at block %d, %s (the branch must keep an anchored block)",
 				was.Since, b.Name, was.Number, was.Block.Short())
 		}
 		if was.Epoch == b.Epoch {
@@ -63,11 +63,11 @@ func (c AnchorBranch) records(s State, op Operation) ([]record, error) {
 		return nil, err
 	}
 	if !ok {
-		return nil, fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register NAME", "branch %s is not registered", c.Branch.Short())
+		return nil, fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register NAME", "branch %s is not registered in the ledger's directory (its record of branches and rights)", c.Branch.Short())
 	}
 	denied := Decide(s, Question{Account: op.Account, Right: RightProduce, Branch: c.Branch})
 	if denied == nil && b.Together() { // else one of them could stop the others with a block that is not final
-		denied = fault.New(fault.NotProducer, "Ask an admin.", "a validator set makes the blocks of %s, so a single producer cannot anchor the branch", b.Name)
+		denied = fault.New(fault.NotProducer, "Ask an admin.", "a validator set makes the blocks of %s, so a single producer cannot anchor the branch (record a block that the branch must keep)", b.Name)
 	}
 	if denied != nil {
 		if err := Decide(s, Question{Account: op.Account, Right: RightAdmin, Name: b.Name}); err != nil {
@@ -75,14 +75,14 @@ func (c AnchorBranch) records(s State, op Operation) ([]record, error) {
 		}
 	}
 	if c.Block.IsZero() || c.Number > MaxTime || c.Sequence > MaxTime || c.Epoch != b.Epoch {
-		return nil, fault.New(fault.InvalidValue, "", "an anchor of %s needs a block and the branch's epoch, %d", b.Name, b.Epoch)
+		return nil, fault.New(fault.InvalidValue, "", "an anchor of %s needs a block and the branch's epoch, %d (an anchor records a block that the branch must keep; the epoch counts its changes of producer)", b.Name, b.Epoch)
 	}
 	if was := b.Anchor; was != nil {
 		if c.Block == was.Block {
-			return nil, fault.New(fault.NoChange, "", "branch %s is anchored at block %d, %s, already", b.Name, was.Number, was.Block.Short())
+			return nil, fault.New(fault.NoChange, "", "branch %s is anchored at block %d, %s, already: the ledger has recorded that the branch must keep this block", b.Name, was.Number, was.Block.Short())
 		}
 		if b.Fixed() && c.Number <= was.Number || c.Epoch == was.Epoch && c.Sequence < was.Sequence {
-			return nil, fault.New(fault.StaleBranch, "", "branch %s is anchored at block %d, %s, with statement %d of epoch %d: a new anchor must be newer",
+			return nil, fault.New(fault.StaleBranch, "", "branch %s is anchored at block %d, %s, with statement %d of epoch %d: a new anchor must be newer (an anchor records a block that the branch must keep)",
 				b.Name, was.Number, was.Block.Short(), was.Sequence, was.Epoch)
 		}
 	}
@@ -115,10 +115,10 @@ func (c BeginEpoch) records(s State, op Operation) ([]record, error) {
 		return nil, err
 	}
 	if !ok {
-		return nil, fault.New(fault.NoSuchBranch, "", "branch %s is not registered", c.Branch.Short())
+		return nil, fault.New(fault.NoSuchBranch, "", "branch %s is not registered in the ledger's directory (its record of branches and rights)", c.Branch.Short())
 	}
 	if b.Together() {
-		return nil, fault.New(fault.NotProducer, "To let one validator continue as the only producer: aergo branch protect --producers WHO", "the blocks of %s are made by a validator set", b.Name)
+		return nil, fault.New(fault.NotProducer, "To let one validator continue as the only producer: aergo branch protect --producers WHO", "the blocks of %s are made by a validator set, so the branch has no single producer to replace", b.Name)
 	}
 	denied := Decide(s, Question{Account: op.Account, Right: RightAdmin, Name: b.Name})
 	if denied != nil && b.Producer == op.Account && c.Producer == op.Account {
@@ -128,7 +128,7 @@ func (c BeginEpoch) records(s State, op Operation) ([]record, error) {
 		return nil, fault.New(fault.NotProducer, "Ask an admin.", "%s is neither an admin nor a standby of branch %s: %w", s.who(op.Account), b.Name, denied)
 	}
 	if c.Block.IsZero() || c.Number > MaxTime {
-		return nil, fault.New(fault.InvalidValue, "", "a new epoch of %s needs a block to continue from", b.Name)
+		return nil, fault.New(fault.InvalidValue, "", "a new epoch of %s needs a block to continue from (an epoch is the term of one producer of the branch)", b.Name)
 	}
 	if err := s.mayBeProducer(c.Producer, b.Name); err != nil {
 		return nil, err

@@ -76,7 +76,7 @@ func (d *Directory) PutEvidence(b objectstore.Batch, e Evidence, local Question)
 		seal []byte
 	}{{e.A, e.SealA}, {e.B, e.SealB}} {
 		if ok, err := head.Includes(one.st.Directory); err != nil || !ok {
-			return errors.Join(err, fault.New(fault.BadSignature, "Fetch the directory first.", "the evidence names directory block %s, which is not part of this chain", one.st.Directory.Short()))
+			return errors.Join(err, fault.New(fault.BadSignature, "Fetch the directory first.", "the evidence names directory block %s, which is not part of this chain, so the evidence cannot be checked", one.st.Directory.Short()))
 		}
 		s, err := d.At(one.st.Directory)
 		if err != nil {
@@ -138,7 +138,7 @@ func (d *Directory) CheckContested(s State, branch objectstore.Hash) error {
 			return err
 		} else if !done {
 			return fault.New(fault.BranchEquivocation, "An admin of the branch must choose the block to keep, or appoint another producer.",
-				"producer %s published two heads of branch %s as number %d: %s and %s", s.who(e.A.Producer), branch.Short(), e.A.Sequence, e.A.Block.Short(), e.B.Block.Short())
+				"producer %s published two heads of branch %s as number %d: %s and %s, so it has signed two conflicting histories", s.who(e.A.Producer), branch.Short(), e.A.Sequence, e.A.Block.Short(), e.B.Block.Short())
 		}
 	}
 	return nil

@@ -198,10 +198,10 @@ func (p pinned) Refs(string, func(name string, value []byte) error) error { retu
 // private branch names the chain, and OpenAt opens it.
 func AdoptOrigin(b objectstore.Batch, ledger objectstore.Hash, genesis []byte, chain []SealedBlock) (State, error) {
 	if got := objectstore.Sum(objectstore.KindGenesis, genesis); got != ledger {
-		return State{}, fault.New(fault.BadSignature, "Compare the ledger id with one that you got in another way.", "this is the genesis of ledger %s, not of %s", got, ledger)
+		return State{}, fault.New(fault.BadSignature, "Compare the ledger id with one that you got in another way.", "this is the genesis of ledger %s, not of %s, so the file belongs to another ledger", got, ledger)
 	}
 	if len(chain) == 0 {
-		return State{}, errors.New("the directory has no blocks")
+		return State{}, errors.New("the directory has no blocks, so the ledger's accounts and rights are unknown")
 	}
 	s, err := Begin(genesis, chain[0])
 	if err != nil {

@@ -324,7 +324,7 @@ func (d *Directory) Accept(b objectstore.Batch, chain []SealedBlock, now int64) 
 	}
 	if from.ID.IsZero() || from.ID != first.Parent {
 		if from, err = d.Block(first.Parent); errors.Is(err, objectstore.ErrNotFound) {
-			return State{}, fault.New(fault.BadSignature, "Fetch the whole directory.", "directory block %d follows block %s, which is not stored here", first.Number, first.Parent.Short())
+			return State{}, fault.New(fault.BadSignature, "Fetch the whole directory.", "directory block %d follows block %s, which is not stored here, so the block cannot be checked", first.Number, first.Parent.Short())
 		} else if err != nil {
 			return State{}, err
 		}

@@ -97,13 +97,13 @@ func (s State) signsBy(a objectstore.Account, descriptor []byte) error {
 			return err
 		}
 		return fault.New(fault.KeyRotated, fmt.Sprintf("Sign with the present keys of %s.", s.who(a)),
-			"the keys of %s were changed in directory block %d", s.who(a), k.Since)
+			"the keys of %s were changed in directory block %d, so the earlier keys can no longer sign", s.who(a), k.Since)
 	case len(descriptor) == 0:
 		return nil
 	}
 	first, err := isFirst(a, descriptor)
 	if err == nil && !first {
-		err = fault.New(fault.KeyRotated, "", "these are not the keys of %s", s.who(a))
+		err = fault.New(fault.KeyRotated, "", "these are not the keys of %s, so they cannot sign for this account", s.who(a))
 	}
 	return err
 }
@@ -227,7 +227,7 @@ func (s State) signing(d sign.Descriptor, alone bool) (found objectstore.Account
 			return nil
 		}
 		if found != "" {
-			return fault.New(fault.AmbiguousKey, "Name the account with its descriptor.", "the key belongs to both %s and %s", s.who(found), s.who(a))
+			return fault.New(fault.AmbiguousKey, "Name the account with its descriptor (the list of its public keys).", "the key belongs to both %s and %s, so it is not clear which account is meant", s.who(found), s.who(a))
 		}
 		found, by = a, present
 		return nil
@@ -358,7 +358,7 @@ func (c SetKeys) change(s State, op Operation, l *ledgerRecord) ([]record, error
 		return nil, err
 	}
 	if d.Kind() == sign.KindContract {
-		return nil, fault.New(fault.InvalidValue, "", "the descriptor of a contract has no keys")
+		return nil, fault.New(fault.InvalidValue, "", "the descriptor of a contract has no keys, because a contract's account cannot sign")
 	}
 	if err := s.notGone(c.Account); err != nil {
 		return nil, err
@@ -465,7 +465,7 @@ func KeysWithout(s State, i Identity, key []byte, instead string) ([]byte, error
 		keys = append(keys, pub)
 	}
 	if len(keys) < d.Threshold() {
-		return nil, fault.New(fault.LastKey, "Replace the key in the same step: aergo identity revoke "+i.Name+" KEY --replace NEWKEY", "%s would have too few keys without this one", i.Name)
+		return nil, fault.New(fault.LastKey, "Replace the key in the same step: aergo identity revoke "+i.Name+" KEY --replace NEWKEY", "%s would have too few keys without this one, and could no longer sign", i.Name)
 	}
 	next, err := sign.MofNDescriptor(d.Threshold(), keys...)
 	if err == nil && len(keys) == 1 {

@@ -78,7 +78,7 @@ func (c SetPeer) records(s State, op Operation) ([]record, error) {
 	p := Peer{Name: c.Name, Descriptor: c.Descriptor, Addresses: c.Addresses, Mirror: c.Mirror, By: op.Account, Since: op.Created}
 	if moved {
 		if slices.Equal(c.Addresses, known.Addresses) {
-			return nil, fault.New(fault.NoChange, "", "peer %s has these addresses already", c.Name)
+			return nil, fault.New(fault.NoChange, "", "peer %s has these addresses already, so there is nothing to change", c.Name)
 		}
 		if op.Account == known.Account {
 			p.By, p.Since = known.By, known.Since // a peer cannot confirm itself
@@ -132,7 +132,7 @@ func (s State) roomForPeer(p Peer, known bool) error {
 	}
 	for _, other := range list {
 		if other.Account == p.Account && other.Name != p.Name {
-			return fault.New(fault.StateConflict, "aergo peers remove "+other.Name, "%s is the peer %s already", s.who(p.Account), other.Name)
+			return fault.New(fault.StateConflict, "aergo peers remove "+other.Name, "%s is the peer %s already, and an account can be only one peer", s.who(p.Account), other.Name)
 		}
 	}
 	if !known && len(list) >= MaxPeers {
@@ -158,14 +158,14 @@ func (s State) mayMove(q Question) error {
 
 func checkAddresses(list []string) error {
 	if len(list) > MaxAddresses {
-		return fault.New(fault.InvalidValue, "", "%d addresses, but a peer may have at most %d", len(list), MaxAddresses)
+		return fault.New(fault.InvalidValue, "", "the peer would have %d addresses, but a peer may have at most %d", len(list), MaxAddresses)
 	}
 	for i, a := range list {
 		if err := CheckAddress(a); err != nil {
 			return err
 		}
 		if slices.Contains(list[:i], a) {
-			return fault.New(fault.InvalidValue, "", "address %s is listed twice", a)
+			return fault.New(fault.InvalidValue, "List each address once.", "address %s is listed twice", a)
 		}
 	}
 	return nil

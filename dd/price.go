@@ -43,9 +43,9 @@ func (c SetPrice) records(s State, op Operation) ([]record, error) {
 	l := s.ledger
 	switch {
 	case !ok:
-		return nil, fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register NAME", "branch %s is not registered", c.ID.Short())
+		return nil, fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register NAME", "branch %s is not registered in the ledger's directory (its record of branches and rights)", c.ID.Short())
 	case c == SetPrice{ID: c.ID} && b.Price == nil:
-		return nil, fault.New(fault.NoChange, "", "branch %s has no price", b.Name)
+		return nil, fault.New(fault.NoChange, "", "branch %s has no price for gas, so there is no price to remove", b.Name)
 	case c == SetPrice{ID: c.ID}:
 		b.Price = nil
 		return []record{{keyBranch(b.ID), b}}, nil

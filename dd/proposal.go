@@ -49,7 +49,7 @@ func (p Proposal) Sign(s State, account objectstore.Account, key crypto.Signer) 
 		return p, err
 	}
 	if op.Ledger != s.Ledger() {
-		return p, fault.New(fault.BadSignature, "To see the id of this ledger: aergo status", "the request is for another ledger, %s", op.Ledger.Short())
+		return p, fault.New(fault.BadSignature, "To see the id of this ledger: aergo status", "the request is for another ledger, %s, so it cannot be used here", op.Ledger.Short())
 	}
 	if account == "" {
 		if account, _, err = s.signer(nil, []crypto.Signer{key}); err != nil {

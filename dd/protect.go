@@ -61,7 +61,7 @@ func (c ProtectBranch) records(s State, op Operation) ([]record, error) {
 		return nil, err
 	}
 	if !ok {
-		return nil, fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register NAME", "branch %s is not registered", c.ID.Short())
+		return nil, fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register NAME", "branch %s is not registered in the ledger's directory (its record of branches and rights)", c.ID.Short())
 	}
 	if err := Decide(s, Question{Account: op.Account, Right: RightAdmin, Name: b.Name}); err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func (c ProtectBranch) off(b Branch) ([]record, error) {
 		return nil, fault.New(fault.InvalidValue, "", "to end a protection, give only the branch")
 	}
 	if b.Protection == nil {
-		return nil, fault.New(fault.NoChange, "", "branch %s is not protected", b.Name)
+		return nil, fault.New(fault.NoChange, "", "branch %s is not protected, so there is no protection to end", b.Name)
 	}
 	b.Protection = nil
 	return []record{{keyBranch(b.ID), b}}, nil
@@ -125,7 +125,7 @@ func (c ProtectBranch) check(s State, name string) error {
 		}
 	}
 	if n := len(c.Council); n > MaxCouncil || n == 1 || n == 0 && c.Crash {
-		return fault.New(fault.InvalidValue, "", "a validator set has 2 to %d validators", MaxCouncil)
+		return fault.New(fault.InvalidValue, "Name more or fewer validators.", "a validator set has 2 to %d validators, and the number of accounts given is outside this range", MaxCouncil)
 	}
 	for i, a := range c.Council {
 		if i > 0 && c.Council[i-1] >= a {
@@ -137,7 +137,7 @@ func (c ProtectBranch) check(s State, name string) error {
 	}
 	for i, a := range c.Standbys {
 		if slices.Contains(c.Standbys[:i], a) || slices.Contains(c.Council, a) {
-			return fault.New(fault.InvalidValue, "", "%s is listed twice", s.who(a))
+			return fault.New(fault.InvalidValue, "List each account once.", "%s is listed twice", s.who(a))
 		}
 		if err := s.mayBeProducer(a, name); err != nil {
 			return err
@@ -212,7 +212,7 @@ func CheckApproval(s State, p Approval) error {
 		return err
 	}
 	if p.Ledger != s.Ledger() {
-		return fault.New(fault.InvalidApproval, "", "the approval belongs to another ledger, %s", p.Ledger.Short())
+		return fault.New(fault.InvalidApproval, "Ask for an approval that was made for this ledger.", "the approval belongs to another ledger, %s", p.Ledger.Short())
 	}
 	return Decide(s, Question{Account: p.Account, Right: RightApprove, Branch: p.Branch})
 }

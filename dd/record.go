@@ -127,7 +127,7 @@ func ParseRole(s string) (Role, error) {
 		return r, nil
 	}
 	return "", fault.New(fault.InvalidValue, "Use reader, writer, producer, admin, machine or registrar. To grant a role of a contract, add --contract.",
-		"%q is not a role of the directory", s)
+		"%q is not a role of the directory (the ledger's record of rights)", s)
 }
 
 // CheckPattern checks a pattern of branch names: a name, a name and "/*" for everything

@@ -119,7 +119,7 @@ func (s State) checkRevoked(a objectstore.Account, seal []byte, branch objectsto
 		return err
 	}
 	return fault.New(fault.KeyRevoked, "Use the branch only up to the last block that stays valid.",
-		"%s was revoked in directory block %d, and this signature comes after the last block that stays valid on branch %s", s.what(a, r.Key), r.Since, branch.Short())
+		"%s was revoked in directory block %d, and this signature comes after the last block that stays valid on branch %s, so the signature is not accepted", s.what(a, r.Key), r.Since, branch.Short())
 }
 
 func (s State) revoking(a objectstore.Account, seal []byte, branch objectstore.Hash, within func(last objectstore.Hash) (bool, error), merged bool) (*Revocation, error) {
@@ -236,7 +236,7 @@ func (c RevokeKey) records(s State, op Operation) ([]record, error) {
 		if _, listed, err := s.LastOf(c.Account, key, last.Branch); err != nil {
 			return nil, err
 		} else if listed {
-			return nil, fault.New(fault.StateConflict, "", "an earlier revocation has set the last accepted block of %s on branch %s", s.what(c.Account, key), last.Branch.Short())
+			return nil, fault.New(fault.StateConflict, "", "an earlier revocation has set the last accepted block of %s on branch %s, and a later revocation cannot change that block", s.what(c.Account, key), last.Branch.Short())
 		}
 		list = append(list, record{keyLast(c.Account, key, last.Branch), last.Block})
 	}
@@ -249,7 +249,7 @@ func (c RevokeKey) records(s State, op Operation) ([]record, error) {
 func (c RevokeKey) takeOut(s State, op Operation, l *ledgerRecord) ([]record, error) {
 	if len(c.Key) == 0 {
 		if len(c.Keys) > 0 {
-			return nil, fault.New(fault.InvalidValue, "", "an account that is revoked as a whole cannot get new keys")
+			return nil, fault.New(fault.InvalidValue, "To give the account new keys, revoke only one key and replace it.", "an account that is revoked as a whole cannot get new keys")
 		}
 		if err := s.spares(c.Account); err != nil {
 			return nil, err
@@ -273,11 +273,11 @@ func (c RevokeKey) takeOut(s State, op Operation, l *ledgerRecord) ([]record, er
 	}
 	next := "Give the account another key in the same step: aergo identity revoke NAME KEY --replace NEWKEY"
 	if data == nil {
-		return nil, fault.New(fault.LastKey, next, "%s still has this key: its keys were never changed", s.who(c.Account))
+		return nil, fault.New(fault.LastKey, next, "%s still has this key: its keys were never changed, and a key can be revoked only when the account no longer uses it", s.who(c.Account))
 	}
 	d, err := sign.ParseDescriptor(data)
 	if err == nil && d.HasPoint(c.Key) {
-		err = fault.New(fault.LastKey, next, "%s would still have this key", s.who(c.Account))
+		err = fault.New(fault.LastKey, next, "%s would still have this key after the revocation, but a revoked key must be removed from its account", s.who(c.Account))
 	}
 	return list, err
 }

@@ -66,7 +66,7 @@ func (s State) spares(a objectstore.Account) error {
 		return err
 	}
 	return fault.New(fault.SignaturesMissing, "Grant admin on * to somebody else first, or lower the threshold.",
-		"there are only %d admins, and multi-admin operations need %d", len(admins), s.ledger.Threshold)
+		"there are only %d admins, and multi-admin operations need %d, so the change would make such operations impossible", len(admins), s.ledger.Threshold)
 }
 
 // Needed returns how many admins must sign a root matter now: the threshold, or all if
@@ -93,7 +93,7 @@ func (s State) mayRoot(q Question) error {
 				"%s may not make this change; only the admins of all branches may: %s", s.who(a), s.holders("*", Admin))
 		}
 		if slices.Contains(all[:i], a) {
-			return fault.New(fault.SignaturesMissing, "Each admin must sign once.", "%s has signed twice", s.who(a))
+			return fault.New(fault.SignaturesMissing, "Each admin must sign once.", "admin %s has signed twice", s.who(a))
 		}
 	}
 	if len(all) != needed {
@@ -154,7 +154,7 @@ func (c SetThreshold) records(s State, _ Operation) ([]record, error) {
 		return nil, err
 	}
 	if c.Threshold == 0 || c.Threshold > MaxThreshold || c.Threshold > uint64(len(admins)) {
-		return nil, fault.New(fault.InvalidValue, "First make more accounts admins of all branches: aergo grant admin --to WHO", "%d of %d admins: the threshold must be 1 to %d, and at most the number of admins",
+		return nil, fault.New(fault.InvalidValue, "First make more accounts admins of all branches: aergo grant admin --to WHO", "it is not possible to require %d of %d admins: the threshold must be 1 to %d, and at most the number of admins",
 			c.Threshold, len(admins), MaxThreshold)
 	}
 	l := s.ledger
@@ -206,10 +206,10 @@ func (c SetProducer) records(s State, _ Operation) ([]record, error) {
 		return nil, err
 	}
 	if !c.After.IsZero() && c.After != s.block.ID {
-		return nil, fault.New(fault.BadSignature, "Make a new request.", "the request is out of date: it was signed when directory block %s was the newest, and now %s is", c.After.Short(), s.block.ID.Short())
+		return nil, fault.New(fault.BadSignature, "Make a new request.", "the request is out of date: it was signed when directory block %s was the newest, and now %s is the newest", c.After.Short(), s.block.ID.Short())
 	}
 	if c.Account == s.Producer() && c.After.IsZero() {
-		return nil, fault.New(fault.NoChange, "", "%s is the directory's producer already", s.who(c.Account))
+		return nil, fault.New(fault.NoChange, "", "%s is the directory's producer already (the account that signs changes of rights), so there is nothing to change", s.who(c.Account))
 	}
 	standbys, err := c.standbys(s)
 	if err != nil {

@@ -376,7 +376,7 @@ func (s State) mayBeProducer(a objectstore.Account, name string) error {
 	ok, err := s.holds(a, name, Producer, Machine)
 	if err == nil && !ok {
 		return fault.New(fault.PermissionDenied, fmt.Sprintf("aergo grant producer --to %s --branch %s", s.who(a), name),
-			"%s cannot produce %s: the role producer is missing", s.who(a), name)
+			"%s cannot produce %s: the role producer is missing, which an account needs to sign the blocks of a branch", s.who(a), name)
 	}
 	return err
 }

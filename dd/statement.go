@@ -113,7 +113,7 @@ func VerifyStatement(s State, st Statement, seal []byte, local Question) error {
 	}
 	if a := b.Anchor; a != nil && b.Fixed() && (st.Number < a.Number || st.Number == a.Number && st.Block != a.Block) {
 		return fault.New(fault.AnchorMissing, "The producer has an outdated replica of the ledger and must clone it again. This is not evidence of fraud.",
-			"head statement %d of branch %s publishes block %d, %s, but the branch was already anchored at block %d, %s", st.Sequence, b.Name, st.Number, st.Block.Short(), a.Number, a.Block.Short())
+			"head statement %d of branch %s publishes block %d, %s, but the branch was already anchored at block %d, %s (the branch must keep an anchored block)", st.Sequence, b.Name, st.Number, st.Block.Short(), a.Number, a.Block.Short())
 	}
 	local.Account, local.Right, local.Branch = st.Producer, RightProduce, st.Branch
 	if err := Decide(s, local); err != nil {
@@ -146,11 +146,11 @@ func (st Statement) Follows(known Statement) error {
 	}
 	if Equivocation(st, known) {
 		return fault.New(fault.BranchEquivocation, "Keep both statements and ask an admin of the ledger.",
-			"producer %s published two heads of branch %s as number %d: %s and %s",
+			"producer %s published two heads of branch %s as number %d: %s and %s, so it has signed two conflicting histories",
 			st.Producer, st.Branch.Short(), st.Sequence, known.Block.Short(), st.Block.Short())
 	}
 	if st.Epoch < known.Epoch || st.Epoch == known.Epoch && st.Sequence < known.Sequence {
-		return fault.New(fault.StaleBranch, "Fetch from another peer.", "the head of branch %s was rolled back: statement %d of epoch %d came after statement %d of epoch %d",
+		return fault.New(fault.StaleBranch, "Fetch from another peer.", "the head of branch %s was rolled back: statement %d of epoch %d came after statement %d of epoch %d, so this signed head is older than one that is known already",
 			st.Branch.Short(), st.Sequence, st.Epoch, known.Sequence, known.Epoch)
 	}
 	return nil
@@ -354,7 +354,7 @@ func (d *Directory) TakeStatement(b objectstore.Batch, st Statement, seal []byte
 	if ok, err := head.Includes(st.Directory); err != nil {
 		return nil, err
 	} else if !ok {
-		return nil, fault.New(fault.BadSignature, "Fetch the directory first. If the error stays, the statement belongs to a dropped chain and is not valid.", "head statement %d of branch %s names directory block %s, which is not part of this chain",
+		return nil, fault.New(fault.BadSignature, "Fetch the directory first. If the error stays, the statement belongs to a dropped chain and is not valid.", "head statement %d of branch %s names directory block %s, which is not part of this chain, so this signed announcement of the branch's head cannot be checked",
 			st.Sequence, st.Branch.Short(), st.Directory.Short())
 	}
 	s, err := d.At(st.Directory)
@@ -365,7 +365,7 @@ func (d *Directory) TakeStatement(b objectstore.Batch, st Statement, seal []byte
 		return nil, err
 	}
 	if st.Time > now+MaxBlockAhead {
-		return nil, fault.New(fault.ClockSkew, "Compare the clocks.", "head statement %d of branch %s is %d ms ahead of this machine's clock", st.Sequence, st.Branch.Short(), st.Time-now)
+		return nil, fault.New(fault.ClockSkew, "Compare the clocks.", "head statement %d of branch %s is %d ms ahead of this machine's clock, so this signed announcement of the branch's head is not accepted", st.Sequence, st.Branch.Short(), st.Time-now)
 	}
 	if err := head.notDeleted(st.Branch); err != nil {
 		return nil, err
@@ -378,13 +378,13 @@ func (d *Directory) TakeStatement(b objectstore.Batch, st Statement, seal []byte
 	if record, _, err := head.Branch(st.Branch); err != nil {
 		return nil, err
 	} else if record.Epoch > st.Epoch {
-		return nil, fault.New(fault.StaleBranch, "Fetch from the present producer.", "head statement %d of branch %s belongs to epoch %d, but %s is the producer since epoch %d",
+		return nil, fault.New(fault.StaleBranch, "Fetch from the present producer.", "head statement %d of branch %s belongs to epoch %d, but %s is the producer since epoch %d, so this head was announced by an earlier producer",
 			st.Sequence, record.Name, st.Epoch, head.who(record.Producer), record.Epoch)
 	}
 	if binds, err := head.Binds(st); err != nil {
 		return nil, err
 	} else if !binds {
-		return nil, fault.New(fault.StaleBranch, "Ask the branch's producer for a new head statement.", "head statement %d of branch %s is older than the branch's last anchor",
+		return nil, fault.New(fault.StaleBranch, "Ask the branch's producer for a new head statement.", "head statement %d of branch %s is older than the branch's last anchor (a block that the branch must keep), so the head that it announces is out of date",
 			st.Sequence, st.Branch.Short())
 	}
 	if known && same.Block == st.Block && same.Time == st.Time {

@@ -105,7 +105,7 @@ func (TakeDirectory) records(s State, op Operation) ([]record, error) {
 	}
 	i := slices.Index(standbys, op.Account)
 	if i < 0 {
-		return nil, fault.New(fault.NotDirectoryProducer, "Ask the admins for: aergo dd producer "+s.who(op.Account), "%s is not a standby of the directory's producer, %s", s.who(op.Account), s.who(s.Producer()))
+		return nil, fault.New(fault.NotDirectoryProducer, "Ask the admins for: aergo dd producer "+s.who(op.Account), "%s is not a standby of the directory's producer, %s, so it cannot take over the signing of changes of rights", s.who(op.Account), s.who(s.Producer()))
 	}
 	if seen, _, err := s.numberOf(op.Base); err != nil {
 		return nil, err

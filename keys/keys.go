@@ -238,7 +238,7 @@ func Agent(socket, which string) (crypto.Signer, error) {
 		has = "It has: " + strings.Join(names, ", ")
 	}
 	if len(found) > 1 {
-		return nil, fault.New(fault.AgentKeyMissing, "Name the key by its fingerprint. "+has, "ssh-agent has %d keys called %s", len(found), which)
+		return nil, fault.New(fault.AgentKeyMissing, "Name the key by its fingerprint. "+has, "ssh-agent has %d keys called %s, so it is not clear which is meant", len(found), which)
 	}
 	return nil, fault.New(fault.AgentKeyMissing, has+"  Add one: ssh-add FILE", "ssh-agent has no ed25519 key %s", which)
 }

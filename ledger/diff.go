@@ -221,7 +221,7 @@ func (r *Ledger) MergeBase(a, b string) (objectstore.Hash, error) {
 	}
 	bases, err := r.history.MergeBases(x, y)
 	if err == nil && len(bases) == 0 {
-		err = fault.New(fault.NoSuchObject, "", "%s and %s have no common block", a, b)
+		err = fault.New(fault.NoSuchObject, "", "the revisions %s and %s have no common block, so there is no merge base to compare with", a, b)
 	}
 	if err != nil {
 		return objectstore.Hash{}, err

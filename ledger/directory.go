@@ -319,7 +319,7 @@ func (r *Ledger) DirectoryBlock(text string) (dd.Block, error) {
 	case 1:
 		return found[0], nil
 	}
-	return dd.Block{}, fault.New(fault.NoSuchObject, "Write more digits.", "%[2]d directory blocks begin with %[1]s", text, len(found))
+	return dd.Block{}, fault.New(fault.NoSuchObject, "Write more digits.", "%[2]d directory blocks begin with %[1]s, so this id is ambiguous", text, len(found))
 }
 
 // StateFor returns the state on which a change of the directory is applied: the state after the

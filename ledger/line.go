@@ -171,7 +171,7 @@ func (r *Ledger) checkDirectory(s dd.State, b branch.Block, next string) error {
 	}
 	on, err := s.Includes(b.Directory)
 	if err == nil && !on {
-		err = fault.New(fault.DirectoryBlockDropped, next, "block %s names directory block %s, which is not part of the directory's chain any more", b.ID.Short(), b.Directory.Short())
+		err = fault.New(fault.DirectoryBlockDropped, next, "block %s names directory block %s, which is not part of the directory's chain any more, so the block relies on rights that were dropped", b.ID.Short(), b.Directory.Short())
 	}
 	return err
 }

@@ -31,7 +31,7 @@ func partsFrom(store objectstore.Store, d *dd.Directory, newest objectstore.Hash
 	var list []*Part
 	for {
 		if len(list) > maxOrigins {
-			return nil, fault.New(fault.OriginsTooDeep, "", "the ledger is a private branch of a private branch, and so on, more than %d times; this program does not open it", maxOrigins)
+			return nil, fault.New(fault.OriginsTooDeep, "", "the ledger is a private branch of a private branch, and so on, more than %d times; this program does not open it (a private branch is a separate ledger forked from another)", maxOrigins)
 		}
 		head, err := d.Head()
 		if err != nil && len(list) > 0 {

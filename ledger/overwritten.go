@@ -117,7 +117,7 @@ func (r *Ledger) OverwrittenIn(block objectstore.Hash) ([]RowDiff, error) {
 			if here, err := r.history.Whole(v.Block); err != nil {
 				return nil, err
 			} else if !here {
-				return nil, fault.New(branch.ShallowCode, "Fetch the branch that has the block, if you can read it: aergo fetch", "this replica lacks the history of block %s, from which calls were taken", v.Block.Short())
+				return nil, fault.New(branch.ShallowCode, "Fetch the branch that has the block, if you can read it: aergo fetch", "this replica lacks the history of block %s, from which calls were taken by a merge or cherry-pick", v.Block.Short())
 			}
 			outcomes[i] = merge.Outcome{Verdict: v, Changes: groups[i]}
 		}

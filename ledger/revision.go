@@ -97,7 +97,7 @@ func (r *Ledger) step(rev string, id objectstore.Hash, steps string) (objectstor
 			return id, rest, nil
 		}
 		if n > len(b.Parents) {
-			return id, "", fault.New(fault.NoSuchObject, "aergo log --graph", "%s: block %s has %d parents", rev, id.Short(), len(b.Parents))
+			return id, "", fault.New(fault.NoSuchObject, "aergo log --graph", "revision %s: block %s has %d parents, so the parent that you named does not exist", rev, id.Short(), len(b.Parents))
 		}
 		return b.Parents[n-1], rest, nil
 	}
@@ -120,7 +120,7 @@ func (r *Ledger) resolveName(name string) (objectstore.Hash, error) {
 		rec, err := r.lookup(n)
 		if err == nil {
 			if _, err := r.Tag(name); err == nil { // a copied directory can have a tag with the name of a local branch
-				return objectstore.Hash{}, fault.New(fault.NoSuchObject, "Give the branch another name: aergo branch -m "+name+" NEW", "%s is the name of a branch and of a tag", name)
+				return objectstore.Hash{}, fault.New(fault.NoSuchObject, "Give the branch another name: aergo branch -m "+name+" NEW", "%s is the name of a branch and of a tag, so it is not clear which is meant", name)
 			}
 			return branch.Head(r.db, rec.ID)
 		}
@@ -194,7 +194,7 @@ func (r *Ledger) idPrefix(prefix string, want objectstore.Kind) (objectstore.Has
 	case 1:
 		return found[0], nil
 	}
-	return objectstore.Hash{}, fault.New(fault.NoSuchObject, "Write more digits.", "%d blocks begin with %s", len(found), prefix)
+	return objectstore.Hash{}, fault.New(fault.NoSuchObject, "Write more digits.", "%d blocks begin with %s, so this id is ambiguous", len(found), prefix)
 }
 
 // Free refuses the name of a new branch or tag that would hide another revision: a branch name that a
@@ -205,7 +205,7 @@ func (r *Ledger) Free(name string, forTag bool) error {
 		return fault.New(fault.BranchChanged, "Choose another name.", "%s is a time, so it cannot be a name", name)
 	}
 	if _, err = r.idPrefix(name, objectstore.KindBlock); err == nil && len(name) >= shortID {
-		return fault.New(fault.BranchChanged, "Choose another name.", "%s is the id of a block", name)
+		return fault.New(fault.BranchChanged, "Choose another name.", "%s is the id of a block, so it cannot be the name of a branch or tag", name)
 	}
 	what := "tag"
 	if forTag {

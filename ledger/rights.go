@@ -150,7 +150,7 @@ func (r *Ledger) CheckRead(account objectstore.Account, block objectstore.Hash) 
 	if err := MayRead(state, "", nil); err != nil {
 		return err // the same denial as for a reader without any permission
 	}
-	return fault.New(fault.NoSuchBranch, "", "no branch has block %s", block.Short())
+	return fault.New(fault.NoSuchBranch, "", "no branch has block %s in its history", block.Short())
 }
 
 // MayRead checks the right to read a branch. A nil branch stands for the directory and general

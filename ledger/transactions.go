@@ -193,7 +193,7 @@ func (r *Ledger) TransactionID(prefix string) (objectstore.Hash, error) {
 		}
 	case 0:
 	default:
-		return objectstore.Hash{}, fault.New(fault.NoSuchObject, "Write more digits.", "%d transactions begin with %s", len(found), prefix)
+		return objectstore.Hash{}, fault.New(fault.NoSuchObject, "Write more digits.", "%d transactions begin with %s, so this id is ambiguous", len(found), prefix)
 	}
 	return objectstore.Hash{}, fault.New(fault.NoSuchObject, "To list the transactions of a block: aergo show BLOCK", "there is no transaction %q here", prefix)
 }

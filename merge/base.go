@@ -29,7 +29,7 @@ func (l *layout) row(value []byte) ([]any, error) {
 	row, err := l.DecodeRow(value)
 	if errors.Is(err, sqlcontract.ErrColumns) {
 		return nil, fault.New(fault.NotMergeableByCell, joinNext,
-			"a row of %s.%s has more columns than the target's version of the contract", l.contract, l.Name)
+			"a row of %s.%s has more columns than the target's version of the contract, so the row cannot be merged by cell", l.contract, l.Name)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("contract %s: %w", l.contract, err)

@@ -162,7 +162,7 @@ func (c *choices) settle(r *Row, l *layout) error {
 		case choice.Take == Theirs:
 			r.Merged[x.Column] = r.Theirs[x.Column]
 		case !l.Columns[l.Values[x.Column]].Takes(choice.Value):
-			return fault.New(fault.ArgumentMismatch, "Choose a value that the column can hold.", "%s.%s.%s cannot be set to %v", l.contract, l.Name, column, choice.Value)
+			return fault.New(fault.ArgumentMismatch, "Choose a value that the column can hold.", "column %s.%s.%s cannot be set to %v", l.contract, l.Name, column, choice.Value)
 		default:
 			r.Merged[x.Column] = choice.Value
 		}

@@ -61,7 +61,7 @@ func (in Input) sameMeaning(base, ours, theirs *prolly.Map) error {
 		}
 		if names[name].Owner != other.Owner {
 			return fault.New(fault.ContractOwnerChanged, "Merge automatically: aergo merge SRC --automatic. It excludes the calls of the source's contract.",
-				"contract %s has one owner on the target and another one on the source", name)
+				"contract %s has one owner on the target and another one on the source branch, so its rows cannot be merged by cell", name)
 		}
 		if _, ok := known[name]; !ok {
 			a, err1 := in.Engine.ContractIn(ours.Get, name)
@@ -70,7 +70,7 @@ func (in Input) sameMeaning(base, ours, theirs *prolly.Map) error {
 				return err
 			}
 			if a.Code != b.Code {
-				return fault.New(fault.NotMergeableByCell, joinNext, "each branch deployed a different contract called %s", name)
+				return fault.New(fault.NotMergeableByCell, joinNext, "each branch deployed a different contract called %s, so its rows cannot be merged by cell", name)
 			}
 			continue
 		}
@@ -114,7 +114,7 @@ func (in Input) sameColumns(s *sqlcontract.Session, theirs *prolly.Map) error {
 		for _, was := range source.Tables {
 			if is := merged.Table(was.Name); is != nil && !begins(is, was) {
 				return fault.New(fault.NotMergeableByCell, joinNext,
-					"table %s.%s has different columns on the two branches", name, was.Name)
+					"table %s.%s has different columns on the two branches, so its rows cannot be merged by cell", name, was.Name)
 			}
 		}
 	}

@@ -23,7 +23,7 @@ func runAgain(why string, args ...any) error {
 func (in Input) sameTaken(base, theirs *prolly.Map) error {
 	same, err := in.Engine.SameTaken(base.Root(), theirs.Root())
 	if err == nil && !same {
-		err = runAgain("calls on the source used rows of other ledgers, and what they wrote is valid only on their own branch")
+		err = runAgain("calls on the source used rows of other ledgers, and what they wrote is valid only on their own branch, so their rows cannot be merged by cell")
 	}
 	return err
 }

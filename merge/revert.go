@@ -38,7 +38,7 @@ func Revert(changes []sqlcontract.RowChange, get func(key []byte) ([]byte, bool,
 		}
 		l := &layout{contract: name, Table: in.Table(table)}
 		if l.Table == nil {
-			return nil, fault.New(fault.RevertSchemaChanged, "Correct the rows with a new call.", "contract %s no longer has table %s", name, table)
+			return nil, fault.New(fault.RevertSchemaChanged, "Correct the rows with a new call.", "contract %s no longer has table %s, so the changes of its rows cannot be reverted", name, table)
 		}
 		now, _, err := get(c.Key)
 		if err != nil {

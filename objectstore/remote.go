@@ -284,7 +284,7 @@ func (r *remote) vacant(ctx context.Context) error {
 			return r.Bucket.Delete(ctx, names...)
 		}
 	}
-	return fault.New(fault.StoreInUse, "Choose another name there. To get the ledger that is there: aergo clone "+r.Name, "%s has a ledger already", r.Name)
+	return fault.New(fault.StoreInUse, "Choose another name there. To get the ledger that is there: aergo clone "+r.Name, "the store %s has a ledger already", r.Name)
 }
 
 // store writes the changes of an entry to the local disk, together with the new place. number is the number of the batch, or 0

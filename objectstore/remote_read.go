@@ -73,7 +73,7 @@ func (r *remote) gap(ctx context.Context, number uint64) error {
 		return r.damaged(entryName(number), ErrNotFound)
 	}
 	return fault.New(fault.StoreDamaged, "On the replica with the newest blocks, run aergo store detach. Then attach that replica under another name.",
-		"%s has lost %s, which this replica has read. Nothing was changed here", r.Name, entryName(number))
+		"the store %s has lost %s, which this replica has read. Nothing was changed here", r.Name, entryName(number))
 }
 
 // thrice tries a read from the bucket up to three times, because a network may lose requests.

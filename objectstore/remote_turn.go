@@ -109,12 +109,12 @@ func (r *remote) other() error {
 
 func (r *remote) parted(n int) error {
 	return fault.New(fault.StoreLostWrites, "This machine still has these writes. To use them: aergo store detach, then copy the ledger from the store to another folder and fetch from that copy.",
-		"another machine has taken over the store %s, which lacks the last writes of this machine (%d)", r.Name, n)
+		"another machine has taken over the store %s, which lacks the last writes of this machine (%d). The store is the bucket that keeps the ledger", r.Name, n)
 }
 
 func (r *remote) silent(err error) error {
 	return fault.New(fault.StoreUnreachable, "Reading still works. Before you repeat a command that writes, look with aergo log whether it succeeded.",
-		"%s does not answer, so it is unknown whether the last write was stored: %w", r.Name, err)
+		"the store %s does not answer, so it is unknown whether the last write was stored: %w", r.Name, err)
 }
 
 func (r *remote) damaged(what string, err error) error {

@@ -127,7 +127,7 @@ func SetPath(l *ledger.Ledger, into, path string, text *string) (Choice, error) 
 	}
 	choice.Take = merge.Value
 	if choice.Column == "" || choice.Key == nil {
-		return choice, fault.New(fault.InvalidChoice, "aergo resolve --set 'shop.item[tea].price=475'", "%s does not name a single cell", path)
+		return choice, fault.New(fault.InvalidChoice, "aergo resolve --set 'shop.item[tea].price=475'", "%s does not name a single cell, but a value can be set for only one column of one row", path)
 	}
 	contract, _, err := l.Contract(into, choice.Contract)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 // If a transaction is given twice, it counts once in the origin, because its salt depends on it.
 func Give(l *ledger.Ledger, key crypto.Signer, branchName string, ids []string) ([]Request, error) {
 	if len(l.Parts()) < 2 {
-		return nil, fault.New(fault.NotForOrigin, "To create a private branch: aergo init NAME --origin PATH", "this ledger has no origin, because it is not a private branch")
+		return nil, fault.New(fault.NotForOrigin, "To create a private branch: aergo init NAME --origin PATH", "this ledger has no origin, because it is not a private branch (a separate ledger forked from another ledger, its origin)")
 	}
 	there, err := l.Parts()[1].Directory.Head()
 	if err != nil {
@@ -49,7 +49,7 @@ func Give(l *ledger.Ledger, key crypto.Signer, branchName string, ids []string) 
 			return nil, err
 		}
 		if taken[id] {
-			return nil, fault.New(fault.InvalidValue, "", "transaction %s is listed twice", id.Short())
+			return nil, fault.New(fault.InvalidValue, "List each transaction once.", "transaction %s is listed twice", id.Short())
 		}
 		taken[id] = true
 		f, err := l.Find(id)
@@ -87,7 +87,7 @@ func originBranch(l *ledger.Ledger, head dd.State, name string) (dd.Branch, erro
 	}
 	to, ok, err := head.BranchNamed(name)
 	if err == nil && !ok {
-		err = fault.New(fault.NoSuchBranch, "Use a branch that the origin had when this private branch was created. To list the branches of the origin: aergo -C ORIGIN branch", "the origin's directory has no branch %s", name)
+		err = fault.New(fault.NoSuchBranch, "Use a branch that the origin had when this private branch was created. To list the branches of the origin: aergo -C ORIGIN branch", "the origin's directory has no branch %s (the origin is the ledger from which this one was forked)", name)
 	}
 	return to, err
 }
@@ -101,7 +101,7 @@ func mayGive(l *ledger.Ledger, f ledger.Found, account objectstore.Account) erro
 	case f.Header.Ledger != l.ID():
 		return no("", "it came from the origin")
 	case f.Header.Kind == sqlcontract.KindPatch:
-		return no("Send the calls that changed these rows.", "it is a patch, which fits only the rows of this branch")
+		return no("Send the calls that changed these rows.", "it is a patch, which fits only the rows of this branch (a patch lists changed rows instead of a call)")
 	case f.Header.Account != account:
 		return no("The signer can send it with their own key.", "%s signed it, and only the signer can send it", f.Header.Account)
 	case f.Header.Stays:

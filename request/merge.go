@@ -238,7 +238,7 @@ func (s *Status) mayMerge(l *ledger.Ledger) (problem, err error) {
 	}
 	done, err := l.History().IsAncestor(s.merging.Source, b.Head)
 	if done {
-		problem = fault.New(fault.RequestDone, "", "branch %s already has block %s", s.Branch, s.merging.Source.Short())
+		problem = fault.New(fault.RequestDone, "", "branch %s already has block %s, so there is nothing to merge", s.Branch, s.merging.Source.Short())
 	}
 	return problem, err
 }

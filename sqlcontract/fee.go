@@ -83,7 +83,7 @@ func (s *Session) findPayer(tx VerifiedTransaction) (string, error) {
 	}
 	if h.Price < p.PerMillion {
 		return "", fault.New(fault.PriceTooHigh, "Fetch the directory, and sign the call again.",
-			"a million gas costs %s on this branch, but the signer of transaction %s agreed to %s", Coins(p.PerMillion), tx.id.Short(), Coins(h.Price))
+			"a million gas costs %s on this branch, but the signer of transaction %s agreed to %s, so the transaction cannot run", Coins(p.PerMillion), tx.id.Short(), Coins(h.Price))
 	}
 	answer, err := s.askCoin("payer", string(h.Account), int64(most))
 	payer, _ := answer.(string)
@@ -92,7 +92,7 @@ func (s *Session) findPayer(tx VerifiedTransaction) (string, error) {
 		return "", p.unusable(f)
 	case err == nil && (payer == "" || len(payer) > maxPayer):
 		return "", fault.New(fault.InsufficientFunds, "Get coins or a sponsor, or give the call a lower gas limit.",
-			"the gas limit %d may cost %s, and neither %s nor a sponsor has that much", h.GasLimit, Coins(most), h.Account)
+			"the gas limit %d may cost %s, and neither %s nor a sponsor has that much to pay the fee", h.GasLimit, Coins(most), h.Account)
 	}
 	return payer, err
 }

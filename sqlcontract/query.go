@@ -379,7 +379,7 @@ func (t *Tree) CallReadOnly(c ReadCall) (Receipt, error) {
 		return Receipt{}, ir.NoContractError(c.Contract)
 	}
 	if a := d.contract.Action(c.Action); a != nil && !a.ReadOnly {
-		return Receipt{}, fault.New(fault.CallerNotAllowed, "Call the action in a signed transaction.", "%s.%s is not READONLY", c.Contract, c.Action)
+		return Receipt{}, fault.New(fault.CallerNotAllowed, "Call the action in a signed transaction.", "action %s.%s is not READONLY, so a query cannot call it", c.Contract, c.Action)
 	}
 	q := Request{Contract: c.Contract, Action: c.Action, Args: c.Args}
 	if err := t.engine.convert(t.state.Get, &q); err != nil {

@@ -11,7 +11,7 @@ import (
 
 // bindQuery gives each parameter exactly one value.
 func bindQuery(st *sqlite.Stmt, args []any) error {
-	wrong := fault.New(fault.ArgumentMismatch, "", "the query has %d parameters, but got %d values", st.ParamCount(), len(args))
+	wrong := fault.New(fault.ArgumentMismatch, "Give one value for each parameter.", "the query has %d parameters, but got %d values", st.ParamCount(), len(args))
 	if len(args) != st.ParamCount() {
 		return wrong
 	}

@@ -66,7 +66,7 @@ func (o *opening) tablesAsOf(e *Engine, past Past) error {
 			return fail(i-2, fault.New(fault.InvalidQuery, "For example: FROM shop.stock AS OF 'main~1'", "AS OF must follow the name of a table or view"))
 		}
 		if past.State == nil {
-			return fail(i-2, fault.New(fault.InvalidQuery, "", "this query can read only one state"))
+			return fail(i-2, fault.New(fault.InvalidQuery, "", "this query can read only one state of the ledger, so it cannot use AS OF"))
 		}
 		root, err := past.State(strings.ReplaceAll(text(i)[1:len(text(i))-1], "''", "'"))
 		if err != nil {

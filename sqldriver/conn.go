@@ -70,7 +70,7 @@ func (c *conn) BeginTx(ctx context.Context, o driver.TxOptions) (driver.Tx, erro
 		return nil, err
 	}
 	if level := sql.IsolationLevel(o.Isolation); level < sql.LevelDefault || level > sql.LevelLinearizable {
-		return nil, fault.New(fault.UnsupportedTransactionControl, "", "there is no isolation level %d", o.Isolation)
+		return nil, fault.New(fault.UnsupportedTransactionControl, "Use the default isolation level.", "there is no isolation level %d", o.Isolation)
 	}
 	begin := sqlsession.Statement{Kind: sqlsession.Begin}
 	if o.ReadOnly {

@@ -46,7 +46,7 @@ func (s *Store) Complete(b branch.Block) error {
 	if err == nil && !received { // even if another block has the same state at present
 		err = branch.OnlyHeader(b)
 	} else if err == nil && contract != "" {
-		err = fault.New(branch.ShallowCode, "To get all rows: aergo fetch --state-only", "this replica has only the rows of contract %s", contract)
+		err = fault.New(branch.ShallowCode, "To get all rows: aergo fetch --state-only", "this replica has only the rows of contract %s, and the command needs the rows of all contracts", contract)
 	}
 	return err
 }

@@ -253,7 +253,7 @@ func (c *Client) cut(ctx context.Context, err error) error {
 		return why
 	}
 	if errors.Is(err, errOtherKey) {
-		return fault.New(fault.ServerKeyMismatch, "Somebody may be listening between you and the server. Ask the person who runs the server for the new address, for example by telephone.", "%s is not the server of this address: %w", c.Address.URL, err)
+		return fault.New(fault.ServerKeyMismatch, "Somebody may be listening between you and the server. Ask the person who runs the server for the new address, for example by telephone.", "the machine that answers at %s is not the server of this address: %w", c.Address.URL, err)
 	}
 	if u := (*url.Error)(nil); errors.As(err, &u) { // its text repeats the address
 		err = u.Err

@@ -76,7 +76,7 @@ func decodeVerdict(data []byte) (v Verdict, err error) {
 	}
 	v = Verdict{Word: m.Word, Block: m.Block, Refusal: m.Refusal}
 	if v.Word < Included || v.Word > Waiting || (m.Why != nil) != (v.Word == Failed || v.Word == NotAdmitted) {
-		return v, lie("it sent an empty verdict")
+		return v, lie("it sent an empty verdict on the push")
 	}
 	if m.Why != nil {
 		v.Err = m.Why.asFault()
@@ -209,5 +209,5 @@ func (r *Reader) verdict() (v Verdict, err error) {
 		}
 		return v, f.asFault()
 	}
-	return v, lie("it sent other data than a verdict")
+	return v, lie("it sent other data than a verdict on the push")
 }

@@ -336,7 +336,7 @@ func ReadBundle(from io.Reader) (*Reader, error) {
 		return nil, fault.Unknown("bundle version", head[n]-'0')
 	}
 	if err != nil || string(head) != bundleHead {
-		return nil, fault.New(fault.InvalidProof, "To create a bundle: aergo bundle create FILE. To run a file of calls: aergo submit FILE", "the file is not a bundle")
+		return nil, fault.New(fault.InvalidProof, "To create a bundle: aergo bundle create FILE. To run a file of calls: aergo submit FILE", "the file is not a bundle (a file that carries blocks between replicas)")
 	}
 	return NewReader(from), nil
 }

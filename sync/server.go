@@ -202,7 +202,7 @@ func (h *Server) session(w http.ResponseWriter, r *http.Request) {
 // the greeting is invalid.
 func (h *Server) Greeted(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	if h.Server == (Pin{}) && !h.Named(&url.URL{Host: r.Host}) { // the sender writes this header
-		return nil, fault.New(fault.Unauthenticated, "Use the address that aergo serve prints. Behind a proxy or another port, or with a wildcard certificate, the server needs: aergo serve --address https://HOST", "this server does not have the name %q", r.Host)
+		return nil, fault.New(fault.Unauthenticated, "Use the address that aergo serve prints. Behind a proxy or another port, or with a wildcard certificate, the server needs: aergo serve --address https://HOST", "this server does not have the name %q, which the client used to reach it", r.Host)
 	}
 	body, err := readBody(w, r, http.NewResponseController(w), maxGreeting)
 	if err == nil {
@@ -255,7 +255,7 @@ func (h *Server) Key(r *http.Request) ([]byte, error) {
 	}
 	key, ok := h.sessions.key(token, h.Now())
 	if !ok {
-		return nil, fault.New(fault.Unauthenticated, "Connect again.", "the session has expired")
+		return nil, fault.New(fault.Unauthenticated, "Connect again.", "the session has expired on the ledger's server")
 	}
 	return key, nil
 }
@@ -384,7 +384,7 @@ func (h *Server) hear(w http.ResponseWriter, a *asked) {
 		err = a.repository.Hear(a.key, message)
 	}
 	if err != nil {
-		h.refuse(w, http.StatusBadRequest, fault.New(fault.ProtocolViolation, "", "the message did not arrive completely, or cannot be read"))
+		h.refuse(w, http.StatusBadRequest, fault.New(fault.ProtocolViolation, "Try again.", "the message did not arrive completely, or cannot be read"))
 		return
 	}
 	h.completes(a, write(w, kindEnd))

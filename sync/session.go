@@ -82,7 +82,7 @@ func (s *sessions) token(body []byte, host string, now time.Time) ([]byte, error
 	case g.Version != 1 || g.Host != host || g.Server != s.server:
 		return nil, lie("the handshake was made for another server, %q", g.Host)
 	case off > clockAhead || off < -clockAhead:
-		return nil, fault.New(fault.Unauthenticated, "Set the clock of the machine that is wrong.", "the clock of your machine differs from the server's by %v", off.Abs().Round(time.Second))
+		return nil, fault.New(fault.Unauthenticated, "Set the clock of the machine that is wrong.", "the clock of your machine differs from the server's by %v, which is too much to sign in", off.Abs().Round(time.Second))
 	}
 	id := objectstore.Sum(objectstore.KindGreeting, signed.Greeting)
 	if err := sign.Verify(signed.Signature, sign.PurposeSession, objectstore.Hash{}, id); err != nil {

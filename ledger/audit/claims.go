@@ -65,7 +65,7 @@ func ClaimsOf(history *branch.History, from, to, ledger objectstore.Hash, rec br
 				return in, err
 			}
 			if h.Stays {
-				return in, fault.New(fault.FastForwardForbidden, "", "block %s has a call that was made on a scratch branch, and such a call cannot leave its branch", id.Short())
+				return in, fault.New(fault.FastForwardForbidden, "", "block %s has a call that was made on a scratch branch, and such a call cannot leave its branch (a scratch branch is only for experiments)", id.Short())
 			}
 			needs(claim{dd.RightWrite, h.Account})
 		}

@@ -77,7 +77,7 @@ func (v *run) holds(known dd.Branch, id branch.ID, begin, was objectstore.Hash, 
 		if stood, err := v.stoodAt(id, was, p.Block); err != nil {
 			return err
 		} else if stood || begin.IsZero() && uint64(head.Number) >= p.Number {
-			return fault.New(p.Code, "Fetch the branch from another peer.", "the history of the branch's head %s lacks block %s, which %s", head.ID.Short(), p.Block.Short(), p.Why)
+			return fault.New(p.Code, "Fetch the branch from another peer.", "the history of the branch's head %s lacks block %s, which %s. A branch must keep such a block, so this head is not accepted", head.ID.Short(), p.Block.Short(), p.Why)
 		}
 	}
 	return v.anchors(known)
@@ -131,7 +131,7 @@ func (v *run) anchors(known dd.Branch) error {
 			if ok, err := ledger.MayHave(before)(v.history, before.Anchor.Block, a.Block); err != nil {
 				return err
 			} else if !ok {
-				return fault.New(fault.AnchorMissing, "An admin must choose the block from which the branch continues: aergo branch producer NAME WHO --at REV", "directory block %d anchored branch %s at block %d, %s, which does not descend from the previous anchor, block %d, %s",
+				return fault.New(fault.AnchorMissing, "An admin must choose the block from which the branch continues: aergo branch producer NAME WHO --at REV", "directory block %d anchored branch %s at block %d, %s, which does not descend from the previous anchor, block %d, %s (the branch must keep an anchored block)",
 					a.Since, known.Name, a.Number, a.Block.Short(), before.Anchor.Number, before.Anchor.Block.Short())
 			}
 		}
@@ -159,7 +159,7 @@ func (v *run) aboveAnchor(part *ledger.Part, b branch.Block, parents []branch.He
 	}
 	ok, err := ledger.MayHave(known)(v.history, anchor, b.Parents[0])
 	if err == nil && !ok {
-		err = fault.New(fault.AnchorMissing, "Fetch the branch from another peer.", "the block does not descend from the anchor of its branch: since directory block %d, branch %s is anchored at block %d, %s",
+		err = fault.New(fault.AnchorMissing, "Fetch the branch from another peer.", "the block does not descend from the anchor of its branch: since directory block %d, branch %s is anchored at block %d, %s (the branch must keep an anchored block)",
 			state.Block().Number, known.Name, known.Anchor.Number, anchor.Short())
 	}
 	return err

@@ -55,7 +55,7 @@ func Guard(state dd.State, b branch.Header, rec branch.MergeRecord) error {
 		}
 	}
 	if n := uint64(len(rec.Approvals)); n < need { // the accounts are in ascending order, so none appears twice
-		return fault.New(fault.ApprovalsMissing, "", "a merge into branch %s needs %d approvals, but its merge record has %d", known.Name, need, n)
+		return fault.New(fault.ApprovalsMissing, "", "a merge into branch %s needs %d approvals, but its merge record has %d, so the merge is not valid", known.Name, need, n)
 	}
 	return nil
 }

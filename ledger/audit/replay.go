@@ -137,7 +137,7 @@ func (p *replay) run() (_ *sqlcontract.Report, err error) {
 	switch {
 	case p.Header.Kind == sqlcontract.KindPatch:
 		return nil, fault.New(fault.PatchNotApplicable, "aergo show "+b.ID.Short()+" shows the choices of the merge. To compute the merge again: aergo verify --full",
-			"transaction %s is the patch of a consistent merge, which has no statements to execute", p.Id.Short())
+			"transaction %s is the patch of a consistent merge, which has no statements to execute: it only lists the rows that the merge changed", p.Id.Short())
 	case p.merging():
 		again, err = p.merge(s)
 	default:

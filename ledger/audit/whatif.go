@@ -162,7 +162,7 @@ func (w *whatIf) deploy(q sqlcontract.Request) error {
 	q.Args["source"] = w.Source
 	receipt, err := w.run.Deploy(q)
 	if err == nil && receipt.Status != sqlcontract.StatusOK {
-		err = fault.New(receipt.Code, "To see what the new version changes: aergo deploy FILE --dry-run", "the alternative contract %s cannot be deployed: %s", q.Contract, sqlcontract.Explain(receipt))
+		err = fault.New(receipt.Code, "To see what the new version changes: aergo deploy FILE --dry-run", "the what-if run stopped, because the version of contract %s that you gave cannot be deployed: %s", q.Contract, sqlcontract.Explain(receipt))
 	}
 	return err
 }
@@ -208,7 +208,7 @@ func (w *whatIf) read(number branch.Number) (blocks []ranBlock, err error) {
 			return nil, err
 		}
 		if b.Ledger != w.r.ID() {
-			return nil, fault.New(fault.NoSuchObject, "Begin at the first block of this ledger.", "block %s belongs to the origin of this ledger", id.Short())
+			return nil, fault.New(fault.NoSuchObject, "Begin at the first block of this ledger.", "block %s belongs to the origin of this ledger (the ledger from which it was forked), so its calls cannot run again here", id.Short())
 		}
 		if !b.MergeRecord.IsZero() {
 			record, err := branch.ReadMergeRecord(w.r.Store(), b.MergeRecord)

@@ -47,7 +47,7 @@ func contained(r *ledger.Ledger, rec branch.Record) error {
 		}
 	}
 	return fault.New(fault.StateConflict, fmt.Sprintf("Merge the branch first. To delete it anyway: aergo branch -D %s", rec.Name),
-		"no other branch or tag has the blocks of %s", rec.Name)
+		"no other branch or tag has the blocks of %s, so deleting the branch would lose them", rec.Name)
 }
 
 // Registration returns the change that registers a branch in the directory. Then its name and
@@ -113,7 +113,7 @@ func registered(r *ledger.Ledger, name string) (rec branch.Record, known dd.Bran
 	}
 	known, ok, err := s.Branch(rec.ID)
 	if err == nil && !ok {
-		err = fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register "+string(rec.Name), "branch %s is not registered", rec.Name)
+		err = fault.New(fault.NoSuchBranch, "Register the branch first: aergo branch --register "+string(rec.Name), "branch %s is not registered in the ledger's directory (its record of branches and rights)", rec.Name)
 	}
 	return rec, known, s, err
 }
@@ -225,7 +225,7 @@ func Resolution(r *ledger.Ledger, name, block string) (dd.Change, error) {
 		}
 		first, second := strings.HasPrefix(e.A.Block.String(), block), strings.HasPrefix(e.B.Block.String(), block)
 		if first == second {
-			return nil, fault.New(fault.NoSuchObject, "aergo dd resolve "+b.Name+" BLOCK", "%q is not one of the two blocks %s and %s", block, e.A.Block.Short(), e.B.Block.Short())
+			return nil, fault.New(fault.NoSuchObject, "aergo dd resolve "+b.Name+" BLOCK", "%q is not one of the two blocks %s and %s that the producer published as the head of the branch", block, e.A.Block.Short(), e.B.Block.Short())
 		}
 		kept := e.A
 		if second {

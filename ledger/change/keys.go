@@ -36,7 +36,7 @@ func NewKeys(r *ledger.Ledger, i dd.Identity, line string, add bool) (dd.Change,
 			return nil, err
 		}
 		if d.Has(pub) {
-			return nil, fault.New(fault.StateConflict, "", "%s has this key already", i.Name)
+			return nil, fault.New(fault.StateConflict, "", "account %s has this key already", i.Name)
 		}
 		if next, err = sign.MofNDescriptor(d.Threshold(), append(d.Keys(), pub)...); err != nil {
 			return nil, fault.New(fault.InvalidValue, "", "%s cannot have this key: %w", i.Name, err)
@@ -256,7 +256,7 @@ func keyEver(r *ledger.Ledger, i dd.Identity, key string) ([]byte, error) {
 			}
 		}
 	}
-	return nil, fault.New(fault.NoSuchKey, "aergo identity show "+i.Name+" shows the present keys, aergo dd log the earlier ones.", "%s never had the key %s", i.Name, key)
+	return nil, fault.New(fault.NoSuchKey, "aergo identity show "+i.Name+" shows the present keys, aergo dd log the earlier ones.", "account %s never had the key %s", i.Name, key)
 }
 
 // Unmerged returns the sorted names of the branches with transactions of an account that main does not have. If the

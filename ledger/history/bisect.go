@@ -87,7 +87,7 @@ func bisect(ctx context.Context, r *ledger.Ledger, good, bad, sql string) (Turn,
 		return t, err
 	}
 	if len(steps) == 0 {
-		return t, fault.New(fault.InvalidQuery, "Leave out random() and the current time.", "the query gives a different result each time, even for the same rows")
+		return t, fault.New(fault.InvalidQuery, "Leave out random() and the current time.", "the query gives a different result each time, even for the same rows, so it cannot show at which block the result changed")
 	}
 	block, after, err := s.narrow(steps, high.ID, r.Engine().Snapshot(high.State))
 	if err != nil {
@@ -177,11 +177,11 @@ func (s *search) begin(good string, bad branch.Block) (branch.Block, error) {
 			return branch.Block{}, err
 		}
 		if id == bad.ID {
-			return branch.Block{}, fault.New(fault.NoSuchObject, "Choose an earlier block as the good one: aergo log --first-parent", "the good and the bad revision are the same block, %s", id.Short())
+			return branch.Block{}, fault.New(fault.NoSuchObject, "Choose an earlier block as the good one: aergo log --first-parent", "the good and the bad revision are the same block, %s, so there are no blocks between them to search", id.Short())
 		}
 		if ok, err := h.OnLine(id, bad.ID); err != nil || !ok {
 			if err == nil {
-				err = fault.New(fault.NoSuchObject, "To see the first-parent history: aergo log --first-parent", "%s is not before block %s on its branch", good, bad.ID.Short())
+				err = fault.New(fault.NoSuchObject, "To see the first-parent history: aergo log --first-parent", "revision %s is not before block %s on its branch", good, bad.ID.Short())
 			}
 			return branch.Block{}, err
 		}

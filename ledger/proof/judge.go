@@ -137,7 +137,7 @@ func (p Proven) newest(other dd.State) (dd.State, error) {
 	if p.state.Better(other) {
 		return p.state, nil
 	}
-	return other, fault.New(fault.DirectoryBlockDropped, "Ask for a new proof.", "the proof names directory block %s, which is not part of the directory's chain any more", p.state.Block().ID.Short())
+	return other, fault.New(fault.DirectoryBlockDropped, "Ask for a new proof.", "the proof names directory block %s, which is not part of the directory's chain any more, so the proof relies on rights that were dropped", p.state.Block().ID.Short())
 }
 
 // counts checks the proof against the newest directory: revoked keys, the anchor and decided
@@ -250,6 +250,6 @@ func (p Proven) undisputed(s dd.State, r *ledger.Ledger) error {
 	if binds, err := s.Binds(p.Statement); err != nil || !binds {
 		return err // a newer anchor has decided
 	}
-	return fault.New(fault.BranchEquivocation, "To store both as evidence: aergo dd import FILE", "the producer published two heads with the same number %d: this replica has %s, the proof has %s",
+	return fault.New(fault.BranchEquivocation, "To store both as evidence: aergo dd import FILE", "the producer published two heads with the same number %d: this replica has %s, the proof has %s, so the producer has signed two conflicting histories",
 		p.Statement.Sequence, other.Block.Short(), p.Statement.Block.Short())
 }

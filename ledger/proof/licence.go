@@ -63,7 +63,7 @@ func CheckLicence(file, challenge, answer []byte, t Terms, now time.Time) (Licen
 	again := "Ask for a new file: aergo proof row " + contract + ".licence ID -o FILE"
 	switch {
 	case !registered || known.ID != rep.BranchID:
-		err = fault.New(fault.WrongLicence, "Use a licence of branch "+name+".", "the licence is stored on branch %s, where anybody may have written it", rep.Branch)
+		err = fault.New(fault.WrongLicence, "Use a licence of branch "+name+".", "the licence is stored on branch %s, where anybody may have written it, so it is not accepted", rep.Branch)
 	case rep.Contract != contract || l.Offer != t.Offer:
 		err = fault.New(fault.WrongLicence, "Use a licence for this product.", "the licence is for offer %q of %s, not for %q of %s", l.Offer, rep.Contract, t.Offer, contract)
 	case !now.Before(l.Until):
@@ -73,7 +73,7 @@ func CheckLicence(file, challenge, answer []byte, t Terms, now time.Time) (Licen
 	case now.Add(24 * time.Hour).Before(l.Renew.Add(-LicenceLife)):
 		err = fault.New(fault.LicenceExpired, "Correct the clock.", "this machine's clock says %s, but the licence file is newer", now.Format(day))
 	case len(challenge) < minChallenge:
-		err = fault.New(fault.LicenceChallengeFailed, "Make a new random challenge for each check.", "a challenge has at least %d bytes", minChallenge)
+		err = fault.New(fault.LicenceChallengeFailed, "Make a new random challenge for each check.", "a challenge has at least %d bytes, and the one given for the licence check is shorter", minChallenge)
 	case p.state.CheckAnswer(l.Holder, answer, asked(rep, l, challenge)) != nil:
 		err = fault.New(fault.LicenceChallengeFailed, "Sign the challenge with the key of the holder.", "the licence belongs to %s, who has not signed this challenge", l.Holder)
 	}

@@ -202,7 +202,7 @@ func addHeaders(r *ledger.Ledger, p *ProofFile, head, at objectstore.Hash) (bran
 			return b, nil
 		}
 		if len(p.Headers) == maxChain {
-			return b, fault.New(fault.NotForThisBranch, "Make the proof on a registered branch that ends at the block; the proof then names that branch: aergo branch NAME "+at.Short()+" && aergo branch --register NAME && aergo switch NAME", "block %s is more than %d blocks older than the head", at.Short(), maxChain)
+			return b, fault.New(fault.NotForThisBranch, "Make the proof on a registered branch that ends at the block; the proof then names that branch: aergo branch NAME "+at.Short()+" && aergo branch --register NAME && aergo switch NAME", "block %s is more than %d blocks older than the head of the branch, which is too far back for a proof", at.Short(), maxChain)
 		}
 		head = ledger.ParentOf(b)
 	}

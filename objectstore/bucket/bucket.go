@@ -94,7 +94,7 @@ func race(ctx context.Context, b objectstore.Bucket, name string) error {
 	case err != nil:
 		return fmt.Errorf("reading an object that was just created: %w", err)
 	case len(won) == 0 || !bytes.Equal(got, []byte(won[0])):
-		return fault.New(fault.StoreUnsafe, next, "the store confirmed one writer's object, but kept other bytes")
+		return fault.New(fault.StoreUnsafe, next, "the store confirmed one writer's object, but kept other bytes, so it cannot keep a ledger safely")
 	}
 	return nil
 }

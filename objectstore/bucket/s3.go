@@ -120,7 +120,7 @@ func (s s3) told(err error) error {
 		return fault.New(fault.NoSuchBranch, "Create it first, for example: aws s3 mb s3://"+s.bucket, "there is no bucket %s at %s", s.bucket, s.client.EndpointURL().Host)
 	case e.StatusCode == http.StatusForbidden:
 		return fault.New(fault.PermissionDenied, "The credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from the profile AWS_PROFILE in ~/.aws/credentials.",
-			"%s does not let you use the bucket %s: %w", s.client.EndpointURL().Host, s.bucket, err)
+			"the S3 server %s does not let you use the bucket %s: %w", s.client.EndpointURL().Host, s.bucket, err)
 	}
 	return err
 }
@@ -184,7 +184,7 @@ func (s s3) Delete(ctx context.Context, names ...string) error {
 	case http.StatusNotImplemented, http.StatusMethodNotAllowed: // the engine has no versions
 	case http.StatusForbidden:
 		return fault.New(fault.PermissionDenied, "Allow s3:GetBucketVersioning. For a bucket with versions, also allow s3:ListBucketVersions and s3:DeleteObjectVersion.",
-			"%s does not say whether the bucket %s keeps old versions, so erased values could stay there: %w", s.client.EndpointURL().Host, s.bucket, err)
+			"the S3 server %s does not say whether the bucket %s keeps old versions, so erased values could stay there: %w", s.client.EndpointURL().Host, s.bucket, err)
 	default:
 		if err != nil {
 			return s.told(err)
