@@ -100,7 +100,7 @@ func (r *Repository) checkHandover(state dd.State, rec branch.Record, parent bra
 	}
 	c, bft, err := validatorset.Next(r.ledger, rec.ID, parent)
 	if err == nil && bft {
-		err = fault.New(fault.NotProducer, "Wait until then.", "the previous validators of %s may still make its next block until %s", rec.Name, time.UnixMilli(c.Until).UTC().Format(time.RFC3339))
+		err = fault.New(fault.NotProducer, "The validator set was replaced, and the handover is not complete. Wait until then.", "the previous validators of %s may still make its next block until %s", rec.Name, time.UnixMilli(c.Until).UTC().Format(time.RFC3339))
 	}
 	return err
 }

@@ -274,7 +274,7 @@ func (r *Repository) proposeMerge(ctx context.Context, by signer, st request.Sta
 		err = checkChoicesCurrent(res, st)
 	}
 	if err == nil && res.Block.IsZero() {
-		err = fault.New(fault.RequestDone, "", "branch %s already has all that block %s would bring", st.Branch, m.Source.Short())
+		err = fault.New(fault.RequestDone, "", "branch %s already has all that block %s would bring, so there is nothing to merge", st.Branch, m.Source.Short())
 	}
 	return res.Block, err
 }

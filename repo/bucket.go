@@ -185,7 +185,7 @@ func (s Node) grant(at BucketConfig) (g grant, err error) {
 	}
 	if at.Hosts != "" {
 		if hex.EncodeToString(signature.Key) != at.Hosts {
-			return g, fault.New(fault.PermissionDenied, "Start aergo serve --root, which takes over the store when it writes.", "this ledger belongs to a server that hosts many ledgers, and writing to its store needs the key of those hosts")
+			return g, fault.New(fault.PermissionDenied, "The store is the ledger's bucket in object storage. Start aergo serve --root, which takes over the store when it writes.", "this ledger belongs to a server that hosts many ledgers, and writing to its store needs the key of those hosts")
 		}
 		return grant{Account: keys.Account(s.key), Seal: signature.Bytes}, nil
 	}
@@ -224,7 +224,7 @@ func Attach(dir string, at BucketConfig, key crypto.Signer, o Options) (_ *Repos
 		}
 		kept = false
 	}
-	already := fault.New(fault.StoreInUse, "aergo status shows the state of the store.", "the ledger is kept in %s already", was.Address)
+	already := fault.New(fault.StoreInUse, "aergo status shows the state of the store.", "the ledger is kept in %s already, and can have only one store (bucket)", was.Address)
 	if at.Ledger, at.Cache = was.Ledger, cmp.Or(at.Cache, was.Cache); kept && was != at {
 		return nil, already
 	}
@@ -278,7 +278,7 @@ func forgetBucket(dir string, o Options) error {
 }
 
 func noBucket() error {
-	return fault.New(fault.StoreInUse, "aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
+	return fault.New(fault.StoreInUse, "To keep the ledger in a store (a bucket in object storage): aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
 }
 
 // SetCache sets BucketConfig.Cache of the ledger in dir, and drops what is beyond that from this disk. With zero, it reads all cold parts
@@ -355,7 +355,7 @@ func Restore(dir string, at BucketConfig, ledger objectstore.Hash, o Options) (_
 	if err == nil {
 		at.Ledger = r.ledger.ID().String()
 		if err = at.write(dir); err == nil && !ledger.IsZero() && r.ledger.ID() != ledger {
-			err = fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got in another way.", "%s has ledger %s, not %s", at.Address, r.ledger.ID(), ledger)
+			err = fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got from a source you trust.", "%s has ledger %s, not %s, the ledger that you asked for", at.Address, r.ledger.ID(), ledger)
 		}
 		if err != nil {
 			err = errors.Join(err, r.Close())

@@ -107,12 +107,12 @@ func (f folder) Staleness(ctx context.Context) error {
 	}
 	next := "To update the folder, run aergo status in it. Then fetch again."
 	if f.store.Bucket == nil {
-		return fault.New(fault.StoreUnreachable, next, "%s may be behind its store, which cannot be opened", f.dir)
+		return fault.New(fault.StoreUnreachable, next, "%s may be behind its store (the ledger's bucket), which cannot be opened", f.dir)
 	}
 	if lags, err := f.ledger.Store().Lags(ctx, *f.store); err != nil {
-		return fault.New(fault.StoreUnreachable, next, "%s may be behind its store, which cannot be read", f.dir)
+		return fault.New(fault.StoreUnreachable, next, "%s may be behind its store (the ledger's bucket), which cannot be read", f.dir)
 	} else if lags {
-		return fault.New(fault.StoreUnreachable, next, "%s is behind its store, which may have newer blocks", f.dir)
+		return fault.New(fault.StoreUnreachable, next, "%s is behind its store (the ledger's bucket), which may have newer blocks", f.dir)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func refuseGivenUp(lost []Conflict, source objectstore.Hash) error {
 	if len(lost) == 0 {
 		return nil
 	}
-	return fault.New(fault.DeltaDiscarded, "To keep both changes run the calls again: aergo merge --abort, then aergo merge "+source.Short()+" --automatic. Or set the correct value: aergo resolve --set",
+	return fault.New(fault.DeltaDiscarded, "With this rule both branches add to the same number. To keep both changes run the calls again: aergo merge --abort, then aergo merge "+source.Short()+" --automatic. Or set the correct value: aergo resolve --set",
 		"%s has MERGE RULE DELTA, so taking one side discards what the other side added (%d such conflicts)", choiceAt(lost[0]), len(lost))
 }
 

@@ -229,7 +229,7 @@ func (r *Repository) runPending(ctx context.Context, name string, more func(*dra
 }
 
 func pendingFullError() error {
-	return fault.New(fault.MergeBlockFull, "Send the waiting calls first: aergo push", "this call could not be tried here, because the calls that wait for the producer fill a block already")
+	return fault.New(fault.MergeBlockFull, "This replica tries each new call after your unsent ones. Send the waiting calls first: aergo push", "this call could not be tried here, because the calls that wait for the producer fill a block already")
 }
 
 // read is like Repository.read, but reads the state after the waiting transactions.

@@ -80,7 +80,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 		return word, err
 	}
 	if rec.Scratch { // a server signs its blocks, but whoever tests there chooses contracts and rows
-		return word, fault.New(fault.ScratchOnly, "Make the proof on another branch.", "%s is a scratch branch, so its rows cannot be proven", rec.Name)
+		return word, fault.New(fault.ScratchOnly, "A scratch branch is a branch for experiments. Make the proof on another branch.", "%s is a scratch branch, so its rows cannot be proven", rec.Name)
 	}
 	if r.reader != nil { // a reader publishes no more than by a fetch: a published block of a draft cannot be undone
 		state, err := r.ledger.DD().Head()
@@ -102,7 +102,7 @@ func (r *Repository) publishFor(key crypto.Signer, at objectstore.Hash, rev stri
 	} else if bft, err := validatorset.Active(r.ledger, rec.ID); err != nil {
 		return word, err
 	} else if bft && key != nil {
-		return word, fault.New(fault.NotProducer, "Make the proof after the validators have made their first block.", "a validator set makes the next block of %s, and has signed none yet", rec.Name)
+		return word, fault.New(fault.NotProducer, "Make the proof after the validators have made their first block.", "a validator set makes the next block of %s, and has signed none yet, so there is no signed block to prove", rec.Name)
 	}
 	if key == nil {
 		word.Statement, word.Seal, err = r.published(rec, at)
@@ -134,7 +134,7 @@ func (r *Repository) published(rec branch.Record, at objectstore.Hash) (dd.State
 		has, err = r.survivesEpoch(st, at)
 	}
 	if errors.Is(err, objectstore.ErrNotFound) || err == nil && !has {
-		err = fault.New(fault.NotProducer, "Try again after the producer has pushed the branch, or has served it to somebody.", "the producer of branch %s has not published block %s yet", rec.Name, at.Short())
+		err = fault.New(fault.NotProducer, "Try again after the producer has pushed the branch, or has served it to somebody.", "the producer of branch %s has not published block %s yet, and a proof needs a published block", rec.Name, at.Short())
 	}
 	return st, seal, err
 }
@@ -202,6 +202,6 @@ func (r *Repository) mayProve(key crypto.Signer, block objectstore.Hash) error {
 
 // originNotProvableError refuses to prove blocks that only the producer of another ledger can publish.
 func originNotProvableError(what string, ledger objectstore.Hash) error {
-	return fault.New(fault.OriginNotProvable, "Make the proof in the origin: aergo -C ORIGIN proof … You can prove the present rows of this ledger here.",
+	return fault.New(fault.OriginNotProvable, "This ledger was forked from another one, its origin. Make the proof in the origin: aergo -C ORIGIN proof … You can prove the present rows of this ledger here.",
 		"%s belongs to the origin: only the producers of ledger %s can prove it", what, ledger.Short())
 }

@@ -39,7 +39,7 @@ func Renew(ctx context.Context, dir string, key crypto.Signer, from From, o Opti
 		}
 	}()
 	if at, kept, err := readBucketConfig(r.dir); kept || err != nil { // the new ledger would not continue the old one there
-		return nil, did, cmp.Or[error](err, fault.New(fault.StoreInUse, "Run aergo store detach first. Afterwards attach the ledger under another name.", "the ledger is kept in %s", at.Address))
+		return nil, did, cmp.Or[error](err, fault.New(fault.StoreInUse, "Run aergo store detach first. Afterwards attach the ledger under another name.", "the ledger is kept in %s, and a ledger with a store (a bucket) cannot be created again", at.Address))
 	}
 	if err := r.renewable(); err != nil {
 		return nil, did, err
@@ -106,7 +106,7 @@ func hasStore(dir string) (bool, error) {
 // renewable checks that a private branch has nothing but calls on main.
 func (r *Repository) renewable() error {
 	if len(r.ledger.Parts()) < 2 {
-		return fault.New(fault.NotForOrigin, "A private branch is made with: aergo init NAME --origin PATH", "this ledger is not a private branch of another ledger")
+		return fault.New(fault.NotForOrigin, "A private branch is a separate ledger forked from another one. A private branch is made with: aergo init NAME --origin PATH", "this ledger is not a private branch of another ledger")
 	}
 	state, err := r.ledger.DD().Head()
 	if err != nil {
@@ -117,7 +117,7 @@ func (r *Repository) renewable() error {
 		return err
 	}
 	if len(branches) > 1 || state.Block().Number > 0 {
-		return fault.New(fault.OriginsTooDeep, "Make another private branch: aergo init NAME --origin PATH", "this private branch has %d branches and %d changes of its directory, which would be lost", len(branches), state.Block().Number)
+		return fault.New(fault.OriginsTooDeep, "This command recreates the private branch (a forked ledger) and keeps neither other branches nor changes of rights. Make another private branch: aergo init NAME --origin PATH", "this private branch has %d branches and %d changes of its directory, which would be lost", len(branches), state.Block().Number)
 	}
 	return nil
 }
@@ -216,5 +216,5 @@ func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Bod
 	case h.Kind == sqlcontract.KindCall:
 		return r.Call(ctx, key, Call{Contract: h.Contract, Action: h.Action, Args: t.Args, GasLimit: h.GasLimit, provenance: t.First(), basis: basis})
 	}
-	return Result{}, fault.New(fault.NotForOrigin, "Revert the calls again.", "a revert cannot be repeated on the new private branch, which has other rows")
+	return Result{}, fault.New(fault.NotForOrigin, "The private branch (a forked ledger) was recreated from its origin. Revert the calls again.", "a revert cannot be repeated on the new private branch, which has other rows")
 }

@@ -128,7 +128,7 @@ func (a Approve) ask(_ context.Context, r *Repository, s dd.State, as objectstor
 	if _, registered, err := s.Branch(rec.ID); err != nil {
 		return request.Request{}, err
 	} else if !registered {
-		return request.Request{}, fault.New(fault.InvalidApproval, "", "branch %s is not registered, so its merges need no approvals", rec.Name)
+		return request.Request{}, fault.New(fault.InvalidApproval, "Merge without an approval. Only a branch that an admin has registered and protected can require approvals.", "branch %s is not registered, so its merges need no approvals", rec.Name)
 	}
 	data, err := wire.Marshal(dd.Approval{Version: 1, Ledger: r.ledger.ID(), Branch: rec.ID, Source: block, Account: as, Created: r.ledger.Now().UnixMilli()})
 	return request.New(request.Approval, data), err

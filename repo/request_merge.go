@@ -47,7 +47,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 		res, choices, err = r.withChoices(ctx, by, res, m.Choices)
 	}
 	if err == nil && res.Kind == upToDate {
-		err = fault.New(fault.RequestDone, "aergo log "+string(by.record.Name), "branch %s already has block %s with all its ancestors", by.record.Name, res.Source.Short())
+		err = fault.New(fault.RequestDone, "aergo log "+string(by.record.Name), "branch %s already has block %s with all its ancestors, so there is nothing to merge", by.record.Name, res.Source.Short())
 	}
 	if err != nil {
 		return request.Request{}, err

@@ -55,11 +55,11 @@ func (r *Repository) arguments(ctx context.Context, c *sqlcontract.CallStatement
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
 	if len(rows.Columns()) != len(c.Names) || !rows.Next() {
-		return nil, errors.Join(rows.Err(), fault.New(fault.InvalidArgument, form, "each argument must be a single expression"))
+		return nil, errors.Join(rows.Err(), fault.New(fault.InvalidArgument, form, "each argument must be a single expression in a CALL statement"))
 	}
 	row := rows.Values()
 	if rows.Next() {
-		return nil, fault.New(fault.InvalidArgument, form, "each argument must be a single expression")
+		return nil, fault.New(fault.InvalidArgument, form, "each argument must be a single expression in a CALL statement")
 	}
 	for i, v := range row {
 		args[c.Names[i]] = v

@@ -81,7 +81,7 @@ func (a *app) accountOf(who string) (objectstore.Account, error) {
 		}
 	}
 	return "", fault.New(fault.NoSuchKey, suggest.JoinHints(suggest.DidYouMean(who, names), "These commands list keys and names: aergo key list · aergo identity list"),
-		"%s is not an account, not one of your keys, and not a name in the directory", who)
+		"%s is not an account, not one of your keys, and not a name in the directory (the ledger's list of identities)", who)
 }
 
 func (a *app) accountsOf(names []string) (list []objectstore.Account, err error) {

@@ -214,7 +214,7 @@ func (a *app) nothingToSign() error {
 	if a.request == nil {
 		return nil
 	}
-	return fault.New(fault.InvalidArgument, "Run the command without the word request.", "only changes of the directory can be requested, and this command does not change it")
+	return fault.New(fault.InvalidArgument, "Run the command without the word request.", "only changes of the directory can be requested, and this command does not change it (the directory is the ledger's record of rights)")
 }
 
 // renameBranch renames a branch. The name of a registered branch is changed in the directory.

@@ -62,7 +62,7 @@ func (a *app) bundleCreate(c *ucli.Context) error {
 	}
 	f, err := a.disk.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		return fault.New(fault.OutputExists, "Choose another name, or move the file away.", "%s exists already", name)
+		return fault.New(fault.OutputExists, "Choose another name, or move the file away.", "%s exists already, and is not overwritten", name)
 	}
 	if err != nil {
 		return fault.New(fault.FileAccess, "", "the bundle cannot be written: %w", err)

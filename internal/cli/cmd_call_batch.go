@@ -159,7 +159,7 @@ func (a *app) refusedPath(c *ucli.Context, batch string) (string, error) {
 	}
 	path, err := a.output(path)
 	if err == nil && a.disk.Same(path, a.path(batch)) {
-		err = fault.New(fault.InvalidArgument, "", "the file for refused lines (--refused) is the batch itself and would overwrite it")
+		err = fault.New(fault.InvalidArgument, "Name another file for the refused lines.", "the file for refused lines (--refused) is the batch itself and would overwrite it")
 	}
 	if info, e := a.disk.Stat(path); err == nil && e == nil && info.IsDir() {
 		err = fault.New(fault.InvalidArgument, "", "the file for refused lines (--refused) cannot be %s, which is a folder", path)

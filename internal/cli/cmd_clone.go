@@ -63,7 +63,7 @@ func (a *app) clone(c *ucli.Context) error {
 	defer from.Close()
 	if !id.IsZero() {
 		if !ledger.IsZero() && ledger != id {
-			return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got from a source you trust.", "this is the address of ledger %s, not %s", ledger, id)
+			return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got from a source you trust.", "this is the address of ledger %s, not %s, the ledger that you asked for", ledger, id)
 		}
 		ledger = id
 	}

@@ -54,7 +54,7 @@ func (a *app) contractDiff(c *ucli.Context, r *repo.Repository) error {
 	} else {
 		from = to
 		if other, _, _ := strings.Cut(second, "@"); other != name && !isSourceFile(second) {
-			return fault.New(fault.InvalidArgument, form, "%s and %s are different contracts", first, second)
+			return fault.New(fault.InvalidArgument, form, "%s and %s are different contracts, and only versions of the same contract can be compared", first, second)
 		}
 		if to, err = a.contractSide(r, c.String("at"), second); err != nil {
 			return err

@@ -89,7 +89,7 @@ func (a *app) writeContract(name string, source, tests []byte) ([]string, error)
 			return nil, err
 		}
 		if _, err := a.disk.Lstat(path); err == nil {
-			return nil, fault.New(fault.OutputExists, "Work in another folder, or move the file away.", "%s exists already", f)
+			return nil, fault.New(fault.OutputExists, "Work in another folder, or move the file away.", "%s exists already, and is not overwritten", f)
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return nil, fault.New(fault.FileAccess, "", "%s cannot be written: %w", f, err)
 		}

@@ -43,7 +43,7 @@ type previewJSON struct {
 
 func (a *app) dbPreview(c *ucli.Context, r *repo.Repository) error {
 	if a.forwarded == nil || a.forwarded.Follower == nil {
-		return fault.New(fault.InvalidArgument, "aergo serve --sql localhost:5432, in the folder of the ledger", "previews need a server that serves only this ledger")
+		return fault.New(fault.InvalidArgument, "aergo serve --sql localhost:5432, in the folder of the ledger", "previews need a server that serves only this ledger, not a host of many ledgers")
 	}
 	t, err := a.previewToken(r)
 	if err != nil || t.Name == "" {

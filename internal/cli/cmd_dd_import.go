@@ -32,7 +32,7 @@ func (a *app) directoryImport(c *ucli.Context) error {
 	}
 	t, err := r.TakeDirectory(a.ctx, []byte(data))
 	if err != nil && t.Fork != nil { // the directory was taken, the head statement was not
-		return fault.New(fault.DirectoryFork, "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this replica follows one of the chains until the admins choose. The rest of the proof was not imported: %w", a.forkText(*t.Fork), err)
+		return fault.New(fault.DirectoryFork, "The ledger's directory (its chain of identities and rights) has two conflicting histories. Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this replica follows one of the chains until the admins choose. The rest of the proof was not imported: %w", a.forkText(*t.Fork), err)
 	}
 	if err != nil {
 		return err
@@ -41,7 +41,7 @@ func (a *app) directoryImport(c *ucli.Context) error {
 	j := jsonview.DirectoryImportOf(t)
 	var contested error
 	if f := t.Fork; f != nil {
-		contested = fault.New(fault.DirectoryFork, "Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this replica follows one of the chains until the admins choose", a.forkText(*f))
+		contested = fault.New(fault.DirectoryFork, "The ledger's directory (its chain of identities and rights) has two conflicting histories. Find out why this happened. Then the admins choose one chain: aergo dd show prints the command.", "%s. Both are stored as evidence, and this replica follows one of the chains until the admins choose", a.forkText(*f))
 	}
 	if e := t.Contested; e != nil {
 		other := e.A.Block

@@ -95,7 +95,7 @@ func newFolder(dir string) error {
 	entries, err := os.ReadDir(dir)
 	switch {
 	case err == nil && len(entries) > 0:
-		return fault.New(fault.OutputExists, "Name a new or empty folder.", "%s is not empty", dir)
+		return fault.New(fault.OutputExists, "Name a new or empty folder.", "%s is not empty, and the demo needs an empty folder", dir)
 	case err != nil && !errors.Is(err, os.ErrNotExist):
 		return fault.New(fault.FileAccess, "", "the demo cannot use %s: %w", dir, err)
 	}

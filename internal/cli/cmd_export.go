@@ -55,7 +55,7 @@ func (a *app) export(c *ucli.Context) (err error) {
 		return err
 	}
 	if _, err := a.disk.Lstat(path); err == nil {
-		return fault.New(fault.OutputExists, "", "%s exists already", name)
+		return fault.New(fault.OutputExists, "Choose another name, or move the existing file away.", "%s exists already", name)
 	}
 	write, where := export.CSV, "CSV files in the folder "+name
 	switch ending := strings.ToLower(strings.TrimPrefix(filepath.Ext(name), ".")); {

@@ -33,7 +33,7 @@ func (a *app) follow(c *ucli.Context, r *repo.Repository) error {
 	}
 	if a.forwarded != nil {
 		if a.forwarded.Follower == nil {
-			return fault.New(fault.InvalidArgument, "aergo clone ADDRESS DIR && cd DIR && aergo follow", "a multi-ledger host cannot follow a remote")
+			return fault.New(fault.InvalidArgument, "aergo clone ADDRESS DIR && cd DIR && aergo follow", "a multi-ledger host cannot follow a remote; only a replica of a single ledger can")
 		}
 		if a.forwarded.Follower.Refresh(); !c.Bool("end") {
 			a.Done("This replica follows %s.", is.Name)

@@ -70,7 +70,7 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if _, err := a.disk.Lstat(to); err == nil {
-		return fault.New(fault.OutputExists, "Name another file: aergo get "+human.ShellWord(c.Args().First())+" FILE", "%s exists already", name)
+		return fault.New(fault.OutputExists, "Name another file: aergo get "+human.ShellWord(c.Args().First())+" FILE", "%s exists already, and is not overwritten", name)
 	}
 	list, err := []aergofs.File{f}, missing
 	if c.Bool("recursive") && fault.Is(err, fault.NoSuchPath) {
@@ -112,7 +112,7 @@ func (a *app) get(c *ucli.Context, r *repo.Repository) error {
 		}
 	}
 	if left > 0 {
-		return fault.New(fault.FileAccess, "To get a file under another name: aergo get PATH FILE", "%d of %d files are not in %s", left, len(list), name)
+		return fault.New(fault.FileAccess, "These files could not be written. To get a file under another name: aergo get PATH FILE", "%d of %d files are not in %s", left, len(list), name)
 	}
 	if a.JSON {
 		return a.emit(map[string]any{"file": name, "files": max(1, len(list)), "bytes": total})

@@ -132,5 +132,5 @@ func (a *app) identity(r *repo.Repository, who string) (dd.Identity, error) {
 		}
 		names = append(names, i.Name)
 	}
-	return dd.Identity{}, fault.New(fault.NoSuchKey, suggest.JoinHints(suggest.DidYouMean(who, names), "aergo identity list"), "there is no identity %s in the directory", who)
+	return dd.Identity{}, fault.New(fault.NoSuchKey, suggest.JoinHints(suggest.DidYouMean(who, names), "aergo identity list"), "there is no identity %s in the directory (the ledger's list of identities)", who)
 }

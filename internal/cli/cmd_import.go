@@ -133,7 +133,7 @@ func (a *app) writeDraft(file *importer.File, output string) ([]string, error) {
 		return nil, err
 	}
 	if _, err := a.disk.Lstat(path); err == nil {
-		return nil, fault.New(fault.OutputExists, "", "%s exists already", output)
+		return nil, fault.New(fault.OutputExists, "Choose another file name, or move the existing file away.", "%s exists already", output)
 	}
 	if err := a.disk.WriteNew(path, []byte(file.Draft.Source())); err != nil {
 		return nil, fault.New(fault.FileAccess, "", "%s cannot be written: %w", output, err)

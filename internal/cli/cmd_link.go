@@ -128,7 +128,7 @@ func (a *app) linkAdd(c *ucli.Context, r *repo.Repository) error {
 	}
 	decides := a.request != nil || account == r.Ledger().Owner()
 	if !known && !decides {
-		return fault.New(fault.CallerNotAllowed, "Ask its owner to run this command. If the owner is an account of several keys: aergo request --as OWNER link add …", "only the owner of a ledger can add links")
+		return fault.New(fault.CallerNotAllowed, "Ask its owner to run this command. If the owner is an account of several keys: aergo request --as OWNER link add …", "only the owner of a ledger can add links to other ledgers")
 	}
 	want, err := givenLedger(c)
 	if err != nil {
@@ -209,7 +209,7 @@ func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want obje
 			return nil, "", err
 		}
 		if len(list) > 0 && list[0].Branch != there.Branch {
-			return nil, "", fault.New(fault.InvalidValue, "Link to main, or to a protected branch.", "branch %s is not registered, so its producer could rebase it", there.Branch)
+			return nil, "", fault.New(fault.InvalidValue, "Link to main, or to a protected branch.", "branch %s is not registered, so its producer could rebase it, which would replace blocks that the link relies on", there.Branch)
 		}
 	}
 	list = slices.DeleteFunc(list, func(p proof.Parts) bool {
@@ -219,7 +219,7 @@ func (a *app) offers(r *repo.Repository, name string, old bridge.Link, want obje
 	case len(list) == 0:
 		err = fault.New(fault.NoSuchTable, "Its owner declares one: CREATE TABLE … (…) APPEND ONLY;", "the other ledger has no APPEND ONLY table, and rows of other tables could be changed after they are proven")
 	case !want.IsZero() && list[0].Ledger != want:
-		err = fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got from a source you trust.", "this is ledger %s, not %s", list[0].Ledger, want)
+		err = fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got from a source you trust.", "this is ledger %s, not %s, the ledger that you asked for", list[0].Ledger, want)
 	}
 	return list, address, err
 }
@@ -365,7 +365,7 @@ func (a *app) reach(r *repo.Repository, name, address string, l bridge.Link, bra
 	}
 	s.Branch = cmp.Or(branch, "main")
 	if id := s.Ledger().ID().String(); l.Name != "" && id != l.Ledger {
-		err = fault.New(fault.VerificationFailed, "A link cannot be changed to another ledger. Correct the address, or choose another name.", "%s has ledger %.7s, but the link %s leads to %.7s", human.Clean(address), id, l.Name, l.Ledger)
+		err = fault.New(fault.VerificationFailed, "A link cannot be changed to another ledger. Correct the address, or choose another name.", "%s has ledger %.7s, but the link %s leads to %.7s, a different ledger", human.Clean(address), id, l.Name, l.Ledger)
 	} else if id, e := objectstore.ParseHash(l.Branch); e == nil && branch == "" {
 		if rec, e := s.Ledger().BranchByID(id); e == nil {
 			s.Branch = string(rec.Name)
@@ -424,7 +424,7 @@ func (a *app) rowArgument(r *repo.Repository, action *sqlcontract.Action, given 
 	row := human.Clean(p.Contract + "." + p.Table + " " + strings.Join(slicesx.Map(p.Key, human.Cell), " "))
 	switch absent := action.Params[i].Of.Absent; {
 	case absent && p.Kind != "absent":
-		return "", fault.New(fault.LinkRowNotProven, "", "%s needs the absence of a row, but the other ledger has the row %s", action.Name, row)
+		return "", fault.New(fault.LinkRowNotProven, "The call is possible only for a key that has no row in the linked ledger.", "%s needs the absence of a row, but the other ledger has the row %s", action.Name, row)
 	case !absent && p.Kind == "absent":
 		return "", fault.New(fault.LinkRowNotProven, "Check the key, or try again when the row exists.", "the other ledger has no row %s", row)
 	}
@@ -481,7 +481,7 @@ func (a *app) bringHead(here bridge.Side, p proof.Parts) error {
 		return a.callFailed("aergo_link.head", res, err)
 	}
 	for _, e := range res.Receipt.Events {
-		return fault.New(fault.LinkFrozen, "Keep the proof, and tell the owner of this ledger.", "the link %v is frozen now, because %v", e.Values[0], e.Values[1])
+		return fault.New(fault.LinkFrozen, "A frozen link accepts no more rows from the other ledger. Keep the proof, and tell the owner of this ledger.", "the link %v is frozen now, because %v", e.Values[0], e.Values[1])
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ func (a *app) outdated(c *ucli.Context, r *repo.Repository, file, name, source s
 	}
 	if n := c.Int("replaces"); c.IsSet("replaces") {
 		if n != j.Version {
-			return fault.New(fault.DeployOutdated, fmt.Sprintf("To see the current version: aergo contract show %s", name), "the current version is %s@%d, not %s@%d", name, j.Version, name, n)
+			return fault.New(fault.DeployOutdated, fmt.Sprintf("To see the current version: aergo contract show %s", name), "the current version is %s@%d, not %s@%d, the version that you expected", name, j.Version, name, n)
 		}
 		return nil
 	}

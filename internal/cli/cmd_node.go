@@ -95,7 +95,7 @@ func (a *app) nodeJoin(c *ucli.Context) error {
 		return err
 	}
 	if set.Tenants.Store.Address != "" {
-		return fault.New(fault.InvalidArgument, "Remove [store] from "+daemon.SettingsFile(root), "a node keeps its ledgers on its own disk, and cannot share a store")
+		return fault.New(fault.InvalidArgument, "Remove [store] from "+daemon.SettingsFile(root), "a node keeps its ledgers on its own disk, and cannot share a store (a bucket in object storage)")
 	}
 	config := a.daemonConfig(set.Server)
 	if config.Settings.Serve.Listen == "off" || config.Settings.Serve.SQL != "" {
@@ -134,7 +134,7 @@ func (a *app) atHub(key crypto.Signer, role dd.Role, fn func(horde.Hub, horde.Ta
 
 func (a *app) nodeLeave(*ucli.Context) error {
 	if _, err := os.Stat(metadir.Path(a.path("."), "lockbox")); err != nil {
-		return fault.New(fault.NotANode, "Run the command in the folder where aergo node join runs.", "this is not the folder of a node")
+		return fault.New(fault.NotANode, "Run the command in the folder where aergo node join runs.", "this is not the folder of a node (a server that runs ledgers for others)")
 	}
 	key, err := repo.MachineKey(a.path("."))
 	if err != nil {

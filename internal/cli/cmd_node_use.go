@@ -95,7 +95,7 @@ func (a *app) isClient(hub horde.Hub) error {
 	if is, err := a.holdsRole(hub.Repository, "main", horde.Contract, "client", account); is || err != nil {
 		return err
 	}
-	return fault.New(fault.NodeNotAdmitted, "Send these commands to the owner of the hub:\naergo grant writer --to "+string(account)+" --branch main\naergo grant client --contract horde --to "+string(account), "you are not a client of this hub")
+	return fault.New(fault.NodeNotAdmitted, "Send these commands to the owner of the hub:\naergo grant writer --to "+string(account)+" --branch main\naergo grant client --contract horde --to "+string(account), "you are not a client of this hub (the ledger that assigns ledgers to nodes)")
 }
 
 // namedNodes returns the nodes of --nodes.
@@ -105,7 +105,7 @@ func namedNodes(c *ucli.Context, r *repo.Repository, t horde.Tables) (list []hor
 	if !c.IsSet("nodes") {
 		d, err := r.Ledger().DirectoryHead()
 		if err == nil && (!d.Public || c.Bool("failover") || c.Bool("hooks")) {
-			err = fault.New(fault.InvalidJob, "Name the nodes that you trust: --nodes "+strings.Join(names, ","), "a private ledger, failover and hooks require that you name the nodes")
+			err = fault.New(fault.InvalidJob, "Name the nodes that you trust: --nodes "+strings.Join(names, ","), "a private ledger, failover and hooks require that you name the nodes that may hold the ledger")
 		}
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func (a *app) job(c *ucli.Context, r *repo.Repository, named []horde.Member) (ar
 		address = a.forwarded.CloneAddress
 	}
 	if address == "" && c.Bool("failover") {
-		return nil, nil, fault.New(fault.InvalidJob, "Start aergo serve here, and run the command again.", "a standby monitors the producer's server, but no server is running in this folder")
+		return nil, nil, fault.New(fault.InvalidJob, "Start aergo serve here, and run the command again.", "a standby monitors the producer's server in order to take over when it fails, but no server is running in this folder")
 	}
 	if address == "" {
 		if address, _ = a.remoteOr(""); !strings.Contains(address, "://") { // a missing remote gets this message, too
@@ -193,7 +193,7 @@ func handedHooks(r *repo.Repository) (list []horde.DelegatedHook, err error) {
 		list = append(list, horde.DelegatedHook{Ledger: r.Ledger().ID(), Hook: h, Module: module.Name.String(), Calls: t.Calls, Seed: t.Key.Seed()})
 	}
 	if len(list) == 0 {
-		return nil, fault.New(fault.InvalidJob, "aergo on EVENT --call CONTRACT.ACTION -- FILE.wasm", "this ledger has no hook that is a WebAssembly module and makes calls")
+		return nil, fault.New(fault.InvalidJob, "aergo on EVENT --call CONTRACT.ACTION -- FILE.wasm", "this ledger has no hook that is a WebAssembly module and makes calls, and nodes can run only such hooks")
 	}
 	return list, nil
 }

@@ -137,7 +137,7 @@ func (a *app) newHook(c *ucli.Context, r *repo.Repository) (h hook.Hook, err err
 	name, target := "", c.Args().Tail()
 	if len(target) == 1 && strings.Contains(target[0], "://") {
 		if c.IsSet("call") {
-			return h, fault.New(fault.UnknownFlag, "aergo on EVENT --call CONTRACT.ACTION -- PROGRAM", "--call works only with a program, because a URL cannot make calls")
+			return h, fault.New(fault.UnknownFlag, "aergo on EVENT --call CONTRACT.ACTION -- PROGRAM", "--call works only with a program, because a URL cannot make calls to the ledger")
 		}
 		h.URL = target[0]
 		if u, err := url.Parse(h.URL); err == nil {
@@ -235,7 +235,7 @@ func (a *app) allow(r *repo.Repository, h *hook.Hook, names []string) (done bool
 		return false, err
 	}
 	if t.Hash != nil {
-		return false, fault.New(fault.AlreadyExists, "aergo on … --name NAME", "the name %s belongs to a token, and a hook needs another name", h.Name)
+		return false, fault.New(fault.AlreadyExists, "aergo on … --name NAME", "the name %s belongs to an API token, and a hook needs another name", h.Name)
 	}
 	if done, err := a.admit(r, t, h.Branch, true); done || err != nil {
 		return done, err

@@ -29,7 +29,7 @@ func (a *app) proofPromise(c *ucli.Context) error {
 		return err
 	}
 	if len(file.List) == 0 {
-		return fault.New(fault.InvalidProof, "To get a promise, send a call to the API with until=ordered, and save the promise in the response.", "the file has no promise")
+		return fault.New(fault.InvalidProof, "To get a promise, send a call to the API with until=ordered, and save the promise in the response.", "the file has no promise (a producer's signed commitment to put a transaction into a block)")
 	}
 	var l *ledger.Ledger
 	if r, err := a.open(); err == nil && r.Ledger().ID() == file.List[0].Ledger {

@@ -150,7 +150,7 @@ func (a *app) coinLink(here bridge.Side, name, coin string) (l bridge.Link, err 
 	case l.Frozen != "":
 		err = fault.New(fault.LinkFrozen, linkAdvice[fault.LinkFrozen], "the link %s is frozen, because %s", name, l.Frozen)
 	case !slices.Contains(coins, coin):
-		err = fault.New(fault.NoLink, "Both ledgers must deploy the template coin as "+coin+". Then: aergo link add "+name+" SOURCE --contract "+coin, "the link %s does not include a coin %s, so a refund would be impossible", name, coin)
+		err = fault.New(fault.NoLink, "Both ledgers must deploy the template coin as "+coin+". Then: aergo link add "+name+" SOURCE --contract "+coin, "the link %s does not include a coin %s, so a refund would be impossible if the other ledger refused the coins", name, coin)
 	}
 	return l, err
 }

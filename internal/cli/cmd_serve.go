@@ -207,7 +207,7 @@ func (a *app) serveMany(root string) error {
 	}
 	config, store := a.daemonConfig(set.Server), set.Tenants.Store.Address
 	if config.Settings.Serve.SQL != "" && store != "" {
-		return fault.New(fault.InvalidArgument, "Clone the ledger, and there: aergo serve --sql ADDR", "--sql does not work with [store]: a new password would not revoke the old one on the other hosts")
+		return fault.New(fault.InvalidArgument, "With [store] in the configuration, several hosts share one bucket. Clone the ledger, and there: aergo serve --sql ADDR", "--sql does not work with [store]: a new password would not revoke the old one on the other hosts")
 	}
 	if a.cmd.Bool("systemd") {
 		return a.printSystemdUnit("--root", root, config.Settings)

@@ -56,7 +56,7 @@ func (a *app) dismissMachine(dir string) error {
 		return err
 	}
 	if len(list) == 0 {
-		return fault.New(fault.NoChange, "", "this machine is not the producer of any branch or of the directory")
+		return fault.New(fault.NoChange, "", "this machine is not the producer of any branch or of the directory (the ledger's record of rights), so there is no appointment to end")
 	}
 	a.plan(list)
 	if err := a.confirm("Make these blocks with your key again?", "aergo serve --revoke --yes"); err != nil {

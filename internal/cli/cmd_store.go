@@ -109,7 +109,7 @@ func (a *app) storeAttach(c *ucli.Context) error {
 }
 
 func servedAlready() error {
-	return fault.New(fault.LedgerLocked, "Stop aergo serve, run this command, and start aergo serve again.", "aergo serve has the ledger open")
+	return fault.New(fault.LedgerLocked, "Stop aergo serve, run this command, and start aergo serve again.", "aergo serve has the ledger open, and this command needs exclusive access")
 }
 
 // attach checks a store and attaches it to the ledger in dir.
@@ -194,7 +194,7 @@ func (a *app) taker(r *repo.Repository) (key crypto.Signer, err error) {
 		return machine, nil
 	}
 	return nil, fault.New(fault.PermissionDenied, "Run this on the machine that writes the ledger now, or with the owner's key: aergo store standby '"+keys.PublicLine(machine, "")+"'",
-		"neither your key nor this machine may write the ledger")
+		"neither your key nor this machine may write the ledger to its store (its bucket in object storage)")
 }
 
 func (a *app) storeTake(c *ucli.Context) error {
@@ -212,7 +212,7 @@ func (a *app) storeTake(c *ucli.Context) error {
 		return err
 	}
 	if at == nil {
-		return fault.New(fault.StoreInUse, "aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
+		return fault.New(fault.StoreInUse, "To keep the ledger in a store (a bucket in object storage): aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
 	}
 	key, err := a.taker(r)
 	if err != nil {
@@ -355,7 +355,7 @@ func (a *app) storeMend(c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	if at == nil {
-		return fault.New(fault.StoreInUse, "aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
+		return fault.New(fault.StoreInUse, "To keep the ledger in a store (a bucket in object storage): aergo store attach ADDRESS", "the ledger has no store: only this machine has it")
 	}
 	if err := r.Node(nil).RepairStore(a.ctx); err != nil {
 		return err

@@ -29,7 +29,7 @@ func (a *app) switchTo(c *ucli.Context) error {
 		return fault.New(fault.InvalidArgument, "aergo switch -c NAME START", "START works only with -c")
 	}
 	if c.Bool("scratch") && !c.Bool("create") {
-		return fault.New(fault.InvalidArgument, "aergo switch -c --scratch NAME", "--scratch works only with -c: an existing branch cannot become a scratch branch")
+		return fault.New(fault.InvalidArgument, "aergo switch -c --scratch NAME", "--scratch works only with -c: an existing branch cannot become a scratch branch (a branch for experiments)")
 	}
 	if c.IsSet("merge") && !c.Bool("create") {
 		return fault.New(fault.InvalidArgument, "aergo switch -c --merge consistent NAME", "--merge works only with -c")

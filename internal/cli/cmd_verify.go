@@ -98,7 +98,7 @@ func (a *app) verify(c *ucli.Context) error {
 }
 
 func otherLedger(r *repo.Repository, expected fmt.Stringer) error {
-	return fault.New(fault.BadSignature, "aergo status shows the ledger of this folder.", "this folder holds ledger %s, not %s", r.Ledger().ID(), expected)
+	return fault.New(fault.BadSignature, "aergo status shows the ledger of this folder.", "this folder holds ledger %s, not %s, the ledger that you asked for", r.Ledger().ID(), expected)
 }
 
 // notExecuted warns that blocks have arrived which should have been executed again, and were not.

@@ -26,7 +26,7 @@ func (a *app) newReport(name string) (*signedReport, error) {
 	}
 	for _, suffix := range []string{"", ".sig"} {
 		if _, err := a.disk.Lstat(path + suffix); err == nil {
-			return nil, fault.New(fault.OutputExists, "Choose another name.", "%s exists already", name+suffix)
+			return nil, fault.New(fault.OutputExists, "Choose another name.", "%s exists already, and the report does not overwrite it", name+suffix)
 		}
 	}
 	key, err := a.key()

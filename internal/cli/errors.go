@@ -96,5 +96,5 @@ func (a *app) serverDown(err error) error {
 	if e != nil || e2 != nil || b.Protection == nil || !slices.Contains(b.Protection.Council, machine) {
 		return err
 	}
-	return fault.New(fault.OutcomeUnknown, "Start the server: aergo serve. Then run the command again.", "this replica is a validator of %s, but its server is not running. Nothing was stored", string(name))
+	return fault.New(fault.OutcomeUnknown, "Start the server: aergo serve. Then run the command again.", "this replica is a validator of %s, but its server is not running. Nothing was stored, because a validator makes blocks only through its server", string(name))
 }

@@ -38,7 +38,7 @@ func (a *app) confirm(question, command string) error {
 		return fmt.Errorf("reading the answer: %w", err)
 	}
 	if s := strings.ToLower(strings.TrimSpace(line)); s != "y" && s != "yes" {
-		return fault.New(fault.Declined, "", "the answer was no, so nothing was changed")
+		return fault.New(fault.Declined, "", "you did not confirm: the answer was no, so nothing was changed")
 	}
 	return nil
 }

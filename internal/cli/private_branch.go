@@ -58,7 +58,7 @@ func (a *app) fromOrigin(from repo.From, key crypto.Signer, do func(repo.From) e
 // pullOrigin rebases a private branch onto the newest block of its origin.
 func (a *app) pullOrigin(c *ucli.Context) error {
 	if a.forwarded != nil {
-		return fault.New(fault.LedgerLocked, "Stop aergo serve, and run this command again.", "a private branch cannot be created again while aergo serve has it open")
+		return fault.New(fault.LedgerLocked, "A private branch is a separate ledger forked from another one. Stop aergo serve, and run this command again.", "a private branch cannot be created again while aergo serve has it open")
 	}
 	key, err := a.key()
 	if err != nil {

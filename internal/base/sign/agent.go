@@ -33,7 +33,7 @@ type AgentKey struct {
 func (a Agent) connect(use func(agent.ExtendedAgent) error) error {
 	conn, err := net.DialTimeout("unix", a.Socket, agentDial)
 	if err != nil {
-		return fault.New(fault.AgentNotRunning, "Start one: eval $(ssh-agent)", "ssh-agent: %w", err)
+		return fault.New(fault.AgentNotRunning, "Start an ssh-agent: eval $(ssh-agent)", "ssh-agent: %w", err)
 	}
 	defer func() { _ = conn.Close() }() // the client has closed it if the agent went away
 	// An agent may ask the user before it signs.

@@ -104,7 +104,7 @@ func DecodeRow(data []byte) ([]any, error) {
 
 // ErrErased is returned when a value that was erased is read. Its hash is still stored
 // and can be proven.
-var ErrErased error = fault.New(fault.Erased, "A replica of the ledger from before the erasure may still have it.", "the value was erased")
+var ErrErased error = fault.New(fault.Erased, "A replica of the ledger from before the erasure may still have the value.", "the value was erased")
 
 // erasedHead is the first byte of an erased value's mark: CBOR's "undefined", which
 // neither Marshal nor AppendRow ever writes.

@@ -305,7 +305,7 @@ func (c Set) Sign(b simplex.Ballot, a objectstore.Account, key crypto.Signer) ([
 	}
 	seal, err := state.SealOf(sig)
 	if err == nil && seal == nil {
-		err = fault.New(fault.NotProducer, "Appoint an account that signs with one key.", "%s needs more than one signature", a)
+		err = fault.New(fault.NotProducer, "Appoint an account that signs with one key.", "%s needs more than one signature, but a validator must sign blocks with a single key", a)
 	}
 	return seal, err
 }
@@ -331,7 +331,7 @@ func (c Set) VerifyCertificate(block objectstore.Hash, x simplex.Certificate) er
 // correct. If the block has evidence of equivocation, CheckRound returns the equivocator.
 func (c Set) CheckRound(b, parent branch.Header) (equivocator objectstore.Account, err error) {
 	if b.Epoch != c.Epoch || b.Round == 0 || b.Producer != c.Members[c.Leader(b.Round)] {
-		return "", fault.New(fault.NotProducer, "Fetch from another replica.", "round %d of epoch %d does not belong to %s, and the present epoch is %d", b.Round, b.Epoch, b.Producer, c.Epoch)
+		return "", fault.New(fault.NotProducer, "The block is from a validator that does not lead this round, or from another validator set (epoch). Fetch from another replica.", "round %d of epoch %d does not belong to %s, and the present epoch is %d", b.Round, b.Epoch, b.Producer, c.Epoch)
 	}
 	if parent.Branch == b.Branch && parent.Epoch == b.Epoch && parent.Round >= b.Round {
 		return "", fmt.Errorf("its round %d is not after its parent's, %d", b.Round, parent.Round)

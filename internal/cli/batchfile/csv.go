@@ -95,9 +95,9 @@ func checkLine(record *csvfile.Record, head []string) error {
 	case len(record.Fields) != len(head):
 		return fault.New(fault.InvalidBatchLine, "", "the line has %s, but the first line has %d", human.Plural(len(record.Fields), "field"), len(head))
 	case !slices.Contains(record.Null, false):
-		return fault.New(fault.InvalidBatchLine, "", "all fields of the line are empty")
+		return fault.New(fault.InvalidBatchLine, "Fill in the line, or delete it.", "all fields of the line are empty")
 	case len(head) > 1 && slices.Equal(record.Fields, head):
-		return fault.New(fault.InvalidBatchLine, "", "the line repeats the names of the columns")
+		return fault.New(fault.InvalidBatchLine, "Delete the line. Only the first line names the columns.", "the line repeats the names of the columns")
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func ReadJSON(in io.Reader) NextLine {
 	}
 }
 
-var errLongLine = fault.New(fault.InvalidBatchLine, "", "the line is longer than %d bytes", maxBatchLine)
+var errLongLine = fault.New(fault.InvalidBatchLine, "Write one call on each line.", "the line is longer than %d bytes", maxBatchLine)
 
 // readLine reads a line without its line end. For a line over the limit it returns the beginning
 // and errLongLine.

@@ -124,14 +124,14 @@ func (n *clientSession) serve(m control.Message) (control.Message, error) {
 		n.mu.Unlock()
 		namespace, text, _ := strings.Cut(string(m.Data), "\x00")
 		if key == nil || textNamespaces[n.Command] != namespace {
-			return control.Message{}, fault.New(fault.PermissionDenied, "", "aergo serve asked for the signature of a text that does not belong to this command")
+			return control.Message{}, fault.New(fault.PermissionDenied, "", "aergo serve asked for the signature of a text that does not belong to this command, so this command refused to sign")
 		}
 		signature, err := sign.SignText(key, namespace, []byte(text))
 		return control.Message{Data: signature}, err
 	}
 	const onlyNew = os.O_CREATE | os.O_EXCL
 	if !n.mayAccess(m.Name, m.Do == "remove" || m.Do == "open" && int(m.N)&(os.O_WRONLY|os.O_RDWR|os.O_TRUNC) != 0 && int(m.N)&onlyNew != onlyNew) {
-		return m, fault.New(fault.PermissionDenied, "", "aergo serve asked for %s, which is not a file named on this command line", m.Name)
+		return m, fault.New(fault.PermissionDenied, "", "aergo serve asked for %s, which is not a file named on this command line, so this command refused the request", m.Name)
 	}
 	var none control.Message
 	switch m.Do {

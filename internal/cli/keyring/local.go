@@ -261,7 +261,7 @@ func (f *Local) PublicLine(given string) (string, error) {
 				return k.Line, nil
 			}
 		}
-		return "", fault.New(fault.NoSuchKey, "Ask the account's owner for the public key, which is printed by aergo key show NAME --public. Then: aergo identity add NAME 'ssh-ed25519 AAAA…'",
+		return "", fault.New(fault.NoSuchKey, "The directory is the ledger's list of identities. Ask the account's owner for the public key, which is printed by aergo key show NAME --public. Then: aergo identity add NAME 'ssh-ed25519 AAAA…'",
 			"the directory needs the public key of account %s, which is not in your key folder", given)
 	}
 	if strings.HasPrefix(given, AgentPrefix) {

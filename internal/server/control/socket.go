@@ -67,5 +67,5 @@ func Dial(dir string) (net.Conn, error) {
 }
 
 func errOtherUser(other, own any) error {
-	return fault.New(fault.DiskUnwritable, "Run the command as the user who runs aergo serve.", "the other end of the repository's socket belongs to user %v, not to %v", other, own)
+	return fault.New(fault.DiskUnwritable, "Commands reach the server through this socket, and both must run as the same user. Run the command as the user who runs aergo serve.", "the other end of the repository's socket belongs to user %v, not to %v", other, own)
 }

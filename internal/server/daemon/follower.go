@@ -198,7 +198,7 @@ func (f *Follower) wanted() (map[string]Remote, error) {
 // addressOf gives the address of a peer with the pin of its key.
 func addressOf(p dd.Peer, r *repo.Repository) (at sync.Address, err error) {
 	if len(p.Addresses) == 0 {
-		return at, fault.New(fault.NoSuchEntry, "", "peer %s has no address, so this replica cannot connect to it", p.Name)
+		return at, fault.New(fault.NoSuchEntry, "An admin can add the address: aergo peers add NAME WHO https://HOST:PORT/PATH", "peer %s has no address, so this replica cannot connect to it", p.Name)
 	}
 	if at, err = sync.ParseAddress(p.Addresses[0]); err != nil {
 		return at, err

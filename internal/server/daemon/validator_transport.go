@@ -102,7 +102,7 @@ func (v *validatorTransport) connect(to objectstore.Account, client **sync.Clien
 	}
 	i := slices.IndexFunc(peers, func(p dd.Peer) bool { return p.Account == to })
 	if i < 0 {
-		return fault.New(fault.NoSuchEntry, "An admin can add the address: aergo peers add NAME WHO https://HOST:PORT/PATH", "the directory has no address for this validator")
+		return fault.New(fault.NoSuchEntry, "An admin can add the address to the directory (the ledger's list of identities and peers): aergo peers add NAME WHO https://HOST:PORT/PATH", "the directory has no address for this validator, so this server cannot connect to it")
 	}
 	at, err := addressOf(peers[i], v.repo)
 	if err == nil {

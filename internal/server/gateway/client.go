@@ -39,7 +39,7 @@ func Authenticator(tokens string, handshake func(*http.Request) (key []byte, err
 			return Client{Key: key}, err
 		}
 		if err := http.NewCrossOriginProtection().Check(r); err != nil { // a browser would add the token to the requests of any page
-			return Client{}, fault.New(fault.PermissionDenied, "", "the request was refused, because a page of another site has sent it")
+			return Client{}, fault.New(fault.PermissionDenied, "", "the request was refused, because a page of another site has sent it (protection against cross-site request forgery)")
 		}
 		t, err := token.Find(tokens, name, secret)
 		if err != nil {

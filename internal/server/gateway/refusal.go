@@ -26,7 +26,7 @@ func (g *Gateway) Refuse(path string, c Client, err error) Refusal {
 	}
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return Refusal{Fault: fault.New(fault.TooManyRequests, "Ask for less.", "the request takes too long"), Status: http.StatusServiceUnavailable}
+		return Refusal{Fault: fault.New(fault.TooManyRequests, "Ask for less data in one request.", "the request takes too long"), Status: http.StatusServiceUnavailable}
 	case f == nil || fault.IsLocalFailure(err) || fault.StatusOf(f.ID) == fault.Internal:
 		g.Failed(path, err)
 		return Refusal{Fault: fault.New(fault.LocalFailure, "Try again later. The reason is in the log of the server.", "the server has a problem"), Status: http.StatusInternalServerError}

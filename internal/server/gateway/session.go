@@ -86,7 +86,7 @@ func (s *Session) MayRead() error {
 	case s.Hidden:
 		return sync.Denied()
 	case s.Client.Signed != nil:
-		return fault.New(fault.PermissionDenied, "Use another token.", "this token is only for signed messages to /in")
+		return fault.New(fault.PermissionDenied, "Use another token.", "this token is only for signed messages to /in, the endpoint for incoming webhooks")
 	}
 	return nil
 }

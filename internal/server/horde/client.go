@@ -39,7 +39,7 @@ func (j Job) allowed(r *repo.Repository) error {
 			return nil
 		}
 	}
-	return fault.New(fault.NotProducer, "The owner of the ledger runs: aergo node use URL", "only an admin of a ledger can assign it to nodes, and %s is not one", j.Client)
+	return fault.New(fault.NotProducer, "The owner of the ledger runs: aergo node use URL", "only an admin of a ledger can assign it to nodes, and %s is not one of its admins", j.Client)
 }
 
 // MayOffer fails if the nodes would refuse a job for a ledger from the client's key, or if another client has offered the ledger.
@@ -71,5 +71,5 @@ func (h Hub) MayOffer(ctx context.Context, r *repo.Repository) error {
 	if err = errors.Join(err, rows.Err()); err != nil || objectstore.Account(holder) == j.Client {
 		return err
 	}
-	return fault.New(fault.InvalidJob, "That client can end the job, or the owner of the hub runs:\naergo call horde.dismiss ledger="+id, "another client has offered this ledger: %s", holder)
+	return fault.New(fault.InvalidJob, "A hub accepts each ledger from only one client. That client can end the job, or the owner of the hub runs:\naergo call horde.dismiss ledger="+id, "another client has offered this ledger: %s", holder)
 }

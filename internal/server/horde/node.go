@@ -85,7 +85,7 @@ func (n *Node) Join(ctx context.Context) (Member, error) {
 
 // NotAdmitted is the error for a machine that the hub does not know.
 func NotAdmitted(account objectstore.Account) error {
-	return fault.New(fault.NodeNotAdmitted, "Send this command to the owner of the hub, and then run yours again:\naergo node admit NAME "+string(account), "the hub has not admitted this machine")
+	return fault.New(fault.NodeNotAdmitted, "Send this command to the owner of the hub, and then run yours again:\naergo node admit NAME "+string(account), "the hub has not admitted this machine as a node")
 }
 
 func (n *Node) enter(ctx context.Context) error {

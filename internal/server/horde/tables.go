@@ -90,7 +90,7 @@ func Read(ctx context.Context, r *repo.Repository) (t Tables, err error) {
 		return t, err
 	}
 	if _, _, err := r.Ledger().Contract(head.String(), Contract); err != nil {
-		return t, fault.New(fault.NotAHub, "On the hub: aergo contract new horde && aergo deploy horde.sql", "this ledger is not a hub of nodes: %w", err)
+		return t, fault.New(fault.NotAHub, "On the hub: aergo contract new horde && aergo deploy horde.sql", "this ledger is not a hub of nodes: %w (a ledger with the contract horde, which assigns ledgers to nodes)", err)
 	}
 	directory, err := r.Ledger().DD().Head()
 	if err != nil {
@@ -236,7 +236,7 @@ func OpenHub(ctx context.Context, dir string, c *sync.Client, o repo.Options) (h
 		return h, err
 	}
 	if id := h.Ledger().ID(); !c.Address.Ledger.IsZero() && id != c.Address.Ledger {
-		return h, errors.Join(fault.New(fault.NotANode, "Use another folder for another hub.", "this node belongs to the hub with the ledger %s", id), h.Close())
+		return h, errors.Join(fault.New(fault.NotANode, "Use another folder for another hub.", "this node belongs to the hub with the ledger %s, and a node can join only one hub", id), h.Close())
 	}
 	return h, nil
 }

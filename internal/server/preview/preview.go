@@ -120,7 +120,7 @@ func May(r *repo.Repository, account objectstore.Account, name string) (rec bran
 		return rec, err
 	}
 	if rec, err = l.Record(string(rec.Name)); err == nil && !rec.Scratch {
-		err = fault.New(fault.BranchChanged, "Choose another name for the preview.", "branch %s exists, and is not a preview: a preview is a scratch branch", rec.Name)
+		err = fault.New(fault.BranchChanged, "Choose another name for the preview.", "branch %s exists, and is not a preview: a preview is a scratch branch (one for experiments), and this branch is not", rec.Name)
 	}
 	return rec, err
 }

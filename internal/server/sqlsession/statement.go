@@ -151,7 +151,7 @@ func (p *parser) control(st *Statement) error {
 		case p.take("AND", "CHAIN"):
 			return fault.New(fault.UnsupportedTransactionControl, verb+"; BEGIN;", "a ledger has no %s AND CHAIN", verb)
 		case p.take("PREPARED"):
-			return fault.New(fault.UnsupportedTransactionControl, "", "a ledger has no prepared transactions")
+			return fault.New(fault.UnsupportedTransactionControl, "", "a ledger has no prepared transactions (two-phase commit)")
 		default:
 			p.take("AND", "NO", "CHAIN")
 		}

@@ -61,7 +61,7 @@ func openStore(root, address string) (*store, error) {
 		return nil, err
 	}
 	s, path := &store{address: address, bucket: b}, filepath.Join(root, keyFile)
-	other := fault.New(fault.StoreKeyMismatch, "Copy the file "+keyFile+" from the folder of another host to "+path+".", "other hosts keep their ledgers in %s, and this host does not have their key", address)
+	other := fault.New(fault.StoreKeyMismatch, "Copy the file "+keyFile+" from the folder of another host to "+path+".", "other hosts keep their ledgers in %s, and this host does not have their key, which it needs to write there", address)
 	_, err = s.get(hostsName)
 	first := errors.Is(err, objectstore.ErrNotFound)
 	if first {

@@ -183,12 +183,12 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, session *gateway.
 			return err
 		}
 		if reads, err := state.OnlyReads(t.Account); err != nil || reads {
-			return cmp.Or[error](err, fault.New(fault.PermissionDenied, "Ask the owner for the role writer.", "you may not write here"))
+			return cmp.Or[error](err, fault.New(fault.PermissionDenied, "Ask the owner for the role writer.", "you may not write here: your account lacks the right to change files on this branch"))
 		}
 	}
 	if r.Method == http.MethodPost {
 		if client.Key == nil || r.Header.Get("Authorization") == "" { // the cookie of a browser only reads
-			return fault.New(fault.PermissionDenied, "Upload the file with the form of an action, or send a token with the request.", "a cookie is not enough to store a file")
+			return fault.New(fault.PermissionDenied, "Upload the file with the form of an action, or send a token with the request.", "a cookie is not enough to store a file: the browser's login alone does not authorize uploads")
 		}
 		r.Body = deadlineReader{r.Body, http.NewResponseController(w)}
 		return t.store(w, r)
@@ -352,7 +352,7 @@ func (c quotaReader) Read(p []byte) (int, error) {
 // send answers with the contents of a file in a table. The contents at this URL never change.
 func (t *tree) send(w http.ResponseWriter, r *http.Request, f sqlcontract.File) error {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
-		return fault.New(fault.InvalidArgument, "Call the action that writes the row.", "this file is a cell of a table, so WebDAV cannot change it")
+		return fault.New(fault.InvalidArgument, "To change the file, call the contract's action that writes the row.", "this file is a cell of a table, so WebDAV cannot change it")
 	}
 	in, err := aergofs.Open(t.View, aergofs.File{Path: "the file", Info: files.Info{Name: f.Name, Size: f.Size}})
 	if err != nil {

@@ -86,7 +86,7 @@ func (p *Pages) proven(r *http.Request) ([]byte, error) {
 	}
 	c, err := p.Authenticate(r)
 	if err == nil && (c.Key == nil || c.Signer != nil) {
-		err = fault.New(fault.Unauthenticated, "Load the page again.", "only a device with a key of its own can log in")
+		err = fault.New(fault.Unauthenticated, "Load the page again.", "only a device with a key of its own can log in, and this browser did not present one")
 	}
 	return c.Key, err
 }

@@ -116,7 +116,7 @@ func (v *visit) prove(with func(by crypto.Signer) ([]byte, error)) ([]byte, erro
 	}
 	file, err := with(nil)
 	if fault.Is(err, fault.NotProducer) && v.served.Producer != nil {
-		err = fault.New(fault.NotProducer, "Press the button on the page, or POST to "+postPrefix+v.As(v.format), "the newest blocks are not published yet, and a proof would publish them")
+		err = fault.New(fault.NotProducer, "Press the button on the page, or POST to "+postPrefix+v.As(v.format), "the newest blocks are not published yet, and a proof would publish them, so you must ask for the proof explicitly")
 	}
 	return file, err
 }

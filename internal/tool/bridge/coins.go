@@ -194,7 +194,7 @@ func (r relay) claim(of, on Side, p proof.Parts, list []*Transfer, key func(*Tra
 		return nil, err
 	}
 	if !IsCoin(c) {
-		return nil, fault.New(fault.NoSuchAction, "Deploy the template there: aergo contract new "+r.coin+" --template coin", "the contract %s of ledger %s is not a coin", r.coin, on.Ledger().ID().Short())
+		return nil, fault.New(fault.NoSuchAction, "Deploy the template there: aergo contract new "+r.coin+" --template coin", "the contract %s of ledger %s is not a coin, so it cannot send or receive coins", r.coin, on.Ledger().ID().Short())
 	}
 	calls := make([]repo.Call, len(list))
 	for i, t := range list {

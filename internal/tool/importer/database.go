@@ -51,7 +51,7 @@ func openDatabase(ctx context.Context, path string, o Options) (_ source, err er
 	}
 	for _, end := range []string{"-journal", "-wal", "-shm"} {
 		if info, err := os.Lstat(path + end); err == nil && !info.Mode().IsRegular() { // opening a pipe could take forever
-			return nil, fault.New(fault.FileAccess, "Remove it, or copy the database alone to another folder.", "%s beside the database is not a regular file", path+end)
+			return nil, fault.New(fault.FileAccess, "Remove it, or copy the database alone to another folder.", "%s beside the database is not a regular file, but SQLite would read it as a part of the database", path+end)
 		}
 	}
 	head := beginning(path)
@@ -200,7 +200,7 @@ func written(v any) cell {
 func (s *sqliteSource) query(sql string, args ...string) (list [][]string, err error) {
 	err = s.each(sql, args, func(n int64, row []cell) error {
 		if n > maxSchemaRows {
-			return fault.New(fault.ImportRefused, "", "the schema of %s is too large", s.name)
+			return fault.New(fault.ImportRefused, "", "the schema of %s is too large to import", s.name)
 		}
 		list = append(list, slicesx.Map(row, func(v cell) string { return v.text }))
 		return nil

@@ -286,7 +286,7 @@ func (b *Builder) Continue(record *branch.MergeRecord) (*Builder, error) {
 	}
 	if next.head != b.head {
 		next.Abort()
-		return nil, fault.New(fault.BranchChanged, "Run the command again.", "branch %s got another block meanwhile", spec.Branch.Name)
+		return nil, fault.New(fault.BranchChanged, "Run the command again.", "branch %s got another block meanwhile, so the block of this command was not stored", spec.Branch.Name)
 	}
 	next.writes = b.writes
 	return next, nil

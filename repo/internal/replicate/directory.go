@@ -51,7 +51,7 @@ func (r *Replica) TakeDirectory(ctx context.Context, data []byte) (t Taken, err 
 	}()
 	p, other, err := decodeDirectoryFile(data)
 	if err != nil {
-		return t, fault.New(fault.InvalidProof, "Use the file of a proof, or write the directory to a file: aergo dd export -o FILE", "this is neither a directory nor a proof: %w", format0.Or(data, err))
+		return t, fault.New(fault.InvalidProof, "The file must contain the directory, the ledger's chain of identities and rights. Use the file of a proof, or write the directory to a file: aergo dd export -o FILE", "this is neither a directory nor a proof: %w", format0.Or(data, err))
 	}
 	if _, ledger, err := dd.DecodeGenesis(p.Genesis); err != nil {
 		return t, err
@@ -157,8 +157,8 @@ func (r *Replica) importStatement(t *Taken, p proof.ProofFile, s dd.State, now i
 		return err
 	}
 	if left {
-		return fault.New(fault.AnchorMissing, "This is not evidence of fraud. The producer has an outdated replica of the ledger and must clone it again.",
-			"head statement %d names block %s, which does not descend from the anchor of branch %s", st.Sequence, st.Block.Short(), p.Name)
+		return fault.New(fault.AnchorMissing, "A head statement is the producer's signed announcement of the newest block. This is not evidence of fraud. The producer has an outdated replica of the ledger and must clone it again.",
+			"head statement %d names block %s, which does not descend from the anchor of branch %s (the block that all its later heads must build on)", st.Sequence, st.Block.Short(), p.Name)
 	}
 	if binds, err := s.Binds(st); err != nil {
 		return err

@@ -91,7 +91,7 @@ func (r *Replica) receive(ctx context.Context, from *sync.Reader, did *Fetched, 
 		return BlamePeer(ctx, errors.New("the source contains no ledger"))
 	}
 	if got := list[0].ledger; !ledger.IsZero() && got != ledger {
-		return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got in another way.", "this replica is of ledger %s, not %s", got, ledger)
+		return fault.New(fault.VerificationFailed, "Compare the ledger id with one that you got from a source you trust.", "this replica is of ledger %s, not %s", got, ledger)
 	}
 	if err := take(list); err != nil {
 		return BlamePeer(ctx, err)

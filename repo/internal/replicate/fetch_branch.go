@@ -339,7 +339,7 @@ func (in *receiver) checkHeadBelongs(rec branch.Record, h sync.Head) error {
 	if _, registered, err := in.ledger.DD().Branch(rec.ID); err != nil || (registered || rec.Creator == in.pusher) && h.Begin == h.Block && rec.Name != branch.Main {
 		return err
 	}
-	return fault.New(fault.HeadMovedExternally, "Ask the branch's producer to push or serve the branch, which publishes its head.", "block %s was made on another branch, and nobody has published it as the head of %s", h.Block.Short(), rec.Name)
+	return fault.New(fault.HeadMovedExternally, "Ask the branch's producer to push or serve the branch, which publishes its head.", "block %s was made on another branch, and nobody has published it as the head of %s, so this replica cannot accept it as the head", h.Block.Short(), rec.Name)
 }
 
 // recordOf returns the record of a branch. For a branch that is new in this replica, From is zero, and

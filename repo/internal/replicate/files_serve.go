@@ -122,7 +122,7 @@ func (f *fileAccess) mayReadChunk(file, chunk objectstore.Hash) (bool, error) {
 			f.chunks[id] = true
 		}
 		if f.listed += len(parts); f.listed > maxListedChunks {
-			return false, fault.New(fault.TooManyRequests, "Ask for fewer files at a time.", "these files have too many chunks")
+			return false, fault.New(fault.TooManyRequests, "Ask for fewer files at a time.", "these files have too many chunks for one request")
 		}
 	}
 	return f.chunks[chunk], nil

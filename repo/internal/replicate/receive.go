@@ -187,7 +187,7 @@ func (a *receiver) verifyBlock(b sync.Block, from *sync.Reader) error {
 	}
 	shallow := b.Part.InHistory() && b.Part != sync.Whole
 	if shallow && !a.partial {
-		return fault.New(branch.ShallowCode, "Fetch from a full replica. To fetch only the newest rows: aergo fetch --state-only", "the other replica has only the header of block #%d %s", b.Is.Number, b.Is.ID.Short())
+		return fault.New(branch.ShallowCode, "Fetch from a full replica. To fetch only the newest rows: aergo fetch --state-only", "the other replica has only the header of block #%d %s, not its transactions", b.Is.Number, b.Is.ID.Short())
 	}
 	if err := a.db.Update(func(batch objectstore.Batch) error { return putHeader(batch, a.ledger.History(), b) }); err != nil {
 		return err

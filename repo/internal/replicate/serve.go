@@ -284,7 +284,7 @@ func (s Server) mayPush(account objectstore.Account, h sync.Head) error {
 	if !registered && own {
 		return s.checkDraftLimit(state, d.Creator, id)
 	}
-	return fault.New(fault.NotProducer, "Push your calls instead: the producer will make the blocks.", "you are not the producer of branch %s", printable(h.Name))
+	return fault.New(fault.NotProducer, "Push your calls instead: the producer will make the blocks.", "you are not the producer of branch %s, so you cannot push blocks to it", printable(h.Name))
 }
 
 // checkDraftLimit fails if a new unregistered branch would exceed the account's limit, maxDrafts. The limit exists
@@ -308,7 +308,7 @@ func (s Server) checkDraftLimit(state dd.State, account objectstore.Account, id 
 	if n < maxDrafts {
 		return nil
 	}
-	return fault.New(fault.InvalidChoice, "Ask an admin to register the branches that others need, and the person who runs the server to delete the rest.", "you have %d unregistered branches here, which is the limit", n)
+	return fault.New(fault.InvalidChoice, "Unregistered branches are those that no admin has recorded in the ledger. Ask an admin to register the branches that others need, and the person who runs the server to delete the rest.", "you have %d unregistered branches here, which is the limit", n)
 }
 
 // Stream returns the Source of the blocks that a client pushes.
@@ -343,7 +343,7 @@ func (r *Replica) CheckMember(account objectstore.Account) error {
 	}
 	member, err := state.IsMember(account)
 	if err == nil && !member {
-		err = fault.New(fault.PermissionDenied, "Ask the owner for the role writer.", "you may not write here")
+		err = fault.New(fault.PermissionDenied, "Ask the owner for the role writer.", "you may not write here: your account lacks the right to push to this ledger")
 	}
 	return err
 }
