@@ -68,6 +68,7 @@ func scripts() testscript.Params {
 			for name, value := range commandGC {
 				e.Setenv(name, value)
 			}
+			e.Setenv("GOMAXPROCS", "1") // a short command then starts faster; mainServed gives a server all processors
 			for _, s := range [][2]string{{"SHOP", "../tool/templates/shop.sql"}, {"BANK", "../../examples/bank"}} {
 				p, err := filepath.Abs(s[1])
 				if err != nil {

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -31,6 +32,9 @@ func mainServed() {
 			fmt.Fprintln(os.Stderr, "the test cannot start aergo serve:", err)
 			os.Exit(99)
 		}
+	}
+	if slices.ContainsFunc(os.Args, func(arg string) bool { return slices.Contains([]string{"serve", "follow", "node", "--batch"}, arg) }) {
+		runtime.SetDefaultGOMAXPROCS()
 	}
 	joinChaos()
 	mainLoggingErrors()
