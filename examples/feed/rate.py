@@ -4,7 +4,11 @@
 Usage: rate.py PAIR URL KEY...
 The KEYs lead to the rate in the JSON response: "rates USD" reads {"rates": {"USD": 1.0834}}.
 """
-import json, sys, time, urllib.request
+
+import json
+import sys
+import time
+import urllib.request
 
 pair, url, *names = sys.argv[1:]
 now = time.time_ns() // 1_000_000

@@ -1,6 +1,6 @@
 //go:build wasip1
 
-// Command fare is a WebAssembly module with two functions for a contract. See docs/how-to/write-functions.md.
+// Command functions is a WebAssembly module with two functions for a contract. See docs/how-to/write-functions.md.
 package main
 
 import (

@@ -172,7 +172,7 @@ type problem struct {
 	status int
 	after  time.Duration // when to try again; 0: not said
 
-	Code string `json:"code" doc:"stable error code; see the command explain describes it." example:"AG0203"`
+	Code string `json:"code" doc:"stable error code; the reference lists all codes" example:"AG0203"`
 	What string `json:"what" doc:"error message" example:"there is no table shop.items"`
 	Next string `json:"next" doc:"suggested next step" example:"aergo contract list names the contracts, aergo contract abi NAME its tables."`
 }
