@@ -104,7 +104,10 @@ func (s *stage) setUp(line string) {
 	}
 }
 
-var killJob = regexp.MustCompile(`^kill (-9 )?%(\d)$`)
+var (
+	killJob      = regexp.MustCompile(`^kill (-9 )?%(\d)$`)
+	showsFailure = regexp.MustCompile(`^✗|^ERROR:|\n✗ AG|  CONFLICT  `)
+)
 
 // play runs the command of a line and returns its output.
 func (s *stage) play(line, want string, eventually bool) string {
@@ -126,7 +129,7 @@ func (s *stage) play(line, want string, eventually bool) string {
 		if eventually && steady(out) != steady(want) && time.Now().Before(deadline) {
 			continue
 		}
-		if showsError := strings.HasPrefix(want, "✗") || strings.Contains(want, "\n✗ AG") || strings.HasPrefix(want, "ERROR:"); err != nil && !showsError {
+		if err != nil && !showsFailure.MatchString(want) {
 			s.Fatalf("%s%v\n%s", line, err, out)
 		}
 		return out

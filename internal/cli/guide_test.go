@@ -15,7 +15,7 @@ import (
 // TestDocs plays each page that has a console block, as a person would. UPDATE=1 writes the present output into the page.
 //
 // In a ```console block, a shell runs each line that begins with a prompt, and the lines below it must be its output. A command
-// may fail only where the page shows an error. A block whose info string names a file, as in ```sql shop.sql, is that file; it
+// may fail only where the page shows an error or a conflict. A block whose info string names a file, as in ```sql shop.sql, is that file; it
 // is written to the folder of the last prompt.
 //
 //	$ aergo status        the reader, who starts in a copy of the example that the page links to
