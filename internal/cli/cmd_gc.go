@@ -14,12 +14,13 @@ func (a *app) gcCommand() *ucli.Command {
 	return &ucli.Command{
 		Name: "gc", Usage: "remove unreferenced blocks and old states", Category: "history",
 		Description: "Removes undone blocks and the blocks of deleted branches, 14 days after the first aergo gc that finds\n" +
-			"them unneeded. A block stays if a branch, a tag, a published head, a merge or the directory needs it.\n" +
-			"It also removes stored states. These stay: the newest state of each branch, and one for each hour of\n" +
-			"the last day, each day of the last month, and each earlier month. Other states are computed again when\n" +
-			"they are needed.\n" +
+			"them unneeded. A block stays if a branch, a tag, a merge, a branch head announced to other replicas,\n" +
+			"or the ledger's record of rights needs it.\n" +
+			"The command also removes stored states (snapshots of the rows). These stay: the newest state of each\n" +
+			"branch, and one for each hour of the last day, each day of the last month, and each earlier month.\n" +
+			"Other states are computed again when they are needed.\n" +
 			"File parts that no block or request refers to are removed a day after they were written.\n" +
-			"Aergo also does this automatically, every 14 days at the end of a command.",
+			"This cleanup also runs automatically, every 14 days at the end of a command.",
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "now", Usage: "do not wait 14 days"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be removed, and change nothing"},
