@@ -36,13 +36,13 @@ type server struct {
 	cert        *x509.Certificate // certificate that clients recognize by its key; nil if a known authority has signed the certificate, or a proxy has it
 	web         *httpServer       // nil if the server does not listen
 	listener    net.Listener
-	tcp         *net.TCPAddr      // the address of at
+	tcp         *net.TCPAddr      // the address of listener
 	sql         net.Listener      // for PostgreSQL's protocol; nil without --sql
 	gateway     *gateway.Gateway  // admits the clients of all protocols
 	pages       *webui.Pages      // for browsers
 	gossip      *gossip.List      // the user's other machines; nil without --gossip-key
-	git         *gitbridge.Server // answers git clone; nil if the server does not listen
-	replication *sync.Server      // answers other machines; nil if the server does not listen
+	git         *gitbridge.Server // serves git clone; nil if the server does not listen
+	replication *sync.Server      // serves replicas; nil if the server does not listen
 	failed      chan error        // ends the run
 	ending      context.Context   // streams end with it
 }

@@ -9,9 +9,9 @@ In JSON, an SQL INTEGER is a 64-bit number. JavaScript is exact only up to 2^53,
 
 GET /log is paginated: if a response has the field next, pass its value as page to get more. Queries and diffs are not paginated. The server streams their rows, one per line. If an error occurs during streaming, the server aborts the connection.
 
-A request body may hold 1 MB of JSON or 2 MB of signed requests. Members of the ledger who authenticate with a token or key may send 32 MB of signed requests. The server runs at most 16 operations per client address at a time, across all protocols, and queues the rest. Signed requests and calls bypass this queue.
+The body of an HTTP request may hold 1 MB of JSON. A file of signed requests for POST /transactions may hold 2 MB, or 32 MB if the sender is a member of the ledger and authenticates. The server runs at most 16 operations per client address at a time, across all protocols, and queues the rest. Signed requests and calls bypass this queue.
 
-Reading a public ledger requires no authentication. For a private ledger, use a token, as in curl -u NAME:SECRET; the Python and JavaScript clients use a key. Anything that you may not read is reported as not found.
+Reading a public ledger requires no authentication. For a private ledger, send an API token's name and secret with curl -u NAME:SECRET. The Python and JavaScript clients authenticate with your signing key instead. Anything that you may not read is reported as not found.
 
 Every GET response has an ETag, except lists larger than 256 KiB. Send it as If-None-Match to get status 304 if nothing changed. A resource addressed by a full 64-digit block id is immutable, and may be cached for a day.
 
@@ -36,7 +36,7 @@ var manual = map[string]entry{
 	"log":      {"Read", `curl 'URL/log?limit=2'`, "The list follows first parents, so a merge appears as one block."},
 	"block":    {"Read", `curl URL/blocks/main`, "If you give the full 64-digit block id, the field refs (branch and tag names) is empty."},
 	"transaction": {"Read", `curl URL/transactions/TRANSACTION`,
-		"After a merge, several blocks can contain the transaction; the field block then names the one that takes effect on main."},
+		"After a merge, several blocks can contain the same transaction, each with its own receipt. The response then has the receipt that counts on main, and the field block names its block."},
 	"diff":      {"Read", `curl 'URL/diff?from=EARLIER&table=TABLE'`, ""},
 	"contracts": {"Read", `curl URL/contracts`, ""},
 	"contract":  {"Read", `curl URL/contracts/CONTRACT`, ""},
@@ -45,27 +45,27 @@ var manual = map[string]entry{
 	"query-table": {"Read", `curl -G URL/query --data-urlencode 'sql=SELECT * FROM TABLE' -d format=csv`,
 		"In CSV, an empty field is NULL and \"\" is the empty string. With a single column, NULL is an empty line, so pandas needs skip_blank_lines=False. Text that a spreadsheet would run as a formula gets a leading apostrophe, unless you add raw=1."},
 	"events": {"Follow", `curl -N 'URL/events?since=0'`,
-		"The response is a stream of server-sent events, one message per block, with the block id as message id. To process each event exactly once across restarts, store that id together with your results. After an undo or a rebase, a single message moves to the new head. A host with many ledgers does not offer streams."},
+		"The response is a stream of server-sent events, one message per block, with the block id as message id. To process each event exactly once across restarts, store that id together with your results. If aergo undo or a rebase removes blocks that you have received, the next message is for the branch's new head, and covers all changes since your last message. A server that hosts many ledgers does not offer streams."},
 	"submit": {"Write", `curl --data-binary @requests.txt URL/transactions`,
-		"Each line of the body is a signed request, as written by aergo request -o requests.txt call CONTRACT.ACTION. The results are in the same order as the lines. If a response is lost, resend the request: it is applied only once, and you get the original receipt with repeated=true."},
+		"A signed request is a line of text that holds a call and its signature. To write one, run aergo request -o requests.txt call CONTRACT.ACTION. The body has one per line, and the results are in the same order. If a response is lost, resend the body: each call is applied only once, and you get the original receipt with repeated=true."},
 	"prepare": {"Write", `curl URL/prepare -d '{"contract": "CONTRACT", "action": "ACTION", "args": ARGUMENTS, "key": "PUBLIC"}'`,
-		"Use this operation if your program can sign with ed25519 but cannot encode a transaction. Review the text field of the response, sign its message field, and send the response with the signature to /prepared."},
+		"Use this operation if your program can sign with ed25519 but cannot encode a transaction. The response is a JSON object. Review its text field and sign the bytes in its message field. Then add a signature field to the object, and post it to /prepared."},
 	"prepare-merge": {"Write", `curl URL/prepare/merge -d '{"source": "SOURCE", "key": "PUBLIC"}'`,
-		"Sign and submit the response as for /prepare. If the signer may merge into the target branch, the server merges once the required approvals exist. Otherwise the request waits for the account that signs that branch's blocks."},
+		"Sign the response's message field, add a signature field, and post the result to /prepared. If the signer may merge into the target branch, the server merges once the required approvals exist. Otherwise the request waits for the account that signs that branch's blocks."},
 	"prepare-approval": {"Write", `curl URL/prepare/approval -d '{"source": "SOURCE", "key": "PUBLIC"}'`,
-		"An approval covers one block, so a new call on the source branch requires a new approval."},
+		"A protected branch can require approvals before a merge into it. An approval names the source branch's current head, so a later call on that branch requires a new approval."},
 	"submit-prepared": {"Write", `curl URL/prepared -d @signed.json`, ""},
 	"call": {"Write", `curl URL/calls -u "$TOKEN" -d '{"contract": "CONTRACT", "action": "ACTION", "args": ARGUMENTS}'`,
-		"This operation is for tools that cannot sign. TOKEN is NAME:SECRET. The server signs with a key dedicated to the token, and the ledger records the token's name."},
+		"This operation is for tools that cannot sign. They send an API token instead (TOKEN is NAME:SECRET). The server keeps a separate signing key for each token, and the ledger records the token's name."},
 	"receive": {"Write", `curl URL/in/shop.receive -u "$TOKEN" -d '{"order": 1017}'`,
-		"Other services can send webhooks here, with a URL of the form https://NAME:SECRET@…. The action reads the JSON with json_extract. The sender should retry after any status other than 2xx."},
+		"Other services can send webhooks here, with an API token in the URL: https://NAME:SECRET@…. The action reads the JSON with json_extract. The sender should retry after any status other than 2xx."},
 	"preview": {"Write", `curl -X POST URL/previews/pr-41 -u "$TOKEN"`,
-		"The example creates the branch preview/pr-41 with the current rows of main. Repeating the request resets the branch. Only the token created by aergo db preview may use this operation. The branch is deleted after 7 days."},
+		"A preview database is a temporary branch that starts with the current rows of main. The example creates the branch preview/pr-41. Repeating the request resets the branch. Only the token created by aergo db preview may use this operation. The branch is deleted after 7 days."},
 	"preview-deploy": {"Write", `curl --data-binary @shop.sql URL/previews/pr-41/shop -u "$TOKEN"`,
-		"The server signs the deploy with its own key, which must belong to the contract's owner. The deploy affects only the preview branch."},
+		"The deploy affects only the temporary branch that POST /previews/{name} created. The server signs the deploy with its own key, which must belong to the contract's owner."},
 	"preview-end": {"Write", `curl -X DELETE URL/previews/pr-41 -u "$TOKEN"`, ""},
 	"prove-row": {"Prove", `curl -o row.proof 'URL/proofs/rows/TABLE?key=KEY'`,
-		"Like a clone, a proof makes the branch's head known to others, so aergo undo cannot remove it."},
+		"A proof publishes the branch's newest block, as a clone does. After that, aergo undo cannot remove the block."},
 	"prove-transaction": {"Prove", `curl -o transaction.proof URL/proofs/transactions/TRANSACTION`, ""},
 	"check-proof": {"Prove", `curl --data-binary @row.proof URL/proofs/check`,
 		"If you do not trust this server, check the file locally: aergo proof verify FILE --ledger ID."},

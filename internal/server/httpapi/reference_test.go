@@ -176,7 +176,7 @@ func TestReferencePage(t *testing.T) {
 		t.Fatal(err)
 	}
 	var want strings.Builder
-	if err := template.Must(template.New("").Funcs(template.FuncMap{"lower": strings.ToLower, "cell": strings.NewReplacer("|", `\|`).Replace}).Parse(string(text))).Execute(&want, d.Reference); err != nil {
+	if err := template.Must(template.New("").Funcs(pageFuncs(d.Records)).Parse(string(text))).Execute(&want, d.Reference); err != nil {
 		t.Fatal(err)
 	}
 	file := "../../../docs/reference/api.md"

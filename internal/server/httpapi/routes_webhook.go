@@ -15,7 +15,7 @@ import (
 
 // webhookRoutes adds the operation for messages from programs that know nothing of the ledger, such as webhooks.
 func webhookRoutes(api huma.API) {
-	addRoute(api, "POST", "/in/{action}", "receive", "Pass a JSON body to an action, signed with a token's key", func(ctx context.Context, c *call, in *struct {
+	addRoute(api, "POST", "/in/{action}", "receive", "Pass a JSON body to an action, and let the server sign the call", func(ctx context.Context, c *call, in *struct {
 		Action string `path:"action" doc:"CONTRACT.ACTION; the action must take one TEXT argument" example:"shop.receive"`
 		Branch string `query:"branch" doc:"branch name (default: main)"`
 		ID     string `header:"Webhook-Id" doc:"message id; a message with the same id is applied only once"`

@@ -124,7 +124,7 @@ func writeRoutes(api huma.API) {
 		}
 		return answers[0], nil
 	})
-	addRoute(api, "POST", "/calls", "call", "Call an action, signed with a token's key", func(ctx context.Context, c *call, in *struct {
+	addRoute(api, "POST", "/calls", "call", "Call an action, and let the server sign the call", func(ctx context.Context, c *call, in *struct {
 		Key  string `header:"Idempotency-Key" doc:"alternative to idempotency_key in the body"`
 		Body CallRequest
 	}) (out Receipt, err error) { // share has let only tokens pass
