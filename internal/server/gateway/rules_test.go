@@ -173,7 +173,7 @@ func (f follower) writers() map[string]func(context.Context, user, string) error
 	command := func(args func(sku string) []string) func(context.Context, user, string) error {
 		return func(ctx context.Context, u user, sku string) error {
 			out, err := f.command(ctx, "replica", u, args(sku)...)
-			if err == nil && strings.Contains(out, "in this copy") {
+			if err == nil && strings.Contains(out, "in this replica") {
 				return errPending
 			}
 			return err
