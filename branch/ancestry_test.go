@@ -179,6 +179,7 @@ func stretched(rng *rand.Rand, blocks []ledgertest.Block) (list []ledgertest.Blo
 
 // TestFarApart compares a branch with one that has gone on for a long time. It must not read each block of that.
 func TestFarApart(t *testing.T) {
+	tier.Slow(t)
 	blocks := append(chain(5000), ledgertest.Block{Name: "side", Parents: []string{"7"}}, ledgertest.Block{Name: "tip", Parents: []string{"side"}})
 	d := store(t, blocks)
 	read := 0
@@ -267,6 +268,7 @@ func childrenFirst(log []string, blocks map[string]ledgertest.Block) bool {
 }
 
 func TestPlacesOnALongChain(t *testing.T) {
+	tier.Slow(t)
 	const n = 5000
 	d := store(t, chain(n))
 	cold := branch.NewHistory(d.db, d.db.Index) // starts with an empty cache, like the next command

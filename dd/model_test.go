@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // ruleModel is an independent model of root matters: persons with a present key, admins,
@@ -284,6 +285,7 @@ func (a attempt) signed(s State, salt int) SignedOperation {
 }
 
 func TestTheRulesAreWhatTheModelSays(t *testing.T) {
+	tier.Slow(t)
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 3))
 	yes, no, allowed := 0, 0, map[string]int{}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -148,6 +149,7 @@ func TestARevokedAccountGetsNothing(t *testing.T) {
 // have valid seals by different keys, and each store may have another one. So a
 // revocation must look only at the account's keys: a thief needed enough of them.
 func TestRevocationDoesNotAskWhichSealIsStored(t *testing.T) {
+	tier.Slow(t)
 	type on map[string]string // last accepted block, by key
 	for _, c := range []struct {
 		m       int

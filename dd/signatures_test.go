@@ -12,12 +12,14 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestFollowNamesTheFirst damages chains in many ways: wrong signatures of blocks and
 // operations, and missing blocks. Verifying all signatures together must give the same
 // error as verifying them one by one.
 func TestFollowNamesTheFirst(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t)
 	n := 0
 	for range 12 {

@@ -109,6 +109,7 @@ func TestCuts(t *testing.T) {
 
 // TestFiles writes files of all sizes, and reads parts of them. A second version costs its change.
 func TestFiles(t *testing.T) {
+	tier.Slow(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	m := start(t, vfs.NewMem())
 	for _, size := range []int{0, 1, 100, 64 << 10, minChunk - 1, minChunk, minChunk + 1, 2 << 20, 9 << 20} {
@@ -238,6 +239,7 @@ func (s *story) check(m *machine) error {
 
 // TestStory compares random histories with a map of files.
 func TestStory(t *testing.T) {
+	tier.Slow(t)
 	seed := seed.New(t)
 	disk := vfs.NewMem()
 	s := &story{r: rand.New(rand.NewPCG(seed, 1)), files: map[objectstore.Hash][]byte{}}

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -289,6 +290,7 @@ func randomEdits(rng *rand.Rand, r rows) rows {
 // Compare random merges with one base, with two bases that share a base (criss-cross) and with
 // three bases against the model.
 func TestThreeWayAgainstTheModel(t *testing.T) {
+	tier.Slow(t)
 	seed := seed.New(t)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	kinds := map[string]int{}

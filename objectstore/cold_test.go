@@ -17,6 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/storetest"
 )
@@ -105,6 +106,7 @@ func (l limited) GetDiskUsage(string) (vfs.DiskUsage, error) {
 
 // TestMoreThanFitsOnTheDisk writes with one short process after the other. Nobody asks the store to drop anything.
 func TestMoreThanFitsOnTheDisk(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	memory, disk := &storetest.Memory{}, vfs.NewMem()
 	far := machine("one", memory)
@@ -166,6 +168,7 @@ func (m *moody) Part(ctx context.Context, name string, offset, length int64) ([]
 // TestColdReads: a read costs a range and not a file. A bucket that is down or lies makes an error that nobody can take for a
 // missing object, and the read works when the bucket is well again.
 func TestColdReads(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := &moody{Bucket: &storetest.Memory{}}
 	bill := &storetest.Bill{Bucket: b}
@@ -191,6 +194,7 @@ func TestColdReads(t *testing.T) {
 
 // TestColdErasure erases a value of a cold file while others read. A follower whose objects went with it starts again.
 func TestColdErasure(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	memory, disk, other := &storetest.Memory{}, vfs.NewMem(), vfs.NewMem()
 	one, v := chilled(t, disk, memory, 4000, 4000, 4000)
@@ -255,6 +259,7 @@ func (s *slowToDelete) Delete(ctx context.Context, names ...string) error {
 // TestLateDeletionOfColdFiles: a machine takes the turn with cold files whose objects the first machine is just deleting. If the
 // deletion comes after its base, the base must not need them. If it comes before, the machine starts again from the store.
 func TestLateDeletionOfColdFiles(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, before := range []bool{false, true} {
 		memory, disk := &storetest.Memory{}, vfs.NewMem()

@@ -14,10 +14,13 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // Erased objects leave the disk at once when the store is compacted, and all others stay.
 func TestCompact(t *testing.T) {
+	tier.Slow(t)
 	dir := t.TempDir()
 	size := func() (total int64) {
 		files, err := os.ReadDir(dir)

@@ -19,6 +19,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -215,6 +216,7 @@ func TestDamagedFiles(t *testing.T) {
 // confirmed batches must be there, and the store must not report damage. Half of the cuts
 // happen while a log is written.
 func TestPowerCuts(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	seed := seed.New(t)
 	r := rand.New(rand.NewPCG(seed, 1))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/storetest"
 )
@@ -124,6 +125,7 @@ func TestAFailureIsKnownUntilTheWorkSucceeds(t *testing.T) {
 }
 
 func TestAFailedReadOfAColdFileIsRepeated(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	b := &refusing{}
 	db, v := chilled(t, vfs.NewMem(), b, 3100)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -44,6 +45,7 @@ func (b *savedBatch) Commit() error {
 }
 
 func TestOverIsAStore(t *testing.T) {
+	tier.Slow(t)
 	runSuite(t, func(fs vfs.FS) (store, error) {
 		below, err := objectstore.Open("db", objectstore.Options{FS: fs, NodeHash: nodeHash})
 		if err != nil {

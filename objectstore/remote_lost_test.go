@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/storetest"
 )
@@ -64,6 +65,7 @@ func TestListLacksAnEntry(t *testing.T) {
 // TestBehindComesBack replaces a machine that sends its writes later. When it comes back, the entries that it lacks are
 // gone. It follows; but if it has writes that nobody else has, it keeps them.
 func TestBehindComesBack(t *testing.T) {
+	tier.Slow(t)
 	for _, waits := range []bool{false, true} {
 		b, disk, st := &storetest.Memory{}, vfs.NewMem(), story{1}
 		far := machine("one", b)

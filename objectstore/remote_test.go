@@ -16,6 +16,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
 	"github.com/aergo-git/aergo-git/objectstore/storetest"
@@ -58,6 +59,7 @@ func attach(fs vfs.FS, r *objectstore.Remote) (*objectstore.DB, error) {
 }
 
 func TestRemote(t *testing.T) {
+	tier.Slow(t)
 	suite := func(t *testing.T, fresh func() objectstore.Bucket, behind bool) {
 		runCommon(t, func(fs vfs.FS) (store, error) {
 			r := machine("one", fresh())

@@ -54,6 +54,7 @@ func (s *story) silent() {
 // was anchored since. Whatever they do before they learn it, or after, the real main
 // goes on.
 func TestAnOldCopyCannotSpeakForABranch(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(161))
 	s.tea(100)
 	told := s.copied(162)
@@ -354,6 +355,7 @@ func TestAnEpochBeginsWhereNothingIsGivenUpThatIsHere(t *testing.T) {
 // machine. An older copy goes on at its head, and not below a fast-forward: that would
 // count as one under the protection.
 func TestAnEpochAfterALostProtection(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(175))
 	s.tea(10)
 	before := mustBlock(s, "main").ID.String()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -54,6 +55,7 @@ func (s *story) swap(kind objectstore.Kind, of func(branch.Block) branch.List, r
 // A payload that stands beside the hash of another one is shown to nobody,
 // whichever way it is read.
 func TestNobodyReadsAFalsePayload(t *testing.T) {
+	tier.Slow(t)
 	for _, list := range []struct {
 		kind objectstore.Kind
 		of   func(branch.Block) branch.List

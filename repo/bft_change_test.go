@@ -240,6 +240,7 @@ func TestProducersWhoNeverBegin(t *testing.T) {
 
 // TestTheOwnerTakesTheBranchBack because the producers whom he has appointed never begin.
 func TestTheOwnerTakesTheBranchBack(t *testing.T) {
+	tier.Slow(t)
 	virtually(t, func(t *testing.T) {
 		var hours atomic.Int64
 		s, c, _ := gather(t, repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(hours.Load()) * time.Hour) }}, "acme", "bolt")

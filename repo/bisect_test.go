@@ -107,6 +107,7 @@ func (c *impatient) Err() error {
 
 // TestQuestionsEndWithAnInterrupt interrupts questions about the past early and late, and closes the ledger at once.
 func TestQuestionsEndWithAnInterrupt(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(78))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(1), "stock": int64(100)})

@@ -59,6 +59,7 @@ func (s *story) eraseRow(id int64) change.Erasure {
 // The value of a row stays as long as the head of a branch has it, and so does all that a clone needs to have
 // it. Then it goes everywhere: from lists, old states, working trees, and the files below them.
 func TestErasedRowStaysUntilItChanges(t *testing.T) {
+	tier.Slow(t)
 	const secret = "Xaverl Ypsilon"
 	s := begin(t, fixed(92))
 	s.deploy("", "people", people)

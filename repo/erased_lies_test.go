@@ -111,6 +111,7 @@ func TestLiesBesideAnErasure(t *testing.T) {
 // Once any row is erased, a writer can make a block that nobody can execute: it calls that contract, on an old state. His false
 // rows do not come to main, neither at once nor through a later block.
 func TestMergeTakesNoRowsThatItCannotCheck(t *testing.T) {
+	tier.Slow(t)
 	s, mallory := club(t), keyOf("mallory")
 	s.grant(dd.Writer, "*", "mallory")
 	m, _ := s.clone(mallory, s.asks(s.serve(), mallory), full)

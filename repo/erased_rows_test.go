@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/change"
@@ -84,6 +85,7 @@ func (s *story) stored(text string) (found bool) {
 // row values, answers, events and texts. All hashes stay, and so does what rests on
 // them: verification, proofs made before, proofs of the rest, and all that comes after.
 func TestEraseAPerson(t *testing.T) {
+	tier.Slow(t)
 	const secret = "Ann Example"
 	s := begin(t, fixed(81))
 	s.deploy("", "people", people)

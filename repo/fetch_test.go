@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -128,6 +129,7 @@ func TestCloneFolder(t *testing.T) {
 
 // TestOneDenial asks for what is not there and for what may not be read.
 func TestOneDenial(t *testing.T) {
+	tier.Slow(t)
 	s := harbour(t, 83)
 	if err := s.Direct(s.key, dd.SetVisibility{}); err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/storetest"
 	"github.com/aergo-git/aergo-git/repo"
@@ -14,6 +15,7 @@ import (
 // TestFilesReachTheNextMachine lets a second machine take over a ledger from its bucket. It has all files, stores more, and harms none of the first
 // machine, which gets the ledger back.
 func TestFilesReachTheNextMachine(t *testing.T) {
+	tier.Slow(t)
 	memory := &storetest.Memory{}
 	at, o := repo.BucketConfig{Address: "the bucket"}, repo.Options{Bucket: func(string) (objectstore.Bucket, error) { return memory, nil }}
 	must := func(err error) {
@@ -63,6 +65,7 @@ func TestFilesReachTheNextMachine(t *testing.T) {
 
 // TestFilesMoveToAnotherBucket takes a ledger from one bucket to the next, of which somebody then deletes the files.
 func TestFilesMoveToAnotherBucket(t *testing.T) {
+	tier.Slow(t)
 	buckets := map[string]*storetest.Memory{"old": {}, "new": {}}
 	o := repo.Options{Bucket: func(name string) (objectstore.Bucket, error) { return buckets[name], nil }}
 	must := func(err error) {

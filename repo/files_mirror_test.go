@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/aergofs"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestFilesThroughAMirror sends a call with its file to a server that makes no blocks. The producer gets both there.
 func TestFilesThroughAMirror(t *testing.T) {
+	tier.Slow(t)
 	s := shared(t, 213)
 	if err := s.put("main", "/open", []byte("open")); err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/dd"
 	chunks "github.com/aergo-git/aergo-git/files"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -22,6 +23,7 @@ import (
 
 // TestFilesOfOthers asks a server for files as somebody who may read main, but not alice's draft.
 func TestFilesOfOthers(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(1))
 	bob := keyOf("bob")
 	must := func(err error) {
@@ -125,6 +127,7 @@ END;`)
 // TestDraftsOpenNoFiles pushes a private branch that names a file of another private branch. Its hash is not enough to get it: who names it has to
 // send it.
 func TestDraftsOpenNoFiles(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(1))
 	bob, secret := keyOf("bob"), chunks.Info{Name: chunks.ChunkID([]byte("secret")), Size: 6}
 	must := func(err error) {
@@ -206,6 +209,7 @@ func (s *story) naming(path, content string) request.Request {
 
 // TestListsOpenNoFiles pushes a draft that names an unknown file, and then the list of this file, in which the secret is a chunk.
 func TestListsOpenNoFiles(t *testing.T) {
+	tier.Slow(t)
 	s, home, at := hidden(t)
 	list := chunks.List{{Length: 6, ID: chunks.ChunkID([]byte("secret"))}, {Length: 4, ID: chunks.ChunkID([]byte("open"))}}
 	w := home.Files().NewWriter()
@@ -230,6 +234,7 @@ func TestListsOpenNoFiles(t *testing.T) {
 
 // TestFailedCallsOpenNoFiles lets a call with the hash of the secret fail in a draft, and then sends the same call for main.
 func TestFailedCallsOpenNoFiles(t *testing.T) {
+	tier.Slow(t)
 	s, home, at := hidden(t)
 	q := home.naming("/mine", "secret")
 	st, err1 := request.Look(home.Ledger(), q)
@@ -287,6 +292,7 @@ func (g *greedy) GiveFiles(_ context.Context, each func(func(objectstore.Kind, [
 
 // TestServersGetNoFilesOfDrafts pushes a branch and a call to a server that asks for the file of another branch, which stays at home.
 func TestServersGetNoFilesOfDrafts(t *testing.T) {
+	tier.Slow(t)
 	_, home, at := hidden(t)
 	home.branch("bob/y")
 	if err := home.put("bob/y", "/secret", []byte("secret")); err != nil {

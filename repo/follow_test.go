@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -46,6 +47,7 @@ func until(t *testing.T, what string, is func() bool) {
 
 // TestFollow has a producer and a clerk who both reach a mirror, and not each other.
 func TestFollow(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(201))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})
@@ -99,6 +101,7 @@ func (s *story) askedBy(key crypto.Signer, what repo.RequestBody) request.Reques
 
 // TestWatchersHearNoMore: a stream tells only what its reader may read at that moment.
 func TestWatchersHearNoMore(t *testing.T) {
+	tier.Slow(t)
 	s := harbour(t, 202)
 	at := s.serve()
 	s.grant(dd.Reader, "main", "bob")
@@ -146,6 +149,7 @@ func TestWatchersHearNoMore(t *testing.T) {
 
 // TestRefusedAreNotReadAgain: a server that tells what it has does not read the large requests that were refused.
 func TestRefusedAreNotReadAgain(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(203))
 	s.deploy("", "shop", shop)
 	l, b := s.Ledger(), s.Ledger().Store().NewBatch()
@@ -194,6 +198,7 @@ func TestRefusedAreNotReadAgain(t *testing.T) {
 // TestACallGoesOnWhenItsRightIsBack: the clerk's sale waits while he has no role. When he has the role again, his link sends the sale
 // without a new connection.
 func TestACallGoesOnWhenItsRightIsBack(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(230))
 	s.tea(100)
 	s.grant(dd.Writer, "main", "bob")

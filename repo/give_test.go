@@ -44,6 +44,7 @@ func objects(t *testing.T, dir string) map[objectstore.Hash][]byte {
 // TestGivenBack gives calls of a private branch to its origin, and holds that
 // nothing else of the private branch gets there.
 func TestGivenBack(t *testing.T) {
+	tier.Slow(t)
 	s := harbour(t, 41)
 	s.grant(dd.Writer, "main", "bob")
 	before := map[objectstore.Hash][]byte{}

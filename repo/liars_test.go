@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -86,6 +87,7 @@ func TestALiarGetsNoPrivateBranch(t *testing.T) {
 // TestAStrangerStopsNobody: zoe has no role. Her change of keys waits at a mirror, brought by bob. The calls of others
 // run.
 func TestAStrangerStopsNobody(t *testing.T) {
+	tier.Slow(t)
 	s := shared(t, 902)
 	mirror, _ := s.clone(keyOf("eve"), s.asks(s.serve(), keyOf("eve")), full)
 	at := mirror.serveAs(nil)
@@ -99,6 +101,7 @@ func TestAStrangerStopsNobody(t *testing.T) {
 // TestAMirrorCannotMoveMain: alice produces main and eu. A mirror shows the head of eu as the head of main, without a head
 // statement. carol, who follows it, keeps main as it is.
 func TestAMirrorCannotMoveMain(t *testing.T) {
+	tier.Slow(t)
 	s := shared(t, 950)
 	s.branch("eu")
 	s.register("eu")
@@ -152,6 +155,7 @@ func TestOnlyTheProducerRefuses(t *testing.T) {
 // TestAnOldMirrorRefusesNothing: the mirror has not heard yet that bob may write. His call waits until
 // the mirror has heard it, and then the producer runs it.
 func TestAnOldMirrorRefusesNothing(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(903))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})
@@ -182,6 +186,7 @@ func (p refuser) Push(_ context.Context, list [][]byte, fn func(peers.Verdict) e
 // TestALiarRefusesNothing: bob and eve follow copies of each other; eve's mirror also follows a copy of mallory's, who is
 // a reader. What mallory "refuses" still goes to the producer.
 func TestALiarRefusesNothing(t *testing.T) {
+	tier.Slow(t)
 	s := shared(t, 905)
 	mirror, _ := s.clone(keyOf("eve"), s.asks(s.serve(), keyOf("eve")), full)
 	other, _ := s.clone(keyOf("carol"), s.asks(s.serve(), keyOf("carol")), full)
@@ -197,6 +202,7 @@ func TestALiarRefusesNothing(t *testing.T) {
 
 // TestNoDraftsInAnothersName: bob asks to merge a block, and pushes it as the head of branches in dave's name.
 func TestNoDraftsInAnothersName(t *testing.T) {
+	tier.Slow(t)
 	s := shared(t, 906)
 	s.grant(dd.Writer, "dave/*", "dave")
 	at := s.serveAs(nil) // keeps requests for the producer
@@ -244,6 +250,7 @@ func TestNoDraftsInAnothersName(t *testing.T) {
 // TestAMergeTellsOfItsBranchOnly: dave produces main, and reads nothing else. bob asks him to merge. A secret branch
 // has the source, too, and dave does not hear of it.
 func TestAMergeTellsOfItsBranchOnly(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(930))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})

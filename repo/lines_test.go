@@ -73,6 +73,7 @@ func pays(to string, n int64) args { return args{"from": "mallory", "to": to, "n
 // A branch that takes main in judges main's calls anew. When main merges that
 // branch it keeps its own judgement: what it has paid stays paid.
 func TestMainKeepsWhatABranchExcluded(t *testing.T) {
+	tier.Slow(t)
 	for _, who := range []string{"alice", "mallory"} { // who syncs the branch with main
 		for _, later := range []time.Duration{0, 91 * 24 * time.Hour} { // then main's payment has expired on the branch
 			now := time.Date(2026, 11, 1, 12, 0, 0, 0, time.UTC)

@@ -56,6 +56,7 @@ func (s *story) opens(o repo.Options) error {
 // TestLostBlocksAreTold: what was confirmed and is gone with the end of the log is told
 // by block and number, by Open and Verify, until somebody goes on without it.
 func TestLostBlocksAreTold(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, repo.Options{})
 	s.deploy("", "journal", journal)
 	s.call("", "journal", "add", args{"id": "a", "n": int64(1)})
@@ -106,6 +107,7 @@ func TestLostBlocksAreTold(t *testing.T) {
 // TestNothingIsLost: a witness that says less than the store, or nothing, an older copy,
 // and heads that went back by a command are no loss.
 func TestNothingIsLost(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, repo.Options{})
 	s.deploy("", "journal", journal)
 	witness := func(c *story) string { return filepath.Join(c.dir, ".aergo", "db", "CONFIRMED") }

@@ -198,6 +198,7 @@ func mainOf(t *testing.T, dir string) branch.Record {
 
 // TestFalseOrigin makes private ledgers whose genesis says what is not so.
 func TestFalseOrigin(t *testing.T) {
+	tier.Slow(t)
 	s, hers := pirates(t, 53)
 	head := func(db *objectstore.DB) (main, directory objectstore.Hash) {
 		rec, err := branch.Lookup(db, "main")

@@ -69,6 +69,7 @@ func (s *story) everything() string {
 // TestMalloryIsRefused lets mallory try every way into the ledger with her own
 // key.
 func TestMalloryIsRefused(t *testing.T) {
+	tier.Slow(t)
 	s := town(t, 11)
 	mallory := keyOf("mallory")
 	if _, err := s.CreateBranch("m/x", "", mallory, false); err != nil {
@@ -473,6 +474,7 @@ func TestForgedHeads(t *testing.T) {
 // TestForgedProofs holds that a proof of one ledger proves nothing in another,
 // and that its parts cannot be put together anew.
 func TestForgedProofs(t *testing.T) {
+	tier.Slow(t)
 	s, other := town(t, 14), town(t, 15)
 	ledger, elsewhere := s.Ledger().ID(), other.Ledger().ID()
 	row, err := s.ProveRow(ctx, s.key, "", "shop", "item", []any{"tea"})

@@ -204,6 +204,7 @@ func bureau(t *testing.T, seed uint64) *story {
 // TestMethodsMatrix tries every method with keys that may not, then with the one
 // that may.
 func TestMethodsMatrix(t *testing.T) {
+	tier.Slow(t)
 	var known []string
 	for reason, list := range harmless {
 		if reason == "" {

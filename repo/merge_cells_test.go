@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/request"
@@ -26,6 +27,7 @@ CREATE ACTION reprice(:sku TEXT, :price INTEGER) PUBLIC AS BEGIN UPDATE item SET
 // alice sells and reprices on two branches: stocks add up, the price is a
 // conflict that she settles, and a stranger gets the same block.
 func TestConsistentMerge(t *testing.T) {
+	tier.Slow(t)
 	ctx := context.Background()
 	key := ledgertest.Key("alice")
 	r, err := Init(t.TempDir(), key, Options{})

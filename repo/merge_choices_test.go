@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -58,6 +59,7 @@ func TestExcludedOnceIsNoQuestion(t *testing.T) {
 // TestAChosenCellBringsItsCalls: main has excluded a payment, and takes the cell with it from eu because of
 // another payment to the same slip. It counts on main then, at once and when it has expired.
 func TestAChosenCellBringsItsCalls(t *testing.T) {
+	tier.Slow(t)
 	for _, days := range []int{0, 100} {
 		l, paid := slipped(t)
 		other := l.call("eu", "shop", "pay", args{"id": int64(1)}).Transaction.String()

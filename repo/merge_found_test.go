@@ -101,6 +101,7 @@ func TestFastForwardKeepsTheLine(t *testing.T) {
 // A deploy of the source that makes something else of the action of a rule ends
 // no merge: the cell is a conflict.
 func TestActionOfRuleIsAnotherOne(t *testing.T) {
+	tier.Slow(t)
 	other := strings.Replace(strings.Replace(box, "CREATE ACTION middle(:base INTEGER, :ours INTEGER, :theirs INTEGER) PRIVATE READONLY",
 		"CREATE ACTION middle(:base INTEGER) PRIVATE READONLY", 1), "BEGIN REQUIRE :ours <> 7 ELSE 'not seven'; RETURN (:ours + :theirs) / 2; END;", "BEGIN RETURN 1; END;", 1)
 	other = strings.Replace(other, "MERGE RULE ON box (mean) USING ACTION middle;\n", "", 1)
@@ -180,6 +181,7 @@ func TestExcludedInTheBase(t *testing.T) {
 // Where they had merged her branch before, it is their base, which has the payment:
 // no sum of that is right. Else that merge brought nothing more, and made no base.
 func TestExcludedAndPickedInVain(t *testing.T) {
+	tier.Slow(t)
 	for _, first := range []string{"merge", "pick"} {
 		s := begin(t, fixed(76))
 		s.deploy("", "box", box)
@@ -361,6 +363,7 @@ func (s *story) taken(merged repo.MergeResult, by, into string) (repo.RevertResu
 // merges main automatically, which excludes that choice, and keeps its own 2. main reverts the
 // merge and has its own 1. Neither side has the 7 any more, so 1 + 2 - 7 is no balance.
 func TestRevertOfAMergeThatTheOtherSideExcluded(t *testing.T) {
+	tier.Slow(t)
 	for _, by := range []string{"block", "patch"} {
 		s := begin(t, fixed(80))
 		s.deploy("", "bank", wallets)
@@ -392,6 +395,7 @@ func TestRevertOfAMergeThatTheOtherSideExcluded(t *testing.T) {
 // TestRevertOfAMergeByBlockAndByPatch: main has excluded what mallory paid, and her branch takes
 // main in by cell. So the merge brings no call, it only takes the payment away.
 func TestRevertOfAMergeByBlockAndByPatch(t *testing.T) {
+	tier.Slow(t)
 	for _, c := range [][2]string{{"block", "patch"}, {"patch", "block"}} {
 		s := begin(t, fixed(81))
 		s.deploy("", "box", box)

@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/repo"
@@ -86,6 +87,7 @@ func TestPickedAndMergedByCell(t *testing.T) {
 // mallory owns a contract of main's and may write on m/* only by now. What she
 // changes of its roles there does not come to main, by either kind of merge.
 func TestRolesOfAStranger(t *testing.T) {
+	tier.Slow(t)
 	for _, cells := range []bool{false, true} {
 		s := begin(t, fixed(83))
 		s.grant(dd.Writer, "*", "mallory")
@@ -128,6 +130,7 @@ func TestRolesOfAStranger(t *testing.T) {
 // One column that both sides added by the same source is one; two are none of a
 // merge by cell.
 func TestColumnsOfBothSides(t *testing.T) {
+	tier.Slow(t)
 	with := func(column string) string {
 		return strings.Replace(box, "  tag  TEXT UNIQUE,\n", "  tag  TEXT UNIQUE,\n  "+column+" INTEGER NOT NULL DEFAULT 1,\n", 1)
 	}
@@ -153,6 +156,7 @@ func TestColumnsOfBothSides(t *testing.T) {
 // A hundred conflicts in a table of 10,000 rows are listed, and settled at once.
 // AERGO_SOAK makes it a million.
 func TestManyConflicts(t *testing.T) {
+	tier.Slow(t)
 	rows := 10_000
 	if soak() > 0 {
 		rows = 1_000_000
@@ -190,6 +194,7 @@ CREATE ACTION some(:step INTEGER, :v INTEGER) PUBLIC AS BEGIN UPDATE item SET v 
 // alice gives a contract of hers a role, on eu. On main mallory has taken the
 // contract's name. The role, granted to a name, would fall to her contract.
 func TestRoleOfANameThatMalloryTook(t *testing.T) {
+	tier.Slow(t)
 	const till = `DIALECT 1;
 CREATE TABLE purse (who TEXT PRIMARY KEY, n INTEGER NOT NULL);
 CREATE ACTION put(:who TEXT, :n INTEGER) PUBLIC AS BEGIN INSERT INTO purse VALUES (:who, :n); END;

@@ -188,6 +188,7 @@ END;
 // TestPicksInParts: a cherry-pick and a rebase take as many blocks as they need, and
 // the branch moves once: stopped in between, nothing has changed.
 func TestPicksInParts(t *testing.T) {
+	tier.Slow(t)
 	s := heavyBranch(t, 313)
 	before := s.log("eu")
 	if res, err := s.Rebase(ctx, s.key, "main", "eu", true); err != nil || res.Included != 6 || res.Left != 6 {

@@ -62,6 +62,7 @@ func TestFollowedMerge(t *testing.T) {
 
 // TestFollowPastAPartedBranch: bob has made different blocks of one branch on two machines. His other branches go on.
 func TestFollowPastAPartedBranch(t *testing.T) {
+	tier.Slow(t)
 	s := shared(t, 212)
 	at := s.serve()
 	bob, _ := s.clone(keyOf("bob"), s.asks(at, keyOf("bob")), full)
@@ -104,6 +105,7 @@ func TestFollowAfterARevocation(t *testing.T) {
 
 // TestRefusedBehindTwoMirrors: a refusal goes back through all copies through which the call went.
 func TestRefusedBehindTwoMirrors(t *testing.T) {
+	tier.Slow(t)
 	s := shared(t, 214)
 	near, _ := s.clone(keyOf("eve"), s.asks(s.serve(), keyOf("eve")), full)
 	at := near.serveAs(nil)
@@ -129,6 +131,7 @@ func TestRefusedBehindTwoMirrors(t *testing.T) {
 
 // TestFollowKeepsTheOrder: what bob called while nobody answered runs in the order in which he called it.
 func TestFollowKeepsTheOrder(t *testing.T) {
+	tier.Slow(t)
 	s := shared(t, 215)
 	at := s.serve()
 	bob, _ := s.clone(keyOf("bob"), s.asks(at, keyOf("bob")), full)

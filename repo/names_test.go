@@ -86,6 +86,7 @@ func (s *story) notice(code string) string {
 
 // TestRenamedForEverybody: the other copy follows, unless a name is taken there.
 func TestRenamedForEverybody(t *testing.T) {
+	tier.Slow(t)
 	s := town(t, 92)
 	c := s.copied(192)
 	if err := c.Switch("eu"); err != nil {

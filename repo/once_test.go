@@ -357,6 +357,7 @@ func TestTheAnswerOfItsBranch(t *testing.T) {
 // TestForgettingIsDivided: a block deletes no more expired rows than it can add, so that
 // nobody's call waits for millions that end on one day.
 func TestForgettingIsDivided(t *testing.T) {
+	tier.Slow(t)
 	l := newLater(t, 925)
 	for range 25 {
 		l.pay("", 1, 2, 1)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -13,6 +14,7 @@ import (
 // TestCallAhead calls on a copy. The calls have their effect there at once, and count when the producer
 // has them.
 func TestCallAhead(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(98))
 	s.deploy("", "shop", shop+"CREATE ACTION set_price(:price INTEGER) OWNER AS BEGIN UPDATE item SET price = :price; END;")
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})
@@ -102,6 +104,7 @@ func TestCallAhead(t *testing.T) {
 
 // TestWriterAhead loads many calls on a copy.
 func TestWriterAhead(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(103))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})
@@ -139,6 +142,7 @@ func TestWriterAhead(t *testing.T) {
 
 // TestAheadLarge deploys a contract with a source of 250 KB from a copy.
 func TestAheadLarge(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(105))
 	s.grant(dd.Writer, "main", "bob")
 	to := s.asks(s.serve(), keyOf("bob"))

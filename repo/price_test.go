@@ -155,6 +155,7 @@ func TestWhoPaysWhat(t *testing.T) {
 
 // Transactions of one block fail in ways that undo much: each pays, and the others keep their rows.
 func TestFailuresInOneBlockPay(t *testing.T) {
+	tier.Slow(t)
 	s := priced(t, fixed(6805))
 	s.call("", "coin", "transfer", args{"to": holder("bob"), "amount": 1000 * aCoin})
 	const endless = "DIALECT 1; CREATE TABLE t (i INTEGER PRIMARY KEY); CREATE ACTION fill() PUBLIC AS BEGIN INSERT INTO t WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c) SELECT i FROM c; END;"
@@ -194,6 +195,7 @@ func TestFailuresInOneBlockPay(t *testing.T) {
 
 // A call pays where it runs. No merge or revert moves a fee, and no fee makes a merge or revert fail.
 func TestFeesStayOnTheirLine(t *testing.T) {
+	tier.Slow(t)
 	s := priced(t, fixed(6802))
 	on := func(branch string, c repo.Call) repo.Call { c.Branch = branch; return c }
 	bob := func(branch string) int64 { return s.coins(branch, holder("bob")) }
@@ -591,6 +593,7 @@ func (s *story) mergeByCell(rng *rand.Rand, from, into string) string {
 
 // A producer who lets a call run for free is found without executing the block.
 func TestAForgedFreeCall(t *testing.T) {
+	tier.Slow(t)
 	s := priced(t, fixed(6804))
 	s.branch("eu")
 	s.call("", "shop", "sell", args{"sku": "tea", "n": 1})

@@ -306,6 +306,7 @@ func (s *story) lateBlock(f *forger) (branch.Block, error) {
 // TestAnEpochKeepsTheTermsOfAProtection: an admin names an older block at which the
 // branch goes on. What was merged above it, by the same terms, stands there as well.
 func TestAnEpochKeepsTheTermsOfAProtection(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(173))
 	s.tea(10)
 	s.protect("main", ledger.Protection{})

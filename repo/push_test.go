@@ -72,6 +72,7 @@ func (s *story) waiting() int {
 
 // TestPush writes to a ledger whose producer is elsewhere.
 func TestPush(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(96))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})

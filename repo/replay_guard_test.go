@@ -276,6 +276,7 @@ func TestWaitingCallsKeepMeaning(t *testing.T) {
 // TestReplayInBothDirections: a call that was made after a migration does not run where the migration has not run, and a
 // key that moved in a merge into main is not used on the branch.
 func TestReplayInBothDirections(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := branched(t)
 	s.does("site", "CALL app.enroll('ann')")

@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -271,6 +272,7 @@ func TestForgedSignaturesOfABoard(t *testing.T) {
 // TestRequestsInAFile: bob signs into a file. It runs once, in time, on its own ledger
 // and branch, and in its order: a change of the directory counts for what follows it.
 func TestRequestsInAFile(t *testing.T) {
+	tier.Slow(t)
 	now := time.Date(2026, 5, 1, 0, 0, 0, 0, time.UTC)
 	o := fixed(31)
 	o.Now = func() time.Time { now = now.Add(time.Second); return now }

@@ -3,6 +3,7 @@ package repo_test
 import (
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/ledger/proof"
@@ -66,6 +67,7 @@ func (s *story) sell(n int64) error {
 // day goes back to the copy. Told of what she published the copy makes no block;
 // not told it publishes a second head of one number, which shows when both meet.
 func TestABackupIsRestored(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(61))
 	s.tea(10)
 	first := s.publish()

@@ -345,6 +345,7 @@ CREATE ACTION clear() PUBLIC AS BEGIN DELETE FROM row; END;`)
 // TestRevertAcrossVersions reverts a table that later versions left alone. It refuses one that a
 // MIGRATION wrote or a version dropped, even if the table is there again.
 func TestRevertAcrossVersions(t *testing.T) {
+	tier.Slow(t)
 	const entry = "CREATE TABLE entry (id INTEGER PRIMARY KEY, a INTEGER, b INTEGER);\n" +
 		"CREATE ACTION put() PUBLIC AS BEGIN INSERT INTO entry VALUES (1, 10, 20); END;\n" +
 		"CREATE ACTION clear() PUBLIC AS BEGIN DELETE FROM entry; END;\n"
@@ -436,6 +437,7 @@ func TestRevertsOnce(t *testing.T) {
 // back there, and a revert that main has excluded does not stand in the way of another
 // one, on the same day and when the state has forgotten both.
 func TestRevertOfWhatDoesNotCount(t *testing.T) {
+	tier.Slow(t)
 	for _, days := range []int{0, 92} {
 		l := newLater(t, 924)
 		good := l.pay("", 1, 2, 10).Transaction.String()
@@ -471,6 +473,7 @@ CREATE ACTION twice(:id INTEGER) PUBLIC AS BEGIN UPDATE acc SET n = n * 2 WHERE 
 // TestRevertTakesBackWhatItDidHere: a call that changed other rows where it comes from
 // is taken back as it ran on this line.
 func TestRevertTakesBackWhatItDidHere(t *testing.T) {
+	tier.Slow(t)
 	for seed := range uint64(6) { // ids of blocks decide nothing
 		s := begin(t, fixed(930+seed))
 		s.deploy("", "bank", interest)
@@ -511,6 +514,7 @@ func TestBothSitesTakeBackOnePayment(t *testing.T) {
 // it, too, and has no money for eu's payment: eu's revert is not one of main's payment,
 // though it finds the balances that it expects.
 func TestRevertOfWhatAMergeExcludes(t *testing.T) {
+	tier.Slow(t)
 	for name, bring := range map[string]func(*later) repo.MergeResult{
 		"merge":  func(l *later) repo.MergeResult { return l.merge("eu", "main", byReplay) },
 		"pick":   func(l *later) repo.MergeResult { return l.pick("..eu", repo.PickOptions{Empty: true}) },

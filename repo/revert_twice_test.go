@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -29,6 +30,7 @@ func TestRevertOfAnUnknownPayment(t *testing.T) {
 // TestRevertOfTwoPayments: main has taken one of them back already and made another of
 // the same amount since. In which order the two stand in the revert decides nothing.
 func TestRevertOfTwoPayments(t *testing.T) {
+	tier.Slow(t)
 	for seed := range uint64(4) { // other ids, other order
 		l := newLater(t, 7100+seed)
 		l.branch("eu", "us")

@@ -46,6 +46,7 @@ func (s *story) rotate(old, next string) {
 // TestKeysChange: bob, a writer, and alice, the owner and producer, change their
 // keys. What was signed before stays valid; nothing new is signed by an old key.
 func TestKeysChange(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(31))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})
@@ -139,6 +140,7 @@ func TestKeysChange(t *testing.T) {
 // TestForgedKeys puts blocks and transactions by replaced keys straight into the
 // store.
 func TestForgedKeys(t *testing.T) {
+	tier.Slow(t)
 	for name, forge := range map[string]func(f *forger){
 		"a block by its producer's old key": func(f *forger) {
 			f.publish(f.child(), keyOf("alice"))
@@ -207,6 +209,7 @@ func (f *forger) publishBy(h branch.Header, key string) objectstore.Hash {
 // block of when it was hers. Verify takes it until the key is revoked; what was
 // accepted before stays good.
 func TestAStolenKeyIsStopped(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(33))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})
@@ -292,6 +295,7 @@ func (s *story) branchID(name string) objectstore.Hash {
 // directory knows them now. What bob signed by a key that he has replaced, or
 // that was revoked, is not permitted; what he signed since is.
 func TestMergeByCellOfReplacedKeys(t *testing.T) {
+	tier.Slow(t)
 	for what, replace := range map[string]func(s *story){
 		"replaced": func(s *story) { s.rotate("bob", "bob2") },
 		"revoked": func(s *story) {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -12,6 +13,7 @@ import (
 // TestOneSaltForTwoCalls: signers choose salts. A call that failed on main hides no
 // payment with the same salt that came there by cell, whichever of the two expires first.
 func TestOneSaltForTwoCalls(t *testing.T) {
+	tier.Slow(t)
 	for _, c := range []struct {
 		what  string
 		life  time.Duration // of the call that fails

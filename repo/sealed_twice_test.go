@@ -91,6 +91,7 @@ func TestATransactionSealedTwice(t *testing.T) {
 // list of both blocks is one object: no block gets another meaning by it. A list
 // that comes once more changes nothing there.
 func TestSealOfAnotherKeyInTheStore(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(97))
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(100)})

@@ -129,6 +129,7 @@ func TestMachine(t *testing.T) {
 // TestMachineMergesByCell has a machine make a merge by cell while everybody is away. It can make only the choices that were
 // signed with the request.
 func TestMachineMergesByCell(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(103))
 	s.deploy("", "bank", bank)
 	s.call("", "bank", "open", args{"id": "a", "balance": int64(100)})

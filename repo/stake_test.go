@@ -4,10 +4,13 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // A backer gets no fees from a time without backers: neither before the first stake nor after the last unstake.
 func TestFeesWithoutBackersGoToTheProducer(t *testing.T) {
+	tier.Slow(t)
 	s := priced(t, fixed(6807))
 	source, err := os.ReadFile("../internal/tool/templates/coin.sql")
 	if err != nil {

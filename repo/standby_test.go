@@ -177,6 +177,7 @@ func TestAMergeBringsTheLostBlock(t *testing.T) {
 // TestAHostChangesOver has a host that kept calls for alice, and a block that bob did not get. bob pushes
 // to it, gets the calls that waited there, and those of the block.
 func TestAHostChangesOver(t *testing.T) {
+	tier.Slow(t)
 	s := company(t, 1210)
 	from := s.serve()
 	bob, _ := s.clone(keyOf("bob"), s.asks(from, keyOf("bob")), full)
@@ -296,6 +297,7 @@ func TestABlockMadeMeanwhileStays(t *testing.T) {
 
 // TestOwnCallsAfterATakeOver: bob's calls waited for alice when he took over from her.
 func TestOwnCallsAfterATakeOver(t *testing.T) {
+	tier.Slow(t)
 	s := company(t, 1250)
 	mirror, _ := s.clone(keyOf("dave"), s.asks(s.serve(), keyOf("alice")), full)
 	at := mirror.serveAs(nil)
@@ -310,6 +312,7 @@ func TestOwnCallsAfterATakeOver(t *testing.T) {
 // TestTheOldServerComesBack: alice's machine made one more block before it died, and bob follows it when it is back. The
 // call in that block reaches him.
 func TestTheOldServerComesBack(t *testing.T) {
+	tier.Slow(t)
 	s := company(t, 1240)
 	at := s.serve()
 	bob, _ := s.clone(keyOf("bob"), s.asks(at, keyOf("bob")), full)
@@ -345,6 +348,7 @@ func (s *story) putBack() {
 // TestWhoIsPutBackPublishesOn checks that alice's next head statement does not repeat a number, which
 // would be evidence against her.
 func TestWhoIsPutBackPublishesOn(t *testing.T) {
+	tier.Slow(t)
 	s := company(t, 910)
 	at := s.serve()
 	carol, _ := s.clone(keyOf("carol"), s.asks(at, keyOf("carol")), full)
@@ -364,6 +368,7 @@ func TestWhoIsPutBackPublishesOn(t *testing.T) {
 // TestWhoIsPutBackKnowsWhatWasPublished checks that the statements of the time between hide neither what
 // alice had published before, nor what she may undo.
 func TestWhoIsPutBackKnowsWhatWasPublished(t *testing.T) {
+	tier.Slow(t)
 	s := company(t, 912)
 	s.call("", "shop", "sell", args{"sku": "tea", "n": int64(1)})
 	s.clone(keyOf("carol"), s.asks(s.serve(), keyOf("carol")), full)

@@ -87,6 +87,7 @@ func TestMergeByCellTellsWhatItTakesBack(t *testing.T) {
 
 // TestExpiredCallsAreTakenBackWithAWord: the payment that m excludes has expired, before m merged it or after.
 func TestExpiredCallsAreTakenBackWithAWord(t *testing.T) {
+	tier.Slow(t)
 	for _, days := range [][2]time.Duration{{91, 0}, {0, 91}} { // before and after m merges main
 		l := newLater(t, 904)
 		l.branch("m")

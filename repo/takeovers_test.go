@@ -44,6 +44,7 @@ func TestTakeOversSpareOtherBranches(t *testing.T) {
 // TestABranchBeginsAtADroppedBlock: carol's branch begins at a block of main whose directory block bob's take-over drops. The branch then
 // begins before that block, and carol runs her call again.
 func TestABranchBeginsAtADroppedBlock(t *testing.T) {
+	tier.Slow(t)
 	s := company(t, 1210)
 	old := s.serve()
 	bob, _ := s.clone(keyOf("bob"), s.asks(old, keyOf("bob")), full)

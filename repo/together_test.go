@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -89,6 +90,7 @@ func TestBranchesDoNotWaitForOneAnother(t *testing.T) {
 // TestManyAtOnce has goroutines write on several branches, merge, read old and new states, change names and
 // the directory, write states and remove garbage. All that was answered is there, and the ledger is sound.
 func TestManyAtOnce(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, repo.Options{}.Losing(fixed(1).Loses()))
 	s.deploy("", "people", people)
 	branches := []string{"main", "a", "b"}
@@ -170,6 +172,7 @@ func TestManyAtOnce(t *testing.T) {
 // TestCloseWhileOthersRead: whoever asks a ledger that is being closed gets an answer or an error, and all is there
 // afterwards.
 func TestCloseWhileOthersRead(t *testing.T) {
+	tier.Slow(t)
 	s := begin(t, fixed(97))
 	s.deploy("", "people", people)
 	for i := range 30 {

@@ -154,6 +154,7 @@ func TestTreesOfAnotherPlace(t *testing.T) {
 
 // A file that is none, or has a log beside it, is not opened, whatever its sum.
 func TestForeignFilesBesideTrees(t *testing.T) {
+	tier.Slow(t)
 	for what, put := range map[string]func(path, elsewhere string) error{
 		"a link": func(path, elsewhere string) error {
 			if err := os.Rename(path, elsewhere); err != nil {

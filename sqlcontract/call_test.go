@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // till is a contract that others pay through: whoever calls spends what is
@@ -287,6 +289,7 @@ CREATE ACTION spin(:n INTEGER) PUBLIC AS BEGIN CALL f(:n); CALL d.spin(); END;`)
 // What is called may change under the caller: then the call fails, and nothing
 // else does.
 func TestCalleeChanges(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, "")
 	price := func(action string) string {
 		return "DIALECT 1; CREATE TABLE p (sku TEXT PRIMARY KEY); CREATE ACTION " + action + ";"

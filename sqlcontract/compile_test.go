@@ -118,6 +118,7 @@ func eachQuery(body []Statement, fn func(*Query)) {
 // text of the error. "schema" stands after DIALECT 1;, "body" in an action of a
 // small contract, "compile" alone.
 func TestRefused(t *testing.T) {
+	tier.Slow(t)
 	datadriven.Walk(t, "testdata/refused", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			source := d.Input

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 const note1 = `DIALECT 1;
@@ -32,6 +34,7 @@ CREATE ACTION start(:first TEXT DEFAULT 'hello') CONSTRUCTOR PRIVATE AS BEGIN IN
 `
 
 func TestDeployAndUpgrade(t *testing.T) {
+	tier.Slow(t)
 	dir := filepath.Join(t.TempDir(), "tree")
 	w := newWorld(t, dir)
 	w.bad(w.deployTx("alice", "note", note1, args{"last": "x"}), "AG0403", "last")
@@ -107,6 +110,7 @@ func TestDeployAndUpgrade(t *testing.T) {
 // Deploys, calls and further deploys in one block, which is then given up or
 // committed.
 func TestDeploysInOneBlock(t *testing.T) {
+	tier.Slow(t)
 	for _, dir := range []string{"", filepath.Join(t.TempDir(), "tree")} {
 		w := newWorld(t, dir)
 		other := strings.Replace(note1, "ADD", "add", 1) + "\n-- changed\n"

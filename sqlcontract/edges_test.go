@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestKeysAtTheEdges: the smallest and the largest INTEGER, the empty TEXT and
@@ -90,6 +92,7 @@ CREATE ACTION text(:k TEXT, :b BLOB) PUBLIC AS BEGIN INSERT INTO x VALUES (:k, :
 // in VALUES, gives what a small one gives on every physical history, and a
 // table of as many values in an argument too.
 func TestGiantLists(t *testing.T) {
+	tier.Slow(t)
 	const most = 5000
 	var list, rows []string
 	for i := range 20_000 {
@@ -159,6 +162,7 @@ CREATE ACTION pick(:list TEXT) PUBLIC READONLY RETURNS (n INTEGER) AS BEGIN SELE
 // a version, must not quietly drop the rows that break it. The deploy is
 // refused, as with a plain constraint.
 func TestUpgradeLosesNoRow(t *testing.T) {
+	tier.Slow(t)
 	const actions = "CREATE ACTION put(:k INTEGER, :v INTEGER DEFAULT NULL) PUBLIC AS BEGIN INSERT INTO t(k, v) VALUES (:k, :v); END;\n"
 	for _, clause := range []string{"", " ON CONFLICT IGNORE", " ON CONFLICT REPLACE", " ON CONFLICT FAIL"} {
 		w := newWorld(t, t.TempDir())

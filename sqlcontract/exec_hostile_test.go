@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 const hostile = `DIALECT 1;
@@ -75,6 +77,7 @@ END;
 `
 
 func TestHostileContracts(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, "")
 	w.deploy("mallory", "trap", hostile)
 	before := w.rows("trap", "t") + w.rows("trap", "many") + w.rows("trap", "child")

@@ -6,12 +6,14 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // What a FOR has read is in memory until its body has run for each row, and
 // gas alone would pay for gigabytes.
 func TestLoopRowsAreBounded(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, "")
 	w.deploy("mallory", "hoard", `DIALECT 1;
 CREATE ACTION one(:s TEXT) PUBLIC AS BEGIN

@@ -130,6 +130,7 @@ func TestGasOfFunctions(t *testing.T) {
 }
 
 func TestDeploysOfModules(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, t.TempDir())
 	large := sampleModule(t, 2<<20)
 	source, modules := pinned(t, postSource, large)

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -191,6 +192,7 @@ func TestPreconditionCosts(t *testing.T) {
 
 // Each allowed function is one that the fit tries.
 func TestFitIsWhole(t *testing.T) {
+	tier.Slow(t)
 	var all strings.Builder
 	for _, s := range fitShapes() {
 		all.WriteString(strings.ToLower(s.body) + "\n")

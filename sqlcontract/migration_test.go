@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // Prices were texts like '4.50' until somebody wanted to add them up.
@@ -63,6 +65,7 @@ func newTill(t *testing.T, dir string) *world {
 }
 
 func TestMigration(t *testing.T) {
+	tier.Slow(t)
 	for _, dir := range []string{"", filepath.Join(t.TempDir(), "tree")} {
 		w := newTill(t, dir)
 		p, err := w.tree.Plan("till", till2)
@@ -100,6 +103,7 @@ func TestMigration(t *testing.T) {
 
 // What goes wrong changes nothing.
 func TestMigrationRefused(t *testing.T) {
+	tier.Slow(t)
 	w := newTill(t, "")
 	w.good(w.tx("bob", "till.add", args{"sku": "free", "price": "0.00", "stock": int64(1)}))
 	before := w.rows("till", "item") + w.rows("till", "sale") + w.rows("till", "draft") + w.rows("aergo_total", "total") + w.rows("aergo_contract", "current")

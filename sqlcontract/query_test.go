@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -64,6 +65,7 @@ BEGIN SELECT id, amount FROM account WHERE region = :region ORDER BY amount DESC
 `
 
 func TestQueries(t *testing.T) {
+	tier.Slow(t)
 	for _, dir := range []string{"", t.TempDir()} {
 		w := newWorld(t, dir)
 		w.deploy("alice", "bank", bank)
@@ -149,6 +151,7 @@ func TestQueries(t *testing.T) {
 
 // TestQueriesFitIntoMemory has queries make many values, or long ones, or both.
 func TestQueriesFitIntoMemory(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, t.TempDir())
 	columns := func(n int, of string) string { return "SELECT " + strings.Repeat(of+",", n) + "1" }
 	for sql, says := range map[string]string{

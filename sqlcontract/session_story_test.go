@@ -308,6 +308,7 @@ func TestRunawayWriteInTheMiddleOfABlock(t *testing.T) {
 // A tree that is moved to and fro between states, by the rows that differ, runs
 // the next block with the same gas as one that was built there.
 func TestMovingBetweenStates(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, t.TempDir())
 	w.deploy("alice", "busy", busy)
 	random := rand.New(rand.NewPCG(5, 6))

@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 )
@@ -301,6 +302,7 @@ func FuzzChanges(f *testing.F) {
 // A transaction with many rows has several leaves; a list that is cut in
 // another way, or lies about a row, does not rebuild.
 func TestChangeLists(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, "")
 	w.deploy("alice", "money", money)
 	parent := w.tree.Root()

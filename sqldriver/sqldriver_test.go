@@ -300,6 +300,7 @@ func TestManyReaders(t *testing.T) {
 }
 
 func TestDataSources(t *testing.T) {
+	tier.Slow(t)
 	dir := filepath.Join(t.TempDir(), "a ledger")
 	r, key := ledger(t, dir)
 	for id := range int64(3) {

@@ -75,6 +75,7 @@ func TestOldStatesDoNotFillTheMemory(t *testing.T) {
 
 // Whoever reads a history backwards does not make every block pay for all blocks before it.
 func TestOldStatesBackwards(t *testing.T) {
+	tier.Slow(t)
 	ctx := context.Background()
 	key, dir := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), t.TempDir()
 	r, err := repo.Init(dir, key, repo.Options{})
@@ -125,6 +126,7 @@ func TestOldStatesBackwards(t *testing.T) {
 
 // A daemon that verifies for months does not remember each block.
 func TestVerifiedBlocksDoNotFillTheMemory(t *testing.T) {
+	tier.Slow(t)
 	ctx := context.Background()
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	r, err := repo.InMemory(key, repo.Options{})
@@ -188,6 +190,7 @@ func TestCallsDoNotWaitForTheWriteOfStates(t *testing.T) {
 
 // Each command and each fetch begins with a replay from the last stored state. That state must stay near, however small the blocks are.
 func TestAStoredStateStaysNear(t *testing.T) {
+	tier.Slow(t)
 	ctx := t.Context()
 	must := func(err error) {
 		t.Helper()

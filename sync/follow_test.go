@@ -302,6 +302,7 @@ func TestCopiesSettle(t *testing.T) {
 
 // TestFiftyCopies: a new block is everywhere within a second, and no copy gets it more often than it has neighbours.
 func TestFiftyCopies(t *testing.T) {
+	tier.Slow(t)
 	const copies, neighbours = 50, 8
 	synctest.Test(t, func(t *testing.T) {
 		ctx, end := context.WithCancel(t.Context())

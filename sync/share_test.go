@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // busy is a ledger that answers nobody before the end of the test.
@@ -78,6 +79,7 @@ func TestAnswersAreShared(t *testing.T) {
 // TestMemoryIsShared: somebody begins large messages on many connections, and ends none. Others can still send some, and what
 // has ended makes room.
 func TestMemoryIsShared(t *testing.T) {
+	tier.Slow(t)
 	h := Handler(Options{})
 	const large = 100 << 20
 	begins := func(from string) *incoming {

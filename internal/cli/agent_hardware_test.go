@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // deviceAgent is an ssh-agent with a device in software.
@@ -39,6 +40,7 @@ func (a deviceAgent) SignWithFlags(key ssh.PublicKey, data []byte, _ agent.Signa
 // TestHardwareAgent: a whole ledger is made and written to through an agent that
 // asks a device, which is a program here.
 func TestHardwareAgent(t *testing.T) {
+	tier.Slow(t)
 	home, err := os.MkdirTemp("", "device") // a socket's path is short
 	if err != nil {
 		t.Fatal(err)

@@ -13,11 +13,13 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/internal/tool/templates"
 )
 
 // Somebody takes a contract from a colleague's site, and later gets the same one or none.
 func TestContractGet(t *testing.T) {
+	tier.Slow(t)
 	site := map[string]string{"/page.sql": "<!DOCTYPE html>", "/alone.sql": "DIALECT 1;\nCREATE TABLE a (b INTEGER PRIMARY KEY);"}
 	for _, name := range []string{"bank.sql", "bank_test.sql"} {
 		text, err := templates.Files.ReadFile(name)

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 const bell = `DIALECT 1;
@@ -19,6 +21,7 @@ CREATE ACTION ring(:id INTEGER) PUBLIC AS BEGIN INSERT INTO n VALUES (:id); EMIT
 // TestEventsFollow: one command follows while others write; what it shows is
 // each event once, in order, until it is interrupted.
 func TestEventsFollow(t *testing.T) {
+	tier.Slow(t)
 	home := t.TempDir()
 	dir := filepath.Join(home, "bell")
 	if err := os.WriteFile(filepath.Join(home, "bell.sql"), []byte(bell), 0o644); err != nil {

@@ -80,6 +80,7 @@ func TestOtherShellsReadTheirScript(t *testing.T) {
 // Tab changes no file of a ledger, and gives static words while another process
 // has it open.
 func TestCompletionLeavesTheLedgerAlone(t *testing.T) {
+	tier.Slow(t)
 	home, dir := shopOnDisk(t)
 	complete := func(line string) string {
 		var out, err bytes.Buffer

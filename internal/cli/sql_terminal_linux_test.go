@@ -171,6 +171,7 @@ func shellOnATerminal(t *testing.T) {
 
 // A dumb terminal gets no control characters and the same shell.
 func TestShellOnADumbTerminal(t *testing.T) {
+	tier.Slow(t)
 	home, dir := shopOnDisk(t)
 	c := aergo(t, home, "-C", dir, "sql")
 	c.Env = append(c.Env, "TERM=dumb")

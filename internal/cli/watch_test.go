@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // output is what a command has printed so far.
@@ -43,6 +45,7 @@ func (o *output) await(t *testing.T, text string) {
 // TestWatch edits a contract and its tests while aergo test --watch runs: a wrong contract, a failing test, a
 // repaired one.
 func TestWatch(t *testing.T) {
+	tier.Slow(t)
 	dir := t.TempDir()
 	write := func(name, text string) {
 		t.Helper()

@@ -306,6 +306,7 @@ func TestOpenSSLKey(t *testing.T) {
 }
 
 func TestKeyFiles(t *testing.T) {
+	tier.Slow(t)
 	key := testKey(9)
 	for _, passphrase := range []string{"", "correct horse"} {
 		file := must[[]byte](t)(MarshalPrivateKey(key, "alice", []byte(passphrase)))

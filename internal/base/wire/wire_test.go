@@ -13,6 +13,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 type sample struct {
@@ -230,6 +231,7 @@ func TestKeyOrder(t *testing.T) {
 // TestRowIsCoreDeterministic checks that AppendRow writes the same bytes as the CBOR
 // library.
 func TestRowIsCoreDeterministic(t *testing.T) {
+	tier.Slow(t)
 	seed := seed.New(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	mode, err := cbor.CoreDetEncOptions().EncMode()

@@ -3,6 +3,8 @@ package simplex
 import (
 	"math/rand"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // four gives one of four nodes whose signatures are all good, at round ten: nothing was final for long.
@@ -129,6 +131,7 @@ func TestRecall(t *testing.T) {
 
 // TestFlood sends a node as much as fits into a message. It must not check more than a liar can sign, nor keep it.
 func TestFlood(t *testing.T) {
+	tier.Slow(t)
 	flood := func(ballots func(i int) Signed) (checked int, out Output, c *Core) {
 		c = New(Set{Weight: []uint64{1, 1, 1, 1}}, 0, 1, 1000, State{Final: Certificate{Ballot: Ballot{Kind: Final, Block: ID{1}}}},
 			func(Ballot) []byte { return []byte{1} }, func(_ int, _ Ballot, sig []byte) bool { checked++; return len(sig) > 0 })
@@ -156,6 +159,7 @@ func TestFlood(t *testing.T) {
 
 // TestNonsense feeds a node whatever fits the types. One liar of four, or 42 of 128, must neither stop it nor move it.
 func TestNonsense(t *testing.T) {
+	tier.Slow(t)
 	for _, n := range []int{4, 128} {
 		r := rand.New(rand.NewSource(1))
 		set := Set{Weight: make([]uint64, n)}

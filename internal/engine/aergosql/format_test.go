@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -125,6 +126,7 @@ func FuzzFormat(f *testing.F) {
 // TestFormatShuffled removes the layout and the case of keywords from contracts and formats
 // them: the tokens stay, formatting again changes nothing, and the contract compiles to the same.
 func TestFormatShuffled(t *testing.T) {
+	tier.Slow(t)
 	seed := seed.New(t)
 	rnd := rand.New(rand.NewPCG(seed, 1))
 	for _, file := range written(t) {

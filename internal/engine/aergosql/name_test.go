@@ -41,6 +41,7 @@ func TestReservedWord(t *testing.T) {
 // TestName writes each keyword of SQLite in each place for a name, as NAME. SQLite must understand it, and
 // Name may write quotes only if SQLite, or a contract, needs them somewhere.
 func TestName(t *testing.T) {
+	tier.Slow(t)
 	statements := []string{
 		"CREATE TABLE y (id INTEGER PRIMARY KEY, NAME INTEGER)", "CREATE INDEX NAME ON y (NAME DESC)", "CREATE VIEW NAME (NAME) AS SELECT 1",
 		"CREATE TABLE NAME (NAME INTEGER PRIMARY KEY CHECK (NAME > 0), other INTEGER)",

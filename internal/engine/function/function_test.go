@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/engine/wasm"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // interpreted is ready much sooner than machine code.
@@ -105,6 +106,7 @@ func TestGoldenVectors(t *testing.T) {
 }
 
 func TestMistakesInScripts(t *testing.T) {
+	tier.Slow(t)
 	m, err := interpreted()
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 func TestValuesComeBackAsTheyWent(t *testing.T) {
@@ -241,6 +242,7 @@ func TestCloseFinalizesAndIsFinal(t *testing.T) {
 }
 
 func TestNothingLeaks(t *testing.T) {
+	tier.Slow(t)
 	dir := t.TempDir()
 	round := func(i int) {
 		c, err := Open(filepath.Join(dir, fmt.Sprint(i%2)), Options{WAL: true})

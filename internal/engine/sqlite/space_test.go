@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // wide is a table r with the given number of rows of 1,000 bytes.
@@ -72,6 +73,7 @@ func TestQueriesShareTheTemporarySpace(t *testing.T) {
 }
 
 func TestOneQueryAtATimeSortsADatabaseLargerThanTheLimit(t *testing.T) {
+	tier.Slow(t)
 	t.Setenv(limitVariable, "2")
 	path := t.TempDir() + "/large"
 	one, other := bounded(t), bounded(t)

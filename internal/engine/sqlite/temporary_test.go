@@ -1,10 +1,15 @@
 package sqlite
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
+)
 
 // Temporary counts all data in sorters and temporary tables, in memory or on disk. A statement that
 // only reads has none.
 func TestTemporary(t *testing.T) {
+	tier.Slow(t)
 	const rows, size = 8000, 500
 	for _, mode := range []string{"FILE", "MEMORY"} {
 		c := open(t)
@@ -47,6 +52,7 @@ func TestTemporary(t *testing.T) {
 
 // Temporary does not depend on where a sorter's runs end, which differs between processors.
 func TestTemporaryRuns(t *testing.T) {
+	tier.Slow(t)
 	const rows, record = 60_000, 2 + 4 + 3 + 1000 // a record: length, header, number, blob
 	const want = rows*record + 4096               // plus the queue of the recursion
 	for _, cache := range []int{3 << 10, 5 << 10, 80 << 10} {

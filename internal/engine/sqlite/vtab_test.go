@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // numbers is a virtual table of the integers 0 to n-1 with the rowid as value.
@@ -160,6 +161,7 @@ func TestVirtualTableOfNumbers(t *testing.T) {
 }
 
 func TestVirtualTableAgainstAModel(t *testing.T) {
+	tier.Slow(t)
 	seed := seed.New(t)
 	r := rand.New(rand.NewPCG(seed, 2))
 	s := &sorted{}

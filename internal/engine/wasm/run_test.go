@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // engines are the values of Options.Interpret.
@@ -143,6 +145,7 @@ func TestClockOfARuntime(t *testing.T) {
 
 // TestEveryRunBeginsWithTheImage spoils globals, memory and its size, in each of the ways in which memory is restored.
 func TestEveryRunBeginsWithTheImage(t *testing.T) {
+	tier.Slow(t)
 	const fresh = 7 + 17 + 11 + 0x6567616d69 // $started, memory.size, and the bytes at 500000 and 70000
 	for _, interpret := range engines {
 		for _, copied := range []bool{false, true} {
@@ -260,6 +263,7 @@ func TestALoopLetsTheCollectorRun(t *testing.T) {
 // TestLargeFramesRunOutOfDepthFirst recurses with so many live values that the compiler's stack would overflow before MaxDepth
 // frames, but the interpreter's would not.
 func TestLargeFramesRunOutOfDepthFirst(t *testing.T) {
+	tier.Slow(t)
 	const values = 8000
 	var w writer
 	for i := range values {
@@ -279,6 +283,7 @@ func TestLargeFramesRunOutOfDepthFirst(t *testing.T) {
 }
 
 func TestCache(t *testing.T) {
+	tier.Slow(t)
 	code := assemble(module{functions: []testFunction{{code: append(slices.Repeat([]byte{opNop}, smallModule), opI64Const, 5)}}})
 	dir := t.TempDir()
 	works := func(cache string) {

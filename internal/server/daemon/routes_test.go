@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/aergofs"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -23,6 +24,7 @@ import (
 // TestStrangersAtEveryEndpoint asks each door of aergo serve for a private ledger, and for one that is not there. The answers have
 // the same bytes, after the same number of store reads.
 func TestStrangersAtEveryEndpoint(t *testing.T) {
+	tier.Slow(t)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

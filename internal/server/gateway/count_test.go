@@ -4,10 +4,13 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestFollowerCountsRows writes at a follower. The producer's block does not say how many rows a statement has matched.
 func TestFollowerCountsRows(t *testing.T) {
+	tier.Slow(t)
 	f := newFollower(t)
 	f.check(os.WriteFile(f.path("shop.sql"), []byte(shop+"ROLE (clerk) MAY WRITE;\n"), 0o600))
 	f.ok("shop", "deploy", f.path("shop.sql"), "--yes")

@@ -81,6 +81,7 @@ func TestAccessRules(t *testing.T) {
 
 // TestRightToABranch is the control for the hidden branch above: with a role there, each protocol reads it.
 func TestRightToABranch(t *testing.T) {
+	tier.Slow(t)
 	s := newWorld(t).serve("shop")
 	s.ok("shop", "grant", "reader", "--to", "till", "--branch", "secret")
 	for _, p := range protocols {
@@ -94,6 +95,7 @@ func TestRightToABranch(t *testing.T) {
 
 // TestBanCoversAllKeys bans a person who then uses the key of a second device.
 func TestBanCoversAllKeys(t *testing.T) {
+	tier.Slow(t)
 	s := newWorld(t).serve("shop")
 	s.ok("shop", "key", "new", "laptop")
 	s.ok("shop", "key", "new", "phone")
@@ -109,6 +111,7 @@ func TestBanCoversAllKeys(t *testing.T) {
 
 // TestSlotsAreShared fills the slots of an address with stalled uploads. Then the reads of every protocol wait.
 func TestSlotsAreShared(t *testing.T) {
+	tier.Slow(t)
 	s := newWorld(t).serve("shop")
 	var uploads []net.Conn
 	for i := range gateway.Slots() {
@@ -255,6 +258,7 @@ func TestFollowerWithoutItsProducer(t *testing.T) {
 
 // TestSilentProducer lets the timeout pass on a connection that carries nothing. No protocol reports success.
 func TestSilentProducer(t *testing.T) {
+	tier.Slow(t)
 	f := newFollower(t)
 	writers := f.writers()
 	f.link.paused.Lock()

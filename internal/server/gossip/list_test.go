@@ -51,6 +51,7 @@ func TestFindEachOther(t *testing.T) {
 
 // Machines that know nobody but one that has ended for ever find each other when all have forgotten each other.
 func TestPartitionHeals(t *testing.T) {
+	tier.Slow(t)
 	play(t, func(t *testing.T, c *cables) {
 		file := key(t)
 		first := c.start(t, 1, file)
@@ -91,6 +92,7 @@ func TestAnotherAddress(t *testing.T) {
 }
 
 func TestKeysChangeWithoutAPause(t *testing.T) {
+	tier.Slow(t)
 	play(t, func(t *testing.T, c *cables) {
 		file := key(t)
 		all := []*machine{c.start(t, 1, file), c.start(t, 2, file, "10.0.0.1"), c.start(t, 3, file, "10.0.0.1")}

@@ -10,11 +10,13 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // On a real network, a stranger cannot fill the memory, and the others still find each other.
 func TestSockets(t *testing.T) {
+	tier.Slow(t)
 	file := key(t)
 	begin := func(join ...string) *List {
 		l, err := Join(Options{Member: Member{Account: objectstore.Account(account(t)), URL: "https://:7070"}, Listen: "127.0.0.1:0", Join: join, KeyFile: file, Log: slog.New(slog.DiscardHandler)})

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // denying is a ledger that a hook may not read while denied is set.
@@ -29,6 +30,7 @@ func (d *denying) Follow(ctx context.Context, h Hook, after string, send func(Me
 }
 
 func TestAFailingHookIsReportedUntilItWorks(t *testing.T) {
+	tier.Slow(t)
 	for name, x := range map[string]struct {
 		on       string
 		messages int

@@ -17,6 +17,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // The example of the specification, version 1.4.
@@ -186,6 +188,7 @@ func TestRestAfterADay(t *testing.T) {
 // An event that nobody can take holds nothing up. It is tried again, also by the next server, for a day, and then when
 // somebody asks for it.
 func TestLaterEventsGoOn(t *testing.T) {
+	tier.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		dir, wrong, attempts := t.TempDir(), "2", 0
 		h, err := Set(dir, Hook{Name: "a", On: "shop.sold", URL: "https://example.org/a", Branch: "main"})
@@ -239,6 +242,7 @@ func TestLaterEventsGoOn(t *testing.T) {
 
 // If everything fails, the receiver gets few requests in a second. When it is back, each event comes.
 func TestNothingIsLostInAnOutage(t *testing.T) {
+	tier.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		var up atomic.Bool
@@ -281,6 +285,7 @@ func TestNothingIsLostInAnOutage(t *testing.T) {
 
 // Whoever can cause events that fail cannot hold up those of other people.
 func TestManyFailuresHoldUpNothing(t *testing.T) {
+	tier.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		h, err := Set(dir, Hook{Name: "a", On: "shop.sold", URL: "https://example.org/a", Branch: "main"})

@@ -9,10 +9,13 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestSummerTime lets the clock run through both nights of 2000 in which Berlin changes its time.
 func TestSummerTime(t *testing.T) {
+	tier.Slow(t)
 	spring, autumn := time.Date(2000, 3, 25, 12, 0, 0, 0, time.UTC), time.Date(2000, 10, 28, 12, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
 		times string

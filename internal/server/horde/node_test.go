@@ -328,6 +328,7 @@ func TestWitnesses(t *testing.T) {
 
 // A stand-by that alone cannot reach the producer does not take over.
 func TestTakeOverNeedsAWitness(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, 2)
 	standbys := []objectstore.Account{w.nodes[0].account, w.nodes[1].account}
 	id := w.offer("shop", 250e6, func(r *repo.Repository) {
@@ -366,6 +367,7 @@ func TestTakeOverNeedsAWitness(t *testing.T) {
 
 // A node neither sends a ledger to the address of a client who is not its admin, nor follows that address.
 func TestJobOfAStranger(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, 1)
 	n, id := w.nodes[0], w.offer("shop", 250e6, nil)
 	w.work(n)
@@ -392,6 +394,7 @@ func TestJobOfAStranger(t *testing.T) {
 
 // Many hooks with one module do not get more room than the job reserves.
 func TestModulesCount(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, 0)
 	w.offer("shop", 250e6, func(r *repo.Repository) {
 		const size = 1 << 20
@@ -413,6 +416,7 @@ func TestModulesCount(t *testing.T) {
 
 // An admin who has just been revoked moves the job to a server of his own, which hides the revocation.
 func TestRevokedAdminMovesTheJob(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, 1)
 	admin := dd.Grant{Role: dd.Admin, Pattern: "*", Account: keys.Account(ledgertest.Key("mallory"))}
 	n, id := w.nodes[0], w.offer("shop", 250e6, func(r *repo.Repository) { check(r.Change(t.Context(), w.boss, admin)) })
@@ -434,6 +438,7 @@ func TestRevokedAdminMovesTheJob(t *testing.T) {
 
 // Everybody at the hub can read the encrypted hooks of a job, and put them into a job of his own. They do not run there.
 func TestHooksOfAnotherLedger(t *testing.T) {
+	tier.Slow(t)
 	w := newWorld(t, 1)
 	n := w.nodes[0]
 	var module string

@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // slowly is a client who takes nothing of his answer before the end of the test.
@@ -34,6 +35,7 @@ func (s slowly) Write(p []byte) (int, error) {
 // TestTurns: somebody has all turns of his address. Then each operation waits for one there, and a stream sends no
 // block, but what is signed goes on. Other addresses do not wait.
 func TestTurns(t *testing.T) {
+	tier.Slow(t)
 	m := open(t)
 	began, end, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	request := func(ctx context.Context, from, method, path string) *http.Request {
@@ -128,6 +130,7 @@ func (m *market) send(who, from, path string, length int64, body io.Reader) *htt
 // TestLargeBodies: the server reads little of what strangers send, and nothing if they say that it is much, or if they
 // need a token. They do not learn whether there is a ledger.
 func TestLargeBodies(t *testing.T) {
+	tier.Slow(t)
 	m := open(t)
 	none := m.send("", "192.0.2.1", "/api/v1/nope/transactions", -1, &endless{})
 	for _, c := range []struct {
@@ -165,6 +168,7 @@ func TestLargeBodies(t *testing.T) {
 
 // TestMemory: somebody begins many requests, and ends none. Others can still send some, and what has ended makes room.
 func TestMemory(t *testing.T) {
+	tier.Slow(t)
 	m := open(t)
 	m.change(dd.SetVisibility{Public: true})
 	const size = maxText * 3 / 4

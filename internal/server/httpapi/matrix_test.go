@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/change"
 	"github.com/aergo-git/aergo-git/repo"
@@ -100,6 +101,7 @@ func vault(t *testing.T) (m *market, hidden *strings.Replacer, secrets []string)
 // TestNobodySeesMore asks every operation as each kind of reader, on a private and on a public ledger. To who may
 // not read a branch, each answer is the same as if there was none.
 func TestNobodySeesMore(t *testing.T) {
+	tier.Slow(t)
 	m, hidden, secrets := vault(t)
 	ended := make(chan struct{})
 	close(ended) // streams end at once

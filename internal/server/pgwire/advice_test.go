@@ -6,10 +6,13 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestHintAfterOutOfGas runs a statement that needs too much gas, and then does what the hint says.
 func TestHintAfterOutOfGas(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	m := open(t)
 	c := m.user("excel", "market")

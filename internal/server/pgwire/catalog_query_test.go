@@ -91,6 +91,7 @@ func joined(row [][]byte) (b []byte) {
 
 // TestQuestions asks a ledger for what Grafana, Metabase, DBeaver, pgAdmin, Power BI and SQLAlchemy 2 need when they connect and show its tables.
 func TestQuestions(t *testing.T) {
+	tier.Slow(t)
 	c := open(t).user("excel", "market")
 	answered(t, c)
 	// What the catalog does not know has an error with its name.

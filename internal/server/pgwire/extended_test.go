@@ -8,6 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // exchange sends messages, and returns the tags, values and SQLSTATEs of the answers. It reads up to ReadyForQuery, or up to the first
@@ -101,6 +103,7 @@ func TestABatchIsOneTransaction(t *testing.T) {
 
 // A single statement is not a transaction that could conflict, also if the driver closes its portal before Sync.
 func TestSingleStatementsDoNotConflict(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	m := open(t)
 	var all sync.WaitGroup
@@ -144,6 +147,7 @@ func TestAPreparedStatementKeepsItsColumns(t *testing.T) {
 }
 
 func TestEveryWordTakesEffect(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	m := open(t)
 	c := m.user("excel", "market")

@@ -55,6 +55,7 @@ func TestFence(t *testing.T) {
 
 // TestCatalogHasLimits asks the catalog for more than it may give.
 func TestCatalogHasLimits(t *testing.T) {
+	tier.Slow(t)
 	m := open(t)
 	c := m.user("view", "market")
 	m.is(one(c, "SELECT length(randomblob(1000000000)) FROM pg_class"), "0A000")

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // raw logs in, and returns a function that sends messages, and returns the first answer that is an error, the end of a command or
@@ -50,6 +52,7 @@ func TestNoSyncKeepsNoRights(t *testing.T) {
 
 // Nothing that a session holds grows without a limit.
 func TestSessionHasLimits(t *testing.T) {
+	tier.Slow(t)
 	m := open(t)
 	c := m.user("view", "market")
 	do := func(sql string) string { _, err := c.PgConn().Exec(ctx, sql).ReadAll(); return state(err) }

@@ -24,6 +24,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/pgwire"
 	"github.com/aergo-git/aergo-git/internal/server/token"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 	"github.com/aergo-git/aergo-git/repo"
@@ -200,6 +201,7 @@ func (m *market) is(got, want string) {
 
 // TestDriver has PostgreSQL's driver for Go read and write.
 func TestDriver(t *testing.T) {
+	tier.Slow(t)
 	m := open(t)
 	c := m.user("excel", "market")
 	m.is(one(c, "SELECT sku, price FROM shop.item WHERE price > $1 ORDER BY sku", 50), "milk 90 tea 400")

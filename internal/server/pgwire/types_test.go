@@ -186,6 +186,7 @@ func TestTypesOfPostgreSQL(t *testing.T) {
 
 // TestAdviceAboutTypes follows the hint of each error about types.
 func TestAdviceAboutTypes(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	m := typedMarket(t)
 	c := m.user("excel", "market")
@@ -271,6 +272,7 @@ func TestDeclaredValues(t *testing.T) {
 
 // TestDriverTypes has pgx send and scan Go's own types, in each of its modes. Some of them send every value as a quoted literal.
 func TestDriverTypes(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	m := typedMarket(t)
 	c := m.user("excel", "market")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -301,6 +302,7 @@ CREATE ACTION size() PUBLIC READONLY RETURNS (n INTEGER) AS BEGIN RETURN SELECT 
 
 // ROLLBACK TO does not make a client forget what it has read.
 func TestReadsOutlastARollbackToASavepoint(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, before := range []string{"SAVEPOINT a", "SAVEPOINT a; INSERT INTO item VALUES (2, 0, 'scratch')"} {
 		db := open(t).db()

@@ -141,6 +141,7 @@ func (o *office) blocks() uint64 {
 }
 
 func TestChrisLogsIn(t *testing.T) {
+	tier.Slow(t)
 	for _, alg := range []string{"RS256", "ES256"} {
 		o := open(t)
 		o.Alg = alg
@@ -167,6 +168,7 @@ func TestChrisLogsIn(t *testing.T) {
 }
 
 func TestChrisLogsInFromATerminal(t *testing.T) {
+	tier.Slow(t)
 	o := open(t)
 	chris := o.Here
 	o.Here = nil // he has to find the browser first
@@ -314,6 +316,7 @@ func TestDevicesOfOnePerson(t *testing.T) {
 
 // TestGroupsBecomeRights: the directory follows the groups, and a block is made only if something differs.
 func TestGroupsBecomeRights(t *testing.T) {
+	tier.Slow(t)
 	o := open(t)
 	_, err := o.logs("laptop")
 	o.must(err)
@@ -351,6 +354,7 @@ func TestGroupsBecomeRights(t *testing.T) {
 
 // TestTroubleTakesNoRights: only a clear answer does.
 func TestTroubleTakesNoRights(t *testing.T) {
+	tier.Slow(t)
 	for what, trouble := range map[string]func(o *office){
 		"it does not answer":                   func(o *office) { o.server.Close() },
 		"it has another key":                   func(o *office) { o.Forge = func(token string) string { return token[:len(token)-8] + "AAAAAAAA" } },
@@ -376,6 +380,7 @@ func TestTroubleTakesNoRights(t *testing.T) {
 
 // TestGroupsElsewhere: some issuers tell the groups on another page, or send no ID token later.
 func TestGroupsElsewhere(t *testing.T) {
+	tier.Slow(t)
 	o := open(t)
 	o.InUserInfo, o.Plain = true, true
 	_, err := o.logs("laptop")
@@ -415,6 +420,7 @@ func TestTheServerStartsAgain(t *testing.T) {
 }
 
 func TestWhoIsNotLetIn(t *testing.T) {
+	tier.Slow(t)
 	o := open(t)
 	o.Here.Groups = []string{"football"}
 	_, err := o.logs("laptop")
@@ -458,6 +464,7 @@ func TestTheOwnerLogsIn(t *testing.T) {
 }
 
 func TestNamesOfPeople(t *testing.T) {
+	tier.Slow(t)
 	o := open(t)
 	s, err := o.Repository.Ledger().DD().Head()
 	o.must(err)

@@ -112,6 +112,7 @@ func TestARefusedRenewalRevokes(t *testing.T) {
 }
 
 func TestGroupsThatAreTooManyToTellRevoke(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	o := open(t)
 	_, err := o.logs("laptop")
@@ -187,6 +188,7 @@ func TestSilenceRevokesAfterAnHour(t *testing.T) {
 }
 
 func TestRolesWithoutARecordEndAfterAnHour(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	o := open(t)
 	_, err := o.logs("laptop")

@@ -20,6 +20,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -90,6 +91,7 @@ func answered(h *Host) {
 // TestOneDenial asks each endpoint for a ledger that is hidden and for places without one. The answers have the same
 // bytes and cost the same reads, and no repository is opened.
 func TestOneDenial(t *testing.T) {
+	tier.Slow(t)
 	h, url := hosted(t, Quota{Requests: 1})
 	if err := reads(t, url+"acme/books", keyOf("bob")); err != nil {
 		t.Fatal(err)

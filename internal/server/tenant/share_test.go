@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sync"
@@ -35,6 +36,7 @@ func TestSlowReadersOfOthers(t *testing.T) {
 // TestQuotaIsShared: a reader asks as often as he can, and a writer pushes as much as he can. The owner still gets his
 // part, and so do others.
 func TestQuotaIsShared(t *testing.T) {
+	tier.Slow(t)
 	_, url := hosted(t, Quota{Requests: 8})
 	for n := 0; ; n++ {
 		if err := reads(t, url+"acme/books", keyOf("bob")); fault.Is(err, "AG0804") && n > 0 {

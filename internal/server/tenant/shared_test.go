@@ -165,6 +165,7 @@ func TestHostsShareAStore(t *testing.T) {
 // TestTwoHostsMakeOnePlace pushes two ledgers to the same place at the same time. One push is acknowledged, and all hosts have that
 // ledger.
 func TestTwoHostsMakeOnePlace(t *testing.T) {
+	tier.Slow(t)
 	f := newFleet(t, t.TempDir(), 2)
 	var arrived, pushing gosync.WaitGroup
 	arrived.Add(2)
@@ -223,6 +224,7 @@ func (m meeting) Create(ctx context.Context, name string, data []byte) error {
 
 // TestDenialWithAStore: a hidden ledger costs the same requests as an empty place, and is not copied to the host.
 func TestDenialWithAStore(t *testing.T) {
+	tier.Slow(t)
 	f := newFleet(t, t.TempDir(), 2)
 	f.must(pushes(t, ledger(t), f.at(0)))
 	bill := &storetest.Bill{Bucket: f.hosts[1].store.bucket}
@@ -256,6 +258,7 @@ func TestDenialWithAStore(t *testing.T) {
 // TestFolderAndStore: a host sends the ledgers of its folder to a new store, deletes what it has not used, and deletes nothing that
 // the store has lost. It answers nothing while it cannot read the store.
 func TestFolderAndStore(t *testing.T) {
+	tier.Slow(t)
 	address, root := filepath.Join(t.TempDir(), "store"), t.TempDir()
 	f := newFleet(t, address, 0)
 	f.must(os.Mkdir(address, 0o700))
@@ -337,6 +340,7 @@ func closeAll(h *Host) {
 
 // TestDetachedFolder: a host neither serves nor deletes a folder that somebody has detached from the store.
 func TestDetachedFolder(t *testing.T) {
+	tier.Slow(t)
 	f, r := newFleet(t, t.TempDir(), 2), ledger(t)
 	h := f.hosts[0]
 	f.must(pushes(t, r, f.at(0)))
@@ -359,6 +363,7 @@ func TestDetachedFolder(t *testing.T) {
 
 // TestEviction: a host deletes only what the store has, and the bytes count until the store has them no more.
 func TestEviction(t *testing.T) {
+	tier.Slow(t)
 	address := t.TempDir()
 	f := newFleet(t, address, 1)
 	h, later := f.hosts[0], time.Now().Add(time.Hour)
@@ -389,6 +394,7 @@ func TestEviction(t *testing.T) {
 
 // TestHoldWithAStore: background work sees what another host has written, leaves the turn there, and ends for a new opening.
 func TestHoldWithAStore(t *testing.T) {
+	tier.Slow(t)
 	f, r := newFleet(t, t.TempDir(), 2), ledger(t)
 	f.must(pushes(t, r, f.at(0)))
 	h, over := f.hosts[1], make(chan struct{})
@@ -427,6 +433,7 @@ func TestHoldWithAStore(t *testing.T) {
 // TestRequestsOfSleepingLedgers: a ledger that wakes costs one list, that of its log. A scan costs few requests, however many
 // ledgers only the store has.
 func TestRequestsOfSleepingLedgers(t *testing.T) {
+	tier.Slow(t)
 	f := newFleet(t, t.TempDir(), 1)
 	h := f.hosts[0]
 	bill := &storetest.Bill{Bucket: h.store.bucket}
@@ -461,6 +468,7 @@ func TestRequestsOfSleepingLedgers(t *testing.T) {
 
 // Files that only the store has count against the quota.
 func TestFilesInTheStoreCount(t *testing.T) {
+	tier.Slow(t)
 	f := newFleet(t, t.TempDir(), 2)
 	f.must(pushes(t, ledger(t), f.at(0)))
 	const size = 4 << 20

@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // TestDownloadsAreWhole downloads lists that are longer than their pages.
 func TestDownloadsAreWhole(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := open(t)
 	s.change(dd.SetVisibility{Public: true})

@@ -126,6 +126,7 @@ func (s *shop) asks(who string, what repo.RequestBody) {
 
 // TestPages reads each page in each format.
 func TestPages(t *testing.T) {
+	tier.Slow(t)
 	s := open(t)
 	s.call("", "add_item", map[string]any{"sku": "tea", "name": "<script>alert(1)</script>", "stock": 10})
 	s.call("", "add_item", map[string]any{"sku": "찻잔", "stock": 1})

@@ -31,6 +31,7 @@ func (s shell) files(dir string) map[string]string {
 }
 
 func TestFormat0IsNamedAndLeftAlone(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := unzip(t, stored("format0.zip"))
 	s.ok("init new")
@@ -60,6 +61,7 @@ func TestFormat0IsNamedAndLeftAlone(t *testing.T) {
 }
 
 func TestDamageIsNotCalledFormat0(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := unpack(t)
 	good := s.read("row.proof")
@@ -110,6 +112,7 @@ func TestDeprecatedVerifyProofChecksTheLedger(t *testing.T) {
 
 // TestEveryCommandOfFormat0IsKnown holds that each of its commands and flags works, or has an error that says what to use.
 func TestEveryCommandOfFormat0IsKnown(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := unzip(t, stored("format0.zip"))
 	for _, line := range linesOf(s.path("names.txt")) {
@@ -123,6 +126,7 @@ func TestEveryCommandOfFormat0IsKnown(t *testing.T) {
 }
 
 func TestAliasesOfFormat0(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newShell(t)
 	for _, line := range []string{"init shop", "contract new shop", "-C shop identity add board ann ben --threshold 2", "-C shop grant writer --to board"} {
@@ -168,6 +172,7 @@ func TestAliasesOfFormat0(t *testing.T) {
 
 // TestAdviceForCommandsOfFormat0 follows the advice for commands and flags that have no equivalent.
 func TestAdviceForCommandsOfFormat0(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newShell(t)
 	for _, line := range []string{

@@ -22,6 +22,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/cli"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -209,6 +210,7 @@ const (
 
 // TestLedgersOfTheFirstRelease opens, verifies, reads and writes what release 1.0 wrote, a century later.
 func TestLedgersOfTheFirstRelease(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	on(t, written.AddDate(100, 0, 0), func(t *testing.T) {
 		s := unpack(t)
@@ -268,6 +270,7 @@ func TestLedgersOfTheFirstRelease(t *testing.T) {
 
 // TestRequestOfTheFirstRelease runs a request that release 1.0 signed, before it expires.
 func TestRequestOfTheFirstRelease(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	on(t, written.AddDate(0, 0, 1), func(t *testing.T) {
 		s := unpack(t)

@@ -23,6 +23,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -170,6 +171,7 @@ func (s shell) serve() (c *sync.Client, post func(path string, body []byte) stri
 
 // TestNewerBlocks brings each later form by a bundle, by a fetch and by a push.
 func TestNewerBlocks(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	today, root := sale(t)
 	k, id := newPasskey(), today.header.Ledger
@@ -251,6 +253,7 @@ func TestNewerBlocks(t *testing.T) {
 
 // TestNewerRequests: a producer that is too old signs no refusal, so the request can still run after his upgrade.
 func TestNewerRequests(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	n, _ := sale(t)
 	s, today := unpack(t), must(request.Of(n.tx))
@@ -333,6 +336,7 @@ func TestNewerFolder(t *testing.T) {
 
 // TestNewerBucket: a later version has written to the store. This one must not write over it, or mend it.
 func TestNewerBucket(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, folder := range []string{"log", "base"} {
 		s := unpack(t)

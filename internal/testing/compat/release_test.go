@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 )
 
@@ -150,6 +151,7 @@ var keptFolders = []string{"shop", "club", "mine", "copy", "mill", "ledgers"}
 
 // TestFoldersOfEveryRelease opens the folders that each release left after the story, with their caches, tokens, hooks, bans and links.
 func TestFoldersOfEveryRelease(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, release := range releases(t) {
 		s := unzip(t, filepath.Join(release, "folders.zip"))

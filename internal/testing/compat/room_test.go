@@ -23,6 +23,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof"
@@ -212,6 +213,7 @@ func TestRoomInTheStateMap(t *testing.T) {
 // TestRoomForShortProofs proves who produces main by a few directory blocks and paths under their roots, which every ledger of
 // version 1 has. The checker believes the directory's producer, whom the genesis names, until an admin appoints another one.
 func TestRoomForShortProofs(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := unpack(t)
 	s.ok("-C shop identity add ann ann")

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// Slow leaves the test out of the quick run. Call it if the test takes more than about half a second.
+// Slow leaves the test out of the quick run. Call it if the test takes more than about a fifth of a second.
 func Slow(t testing.TB) {
 	t.Helper()
 	if testing.Short() {

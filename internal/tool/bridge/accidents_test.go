@@ -328,6 +328,7 @@ func TestWaysAroundAProof(t *testing.T) {
 
 // TestARelayThatLiesChangesNothing sends the calls of an honest relay in any order, again and again, and with a changed bit.
 func TestARelayThatLiesChangesNothing(t *testing.T) {
+	tier.Slow(t)
 	r := rand.New(rand.NewPCG(seed.New(t), 0))
 	home, guest := pair(t, coin)
 	var calls []repo.Call
@@ -368,6 +369,7 @@ func TestARelayThatLiesChangesNothing(t *testing.T) {
 }
 
 func TestASleepingLedgerGivesTheMoneyBack(t *testing.T) {
+	tier.Slow(t)
 	home, guest := pair(t, coin)
 	supply := home.held()
 	id := home.send("main", guest, 50)

@@ -5,12 +5,14 @@ import (
 	"time"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/internal/tool/bridge"
 	"github.com/aergo-git/aergo-git/keys"
 )
 
 // TestLinksWithAPrice sends coins between two ledgers that ask a price. Heads, claims and refunds pay fees, and no coin is made or lost.
 func TestLinksWithAPrice(t *testing.T) {
+	tier.Slow(t)
 	const whole = 1_000_000_000
 	home, guest := pair(t, template)
 	sum := func() (coins int64) {

@@ -45,6 +45,7 @@ func soak() time.Time {
 }
 
 func TestTheModelMakesNoMoney(t *testing.T) {
+	tier.Slow(t)
 	n, end := seed.New(t), soak()
 	i := uint64(0)
 	for ; i < 500 || time.Now().Before(end); i++ {

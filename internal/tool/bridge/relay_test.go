@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/internal/tool/bridge"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
@@ -14,6 +15,7 @@ import (
 // TestClaimsShareABlock: a relay makes one block for the head and one for all claims, and each claim has its own answer. A writer
 // who is not the producer sends the claims to the server.
 func TestClaimsShareABlock(t *testing.T) {
+	tier.Slow(t)
 	for _, who := range []string{"producer", "writer"} {
 		home, guest := pair(t, coin)
 		guest.link(home, new(int64(10)))

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 const gate = `DIALECT 1;
@@ -43,6 +45,7 @@ func gates(t *testing.T, text string) File {
 // TestConditions: a REQUIRE or IF is covered when it was seen both ways, in a
 // merge or in any of the ledgers that share the tests.
 func TestConditions(t *testing.T) {
+	tier.Slow(t)
 	show := func(f File) string {
 		var b strings.Builder
 		for _, c := range f.Conditions {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // The files in testdata are what pg_dump 15 and dolt dump 2.3 wrote.
@@ -35,6 +36,7 @@ func openBytes(t *testing.T, data []byte, o Options) (*File, error) {
 
 // TestRealDumps compares the rows in the ledger with those that were put into the databases.
 func TestRealDumps(t *testing.T) {
+	tier.Slow(t)
 	type rows = [][]any
 	const note = "two\nlines \"q\" \\ x"
 	postgres := map[string]rows{
@@ -93,6 +95,7 @@ func TestRealDumps(t *testing.T) {
 
 // TestCutDumps: no beginning of a dump of PostgreSQL passes for the whole one.
 func TestCutDumps(t *testing.T) {
+	tier.Slow(t)
 	data := dumped(t, "postgresql.sql")
 	for n := 40; n < bytes.Index(data, []byte("dump complete")); n += 23 {
 		if _, err := openBytes(t, data[:n], Options{}); !fault.Is(err, "AG0122") || !strings.Contains(err.Error(), "the end of the dump is missing") {
@@ -102,6 +105,7 @@ func TestCutDumps(t *testing.T) {
 }
 
 func TestRefusedDumps(t *testing.T) {
+	tier.Slow(t)
 	for _, c := range [][4]string{
 		{"postgresql.sql", "'UTF8'", "'LATIN1'", "not in UTF-8"},
 		{"postgresql.sql", "\tBob\t99999", "\tBob", "a row of customer: it has 7 values for 8 columns"},

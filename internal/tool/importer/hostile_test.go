@@ -13,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -173,6 +174,7 @@ func TestNotes(t *testing.T) {
 // TestDamagedDatabases flips bytes and cuts files. Each file is loaded or refused: nothing panics,
 // hangs or writes the file.
 func TestDamagedDatabases(t *testing.T) {
+	tier.Slow(t)
 	var b strings.Builder
 	b.WriteString("CREATE TABLE a (id INTEGER PRIMARY KEY, x TEXT UNIQUE, y REAL CHECK (y > 0)); CREATE INDEX ay ON a(y); CREATE VIEW v AS SELECT x FROM a;")
 	for i := range 200 {
@@ -216,6 +218,7 @@ func TestDamagedDatabases(t *testing.T) {
 
 // TestHostileDatabases: SQL that would run for hours, or in place of SQLite's own, is refused.
 func TestHostileDatabases(t *testing.T) {
+	tier.Slow(t)
 	double := "CREATE TABLE a (id INTEGER PRIMARY KEY, g0 INT"
 	for i := range 17 {
 		double += fmt.Sprintf(", g%d AS (g%d + g%d)", i+1, i, i)
@@ -284,6 +287,7 @@ func TestJournals(t *testing.T) {
 
 // TestKept checks which parts of a schema are kept, changed and left out, and the reasons.
 func TestKept(t *testing.T) {
+	tier.Slow(t)
 	path := database(t, `
 CREATE TABLE Customer (id INTEGER PRIMARY KEY AUTOINCREMENT, "Full Name" TEXT NOT NULL COLLATE NOCASE, credit DECIMAL(10,2) DEFAULT 1.5 CHECK (credit >= 0), boss INTEGER REFERENCES customer(id), CHECK ("Full Name" <> ''));
 INSERT INTO Customer VALUES (1, 'Ann', 12.5, 2), (2, 'Bob', 3, NULL);

@@ -105,6 +105,7 @@ func number(v any) float64 {
 // TestRandomDatabases imports databases with random schemas and values, and compares the result
 // with queries on the original file.
 func TestRandomDatabases(t *testing.T) {
+	tier.Slow(t)
 	first := seed.New(t)
 	for round := range rounds() {
 		seed := first + uint64(round)
@@ -305,6 +306,7 @@ func same(c Column, file, cell any) bool {
 // TestRandomCSV writes a CSV with random fields, imports it, and writes it again from the ledger:
 // no digit may differ.
 func TestRandomCSV(t *testing.T) {
+	tier.Slow(t)
 	first := seed.New(t)
 	for round := range rounds() {
 		seed := first + uint64(round)
@@ -532,6 +534,7 @@ func TestWideRow(t *testing.T) {
 // TestNextFile loads several files into one table. want is the number of its rows after each file,
 // or an error.
 func TestNextFile(t *testing.T) {
+	tier.Slow(t)
 	for name, c := range map[string]struct {
 		other Other
 		files []string

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/ledger/audit"
 )
 
@@ -60,6 +61,7 @@ func TestSampleDatabases(t *testing.T) {
 
 // TestManyShortRows: calls are filled by gas as well as by bytes, so short rows do not run out of gas.
 func TestManyShortRows(t *testing.T) {
+	tier.Slow(t)
 	var b strings.Builder
 	b.WriteString("a,b\n")
 	for i := range 20_000 {

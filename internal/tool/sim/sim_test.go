@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/internal/server/tenant"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 func tables(t *testing.T) Tables {
@@ -29,6 +30,7 @@ func near(t *testing.T, what string, got, want, share float64) {
 
 // TestLoad: the calls follow Zipf's law, and the pairs of a script get the same calls.
 func TestLoad(t *testing.T) {
+	tier.Slow(t)
 	const n = 200_000
 	l := Load{Ledgers: 2000, Hosts: 300, Skew: 1, Transfers: 0.1, Seed: 7}
 	lives, transfers := make([][]Call, l.Ledgers/2), 0.0
@@ -104,6 +106,7 @@ func TestLimits(t *testing.T) {
 
 // TestRefusal: only tables that have foretold a real run give large figures.
 func TestRefusal(t *testing.T) {
+	tier.Slow(t)
 	if _, err := tables(t).Compare(); err != nil {
 		t.Fatal("the tables of the program:", err)
 	}
@@ -129,6 +132,7 @@ func TestRefusal(t *testing.T) {
 
 // TestReport: a seed decides the whole report.
 func TestReport(t *testing.T) {
+	tier.Slow(t)
 	report := func(seed uint64) string {
 		var out strings.Builder
 		q := Question{Load: Load{Ledgers: 2000, Hosts: 5, Skew: 1, Transfers: 0.1, Seed: seed}, Cores: 1, Peak: 300, sample: 20_000}
