@@ -4,7 +4,7 @@
 // # Use
 //
 //	engine := sqlcontract.NewEngine(store)                 // one per repository
-//	tree, err := sqlcontract.OpenTree(sqlcontract.Options{Engine: engine, Dir: ".aergo/work/main", Root: state, …})
+//	tree, err := sqlcontract.OpenTree(sqlcontract.Options{Engine: engine, Dir: dir, Root: state, …})
 //	s, err := tree.Begin(sqlcontract.Block{Branch: id, Number: 7, Time: ms, May: RightWrite})
 //	receipt, err := s.Run(tx)                              // tx comes from Verify
 //	sealed, err := s.Seal()                                // has the roots for the block's header

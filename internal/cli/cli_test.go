@@ -48,7 +48,7 @@ func TestScripts(t *testing.T) {
 // TestLimits plays the stories in testdata/limits. Each reaches a large limit or a long timeout, which takes many seconds.
 func TestLimits(t *testing.T) {
 	if os.Getenv("AERGO_SOAK") == "" {
-		t.Skip("make limits plays them")
+		t.Skip("each script takes many seconds, so only make limits plays them")
 	}
 	p := scripts()
 	p.Dir = "testdata/limits"

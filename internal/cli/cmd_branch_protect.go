@@ -134,7 +134,7 @@ func (a *app) protect(c *ucli.Context, r *repo.Repository) error {
 	return err
 }
 
-// sayHandover says if several producers still make the blocks of a branch for which the directory names only one.
+// sayHandover says if a validator set still makes the blocks of a branch for which the directory names only one.
 func (a *app) sayHandover(r *repo.Repository, b ledger.Branch) error {
 	pending, err := validatorset.Active(r.Ledger(), b.ID)
 	if pending {

@@ -91,7 +91,10 @@ func (a *app) serveLedger(dir string, config daemon.Config, doing string) error 
 		if err != nil {
 			return daemon.Ledger{}, err
 		}
-		key, _ := a.reader() // if it is encrypted, nobody is there to enter the passphrase, and the machine's key signs
+		key, err := a.reader()
+		if err != nil { // for example, the key is encrypted and nobody is there to enter the passphrase
+			config.Log.Warn("your key cannot be opened, so only the server's own key signs", "error", err)
+		}
 		return daemon.Ledger{Repository: r, Key: key, Close: a.close}, nil
 	})
 }

@@ -152,10 +152,10 @@ func (a *app) togetherText(s repo.Status) string {
 
 // conductLines describes problems with the producers of the current branch, and their remedies.
 func (a *app) conductLines(t *repo.ValidatorStatus) (lines [][]string) {
-	for _, liar := range t.Liars {
-		text := a.Who(liar) + " signed conflicting votes (equivocation) and is no longer a validator. Remove it from the list: aergo branch protect"
-		if slices.Contains(t.Members, liar) {
-			text = a.Who(liar) + " signed conflicting votes (equivocation), and stops being a validator after the first block of the next hour"
+	for _, equivocator := range t.Liars {
+		text := a.Who(equivocator) + " signed conflicting votes (equivocation) and is no longer a validator. Remove it from the list: aergo branch protect"
+		if slices.Contains(t.Members, equivocator) {
+			text = a.Who(equivocator) + " signed conflicting votes (equivocation), and stops being a validator after the first block of the next hour"
 		}
 		lines = append(lines, []string{"  validators", text})
 	}

@@ -482,9 +482,9 @@ func (v *run) mayMake(part *ledger.Part, b branch.Block, rec branch.Record, stat
 	case err != nil:
 		return err
 	case together:
-		liar, err := by.CheckRound(b.Header, parent.Header)
-		if liar != "" && !slices.Contains(v.report.Liars, liar) {
-			v.report.Liars = append(v.report.Liars, liar)
+		equivocator, err := by.CheckRound(b.Header, parent.Header)
+		if equivocator != "" && !slices.Contains(v.report.Liars, equivocator) {
+			v.report.Liars = append(v.report.Liars, equivocator)
 		}
 		return err
 	case b.Round > 0:

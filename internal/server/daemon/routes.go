@@ -19,7 +19,7 @@ import (
 )
 
 // routes returns the handler for sync, the API and browsers. The follower and the provider are nil on a host of many ledgers.
-func (s *server) routes(copies *sync.Server, follows *Follower, door *sso.Provider) http.Handler {
+func (s *server) routes(copies *sync.Server, follows *Follower, provider *sso.Provider) http.Handler {
 	s.replication = copies
 	g := s.gateway
 	server := ""
@@ -27,7 +27,7 @@ func (s *server) routes(copies *sync.Server, follows *Follower, door *sso.Provid
 		server = s.pin().String()
 	}
 	s.pages = webui.New(webui.Options{
-		Gateway: g, Greeted: copies.Greeted, Server: server, Clone: s.address, Login: door,
+		Gateway: g, Greeted: copies.Greeted, Server: server, Clone: s.address, Login: provider,
 		Copies: func(l *ledger.Ledger, who func(objectstore.Account) string) ([]jsonview.Copy, error) {
 			return CompareReplicas(l, follows, copies, who)
 		},

@@ -21,7 +21,7 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// TestStrangersAtEveryEndpoint asks each door of aergo serve for a private ledger, and for one that is not there. The answers have
+// TestStrangersAtEveryEndpoint asks each endpoint of aergo serve for a private ledger, and for one that is not there. The answers have
 // the same bytes, after the same number of store reads.
 func TestStrangersAtEveryEndpoint(t *testing.T) {
 	tier.Slow(t)

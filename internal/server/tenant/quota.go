@@ -68,13 +68,13 @@ func (h *Host) charge(place string, who objectstore.Account) *answers.Busy {
 	if now.Sub(u.since) >= time.Minute {
 		u.since, u.clientUsage, u.by = now, clientUsage{}, map[objectstore.Account]clientUsage{}
 	}
-	his := u.by[who]
-	if !h.checkQuota(place, who, int64(his.requests), int64(u.requests), int64(h.settings.Quota.Requests)) || !h.checkQuota(place, who, int64(his.cpu), int64(u.cpu), int64(h.settings.Quota.CPU)*int64(time.Second)) {
-		return &answers.Busy{After: u.since.Add(time.Minute).Sub(now), Why: fault.New(fault.TooManyRequests, "The host limits the load on the ledgers of each owner. Try again in a minute.", "you have used up your share of this owner's quota for one minute; the quota is %d requests and %v of CPU time", his.requests, his.cpu.Round(time.Millisecond))}
+	own := u.by[who]
+	if !h.checkQuota(place, who, int64(own.requests), int64(u.requests), int64(h.settings.Quota.Requests)) || !h.checkQuota(place, who, int64(own.cpu), int64(u.cpu), int64(h.settings.Quota.CPU)*int64(time.Second)) {
+		return &answers.Busy{After: u.since.Add(time.Minute).Sub(now), Why: fault.New(fault.TooManyRequests, "The host limits the load on the ledgers of each owner. Try again in a minute.", "you have used up your share of this owner's quota for one minute; the quota is %d requests and %v of CPU time", own.requests, own.cpu.Round(time.Millisecond))}
 	}
 	u.requests++
-	his.requests++
-	u.by[who] = his
+	own.requests++
+	u.by[who] = own
 	return nil
 }
 
@@ -84,9 +84,9 @@ func (h *Host) chargeCPU(place string, who objectstore.Account, cpu time.Duratio
 	defer h.mu.Unlock()
 	u := h.usageOf(place)
 	u.cpu += cpu
-	if his, ok := u.by[who]; ok { // otherwise the request began in the previous minute
-		his.cpu += cpu
-		u.by[who] = his
+	if own, ok := u.by[who]; ok { // otherwise the request began in the previous minute
+		own.cpu += cpu
+		u.by[who] = own
 	}
 }
 
