@@ -42,6 +42,7 @@ var allowed = map[string]string{
 	"internal/base/prolly":        "objectstore internal/base/wire",
 	"internal/engine/sqlite":      "",
 	"internal/engine/wasm":        "",
+	"internal/engine/sqlvalue":    "",
 	"internal/engine/function":    "internal/engine/wasm",
 	"internal/engine/sqltype":     "internal/engine/aergosql",
 	"internal/engine/aergosql":    "",

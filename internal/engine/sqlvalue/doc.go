@@ -1,0 +1,2 @@
+// Package sqlvalue has the types of dialect 2 and their values.
+package sqlvalue
