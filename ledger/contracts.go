@@ -146,11 +146,20 @@ func (r *Ledger) treeAt(rev string) (*sqlcontract.Tree, error) {
 // Without the engine, this program can still read blocks and the directory, and verify change sets,
 // state roots and signatures.
 func NeedEngine(n uint64, what string) error {
-	if n == sqlcontract.EngineNumber {
+	if n <= sqlcontract.LatestEngine {
 		return nil
 	}
 	return fault.New(fault.NewerEngine, "Update the program. You can still read and verify the ledger, and change its directory.",
-		"%s needs engine %d, and this program has engine %d", what, n, sqlcontract.EngineNumber)
+		"%s needs engine %d, and this program has engine %d", what, n, sqlcontract.LatestEngine)
+}
+
+// CurrentEngine returns the number of the engine by which the next block of any branch runs.
+func (l *Ledger) CurrentEngine() (uint64, error) {
+	s, err := l.state()
+	if err != nil {
+		return 0, err
+	}
+	return s.Engine()
 }
 
 // MayAsk refuses to sign a change of the directory that this program cannot check. For example,

@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"crypto"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -26,6 +28,9 @@ import (
 func Init(dir string, key crypto.Signer, o Options) (*Repository, error) {
 	return initOn(nil, dir, key, o)
 }
+
+// engine returns the engine of a new ledger.
+func (o Options) engine() uint64 { return cmp.Or(o.Engine, sqlcontract.EngineNumber) }
 
 // initOn is Init with Pebble on the file system on; nil means the disk.
 func initOn(on vfs.FS, dir string, key crypto.Signer, o Options) (_ *Repository, err error) {
@@ -48,6 +53,9 @@ func initOn(on vfs.FS, dir string, key crypto.Signer, o Options) (_ *Repository,
 // createStore opens an empty store in the repository's folder, which must hold no
 // ledger.
 func (r *Repository) createStore(on vfs.FS, o Options) error {
+	if err := ledger.NeedEngine(o.engine(), "the new ledger"); err != nil {
+		return err
+	}
 	if err := os.MkdirAll(filepath.Join(r.dir, metaDir), 0o700); err != nil {
 		return fmt.Errorf("making a ledger: %w", err)
 	}
@@ -119,7 +127,7 @@ func (r *Repository) writeGenesis(batch objectstore.Batch, key crypto.Signer, o 
 	owner := keys.Account(key)
 	g := dd.Genesis{
 		Version: 1, Owner: descriptor.Bytes(), Threshold: max(o.Threshold, 1), Producer: owner,
-		Engine: sqlcontract.EngineNumber, StateFormat: prolly.StateFormat, Created: r.ledger.Now().UnixMilli(), Origin: origin,
+		Engine: o.engine(), StateFormat: prolly.StateFormat, Created: r.ledger.Now().UnixMilli(), Origin: origin,
 	}
 	if _, err := io.ReadFull(r.random, g.Salt[:]); err != nil {
 		return fmt.Errorf("reading randomness: %w", err)
@@ -160,6 +168,9 @@ func (r *Repository) writeGenesis(batch objectstore.Batch, key crypto.Signer, o 
 // InMemory creates an empty ledger in memory, like Init. Close deletes it. Use it to test
 // contracts: blocks, signatures and receipts are the same as on disk. Its Dir is empty.
 func InMemory(key crypto.Signer, o Options) (*Repository, error) {
+	if err := ledger.NeedEngine(o.engine(), "the new ledger"); err != nil {
+		return nil, err
+	}
 	r := &Repository{}
 	r.configure(o)
 	if err := r.openStore(vfs.NewMem(), o); err != nil {

@@ -9,10 +9,12 @@ import (
 // Limits on input and on the results of a transaction. Limits that a verifier must check belong to
 // engine 1 and never change for this engine.
 const (
-	// EngineNumber identifies everything that decides how transactions run: SQLite 3.54.1 with its
-	// compile options, the connection settings, dialect 1 and the gas table. Only a directory
-	// record changes it.
+	// EngineNumber is the number of the first engine. An engine is everything that decides how transactions run. Engine 1 is
+	// SQLite 3.54.1 with its compile options, the connection settings, dialect 1 and the gas table. Only a directory record
+	// changes the engine of a ledger.
 	EngineNumber = 1
+	// LatestEngine is the highest engine that this program has. It has all earlier ones, too.
+	LatestEngine = 2
 
 	// DefaultLife is how long a transaction is valid by default. MaxLife bounds its validity, and
 	// so the time for which the state remembers salts.

@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 type initJSON struct {
@@ -37,6 +38,7 @@ func (a *app) initCommand() *ucli.Command {
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "origin", Usage: "create a private branch of the ledger in `PATH[:REV]`"},
 			&ucli.Uint64Flag{Name: "threshold", Usage: "once there are `N` admins, require N signatures for each multi-admin operation", Value: 1},
+			&ucli.Uint64Flag{Name: "engine", Usage: "run contracts by engine `N`; version 1.0 of aergo has only engine 1", DefaultText: "the latest"},
 			&ucli.StringFlag{Name: "store", Usage: "also keep the ledger in the store at `ADDRESS`: s3://BUCKET/NAME, or a folder"},
 			&ucli.StringFlag{Name: "ledger", Usage: "with --origin: check that the origin is ledger `ID`"},
 			&ucli.BoolFlag{Name: "final", Usage: "with --origin: a quorum of validators must have signed the block"},
@@ -49,6 +51,10 @@ func (a *app) init(c *ucli.Context) error {
 	threshold := c.Uint64("threshold")
 	if threshold == 0 || threshold > dd.MaxThreshold {
 		return fault.New(fault.InvalidFlagValue, "aergo init NAME --threshold 2", "--threshold is %d, but it must be from 1 to %d", threshold, dd.MaxThreshold)
+	}
+	o := repo.Options{Threshold: threshold, Engine: c.Uint64("engine")}
+	if c.IsSet("engine") && (o.Engine == 0 || o.Engine > sqlcontract.LatestEngine) {
+		return fault.New(fault.InvalidFlagValue, "Leave --engine out to get the latest engine.", "--engine is %d, but it must be from 1 to %d", o.Engine, sqlcontract.LatestEngine)
 	}
 	if c.Bool("final") && !c.IsSet("origin") {
 		return fault.New(fault.InvalidArgument, "aergo init NAME --origin PATH --final", "--final needs --origin")
@@ -84,11 +90,11 @@ func (a *app) init(c *ucli.Context) error {
 	var r *repo.Repository
 	var taken *repo.Copied
 	if c.IsSet("origin") {
-		r, taken, err = a.initPrivate(c, dir, key, threshold)
+		r, taken, err = a.initPrivate(c, dir, key, o)
 	} else if c.IsSet("ledger") {
 		return fault.New(fault.InvalidArgument, "aergo init NAME --origin PATH --ledger ID", "--ledger works only with --origin")
 	} else {
-		r, err = repo.Init(dir, key, repo.Options{Threshold: threshold})
+		r, err = repo.Init(dir, key, o)
 	}
 	if err != nil {
 		return err

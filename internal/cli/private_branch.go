@@ -18,7 +18,7 @@ import (
 )
 
 // initPrivate makes a private branch of the ledger that --origin names.
-func (a *app) initPrivate(c *ucli.Context, dir string, key crypto.Signer, threshold uint64) (r *repo.Repository, taken *repo.Copied, err error) {
+func (a *app) initPrivate(c *ucli.Context, dir string, key crypto.Signer, o repo.Options) (r *repo.Repository, taken *repo.Copied, err error) {
 	from := parseFrom(a.path(c.String("origin")))
 	from.Final = c.Bool("final")
 	if h, err := givenLedger(c); err != nil {
@@ -28,7 +28,7 @@ func (a *app) initPrivate(c *ucli.Context, dir string, key crypto.Signer, thresh
 	}
 	var did repo.Copied
 	err = a.fromOrigin(from, key, func(from repo.From) (err error) {
-		r, did, err = repo.InitPrivate(a.ctx, dir, key, from, repo.Options{Threshold: threshold})
+		r, did, err = repo.InitPrivate(a.ctx, dir, key, from, o)
 		return err
 	})
 	if err != nil {

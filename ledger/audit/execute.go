@@ -46,7 +46,7 @@ func (v *run) begin(part *ledger.Part, tree objectstore.Hash, b branch.Block, pa
 		v.trees[tree] = fresh
 	}
 	return v.trees[tree].Begin(sqlcontract.Block{
-		Parent: parent.State, Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Invariants: keep, Price: price,
+		Parent: parent.State, Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Engine: b.Engine, Invariants: keep, Price: price,
 		Merge: m != nil, Cells: m != nil && m.Kind == branch.Consistent, Again: m != nil && m.Kind == branch.Picked,
 		May: func(account objectstore.Account, keys []byte) error { return ledger.Runs(state, account, keys, rec) },
 	})

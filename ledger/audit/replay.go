@@ -118,7 +118,8 @@ func (p *replay) run() (_ *sqlcontract.Report, err error) {
 		return nil, err
 	}
 	s, err := tree.Begin(sqlcontract.Block{
-		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Merge: p.merging(), Cells: p.byCells(), Again: p.record.Kind == branch.Picked, Invariants: keep, Price: price,
+		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Engine: b.Engine,
+		Merge: p.merging(), Cells: p.byCells(), Again: p.record.Kind == branch.Picked, Invariants: keep, Price: price,
 		May: func(account objectstore.Account, keys []byte) error { return ledger.Runs(state, account, keys, rec) },
 	})
 	if err != nil {

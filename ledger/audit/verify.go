@@ -314,7 +314,7 @@ func (v *run) rebuild(b branch.Block, parent branch.Header, txs []ledger.Body, r
 
 // executed checks the merge record of a block. With Options.Full it also executes the block again.
 func (v *run) executed(b branch.Block, parent branch.Header, state dd.State, txs []sqlcontract.VerifiedTransaction, bodies []ledger.Body, receipts []sqlcontract.Receipt) error {
-	if b.Engine != sqlcontract.EngineNumber {
+	if b.Engine > sqlcontract.LatestEngine {
 		v.report.OtherEngine++
 		return nil
 	}
@@ -414,6 +414,9 @@ func (v *run) permissions(part *ledger.Part, b branch.Block, parents []branch.He
 		return state, fmt.Errorf("it names directory block %s, which belongs to ledger %s", b.Directory.Short(), state.Ledger().Short())
 	}
 	for _, p := range parents {
+		if p.Ledger != b.Ledger && p.Engine > b.Engine {
+			return state, fmt.Errorf("it was made with engine %d, but its parent in the origin with engine %d", b.Engine, p.Engine)
+		}
 		if p.Ledger != b.Ledger { // another directory
 			continue
 		}

@@ -79,7 +79,11 @@ func WhatIf(ctx context.Context, r *ledger.Ledger, since, head string, with If) 
 	}
 	defer tree.Close()
 	w := &whatIf{WhatIfResult: &res, If: with, ctx: ctx, r: r, groups: map[[2]string]*OtherAnswers{}}
-	if w.run, err = tree.Rehearse(sqlcontract.Block{Parent: res.Since.State, Branch: res.Head.Branch, Number: uint64(res.Since.Number), Time: res.Since.Time}); err != nil {
+	engine, err := r.CurrentEngine()
+	if err != nil {
+		return res, err
+	}
+	if w.run, err = tree.Rehearse(sqlcontract.Block{Parent: res.Since.State, Branch: res.Head.Branch, Number: uint64(res.Since.Number), Time: res.Since.Time, Engine: engine}); err != nil {
 		return res, err
 	}
 	defer w.run.Close()
@@ -265,7 +269,8 @@ func (w *whatIf) block(b ranBlock) error {
 	}
 	w.last = b.Block
 	w.run.Next(sqlcontract.Block{
-		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Merge: b.kind != 0, Cells: b.kind == branch.Consistent, Again: b.kind == branch.Picked, Invariants: w.invariants, Price: w.price,
+		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Engine: b.Engine,
+		Merge: b.kind != 0, Cells: b.kind == branch.Consistent, Again: b.kind == branch.Picked, Invariants: w.invariants, Price: w.price,
 		May: func(objectstore.Account, []byte) error { return nil }, // the recorded block passed this check
 	})
 	var changes map[int][]sqlcontract.RowChange

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -136,6 +137,10 @@ func (b *Builder) start() error {
 			return err
 		}
 	}
+	if later := max(b.parent.Engine, spec.Source.Engine); later > engine { // only an origin can be ahead of the directory
+		return fault.New(fault.NewerEngine, fmt.Sprintf("Upgrade this ledger first: aergo dd engine %d", engine+1),
+			"the origin has moved to engine %d, and this private branch has engine %d", later, engine)
+	}
 	if err := checkSource(spec.Source, b.parent, spec.Time); err != nil {
 		return err
 	}
@@ -153,11 +158,14 @@ func (b *Builder) start() error {
 	return b.open(max(spec.Time.UnixMilli(), spec.Source.Time))
 }
 
-// applyDirectory takes the prices, the invariants and the permissions of the block from the directory.
+// applyDirectory takes the engine, the prices, the invariants and the permissions of the block from the directory.
 func (b *Builder) applyDirectory(directory dd.State) (err error) {
 	spec := &b.spec
 	b.directory = directory.Block().ID
 	b.block = sqlcontract.Block{Branch: spec.Branch.ID, Merge: spec.Kind != Ordinary, Cells: spec.Kind == CellMerge, Again: spec.Kind == Pick}
+	if b.block.Engine, err = directory.Engine(); err != nil {
+		return err
+	}
 	if b.offer, err = directory.Offer(spec.Branch.ID); err != nil {
 		return err
 	}

@@ -92,7 +92,7 @@ func (b *Builder) header(batch objectstore.Batch, record *branch.MergeRecord) (b
 	l := b.p.ledger
 	h := branch.Header{
 		Version: 1, Ledger: l.ID(), Branch: b.spec.Branch.ID, Parents: []objectstore.Hash{b.parent.ID},
-		Time: b.block.Time, Engine: sqlcontract.EngineNumber, Directory: b.directory, Producer: b.spec.Producer.Account,
+		Time: b.block.Time, Engine: b.block.Engine, Directory: b.directory, Producer: b.spec.Producer.Account,
 	}
 	parents := []branch.Header{b.parent.Header}
 	if record != nil {
