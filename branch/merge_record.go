@@ -94,6 +94,9 @@ func (m MergeRecord) AskedFor() objectstore.Hash {
 	return m.Asked
 }
 
+// Message returns the text with which the merge was explained, or "".
+func (m MergeRecord) Message() string { return wire.Extensions(m.Extensions).Message() }
+
 // Approval is an account's signed consent to merge the block AskedFor into this branch.
 // Seal signs a dd.Approval, made of this account and time, the ledger, the branch and
 // that block.

@@ -147,7 +147,7 @@ class Ledger {
    * a TypeError or RangeError before anything is signed. The receipt has the rows that
    * the action returns, its events, and the rows that it changed. If the contract refuses the call, nothing
    * changes, and call throws Refused. The status 'waiting' means that the producer of the branch is
-   * elsewhere and runs the call later.
+   * elsewhere and runs the call later. The option message explains the call, and is signed with it.
    */
   async call (action, args = {}, options = {}) {
     const [receipt] = await this.submit([await this.sign(action, args, options)])
@@ -222,7 +222,7 @@ class Ledger {
   }
 
   /** Signs a call without sending it. The result is a line of text, good for 90 days and for one run. */
-  async sign (name, args = {}, { idempotencyKey, gasLimit = 1_000_000 } = {}) {
+  async sign (name, args = {}, { idempotencyKey, gasLimit = 1_000_000, message } = {}) {
     const [, contract, action] = name.match(/^([^.]*)\.?(.*)$/s)
     if (Object.prototype.toString.call(args) !== '[object Object]') throw new TypeError('the arguments are an object with a property for each: { sku: \'tea\' }')
     const values = cbor(new Map(Object.entries(args).map(([k, v]) => [k, exact(`argument ${k}`, v)])))
@@ -250,6 +250,7 @@ class Ledger {
       [11, now + 90 * 86_400_000],
       [13, exact('gasLimit', gasLimit)],
       [14, exact('price', this.price ?? 0) || undefined],
+      [18, messageExtension(message)],
       [19, this.by],
       [20, keyed || undefined],
       [21, owner === this.account ? undefined : [owner]]
@@ -380,6 +381,13 @@ function pointOf (line) {
 
 async function accountOf (key) {
   return bech32m('ag', join([1], await digest(0x60, cbor([1, key]))))
+}
+
+/** Returns the extensions of a header with this message, or undefined if there is no message. */
+function messageExtension (message) {
+  if ((message ?? '') === '') return undefined
+  if (typeof message !== 'string' || utf8(message).length > 4096 || message.includes('\0')) throw new RangeError('a message is a text of at most 4096 bytes, without the character NUL')
+  return new Map([[9, message]])
 }
 
 function accepted (receipt) {

@@ -117,21 +117,21 @@ class Ledger:
         self._branch = bytes.fromhex(branches[branch]["id"])
         self.price = branches[branch].get("offer")  # the most that calls pay for a million gas, in billionths of a coin
 
-    def call(self, action, args={}, idempotency_key=None):
+    def call(self, action, args={}, idempotency_key=None, message=None):
         """Runs an action, "contract.action", and returns its receipt when the block is on the disk of the server.
 
         Arguments are int, bool, str, bytes or None. Any other value, such as 12.5, raises TypeError or
         ValueError before anything is signed. The receipt has the rows that the action returns, its
         events, and the rows that it changed. If the contract refuses the call, nothing changes, and call
         raises Refused. The status "waiting" means that the producer of the branch is elsewhere and runs
-        the call later.
+        the call later. A message explains the call, and is signed with it.
         """
-        receipt, = self.submit([self.sign(action, args, idempotency_key)])
+        receipt, = self.submit([self.sign(action, args, idempotency_key, message=message)])
         if receipt["status"] not in ("ok", "waiting"):
             raise Refused(receipt["code"], receipt["reason"], receipt.get("next", ""), receipt)
         return receipt
 
-    def sign(self, action, args={}, idempotency_key=None, gas_limit=1_000_000):
+    def sign(self, action, args={}, idempotency_key=None, gas_limit=1_000_000, message=None):
         """Signs a call without sending it. The result is a line of text, good for 90 days and for one run."""
         contract, _, action = action.partition(".")
         owner = self._owner(args.get("account", "") if contract == "aergo_role" else contract)
@@ -157,6 +157,7 @@ class Ledger:
             11: now + 90 * 86_400_000,
             13: exact("gas_limit", gas_limit),
             14: exact("price", self.price) or None,
+            18: message_extension(message),
             19: self._by,
             20: idempotency_key is not None or None,
             21: [owner] if owner != self.account else None,
@@ -287,6 +288,15 @@ def pinned(url, pin):
     tls.check_hostname = False
     tls.load_verify_locations(cadata=pem)
     return tls
+
+
+def message_extension(message):
+    """Returns the extensions of a header with this message, or None if there is no message."""
+    if message is None or message == "":
+        return None
+    if not isinstance(message, str) or len(exact("message", message).encode()) > 4096 or "\0" in message:
+        raise ValueError("a message is a text of at most 4096 bytes, without the character NUL")
+    return {9: message}
 
 
 def milliseconds():

@@ -37,7 +37,7 @@ func BenchmarkLarge(b *testing.B) {
 	}
 	add := func(c Change) {
 		n++
-		o := SignedOperation{Data: must(s.operation(c, account("alice"), 1500, hash(fmt.Sprint("large ", n))))}
+		o := SignedOperation{Data: must(s.operation(c, "", account("alice"), 1500, hash(fmt.Sprint("large ", n))))}
 		o.Seal = must(makeSeal(descriptor("alice"), "directory", s.Ledger(), o.ID(), signers("alice")))
 		if ops = append(ops, o); len(ops) == 120 {
 			flush()

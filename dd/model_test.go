@@ -273,7 +273,7 @@ func drawAttempt(rng *rand.Rand, m *ruleModel) attempt {
 
 // signed makes the operation of an attempt, even if it is not allowed.
 func (a attempt) signed(s State, salt int) SignedOperation {
-	data := must(s.operation(a.change, account(a.author), s.Block().Time+1, hash(fmt.Sprint("model ", salt))))
+	data := must(s.operation(a.change, "", account(a.author), s.Block().Time+1, hash(fmt.Sprint("model ", salt))))
 	o := SignedOperation{Data: data}
 	o.Seal = must(makeSeal(descriptor(personKey(a.author, a.key)), "directory", s.Ledger(), o.ID(), signers(personKey(a.author, a.key))))
 	for who, key := range a.with {

@@ -91,6 +91,9 @@ type Operation struct {
 	Extensions map[uint64]cbor.RawMessage `cbor:"9,keyasint,omitempty"`
 }
 
+// Message returns the text with which the author has explained the operation, or "".
+func (o Operation) Message() string { return wire.Extensions(o.Extensions).Message() }
+
 // SignedOperation is the canonical bytes of an operation with its seal, as sent. None of
 // it is checked yet.
 type SignedOperation struct {
@@ -121,11 +124,16 @@ type Change interface {
 // canonical descriptor, or nil for one signer; see State.Signer. For a root matter that
 // needs several admins, use NewProposal instead.
 func Propose(s State, c Change, created int64, salt objectstore.Hash, descriptor []byte, signers ...crypto.Signer) (SignedOperation, error) {
+	return ProposeWithMessage(s, c, "", created, salt, descriptor, signers...)
+}
+
+// ProposeWithMessage is Propose with a text that explains the operation.
+func ProposeWithMessage(s State, c Change, message string, created int64, salt objectstore.Hash, descriptor []byte, signers ...crypto.Signer) (SignedOperation, error) {
 	account, d, err := s.signer(descriptor, signers)
 	if err != nil {
 		return SignedOperation{}, err
 	}
-	data, err := s.operation(c, account, created, salt)
+	data, err := s.operation(c, message, account, created, salt)
 	if err != nil {
 		return SignedOperation{}, err
 	}
@@ -138,14 +146,18 @@ func Propose(s State, c Change, created int64, salt objectstore.Hash, descriptor
 }
 
 // operation returns the canonical bytes of an operation on top of s.
-func (s State) operation(c Change, account objectstore.Account, created int64, salt objectstore.Hash) ([]byte, error) {
+func (s State) operation(c Change, message string, account objectstore.Account, created int64, salt objectstore.Hash) ([]byte, error) {
 	body, err := wire.Marshal(c)
+	if err != nil {
+		return nil, err
+	}
+	extensions, err := wire.Extensions(nil).WithMessage(message)
 	if err != nil {
 		return nil, err
 	}
 	return wire.Marshal(Operation{
 		Version: 1, Ledger: s.Ledger(), Kind: c.kind(), Body: body,
-		Account: account, Salt: salt, Created: created, Base: s.Block().ID,
+		Account: account, Salt: salt, Created: created, Base: s.Block().ID, Extensions: extensions,
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -28,7 +29,7 @@ type Consent struct {
 // NewProposal makes an unsigned operation on top of the state s. created is ms since
 // 1970, salt 32 random bytes.
 func NewProposal(s State, c Change, account objectstore.Account, created int64, salt objectstore.Hash) (Proposal, error) {
-	data, err := s.operation(c, account, created, salt)
+	data, err := s.operation(c, "", account, created, salt)
 	if err != nil {
 		return Proposal{}, err
 	}
@@ -36,6 +37,19 @@ func NewProposal(s State, c Change, account objectstore.Account, created int64, 
 		return Proposal{}, err
 	}
 	return Proposal{Operation: data}, nil
+}
+
+// WithMessage returns the proposal with a text that explains it, and without signatures.
+func (p Proposal) WithMessage(text string) (Proposal, error) {
+	op, _, err := DecodeOperation(p.Operation)
+	if err != nil {
+		return p, err
+	}
+	if op.Extensions, err = wire.Extensions(op.Extensions).WithMessage(text); err != nil {
+		return p, err
+	}
+	data, err := wire.Marshal(op)
+	return Proposal{Operation: data}, err
 }
 
 // ID returns the operation's id.

@@ -24,6 +24,7 @@ type Entry struct {
 	Kind    string // "grant", "identity", …
 	Created time.Time
 	Change  Change // nil in block 0
+	Message string // the author's explanation, or ""
 }
 
 func OperationsOf(b Block) ([]Entry, error) {
@@ -40,7 +41,7 @@ func OperationsOf(b Block) ([]Entry, error) {
 		}
 		o := of
 		o.Position, o.ID, o.Account, o.Kind = i, SignedOperation{Data: data}.ID(), op.Account, op.Kind.String()
-		o.Created, o.Change = time.UnixMilli(op.Created).UTC(), change
+		o.Created, o.Change, o.Message = time.UnixMilli(op.Created).UTC(), change, op.Message()
 		list[i] = o
 	}
 	return list, nil

@@ -160,6 +160,9 @@ func (r *Ledger) entry(b branch.Block, state objectstore.Hash, names Names, n in
 		return e, true, err
 	}
 	txs, receipts, err := r.Bodies(b)
+	if err == nil && (!b.MergeRecord.IsZero() || len(txs) > 0 && txs[0].Header.Message() != "") {
+		e.Message, err = r.Message(b)
+	}
 	if err != nil || len(txs) == 0 {
 		return e, false, err
 	}

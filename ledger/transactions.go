@@ -330,7 +330,7 @@ func (r *Ledger) transaction(id objectstore.Hash) (TransactionInfo, error) {
 	info := TransactionInfo{
 		ID: id, Kind: KindName(f.Header.Kind), Contract: f.Header.Contract, Action: f.Header.Action, Args: f.Header.Shown(f.Args), Account: f.Header.Account,
 		Created: time.UnixMilli(f.Header.Created).UTC(), Expiry: time.UnixMilli(f.Header.Expiry).UTC(), GasLimit: f.Header.GasLimit,
-		Block: f.Block.ID, Number: uint64(f.Block.Number), Position: f.At.Position, Receipt: f.Receipt,
+		Block: f.Block.ID, Number: uint64(f.Block.Number), Position: f.At.Position, Receipt: f.Receipt, Message: f.Header.Message(),
 	}
 	copy(info.Provenance[:], f.Header.Provenance)
 	if f.Header.Ledger != r.ledger {

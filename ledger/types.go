@@ -64,6 +64,7 @@ type Entry struct {
 	Transactions int
 	Shallow      bool             // only the header is here: Calls is empty
 	Origin       objectstore.Hash // ledger of the block if it belongs to an origin; otherwise zero
+	Message      string           // see Ledger.Message
 }
 
 // CallSummary is a transaction in one line.
@@ -76,6 +77,7 @@ type CallSummary struct {
 	Reason      string // the error in words, if the transaction failed
 	Gas         uint64 // from the receipt
 	Changed     uint64 // number of changed rows, from the receipt
+	Message     string // the signer's explanation, or ""
 }
 
 // BlockInfo is a block with all its transactions.
@@ -100,6 +102,7 @@ type TransactionInfo struct {
 	Created  time.Time
 	Expiry   time.Time
 	GasLimit uint64
+	Message  string // the signer's explanation, or ""
 	// Provenance is the transaction of a private branch that this transaction repeats, or zero.
 	// Only the signer claims this; nobody can check it.
 	Provenance objectstore.Hash

@@ -328,7 +328,7 @@ func (r *Repository) cherryPickBFT(ctx context.Context, key crypto.Signer, by si
 	if err != nil || o.DryRun {
 		return res, err
 	}
-	m := request.Merging{Version: 1, Ledger: r.ledger.ID(), Branch: by.record.ID, Target: res.Target, Account: by.account, Created: r.ledger.Now().UnixMilli(), Disclose: len(res.Shown) > 0}
+	m := request.Merging{Version: 1, Ledger: r.ledger.ID(), Branch: by.record.ID, Target: res.Target, Account: by.account, Created: r.ledger.Now().UnixMilli(), Disclose: len(res.Shown) > 0, Message: r.message}
 	var chosen []chosenTx
 	for _, v := range res.Verdicts {
 		m.Picks, chosen = append(m.Picks, v.Transaction), append(chosen, chosenTx{block: v.From})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
@@ -131,6 +132,9 @@ func (d *draft) finishPart(ctx context.Context, record *branch.MergeRecord) (*dr
 // prepare makes the last checks before a block is sealed, and completes its merge record. It aborts the draft if they fail.
 func (d *draft) prepare(ctx context.Context, record *branch.MergeRecord) error {
 	err := ctx.Err()
+	if err == nil && record != nil {
+		record.Extensions, err = wire.Extensions(nil).WithMessage(d.mergeMessage())
+	}
 	if err == nil && record != nil {
 		err = d.applyProtection(record)
 	}

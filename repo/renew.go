@@ -204,6 +204,7 @@ func (r *Repository) contributedSince(old objectstore.Hash, account objectstore.
 // repeat runs a transaction of another ledger as a new one.
 func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Body, basis *sqlcontract.Basis) (Result, error) {
 	h := t.Header
+	r = r.WithMessage(h.Message())
 	switch {
 	case h.Account != keys.Account(key):
 		return Result{}, fault.New(fault.NotForOrigin, "The signer of the call can make it again.", "somebody else signed the call")

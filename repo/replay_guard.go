@@ -99,7 +99,7 @@ func (d *draft) branchAdvice(source objectstore.Hash, then string) string {
 
 // runSigned runs a transaction in an ordinary block. It refuses a call whose recorded basis does not hold any more.
 func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receipt, error) {
-	if len(t.Header().Extensions) == 0 || d.r.allowChanged {
+	if !t.Header().HasBasis() || d.r.allowChanged {
 		return d.Session().Run(t)
 	}
 	g := d.Guard()

@@ -147,5 +147,8 @@ func (c Change) ask(_ context.Context, r *Repository, s dd.State, as objectstore
 		return request.Request{}, fmt.Errorf("reading randomness: %w", err)
 	}
 	p, err := dd.NewProposal(s, c.Change, as, r.ledger.Now().UnixMilli(), salt)
+	if err == nil {
+		p, err = p.WithMessage(r.message)
+	}
 	return request.New(request.Change, p.Operation), err
 }

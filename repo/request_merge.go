@@ -30,6 +30,12 @@ type Merge struct {
 }
 
 func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstore.Account) (request.Request, error) {
+	if m.Source == "" {
+		var err error
+		if r, err = r.continuing(m.Into); err != nil {
+			return request.Request{}, err
+		}
+	}
 	by, err := r.requestSigner(s, as, m.Into)
 	if err != nil {
 		return request.Request{}, err
@@ -74,7 +80,7 @@ func (m Merge) ask(ctx context.Context, r *Repository, s dd.State, as objectstor
 	}
 	what := request.Merging{
 		Version: 1, Ledger: r.ledger.ID(), Branch: by.record.ID, Source: res.Source, Account: as, Created: r.ledger.Now().UnixMilli(),
-		ByCell: o.Consistent, Strict: o.Strict, NoFF: o.NoFF, Disclose: len(shown) > 0,
+		ByCell: o.Consistent, Strict: o.Strict, NoFF: o.NoFF, Disclose: len(shown) > 0, Message: r.message,
 	}
 	if len(choices) > 0 {
 		what.Target, what.Choices = res.Target, choices
@@ -118,6 +124,7 @@ func (r *Repository) requestSigner(s dd.State, as objectstore.Account, into stri
 
 // runMerge makes a requested merge with exactly the choices of the request.
 func (r *Repository) runMerge(ctx context.Context, producer crypto.Signer, st request.Status, a *Answer) error {
+	r = r.WithMessage(st.Message)
 	by, err := r.signer(producer, st.Branch)
 	if err != nil {
 		return err

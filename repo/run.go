@@ -212,7 +212,7 @@ func initialAnswer(t sqlcontract.VerifiedTransaction, err error) Answer {
 		return Answer{Err: err}
 	}
 	h := t.Header()
-	a := Answer{Summary: ledger.CallSummary{Transaction: t.ID(), Account: h.Account, Text: ledger.KindName(h.Kind) + " " + h.Contract}}
+	a := Answer{Summary: ledger.CallSummary{Transaction: t.ID(), Account: h.Account, Text: ledger.KindName(h.Kind) + " " + h.Contract, Message: h.Message()}}
 	if h.Kind == sqlcontract.KindCall {
 		a.Summary.Text = ledger.CallText(h.Contract, h.Action, nil, t.Arguments())
 		a.Call = &Call{Contract: h.Contract, Action: h.Action, Args: t.Arguments()}

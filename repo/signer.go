@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ed25519"
 	"io"
@@ -102,7 +103,7 @@ func (r *Repository) signerOn(key crypto.Signer, rec branch.Record) (signer, err
 // complete fills in a request for the branch and its present contracts.
 func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
 	q.Ledger, q.Branch, q.Account = s.r.ledger.ID(), s.record.ID, s.account
-	q.Keys, q.Price = s.keys, s.offer
+	q.Keys, q.Price, q.Message = s.keys, s.offer, cmp.Or(q.Message, s.r.message)
 	q.Created, q.Stays = s.r.ledger.Now(), s.record.Scratch
 	err := s.r.ledger.Engine().Complete(s.state, &q)
 	return q, err

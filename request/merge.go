@@ -36,6 +36,8 @@ type Merging struct {
 	// Picks has the transactions of a cherry-pick in order. Then Source is empty, and the new block
 	// must follow Target.
 	Picks []objectstore.Hash `cbor:"13,keyasint,omitempty"`
+	// Message explains the merge. It needs engine 2. The patch of a merge by cell has its message in its header instead.
+	Message string `cbor:"14,keyasint,omitempty"`
 	// Choices settle the conflicts of a merge by cell. They are the arguments of the patch, so they can be erased.
 	Choices []merge.Choice `cbor:"-"`
 }
@@ -52,6 +54,7 @@ func (m Merging) Patch() (q sqlcontract.Request, err error) {
 		q.Args = map[string]any{merge.PatchArgument: data}
 	}
 	if m.Account != "" {
+		q.Message, m.Message = m.Message, ""
 		q.Expiry = time.UnixMilli(m.Created + dd.MaxOperationLife)
 		q.Merge, err = wire.Marshal(m)
 	}
@@ -76,7 +79,12 @@ func decodeMerging(data []byte) (m Merging, err error) {
 	if err := wire.UnmarshalVersion1(data, &m, maxSize); err != nil {
 		return m, err
 	}
+	if err := wire.CheckMessage(m.Message); err != nil {
+		return m, err
+	}
 	switch {
+	case byCell && m.Message != "":
+		return m, errors.New("the message of a consistent merge belongs in the header of its patch")
 	case m.Version != 1:
 		return m, fmt.Errorf("version %d of a merge request is not known", m.Version)
 	case m.Created < 0 || m.Created > dd.MaxTime:
@@ -90,8 +98,24 @@ func decodeMerging(data []byte) (m Merging, err error) {
 	case !byCell && m.Target.IsZero() != (len(m.Picks) == 0):
 		return m, errors.New("a cherry-pick must name a block of the target, and an automatic merge must not")
 	}
+	if byCell {
+		m.Message = patch.Message()
+	}
 	_, _, err = sign.ParseAccount(string(m.Account))
 	return m, err
+}
+
+// CheckEngine refuses a request that the programs of the ledger's engine could not read. The request for a merge that replays
+// transactions has no extensions, so it has no room for a message in engine 1.
+func (m Merging) CheckEngine(s dd.State) error {
+	if m.Message == "" || m.ByCell {
+		return nil
+	}
+	engine, err := s.Engine()
+	if err == nil && engine < 2 {
+		err = fault.New(fault.InvalidRequest, "Leave the message out, or ask an admin to upgrade the ledger to engine 2.", "on engine 1, the request for an automatic merge or a cherry-pick cannot have a message")
+	}
+	return err
 }
 
 // VerifyMerging reads the request in a merge record (branch.MergeRecord.Request). By a state of the
@@ -100,6 +124,9 @@ func VerifyMerging(s dd.State, data, seal []byte) (Merging, error) {
 	m, err := decodeMerging(data)
 	if err == nil && m.Ledger != s.Ledger() {
 		err = fmt.Errorf("it is for another ledger, %s", m.Ledger.Short())
+	}
+	if err == nil {
+		err = m.CheckEngine(s)
 	}
 	if err == nil {
 		err = dd.Decide(s, dd.Question{Account: m.Account, Right: dd.RightMerge, Branch: m.Branch})
@@ -159,10 +186,10 @@ func (s *Status) readMerge(l *ledger.Ledger, state dd.State) (err error) {
 		return err
 	}
 	m := s.merging
-	if err := isOf(l, m.Ledger); err != nil {
+	if err := cmp.Or(isOf(l, m.Ledger), m.CheckEngine(state)); err != nil {
 		return err
 	}
-	s.Kind, s.Account, s.Created = "merge", m.Account, time.UnixMilli(m.Created).UTC()
+	s.Kind, s.Account, s.Created, s.Message = "merge", m.Account, time.UnixMilli(m.Created).UTC(), m.Message
 	s.Expires = s.Created.Add(dd.MaxOperationLife * time.Millisecond)
 	s.Branch = string(l.SignedFor(m.Branch[:]).Name)
 	known, _, err := state.Branch(m.Branch)

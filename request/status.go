@@ -25,6 +25,7 @@ type Status struct {
 	Account objectstore.Account // the requesting account
 	Created time.Time
 	Expires time.Time // no block may include the request after this time
+	Message string    // the author's explanation, or ""
 
 	Change dd.Entry        // the change of the directory, or an empty entry for other requests
 	Branch string          // the branch of a transaction, merge or approval; "" if this copy does not have it
@@ -166,7 +167,7 @@ func (s *Status) readTransaction(l *ledger.Ledger) error {
 	if err != nil {
 		return err
 	}
-	s.header, s.Account, s.Kind = h, h.Account, ledger.KindName(h.Kind)
+	s.header, s.Account, s.Kind, s.Message = h, h.Account, ledger.KindName(h.Kind), h.Message()
 	s.Created, s.Expires = time.UnixMilli(h.Created).UTC(), time.UnixMilli(h.Expiry).UTC()
 	s.text = "deploy contract " + h.Contract
 	switch h.Kind {
@@ -220,7 +221,8 @@ func (s *Status) readChange(l *ledger.Ledger, state *dd.State) error {
 	}
 	s.Kind, s.Account, s.Created = op.Kind.String(), op.Account, time.UnixMilli(op.Created).UTC()
 	s.Expires = s.Created.Add(dd.MaxOperationLife * time.Millisecond)
-	s.Change = dd.Entry{ID: s.ID, Account: op.Account, Kind: s.Kind, Created: s.Created, Change: change}
+	s.Message = op.Message()
+	s.Change = dd.Entry{ID: s.ID, Account: op.Account, Kind: s.Kind, Created: s.Created, Change: change, Message: s.Message}
 	if err := isOf(l, op.Ledger); err != nil {
 		return err
 	}

@@ -66,6 +66,9 @@ func (b *Basis) extensions() (wire.Extensions, error) {
 	return wire.Extensions{basisExtension: data}, err
 }
 
+// HasBasis tells whether the signer has recorded a basis.
+func (h Header) HasBasis() bool { return h.Extensions[basisExtension] != nil }
+
 // Basis gives the basis that the signer has recorded. ok is false if there is none.
 func (t VerifiedTransaction) Basis() (b Basis, ok bool, err error) {
 	data, ok := t.header.Extensions[basisExtension]

@@ -34,7 +34,7 @@ func (c *conn) run(ctx context.Context, st sqlsession.Statement, args ...any) (s
 		Repository: c.repo, Revision: c.rev,
 		Submit: func(call repo.Call) (repo.Result, error) { return c.repo.Call(ctx, c.key, call) },
 		Alter: func(sql string) error {
-			_, err := c.repo.Exec(ctx, c.key, c.branch, sql)
+			_, err := c.repo.WithMessage(c.session.Message()).Exec(ctx, c.key, c.branch, sql)
 			return err
 		},
 	}
@@ -119,7 +119,7 @@ func (c *conn) ExecContext(ctx context.Context, query string, args []driver.Name
 		}
 		if err != nil {
 			if !inTransaction {
-				c.session = sqlsession.Session{} // rolls back a transaction that the script has begun
+				c.session.Reset() // rolls back a transaction that the script has begun
 			}
 			return nil, err
 		}

@@ -44,5 +44,6 @@ func (a *app) showOperation(o dd.Entry) error {
 		return a.emitLine(jsonview.OperationOf(o))
 	}
 	a.Say("%s  %s  %s  %s  %s", a.Paint("33", o.Block.Short()), "#"+strconv.FormatUint(o.Number, 10), a.Date(o.Time), a.Who(o.Account), human.Clean(o.Text(a.Who)))
+	a.SayMessage("", o.Message)
 	return nil
 }

@@ -105,6 +105,7 @@ func (a *app) logBlocks(c *ucli.Context, r *repo.Repository, rev string, limit i
 		}
 		for _, w := range slices.Backward(waiting) {
 			a.Say("%s  %s", a.Paint("33", "waiting"), a.waitingLine(w))
+			a.SayMessage("", w.Summary.Message)
 		}
 	}
 	err = enough(r.Ledger().Log(a.ctx, rev, l.firstParent, 0, l.block))
@@ -287,6 +288,10 @@ func (a *app) logEntry(e ledger.Entry, node, margin string, below []string, full
 		a.Say("%s  %s, not in this replica", head, human.Plural(e.Transactions, "transaction"))
 	case e.Transactions == 1 && len(e.Calls) == 1:
 		a.Say("%s  %s", head, a.callLine(e.Calls[0], e.Producer))
+		a.SayMessage(margin, e.Message)
+		if e.Calls[0].Message != e.Message { // the block is a cherry-pick
+			a.SayMessage(margin+"  ", e.Calls[0].Message)
+		}
 		return
 	default:
 		a.Say("%s  %s", head, human.Plural(e.Transactions, "transaction"))
@@ -294,8 +299,12 @@ func (a *app) logEntry(e ledger.Entry, node, margin string, below []string, full
 	for _, l := range below {
 		a.Say("%s", l)
 	}
+	a.SayMessage(margin, e.Message)
 	for _, c := range e.Calls {
 		a.Say("%s  %s", margin, a.callLine(c, e.Producer))
+		if c.Message != e.Message {
+			a.SayMessage(margin+"  ", c.Message)
+		}
 	}
 	if more := e.Transactions - len(e.Calls); more > 0 && !e.Shallow {
 		a.Say("%s  … %d more: aergo show %s", margin, more, e.ID.Short())

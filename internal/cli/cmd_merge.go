@@ -51,7 +51,7 @@ func (a *app) merge(c *ucli.Context) error {
 	}
 	source, into := c.Args().First(), cmp.Or(c.String("into"), r.Ledger().Current())
 	o := repo.MergeOptions{
-		Into: into, NoFF: c.Bool("no-ff"), Strict: c.Bool("strict"),
+		Into: into, NoFF: c.Bool("no-ff") || a.message != "", Strict: c.Bool("strict"),
 		Consistent: c.Bool("consistent"), Automatic: c.Bool("automatic"), Disclose: c.Bool("disclose"),
 	}
 	if c.Bool("dry-run") {
@@ -217,6 +217,7 @@ func verdictText(v ledger.Verdict) string {
 func (a *app) receipts(m ledger.Merged) {
 	for _, v := range m.Verdicts {
 		a.Say("  %s  %s", v.Transaction.Short(), human.Clean(v.Text))
+		a.SayMessage("         ", v.Message)
 		a.Say("           %s", verdictText(v))
 		a.Say("           by %s, from block %s, %s, gas %d", a.Who(v.Account), v.From.Short(), human.Plural(int(v.Changed), "row"), v.Gas)
 	}

@@ -23,6 +23,7 @@ func (a *app) pull(c *ucli.Context) error {
 		if err := noFetchFlags(c, "a private branch is always copied from the head of its origin"); err != nil {
 			return err
 		}
+		a.noMerge()
 		return a.pullOrigin(c)
 	}
 	did, err := a.fetched(c)
@@ -42,12 +43,20 @@ func (a *app) pull(c *ucli.Context) error {
 		return err
 	}
 	if up.ID != here.ID && here.Creator == a.account() {
-		return a.mergeFrom(a.repo, string(up.Name), repo.MergeOptions{Into: here.Name})
+		return a.mergeFrom(a.repo, string(up.Name), repo.MergeOptions{Into: here.Name, NoFF: a.message != ""})
 	}
+	a.noMerge()
 	if did.Blocks+did.Shallow == 0 {
 		a.sayNoBlocks(did)
 	}
 	return a.document(jsonview.FetchedOf(l.ID(), did))
+}
+
+// noMerge tells a user who has given a message that nothing will carry it.
+func (a *app) noMerge() {
+	if a.message != "" {
+		a.Note("This pull makes no merge, so the message is not recorded.")
+	}
 }
 
 // upstream is the branch on which a branch began: main itself for main.

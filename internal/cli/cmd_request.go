@@ -240,6 +240,7 @@ func (a *app) printRequests(list []request.Status) error {
 			continue
 		}
 		a.Say("%s  %s", a.Paint("33", p.ID.Short()), human.Clean(p.Text(a.WhoFull)))
+		a.SayMessage("", p.Message)
 		a.chosen(p.Chosen)
 		for _, line := range p.Change.NewKeys() {
 			a.Say("  new key %s", line)

@@ -94,6 +94,7 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 		return nil
 	}
 	a.Columns(append(lines, []string{"rows", strconv.FormatUint(b.Rows, 10) + " changed"}))
+	a.SayMessage("", b.Message)
 	if b.Merge != nil {
 		a.Say("merge %s: %d included, %d excluded", b.Merge.Kind, b.Merge.Included, b.Merge.Excluded)
 		if len(b.Merge.Approved) > 0 {
@@ -111,6 +112,9 @@ func (a *app) showBlock(b ledger.BlockInfo) error {
 	}
 	for _, c := range b.Calls {
 		a.Say("  %s  %s", c.Transaction.Short(), a.callLine(c, b.Producer))
+		if c.Message != b.Message {
+			a.SayMessage("  ", c.Message)
+		}
 	}
 	return nil
 }

@@ -77,6 +77,7 @@ func (a *app) showTransaction(c *ucli.Context, r *repo.Repository, t ledger.Tran
 		lines = append(lines, []string{"fee", sqlcontract.Coins(rc.Fee) + ", paid by " + human.Clean(a.WhoFull(objectstore.Account(rc.Payer)))})
 	}
 	a.Columns(lines)
+	a.SayMessage("", t.Message)
 	if t.Args == nil {
 		a.Say("arguments erased")
 	}

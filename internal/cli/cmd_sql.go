@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -125,7 +126,7 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 func (s sqlRun) target(r *repo.Repository) sqlsession.Target {
 	t := sqlsession.Target{
 		Repository: r, Revision: s.Revision(), Account: s.a.account(),
-		Alter: func(sql string) error { return s.alter(r, sql) },
+		Alter: func(sql string) error { return s.alter(r.WithMessage(cmp.Or(s.Session.Message(), s.a.message)), sql) },
 		CallReadOnly: func(rev string, call repo.Call) (sqlcontract.Receipt, error) {
 			return sqlcontract.Receipt{}, s.a.callReadOnly(r, rev, call) // it prints the rows
 		},

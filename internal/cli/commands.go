@@ -22,6 +22,7 @@ func (a *app) commands() []*ucli.Command {
 		a.explainCommand(), a.configCommand(), a.completionCommand(), a.versionCommand(), a.helpCommand(),
 	}
 	for _, c := range verbs {
+		a.addMessageFlag(c)
 		a.prepare("aergo", c)
 	}
 	return verbs

@@ -77,7 +77,7 @@ func (a *app) openWith(o repo.Options) (*repo.Repository, error) {
 		if a.forwarded.Err != nil {
 			return nil, a.forwarded.Err
 		}
-		a.repo, a.names = a.forwarded.Repository.With(o), nil
+		a.repo, a.names = a.forwarded.Repository.With(o).WithMessage(a.message), nil
 		return a.repo, nil
 	}
 	var r *repo.Repository
@@ -102,6 +102,7 @@ func (a *app) openWith(o repo.Options) (*repo.Repository, error) {
 	if err != nil {
 		return nil, err
 	}
+	r = r.WithMessage(a.message)
 	a.repo, a.names = r, nil
 	if o.Untouched {
 		return r, nil

@@ -83,6 +83,9 @@ func AskedBy(state dd.State, b branch.Header, rec branch.MergeRecord) (objectsto
 		// twice.
 		same = (m.Target == b.Parents[0] || b.Round > 0 && slices.ContainsFunc(rec.Verdicts, func(v branch.Verdict) bool { return v.Code == branch.Included })) && slices.EqualFunc(m.Picks, rec.Verdicts, func(id objectstore.Hash, v branch.Verdict) bool { return id == v.Transaction })
 	}
+	if !m.ByCell && m.Message != "" && m.Message != rec.Message() {
+		same = false
+	}
 	if !same || m.Branch != b.Branch || b.Time > m.Created+dd.MaxOperationLife {
 		return "", errors.New("it differs from the request in its merge record")
 	}

@@ -45,7 +45,7 @@ func functions(r *ledger.Ledger, head objectstore.Hash) []sqlcontract.TableFunct
 	return append(directoryTables(r), []sqlcontract.TableFunction{
 		{
 			Name: "log", Params: columns("revision TEXT"), Lookups: []string{"block", "number"},
-			Columns: columns("number INTEGER, block TEXT, time INTEGER, branch TEXT, producer TEXT, parents TEXT, transactions INTEGER"),
+			Columns: columns("number INTEGER, block TEXT, time INTEGER, branch TEXT, producer TEXT, parents TEXT, transactions INTEGER, message TEXT"),
 			Rows: func(ctx context.Context, args map[string]any, yield func(cellOf) bool) error {
 				return logRows(ctx, r, head, args, yield)
 			},
@@ -53,7 +53,7 @@ func functions(r *ledger.Ledger, head objectstore.Hash) []sqlcontract.TableFunct
 		{
 			Name: "txs", Params: columns("revision TEXT"), Lookups: []string{"tx", "block", "number"},
 			Columns: columns("tx TEXT, block TEXT, number INTEGER, position INTEGER, time INTEGER, kind TEXT, contract TEXT, action TEXT, args TEXT, account TEXT, " +
-				"status TEXT, code TEXT, text TEXT, gas INTEGER, changed INTEGER"),
+				"status TEXT, code TEXT, text TEXT, gas INTEGER, changed INTEGER, message TEXT"),
 			Rows: func(ctx context.Context, args map[string]any, yield func(cellOf) bool) error {
 				return transactionRows(ctx, r, head, args, yield)
 			},
@@ -130,6 +130,9 @@ func logRows(ctx context.Context, r *ledger.Ledger, head objectstore.Hash, args 
 				return string(b.Producer), nil
 			case 5:
 				return hashesJSON(b.Parents), nil
+			case 7:
+				text, err := r.Message(b)
+				return orNull(text), err
 			}
 			return int64(b.Transactions.Count), nil
 		}), nil
@@ -151,13 +154,15 @@ func transactionRows(ctx context.Context, r *ledger.Ledger, head objectstore.Has
 				return [...]any{b.ID.String(), int64(b.Number), int64(position), b.Time}[column-1], nil
 			case column < 10:
 				return b.transactionCell(position, column-5)
+			case column == 15:
+				return b.transactionCell(position, 5)
 			}
 			return b.answerCell(position, column-10)
 		})
 	})
 }
 
-// transactionCell returns the column kind, contract, action, args or account.
+// transactionCell returns the column kind, contract, action, args, account or message.
 func (b *bodies) transactionCell(position, column int) (any, error) {
 	if column == 3 {
 		args, err := b.arguments(position)
@@ -177,6 +182,8 @@ func (b *bodies) transactionCell(position, column int) (any, error) {
 		return h.Contract, nil
 	case 2:
 		return orNull(h.Action), nil
+	case 5:
+		return orNull(h.Message()), nil
 	}
 	return string(h.Account), nil
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/server/human"
@@ -75,3 +76,10 @@ func (p *Printer) Paint(code, text string) string {
 
 // Date formats a time in the user's time zone.
 func (p *Printer) Date(t time.Time) string { return human.LocalDate(t.In(cmp.Or(p.Zone, time.Local))) }
+
+// SayMessage prints a signer's message, with a mark before each line so that no line can pass for the program's own output.
+func (p *Printer) SayMessage(margin, message string) {
+	for line := range strings.Lines(human.MessageLines(message)) {
+		p.Say("%s", strings.TrimRight(margin+"  > "+line, " \n"))
+	}
+}

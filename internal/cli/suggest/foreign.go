@@ -76,7 +76,7 @@ var flagHabits = map[string][]habit{
 
 // sqlHabits are statements of other databases that the shell does not have, by their first word.
 var sqlHabits = []habit{
-	{"set reset", "it has no settings, and each statement is committed at once", "BEGIN; begins a transaction"},
+	{"set reset", "its only setting is aergo.message, and each statement is committed at once", "BEGIN; begins a transaction"},
 	{"pragma", "it has no settings", ".tables TABLE lists the columns of a table"},
 	{"vacuum analyze optimize reindex", "it does this automatically", "aergo gc removes unreferenced data"},
 	{"use", "a query finds its table in every contract", ".tables lists them; .branch B goes to another branch"},
@@ -91,7 +91,7 @@ var sqlHabits = []habit{
 // ForeignStatement returns the error for a statement in sqlHabits; otherwise nil.
 func ForeignStatement(text string) error {
 	words := strings.Fields(strings.ToLower(strings.TrimRight(text, "; \n")))
-	if len(words) == 0 || len(words) > 1 && words[0] == "set" && words[1] == "transaction" {
+	if len(words) == 0 || len(words) > 1 && words[0] == "set" && (words[1] == "transaction" || strings.Contains(strings.Join(words[:min(3, len(words))], " "), " aergo.message")) {
 		return nil
 	}
 	for _, h := range sqlHabits {

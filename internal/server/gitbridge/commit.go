@@ -120,7 +120,11 @@ func (g *Projection) project(b branch.Block, parents []ID) error {
 	}{{"author", author}, {"committer", b.Producer}} {
 		fmt.Fprintf(&text, "%s %s <%s> %d +0000\n", who.role, g.nameOf(v, who.account), who.account, b.Time/1000)
 	}
-	text.WriteString("\n" + g.message(v, b, calls))
+	signed, err := g.signedMessage(b)
+	if err != nil {
+		return err
+	}
+	text.WriteString("\n" + signed + g.message(v, b, calls))
 	commit, err := g.put(kindCommit, []byte(text.String()), ID{})
 	if err != nil {
 		return err
@@ -260,6 +264,7 @@ type call struct {
 	id      objectstore.Hash
 	short   string // one line, with long values shortened
 	long    string // with whole values
+	message string // of the signer
 	receipt sqlcontract.Receipt
 }
 
@@ -301,7 +306,7 @@ func (g *Projection) calls(v *view, b branch.Block) ([]call, error) {
 				action = c.Action(h.Action)
 			}
 		}
-		list[i] = call{account: body.Header.Account, short: callText(body, action, maxInLine), long: callText(body, action, 0), receipt: r, id: body.Id}
+		list[i] = call{account: body.Header.Account, short: callText(body, action, maxInLine), long: callText(body, action, 0), receipt: r, id: body.Id, message: body.Header.Message()}
 	}
 	part, err := g.ledger.PartOf(b.Ledger)
 	if err != nil {
@@ -330,46 +335,6 @@ func (g *Projection) calls(v *view, b branch.Block) ([]call, error) {
 // nameOf gives the name of an account at the block, or the account.
 func (g *Projection) nameOf(v *view, a objectstore.Account) string {
 	return cmp.Or(v.names[a], string(a))
-}
-
-// message writes the message of a commit.
-func (g *Projection) message(v *view, b branch.Block, calls []call) string {
-	var text strings.Builder
-	subject := "Begin the ledger"
-	failed := 0
-	for _, c := range calls {
-		if c.receipt.Status != sqlcontract.StatusOK {
-			failed++
-		}
-	}
-	switch {
-	case len(b.Parents) == 2:
-		subject = fmt.Sprintf("Merge block %s, calls: %d", b.Parents[1].Short(), len(calls))
-	case len(calls) == 1 && failed == 1:
-		subject = "Refused: " + escapeText(calls[0].short, 61)
-	case len(calls) == 1:
-		subject = escapeText(calls[0].short, 70)
-	case len(calls) > 1:
-		subject = fmt.Sprintf("%d calls", len(calls))
-		if failed > 0 {
-			subject += fmt.Sprintf(", %d of them refused", failed)
-		}
-	case len(b.Parents) > 0:
-		subject = "Empty block"
-	}
-	text.WriteString(subject + "\n\n")
-	for i, c := range calls {
-		if i == maxInMessage {
-			fmt.Fprintf(&text, "... and %d more, see ledger/transactions.txt\n", len(calls)-i)
-			break
-		}
-		fmt.Fprintf(&text, "%s: %s -> %s\n", g.nameOf(v, c.account), c.short, resultText(c.receipt, maxInLine))
-	}
-	if len(calls) > 0 {
-		text.WriteString("\n")
-	}
-	fmt.Fprintf(&text, "Block: %s\nNumber: %d\nState: %s\nProducer: %s\n", b.ID, b.Number, b.State, b.Producer)
-	return text.String()
 }
 
 // isProof tells whether a file belongs to the proof. A contract may be called ledger, too, and its files have other names.

@@ -31,6 +31,7 @@ type CallRequest struct {
 	Branch   string          `json:"branch,omitempty" doc:"branch name (default: main)"`
 	Key      string          `json:"idempotency_key,omitempty" doc:"repeating a call with the same key returns the original result"`
 	Gas      uint64          `json:"gas_limit,omitempty"`
+	Message  string          `json:"message,omitempty" doc:"text that explains the call; it is signed with it"`
 }
 
 // MergeChoice settles conflicts of a merge by cell.
@@ -70,7 +71,7 @@ func writeRoutes(api huma.API) {
 		if err != nil {
 			return out, err
 		}
-		return c.prepare(ctx, in.Body.Key, call)
+		return c.prepare(ctx, in.Body.Key, call, "")
 	})
 	addRoute(api, "POST", "/prepare/merge", "prepare-merge", "Prepare a merge request for the client to sign", func(ctx context.Context, c *call, in *struct {
 		Body struct {
@@ -79,12 +80,13 @@ func writeRoutes(api huma.API) {
 			Kind     string        `json:"kind,omitempty" enum:"automatic,consistent" doc:"automatic replays transactions; consistent is a three-way merge by cell (default: the branch's merge policy)"`
 			Disclose bool          `json:"disclose,omitempty" doc:"merge even if this reveals the source branch to accounts that cannot read it"`
 			Choices  []MergeChoice `json:"choices,omitempty" doc:"resolutions for all conflicts of a consistent merge"`
+			Message  string        `json:"message,omitempty" doc:"text that explains the merge; with it, the merge is never a fast-forward"`
 			Key      []byte        `json:"key" doc:"ed25519 public key of the signer (32 bytes, base64)"`
 		} `nameHint:"UnsignedMerge"`
 	}) (out Prepared, err error) {
 		w := in.Body
 		what := repo.Merge{Source: w.Source, Choices: []request.Choice{}}
-		what.MergeOptions = repo.MergeOptions{Into: w.Into, Automatic: w.Kind == "automatic", Consistent: w.Kind == "consistent", Disclose: w.Disclose}
+		what.MergeOptions = repo.MergeOptions{Into: w.Into, Automatic: w.Kind == "automatic", Consistent: w.Kind == "consistent", Disclose: w.Disclose, NoFF: w.Message != ""}
 		for _, x := range w.Choices {
 			choice, err := request.ParseChoice(c.view.Ledger(), w.Into, x.Path, x.Take, x.Value)
 			if err != nil {
@@ -92,7 +94,7 @@ func writeRoutes(api huma.API) {
 			}
 			what.Choices = append(what.Choices, choice)
 		}
-		return c.prepare(ctx, in.Body.Key, what)
+		return c.prepare(ctx, in.Body.Key, what, w.Message)
 	})
 	addRoute(api, "POST", "/prepare/approval", "prepare-approval", "Prepare a merge approval for the client to sign", func(ctx context.Context, c *call, in *struct {
 		Body struct {
@@ -101,7 +103,7 @@ func writeRoutes(api huma.API) {
 			Key    []byte `json:"key" doc:"ed25519 public key of the signer (32 bytes, base64)"`
 		} `nameHint:"UnsignedApproval"`
 	}) (Prepared, error) {
-		return c.prepare(ctx, in.Body.Key, repo.Approve{Source: in.Body.Source, Into: in.Body.Into})
+		return c.prepare(ctx, in.Body.Key, repo.Approve{Source: in.Body.Source, Into: in.Body.Into}, "")
 	})
 	addRoute(api, "POST", "/prepared", "submit-prepared", "Submit a prepared request with its signature", func(ctx context.Context, c *call, in *struct {
 		Body struct {
@@ -145,7 +147,7 @@ func writeRoutes(api huma.API) {
 }
 
 // prepare makes an unsigned request for the holder of a key to sign.
-func (c *call) prepare(ctx context.Context, key []byte, what repo.RequestBody) (out Prepared, err error) {
+func (c *call) prepare(ctx context.Context, key []byte, what repo.RequestBody, message string) (out Prepared, err error) {
 	l := c.view.Ledger()
 	if _, err := keys.PublicKey(keys.Public(key)); err != nil {
 		return out, err
@@ -154,7 +156,7 @@ func (c *call) prepare(ctx context.Context, key []byte, what repo.RequestBody) (
 	if err != nil {
 		return out, err
 	}
-	st, err := c.view.Ask(ctx, nil, what, account)
+	st, err := c.view.WithMessage(message).Ask(ctx, nil, what, account)
 	if err != nil {
 		return out, err
 	}
@@ -167,7 +169,7 @@ func (c *call) call(w CallRequest) (repo.Call, error) { return w.Read(c.view.Led
 
 // Read reads the arguments by the types of the action.
 func (w CallRequest) Read(l *ledger.Ledger) (repo.Call, error) {
-	out := repo.Call{Contract: w.Contract, Action: w.Action, Branch: w.Branch, IdempotencyKey: w.Key, GasLimit: w.Gas}
+	out := repo.Call{Contract: w.Contract, Action: w.Action, Branch: w.Branch, IdempotencyKey: w.Key, GasLimit: w.Gas, Message: w.Message}
 	if len(w.Args) > 0 {
 		if err := jsonview.Check(w.Args); err != nil {
 			return out, fault.New(fault.ArgumentMismatch, "Arguments are a JSON object, for example {\"sku\": \"tea\"}.", "the arguments cannot be read: %w", err)

@@ -46,10 +46,11 @@ type Call struct {
 	Reason      string `json:"reason,omitempty" doc:"error message if the status is not ok"`
 	Gas         uint64 `json:"gas" doc:"gas used by the transaction"`
 	Changed     uint64 `json:"changed" doc:"number of changed rows"`
+	Message     string `json:"message,omitempty" doc:"the signer's message"`
 }
 
 func CallOf(c ledger.CallSummary) Call {
-	return Call{ID(c.Transaction), c.Text, string(c.Account), c.Status.String(), c.Code, c.Reason, c.Gas, c.Changed}
+	return Call{ID(c.Transaction), c.Text, string(c.Account), c.Status.String(), c.Code, c.Reason, c.Gas, c.Changed, c.Message}
 }
 
 // Entry is a line of log.
@@ -65,12 +66,13 @@ type Entry struct {
 	Transactions int      `json:"transactions" doc:"number of transactions in the block"`
 	Calls        []Call   `json:"calls" doc:"calls in the block; the log includes only the first three"`
 	Shallow      bool     `json:"shallow,omitempty" doc:"true if this replica has only the block's header, so calls is empty"`
+	Message      string   `json:"message,omitempty" doc:"message of the merge, or else the message that all transactions of the block have"`
 }
 
 func EntryOf(e ledger.Entry) Entry {
 	return Entry{
 		Block: ID(e.ID), Number: e.Number, Parents: IDs(e.Parents), Time: Time(e.Time), Producer: string(e.Producer),
-		Branch: e.Branch, Origin: ID(e.Origin), Refs: append([]string{}, e.Refs...), Transactions: e.Transactions, Calls: slicesx.Map(e.Calls, CallOf), Shallow: e.Shallow,
+		Branch: e.Branch, Origin: ID(e.Origin), Refs: append([]string{}, e.Refs...), Transactions: e.Transactions, Calls: slicesx.Map(e.Calls, CallOf), Shallow: e.Shallow, Message: e.Message,
 	}
 }
 

@@ -155,10 +155,11 @@ type Operation struct {
 	Account   string         `json:"account"`
 	Created   string         `json:"created"`
 	Change    map[string]any `json:"change"`
+	Message   string         `json:"message,omitempty"`
 }
 
 func OperationOf(o dd.Entry) Operation {
-	j := Operation{o.Number, o.Position, ID(o.Block), Time(o.Time), ID(o.ID), o.Kind, string(o.Account), Time(o.Created), map[string]any{}}
+	j := Operation{o.Number, o.Position, ID(o.Block), Time(o.Time), ID(o.ID), o.Kind, string(o.Account), Time(o.Created), map[string]any{}, o.Message}
 	for _, f := range o.Fields() {
 		j.Change[f.Name] = f.Value
 	}

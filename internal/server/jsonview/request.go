@@ -27,6 +27,7 @@ type Request struct {
 	Problem string         `json:"problem"`
 	Keys    int            `json:"keys"`        // number of the author's keys that have signed
 	Of      int            `json:"keys_needed"` // number of the author's keys that must sign; 0 if the directory does not know them
+	Message string         `json:"message,omitempty"`
 }
 
 // Submission is the result of a file of requests.
@@ -106,6 +107,7 @@ func RequestOf(p request.Status, who func(objectstore.Account) string) Request {
 	j := Request{
 		ID: ID(p.ID), Kind: p.Kind, Text: p.Text(who), Change: map[string]any{}, Account: string(p.Account), Keys: p.Keys, Of: p.KeysNeeded,
 		Created: Time(p.Created), Expires: Time(p.Expires), Needed: p.Needed, Signed: Accounts(p.Signed), Missing: Accounts(p.Missing), Ready: p.Ready,
+		Message: p.Message,
 	}
 	for _, f := range p.Fields() {
 		j.Change[f.Name] = f.Value

@@ -112,6 +112,7 @@ type Transaction struct {
 	Created     string           `json:"created"`
 	Expiry      string           `json:"expiry" doc:"time after which no block may include the transaction"`
 	GasLimit    uint64           `json:"gas_limit"`
+	Message     string           `json:"message,omitempty" doc:"the signer's message"`
 	Provenance  string           `json:"provenance,omitempty" doc:"id of the private transaction that this one repeats"`
 	Origin      string           `json:"origin,omitempty" doc:"id of the origin ledger, if the transaction was signed for it"`
 	Blocks      []string         `json:"blocks" doc:"all blocks that contain the transaction"`
@@ -221,7 +222,7 @@ func TransactionOf(t ledger.TransactionInfo, trace *sqlcontract.Report) Transact
 		Account: string(t.Account), Created: Time(t.Created), Expiry: Time(t.Expiry), GasLimit: t.GasLimit, Provenance: ID(t.Provenance), Origin: ID(t.Origin),
 		Blocks: IDs(t.Blocks), Branches: append([]string{}, t.Branches...), Block: ID(t.Block), Number: t.Number, Position: t.Position,
 		Status: rc.Status.String(), Code: rc.Code, Reason: ReasonOf(rc), Gas: rc.Gas, Fee: rc.Fee, Payer: rc.Payer, Columns: rc.Columns,
-		Rows: Objects(rc.Columns, rc.Rows), Events: Events(rc.Events), Changes: Rows(t.Changes), Trace: TraceOf(trace),
+		Rows: Objects(rc.Columns, rc.Rows), Events: Events(rc.Events), Changes: Rows(t.Changes), Trace: TraceOf(trace), Message: t.Message,
 	}
 	if trace != nil {
 		j.Why = RefusalOf(trace.Refusal)

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -34,6 +35,9 @@ var settings = []struct {
 func (c *session) setting(name string) (string, bool) {
 	if on, is := map[string]bool{readOnly: c.defaultReadOnly, "TRANSACTION_READ_ONLY": c.readsOnly()}[strings.ToUpper(name)]; is {
 		return map[bool]string{true: "on", false: "off"}[on], true
+	}
+	if strings.EqualFold(strings.ReplaceAll(name, " ", ""), sqlsession.MessageSetting) {
+		return c.sql.Message(), true
 	}
 	for _, s := range settings {
 		if strings.EqualFold(s.name, name) {

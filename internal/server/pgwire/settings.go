@@ -1,6 +1,7 @@
 package pgwire
 
 import (
+	"cmp"
 	"maps"
 	"regexp"
 	"slices"
@@ -109,6 +110,10 @@ func (c *session) assign(setting, value string, local bool) error {
 		if !local { // a local default would end before the next transaction
 			c.defaultReadOnly = on
 		}
+	case setting == sqlsession.MessageSetting && lower == "default":
+		return c.sql.SetMessage("", local)
+	case setting == sqlsession.MessageSetting:
+		return c.sql.SetMessage(value, local)
 	case setting == "role", setting == "session_authorization":
 		if lower != "none" && lower != "default" && value != c.name {
 			return &sqlError{"0A000", "a session has the rights of its token, and cannot take another role", "Connect with another token."}
@@ -187,7 +192,7 @@ func (c *session) reset(w wordList) error {
 		return &sqlError{"42601", "RESET needs the name of one setting, or ALL", ""}
 	}
 	if setting == "all" {
-		setting = readOnly
+		return cmp.Or(c.assign(readOnly, "default", false), c.sql.SetMessage("", false))
 	}
 	return c.assign(setting, "default", false)
 }
@@ -208,6 +213,7 @@ func (c *session) discard(w wordList) error {
 		c.closeCursors()
 		clear(c.prepared)
 		c.defaultReadOnly = c.startupReadOnly
+		return c.sql.SetMessage("", false)
 	case w[0].is("DISCARD"):
 		if len(what.skip("PLANS", "SEQUENCES", "TEMP", "TEMPORARY")) > 0 {
 			return &sqlError{"42601", "DISCARD needs ALL, PLANS, SEQUENCES or TEMP", ""}

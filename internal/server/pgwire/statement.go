@@ -136,7 +136,7 @@ func (c *session) alter(sql string) error {
 	if c.owns(c.branch) != nil {
 		return &sqlError{"42501", "an SQL client can change tables only on a branch that it has created", `aergo sql "CREATE TABLE …", or aergo deploy FILE.sql`}
 	}
-	res, err := c.Repository.Exec(c.rowsCtx, c.user.Key, c.branch, sql)
+	res, err := c.Repository.WithMessage(c.sql.Message()).Exec(c.rowsCtx, c.user.Key, c.branch, sql)
 	c.committed = c.committed || err == nil && !res.Transaction.IsZero()
 	return err
 }

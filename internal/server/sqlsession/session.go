@@ -26,7 +26,7 @@ type Target struct {
 
 	// Submit signs a call and commits it.
 	Submit func(repo.Call) (repo.Result, error)
-	// Alter runs a CREATE, ALTER or DROP.
+	// Alter runs a CREATE, ALTER or DROP, and signs [Session.Message] into its deploy.
 	Alter func(sql string) error
 	// Authorize is asked before a statement of a transaction writes a contract. It may be nil.
 	Authorize func(contract string) error
@@ -61,8 +61,9 @@ func (r Result) RowsAffected() (int, error) {
 // Session is the state of one client between its statements. The zero value is a session without a transaction. It is not safe
 // for concurrent use.
 type Session struct {
-	tx     *transaction // nil outside a transaction
-	access Access       // set by SET TRANSACTION outside a transaction, until the end of the batch
+	tx      *transaction // nil outside a transaction
+	access  Access       // set by SET TRANSACTION outside a transaction, until the end of the batch
+	message string       // see SetMessage
 }
 
 // Run runs a statement. A statement that fails changes nothing, and an open transaction goes on unless the caller calls Fail.
@@ -153,7 +154,7 @@ func (s *Session) write(ctx context.Context, t Target, st Statement, args []any)
 	if s.tx != nil || t.More {
 		return s.add(ctx, t, st, call.Contract, args)
 	}
-	done, err := t.Submit(call)
+	done, err := s.submit(t, call)
 	if err != nil {
 		return Result{}, err
 	}
@@ -190,7 +191,7 @@ func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) 
 		return Result{}, err
 	}
 	if !action.ReadOnly {
-		done, err := t.Submit(call)
+		done, err := s.submit(t, call)
 		if err != nil {
 			return Result{}, err
 		}

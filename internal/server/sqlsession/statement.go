@@ -24,6 +24,7 @@ const (
 	Release
 	RollbackTo
 	SetTransaction
+	SetMessage
 )
 
 // HasData reports whether statements of this kind read or write rows. Only these take arguments.
@@ -45,6 +46,9 @@ type Statement struct {
 	Kind   Kind
 	Access Access // of Begin and SetTransaction
 	name   string // of a savepoint
+
+	message string // of SetMessage
+	local   bool
 }
 
 // Verb returns the word, in upper case, that tells what a statement does: its first token, or the INSERT, REPLACE, UPDATE or DELETE
@@ -127,7 +131,11 @@ func (p *parser) takeOne(phrases ...string) bool {
 
 func (p *parser) control(st *Statement) error {
 	verb := p.Upper(0)
+	setsMessage, err := p.setMessage(st)
 	switch {
+	case err != nil:
+		return err
+	case setsMessage:
 	case p.take("BEGIN"):
 		p.takeOne("DEFERRED", "IMMEDIATE", "EXCLUSIVE") // a transaction takes no lock: COMMIT checks what it has read
 		p.takeOne("TRANSACTION", "WORK")
@@ -156,7 +164,7 @@ func (p *parser) control(st *Statement) error {
 			p.take("AND", "NO", "CHAIN")
 		}
 	case verb == "SET":
-		return fault.New(fault.UnsupportedTransactionControl, "", "a ledger has no settings, so SET can only be followed by TRANSACTION")
+		return fault.New(fault.UnsupportedTransactionControl, "", "SET can only be followed by TRANSACTION or %s, because a ledger has no other settings", MessageSetting)
 	default:
 		return p.Fail(fault.InvalidQuery, p.Offset(1), "", "expected TRANSACTION after START")
 	}

@@ -23,6 +23,7 @@ type progress struct {
 	repo.Transaction
 	readOnly bool
 	writes   int // statements that have written
+	message  messages
 }
 
 type savepoint struct {
@@ -58,7 +59,7 @@ func (s *Session) Fail() {
 		s.tx.failed = true
 		return
 	}
-	*s = Session{}
+	s.Reset()
 }
 
 // Err returns the error that statements get in a failed transaction, or nil.
@@ -81,6 +82,8 @@ func (s *Session) EndBatch(t Target) error {
 // control runs a statement that controls the transaction.
 func (s *Session) control(ctx context.Context, t Target, st Statement) (Result, error) {
 	switch {
+	case st.Kind == SetMessage:
+		return Result{}, s.SetMessage(st.message, st.local)
 	case st.Kind == Begin && s.tx != nil && !s.tx.implicit:
 		return Result{}, fault.New(fault.InvalidArgument, "COMMIT; or ROLLBACK;", "%w", ErrInTransaction)
 	case st.Kind == Begin:
@@ -99,7 +102,7 @@ func (s *Session) control(ctx context.Context, t Target, st Statement) (Result, 
 	case st.Kind == Commit:
 		return s.commit(t)
 	case st.Kind == Rollback:
-		*s = Session{}
+		s.Reset()
 		return Result{}, nil
 	case s.tx == nil || s.tx.implicit:
 		return Result{}, fault.New(fault.NoActiveTransaction, "Begin a transaction first.", "a savepoint needs a transaction")
@@ -112,7 +115,7 @@ func (s *Session) begin(t Target) error {
 	if err != nil {
 		return err
 	}
-	s.tx = &transaction{progress: progress{Transaction: *tx, readOnly: s.IsReadOnly(t.ReadOnly)}}
+	s.tx = &transaction{progress: progress{Transaction: *tx, readOnly: s.IsReadOnly(t.ReadOnly), message: messages{s.message, s.message}}}
 	return nil
 }
 
@@ -132,15 +135,19 @@ func (s *Session) setAccess(access Access) error {
 // commit ends the transaction, whether or not its writes can be committed.
 func (s *Session) commit(t Target) (Result, error) {
 	tx := s.tx
-	if *s = (Session{}); tx.failed {
+	if s.Reset(); tx.failed {
 		return Result{RolledBack: true}, nil
 	}
 	call, writes, err := tx.Call(t.Repository)
-	if err != nil || !writes {
+	if err == nil && writes {
+		call.Message = tx.message.now
+		_, err = t.Submit(call)
+	}
+	if err != nil {
 		return Result{}, err
 	}
-	_, err = t.Submit(call)
-	return Result{Submitted: err == nil}, err
+	s.message = tx.message.kept
+	return Result{Submitted: writes}, nil
 }
 
 // repeatReads adds queries to the transaction again after a ROLLBACK TO has removed them. The client still knows their answers, so

@@ -16,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/horde"
+	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -51,7 +52,7 @@ func (v *visit) chargeBytes(values ...[]any) error {
 var templates = sync.OnceValue(func() map[string]*template.Template {
 	base := template.Must(template.New("base").Funcs(template.FuncMap{
 		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "draw": draw, "changes": changes, "charts": charts, "schema": schemaOf, "plural": plural, "title": title, "qr": drawCode,
-		"disk": horde.Size, "coins": sqlcontract.Coins, "style": checkStyle, "script": checkScript,
+		"subject": human.Subject, "lines": human.MessageLines, "disk": horde.Size, "coins": sqlcontract.Coins, "style": checkStyle, "script": checkScript,
 		"list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b }, "sub": func(a, b int) int { return a - b },
 		"right": rightAligned, "rows": func(r jsonview.Row) []jsonview.Row { return []jsonview.Row{r} }, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
 	}).ParseFS(files, "pages/base.html"))

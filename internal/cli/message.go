@@ -1,0 +1,23 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	ucli "github.com/urfave/cli/v2"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+)
+
+// explained are the commands that sign a transaction, a merge or a change of rights, and so take a message.
+var explained = strings.Fields(`call sql deploy import send put rm merge resolve pull revert cherry-pick rebase grant revoke visibility erase`)
+
+// addMessageFlag gives --message to a command that takes it. The repository that the command opens signs the message.
+func (a *app) addMessageFlag(c *ucli.Command) {
+	if slices.Contains(explained, c.Name) {
+		c.Flags = append(c.Flags, &ucli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "add the message `TEXT`", Action: func(_ *ucli.Context, text string) error {
+			a.message = text
+			return wire.CheckMessage(text)
+		}})
+	}
+}
