@@ -27,6 +27,7 @@ func encOptions() cbor.EncOptions {
 	o := cbor.CoreDetEncOptions()
 	// A nil list and an empty one are the same value, so they must give the same bytes.
 	o.NilContainers = cbor.NilContainerAsEmpty
+	o.ShortestFloat = cbor.ShortestFloatNone
 	return o
 }
 
@@ -55,13 +56,13 @@ func mustMode[T any](mode T, err error) T {
 // Marshal returns the canonical CBOR of v: a struct with `keyasint` or `toarray` tags, or
 // a value of integers, booleans, strings, byte strings, slices and maps. It writes nil
 // slices and maps as empty ones. It refuses everything that Unmarshal refuses, for
-// example floats.
+// example a float64 or a decimal unless v has parts of the type any, which hold cells.
 func Marshal(v any) ([]byte, error) {
 	data, err := encMode.Marshal(v)
 	if err != nil {
 		return nil, fmt.Errorf("encode: %w", err)
 	}
-	if err := Check(data); err != nil {
+	if _, err := checkFor(data, v); err != nil {
 		return nil, fmt.Errorf("encode: %w", err)
 	}
 	return data, nil
@@ -72,10 +73,11 @@ func Marshal(v any) ([]byte, error) {
 // memory with data. The decoder needs at most len(data) times the size of v's largest
 // element type, so limit len(data) first.
 func Unmarshal(data []byte, v any) error {
-	if err := Check(data); err != nil {
+	mode, err := checkFor(data, v)
+	if err != nil {
 		return fmt.Errorf("decode: %w", err)
 	}
-	if err := decMode.Unmarshal(data, v); err != nil {
+	if err := mode.Unmarshal(data, v); err != nil {
 		return fmt.Errorf("decode: %w", err)
 	}
 	again, err := encMode.Marshal(v)
@@ -111,9 +113,12 @@ func UnmarshalVersion1(data []byte, v any, max int) error {
 func Later(number, known byte) bool { return number > known && number < 24 }
 
 // Check checks that data is exactly one item of canonical CBOR as defined by this
-// package. It does not allocate.
-func Check(data []byte) error {
-	n, err := checkItem(data, 0, 0)
+// package, without floats and decimals. It does not allocate.
+func Check(data []byte) error { return check(data, false) }
+
+// check is Check. If cells is true, it accepts floats and decimals.
+func check(data []byte, cells bool) error {
+	n, err := checkItem(data, 0, 0, cells)
 	if err != nil {
 		return err
 	}
@@ -141,7 +146,7 @@ const (
 )
 
 // checkItem checks the item at data[at] and returns the index after it.
-func checkItem(data []byte, at, depth int) (int, error) {
+func checkItem(data []byte, at, depth int, cells bool) (int, error) {
 	start := at
 	major, arg, at, err := readHead(data, at)
 	if err != nil {
@@ -167,10 +172,10 @@ func checkItem(data []byte, at, depth int) (int, error) {
 			return 0, fmt.Errorf("%d elements at byte %d, at most %d are allowed", arg, start, MaxElements)
 		}
 		if major == majorMap {
-			return checkPairs(data, at, int(arg), depth)
+			return checkPairs(data, at, int(arg), depth, cells)
 		}
 		for range arg {
-			if at, err = checkItem(data, at, depth+1); err != nil {
+			if at, err = checkItem(data, at, depth+1, cells); err != nil {
 				return 0, err
 			}
 		}
@@ -179,16 +184,21 @@ func checkItem(data []byte, at, depth int) (int, error) {
 		switch data[start] {
 		case cborFalse, cborTrue, cborNull:
 			return at, nil
+		case cborDouble, cborFraction:
+			if cells {
+				_, at, err = readNumber(data, start)
+				return at, err
+			}
 		}
 		return 0, fmt.Errorf("%w: byte 0x%02x at %d (a tag, float, undefined or simple value)", ErrNotCanonical, data[start], start)
 	}
 }
 
 // checkPairs checks n pairs of a map. The encoded keys must ascend, each once.
-func checkPairs(data []byte, at, n, depth int) (int, error) {
+func checkPairs(data []byte, at, n, depth int, cells bool) (int, error) {
 	var last []byte
 	for i := range n {
-		end, err := checkItem(data, at, depth+1)
+		end, err := checkItem(data, at, depth+1, cells)
 		if err != nil {
 			return 0, err
 		}
@@ -197,7 +207,7 @@ func checkPairs(data []byte, at, n, depth int) (int, error) {
 			return 0, fmt.Errorf("%w: map key at byte %d is out of order or a duplicate", ErrNotCanonical, at)
 		}
 		last = key
-		if at, err = checkItem(data, end, depth+1); err != nil {
+		if at, err = checkItem(data, end, depth+1, cells); err != nil {
 			return 0, err
 		}
 	}

@@ -4,17 +4,18 @@
 //
 //   - Objects: deterministic CBOR (RFC 8949 section 4.2.1) of Go structs with
 //     integer keys or as arrays. [Marshal] and [Unmarshal].
-//   - Keys: order-preserving tuples of int64, text and blob, for the keys of the
+//   - Keys: order-preserving tuples of cells, for the keys of the
 //     state map. [AppendKey] and [DecodeKey].
 //   - Rows: a CBOR array of SQL cells. The code is written by hand for speed, because every changed row passes through it. [AppendRow] and [DecodeRow].
 //
-// A SQL cell is a Go any that holds exactly one of nil, int64, string or []byte.
+// A SQL cell is a Go any that holds exactly one of nil, int64, string, []byte, bool,
+// float64 or decimal.Decimal. Engine 1 knows only the first four; see [Basic].
 //
 // # Invariants
 //
 // Every accepted input encodes again to the same bytes. So different bytes always mean
 // different values, and a hash of the bytes is a hash of the value. All decoders refuse
-// floats, tags, undefined, indefinite lengths, duplicate or unsorted keys, integers that
+// floats and tags that are not cells, undefined, indefinite lengths, duplicate or unsorted keys, integers that
 // are longer than necessary, invalid UTF-8, trailing bytes and nesting deeper than
 // [MaxDepth]. Limit the length of foreign bytes before you decode them.
 //

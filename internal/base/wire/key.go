@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/aergo-git/aergo-git/decimal"
 )
 
 // The tag bytes of key elements. As in SQLite, INTEGER sorts before TEXT and TEXT before
@@ -15,6 +17,11 @@ const (
 	tagInt  = 0x01
 	tagText = 0x02
 	tagBlob = 0x03
+
+	// A column has one type, so these are never compared with another tag.
+	tagBool    = 0x04
+	tagFloat   = 0x05
+	tagDecimal = 0x06
 )
 
 const (
@@ -24,14 +31,14 @@ const (
 
 var errKeyLong = fmt.Errorf("key is longer than %d bytes", MaxKey)
 
-// AppendKey appends the elements vals (int64, string or []byte) to the key dst. Comparing
+// AppendKey appends the elements vals, which are cells, to the key dst. Comparing
 // two keys with bytes.Compare is the same as comparing their elements in SQLite's BINARY
 // order. AppendKey refuses nil, text with a NUL or invalid UTF-8, and a result longer
 // than [MaxKey].
 //
 // An int64 is 0x01 and 8 bytes, big-endian, with the sign bit flipped. Text is 0x02, the
 // text, and 0x00. A blob is 0x03, the bytes, and 0x00; each 0x00 inside the blob is
-// followed by 0xff.
+// followed by 0xff. Booleans, floats and decimals sort by value, and equal decimals by scale.
 func AppendKey(dst []byte, vals ...any) ([]byte, error) {
 	for i, v := range vals {
 		switch v := v.(type) {
@@ -46,10 +53,24 @@ func AppendKey(dst []byte, vals ...any) ([]byte, error) {
 			dst = append(dst, keyEnd)
 		case []byte:
 			dst = appendKeyBlob(dst, v)
+		case bool:
+			if dst = append(dst, tagBool, 0); v {
+				dst[len(dst)-1] = 1
+			}
+		case float64:
+			if err := checkFloat(v); err != nil {
+				return nil, fmt.Errorf("key element %d: %w", i, err)
+			}
+			dst = appendKeyFloat(dst, v)
+		case decimal.Decimal:
+			var err error
+			if dst, err = appendKeyDecimal(dst, v); err != nil {
+				return nil, fmt.Errorf("key element %d: %w", i, err)
+			}
 		case nil:
 			return nil, fmt.Errorf("key element %d is NULL, which a key cannot contain", i)
 		default:
-			return nil, fmt.Errorf("key element %d is a %T; a key can contain int64, string and []byte", i, v)
+			return nil, fmt.Errorf("key element %d is a %T; a key can contain int64, string, []byte, bool, float64 and decimal.Decimal", i, v)
 		}
 	}
 	if len(dst) > MaxKey {
@@ -84,7 +105,7 @@ func KeyPrefixEnd(prefix []byte) []byte {
 	return end
 }
 
-// DecodeKey returns the elements of a key: int64, string or []byte. They do not share
+// DecodeKey returns the elements of a key as cells. They do not share
 // memory with key. It accepts only keys that AppendKey writes, and no empty key.
 func DecodeKey(key []byte) ([]any, error) {
 	if len(key) == 0 {
@@ -106,7 +127,12 @@ func DecodeKey(key []byte) ([]any, error) {
 			continue
 		}
 		if tag != tagText && tag != tagBlob {
-			return nil, fmt.Errorf("key element at byte %d has the unknown tag 0x%02x", at-1, tag)
+			cell, next, err := readKeyTyped(key, at)
+			if err != nil {
+				return nil, err
+			}
+			vals, at = append(vals, cell), next
+			continue
 		}
 		end := bytes.IndexByte(key[at:], keyEnd)
 		if end < 0 {
@@ -128,6 +154,22 @@ func DecodeKey(key []byte) ([]any, error) {
 		at = next
 	}
 	return vals, nil
+}
+
+// readKeyTyped reads the boolean, float or decimal at key[at], after its tag, and returns the index after it.
+func readKeyTyped(key []byte, at int) (any, int, error) {
+	switch key[at-1] {
+	case tagBool:
+		if at == len(key) || key[at] > 1 {
+			return nil, 0, fmt.Errorf("%w: the boolean at byte %d of a key", ErrNotCanonical, at-1)
+		}
+		return key[at] == 1, at + 1, nil
+	case tagFloat:
+		return readKeyFloat(key, at)
+	case tagDecimal:
+		return readKeyDecimal(key, at)
+	}
+	return nil, 0, fmt.Errorf("key element at byte %d has the unknown tag 0x%02x", at-1, key[at-1])
 }
 
 // readKeyBlob reads the escaped blob at key[at] and returns the index after it.

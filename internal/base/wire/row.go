@@ -2,15 +2,17 @@ package wire
 
 import (
 	"crypto/sha256"
+	"encoding/binary"
 	"fmt"
 	"math"
 	"unicode/utf8"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
-// AppendRow appends the canonical CBOR array of cells (nil, int64, string or []byte) to
-// dst. Text must be valid UTF-8. On an error, the first len(dst) bytes are unchanged.
+// AppendRow appends the canonical CBOR array of cells (see [IsCell]) to dst. Text must be
+// valid UTF-8, and a float finite and no negative zero. On an error, the first len(dst) bytes are unchanged.
 func AppendRow(dst []byte, cells []any) ([]byte, error) {
 	if len(cells) > MaxCells {
 		return nil, fmt.Errorf("row of %d cells, at most %d are allowed", len(cells), MaxCells)
@@ -33,8 +35,25 @@ func AppendRow(dst []byte, cells []any) ([]byte, error) {
 			dst = append(appendHead(dst, majorText, uint64(len(v))), v...)
 		case []byte:
 			dst = append(appendHead(dst, majorBytes, uint64(len(v))), v...)
+		case bool:
+			if v {
+				dst = append(dst, cborTrue)
+			} else {
+				dst = append(dst, cborFalse)
+			}
+		case float64:
+			if err := checkFloat(v); err != nil {
+				return nil, fmt.Errorf("cell %d: %w", i, err)
+			}
+			dst = binary.BigEndian.AppendUint64(append(dst, cborDouble), math.Float64bits(v))
+		case decimal.Decimal:
+			data, err := v.MarshalCBOR()
+			if err != nil {
+				return nil, fmt.Errorf("cell %d: %w", i, err)
+			}
+			dst = append(dst, data...)
 		default:
-			return nil, fmt.Errorf("cell %d is a %T; a cell can contain nil, int64, string or []byte", i, cell)
+			return nil, fmt.Errorf("cell %d is a %T; a cell can contain nil, int64, string, []byte, bool, float64 or decimal.Decimal", i, cell)
 		}
 	}
 	return dst, nil
@@ -90,10 +109,19 @@ func DecodeRow(data []byte) ([]any, error) {
 			}
 			cells = append(cells, string(body))
 		default:
-			if data[start] != cborNull {
+			var cell any
+			switch data[start] {
+			case cborNull:
+			case cborFalse, cborTrue:
+				cell = data[start] == cborTrue
+			case cborDouble, cborFraction:
+				if cell, at, err = readNumber(data, start); err != nil {
+					return nil, err
+				}
+			default:
 				return nil, fmt.Errorf("%w: byte 0x%02x at %d does not begin a cell", ErrNotCanonical, data[start], start)
 			}
-			cells = append(cells, nil)
+			cells = append(cells, cell)
 		}
 	}
 	if at != len(data) {

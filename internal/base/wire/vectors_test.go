@@ -6,15 +6,17 @@ import (
 	"flag"
 	"os"
 	"reflect"
+	"slices"
 	"strconv"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 )
 
 var update = flag.Bool("update", false, "write the golden vectors anew")
 
-const vectorFile = "../../../testdata/vectors/wire.json"
+const vectorFolder = "../../../testdata/vectors/"
 
 // vectors are test vectors for this code and for implementations in other languages.
 type vectors struct {
@@ -39,6 +41,10 @@ type cell struct {
 	Int  *string `json:"int,omitempty"` // decimal, since JSON numbers are floats
 	Text *string `json:"text,omitempty"`
 	Blob *string `json:"blob,omitempty"` // hex
+
+	Bool    *bool            `json:"bool,omitempty"`
+	Float   *float64         `json:"float,omitempty"`
+	Decimal *decimal.Decimal `json:"decimal,omitempty"`
 }
 
 func toCell(v any) cell {
@@ -51,6 +57,12 @@ func toCell(v any) cell {
 	case []byte:
 		s := hex.EncodeToString(v)
 		return cell{Blob: &s}
+	case bool:
+		return cell{Bool: &v}
+	case float64:
+		return cell{Float: &v}
+	case decimal.Decimal:
+		return cell{Decimal: &v}
 	}
 	return cell{}
 }
@@ -63,6 +75,12 @@ func (c cell) value(t *testing.T) any {
 			t.Fatal(err)
 		}
 		return v
+	case c.Bool != nil:
+		return *c.Bool
+	case c.Float != nil:
+		return *c.Float
+	case c.Decimal != nil:
+		return *c.Decimal
 	case c.Text != nil:
 		return *c.Text
 	case c.Blob != nil:
@@ -158,6 +176,13 @@ var refusedStories = []refused{
 // TestGoldenVectors checks that this code writes exactly the stored test vectors, and
 // reads them back.
 func TestGoldenVectors(t *testing.T) {
+	checkVectors(t, "wire.json", keyStories, rowStories, refusedStories, wire.Basic)
+	checkVectors(t, "wire-types.json", typedStories, typedStories, refusedTypedStories, wire.IsCell)
+}
+
+// checkVectors checks one file. A reader of it refuses the cells that are not known.
+func checkVectors(t *testing.T, name string, keyStories, rowStories [][]any, refusedStories []refused, known func(any) bool) {
+	vectorFile := vectorFolder + name
 	var want vectors
 	for _, vals := range keyStories {
 		b, err := wire.AppendKey(nil, vals...)
@@ -192,7 +217,7 @@ func TestGoldenVectors(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !reflect.DeepEqual(got, want) {
-		t.Error("testdata/vectors/wire.json is not what the code makes; a format must not change")
+		t.Errorf("%s is not what the code makes; a format must not change", name)
 	}
 	for _, k := range got.Keys {
 		vals, err := wire.DecodeKey(unhex(t, k.Bytes))
@@ -207,7 +232,7 @@ func TestGoldenVectors(t *testing.T) {
 		}
 	}
 	for _, r := range got.Refused {
-		if err := decodeAs(r.As, unhex(t, r.Bytes)); err == nil {
+		if cells, err := decodeAs(r.As, unhex(t, r.Bytes)); err == nil && !slices.ContainsFunc(cells, func(v any) bool { return !known(v) }) {
 			t.Errorf("%s %s is accepted: %s", r.As, r.Bytes, r.Why)
 		}
 	}
@@ -221,14 +246,14 @@ func story(vals []any, b []byte) tuple {
 	return s
 }
 
-func decodeAs(form string, b []byte) (err error) {
+func decodeAs(form string, b []byte) (cells []any, err error) {
 	switch form {
 	case "object":
 		err = wire.Check(b)
 	case "key":
-		_, err = wire.DecodeKey(b)
+		cells, err = wire.DecodeKey(b)
 	case "row":
-		_, err = wire.DecodeRow(b)
+		cells, err = wire.DecodeRow(b)
 	}
-	return err
+	return cells, err
 }

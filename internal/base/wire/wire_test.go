@@ -107,7 +107,7 @@ func TestExtensions(t *testing.T) {
 
 func TestKeyRefuses(t *testing.T) {
 	for _, vals := range [][]any{
-		{nil}, {int64(1), nil}, {1}, {1.5}, {true}, {"a\x00"}, {"\xff"},
+		{nil}, {int64(1), nil}, {1}, {float32(1.5)}, {"a\x00"}, {"\xff"},
 		{strings.Repeat("x", wire.MaxKey-1)},
 		{bytes.Repeat([]byte{0}, wire.MaxKey/2)},
 	} {
@@ -266,7 +266,7 @@ func TestRowIsCoreDeterministic(t *testing.T) {
 }
 
 func TestRowRefuses(t *testing.T) {
-	for _, cells := range [][]any{{1}, {1.5}, {"\xff"}, {true}, make([]any, wire.MaxCells+1)} {
+	for _, cells := range [][]any{{1}, {float32(1.5)}, {"\xff"}, make([]any, wire.MaxCells+1)} {
 		if row, err := wire.AppendRow(nil, cells); err == nil {
 			t.Errorf("%.40v became %x", cells, row)
 		}
@@ -355,6 +355,7 @@ func FuzzUnmarshal(f *testing.F) {
 }
 
 func FuzzKey(f *testing.F) {
+	seedTyped(f, "key")
 	for _, vals := range keyStories {
 		key, _ := wire.AppendKey(nil, vals...)
 		f.Add(key)
@@ -372,6 +373,7 @@ func FuzzKey(f *testing.F) {
 }
 
 func FuzzRow(f *testing.F) {
+	seedTyped(f, "row")
 	for _, cells := range rowStories {
 		row, _ := wire.AppendRow(nil, cells)
 		f.Add(row)

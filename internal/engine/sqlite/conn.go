@@ -42,6 +42,10 @@ type Conn struct {
 	failure error
 	denied  *denial // the last action that the authorizer denied
 
+	// finalFailure is the error of the last aggregate that ended. SQLite also ends aggregates whose result it does not need, so
+	// this error counts only if SQLite reports it.
+	finalFailure error
+
 	authorizer func(action Action, arg1, arg2, db, trigger string) Verdict
 	progress   func() (stop bool)
 	compiling  bool // progress is for steps of the compiler

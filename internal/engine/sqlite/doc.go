@@ -18,7 +18,7 @@
 //   - Close every Conn. A Conn that is not closed keeps its memory for the life of the
 //     process: the garbage collector does not see C memory, and C memory points to the Conn,
 //     which is therefore pinned.
-//   - A callback (authorizer, progress, preupdate, function, virtual table) must use the
+//   - A callback (authorizer, progress, preupdate, function, collation, virtual table) must use the
 //     calling connection only through the callback's arguments. The arguments are valid until
 //     the callback returns, unless its documentation says otherwise.
 //   - After an error of Step the transaction is still open: ROLLBACK TO the savepoint before

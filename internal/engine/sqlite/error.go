@@ -68,6 +68,10 @@ func (c *Conn) fail(rc int32) error {
 		e.Message = "not authorized: " + c.denied.String()
 	}
 	c.denied = nil
+	if err := c.finalFailure; err != nil && e.Code == CodeError && e.Message == err.Error() {
+		c.setFailure(err)
+	}
+	c.finalFailure = nil
 	if err := c.takeFailure(); err != nil {
 		if limit, ok := err.(spaceError); ok {
 			return limit.error // SQLite reports a full disk, but the disk is fine

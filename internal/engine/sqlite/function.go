@@ -5,6 +5,8 @@ import (
 
 	"modernc.org/libc"
 	sqlite3 "modernc.org/sqlite/lib"
+
+	"github.com/aergo-git/aergo-git/decimal"
 )
 
 // function is the user data of an SQL function. SQLite holds its address.
@@ -114,7 +116,7 @@ func (r *Result) Blob(v []byte) {
 	r.c.keepBytes = nil
 }
 
-// Set sets nil, int64, float64, string or []byte. Another type is an error.
+// Set sets a value of a type that [Stmt.Bind] takes. Another type is an error.
 func (r *Result) Set(v any) error {
 	switch v := v.(type) {
 	case nil:
@@ -127,15 +129,31 @@ func (r *Result) Set(v any) error {
 		r.Text(v)
 	case []byte:
 		r.Blob(v)
+	case bool:
+		r.Int64(bit(v))
+	case decimal.Decimal:
+		r.Text(v.String())
 	default:
 		return misuse("SQL has no type for a Go %T", v)
 	}
 	return nil
 }
 
+func bit(v bool) int64 {
+	if v {
+		return 1
+	}
+	return 0
+}
+
 // fail makes the running statement fail with err.
 func (r *Result) fail(err error) {
 	r.c.setFailure(err)
+	r.report(err)
+}
+
+// report gives SQLite the text of err in place of a result.
+func (r *Result) report(err error) {
 	z := newMessage(r.c.tls, err.Error())
 	defer r.c.free(z)
 	sqlite3.Xsqlite3_result_error(r.c.tls, r.ctx, z, -1)

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	sqlite3 "modernc.org/sqlite/lib"
+
+	"github.com/aergo-git/aergo-git/decimal"
 )
 
 // Stmt is a prepared statement: bind its parameters, Step through the rows, and bind again.
@@ -162,7 +164,7 @@ func (s *Stmt) ParamIndex(name string) int {
 
 // Bind sets parameter i (from 1) to v: nil, int64, float64, string or []byte. A text or blob is
 // copied. Invalid UTF-8 and NUL bytes in a text are stored as they are. A nil slice gives the empty
-// blob, not NULL.
+// blob, not NULL. A bool is bound as 0 or 1, and a decimal.Decimal as its text.
 func (s *Stmt) Bind(i int, v any) error {
 	if s.h == 0 {
 		return errFinalized()
@@ -176,6 +178,10 @@ func (s *Stmt) Bind(i int, v any) error {
 		rc = sqlite3.Xsqlite3_bind_null(s.c.tls, s.h, int32(i))
 	case int64:
 		rc = sqlite3.Xsqlite3_bind_int64(s.c.tls, s.h, int32(i), v)
+	case bool:
+		return s.Bind(i, bit(v))
+	case decimal.Decimal:
+		return s.Bind(i, v.String())
 	case float64:
 		rc = sqlite3.Xsqlite3_bind_double(s.c.tls, s.h, int32(i), v)
 	case string:

@@ -19,9 +19,10 @@ import (
 const module = "github.com/aergo-git/aergo-git/"
 
 // allowed lists, for each package, the packages of ours that it may import.
-// internal/base/fault, internal/base/atomicfile, internal/base/health, internal/base/jsontext and internal/base/slicesx are open to all. A package that is not listed fails the test:
+// decimal, internal/base/fault, internal/base/atomicfile, internal/base/health, internal/base/jsontext and internal/base/slicesx are open to all. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
+	"decimal":                     "",
 	"internal/base/metadir":       "",
 	"internal/base/fault":         "",
 	"internal/base/fairshare":     "",
@@ -42,7 +43,7 @@ var allowed = map[string]string{
 	"internal/base/prolly":        "objectstore internal/base/wire",
 	"internal/engine/sqlite":      "",
 	"internal/engine/wasm":        "",
-	"internal/engine/sqlvalue":    "",
+	"internal/engine/sqlvalue":    "internal/engine/sqlite",
 	"internal/engine/function":    "internal/engine/wasm",
 	"internal/engine/sqltype":     "internal/engine/aergosql",
 	"internal/engine/aergosql":    "",
@@ -168,7 +169,7 @@ func TestImportDirection(t *testing.T) {
 			t.Errorf("package %s has no import rule yet: add it to allowed", pkg)
 			continue
 		}
-		may := map[string]bool{"internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true}
+		may := map[string]bool{"decimal": true, "internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true}
 		for _, p := range strings.Fields(rule) {
 			may[p] = true
 		}
@@ -254,7 +255,7 @@ func TestErrorCodesAreNamed(t *testing.T) {
 // TestExportedSignaturesNameNoInternalType holds that a program outside this
 // module can name every type that the public packages hand out.
 func TestExportedSignaturesNameNoInternalType(t *testing.T) {
-	public := []string{"objectstore", "files", "branch", "dd", "sqlcontract", "states", "merge", "keys", "ledger", "ledger/audit", "ledger/proof", "ledger/history", "ledger/change", "sync", "request", "repo", "aergofs", "sqldriver", "server"}
+	public := []string{"decimal", "objectstore", "files", "branch", "dd", "sqlcontract", "states", "merge", "keys", "ledger", "ledger/audit", "ledger/proof", "ledger/history", "ledger/change", "sync", "request", "repo", "aergofs", "sqldriver", "server"}
 	all := files(t)
 	for _, pkg := range public {
 		for _, f := range all[pkg] {
