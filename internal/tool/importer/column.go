@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // Column is one column of a table of the draft.
@@ -171,7 +173,7 @@ func (c *Column) chooseType() (note string) {
 		c.Type, c.Scale = "INTEGER", s.after
 		first := s.first[decimal]
 		n, _ := c.store(cell{decimal, first})
-		return fmt.Sprintf("counts %s: %s becomes %v", unit(c.Scale), first, n)
+		return fmt.Sprintf("counts %s: %s becomes %v", aergosql.Unit(c.Scale), first, n)
 	}
 	return ""
 }

@@ -200,7 +200,7 @@ func (c *Column) comment() string {
 		comment = fmt.Sprintf(" -- %q", short(c.From))
 	}
 	if c.Scale > 0 {
-		comment += " -- " + unit(c.Scale)
+		comment += " -- " + aergosql.Unit(c.Scale)
 	}
 	return comment
 }

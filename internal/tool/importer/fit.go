@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -81,13 +82,13 @@ func (t *Table) fit(d *Draft, c *sqlcontract.Contract) error {
 		case col.empty(), kept.Type == col.Type && scale >= col.Scale, kept.Type == "TEXT" && col.Type == "INTEGER":
 		case kept.Type == "INTEGER" && col.Type == "INTEGER":
 			return refuse("%s.%s counts in units of %s, the file has %d decimals; a column's comment says its unit, as in: -- %s",
-				t.Name, col.Name, strings.TrimPrefix(unit(scale), "in "), col.Scale, unit(col.Scale))
+				t.Name, col.Name, strings.TrimPrefix(aergosql.Unit(scale), "in "), col.Scale, aergosql.Unit(col.Scale))
 		default:
 			return refuse("%s.%s is %s, the file needs %s", t.Name, col.Name, kept.Type, col.Type)
 		}
 		if kept.Type == "INTEGER" && col.Scale == 0 && scale > 0 && !col.empty() {
 			first := col.seen.first[whole]
-			d.note(t.Name+"."+col.Name, "counts %s, and the file has whole numbers only: %s becomes %[2]s%s", unit(scale), first, strings.Repeat("0", scale))
+			d.note(t.Name+"."+col.Name, "counts %s, and the file has whole numbers only: %s becomes %[2]s%s", aergosql.Unit(scale), first, strings.Repeat("0", scale))
 		}
 		col.Type, col.Scale, col.filled = kept.Type, scale, t.rowid == "" && kept.Type == "TEXT" && kept.NotNull
 		columns = append(columns, col)

@@ -71,7 +71,7 @@ func (s *sqliteSource) columns(d *Draft, t *Table) error {
 	from := slicesx.Map(rows, func(r []string) string { return r[0] })
 	for i, name := range rename("column", from...) {
 		c := Column{From: from[i], Name: name, computed: rows[i][1] != "0", NotNull: rows[i][2] != "0", Type: rows[i][4]}
-		c.seen.after, c.scaled = int(rows[i][3][0]-'0'), scaleIn(rows[i][5], name)
+		c.seen.after, c.scaled = int(rows[i][3][0]-'0'), aergosql.UnitsOf(rows[i][5]).Scale(t.From, c.From)
 		t.Columns = append(t.Columns, c)
 		if c.computed {
 			s.conn.Limit(sqlite.LimitLength, maxRow) // instr takes time quadratic in the length, and cannot be interrupted
