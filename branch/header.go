@@ -162,7 +162,7 @@ func (h Header) Check() error {
 	if _, _, err := sign.ParseAccount(string(h.Producer)); err != nil {
 		return bad("producer: %w", err)
 	}
-	if err := wire.Extensions(h.Extensions).Check(nil); err != nil {
+	if err := wire.Extensions(h.Extensions).Check(func(key uint64) bool { return key == ancestorsKey && h.Engine >= 2 }); err != nil {
 		return bad("%w", err)
 	}
 	return nil

@@ -27,7 +27,7 @@ func (r *Ledger) notices(s dd.State, info DirectoryInfo) ([]Notice, error) {
 	if err := NeedEngine(info.Engine, "a block"); err != nil {
 		list = append(list, Notice{fault.NewerEngine, err.Error(), fault.Of(err).Next})
 	}
-	if f := fault.Shown(sqlcontract.CheckSQLite()); f != nil {
+	if f := fault.Shown(sqlcontract.CheckSQLiteFor(info.Engine)); f != nil {
 		list = append(list, Notice{f.ID, f.What + ", and makes no blocks", f.Next})
 	}
 	trust, err := r.trustNotices(s)

@@ -74,7 +74,8 @@ func (s signer) spec(kind commit.Kind) commit.Spec {
 // authorize checks that the signer may make a block on parent, in this replica.
 func (s signer) authorize(state dd.State, parent branch.Block, kind commit.Kind) error {
 	r, rec, producer := s.r, s.record, s.sealer.account
-	if err := cmp.Or(r.ledger.Store().Writable(), mayMakeBlocks()); err != nil {
+	engine, err := state.Engine()
+	if err := cmp.Or(err, r.ledger.Store().Writable(), mayMakeBlocks(engine)); err != nil {
 		return err
 	}
 	if s.round == nil { // otherwise the validators have made the producer the leader of this round

@@ -74,7 +74,7 @@ func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.D
 	receipt, err := d.runSigned(t)
 	if sqlcontract.NotAdmitted(err) {
 		// Nobody pays for the work on such a transaction, and its signer can send it again and again. So let other accounts go next.
-		if fault.Is(err, fault.ExecutionTimeout) || fault.Is(err, evm.CodeMissing) {
+		if fault.Is(err, fault.ExecutionTimeout) || fault.Is(err, evm.CodeMissing) || fault.Is(err, fault.OutOfGas) {
 			d.Cut()
 		}
 		return outcome{err: err}, nil

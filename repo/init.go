@@ -115,7 +115,7 @@ func (r *Repository) checkEmpty() error {
 func (r *Repository) writeGenesis(batch objectstore.Batch, key crypto.Signer, o Options, origin *dd.Origin) error {
 	pub, err := keys.PublicKey(key)
 	if err == nil && origin == nil {
-		err = mayMakeBlocks()
+		err = mayMakeBlocks(o.engine())
 	}
 	if err != nil {
 		return err
@@ -149,11 +149,15 @@ func (r *Repository) writeGenesis(batch objectstore.Batch, key crypto.Signer, o 
 	if origin != nil {
 		rec.From = origin.Block
 	} else {
-		first, err := commit.PutBlock(r.ledger, batch, branch.Header{
+		h := branch.Header{
 			Version: 1, Ledger: id, Branch: rec.ID, Time: g.Created, Engine: g.Engine, State: sqlcontract.EmptyState(),
 			Transactions: branch.EmptyList(), Receipts: branch.EmptyList(), Changes: branch.EmptyList(),
 			Directory: state.Block().ID, Producer: owner,
-		}, commit.Producer{Key: key})
+		}
+		if err := new(branch.Lineage).Commit(&h, nil, branch.Header{}); err != nil {
+			return err
+		}
+		first, err := commit.PutBlock(r.ledger, batch, h, commit.Producer{Key: key})
 		if err != nil {
 			return err
 		}

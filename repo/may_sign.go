@@ -63,8 +63,8 @@ func staleError(what, name string, number uint64, id objectstore.Hash) error {
 }
 
 // mayMakeBlocks fails if other programs would reject the blocks of this one.
-func mayMakeBlocks() error {
-	if err := sqlcontract.CheckSQLite(); err != nil {
+func mayMakeBlocks(engine uint64) error {
+	if err := sqlcontract.CheckSQLiteFor(engine); err != nil {
 		return fmt.Errorf("no block was made: %w", err)
 	}
 	return nil
@@ -92,6 +92,11 @@ func (r *Repository) signingObstacle(accounts []objectstore.Account) error {
 	if err != nil {
 		return err
 	}
+	engine, err := state.Engine()
+	if err != nil {
+		return err
+	}
+	otherSQLite = sqlcontract.CheckSQLiteFor(engine)
 	records, err := branch.Branches(l.Store())
 	if err != nil {
 		return err

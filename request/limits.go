@@ -23,9 +23,8 @@ const (
 	// maxSignatures is enough for the admins of a ledger, even if some have several keys.
 	maxSignatures = 128
 
-	// maxSize is the largest size of a request: a transaction of 1 MiB, the modules of a deploy, and maxSignatures
-	// signatures of about 170 bytes.
-	maxSize = 1<<20 + sqlcontract.MaxModules + 64<<10
+	// maxSize is the largest size of a request: the largest transaction, and maxSignatures signatures of about 170 bytes.
+	maxSize = sqlcontract.MaxTransactionSize + 64<<10
 )
 
 // A request fits a ref.

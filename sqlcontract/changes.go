@@ -221,7 +221,7 @@ func readValue(size uint64, hash, value []byte) ([]byte, error) {
 	switch {
 	case size == 0 && len(hash) == 0 && len(value) == 0:
 		return nil, nil
-	case size == 0 || size > maxRowValue || len(hash) != objectstore.HashSize:
+	case size == 0 || size > maxLongRow || len(hash) != objectstore.HashSize:
 		return nil, errors.New("a value is marked neither as present nor as absent")
 	case len(value) == 0:
 		return wire.Erased(objectstore.Hash(hash)), nil

@@ -167,7 +167,10 @@ func (d *deploy) keepInvariants(c *Contract) error {
 
 // compiled charges for compiling, also for a source that does not compile.
 func (r *run) compiled(c *Contract, err error) error {
-	r.meter.add(compiler.Work(c, err) * gasUnit)
+	r.meter.addWork(compiler.Work(c, err) * gasUnit)
+	if fault.Is(err, fault.ContractTooLarge) { // SQLite's programs and plans decide some of these limits
+		r.meter.undecidable = fail(fault.DeployDoesNotCompile, fault.ContractTooLarge)
+	}
 	if r.meter.over() {
 		return fail(fault.OutOfGas, "")
 	}
@@ -197,6 +200,7 @@ func (d *deploy) build(c *Contract) (err error) {
 		return err
 	}
 	db := d.fresh
+	s.use(db)
 	d.db, d.contract = db, &deployed{contract: c, owner: d.account, version: 1}
 	if d.old != nil {
 		d.contract.owner, d.contract.version = d.old.owner, d.old.version+1
@@ -346,7 +350,8 @@ func (d *deploy) copyRows(from *database, l *statetable.Layout, schema string) e
 			}
 		}
 		_, err := write.Step()
-		d.meter.add(gasRowBuilt + uint64(size)*gasByteWritten + uint64(write.Steps(true))*weight[tierOf(size)])
+		d.meter.add(gasRowBuilt + uint64(size)*gasByteWritten)
+		d.meter.addWork(uint64(write.Steps(true)) * weight[tierOf(size)])
 		if d.meter.spent(err) {
 			return fail(fault.OutOfGas, "")
 		}

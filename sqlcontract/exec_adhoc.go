@@ -57,7 +57,7 @@ func (r *run) compileAdhoc(text string) error {
 		return err
 	}
 	r.meter.add(uint64(len(text)) * gasSource)
-	if r.meter.add(uint64(len(d.contract.Schema)) * gasObject); r.meter.over() {
+	if r.meter.addWork(uint64(len(d.contract.Schema)) * gasObject); r.meter.over() {
 		return fail(fault.OutOfGas, "")
 	}
 	with, err := r.s.tree.engine.compileAdhoc(d.contract, text, (r.meter.limit-r.meter.used)/gasUnit)
@@ -175,6 +175,9 @@ func (s *Session) Try(q Request, more bool) (Receipt, Answer, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.usable(); err != nil {
+		return Receipt{}, answer, err
+	}
+	if err := s.checkVersion(tx); err != nil {
 		return Receipt{}, answer, err
 	}
 	s.tried, s.more, s.payer = &answer, more, ""

@@ -16,11 +16,24 @@ import (
 // node. Any other error of the executor is an error of this machine and ends the session.
 type failure struct {
 	code, text string
+	data       bool // see ofData
 }
 
 func (f *failure) Error() string { return f.code + " " + f.text }
 
-func fail(code, text string) *failure { return &failure{code, clip(text)} }
+func fail(code, text string) *failure { return &failure{code: code, text: clip(text)} }
+
+// ofData tells whether an expression has failed on the values that it got.
+func (f *failure) ofData() bool {
+	switch f.code {
+	case fault.NumericOverflow, fault.InvalidJSON, fault.StatementFailed, fault.FunctionFailed:
+		return true
+	}
+	return f.data
+}
+
+// failOnData is fail for an expression, with a code that constraints have, too.
+func failOnData(code, text string) *failure { return &failure{code, clip(text), true} }
 
 // maxText bounds a text in a receipt, in bytes. Longer texts are cut.
 const maxText = 1024

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/function"
 	"github.com/aergo-git/aergo-git/internal/engine/wasm"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -110,7 +111,7 @@ func (db *database) callFunction(f *Function, args []any) (any, error) {
 	null := false
 	for i, v := range args {
 		if null = null || v == nil; v != nil && !ir.HasType(v, f.Params[i].Type) {
-			return nil, fail(fault.UnstorableValue, f.Name+"(:"+f.Params[i].Name+")")
+			return nil, failOnData(fault.UnstorableValue, f.Name+"(:"+f.Params[i].Name+")")
 		}
 	}
 	if null {
@@ -129,23 +130,43 @@ func (db *database) callFunction(f *Function, args []any) (any, error) {
 	if err != nil && !function.Judged(err) && !m.late {
 		return nil, fault.MarkOS(fmt.Errorf("running the function %s of contract %s: %w", f.Name, db.contract.Name, err))
 	}
-	m.add((steps + stepsPerCost - 1) / stepsPerCost)
+	m.called(f, args, (steps+stepsPerCost-1)/stepsPerCost)
 	var refusal function.Refusal
 	var mistake *function.Mistake
 	switch {
 	case m.over():
 		return nil, fail(fault.OutOfGas, "")
 	case errors.As(err, &refusal):
-		return nil, fail(fault.RequireFailed, string(refusal))
+		return nil, failOnData(fault.RequireFailed, string(refusal))
 	case errors.As(err, &mistake) && mistake.Line > 0:
 		line := 1 + strings.Count(db.contract.Source[:scriptOffset(db.contract, f, mistake)], "\n")
 		return nil, fail(codeFunctionFailed, fmt.Sprintf("%s, line %d: %v", f.Name, line, err))
 	case err != nil:
 		return nil, fail(codeFunctionFailed, f.Name+": "+err.Error())
 	case v != nil && !ir.HasType(v, f.Returns):
-		return nil, fail(fault.UnstorableValue, f.Name+"()")
+		return nil, failOnData(fault.UnstorableValue, f.Name+"()")
 	}
 	return v, nil
+}
+
+// called charges for a call of a function. On engine 2 it is gas only if the statement reads no table, and only once for equal
+// arguments, because SQLite chooses how often it evaluates an expression.
+func (m *meter) called(f *Function, args []any, cost uint64) {
+	if m.hashesWork() || m.scans {
+		m.addWork(cost)
+		return
+	}
+	data, _ := wire.AppendRow([]byte(f.Name+"("), args) // the types of the arguments were checked
+	call := objectstore.Sum(objectstore.KindArguments, data)
+	if m.calls[call] {
+		m.addWork(cost)
+		return
+	}
+	if m.calls == nil {
+		m.calls = map[objectstore.Hash]bool{}
+	}
+	m.calls[call] = true
+	m.add(cost)
 }
 
 // library returns the code of a function for the running transaction.
@@ -169,6 +190,7 @@ func (db *database) library(f *Function) (*function.Library, error) {
 // extendDeadline moves the deadline, because loading is seldom the caller's fault. If the transaction is late all the same, it finds its
 // libraries loaded when it is sent again.
 func (m *meter) extendDeadline(loading time.Duration) {
+	m.began = m.began.Add(loading)
 	if loading = min(loading, maxLoadingGrace-m.libraries.grace); !m.deadline.IsZero() {
 		m.deadline, m.libraries.grace = m.deadline.Add(loading), m.libraries.grace+loading
 	}

@@ -97,7 +97,7 @@ func (s *Session) findPayer(tx VerifiedTransaction) (string, error) {
 	return payer, err
 }
 
-func (p *Price) unusable(f *failure) error {
+func (p *Price) unusable(f *failure) *fault.Error {
 	return fault.New(fault.CoinUnusable, "The owner of the coin can deploy a version that works. An admin can end the price: aergo branch price NAME 0",
 		"this branch has a price, but the contract %s cannot take fees: %s", p.Coin, Explain(Receipt{Code: f.code, Said: Output{Text: f.text}}))
 }
@@ -105,7 +105,7 @@ func (p *Price) unusable(f *failure) error {
 // onCoin prepares the engine's calls of the coin.
 func (s *Session) onCoin() (*run, error) {
 	p := s.block.Price
-	c := &run{s: s, block: s.block, ledger: s.tree.ledger, meter: newMeter(coinGas), forFees: true, checked: len(s.capture.rows)}
+	c := &run{s: s, block: s.block, ledger: s.tree.ledger, meter: s.block.newMeter(coinGas), forFees: true, checked: len(s.capture.rows)}
 	d, err := c.owned(p.Coin, p.Owner)
 	if err == nil {
 		c.place, err = c.enter(d)
@@ -123,10 +123,27 @@ func (r *run) callCoin(action string, readOnly bool, args ...any) (any, error) {
 	for i, v := range args {
 		r.vars[a.Params[i].Name] = v
 	}
-	if err := r.action(a); err != nil || len(r.output.Rows) == 0 {
+	if err := r.coinDecided(r.action(a)); err != nil || len(r.output.Rows) == 0 {
 		return nil, err
 	}
 	return r.output.Rows[0][0], nil
+}
+
+// coinDecided returns err, unless a call of the coin that has ended with err is undecided.
+func (r *run) coinDecided(err error) error {
+	f := r.meter.undecided(err)
+	switch {
+	case f == nil && err == tooLong && !r.block.hashesWork(): // the coin gets no higher tier
+		f = fail(fault.OutOfGas, "")
+	case f == nil:
+		return err
+	}
+	if r.block.Merge || r.block.Margin > 0 {
+		return r.block.undecidedError("a call of the coin", f, coinGas)
+	}
+	refusal := r.block.Price.unusable(f)
+	refusal.Err = ErrUndecided
+	return refusal
 }
 
 // askCoin runs a READONLY action of the coin between two transactions.
@@ -158,7 +175,7 @@ func (r *run) charge(refused *failure) error {
 		}
 	}
 	if err == nil {
-		err = c.check()
+		err = c.coinDecided(c.check())
 	}
 	if err == nil && s.capture.full() { // the totals of the coin's INVARIANTs count, too
 		return refused
@@ -178,13 +195,17 @@ func (s *Session) Ranking() (ranking []byte, err error) {
 	if s.block.Price == nil {
 		return nil, nil
 	}
+	// A coin that works too long must not stop the branch, or nobody could repair it. So it gives no stake, and has no margin.
+	defer func(margin uint64) { s.block.Margin = margin }(s.block.Margin)
+	s.block.Margin = 0
 	stake := map[byte]int64{}
 	for i, producer := range s.block.Price.Candidates {
 		answer, err := s.askCoin("staked", string(producer))
-		if f := (*failure)(nil); err != nil && !errors.As(err, &f) {
+		if f := (*failure)(nil); err != nil && !errors.As(err, &f) && !errors.Is(err, ErrUndecided) {
 			s.broken = err
 			return nil, err
 		}
+		s.planned = s.planned || err != nil
 		if coins, _ := answer.(int64); coins > 0 {
 			ranking, stake[byte(i)] = append(ranking, byte(i)), coins
 		}

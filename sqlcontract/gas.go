@@ -2,20 +2,18 @@ package sqlcontract
 
 import (
 	"cmp"
-	"errors"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
-// The gas table of engine 1. One unit is about one microsecond of one core, including a
-// transaction's signature check and updating the state. Changing a price here makes a new engine.
-// docs/decisions/contracts.md has the reasons; TestGasFit measures the prices.
+// The gas table. Engine 2 has the same prices, but keeps some costs out of the receipt: see work.go. One unit is about one
+// microsecond of one core, including a transaction's signature check and updating the state. Changing a price here makes a new
+// engine. docs/decisions/contracts.md has the reasons; TestGasFit measures the prices.
 //
 // Costs are counted in 1/64 units and rounded up once at the end of the transaction: gas =
 // ceil(sum/64). SQLite counts VM steps for each statement (sqlite3_stmt_status), with triggers and
@@ -66,6 +64,8 @@ var gasRegister uint64 = 1
 // transactions with short values pay the price of short ones. The gas of the abandoned run stays
 // spent.
 //
+// On engine 2 the last tier allows maxLongRow bytes.
+//
 // Invariant: the tier in which a transaction ends depends only on its values, hence on the state
 // and its arguments. (SQLite does not check the length of a value on the first page of its row.
 // Such values have at most 1002 bytes, so no tier may be shorter.)
@@ -99,6 +99,13 @@ type meter struct {
 
 	trusted uint64 // whole units for the receipt instead of used, unless it is zero; see Session.TrustGas
 
+	// Of engine 2:
+	declared         uint64   // the gas limit in whole units, without a verifier's margin; zero on engine 1
+	least            uint64   // whole units that the receipt has at least; see declaredGas
+	work             uint64   // the part of used that is not hashed
+	undecidable      *failure // a failure that another plan may avoid, even if the caller has replaced it by another one
+	elapsed, maxTime time.Duration
+
 	// About the running statement:
 	price uint64 // of one step
 	every uint64 // steps between two calls of the progress handler
@@ -106,6 +113,11 @@ type meter struct {
 	grace uint64 // steps that it may make without gas
 	held  uint64 // registers in the frames of its triggers
 	kept  uint64 // largest number of temporary bytes so far
+
+	beforeStatement uint64                    // result of hashed when it began
+	began           time.Time                 // see clock
+	scans           bool                      // see ir.ProgramOf
+	calls           map[objectstore.Hash]bool // of functions; see called
 
 	deadline time.Time // the producer's deadline; zero for no limit
 	late     bool      // the deadline has passed, so the transaction stops and is refused
@@ -115,13 +127,6 @@ type meter struct {
 
 func newMeter(limit uint64) meter { return meter{limit: limit * gasUnit} }
 
-// newLongMeter gives a meter for work outside transactions. Values may have any length from the start.
-func newLongMeter(limit uint64) meter {
-	m := newMeter(limit)
-	m.tier = sqlfunc.Tiers - 1
-	return m
-}
-
 func (m *meter) add(cost uint64) {
 	m.used += cost
 	if m.used < cost {
@@ -130,7 +135,12 @@ func (m *meter) add(cost uint64) {
 }
 
 // longest gives the length in bytes of the longest value that the tier allows.
-func (m *meter) longest() int { return lengths[m.tier] }
+func (m *meter) longest() int {
+	if m.timed() {
+		return maxLongRow
+	}
+	return lengths[m.tier]
+}
 
 // last tells whether a value that is too long now fails the transaction: there is no next tier, or
 // no gas for it.
@@ -167,12 +177,20 @@ func fromOutside(err error) bool {
 }
 
 // gas gives the gas for the receipt, which is never over the limit.
-func (m *meter) gas() uint64 { return cmp.Or(m.trusted, (min(m.used, m.limit)+gasUnit-1)/gasUnit) }
+func (m *meter) gas() uint64 {
+	switch {
+	case m.hashesWork():
+		return cmp.Or(m.trusted, (min(m.used, m.limit)+gasUnit-1)/gasUnit)
+	case m.exceeded():
+		return m.declared // no block has such a receipt
+	}
+	return max(m.least, (m.hashed()+gasUnit-1)/gasUnit)
+}
 
 // prepare charges for compiling a statement when it first runs in a transaction. The connection may
 // have the statement prepared already, but not after an interrupted write, and gas must not depend
 // on that.
-func (m *meter) prepare(q *Query) { m.add(uint64(ir.ProgramOf(q).Instructions) * gasPrepared) }
+func (m *meter) prepare(q *Query) { m.addWork(uint64(ir.ProgramOf(q).Instructions) * gasPrepared) }
 
 // start prepares the meter for one statement. changed is the number of rows that restore would
 // write again after a stop.
@@ -180,7 +198,11 @@ func (m *meter) start(q *Query, changed int) {
 	m.checkDeadline()
 	m.add(gasStatement)
 	m.price, m.steps, m.grace, m.held, m.kept = ir.ProgramOf(q).Weight[m.tier], 0, 0, 0, 0
-	for m.every = maxSteps[m.tier]; m.every > 1+(m.limit-min(m.used, m.limit))/m.price; {
+	m.every, m.beforeStatement, m.scans, m.calls = maxSteps[m.tier], m.hashed(), ir.ProgramOf(q).Scans, nil
+	if m.timed() {
+		m.price, m.every, m.began = ir.ProgramOf(q).Weight[0], timedSteps, time.Now()
+	}
+	for m.every > 1+(m.limit-min(m.used, m.limit))/m.price {
 		m.every /= 2
 	}
 	if !q.ReadOnly {
@@ -196,7 +218,7 @@ const (
 // tick is the progress handler of the running statement.
 func (m *meter) tick(st *sqlite.Stmt) (stop bool) {
 	m.steps += m.every
-	if m.steps%maxSteps[m.tier] == 0 {
+	if m.clock(); m.steps%maxSteps[m.tier] == 0 || m.timed() {
 		m.keep(st.Temporary())
 	}
 	if m.checkDeadline() {
@@ -217,7 +239,7 @@ func (m *meter) tick(st *sqlite.Stmt) (stop bool) {
 // their number, to bound the memory.
 func (m *meter) frame(registers int) (stop bool) {
 	m.held += uint64(registers)
-	m.add(uint64(registers) * (1 + m.held/manyRegisters) * gasRegister)
+	m.addWork(uint64(registers) * (1 + m.held/manyRegisters) * gasRegister)
 	return m.over()
 }
 
@@ -228,7 +250,7 @@ func (m *meter) keep(bytes uint64) {
 	if bytes <= m.kept {
 		return
 	}
-	m.add((bytes - m.kept) * (1 + bytes/manyKept) * gasByteKept)
+	m.addWork((bytes - m.kept) * (1 + bytes/manyKept) * gasByteKept)
 	m.kept = bytes
 	if m.over() {
 		m.grace = 0
@@ -237,7 +259,8 @@ func (m *meter) keep(bytes uint64) {
 
 // stop adds the exact steps of the statement.
 func (m *meter) stop(steps int64) {
-	m.add(uint64(steps) * m.price)
+	m.addWork(uint64(steps) * m.price)
+	m.clock()
 	m.steps = 0
 }
 
@@ -247,163 +270,4 @@ func (m *meter) read(cells ...any) {
 	for _, v := range cells {
 		m.add(uint64(length(v)) * gasByteRead)
 	}
-}
-
-// The budget bounds the gas and bytes of all transactions of a block. It is part of engine 1, so a
-// verifier refuses a block over the budget. Gas and bytes follow from transactions, receipts and
-// change lists alone, so executing a block and rebuilding its state give the same sums. docs/decisions/contracts.md
-// has the reasons.
-//
-// The first transaction of a block always fits: a transaction may use up to MaxGas if it has the
-// block for itself. So a transaction that does not fit this block fits the next one.
-const (
-	// BlockGas is about 20 seconds of one core, at worst 60.
-	BlockGas = 20_000_000
-	// BlockBytes bounds the memory for a block and the amount of data that a peer sends at once.
-	BlockBytes = 64 << 20
-
-	// MaxTransactions is the largest number of transactions in a block. Besides its content each
-	// counts transactionFrame bytes, for its signatures, its row in aergo_seen, its verdict and its
-	// index entry.
-	MaxTransactions  = BlockBytes / transactionFrame
-	transactionFrame = 1 << 10
-
-	// rowFrame is the overhead of a changed row in the change list, besides its key and values.
-	rowFrame = 80
-
-	// maxChanges bounds the changes of one transaction, in bytes. With the largest header and receipt
-	// it still fits an empty block.
-	maxChanges = BlockBytes - maxTransaction - maxReceipt - transactionFrame
-	// wideChanges is the limit for a deploy, whose MIGRATION may change every row of its contract,
-	// and for a merge by cell, which cannot be split. Their change list can fill an object.
-	wideChanges = objectstore.MaxObject - 1<<20
-)
-
-// The largest list of a full block, with signatures, fits an object.
-const _ = uint(objectstore.MaxObject - 4*BlockBytes)
-
-// ErrFull is the error of Run for a transaction that does not fit the rest of the block. Run records
-// nothing; run the transaction in the next block.
-var ErrFull = errors.New("the block is full: the transaction waits for the next one")
-
-// Error codes about the budget.
-const (
-	tooLargeCode = fault.ChangesTooLarge // the changes of one transaction do not fit any block
-	// FullCode excludes a transaction from a merge because it does not fit the merge block, and the
-	// merge cannot be split.
-	FullCode = fault.MergeBlockFull
-)
-
-// full is the failure that undoes a transaction before Run gives ErrFull.
-var full = fail(FullCode, "")
-
-// late is the failure of a transaction that took longer than Session.SetTimeout allows.
-var late = fail(fault.ExecutionTimeout, "")
-
-// SetBudget makes blocks smaller than BlockGas and BlockBytes allow, to test work that needs several
-// blocks. Other nodes accept these blocks.
-func (e *Engine) SetBudget(gas, bytes uint64) { e.gas, e.bytes = gas, bytes }
-
-// cost is the share of one transaction in the budget of its block.
-type cost struct {
-	gas, bytes    uint64
-	rows, changes uint64 // number of changed rows, and their share of bytes
-	stopped       bool   // SQLite stopped a statement and rolled back the block
-}
-
-// changeSize gives the size of a changed row for the budget. An erased value counts 0, so erasing never
-// makes a block exceed its budget.
-func changeSize(key, old, new []byte) int {
-	size := len(key) + rowFrame
-	for _, v := range [][]byte{old, new} {
-		if _, erased := wire.ErasedHash(v); !erased {
-			size += len(v)
-		}
-	}
-	return size
-}
-
-// costOf gives the cost of a transaction; answer is the leaf of its receipt. Signatures do not count:
-// they are not hashed, and two copies of a block may have different ones.
-func costOf(tx Transaction, answer objectstore.Leaf, receipt Receipt, rows []RowChange) cost {
-	if receipt.Status == StatusExcluded && receipt.Code == FullCode {
-		return cost{} // must be free, or a full block could not exclude a transaction
-	}
-	c := cost{gas: receipt.Gas, rows: uint64(len(rows)), stopped: receipt.Code == fault.OutOfGas || receipt.Code == tooLargeCode}
-	for _, r := range rows {
-		c.changes += uint64(changeSize(r.Key, r.Old, r.New))
-	}
-	c.bytes = transactionFrame + uint64(len(tx.Data)+len(tx.Arguments)+len(answer.Data)+len(answer.Beside)) + c.changes
-	return c
-}
-
-// changesBound gives the limit for the changes of a transaction, in bytes.
-func changesBound(h Header) int {
-	switch {
-	case h.Kind == KindDeploy || h.OfMerge():
-		return wideChanges
-	case h.IsRevert():
-		return maxChanges - MaxPatch
-	}
-	return maxChanges
-}
-
-// tally adds up the costs of a block's transactions in order.
-type tally struct {
-	gas, bytes uint64 // limits
-	cells      bool   // of a merge by cell, which is limited by the size of an object only
-	n          int
-	used       cost
-}
-
-func (e *Engine) tally(cells bool) tally { return tally{gas: e.gas, bytes: e.bytes, cells: cells} }
-
-// add adds the cost of a transaction if it fits the budget, and tells whether it did.
-func (t *tally) add(c cost) bool {
-	if c.stopped {
-		// SQLite has rolled back the whole block with the statement. Charge for writing the rows of
-		// the earlier transactions again (Session.restore).
-		c.gas += (t.used.rows*gasRowBuilt + t.used.changes*gasByteWritten) / gasUnit
-	}
-	sum := cost{gas: t.used.gas + c.gas, bytes: t.used.bytes + c.bytes, rows: t.used.rows + c.rows, changes: t.used.changes + c.changes}
-	if t.cells && sum.changes > wideChanges || !t.cells && t.n > 0 && (sum.gas > t.gas || sum.bytes > t.bytes) {
-		return false
-	}
-	t.used = sum
-	t.n++
-	return true
-}
-
-// Room adds up the costs of transactions from several blocks, to estimate whether they fit one block
-// elsewhere.
-type Room struct{ tally tally }
-
-// Room gives an empty Room; cells is true for a merge by cell.
-func (e *Engine) Room(cells bool) *Room { return &Room{e.tally(cells)} }
-
-// Take adds the transactions of a block, given its lists, and tells whether all fit. Excluded
-// transactions are free.
-func (r *Room) Take(txs, receipts, changes []objectstore.Leaf) (bool, error) {
-	rows := map[uint64][]RowChange{}
-	for _, l := range changes {
-		g, err := DecodeChanges(l)
-		if err != nil {
-			return false, err
-		}
-		rows[g.Transaction] = append(rows[g.Transaction], g.Rows...)
-	}
-	for i := range min(len(txs), len(receipts)) {
-		tx, err := FromLeaf(txs[i])
-		if err != nil {
-			return false, err
-		}
-		receipt, err := DecodeReceipt(receipts[i])
-		if err != nil {
-			return false, err
-		}
-		if receipt.Status == StatusOK && !r.tally.add(costOf(tx, receipts[i], receipt, rows[uint64(i)])) {
-			return false, nil
-		}
-	}
-	return true, nil
 }

@@ -49,11 +49,23 @@ const (
 	MaxPatch     = 16 << 20
 	maxPatchName = 1 << 10
 
-	maxReceiptBody = 64 << 10                          // returned rows and events together
-	maxReceipt     = 256 << 10                         // an encoded receipt: body, overhead and names of columns
-	changeLeaf     = 64 << 10                          // a leaf of a change list ends when it reaches this size
-	maxRowValue    = 8 << 20                           // encoded cells of one row
-	maxChangeLeaf  = changeLeaf + 2*maxRowValue + 4096 // the last row may exceed changeLeaf
+	maxReceiptBody = 64 << 10                         // returned rows and events together
+	maxReceipt     = 256 << 10                        // an encoded receipt: body, overhead and names of columns
+	changeLeaf     = 64 << 10                         // a leaf of a change list ends when it reaches this size
+	maxRowValue    = 8 << 20                          // encoded cells of one row, on engine 1
+	maxChangeLeaf  = changeLeaf + 2*maxLongRow + 4096 // the last row may exceed changeLeaf
+)
+
+// Limits of engine 2, where they differ from those of engine 1.
+const (
+	// MaxValue is the length of the longest text or BLOB in bytes. Engine 1 allows 64 KiB for a whole row.
+	MaxValue = 16 << 20
+	// MaxTransactionSize is the size of the largest transaction in bytes: the longest value, or a source with its modules. Engine 1
+	// allows 1 MiB besides modules and the rows of a revert.
+	MaxTransactionSize = 20 << 20
+
+	maxLongRow    = MaxValue + 1<<20 // bytes of a row
+	maxArguments2 = 32_766           // of a transaction; SQLite allows no more parameters
 )
 
 // Limits on functions. They belong to engine 1; package wasm has those on one module.

@@ -141,7 +141,7 @@ func (r *run) guardHead() error {
 	if r.meter.add(uint64(len(proof)) * gasByteOfHead); r.meter.over() {
 		return fail(fault.OutOfGas, "")
 	}
-	b, err := lightclient.Terms{Ledger: ledger, Branch: branch, Signers: strings.Split(l.signers, ","), Quorum: l.quorum, Epoch: l.epoch, Began: l.began}.Check(proof)
+	b, err := lightclient.Terms{Ledger: ledger, Branch: branch, Signers: strings.Split(l.signers, ","), Quorum: l.quorum, Epoch: l.epoch, Began: l.began, Format1: r.block.hashesWork()}.Check(proof)
 	switch {
 	case err != nil:
 		return fail(codeNotPublished, err.Error())
@@ -217,7 +217,7 @@ func (r *run) proveRow(p Param) error {
 	}
 	t := pin.Layout()
 	cells, ok := provenCells(t, key, value, defaults, present)
-	if !ok {
+	if !ok || r.block.hashesWork() && newCells(cells...) {
 		return unproven("it does not fit the columns of its table")
 	}
 	for _, column := range ir.ColumnsRead(o) {

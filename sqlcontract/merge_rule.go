@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -69,12 +70,17 @@ func (s *Session) Settle(contract, action string, base, ours, theirs any) (v any
 	if err != nil {
 		return nil, false, err
 	}
-	r := &run{activation: activation{place: place{d, db}, vars: map[string]any{}}, s: s, tree: s.tree, block: s.block, ledger: s.tree.ledger, meter: newLongMeter(DefaultGas)}
+	r := &run{activation: activation{place: place{d, db}, vars: map[string]any{}}, s: s, tree: s.tree, block: s.block, ledger: s.tree.ledger, meter: s.block.newMeter(DefaultGas)}
+	r.meter.tier = sqlfunc.Tiers - 1 // values may have any length from the start
 	for i, v := range []any{base, ours, theirs} {
 		r.vars[a.Params[i].Name] = v
 	}
 	var f *failure
-	switch err := r.action(a); {
+	err = r.action(a)
+	if f := r.meter.undecided(err); f != nil {
+		err = s.block.undecidedError("the merge rule "+contract+"."+action, f, DefaultGas)
+	}
+	switch {
 	case errors.As(err, &f):
 		return nil, false, nil
 	case err != nil:

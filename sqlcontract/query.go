@@ -49,6 +49,8 @@ const (
 	maxQueryMemory = 256 << 20
 )
 
+var errQueryMemory = fault.New(fault.InvalidQuery, "Ask for fewer columns at once.", "the values of the query are too big: together they need more than %d MiB of memory", 2*maxQueryMemory>>20)
+
 // maxAttached is SQLite's limit for schemas of one connection.
 const maxAttached = 10
 
@@ -149,6 +151,9 @@ func (o *opening) open(functions []TableFunction, args []any) (err error) {
 	longest := maxQueryMemory / max(r.st.Registers(), 1)
 	if longest < sqlfunc.MaxValue {
 		return fault.New(fault.InvalidQuery, "Ask for fewer columns at once.", "the query has too many expressions")
+	}
+	if r.conn.BoundMemory(0, nil); longest < maxLongRow && r.conn.BoundMemory(2*maxQueryMemory, errQueryMemory) { // sorters need memory, too
+		longest = maxLongRow
 	}
 	r.conn.Limit(sqlite.LimitLength, min(longest, maxQueryValue))
 	for i := range r.st.ColumnCount() {
@@ -387,13 +392,16 @@ func (t *Tree) CallReadOnly(c ReadCall) (Receipt, error) {
 	}
 	c.Args = q.Args
 	c.GasLimit = cmp.Or(c.GasLimit, DefaultGas)
-	m, trace := newMeter(min(c.GasLimit, MaxGas)), newTrace(c.Observe)
+	m, trace := c.Block.newMeter(min(c.GasLimit, MaxGas)), newTrace(c.Observe)
 	var r *run
 	var f *failure
 	for {
 		r = &run{tree: t, args: c.Args, account: c.Account, block: c.Block, ledger: t.ledger, created: c.Block.Time,
 			meter: m, trace: trace, activation: activation{caller: string(c.Account), vars: map[string]any{}}}
 		err = r.call(d, c.Action, nil)
+		if f := r.meter.undecided(err); f != nil {
+			err = f
+		}
 		trace.close(r, err)
 		for _, at := range r.touched {
 			t.release(at.db)
@@ -401,6 +409,7 @@ func (t *Tree) CallReadOnly(c ReadCall) (Receipt, error) {
 		if m = r.meter; err != tooLong || !m.raise() {
 			break
 		}
+		m.keepHashed(0)
 	}
 	if err != nil && !errors.As(err, &f) {
 		return Receipt{}, fmt.Errorf("calling %s.%s: %w", c.Contract, c.Action, err)

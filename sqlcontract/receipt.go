@@ -176,10 +176,8 @@ func DecodeReceipt(l objectstore.Leaf) (Receipt, error) {
 // checkCells refuses values that are not cells.
 func checkCells(cells []any) error {
 	for _, v := range cells {
-		switch v.(type) {
-		case nil, int64, string, []byte:
-		default:
-			return fmt.Errorf("a value is neither INTEGER, TEXT, BLOB nor NULL")
+		if !wire.IsCell(v) {
+			return fmt.Errorf("a value has the type %T, which no cell has", v)
 		}
 	}
 	return nil
@@ -209,6 +207,7 @@ var reasons = map[string]string{
 	fault.InvalidJSON:            "a text is not valid JSON, or a JSON path is not valid",
 	fault.FunctionFailed:         "a function failed: %s",
 	fault.FunctionNotLoaded:      "the code of a function cannot be loaded: %s",
+	fault.NeedsEngine2:           "it needs engine 2",
 	fault.StatementFailed:        "SQLite refused a statement",
 	fault.PreconditionFailed:     "a precondition is false",
 	fault.Expired:                "it has expired",
@@ -291,6 +290,12 @@ func exceeded(text string) string {
 	switch text {
 	case "":
 		return fmt.Sprintf("a text, BLOB or row can have at most %d KiB (%d bytes)", sqlfunc.MaxValue>>10, sqlfunc.MaxValue)
+	case valueTooLong.text:
+		return fmt.Sprintf("a text or BLOB can have at most %d MiB (%d bytes), and a row %d MiB", MaxValue>>20, MaxValue, maxLongRow>>20)
+	case tooMuchMemory.text:
+		return fmt.Sprintf("the values that a statement holds at once can have at most %d MiB", maxValueMemory>>20)
+	case blockExhausted.text:
+		return "the transactions of the block need too much work together"
 	case "receipt":
 		limit = fmt.Sprintf("the returned rows and events of a transaction can have at most %d KiB together", maxReceiptBody>>10)
 	case "for":

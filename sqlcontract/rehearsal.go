@@ -17,6 +17,7 @@ func (t *Tree) Rehearse(b Block) (*Rehearsal, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.rehearsed = true
 	r := &Rehearsal{s}
 	r.Next(b)
 	return r, nil

@@ -2,6 +2,7 @@ package sqlcontract
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -43,8 +44,9 @@ func (e *Engine) revertOn(from get) revert {
 
 // revert computes the rows of a revert on a state.
 type revert struct {
-	find func(name string) (*deployed, error) // gives nil if there is none
-	get  func(key []byte) (value []byte, ok bool, err error)
+	longest int                                  // bytes of the longest row; zero: the limit of the latest engine
+	find    func(name string) (*deployed, error) // gives nil if there is none
+	get     func(key []byte) (value []byte, ok bool, err error)
 }
 
 // whose fails if rows belong to a contract of another owner than the signer meant.
@@ -135,6 +137,9 @@ func (p revert) changes(rows []PatchRow) ([]RowChange, error) {
 		if change.New, err = patchedRow(l, r, old); err != nil {
 			return nil, err
 		}
+		if len(change.New) > cmp.Or(p.longest, maxLongRow) {
+			return nil, fail(fault.TransactionLimit, l.Name)
+		}
 		list = append(list, change)
 	}
 	return list, nil
@@ -190,11 +195,7 @@ func patchedRow(l *statetable.Layout, r PatchRow, old []byte) ([]byte, error) {
 		return nil, nil
 	}
 	cells := slicesx.Map(l.Values, func(c int) any { return row[c] })
-	value, err := l.AppendRow(nil, cells)
-	if err == nil && len(value) > maxRowValue {
-		err = fail(fault.TransactionLimit, l.Name)
-	}
-	return value, err
+	return l.AppendRow(nil, cells)
 }
 
 // mayRevert refuses a revert if the signer has no right for it. It does not refuse a revert for a
@@ -215,7 +216,11 @@ func (s *Session) mayRevert(tx VerifiedTransaction) error {
 
 // reverting gives a revert on the rows of the session.
 func (s *Session) reverting() revert {
-	return revert{get: s.get, find: s.find}
+	p := revert{get: s.get, find: s.find}
+	if s.block.hashesWork() {
+		p.longest = maxRowValue
+	}
+	return p
 }
 
 // revert runs a revert. Its changes are in the session's capture; the caller checks the INVARIANTs

@@ -136,6 +136,7 @@ func (s *Session) Assume(tx VerifiedTransaction, receipt Receipt, rows []RowChan
 func (s *Session) end() {
 	for _, db := range s.began {
 		db.lent = false
+		db.limitRows(maxLongRow)
 	}
 	s.ended = true
 	s.tree.session = nil

@@ -34,6 +34,7 @@ type world struct {
 	ledger objectstore.Hash
 	branch objectstore.Hash
 	number uint64
+	rules  uint64 // Block.Engine
 	now    int64
 	random *rand.ChaCha8
 	people map[string]person
@@ -174,7 +175,7 @@ func (w *world) block(txs ...VerifiedTransaction) []Receipt {
 
 func (w *world) begin(tree *Tree) *Session {
 	w.t.Helper()
-	s, err := tree.Begin(Block{Branch: w.branch, Number: w.number, Time: w.now})
+	s, err := tree.Begin(Block{Branch: w.branch, Number: w.number, Time: w.now, Engine: w.rules})
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -218,7 +219,7 @@ func (w *world) replay(dir string, lose func(block int) bool) {
 			}
 			tree = w.open(dir, root)
 		}
-		s, err := tree.Begin(Block{Branch: w.branch, Number: uint64(i + 1), Time: w.times[i]})
+		s, err := tree.Begin(Block{Branch: w.branch, Number: uint64(i + 1), Time: w.times[i], Engine: w.rules})
 		if err != nil {
 			w.t.Fatal(err)
 		}
@@ -230,7 +231,7 @@ func (w *world) replay(dir string, lose func(block int) bool) {
 		done := s.done
 		d := w.commit(s)
 		if dir == "" && len(done) > 1 && len(done) < 30 {
-			w.assume(tree, Block{Parent: root, Branch: w.branch, Number: uint64(i + 1), Time: w.times[i]}, done)
+			w.assume(tree, Block{Parent: root, Branch: w.branch, Number: uint64(i + 1), Time: w.times[i], Engine: w.rules}, done)
 		}
 		if want := w.seals[i]; d.State != want.State || d.Receipts != want.Receipts || d.Changes != want.Changes || d.Transactions != want.Transactions {
 			w.t.Fatalf("replaying block %d: state %s and receipts %s, not %s and %s", i+1, d.State.Short(), d.Receipts.Short(), want.State.Short(), want.Receipts.Short())

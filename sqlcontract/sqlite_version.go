@@ -12,7 +12,8 @@ import (
 const engineSQLite = "2026-10-16 14:45:20 555e07ef33f69a0957d24d8e555b702464a131d6f1607f4c3c1e4551e8e6ca76"
 
 // CheckSQLite fails with AG0940 if this program was built with another SQLite than that of engine 1. Such a program can read and
-// replicate ledgers, but it makes no blocks and cannot recompute gas. The error says nothing about any ledger or peer.
+// replicate ledgers, but it makes no blocks of engine 1 and cannot recompute their gas. The error says nothing about any ledger
+// or peer.
 func CheckSQLite() error {
 	if sqlite.Source == engineSQLite {
 		return nil
@@ -21,12 +22,20 @@ func CheckSQLite() error {
 		fault.WrongSQLite, "Use a release of aergo, or build the program with modernc.org/sqlite v1.61.1: see docs/how-to/embed.md.")
 }
 
+// CheckSQLiteFor is CheckSQLite for the blocks of an engine. Any SQLite can run engine 2.
+func CheckSQLiteFor(engine uint64) error {
+	if engine >= 2 {
+		return nil
+	}
+	return CheckSQLite()
+}
+
 // gasMargin is how many times its recorded gas a transaction may use after TrustGas.
 const gasMargin = 16
 
 // TrustGas makes the session take the gas of transactions from the receipts of an existing block, and so their fees and whether
 // they run out of gas. All other results are computed. It lets a program for which CheckSQLite fails compare those results. Call it
-// before the first transaction, and never for a new block.
+// before the first transaction, and never for a new block. It has no effect on engine 2.
 func (s *Session) TrustGas(receipts []Receipt) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -39,8 +48,8 @@ func (s *Session) TrustGas(receipts []Receipt) {
 // meterOf returns the meter for a run of a transaction.
 func (s *Session) meterOf(tx VerifiedTransaction) meter {
 	recorded := s.trusted[tx.id]
-	if recorded.Gas == 0 { // the gas is not trusted, or a merge did not run the transaction
-		return newMeter(tx.header.GasLimit)
+	if recorded.Gas == 0 || !s.block.hashesWork() { // the gas is not trusted, or a merge did not run the transaction
+		return s.block.newMeter(tx.header.GasLimit)
 	}
 	gas := min(recorded.Gas, tx.header.GasLimit)
 	m := newMeter(gas * gasMargin)

@@ -38,10 +38,10 @@ func DecodeHeader(data []byte) (Header, error) {
 
 func decodeHeader(data []byte) (Header, error) {
 	var h Header
-	if err := wire.UnmarshalVersion1(data, &h, maxTransaction+MaxPatch); err != nil {
+	if err := wire.UnmarshalVersion(data, &h, MaxTransactionSize, 2); err != nil {
 		return Header{}, fmt.Errorf("decoding a transaction: %w", err)
 	}
-	if len(data) > maxTransaction && !h.IsRevert() {
+	if len(data) > maxTransaction && h.Version == 1 && !h.IsRevert() {
 		return Header{}, fmt.Errorf("a transaction of %d bytes is over the limit of %d", len(data), maxTransaction)
 	}
 	return h, nil

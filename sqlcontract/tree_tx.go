@@ -92,8 +92,20 @@ func (db *database) runOwn(sql string, args ...any) error {
 	return err
 }
 
+// limitRows sets the length of the longest value or row for the engine's own statements, in bytes.
+func (db *database) limitRows(bytes int) {
+	if db.longest = bytes; db.conn != nil {
+		db.conn.Limit(sqlite.LimitLength, bytes)
+	}
+}
+
 // watch makes a meter watch the next statement and sets the limit for its values. nil ends that.
 func (db *database) watch(m *meter, st *sqlite.Stmt) {
+	if m != nil && m.timed() {
+		db.conn.BoundMemory(maxValueMemory, tooMuchMemory)
+	} else if db.meter != nil && db.meter.timed() {
+		db.conn.BoundMemory(0, nil)
+	}
 	db.meter, db.running, db.rows = m, st, nil
 	if m == nil {
 		db.conn.SetProgress(0, nil)

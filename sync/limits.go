@@ -57,7 +57,7 @@ const (
 	// maxRefusal is the largest size of a refusal.
 	maxRefusal = 4 << 10
 
-	// maxPush and maxPushSize limit the requests in one push. The server holds them in memory.
+	// maxPush and maxPushSize limit the requests in one push. The server holds them in memory. A larger request is sent alone.
 	maxPush     = 10_000
 	maxPushSize = 16 << 20
 

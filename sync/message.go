@@ -240,7 +240,7 @@ func (r *Reader) Next() (any, error) {
 	}
 	k, data, err := r.read()
 	for ; err == nil && k == kindRequest; k, data, err = r.read() {
-		if r.size += len(data); len(r.Requests) == maxPush || r.size > maxPushSize {
+		if r.size += len(data); len(r.Requests) == maxPush || r.size > maxPushSize && len(r.Requests) > 0 {
 			return nil, lie("it sent more than %d requests, or more than %d bytes of them", maxPush, maxPushSize)
 		}
 		r.Requests = append(r.Requests, data)

@@ -109,7 +109,7 @@ func readRequests(r io.Reader) (list [][]byte, err error) {
 		if k == kindEnd {
 			return list, nil
 		}
-		if size += len(data); k != kindRequest || len(list) == maxPush || size > maxPushSize {
+		if size += len(data); k != kindRequest || len(list) == maxPush || size > maxPushSize && len(list) > 0 {
 			return nil, lie("it sent more than %d requests, or other data", maxPush)
 		}
 		list = append(list, data)
@@ -121,12 +121,12 @@ func readRequests(r io.Reader) (list [][]byte, err error) {
 func (c *Client) Push(ctx context.Context, list [][]byte, fn func(Verdict) error) error {
 	for len(list) > 0 {
 		n, size := 0, 0
-		for n < len(list) && n < maxPush && size+len(list[n]) <= maxPushSize {
+		for n < len(list) && n < maxPush && (size+len(list[n]) <= maxPushSize || n == 0 && len(list[n]) <= objectstore.MaxRef) {
 			size += len(list[n])
 			n++
 		}
 		if n == 0 {
-			return fault.New(fault.InvalidChoice, "", "a request is larger than %d bytes", maxPushSize)
+			return fault.New(fault.InvalidChoice, "", "a request is larger than %d bytes", objectstore.MaxRef)
 		}
 		if err := c.push(ctx, list[:n], fn); err != nil {
 			return err

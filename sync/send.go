@@ -58,7 +58,7 @@ func Send(ctx context.Context, to io.Writer, what Readable, q Request) error {
 		}
 	}
 	for i, size := 0, 0; i < min(len(what.Requests), maxPush); i++ {
-		if size += len(what.Requests[i]); size > maxPushSize {
+		if size += len(what.Requests[i]); size > maxPushSize && i > 0 {
 			break // the next fetch brings the others
 		}
 		if err := write(to, kindRequest, what.Requests[i]); err != nil {

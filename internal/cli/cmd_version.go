@@ -55,7 +55,7 @@ func (a *app) version() error {
 	v := thisVersion()
 	a.Say("aergo-git %s  engine %d  %s  %s", v.Version, v.Engine, v.Go, v.Platform)
 	if err := sqlcontract.CheckSQLite(); err != nil {
-		a.Note("! AG0940 %s, and makes no blocks", err)
+		a.Note("! AG0940 %s, and makes no blocks of engine 1", err)
 	}
 	return a.document(v)
 }

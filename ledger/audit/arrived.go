@@ -72,9 +72,6 @@ func (a *Arrival) Block(id objectstore.Hash) (executed bool, err error) {
 // Execute re-executes blocks that were not executed on arrival, parents first. No session may be using tree. Execute leaves the
 // tree at another state. It returns the blocks that it could not execute in full, mostly because of an erasure. Their results may be false.
 func Execute(ctx context.Context, r *ledger.Ledger, tree *sqlcontract.Tree, blocks []objectstore.Hash) (skipped []objectstore.Hash, err error) {
-	if err := sqlcontract.CheckSQLite(); err != nil { // a merge or a vote relies on the execution
-		return nil, err
-	}
 	v, err := standing(ctx, r)
 	if err != nil {
 		return nil, err
@@ -104,6 +101,9 @@ func (v *run) later(id objectstore.Hash) error {
 	}
 	b, err := v.r.History().Read(id)
 	if err != nil {
+		return err
+	}
+	if err := sqlcontract.CheckSQLiteFor(b.Engine); err != nil { // a merge or a vote relies on the execution
 		return err
 	}
 	parent, err := v.r.History().Read(b.Parents[0])

@@ -38,6 +38,10 @@ func (v *run) begin(part *ledger.Part, tree objectstore.Hash, b branch.Block, pa
 	if err != nil {
 		return nil, err
 	}
+	margin, err := workMargin()
+	if err != nil {
+		return nil, err
+	}
 	if v.trees[tree] == nil {
 		fresh, err := v.r.TreeIn(part, parent.State)
 		if err != nil {
@@ -46,7 +50,7 @@ func (v *run) begin(part *ledger.Part, tree objectstore.Hash, b branch.Block, pa
 		v.trees[tree] = fresh
 	}
 	return v.trees[tree].Begin(sqlcontract.Block{
-		Parent: parent.State, Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Engine: b.Engine, Invariants: keep, Price: price,
+		Parent: parent.State, Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Engine: b.Engine, Margin: margin, Invariants: keep, Price: price,
 		Merge: m != nil, Cells: m != nil && m.Kind == branch.Consistent, Again: m != nil && m.Kind == branch.Picked,
 		May: func(account objectstore.Account, keys []byte) error { return ledger.Runs(state, account, keys, rec) },
 	})
@@ -59,7 +63,7 @@ func (v *run) execute(part *ledger.Part, b branch.Block, parent branch.Header, s
 	if err != nil {
 		return err
 	}
-	if otherSQLite() {
+	if otherSQLite(b) {
 		s.TrustGas(receipts)
 	}
 	var sealed *sqlcontract.Sealed
@@ -72,13 +76,15 @@ func (v *run) execute(part *ledger.Part, b branch.Block, parent branch.Header, s
 	default:
 		sealed, err = v.again(part, s, b.Parents[0], state, m, txs, receipts)
 	}
+	if err == nil && (sealed.State != b.State || sealed.Receipts != b.Receipts.Root || sealed.Changes != b.Changes.Root || sealed.Transactions != b.Transactions.Root) {
+		err = errors.New("executing the block again gives results that differ from those in the block")
+	}
 	if err != nil {
 		_ = s.Rollback() // keep the first error
-		return err
-	}
-	if sealed.State != b.State || sealed.Receipts != b.Receipts.Root || sealed.Changes != b.Changes.Root || sealed.Transactions != b.Transactions.Root {
-		_ = s.Rollback()
-		return fmt.Errorf("executing the block again gives results that differ from those in the block")
+		if errors.Is(err, prolly.ErrErased) || errors.Is(err, evm.ErrMissing) || fault.Is(err, branch.ShallowCode) {
+			return err
+		}
+		return undecided(b, s, err)
 	}
 	if v.late {
 		if err := v.r.States().Hold(branch.Block{ID: b.Parents[0], Header: parent}, b, sealed); err != nil {
@@ -86,13 +92,16 @@ func (v *run) execute(part *ledger.Part, b branch.Block, parent branch.Header, s
 			return err
 		}
 	}
-	if v.report.Executed += len(txs); otherSQLite() && len(txs) > 0 {
+	if v.report.Executed += len(txs); otherSQLite(b) && len(txs) > 0 {
 		v.report.WithoutGas++
 	}
 	v.work += int(s.Loaded() / callGas)
+	effort := s.Effort()
 	for _, receipt := range receipts {
 		v.work += 1 + int(receipt.Gas/callGas)
+		effort -= min(effort, receipt.Gas+callGas)
 	}
+	v.work += int(effort / callGas) // the receipts of engine 2 do not show the work
 	return s.Commit()
 }
 
@@ -150,7 +159,7 @@ func (v *run) partly(part *ledger.Part, b branch.Block, parent branch.Header, st
 	}
 	defer func() { _ = s.Rollback() }() // the tree is in memory
 	stuck := map[string]bool{}          // contracts whose calls have met an erased value; each further try could read all their rows
-	if otherSQLite() {
+	if otherSQLite(b) {
 		s.TrustGas(receipts)
 	}
 	for i, t := range txs {
@@ -163,8 +172,10 @@ func (v *run) partly(part *ledger.Part, b branch.Block, parent branch.Header, st
 				v.report.Executed++
 				continue
 			}
-			if stuck[h.Contract] = errors.Is(err, prolly.ErrErased); !stuck[h.Contract] {
+			if stuck[h.Contract] = errors.Is(err, prolly.ErrErased); errors.Is(err, evm.ErrMissing) {
 				return err
+			} else if !stuck[h.Contract] {
+				return undecided(b, s, err)
 			}
 		}
 		for _, row := range changes[i] {

@@ -71,6 +71,7 @@ type replay struct {
 	record    branch.MergeRecord // if the block is a merge
 	txs       []ledger.Body
 	receipts  []sqlcontract.Receipt
+	session   *sqlcontract.Session
 	report    sqlcontract.Report
 }
 
@@ -117,8 +118,12 @@ func (p *replay) run() (_ *sqlcontract.Report, err error) {
 	if err != nil {
 		return nil, err
 	}
+	margin, err := workMargin()
+	if err != nil {
+		return nil, err
+	}
 	s, err := tree.Begin(sqlcontract.Block{
-		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Engine: b.Engine,
+		Branch: b.Branch, Number: uint64(b.Number), Time: b.Time, Engine: b.Engine, Margin: margin,
 		Merge: p.merging(), Cells: p.byCells(), Again: p.record.Kind == branch.Picked, Invariants: keep, Price: price,
 		May: func(account objectstore.Account, keys []byte) error { return ledger.Runs(state, account, keys, rec) },
 	})
@@ -126,7 +131,7 @@ func (p *replay) run() (_ *sqlcontract.Report, err error) {
 		return nil, err
 	}
 	defer func() { _ = s.Rollback() }() // the session is in memory and ends with the tree
-	if otherSQLite() {
+	if p.session = s; otherSQLite(b) {
 		s.TrustGas(p.receipts)
 	}
 	s.Observe(func(step sqlcontract.Step) {
@@ -239,7 +244,7 @@ func (p *replay) compare(again sqlcontract.Receipt) error {
 
 func (p *replay) differs(what string, args ...any) error {
 	err := fmt.Errorf(what, args...)
-	if err := undecided(p.Block, err); fault.IsLocalFailure(err) {
+	if err := undecided(p.Block, p.session, err); fault.IsLocalFailure(err) {
 		return err
 	}
 	return fault.New(fault.VerificationFailed, "Do not rely on this block. To check the whole ledger: aergo verify --full",

@@ -174,6 +174,7 @@ type run struct {
 	ahead     time.Duration             // how far the latest block is ahead of this machine's clock
 	unsure    map[objectstore.Hash]bool // blocks whose revocation names a last accepted block that has not arrived yet
 	history   *branch.History
+	lineage   branch.Lineage
 	report    Report
 	missing   error                                   // why a block was counted in Report.WithoutEVM
 	work      int                                     // executed work, in units of callGas
@@ -214,6 +215,9 @@ func (v *run) block(id objectstore.Hash) error {
 	}
 	state, err := v.permissions(part, b, parents)
 	if err != nil {
+		return err
+	}
+	if err := v.ancestors(b, parents); err != nil {
 		return err
 	}
 	if ahead := time.UnixMilli(b.Time).Sub(r.Now()).Round(time.Second); ahead > HeadAhead { // a cherry-pick can name a source block with a later time, but such blocks are not checked here
@@ -281,6 +285,15 @@ func (v *run) block(id objectstore.Hash) error {
 	return v.counted(b, txs, receipts)
 }
 
+// ancestors checks the root of a block's first-parent history.
+func (v *run) ancestors(b branch.Block, parents []branch.Header) error {
+	var first branch.Header
+	if len(parents) > 0 {
+		first = parents[0]
+	}
+	return v.lineage.Check(b.Header, v.history, first)
+}
+
 // counted adds a verified block to the report.
 func (v *run) counted(b branch.Block, txs []ledger.Body, receipts []sqlcontract.Receipt) error {
 	if v.full && !v.arriving {
@@ -305,6 +318,9 @@ func (v *run) rebuild(b branch.Block, parent branch.Header, txs []ledger.Body, r
 	rebuilt, err := v.r.Engine().Rebuild(parent.State, b.Time, raw, receipts, changes)
 	if err != nil {
 		return err
+	}
+	if rebuilt.NeedsEngine2 && b.Engine < 2 {
+		return errors.New("it has engine 1, but a transaction, a result or a row that only engine 2 allows")
 	}
 	if rebuilt.State != b.State {
 		return fmt.Errorf("its changes lead to state %s, but the block names state %s", rebuilt.State.Short(), b.State.Short())
@@ -353,7 +369,7 @@ func (v *run) executed(b branch.Block, parent branch.Header, state dd.State, txs
 		v.report.Unjudged++
 		return nil
 	}
-	return undecided(b, err)
+	return err
 }
 
 // place notes in which block each transaction is, if the index does not have it. The index is

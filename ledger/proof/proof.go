@@ -20,7 +20,7 @@ import (
 
 // MaxProof is the maximum size of a proof file. maxChain is the maximum number of headers between
 // the published head and the block of the proof.
-const MaxProof = 16 << 20
+const MaxProof = 40 << 20
 
 const maxChain = 10_000
 

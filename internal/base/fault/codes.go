@@ -110,6 +110,7 @@ const (
 	SerializationFailure   = "AG0444"
 	NotInTransaction       = "AG0445"
 	EVMMissing             = "AG0446"
+	NeedsEngine2           = "AG0449"
 	NoLink                 = "AG0470"
 	LinkFrozen             = "AG0471"
 	LinkBlockNotPublished  = "AG0472"
@@ -272,6 +273,7 @@ const (
 	UnverifiableWithThisSQLite = "AG0941"
 	WrongWazero                = "AG0942"
 	WrongPebble                = "AG0943"
+	Undecided                  = "AG0944"
 	HookFailed                 = "AG0950"
 	Bug                        = "AG0999"
 )

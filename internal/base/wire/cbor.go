@@ -100,9 +100,12 @@ func UnmarshalLimit(data []byte, v any, max int) error {
 
 // UnmarshalVersion1 is UnmarshalLimit for a map whose key 1 is its version. It fails with fault.Newer for the
 // versions 2 to 23, whatever follows: a later version may have other fields and limits.
-func UnmarshalVersion1(data []byte, v any, max int) error {
+func UnmarshalVersion1(data []byte, v any, max int) error { return UnmarshalVersion(data, v, max, 1) }
+
+// UnmarshalVersion is UnmarshalVersion1 for a map whose versions up to known have the same fields.
+func UnmarshalVersion(data []byte, v any, max int, known byte) error {
 	major, _, at, err := readHead(data, 0)
-	if err == nil && major == majorMap && len(data) > at+1 && data[at] == 1 && Later(data[at+1], 1) {
+	if err == nil && major == majorMap && len(data) > at+1 && data[at] == 1 && Later(data[at+1], known) {
 		return fault.Unknown("format version", data[at+1])
 	}
 	return UnmarshalLimit(data, v, max)

@@ -40,6 +40,8 @@ type Terms struct {
 	Epoch int64
 	// Began is the result of [Began] for the statements of the single producer. A rebase changes it, and may drop published rows.
 	Began string
+	// Format1 refuses the headers that version 1 of the format does not know, as engine 1 must.
+	Format1 bool
 }
 
 // Began returns the block at which a branch began according to a head statement, in hex. It is empty for main.
@@ -85,7 +87,7 @@ func (t Terms) Check(data []byte) (branch.Block, error) {
 	for i, header := range h.Headers {
 		next, err := branch.DecodeBlock(header)
 		switch {
-		case err != nil:
+		case err != nil, t.Format1 && next.HasAncestors():
 			return branch.Block{}, errMalformed
 		case next.Ledger != t.Ledger:
 			return branch.Block{}, errors.New("it belongs to another ledger")

@@ -36,7 +36,7 @@ type forwardedCall struct {
 
 const (
 	// maxPoolBytes is how many bytes of forwarded transactions are kept for each other validator.
-	maxPoolBytes = 16 << 20
+	maxPoolBytes = sqlcontract.MaxTransactionSize + 1<<20
 	// maxBlockCalls is how many transactions a leader puts into a block. There are fewer after a skipped round.
 	maxBlockCalls = 1000
 )

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/evm"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // mergePool has the merges and cherry-picks that other validators have forwarded. Like callPool, it is only in memory.
@@ -305,6 +306,8 @@ func (n *node) proposeMerge(ctx context.Context, bc BlockContext, merges []reque
 		case fault.Is(err, fault.ApprovalsMissing), fault.Is(err, fault.NotFinal): // not ready yet
 		case errors.Is(err, evm.ErrMissing): // another leader may have the module
 			refusals[st.ID] = evm.Refused(err)
+		case errors.Is(err, sqlcontract.ErrUndecided):
+			refusals[st.ID] = fault.New(fault.MergeTooLarge, fault.Shown(err).Next, "%s", err.Error())
 		case late && n.slowMerges.Add(1) < maxSlowMerges: // no time to try another merge
 			return objectstore.Hash{}, nil
 		case late && st.Merging().ByCell:

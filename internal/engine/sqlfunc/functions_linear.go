@@ -31,7 +31,9 @@ func Replace(c *sqlite.Conn) error {
 			if p, ok := args[1].(string); ok && p == "" || isEmptyBlob(args[1]) {
 				return texts(func(x []string, _ []any) (any, error) { return x[0], nil })(args[:1]) // the third argument does not matter
 			}
-			return texts(replace)(args)
+			return texts(func(x []string, _ []any) (any, error) {
+				return replace(x, max(MaxValue, c.Limit(sqlite.LimitLength, -1)))
+			})(args)
 		}),
 		c.CreateFunction("unhex", 2, true, texts(unhex)),
 		c.CreateFunction("trim", 2, true, texts(func(x []string, _ []any) (any, error) { return strings.TrimFunc(x[0], in(x[1])), nil })),
@@ -84,8 +86,8 @@ func instr(x []string, args []any) (any, error) {
 	return n, nil
 }
 
-func replace(x []string, _ []any) (any, error) {
-	if n := strings.Count(x[0], x[1]); len(x[0])+n*(len(x[2])-len(x[1])) > MaxValue {
+func replace(x []string, longest int) (any, error) {
+	if n := strings.Count(x[0], x[1]); len(x[0])+n*(len(x[2])-len(x[1])) > longest {
 		return nil, ErrTooBig
 	}
 	return strings.ReplaceAll(x[0], x[1], x[2]), nil

@@ -79,6 +79,7 @@ func newMemory() (memory, error) {
 }
 
 func (m *memory) close() {
+	memoryBounds.Delete(m.tls)
 	m.free(m.out)
 	m.tls.Close()
 	*m = memory{}

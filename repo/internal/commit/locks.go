@@ -14,6 +14,7 @@ type lane struct {
 	id        branch.ID
 	building  sync.Mutex       // held while a block of the branch is built
 	lastBuilt objectstore.Hash // the last block built here, whose state is therefore complete; guarded by building
+	lineage   branch.Lineage   // guarded by building
 
 	// Pipeline.mu guards the following fields.
 	queues  map[string]*queue // by the producer that signs the blocks

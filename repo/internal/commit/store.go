@@ -117,7 +117,8 @@ func (b *Builder) header(batch objectstore.Batch, record *branch.MergeRecord) (b
 	} else if b.parent.Branch == b.spec.Branch.ID {
 		h.Epoch = b.parent.Epoch
 	}
-	return h, nil
+	err := b.lane.lineage.Commit(&h, l.History(), b.parent.Header)
+	return h, err
 }
 
 // index adds the entries that lead from transactions, rows and reverts to the block.

@@ -52,6 +52,7 @@ func (c *compiler) query(p *pending) error {
 	}
 	defer st.Finalize()
 	p.q.ReadOnly = st.ReadOnly()
+	ir.ProgramOf(p.q).Scans = ir.ProgramOf(p.q).Scans || c.mayScan(from, to)
 	p.q.Literal = max(p.q.Literal, c.longest)
 	if err := c.weigh(p.q); err != nil {
 		return c.explain(err, p.place, from, to)

@@ -24,6 +24,10 @@ type program struct {
 	Weight       sqlfunc.Weight
 	Instructions int  // including those of triggers and foreign-key actions
 	Adhoc        bool // the query is part of ad-hoc statements, so the executor caches it only for a while
+	// Scans is set if the statement reads tables, so that its plan decides how often it calls a function.
+	Scans bool
+	// Speculative is set if an expression that can fail is evaluated on rows that the plan chooses.
+	Speculative bool
 }
 
 // ProgramOf returns the description of a query's program.

@@ -1,0 +1,103 @@
+package sqlite
+
+import (
+	"sync"
+	"unsafe"
+
+	"modernc.org/libc"
+	sqlite3 "modernc.org/sqlite/lib"
+)
+
+// SQLite can bound the length of a value, but not the number of values that a statement holds at once, and its own limit on memory
+// holds for the whole process. So this file wraps SQLite's allocator, and counts the large allocations of each bounded connection.
+
+// largeAllocation is the size in bytes above which an allocation counts. A program has too few registers to fill the memory with
+// smaller ones.
+const largeAllocation = 128 << 10
+
+// heap is SQLite's own allocator. wrapAllocator sets it once, before SQLite starts.
+var heap struct {
+	malloc  func(*libc.TLS, int32) uintptr
+	realloc func(*libc.TLS, uintptr, int32) uintptr
+	free    func(*libc.TLS, uintptr)
+	size    func(*libc.TLS, uintptr) int32
+	wrapped bool
+}
+
+// memoryBounds maps the thread context of a bounded connection to its *memoryBound.
+var memoryBounds sync.Map
+
+type memoryBound struct {
+	conn       *Conn
+	used, most int64
+	exceeded   error
+}
+
+// BoundMemory makes a statement fail with the error exceeded if the large allocations of the connection grow by more than the given
+// bytes from now on. Zero removes the bound. BoundMemory returns false, and bounds nothing, if another package of the program
+// has started SQLite before this one.
+func (c *Conn) BoundMemory(bytes int64, exceeded error) bool {
+	if bytes == 0 || c.closed {
+		memoryBounds.Delete(c.tls)
+	} else if heap.wrapped {
+		memoryBounds.Store(c.tls, &memoryBound{conn: c, most: bytes, exceeded: exceeded})
+	}
+	return heap.wrapped
+}
+
+// wrapAllocator installs the functions of this file. list has room for the arguments of sqlite3_config.
+func wrapAllocator(tls *libc.TLS, list uintptr) {
+	at := libc.Xmalloc(tls, libc.Tsize_t(unsafe.Sizeof(sqlite3.Tsqlite3_mem_methods{})))
+	if at == 0 {
+		return
+	}
+	defer libc.Xfree(tls, at)
+	if sqlite3.Xsqlite3_config(tls, sqlite3.SQLITE_CONFIG_GETMALLOC, libc.VaList(list, at)) != sqlite3.SQLITE_OK {
+		return
+	}
+	m := deref[sqlite3.Tsqlite3_mem_methods](at)
+	heap.malloc = goFunc[func(*libc.TLS, int32) uintptr](m.FxMalloc)
+	heap.realloc = goFunc[func(*libc.TLS, uintptr, int32) uintptr](m.FxRealloc)
+	heap.free = goFunc[func(*libc.TLS, uintptr)](m.FxFree)
+	heap.size = goFunc[func(*libc.TLS, uintptr) int32](m.FxSize)
+	m.FxMalloc, m.FxRealloc, m.FxFree = cFunc(boundedMalloc), cFunc(boundedRealloc), cFunc(boundedFree)
+	heap.wrapped = sqlite3.Xsqlite3_config(tls, sqlite3.SQLITE_CONFIG_MALLOC, libc.VaList(list, at)) == sqlite3.SQLITE_OK
+}
+
+// resize counts that an allocation changes its size, and tells whether it may.
+func resize(tls *libc.TLS, from, to int32) bool {
+	if from <= largeAllocation && to <= largeAllocation {
+		return true
+	}
+	found, ok := memoryBounds.Load(tls)
+	if !ok {
+		return true
+	}
+	b := found.(*memoryBound)
+	used := max(0, b.used+int64(to)-int64(from)) // it may free what it had before the bound
+	if used > b.most {
+		b.conn.setFailure(spaceError{b.exceeded})
+		return false
+	}
+	b.used = used
+	return true
+}
+
+func boundedMalloc(tls *libc.TLS, n int32) uintptr {
+	if !resize(tls, 0, n) {
+		return 0
+	}
+	return heap.malloc(tls, n)
+}
+
+func boundedRealloc(tls *libc.TLS, p uintptr, n int32) uintptr {
+	if !resize(tls, heap.size(tls, p), n) {
+		return 0
+	}
+	return heap.realloc(tls, p, n)
+}
+
+func boundedFree(tls *libc.TLS, p uintptr) {
+	resize(tls, heap.size(tls, p), 0)
+	heap.free(tls, p)
+}
