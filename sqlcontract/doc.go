@@ -72,7 +72,8 @@
 // Codes of transactions that are not admitted: AG0431 expired or from the future, AG0432 seen
 // before, AG0433 bound to another branch, AG0434 salt used by another transaction, AG0435 arguments
 // erased, AG0436 patch, AG0444 ad-hoc statements return other rows, AG0446 this machine lacks an EVM
-// module, and the errors of Block.May.
+// module, AG0449 needs engine 2, and the errors of Block.May. On engine 2 a failure that depends on
+// SQLite's query plan, such as AG0420, is never in a receipt of a block: see [ErrUndecided].
 //
 // # Invariants
 //

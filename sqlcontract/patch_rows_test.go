@@ -49,7 +49,7 @@ func TestPatchRows(t *testing.T) {
 		"order of columns": func(r []PatchRow) []PatchRow { c := r[0].Cells; c[0], c[1] = c[1], c[0]; return r },
 		"old of an insert": func(r []PatchRow) []PatchRow { r[1].Cells[0].Old = int64(1); return r },
 		"new of a delete":  func(r []PatchRow) []PatchRow { r[2].Cells[0].New = int64(1); return r },
-		"a REAL":           func(r []PatchRow) []PatchRow { r[0].Cells[0].New = 1.5; return r },
+		"a list":           func(r []PatchRow) []PatchRow { r[0].Cells[0].New = []any{int64(1)}; return r },
 	} {
 		rows := spoil(goodPatch())
 		if _, err := EncodePatch(rows); err == nil {

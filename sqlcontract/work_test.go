@@ -198,8 +198,13 @@ func TestTheLongestValue(t *testing.T) {
 		t.Errorf("engine 1: %v", err)
 	}
 	w.rules = 2
-	w.succeeds(shoot)
-	w.succeeds(w.tx("owner", "shop.grow", args{"by": int64(1)}))
+	for _, tx := range []VerifiedTransaction{shoot, w.tx("owner", "shop.grow", args{"by": int64(1)})} {
+		s := w.draft(Block{})
+		if r, err := s.Run(tx); err != nil || r.Status != StatusOK {
+			t.Fatalf("%s: %s, %v", tx.header.Action, Explain(r), err)
+		}
+		w.commit(s)
+	}
 	r, err := w.tree.CallReadOnly(ReadCall{Contract: "shop", Action: "photo", Args: args{"id": int64(400)}, Block: Block{Engine: 2}})
 	if err != nil || len(r.Rows) != 1 || !SameCell(r.Rows[0][0], photo) {
 		t.Errorf("reading by an action: %s, %v", Explain(r), err)
@@ -211,7 +216,8 @@ func TestTheLongestValue(t *testing.T) {
 	rows.Close()
 
 	_, tooLong := New(w.request("owner", "shop", "shoot", args{"photo": append(photo, 0)}), w.person("owner").key, nil)
-	_, computed := w.tries(Block{}, w.tx("owner", "shop.blank", args{"id": int64(1), "n": int64(MaxValue + 1)}))
+	r, _ = w.tries(Block{}, w.tx("owner", "shop.blank", args{"id": int64(1), "n": int64(MaxValue + 1)}))
+	computed := fault.New(r.Code, "", "%s", Explain(r))
 	_, huge := w.tries(Block{}, w.tx("owner", "shop.blank", args{"id": int64(1), "n": int64(1 << 30)}))
 	for _, err := range []error{tooLong, computed, huge} {
 		if !fault.Is(err, fault.TransactionLimit) || !strings.Contains(err.Error(), "16 MiB") {
