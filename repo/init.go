@@ -30,7 +30,7 @@ func Init(dir string, key crypto.Signer, o Options) (*Repository, error) {
 }
 
 // engine returns the engine of a new ledger.
-func (o Options) engine() uint64 { return cmp.Or(o.Engine, sqlcontract.EngineNumber) }
+func (o Options) engine() uint64 { return cmp.Or(o.Engine, sqlcontract.LatestEngine) }
 
 // initOn is Init with Pebble on the file system on; nil means the disk.
 func initOn(on vfs.FS, dir string, key crypto.Signer, o Options) (_ *Repository, err error) {

@@ -63,10 +63,11 @@ type shell struct {
 	*testing.T
 	dir     string
 	program string // the file of another build; empty: this code, in this process
+	engine1 bool   // new ledgers get engine 1, so that the first release can use them
 }
 
 // with returns a shell that runs another build in the same folder.
-func (s shell) with(program string) shell { return shell{s.T, s.dir, program} }
+func (s shell) with(program string) shell { return shell{T: s.T, dir: s.dir, program: program} }
 
 func newShell(t *testing.T) shell {
 	s := shell{T: t, dir: t.TempDir()}
@@ -101,6 +102,9 @@ func (s shell) run(line string) (int, string) {
 
 // start runs a line until it ends or ctx does, and returns its exit status.
 func (s shell) start(ctx context.Context, line string, stdout, stderr io.Writer) int {
+	if s.engine1 && strings.HasPrefix(line, "init ") {
+		line += " --engine 1"
+	}
 	args := append([]string{"aergo", "-C", ""}, strings.Fields(line)...)
 	for i := range args {
 		args[i] = strings.ReplaceAll(args[i], "~", " ")

@@ -49,10 +49,12 @@ func (s shell) tooOld(line string) {
 }
 
 // version2 returns a CBOR map with the version 2 and a field that version 1 does not have.
-func version2(data []byte) []byte {
+func version2(data []byte) []byte { return withVersion(2, data) }
+
+func withVersion(n byte, data []byte) []byte {
 	var fields map[int]wire.Raw
 	check(wire.Unmarshal(data, &fields))
-	fields[1], fields[99] = wire.Raw{2}, cbor("new")
+	fields[1], fields[99] = wire.Raw{n}, cbor("new")
 	return must(wire.Marshal(fields))
 }
 
@@ -214,8 +216,8 @@ func TestNewerBlocks(t *testing.T) {
 	}
 	try("a transaction signed by P-256", func(n *next) { n.by(t, k) })
 	try("a transaction signed by a certified key", func(n *next) { n.tx.Seal = sealOf(certified(t, id, n.tx.ID())) })
-	try("a transaction of version 2", func(n *next) {
-		n.tx.Data = version2(n.tx.Data)
+	try("a transaction of version 3", func(n *next) {
+		n.tx.Data = withVersion(3, n.tx.Data)
 		n.tx.Seal = signed(sign.PurposeTransaction, id, n.tx.ID())
 	})
 	try("a header of version 2", func(n *next) { n.encode = version2 })
@@ -224,6 +226,10 @@ func TestNewerBlocks(t *testing.T) {
 	})
 	try("an account changes to the keys that a company certifies", func(n *next) {
 		n.direct(dd.KindKeys, dd.SetKeys{Account: keys.Account(owner), Descriptor: cbor(4, []byte(owner.Public().(ed25519.PublicKey)), "alice@acme.example")})
+	})
+	try("a directory block of version 2", func(n *next) {
+		n.direct(dd.KindEngine, dd.SetEngine{Engine: 2})
+		n.directory[0].Data = version2(n.directory[0].Data)
 	})
 	try("a new operation of the directory", func(n *next) { n.direct(21, map[int]string{1: "new"}) })
 
@@ -238,16 +244,18 @@ func TestNewerBlocks(t *testing.T) {
 	// A later state format comes with a later engine. The directory's part of that is valid today, and is taken.
 	s = unpack(t)
 	try("state format 2", func(n *next) {
-		op := must(dd.Propose(n.state, dd.SetEngine{Engine: 2}, n.header.Time, hash{1}, nil, owner))
-		b, after, err := n.state.Make(n.header.Time, []dd.SignedOperation{op}, nil, owner)
-		check(err)
-		n.directory, n.header.Directory, n.header.Engine = []dd.SealedBlock{b}, after.Block().ID, 2
+		for _, engine := range []uint64{2, 3} {
+			op := must(dd.Propose(n.state, dd.SetEngine{Engine: engine}, n.header.Time, hash{byte(engine)}, nil, owner))
+			b, after, err := n.state.Make(n.header.Time, []dd.SignedOperation{op}, nil, owner)
+			check(err)
+			n.state, n.directory, n.header.Directory, n.header.Engine = after, append(n.directory, b), after.Block().ID, engine
+		}
 		n.header.State, n.header.Extensions = root, wire.Extensions{2: {2}}
 	})
 	s.ok("-C shop "+items, stock)
 	s.ok("-C shop verify")
 	if _, out := s.run("-C shop call shop.sell sku=tea n=1"); !strings.Contains(out, "AG0560") {
-		t.Errorf("a block of engine 1 after engine 2 came into force:\n%s", out)
+		t.Errorf("a block after engine 3 came into force:\n%s", out)
 	}
 }
 
@@ -258,7 +266,7 @@ func TestNewerRequests(t *testing.T) {
 	n, _ := sale(t)
 	s, today := unpack(t), must(request.Of(n.tx))
 	later := today
-	later.Data = version2(today.Data)
+	later.Data = withVersion(3, today.Data)
 	n.by(t, newPasskey())
 	list := [][]byte{version2(must(today.Bytes())), must(later.Bytes()), must(must(request.Of(n.tx)).Bytes())}
 	for _, data := range list {
@@ -324,7 +332,7 @@ func (s shell) contents(dir string) (all string) {
 func TestNewerFolder(t *testing.T) {
 	t.Parallel()
 	s := unpack(t)
-	s.write("shop/.aergo/format", []byte("2\n"))
+	s.write("shop/.aergo/format", []byte("3\n"))
 	before := s.contents("shop/.aergo/db")
 	for _, line := range []string{"-C shop status", "-C shop verify", "-C shop call shop.sell sku=tea n=1", "-C shop gc", "init shop", "clone shop copy", "init other --origin shop"} {
 		s.tooOld(line)

@@ -23,6 +23,7 @@ func TestReplicateWithRelease(t *testing.T) {
 
 // replicate lets first make and serve a ledger, and second replicate and continue it.
 func replicate(first, second shell) {
+	first.engine1 = first.program == ""
 	first.play(func(string, []byte) {}, "story.txt")
 	id := first.field("-C shop dd verify", "ledger")
 	agree := func(dir string) {

@@ -44,7 +44,7 @@ func TestAnotherSQLite(t *testing.T) {
 	}
 	s.write("library.sql", must(os.ReadFile("testdata/plans.sql")))
 	s.write("towns.csv", []byte("id,name\n1,Bonn\n"))
-	for line := range strings.Lines(`init town
+	for line := range strings.Lines(`init town --engine 1
 		-C town deploy ../library.sql --yes
 		-C town call library.buy
 		-C town call library.lend id=1 isbn=b1 --branch east -c
@@ -68,7 +68,7 @@ func TestAnotherSQLite(t *testing.T) {
 	other.ok("version", "AG0940")
 	other.ok("-C town dd show", "AG0940")
 	other.ok("-C town status", "AG0940")
-	other.refuses("init village", "AG0940")
+	other.refuses("init village --engine 1", "AG0940")
 	for _, line := range []string{
 		"call library.restock", "deploy ../library.sql --name second --yes", "sql UPDATE~library.book~SET~copies=9", "import ../towns.csv --yes",
 		"merge west", "merge west --consistent", "cherry-pick west", "revert main", "submit ../restock.request", "put ../towns.csv /towns.csv",
@@ -96,4 +96,19 @@ func TestAnotherSQLite(t *testing.T) {
 	other.ok("-C copy pull "+server.url+"/town --verify full", "not recomputed")
 	server.stop()
 	s.ok("-C copy verify --full")
+
+	// After the upgrade both builds write the ledger, and verify each other's blocks. Only the old gas is not recomputed.
+	other.ok("-C town dd engine 2")
+	other.ok("-C town call library.survey")
+	other.ok("-C town call library.restock --branch west")
+	s.ok("-C town call library.restock")
+	s.ok("-C town verify --full")
+	other.refuses("-C town verify --full", "has not recomputed gas")
+
+	other.ok("init village")
+	for i, line := range []string{"deploy ../library.sql --yes", "call library.buy", "call library.lend id=1 isbn=b1 --branch east -c", "call library.restock", "call library.survey", "merge east"} {
+		[]shell{other, s}[i%2].ok("-C village " + line)
+	}
+	s.ok("-C village verify --full")
+	other.ok("-C village verify --full")
 }
