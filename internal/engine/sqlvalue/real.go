@@ -1,0 +1,88 @@
+package sqlvalue
+
+import (
+	"math"
+	"math/big"
+	"strconv"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/decimal"
+)
+
+func toReal(v any) (float64, error) {
+	switch x := v.(type) {
+	case float64:
+		if finite(x) {
+			return checkReal(x)
+		}
+	case int64:
+		return float64(x), nil
+	case decimal.Decimal:
+		return parseReal(x.String())
+	case string:
+		return parseReal(x)
+	}
+	return 0, invalid(v, Real)
+}
+
+func parseReal(s string) (float64, error) {
+	text := trimSpace(s)
+	if strings.Trim(text, "0123456789+-.eE") != "" { // ParseFloat also reads NaN, infinity and hexadecimal numbers
+		return 0, invalid(s, Real)
+	}
+	f, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		return 0, numberError(err, s, Real)
+	}
+	if mantissa, _, _ := strings.Cut(lower(text), "e"); f == 0 && strings.ContainsAny(mantissa, "123456789") {
+		return 0, outOfRange(s, Real)
+	}
+	return checkReal(f)
+}
+
+// checkReal returns the result of a calculation as a REAL, which is finite and has only one zero.
+func checkReal(f float64) (float64, error) {
+	if !finite(f) {
+		return 0, outOfRange(nil, Real)
+	}
+	if f == 0 {
+		return 0, nil
+	}
+	return f, nil
+}
+
+// formatReal returns the shortest text that is nearer to f than to any other float.
+func formatReal(f float64) string {
+	if size := math.Abs(f); size == 0 || 1e-4 <= size && size < 1e15 {
+		return strconv.FormatFloat(f, 'f', -1, 64)
+	}
+	text := strconv.FormatFloat(f, 'e', -1, 64)
+	// Go also writes a number halfway between two floats if it rounds to f, such as 1e+23. PostgreSQL does not.
+	for digits := 1; math.Abs(f) >= 1<<53 && finite(f) && digits <= 16; digits++ {
+		exact, _, _ := big.ParseFloat(text, 10, 1100, big.ToNearestEven) // text is a whole number under 2^1025
+		if read, _ := exact.Float64(); read == f && exact.MinPrec() != 54 {
+			break
+		}
+		text = strconv.FormatFloat(f, 'e', digits, 64)
+	}
+	return text
+}
+
+func multiplyReal(a, b float64) (float64, error) {
+	product := a * b
+	if product == 0 && a != 0 && b != 0 {
+		return 0, outOfRange(nil, Real)
+	}
+	return product, nil
+}
+
+func divideReal(a, b float64) (float64, error) {
+	if b == 0 {
+		return 0, divisionByZero()
+	}
+	quotient := a / b
+	if quotient == 0 && a != 0 {
+		return 0, outOfRange(nil, Real)
+	}
+	return quotient, nil
+}

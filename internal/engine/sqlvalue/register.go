@@ -1,0 +1,100 @@
+package sqlvalue
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/decimal"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+)
+
+// Register defines the functions of all overloads and the collations of all kinds on c, and these functions:
+//
+//	aergo_assign(value, 'INTEGER', 'DECIMAL(12,2)', 'table.column')   is Assign, with the Target of its error
+//	aergo_cast(value, 'TEXT', 'DATE')                                 is Cast
+//	aergo_unquote(json)                                               is the text that ->> gives for a JSON value
+//
+// Each gives NULL if an argument is NULL.
+func Register(c *sqlite.Conn) error {
+	err := errors.Join(
+		c.CreateFunction("aergo_assign", 4, true, strict(assignFunction)),
+		c.CreateFunction("aergo_cast", 3, true, strict(castFunction)),
+		c.CreateFunction("aergo_unquote", 1, true, strict(unquoteFunction)),
+		c.CreateCollation(Decimal.Collation(), collate(decimal.Parse, decimal.Decimal.Cmp)),
+		c.CreateCollation(Interval.Collation(), collate(parseInterval, interval.compare)),
+		c.CreateCollation(JSONB.Collation(), collate(parseJSON, document.compare)),
+	)
+	for _, o := range catalog().all {
+		if err != nil {
+			break
+		}
+		if o.Aggregate {
+			err = c.CreateAggregate(o.SQL, len(o.Params), o.start)
+		} else {
+			err = c.CreateFunction(o.SQL, len(o.Params), true, strict(o.call))
+		}
+	}
+	return err
+}
+
+// IsFunction reports whether Register defines a SQLite function of this name, which is in lower case.
+func IsFunction(name string) bool {
+	return name == "aergo_assign" || name == "aergo_cast" || name == "aergo_unquote" || strings.HasPrefix(name, "aergo_") && catalog().bySQL[name]
+}
+
+// strict gives NULL in place of calling fn with a NULL.
+func strict(fn func([]any) (any, error)) func([]any) (any, error) {
+	return func(args []any) (any, error) {
+		for _, arg := range args {
+			if arg == nil {
+				return nil, nil
+			}
+		}
+		return fn(args)
+	}
+}
+
+func typeArg(v any) Type {
+	name, _ := v.(string)
+	return Of(name)
+}
+
+func assignFunction(args []any) (any, error) {
+	cell, err := Assign(args[0], typeArg(args[1]).Kind, typeArg(args[2]))
+	if e, ok := errors.AsType[*Error](err); ok {
+		e.Target, _ = args[3].(string)
+	}
+	return cell, err
+}
+
+func castFunction(args []any) (any, error) {
+	return Cast(args[0], typeArg(args[1]).Kind, typeArg(args[2]))
+}
+
+func unquoteFunction(args []any) (any, error) {
+	text, err := toText(args[0])
+	if err != nil {
+		return nil, err
+	}
+	return jsonText(text)
+}
+
+// collate returns a total order on all texts: those that parse in the order of their values, then the others bytewise.
+func collate[T any](parse func(string) (T, error), compare func(T, T) int) func(a, b string) int {
+	return func(a, b string) int {
+		if a == b {
+			return 0
+		}
+		x, xErr := parse(a)
+		y, yErr := parse(b)
+		switch {
+		case xErr == nil && yErr == nil:
+			return compare(x, y)
+		case xErr == nil:
+			return -1
+		case yErr == nil:
+			return 1
+		}
+		return strings.Compare(a, b)
+	}
+}
