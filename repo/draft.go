@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
@@ -73,7 +74,8 @@ func (s signer) spec(kind commit.Kind) commit.Spec {
 // authorize checks that the signer may make a block on parent, in this replica.
 func (s signer) authorize(state dd.State, parent branch.Block, kind commit.Kind) error {
 	r, rec, producer := s.r, s.record, s.sealer.account
-	if err := cmp.Or(r.ledger.Store().Writable(), mayMakeBlocks()); err != nil {
+	engine, err := state.Engine()
+	if err := cmp.Or(err, r.ledger.Store().Writable(), mayMakeBlocks(engine)); err != nil {
 		return err
 	}
 	if s.round == nil { // otherwise the validators have made the producer the leader of this round
@@ -131,6 +133,9 @@ func (d *draft) finishPart(ctx context.Context, record *branch.MergeRecord) (*dr
 // prepare makes the last checks before a block is sealed, and completes its merge record. It aborts the draft if they fail.
 func (d *draft) prepare(ctx context.Context, record *branch.MergeRecord) error {
 	err := ctx.Err()
+	if err == nil && record != nil {
+		record.Extensions, err = wire.Extensions(nil).WithMessage(d.mergeMessage())
+	}
 	if err == nil && record != nil {
 		err = d.applyProtection(record)
 	}
