@@ -289,10 +289,22 @@ func (f *forger) child(txs ...sqlcontract.Transaction) branch.Header {
 	return h
 }
 
+// descend gives a header the right root of ancestors, if its first parent is stored.
+func (f *forger) descend(h *branch.Header) {
+	f.t.Helper()
+	if len(h.Parents) == 0 {
+		return
+	}
+	if parent, err := branch.Read(f.db, h.Parents[0]); err == nil {
+		f.must(new(branch.Lineage).Commit(h, branch.NewHistory(f.db, f.db.Index), parent.Header))
+	}
+}
+
 // publish makes the block the head of main, signed by a key, or with another
 // block's seal when there is none.
 func (f *forger) publish(h branch.Header, key crypto.Signer) objectstore.Hash {
 	f.t.Helper()
+	f.descend(&h)
 	data, err := h.Encode()
 	f.must(err)
 	block, err := branch.DecodeBlock(data)

@@ -40,7 +40,9 @@ const proofVectorsFile = "../testdata/vectors/proof.json"
 // TestProofVectors makes the proofs of a fixed history and holds them against
 // the golden ones; with UPDATE=1 it writes them.
 func TestProofVectors(t *testing.T) {
-	s := begin(t, fixed(77))
+	o := fixed(77)
+	o.Engine = 1
+	s := begin(t, o)
 	s.deploy("", "shop", shop)
 	s.call("", "shop", "add_item", args{"sku": "tea", "price": int64(400), "stock": int64(10)})
 	sold := s.call("", "shop", "sell", args{"sku": "tea", "n": int64(3)})
