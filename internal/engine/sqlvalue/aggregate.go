@@ -57,13 +57,6 @@ func (s *integerSum) add(n, sign int64) {
 
 func (s *integerSum) fits() bool { return int64(s.high) == int64(s.low)>>63 }
 
-func (s *integerSum) result(int64) (any, error) {
-	if !s.fits() {
-		return nil, outOfRange(nil, Integer)
-	}
-	return int64(s.low), nil
-}
-
 // decimalSum is sum or avg. The sum has the largest scale of the values that are in it now.
 type decimalSum struct {
 	average bool

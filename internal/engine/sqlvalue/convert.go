@@ -52,8 +52,7 @@ func Converts(from, to Kind) Conversion {
 // is Any, the Go type of v decides: a string is text input, and so is a time.Time. The error is an [*Error].
 //
 // Assign rounds a DECIMAL to the scale, and a second to the precision. Unlike [Cast], it refuses a text that is too long, a DECIMAL
-// of more than [MaxPrecision] digits, an integer other than 0 and 1 for a BOOLEAN, and for an INTEGER any fraction but that of
-// an expression of the kind Decimal.
+// of more than [MaxPrecision] digits, an integer other than 0 and 1 for a BOOLEAN, and a fraction for an INTEGER.
 func Assign(v any, from Kind, to Type) (cell any, err error) { return convert(v, from, to, Assignment) }
 
 // Cast is [Assign] for CAST(v AS to).
@@ -81,7 +80,7 @@ func convert(v any, declared Kind, to Type, place Conversion) (any, error) {
 	}
 	switch to.Kind {
 	case Integer:
-		return boxed(toInteger(v, place == Explicit || declared == Decimal))
+		return boxed(toInteger(v, place == Explicit))
 	case Boolean:
 		return boxed(toBoolean(v, place))
 	case Real:

@@ -38,7 +38,6 @@ func numeric() []Overload {
 		checked("/", reals, reals, reals, divideReal),
 		unary("-", reals, reals, func(f float64) float64 { return -f }),
 
-		aggregate("sum", integers, func() total[int64] { return &integerSum{} }),
 		aggregate("sum", decimals, func() total[number] { return &decimalSum{} }),
 		aggregate("avg", decimals, func() total[number] { return &decimalSum{average: true} }),
 		aggregate("bool_and", booleans, func() total[bool] { return &truths{all: true} }),
