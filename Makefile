@@ -1,7 +1,7 @@
 # CONTRIBUTING.md says when to run which job. A newcomer needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: build quick test race served limits judges evm languages starlark modules engines released freeze other-sqlite kills fuzz soak torture sabotage services corpus cross bench scale release newcomer abroad ci
+.PHONY: build quick test race served limits judges evm languages starlark modules engines released freeze other-sqlite kills fuzz soak torture sabotage services corpus expressions cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -128,6 +128,10 @@ services: ## 20 hooks on two hosts that fail, for SOAK (1h has the end of summer
 
 corpus: ## every record of SQLite's own test corpus: some minutes; SLT_DIR=… for another
 	AERGO_SOAK=1s go test -count=1 -timeout 6h -run 'SQLLogic' -v ./sqlcontract
+
+EXPRESSIONS ?= 100000
+expressions: ## PostgreSQL 15 judges EXPRESSIONS random expressions over the types of dialect 2
+	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_EXPRESSIONS=$(EXPRESSIONS) go test -count=1 -timeout 1h -run 'SameAsPostgreSQL' -v ./internal/engine/sqlvalue ./sqlcontract
 
 CROSS = -count=1 -run 'Vectors|Golden' ./internal/base/wire ./internal/base/prolly ./internal/base/sign ./internal/engine/wasm ./internal/engine/function ./dd ./sqlcontract ./repo ./internal/server/gitbridge ./internal/tool/bridge
 cross: ## golden vectors on other processors, a big-endian one too; needs qemu-user, takes some minutes

@@ -138,8 +138,11 @@ func (d Decimal) String() string {
 // parts returns the digits before and after the point. The first are empty or do not begin with 0.
 func (d Decimal) parts() (negative bool, whole, fraction string) {
 	text, negative := strings.CutPrefix(d.text, "-")
-	if point := strings.IndexByte(text, '.'); point >= 0 {
-		text, fraction = text[:point], text[point+1:]
+	for i := len(text) - 1; i > 0; i-- { // the point is mostly near the end
+		if text[i] == '.' {
+			text, fraction = text[:i], text[i+1:]
+			break
+		}
 	}
 	return negative, strings.TrimPrefix(text, "0"), fraction
 }

@@ -93,7 +93,10 @@ func convert(v any, declared Kind, to Type, place Conversion) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		return boxed(to.fitDecimal(d, place))
+		if d, err = to.fitDecimal(d, place); err == nil && v == d {
+			return v, nil // spares an allocation
+		}
+		return boxed(d, err)
 	case Text:
 		s, err := toText(v)
 		if err != nil {
@@ -125,15 +128,16 @@ func boxed[T any](v T, err error) (any, error) {
 
 // classify returns v as a cell with its kind, which is the declared one if v has that form. The kind is Any if v is no cell.
 func classify(v any, declared Kind) (any, Kind) {
-	switch x := declared.Result(v).(type) {
+	v = declared.Result(v)
+	switch x := v.(type) {
 	case int64:
 		return v, Integer
 	case bool:
-		return x, Boolean
+		return v, Boolean
 	case float64:
-		return x, Real
+		return v, Real
 	case decimal.Decimal:
-		return x, Decimal
+		return v, Decimal
 	case []byte:
 		return v, Blob
 	case time.Time:

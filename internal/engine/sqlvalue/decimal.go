@@ -44,7 +44,10 @@ func realAsDecimal(f float64) decimal.Decimal {
 // precision returns the number of digits of d, without a 0 before the point.
 func precision(d decimal.Decimal) int {
 	text := strings.TrimPrefix(d.Abs().String(), "0")
-	return len(text) - strings.Count(text, ".")
+	if strings.IndexByte(text, '.') >= 0 {
+		return len(text) - 1
+	}
+	return len(text)
 }
 
 // fitDecimal rounds d to the scale of t, and checks its precision.
@@ -63,7 +66,7 @@ func (t Type) fitDecimal(d decimal.Decimal, place Conversion) (decimal.Decimal, 
 
 // checkDecimal bounds the result of a calculation, and with it the time that the next one takes.
 func checkDecimal(d decimal.Decimal) error {
-	if text := d.Abs().String(); len(text)-strings.Count(text, ".") > decimal.MaxDigits {
+	if text := d.Abs().String(); len(text) > decimal.MaxDigits && len(text)-strings.Count(text, ".") > decimal.MaxDigits {
 		return outOfRange(nil, Decimal)
 	}
 	return nil

@@ -2,6 +2,7 @@ package sqlvalue
 
 import (
 	"math"
+	"strconv"
 	"strings"
 )
 
@@ -99,22 +100,24 @@ func (p *intervalParser) postgres() bool {
 			p.sum = p.sum.negate()
 			return word == "ago" && p.done()
 		}
-		sign := p.sign()
-		p.space()
-		if !p.part(sign) {
+		if !p.part() {
 			return false
 		}
 	}
 	return true
 }
 
-func (p *intervalParser) part(sign int64) bool {
+func (p *intervalParser) part() bool {
+	signed, sign := p.rest[0] == '+' || p.rest[0] == '-', p.sign()
+	p.space()
 	start := p.rest
 	digits := p.digits()
 	whole := number(digits)
 	if digits != "" && strings.HasPrefix(p.rest, ":") {
 		c, ok := p.clock(whole)
-		p.overflow = p.overflow || c.minute > 59 || c.second > 60
+		if c.minute > 59 || c.second > 60 {
+			ok, p.overflow = ok && !signed, true // after a sign, PostgreSQL calls this invalid
+		}
 		return ok && p.add(hours, sign*c.hour, 0) && p.add(minutes, sign*c.minute, 0) && p.add(seconds, sign*c.second, 0) &&
 			p.add(milliseconds, 0, 0) && p.add(microseconds, sign*c.micro, 0) && (p.done() || p.space())
 	}
@@ -153,13 +156,14 @@ func (p *intervalParser) iso() bool {
 		if p.skip("-") {
 			sign = -1
 		}
-		digits := p.digits()
-		fraction := p.fraction()
-		if digits == "" || p.done() {
+		// Unlike in its own style, PostgreSQL reads the number as one float here, which changes the last digits of a fraction.
+		f, err := strconv.ParseFloat(p.span(func(c byte) bool { return c == '.' || '0' <= c && c <= '9' }), 64)
+		if err != nil || f > 1e15 || p.done() {
 			return false
 		}
+		whole, fraction := math.Modf(float64(sign) * f)
 		i := strings.IndexByte(letters, p.rest[0])
-		if i < 0 || !p.skip(letters) || !p.add(units[i], sign*number(digits), float64(sign)*fraction) {
+		if i < 0 || !p.skip(letters) || !p.add(units[i], int64(whole), fraction) {
 			return false
 		}
 	}

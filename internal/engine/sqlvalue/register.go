@@ -16,9 +16,18 @@ import (
 //
 // Each gives NULL if an argument is NULL.
 func Register(c *sqlite.Conn) error {
+	var from, to lastType
+	assign := func(args []any) (any, error) {
+		cell, err := Assign(args[0], from.of(args[1]).Kind, to.of(args[2]))
+		if e, ok := errors.AsType[*Error](err); ok {
+			e.Target, _ = args[3].(string)
+		}
+		return cell, err
+	}
+	cast := func(args []any) (any, error) { return Cast(args[0], from.of(args[1]).Kind, to.of(args[2])) }
 	err := errors.Join(
-		c.CreateFunction("aergo_assign", 4, true, strict(assignFunction)),
-		c.CreateFunction("aergo_cast", 3, true, strict(castFunction)),
+		c.CreateFunction("aergo_assign", 4, true, strict(assign)),
+		c.CreateFunction("aergo_cast", 3, true, strict(cast)),
 		c.CreateFunction("aergo_unquote", 1, true, strict(unquoteFunction)),
 		c.CreateCollation(Decimal.Collation(), collate(decimal.Parse, decimal.Decimal.Cmp)),
 		c.CreateCollation(Interval.Collation(), collate(parseInterval, interval.compare)),
@@ -54,21 +63,17 @@ func strict(fn func([]any) (any, error)) func([]any) (any, error) {
 	}
 }
 
-func typeArg(v any) Type {
-	name, _ := v.(string)
-	return Of(name)
+// lastType spares the parsing of a type name that is the same as in the call before.
+type lastType struct {
+	name string
+	t    Type
 }
 
-func assignFunction(args []any) (any, error) {
-	cell, err := Assign(args[0], typeArg(args[1]).Kind, typeArg(args[2]))
-	if e, ok := errors.AsType[*Error](err); ok {
-		e.Target, _ = args[3].(string)
+func (l *lastType) of(arg any) Type {
+	if name, _ := arg.(string); name != l.name {
+		l.name, l.t = name, Of(name)
 	}
-	return cell, err
-}
-
-func castFunction(args []any) (any, error) {
-	return Cast(args[0], typeArg(args[1]).Kind, typeArg(args[2]))
+	return l.t
 }
 
 func unquoteFunction(args []any) (any, error) {

@@ -32,6 +32,7 @@ var allowed = map[string]string{
 	"internal/base/slicesx":       "",
 	"internal/base/jsontext":      "",
 	"internal/testing/seed":       "",
+	"internal/testing/pgtest":     "internal/engine/sqlvalue internal/testing/tier",
 	"internal/testing/tier":       "",
 	"internal/base/wire":          "",
 	"internal/bft/simplex":        "",

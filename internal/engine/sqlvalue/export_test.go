@@ -1,0 +1,4 @@
+package sqlvalue
+
+// AllOverloads returns every operator and function.
+func AllOverloads() []Overload { return catalog().all }
