@@ -52,8 +52,7 @@ func Converts(from, to Kind) Conversion {
 // is Any, the Go type of v decides: a string is text input, and so is a time.Time. The error is an [*Error].
 //
 // Assign rounds a DECIMAL to the scale, and a second to the precision. Unlike [Cast], it refuses a text that is too long, a DECIMAL
-// of more than [MaxPrecision] digits, an integer other than 0 and 1 for a BOOLEAN, and for an INTEGER any fraction but that of
-// an expression of the kind Decimal.
+// of more than [MaxPrecision] digits, an integer other than 0 and 1 for a BOOLEAN, and a fraction for an INTEGER.
 func Assign(v any, from Kind, to Type) (cell any, err error) { return convert(v, from, to, Assignment) }
 
 // Cast is [Assign] for CAST(v AS to).
@@ -81,7 +80,7 @@ func convert(v any, declared Kind, to Type, place Conversion) (any, error) {
 	}
 	switch to.Kind {
 	case Integer:
-		return boxed(toInteger(v, place == Explicit || declared == Decimal))
+		return boxed(toInteger(v, place == Explicit))
 	case Boolean:
 		return boxed(toBoolean(v, place))
 	case Real:
@@ -94,7 +93,10 @@ func convert(v any, declared Kind, to Type, place Conversion) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		return boxed(to.fitDecimal(d, place))
+		if d, err = to.fitDecimal(d, place); err == nil && v == d {
+			return v, nil // spares an allocation
+		}
+		return boxed(d, err)
 	case Text:
 		s, err := toText(v)
 		if err != nil {
@@ -126,15 +128,16 @@ func boxed[T any](v T, err error) (any, error) {
 
 // classify returns v as a cell with its kind, which is the declared one if v has that form. The kind is Any if v is no cell.
 func classify(v any, declared Kind) (any, Kind) {
-	switch x := declared.Result(v).(type) {
+	v = declared.Result(v)
+	switch x := v.(type) {
 	case int64:
 		return v, Integer
 	case bool:
-		return x, Boolean
+		return v, Boolean
 	case float64:
-		return x, Real
+		return v, Real
 	case decimal.Decimal:
-		return x, Decimal
+		return v, Decimal
 	case []byte:
 		return v, Blob
 	case time.Time:
