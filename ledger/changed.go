@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -136,7 +137,7 @@ func compare(before, after *sqlcontract.Table, old, new side, fn func(Change) er
 // Rekey converts the state key of a row from one layout to another. It returns nil if the keys of
 // the two layouts have different columns.
 func Rekey(key []byte, from, to *sqlcontract.Table) ([]byte, error) {
-	have, want := from.KeyNames(), to.KeyNames()
+	have, want := from.StoredNames(from.Key), to.StoredNames(to.Key)
 	if slices.Equal(have, want) {
 		return key, nil
 	}
@@ -213,24 +214,34 @@ func (c Change) Diffs(contract string) ([]RowDiff, error) {
 // align gives both sides the same columns: the columns of after, then the columns that only before
 // has. If the version of one side lacks a column, the row has the default of the column there.
 func (d *RowDiff) align(before, after *sqlcontract.Table, old, new []any) {
-	names, columns := ColumnsOf(before), slices.Clone(d.Columns)
-	for _, name := range names {
-		if !slices.Contains(columns, name) {
-			columns = append(columns, name)
+	was, is := storedColumns(before), storedColumns(after)
+	columns := slices.Clone(is)
+	for _, c := range was {
+		if placeOf(is, c) < 0 {
+			columns = append(columns, c)
 		}
 	}
-	spread := func(has []string, row []any, other *sqlcontract.Table) []any {
+	spread := func(has []sqlcontract.Column, row []any) []any {
 		wide := make([]any, len(columns))
-		for i, name := range columns {
-			if at := slices.Index(has, name); at >= 0 && at < len(row) { // an erased row has only its key
+		for i, c := range columns {
+			if at := placeOf(has, c); at >= 0 && at < len(row) { // an erased row has only its key
 				wide[i] = row[at]
 			} else if at < 0 {
-				c := slices.IndexFunc(other.Columns, func(c sqlcontract.Column) bool { return c.Name == name })
-				wide[i] = other.Columns[c].Default
+				wide[i] = c.StoredDefault()
 			}
 		}
 		return wide
 	}
-	d.Old, d.New = spread(names, old, after), spread(d.Columns, new, before)
-	d.Columns = columns
+	d.Old, d.New = spread(was, old), spread(is, new)
+	d.Columns = slicesx.Map(columns, func(c sqlcontract.Column) string { return c.Name })
+}
+
+// storedColumns returns the columns that ColumnsOf names.
+func storedColumns(t *sqlcontract.Table) []sqlcontract.Column {
+	return slicesx.Map(slices.Concat(t.Key, t.Values), func(i int) sqlcontract.Column { return t.Columns[i] })
+}
+
+// placeOf finds a column among those of another version of its table, where it may have another name. It returns -1 if it is missing.
+func placeOf(columns []sqlcontract.Column, c sqlcontract.Column) int {
+	return slices.IndexFunc(columns, func(other sqlcontract.Column) bool { return other.StoredAs() == c.StoredAs() })
 }

@@ -194,14 +194,14 @@ func laidAnew(old, new *sqlcontract.Tree) ([]newLayout, error) {
 			continue
 		}
 		for _, t := range x.Tables {
-			if !relaid(t, y.Table(t.Name)) {
+			if !relaid(t, y.TableStoredAs(t.StoredAs())) {
 				continue
 			}
-			prefix, err := wire.AppendKey(nil, was.Name, t.Name)
+			prefix, err := wire.AppendKey(nil, was.Name, t.StoredAs())
 			if err != nil {
 				return nil, err
 			}
-			list = append(list, newLayout{was.Name, t, y.Table(t.Name), prefix})
+			list = append(list, newLayout{was.Name, t, y.TableStoredAs(t.StoredAs()), prefix})
 		}
 	}
 	slices.SortFunc(list, func(a, b newLayout) int { return bytes.Compare(a.prefix, b.prefix) })

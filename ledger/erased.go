@@ -1,6 +1,8 @@
 package ledger
 
 import (
+	"cmp"
+
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
@@ -30,6 +32,8 @@ type HeldRow struct {
 	_     struct{} `cbor:",toarray"`
 	Key   []byte   // key in the state
 	Value objectstore.Hash
+
+	table string // the name of its table, if Held has found it
 }
 
 // Text returns the name of the row: CONTRACT.TABLE KEY…
@@ -38,7 +42,7 @@ func (h HeldRow) Text() string {
 	if err != nil {
 		return "a row"
 	}
-	text := contract + "." + table
+	text := contract + "." + cmp.Or(h.table, table)
 	for _, v := range key {
 		text += " " + cellText(v)
 	}
@@ -73,6 +77,15 @@ func (r *Ledger) Held(rows []HeldRow) (held []HeldRow, err error) {
 				return nil, err
 			}
 			if ok && hash == row.Value {
+				if contract, stored, _, err := sqlcontract.RowKey(row.Key); err == nil {
+					c, err := r.engine.ContractIn(state.Get, contract)
+					if err != nil {
+						return nil, err
+					}
+					if t := c.TableStoredAs(stored); t != nil {
+						row.table = t.Name
+					}
+				}
 				held = append(held, row)
 				break
 			}

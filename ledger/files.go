@@ -204,14 +204,14 @@ func (r *Ledger) FilesOf(state objectstore.Hash, only string, fn func(name objec
 			if !slices.ContainsFunc(table.Columns, func(c sqlcontract.Column) bool { return c.Type == sqlcontract.FileType }) {
 				continue
 			}
-			prefix, err := wire.AppendKey(nil, info.Name, table.Name)
+			prefix, err := wire.AppendKey(nil, info.Name, table.StoredAs())
 			if err == nil {
 				err = prolly.Diff(none, rows, prefix, wire.KeyPrefixEnd(prefix), func(key, _, value []byte) error {
 					if len(sqlcontract.NamesIn(key))+len(sqlcontract.NamesIn(value)) == 0 {
 						return nil
 					}
 					cells, err1 := wire.DecodeKey(key)
-					row, err2 := wire.DecodeRow(value)
+					row, err2 := table.DecodeRow(value)
 					for _, cell := range append(cells, row...) {
 						text, _ := cell.(string)
 						if f, ok := sqlcontract.ParseFile(text); ok {

@@ -3,6 +3,7 @@ package ledger
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -70,7 +71,7 @@ func LayoutsOf(state contracts, groups map[int][]sqlcontract.RowChange) (Layouts
 }
 
 // Tables returns a table as it was before and after the transaction at a position. A side is nil if
-// the table did not exist.
+// the table did not exist. table is the name in state keys.
 func (l Layouts) Tables(contract, table string, position int) (before, after *sqlcontract.Table, err error) {
 	c, _, last, err := l.state.Contract(contract)
 	if err != nil {
@@ -79,7 +80,7 @@ func (l Layouts) Tables(contract, table string, position int) (before, after *sq
 	at := func(number int) (*sqlcontract.Table, error) {
 		switch number {
 		case last:
-			return c.Table(table), nil
+			return c.TableStoredAs(table), nil
 		case 0:
 			return nil, nil
 		}
@@ -87,7 +88,7 @@ func (l Layouts) Tables(contract, table string, position int) (before, after *sq
 		if err != nil {
 			return nil, err
 		}
-		return earlier.Table(table), nil
+		return earlier.TableStoredAs(table), nil
 	}
 	b, a := l.Around(contract, last, position)
 	if before, err = at(b); err != nil {
@@ -118,7 +119,7 @@ func Remember(find bothSides) bothSides {
 	}
 }
 
-// tableIn finds a table of a state. It returns nil if the table does not exist.
+// tableIn finds a table of a state by the name in its state keys. It returns nil if the table does not exist.
 func tableIn(state contracts, contract, table string) (*sqlcontract.Table, error) {
 	c, _, _, err := state.Contract(contract)
 	if fault.Is(err, fault.NotDeployed) {
@@ -127,7 +128,25 @@ func tableIn(state contracts, contract, table string) (*sqlcontract.Table, error
 	if err != nil {
 		return nil, err
 	}
-	return c.Table(table), nil
+	return c.TableStoredAs(table), nil
+}
+
+// TableName returns the name, after a block, of the table whose rows have the name stored in their keys. It returns stored if there is
+// no such table.
+func (r *Ledger) TableName(b branch.Block, contract, stored string) (string, error) {
+	if b.Engine < 2 || sqlcontract.IsSystem(contract) { // their tables have no other names
+		return stored, nil
+	}
+	tree, err := r.ContractStates().Tree(b)
+	if err != nil {
+		return "", err
+	}
+	defer tree.Close()
+	t, err := tableIn(tree, contract, stored)
+	if t == nil {
+		return stored, err
+	}
+	return t.Name, nil
 }
 
 // ColumnsOf returns the column names of a stored row: first the key columns, then the others.

@@ -49,11 +49,20 @@ func (r *Ledger) recorded(b branch.Block, calls []CallSummary) (*Merged, error) 
 	}
 	patch := txs[len(txs)-1]
 	m.Patch = patch.Id
-	m.Chosen, err = ChosenIn(patch.Args)
+	m.Chosen, err = r.ChosenAt(b, patch.Args)
 	return m, err
 }
 
-// ChosenIn reads the choices for conflicts from the arguments of a merge's patch.
+// ChosenAt is ChosenIn with the names that the tables have in the block of the merge.
+func (r *Ledger) ChosenAt(b branch.Block, args map[string]any) ([]Chosen, error) {
+	list, err := ChosenIn(args)
+	for i := 0; i < len(list) && err == nil; i++ {
+		list[i].Table, err = r.TableName(b, list[i].Contract, list[i].Table)
+	}
+	return list, err
+}
+
+// ChosenIn reads the choices for conflicts from the arguments of a merge's patch. Tables have the names under which they are stored.
 func ChosenIn(args map[string]any) ([]Chosen, error) {
 	choices, err := merge.ChoicesOf(args)
 	if err != nil {

@@ -154,7 +154,7 @@ func (r *Ledger) sum(rec branch.MergeRecord, d RowDiff) (bool, error) {
 	if d.Old == nil || d.New == nil || len(rec.Bases) != 1 {
 		return false, nil
 	}
-	known, err := r.knownRows([]objectstore.Hash{rec.Bases[0], rec.Source}, d)
+	known, err := r.knownRows([]objectstore.Hash{rec.Bases[0], rec.Source}, d, nil)
 	if err != nil {
 		return false, err
 	}
@@ -205,7 +205,9 @@ func (r *Ledger) overwritten(bases []objectstore.Hash, rows map[string]*overwrit
 			return nil, err
 		}
 		for _, d := range diffs {
-			known, err := r.knownRows(bases, d)
+			_, table, _, _ := sqlcontract.RowKey(row.Key) // DiffRow has read the key and found the tables
+			_, now, _ := tables(d.Contract, table)
+			known, err := r.knownRows(bases, d, now)
 			if err != nil {
 				return nil, err
 			}
@@ -216,15 +218,15 @@ func (r *Ledger) overwritten(bases []objectstore.Hash, rows map[string]*overwrit
 }
 
 // knownRows returns the row as it is in each merge base, by column name; nil where the row does not
-// exist.
-func (r *Ledger) knownRows(bases []objectstore.Hash, d RowDiff) ([]map[string]any, error) {
+// exist. now is the table of d; if it is nil, tables and columns are matched by their names.
+func (r *Ledger) knownRows(bases []objectstore.Hash, d RowDiff, now *sqlcontract.Table) ([]map[string]any, error) {
 	known := make([]map[string]any, len(bases))
 	for i, id := range bases {
 		b, err := r.history.Read(id)
 		if err != nil {
 			return nil, err
 		}
-		if known[i], err = r.rowByName(b.State, d); err != nil {
+		if known[i], err = r.rowByName(b.State, d, now); err != nil {
 			return nil, err
 		}
 	}
@@ -232,17 +234,26 @@ func (r *Ledger) knownRows(bases []objectstore.Hash, d RowDiff) ([]map[string]an
 }
 
 // rowByName returns the row of d in a state, by column name, or nil if the row does not exist.
-func (r *Ledger) rowByName(state objectstore.Hash, d RowDiff) (map[string]any, error) {
+func (r *Ledger) rowByName(state objectstore.Hash, d RowDiff, now *sqlcontract.Table) (map[string]any, error) {
 	c, err := r.engine.ContractAt(state, d.Contract)
 	if fault.Is(err, fault.NotDeployed) {
 		return nil, nil
 	}
-	if err != nil || c.Table(d.Table) == nil {
+	if err != nil {
 		return nil, err
 	}
-	names := ColumnsOf(c.Table(d.Table))
-	tuple := []any{d.Contract, d.Table}
-	for _, name := range names[:len(c.Table(d.Table).Key)] {
+	t := c.Table(d.Table)
+	if now != nil {
+		if t = c.TableStoredAs(now.StoredAs()); t != nil {
+			t = t.NamedAs(now)
+		}
+	}
+	if t == nil {
+		return nil, nil
+	}
+	names := ColumnsOf(t)
+	tuple := []any{d.Contract, t.StoredAs()}
+	for _, name := range names[:len(t.Key)] {
 		at := slices.Index(d.Columns[:len(d.Key)], name)
 		if at < 0 {
 			return nil, nil // a MIGRATION changed the key of the table
@@ -260,7 +271,7 @@ func (r *Ledger) rowByName(state objectstore.Hash, d RowDiff) (map[string]any, e
 	if err != nil || !ok {
 		return nil, err
 	}
-	cells, err := Cells(c.Table(d.Table), tuple[2:], value)
+	cells, err := Cells(t, tuple[2:], value)
 	row := make(map[string]any, len(cells))
 	for i, v := range cells {
 		row[names[i]] = v

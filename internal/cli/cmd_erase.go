@@ -84,7 +84,11 @@ func (a *app) erasure(r *repo.Repository, reason dd.Reason, args []string) (chan
 	if err != nil {
 		return change.Erasure{}, err
 	}
-	state, err := change.StateKey(contract, table, key)
+	c, err := a.contract(r, "", contract)
+	if err != nil {
+		return change.Erasure{}, err
+	}
+	state, err := change.StateKey(contract, c.Table(table).StoredAs(), key)
 	if err != nil {
 		return change.Erasure{}, err
 	}

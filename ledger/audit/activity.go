@@ -140,7 +140,7 @@ func (v *run) noted(b branch.Block, txs []ledger.Body, receipts []sqlcontract.Re
 			p := Patch{Act: act, Text: t.Text(nil), Rows: receipts[i].Changed}
 			if t.Header.OfMerge() {
 				var err error
-				if p.Chosen, err = ledger.ChosenIn(t.Args); err != nil {
+				if p.Chosen, err = v.r.ChosenAt(b, t.Args); err != nil {
 					return err
 				}
 				if len(p.Chosen) == 0 { // the merge rules decided everything

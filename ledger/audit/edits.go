@@ -58,11 +58,11 @@ func (v *run) noteEdits(b branch.Block, txs []ledger.Body, receipts []sqlcontrac
 			}
 		}
 		e := Edit{Act: act(t), Kind: kind, Text: t.Text(nil), Replayed: i < replayed}
-		if e.Rows, err = editedRows(changes[i], kind == "deploy"); err != nil {
+		if e.Rows, err = v.editedRows(b, changes[i], kind == "deploy"); err != nil {
 			return err
 		}
 		if kind == "merge" {
-			if e.Chosen, err = ledger.ChosenIn(t.Args); err != nil {
+			if e.Chosen, err = v.r.ChosenAt(b, t.Args); err != nil {
 				return err
 			}
 		}
@@ -74,7 +74,8 @@ func (v *run) noteEdits(b branch.Block, txs []ledger.Body, receipts []sqlcontrac
 }
 
 // editedRows omits the engine's bookkeeping. For a deploy, that includes the system rows that store the contract itself.
-func editedRows(changes []sqlcontract.RowChange, deploy bool) (rows []EditedRow, err error) {
+func (v *run) editedRows(b branch.Block, changes []sqlcontract.RowChange, deploy bool) (rows []EditedRow, err error) {
+	names := map[[2]string]string{}
 	for _, c := range changes {
 		if c.Derived() {
 			continue
@@ -91,6 +92,13 @@ func editedRows(changes []sqlcontract.RowChange, deploy bool) (rows []EditedRow,
 		case c.New == nil:
 			row.Change = "deleted"
 		}
+		stored := [2]string{row.Contract, row.Table}
+		if names[stored] == "" {
+			if names[stored], err = v.r.TableName(b, row.Contract, row.Table); err != nil {
+				return nil, err
+			}
+		}
+		row.Table = names[stored]
 		rows = append(rows, row)
 	}
 	return rows, nil

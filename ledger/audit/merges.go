@@ -202,7 +202,7 @@ func cellsOf(l *ledger.Ledger, state objectstore.Hash, c merge.Choice) ([]any, e
 	if err != nil {
 		return nil, err
 	}
-	table := k.Table(name)
+	table := k.TableStoredAs(name)
 	if table == nil {
 		return []any{row}, nil
 	}

@@ -302,7 +302,7 @@ func (e *eraser) meets(b branch.Block, rows map[string]bool) (bool, error) {
 	return false, nil
 }
 
-// StateKey gives the key of a row in the state.
+// StateKey gives the key of a row in the state. table is the name under which the table is stored, see Table.StoredAs.
 func StateKey(contract, table string, key []any) ([]byte, error) {
 	return wire.AppendKey(nil, append([]any{contract, table}, key...)...)
 }

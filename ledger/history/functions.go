@@ -350,8 +350,14 @@ func diffRows(ctx context.Context, r *ledger.Ledger, head objectstore.Hash, args
 		return err
 	}
 	// One side may not have the table or its contract, or the key may fit only one side.
-	before, e := newTableRows(r, old, args)
+	var before *tableRows
+	var e error
 	rows, err := newTableRows(r, b.State, args)
+	if err == nil {
+		before, e = newTableRowsLike(r, old, args, rows.table)
+	} else if before, e = newTableRows(r, old, args); e == nil && fault.Of(err) != nil {
+		rows, err = newTableRowsLike(r, b.State, args, before.table)
+	}
 	switch {
 	case err != nil && (e != nil || fault.Of(err) == nil):
 		return err

@@ -55,6 +55,12 @@ type tableRows struct {
 }
 
 func newTableRows(r *ledger.Ledger, state objectstore.Hash, args map[string]any) (*tableRows, error) {
+	return newTableRowsLike(r, state, args, nil)
+}
+
+// newTableRowsLike is newTableRows for the table that is like in another state, where it may have other names. Without like, it takes
+// the table that the arguments name.
+func newTableRowsLike(r *ledger.Ledger, state objectstore.Hash, args map[string]any, like *sqlcontract.Table) (*tableRows, error) {
 	full, _ := args["relation"].(string)
 	name, table, ok := strings.Cut(strings.ToLower(full), ".")
 	if !ok {
@@ -73,8 +79,10 @@ func newTableRows(r *ledger.Ledger, state objectstore.Hash, args map[string]any)
 		return nil, err
 	}
 	var t *sqlcontract.Table
-	if c != nil {
+	if c != nil && like == nil {
 		t = c.Table(table)
+	} else if c != nil && c.TableStoredAs(like.StoredAs()) != nil {
+		t = c.TableStoredAs(like.StoredAs()).NamedAs(like)
 	}
 	switch {
 	case c == nil:
@@ -86,7 +94,7 @@ func newTableRows(r *ledger.Ledger, state objectstore.Hash, args map[string]any)
 	if rows.steady, rows.keyed, err = steady(tree, name, t); err != nil {
 		return nil, err
 	}
-	if rows.whole, err = wire.AppendKey(nil, name, table); err != nil {
+	if rows.whole, err = wire.AppendKey(nil, name, t.StoredAs()); err != nil {
 		return nil, err
 	}
 	for i := 1; ; i++ {
@@ -113,9 +121,9 @@ func steady(tree *sqlcontract.Tree, contract string, t *sqlcontract.Table) (layo
 		if c, err = tree.Deployed(contract, number); err != nil {
 			break
 		}
-		if was := c.Table(t.Name); was != nil {
-			layout = layout && sqlcontract.SameLayout(was, t)
-			key = key && slices.Equal(was.KeyNames(), t.KeyNames())
+		if was := c.TableStoredAs(t.StoredAs()); was != nil {
+			layout = layout && sqlcontract.SameLayout(was, t) && len(was.DroppedSlots()) == len(t.DroppedSlots())
+			key = key && slices.Equal(was.StoredNames(was.Key), t.StoredNames(t.Key))
 		}
 	}
 	return layout, key, err
@@ -134,10 +142,10 @@ func (t *tableRows) keysIn(layout *sqlcontract.Table) (rowKeys, error) {
 	if k, ok := t.keys[layout]; ok {
 		return k, nil
 	}
-	names := ledger.ColumnsOf(t.table)[:len(t.given)]
+	names, key := t.table.StoredNames(t.table.Key[:len(t.given)]), layout.StoredNames(layout.Key)
 	k := rowKeys{prefix: t.whole, values: map[int]any{}}
 	leading, err := true, error(nil)
-	for i, name := range layout.KeyNames() {
+	for i, name := range key {
 		at := slices.Index(names, name)
 		if leading = leading && at >= 0; leading && err == nil {
 			k.prefix, err = wire.AppendKey(slices.Clip(k.prefix), t.given[at])
@@ -146,7 +154,7 @@ func (t *tableRows) keysIn(layout *sqlcontract.Table) (rowKeys, error) {
 		}
 	}
 	for _, name := range names {
-		k.none = k.none || !slices.Contains(layout.KeyNames(), name)
+		k.none = k.none || !slices.Contains(key, name)
 	}
 	t.keys[layout] = k
 	return k, err
@@ -281,7 +289,7 @@ func (t *tableRows) versionIn(b branch.Block) (int, error) {
 	return tree.VersionOf(t.contract)
 }
 
-// version returns the table in a version of the contract, from the state of a block.
+// version returns the table in a version of the contract, from the state of a block. It has the present names.
 func (t *tableRows) version(b branch.Block, number int) (*sqlcontract.Table, error) {
 	if number == 0 { // a system contract, which the engine defines and never changes
 		return t.table, nil
@@ -298,8 +306,12 @@ func (t *tableRows) version(b branch.Block, number int) (*sqlcontract.Table, err
 	if err != nil {
 		return nil, err
 	}
-	t.versions[number] = c.Table(t.table.Name)
-	return t.versions[number], nil
+	was := c.TableStoredAs(t.table.StoredAs())
+	if was != nil {
+		was = was.NamedAs(t.table)
+	}
+	t.versions[number] = was
+	return was, nil
 }
 
 // cell returns the column op, key, old or new of a change.

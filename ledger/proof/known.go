@@ -2,6 +2,7 @@ package proof
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
 
@@ -40,6 +41,9 @@ type KnownTable struct {
 	Columns  []string `json:"columns"`
 	Key      int      `json:"key"`      // number of leading columns that form the key
 	Defaults []byte   `json:"defaults"` // row with the defaults of the other columns
+
+	StoredAs string `json:"stored_as,omitempty"` // contract.name in the keys of its rows, if that is not Table
+	Dropped  []int  `json:"dropped,omitempty"`   // the cells of a stored row that belong to dropped columns, in ascending order
 }
 
 // Take returns the data about a branch that a checker needs. The caller adds the tables.
@@ -150,12 +154,20 @@ func producersIn(id objectstore.Hash, log []dd.Change, b ledger.Branch) []KnownP
 
 // TableSince describes a table of a contract that was deployed in a block.
 func TableSince(number uint64, contract string, t *sqlcontract.Table) (KnownTable, error) {
-	defaults := slicesx.Map(t.Values, func(i int) any { return t.Columns[i].Default })
+	defaults := slicesx.Map(t.Values, func(i int) any { return t.Columns[i].StoredDefault() })
 	data, err := wire.AppendRow(nil, defaults)
-	return KnownTable{Table: contract + "." + t.Name, Since: number, Columns: ledger.ColumnsOf(t), Key: len(t.Key), Defaults: data}, err
+	known := KnownTable{Table: contract + "." + t.Name, Since: number, Columns: ledger.ColumnsOf(t), Key: len(t.Key), Defaults: data, Dropped: t.DroppedSlots()}
+	if t.StoredAs() != t.Name {
+		known.StoredAs = contract + "." + t.StoredAs()
+	}
+	return known, err
 }
+
+// Stored returns contract.name as the keys of the table's rows have it.
+func (t KnownTable) Stored() string { return cmp.Or(t.StoredAs, t.Table) }
 
 // Same tells whether a table has the same form as another one.
 func (t KnownTable) Same(as KnownTable) bool {
-	return t.Table == as.Table && t.Key == as.Key && slices.Equal(t.Columns, as.Columns) && bytes.Equal(t.Defaults, as.Defaults)
+	return t.Table == as.Table && t.StoredAs == as.StoredAs && slices.Equal(t.Dropped, as.Dropped) &&
+		t.Key == as.Key && slices.Equal(t.Columns, as.Columns) && bytes.Equal(t.Defaults, as.Defaults)
 }

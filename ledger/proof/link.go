@@ -131,5 +131,5 @@ func Argument(l *ledger.Ledger, block objectstore.Hash, contract, table string, 
 	if err != nil {
 		return nil, fmt.Errorf("proving a row of %s.%s: %w", contract, table, err)
 	}
-	return lightclient.ProveRow(prolly.Load(l.Nodes(), b.State), l.ID(), uint64(b.Number), contract, table, pk)
+	return lightclient.ProveRow(prolly.Load(l.Nodes(), b.State), l.ID(), uint64(b.Number), contract, strings.ToLower(table), pk)
 }

@@ -193,11 +193,11 @@ func (k Known) check(data []byte) (rep Report, err error) {
 	if rep.Contract, rep.Table, rep.Key, err = sqlcontract.RowKey(key); err != nil {
 		return rep, err
 	}
-	at = slices.IndexFunc(k.Tables, func(t KnownTable) bool { return t.Table == rep.Contract+"."+rep.Table && t.Since <= st.Number })
+	at = slices.IndexFunc(k.Tables, func(t KnownTable) bool { return t.Stored() == rep.Contract+"."+rep.Table && t.Since <= st.Number })
 	if at < 0 {
 		return rep, errors.New("its table is not known")
 	}
-	rep.Columns = k.Tables[at].Columns
+	rep.Table, rep.Columns = strings.TrimPrefix(k.Tables[at].Table, rep.Contract+"."), k.Tables[at].Columns
 	rep.Row, err = k.Tables[at].cells(rep.Key, p.Row.Value)
 	return rep, err
 }
@@ -207,6 +207,11 @@ func (t KnownTable) cells(key []any, value []byte) ([]any, error) {
 	row, err := wire.DecodeRow(value)
 	if err != nil {
 		return nil, err
+	}
+	for _, slot := range slices.Backward(t.Dropped) {
+		if slot >= 0 && slot < len(row) {
+			row = slices.Delete(row, slot, slot+1)
+		}
 	}
 	defaults, err := wire.DecodeRow(t.Defaults)
 	if err != nil {

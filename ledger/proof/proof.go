@@ -101,14 +101,7 @@ func RowProof(r *ledger.Ledger, w HeadWord, at objectstore.Hash, contract, table
 		p.Rows = append(p.Rows, stateProof{Key: k, Proof: data})
 		return state.Get(k)
 	}
-	row, err := wire.AppendKey(nil, append([]any{contract, table}, pk...)...)
-	if err != nil {
-		return nil, fmt.Errorf("the key of a row of %s.%s: %w", contract, table, err)
-	}
-	if _, _, err := prove(row); err != nil {
-		return nil, err
-	}
-	c, err := r.Engine().ContractIn(prove, contract)
+	c, err := r.Engine().ContractIn(state.Get, contract)
 	if err != nil {
 		return nil, err
 	}
@@ -118,6 +111,16 @@ func RowProof(r *ledger.Ledger, w HeadWord, at objectstore.Hash, contract, table
 	}
 	if len(t.Key) != len(pk) {
 		return nil, fault.New(fault.NoSuchEntry, "Give a value for each, in this order: "+strings.Join(t.KeyNames(), ", "), "the key of %s.%s has %d columns, not %d", contract, table, len(t.Key), len(pk))
+	}
+	row, err := wire.AppendKey(nil, append([]any{contract, t.StoredAs()}, pk...)...)
+	if err != nil {
+		return nil, fmt.Errorf("the key of a row of %s.%s: %w", contract, table, err)
+	}
+	if _, _, err := prove(row); err != nil {
+		return nil, err
+	}
+	if _, err := r.Engine().ContractIn(prove, contract); err != nil {
+		return nil, err
 	}
 	return wire.Marshal(p)
 }
@@ -382,11 +385,11 @@ func (in *Proven) verifyRow(b branch.Block, rep *Report) error {
 	if in.contract = c; used != len(p.Rows) {
 		return fmt.Errorf("it has parts that are not needed to read the row")
 	}
-	t := c.Table(rep.Table)
+	t := c.TableStoredAs(rep.Table)
 	if t == nil || len(t.Key) != len(rep.Key) {
 		return fmt.Errorf("contract %s has no table %s with this key", rep.Contract, rep.Table)
 	}
-	rep.Columns = ledger.ColumnsOf(t)
+	rep.Table, rep.Columns = t.Name, ledger.ColumnsOf(t)
 	if present {
 		rep.Kind = "row"
 		rep.Row, err = ledger.Cells(t, rep.Key, value)

@@ -85,11 +85,11 @@ func (v *visit) known() (k proof.Known, err error) {
 			if err != nil {
 				return err
 			}
-			if i, ok := oldest[form.Table]; ok && k.Tables[i].Same(form) {
+			if i, ok := oldest[form.Stored()]; ok && k.Tables[i].Same(form) {
 				k.Tables[i].Since = form.Since
 				continue
 			}
-			oldest[form.Table] = len(k.Tables)
+			oldest[form.Stored()] = len(k.Tables)
 			k.Tables = append(k.Tables, form)
 		}
 		return nil

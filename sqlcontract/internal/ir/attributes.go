@@ -14,6 +14,7 @@ import (
 type compilation struct {
 	Work        uint64 // estimated microseconds of compiling; a deploy pays gas for them
 	AdhocOffset int    // offset in Source of the ad-hoc statements that were compiled into the contract, or 0
+	Mentions    []Mention
 }
 
 // CompilationOf returns the compiler's record of a contract.

@@ -2,11 +2,13 @@ package ir
 
 import (
 	"encoding/hex"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // AnyLink is the link of a parameter that takes rows of every linked ledger.
@@ -54,27 +56,31 @@ type Pin struct {
 }
 
 // Pins gives a Pin for each APPEND ONLY table of the contract, if it is active as this version. Rows of other tables do not
-// count in other ledgers, because they could be reverted after a proof.
+// count in other ledgers, because they could be reverted after a proof. Nor do the rows of a table that is stored under another
+// name or has a dropped column, because a Pin cannot describe them.
 func (c *Contract) Pins(version int) (list []Pin, err error) {
 	for _, t := range c.Tables {
-		if !t.AppendOnly {
+		if !t.AppendOnly || t.StoredAs() != aergosql.Fold(t.Name) || len(t.storage.Dropped) > 0 {
 			continue
 		}
-		defaults, err := wire.AppendRow(nil, slicesx.Map(t.Values, func(i int) any { return t.Columns[i].Default }))
+		defaults, err := wire.AppendRow(nil, slicesx.Map(t.Values, func(i int) any { return t.Columns[i].StoredDefault() }))
 		if err != nil {
 			return nil, err
 		}
-		columns := slicesx.Map(slices.Concat(t.Key, t.Values), func(i int) string { return t.Columns[i].Name + " " + t.Columns[i].Type })
-		list = append(list, Pin{Contract: c.Name, Table: t.Name, Version: int64(version), Code: c.Code.String(),
+		columns := slicesx.Map(slices.Concat(t.Key, t.Values), func(i int) string { return aergosql.Fold(t.Columns[i].Name) + " " + t.Columns[i].Type })
+		list = append(list, Pin{Contract: c.Name, Table: t.StoredAs(), Version: int64(version), Code: c.Code.String(),
 			Columns: strings.Join(columns, ","), Keys: int64(len(t.Key)), Defaults: hex.EncodeToString(defaults)})
 	}
 	return list, nil
 }
 
+// pinnedColumn matches one of Pin.Columns. The comma of DECIMAL(12,2) does not end it.
+var pinnedColumn = regexp.MustCompile(`(?:\(\d+,\d+\)|[^,])+`)
+
 // Layout gives the pinned table: its key columns, then its other columns. Columns have no defaults.
 func (p Pin) Layout() *Table {
 	t := &Table{Name: p.Table, AppendOnly: true}
-	for column := range strings.SplitSeq(p.Columns, ",") {
+	for _, column := range pinnedColumn.FindAllString(p.Columns, -1) {
 		if i := len(t.Columns); int64(i) < p.Keys {
 			t.Key = append(t.Key, i)
 		} else {

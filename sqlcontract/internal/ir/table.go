@@ -20,6 +20,7 @@ type Table struct {
 
 	AppendOnly bool // rows can be inserted, but never updated or deleted
 	foreign    []ForeignKey
+	storage    tableStorage
 }
 
 // Names gives the names of the columns at some places, such as those of Key or Values.
@@ -44,6 +45,7 @@ type Column struct {
 	NotNull   bool
 	Default   any // nil, int64, string or []byte
 	Generated bool
+	storage   columnStorage
 }
 
 // ColumnIndex returns the position of a column in Columns, or -1.
@@ -59,14 +61,14 @@ var ErrColumns = errors.New("the row has more values than the table has columns"
 // trailing cells get their column's default.
 func (t *Table) DecodeRow(value []byte) ([]any, error) {
 	cells, err := wire.DecodeRow(value)
-	if err == nil && len(cells) > len(t.Values) {
+	if cells = t.withoutDropped(cells); err == nil && len(cells) > len(t.Values) {
 		err = ErrColumns
 	}
 	if err != nil {
 		return nil, fmt.Errorf("a row of table %s: %w", t.Name, err)
 	}
 	for _, i := range t.Values[len(cells):] {
-		cells = append(cells, t.Columns[i].Default)
+		cells = append(cells, t.Columns[i].StoredDefault())
 	}
 	return cells, nil
 }
@@ -75,10 +77,10 @@ func (t *Table) DecodeRow(value []byte) ([]any, error) {
 // cells that equal their column's default are left out.
 func (t *Table) AppendRow(dst []byte, cells []any) ([]byte, error) {
 	n := len(cells)
-	for n > 0 && SameCell(cells[n-1], t.Columns[t.Values[n-1]].Default) {
+	for n > 0 && SameCell(cells[n-1], t.Columns[t.Values[n-1]].StoredDefault()) {
 		n--
 	}
-	return wire.AppendRow(dst, cells[:n])
+	return wire.AppendRow(dst, t.withDropped(cells[:n]))
 }
 
 // Takes tells whether the column can hold a value as it is. SQLite would convert: a STRICT INTEGER

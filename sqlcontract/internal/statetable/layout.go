@@ -19,11 +19,12 @@ type Layout struct {
 	Contract string
 	Prefix   []byte // prefix of every key: (contract, table)
 	Fees     bool   // see IsFeeTable
+	Padded   bool   // the table has a dropped column
 }
 
 // NewLayout returns the layout of a contract's table.
 func NewLayout(contract string, t *ir.Table) *Layout {
-	return &Layout{Table: t, Contract: contract, Prefix: TablePrefix(contract, t.Name), Fees: ir.IsFeeTable(t.Name)}
+	return &Layout{Table: t, Contract: contract, Prefix: TablePrefix(contract, t.StoredAs()), Fees: ir.IsFeeTable(t.Name), Padded: t.DroppedSlots() != nil}
 }
 
 // TablePrefix gives the prefix of a table's keys. It cannot fail, because names have at most 63 bytes.

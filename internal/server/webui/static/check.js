@@ -21,8 +21,8 @@ function judge (digits, known) {
   if (block > producer.last) throw new Error('The branch went on without this block. Ask for a new code.')
 
   const [contract, name, ...cells] = tuple(key)
-  const table = known.tables.find(t => t.table === `${contract}.${name}` && t.since <= block)
-  const stored = read(row[1]), defaults = table && read(unbase64(table.defaults))
+  const table = known.tables.find(t => (t.stored_as ?? t.table) === `${contract}.${name}` && t.since <= block)
+  const stored = read(row[1]).filter((_, slot) => !table?.dropped?.includes(slot)), defaults = table && read(unbase64(table.defaults))
   if (cells.length !== table?.key || stored.length > defaults.length) throw new Error('The table has changed since this page was opened. Open the page again while you have a network.')
   cells.push(...stored, ...defaults.slice(stored.length))
   return {
