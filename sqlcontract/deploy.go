@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
@@ -21,8 +20,8 @@ import (
 )
 
 // deploy activates a contract's source. It creates a new database from the source in canonical
-// order and copies the rows of the previous version. It never runs ALTER, so a database after many
-// upgrades equals a database built from the state.
+// order and copies the rows of the previous version; only an upgrade to dialect 2 works in place, see
+// alter. It never runs ALTER, so a database after many upgrades equals a database built from the state.
 type deploy struct {
 	*run
 	name   string
@@ -121,7 +120,12 @@ func (d *deploy) do() error {
 	if err := d.functions(c, modules); err != nil {
 		return err
 	}
-	if err := d.build(c); err != nil {
+	if a := deployplan.AlterationOf(d.plan); a != nil {
+		err = d.alter(c, a)
+	} else {
+		err = d.build(c)
+	}
+	if err != nil {
 		return err
 	}
 	if err := d.writeSystemRows(c); err != nil {
@@ -254,7 +258,10 @@ func (d *deploy) build(c *Contract) (err error) {
 			return err
 		}
 	}
-	if err := d.checkReferences(); err != nil {
+	if err := db.conn.SetForeignKeys(true); err != nil {
+		return err
+	}
+	if err := d.checkReferences("PRAGMA foreign_key_check"); err != nil {
 		return err
 	}
 	if err := db.begin(&s.capture); err != nil {
@@ -263,7 +270,10 @@ func (d *deploy) build(c *Contract) (err error) {
 	if d.old == nil { // in an upgrade, build itself checks all rows
 		d.touched = append(d.touched, d.place)
 	}
-	return d.rebuildInvariants(c, totals)
+	if err := d.removeTotals(d.name); err != nil {
+		return err
+	}
+	return d.checkInvariants(c.Invariants, totals)
 }
 
 // copyTables copies the tables of the previous version that the new one has unchanged.
@@ -282,13 +292,10 @@ func (d *deploy) copyTables(from *database) error {
 	return nil
 }
 
-// checkReferences checks the FOREIGN KEYs of all stored rows.
-func (d *deploy) checkReferences() error {
+// checkReferences checks the FOREIGN KEYs of stored rows with a PRAGMA foreign_key_check.
+func (d *deploy) checkReferences(pragma string) error {
 	db := d.fresh
-	if err := db.conn.SetForeignKeys(true); err != nil {
-		return err
-	}
-	dangling, err := db.prepareOwn("PRAGMA foreign_key_check")
+	dangling, err := db.prepareOwn(pragma)
 	if err != nil {
 		return err
 	}
@@ -350,8 +357,7 @@ func (d *deploy) copyRows(from *database, l *statetable.Layout, schema string) e
 			}
 		}
 		_, err := write.Step()
-		d.meter.add(gasRowBuilt + uint64(size)*gasByteWritten)
-		d.meter.addWork(uint64(write.Steps(true)) * weight[tierOf(size)])
+		d.chargeCopy(size, write, weight)
 		if d.meter.spent(err) {
 			return fail(fault.OutOfGas, "")
 		}
@@ -363,116 +369,10 @@ func (d *deploy) copyRows(from *database, l *statetable.Layout, schema string) e
 	})
 }
 
-// total computes the sums for the TOTAL invariants of the new version.
-func (d *deploy) total(totals []*sums) error {
-	for _, l := range d.fresh.plain {
-		mine := slices.DeleteFunc(slices.Clone(totals), func(t *sums) bool { return t.l != l })
-		if len(mine) == 0 {
-			continue
-		}
-		if err := d.totalTable(l, mine); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (d *deploy) totalTable(l *statetable.Layout, totals []*sums) error {
-	cells := make([]any, len(l.Columns))
-	return d.fresh.each(l.SelectSQL(), func(row *sqlite.Stmt) error {
-		if d.meter.add(gasRowRead); d.meter.over() {
-			return fail(fault.OutOfGas, "")
-		}
-		for i, c := range l.Stored() {
-			cells[c] = row.Column(i)
-		}
-		for _, t := range totals {
-			if err := t.add(cells, 1); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-}
-
-// rebuildInvariants computes all totals again and checks every INVARIANT on every stored row.
-func (d *deploy) rebuildInvariants(c *Contract, totals []*sums) error {
-	prefix, err := wire.AppendKey(statetable.TablePrefix(systemTotal, "total"), d.name)
-	if err != nil {
-		return err
-	}
-	stored, err := d.s.scan(prefix)
-	if err != nil {
-		return err
-	}
-	for _, e := range stored {
-		if err := d.s.put(e.key, nil); err != nil {
-			return err
-		}
-	}
-	keys := map[string]map[string]bool{}
-	for _, t := range totals {
-		if keys[t.v.Name], err = d.applyTotals(t.v, t); err != nil {
-			return d.refusedInvariant(err)
-		}
-	}
-	for _, v := range c.Invariants {
-		if v.Compare == nil {
-			continue
-		}
-		all := maps.Clone(keys[v.Name])
-		maps.Copy(all, keys[v.Compare.Other])
-		if v.Compare.Table != "" {
-			err := d.eachKey(d.db.layouts[v.Compare.Table], func(key []byte) error {
-				all[string(key[len(d.db.layouts[v.Compare.Table].Prefix):])] = true
-				return nil
-			})
-			if err != nil {
-				return err
-			}
-		}
-		if err := d.compareTotals(v, all); err != nil {
-			return d.refusedInvariant(err)
-		}
-	}
-	for _, v := range c.Invariants {
-		if v.Check == nil {
-			continue
-		}
-		l := d.db.layouts[v.Table]
-		err := d.eachKey(l, func(key []byte) error { return d.checkRow(v, l, key) })
-		if err != nil {
-			return d.refusedInvariant(err)
-		}
-	}
-	return nil
-}
-
-// refusedInvariant turns a violated INVARIANT into AG0442. AG0421 stays, since the next tier may
-// allow the long row.
-func (d *deploy) refusedInvariant(err error) error {
-	if f, ok := errors.AsType[*failure](err); ok && f.code != fault.OutOfGas && (f != tooLong || d.meter.last()) {
-		return fail(fault.DeployBreaksConstraint, f.text)
-	}
-	return err
-}
-
-// eachKey gives the state keys of a table's rows in the new database.
-func (d *deploy) eachKey(l *statetable.Layout, fn func(key []byte) error) error {
-	names := slicesx.Map(l.Key, func(c int) string { return aergosql.Name(l.Columns[c].Name) })
-	var key []byte
-	return d.db.each("SELECT "+strings.Join(names, ",")+" FROM "+aergosql.Name(l.Name), func(row *sqlite.Stmt) (err error) {
-		if d.meter.add(gasRowRead); d.meter.over() {
-			return fail(fault.OutOfGas, "")
-		}
-		key = append(key[:0], l.Prefix...)
-		for i := range l.Key {
-			if key, err = wire.AppendKey(key, row.Column(i)); err != nil {
-				return err
-			}
-		}
-		return fn(key)
-	})
+// chargeCopy charges for a stored row of size bytes that a statement has just written.
+func (d *deploy) chargeCopy(size int, write *sqlite.Stmt, weight sqlfunc.Weight) {
+	d.meter.add(gasRowBuilt + uint64(size)*gasByteWritten)
+	d.meter.addWork(uint64(write.Steps(true)) * weight[tierOf(size)])
 }
 
 // writeSystemRows writes the rows that put the version and its MERGE RULEs in force.
@@ -545,6 +445,9 @@ func (d *deploy) end(ok bool) error {
 	if db == nil {
 		return nil
 	}
+	if db.previous != nil {
+		return d.endAlter(ok)
+	}
 	if !ok {
 		db.discard()
 		return nil
@@ -555,8 +458,14 @@ func (d *deploy) end(ok bool) error {
 	s := d.s
 	s.tree.mu.Lock()
 	defer s.tree.mu.Unlock()
-	if before := s.touched[d.name]; before != nil && before != s.tree.open[d.name] {
-		before.discard() // created by an earlier deploy in this block
+	if before := s.touched[d.name]; before != nil {
+		before, err := before.original()
+		if err != nil {
+			return err
+		}
+		if before != s.tree.open[d.name] {
+			before.discard() // created by an earlier deploy in this block
+		}
 	}
 	s.touched[d.name] = db
 	s.began = append(s.began, db)

@@ -1,8 +1,6 @@
 package sqlcontract
 
 import (
-	"slices"
-
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
@@ -14,22 +12,43 @@ import (
 // foreign keys do not exist yet, so only the block changes rows; the deploy checks the result as a
 // whole. Rows of tables that are not copied count as deleted before the block runs.
 func (d *deploy) migrate(from *database) error {
-	m, db := d.plan.Migration, d.fresh
-	for _, l := range from.plain {
-		if deployplan.ReplacesRows(d.plan, l.Name) {
-			if next := db.layouts[l.Name]; next != nil && !SameLayout(l.Table, next.Table) {
-				d.s.capture.changedLayouts = append(d.s.capture.changedLayouts, l.Prefix)
-			}
-			if err := d.removeRows(from, l); err != nil {
-				return err
-			}
-		}
+	if err := d.removeReplaced(from); err != nil {
+		return err
 	}
-	for _, name := range ir.AccessOf(m).Reads {
-		if err := d.copyRows(from, from.layouts[name], ir.OldSchema); err != nil {
+	for _, name := range ir.AccessOf(d.plan.Migration).Reads {
+		if err := d.copyRows(from, statetable.NewLayout(d.name, from.contract.Table(name)), ir.OldSchema); err != nil {
 			return err
 		}
 	}
+	if err := d.runMigration(); err != nil {
+		return err
+	}
+	return d.fresh.settle(true)
+}
+
+// removeReplaced records the deletion of the rows that the new version does not take over.
+func (d *deploy) removeReplaced(from *database) error {
+	for _, l := range from.plain {
+		if !deployplan.ReplacesRows(d.plan, l.Name) {
+			continue
+		}
+		if next := d.fresh.contract.TableStoredAs(l.StoredAs()); next != nil && !SameLayout(l.Table, next) {
+			d.s.capture.changedLayouts = append(d.s.capture.changedLayouts, l.Prefix)
+		}
+		remove := d.removeStored
+		if from.contract.Dialect < 2 && d.fresh.contract.Dialect < 2 {
+			remove = func(l *statetable.Layout) error { return d.removeRows(from, l) }
+		}
+		if err := remove(l); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runMigration runs the statements of the block.
+func (d *deploy) runMigration() error {
+	m, db := d.plan.Migration, d.fresh
 	db.auth.AllowOldTables(ir.AccessOf(m).Reads)
 	db.capture = &d.s.capture
 	clear(d.vars)
@@ -38,27 +57,27 @@ func (d *deploy) migrate(from *database) error {
 	}
 	db.capture = nil
 	db.auth.AllowOldTables(nil)
-	if err := db.settle(true); err != nil {
-		return err
-	}
 	db.finalize() // the schema changes, so prepare the statements again
 	return nil
 }
 
-// SameLayout reports whether equal bytes are equal rows in both versions of a table. One version may
-// have more columns at the end.
-func SameLayout(a, b *Table) bool {
-	if !slices.Equal(a.KeyNames(), b.KeyNames()) {
-		return false
-	}
-	for i := range min(len(a.Values), len(b.Values)) {
-		x, y := a.Columns[a.Values[i]], b.Columns[b.Values[i]]
-		if x.Name != y.Name || x.Type != y.Type || !SameCell(x.Default, y.Default) {
-			return false
+// removeStored is removeRows by the state, which also has the cells of dropped columns.
+func (d *deploy) removeStored(l *statetable.Layout) error {
+	c := &d.s.capture
+	return d.s.eachRow(l, func(key, value []byte) error {
+		if d.meter.add(gasRowWritten + uint64(len(key)+len(value))*gasByteWritten); d.meter.over() {
+			return fail(fault.OutOfGas, "")
 		}
-	}
-	return true
+		if c.record(l.Name, key, value, nil); c.full() {
+			return d.tooLarge()
+		}
+		return nil
+	})
 }
+
+// SameLayout reports whether equal bytes are equal rows in two versions of a table. They may differ in names, in columns at the end,
+// in dropped columns, and in types of which one widens the other.
+func SameLayout(a, b *Table) bool { return ir.SameLayout(a, b) }
 
 // removeRows records the deletion of all rows of a table.
 func (d *deploy) removeRows(from *database, l *statetable.Layout) error {

@@ -26,6 +26,10 @@ func (s *Session) Commit() error {
 	defer t.mu.Unlock()
 	for name, db := range s.touched {
 		old := t.open[name]
+		if old != db && old != nil && old.conn == db.conn {
+			old.retire()
+			old = nil
+		}
 		if err := db.commit(next); err != nil {
 			// Only the cache is lost.
 			db.close()
@@ -70,6 +74,11 @@ func (s *Session) rollback() error {
 // undo takes the changes of the block out of the databases. The caller holds the tree's lock.
 func (s *Session) undo() {
 	t := s.tree
+	for _, db := range s.touched {
+		if original, err := db.original(); err != nil {
+			s.capture.mismatch = original.contract.Name
+		}
+	}
 	for _, db := range s.began {
 		if db.lent = false; db.conn == nil {
 			continue
@@ -162,6 +171,11 @@ func (s *Session) restore(db *database) error {
 	}
 	if err := db.conn.ForceForeignKeys(false); err != nil {
 		return err
+	}
+	if db.previous != nil { // the schema of this block is lost, too
+		err := s.refill(db)
+		db.capture = into
+		return errors.Join(err, db.conn.ForceForeignKeys(true))
 	}
 	err := db.apply(func(l *statetable.Layout, fn func(key, old, new []byte) error) error {
 		for _, r := range s.overlay {

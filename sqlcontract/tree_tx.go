@@ -46,16 +46,18 @@ func (db *database) commit(state *prolly.Map) error {
 	if err := db.runOwn("COMMIT"); err != nil {
 		return err
 	}
-	db.state = state
-	return nil
+	db.state, db.previous = state, nil
+	return db.detachOld()
 }
 
 func (db *database) undo() error {
 	db.capture, db.marked = nil, false
-	if !db.conn.InTransaction() {
-		return nil
+	if db.conn.InTransaction() {
+		if err := db.conn.Exec("ROLLBACK"); err != nil {
+			return err
+		}
 	}
-	return db.conn.Exec("ROLLBACK")
+	return db.detachOld()
 }
 
 // discard closes a database and deletes its file. A file that cannot be deleted is harmless: the

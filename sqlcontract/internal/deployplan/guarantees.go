@@ -48,7 +48,7 @@ func (p *Plan) owner(old, new *ir.Contract) {
 // ONLY.
 func (p *Plan) appendOnly(old, new *ir.Contract) {
 	for _, t := range old.Tables {
-		next := new.Table(t.Name)
+		next := new.TableStoredAs(t.StoredAs())
 		switch {
 		case !t.AppendOnly && next != nil && next.AppendOnly:
 			p.add(PlanSafe, "~", "table "+t.Name+", now APPEND ONLY", "")

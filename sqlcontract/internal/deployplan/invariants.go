@@ -8,20 +8,20 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
-func (p *Plan) invariants(old, new *ir.Contract) {
+func (p *Plan) invariants(old, new *ir.Contract, same func(was, is *ir.Invariant) bool) {
 	find := func(c *ir.Contract, name string) *ir.Invariant {
 		return slicesx.Find(c.Invariants, func(v *ir.Invariant) bool { return v.Name == name })
 	}
 	for _, v := range new.Invariants {
 		was := find(old, v.Name)
 		class := PlanChecked
-		if p.New || old.Table(v.Table) == nil {
+		if p.New || old.TableStoredAs(new.Table(v.Table).StoredAs()) == nil {
 			class = PlanSafe // there are no rows yet
 		}
 		switch {
 		case was == nil:
 			p.add(class, "+", "invariant "+v.Name, "")
-		case was.String() != v.String():
+		case !same(was, v):
 			p.add(class, "~", "invariant "+v.Name, "")
 		}
 	}

@@ -37,6 +37,7 @@ type PlanEntry struct {
 
 	guaranteed bool        // the active version guarantees that this change never happens
 	emptied    string      // table whose rows the deploy deletes; Preview counts them
+	needsEmpty string      // table that must have no rows; Preview looks
 	protected  *protection // set if KeepInvariants forbids the change
 }
 
@@ -62,7 +63,8 @@ type Plan struct {
 	Migration *ir.Migration // prepared block that the deploy runs; nil for none
 	Owner     string        // a sentence about the rights of the owner besides calling actions
 
-	replaced map[string]bool // tables of the previous version whose rows are not copied
+	replaced   map[string]bool // tables of the previous version whose rows are not copied
+	alteration *Alteration
 }
 
 // Compare compares the active version (old, number from; nil for none) with a new version. It
@@ -81,13 +83,29 @@ func Compare(old, new *ir.Contract, from int) (Plan, error) {
 	if m := p.Migration; m != nil {
 		p.add(PlanMigrated, "~", "rows", "MIGRATION FROM %d runs once, in this deploy", m.From)
 	}
-	p.tables(old, new)
-	p.appendOnly(old, new)
-	p.objects(old, new)
+	if !p.New && old.Dialect != new.Dialect {
+		p.add(PlanSafe, "~", fmt.Sprintf("DIALECT %d becomes DIALECT %d", old.Dialect, new.Dialect), "")
+	}
+	sameInvariant := func(was, is *ir.Invariant) bool { return was.String() == is.String() }
+	if p.New || new.Dialect < 2 {
+		p.tables(old, new)
+		p.appendOnly(old, new)
+		p.objects(old, new)
+	} else {
+		before, after := outlineOf(old), outlineOf(new)
+		p.alter(before, after)
+		p.appendOnly(old, new)
+		p.alterObjects(before, after)
+		p.alterChecks(before, after)
+		sameInvariant = func(was, is *ir.Invariant) bool {
+			return before.meaning("invariant", was.Name) == after.meaning("invariant", is.Name)
+		}
+	}
+	p.units(old, new)
 	p.compareTexts("use", textsOf(old.Uses), textsOf(new.Uses))
 	p.functions(old, new)
 	p.actions(old, new)
-	p.invariants(old, new)
+	p.invariants(old, new, sameInvariant)
 	p.compareTexts("rule", textsOf(old.Rules), textsOf(new.Rules))
 	p.evm(old, new)
 	p.owner(old, new)
@@ -129,6 +147,9 @@ func (p Plan) Forbidden() error {
 		return nil
 	}
 	next := fmt.Sprintf("add only new tables, and new columns at the end of a table. Or write a MIGRATION FROM %d AS BEGIN … END; that changes the rows: docs/how-to/evolve-a-contract.md", p.From)
+	if p.alteration != nil {
+		next = fmt.Sprintf("ALTER TABLE renames and drops tables and columns, and changes types. Or write a MIGRATION FROM %d AS BEGIN … END; that changes the rows: docs/how-to/evolve-a-contract.md", p.From)
+	}
 	return fault.New(fault.MigrationNeeded, next, "the deploy of %s would change stored rows: %s", p.Contract, strings.Join(list, "; "))
 }
 

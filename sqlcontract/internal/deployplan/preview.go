@@ -14,7 +14,7 @@ type Catalog interface {
 	Contract(name string) (c *ir.Contract, version int64, err error)
 	// Names returns the names of the deployed contracts, without the system contracts.
 	Names() ([]string, error)
-	// CountRows counts the rows of a table, but stops at limit.
+	// CountRows counts the rows of the table that is stored under a name, but stops at limit.
 	CountRows(contract, table string, limit int) (int, error)
 }
 
@@ -42,6 +42,15 @@ func Preview(state Catalog, next *ir.Contract) (Plan, error) {
 	}
 	for i := range p.Entries {
 		e := &p.Entries[i]
+		if e.needsEmpty != "" {
+			n, err := state.CountRows(name, e.needsEmpty, 1)
+			if err != nil {
+				return p, fmt.Errorf("planning the deploy of %s: %w", name, err)
+			}
+			if e.Class = PlanSafe; n > 0 {
+				e.Class = PlanForbidden
+			}
+		}
 		if e.emptied == "" {
 			continue
 		}

@@ -4,39 +4,44 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
 
 func (p *Plan) tables(old, new *ir.Contract) {
 	for _, t := range new.Tables {
-		if o := old.Table(t.Name); o != nil {
-			p.table(o, t, ir.FindObject(old, "table", t.Name), ir.FindObject(new, "table", t.Name))
+		if o := old.TableStoredAs(t.StoredAs()); o != nil {
+			p.table(o, t, ir.FindObject(old, "table", o.Name), ir.FindObject(new, "table", t.Name))
 		} else {
 			p.add(PlanSafe, "+", "table "+t.Name, "")
 		}
 	}
 	for _, t := range old.Tables {
-		switch {
-		case new.Table(t.Name) != nil:
-		case p.Migration != nil:
-			p.replaced[t.Name] = true
-			p.add(PlanMigrated, "-", "table "+t.Name, "its rows are deleted")
-			p.Entries[len(p.Entries)-1].emptied = t.Name
-		default:
-			p.replaced[t.Name] = true
-			p.add(PlanChecked, "-", "table "+t.Name, "it must be empty")
-			p.Entries[len(p.Entries)-1].emptied = t.Name
+		if new.TableStoredAs(t.StoredAs()) == nil {
+			p.dropTable(t)
 		}
 	}
 }
 
+func (p *Plan) dropTable(t *ir.Table) {
+	p.replaced[t.Name] = true
+	if p.Migration != nil {
+		p.add(PlanMigrated, "-", "table "+t.Name, "its rows are deleted")
+	} else {
+		p.add(PlanChecked, "-", "table "+t.Name, "it must be empty")
+	}
+	p.Entries[len(p.Entries)-1].emptied = t.StoredAs()
+}
+
 // table compares two versions of a table.
 func (p *Plan) table(old, new *ir.Table, oldSQL, newSQL *ir.Object) {
-	if sqltext.Canonical(oldSQL.SQL) == sqltext.Canonical(newSQL.SQL) {
+	before := len(p.Entries)
+	if !plainlyStored(old) {
+		p.add(PlanForbidden, "~", "table "+new.Name, "DIALECT 1 cannot read its stored rows")
+	} else if sqltext.Canonical(oldSQL.SQL) == sqltext.Canonical(newSQL.SQL) && ir.SameLayout(old, new) {
 		return
 	}
-	before := len(p.Entries)
 	if !slices.Equal(old.KeyNames(), new.KeyNames()) || !slices.Equal(keyTypes(old), keyTypes(new)) {
 		p.add(PlanForbidden, "~", "primary key of "+new.Name, "stored rows are sorted by this key")
 	}
@@ -84,24 +89,31 @@ func (p *Plan) table(old, new *ir.Table, oldSQL, newSQL *ir.Object) {
 	case !p.forbids(before):
 		p.constraints(before, old, new, oldSQL, newSQL)
 	case p.Migration != nil:
-		p.replaceRows(before, new)
+		p.replaceRows(before, old, new)
 	}
 }
 
 // replaceRows replaces the entries of a table, from the index before on, because the MIGRATION block will fill the table.
-func (p *Plan) replaceRows(before int, t *ir.Table) {
+func (p *Plan) replaceRows(before int, old, t *ir.Table) {
 	for i := range p.Entries[before:] {
-		if e := &p.Entries[before+i]; e.Class == PlanForbidden || e.Class == PlanChecked {
-			e.Class = PlanMigrated
+		if e := &p.Entries[before+i]; !e.guaranteed && (e.Class == PlanForbidden || e.Class == PlanChecked) {
+			e.Class, e.needsEmpty = PlanMigrated, ""
 		}
 	}
-	p.replaced[t.Name] = true
-	if ir.AccessOf(p.Migration).Fills[t.Name] {
+	p.replaced[old.Name] = true
+	if ir.AccessOf(p.Migration).Fills[aergosql.Fold(t.Name)] {
 		p.add(PlanMigrated, "~", "rows of "+t.Name, "the table starts empty and the migration fills it")
 		return
 	}
 	p.add(PlanMigrated, "-", "rows of "+t.Name, "its rows are deleted")
-	p.Entries[len(p.Entries)-1].emptied = t.Name
+	p.Entries[len(p.Entries)-1].emptied = t.StoredAs()
+}
+
+// plainlyStored reports whether a table is declared without STORED AS, STORED DEFAULT and DROPPED COLUMN.
+func plainlyStored(t *ir.Table) bool {
+	return ir.TableStorage(t).Name == "" && t.DroppedSlots() == nil && !slices.ContainsFunc(t.Columns, func(c ir.Column) bool {
+		return ir.ColumnStorage(&c).Name != "" || ir.ColumnStorage(&c).HasDefault
+	})
 }
 
 // forbids tells whether an entry from the index on is forbidden.

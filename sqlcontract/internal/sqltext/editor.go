@@ -59,13 +59,30 @@ func (ed *Editor) OriginalOffset(off int) int {
 
 // Replace replaces tokens by a text. It returns false if the text is there already.
 func (ed *Editor) Replace(from, to int, with string) bool {
-	e := edit{ed.Tokens[from].Start, ed.Tokens[to-1].End, with}
+	return ed.Splice(ed.Tokens[from].Start, ed.Tokens[to-1].End, with)
+}
+
+// Append adds a text directly after token i, and after what was added there before.
+func (ed *Editor) Append(i int, text string) { ed.Insert(ed.Tokens[i].End, text) }
+
+// Insert adds a text at an offset, after what was added there before.
+func (ed *Editor) Insert(offset int, text string) {
+	at := slices.IndexFunc(ed.edits, func(x edit) bool { return x.to > offset })
+	if at < 0 {
+		at = len(ed.edits)
+	}
+	ed.edits = slices.Insert(ed.edits, at, edit{offset, offset, text})
+}
+
+// Splice is Replace for the bytes between two offsets.
+func (ed *Editor) Splice(start, end int, with string) bool {
+	e := edit{start, end, with}
 	if slices.ContainsFunc(ed.edits, func(x edit) bool { return x == e || x.from <= e.from && x.to >= e.to && x.to-x.from > e.to-e.from }) {
 		return false
 	}
-	ed.edits = slices.DeleteFunc(ed.edits, func(x edit) bool { return x.from >= e.from && x.to <= e.to })
+	ed.edits = slices.DeleteFunc(ed.edits, func(x edit) bool { return x.from >= e.from && x.to <= e.to && x.from < e.to && x.to > e.from })
 	ed.edits = append(ed.edits, e)
-	slices.SortFunc(ed.edits, func(a, b edit) int { return cmp.Compare(a.from, b.from) })
+	slices.SortStableFunc(ed.edits, func(a, b edit) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
 	return true
 }
 
@@ -91,19 +108,23 @@ func (ed *Editor) TypeEnd(i int) int {
 // Statement finds the tokens of the outer statement around token i.
 func (ed *Editor) Statement(i int) (from, to int) {
 	for from < len(ed.Tokens) {
-		body := ed.hasBody(from)
-		for to = from; to < len(ed.Tokens); to++ {
-			if ed.Op(to, ";") && (!body || ed.Has(to-1, "END") && (ed.Op(to-2, ";") || ed.Has(to-2, "BEGIN")) || ed.Has(to+1, "CREATE")) {
-				to++
-				break
-			}
-		}
-		if i < to {
+		if to = ed.End(from); i < to {
 			break
 		}
 		from = to
 	}
 	return from, to
+}
+
+// End returns the token after the outer statement that begins at token from.
+func (ed *Editor) End(from int) (to int) {
+	body := ed.hasBody(from)
+	for to = from; to < len(ed.Tokens); to++ {
+		if ed.Op(to, ";") && (!body || ed.Has(to-1, "END") && (ed.Op(to-2, ";") || ed.Has(to-2, "BEGIN")) || ed.Has(to+1, "CREATE")) {
+			return to + 1
+		}
+	}
+	return to
 }
 
 // hasBody tells whether the outer statement that begins at token i has inner ones.
@@ -145,15 +166,38 @@ func (ed *Editor) ColumnTexts(from, to int) (columns []string) {
 
 // Declared gives the tokens of the statement that creates an object.
 func (ed *Editor) Declared(kind, name string) (from, to int) {
-	for from < len(ed.Tokens) {
-		if _, to = ed.Statement(from); ed.Has(from, "CREATE") {
-			for i := from + 1; i < from+4; i++ {
-				if strings.EqualFold(ed.Val(i), kind) && aergosql.NameOf(ed.Val(i+1)) == name {
-					return from, to
-				}
-			}
+	for _, d := range ed.Declarations() {
+		if d.Kind == kind && d.Name == aergosql.Fold(name) {
+			return d.From, d.To
 		}
-		from = to
 	}
 	return 0, 0
+}
+
+// Cut removes tokens with the blanks before them, or with their lines if nothing else is on these.
+func (ed *Editor) Cut(from, to int) {
+	start, end := len(strings.TrimRight(ed.Text[:ed.Tokens[from].Start], " \t")), ed.Tokens[to-1].End
+	rest := strings.TrimLeft(ed.Text[end:], " \t")
+	switch first := start == 0 || ed.Text[start-1] == '\n'; {
+	case first && strings.HasPrefix(rest, "\n"):
+		end = len(ed.Text) - len(rest) + 1
+	case first:
+		start = ed.Tokens[from].Start
+	}
+	ed.Splice(start, end, "")
+}
+
+// LineEnd returns the offset of the end of the line, if token i is the last one on it, and otherwise -1. comment tells whether a
+// comment ends the line.
+func (ed *Editor) LineEnd(i int) (offset int, comment bool) {
+	start := ed.Tokens[i].End
+	gap := ed.Text[start:ed.Offset(i+1)]
+	for _, t := range aergosql.Lex(gap) {
+		text := gap[t.Start:t.End]
+		comment = comment || strings.HasPrefix(text, "--")
+		if at := strings.IndexByte(text, '\n'); at >= 0 && !strings.HasPrefix(text, "/*") {
+			return start + t.Start + at, comment
+		}
+	}
+	return -1, false
 }

@@ -44,7 +44,8 @@ func isType(word string) bool {
 // Definition is a column or a constraint of a CREATE TABLE: the tokens [from, to).
 type Definition struct {
 	From, To   int
-	Constraint bool
+	Constraint bool // it is not a column
+	Dropped    bool // DROPPED COLUMN name; Constraint is set, too
 }
 
 // Definitions gives the columns and constraints of a CREATE TABLE between two tokens.
@@ -71,6 +72,9 @@ func Definitions(s *aergosql.Source, from, to int) []Definition {
 					d.Constraint = !isType(s.Upper(at + 1)) // in "check TEXT", check is an unquoted column name
 				case "CONSTRAINT":
 					d.Constraint = true
+				case "DROPPED":
+					d.Dropped = s.Has(at+1, "COLUMN")
+					d.Constraint = d.Dropped
 				}
 				list = append(list, d)
 			}

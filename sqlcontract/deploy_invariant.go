@@ -1,0 +1,132 @@
+package sqlcontract
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
+)
+
+// total computes the sums for the TOTAL invariants of the new version.
+func (d *deploy) total(totals []*sums) error {
+	for _, l := range d.fresh.plain {
+		mine := slices.DeleteFunc(slices.Clone(totals), func(t *sums) bool { return t.l != l })
+		if len(mine) == 0 {
+			continue
+		}
+		if err := d.totalTable(l, mine); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d *deploy) totalTable(l *statetable.Layout, totals []*sums) error {
+	cells := make([]any, len(l.Columns))
+	return d.fresh.each(l.SelectSQL(), func(row *sqlite.Stmt) error {
+		if d.meter.add(gasRowRead); d.meter.over() {
+			return fail(fault.OutOfGas, "")
+		}
+		for i, c := range l.Stored() {
+			cells[c] = row.Column(i)
+		}
+		for _, t := range totals {
+			if err := t.add(cells, 1); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// removeTotals removes the stored totals of a contract, or of a contract and one of its INVARIANTs.
+func (d *deploy) removeTotals(of ...any) error {
+	prefix, err := wire.AppendKey(statetable.TablePrefix(systemTotal, "total"), of...)
+	if err != nil {
+		return err
+	}
+	stored, err := d.s.scan(prefix)
+	if err != nil {
+		return err
+	}
+	for _, e := range stored {
+		if err := d.s.put(e.key, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkInvariants stores totals, and checks INVARIANTs on every stored row.
+func (d *deploy) checkInvariants(invariants []*Invariant, totals []*sums) (err error) {
+	keys := map[string]map[string]bool{}
+	for _, t := range totals {
+		if keys[t.v.Name], err = d.applyTotals(t.v, t); err != nil {
+			return d.refusedInvariant(err)
+		}
+	}
+	for _, v := range invariants {
+		if v.Compare == nil {
+			continue
+		}
+		all := maps.Clone(keys[v.Name])
+		maps.Copy(all, keys[v.Compare.Other])
+		if v.Compare.Table != "" {
+			err := d.eachKey(d.db.layouts[v.Compare.Table], func(key []byte) error {
+				all[string(key[len(d.db.layouts[v.Compare.Table].Prefix):])] = true
+				return nil
+			})
+			if err != nil {
+				return err
+			}
+		}
+		if err := d.compareTotals(v, all); err != nil {
+			return d.refusedInvariant(err)
+		}
+	}
+	for _, v := range invariants {
+		if v.Check == nil {
+			continue
+		}
+		l := d.db.layouts[v.Table]
+		err := d.eachKey(l, func(key []byte) error { return d.checkRow(v, l, key) })
+		if err != nil {
+			return d.refusedInvariant(err)
+		}
+	}
+	return nil
+}
+
+// refusedInvariant turns a violated INVARIANT into AG0442. AG0421 stays, since the next tier may
+// allow the long row.
+func (d *deploy) refusedInvariant(err error) error {
+	if f, ok := errors.AsType[*failure](err); ok && f.code != fault.OutOfGas && (f != tooLong || d.meter.last()) {
+		return fail(fault.DeployBreaksConstraint, f.text)
+	}
+	return err
+}
+
+// eachKey gives the state keys of a table's rows in the new database.
+func (d *deploy) eachKey(l *statetable.Layout, fn func(key []byte) error) error {
+	names := slicesx.Map(l.Key, func(c int) string { return aergosql.Name(l.Columns[c].Name) })
+	var key []byte
+	return d.db.each("SELECT "+strings.Join(names, ",")+" FROM "+aergosql.Name(l.Name), func(row *sqlite.Stmt) (err error) {
+		if d.meter.add(gasRowRead); d.meter.over() {
+			return fail(fault.OutOfGas, "")
+		}
+		key = append(key[:0], l.Prefix...)
+		for i := range l.Key {
+			if key, err = wire.AppendKey(key, row.Column(i)); err != nil {
+				return err
+			}
+		}
+		return fn(key)
+	})
+}

@@ -1,0 +1,261 @@
+package sqlcontract
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/deployplan"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
+)
+
+// An upgrade to dialect 2 changes the contract's file in place, inside the block's SQLite transaction. It does not run ALTER TABLE, but
+// declares the b-trees that stay under the SQL of the new version. So the file has the schema of one that is built from the state, in
+// the same order, on which the order of cascades and of checks depends.
+
+// successor returns the database of a new version on the connection of db. Until the block is committed, db stays as it is for readers.
+func (db *database) successor(c *Contract) (*database, error) {
+	db.finalize()
+	next := newDatabase(c, db.path)
+	next.conn, next.state, next.previous, next.lent, next.marked, next.attached = db.conn, db.state, db, true, db.marked, db.attached
+	return next, next.hook()
+}
+
+// stepBack returns the connection of a successor to the previous database. The caller rolls the file back, or gives it up.
+func (db *database) stepBack() (*database, error) {
+	previous := db.previous
+	db.finalize()
+	db.conn, db.previous, previous.attached = nil, nil, db.attached
+	return previous, errors.Join(previous.hook(), previous.conn.ForgetSchema())
+}
+
+// original undoes all calls of successor.
+func (db *database) original() (_ *database, err error) {
+	for db.previous != nil && err == nil {
+		db, err = db.stepBack()
+	}
+	return db, err
+}
+
+// retire closes a database whose successor has been committed. Queries that are running keep their snapshots.
+func (db *database) retire() {
+	db.conn = nil
+	_ = db.readers.close() // they have only read
+}
+
+// alterSchema gives the file the tables, indexes and views of db.contract, but not its triggers. The tables that a keeps have the rows
+// that they had in the version old. The others are empty.
+func (db *database) alterSchema(old *Contract, a *deployplan.Alteration) error {
+	present, err := db.conn.Schema()
+	if err != nil {
+		return err
+	}
+	rows, fresh, err := db.keptSchema(present, old, a)
+	if err != nil {
+		return err
+	}
+	used := map[int64]bool{0: true}
+	for _, r := range rows {
+		used[r.Root] = true
+	}
+	var statements []string
+	for _, r := range present {
+		if !used[r.Root] { // every b-tree has the form of an index, since no table has a rowid
+			name := fmt.Sprint("aergo_unused_", r.Root)
+			rows = append(rows, sqlite.SchemaRow{Type: "index", Name: name, Table: metaName, Root: r.Root, SQL: "CREATE INDEX " + name + " ON " + metaName + "(one)"})
+			statements = append(statements, "DROP INDEX "+name)
+		}
+	}
+	if err := db.conn.SetSchema(rows); err != nil {
+		return err
+	}
+	for _, sql := range append(statements, fresh...) {
+		if err := db.conn.Exec(sql); err != nil {
+			return fmt.Errorf("changing the working tree of contract %s: %w", db.contract.Name, err)
+		}
+	}
+	if len(fresh) == 0 {
+		return nil
+	}
+	return db.sortSchema()
+}
+
+// keptSchema returns the rows of sqlite_schema for all that stays, and the statements that create the rest.
+func (db *database) keptSchema(present []sqlite.SchemaRow, old *Contract, a *deployplan.Alteration) (rows []sqlite.SchemaRow, fresh []string, err error) {
+	byName, unique := map[string]sqlite.SchemaRow{}, map[string][]sqlite.SchemaRow{}
+	for _, r := range present {
+		if byName[aergosql.Fold(r.Name)] = r; r.SQL == "" {
+			unique[aergosql.Fold(r.Table)] = append(unique[aergosql.Fold(r.Table)], r)
+		}
+	}
+	before, tables := map[string]*Table{}, map[string]*Table{}
+	for _, t := range old.Tables {
+		before[t.StoredAs()] = t
+	}
+	for _, t := range db.contract.Tables {
+		tables[aergosql.Fold(t.Name)] = t
+	}
+	rows = append(rows, byName[metaName])
+	for _, o := range db.contract.Schema {
+		t, row := tables[aergosql.Fold(o.Table)], sqlite.SchemaRow{Type: o.Type, Name: o.Name, Table: o.Table, SQL: o.SQL}
+		switch {
+		case o.Type == "trigger":
+		case o.Type == "view":
+			rows = append(rows, row)
+		case !a.Kept[t.StoredAs()]:
+			fresh = append(fresh, o.SQL)
+		case o.Type == "index":
+			row.Root = byName[aergosql.Fold(a.Indexes[aergosql.Fold(o.Name)])].Root
+			rows = append(rows, row)
+		default:
+			was := before[t.StoredAs()]
+			stored, indexes := byName[aergosql.Fold(was.Name)], unique[aergosql.Fold(was.Name)]
+			if len(indexes) > 0 && stored.SQL != o.SQL {
+				if indexes, err = db.keptUnique(indexes, was, t, o.SQL); err != nil {
+					return nil, nil, err
+				}
+			}
+			row.Root = stored.Root
+			rows = append(append(rows, row), indexes...)
+		}
+	}
+	return rows, fresh, nil
+}
+
+// keptUnique returns the indexes of the UNIQUE constraints of a table, with the b-trees of the present ones. SQLite numbers these
+// indexes, so an empty database shows which of them the new declaration has.
+func (db *database) keptUnique(present []sqlite.SchemaRow, was, t *Table, sql string) ([]sqlite.SchemaRow, error) {
+	roots := map[string]int64{}
+	for _, r := range present {
+		columns, err := db.indexedColumns(r.Name, was)
+		if err != nil {
+			return nil, err
+		}
+		roots[columns] = r.Root
+	}
+	empty, err := openDatabase(&Contract{Name: db.contract.Name, Dialect: db.contract.Dialect}, "", sqlite.Options{})
+	if err != nil {
+		return nil, err
+	}
+	defer empty.close()
+	if err := empty.conn.Exec(sql); err != nil {
+		return nil, err
+	}
+	rows, err := empty.conn.Schema()
+	if err != nil {
+		return nil, err
+	}
+	rows = rows[1:] // the first is the table
+	for i := range rows {
+		columns, err := empty.indexedColumns(rows[i].Name, t)
+		if err != nil {
+			return nil, err
+		}
+		if rows[i].Root = roots[columns]; rows[i].Root == 0 {
+			return nil, fmt.Errorf("the working tree has no index for a UNIQUE constraint of table %s", t.Name)
+		}
+	}
+	return rows, nil
+}
+
+// indexedColumns describes the columns of an index by their identities, directions and collations.
+func (db *database) indexedColumns(index string, t *Table) (string, error) {
+	var columns strings.Builder
+	err := db.each("PRAGMA main.index_xinfo("+aergosql.Name(index)+")", func(row *sqlite.Stmt) error {
+		fmt.Fprintln(&columns, ir.FindColumn(t, row.ColumnText(2)).StoredAs(), row.ColumnInt64(3), aergosql.Fold(row.ColumnText(4)), row.ColumnInt64(5))
+		return nil
+	})
+	return columns.String(), err
+}
+
+// sortSchema puts sqlite_schema into the order of the contract's objects.
+func (db *database) sortSchema() error {
+	rows, err := db.conn.Schema()
+	if err != nil {
+		return err
+	}
+	order := map[string]int{}
+	for i, o := range db.contract.Schema {
+		order[aergosql.Fold(o.Name)] = 1 + i
+	}
+	place := func(r sqlite.SchemaRow) int {
+		if r.SQL == "" {
+			return order[aergosql.Fold(r.Table)]
+		}
+		return order[aergosql.Fold(r.Name)]
+	}
+	compare := func(a, b sqlite.SchemaRow) int { return cmp.Compare(place(a), place(b)) }
+	if slices.IsSortedFunc(rows, compare) {
+		return nil
+	}
+	slices.SortStableFunc(rows, compare)
+	return db.conn.SetSchema(rows)
+}
+
+// refill builds the schema and all rows of a successor again, after SQLite has rolled back its block.
+func (s *Session) refill(db *database) error {
+	db.finalize()
+	if err := db.conn.ForgetSchema(); err != nil {
+		return err
+	}
+	if err := db.alterSchema(&Contract{}, &deployplan.Alteration{}); err != nil {
+		return err
+	}
+	for _, l := range db.plain {
+		insert, err := db.prepareOwn(l.InsertSQL())
+		if err != nil {
+			return err
+		}
+		err = s.eachRow(l, func(key, value []byte) error { return l.InsertRow(insert, key, value) })
+		if err := errors.Join(err, insert.Finalize()); err != nil {
+			return fmt.Errorf("table %s: %w", l.Name, err)
+		}
+	}
+	return db.create("trigger")
+}
+
+// eachRow gives the rows of a table in key order, as the recorded transactions of the block have left them.
+func (s *Session) eachRow(l *statetable.Layout, fn func(key, value []byte) error) error {
+	var changed []string
+	for key := range s.overlay {
+		if strings.HasPrefix(key, string(l.Prefix)) {
+			changed = append(changed, key)
+		}
+	}
+	slices.Sort(changed)
+	next := func() error {
+		r := s.overlay[changed[0]]
+		if changed = changed[1:]; r.New == nil {
+			return nil
+		}
+		return fn(r.Key, r.New)
+	}
+	err := s.base.Scan(l.Prefix, wire.KeyPrefixEnd(l.Prefix), func(key, value []byte) error {
+		for len(changed) > 0 && changed[0] <= string(key) {
+			same := changed[0] == string(key)
+			if err := next(); err != nil || same {
+				return err
+			}
+		}
+		return fn(key, value)
+	})
+	for len(changed) > 0 && err == nil {
+		err = next()
+	}
+	return err
+}
+
+// detachOld closes the temporary database of a MIGRATION, which SQLite allows only outside a transaction.
+func (db *database) detachOld() error {
+	if !db.attached {
+		return nil
+	}
+	db.attached = false
+	return db.conn.Exec("DETACH " + ir.OldSchema)
+}

@@ -1,0 +1,47 @@
+package sqlcontract
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+// reader gives a database with the committed state, also while a session makes a block. Call
+// release afterwards.
+func (t *Tree) reader(name string) (*database, error) {
+	d, err := t.find(t.state.Get, name)
+	if err != nil {
+		return nil, err
+	}
+	if d == nil {
+		return nil, ir.NoContractError(name)
+	}
+	committed := t.open[name]
+	if committed == nil || !committed.lent {
+		return t.ready(d.contract)
+	}
+	if committed.path != "" {
+		db, err := openDatabase(d.contract, committed.path, sqlite.Options{ReadOnly: true, WAL: true, NoPreupdate: true})
+		if err != nil {
+			return nil, fmt.Errorf("reading the working tree of contract %s: %w", name, err)
+		}
+		return db, nil
+	}
+	db, err := t.engine.createDatabase(d.contract, "")
+	if err != nil {
+		return nil, err
+	}
+	if err := db.load(t.state); err != nil {
+		return nil, errors.Join(fmt.Errorf("reading contract %s: %w", name, err), db.close())
+	}
+	return db, nil
+}
+
+// release closes a database that reader opened for one use.
+func (t *Tree) release(db *database) {
+	if t.open[db.contract.Name] != db {
+		db.close()
+	}
+}
