@@ -213,9 +213,19 @@ func (l *Ledger) Used(branch string, account objectstore.Account, key string) (b
 // Reshape gives the source of a contract after CREATE, ALTER or DROP; see sqlcontract.Engine.Reshape.
 // Deploy puts it in force.
 func (l *Ledger) Reshape(branch, sql string) (contract, source string, err error) {
-	state, err := l.StateOf(branch)
+	d, err := l.Alter(branch, sqlcontract.Draft{}, sql)
+	return d.Contract, d.Source, err
+}
+
+// Alter returns a draft after further CREATE, ALTER and DROP statements at a revision; see sqlcontract.Engine.Alter.
+func (l *Ledger) Alter(rev string, d sqlcontract.Draft, statements ...string) (sqlcontract.Draft, error) {
+	state, err := l.StateOf(rev)
 	if err != nil {
-		return "", "", err
+		return d, err
 	}
-	return l.Engine().Reshape(state, sql)
+	engine, err := l.CurrentEngine()
+	for i := 0; i < len(statements) && err == nil; i++ {
+		d, err = l.Engine().Alter(state, min(engine, 1), d, statements[i])
+	}
+	return d, err
 }

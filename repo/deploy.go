@@ -18,6 +18,9 @@ type DeployOptions struct {
 	// DryRun makes Repository.Deploy run the deploy on the stored rows and roll it back. Deploy then needs no key, and
 	// returns the error that the owner would get.
 	DryRun bool
+	// Replaces, if set, is the number of the version from which the source was made, or 0 if there was none. Repository.Deploy
+	// then fails (AG0729) if another version is active.
+	Replaces *int64
 }
 
 // Deploy deploys a contract, or a new version of it. Use Plan to see the effect first.
@@ -37,6 +40,9 @@ func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, cont
 		return Result{}, err
 	} else if bft {
 		q, err := by.complete(request)
+		if err == nil {
+			err = checkReplaced(contract, q.Replaces, opts)
+		}
 		if err != nil {
 			return Result{}, err
 		}
@@ -46,12 +52,12 @@ func (r *Repository) Deploy(ctx context.Context, key crypto.Signer, branch, cont
 		}
 		return r.callBFT(ctx, t)
 	}
-	return r.enqueueOwn(ctx, by, func(d *draft) (outcome, error) { return d.deploy(ctx, request) })
+	return r.enqueueOwn(ctx, by, func(d *draft) (outcome, error) { return d.deploy(ctx, request, opts) })
 }
 
 // deploy signs a deploy and runs it in a block of its own. The transaction names the version that it replaces, so it is signed
 // only now, when the parent of its block is known.
-func (d *draft) deploy(ctx context.Context, q sqlcontract.Request) (outcome, error) {
+func (d *draft) deploy(ctx context.Context, q sqlcontract.Request, opts []DeployOptions) (outcome, error) {
 	if d.Session().Len() > 0 {
 		return outcome{}, sqlcontract.ErrFull
 	}
@@ -59,6 +65,9 @@ func (d *draft) deploy(ctx context.Context, q sqlcontract.Request) (outcome, err
 		return outcome{}, err
 	}
 	t, err := d.sign(q)
+	if err == nil {
+		err = checkReplaced(q.Contract, t.Header().Replaces, opts)
+	}
 	if err != nil {
 		return outcome{err: err}, nil
 	}

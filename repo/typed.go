@@ -44,14 +44,7 @@ func (r *Repository) Exec(ctx context.Context, key crypto.Signer, branch, sql st
 		if len(args) > 0 {
 			return Result{}, fault.New(fault.ArgumentMismatch, "", "CREATE, ALTER and DROP take no arguments, but got %d", len(args))
 		}
-		contract, source, err := r.ledger.Reshape(branch, sql)
-		if err != nil || contract == "" {
-			return Result{}, err
-		}
-		if c, _, err := r.ledger.Contract(branch, contract); err == nil && c.Source == source {
-			return Result{}, nil // IF NOT EXISTS
-		}
-		return r.Deploy(ctx, key, branch, contract, source)
+		return r.Alter(ctx, key, branch, sql)
 	}
 	call, err := r.Typed(ctx, branch, sql, args...)
 	if err != nil {

@@ -19,9 +19,24 @@ func (e *Engine) Typed(state objectstore.Hash, sql string, after int, args ...an
 // The name of the table may begin with its contract. Column types of other databases are replaced
 // where no value changes: VARCHAR(20) becomes TEXT with a CHECK of its length. A table that has rows
 // is dropped by an empty MIGRATION. The contract is "" if there is nothing to do, as after DROP … IF
-// EXISTS.
+// EXISTS. Reshape writes for engine 1; see Alter.
 func (e *Engine) Reshape(state objectstore.Hash, sql string) (contract, source string, err error) {
-	return adhoc.ApplyDDL(e.catalogAt(state), sql)
+	d, err := e.Alter(state, EngineNumber, Draft{}, sql)
+	return d.Contract, d.Source, err
+}
+
+// A Draft is a contract after some CREATE, ALTER and DROP statements. A deploy of its Source puts them in force together.
+type Draft = adhoc.Draft
+
+// Alter is Reshape for a ledger with the given engine, and after the statements of a draft. From engine 2 on, a new contract has
+// dialect 2, in which ALTER can also rename and drop columns and constraints and change types. A contract of dialect 1 moves to dialect 2
+// if the statement needs that.
+func (e *Engine) Alter(state objectstore.Hash, engine uint64, d Draft, sql string) (Draft, error) {
+	next, err := adhoc.ApplyDDL(e.catalogAt(state), engine, d, sql)
+	if err != nil {
+		return d, err
+	}
+	return next, nil
 }
 
 // IsTyped tells whether the action of a call is the text of ad-hoc statements, and not a name. The

@@ -1,6 +1,9 @@
 package sqlcontract
 
 import (
+	"cmp"
+	"context"
+
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
@@ -57,6 +60,23 @@ func (c catalog) CountRows(contract, table string, limit int) (n int, err error)
 		}
 	}
 	return n, err
+}
+
+// Query runs a query on the state. It calls started when the query has compiled, and then row until that returns false.
+func (c catalog) Query(sql string, started func(), row func([]any) bool) error {
+	rows, err := Snapshot{c.engine, c.state}.Query(context.Background(), Past{}, sql)
+	if err != nil {
+		return err
+	}
+	started()
+	for rows.Next() && row(rows.Values()) {
+	}
+	return cmp.Or(rows.Err(), rows.Close())
+}
+
+// Compile compiles a contract with the engine's cache.
+func (c catalog) Compile(name, source string) (*Contract, error) {
+	return c.engine.contract(name, source, false)
 }
 
 // CompileAdhoc compiles ad-hoc statements with the engine's cache.

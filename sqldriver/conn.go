@@ -33,8 +33,8 @@ func (c *conn) run(ctx context.Context, st sqlsession.Statement, args ...any) (s
 	t := sqlsession.Target{
 		Repository: c.repo, Revision: c.rev,
 		Submit: func(call repo.Call) (repo.Result, error) { return c.repo.Call(ctx, c.key, call) },
-		Alter: func(sql string) error {
-			_, err := c.repo.WithMessage(c.session.Message()).Exec(ctx, c.key, c.branch, sql)
+		Alter: func(statements ...string) error {
+			_, err := c.repo.WithMessage(c.session.Message()).Alter(ctx, c.key, c.branch, statements...)
 			return err
 		},
 	}

@@ -59,13 +59,13 @@ func (a *app) deploy(c *ucli.Context) error {
 		return err
 	}
 	branch := c.String("branch")
-	return a.putInForce(r, name, branch, source, modules, func() error { return a.outdated(c, r, file, name, source) }, "aergo deploy "+file+" --yes")
+	return a.putInForce(r, name, branch, source, repo.DeployOptions{Modules: modules}, func() error { return a.outdated(c, r, file, name, source) }, "aergo deploy "+file+" --yes")
 }
 
 // putInForce shows the plan of a deploy and runs it. outdated fails if the source was made from an older version. command is the
 // command line that confirms the deploy; "" means that no confirmation is needed.
-func (a *app) putInForce(r *repo.Repository, name, branch, source string, modules sqlcontract.Modules, outdated func() error, command string) error {
-	with := repo.DeployOptions{Origin: a.cmd.String("origin"), Modules: modules}
+func (a *app) putInForce(r *repo.Repository, name, branch, source string, with repo.DeployOptions, outdated func() error, command string) error {
+	with.Origin = a.cmd.String("origin")
 	plan, err := r.Plan(a.ctx, branch, name, source)
 	if err != nil {
 		return err

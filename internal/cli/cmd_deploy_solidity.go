@@ -35,7 +35,7 @@ func (a *app) deploySolidity(c *ucli.Context, file, name string) error {
 	for _, use := range c.StringSlice("use") {
 		again = append(again, "--use", human.ShellWord(use))
 	}
-	return a.putInForce(r, name, c.String("branch"), source, nil, func() error { return a.outdated(c, r, name+".sql", name, source) }, "aergo deploy "+strings.Join(again, " ")+" --yes")
+	return a.putInForce(r, name, c.String("branch"), source, repo.DeployOptions{}, func() error { return a.outdated(c, r, name+".sql", name, source) }, "aergo deploy "+strings.Join(again, " ")+" --yes")
 }
 
 // soliditySource writes the source of a contract for the JSON of a Solidity compiler, and for the arguments of aergo deploy.

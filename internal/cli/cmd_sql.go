@@ -114,6 +114,8 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 		n, err := res.RowsAffected()
 		s.Note("%s written, not yet committed", human.Plural(n, "row"))
 		return err
+	case st.Kind == sqlsession.Schema && s.Session.InTransaction():
+		s.Note("Changed, not yet committed.")
 	case res.Withheld:
 		s.Note("Called, not yet committed. An action returns no rows in a transaction.")
 	case st.Kind == sqlsession.Call && s.Session.InTransaction():
@@ -126,7 +128,9 @@ func (s sqlRun) runStatement(ctx context.Context, r *repo.Repository, st sqlsess
 func (s sqlRun) target(r *repo.Repository) sqlsession.Target {
 	t := sqlsession.Target{
 		Repository: r, Revision: s.Revision(), Account: s.a.account(),
-		Alter: func(sql string) error { return s.alter(r.WithMessage(cmp.Or(s.Session.Message(), s.a.message)), sql) },
+		Alter: func(sql ...string) error {
+			return s.alter(r.WithMessage(cmp.Or(s.Session.Message(), s.a.message)), sql)
+		},
 		CallReadOnly: func(rev string, call repo.Call) (sqlcontract.Receipt, error) {
 			return sqlcontract.Receipt{}, s.a.callReadOnly(r, rev, call) // it prints the rows
 		},
@@ -168,15 +172,15 @@ func (s sqlRun) submit(r *repo.Repository, call repo.Call) (repo.Result, error) 
 	return s.a.submitCall(r, key, call)
 }
 
-// alter applies a CREATE, ALTER or DROP to the contract and deploys the result.
-func (s sqlRun) alter(r *repo.Repository, sql string) error {
-	contract, source, err := r.Ledger().Reshape(s.Branch, sql)
+// alter applies CREATE, ALTER and DROP statements to the contract and deploys the result.
+func (s sqlRun) alter(r *repo.Repository, statements []string) error {
+	d, err := r.Ledger().Alter(s.Branch, sqlcontract.Draft{}, statements...)
 	if err != nil {
 		return err
 	}
-	if contract == "" {
+	if d.Contract == "" {
 		s.Note("Nothing to do.")
 		return nil
 	}
-	return s.a.putInForce(r, contract, s.Branch, source, nil, func() error { return nil }, "")
+	return s.a.putInForce(r, d.Contract, s.Branch, d.Source, repo.DeployOptions{Replaces: &d.Replaces}, func() error { return nil }, "")
 }

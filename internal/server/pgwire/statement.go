@@ -58,7 +58,7 @@ func (c *session) execute(sql string, args []any) (*result, error) {
 	case "CREATE", "ALTER", "DROP":
 		_, err := c.runStatement(sql, nil)
 		if errors.Is(err, sqlsession.ErrSchemaInTransaction) {
-			err = &sqlError{"25001", "tables cannot be changed inside a transaction, or after a write in the same batch", "Switch on autocommit, and send the statement alone."}
+			err = &sqlError{"25001", "tables cannot be changed after a write in the same transaction or batch", "Commit first, or send the statement alone."}
 		}
 		return tagResult(verb + " " + w.upper(1)), err
 	}
@@ -132,11 +132,11 @@ func (c *session) runStatement(text string, args []any) (sqlsession.Result, erro
 }
 
 // alter runs CREATE, ALTER or DROP.
-func (c *session) alter(sql string) error {
+func (c *session) alter(statements ...string) error {
 	if c.owns(c.branch) != nil {
 		return &sqlError{"42501", "an SQL client can change tables only on a branch that it has created", `aergo sql "CREATE TABLE …", or aergo deploy FILE.sql`}
 	}
-	res, err := c.Repository.WithMessage(c.sql.Message()).Exec(c.rowsCtx, c.user.Key, c.branch, sql)
+	res, err := c.Repository.WithMessage(c.sql.Message()).Alter(c.rowsCtx, c.user.Key, c.branch, statements...)
 	c.committed = c.committed || err == nil && !res.Transaction.IsZero()
 	return err
 }

@@ -26,8 +26,8 @@ type Target struct {
 
 	// Submit signs a call and commits it.
 	Submit func(repo.Call) (repo.Result, error)
-	// Alter runs a CREATE, ALTER or DROP, and signs [Session.Message] into its deploy.
-	Alter func(sql string) error
+	// Alter runs CREATE, ALTER and DROP statements as one deploy, and signs [Session.Message] into it.
+	Alter func(statements ...string) error
 	// Authorize is asked before a statement of a transaction writes a contract. It may be nil.
 	Authorize func(contract string) error
 	// CallReadOnly runs a READONLY action at a revision. If it is nil, the repository does.
@@ -76,6 +76,9 @@ func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) 
 	if !st.Kind.HasData() && len(args) > 0 {
 		return Result{}, fault.New(fault.ArgumentMismatch, "", "only a query, INSERT, UPDATE, DELETE or CALL takes arguments, but this statement got %d", len(args))
 	}
+	if st.Kind.HasData() && s.tx != nil && len(s.tx.schema) > 0 {
+		return Result{}, errSchemaWithRows()
+	}
 	args, err := convertTimes(t.Repository, s.Revision(t), st, args)
 	if err != nil {
 		return Result{}, err
@@ -88,13 +91,7 @@ func (s *Session) Run(ctx context.Context, t Target, st Statement, args ...any) 
 	case Call:
 		return s.call(ctx, t, st, args)
 	case Schema:
-		if s.tx != nil {
-			return Result{}, fault.New(fault.InvalidArgument, "COMMIT; or ROLLBACK;", "%w", ErrSchemaInTransaction)
-		}
-		if err := s.mayWrite(t); err != nil {
-			return Result{}, err
-		}
-		return Result{}, t.Alter(st.Text)
+		return Result{}, s.alter(t, st)
 	}
 	return s.control(ctx, t, st)
 }
@@ -261,5 +258,5 @@ func (r Result) Drain() error {
 var (
 	ErrNoTransaction       = errors.New("no transaction has begun")
 	ErrInTransaction       = errors.New("a transaction has begun already")
-	ErrSchemaInTransaction = errors.New("tables cannot be changed within a transaction; end it first")
+	ErrSchemaInTransaction = errors.New("tables cannot be changed within a transaction that writes rows, or that reads rows afterwards; end it first")
 )

@@ -23,7 +23,8 @@ type progress struct {
 	repo.Transaction
 	readOnly bool
 	writes   int // statements that have written
-	message  messages
+	schemaChanges
+	message messages
 }
 
 type savepoint struct {
@@ -137,6 +138,9 @@ func (s *Session) commit(t Target) (Result, error) {
 	tx := s.tx
 	if s.Reset(); tx.failed {
 		return Result{RolledBack: true}, nil
+	}
+	if len(tx.schema) > 0 {
+		return s.commitSchema(t, tx)
 	}
 	call, writes, err := tx.Call(t.Repository)
 	if err == nil && writes {

@@ -10,8 +10,12 @@ type Catalog interface {
 	Names() ([]string, error)
 	// ContractOfTable returns the name of the contract that has a table or view. It fails unless there is exactly one.
 	ContractOfTable(table string) (string, error)
-	// CountRows counts the rows of a table, but stops at limit.
+	// CountRows counts the rows of the table that is stored under a name, but stops at limit.
 	CountRows(contract, table string, limit int) (int, error)
+	// Query runs a query. It calls started when the query has compiled, and then row until that returns false.
+	Query(sql string, started func(), row func([]any) bool) error
+	// Compile returns the result of compiler.Compile, which it may cache.
+	Compile(name, source string) (*ir.Contract, error)
 	// CompileAdhoc returns the result of compiler.CompileAdhoc, which it may cache.
 	CompileAdhoc(c *ir.Contract, text string) (*ir.Contract, error)
 }

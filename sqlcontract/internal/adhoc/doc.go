@@ -14,5 +14,5 @@
 //   - The package runs before a transaction is signed, and never in a block. So changing it changes no existing hash.
 //   - A rewritten statement names each column that it inserts or returns. So it means the same in a later version of the contract,
 //     or it does not compile there.
-//   - Package sqlcontract releases [Typed] and [CallStatement] through aliases, so their names and exported members are public API.
+//   - Package sqlcontract releases [Typed], [Draft] and [CallStatement] through aliases, so their names and exported members are public API.
 package adhoc

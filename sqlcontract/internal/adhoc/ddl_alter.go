@@ -1,0 +1,320 @@
+package adhoc
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
+)
+
+// An alteration applies the actions of an ALTER TABLE to a source of dialect 2, one after another.
+type alteration struct {
+	*ddl
+	text   string // the source so far
+	i, end int    // the tokens of the action that are left
+}
+
+// alter returns the source after an ALTER.
+func (s *ddl) alter() (string, error) {
+	a := &alteration{ddl: s, text: s.old.Source, i: s.at + 1}
+	for last := s.end - 1; a.i <= last; a.i = a.end + 1 {
+		for a.end = a.i; a.end < last && !s.Op(a.end, ","); a.end++ {
+			if s.Op(a.end, "(") {
+				a.end = min(sqltext.Closing(s.Source, a.end), last-1)
+			}
+		}
+		if err := a.action(); err != nil {
+			return "", err
+		}
+	}
+	return a.text, nil
+}
+
+func (a *alteration) action() error {
+	switch {
+	case a.kind == "index" && a.take("RENAME", "TO"):
+		return a.renameIndex()
+	case a.kind == "index":
+		return a.expected("RENAME TO")
+	case a.take("ADD"):
+		return a.add()
+	case a.take("DROP", "CONSTRAINT"):
+		return a.dropConstraint()
+	case a.take("DROP", "PRIMARY", "KEY"):
+		return a.dropKey()
+	case a.take("DROP"):
+		return a.dropColumn()
+	case a.take("RENAME", "CONSTRAINT"):
+		return a.renameConstraint()
+	case a.take("RENAME", "TO"):
+		return a.rename("")
+	case a.take("RENAME"):
+		a.take("COLUMN")
+		column, err := a.name("the column")
+		if err == nil && !a.take("TO") {
+			err = a.expected("TO")
+		}
+		if err != nil {
+			return err
+		}
+		return a.rename(column)
+	case a.take("ALTER"):
+		return a.alterColumn()
+	}
+	return a.expected("ADD, DROP, RENAME or ALTER COLUMN")
+}
+
+// take moves past these words, if they come next.
+func (a *alteration) take(words ...string) bool {
+	ok := a.i+len(words) <= a.end && a.Has(a.i, words...)
+	if ok {
+		a.i += len(words)
+	}
+	return ok
+}
+
+func (a *alteration) expected(what string) error {
+	return a.Fail(fault.ContractSyntax, a.Offset(min(a.i, a.end)), "docs/how-to/evolve-a-contract.md lists the forms of ALTER", "expected %s", what)
+}
+
+// name reads a name and returns it as it was written.
+func (a *alteration) name(of string) (string, error) {
+	if a.i >= a.end || a.Tokens[a.i].Kind != aergosql.Word && a.Tokens[a.i].Kind != aergosql.Quoted {
+		return "", a.expected("the name of " + of)
+	}
+	a.i++
+	return a.Val(a.i - 1), nil
+}
+
+// lastName is name for the name at the end of an action.
+func (a *alteration) lastName(of string) (string, error) {
+	name, err := a.name(of)
+	if err == nil {
+		err = a.done()
+	}
+	return name, err
+}
+
+// dropped reads [IF EXISTS] name [RESTRICT | CASCADE]. Both words mean RESTRICT, as in a DROP TABLE.
+func (a *alteration) dropped(of string) (name string, conditional bool, err error) {
+	conditional = a.take("IF", "EXISTS")
+	if name, err = a.name(of); err != nil {
+		return "", false, err
+	}
+	_ = a.take("CASCADE") || a.take("RESTRICT")
+	return aergosql.NameOf(name), conditional, a.done()
+}
+
+func (a *alteration) done() error {
+	if a.i < a.end {
+		return a.expected("a comma or the end of the statement")
+	}
+	return nil
+}
+
+// rest reads the remaining text of the action.
+func (a *alteration) rest(what string) (string, error) {
+	if a.i >= a.end {
+		return "", a.expected(what)
+	}
+	text := a.Between(a.i, a.end)
+	a.i = a.end
+	return text, nil
+}
+
+// compile makes a.old the contract of the source so far.
+func (a *alteration) compile() (err error) {
+	if a.text == a.old.Source {
+		return nil
+	}
+	if a.old, err = a.state.Compile(a.contract, a.text); err != nil {
+		return a.needed(a.text, err)
+	}
+	return nil
+}
+
+func (a *alteration) table() declaredTable { return tableIn(a.contract, a.text, a.object) }
+
+// column finds a column of the table.
+func (a *alteration) column(t declaredTable, name string) (sqltext.Definition, error) {
+	if d, ok := t.column(name); ok {
+		return d, nil
+	}
+	names := t.columnNames()
+	return sqltext.Definition{}, fault.New(fault.UnknownName, a.object+" has "+strings.Join(names, ", "), "no such column: %s.%s%s", a.object, name, aergosql.DidYouMean(name, names))
+}
+
+// add adds a column or a constraint.
+func (a *alteration) add() error {
+	named := a.take("COLUMN")
+	conditional := a.take("IF", "NOT", "EXISTS")
+	at := a.Offset(a.i)
+	text, err := a.rest("a column, as in ADD COLUMN color TEXT, or a constraint")
+	if err != nil {
+		return err
+	}
+	added, t := sqltext.NewEditor("statement", "("+text+")"), a.table()
+	definitions := sqltext.Definitions(added.Source, 0, len(added.Tokens))
+	if len(definitions) != 1 || definitions[0].To != len(added.Tokens)-1 || definitions[0].Dropped {
+		return a.Fail(fault.ContractSyntax, at, "", "expected one column or constraint")
+	}
+	d, name := definitions[0], aergosql.NameOf(added.Val(1))
+	if _, exists := t.column(name); exists && conditional {
+		return nil
+	} else if exists && (named || !d.Constraint) {
+		return a.Fail(fault.InvalidSchema, at, "choose another name", "%s already has a column %s", a.object, name)
+	}
+	for _, c := range sqltext.Clauses(added.Source, d) {
+		if err := a.mayAdd(t, c.Kind, c.Name(added.Source)); err != nil {
+			return err
+		}
+	}
+	if d.Constraint && !named {
+		t.addAfter(t.definitions[len(t.definitions)-1], text, true)
+	} else {
+		convertTypes(added, 0, len(added.Tokens), a.dialect)
+		text = added.Edited()
+		text = text[1 : len(text)-1]
+		if stored := freeName(name, func(n string) bool { return slices.Contains(t.identities(), n) }); stored != name {
+			text += " STORED AS " + aergosql.Name(stored)
+		}
+		t.addAfter(t.lastColumn(), text, true)
+	}
+	a.text = t.Edited()
+	return nil
+}
+
+// dropColumn leaves DROPPED COLUMN in the place of a column. The table's constraints and indexes that use it go with it.
+func (a *alteration) dropColumn() error {
+	a.take("COLUMN")
+	name, conditional, err := a.dropped("the column")
+	if err != nil {
+		return err
+	}
+	t := a.table()
+	d, err := a.column(t, name)
+	if err != nil && conditional {
+		return nil
+	}
+	if err = cmp.Or(err, a.compile()); err != nil {
+		return err
+	}
+	table := a.old.Table(a.object)
+	column := ir.FindColumn(table, name)
+	if slices.Contains(table.Key, ir.ColumnIndex(table, name)) {
+		return fault.New(fault.InvalidSchema, "Give the table another key first: ALTER TABLE "+a.object+" DROP PRIMARY KEY, ADD PRIMARY KEY (…)", "the column %s.%s cannot be dropped, because it is part of the primary key", a.object, name)
+	}
+	uses := func(from, to int) bool {
+		return slices.ContainsFunc(ir.Mentions(a.old, t.Offset(from), t.Tokens[to-1].End), func(m ir.Mention) bool { return m.Column == column })
+	}
+	needed := func(user string) error {
+		return fault.New(fault.InvalidSchema, changeBoth(a.contract), "the column %s.%s cannot be dropped, because %s uses it", a.object, name, user)
+	}
+	for _, other := range t.Declarations() {
+		switch {
+		case other == t.Declaration || !uses(other.From, other.To):
+		case other.Kind == "index":
+			t.Cut(other.From, other.To)
+		default:
+			return needed(declarationAt(t.Editor, t.Offset(other.From)))
+		}
+	}
+	var gone []constraint
+	for _, other := range t.definitions {
+		for _, c := range sqltext.Clauses(t.Source, other) {
+			switch {
+			case other == d || !uses(c.From, c.To):
+			case c.Kind == sqltext.Generated || c.Kind == sqltext.ForeignKey && !other.Constraint:
+				return needed("the column " + t.Val(other.From))
+			default:
+				gone = append(gone, constraint{other, c})
+			}
+		}
+	}
+	t.removeUnit(d)
+	if column.Generated {
+		t.cut(gone, d)
+	} else {
+		t.cut(gone)
+		t.Replace(d.From, d.To, "DROPPED COLUMN "+aergosql.Name(column.StoredAs()))
+	}
+	a.text = t.Edited()
+	return nil
+}
+
+// alterColumn changes the type, the default or the NOT NULL of a column.
+func (a *alteration) alterColumn() error {
+	a.take("COLUMN")
+	name, err := a.name("the column")
+	if err != nil {
+		return err
+	}
+	t := a.table()
+	d, err := a.column(t, aergosql.NameOf(name))
+	if err != nil {
+		return err
+	}
+	switch {
+	case a.take("TYPE"), a.take("SET", "DATA", "TYPE"):
+		err = a.changeType(t, d)
+	case a.take("SET", "NOT", "NULL"):
+		t.cutClauses(d, sqltext.Null)
+		if _, ok := t.clause(d, sqltext.NotNull); !ok {
+			t.addClause(d, "NOT NULL")
+		}
+	case a.take("DROP", "NOT", "NULL"):
+		if table := a.old.Table(a.object); slices.Contains(slicesx.Map(table.KeyNames(), aergosql.Fold), aergosql.NameOf(name)) {
+			return fault.New(fault.InvalidSchema, "", "the column %s.%s is part of the primary key, so it cannot be NULL", a.object, name)
+		}
+		t.cutClauses(d, sqltext.NotNull)
+	case a.take("SET", "DEFAULT"):
+		var value string
+		if value, err = a.rest("the default"); err == nil {
+			a.changeDefault(t, d, value)
+		}
+	case a.take("DROP", "DEFAULT"):
+		a.changeDefault(t, d, "")
+	default:
+		return a.expected("TYPE, SET NOT NULL, DROP NOT NULL, SET DEFAULT or DROP DEFAULT")
+	}
+	a.text = t.Edited()
+	return cmp.Or(err, a.done())
+}
+
+// changeDefault gives a column another DEFAULT, or none if value is "". Stored rows leave out cells that equal the old one, so that stays
+// as the STORED DEFAULT.
+func (a *alteration) changeDefault(t declaredTable, d sqltext.Definition, value string) {
+	table, stored := a.old.Table(a.object), "NULL"
+	column := ir.FindColumn(table, aergosql.NameOf(t.Val(d.From)))
+	old, had := t.clause(d, sqltext.Default)
+	if had && (column != nil && column.Default != nil || column == nil && !slices.Contains(sqltext.Significant(t.Between(old.From, old.To)), "(")) {
+		stored = t.Between(old.Body+1, old.To)
+	}
+	switch {
+	case had && value == "":
+		t.Cut(old.From, old.To)
+	case had:
+		t.Replace(old.Body+1, old.To, value)
+	case value != "":
+		t.addClause(d, "DEFAULT "+value)
+	}
+	marker, marked := t.clause(d, sqltext.StoredDefault)
+	if marked {
+		stored = t.Between(marker.From+2, marker.To)
+	}
+	same := sqltext.Canonical(stored) == sqltext.Canonical(cmp.Or(value, "NULL"))
+	f, rewritten := a.draft.fills[table.StoredAs()]
+	switch {
+	case rewritten && f.values[t.identity(d)] != "":
+	case column != nil && slices.Contains(table.Key, ir.ColumnIndex(table, column.Name)):
+	case marked && same:
+		t.Cut(marker.From, marker.To)
+	case !marked && !same:
+		t.Append(d.To-1, " STORED DEFAULT "+stored)
+	}
+}
