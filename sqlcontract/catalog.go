@@ -80,6 +80,6 @@ func (c catalog) Compile(name, source string) (*Contract, error) {
 }
 
 // CompileAdhoc compiles ad-hoc statements with the engine's cache.
-func (c catalog) CompileAdhoc(contract *Contract, text string) (*Contract, error) {
-	return c.engine.compileAdhoc(contract, text, compiler.MaxWork)
+func (c catalog) CompileAdhoc(contract *Contract, text string, args map[string]any) (*Contract, error) {
+	return c.engine.compileAdhoc(contract, text, args, compiler.WorkLimit(contract.Dialect))
 }

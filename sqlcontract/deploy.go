@@ -75,7 +75,7 @@ func (d *deploy) do() error {
 	if d.old != nil && d.old.contract.Source == source {
 		return checkModules(d.old.contract, modules)
 	}
-	c, err := s.tree.engine.contract(d.name, source, false)
+	c, err := s.compile(d.name, source)
 	if err := d.compiled(c, err); err != nil {
 		return err
 	}
@@ -135,6 +135,14 @@ func (d *deploy) do() error {
 		return d.construct(c)
 	}
 	return nil
+}
+
+// compile compiles a source under the engine of the block.
+func (s *Session) compile(name, source string) (*Contract, error) {
+	if s.block.Engine < 2 && aergosql.DialectOf(source) > 1 {
+		return compiler.CompileDialect1(name, source)
+	}
+	return s.tree.engine.contract(name, source, false)
 }
 
 // meetsVersion fails if the active version has changed since the deploy was signed (AG0729) or if there is none (AG0401): the

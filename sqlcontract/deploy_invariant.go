@@ -35,7 +35,7 @@ func (d *deploy) totalTable(l *statetable.Layout, totals []*sums) error {
 			return fail(fault.OutOfGas, "")
 		}
 		for i, c := range l.Stored() {
-			cells[c] = row.Column(i)
+			cells[c], _ = l.Cell(c, row.Column(i)) // it is stored
 		}
 		for _, t := range totals {
 			if err := t.add(cells, 1); err != nil {
@@ -122,8 +122,9 @@ func (d *deploy) eachKey(l *statetable.Layout, fn func(key []byte) error) error 
 			return fail(fault.OutOfGas, "")
 		}
 		key = append(key[:0], l.Prefix...)
-		for i := range l.Key {
-			if key, err = wire.AppendKey(key, row.Column(i)); err != nil {
+		for i, c := range l.Key {
+			cell, _ := l.Cell(c, row.Column(i)) // it is stored
+			if key, err = wire.AppendKey(key, cell); err != nil {
 				return err
 			}
 		}

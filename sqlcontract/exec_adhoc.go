@@ -21,20 +21,20 @@ const maxAdhoc = 256
 
 type adhocKey struct {
 	codeKey
-	text string
+	text, signature string
 }
 
 // CompileAdhoc gives the contract with the statements as one more action, whose parameters have no types. It
 // stops when the work is more than most.
-func (e *Engine) compileAdhoc(c *Contract, text string, most uint64) (*Contract, error) {
-	key := adhocKey{codeKey{c.Name, c.Code}, text}
+func (e *Engine) compileAdhoc(c *Contract, text string, args map[string]any, most uint64) (*Contract, error) {
+	key := adhocKey{codeKey{c.Name, c.Code}, text, compiler.Signature(c, args)}
 	e.mu.Lock()
 	with := e.adhoc[key]
 	e.mu.Unlock()
 	if with != nil {
 		return with, nil
 	}
-	with, err := compiler.CompileAdhoc(c, text, most)
+	with, err := compiler.CompileAdhoc(c, text, args, most)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func (r *run) compileAdhoc(text string) error {
 	if r.meter.addWork(uint64(len(d.contract.Schema)) * gasObject); r.meter.over() {
 		return fail(fault.OutOfGas, "")
 	}
-	with, err := r.s.tree.engine.compileAdhoc(d.contract, text, (r.meter.limit-r.meter.used)/gasUnit)
+	with, err := r.s.tree.engine.compileAdhoc(d.contract, text, r.args, (r.meter.limit-r.meter.used)/gasUnit)
 	if err := r.compiled(with, err); err != nil {
 		return err
 	}
@@ -130,7 +130,7 @@ func (r *run) collectResult(q *Query) error {
 	}
 	r.answers = objectstore.Sum(objectstore.KindAnswer, all)
 	if r.s.tried != nil {
-		*r.s.tried = Answer{columns, rows, r.matched.rows, r.answers}
+		*r.s.tried = Answer{Columns: columns, Rows: rows, Changed: r.matched.rows, Hash: r.answers, Types: typeNames(ir.TypingOf(q).Results, len(columns))}
 	}
 	return nil
 }
@@ -161,6 +161,7 @@ type Answer struct {
 	Rows    [][]any
 	Changed int              // rows that the last statement has matched, see Receipt.RowsAffected
 	Hash    objectstore.Hash // of the answers of all statements, for a Precondition of the kind AnswerIs
+	Types   []string         // of the columns, see Rows.Types
 }
 
 // Try runs an unsigned transaction on the rows of the block: a deploy for a preview, or ad-hoc statements, which give an Answer.

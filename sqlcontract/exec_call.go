@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
@@ -76,7 +78,7 @@ func (r *run) nest(k *Call) error {
 	first, err := r.invoke(k, values)
 	if err == nil && k.Into != "" {
 		if r.vars[k.Into] = nil; first != nil {
-			r.vars[k.Into] = first[0]
+			r.vars[k.Into], err = assign(first[0], sqlvalue.Any, ir.ModeOf(k).Into, ":"+k.Into)
 		}
 	}
 	return err
@@ -115,15 +117,9 @@ func (r *run) callValues(k *Call) ([]any, error) {
 	if k.Values == nil {
 		return values, nil
 	}
-	err := r.query(k.Values, func(st *statement) error {
-		for i := range values {
-			values[i] = st.Column(i)
-			if err := checkCell(values[i]); err != nil {
-				return err
-			}
-		}
-		r.meter.read(values...)
-		return nil
+	err := r.query(k.Values, func(st *statement) (err error) {
+		values, err = r.readRow(st)
+		return err
 	})
 	return values, err
 }
@@ -168,6 +164,8 @@ func (r *run) target(k *Call) (activation, error) {
 		return inner, fail(fault.CallerNotAllowed, "readonly")
 	case k.Into != "" && len(a.Returns) != 1:
 		return inner, fail(fault.ArgumentMismatch, name+" RETURNS")
+	case k.Into != "" && r.contract.contract.Dialect > 1 && ir.ModeOf(k).Into.Kind == sqlvalue.Any && sqltype.Named(a.Returns[0].Type).Extended():
+		return inner, fail(fault.ArgumentMismatch, name+" returns "+a.Returns[0].Type+", so LET needs this type after :"+k.Into)
 	}
 	return inner, nil
 }
@@ -185,10 +183,14 @@ func (f *activation) take(k *Call, values []any) error {
 			if ir.ModeOf(k).FromEVM {
 				values[x] = narrowDigits(p, values[x])
 			}
-			if !ir.Accepts(p, values[x]) {
+			if k.Values != nil {
+				if values[x], err = assignTo(values[x], k.Values, x, p); err != nil {
+					return err
+				}
+			}
+			if f.vars[p.Name], err = ir.Take(p, values[x]); err != nil {
 				return fail(fault.ArgumentMismatch, p.Name)
 			}
-			f.vars[p.Name] = values[x]
 		}
 	}
 	return nil

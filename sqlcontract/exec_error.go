@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -59,6 +60,9 @@ func clip(s string) string {
 func failureOf(err error) error {
 	if fault.IsLocalFailure(err) {
 		return fmt.Errorf("the working tree failed: %w", err)
+	}
+	if wrong, is := errors.AsType[*sqlvalue.Error](err); is {
+		return valueFailure(wrong)
 	}
 	var f *failure
 	switch { // errors of our own functions

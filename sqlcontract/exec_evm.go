@@ -77,7 +77,7 @@ func (r *run) evm(k *Call) error {
 // answerEVM answers a question of the module. values are those of the step.
 func (r *run) answerEVM(question, values []any) ([]any, error) {
 	c, args := r.contract.contract, question[1:]
-	if slices.ContainsFunc(args, func(v any) bool { return !validCell(v) }) {
+	if slices.ContainsFunc(args, func(v any) bool { return checkCell(v) != nil }) {
 		return nil, fail(fault.UnstorableValue, "")
 	}
 	text := func(i int) (s string) {

@@ -2,14 +2,17 @@ package sqlcontract
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"math/bits"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/statetable"
 )
@@ -139,7 +142,8 @@ type sums struct {
 // total is a count and a sum. 128 bits prevent overflow on the way.
 type total struct {
 	count int64
-	sum   int128
+	sum   int128          // of an INTEGER column
+	exact decimal.Decimal // of a DECIMAL column
 }
 
 func newSums(v *Invariant, l *statetable.Layout) *sums {
@@ -180,11 +184,18 @@ func (s *sums) add(cells []any, sign int64) error {
 	}
 	t.count += sign
 	if s.column >= 0 {
-		if n, ok := cells[s.column].(int64); ok {
+		switch n := cells[s.column].(type) {
+		case int64:
 			if sign > 0 {
 				t.sum = t.sum.add(wide(n))
 			} else {
 				t.sum = t.sum.add(wide(n).negate())
+			}
+		case decimal.Decimal:
+			if sign > 0 {
+				t.exact = t.exact.Add(n)
+			} else {
+				t.exact = t.exact.Sub(n)
 			}
 		}
 	}
@@ -196,23 +207,40 @@ func totalKey(contract, invariant, by string) ([]byte, error) {
 	return wire.AppendKey(statetable.TablePrefix(systemTotal, "total"), contract, invariant, []byte(by))
 }
 
-// readTotal gives the present total. A missing total is zero.
-func (s *Session) readTotal(contract, invariant, by string) (count, sum int64, err error) {
+// readTotal gives the present total. The sum is an int64 or a decimal.Decimal. A missing total is zero.
+func (s *Session) readTotal(contract, invariant, by string) (count int64, sum any, err error) {
 	key, err := totalKey(contract, invariant, by)
 	if err != nil {
-		return 0, 0, fail(fault.TransactionLimit, invariant)
+		return 0, int64(0), fail(fault.TransactionLimit, invariant)
 	}
 	value, ok, err := s.get(key)
 	if err != nil || !ok {
-		return 0, 0, err
+		return 0, int64(0), err
 	}
 	cells, err := wire.DecodeRow(value)
 	if err != nil || len(cells) != 2 {
-		return 0, 0, err
+		return 0, int64(0), err
 	}
 	count, _ = cells[0].(int64)
-	sum, _ = cells[1].(int64)
-	return count, sum, nil
+	return count, cells[1], nil
+}
+
+// asDecimal returns a number as a decimal. NULL counts as 0.
+func asDecimal(v any) decimal.Decimal {
+	if n, whole := v.(int64); whole {
+		return decimal.FromInt(n)
+	}
+	d, _ := v.(decimal.Decimal)
+	return d
+}
+
+// plus adds the difference d to a stored sum. ok is false if the sum of an INTEGER column overflows.
+func (s *sums) plus(sum any, d *total) (next any, ok bool) {
+	if s.column >= 0 && s.l.Types != nil && s.l.Types[s.column].Kind == sqlvalue.Decimal {
+		return asDecimal(sum).Add(d.exact), true
+	}
+	n, _ := sum.(int64)
+	return wide(n).add(d.sum).int64()
 }
 
 // applyTotals adds the differences to the stored totals and gives the BY keys of the changed totals.
@@ -221,7 +249,7 @@ func (r *run) applyTotals(v *Invariant, s *sums) (map[string]bool, error) {
 	keys := map[string]bool{}
 	for _, by := range slices.Sorted(maps.Keys(s.totals)) {
 		d := s.totals[by]
-		if d.count == 0 && d.sum == (int128{}) {
+		if d.count == 0 && d.sum == (int128{}) && d.exact.Sign() == 0 {
 			continue
 		}
 		r.meter.add(gasRowWritten)
@@ -230,7 +258,7 @@ func (r *run) applyTotals(v *Invariant, s *sums) (map[string]bool, error) {
 		if err != nil {
 			return nil, err
 		}
-		next, ok := wide(sum).add(d.sum).int64()
+		next, ok := s.plus(sum, d)
 		if !ok {
 			return nil, fail(fault.NumericOverflow, v.Name)
 		}
@@ -252,7 +280,7 @@ func (r *run) applyTotals(v *Invariant, s *sums) (map[string]bool, error) {
 }
 
 // amount gives the count or the sum of a TOTAL invariant.
-func (r *run) amount(v *Invariant, by string) (int64, error) {
+func (r *run) amount(v *Invariant, by string) (any, error) {
 	count, sum, err := r.s.readTotal(r.contract.contract.Name, v.Name, by)
 	if v.Count {
 		return count, err
@@ -281,7 +309,7 @@ func (r *run) compareTotals(v *Invariant, keys map[string]bool) error {
 }
 
 // operand gives the right side of a CHECK. A missing row or NULL counts as 0.
-func (r *run) operand(c *Compare, by string) (int64, error) {
+func (r *run) operand(c *Compare, by string) (any, error) {
 	switch {
 	case c.Other != "":
 		for _, v := range r.contract.contract.Invariants {
@@ -289,25 +317,29 @@ func (r *run) operand(c *Compare, by string) (int64, error) {
 				return r.amount(v, by)
 			}
 		}
-		return 0, nil
+		return int64(0), nil
 	case c.Table != "":
 		l := r.db.layouts[c.Table]
 		key := append(slices.Clone(l.Prefix), by...)
 		value, ok, err := r.s.get(key)
 		if err != nil || !ok {
-			return 0, err
+			return int64(0), err
 		}
 		cells, err := l.Cells(key, value)
 		if err != nil {
 			return 0, err
 		}
-		n, _ := cells[ir.ColumnIndex(l.Table, c.Column)].(int64)
-		return n, nil
+		return cmp.Or(cells[ir.ColumnIndex(l.Table, c.Column)], any(int64(0))), nil
 	}
-	return c.Constant, nil
+	return ir.ConstantOf(c), nil
 }
 
-func comparisonHolds(c *Compare, a, b int64) bool {
+func comparisonHolds(c *Compare, have, want any) bool {
+	a, wholeA := have.(int64)
+	b, wholeB := want.(int64)
+	if !wholeA || !wholeB {
+		a, b = int64(asDecimal(have).Cmp(asDecimal(want))), 0
+	}
 	switch c.Op {
 	case "=":
 		return a == b

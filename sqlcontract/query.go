@@ -13,6 +13,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
@@ -20,7 +22,7 @@ import (
 // Query runs one read-only SQL statement on the committed state. Contracts are schemas: shop.item,
 // aergo_contract.current. The contract's name may be left out if only one contract has such a
 // table. args bind ?1, ?2, …; a [Named] argument binds :name, @name or $name. They are float64, or
-// what [Param.Value] takes; a time.Time becomes milliseconds. A query may use time, random numbers
+// what [Param.Value] takes; a time.Time becomes milliseconds unless it meets a date or time. A query may use time, random numbers
 // and REAL. A query and the making of a block do not wait for each other.
 func (t *Tree) Query(ctx context.Context, sql string, args ...any) (*Rows, error) {
 	return t.QueryAt(ctx, objectstore.Hash{}, Past{}, sql, args...)
@@ -132,6 +134,9 @@ func (o *opening) open(functions []TableFunction, args []any) (err error) {
 	if err := o.schemas(functions, sql); err != nil {
 		return err
 	}
+	if err := o.bind(functions, args); err != nil {
+		return err
+	}
 	r.conn.SetAuthorizer(o.allow)
 	if err := o.prepare(); err != nil {
 		return err
@@ -145,7 +150,7 @@ func (o *opening) open(functions []TableFunction, args []any) (err error) {
 	}
 	r.reads = o.attached
 	o.guarded = true // virtual tables and views may still prepare statements
-	if err := bindQuery(r.st, args); err != nil {
+	if err := bindQuery(r.st, args, o.bound.Params); err != nil {
 		return err
 	}
 	longest := maxQueryMemory / max(r.st.Registers(), 1)
@@ -156,10 +161,7 @@ func (o *opening) open(functions []TableFunction, args []any) (err error) {
 		longest = maxLongRow
 	}
 	r.conn.Limit(sqlite.LimitLength, min(longest, maxQueryValue))
-	for i := range r.st.ColumnCount() {
-		r.columns = append(r.columns, r.st.ColumnName(i))
-		r.types = append(r.types, r.st.ColumnDecltype(i))
-	}
+	r.describe(o.bound.Columns)
 	return nil
 }
 
@@ -169,9 +171,13 @@ type opening struct {
 	original  string // the query
 	sql       string // the query for SQLite; see tablesAsOf
 	on        querySource
-	attached  []string // schemas of the connection
-	contracts []string // the attached schemas that are deployed contracts
-	guarded   bool     // statements may only read
+	old       []oldTable    // the tables AS OF other revisions
+	bound     sqltype.Bound // sql with the operators of dialect 2 written as functions
+	refusal   error         // of the binder
+	typed     bool          // the query reads a contract of dialect 2
+	attached  []string      // schemas of the connection
+	contracts []string      // the attached schemas that are deployed contracts
+	guarded   bool          // statements may only read
 }
 
 // schemas attaches each name that precedes a dot in the query: schemas of table functions, and contracts.
@@ -214,7 +220,14 @@ func (o *opening) attach(name string) error {
 	if len(o.attached) == maxAttached {
 		return fault.New(fault.ContractTooLarge, "Split the query.", "a query can read at most %d contracts", maxAttached)
 	}
-	ok, err := o.on.Attach(o.conn, name)
+	c, err := o.on.Contract(name)
+	if err == nil && c != nil && c.Dialect > 1 {
+		err = defineTypes(o.conn)
+	}
+	ok := false
+	if err == nil {
+		ok, err = o.on.Attach(o.conn, name)
+	}
 	if err != nil {
 		return fmt.Errorf("opening contract %s for a query: %w", name, err)
 	}
@@ -230,6 +243,10 @@ func (o *opening) attach(name string) error {
 func (o *opening) allow(a sqlite.Action, _, _, schema, _ string) sqlite.Verdict {
 	if a == sqlite.ActionRead && slices.Contains(o.contracts, schema) {
 		o.present = true
+		if o.refusal != nil && !o.typed {
+			c, err := o.on.Contract(schema)
+			o.typed = err != nil || c.Dialect > 1
+		}
 	}
 	if !o.guarded {
 		return sqlite.Allow
@@ -251,7 +268,7 @@ func (o *opening) read(sql string) (*sqlite.Stmt, string, error) {
 // prepare prepares the query. If the query names a table without its contract, it attaches the contract and tries again.
 func (o *opening) prepare() error {
 	for {
-		st, tail, err := o.read(o.sql)
+		st, tail, err := o.read(o.bound.SQL)
 		if table, ok := missingTable(err); ok {
 			name, err := contractOfTable(o.on, table)
 			if err == nil && slices.Contains(o.attached, name) {
@@ -264,6 +281,15 @@ func (o *opening) prepare() error {
 				return err
 			}
 			continue
+		}
+		if refusal := o.checkBinding(err); refusal != nil && (st == nil || st.ReadOnly() && blank(tail)) {
+			if st != nil {
+				st.Finalize()
+			}
+			return refusal
+		}
+		if e, is := errors.AsType[*sqlite.Error](err); is && e.Offset >= 0 {
+			e.Offset = o.bound.Origin(e.Offset)
 		}
 		switch {
 		case err != nil:
@@ -294,6 +320,9 @@ func queryError(sql string, err error) error {
 	}
 	if e.Primary() == sqlite.CodeAuth || strings.HasSuffix(e.Message, " may not be modified") { // a table of the state map
 		return errNotRead()
+	}
+	if wrong, is := errors.AsType[*sqlvalue.Error](err); is {
+		return fault.New(fault.InvalidQuery, "", "the query failed: %w", wrong)
 	}
 	if fault.Of(e.Err) != nil { // a function's error is for people already
 		return e.Err

@@ -6,11 +6,12 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
-// bindQuery gives each parameter exactly one value.
-func bindQuery(st *sqlite.Stmt, args []any) error {
+// bindQuery gives each parameter exactly one value. types has the extended types that the binder has given to parameters.
+func bindQuery(st *sqlite.Stmt, args []any, types map[int]sqltype.Type) error {
 	wrong := fault.New(fault.ArgumentMismatch, "Give one value for each parameter.", "the query has %d parameters, but got %d values", st.ParamCount(), len(args))
 	if len(args) != st.ParamCount() {
 		return wrong
@@ -32,7 +33,7 @@ func bindQuery(st *sqlite.Stmt, args []any) error {
 			return wrong
 		}
 		bound[at] = true
-		if err := st.Bind(at, ir.FromGo(v, "INTEGER")); err != nil {
+		if err := st.Bind(at, queryArgument(v, types[at])); err != nil {
 			return queryError("", err)
 		}
 	}

@@ -27,6 +27,7 @@ type Past struct {
 type oldTable struct {
 	root           objectstore.Hash
 	contract, name string
+	state          *pastState // set once the table is open
 }
 
 // maxAsOf is how many tables a query can read AS OF other revisions. It is SQLite's limit for the tables of a join.
@@ -56,7 +57,6 @@ func (o *opening) tablesAsOf(e *Engine, past Past) error {
 		return fault.New(f.ID, f.Next, "%w\n%s", err, aergosql.PlainText("", o.original).Excerpt(toks[at].Start))
 	}
 	sql := []byte(o.original)
-	var opened []oldTable
 	for i := 2; i < len(toks); i++ {
 		if toks[i].Kind != aergosql.String || !strings.EqualFold(text(i-1), "OF") || !strings.EqualFold(text(i-2), "AS") {
 			continue
@@ -80,9 +80,9 @@ func (o *opening) tablesAsOf(e *Engine, past Past) error {
 		if t.contract, err = e.contractOf(t); err != nil {
 			return fail(first, err)
 		}
-		n := slices.Index(opened, t)
+		n := slices.IndexFunc(o.old, func(x oldTable) bool { return x.root == t.root && x.contract == t.contract && x.name == t.name })
 		if n < 0 {
-			n = len(opened)
+			n, t.state = len(o.old), e.pastState(prolly.Load(e.nodes, t.root))
 			if n == maxAsOf {
 				return fail(first, fault.New(fault.ContractTooLarge, "Split the query.", "a query can read at most %d tables AS OF other revisions", maxAsOf))
 			}
@@ -94,7 +94,7 @@ func (o *opening) tablesAsOf(e *Engine, past Past) error {
 			if err := o.openOld(e, t, tableAsOf(n)); err != nil {
 				return fmt.Errorf("opening table %s.%s AS OF %s: %w", t.contract, t.name, text(i), err)
 			}
-			opened = append(opened, t)
+			o.old = append(o.old, t)
 		}
 		read := aergosql.Name(tableAsOf(n))
 		if i+1 == len(toks) || !aliasAt(o.original, toks[i+1]) {
@@ -136,13 +136,15 @@ func (e *Engine) contractOf(t oldTable) (string, error) {
 
 // openOld makes a table or view of another state a table of the connection. It copies the rows if they must be computed.
 func (o *opening) openOld(e *Engine, t oldTable, name string) error {
-	state := e.pastState(prolly.Load(e.nodes, t.root))
-	c, err := state.find(t.contract)
+	c, err := t.state.find(t.contract)
+	if err == nil && c.Dialect > 1 {
+		o.typed, err = true, defineTypes(o.conn)
+	}
 	if err != nil {
 		return err
 	}
 	if table := c.Table(t.name); table != nil && !statetable.NewLayout(c.Name, table).HasGenerated() {
-		return o.conn.CreateModule(name, &oneTable{state, t})
+		return o.conn.CreateModule(name, oneTable(t))
 	}
 	rows, err := e.Snapshot(t.root).Query(o.ctx, Past{}, "SELECT * FROM "+aergosql.Name(t.contract)+"."+aergosql.Name(t.name))
 	if err != nil {
@@ -151,7 +153,7 @@ func (o *opening) openOld(e *Engine, t oldTable, name string) error {
 	defer rows.Close()
 	var columns []string
 	for i, column := range rows.Columns() {
-		columns = append(columns, aergosql.Name(column)+" "+rows.Types()[i])
+		columns = append(columns, aergosql.Name(column)+" "+statetable.StorageType(rows.Types()[i]))
 	}
 	// A view can have any number of rows, so they go to a temporary file.
 	if err := o.conn.Exec("CREATE TEMP TABLE " + aergosql.Name(name) + "(" + strings.Join(columns, ",") + "); BEGIN"); err != nil {
@@ -171,11 +173,8 @@ func (o *opening) openOld(e *Engine, t oldTable, name string) error {
 }
 
 // oneTable is a module that has one table of a state.
-type oneTable struct {
-	state *pastState
-	oldTable
-}
+type oneTable oldTable
 
-func (t *oneTable) Connect(name string, _ []string) (string, sqlite.Table, error) {
+func (t oneTable) Connect(name string, _ []string) (string, sqlite.Table, error) {
 	return t.state.Connect(name, []string{t.contract, t.name})
 }

@@ -3,7 +3,11 @@ package sqlcontract
 import (
 	"context"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // Rows is the result of a query, read row by row. It has its own connection and always shows the
@@ -15,6 +19,7 @@ type Rows struct {
 	st      *sqlite.Stmt
 	columns []string
 	types   []string
+	kinds   []sqlvalue.Kind // of the columns that have extended types; nil if none has
 	reads   []string
 	err     error
 	present bool
@@ -24,7 +29,33 @@ type Rows struct {
 
 // Result gives the answer as the rows of a query.
 func (a Answer) Result(ctx context.Context) *Rows {
-	return &Rows{ctx: ctx, columns: a.Columns, types: make([]string, len(a.Columns)), held: append([][]any{nil}, a.Rows...), changed: a.Changed}
+	types := make([]string, len(a.Columns))
+	copy(types, a.Types)
+	return &Rows{ctx: ctx, columns: a.Columns, types: types, held: append([][]any{nil}, a.Rows...), changed: a.Changed}
+}
+
+// typeNames returns the types of dialect 2 that the binder has found for n columns.
+func typeNames(columns []sqltype.Column, n int) []string {
+	if len(columns) != n {
+		return make([]string, n)
+	}
+	return slicesx.Map(columns, ir.TypeName)
+}
+
+// describe reads the names and types of the prepared query's columns.
+func (r *Rows) describe(columns []sqltype.Column) {
+	r.columns = r.st.ColumnNames()
+	r.types = typeNames(columns, len(r.columns))
+	for i, typ := range r.types {
+		if typ == "" {
+			r.types[i] = r.st.ColumnDecltype(i)
+			continue
+		}
+		if r.kinds == nil {
+			r.kinds = make([]sqlvalue.Kind, len(r.types))
+		}
+		r.kinds[i] = columns[i].Type.Kind()
+	}
 }
 
 // Changed gives the number of rows that a statement in a transaction has matched, see Receipt.RowsAffected.
@@ -37,7 +68,8 @@ func (r *Rows) Present() bool { return r.present }
 // Columns gives the names of the columns.
 func (r *Rows) Columns() []string { return r.columns }
 
-// Types gives the declared types of the columns as the contract writes them, and "" for an expression.
+// Types gives the declared types of the columns as the contract writes them. An expression has "", unless its type is one of
+// dialect 2.
 func (r *Rows) Types() []string { return r.types }
 
 // Contracts gives the names of the contracts that the query can read.
@@ -70,7 +102,8 @@ func (r *Rows) Next() bool {
 	return row
 }
 
-// Values gives the cells of the current row: nil, int64, float64, string or []byte. The caller may
+// Values gives the cells of the current row: nil, int64, float64, string or []byte, and for the types of dialect 2
+// also bool and decimal.Decimal. The caller may
 // keep them.
 func (r *Rows) Values() []any {
 	row := make([]any, len(r.columns))
@@ -81,7 +114,9 @@ func (r *Rows) Values() []any {
 		return row
 	}
 	for i := range row {
-		row[i] = r.st.Column(i)
+		if row[i] = r.st.Column(i); r.kinds != nil {
+			row[i] = r.kinds[i].Result(row[i])
+		}
 	}
 	return row
 }

@@ -30,6 +30,8 @@ func (e *Engine) pastState(state *prolly.Map) *pastState {
 
 func (p *pastState) Contracts() ([]string, error) { return namesOf(p.state) }
 
+func (p *pastState) Contract(name string) (*Contract, error) { return p.find(name) }
+
 func (p *pastState) HasRelation(name, table string) (bool, error) {
 	c, err := p.find(name)
 	return c != nil && ir.HasRelation(c, table), err
@@ -43,6 +45,8 @@ type querySource interface {
 	Attach(conn *sqlite.Conn, name string) (bool, error)
 	// Contracts lists all names, system contracts too.
 	Contracts() ([]string, error)
+	// Contract returns the contract of a name, or nil.
+	Contract(name string) (*Contract, error)
 	// HasRelation tells whether a contract has a table or view.
 	HasRelation(name, table string) (bool, error)
 }

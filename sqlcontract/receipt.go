@@ -247,7 +247,7 @@ var reasons = map[string]string{
 // the compiler's error, so ExplainCall compiles them again to name the cause.
 func ExplainCall(c *Contract, r Receipt, action string) string {
 	if r.Code == fault.DeployDoesNotCompile && IsTyped(action) {
-		_, err := compiler.CompileAdhoc(c, action, compiler.MaxWork)
+		_, err := compiler.CompileAdhoc(c, action, nil, compiler.WorkLimit(c.Dialect))
 		if place, ok := errors.AsType[*aergosql.Place](err); ok && fault.Is(err, r.Text) {
 			return "its statements do not fit contract " + c.Name + ": " + place.What
 		}

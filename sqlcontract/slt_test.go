@@ -271,6 +271,8 @@ func (s *sltState) Attach(conn *sqlite.Conn, name string) (bool, error) {
 	return true, conn.Exec("ATTACH " + quoteText(s.path) + " AS plain")
 }
 
+func (s *sltState) Contract(string) (*Contract, error) { return nil, nil }
+
 func (s *sltState) Contracts() ([]string, error) { return []string{"plain"}, nil }
 
 func (s *sltState) HasRelation(name, table string) (bool, error) {

@@ -80,7 +80,7 @@ type broken struct {
 	v          *Invariant
 	l          *statetable.Layout // FOR EACH: layout of the row's table
 	key        []byte             // FOR EACH: key of the row; TOTAL: BY key
-	have, want int64              // TOTAL: actual value and operand
+	have, want any                // TOTAL: actual value and operand
 
 	row []any // stored row that violates the new version of its contract
 }
@@ -91,7 +91,7 @@ func (t *trace) brokenRow(v *Invariant, l *statetable.Layout, key []byte) {
 	}
 }
 
-func (t *trace) brokenTotal(v *Invariant, by string, have, want int64) {
+func (t *trace) brokenTotal(v *Invariant, by string, have, want any) {
 	if t != nil {
 		t.broken = broken{v: v, key: []byte(by), have: have, want: want}
 	}

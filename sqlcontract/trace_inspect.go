@@ -303,7 +303,7 @@ func (f *Refusal) invariant(l inspector) {
 			what += " " + v.By[i] + "=" + ir.ShowValue(k)
 		}
 	}
-	f.Notes = append(f.Notes, fmt.Sprintf("%s: the total was %d and would become %d, it must be %s %d",
+	f.Notes = append(f.Notes, fmt.Sprintf("%s: the total was %v and would become %v, it must be %s %v",
 		what, l.totalBefore(v, b), b.have, v.Compare.Op, b.want))
 }
 
@@ -321,7 +321,7 @@ func (l inspector) broken(v *Invariant, b broken) []Looked {
 }
 
 // totalBefore is a total as it was before the transaction.
-func (l inspector) totalBefore(v *Invariant, b broken) int64 {
+func (l inspector) totalBefore(v *Invariant, b broken) any {
 	s := l.run.s
 	key, err := totalKey(l.contract.Name, v.Name, string(b.key))
 	if err != nil {
@@ -338,9 +338,8 @@ func (l inspector) totalBefore(v *Invariant, b broken) int64 {
 	if err != nil || len(cells) != 2 {
 		return b.have
 	}
-	n, _ := cells[1].(int64)
 	if v.Count {
-		n, _ = cells[0].(int64)
+		return cells[0]
 	}
-	return n
+	return cells[1]
 }

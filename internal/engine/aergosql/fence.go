@@ -15,6 +15,9 @@ func (s *Source) checkFence() error {
 		}
 		switch word := s.Upper(i); word {
 		case "CAST":
+			if s.Dialect > 1 {
+				continue // the binder checks it
+			}
 			if err := s.checkCast(i); err != nil {
 				return err
 			}
@@ -23,7 +26,9 @@ func (s *Source) checkFence() error {
 				return s.Fail(CodeFence, t.Start, "compare lower(x) with lower(y)", "the only collation is BINARY, which compares byte by byte")
 			}
 		case "AUTOINCREMENT", "AUTO_INCREMENT":
-			return s.Fail(CodeFence, t.Start, "pass the key as an argument, or take (SELECT coalesce(max(id), 0) + 1 FROM t); a merge can give the row another number", "%s is not possible, because two branches would use the same numbers", s.Upper(i))
+			if s.Dialect == 1 {
+				return s.Fail(CodeFence, t.Start, "pass the key as an argument, or use DIALECT 2, which generates keys", "%s is not possible in dialect 1, because two branches would use the same numbers", s.Upper(i))
+			}
 		case "OF":
 			if s.Upper(i-1) == "AS" && i+1 < len(s.Tokens) && s.Tokens[i+1].Kind == String {
 				return s.Fail(CodeFence, s.Tokens[i-1].Start, "keep what the contract needs later in a table of its own", "AS OF is for queries; a contract reads only the present state")

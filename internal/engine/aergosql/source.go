@@ -26,14 +26,36 @@ type Source struct {
 	Text   string
 	Tokens []Token
 
+	Dialect int // whose rules the tokens have passed; 0 if they are not checked
+
 	lines []int // offset of each line's first byte
 }
 
-// NewSource lexes text and refuses tokens that are not allowed anywhere in a contract.
-func NewSource(name, text string) (*Source, error) {
+// NewSource lexes text and refuses tokens that are not allowed anywhere in a contract of the dialect that the text names.
+func NewSource(name, text string) (*Source, error) { return NewSourceIn(DialectOf(text), name, text) }
+
+// DialectOf returns 2 for a text that begins with DIALECT 2, and 1 for any other.
+func DialectOf(text string) int {
+	for _, word := range []string{"DIALECT", "2"} {
+		k, n := Space, 0
+		for k == Space && n < len(text) {
+			text = text[n:]
+			k, n = Next(text)
+		}
+		if !strings.EqualFold(text[:n], word) {
+			return 1
+		}
+		text = text[n:]
+	}
+	return 2
+}
+
+// NewSourceIn is NewSource for a given dialect.
+func NewSourceIn(dialect int, name, text string) (*Source, error) {
 	s := PlainText(name, text)
-	if len(text) > MaxSource {
-		return nil, fault.New(CodeLimit, "split the contract in two", "contract %s has %d bytes of source, but only %d are allowed", name, len(text), MaxSource)
+	s.Dialect = dialect
+	if most := SourceLimit(dialect); len(text) > most {
+		return nil, fault.New(CodeLimit, "split the contract in two", "contract %s has %d bytes of source, but only %d are allowed", name, len(text), most)
 	}
 	if i := strings.IndexByte(text, 0); i >= 0 {
 		return nil, s.Fail(CodeSyntax, i, "", "the source has a NUL byte")
@@ -54,7 +76,7 @@ func NewSource(name, text string) (*Source, error) {
 			return nil, s.Fail(CodeSyntax, i, fmt.Sprintf("in a text write char(%d)", r), "%U can hide a part of the source from its readers", r)
 		}
 	}
-	for _, t := range Lex(text) {
+	for _, t := range lex(text, dialect > 1) {
 		if err := s.checkToken(t); err != nil {
 			return nil, err
 		}
@@ -115,9 +137,11 @@ func (s *Source) checkToken(t Token) error {
 			return s.Fail(CodeSchema, t.Start, "use letters a-z, digits and _; write a text in single quotes: 'x'", "the quoted name %s can have only letters a-z, digits and _", x)
 		}
 	case Float:
-		return s.Fail(CodeFence, t.Start, "count in the smallest unit: cents, grams, basis points", "the number %s is a REAL, which contracts cannot use, because machines may round it differently", x)
+		if s.Dialect == 1 {
+			return s.Fail(CodeFence, t.Start, "count in the smallest unit, or use DIALECT 2, where such a number is exact", "the number %s is a REAL, which contracts cannot use, because machines may round it differently", x)
+		}
 	case Integer:
-		if _, err := ParseInteger(x); err != nil {
+		if _, err := ParseInteger(x); err != nil && s.Dialect == 1 {
 			return s.Fail(CodeFence, t.Start, "the range is -9223372036854775807 to 9223372036854775807", "%s is too large for an INTEGER", x)
 		}
 	}

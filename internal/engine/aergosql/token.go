@@ -46,12 +46,18 @@ func isWord(c byte) bool {
 }
 
 // Lex cuts src into tokens. It never fails: an invalid token has the kind Bad and the length
-// that SQLite would skip.
-func Lex(src string) []Token {
+// that SQLite would skip. Unlike SQLite, Lex knows the operator ::, which the binder removes.
+func Lex(src string) []Token { return lex(src, true) }
+
+// lex is Lex. Without casts it gives exactly SQLite's tokens, as dialect 1 needs them.
+func lex(src string, casts bool) []Token {
 	toks := make([]Token, 0, len(src)/4+1)
 	var before, last string // tokens, without blanks
 	for at := 0; at < len(src); {
 		k, n := Next(src[at:])
+		if casts && (k == Variable || k == Bad) {
+			k, n = beforeCast(src[at:], k, n)
+		}
 		if k == Variable && strings.HasPrefix(src[at:], "$$") && strings.EqualFold(before, "SCRIPT") && strings.EqualFold(last, "AS") {
 			k, n = script(src[at:])
 		}
@@ -62,6 +68,21 @@ func Lex(src string) []Token {
 		at += n
 	}
 	return toks
+}
+
+// beforeCast corrects the first token of s if it is the operator ::, or a parameter that the operator follows.
+func beforeCast(s string, k Kind, n int) (Kind, int) {
+	if strings.HasPrefix(s, "::") {
+		return Op, 2
+	}
+	name := 1
+	for name < n && isWord(s[name]) {
+		name++
+	}
+	if strings.IndexByte(":@$#", s[0]) >= 0 && name > 1 && strings.HasPrefix(s[name:], "::") {
+		return Variable, name
+	}
+	return k, n
 }
 
 // Next gives the kind and length of the first token of s, which must not be empty.

@@ -90,3 +90,16 @@ func Refusal(name string) (why, next string) {
 
 // Names gives the allowed functions in alphabetical order, for "did you mean".
 func Names() []string { return slices.Sorted(maps.Keys(functions)) }
+
+// Replacement says what dialect 2 has in place of a function that is not on the list, or returns "".
+func Replacement(name string) string {
+	switch name {
+	case "time", "datetime", "julianday", "strftime", "unixepoch", "timediff":
+		return "use now(), current_date, intervals, date_trunc, extract and to_char, as in current_date + INTERVAL '1 month'"
+	case "avg", "total", "round", "ceil", "ceiling", "floor", "trunc":
+		return "cast the argument to DECIMAL"
+	case "random", "randomblob":
+		return "pass the number as an argument, or use gen_random_uuid()"
+	}
+	return ""
+}

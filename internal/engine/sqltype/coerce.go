@@ -17,6 +17,14 @@ type value struct {
 	affinity bool    // it is a column or a cast, so SQLite converts what it is compared with
 	float    bool    // SQLite never represents it as an integer
 	mixed    bool    // it can be a quoted literal or a value of another type, as coalesce(qty, 'none') can
+
+	declared string  // its type with size and scale, if it has the stored form of that type
+	column   string  // if it is a column: its name
+	constant any     // if it is a number: its cell
+	clock    Type    // if it is current_date or the like in a query: the type that it has in arithmetic
+	collated bool    // SQLite compares it in the order of its type
+	inexact  []*expr // if it is a Real: the numbers with a fraction that it may come from
+	arms     []value // if it is a column of a compound query: that column of each arm
 }
 
 func (v value) members() []value {
@@ -29,9 +37,9 @@ func (v value) members() []value {
 // common returns the type that holds the values of two types.
 func common(a, b Type) Type {
 	switch {
-	case a == b, b == null:
+	case a == b, b == Null:
 		return a
-	case a == null:
+	case a == Null:
 		return b
 	case a.numeric() && b.numeric():
 		return max(a, b)
@@ -47,7 +55,7 @@ func clash(a, b Type) bool { return a.definite() && b.definite() && common(a, b)
 // ignore notes that the type of v cannot change the result.
 func (b *binder) ignore(v value) {
 	for _, member := range v.members() {
-		if !b.spend(len(member.open)) {
+		if !b.describing || !b.spend(len(member.open)) {
 			return
 		}
 		for _, e := range member.open {
@@ -61,13 +69,19 @@ func (b *binder) ignore(v value) {
 
 // settle gives v the type t if v has no type yet.
 func (b *binder) settle(v value, t Type) value {
+	if v.open != nil && t.Extended() {
+		return b.convert(v, t)
+	}
 	if v.open == nil || !t.definite() || !b.spend(len(v.open)) {
 		return v
 	}
 	result := value{typ: t, at: v.at}
+	if !b.describing { // SQLite converts it, or leaves it a text
+		return result
+	}
 	for _, e := range v.open {
 		if e.kind == literalExpr {
-			b.convert(e, t)
+			b.rewrite(e, t)
 			continue
 		}
 		p := &b.params[e.number-1]
@@ -83,6 +97,7 @@ func (b *binder) settle(v value, t Type) value {
 
 // require settles v as the type t, and refuses a parameter that SQLite could not convert to t without loss.
 func (b *binder) require(v value, t Type) value {
+	v = b.basic(v, t)
 	lossy := clash(v.typ, t) || v.typ == Real && t.numeric() && t != Real
 	if v.param > 0 && lossy {
 		b.wrongParameter(v.param, t)
@@ -101,12 +116,13 @@ func (b *binder) assign(v value, t Type) value {
 	if (v.typ == Bool || v.typ == Real) && t == Text { // SQLite would store 1 for true, and 12 for 12.00
 		b.require(v, t)
 	}
-	return value{typ: b.settle(v, t).typ}
+	v = b.settle(v, t)
+	return value{typ: v.typ, at: v.at, inexact: v.inexact}
 }
 
 func (b *binder) wrongParameter(n int, want Type) {
-	b.fail(&Error{Mismatch, fmt.Sprintf("parameter $%d has the type %s, but is used as %s", n, b.params[n-1].typ, want),
-		fmt.Sprintf("Cast it where it is used: CAST($%d AS %s).", n, castName(want))})
+	b.differs(Mismatch, fmt.Sprintf("parameter $%d has the type %s, but is used as %s", n, b.params[n-1].typ, want),
+		fmt.Sprintf("Cast it where it is used: CAST($%d AS %s).", n, castName(want)))
 }
 
 // castName returns the type to write in a cast to t. There is no cast to boolean.
@@ -115,7 +131,10 @@ func castName(t Type) Type { return max(t, Integer) }
 // unify returns the type of an expression that is one of several values, such as CASE or a column of a UNION. SQLite lets
 // them have different types, and then the result is Unknown.
 func (b *binder) unify(values []value) value {
-	result := value{typ: null, float: true}
+	if anyExtended(values) {
+		return b.unifyExtended(values)
+	}
+	result := value{typ: Null, float: true}
 	for _, v := range values {
 		if v.open == nil {
 			result.typ = common(result.typ, v.typ)
@@ -123,13 +142,13 @@ func (b *binder) unify(values []value) value {
 			result.open = append(result.open, v.open...)
 		}
 		result.mixed = result.mixed || v.mixed
-		result.float = result.float && (v.float || v.typ == null)
+		result.float = result.float && (v.float || v.typ == Null)
 	}
-	if result.typ == null {
+	if result.typ == Null {
 		if result.open != nil {
 			return value{open: result.open}
 		}
-		return value{typ: null}
+		return value{typ: Null}
 	}
 	for _, v := range values {
 		for i := 0; v.param > 0 && result.typ == Unknown && i < len(values) && b.spend(1); i++ {
@@ -162,7 +181,10 @@ func (b *binder) compareAll(values []value, ordered bool) {
 	if len(values) == 1 { // x IN ()
 		b.ignore(values[0])
 	}
-	others := null
+	if b.compareExtended(values) {
+		return
+	}
+	others := Null
 	for _, v := range values[1:] {
 		if v.open == nil {
 			others = common(others, v.typ)
@@ -174,12 +196,38 @@ func (b *binder) compareAll(values []value, ordered bool) {
 	}
 }
 
-// compare binds a comparison. ordered tells that it asks which value is less.
+// compareExtended converts values that are compared with each other to one type, if one of them has an extended type. For rows
+// it does so for each member. It tells whether nothing is left to bind.
+func (b *binder) compareExtended(values []value) bool {
+	for i := range values[0].row {
+		var members []value
+		for _, v := range values {
+			if i < len(v.row) {
+				members = append(members, v.row[i])
+			}
+		}
+		if b.compareExtended(members) && len(members) == len(values) {
+			for j, v := range values {
+				v.row[i] = members[j]
+			}
+		}
+	}
+	if !anyExtended(values) {
+		return false
+	}
+	b.meet(values)
+	return true
+}
+
+// compare binds a comparison of basic values. ordered tells that it asks which value is less.
 func (b *binder) compare(x, y value, ordered bool) {
 	if x.row != nil || y.row != nil {
 		for i := range min(len(x.row), len(y.row)) {
 			b.compare(x.row[i], y.row[i], ordered)
 		}
+		return
+	}
+	if x.typ.Extended() {
 		return
 	}
 	if x.open != nil && y.open != nil {
@@ -188,7 +236,7 @@ func (b *binder) compare(x, y value, ordered bool) {
 	x, y = b.asText(x, y), b.asText(y, x)
 	x, y = b.against(x, y), b.against(y, x)
 	if x.mixed && y.typ.numeric() || y.mixed && x.typ.numeric() {
-		b.fail(&Error{Ambiguous, "a number is compared with an expression that can be a quoted text" + b.near(x, y), "Cast the expression: CAST(… AS bigint)."})
+		b.differs(Ambiguous, "a number is compared with an expression that can be a quoted text"+b.near(x, y), "Cast the expression: CAST(… AS bigint).")
 	}
 	if !clash(x.typ, y.typ) {
 		return
@@ -197,8 +245,8 @@ func (b *binder) compare(x, y value, ordered bool) {
 	b.require(y, x.typ)
 	// A test for equality with a column is meaningful, because SQLite converts between numbers and texts for it.
 	if ordered || !x.affinity && !y.affinity || x.typ == Blob || y.typ == Blob {
-		b.fail(&Error{Mismatch, fmt.Sprintf("%s cannot be compared with %s%s", x.typ, y.typ, b.near(x, y)),
-			fmt.Sprintf("Cast one side to the type of the other: CAST(… AS %s).", castName(x.typ))})
+		b.differs(Mismatch, fmt.Sprintf("%s cannot be compared with %s%s", x.typ, y.typ, b.near(x, y)),
+			fmt.Sprintf("Cast one side to the type of the other: CAST(… AS %s).", castName(x.typ)))
 	}
 }
 
@@ -212,7 +260,7 @@ func (b *binder) asText(v, other value) value {
 
 // against gives v the type of the value that it is compared with.
 func (b *binder) against(v, other value) value {
-	if other.typ == null {
+	if other.typ == Null {
 		b.ignore(v)
 		return v
 	}
@@ -223,8 +271,8 @@ func (b *binder) against(v, other value) value {
 		if e.kind == paramExpr {
 			b.params[e.number-1].needed = true
 		} else if b.spend(len(e.text)) && isNumber(e.text) {
-			b.fail(&Error{Ambiguous, fmt.Sprintf("'%.40s' can be a number or a text, because the type of what it is compared with is not known%s", e.text, b.near(v, other)),
-				"Cast the other side: CAST(… AS bigint), or CAST(… AS text)."})
+			b.differs(Ambiguous, fmt.Sprintf("'%.40s' can be a number or a text, because the type of what it is compared with is not known%s", e.text, b.near(v, other)),
+				"Cast the other side: CAST(… AS bigint), or CAST(… AS text).")
 		}
 	}
 	return v
@@ -245,29 +293,29 @@ func (b *binder) near(x, y value) string {
 
 // cast wraps an expression in a CAST, and tells whether that was possible.
 func (b *binder) cast(e *expr, typ string) bool {
-	if e == nil || b.verbatim {
+	if e == nil || e.kind == starExpr || b.verbatim || !b.describing {
 		return false
 	}
-	if size := e.end - e.start; !e.cast {
+	if !e.cast {
 		e.cast = true
-		b.edits = append(b.edits, edit{e.start, e.start, " CAST(", len(b.sql) - size}, edit{e.end, e.end, " AS " + typ + ")", size - len(b.sql)})
+		b.surround(e.span, " CAST(", " AS "+typ+")")
 	}
 	return true
 }
 
-// convert writes a quoted literal as a constant of a type.
-func (b *binder) convert(e *expr, t Type) {
+// rewrite writes a quoted literal as a constant of a basic type.
+func (b *binder) rewrite(e *expr, t Type) {
 	if e.typ == t || !b.spend(len(e.text)) {
 		return
 	}
 	text, fits := constant(e.text, t)
 	switch {
 	case !fits:
-		b.fail(&Error{InvalidLiteral, fmt.Sprintf("'%.40s' is not a value of the type %s", e.text, t), ""})
+		b.differs(InvalidLiteral, fmt.Sprintf("'%.40s' is not a value of the type %s", e.text, t), "")
 	case e.typ != Unknown && clash(e.typ, t):
-		b.fail(&Error{Mismatch, fmt.Sprintf("'%.40s' is used both as %s and as %s", e.text, e.typ, t), "Write each comparison by itself."})
+		b.differs(Mismatch, fmt.Sprintf("'%.40s' is used both as %s and as %s", e.text, e.typ, t), "Write each comparison by itself.")
 	case e.typ == Unknown && t != Text:
-		b.edits = append(b.edits, edit{start: e.start, end: e.end, text: text})
+		b.substitute(e.span, text)
 	}
 	e.typ = t
 }

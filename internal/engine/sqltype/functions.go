@@ -1,6 +1,11 @@
 package sqltype
 
-import "strings"
+import (
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+)
 
 // signature has the types of a function of SQLite.
 type signature struct {
@@ -53,8 +58,24 @@ func (b *binder) function(e *expr, in *scope) value {
 	if e.filter != nil {
 		b.condition(e.filter, in)
 	}
-	if e.window != nil {
+	if b.keys(e.order, in); e.window != nil {
 		b.window(e.window, in)
+	}
+	if in != nil {
+		if in.aggregated = in.aggregated || isAggregate(e); needsOrder(e) {
+			in.calls = append(in.calls, e)
+		}
+	}
+	if strings.HasPrefix(e.text, "aergo_") && b.Schema.Routine("", e.text) == nil {
+		b.refuse(e, Syntax, "no such function: "+e.text, "")
+	}
+	if isSQLite(e.text) || b.Schema.Routine("", e.text) == nil {
+		if v, ok := b.extendedFunction(e, args); ok {
+			return v
+		}
+	}
+	if b.forSQLite(e, args); e.text == "sum" || e.text == "abs" || strings.HasPrefix(e.text, "json") || !isSQLite(e.text) {
+		b.mayFail()
 	}
 	if e.text == "count" {
 		b.ignore(value{row: args})
@@ -65,24 +86,41 @@ func (b *binder) function(e *expr, in *scope) value {
 	}
 	if s, ok := signatures[e.text]; ok {
 		for i, v := range args {
-			b.argument(v, s.params[min(i, len(s.params)-1)])
+			if e.text != "printf" && e.text != "format" || !v.typ.Extended() {
+				b.argument(v, s.params[min(i, len(s.params)-1)])
+			}
 		}
 		if e.text == "unixepoch" && len(args) > 1 && strings.Contains(strings.ToLower(b.sql[e.start:e.end]), "subsec") {
 			return value{typ: Real}
 		}
 		return value{typ: s.result, float: s.result == Real}
 	}
-	if f := b.schema.Routine("", e.text); f != nil && len(f.Results) == 1 {
+	if f := b.Schema.Routine("", e.text); f != nil && len(f.Results) == 1 {
 		b.arguments(args, f.Params)
 		return value{typ: f.Results[0].Type}
 	}
 	return value{}
 }
 
+// IsFunction tells whether the binder gives a name a meaning as a function that SQLite lacks.
+func IsFunction(name string) bool {
+	return name == "now" || name == "gen_random_uuid" || strings.HasPrefix(name, "aergo_") || len(sqlvalue.Overloads(name)) > 0
+}
+
+// isSQLite tells whether SQLite has a function of this name.
+func isSQLite(name string) bool {
+	_, fixed := signatures[name]
+	return fixed || slices.Contains(polymorphicFunctions, name)
+}
+
+// polymorphicFunctions are the functions of SQLite that have no signature.
+var polymorphicFunctions = strings.Fields(`count coalesce ifnull min max nullif iif if likely unlikely likelihood first_value last_value nth_value lag lead
+	abs sum ceil ceiling floor trunc substr substring instr json_object json_group_object json_set json_insert json_replace`)
+
 // argument binds an argument of a function. SQLite converts any value to the text that a function expects.
 func (b *binder) argument(v value, t Type) value {
 	if t == Text {
-		return b.settle(v, t)
+		return b.settle(b.basic(v, t), t)
 	}
 	return b.require(v, t)
 }
@@ -109,7 +147,7 @@ func (b *binder) polymorphic(name string, args []value) (value, bool) {
 		return b.unify(args), true
 	case "nullif":
 		b.compareAll(args, false)
-		if first.open != nil {
+		if args[0].open != nil {
 			return b.unify(args), true
 		}
 		return b.unify(args[:1]), true
@@ -132,13 +170,15 @@ func (b *binder) polymorphic(name string, args []value) (value, bool) {
 		b.requireAll(rest[:min(1, len(rest))], Integer)
 		return b.unify(append([]value{first}, rest[min(1, len(rest)):]...)), true
 	case "abs", "sum", "ceil", "ceiling", "floor", "trunc":
-		if first = b.require(first, Real); !first.typ.numeric() {
+		if first = b.require(first, Real); first.typ == Double {
+			return value{typ: Double}, true
+		} else if !first.typ.numeric() {
 			return value{}, true
 		}
 		return value{typ: common(first.typ, Integer), float: first.float}, true
 	case "substr", "substring":
 		b.requireAll(rest, Integer)
-		if first = b.settle(first, Text); first.typ == Blob || first.typ == Unknown {
+		if first = b.settle(b.basic(first, Text), Text); first.typ == Blob || first.typ == Unknown {
 			return value{typ: first.typ}, true
 		}
 		return value{typ: Text}, true
@@ -148,7 +188,7 @@ func (b *binder) polymorphic(name string, args []value) (value, bool) {
 			t = Blob
 		}
 		for _, v := range args {
-			b.settle(v, t)
+			b.settle(b.basic(v, t), t)
 		}
 		return value{typ: Integer}, true
 	case "json_object", "json_group_object", "json_set", "json_insert", "json_replace":

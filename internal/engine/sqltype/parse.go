@@ -1,6 +1,7 @@
 package sqltype
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,18 +17,61 @@ type parser struct {
 	at      int
 	depth   int
 	failed  bool
-	tooDeep bool
+	failure *Error // why it has failed
+
+	// numbers has the number that SQLite gives to each named parameter. If it is nil, only ?N is a parameter.
+	numbers map[string]int
+	highest int // number of a parameter
+
+	outline *outline
 }
 
 func newParser(sql string) *parser { return &parser{sql: sql, tokens: aergosql.Split(sql)} }
 
-func (p *parser) fail() { p.failed, p.at = true, len(p.tokens) }
+func (p *parser) fail() {
+	if _, text := p.peek(0); text != "" {
+		p.refuse(p.offset(), Syntax, fmt.Sprintf("near %.40q: syntax error", text), "")
+	}
+	p.refuse(p.offset(), Syntax, "incomplete input", "")
+}
+
+// refuse ends the parse with an error, unless it has one already.
+func (p *parser) refuse(at int, cause Cause, what, advice string) {
+	if !p.failed {
+		p.failure = &Error{Cause: cause, What: what, Advice: advice, Offset: at}
+	}
+	p.failed, p.at = true, len(p.tokens)
+}
+
+// offset returns where the next token begins.
+func (p *parser) offset() int {
+	if p.at >= len(p.tokens) {
+		return len(p.sql)
+	}
+	return p.tokens[p.at].Start
+}
+
+// since returns the span from an offset to the end of the last token that was read.
+func (p *parser) since(start int) span {
+	if p.at == 0 {
+		return span{start, start}
+	}
+	return span{start, max(start, p.tokens[p.at-1].End)}
+}
+
+// end checks that the input is over.
+func (p *parser) end() {
+	for p.accept(";") {
+	}
+	if p.at < len(p.tokens) {
+		p.fail()
+	}
+}
 
 // enter counts a level of nesting, which the caller ends with leave. It returns false after a failure.
 func (p *parser) enter() bool {
 	if p.depth++; p.depth > maxDepth {
-		p.tooDeep = true
-		p.fail()
+		p.refuse(0, TooComplex, errTooComplex.What, errTooComplex.Advice)
 	}
 	return !p.failed
 }
@@ -108,10 +152,14 @@ func (p *parser) written() string {
 	return unquoted(text)
 }
 
-func (p *parser) name() string { return aergosql.Fold(p.written()) }
+func (p *parser) name() name {
+	start := p.offset()
+	text := aergosql.Fold(p.written())
+	return name{p.since(start), text}
+}
 
 // names reads a list of names in parentheses, if one comes next.
-func (p *parser) names() (names []string) {
+func (p *parser) names() (names []name) {
 	if p.accept("(") {
 		p.list(func() { names = append(names, p.name()) })
 		p.expect(")")
@@ -166,298 +214,4 @@ func (p *parser) qualifiers() (names []string) {
 		}
 	}
 	return names
-}
-
-// statement reads the whole input.
-func (p *parser) statement() *statement {
-	s := &statement{with: p.with()}
-	switch {
-	case p.accept("CALL"):
-		p.call(s)
-	case p.acceptAny("INSERT", "REPLACE"):
-		p.insert(s)
-	case p.accept("UPDATE"):
-		s.target = p.target()
-		p.assignments(s)
-		if p.accept("FROM") {
-			s.body.from = p.from(&s.body)
-		}
-		p.condition("WHERE", &s.body)
-	case p.accept("DELETE", "FROM"):
-		s.target = p.target()
-		p.condition("WHERE", &s.body)
-	default:
-		s.query = p.query()
-	}
-	if s.target != nil && p.accept("RETURNING") {
-		s.returning = p.items()
-	}
-	for p.accept(";") {
-	}
-	if p.at < len(p.tokens) {
-		p.fail()
-	}
-	return s
-}
-
-// view reads a CREATE VIEW statement.
-func (p *parser) view() *commonTable {
-	p.expect("CREATE", "VIEW")
-	p.accept("IF", "NOT", "EXISTS")
-	t := &commonTable{name: p.qualified().name, columns: p.names()}
-	p.expect("AS")
-	t.query = p.query()
-	if p.accept(";"); p.at < len(p.tokens) {
-		p.fail()
-	}
-	return t
-}
-
-// qualified reads [schema.]name.
-func (p *parser) qualified() *source {
-	s := &source{name: p.name()}
-	if p.accept(".") {
-		s.schema, s.name = s.name, p.name()
-	}
-	s.alias = s.name
-	return s
-}
-
-// call reads contract.action(x, name => y).
-func (p *parser) call(s *statement) {
-	s.target = p.qualified()
-	s.target.called = true
-	if p.expect("("); p.accept(")") {
-		return
-	}
-	p.list(func() {
-		name := ""
-		_, first := p.peek(0)
-		_, second := p.peek(1)
-		if _, third := p.peek(2); second == "=" && third == ">" {
-			name = aergosql.NameOf(strings.TrimPrefix(first, ":"))
-			p.at += 3
-		}
-		s.columns, s.target.args = append(s.columns, name), append(s.target.args, p.expr())
-	})
-	p.expect(")")
-}
-
-// target reads the table that a statement writes, and the words around it.
-func (p *parser) target() *source {
-	if p.accept("OR") {
-		p.name()
-	}
-	p.accept("INTO")
-	s := p.qualified()
-	if p.accept("AS") {
-		s.alias = p.name()
-	}
-	p.indexed()
-	return s
-}
-
-func (p *parser) indexed() {
-	if p.accept("INDEXED", "BY") {
-		p.name()
-	}
-	p.accept("NOT", "INDEXED")
-}
-
-func (p *parser) insert(s *statement) {
-	s.target = p.target()
-	s.columns = p.names()
-	if !p.accept("DEFAULT", "VALUES") {
-		s.query = p.query()
-	}
-	for p.accept("ON", "CONFLICT") {
-		if p.accept("(") {
-			s.body.groups = append(s.body.groups, p.ordering()...)
-			p.expect(")")
-			p.condition("WHERE", &s.body)
-		}
-		if p.expect("DO"); !p.accept("NOTHING") {
-			p.expect("UPDATE")
-			p.assignments(s)
-			p.condition("WHERE", &s.body)
-		}
-	}
-}
-
-func (p *parser) assignments(s *statement) {
-	p.expect("SET")
-	p.list(func() {
-		columns := p.names()
-		if columns == nil {
-			columns = []string{p.name()}
-		}
-		if !p.acceptAny("=", "==") {
-			p.fail()
-		}
-		s.set = append(s.set, assignment{columns, p.expr()})
-	})
-}
-
-// condition reads a condition if its keyword comes next.
-func (p *parser) condition(keyword string, a *arm) {
-	if p.accept(keyword) {
-		a.conditions = append(a.conditions, p.expr())
-	}
-}
-
-func (p *parser) with() (tables []*commonTable) {
-	if !p.accept("WITH") {
-		return nil
-	}
-	p.accept("RECURSIVE")
-	p.list(func() {
-		t := &commonTable{name: p.name(), columns: p.names()}
-		p.expect("AS")
-		p.accept("NOT")
-		p.accept("MATERIALIZED")
-		p.expect("(")
-		t.query = p.query()
-		p.expect(")")
-		tables = append(tables, t)
-	})
-	return tables
-}
-
-func (p *parser) seesQuery() bool { return p.sees("SELECT") || p.sees("VALUES") || p.sees("WITH") }
-
-func (p *parser) query() *query {
-	q := &query{}
-	defer p.leave()
-	if !p.enter() {
-		return q
-	}
-	q.with = p.with()
-	for more := true; more; more = p.accept("UNION", "ALL") || p.acceptAny("UNION", "INTERSECT", "EXCEPT") {
-		if !p.accept("VALUES") {
-			q.arms = append(q.arms, p.arm())
-			continue
-		}
-		p.list(func() {
-			row := &arm{}
-			p.expect("(")
-			p.list(func() {
-				row.items = append(row.items, item{expr: p.expr(), alias: "column" + strconv.Itoa(len(row.items)+1)})
-			})
-			p.expect(")")
-			q.arms = append(q.arms, row)
-		})
-	}
-	if p.accept("ORDER", "BY") {
-		q.order = p.ordering()
-	}
-	if p.accept("LIMIT") {
-		if q.limits = []*expr{p.expr()}; p.acceptAny("OFFSET", ",") {
-			q.limits = append(q.limits, p.expr())
-		}
-	}
-	return q
-}
-
-func (p *parser) arm() *arm {
-	p.expect("SELECT")
-	p.acceptAny("DISTINCT", "ALL")
-	a := &arm{items: p.items()}
-	if p.accept("FROM") {
-		a.from = p.from(a)
-	}
-	p.condition("WHERE", a)
-	if p.accept("GROUP", "BY") {
-		a.groups = p.exprs()
-	}
-	p.condition("HAVING", a)
-	if p.accept("WINDOW") {
-		p.list(func() {
-			p.name()
-			p.expect("AS")
-			a.windows = append(a.windows, p.window())
-		})
-	}
-	return a
-}
-
-func (p *parser) items() (items []item) {
-	p.list(func() {
-		_, second := p.peek(1)
-		_, third := p.peek(2)
-		switch {
-		case p.accept("*"):
-			items = append(items, item{})
-		case second == "." && third == "*":
-			items = append(items, item{table: p.name()})
-			p.expect(".", "*")
-		default:
-			items = append(items, item{expr: p.expr(), alias: p.alias()})
-		}
-	})
-	return items
-}
-
-// ordering reads the terms of ORDER BY.
-func (p *parser) ordering() (terms []*expr) {
-	p.list(func() {
-		terms = append(terms, p.expr())
-		if p.acceptAny("ASC", "DESC"); p.accept("NULLS") {
-			p.name()
-		}
-	})
-	return terms
-}
-
-// from reads tables and their joins. It adds the conditions of the joins to a.
-func (p *parser) from(a *arm) (sources []*source) {
-	defer p.leave()
-	if !p.enter() {
-		return nil
-	}
-	for natural := false; ; {
-		s := p.source(a)
-		s.natural, sources = natural, append(sources, s)
-		if p.accept("USING") {
-			s.using = p.names()
-		} else if !p.sees("ON", "CONFLICT") {
-			p.condition("ON", a)
-		}
-		for natural = p.sees("NATURAL"); p.acceptAny(joinWords...); {
-			natural = natural || p.sees("NATURAL")
-		}
-		if !p.acceptAny(",", "JOIN") {
-			return sources
-		}
-	}
-}
-
-func (p *parser) source(a *arm) *source {
-	s := &source{}
-	if p.accept("(") {
-		if p.seesQuery() {
-			s.query = p.query()
-		} else {
-			s.nested = p.from(a)
-		}
-		p.expect(")")
-	} else {
-		s = p.table()
-	}
-	if alias := p.alias(); alias != "" {
-		s.alias = aergosql.Fold(alias)
-	}
-	p.indexed()
-	return s
-}
-
-// table reads a table, a table AS OF a revision, or the call of a table function.
-func (p *parser) table() *source {
-	s := p.qualified()
-	if kind, _ := p.peek(2); kind == aergosql.String && p.accept("AS", "OF") {
-		s.revision = p.written()
-	} else if s.called = p.accept("("); s.called && !p.accept(")") {
-		s.args = p.exprs()
-		p.expect(")")
-	}
-	return s
 }

@@ -1,6 +1,7 @@
 package sqltype
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -11,10 +12,11 @@ import (
 const (
 	notLevel      = 3
 	equalityLevel = 4
+	zoneLevel     = 10
 	unaryLevel    = 11
 )
 
-// levels has the precedence of the operators that follow an operand, as in SQLite's parse.y.
+// levels has the precedence of the operators that follow an operand, as in SQLite's parse.y. AT TIME ZONE and :: are PostgreSQL's.
 var levels = map[string]int{
 	"OR": 1, "AND": 2,
 	"=": 4, "==": 4, "<>": 4, "!=": 4, "IS": 4, "IN": 4, "BETWEEN": 4, "ISNULL": 4, "NOTNULL": 4, "NOT": 4, "LIKE": 4, "GLOB": 4, "REGEXP": 4, "MATCH": 4,
@@ -23,7 +25,8 @@ var levels = map[string]int{
 	"+": 7, "-": 7,
 	"*": 8, "/": 8, "%": 8,
 	"||": 9, "->": 9, "->>": 9,
-	"COLLATE": 10,
+	"COLLATE": 10, "AT": zoneLevel,
+	"::": 12,
 }
 
 func (p *parser) expr() *expr { return p.above(0) }
@@ -44,25 +47,32 @@ func (p *parser) above(level int) *expr {
 	e := p.operand()
 	for {
 		if e.end == 0 { // an expression in parentheses keeps the span without them
-			e.start, e.end = start, p.tokens[p.at-1].End
+			e.span = p.since(start)
 		}
 		_, text := p.peek(0)
 		op := strings.ToUpper(text)
-		if levels[op] <= level {
+		if levels[op] <= level || op == "AT" && !p.sees("AT", "TIME", "ZONE") {
 			return e
 		}
-		p.at++
 		e = p.operator(op, e)
 	}
 }
 
-// operator reads what follows an operator.
+// operator reads an operator and what follows it.
 func (p *parser) operator(op string, left *expr) *expr {
-	if op == "NOT" {
+	start := p.offset()
+	if p.at++; op == "NOT" {
 		op = strings.ToUpper(p.written())
 	}
-	e := &expr{kind: operatorExpr, text: op, args: []*expr{left}}
+	e := &expr{kind: operatorExpr, text: op, head: p.since(start), args: []*expr{left}}
 	switch op {
+	case "::":
+		e.kind, e.to = castExpr, p.knownType()
+		e.syntax = []span{p.since(start)}
+	case "AT":
+		p.expect("TIME", "ZONE")
+		e.head = p.since(start)
+		e.args = append(e.args, p.above(zoneLevel))
 	case "ISNULL", "NOTNULL", "NULL":
 		e.text = "ISNULL"
 	case "COLLATE":
@@ -93,7 +103,7 @@ func (p *parser) operator(op string, left *expr) *expr {
 // in reads the right side of IN: a list, a query or a table.
 func (p *parser) in(e *expr) {
 	if !p.accept("(") {
-		e.kind, e.query = inQueryExpr, &query{arms: []*arm{{items: []item{{}}, from: []*source{p.table()}}}}
+		e.kind, e.query = inQueryExpr, &query{arms: []*arm{{items: []*item{{}}, from: []*source{p.table()}}}}
 		return
 	}
 	if p.seesQuery() {
@@ -105,45 +115,78 @@ func (p *parser) in(e *expr) {
 }
 
 func (p *parser) operand() *expr {
+	start := p.offset()
 	kind, text := p.peek(0)
-	_, next := p.peek(1)
+	nextKind, next := p.peek(1)
 	switch {
 	case kind == aergosql.Integer, kind == aergosql.Float, kind == aergosql.Blob, p.sees("NULL"):
-		p.at++
-		return &expr{kind: constantExpr, typ: constantType(kind, text)}
+		if p.at++; kind != aergosql.Word {
+			p.outline.value(start)
+		}
+		return &expr{kind: constantExpr, text: text, typ: constantType(kind, text)}
 	case kind == aergosql.String && next != ".":
+		p.outline.value(start)
 		return &expr{kind: literalExpr, text: p.written()}
 	case kind == aergosql.Variable:
-		if p.at++; paramNumber(text) > 0 {
-			return &expr{kind: paramExpr, number: paramNumber(text)}
-		}
-		return &expr{kind: callExpr, text: aergosql.Fold(text)}
+		return p.variable(text)
 	case p.accept("-", "9223372036854775808"): // the least integer, whose digits alone are a Real
-		return &expr{kind: constantExpr, typ: Integer}
+		return &expr{kind: constantExpr, text: text + next, typ: Integer}
+	case text == "-" && (nextKind == aergosql.Integer || nextKind == aergosql.Float):
+		p.outline.value(p.tokens[p.at+1].Start)
+		p.at += 2
+		return &expr{kind: constantExpr, text: text + next, typ: constantType(nextKind, next)}
 	case p.acceptAny("-", "+", "~"):
-		return &expr{kind: operatorExpr, text: text, args: []*expr{p.above(unaryLevel)}}
+		return &expr{kind: operatorExpr, text: text, head: p.since(start), args: []*expr{p.above(unaryLevel)}}
 	case p.accept("NOT"):
 		return &expr{kind: operatorExpr, text: "NOT", args: []*expr{p.above(notLevel)}}
 	case p.accept("EXISTS", "("):
 		e := &expr{kind: existsExpr, query: p.query()}
 		p.expect(")")
 		return e
-	case p.accept("CAST", "("):
+	case p.sees("CAST", "("):
 		return p.cast()
 	case p.accept("CASE"):
 		return p.cases()
 	case p.accept("("):
 		return p.parenthesized()
+	case p.accept("DEFAULT"):
+		return &expr{kind: defaultExpr}
+	case p.acceptAny("CURRENT_DATE", "CURRENT_TIME", "CURRENT_TIMESTAMP"):
+		return &expr{kind: clockExpr, text: aergosql.Fold(text)}
 	case !p.seesName(0):
 		p.fail()
 		return &expr{}
-	case next == "(":
+	}
+	if e := p.typedLiteral(); e != nil {
+		return e
+	}
+	if next == "(" {
 		return p.function()
 	}
-	e := &expr{kind: columnExpr, text: p.name()}
+	e, column := &expr{kind: columnExpr}, p.name()
 	for i := 0; i < 2 && p.accept("."); i++ {
-		e.schema, e.table, e.text = e.table, e.text, p.name()
+		e.schema, e.table, column = e.table, column, p.name()
 	}
+	p.outline.schema(e.schema)
+	e.text, e.head = column.text, column.span
+	return e
+}
+
+// variable reads a parameter, or a value of the system such as @time.
+func (p *parser) variable(text string) *expr {
+	p.at++
+	e := &expr{kind: paramExpr, text: text, number: paramNumber(text)}
+	switch {
+	case e.number > 0:
+	case p.numbers == nil:
+		return &expr{kind: callExpr, text: aergosql.Fold(text)}
+	case text == "?":
+		e.number = p.highest + 1
+	default:
+		e.number = cmp.Or(p.numbers[text], p.highest+1)
+		p.numbers[text] = e.number
+	}
+	p.highest = max(p.highest, e.number)
 	return e
 }
 
@@ -159,7 +202,7 @@ func constantType(kind aergosql.Kind, text string) Type {
 	case aergosql.Blob:
 		return Blob
 	}
-	return null
+	return Null
 }
 
 func (p *parser) parenthesized() *expr {
@@ -168,20 +211,6 @@ func (p *parser) parenthesized() *expr {
 		e.kind, e.query = queryExpr, p.query()
 	} else if e.args = p.exprs(); len(e.args) == 1 {
 		e = e.args[0]
-	}
-	p.expect(")")
-	return e
-}
-
-func (p *parser) cast() *expr {
-	e := &expr{kind: castExpr, args: []*expr{p.expr()}}
-	p.expect("AS")
-	for e.typ = Named(p.name()); p.seesName(0); e.typ = Unknown {
-		p.name()
-	}
-	if p.accept("(") {
-		p.exprs()
-		p.expect(")")
 	}
 	p.expect(")")
 	return e
@@ -205,15 +234,24 @@ func (p *parser) cases() *expr {
 }
 
 func (p *parser) function() *expr {
-	e := &expr{kind: callExpr, text: p.name()}
+	called := p.name()
+	e := &expr{kind: callExpr, text: called.text, head: called.span}
 	p.expect("(")
-	p.acceptAny("DISTINCT", "ALL")
-	if !p.accept("*") && !p.sees(")") {
+	e.distinct = p.accept("DISTINCT")
+	p.accept("ALL")
+	switch _, second := p.peek(1); {
+	case e.text == "extract" && strings.EqualFold(second, "FROM"):
+		field := p.name()
+		from := p.name()
+		e.syntax = []span{from.span}
+		e.args = []*expr{{kind: literalExpr, span: field.span, text: field.text}, p.expr()}
+	case !p.accept("*") && !p.sees(")"):
 		e.args = p.exprs()
 	}
 	if p.accept("ORDER", "BY") {
-		e.window = &window{keys: p.ordering()}
+		e.order = p.ordering()
 	}
+	e.close = p.offset()
 	p.expect(")")
 	if p.accept("FILTER", "(", "WHERE") {
 		e.filter = p.expr()
@@ -224,6 +262,7 @@ func (p *parser) function() *expr {
 		e.window = p.window()
 	} else if p.sees("OVER") && p.seesName(1) {
 		p.at += 2
+		e.window = &window{named: true}
 	}
 	return e
 }
@@ -234,16 +273,18 @@ var frames = []string{"ROWS", "GROUPS", "RANGE"}
 func (p *parser) window() *window {
 	w := &window{}
 	p.expect("(")
-	if p.seesName(0) && !p.sees("PARTITION") && !slices.ContainsFunc(frames, func(word string) bool { return p.sees(word) }) {
+	start := p.since(0).end
+	if w.named = p.seesName(0) && !p.sees("PARTITION") && !slices.ContainsFunc(frames, func(word string) bool { return p.sees(word) }); w.named {
 		p.name()
 	}
 	if p.accept("PARTITION", "BY") {
 		w.keys = p.exprs()
 	}
-	if p.accept("ORDER", "BY") {
+	if w.sorted = p.accept("ORDER", "BY"); w.sorted {
 		w.keys = append(w.keys, p.ordering()...)
 	}
-	if w.ranged = p.sees("RANGE"); p.acceptAny(frames...) {
+	w.keysEnd = p.since(start).end
+	if w.ranged, w.countedRows = p.sees("RANGE"), p.sees("ROWS"); p.acceptAny(frames...) {
 		p.accept("BETWEEN")
 		for more := true; more; more = p.accept("AND") {
 			if !p.acceptAny("UNBOUNDED", "CURRENT") {
@@ -256,6 +297,7 @@ func (p *parser) window() *window {
 			p.name()
 		}
 	}
+	w.span = p.since(start)
 	p.expect(")")
 	return w
 }

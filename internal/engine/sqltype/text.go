@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-var decimal = regexp.MustCompile(`^[-+]?((\d+\.?\d*|\.\d+)([eE][-+]?\d+)?|(?i:inf|infinity))$`)
+var realText = regexp.MustCompile(`^[-+]?((\d+\.?\d*|\.\d+)([eE][-+]?\d+)?|(?i:inf|infinity))$`)
 
 // Parse reads a value in the text form that PostgreSQL accepts for a type. It returns an int64, float64, string or []byte,
 // and false if the text is not a value of the type. A Real that is whole is returned as an int64, which the ledger can
@@ -29,9 +29,9 @@ func Parse(text string, t Type) (any, bool) {
 		}
 		f, err := strconv.ParseFloat(trimmed, 64)
 		if n, whole := Whole(f); whole {
-			return n, err == nil && decimal.MatchString(trimmed)
+			return n, err == nil && realText.MatchString(trimmed)
 		}
-		return f, err == nil && decimal.MatchString(trimmed)
+		return f, err == nil && realText.MatchString(trimmed)
 	case Blob:
 		digits, isHex := strings.CutPrefix(text, `\x`)
 		if !isHex {

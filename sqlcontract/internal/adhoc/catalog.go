@@ -17,5 +17,5 @@ type Catalog interface {
 	// Compile returns the result of compiler.Compile, which it may cache.
 	Compile(name, source string) (*ir.Contract, error)
 	// CompileAdhoc returns the result of compiler.CompileAdhoc, which it may cache.
-	CompileAdhoc(c *ir.Contract, text string) (*ir.Contract, error)
+	CompileAdhoc(c *ir.Contract, text string, args map[string]any) (*ir.Contract, error)
 }

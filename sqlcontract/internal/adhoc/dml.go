@@ -1,12 +1,17 @@
 package adhoc
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
@@ -29,16 +34,24 @@ func Rewrite(state Catalog, sql string, after int, args []any) (Typed, error) {
 	if err := w.find(); err != nil {
 		return Typed{}, locate(s, nil, err)
 	}
-	if err := w.write(); err != nil {
+	outline, unparsed := sqltype.OutlineOf(s.Text, compiler.SchemaOf(w.contract))
+	if err := w.write(outline); err != nil {
 		return Typed{}, locate(s, nil, err)
 	}
 	t := Typed{Contract: w.contract.Name, Text: w.out.String(), Args: w.args}
-	if len(t.Args) > compiler.MaxArguments {
-		return t, fault.New(fault.ContractTooLarge, "Split the statement, or load the rows into a new contract: aergo import FILE", "the statement has %d values, but a transaction can have at most %d", len(t.Args), compiler.MaxArguments)
+	if most := compiler.ArgumentLimit(w.contract.Dialect); len(t.Args) > most {
+		return t, fault.New(fault.ContractTooLarge, "Split the statement, or load the rows into a new contract: aergo import FILE", "the statement has %d values, but a transaction can have at most %d", len(t.Args), most)
 	}
-	with, err := state.CompileAdhoc(w.contract, t.Text)
+	with, err := state.CompileAdhoc(w.contract, t.Text, t.Args)
+	if err == nil && w.open != nil {
+		w.settle(ir.CompilationOf(with).AdhocTypes)
+		with, err = state.CompileAdhoc(w.contract, t.Text, t.Args)
+	}
 	if err != nil {
 		return t, locate(s, w.cuts, err)
+	}
+	if unparsed != nil { // the compiler has the better words for most errors
+		return t, locate(s, nil, w.syntaxError(unparsed))
 	}
 	for st := range with.Action(t.Text).Statements() {
 		t.Writes = t.Writes || st.Call != nil || st.Emit != nil || st.Query != nil && !st.Query.ReadOnly
@@ -63,18 +76,17 @@ func terminated(sql string) string {
 // rewriter writes the text of a Typed.
 type rewriter struct {
 	*aergosql.Source
-	state      Catalog
-	contract   *ir.Contract
-	withTables map[string]bool // tables that a WITH defines
-	into       int             // token of the written table or its contract; -1 for a query
-	out        strings.Builder
-	cuts       [][2]int // pairs of corresponding offsets in out and in the statement
+	state    Catalog
+	contract *ir.Contract
+	out      strings.Builder
+	cuts     [][2]int // pairs of corresponding offsets in out and in the statement
 
 	given []any             // arguments
 	used  []bool            // for each argument: a parameter has taken it
 	place int               // the highest position of a parameter so far, as SQLite numbers them
 	n     int               // number of the last parameter
 	args  map[string]any    // by the names of the text's parameters
+	open  map[string]any    // the arguments whose cell depends on the type of their parameter
 	names map[string]string // parameter as typed -> name in the text
 }
 
@@ -86,40 +98,29 @@ func (w *rewriter) find() (err error) {
 	if why, _ := sqltext.ForbiddenStatement(w.Upper(0)); why != "" || w.Upper(0) == "CREATE" {
 		return w.Fail(fault.ContractSyntax, w.Offset(0), "", "%s cannot be part of a signed transaction, which has only queries, INSERT, UPDATE, DELETE and CALL", w.Upper(0))
 	}
-	w.withTables, w.into = map[string]bool{}, -1
-	first := -1
-	for i := range w.Tokens {
-		if w.Upper(i) == "AS" && (w.Op(i+1, "(") || strings.HasSuffix(w.Upper(i+1), "MATERIALIZED") || w.Upper(i+1) == "NOT") {
-			name := i - 1
-			if w.Op(name, ")") { // x(a, b) AS (…)
-				for ; name > 0 && !w.Op(name, "("); name-- {
-				}
-				name--
-			}
-			w.withTables[w.name(name)] = true
+	outline, err := sqltype.OutlineOf(w.Text, nil)
+	switch {
+	case len(outline.Tables) > 0:
+	case err != nil:
+		return w.syntaxError(err)
+	default:
+		return w.Fail(fault.ContractSyntax, w.Offset(0), "write, for instance, UPDATE shop.item SET price = 900 WHERE sku = 'tea';", "the statement names no table")
+	}
+	first := outline.Tables[0]
+	if first.Schema == "" {
+		if first.Schema, err = w.state.ContractOfTable(first.Name); err != nil {
+			return err
 		}
 	}
-	for i := range w.Tokens {
-		if !w.tableAt(i) {
-			continue
-		}
-		if first < 0 && (w.Op(i+1, ".") || !w.withTables[w.name(i)]) {
-			first = i
-		}
-		if word := w.Upper(i - 1); w.into < 0 && word != "JOIN" && (word != "FROM" || w.Upper(i-2) == "DELETE") {
-			w.into, first = i, i
-		}
+	return w.use(first.Schema)
+}
+
+// syntaxError shows the place of an error of the parser.
+func (w *rewriter) syntaxError(err error) error {
+	if e, is := errors.AsType[*sqltype.Error](err); is {
+		return w.Fail(fault.ContractSyntax, e.Offset, e.Advice, "%s", e.What)
 	}
-	if first >= 0 {
-		name := w.name(first)
-		if !w.Op(first+1, ".") {
-			if name, err = w.state.ContractOfTable(name); err != nil {
-				return err
-			}
-		}
-		return w.use(name)
-	}
-	return w.Fail(fault.ContractSyntax, w.Offset(0), "write, for instance, UPDATE shop.item SET price = 900 WHERE sku = 'tea';", "the statement names no table")
+	return err
 }
 
 func (w *rewriter) use(contract string) (err error) {
@@ -132,106 +133,72 @@ func (w *rewriter) use(contract string) (err error) {
 	return err
 }
 
-// tableAt tells whether a table, perhaps with its contract, begins at token i.
-func (w *rewriter) tableAt(i int) bool {
-	if w.Op(i, "(") || w.Upper(i) == "SELECT" {
-		return false
-	}
-	switch w.Upper(i - 1) {
-	case "FROM", "JOIN":
-		return !w.Op(i+1, "(") && w.Upper(i-2) != "DISTINCT" // json_each(…); IS DISTINCT FROM x
-	case "INTO":
-		return true
-	case "UPDATE":
-		return w.Upper(i) != "OR" && w.Upper(i) != "SET" // UPDATE OR IGNORE t; ON CONFLICT DO UPDATE SET
-	}
-	k := i - 2 // UPDATE OR IGNORE t
-	return w.Upper(k-1) == "UPDATE" && w.Upper(k) == "OR"
+// replacement puts a text in the place of the bytes from start to end of the statement.
+type replacement struct {
+	start, end int
+	text       string
 }
 
 // write writes the text.
-func (w *rewriter) write() error {
-	at := w.Offset(0)
-	w.cuts = append(w.cuts, [2]int{0, at})
-	replace := func(from, to int, text string) { // replaces a range of tokens
-		start := w.Tokens[from].Start
-		w.out.WriteString(w.Text[at:start])
-		w.cuts = append(w.cuts, [2]int{w.out.Len(), start})
-		w.out.WriteString(text)
-		at = w.Tokens[to].End
-		w.cuts = append(w.cuts, [2]int{w.out.Len(), at})
+func (w *rewriter) write(outline sqltype.Outline) error {
+	var list []replacement
+	for _, star := range outline.Stars {
+		if star.Columns == nil {
+			return w.Fail(fault.InvalidSchema, star.End-1, "list the columns by name: another version of the contract may have others", "the columns that * selects are ambiguous here")
+		}
+		list = append(list, replacement{star.Start, star.End, strings.Join(star.Columns, ", ")})
 	}
-	sorts := []bool{false} // for each open parenthesis: inside ORDER BY or GROUP BY, where a number means a column
-	conflict := false      // between ON CONFLICT and DO, where the text must match the index
-	for i := 0; i < len(w.Tokens); i++ {
-		last := len(sorts) - 1
-		switch t := w.Tokens[i]; t.Kind {
-		case aergosql.Op:
-			switch w.Val(i) {
-			case "(":
-				sorts = append(sorts, sorts[last] && w.begins(i))
-			case ")":
-				if last > 0 {
-					sorts = sorts[:last]
-				}
-			case "*":
-				columns, err := w.star(i)
-				if err != nil {
-					return err
-				}
-				if columns != "" && w.Op(i-1, ".") {
-					replace(i-2, i, columns)
-				} else if columns != "" {
-					replace(i, i, columns)
-				}
-			}
-		case aergosql.Word, aergosql.Quoted:
-			switch w.Upper(i) {
-			case "BY":
-				sorts[last] = w.Upper(i-1) == "ORDER" || w.Upper(i-1) == "GROUP"
-			case "LIMIT", "HAVING", "UNION", "EXCEPT", "INTERSECT", "WINDOW", "RETURNING":
-				sorts[last] = false
-			case "CONFLICT", "DO":
-				conflict = w.Upper(i) == "CONFLICT"
-			}
-			if w.name(i) == w.contract.Name && w.Op(i+1, ".") && (ir.HasRelation(w.contract, w.name(i+2)) || i == 1 && w.Upper(0) == "CALL") {
-				replace(i, i+1, "")
-				i += 2
-			}
-			if w.Upper(i-1) == "INTO" || w.Op(i-1, ".") && w.Upper(i-3) == "INTO" {
-				t := w.contract.Table(w.name(i))
-				if w.Upper(i+1) == "AS" {
-					i += 2
-				}
-				if t != nil && !w.Op(i+1, "(") && w.Upper(i+1) != "DEFAULT" {
-					replace(i, i, w.Val(i)+" ("+strings.Join(insertColumns(t), ", ")+")")
-				}
-			}
-		case aergosql.Variable:
+	for _, fill := range outline.Fills {
+		list = append(list, replacement{fill.At, fill.At, " (" + strings.Join(fill.Columns, ", ") + ")"})
+	}
+	for i, t := range w.Tokens {
+		switch {
+		case outline.Qualified[t.Start] && w.name(i) == w.contract.Name:
+			list = append(list, replacement{t.Start, w.Tokens[i+1].End, ""})
+		case t.Kind == aergosql.Variable:
 			name, err := w.parameter(i)
 			if err != nil {
 				return err
 			}
-			replace(i, i, name)
-		case aergosql.String, aergosql.Blob, aergosql.Integer:
-			place := t.Kind == aergosql.Integer && sorts[last] && w.begins(i)
-			if v, ok := sqltext.Literal(w.Val(i), t.Kind, false); ok && !place && !conflict && w.Upper(i-1) != "AS" {
-				if x, _ := v.(string); !utf8.ValidString(x) {
-					return w.Fail(fault.ContractSyntax, t.Start, "save the script as UTF-8", "this text is not UTF-8")
-				}
-				replace(i, i, ":"+w.next(v))
+			list = append(list, replacement{t.Start, t.End, name})
+		case outline.Values[t.Start]:
+			v, ok := w.literal(i)
+			if x, _ := v.(string); !utf8.ValidString(x) {
+				return w.Fail(fault.ContractSyntax, t.Start, "save the script as UTF-8", "this text is not UTF-8")
+			}
+			if ok {
+				list = append(list, replacement{t.Start, t.End, ":" + w.next(v)})
 			}
 		}
+	}
+	slices.SortFunc(list, func(a, b replacement) int { return cmp.Or(cmp.Compare(a.start, b.start), cmp.Compare(a.end, b.end)) })
+	at := w.Offset(0)
+	w.cuts = append(w.cuts, [2]int{0, at})
+	for _, r := range list {
+		w.out.WriteString(w.Text[at:r.start])
+		w.cuts = append(w.cuts, [2]int{w.out.Len(), r.start})
+		w.out.WriteString(r.text)
+		if at = r.end; r.text != "" && at < len(w.Text) && isNameByte(w.Text[at]) { // as in 'a'AND
+			w.out.WriteByte(' ')
+		}
+		w.cuts = append(w.cuts, [2]int{w.out.Len(), at})
 	}
 	w.out.WriteString(w.Text[at:])
 	return w.allUsed()
 }
 
-// begins tells whether token i begins a term of ORDER BY or GROUP BY.
-func (w *rewriter) begins(i int) bool {
-	for i--; w.Op(i, "(") || w.Op(i, "+") || w.Op(i, "-"); i-- {
+func isNameByte(c byte) bool {
+	return c == '_' || c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z'
+}
+
+// literal returns the value of a literal. ok is false for one that the compiler must read or refuse.
+func (w *rewriter) literal(i int) (v any, ok bool) {
+	kind := w.Tokens[i].Kind
+	if v, ok = sqltext.Literal(w.Val(i), kind, false); ok || w.contract.Dialect < 2 || kind == aergosql.Blob || w.Val(i) == "9223372036854775808" {
+		return v, ok
 	}
-	return w.Upper(i) == "BY" || w.Op(i, ",")
+	d, err := decimal.Parse(strings.ReplaceAll(w.Val(i), "_", ""))
+	return d, err == nil
 }
 
 func (w *rewriter) name(i int) string { return aergosql.NameOf(w.Val(i)) }
@@ -242,15 +209,4 @@ func (w *rewriter) next(v any) string {
 	name := fmt.Sprint("p", w.n)
 	w.args[name] = v
 	return name
-}
-
-// insertColumns gives the columns that an INSERT without a list sets.
-func insertColumns(t *ir.Table) []string {
-	var names []string
-	for _, c := range t.Columns {
-		if !c.Generated {
-			names = append(names, aergosql.Name(c.Name))
-		}
-	}
-	return names
 }

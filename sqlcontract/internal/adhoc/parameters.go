@@ -5,7 +5,9 @@ import (
 	"strconv"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -46,8 +48,29 @@ func (w *rewriter) parameter(i int) (string, error) {
 		v = n.Value
 	}
 	w.used[k] = true
-	w.names[typed] = ":" + w.next(ir.FromGo(v, "INTEGER"))
+	cell := ir.FromGo(v, "INTEGER")
+	if w.contract.Dialect > 1 {
+		cell = ir.FromGo(v, "ANY")
+	} else if !wire.Basic(cell) {
+		return "", w.Fail(fault.ArgumentMismatch, w.Offset(i), "pass an integer, a text, bytes or NULL", "the parameter %s is a %T, which a contract of dialect 1 cannot store", typed, v)
+	}
+	name := w.next(cell)
+	if _, text := cell.(string); !text && w.contract.Dialect > 1 && ir.ParameterType(v) == sqltype.Open {
+		if w.open == nil {
+			w.open = map[string]any{}
+		}
+		w.open[name], w.args[name] = v, ""
+	}
+	w.names[typed] = ":" + name
 	return w.names[typed], nil
+}
+
+// settle converts the arguments whose cell depends on the type of their parameter. A time.Time that meets no extended type
+// becomes milliseconds, as in dialect 1.
+func (w *rewriter) settle(types map[string]sqltype.Type) {
+	for name, v := range w.open {
+		w.args[name] = ir.FromGo(v, types[":"+name].Kind().String())
+	}
 }
 
 func (w *rewriter) hasParameter(name string) bool {

@@ -1,6 +1,7 @@
 package compiler
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -15,6 +16,7 @@ import (
 // prepares the SQL: the compiler's scratch database or the executor's working tree. It serves one
 // connection, which one goroutine at a time may use.
 type Authorizer struct {
+	dialect        int
 	tables         map[string]bool // tables and views of the contract
 	creatingSchema bool            // the schema is being created
 	appendOnly     map[string]bool // APPEND ONLY tables
@@ -35,13 +37,13 @@ type Authorizer struct {
 
 // NewAuthorizer allows the tables and views of c.
 func NewAuthorizer(c *ir.Contract) *Authorizer {
-	a := &Authorizer{tables: map[string]bool{}, appendOnly: map[string]bool{}, functions: functionNames(c)}
+	a := &Authorizer{dialect: c.Dialect, tables: map[string]bool{}, appendOnly: map[string]bool{}, functions: functionNames(c)}
 	for _, t := range c.Tables {
-		a.appendOnly[t.Name] = t.AppendOnly
+		a.appendOnly[aergosql.Fold(t.Name)] = t.AppendOnly
 	}
 	for _, o := range c.Schema {
 		if o.Type == "table" || o.Type == "view" {
-			a.tables[o.Name] = true
+			a.tables[aergosql.Fold(o.Name)] = true
 		}
 	}
 	return a
@@ -61,10 +63,13 @@ func (a *Authorizer) Authorize(action sqlite.Action, arg1, arg2, db, _ string) s
 		if own && a.noOwnFunctions {
 			return a.deny(arg2, onlyInActions+arg2, storeTheResult)
 		}
-		if own || sqlfunc.Allowed(aergosql.Fold(arg2)) {
+		if own || sqlfunc.Allowed(aergosql.Fold(arg2)) || a.dialect > 1 && strings.HasPrefix(arg2, ir.SystemPrefix) { // only the binder writes these
 			return sqlite.Allow
 		}
 		why, next := sqlfunc.Refusal(aergosql.Fold(arg2))
+		if a.dialect > 1 {
+			next = cmp.Or(sqlfunc.Replacement(aergosql.Fold(arg2)), next)
+		}
 		return a.deny(aergosql.Fold(arg2), "the function "+aergosql.Fold(arg2)+" is not allowed: "+why, next)
 	case sqlite.ActionRead:
 		if arg1 == "json_each" || arg1 == "json_tree" {
@@ -109,7 +114,7 @@ func (a *Authorizer) AllowOldTables(tables []string) {
 	if tables == nil {
 		return
 	}
-	a.old, a.read, a.filled, a.written = slicesx.Set(tables), map[string]bool{}, map[string]bool{}, map[string]bool{}
+	a.old, a.read, a.filled, a.written = slicesx.Set(slicesx.Map(tables, aergosql.Fold)), map[string]bool{}, map[string]bool{}, map[string]bool{}
 }
 
 // readsOld tells whether a table belongs to the previous version, and notes the read.

@@ -115,7 +115,7 @@ func TestAuthorizerSharedWithExecutor(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	if err := SetLimits(conn); err != nil {
+	if err := SetLimits(conn, 1); err != nil {
 		t.Fatal(err)
 	}
 	if err := conn.Exec(c.Schema[0].SQL + "; CREATE TABLE aergo_meta (block BLOB); CREATE TABLE other (a)"); err != nil {

@@ -7,38 +7,59 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // Compile parses a contract and prepares all its SQL once against an empty database with the contract's schema. It stops at
 // the first error.
-func Compile(name, source string) (*ir.Contract, error) { return compile(name, source, false) }
+func Compile(name, source string) (*ir.Contract, error) {
+	return compile(name, source, options{dialect: aergosql.DialectOf(source)})
+}
+
+// CompileDialect1 is Compile for engine 1, which knows no other dialect.
+func CompileDialect1(name, source string) (*ir.Contract, error) {
+	return compile(name, source, options{dialect: 1})
+}
 
 // CompileSystem is Compile for a system contract, whose names may begin with aergo_.
-func CompileSystem(name, source string) (*ir.Contract, error) { return compile(name, source, true) }
+func CompileSystem(name, source string) (*ir.Contract, error) {
+	return compile(name, source, options{dialect: 1, system: true})
+}
 
-func compile(name, source string, system bool) (done *ir.Contract, err error) {
-	if err := ir.CheckContractName(name, system); err != nil {
+type options struct {
+	dialect int
+	system  bool
+	linting bool // the result is for the author, so it may depend on SQLite's plans
+}
+
+func compile(name, source string, o options) (done *ir.Contract, err error) {
+	if err := ir.CheckContractName(name, o.system); err != nil {
 		return nil, err
 	}
-	s, err := aergosql.NewSource(name, source)
+	s, err := aergosql.NewSourceIn(o.dialect, name, source)
 	if err != nil {
 		return nil, err
 	}
-	p, err := parse(s, system)
+	p, err := parse(s, o.system)
 	if err != nil {
 		return nil, err
 	}
 	p.contract.Code = objectstore.Sum(objectstore.KindCode, []byte(source))
-	c := &compiler{parser: p, auth: &Authorizer{creatingSchema: true}}
+	c := &compiler{parser: p, auth: &Authorizer{creatingSchema: true, dialect: o.dialect}, linting: o.linting}
 	defer c.close()
 	defer func() { err = c.recordWork(done, err) }()
-	for _, step := range []func() error{c.schema, c.checkDML, c.readable, c.functions, c.queries, c.rules, c.ownerRights, c.ownCalls} {
+	steps := []func() error{c.schema, c.checkDML, c.readable}
+	if o.dialect > 1 {
+		steps = []func() error{c.boundSchema, c.checkForeignKeyTypes, c.checkDML}
+	}
+	for _, step := range append(steps, c.functions, c.queries, c.rules, c.ownerRights, c.ownCalls) {
 		if err := step(); err != nil {
 			return nil, err
 		}
 	}
+	ir.CompilationOf(p.contract).Uses = c.uses
 	return p.contract, nil
 }
 
@@ -48,10 +69,13 @@ type compiler struct {
 	conn      *sqlite.Conn
 	auth      *Authorizer
 	steps     uint64 // work so far, without the authorizer's share
-	workLimit uint64 // limit of work; 0: MaxWork
+	workLimit uint64 // limit of work; 0: WorkLimit
 	longest   int    // bytes of the longest literal in the schema
 
 	old *ir.Contract // previous version, when preparing a MIGRATION; else nil
+
+	linting bool          // see options
+	uses    []sqltype.Use // what the binder has resolved so far
 }
 
 func (c *compiler) close() {
@@ -66,8 +90,13 @@ func (c *compiler) open() (err error) {
 	if c.conn, err = sqlite.Open(":memory:", sqlite.Options{}); err != nil {
 		return err
 	}
-	if err := SetLimits(c.conn); err != nil {
+	if err := SetLimits(c.conn, c.contract.Dialect); err != nil {
 		return err
+	}
+	if c.contract.Dialect > 1 {
+		if err := DefineGenerators(c.conn, Generators{}); err != nil {
+			return err
+		}
 	}
 	if err := c.conn.SetForeignKeys(true); err != nil {
 		return err
@@ -111,7 +140,9 @@ func Work(c *ir.Contract, err error) uint64 {
 	return ir.CompilationOf(c).Work
 }
 
-func (c *compiler) overWorkLimit() bool { return c.work() > cmp.Or(c.workLimit, MaxWork) }
+func (c *compiler) overWorkLimit() bool {
+	return c.work() > cmp.Or(c.workLimit, WorkLimit(c.contract.Dialect))
+}
 
 // prepare prepares one statement under the authorizer.
 func (c *compiler) prepare(sql string) (*sqlite.Stmt, error) {

@@ -1,6 +1,8 @@
 package compiler
 
 import (
+	"encoding/binary"
+	"maps"
 	"slices"
 	"strings"
 
@@ -10,9 +12,10 @@ import (
 )
 
 // CompileAdhoc returns a copy of a contract that has ad-hoc statements as one more action. The action's name is their text, and
-// its parameters have no types. Compiling stops when its work exceeds limit or MaxWork.
-func CompileAdhoc(c *ir.Contract, text string, limit uint64) (with *ir.Contract, err error) {
-	s, err := aergosql.NewSource("statement", text)
+// its parameters have no declared types. In dialect 2 the binder takes their types from args, so the result holds for all arguments
+// with the same [Signature]. Compiling stops when its work exceeds limit or [WorkLimit].
+func CompileAdhoc(c *ir.Contract, text string, args map[string]any, limit uint64) (with *ir.Contract, err error) {
+	s, err := aergosql.NewSourceIn(c.Dialect, "statement", text)
 	if err != nil {
 		return nil, err
 	}
@@ -32,16 +35,18 @@ func CompileAdhoc(c *ir.Contract, text string, limit uint64) (with *ir.Contract,
 	if p.i < len(p.Tokens) || len(a.Body) == 0 {
 		return nil, p.unexpected("expected a statement")
 	}
-	cc := &compiler{parser: p, auth: NewAuthorizer(c), longest: longestLiteral(c), workLimit: max(1, min(limit, MaxWork))}
+	cc := &compiler{parser: p, auth: NewAuthorizer(c), longest: longestLiteral(c), workLimit: max(1, min(limit, WorkLimit(c.Dialect)))}
 	defer cc.close()
 	defer func() { err = cc.recordWork(with, err) }()
 	if err := cc.openSchema(); err != nil {
 		return nil, err
 	}
-	for _, q := range p.pending {
-		if err := cc.query(q); err != nil {
-			return nil, err
-		}
+	given := variables{}
+	for _, name := range names {
+		given[":"+name] = ir.ParameterType(args[name])
+	}
+	if err := cc.prepareAll(p.pending, given); err != nil {
+		return nil, err
 	}
 	if err := cc.callsOf(a); err != nil {
 		return nil, err
@@ -52,7 +57,9 @@ func CompileAdhoc(c *ir.Contract, text string, limit uint64) (with *ir.Contract,
 	ir.CompilationOf(with).AdhocOffset = len(c.Source) + 1
 	with.Source = c.Source + "\n" + text
 	with.Actions = append(slices.Clip(c.Actions), a)
+	ir.CompilationOf(with).AdhocTypes = variables{}
 	for _, q := range p.pending {
+		maps.Copy(ir.CompilationOf(with).AdhocTypes, q.settled)
 		q.q.Offset += ir.CompilationOf(with).AdhocOffset
 		ir.ProgramOf(q.q).Adhoc = true
 	}
@@ -65,6 +72,18 @@ func CompileAdhoc(c *ir.Contract, text string, limit uint64) (with *ir.Contract,
 	return with, nil
 }
 
+// Signature returns what CompileAdhoc uses of the arguments of ad-hoc statements.
+func Signature(c *ir.Contract, args map[string]any) string {
+	if c.Dialect < 2 {
+		return ""
+	}
+	var b []byte
+	for _, name := range slices.Sorted(maps.Keys(args)) {
+		b = append(append(binary.AppendUvarint(b, uint64(len(name))), name...), byte(ir.ParameterType(args[name])))
+	}
+	return string(b)
+}
+
 // openSchema opens a scratch database with the schema of a compiled contract.
 func (c *compiler) openSchema() error {
 	if err := c.open(); err != nil {
@@ -74,6 +93,9 @@ func (c *compiler) openSchema() error {
 	for _, o := range c.contract.Schema {
 		if err := c.conn.Exec(o.SQL); err != nil {
 			return err
+		}
+		if c.contract.Dialect > 1 { // see createObject
+			c.steps = 0
 		}
 	}
 	c.conn.SetAuthorizer(c.auth.Authorize)
@@ -95,24 +117,9 @@ func parametersOf(s *aergosql.Source) (names []string, err error) {
 			continue
 		}
 		known[name] = true
-		if names = append(names, name); len(names) > MaxArguments {
-			return nil, s.Fail(fault.ContractTooLarge, t.Start, "split the statement", "more than %d parameters", MaxArguments)
+		if names = append(names, name); len(names) > ArgumentLimit(s.Dialect) {
+			return nil, s.Fail(fault.ContractTooLarge, t.Start, "split the statement", "more than %d parameters", ArgumentLimit(s.Dialect))
 		}
 	}
 	return names, nil
-}
-
-// ViewColumns returns the names of the columns of a view, or nil if SQLite cannot prepare a query of it.
-func ViewColumns(contract *ir.Contract, name string) (names []string) {
-	c := &compiler{parser: &parser{contract: contract}, auth: NewAuthorizer(contract)}
-	defer c.close()
-	if c.openSchema() != nil {
-		return nil
-	}
-	c.conn.SetAuthorizer(nil)
-	st, _, err := c.conn.Prepare("SELECT * FROM " + aergosql.Name(name))
-	for i := 0; err == nil && i < st.ColumnCount(); i++ {
-		names = append(names, st.ColumnName(i))
-	}
-	return names
 }

@@ -1,12 +1,15 @@
 package compiler
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -25,11 +28,46 @@ func (c *compiler) functions() error {
 		if fault.IsLocalFailure(err) {
 			return err
 		}
+		if c.Dialect > 1 {
+			if err := c.checkFunction(f); err != nil {
+				return err
+			}
+		}
 		if why, _ := sqlfunc.Refusal(f.Name); err == nil || !strings.Contains(err.Error(), "no such function") || why != sqlfunc.NotListed {
 			return c.Fail(fault.InvalidSchema, c.offsets[f], "choose another name", "%s is a function of SQLite", f.Name)
 		}
 	}
 	return c.declareFunctions()
+}
+
+// checkFunction refuses a function with the name of one of dialect 2, or with a type that foreign code does not know.
+func (c *compiler) checkFunction(f *ir.Function) error {
+	if sqltype.IsFunction(f.Name) {
+		return c.Fail(fault.InvalidSchema, c.offsets[f], "choose another name", "%s is a function of dialect 2", f.Name)
+	}
+	for _, p := range append([]ir.Param{{Type: f.Returns}}, f.Params...) {
+		if !ir.IsBasicType(p.Type) {
+			return c.Fail(fault.InvalidSchema, c.offsets[f], "declare it as TEXT, and cast the result", "a function takes and returns INTEGER, TEXT, BLOB and FILE, but not %s", p.Type)
+		}
+	}
+	return nil
+}
+
+// Generators are the SQL functions of dialect 2 whose results depend on the transaction. A scratch database never calls them.
+type Generators struct {
+	Now     func() (any, error)
+	UUID    func(site string) (any, error)
+	NextKey func(table, column string) (any, error)
+}
+
+// DefineGenerators defines the generators on a connection.
+func DefineGenerators(conn *sqlite.Conn, g Generators) error {
+	text := func(v any) string { s, _ := v.(string); return s }
+	return errors.Join(
+		conn.CreateFunction(sqltype.NowFunction, 0, false, func([]any) (any, error) { return g.Now() }),
+		conn.CreateFunction(sqltype.UUIDFunction, 1, false, func(x []any) (any, error) { return g.UUID(text(x[0])) }),
+		conn.CreateFunction(ir.NextKeyFunction, 2, false, func(x []any) (any, error) { return g.NextKey(text(x[0]), text(x[1])) }),
+	)
 }
 
 // declareFunctions makes the contract's functions known to the scratch database, which never calls them. The schema is created without

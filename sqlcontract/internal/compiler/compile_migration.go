@@ -34,10 +34,8 @@ func CompileMigration(old, new *ir.Contract, from int) (*ir.Migration, error) {
 	if err := c.openMigration(); err != nil {
 		return nil, fmt.Errorf("opening a scratch database for the migration of contract %s: %w", new.Name, err)
 	}
-	for _, pend := range p.migrations[m] {
-		if err := c.query(pend); err != nil {
-			return nil, err
-		}
+	if err := c.prepareAll(p.migrations[m], nil); err != nil {
+		return nil, err
 	}
 	ir.AccessOf(m).Reads, ir.AccessOf(m).Fills, ir.AccessOf(m).Writes = slices.Sorted(maps.Keys(c.auth.read)), c.auth.filled, c.auth.written
 	return m, nil

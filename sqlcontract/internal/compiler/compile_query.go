@@ -2,6 +2,7 @@ package compiler
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -18,7 +19,13 @@ func (c *compiler) queries() error {
 			return err
 		}
 	}
-	for _, p := range c.pending {
+	return c.prepareAll(c.pending, nil)
+}
+
+// prepareAll binds and prepares queries. given has the types of the parameters of ad-hoc statements.
+func (c *compiler) prepareAll(list []*pending, given variables) error {
+	c.bindAll(list, given)
+	for _, p := range list {
 		if err := c.query(p); err != nil {
 			return err
 		}
@@ -26,8 +33,19 @@ func (c *compiler) queries() error {
 	return nil
 }
 
+// site names query n of an action within its contract.
+func (p *pending) site(n int) string {
+	if p.action == nil || ir.IsAdhoc(p.action.Name) {
+		return strconv.Itoa(n)
+	}
+	return p.action.Name + " " + strconv.Itoa(n)
+}
+
 // place maps an offset in the query's SQL to the source.
-func (p *pending) place(off int) int {
+func (p *pending) place(off int) int { return p.written(p.bound.Origin(off)) }
+
+// written is place for the SQL before the binder has rewritten it.
+func (p *pending) written(off int) int {
 	at := p.q.Offset
 	for _, s := range p.segments {
 		if off >= s.sql {
@@ -44,15 +62,27 @@ func (c *compiler) query(p *pending) error {
 		}
 	}
 	from, to := c.tokens(p)
-	c.steps += uint64(len(p.q.SQL)) * uint64(len(p.q.SQL)) / workLength
+	if c.Dialect < 2 || strings.Contains(strings.ToUpper(p.q.SQL), "WITH") {
+		c.steps += uint64(len(p.q.SQL)) * uint64(len(p.q.SQL)) / workLength
+	}
 	c.auth.noOwnFunctions = p.use == useCheck // a new version could change a function behind a protected INVARIANT
 	st, err := c.prepare(p.q.SQL)
+	if err == nil {
+		defer st.Finalize()
+	}
+	if refusal := c.finishBinding(p, err); refusal != nil {
+		return refusal
+	}
 	if err != nil {
 		return c.explain(err, p.place, from, to)
 	}
-	defer st.Finalize()
 	p.q.ReadOnly = st.ReadOnly()
-	ir.ProgramOf(p.q).Scans = ir.ProgramOf(p.q).Scans || c.mayScan(from, to)
+	if program, triggers := ir.ProgramOf(p.q), ir.CompilationOf(c.contract); c.Dialect < 2 {
+		program.Scans = c.mayScan(from, to)
+	} else {
+		program.Scans = p.bound.Scans || !p.q.ReadOnly && triggers.TriggersScan
+		program.Speculative = p.bound.Speculative || !p.q.ReadOnly && triggers.TriggersSpeculate
+	}
 	p.q.Literal = max(p.q.Literal, c.longest)
 	if err := c.weigh(p.q); err != nil {
 		return c.explain(err, p.place, from, to)
@@ -75,6 +105,9 @@ func (c *compiler) query(p *pending) error {
 		p.rows.columns = make([]string, 0, columns)
 		for i := range columns {
 			name := st.ColumnName(i)
+			if c.Dialect > 1 {
+				name = aergosql.Fold(name)
+			}
 			if aergosql.Fold(name) != name {
 				if _, ok := aergosql.PlainName(name); ok {
 					return c.Fail(fault.InvalidSchema, p.q.Offset, "write AS "+aergosql.Fold(name), "the column %s of the rows is not in lower case", name)

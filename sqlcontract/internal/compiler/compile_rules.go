@@ -8,12 +8,16 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // checkNoScan refuses a FOR EACH invariant whose subqueries scan whole tables, because it runs for each
 // changed row.
 func (c *compiler) checkNoScan(p *pending) error {
+	if c.Dialect > 1 && !c.linting { // the plan must not decide a receipt
+		return nil
+	}
 	rows, err := c.rows("EXPLAIN QUERY PLAN "+p.q.SQL, 3)
 	if err != nil {
 		from, to := c.tokens(p)
@@ -40,6 +44,8 @@ func (c *compiler) invariantTable(v *ir.Invariant) error {
 	if t == nil {
 		return c.Fail(fault.UnknownName, at, "", "the table of invariant %s does not exist: %s%s", v.Name, v.Table, aergosql.DidYouMean(v.Table, c.tableNames()))
 	}
+	v.Table = t.Name
+	spell(t, v.By)
 	if v.Check != nil {
 		i := slices.IndexFunc(c.pending, func(p *pending) bool { return p.q == v.Check })
 		var where []string
@@ -56,8 +62,8 @@ func (c *compiler) invariantTable(v *ir.Invariant) error {
 		if err != nil {
 			return err
 		}
-		if col.Type != "INTEGER" || col.Generated {
-			return c.Fail(fault.InvalidSchema, c.offsets[&v.Column], "sum a stored INTEGER column", "%s.%s is %s", t.Name, col.Name, describe(col))
+		if v.Column = col.Name; !isExact(col) || col.Generated {
+			return c.Fail(fault.InvalidSchema, c.offsets[&v.Column], "sum a stored INTEGER or DECIMAL column", "%s.%s is %s", t.Name, col.Name, describe(col))
 		}
 	}
 	for _, by := range v.By {
@@ -68,11 +74,20 @@ func (c *compiler) invariantTable(v *ir.Invariant) error {
 		if !col.NotNull || col.Generated {
 			return c.Fail(fault.InvalidSchema, c.offsets[&v.By], "use a stored column that is NOT NULL", "%s.%s is %s", t.Name, col.Name, describe(col))
 		}
+		if typ := sqlvalue.Of(col.Type); typ.Kind.Collation() != "" && !typ.Limited {
+			return c.Fail(fault.InvalidSchema, c.offsets[&v.By], "use a column of another type, such as DECIMAL(12,2)", "%s.%s is %s, in which equal values can be written in several ways", t.Name, col.Name, col.Type)
+		}
 	}
 	if v.Compare != nil && v.Compare.Table != "" {
 		return c.operand(v, t)
 	}
 	return nil
+}
+
+// isExact tells whether the values of a column can be added exactly.
+func isExact(col *ir.Column) bool {
+	kind := sqlvalue.Of(col.Type).Kind
+	return kind == sqlvalue.Integer || kind == sqlvalue.Decimal
 }
 
 func describe(col *ir.Column) string {
@@ -115,8 +130,8 @@ func (c *compiler) operand(v *ir.Invariant, t *ir.Table) error {
 	if err != nil {
 		return err
 	}
-	if col.Type != "INTEGER" || col.Generated {
-		return c.Fail(fault.InvalidSchema, at, "compare with a stored INTEGER column", "%s.%s is %s", to.Name, col.Name, describe(col))
+	if x.Table, x.Column = to.Name, col.Name; !isExact(col) || col.Generated {
+		return c.Fail(fault.InvalidSchema, at, "compare with a stored INTEGER or DECIMAL column", "%s.%s is %s", to.Name, col.Name, describe(col))
 	}
 	key := to.KeyNames()
 	if !c.equalKeys(t, v.By, to, key) {
@@ -150,6 +165,8 @@ func (c *compiler) rules() error {
 		if t == nil {
 			return c.Fail(fault.UnknownName, at, "", "the table of the merge rule does not exist: %s%s", r.Table, aergosql.DidYouMean(r.Table, c.tableNames()))
 		}
+		r.Table = t.Name
+		spell(t, r.Columns)
 		covered := r.Columns
 		names := []string{r.Table}
 		if len(covered) == 0 {
@@ -183,8 +200,8 @@ func (c *compiler) rule(r *ir.MergeRule, t *ir.Table, col *ir.Column, at int) er
 		return c.Fail(fault.InvalidSchema, at, "name other columns", "%s.%s is part of the key, and a key never changes", t.Name, col.Name)
 	case col.Generated:
 		return c.Fail(fault.InvalidSchema, at, "give rules for the columns from which it is computed", "%s.%s is a generated column", t.Name, col.Name)
-	case r.By == "DELTA" && (col.Type != "INTEGER" || !col.NotNull):
-		return c.Fail(fault.InvalidSchema, at, "declare it INTEGER NOT NULL", "DELTA needs an INTEGER column, but %s.%s is %s", t.Name, col.Name, describe(col))
+	case r.By == "DELTA" && (!isExact(col) || !col.NotNull):
+		return c.Fail(fault.InvalidSchema, at, "declare it INTEGER NOT NULL", "DELTA needs an INTEGER or DECIMAL column, but %s.%s is %s", t.Name, col.Name, describe(col))
 	case r.By != "ACTION":
 		return nil
 	}

@@ -19,10 +19,7 @@ var typeOrder = map[string]int{"table": 0, "index": 1, "view": 2, "trigger": 3}
 // schema creates the contract's objects in canonical order and reads the layout of its tables back from
 // SQLite, so that both agree.
 func (c *compiler) schema() error {
-	ordered := slices.Clone(c.objects)
-	slices.SortStableFunc(ordered, func(a, b *object) int {
-		return cmp.Or(cmp.Compare(typeOrder[a.Type], typeOrder[b.Type]), cmp.Compare(a.Name, b.Name))
-	})
+	ordered := c.canonicalOrder()
 	if err := c.createAll(ordered); err != nil {
 		return err
 	}
@@ -64,6 +61,13 @@ func (c *compiler) schema() error {
 	c.auth = NewAuthorizer(c.contract)
 	c.conn.SetAuthorizer(c.auth.Authorize)
 	return c.oneTriggerPerEvent()
+}
+
+// canonicalOrder returns the objects in the order in which they are created.
+func (c *compiler) canonicalOrder() []*object {
+	return slices.SortedStableFunc(slices.Values(c.objects), func(a, b *object) int {
+		return cmp.Or(cmp.Compare(typeOrder[a.Type], typeOrder[b.Type]), cmp.Compare(a.Name, b.Name))
+	})
 }
 
 // createAll runs the CREATE statements in a new scratch database.
@@ -227,7 +231,7 @@ func (c *compiler) readForeignKeys(o *object, t *ir.Table) error {
 	for _, r := range rows { // pragma_foreign_key_list has a row for each column; rows of one key are together
 		text := func(i int) string { s, _ := r[i].(string); return s }
 		parent := aergosql.Fold(text(1))
-		if !slices.ContainsFunc(c.objects, func(x *object) bool { return x.Type == "table" && x.Name == parent }) {
+		if !slices.ContainsFunc(c.objects, func(x *object) bool { return x.Type == "table" && strings.EqualFold(x.Name, parent) }) {
 			return c.Fail(fault.UnknownName, c.find(o, parent), "a FOREIGN KEY can refer only to tables of the same contract", "no such table: %s%s", parent, aergosql.DidYouMean(parent, c.tableNames()))
 		}
 		if r[0] != id {

@@ -44,9 +44,9 @@ func (c *compiler) explain(err error, place func(int) int, from, to int) error {
 	case sqlite.CodeInterrupt:
 		return c.Fail(fault.ContractTooLarge, off, "build views on tables, not on views of views", "it would take too long to compile the contract")
 	case sqlite.CodeTooBig:
-		return c.Fail(fault.ContractTooLarge, off, "make it smaller", "%s", withLimit(msg))
+		return c.Fail(fault.ContractTooLarge, off, "make it smaller", "%s", c.withLimit(msg))
 	case sqlite.CodeNoMem: // SQLite's error for a program over its limit
-		return c.Fail(fault.ContractTooLarge, off, "split it, and build views on tables rather than on views", "the statement is too large: its program can have about %d instructions", maxProgram)
+		return c.Fail(fault.ContractTooLarge, off, "split it, and build views on tables rather than on views", "the statement is too large: its program can have about %d instructions", c.limit(maxProgram))
 	}
 	return c.explainMessage(msg, word, off)
 }
@@ -109,7 +109,7 @@ func (c *compiler) explainMessage(msg, word string, off int) error {
 		}
 		return c.Fail(fault.ContractSyntax, off, next, "%s", msg)
 	case has("too many", "too large", "too deep", "at most", "overflow", "Recursion limit", "maximum depth"):
-		return c.Fail(fault.ContractTooLarge, off, "make it smaller", "%s", withLimit(msg))
+		return c.Fail(fault.ContractTooLarge, off, "make it smaller", "%s", c.withLimit(msg))
 	case has("PRIMARY KEY missing"):
 		return c.Fail(fault.InvalidSchema, off, "add PRIMARY KEY to a column, or PRIMARY KEY (a, b) at the end", "the table has no primary key")
 	case has("unknown datatype", "missing datatype"):
@@ -198,10 +198,10 @@ func (c *compiler) quotedText(off int) string {
 }
 
 // withLimit adds the size of a limit to a message of SQLite that lacks it.
-func withLimit(message string) string {
+func (c *compiler) withLimit(message string) string {
 	for begin, size := range map[string]int{
-		"too many columns": maxColumns, "too many terms in compound": maxCompound, "too many arguments on function": maxFunctionArgs,
-		"too many SQL variables": MaxArguments, "string or blob too big": sqlfunc.MaxValue,
+		"too many columns": c.limit(maxColumns), "too many terms in compound": maxCompound, "too many arguments on function": maxFunctionArgs,
+		"too many SQL variables": c.limit(maxArguments), "string or blob too big": sqlfunc.MaxValue,
 	} {
 		if strings.HasPrefix(message, begin) {
 			return fmt.Sprintf("%s: the limit is %d", message, size)

@@ -24,11 +24,11 @@ func TestLimits(t *testing.T) {
 		make  func(n int) string
 		limit int
 	}{
-		{"tables", func(n int) string { return many(n, "CREATE TABLE t# (a TEXT PRIMARY KEY);") }, maxTables},
-		{"columns", func(n int) string { return "CREATE TABLE t (" + list(n-1, "c# TEXT") + ", k TEXT PRIMARY KEY);" }, maxColumns},
-		{"objects", func(n int) string { return table + many(n, "CREATE INDEX i# ON t(n);") }, maxObjects},
-		{"actions", func(n int) string { return many(n, "CREATE ACTION f#() AS BEGIN END;") }, maxActions},
-		{"invariants", func(n int) string { return table + many(n, "INVARIANT i# ON t TOTAL sum(n);") }, maxInvariants},
+		{"tables", func(n int) string { return many(n, "CREATE TABLE t# (a TEXT PRIMARY KEY);") }, maxTables[0]},
+		{"columns", func(n int) string { return "CREATE TABLE t (" + list(n-1, "c# TEXT") + ", k TEXT PRIMARY KEY);" }, maxColumns[0]},
+		{"objects", func(n int) string { return table + many(n, "CREATE INDEX i# ON t(n);") }, maxObjects[0]},
+		{"actions", func(n int) string { return many(n, "CREATE ACTION f#() AS BEGIN END;") }, maxActions[0]},
+		{"invariants", func(n int) string { return table + many(n, "INVARIANT i# ON t TOTAL sum(n);") }, maxInvariants[0]},
 		{"params", func(n int) string { return "CREATE ACTION f(" + list(n, ":p# TEXT") + ") AS BEGIN END;" }, maxParams},
 		{"event values", func(n int) string { return body("EMIT e(" + list(n, "v# => 1") + ");") }, maxParams},
 		{"roles", func(n int) string { return "CREATE ACTION f() ROLE (" + list(n, "r#") + ") AS BEGIN END;" }, maxRoles},
@@ -121,7 +121,7 @@ func TestLimitsAreDocumented(t *testing.T) {
 	}
 	_, limits, _ := strings.Cut(string(page), "## Contracts")
 	limits, _, _ = strings.Cut(limits, "\n## ")
-	for _, n := range []int{maxTables, maxColumns, maxObjects, maxActions, maxStatements, maxInvariants, maxRules, maxParams, maxRoles, maxUses, maxNesting} {
+	for _, n := range []int{maxTables[0], maxColumns[0], maxObjects[0], maxActions[0], maxStatements, maxInvariants[0], maxRules[0], maxParams, maxRoles, maxUses, maxNesting} {
 		if !strings.Contains(limits, fmt.Sprint(n)) {
 			t.Errorf("the limit %d is not on the page", n)
 		}

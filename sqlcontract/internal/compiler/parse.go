@@ -1,8 +1,11 @@
 package compiler
 
 import (
+	"strconv"
+
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
@@ -25,6 +28,8 @@ type parser struct {
 	current    *ir.Action // current action, or the placeholder for a MIGRATION
 	migrating  bool
 	migrations map[*ir.Migration][]*pending
+
+	lets map[*ir.Action]map[string]string // the types that LETs declare, by variable
 }
 
 // pending is a query that SQLite has not prepared yet.
@@ -35,6 +40,14 @@ type pending struct {
 	segments []segment
 	rows     *rowScope // of a FOR: gets the columns of the query
 	refs     []rowRef  // uses of :row.column in the query
+
+	let       string // the variable that gets its value
+	condition bool   // its value is true or false
+
+	// Of dialect 2:
+	bound   sqltype.Bound
+	settled variables // the extended types that its open parameters have taken
+	err     error     // of the binder
 }
 
 type queryUse int
@@ -71,14 +84,14 @@ type rowRef struct {
 func parse(s *aergosql.Source, system bool) (*parser, error) {
 	p := &parser{Source: s, system: system, contract: &ir.Contract{Name: s.Name, Source: s.Text}, offsets: map[any]int{}, migrations: map[*ir.Migration][]*pending{}}
 	if !p.is("DIALECT") {
-		return nil, p.unexpected("a contract must begin with DIALECT 1;")
+		return nil, p.unexpected("a contract must begin with DIALECT 2; or DIALECT 1;")
 	}
 	p.i++
-	if p.Val(p.i) != "1" {
-		return nil, p.Fail(fault.NotSupportedYet, p.off(), "write DIALECT 1;", "this program knows only dialect 1")
+	if p.Val(p.i) != strconv.Itoa(s.Dialect) {
+		return nil, p.Fail(fault.NotSupportedYet, p.off(), "write DIALECT 2; or DIALECT 1;", "this program knows only dialects 1 and 2")
 	}
 	p.i++
-	p.contract.Dialect = 1
+	p.contract.Dialect = s.Dialect
 	if err := p.expect(";"); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,8 @@
 package compiler
 
 import (
+	"strings"
+
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -17,8 +19,8 @@ func (p *parser) action(start int) error {
 	if old := p.contract.Action(name); old != nil {
 		return p.Fail(fault.InvalidSchema, at, "choose another name", "there is already an action %s, in line %d", name, old.Line)
 	}
-	if len(p.contract.Actions) >= maxActions {
-		return p.Fail(fault.ContractTooLarge, at, "split the contract", "more than %d actions", maxActions)
+	if len(p.contract.Actions) >= p.limit(maxActions) {
+		return p.Fail(fault.ContractTooLarge, at, "split the contract", "more than %d actions", p.limit(maxActions))
 	}
 	a := &ir.Action{Name: name, Line: p.Line(start)}
 	p.offsets[a] = at
@@ -65,7 +67,7 @@ func (p *parser) params(sigil bool) ([]ir.Param, error) {
 		if sigil {
 			x.Name, err = p.variableName("a parameter, as in :sku TEXT")
 		} else {
-			x.Name, err = p.name("the column, as in price INTEGER")
+			x.Name, err = p.spelledName("the column, as in price INTEGER")
 		}
 		if err != nil {
 			return nil, err
@@ -120,6 +122,9 @@ func (p *parser) variableName(of string) (string, error) {
 }
 
 func (p *parser) typeName() (string, error) {
+	if p.Dialect > 1 {
+		return p.extendedType()
+	}
 	switch w := p.Upper(p.i); w {
 	case "INTEGER", "TEXT", "BLOB", ir.FileType:
 		p.i++
@@ -139,6 +144,9 @@ func (p *parser) constant(typ string) (any, error) {
 	if !minus {
 		p.takeOp("+")
 	}
+	if !ir.IsBasicType(typ) && p.i < len(p.Tokens) {
+		return p.extendedConstant(typ, at, minus)
+	}
 	if p.i < len(p.Tokens) {
 		v, ok := sqltext.Literal(p.Val(p.i), p.Tokens[p.i].Kind, minus)
 		if ok && (p.i == at || isInteger(v)) {
@@ -151,6 +159,23 @@ func (p *parser) constant(typ string) (any, error) {
 	}
 	p.i = at
 	return nil, p.unexpected("expected a constant: a number, 'text', x'blob', NULL, TRUE or FALSE")
+}
+
+// extendedConstant is constant for a type of dialect 2. The literal begins at token at.
+func (p *parser) extendedConstant(typ string, at int, minus bool) (any, error) {
+	v, ok := sqltext.Literal(p.Val(p.i), p.Tokens[p.i].Kind, false)
+	if kind := p.Tokens[p.i].Kind; kind == aergosql.Float || kind == aergosql.Integer && (minus || !ok) {
+		v, ok = strings.Join(strings.Fields(p.Text[p.Offset(at):p.Tokens[p.i].End]), ""), true
+	} else if !ok || p.i != at && !isInteger(v) {
+		p.i = at
+		return nil, p.unexpected("expected a constant: a number, 'text', NULL, TRUE or FALSE")
+	}
+	p.i++
+	cell, err := ir.Argument(v, typ)
+	if err != nil {
+		return nil, p.Fail(fault.InvalidSchema, p.Offset(at), "", "the default does not fit: %w", err)
+	}
+	return cell, nil
 }
 
 func isInteger(v any) bool { _, ok := v.(int64); return ok }

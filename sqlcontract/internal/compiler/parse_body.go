@@ -93,6 +93,7 @@ func (p *parser) require() (*ir.Require, error) {
 	if r.Cond, err = p.query(useExpression, p.stopWord("ELSE")); err != nil {
 		return nil, err
 	}
+	p.last().condition = true
 	if p.take("ELSE") {
 		if r.Else, err = p.query(useExpression, nil); err != nil {
 			return nil, err
@@ -101,7 +102,7 @@ func (p *parser) require() (*ir.Require, error) {
 	return r, p.expect(";")
 }
 
-// let reads LET :x = expr; or LET :x = CALL …;
+// let reads LET :x [TYPE] = expr; or LET :x [TYPE] = CALL …;
 func (p *parser) let(s *ir.Statement) error {
 	p.i++
 	at := p.off()
@@ -119,6 +120,11 @@ func (p *parser) let(s *ir.Statement) error {
 			return p.Fail(fault.InvalidSchema, at, "choose another name", "%s is the row variable of a FOR", name)
 		}
 	}
+	if p.Dialect > 1 && !p.Op(p.i, "=") {
+		if err := p.declareVariable(name, at); err != nil {
+			return err
+		}
+	}
 	if err := p.expect("="); err != nil {
 		return err
 	}
@@ -127,6 +133,7 @@ func (p *parser) let(s *ir.Statement) error {
 	} else {
 		s.Let = &ir.Let{Name: name}
 		if s.Let.Value, err = p.query(useExpression, nil); err == nil {
+			p.last().let = name
 			err = p.expect(";")
 		}
 	}
@@ -136,6 +143,25 @@ func (p *parser) let(s *ir.Statement) error {
 	return err
 }
 
+// declareVariable reads the type in LET :x TYPE = …
+func (p *parser) declareVariable(name string, at int) error {
+	if slices.Contains(p.scope.vars, name) {
+		return p.Fail(fault.InvalidSchema, at, "write the type in its first LET only", ":%s is a parameter or variable already", name)
+	}
+	if p.lets == nil {
+		p.lets = map[*ir.Action]map[string]string{}
+	}
+	if p.lets[p.current] == nil {
+		p.lets[p.current] = map[string]string{}
+	}
+	typ, err := p.extendedType()
+	p.lets[p.current][name] = typ
+	return err
+}
+
+// last returns the query that was parsed last.
+func (p *parser) last() *pending { return p.pending[len(p.pending)-1] }
+
 // ifThen reads what follows IF or ELSEIF.
 func (p *parser) ifThen() (*ir.If, error) {
 	start := p.i - 1
@@ -144,6 +170,7 @@ func (p *parser) ifThen() (*ir.If, error) {
 	if f.Cond, err = p.query(useExpression, p.stopWord("THEN")); err != nil {
 		return nil, err
 	}
+	p.last().condition = true
 	if err := p.expect("THEN"); err != nil {
 		return nil, err
 	}
@@ -201,7 +228,7 @@ func (p *parser) forRow() (*ir.For, error) {
 	if f.Rows, err = p.query(useRows, func(i int) bool { return p.Op(i, ")") }); err != nil {
 		return nil, err
 	}
-	p.pending[len(p.pending)-1].rows = row
+	p.last().rows = row
 	if err := p.expect(")", "DO"); err != nil {
 		return nil, err
 	}

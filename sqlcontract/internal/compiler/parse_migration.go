@@ -43,6 +43,7 @@ func (p *parser) migration() error {
 	if m.Body, err = p.block("END"); err != nil {
 		return err
 	}
+	p.current.Body = m.Body
 	p.current, p.migrating, p.scope = nil, false, nil
 	p.migrations[m] = slices.Clone(p.pending[before:])
 	p.pending = p.pending[:before]

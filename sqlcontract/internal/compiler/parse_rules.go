@@ -3,6 +3,7 @@ package compiler
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
@@ -15,8 +16,8 @@ func (p *parser) mergeRule() error {
 	if err := p.expect("RULE", "ON"); err != nil {
 		return err
 	}
-	if len(p.contract.Rules) >= maxRules {
-		return p.Fail(fault.ContractTooLarge, start, "name several columns in one rule", "more than %d merge rules", maxRules)
+	if len(p.contract.Rules) >= p.limit(maxRules) {
+		return p.Fail(fault.ContractTooLarge, start, "name several columns in one rule", "more than %d merge rules", p.limit(maxRules))
 	}
 	r := ir.MergeRule{}
 	var err error
@@ -78,8 +79,8 @@ func (p *parser) columnList() ([]string, error) {
 		if slices.Contains(list, c) {
 			return nil, p.Fail(fault.InvalidSchema, at, "", "the column %s is listed twice", c)
 		}
-		if list = append(list, c); len(list) > maxColumns {
-			return nil, p.Fail(fault.ContractTooLarge, at, "", "more than %d columns", maxColumns)
+		if list = append(list, c); len(list) > p.limit(maxColumns) {
+			return nil, p.Fail(fault.ContractTooLarge, at, "", "more than %d columns", p.limit(maxColumns))
 		}
 		if p.takeOp(",") {
 			continue
@@ -107,8 +108,8 @@ func (p *parser) invariant() error {
 			return p.Fail(fault.InvalidSchema, at, "choose another name", "there is already an invariant %s, in line %d", name, o.Line)
 		}
 	}
-	if len(p.contract.Invariants) >= maxInvariants {
-		return p.Fail(fault.ContractTooLarge, at, "put several conditions into one CHECK", "more than %d invariants", maxInvariants)
+	if len(p.contract.Invariants) >= p.limit(maxInvariants) {
+		return p.Fail(fault.ContractTooLarge, at, "put several conditions into one CHECK", "more than %d invariants", p.limit(maxInvariants))
 	}
 	v := &ir.Invariant{Name: name, Line: p.Line(start)}
 	p.offsets[v] = at
@@ -138,6 +139,7 @@ func (p *parser) forEach(v *ir.Invariant) (err error) {
 	if v.Check, err = p.query(useCheck, func(i int) bool { return p.Op(i, ")") }); err != nil {
 		return err
 	}
+	p.last().condition = true
 	return p.expect(")")
 }
 
@@ -209,6 +211,16 @@ func (p *parser) compare(v *ir.Invariant) error {
 	at := p.i
 	minus := p.takeOp("-")
 	switch {
+	case p.i < len(p.Tokens) && p.Tokens[p.i].Kind == aergosql.Float:
+		d, err := decimal.Parse(p.Val(p.i))
+		if err != nil {
+			return shape()
+		}
+		if minus {
+			d = d.Neg()
+		}
+		ir.SetExactConstant(c, d)
+		p.i++
 	case p.i < len(p.Tokens) && p.Tokens[p.i].Kind == aergosql.Integer:
 		n, err := aergosql.ParseInteger(p.Val(p.i))
 		if err != nil {

@@ -1,6 +1,7 @@
 package compiler
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -18,6 +19,8 @@ type object struct {
 
 	appendOnly bool     // of a table
 	files      []string // columns of the type FILE
+
+	definitions []definition // of a table in dialect 2
 }
 
 func (p *parser) create() error {
@@ -59,7 +62,7 @@ func (p *parser) create() error {
 	}
 	o := &object{Object: ir.Object{Type: kind, Name: name, Table: name}, from: start}
 	for _, other := range p.objects {
-		if other.Name == name {
+		if strings.EqualFold(other.Name, name) {
 			return p.Fail(fault.InvalidSchema, p.Tokens[at].Start, "choose another name", "there is already a %s %s, in line %d", other.Type, name, p.Line(other.from))
 		}
 	}
@@ -92,11 +95,11 @@ func (p *parser) schemaName(kind string) (string, error) {
 	if err := p.needsQuotes(p.i, "the "+kind); err != nil {
 		return "", err
 	}
-	name, err := p.name("the " + kind)
+	spelled, err := p.spelledName("the " + kind)
 	if err != nil {
 		return "", err
 	}
-	switch {
+	switch name := aergosql.Fold(spelled); {
 	case strings.HasPrefix(name, "sqlite_"):
 		return "", p.Fail(fault.InvalidSchema, at, "choose another name", "names that begin with sqlite_ belong to SQLite")
 	case kind == "table" && ir.IsFeeTable(name): // a coin declares these tables for the engine
@@ -105,7 +108,7 @@ func (p *parser) schemaName(kind string) (string, error) {
 	case strings.HasPrefix(name, "json_") || strings.HasPrefix(name, "pragma_"):
 		return "", p.Fail(fault.InvalidSchema, at, "choose another name", "names that begin with json_ or pragma_ belong to functions of SQLite")
 	}
-	return name, nil
+	return spelled, nil
 }
 
 // objectEnd finds the semicolon that ends o and moves past it. As in sqlite3_complete, a trigger
@@ -130,7 +133,7 @@ func (p *parser) objectEnd(o *object) error {
 	return p.expect(";")
 }
 
-// tableSQL reads the options behind the columns. SQLite gets every table as STRICT, WITHOUT ROWID.
+// tableSQL reads the columns and options of a table. SQLite gets every table as STRICT, WITHOUT ROWID.
 func (p *parser) tableSQL(o *object) error {
 	end := o.to - 1
 	for end > o.from && !p.Op(end, ")") {
@@ -138,6 +141,9 @@ func (p *parser) tableSQL(o *object) error {
 	}
 	if end == o.from {
 		return p.Fail(fault.InvalidSchema, p.Tokens[o.from].Start, "name the columns with their types", "CREATE TABLE needs a list of columns (CREATE TABLE … AS SELECT is none)")
+	}
+	if p.Dialect > 1 {
+		return cmp.Or(p.definitions(o), p.tableOptions(o, end))
 	}
 	for _, d := range sqltext.Definitions(p.Source, o.from, o.to) {
 		if d.Constraint {
@@ -154,6 +160,11 @@ func (p *parser) tableSQL(o *object) error {
 		}
 	}
 	o.SQL = p.fileColumns(o, end) + " STRICT, WITHOUT ROWID"
+	return p.tableOptions(o, end)
+}
+
+// tableOptions reads the options after the parenthesis at token end.
+func (p *parser) tableOptions(o *object, end int) error {
 	at := p.i
 	defer func() { p.i = at }()
 	for p.i = end + 1; p.i < o.to; {
@@ -193,11 +204,11 @@ func (p *parser) addObject(o *object) error {
 			others++
 		}
 	}
-	if o.Type == "table" && tables >= maxTables {
-		return p.Fail(fault.ContractTooLarge, p.Tokens[o.from].Start, "split the contract", "more than %d tables", maxTables)
+	if o.Type == "table" && tables >= p.limit(maxTables) {
+		return p.Fail(fault.ContractTooLarge, p.Tokens[o.from].Start, "split the contract", "more than %d tables", p.limit(maxTables))
 	}
-	if o.Type != "table" && others >= maxObjects {
-		return p.Fail(fault.ContractTooLarge, p.Tokens[o.from].Start, "split the contract", "more than %d indexes, views and triggers", maxObjects)
+	if o.Type != "table" && others >= p.limit(maxObjects) {
+		return p.Fail(fault.ContractTooLarge, p.Tokens[o.from].Start, "split the contract", "more than %d indexes, views and triggers", p.limit(maxObjects))
 	}
 	p.objects = append(p.objects, o)
 	return nil
@@ -214,8 +225,12 @@ func (p *parser) fileColumns(o *object, end int) string {
 	}
 	sql = sql[:len(sql)-1]
 	for _, name := range o.files {
-		// Other programs read exported tables, so this calls no function of ours.
-		sql = fmt.Appendf(sql, `, CONSTRAINT "%s is a file" CHECK (%s GLOB '[0-9]*-*' AND length(unhex(substr(%[2]s, instr(%[2]s, '-') + 1, 64))) = 32)`, name, aergosql.Name(name))
+		sql = append(sql, ", "+fileCheck(name)...)
 	}
 	return string(sql) + ")"
+}
+
+// fileCheck returns the constraint on a column of the type FILE. Other programs read exported tables, so it calls no function of ours.
+func fileCheck(column string) string {
+	return fmt.Sprintf(`CONSTRAINT "%s is a file" CHECK (%s GLOB '[0-9]*-*' AND length(unhex(substr(%[2]s, instr(%[2]s, '-') + 1, 64))) = 32)`, column, aergosql.Name(column))
 }

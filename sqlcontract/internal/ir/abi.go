@@ -70,6 +70,7 @@ type ABIColumn struct {
 	NotNull   bool   `json:"not_null,omitempty"`
 	Default   string `json:"default,omitempty"`
 	Generated bool   `json:"generated,omitempty"`
+	Identity  bool   `json:"identity,omitempty"` // an INSERT that leaves it out gets a new key
 }
 
 // ABIInvariant is one invariant with its condition as text.
@@ -105,7 +106,10 @@ func (c *Contract) ABI() ABI {
 			y := ABIColumn{Name: col.Name, Type: col.Type, NotNull: col.NotNull, Generated: col.Generated}
 			if col.Default != nil {
 				y.Default = SQLLiteral(col.Default)
+			} else {
+				y.Default = col.filling.Computed
 			}
+			y.Identity = col.filling.Identity != nil
 			x.Columns = append(x.Columns, y)
 		}
 		for _, k := range ForeignKeys(t) {

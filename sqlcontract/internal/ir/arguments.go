@@ -5,13 +5,11 @@ import (
 	"cmp"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"math"
-	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/jsontext"
@@ -20,13 +18,19 @@ import (
 )
 
 // ParseArgs converts text arguments to the types of the action's parameters: INTEGER in decimal,
-// TEXT and FILE as they are, BLOB as 0x and hex. A missing or unknown argument is an error (AG0403).
+// TEXT and FILE as they are, BLOB as 0x and hex, the types of dialect 2 as in SQL. A missing or unknown argument is an error (AG0403).
 func (a *Action) ParseArgs(text map[string]string) (map[string]any, error) {
 	args := make(map[string]any, len(text))
 	for name, v := range text {
 		p, err := a.param(name)
 		if err != nil {
 			return nil, err
+		}
+		if !IsBasicType(p.Type) && p.Type != "" {
+			if args[name], err = p.Value(v); err != nil {
+				return nil, err
+			}
+			continue
 		}
 		var ok bool
 		if args[name], ok = parseCell(p.Type, v); !ok || p.Type == FileType && !Accepts(p, v) {
@@ -37,7 +41,7 @@ func (a *Action) ParseArgs(text map[string]string) (map[string]any, error) {
 }
 
 // JSONArgs is ParseArgs for a JSON object: numbers must be integers of 64 bits, a BLOB is a string
-// of 0x and hex, null is NULL where that is the default.
+// of 0x and hex, null is NULL where that is the default. A type of dialect 2 takes what [Param.Value] takes, and JSON any value.
 func (a *Action) JSONArgs(raw json.RawMessage) (map[string]any, error) {
 	args := map[string]any{}
 	if len(raw) > 0 {
@@ -51,6 +55,15 @@ func (a *Action) JSONArgs(raw json.RawMessage) (map[string]any, error) {
 		p, err := a.param(name)
 		if err != nil {
 			return nil, err
+		}
+		if v != nil && !IsBasicType(p.Type) && p.Type != "" {
+			if _, text := v.(string); !text && strings.HasPrefix(p.Type, "JSON") {
+				v = string(rawArgument(raw, name))
+			}
+			if args[name], err = p.Value(v); err != nil {
+				return nil, err
+			}
+			continue
 		}
 		switch x := v.(type) {
 		case nil:
@@ -76,15 +89,24 @@ func (a *Action) JSONArgs(raw json.RawMessage) (map[string]any, error) {
 	return args, a.checkComplete(args)
 }
 
-// CheckArgs checks arguments that have the types nil, int64, string and []byte already.
+// rawArgument returns one member of an object that is known to be valid JSON.
+func rawArgument(object json.RawMessage, name string) json.RawMessage {
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal(object, &members) // it has been decoded before
+	return members[name]
+}
+
+// CheckArgs checks arguments that are cells already.
 func (a *Action) CheckArgs(args map[string]any) error {
 	for name, v := range args {
 		p, err := a.param(name)
 		if err != nil {
 			return err
 		}
-		if !Accepts(p, v) {
+		if _, err := Take(p, v); errors.Is(err, ErrType) {
 			return a.badArgument(p, fmt.Sprint(v))
+		} else if err != nil {
+			return fault.New(fault.ArgumentMismatch, "", "argument %s of %s is %s, and %w", name, a.Name, p.Type, err)
 		}
 	}
 	return a.checkComplete(args)
@@ -132,6 +154,9 @@ func (a *Action) checkComplete(args map[string]any) error {
 }
 
 func (a *Action) badArgument(p Param, v string) error {
+	if !IsBasicType(p.Type) {
+		return fault.New(fault.ArgumentMismatch, "", "argument %s of %s is %s, not %q", p.Name, a.Name, p.Type, v)
+	}
 	return fault.New(fault.ArgumentMismatch, "", "argument %s of %s is %s (%s), not %q", p.Name, a.Name, p.Type, typeHints[p.Type], v)
 }
 
@@ -150,6 +175,13 @@ func (t *Table) ParseKey(text []string, whole bool) ([]any, error) {
 	for i, s := range text {
 		c := t.Columns[t.Key[i]]
 		s = strings.TrimPrefix(s, c.Name+"=")
+		if !IsBasicType(c.Type) {
+			var err error
+			if key[i], err = Argument(s, c.Type); err != nil {
+				return nil, fault.New(fault.InvalidArgument, next, "%s is %s, and %w", c.Name, c.Type, err)
+			}
+			continue
+		}
 		var ok bool
 		if key[i], ok = parseCell(c.Type, s); !ok {
 			return nil, fault.New(fault.InvalidArgument, next, "%q does not fit %s, which must be %s", s, c.Name, typeHints[c.Type])
@@ -170,69 +202,6 @@ func parseCell(typ, text string) (v any, ok bool) {
 		return b, ok && err == nil
 	}
 	return text, true
-}
-
-// Value converts a Go value to the type of the parameter. It fails (AG0403) if the value would
-// change.
-//
-//	INTEGER  integers, bool (0 or 1), json.Number, time.Time (milliseconds since 1970, as @time)
-//	TEXT     strings, time.Time (RFC 3339)
-//	BLOB     []byte
-//	FILE     the text of a File
-//	NULL     nil and nil pointers, where it is the parameter's default
-//
-// A pointer stands for the value that it points to, and a named type for its underlying type.
-func (p Param) Value(v any) (any, error) {
-	if value := FromGo(v, p.Type); Accepts(p, value) {
-		return value, nil
-	}
-	remedy := map[string]string{
-		"INTEGER": "It takes an integer of 64 bits, a bool, a json.Number, or a time.Time of whole milliseconds: t.Truncate(time.Millisecond).",
-		"TEXT":    "It takes a string of UTF-8 without zero bytes, or a time.Time.",
-		"BLOB":    "It takes a []byte.",
-		FileType:  "It takes the text of a File, such as repo.StoreFile returns.",
-	}[p.Type]
-	return nil, fault.New(fault.ArgumentMismatch, remedy, "argument %s is %s and cannot hold %#v (%T)", p.Name, p.Type, v, v)
-}
-
-// FromGo gives v as nil, int64, string or []byte. It gives v itself if none of them can hold v.
-func FromGo(v any, typ string) any {
-	switch x := v.(type) {
-	case nil, int64, string, []byte:
-		return v
-	case json.Number:
-		if n, err := strconv.ParseInt(x.String(), 10, 64); err == nil {
-			return n
-		}
-		return v
-	case time.Time:
-		if typ == "TEXT" {
-			return x.UTC().Format(time.RFC3339Nano)
-		}
-		if ms := x.UnixMilli(); time.UnixMilli(ms).Equal(x) {
-			return ms
-		}
-		return v
-	}
-	switch r := reflect.ValueOf(v); {
-	case r.Kind() == reflect.Pointer && r.IsNil():
-		return nil
-	case r.Kind() == reflect.Pointer:
-		return FromGo(r.Elem().Interface(), typ)
-	case r.Kind() == reflect.Bool && r.Bool():
-		return int64(1)
-	case r.Kind() == reflect.Bool:
-		return int64(0)
-	case r.CanInt():
-		return r.Int()
-	case r.CanUint() && r.Uint() <= math.MaxInt64:
-		return int64(r.Uint())
-	case r.Kind() == reflect.String:
-		return r.String()
-	case r.Kind() == reflect.Slice && r.Type().Elem().Kind() == reflect.Uint8:
-		return r.Bytes()
-	}
-	return v
 }
 
 // Named is an argument for the parameter of that name. Name has no sigil.

@@ -3,8 +3,11 @@ package ir
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/engine/function"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
 // Package sqlcontract releases the types of this package through aliases, so each exported field or method is public API. What
@@ -15,6 +18,12 @@ type compilation struct {
 	Work        uint64 // estimated microseconds of compiling; a deploy pays gas for them
 	AdhocOffset int    // offset in Source of the ad-hoc statements that were compiled into the contract, or 0
 	Mentions    []Mention
+
+	// Of dialect 2:
+	Uses              []sqltype.Use           // the names of tables and columns in views, triggers, indexes, actions and expressions of tables
+	TriggersScan      bool                    // see program.Scans
+	TriggersSpeculate bool                    // see program.Speculative
+	AdhocTypes        map[string]sqltype.Type // by name with its colon: the extended types that texts among the ad-hoc arguments have taken
 }
 
 // CompilationOf returns the compiler's record of a contract.
@@ -58,14 +67,27 @@ type linkage struct {
 // LinkageOf returns the linkage of a function.
 func LinkageOf(f *Function) *linkage { return &f.linkage }
 
-// CallMode describes a call that the EVM module makes at run time. It is zero for a compiled CALL.
+// CallMode has the rules for one call. Only the EVM module, which makes calls at run time, sets the first two.
 type CallMode struct {
 	FromEVM  bool // an INTEGER argument may arrive as a text of digits
 	ReadOnly bool // the called action must be READONLY
+
+	Into sqlvalue.Type // of the variable that gets the result, if that has a declared or an extended type
 }
 
 // ModeOf returns the mode of a call.
 func ModeOf(k *Call) *CallMode { return &k.mode }
+
+// ConstantOf returns the constant with which a total is compared: an int64, or in dialect 2 also a decimal.Decimal.
+func ConstantOf(c *Compare) any {
+	if c.exact != nil {
+		return *c.exact
+	}
+	return c.Constant
+}
+
+// SetExactConstant makes a comparison that is being compiled one with a decimal.
+func SetExactConstant(c *Compare, d decimal.Decimal) { c.exact = &d }
 
 // ForeignKeys returns the FOREIGN KEYs of a table.
 func ForeignKeys(t *Table) []ForeignKey { return t.foreign }

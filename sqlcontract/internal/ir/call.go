@@ -1,6 +1,7 @@
 package ir
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,7 +36,7 @@ func CallMismatch(k *Call, from, to *Action) string {
 		return err.Error()
 	}
 	for i, p := range to.Params {
-		if x := args[i]; x >= 0 && k.Args[x].Constant && !Accepts(p, k.Args[x].Value) {
+		if x := args[i]; x >= 0 && k.Args[x].Constant && !convertible(p, k.Args[x].Value) {
 			return ":" + p.Name + " is " + p.Type + ", not " + TypeOf(k.Args[x].Value)
 		}
 	}
@@ -71,6 +72,26 @@ func MatchArguments(k *Call, to *Action) ([]int, error) {
 		}
 	}
 	return args, nil
+}
+
+// convertible tells whether a parameter accepts a value, perhaps after a conversion.
+func convertible(p Param, v any) bool {
+	_, err := Take(p, v)
+	return err == nil
+}
+
+// ErrType is the error of Take for a value that the parameter does not take, where no more can be said.
+var ErrType = errors.New("the value has another type")
+
+// Take returns the cell that a parameter holds for an argument. Only the types of dialect 2 convert it.
+func Take(p Param, v any) (any, error) {
+	switch {
+	case v != nil && p.Type != "" && !IsBasicType(p.Type):
+		return Argument(v, p.Type)
+	case !Accepts(p, v):
+		return nil, ErrType
+	}
+	return v, nil
 }
 
 // Accepts tells whether a parameter accepts a value: it has the type, or it is NULL and so is the

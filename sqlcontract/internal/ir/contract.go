@@ -2,7 +2,9 @@ package ir
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
@@ -41,6 +43,8 @@ type Object struct {
 	Name  string
 	Table string // table or view that the object belongs to; for a table its own name
 	SQL   string // for tables with STRICT, WITHOUT ROWID
+
+	written string // see Declared
 }
 
 // Use is a USE statement: an alias for another contract.
@@ -78,9 +82,9 @@ type Action struct {
 // Param is a parameter or a returned column.
 type Param struct {
 	Name       string
-	Type       string // INTEGER, TEXT, BLOB
+	Type       string // as in Column
 	HasDefault bool
-	Default    any    // nil, int64, string or []byte
+	Default    any    // a cell
 	Of         *RowOf // of ROW OF and NO ROW OF, whose Type is BLOB; else nil
 }
 
@@ -119,6 +123,8 @@ type Compare struct {
 	Table    string // table whose row has the BY key as its primary key
 	Column   string
 	Other    string // another TOTAL invariant of the contract with the same BY types
+
+	exact *decimal.Decimal // see ConstantOf
 }
 
 // Action finds an action by name, or nil.
@@ -136,15 +142,20 @@ func FindUse(c *Contract, alias string) *Use {
 	return nil
 }
 
-// Table finds a table by name, or nil.
+// Table finds a table by name, or nil. In dialect 2 the case of the name does not matter.
 func (c *Contract) Table(name string) *Table {
-	return slicesx.Find(c.Tables, func(t *Table) bool { return t.Name == name })
+	return slicesx.Find(c.Tables, func(t *Table) bool { return sameName(c, t.Name, name) })
+}
+
+// sameName tells whether a name stands for one that a contract declares.
+func sameName(c *Contract, declared, name string) bool {
+	return len(declared) == len(name) && (declared == name || c.Dialect > 1 && strings.EqualFold(declared, name))
 }
 
 // FindObject returns the schema object of a type and name, or nil.
 func FindObject(c *Contract, typ, name string) *Object {
 	for i := range c.Schema {
-		if c.Schema[i].Type == typ && c.Schema[i].Name == name {
+		if c.Schema[i].Type == typ && sameName(c, c.Schema[i].Name, name) {
 			return &c.Schema[i]
 		}
 	}
@@ -154,7 +165,7 @@ func FindObject(c *Contract, typ, name string) *Object {
 // HasRelation reports whether the contract has a table or view with this name.
 func HasRelation(c *Contract, name string) bool {
 	return slices.ContainsFunc(c.Schema, func(o Object) bool {
-		return o.Name == name && (o.Type == "table" || o.Type == "view")
+		return sameName(c, o.Name, name) && (o.Type == "table" || o.Type == "view")
 	})
 }
 

@@ -16,5 +16,5 @@
 //   - A Contract is immutable once the compiler has returned it, and is then safe for concurrent use. The functions in
 //     attributes.go return pointers so that the compiler can fill them; nobody else may write through them to a compiled contract.
 //   - Every Offset is a byte offset in Contract.Source, and every Line counts from 1.
-//   - A value is nil, int64, string or []byte.
+//   - A cell is nil, int64, string or []byte, and in dialect 2 also bool, float64 or decimal.Decimal.
 package ir

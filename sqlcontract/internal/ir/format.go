@@ -2,7 +2,6 @@ package ir
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -34,7 +33,7 @@ func (v *Invariant) String() string {
 
 // checkText returns the expression of a FOR EACH invariant, in parentheses.
 func (v *Invariant) checkText() string {
-	s := strings.TrimPrefix(v.Check.SQL, "SELECT ")
+	s := strings.TrimPrefix(Written(v.Check), "SELECT ")
 	return s[:strings.LastIndex(s, " FROM "+aergosql.Name(v.Table)+" WHERE ")]
 }
 
@@ -95,7 +94,7 @@ func writeBody(b *strings.Builder, body []Statement) {
 	query := func(word string, q *Query) {
 		b.WriteString(word + " ")
 		if q != nil {
-			b.WriteString(sqltext.Canonical(q.SQL))
+			b.WriteString(sqltext.Canonical(Written(q)))
 		}
 		b.WriteString("\n")
 	}
@@ -138,7 +137,7 @@ func (c *Compare) String() string {
 	case c.Table != "":
 		return "total " + c.Op + " " + aergosql.Name(c.Table) + "." + aergosql.Name(c.Column)
 	}
-	return "total " + c.Op + " " + strconv.FormatInt(c.Constant, 10)
+	return "total " + c.Op + " " + SQLLiteral(ConstantOf(c))
 }
 
 // BodyText returns statements without comments and blanks, one on each line.

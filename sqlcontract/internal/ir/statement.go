@@ -32,11 +32,12 @@ type Query struct {
 	Offset   int // byte offset of the SQL in Source
 
 	program program
+	typing  typing
 }
 
 // SourceOf gives the source text of an expression.
 func (c *Contract) SourceOf(q *Query) string {
-	n := len(strings.TrimSuffix(strings.TrimPrefix(q.SQL, "SELECT ("), ")"))
+	n := len(strings.TrimSuffix(strings.TrimPrefix(Written(q), "SELECT ("), ")"))
 	if q.Offset < 0 || q.Offset+n > len(c.Source) {
 		return ""
 	}

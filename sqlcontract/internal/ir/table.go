@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // Table is the layout of one table in the state map. Key and Values select the columns of the key
@@ -41,16 +42,20 @@ type ForeignKey struct {
 // Column is one column. Default is the constant for a missing trailing cell, nil for NULL.
 type Column struct {
 	Name      string
-	Type      string // INTEGER, TEXT, BLOB
+	Type      string // INTEGER, TEXT, BLOB or FILE; in dialect 2 also DECIMAL(12,2), DATE and others
 	NotNull   bool
-	Default   any // nil, int64, string or []byte
+	Default   any // a cell
 	Generated bool
 	storage   columnStorage
+
+	filling filling
 }
 
-// ColumnIndex returns the position of a column in Columns, or -1.
+// ColumnIndex returns the position of a column in Columns, or -1. The case of the name does not matter if the column has capitals.
 func ColumnIndex(t *Table, name string) int {
-	return slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == name })
+	return slices.IndexFunc(t.Columns, func(c Column) bool {
+		return c.Name == name || len(c.Name) == len(name) && aergosql.Fold(c.Name) == name
+	})
 }
 
 // ErrColumns means that a stored row has more cells than the table has columns: another version of

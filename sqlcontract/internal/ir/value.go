@@ -7,7 +7,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
@@ -43,6 +45,12 @@ func (f File) String() string {
 
 // HasType tells whether a value has a type. NULL has none.
 func HasType(v any, typ string) bool {
+	if !IsBasicType(typ) {
+		t := sqlvalue.Of(typ)
+		cell, stored := t.Cell(v)
+		text, isText := v.(string)
+		return stored && v != nil && t.Kind != sqlvalue.Any && SameCell(cell, v) && (!isText || ValidText(text))
+	}
 	switch v := v.(type) {
 	case int64:
 		return typ == "INTEGER"
@@ -67,6 +75,12 @@ func TypeOf(v any) string {
 		return "TEXT"
 	case []byte:
 		return "BLOB"
+	case bool:
+		return "BOOLEAN"
+	case float64:
+		return "REAL"
+	case decimal.Decimal:
+		return "DECIMAL"
 	}
 	return "NULL"
 }
@@ -92,6 +106,8 @@ func SQLLiteral(v any) string {
 		return "'" + strings.ReplaceAll(v, "'", "''") + "'"
 	case []byte:
 		return fmt.Sprintf("x'%x'", v)
+	case bool, decimal.Decimal, float64:
+		return fmt.Sprint(v)
 	}
 	return "NULL"
 }

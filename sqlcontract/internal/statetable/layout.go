@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -20,11 +21,35 @@ type Layout struct {
 	Prefix   []byte // prefix of every key: (contract, table)
 	Fees     bool   // see IsFeeTable
 	Padded   bool   // the table has a dropped column
+
+	Types []sqlvalue.Type // of the columns; nil if they all have basic types
 }
 
 // NewLayout returns the layout of a contract's table.
 func NewLayout(contract string, t *ir.Table) *Layout {
-	return &Layout{Table: t, Contract: contract, Prefix: TablePrefix(contract, t.StoredAs()), Fees: ir.IsFeeTable(t.Name), Padded: t.DroppedSlots() != nil}
+	l := &Layout{Table: t, Contract: contract, Prefix: TablePrefix(contract, t.StoredAs()), Fees: ir.IsFeeTable(t.Name), Padded: t.DroppedSlots() != nil}
+	if slices.ContainsFunc(t.Columns, func(c ir.Column) bool { return !ir.IsBasicType(c.Type) }) {
+		l.Types = slicesx.Map(t.Columns, func(c ir.Column) sqlvalue.Type { return sqlvalue.Of(c.Type) })
+	}
+	return l
+}
+
+// Cell returns the cell for the value that SQLite holds in column i. ok is false if the column cannot store the value.
+func (l *Layout) Cell(i int, v any) (cell any, ok bool) {
+	switch x := v.(type) {
+	case string:
+		if !ir.ValidText(x) {
+			return nil, false
+		}
+	case float64:
+		if l.Types == nil {
+			return nil, false
+		}
+	}
+	if l.Types == nil {
+		return v, true
+	}
+	return l.Types[i].Cell(v)
 }
 
 // TablePrefix gives the prefix of a table's keys. It cannot fail, because names have at most 63 bytes.

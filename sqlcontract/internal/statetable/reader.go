@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
@@ -82,6 +83,18 @@ func (r *Reader) copyTable(conn *sqlite.Conn, c *ir.Contract, l *Layout) error {
 	})
 }
 
+// StorageType returns the declaration of a SQLite column that holds and orders the values of a type.
+func StorageType(typ string) string {
+	kind := sqlvalue.Of(typ).Kind
+	switch {
+	case ir.IsBasicType(typ), kind == sqlvalue.Any:
+		return typ
+	case kind.Collation() != "":
+		return kind.Storage() + " COLLATE " + kind.Collation()
+	}
+	return kind.Storage()
+}
+
 // Connect implements the module. Its arguments are the names of a contract and of a table.
 func (r *Reader) Connect(_ string, args []string) (string, sqlite.Table, error) {
 	if len(args) != 2 {
@@ -98,7 +111,7 @@ func (r *Reader) Connect(_ string, args []string) (string, sqlite.Table, error) 
 	if t == nil {
 		return "", nil, fmt.Errorf("there is no table %s.%s", args[0], args[1])
 	}
-	columns := slicesx.Map(t.Columns, func(c ir.Column) string { return aergosql.Name(c.Name) + " " + c.Type })
+	columns := slicesx.Map(t.Columns, func(c ir.Column) string { return aergosql.Name(c.Name) + " " + StorageType(c.Type) })
 	sql := "CREATE TABLE x(" + strings.Join(columns, ",") + ", PRIMARY KEY (" + aergosql.Names(t.KeyNames()...) + ")) WITHOUT ROWID"
 	return sql, &virtualTable{NewLayout(args[0], t), r.state}, nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -78,6 +79,9 @@ func (t *virtualTable) inOrder(order []sqlite.Order, equal int) bool {
 			at++
 		}
 		if o.Desc || at == len(t.Key) || t.Key[at] != o.Column {
+			return false
+		}
+		if t.Types != nil && (t.Types[o.Column].Kind == sqlvalue.Interval || t.Types[o.Column].Kind == sqlvalue.JSONB) { // keys sort them as texts
 			return false
 		}
 		at++
