@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
 // Table is the layout of one table in the state map. Key and Values select the columns of the key
@@ -20,6 +21,7 @@ type Table struct {
 
 	AppendOnly bool // rows can be inserted, but never updated or deleted
 	foreign    []ForeignKey
+	storage    tableStorage
 }
 
 // Names gives the names of the columns at some places, such as those of Key or Values.
@@ -40,15 +42,20 @@ type ForeignKey struct {
 // Column is one column. Default is the constant for a missing trailing cell, nil for NULL.
 type Column struct {
 	Name      string
-	Type      string // INTEGER, TEXT, BLOB
+	Type      string // INTEGER, TEXT, BLOB or FILE; in dialect 2 also DECIMAL(12,2), DATE and others
 	NotNull   bool
-	Default   any // nil, int64, string or []byte
+	Default   any // a cell
 	Generated bool
+	storage   columnStorage
+
+	filling filling
 }
 
-// ColumnIndex returns the position of a column in Columns, or -1.
+// ColumnIndex returns the position of a column in Columns, or -1. The case of the name does not matter if the column has capitals.
 func ColumnIndex(t *Table, name string) int {
-	return slices.IndexFunc(t.Columns, func(c Column) bool { return c.Name == name })
+	return slices.IndexFunc(t.Columns, func(c Column) bool {
+		return c.Name == name || len(c.Name) == len(name) && aergosql.Fold(c.Name) == name
+	})
 }
 
 // ErrColumns means that a stored row has more cells than the table has columns: another version of
@@ -59,14 +66,14 @@ var ErrColumns = errors.New("the row has more values than the table has columns"
 // trailing cells get their column's default.
 func (t *Table) DecodeRow(value []byte) ([]any, error) {
 	cells, err := wire.DecodeRow(value)
-	if err == nil && len(cells) > len(t.Values) {
+	if cells = t.withoutDropped(cells); err == nil && len(cells) > len(t.Values) {
 		err = ErrColumns
 	}
 	if err != nil {
 		return nil, fmt.Errorf("a row of table %s: %w", t.Name, err)
 	}
 	for _, i := range t.Values[len(cells):] {
-		cells = append(cells, t.Columns[i].Default)
+		cells = append(cells, t.Columns[i].StoredDefault())
 	}
 	return cells, nil
 }
@@ -75,10 +82,10 @@ func (t *Table) DecodeRow(value []byte) ([]any, error) {
 // cells that equal their column's default are left out.
 func (t *Table) AppendRow(dst []byte, cells []any) ([]byte, error) {
 	n := len(cells)
-	for n > 0 && SameCell(cells[n-1], t.Columns[t.Values[n-1]].Default) {
+	for n > 0 && SameCell(cells[n-1], t.Columns[t.Values[n-1]].StoredDefault()) {
 		n--
 	}
-	return wire.AppendRow(dst, cells[:n])
+	return wire.AppendRow(dst, t.withDropped(cells[:n]))
 }
 
 // Takes tells whether the column can hold a value as it is. SQLite would convert: a STRICT INTEGER
