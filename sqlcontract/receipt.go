@@ -272,6 +272,8 @@ func Explain(r Receipt) string {
 		return fmt.Sprintf("%s: the limit is %d", form, r.Gas)
 	case r.Code == fault.TransactionLimit && !r.Erased():
 		return fmt.Sprintf(form, exceeded(r.Text))
+	case (r.Code == fault.NumericOverflow || r.Code == fault.UnstorableValue) && strings.Contains(r.Text, " "): // see valueFailure
+		return r.Text
 	case r.Code == codeNotPublished && r.Text == "it cannot be read":
 		return fmt.Sprintf(form, r.Text) + " (if the other ledger has engine 2, this one needs it, too)"
 	case r.Code == fault.RequireFailed && r.Text == "":

@@ -28,6 +28,7 @@ var (
 	pass     = Weight{64, 450, 4500}    // read a value once and make another
 	search   = Weight{200, 1800, 20000} // compare each byte of a value with a set or pattern
 	jsonPass = Weight{300, 2400, 60000}
+	typed    = Weight{128, 900, 9000} // parse values of dialect 2, compute, and print the result
 )
 
 // Least gives the weight of a statement that has only basic instructions.
@@ -43,6 +44,18 @@ var instructions = map[string]Weight{
 	"VColumn":       jsonPass,
 }
 
+// weightOfCall gives the weight of a function. Those of the types of dialect 2 (package sqlvalue) have a prefix, and are not on the
+// allow list, because only the binder writes them.
+func weightOfCall(name string) Weight {
+	switch {
+	case !strings.HasPrefix(name, "aergo_"):
+		return functions[name]
+	case strings.Contains(name, "json"):
+		return jsonPass
+	}
+	return typed
+}
+
 // WeightOf gives the weight of a program's dearest instruction. Each instruction is given by
 // its name and its fourth operand, which names the function in a call.
 func WeightOf(program [][]any) (Weight, error) {
@@ -55,7 +68,7 @@ func WeightOf(program [][]any) (Weight, error) {
 		case "Function", "PureFunc", "AggStep", "AggStep1", "AggInverse", "AggValue", "AggFinal":
 			call, _ := r[1].(string)
 			name, _, _ := strings.Cut(call, "(")
-			w = w.or(functions[name])
+			w = w.or(weightOfCall(name))
 		default:
 			w = w.or(instructions[op])
 		}
