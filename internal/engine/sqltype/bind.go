@@ -183,7 +183,11 @@ type work struct {
 }
 
 func newBinder(p *parser, env Env, exact *fractions) *binder {
-	return &binder{work: &work{}, Env: env, sql: p.sql, search: p.qualifiers(), exact: exact, outlining: p.outline != nil}
+	b := &binder{work: &work{}, Env: env, sql: p.sql, exact: exact, outlining: p.outline != nil}
+	if !env.Migrates { // there, a table without old. is the new one
+		b.search = p.qualifiers()
+	}
+	return b
 }
 
 // parameter is what Describe knows about a parameter.

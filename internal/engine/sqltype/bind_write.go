@@ -3,9 +3,11 @@ package sqltype
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
@@ -89,10 +91,17 @@ func (b *binder) written(t *rangeTable, names []name) (list []*Column) {
 
 // insert binds the rows of an INSERT.
 func (b *binder) insert(s *statement, target *rangeTable, in *scope) {
+	names, defaults := b.supplied(s, target.table)
 	if s.query == nil {
+		if names != "" {
+			b.replace(s.defaults, "("+names[2:]+") VALUES ("+defaults[2:]+")")
+		}
 		return
 	}
 	into := b.written(target, s.columns)
+	if names != "" {
+		b.surround(s.columns[len(s.columns)-1].span, "", names)
+	}
 	if b.outlining && s.columns == nil && target.table != nil && target.table.View == "" {
 		b.fills = append(b.fills, Fill{s.columnsAt, slicesx.Map(into, func(c *Column) string { return quoted(c.Name) })})
 	}
@@ -114,16 +123,32 @@ func (b *binder) insert(s *statement, target *rangeTable, in *scope) {
 					b.expr(x.expr, with)
 				}
 			}
+			if names != "" {
+				b.surround(a.items[len(a.items)-1].expr.span, "", defaults)
+			}
 		}
 		b.unused(s.query.with, with)
 		return
 	}
-	b.insertQuery(s.query, in, target.table, into, overrides)
+	b.insertQuery(s.query, in, target.table, into, overrides, defaults)
+}
+
+// supplied returns the Supplied columns that an INSERT leaves out, and their defaults. Each comes after a comma.
+func (b *binder) supplied(s *statement, t *Table) (names, defaults string) {
+	if t == nil || b.describing || s.columns == nil && s.query != nil {
+		return "", ""
+	}
+	for _, c := range t.Columns {
+		if c.Supplied && b.spend(len(s.columns)) && !slices.ContainsFunc(s.columns, func(n name) bool { return strings.EqualFold(n.text, c.Name) }) {
+			names, defaults = names+", "+aergosql.Name(c.Name), defaults+", "+cmp.Or(c.Default, "NULL")
+		}
+	}
+	return names, defaults
 }
 
 // insertQuery binds INSERT … SELECT. It converts the values after the query, because converting them inside could change what is
-// sorted or distinct.
-func (b *binder) insertQuery(q *query, in *scope, t *Table, into []*Column, overrides bool) {
+// sorted or distinct. defaults are further values for each row.
+func (b *binder) insertQuery(q *query, in *scope, t *Table, into []*Column, overrides bool, defaults string) {
 	late := map[int]string{} // the values that are generated after the query has sorted its rows
 	for i, x := range q.arms[0].items {
 		if e := x.expr; b.Replayed && len(q.arms) == 1 && !q.arms[0].distinct && e != nil && e.kind == callExpr && e.text == "gen_random_uuid" && e.args == nil {
@@ -147,7 +172,7 @@ func (b *binder) insertQuery(q *query, in *scope, t *Table, into []*Column, over
 		}
 		return
 	}
-	names, list, converted := make([]string, len(into)), make([]string, len(into)), len(late) > 0
+	names, list, converted := make([]string, len(into)), make([]string, len(into)), len(late) > 0 || defaults != ""
 	for i, f := range rows.fields {
 		names[i] = fmt.Sprint("c", i+1)
 		e := &expr{kind: starExpr, span: q.span, text: names[i]}
@@ -159,7 +184,7 @@ func (b *binder) insertQuery(q *query, in *scope, t *Table, into []*Column, over
 		list[i], converted = e.text, converted || e.cast
 	}
 	if converted && !b.describing {
-		b.surround(q.span, " WITH aergo_rows("+strings.Join(names, ", ")+") AS (", ") SELECT "+strings.Join(list, ", ")+" FROM aergo_rows WHERE 1 ")
+		b.surround(q.span, " WITH aergo_rows("+strings.Join(names, ", ")+") AS (", ") SELECT "+strings.Join(list, ", ")+defaults+" FROM aergo_rows WHERE 1 ")
 	}
 }
 

@@ -151,7 +151,9 @@ func (p *parser) insert(s *statement) {
 	if start := p.offset(); p.accept("OVERRIDING", "SYSTEM", "VALUE") {
 		s.overriding = p.since(start)
 	}
-	if !p.accept("DEFAULT", "VALUES") {
+	if start := p.offset(); p.accept("DEFAULT", "VALUES") {
+		s.defaults = p.since(start)
+	} else {
 		s.query = p.query()
 	}
 	for p.accept("ON", "CONFLICT") {

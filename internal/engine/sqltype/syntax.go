@@ -150,6 +150,7 @@ type statement struct {
 	columns    []name // of an INSERT; for a call, the name of each argument or ""
 	columnsAt  int    // offset where an INSERT has or could have its list of columns
 	overriding span   // OVERRIDING SYSTEM VALUE
+	defaults   span   // DEFAULT VALUES
 	set        []assignment
 	body       arm     // FROM and WHERE of a write, and the conditions of its upserts
 	conflicts  []*expr // the targets of its upserts

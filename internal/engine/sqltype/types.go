@@ -91,6 +91,7 @@ type Column struct {
 	Default  string // SQL for the value that DEFAULT stands for; empty for NULL
 	Identity bool   // Default generates a key, which also replaces NULL
 	Always   bool   // no statement may choose its value
+	Supplied bool   // SQLite has another DEFAULT, so an INSERT that leaves the column out gets Default from the binder
 }
 
 // Table is a table or a view.
