@@ -225,7 +225,7 @@ func (l *Ledger) Alter(rev string, d sqlcontract.Draft, statements ...string) (s
 	}
 	engine, err := l.CurrentEngine()
 	for i := 0; i < len(statements) && err == nil; i++ {
-		d, err = l.Engine().Alter(state, min(engine, 1), d, statements[i])
+		d, err = l.Engine().Alter(state, engine, d, statements[i])
 	}
 	return d, err
 }

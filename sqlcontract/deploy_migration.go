@@ -36,7 +36,7 @@ func (d *deploy) removeReplaced(from *database) error {
 			d.s.capture.changedLayouts = append(d.s.capture.changedLayouts, l.Prefix)
 		}
 		remove := d.removeStored
-		if from.contract.Dialect < 2 && d.fresh.contract.Dialect < 2 {
+		if d.fresh.contract.Dialect < 2 {
 			remove = func(l *statetable.Layout) error { return d.removeRows(from, l) }
 		}
 		if err := remove(l); err != nil {

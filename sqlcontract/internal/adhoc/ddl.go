@@ -40,6 +40,7 @@ type ddl struct {
 
 	dialect       int  // of the new source
 	needsDialect2 bool // dialect 1 has no such statement
+	exists        bool // the object of an ALTER in dialect 2 is there, so alter can change it
 }
 
 // read reads the beginning of the statement and finds the contract.
@@ -187,7 +188,7 @@ func (s *ddl) missing(name string) error {
 	return ir.NoTableError(name)
 }
 
-// source gives the new source.
+// source gives the new source. For an ALTER in dialect 2 it only finds the object.
 func (s *ddl) source() (string, error) {
 	var old *ir.Object
 	text := fmt.Sprintf("DIALECT %d;\n", s.dialect)
@@ -221,7 +222,8 @@ func (s *ddl) source() (string, error) {
 	case s.command == "DROP":
 		return s.drop(text)
 	case s.dialect > 1:
-		return s.alter()
+		s.exists = true
+		return text, nil
 	}
 	return s.addColumn(text)
 }

@@ -78,8 +78,13 @@ func (a *alteration) take(words ...string) bool {
 	return ok
 }
 
+// fail returns an error at an offset of the statement.
+func (a *alteration) fail(code string, offset int, next, what string, args ...any) error {
+	return locate(a.Source, nil, a.Fail(code, offset, next, what, args...))
+}
+
 func (a *alteration) expected(what string) error {
-	return a.Fail(fault.ContractSyntax, a.Offset(min(a.i, a.end)), "docs/how-to/evolve-a-contract.md lists the forms of ALTER", "expected %s", what)
+	return a.fail(fault.ContractSyntax, a.Offset(min(a.i, a.end)), "docs/how-to/evolve-a-contract.md lists the forms of ALTER", "expected %s", what)
 }
 
 // name reads a name and returns it as it was written.
@@ -161,13 +166,13 @@ func (a *alteration) add() error {
 	added, t := sqltext.NewEditor("statement", "("+text+")"), a.table()
 	definitions := sqltext.Definitions(added.Source, 0, len(added.Tokens))
 	if len(definitions) != 1 || definitions[0].To != len(added.Tokens)-1 || definitions[0].Dropped {
-		return a.Fail(fault.ContractSyntax, at, "", "expected one column or constraint")
+		return a.fail(fault.ContractSyntax, at, "", "expected one column or constraint")
 	}
 	d, name := definitions[0], aergosql.NameOf(added.Val(1))
 	if _, exists := t.column(name); exists && conditional {
 		return nil
 	} else if exists && (named || !d.Constraint) {
-		return a.Fail(fault.InvalidSchema, at, "choose another name", "%s already has a column %s", a.object, name)
+		return a.fail(fault.InvalidSchema, at, "choose another name", "%s already has a column %s", a.object, name)
 	}
 	for _, c := range sqltext.Clauses(added.Source, d) {
 		if err := a.mayAdd(t, c.Kind, c.Name(added.Source)); err != nil {

@@ -109,6 +109,11 @@ func (s *ddl) apply() error {
 	if err != nil {
 		return locate(s.Source, nil, err)
 	}
+	if s.command == "ALTER" && s.dialect > 1 && s.exists {
+		if text, err = s.alter(); err != nil {
+			return err
+		}
+	}
 	d := &s.draft
 	if d.edited, err = s.state.Compile(s.contract, text); err != nil {
 		return s.needed(text, err)

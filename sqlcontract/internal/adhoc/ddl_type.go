@@ -120,7 +120,7 @@ func (a *alteration) changeType(t declaredTable, d sqltext.Definition) error {
 	written = strings.TrimSuffix(declared.Edited()[len("(c "):], ")")
 	to, err := canonicalType(written)
 	if err != nil {
-		return a.Fail(fault.InvalidSchema, a.Offset(from), "", "%w", err)
+		return a.fail(fault.InvalidSchema, a.Offset(from), "", "%w", err)
 	}
 	end := d.To
 	if clauses := sqltext.Clauses(t.Source, d); len(clauses) > 0 {

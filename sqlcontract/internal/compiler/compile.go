@@ -52,14 +52,16 @@ func compile(name, source string, o options) (done *ir.Contract, err error) {
 	defer func() { err = c.recordWork(done, err) }()
 	steps := []func() error{c.schema, c.checkDML, c.readable}
 	if o.dialect > 1 {
-		steps = []func() error{c.boundSchema, c.checkForeignKeyTypes, c.checkDML}
+		steps = []func() error{c.boundSchema, c.checkStoredTables, c.checkForeignKeyTypes, c.checkDML}
 	}
 	for _, step := range append(steps, c.functions, c.queries, c.rules, c.ownerRights, c.ownCalls) {
 		if err := step(); err != nil {
 			return nil, err
 		}
 	}
-	ir.CompilationOf(p.contract).Uses = c.uses
+	if o.dialect > 1 {
+		ir.CompilationOf(p.contract).Mentions = c.mentions()
+	}
 	return p.contract, nil
 }
 

@@ -56,9 +56,13 @@ func (c *compiler) boundSchema() error {
 // tableOf returns a table with the columns of its definition, but still without its key.
 func tableOf(o *object, line int) *ir.Table {
 	t := &ir.Table{Name: o.Name, Line: line, AppendOnly: o.appendOnly}
+	storage := ir.TableStorage(t)
+	storage.Name = o.storedAs
 	for _, d := range o.definitions {
 		if d.column != nil {
 			t.Columns = append(t.Columns, *d.column)
+		} else if d.dropped != "" {
+			storage.Dropped = append(storage.Dropped, ir.Dropped{Name: d.dropped, Field: len(t.Columns) + len(storage.Dropped)})
 		}
 	}
 	return t
@@ -110,6 +114,9 @@ func (c *compiler) createTable(o *object, t *ir.Table) error {
 	n := 0
 	for _, d := range o.definitions {
 		var words []string
+		if d.dropped != "" {
+			words = []string{droppedSQL(t, len(list))}
+		}
 		if d.column != nil {
 			d.column = &t.Columns[n]
 			kind := sqlvalue.Of(d.column.Type).Kind
@@ -141,7 +148,10 @@ func (c *compiler) createTable(o *object, t *ir.Table) error {
 	if err := c.createObject(o, nil); err != nil {
 		return err
 	}
-	return c.readKey(o, t)
+	if err := c.readKey(o, t); err != nil {
+		return err
+	}
+	return c.placeDropped(o, t)
 }
 
 // clauseSQL returns a clause for SQLite. If it belongs to a column, that is column n of row.
@@ -159,10 +169,10 @@ func (c *compiler) clauseSQL(x clause, d definition, row *sqltype.Table, n int) 
 	}
 	env, sees := c.env(row.Name), row
 	var into *sqltype.Column
-	if env.Fixed = x.kind != defaultClause; x.kind == defaultClause {
+	if env.Fixed = x.kind != defaultClause && x.kind != storedClause; !env.Fixed {
 		sees = nil
 	}
-	if x.kind == defaultClause || x.kind == generatedClause {
+	if !env.Fixed || x.kind == generatedClause {
 		into = &row.Columns[n]
 	}
 	bound, err := sqltype.BindExpression(written, env, row, sees, into)
@@ -177,8 +187,14 @@ func (c *compiler) clauseSQL(x clause, d definition, row *sqltype.Table, n int) 
 		return "CHECK (" + bound.SQL + ")", nil
 	case generatedClause:
 		return "AS (" + bound.SQL + ")", nil
+	case storedClause:
+		return c.storedDefaultSQL(d.column, written, bound.SQL, start)
 	}
-	return c.defaultSQL(d.column, written, bound.SQL, start)
+	sql, err := c.defaultSQL(d.column, written, bound.SQL, start)
+	if ir.ColumnStorage(d.column).HasDefault {
+		return "", err
+	}
+	return sql, err
 }
 
 // defaultSQL records the DEFAULT of a column, and returns its clause. If the value is always the same, it is computed now, because
@@ -214,7 +230,7 @@ func (c *compiler) defaultSQL(col *ir.Column, written, sql string, at int) (stri
 	if col.Default = cell; cell != nil {
 		filling.SQL = sqltype.Literal(cell)
 	}
-	return "DEFAULT (" + sqltype.Literal(cell) + ")", nil
+	return "DEFAULT (" + defaultLiteral(cell) + ")", nil
 }
 
 // constantValue prepares an expression that reads no table, and with run returns its value.
@@ -242,8 +258,8 @@ func (c *compiler) readKey(o *object, t *ir.Table) error {
 		return c.explain(err, nil, o.from, o.to)
 	}
 	key := map[int64]int{}
-	for i, r := range rows {
-		col := &t.Columns[i]
+	for i := range t.Columns {
+		col, r := &t.Columns[i], rows[ir.Field(t, i)]
 		if name := aergosql.Fold(col.Name); name == "rowid" || name == "oid" || name == "_rowid_" || strings.HasPrefix(name, ir.SystemPrefix) {
 			return c.Fail(fault.InvalidSchema, c.find(o, name), "choose another name", "%s is a name of the engine", col.Name)
 		}

@@ -21,6 +21,7 @@ type object struct {
 	files      []string // columns of the type FILE
 
 	definitions []definition // of a table in dialect 2
+	storedAs    string
 }
 
 func (p *parser) create() error {
@@ -172,6 +173,11 @@ func (p *parser) tableOptions(o *object, end int) error {
 		case p.take("STRICT"), p.take("WITHOUT", "ROWID"):
 		case p.take("APPEND", "ONLY"):
 			o.appendOnly = true
+		case p.Dialect > 1 && p.take("STORED", "AS"):
+			var err error
+			if o.storedAs, err = p.storedName(o.storedAs); err != nil {
+				return err
+			}
 		default:
 			return p.unexpected("a table's options are STRICT, WITHOUT ROWID and APPEND ONLY")
 		}

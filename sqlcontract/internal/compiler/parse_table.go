@@ -18,6 +18,7 @@ import (
 type definition struct {
 	at      int        // its first token
 	column  *ir.Column // nil for a constraint
+	dropped string     // the name after DROPPED COLUMN
 	clauses []clause
 }
 
@@ -34,6 +35,7 @@ const (
 	checkClause                       // the condition of a CHECK that has no name
 	namedCheck                        // the condition of a CHECK after CONSTRAINT name
 	defaultClause                     // the value after DEFAULT
+	storedClause                      // the value after STORED DEFAULT
 	generatedClause                   // the expression of a generated column
 )
 
@@ -54,6 +56,16 @@ func (p *parser) definitions(o *object) error {
 		if p.i = d.From; !d.Constraint {
 			if err := p.column(&x); err != nil {
 				return err
+			}
+		}
+		if d.Dropped {
+			var err error
+			p.i += 2
+			if x.dropped, err = p.storedName(""); err != nil {
+				return err
+			}
+			if p.i < d.To {
+				return p.unexpected("expected a comma after the dropped column")
 			}
 		}
 		for p.i < d.To {
@@ -102,7 +114,7 @@ func (p *parser) extendedType() (string, error) {
 }
 
 // clauseWords begin a clause of a column.
-var clauseWords = []string{"CONSTRAINT", "PRIMARY", "NOT", "NULL", "UNIQUE", "CHECK", "DEFAULT", "COLLATE", "REFERENCES", "GENERATED", "AS", "AUTOINCREMENT", "AUTO_INCREMENT"}
+var clauseWords = []string{"CONSTRAINT", "PRIMARY", "NOT", "NULL", "UNIQUE", "CHECK", "DEFAULT", "COLLATE", "REFERENCES", "GENERATED", "AS", "AUTOINCREMENT", "AUTO_INCREMENT", "STORED"}
 
 // clause parses the next clause of a definition that ends before token end.
 func (p *parser) clause(d *definition, end int) error {
@@ -130,20 +142,36 @@ func (p *parser) clause(d *definition, end int) error {
 		p.i, d.column.Generated = p.closing(from)+1, true
 		d.clauses = append(d.clauses, clause{generatedClause, from + 1, p.i - 1})
 		return nil
+	case p.take("STORED", "AS"):
+		storage := ir.ColumnStorage(d.column)
+		name, err := p.storedName(storage.Name)
+		if storage.Name = name; err == nil && p.i < end && !p.is("STORED", "DEFAULT") {
+			return p.unexpected("expected STORED DEFAULT, or the end of the column")
+		}
+		return err
+	case p.take("STORED", "DEFAULT"):
+		ir.ColumnStorage(d.column).HasDefault = true
+		return p.defaultValue(d, storedClause, end)
 	case p.Upper(from-1) != "SET" && p.take("DEFAULT"):
-		if slices.ContainsFunc(d.clauses, func(c clause) bool { return c.kind == defaultClause }) || p.i == end {
-			return p.Fail(fault.InvalidSchema, p.Offset(from), "", "the column %s needs exactly one value after DEFAULT", d.column.Name)
-		}
-		for p.skip(); p.i < end && !slices.Contains(clauseWords, p.Upper(p.i)); {
-			p.skip()
-		}
-		d.clauses = append(d.clauses, clause{defaultClause, from + 1, p.i})
-		return nil
+		return p.defaultValue(d, defaultClause, end)
 	case d.clauses == nil && !slices.Contains(clauseWords, p.Upper(from)): // SQLite would take the word as a part of the type
 		return p.unexpected("expected a constraint such as NOT NULL, or the end of the column")
 	}
 	p.skip()
 	d.clauses = append(d.clauses, clause{plainClause, from, p.i})
+	return nil
+}
+
+// defaultValue parses the value after DEFAULT.
+func (p *parser) defaultValue(d *definition, kind clauseKind, end int) error {
+	from := p.i
+	if slices.ContainsFunc(d.clauses, func(c clause) bool { return c.kind == kind }) || from == end {
+		return p.Fail(fault.InvalidSchema, p.Offset(from-1), "", "the column %s needs exactly one value after DEFAULT", d.column.Name)
+	}
+	for p.skip(); p.i < end && !slices.Contains(clauseWords, p.Upper(p.i)); {
+		p.skip()
+	}
+	d.clauses = append(d.clauses, clause{kind, from, p.i})
 	return nil
 }
 

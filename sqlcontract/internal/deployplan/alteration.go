@@ -77,8 +77,10 @@ func (p *Plan) alterTable(oldContract, newContract outline, old, new *ir.Table) 
 		return
 	}
 	rebuilt := slices.ContainsFunc(p.Entries[first:], func(e PlanEntry) bool { return e.Class == PlanChecked })
-	for name, computed := range is.computed { // SQLite reads the DEFAULT for a field that a record lacks, and needs a constant there
-		rebuilt = rebuilt || computed && !was.computed[name] && !slices.Contains(new.StoredNames(new.Key), name)
+	for _, i := range new.Values { // SQLite reads the DEFAULT for a field that a record lacks, and needs a literal there
+		c := new.Columns[i]
+		name := c.StoredAs()
+		rebuilt = rebuilt || is.computed[name] && !was.computed[name] || !ir.PlainDefault(c.StoredDefault()) && ir.ColumnStoredAs(old, name) == nil
 	}
 	derived := slices.ContainsFunc(new.Columns, func(c ir.Column) bool {
 		return is.derived[c.StoredAs()] != was.derived[c.StoredAs()] && (c.Generated || ir.ColumnStoredAs(old, c.StoredAs()) != nil)

@@ -86,12 +86,10 @@ func (o outline) table(t *ir.Table) tableOutline {
 			case sqltext.Generated:
 				out.derived[name] += column.Type + " " + text
 				stored = stored && strings.HasSuffix(text, " stored")
-			case sqltext.Default, sqltext.Identity:
-				out.computed[name] = column.Default == nil && !ir.ColumnStorage(column).HasDefault && text != "default null"
 			}
 		}
-		if column != nil && strings.Contains(ed.Val(d.From+1), "serial") {
-			out.computed[name] = true
+		if column != nil && !ir.ColumnStorage(column).HasDefault {
+			out.computed[name] = ir.FillingOf(column).Computed != "" || ir.FillingOf(column).Identity != nil
 		}
 		if stored {
 			out.fields = append(out.fields, name)

@@ -83,9 +83,7 @@ func Compare(old, new *ir.Contract, from int) (Plan, error) {
 	if m := p.Migration; m != nil {
 		p.add(PlanMigrated, "~", "rows", "MIGRATION FROM %d runs once, in this deploy", m.From)
 	}
-	if !p.New && old.Dialect != new.Dialect {
-		p.add(PlanSafe, "~", fmt.Sprintf("DIALECT %d becomes DIALECT %d", old.Dialect, new.Dialect), "")
-	}
+	p.dialect(old, new)
 	sameInvariant := func(was, is *ir.Invariant) bool { return was.String() == is.String() }
 	if p.New || new.Dialect < 2 {
 		p.tables(old, new)

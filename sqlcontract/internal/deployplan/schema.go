@@ -1,6 +1,7 @@
 package deployplan
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -37,9 +38,7 @@ func (p *Plan) dropTable(t *ir.Table) {
 // table compares two versions of a table.
 func (p *Plan) table(old, new *ir.Table, oldSQL, newSQL *ir.Object) {
 	before := len(p.Entries)
-	if !plainlyStored(old) {
-		p.add(PlanForbidden, "~", "table "+new.Name, "DIALECT 1 cannot read its stored rows")
-	} else if sqltext.Canonical(oldSQL.SQL) == sqltext.Canonical(newSQL.SQL) && ir.SameLayout(old, new) {
+	if sqltext.Canonical(oldSQL.SQL) == sqltext.Canonical(newSQL.SQL) && ir.SameLayout(old, new) {
 		return
 	}
 	if !slices.Equal(old.KeyNames(), new.KeyNames()) || !slices.Equal(keyTypes(old), keyTypes(new)) {
@@ -54,7 +53,7 @@ func (p *Plan) table(old, new *ir.Table, oldSQL, newSQL *ir.Object) {
 		case n == nil || n.Generated:
 			p.add(PlanForbidden, "-", what, "its values would be deleted")
 			continue
-		case n.Type != c.Type:
+		case !ir.Widens(c.Type, n.Type):
 			p.add(PlanForbidden, "~", what, "%s becomes %s", c.Type, n.Type)
 		case !ir.SameCell(n.Default, c.Default):
 			p.add(PlanForbidden, "~", what, "its DEFAULT cannot change, because stored rows use it")
@@ -109,10 +108,21 @@ func (p *Plan) replaceRows(before int, old, t *ir.Table) {
 	p.Entries[len(p.Entries)-1].emptied = t.StoredAs()
 }
 
-// plainlyStored reports whether a table is declared without STORED AS, STORED DEFAULT and DROPPED COLUMN.
-func plainlyStored(t *ir.Table) bool {
-	return ir.TableStorage(t).Name == "" && t.DroppedSlots() == nil && !slices.ContainsFunc(t.Columns, func(c ir.Column) bool {
-		return ir.ColumnStorage(&c).Name != "" || ir.ColumnStorage(&c).HasDefault
+// dialect compares the dialects of two versions. A contract can return to dialect 1 only while that can read its rows as they are.
+func (p *Plan) dialect(old, new *ir.Contract) {
+	what := fmt.Sprintf("DIALECT %d becomes DIALECT %d", old.Dialect, new.Dialect)
+	switch {
+	case p.New || old.Dialect == new.Dialect:
+	case new.Dialect < old.Dialect && (p.Migration != nil || slices.ContainsFunc(old.Tables, needsDialect2)):
+		p.add(PlanForbidden, "~", what, "only DIALECT %d can read the stored rows", old.Dialect)
+	default:
+		p.add(PlanSafe, "~", what, "")
+	}
+}
+
+func needsDialect2(t *ir.Table) bool {
+	return t.StoredAs() != t.Name || t.DroppedSlots() != nil || slices.ContainsFunc(t.Columns, func(c ir.Column) bool {
+		return c.StoredAs() != c.Name || ir.ColumnStorage(&c).HasDefault || !ir.IsBasicType(c.Type) && !ir.Widens(c.Type, "TEXT")
 	})
 }
 

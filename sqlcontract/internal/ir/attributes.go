@@ -17,10 +17,9 @@ import (
 type compilation struct {
 	Work        uint64 // estimated microseconds of compiling; a deploy pays gas for them
 	AdhocOffset int    // offset in Source of the ad-hoc statements that were compiled into the contract, or 0
-	Mentions    []Mention
 
 	// Of dialect 2:
-	Uses              []sqltype.Use           // the names of tables and columns in views, triggers, indexes, actions and expressions of tables
+	Mentions          []Mention               // in the order of the source
 	TriggersScan      bool                    // see program.Scans
 	TriggersSpeculate bool                    // see program.Speculative
 	AdhocTypes        map[string]sqltype.Type // by name with its colon: the extended types that texts among the ad-hoc arguments have taken

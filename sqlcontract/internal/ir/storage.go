@@ -2,6 +2,7 @@ package ir
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
@@ -57,6 +58,13 @@ func (c Column) StoredDefault() any {
 		return c.storage.Default
 	}
 	return c.Default
+}
+
+// PlainDefault reports whether SQLite gets a constant DEFAULT as a literal. Only then can it read the DEFAULT for a field that a
+// record lacks. A REAL with a fraction is computed, because the digits that SQLite reads depend on its version.
+func PlainDefault(cell any) bool {
+	f, is := cell.(float64)
+	return !is || f == math.Trunc(f) && math.Abs(f) < 1e15 && (f != 0 || !math.Signbit(f))
 }
 
 // TableStoredAs finds a table by the name in the state keys of its rows, or returns nil.

@@ -94,7 +94,8 @@ func TableRelation(c *Contract, t *Table) *sqltype.Table {
 	r := &sqltype.Table{Schema: c.Name, Name: t.Name, Dialect: c.Dialect, Padded: t.DroppedSlots() != nil, Columns: make([]sqltype.Column, len(t.Columns))}
 	for i, x := range t.Columns {
 		id := x.filling.Identity
-		r.Columns[i] = sqltype.Column{Name: x.Name, Type: sqltype.Named(x.Type), Generated: x.Generated, Default: x.filling.SQL, Identity: id != nil, Always: id != nil && id.Always}
+		r.Columns[i] = sqltype.Column{Name: x.Name, Type: sqltype.Named(x.Type), Generated: x.Generated, Default: x.filling.SQL, Identity: id != nil, Always: id != nil && id.Always,
+			Supplied: x.storage.HasDefault}
 		if !IsBasicType(x.Type) {
 			r.Columns[i].Declared = x.Type
 		}
