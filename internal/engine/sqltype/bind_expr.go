@@ -22,6 +22,9 @@ func (b *binder) operand(e *expr, in *scope) value {
 	if e.kind != constantExpr {
 		v.constant = nil
 	}
+	if e.kind != clockExpr && e.kind != paramExpr {
+		v.latent = Unknown
+	}
 	if e.kind != columnExpr {
 		v.column = ""
 	}
@@ -93,8 +96,13 @@ func (b *binder) parameter(e *expr) value {
 		if p.uses++; p.typ == Unknown {
 			return value{open: []*expr{e}}
 		}
-		if p.declared && p.typ.Extended() { // its value reaches Bind as a text
-			b.surround(e.span, " (", "::"+p.typ.Kind().String()+")")
+		switch {
+		case p.typ == Real && b.isExact(e):
+			return value{typ: Decimal}
+		case p.typ == Real:
+			b.inexact = append(b.inexact, e)
+		case p.declared && p.typ.Extended(): // dialect 1 holds such values as texts
+			return value{typ: Text, param: e.number, latent: p.typ}
 		}
 		return value{typ: p.typ, param: e.number}
 	}
@@ -134,7 +142,7 @@ func (b *binder) subquery(q *query, in *scope, d demand) (v value) {
 func (b *binder) operator(e *expr, in *scope) value {
 	if slices.Contains([]string{"+", "-", "*", "/", "%"}, e.text) {
 		args := slicesx.Map(e.args, func(e *expr) value { return b.operand(e, in) })
-		if slices.ContainsFunc(args, func(v value) bool { return v.typ.Extended() && v.typ != Boolean || v.clock != Unknown }) {
+		if slices.ContainsFunc(args, func(v value) bool { return v.typ.Extended() && v.typ != Boolean || v.latent != Unknown }) {
 			return b.extendedArithmetic(e, args)
 		}
 		return b.arithmetic(e.text, slicesx.Map(args, func(v value) value { return b.basic(v, Integer) }))

@@ -21,7 +21,7 @@ type value struct {
 	declared string  // its type with size and scale, if it has the stored form of that type
 	column   string  // if it is a column: its name
 	constant any     // if it is a number: its cell
-	clock    Type    // if it is current_date or the like in a query: the type that it has in arithmetic
+	latent   Type    // if it is a Text that stands for a date or the like: the type that it has in arithmetic and beside extended types
 	collated bool    // SQLite compares it in the order of its type
 	inexact  []*expr // if it is a Real: the numbers with a fraction that it may come from
 	arms     []value // if it is a column of a compound query: that column of each arm

@@ -238,8 +238,22 @@ func (b *binder) basic(v value, t Type) value {
 	return b.convert(v, t)
 }
 
+// reveal gives values their latent types.
+func (b *binder) reveal(values []value) {
+	for i, v := range values {
+		if v.latent == Unknown {
+			continue
+		}
+		if b.describing && v.at != nil { // Bind sees only the value of a parameter
+			b.surround(v.at.span, " (", "::"+v.latent.Kind().String()+")")
+		}
+		values[i] = b.convert(v, v.latent)
+	}
+}
+
 // meet converts values, of which one has an extended type, to the type that they have in common, and returns it.
 func (b *binder) meet(values []value) Type {
+	b.reveal(values)
 	t := Null
 	for _, v := range values {
 		if v.typ.Extended() {
@@ -341,7 +355,9 @@ func (b *binder) castValue(e *expr, in *scope) value {
 	t := OfKind(e.to.Kind)
 	basic := !t.Extended() && !e.to.Limited || t == Double && !b.Replayed
 	switch {
-	case t == Unknown && (b.Replayed || v.typ.Extended()):
+	case b.describing && t != Unknown && (!t.Extended() || t == Double) && !v.typ.Extended():
+		return b.basicCast(e, v)
+	case t == Unknown && (b.describing || b.Replayed || v.typ.Extended()):
 		b.refuse(e, UnknownType, "the cast has an unknown type: "+b.excerpt(e), typeAdvice)
 		return value{}
 	case e.standard && basic && !v.typ.Extended():
@@ -367,11 +383,30 @@ func (b *binder) castValue(e *expr, in *scope) value {
 	return value{typ: t, declared: out.declared, collated: true}
 }
 
+// basicCast writes a cast between basic types as SQLite's, which dialect 1 has too.
+func (b *binder) basicCast(e *expr, v value) value {
+	t, name := OfKind(e.to.Kind), e.to.Kind.String()
+	if t == Double {
+		t = Real
+	}
+	b.settle(v, t)
+	if e.standard {
+		b.substitute(e.syntax[1], "AS "+name)
+	} else {
+		b.substitute(e.syntax[0], "")
+		b.surround(e.span, " CAST(", " AS "+name+")")
+	}
+	if e.to.Limited {
+		b.surround(e.span, " substr(", fmt.Sprintf(", 1, %d)", e.to.Size))
+	}
+	return value{typ: t, affinity: true, float: t == Real}
+}
+
 // clock binds current_date and the like. In a query they are SQLite's texts.
 func (b *binder) clock(e *expr) value {
 	t := map[string]Type{"current_date": Date, "current_time": Time, "current_timestamp": TimestampTZ}[e.text]
 	if !b.Replayed {
-		return value{typ: Text, clock: t}
+		return value{typ: Text, latent: t}
 	}
 	b.replace(e.span, "aergo_cast("+b.now(e)+", 'TIMESTAMPTZ', '"+t.Kind().String()+"')")
 	return value{typ: t}

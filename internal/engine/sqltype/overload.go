@@ -76,6 +76,7 @@ func prefers(a, b sqlvalue.Overload) bool {
 
 // overloaded binds an operator or function of the extended types. It returns false if none fits the arguments.
 func (b *binder) overloaded(e *expr, name string, args []value) (value, bool) {
+	b.reveal(args)
 	if slices.ContainsFunc(args, func(v value) bool { return v.typ == Decimal }) {
 		for _, v := range args {
 			b.makeExact(v)
@@ -128,11 +129,6 @@ func (b *binder) noOverload(e *expr, name string, args []value) value {
 func (b *binder) extendedArithmetic(e *expr, args []value) value {
 	if len(args) == 1 && e.text == "+" {
 		return value{typ: args[0].typ}
-	}
-	for i, v := range args {
-		if v.clock != Unknown {
-			args[i] = b.convert(v, v.clock)
-		}
 	}
 	if v, found := b.overloaded(e, e.text, args); found {
 		return v

@@ -2,6 +2,7 @@ package pgwire
 
 import (
 	_ "embed"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -192,6 +194,8 @@ func (k *catalog) rows(db *sqlite.Conn, sql string, args ...any) (list [][]any) 
 // typeNames are PostgreSQL's names of types: short, and for people.
 var typeNames = map[uint32][2]string{typeInt8: {"int8", "bigint"}, typeText: {"text", "text"}, typeBytea: {"bytea", "bytea"}, typeBool: {"bool", "boolean"}, typeFloat8: {"float8", "double precision"}, typeFloat4: {"float4", "real"},
 	typeInt4: {"int4", "integer"}, typeInt2: {"int2", "smallint"}, typeOID: {"oid", "oid"}, typeName: {"name", "name"}, typeChar: {"char", `"char"`}, typeVarchar: {"varchar", "character varying"}, typeNumeric: {"numeric", "numeric"},
+	typeDate: {"date", "date"}, typeTime: {"time", "time without time zone"}, typeTimestamp: {"timestamp", "timestamp without time zone"},
+	typeTimestampTZ: {"timestamptz", "timestamp with time zone"}, typeInterval: {"interval", "interval"}, typeUUID: {"uuid", "uuid"}, typeJSON: {"json", "json"}, typeJSONB: {"jsonb", "jsonb"},
 	typeVector: {"int2vector", "int2vector"}, typeInt2s: {"_int2", "smallint[]"}, typeTexts: {"_text", "text[]"}, typeBools: {"_bool", "boolean[]"}}
 
 // contract adds the tables, views and actions of a contract. SQLite itself tells what its schema has.
@@ -202,7 +206,7 @@ func (k *catalog) contract(database string, c *sqlcontract.Contract, types sqlty
 		return
 	}
 	defer func() { _ = schema.Close() }()
-	if err := sqlfunc.Replace(schema); err != nil {
+	if err := errors.Join(sqlfunc.Replace(schema), sqlvalue.Register(schema)); err != nil {
 		k.err = err
 		return
 	}
@@ -216,6 +220,7 @@ func (k *catalog) contract(database string, c *sqlcontract.Contract, types sqlty
 	k.schemas = append(k.schemas, c.Name)
 	k.insert("pg_namespace", "oid", space, "nspname", c.Name)
 	k.insert("schemata", "catalog_name", database, "schema_name", c.Name)
+	abi := c.ABI()
 	tables, numbers := map[string]int64{}, map[string]map[string]int64{}
 	for _, o := range c.Schema {
 		if o.Type != "table" && o.Type != "view" {
@@ -224,34 +229,42 @@ func (k *catalog) contract(database string, c *sqlcontract.Contract, types sqlty
 		oid := k.next(c.Name + "." + o.Name)
 		tables[o.Name], numbers[o.Name] = oid, map[string]int64{}
 		columns := k.rows(schema, `SELECT name, type, "notnull", dflt_value, pk, hidden FROM pragma_table_xinfo(?)`, o.Name)
+		if t := c.Table(o.Name); t != nil && c.Dialect > 1 {
+			columns = declaredColumns(t, abi)
+		}
 		kind, is := "r", "BASE TABLE"
 		if o.Type == "view" {
 			kind, is = "v", "VIEW"
-			view := words(o.SQL)
+			view := words(o.Statement())
 			k.texts[oid] = view[1+slices.IndexFunc(view, func(x word) bool { return x.is("AS") }):].String() + ";"
 		}
-		checks := k.checks(o.Name, words(o.SQL), oid, space)
+		checks := k.checks(o.Name, words(o.Statement()), oid, space)
 		k.insert("pg_class", "oid", oid, "relname", o.Name, "relnamespace", space, "relkind", kind, "relnatts", int64(len(columns)), "relhasindex", kind == "r", "relchecks", checks)
 		k.insert("tables", "table_catalog", database, "table_schema", c.Name, "table_name", o.Name, "table_type", is)
 		// A view that is too complex to be typed has no inferred columns. It is listed with those that SQLite knows.
 		all, _ := sqltype.Describe("SELECT * FROM "+aergosql.Name(c.Name)+"."+aergosql.Name(o.Name), nil, types)
 		for i, x := range columns {
 			typ := columnType(all.Columns, len(columns), i, x[1].(string))
+			size := sqlvalue.Of(x[1].(string))
+			if size.Limited && size.Kind == sqlvalue.Text {
+				typ = typeVarchar
+			}
 			number, must := int64(i+1), x[2] == int64(1) || x[4] != int64(0)
 			numbers[o.Name][x[0].(string)] = number
-			k.attribute(oid, x[0], typ, number, must, x[3] != nil)
+			k.attribute(oid, x[0], typ, modifierOf(size), number, must, x[3] != nil)
 			if x[3] != nil {
 				k.insert("pg_attrdef", "oid", k.next(""), "adrelid", oid, "adnum", number, "adbin", x[3])
 			}
 			k.insert("columns", "table_catalog", database, "table_schema", c.Name, "table_name", o.Name, "column_name", x[0], "ordinal_position", number, "column_default", x[3],
-				"is_nullable", map[bool]string{true: "NO", false: "YES"}[must], "data_type", typeNames[typ][1], "udt_name", typeNames[typ][0])
+				"is_nullable", map[bool]string{true: "NO", false: "YES"}[must], "data_type", typeNames[typ][1], "udt_name", typeNames[typ][0],
+				"character_maximum_length", sizeIf(size, sqlvalue.Text, size.Size), "numeric_precision", sizeIf(size, sqlvalue.Decimal, size.Size), "numeric_scale", sizeIf(size, sqlvalue.Decimal, size.Scale))
 		}
 	}
 	for _, t := range c.Tables {
 		k.keys(schema, c.Name, t.Name, space, tables, numbers)
 	}
 	for _, t := range c.Tables {
-		k.foreign(schema, c.Name, t.Name, space, tables, numbers)
+		k.foreign(schema, c, t.Name, space, tables, numbers)
 	}
 	for _, a := range c.Actions {
 		if a.Visibility == sqlcontract.Private || a.Constructor {
@@ -259,7 +272,7 @@ func (k *catalog) contract(database string, c *sqlcontract.Contract, types sqlty
 		}
 		oid, params := k.next(c.Name+"."+a.Name), []string{}
 		for _, p := range a.Params {
-			params = append(params, p.Name+" "+typeNames[declared[p.Type]][1])
+			params = append(params, p.Name+" "+typeNames[inferred[sqltype.Named(p.Type)]][1])
 		}
 		k.texts[oid] = strings.Join(params, ", ")
 		k.insert("pg_proc", "oid", oid, "proname", a.Name, "pronamespace", space, "pronargs", int64(len(params)))
@@ -267,7 +280,7 @@ func (k *catalog) contract(database string, c *sqlcontract.Contract, types sqlty
 }
 
 // attribute adds a column of a table, a view or an index.
-func (k *catalog) attribute(of int64, name any, typ uint32, number int64, must, preset bool) {
+func (k *catalog) attribute(of int64, name any, typ uint32, modifier, number int64, must, preset bool) {
 	length, storage, collation := int64(sizes[typ]), "p", int64(0)
 	if length == 0 {
 		length, storage = -1, "x"
@@ -275,7 +288,7 @@ func (k *catalog) attribute(of int64, name any, typ uint32, number int64, must, 
 	if typ == typeText {
 		collation = 950
 	}
-	k.insert("pg_attribute", "attrelid", of, "attname", name, "atttypid", int64(typ), "attlen", length, "attnum", number, "attnotnull", must, "atthasdef", preset, "attstorage", storage, "attcollation", collation)
+	k.insert("pg_attribute", "attrelid", of, "attname", name, "atttypid", int64(typ), "atttypmod", modifier, "attlen", length, "attnum", number, "attnotnull", must, "atthasdef", preset, "attstorage", storage, "attcollation", collation)
 }
 
 // checks adds the CHECKs of a table, and gives their number.
@@ -328,7 +341,7 @@ func (k *catalog) keys(schema *sqlite.Conn, contract, table string, space int64,
 			if len(typ) == 0 { // an expression
 				typ = [][]any{{int64(typeText)}}
 			}
-			k.attribute(index, n, uint32(typ[0][0].(int64)), int64(i+1), false, false)
+			k.attribute(index, n, uint32(typ[0][0].(int64)), -1, int64(i+1), false, false)
 		}
 		none := strings.TrimSpace(strings.Repeat("0 ", len(names)))
 		k.insert("pg_index", "indexrelid", index, "indrelid", oid, "indkey", strings.Join(numbered(numbers[table], names), " "), "indnkeyatts", int64(len(names)), "indnatts", int64(len(names)),
@@ -345,7 +358,7 @@ func (k *catalog) keys(schema *sqlite.Conn, contract, table string, space int64,
 }
 
 // foreign adds the foreign keys of a table.
-func (k *catalog) foreign(schema *sqlite.Conn, contract, table string, space int64, tables map[string]int64, numbers map[string]map[string]int64) {
+func (k *catalog) foreign(schema *sqlite.Conn, c *sqlcontract.Contract, table string, space int64, tables map[string]int64, numbers map[string]map[string]int64) {
 	oid := tables[table]
 	foreign := map[int64][3][]string{} // by the number of the key: the columns here, there, and the table
 	for _, x := range k.rows(schema, `SELECT id, "table", "from", coalesce("to", (SELECT name FROM pragma_table_info(f."table") WHERE pk = f.seq + 1)) FROM pragma_foreign_key_list(?) f ORDER BY id, seq`, table) {
@@ -354,8 +367,8 @@ func (k *catalog) foreign(schema *sqlite.Conn, contract, table string, space int
 	}
 	for i := range len(foreign) {
 		f := foreign[int64(i)]
-		to, constraint := strings.ToLower(f[2][0]), k.next("")
-		k.texts[constraint] = fmt.Sprintf("FOREIGN KEY (%s) REFERENCES %s.%s(%s)", strings.Join(f[0], ", "), contract, to, strings.Join(f[1], ", "))
+		to, constraint := c.Table(strings.ToLower(f[2][0])).Name, k.next("")
+		k.texts[constraint] = fmt.Sprintf("FOREIGN KEY (%s) REFERENCES %s.%s(%s)", strings.Join(f[0], ", "), c.Name, to, strings.Join(f[1], ", "))
 		k.insert("pg_constraint", "oid", constraint, "conname", table+"_"+strings.Join(f[0], "_")+"_fkey", "connamespace", space, "contype", "f", "conrelid", oid, "confrelid", tables[to],
 			"conkey", "{"+strings.Join(numbered(numbers[table], f[0]), ",")+"}", "confkey", "{"+strings.Join(numbered(numbers[to], f[1]), ",")+"}")
 		for _, x := range k.rows(k.Conn, "SELECT indexrelid FROM pg_catalog.pg_index WHERE indrelid = ? AND indisunique", tables[to]) {

@@ -1,7 +1,6 @@
 package pgwire
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"regexp"
@@ -69,7 +68,11 @@ func (k *catalog) functions(c *session) {
 		if a[0] == nil {
 			return nil
 		}
-		return cmp.Or(typeNames[uint32(number(a[0]))][1], "???")
+		modifier := int64(-1)
+		if len(a) > 1 && a[1] != nil {
+			modifier = number(a[1])
+		}
+		return formatType(uint32(number(a[0])), modifier)
 	})
 	fn("regclass", func(a []any) any { // OID to name, or name to OID
 		if _, text := a[0].(string); !text {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
 // translation is a statement in SQLite's dialect, with its types and the values of its parameters.
@@ -32,7 +33,8 @@ func (c *session) translate(w wordList, args []any) (t translation, err error) {
 }
 
 // typeStates are the SQLSTATEs of the errors of inference.
-var typeStates = map[sqltype.Cause]string{sqltype.InvalidLiteral: "22P02", sqltype.Ambiguous: "42P18", sqltype.Mismatch: "42883", sqltype.TooComplex: "54001"}
+var typeStates = map[sqltype.Cause]string{sqltype.InvalidLiteral: "22P02", sqltype.Ambiguous: "42P18", sqltype.Mismatch: "42883", sqltype.TooComplex: "54001",
+	sqltype.UnknownType: "0A000", sqltype.Syntax: "42601"}
 
 // infer translates a statement to the dialect of the ledger or the catalog, and infers its types.
 func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Description, err error) {
@@ -50,7 +52,10 @@ func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Descriptio
 	schema := &ledgerSchema{ledger: c.view.Ledger(), revision: c.revision(), present: has.list}
 	d, err = sqltype.Describe(sql, params, schema)
 	if e, ok := errors.AsType[*sqltype.Error](err); ok {
-		if err = (&sqlError{typeStates[e.Cause], e.What, e.Advice}); e.Cause == sqltype.TooComplex {
+		if wrong, is := errors.AsType[*sqlvalue.Error](e); is {
+			return d, &sqlError{wrong.SQLState(), e.What, e.Advice}
+		}
+		if err = (&sqlError{typeStates[e.Cause], e.What, e.Advice}); e.Cause == sqltype.TooComplex || e.Cause == sqltype.UnknownType {
 			return d, err
 		}
 	}
@@ -125,7 +130,7 @@ func columnType(columns []sqltype.Column, n, i int, decl string) uint32 {
 	if len(columns) == n {
 		return inferred[columns[i].Type]
 	}
-	return cmp.Or(declared[strings.ToUpper(decl)], typeText)
+	return cmp.Or(declared[strings.ToUpper(decl)], inferred[sqltype.Named(decl)])
 }
 
 // shape gives the columns of a prepared statement that has no values yet. It runs nothing.
@@ -191,7 +196,7 @@ func (c *session) parameters(w wordList, told []uint32) ([]uint32, error) {
 		}
 		if ledgerTypes[typ] == sqltype.Unknown && !w.isCatalogQuery() {
 			return nil, &sqlError{"0A000", fmt.Sprintf("parameter $%d has the type with the OID %d, which a ledger does not have", i+1, typ),
-				"Declare it as bigint, text, bytea, float8 or boolean."}
+				"Declare it as bigint, text, or another type of docs/reference/types.md."}
 		}
 		list[i], types[i] = typ, cmp.Or(ledgerTypes[typ], sqltype.Text)
 	}

@@ -272,7 +272,7 @@ func (w wordList) check() error {
 	var open []byte
 	changes := 0
 	for i, x := range w {
-		if x.text == "::" || x.is("CAST") || x.is("COLLATE") || x.is("FETCH") || x.is("LIKE") || x.is("ILIKE") || likes[x.text] != "" {
+		if x.text == "::" || x.is("CAST") || x.is("COLLATE") || x.is("FETCH") || x.is("CURRENT_DATE") || x.is("CURRENT_TIMESTAMP") || x.is("LIKE") || x.is("ILIKE") || likes[x.text] != "" {
 			changes++
 		}
 		switch {
@@ -365,30 +365,17 @@ var likes = map[string]string{"~~": "LIKE", "!~~": "NOT LIKE", "~~*": "LIKE", "!
 
 // forLedger translates a statement to the ledger's dialect. It fails if SQLite would give the statement another meaning.
 func (w wordList) forLedger() (string, error) {
-	var err error
-	unknown := func(typ string) {
-		err = &sqlError{"0A000", "a ledger has no type " + typ, "The supported types are bigint, text, bytea and float8. Times are milliseconds since 1970, see datetime()."}
-	}
-	w = slices.Clone(w).casts(func(typ string, x wordList) wordList {
-		unknown(typ)
-		return x
-	})
+	w = slices.Clone(w).withoutArrayCasts()
 	for i := 0; i < len(w); i++ {
 		switch {
-		case w.upper(i) == "CAST" && w.op(i+1, "("):
-			end := w.close(i + 1)
-			at := end - 1
-			for at > i && w.upper(at) != "AS" {
-				at--
-			}
-			modifier, after := w.typeModifier(at + 2)
-			if t := sqliteTypes[w.upper(at+1)]; t != "" && after == end {
-				w = w.replaced(i, end+1, applyModifier(slices.Concat(w[i:at+1], wordList{{name, t, true}}, w[end:end+1]), w.upper(at+1), modifier)...)
-			} else {
-				unknown(strings.ToLower(w[min(at+1, end):end].String()))
-			}
-		case slices.Contains([]string{"CURRENT_DATE", "CURRENT_TIME", "CURRENT_TIMESTAMP"}, w.upper(i)):
-			unknown("date or timestamp")
+		case w.op(i, "::"):
+			w = w.ledgerType(i)
+		case w.upper(i) == "AS" && w.op(i+2, ")") && systemTypes[w.upper(i+1)] != "": // in a CAST
+			w[i+1].text = systemTypes[w.upper(i+1)]
+		case w.upper(i) == "CURRENT_TIMESTAMP":
+			w = w.replaced(i, i+1, words(" now()")...)
+		case w.upper(i) == "CURRENT_DATE":
+			w = w.replaced(i, i+1, words(" date(now())")...)
 		case w[i].kind == number && w[i].text[0] == '$':
 			w[i].text = "?" + w[i].text[1:]
 		case w.upper(i) == "ANY" && w.op(i-1, "=") && w.op(i+1, "(") && w.close(i+1) == i+3 && strings.HasPrefix(w[i+2].text, "'{") && strings.HasSuffix(w[i+2].text, "}'"): // x = ANY ('{a,b}')
@@ -422,7 +409,7 @@ func (w wordList) forLedger() (string, error) {
 			w = w.replaced(i, end+2, append(wordList{{name, "LIMIT", true}}, count...)...)
 		}
 	}
-	return w.String(), err
+	return w.String(), nil
 }
 
 // pattern returns the end of the pattern of a LIKE that begins at i: operands that are joined by ||.
@@ -443,7 +430,7 @@ func (w wordList) pattern(i int) int {
 		if w.op(i, "(") {
 			i = w.close(i)
 		}
-		if !w.op(i+1, ".") && !w.op(i+1, "||") {
+		if !w.op(i+1, ".") && !w.op(i+1, "||") && !w.op(i+1, "::") {
 			return min(i+1, len(w))
 		}
 	}

@@ -140,14 +140,14 @@ func (s *ledgerSchema) tableOf(c *sqlcontract.Contract, name string) *sqltype.Ta
 	if c == nil {
 		return nil
 	}
-	found := &sqltype.Table{Schema: c.Name}
+	found := &sqltype.Table{Schema: c.Name, Name: name, Dialect: c.Dialect}
 	if t := c.Table(name); t != nil {
 		found.Columns = slicesx.Map(t.Columns, func(x sqlcontract.Column) sqltype.Column {
-			return sqltype.Column{Name: x.Name, Type: sqltype.Named(x.Type), Generated: x.Generated}
+			return sqltype.Column{Name: x.Name, Type: sqltype.Named(x.Type), Declared: x.Type, Generated: x.Generated}
 		})
 		found.Key = slicesx.Map(t.Key, func(i int) sqltype.Column { return found.Columns[i] })
-	} else if i := slices.IndexFunc(c.Schema, func(o sqlcontract.Object) bool { return o.Type == "view" && o.Name == name }); i >= 0 {
-		found.View = c.Schema[i].SQL
+	} else if i := slices.IndexFunc(c.Schema, func(o sqlcontract.Object) bool { return o.Type == "view" && strings.EqualFold(o.Name, name) }); i >= 0 {
+		found.View = c.Schema[i].Statement()
 	} else {
 		return nil
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -345,6 +346,9 @@ func (c *session) fail(err error) {
 	}
 	if f := fault.Public(err); f != nil {
 		e.Code, e.Message, e.Hint = fault.StatusOf(f.ID).SQLState, f.ID+" "+f.What, hintOf(f)
+		if wrong, is := errors.AsType[*sqlvalue.Error](err); is {
+			e.Code = wrong.SQLState()
+		}
 	} else if known, ok := errors.AsType[*sqlError](err); ok {
 		e.Code, e.Message, e.Hint = known.state, known.what, known.next
 	} else {

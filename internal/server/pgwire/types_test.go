@@ -207,7 +207,7 @@ func TestAdviceAboutTypes(t *testing.T) {
 		{"SELECT sku FROM stock WHERE coalesce(qty, '') > 100", 0, "Cast the expression", "SELECT sku FROM stock WHERE CAST(coalesce(qty, '') AS bigint) > 100", 0, "", "tea"},
 		{"SELECT 1 WHERE 1 IN (SELECT 0" + strings.Repeat(" + 0", 3000) + ")", 0, "Split it.", "SELECT 1 WHERE 0 IN (0" + strings.Repeat(strings.Repeat(" + 0", 500)+", 0", 6) + ")", 0, "", "1"},
 		{"SELECT 9223372036854775807 + 1", 0, "CAST(… AS text)", "SELECT CAST(9223372036854775807 + 1 AS text) LIKE '9.22%'", 0, "", "t"},
-		{"SELECT $1", pgtype.IntervalOID, "Declare it as bigint, text", "SELECT $1", pgtype.TextOID, "1 day", "1 day"},
+		{"SELECT $1", pgtype.PointOID, "Declare it as bigint, text", "SELECT $1", pgtype.TextOID, "1 day", "1 day"},
 	} {
 		run := func(sql string, declared uint32) *pgconn.Result {
 			if !strings.Contains(sql, "$1") {
@@ -224,7 +224,7 @@ func TestAdviceAboutTypes(t *testing.T) {
 		}
 	}
 	const uuid = "123e4567-e89b-12d3-a456-426614174000"
-	res := c.PgConn().ExecParams(ctx, "SELECT $1", [][]byte{make([]byte, 16)}, []uint32{pgtype.UUIDOID}, []int16{1}, nil).Read()
+	res := c.PgConn().ExecParams(ctx, "SELECT $1", [][]byte{make([]byte, 16)}, []uint32{pgtype.DateOID}, []int16{1}, nil).Read()
 	if e, ok := errors.AsType[*pgconn.PgError](res.Err); !ok || e.Hint != "Send it in text format." {
 		t.Error(res.Err)
 	}
@@ -251,7 +251,7 @@ func TestDeclaredValues(t *testing.T) {
 		{pgtype.Float4OID, float32(1.5), "1.5"}, {pgtype.Float8OID, -0.25, "-0.25"}, {pgtype.Float8OID, 3.0, "3"},
 		{pgtype.NumericOID, numeric("0"), "0"}, {pgtype.NumericOID, numeric("-12345.678"), "-12345.678"}, {pgtype.NumericOID, numeric("0.001"), "0.001"},
 		{pgtype.NumericOID, numeric("20000"), "20000"}, {pgtype.NumericOID, numeric("9007199254740993"), "9007199254740993"},
-		{pgtype.NumericOID, numeric("0.12345678901234567890123"), "22003"}, {pgtype.TextOID, "a\x00b", "22021"},
+		{pgtype.NumericOID, numeric("0.12345678901234567890123"), "0.12345678901234567890123"}, {pgtype.TextOID, "a\x00b", "22021"},
 	} {
 		for _, format := range []int16{0, 1} {
 			value, err := c.TypeMap().Encode(x.typ, format, x.value, nil)

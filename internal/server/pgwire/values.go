@@ -6,6 +6,8 @@ import (
 	"encoding/binary"
 	"encoding/csv"
 	"encoding/hex"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"regexp"
@@ -14,40 +16,47 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 )
 
 // OIDs of PostgreSQL's types, see pg_type.dat.
 const (
-	typeBool    = 16
-	typeBytea   = 17
-	typeChar    = 18
-	typeName    = 19
-	typeInt8    = 20
-	typeInt2    = 21
-	typeVector  = 22 // int2vector
-	typeInt4    = 23
-	typeText    = 25
-	typeOID     = 26
-	typeJSON    = 114
-	typeFloat4  = 700
-	typeFloat8  = 701
-	typeUnknown = 705
-	typeBools   = 1000 // bool[]
-	typeInt2s   = 1005 // int2[]
-	typeTexts   = 1009 // text[]
-	typeBpchar  = 1042
-	typeVarchar = 1043
-	typeDate    = 1082
-	typeNumeric = 1700
-	typeUUID    = 2950
-	typeJSONB   = 3802
+	typeBool        = 16
+	typeBytea       = 17
+	typeChar        = 18
+	typeName        = 19
+	typeInt8        = 20
+	typeInt2        = 21
+	typeVector      = 22 // int2vector
+	typeInt4        = 23
+	typeText        = 25
+	typeOID         = 26
+	typeJSON        = 114
+	typeFloat4      = 700
+	typeFloat8      = 701
+	typeUnknown     = 705
+	typeBools       = 1000 // bool[]
+	typeInt2s       = 1005 // int2[]
+	typeTexts       = 1009 // text[]
+	typeBpchar      = 1042
+	typeVarchar     = 1043
+	typeDate        = 1082
+	typeTime        = 1083
+	typeTimestamp   = 1114
+	typeTimestampTZ = 1184
+	typeInterval    = 1186
+	typeNumeric     = 1700
+	typeUUID        = 2950
+	typeJSONB       = 3802
 )
 
 // sizes are the lengths of values with a fixed length.
-var sizes = map[uint32]int16{typeBool: 1, typeChar: 1, typeName: 64, typeInt8: 8, typeInt2: 2, typeInt4: 4, typeOID: 4, typeFloat8: 8, typeFloat4: 4}
+var sizes = map[uint32]int16{typeBool: 1, typeChar: 1, typeName: 64, typeInt8: 8, typeInt2: 2, typeInt4: 4, typeOID: 4, typeFloat8: 8, typeFloat4: 4,
+	typeDate: 4, typeTime: 8, typeTimestamp: 8, typeTimestampTZ: 8, typeInterval: 16, typeUUID: 16}
 
 // declared are the types of columns of contracts, and of those of the catalog.
 var declared = map[string]uint32{
@@ -59,27 +68,30 @@ var declared = map[string]uint32{
 // inferred are the types that stand for those of package sqltype. A result of unknown type is sent as text.
 var inferred = map[sqltype.Type]uint32{
 	sqltype.Unknown: typeText, sqltype.Bool: typeBool, sqltype.Integer: typeInt8, sqltype.Real: typeFloat8, sqltype.Text: typeText, sqltype.Blob: typeBytea,
+	sqltype.Boolean: typeBool, sqltype.Double: typeFloat8, sqltype.Decimal: typeNumeric, sqltype.Date: typeDate, sqltype.Time: typeTime, sqltype.Timestamp: typeTimestamp,
+	sqltype.TimestampTZ: typeTimestampTZ, sqltype.Interval: typeInterval, sqltype.UUID: typeUUID, sqltype.JSON: typeJSON, sqltype.JSONB: typeJSONB,
 }
 
-// ledgerTypes are the types that a ledger can give their meaning. It keeps a date, a UUID and JSON as their text.
+// ledgerTypes are the types of parameters that a ledger can give their meaning. A numeric is exact where it meets a DECIMAL.
 var ledgerTypes = map[uint32]sqltype.Type{
 	typeBool: sqltype.Bool, typeBytea: sqltype.Blob,
 	typeInt8: sqltype.Integer, typeInt4: sqltype.Integer, typeInt2: sqltype.Integer, typeOID: sqltype.Integer,
 	typeFloat8: sqltype.Real, typeFloat4: sqltype.Real, typeNumeric: sqltype.Real,
 	typeText: sqltype.Text, typeVarchar: sqltype.Text, typeBpchar: sqltype.Text, typeName: sqltype.Text, typeChar: sqltype.Text,
-	typeDate: sqltype.Text, typeUUID: sqltype.Text, typeJSON: sqltype.Text, typeJSONB: sqltype.Text,
+	typeDate: sqltype.Date, typeTime: sqltype.Time, typeTimestamp: sqltype.Timestamp, typeTimestampTZ: sqltype.TimestampTZ, typeInterval: sqltype.Interval,
+	typeUUID: sqltype.UUID, typeJSON: sqltype.JSON, typeJSONB: sqltype.JSONB,
 }
 
-// converted and function match the names that SQLite gives to CAST(x AS TEXT) and sum(x). PostgreSQL calls them x and sum.
+// converted and function match the names that SQLite gives to CAST(x AS TEXT), x::date and sum(x). PostgreSQL calls them x, x and sum.
 var (
-	converted = regexp.MustCompile(`^CAST\( ?(?:\w+\.)*"?(\w+)"? AS \w+\)$`)
+	converted = regexp.MustCompile(`^(?i:CAST ?\( ?)?(?:"?\w+"?\.)*("?\w+"?)(?: +(?i:AS) [\w ,()]+\)|(?:::[\w ,()]+)+)$`)
 	function  = regexp.MustCompile(`(?s)^(\w+)\(.*\)$`)
 )
 
 func called(name string) string {
 	for _, shape := range []*regexp.Regexp{converted, function} {
 		if m := shape.FindStringSubmatch(name); m != nil {
-			return strings.ToLower(m[1])
+			return words(m[1])[0].name()
 		}
 	}
 	return name
@@ -131,6 +143,10 @@ func encode(v any, of column, format int16) ([]byte, error) {
 	case typeFloat8:
 		f, ok := exactFloat(v)
 		plain, packed, fits = textValue(f), binary.BigEndian.AppendUint64(nil, math.Float64bits(f)), ok
+	case typeNumeric, typeDate, typeTime, typeTimestamp, typeTimestampTZ, typeInterval, typeUUID, typeJSONB:
+		if plain = textValue(v); format == 1 {
+			packed, fits = recode(plain, of.typ, 0)
+		}
 	default: // the text types, which have one form for both formats
 		plain = textValue(v)
 		packed = plain
@@ -164,6 +180,9 @@ func exactFloat(v any) (float64, bool) {
 	if n, ok := v.(int64); ok {
 		return float64(n), float64(n) < math.MaxInt64 && int64(float64(n)) == n
 	}
+	if d, ok := v.(decimal.Decimal); ok {
+		return d.Float64(), significant(d.String()) == significant(string(textValue(d.Float64())))
+	}
 	f, ok := v.(float64)
 	return f, ok
 }
@@ -196,6 +215,8 @@ func textValue(v any) []byte {
 			return strconv.AppendFloat(nil, x, 'f', -1, 64)
 		}
 		return strconv.AppendFloat(nil, x, 'e', -1, 64)
+	case bool:
+		return []byte(strconv.FormatBool(x)[:1])
 	case []byte:
 		return hex.AppendEncode([]byte(`\x`), x)
 	}
@@ -263,7 +284,7 @@ func item(v any) string {
 // argument is the value of a parameter, with the type that the statement was prepared for.
 type argument struct {
 	typ   sqltype.Type
-	value any // nil, int64, float64, string or []byte
+	value any // a cell, or a json.Number
 }
 
 // decode reads a parameter as an [argument]: format 0 is text, 1 binary. It fails if the value is not one of the type, or
@@ -287,6 +308,10 @@ func decode(b []byte, typ uint32, format int16) (any, error) {
 	if !utf8.ValidString(text) || strings.Contains(text, "\x00") {
 		return nil, &sqlError{"22021", "a parameter is not UTF-8, or has a zero byte", ""}
 	}
+	if as.Extended() || typ == typeNumeric {
+		v, err := extendedValue(text, as)
+		return argument{as, v}, err
+	}
 	v, ok := sqltype.Parse(text, as)
 	if !ok {
 		return nil, &sqlError{"22P02", fmt.Sprintf("the parameter '%.40s' is not a value of the type %s", text, kind), ""}
@@ -301,13 +326,33 @@ func decode(b []byte, typ uint32, format int16) (any, error) {
 				v = n
 			}
 		}
-	case typeNumeric:
-		ok = significant(text) == significant(string(textValue(v)))
 	}
 	if !ok {
 		return nil, &sqlError{"22003", fmt.Sprintf("the parameter '%.40s' is out of range for the type %s, or has more digits than a ledger computes with", text, kind), ""}
 	}
 	return argument{as, v}, nil
+}
+
+// extendedValue reads the text of a parameter that has a type of dialect 2. A numeric has the type Real.
+func extendedValue(text string, t sqltype.Type) (any, error) {
+	kind := t.Kind()
+	switch t {
+	case sqltype.Real:
+		kind = sqlvalue.Decimal
+	case sqltype.JSONB: // a TEXT column keeps it as it is written
+		kind = sqlvalue.JSON
+	}
+	v, err := sqlvalue.Assign(text, sqlvalue.Text, sqlvalue.Type{Kind: kind})
+	if wrong, is := errors.AsType[*sqlvalue.Error](err); is {
+		return nil, &sqlError{wrong.SQLState(), "the parameter " + wrong.What, ""}
+	}
+	if d, is := v.(decimal.Decimal); is {
+		_, whole := d.Int64()
+		if _, fits := exactFloat(d); fits || whole { // then a query on the basic types may compute with it as SQLite does
+			return json.Number(d.String()), nil
+		}
+	}
+	return v, err
 }
 
 // significant returns the significant digits of a decimal number.
@@ -328,6 +373,10 @@ func binaryText(b []byte, typ uint32) (string, bool) {
 		return string(b), true
 	case typeNumeric:
 		return numericText(b)
+	}
+	if ledgerTypes[typ].Extended() {
+		text, ok := recode(b, typ, 1)
+		return string(text), ok
 	}
 	if len(b) == 0 || len(b) != int(sizes[typ]) {
 		return "", false
@@ -362,11 +411,16 @@ func numericText(b []byte) (string, bool) {
 		digit := binary.BigEndian.Uint16(pair)
 		text, exponent, finite = fmt.Appendf(text, "%04d", digit), exponent-1, finite && digit < 10000
 	}
-	if exponent >= 0 && exponent < 5 { // an integer, which keeps all its digits if it has no exponent
-		return string(text) + strings.Repeat("0000", exponent), finite
+	d, err := decimal.Parse(fmt.Sprintf("%se%d", text, 4*exponent))
+	scale := int(binary.BigEndian.Uint16(b[6:]))
+	if err != nil || scale > maxNumericScale {
+		return "", false
 	}
-	return fmt.Sprintf("%se%d", text, 4*exponent), finite
+	return d.Round(scale).String(), finite
 }
+
+// maxNumericScale is how many digits a numeric parameter may have after the point.
+const maxNumericScale = 1000
 
 // parseBool reads a boolean as PostgreSQL writes it.
 func parseBool(text string) (on, known bool) {

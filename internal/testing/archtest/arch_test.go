@@ -85,7 +85,7 @@ var allowed = map[string]string{
 	"internal/server/gateway":     "internal/server/preview internal/server/token internal/base/fairshare repo sync request ledger sqlcontract keys branch objectstore",
 	"internal/testing/ssotest":    "",
 	"internal/server/sso":         "internal/server/token repo keys dd objectstore",
-	"internal/server/pgwire":      "internal/engine/sqltype ledger/history internal/server/sqlsession internal/server/gateway internal/server/preview internal/server/token internal/base/fairshare internal/server/jsonview internal/engine/sqlfunc internal/engine/aergosql internal/engine/sqlite repo request ledger sqlcontract keys branch objectstore",
+	"internal/server/pgwire":      "internal/engine/sqlvalue internal/engine/sqltype ledger/history internal/server/sqlsession internal/server/gateway internal/server/preview internal/server/token internal/base/fairshare internal/server/jsonview internal/engine/sqlfunc internal/engine/aergosql internal/engine/sqlite repo request ledger sqlcontract keys branch objectstore",
 	"internal/server/gossip":      "sync objectstore internal/base/fairshare internal/base/sign internal/base/wire",
 	"internal/server/control":     "internal/base/fairshare",
 	"internal/server/httpapi":     "internal/server/gateway internal/bft/validatorset internal/server/preview internal/base/fairshare internal/server/jsonview repo sync request ledger/proof ledger sqlcontract keys dd objectstore internal/base/sign",

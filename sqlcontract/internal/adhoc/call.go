@@ -1,10 +1,13 @@
 package adhoc
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // CallStatement is a parsed statement CALL contract.action(name => expression, …), which a shell or a tool for SQL
@@ -15,6 +18,23 @@ type CallStatement struct {
 	Text   string
 	Names  []string // of the arguments; "" for an argument by position
 	Select string   // a query that computes the expressions, each at its old offset in Text
+
+	spans [][2]int // of the expressions in Select
+}
+
+// SelectFor is Select for an action. It casts the arguments for decimals, dates and times, so that a number keeps all its digits and a
+// time.Time its meaning.
+func (c *CallStatement) SelectFor(a *ir.Action) string {
+	sql := c.Select
+	for i, s := range slices.Backward(c.spans) {
+		for k, p := range a.Params {
+			kind := sqlvalue.Of(p.Type).Kind
+			if (p.Name == c.Names[i] || c.Names[i] == "" && k == i) && kind >= sqlvalue.Decimal && kind <= sqlvalue.Interval {
+				sql = sql[:s[0]] + " CAST(" + sql[s[0]:s[1]] + " AS " + kind.String() + ")" + sql[s[1]:]
+			}
+		}
+	}
+	return sql
 }
 
 // ParseCall parses a CALL. It returns nil for any other statement.
@@ -72,6 +92,7 @@ func ParseCall(text string) (*CallStatement, error) {
 			return wrong("an argument is missing")
 		}
 		c.Names = append(c.Names, name)
+		c.spans = append(c.spans, [2]int{toks[from].Start, toks[i-1].End})
 		stop := toks[i].Start
 		sql = append(sql, blanked(text[toks[at].Start:toks[from].Start])...)
 		sql = append(sql, text[toks[from].Start:stop]...)

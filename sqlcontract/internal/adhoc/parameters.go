@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -51,6 +52,8 @@ func (w *rewriter) parameter(i int) (string, error) {
 	cell := ir.FromGo(v, "INTEGER")
 	if w.contract.Dialect > 1 {
 		cell = ir.FromGo(v, "ANY")
+	} else if n, whole := wholeNumber(v); whole {
+		cell = n
 	} else if !wire.Basic(cell) {
 		return "", w.Fail(fault.ArgumentMismatch, w.Offset(i), "pass an integer, a text, bytes or NULL", "the parameter %s is a %T, which a contract of dialect 1 cannot store", typed, v)
 	}
@@ -63,6 +66,13 @@ func (w *rewriter) parameter(i int) (string, error) {
 	}
 	w.names[typed] = ":" + name
 	return w.names[typed], nil
+}
+
+// wholeNumber returns the integer that a decimal such as 12.00 is.
+func wholeNumber(v any) (n int64, whole bool) {
+	d, is := ir.FromGo(v, "ANY").(decimal.Decimal)
+	n, whole = d.Int64()
+	return n, is && whole
 }
 
 // settle converts the arguments whose cell depends on the type of their parameter. A time.Time that meets no extended type

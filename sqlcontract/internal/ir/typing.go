@@ -46,7 +46,10 @@ func TypeName(c sqltype.Column) string {
 }
 
 // Declared returns the statement that creates an object, as the source has it.
-func Declared(o *Object) string {
+func Declared(o *Object) string { return o.Statement() }
+
+// Statement returns the statement that creates the object, as its author wrote it. In dialect 2, SQL is what SQLite gets instead.
+func (o Object) Statement() string {
 	if o.written != "" {
 		return o.written
 	}
