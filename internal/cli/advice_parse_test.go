@@ -2,13 +2,13 @@ package cli
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
@@ -19,13 +19,13 @@ const computed = "‹›"
 
 var (
 	// commandStart matches the program's name before a command or a flag.
-	commandStart = regexp.MustCompile(`(?:^|[\s("'` + "`" + `])(aergo) (?:[a-z]|-|` + computed + `)`)
+	commandStart = lazyregexp.New(`(?:^|[\s("'` + "`" + `])(aergo) (?:[a-z]|-|` + computed + `)`)
 	// commandEnd matches the punctuation or shell operator after a command.
-	commandEnd = regexp.MustCompile(`^([.,;:?!)]+(\s|$)|"$|\s+(·|&&|\|\|?|[<>]|\(|aergo |then |or |and )|\s\s|\n|` + "`)")
+	commandEnd = lazyregexp.New(`^([.,;:?!)]+(\s|$)|"$|\s+(·|&&|\|\|?|[<>]|\(|aergo |then |or |and )|\s\s|\n|` + "`)")
 	// otherProgram matches a command of another program, with its flags.
-	otherProgram = regexp.MustCompile(`\b(git|psql|pg_dump|systemctl|curl|solc|forge|rclone|cargo) [^\n·.]*`)
-	bareFlag     = regexp.MustCompile(`(?:^|[\s("'])(--[a-z][a-z-]*[a-z])\b`)
-	plainWord    = regexp.MustCompile(`^[a-z']+$`)
+	otherProgram = lazyregexp.New(`\b(git|psql|pg_dump|systemctl|curl|solc|forge|rclone|cargo) [^\n·.]*`)
+	bareFlag     = lazyregexp.New(`(?:^|[\s("'])(--[a-z][a-z-]*[a-z])\b`)
+	plainWord    = lazyregexp.New(`^[a-z']+$`)
 
 	allCommands = sync.OnceValue(func() []*ucli.Command { return (&app{}).commands() })
 )
@@ -34,7 +34,7 @@ var (
 func splitAdvice(text string) (commands [][]string, flags []string) {
 	prose := ""
 	for {
-		at := commandStart.FindStringSubmatchIndex(text)
+		at := commandStart().FindStringSubmatchIndex(text)
 		if at == nil {
 			break
 		}
@@ -43,7 +43,7 @@ func splitAdvice(text string) (commands [][]string, flags []string) {
 		words, text = commandWords(text[at[3]:])
 		commands = append(commands, words)
 	}
-	for _, m := range bareFlag.FindAllStringSubmatch(otherProgram.ReplaceAllString(prose+text, ""), -1) {
+	for _, m := range bareFlag().FindAllStringSubmatch(otherProgram().ReplaceAllString(prose+text, ""), -1) {
 		flags = append(flags, m[1])
 	}
 	return commands, flags
@@ -52,7 +52,7 @@ func splitAdvice(text string) (commands [][]string, flags []string) {
 // commandWords reads words as a shell does, up to the end of a command in a sentence.
 func commandWords(text string) (words []string, rest string) {
 	word, quote := "", byte(0)
-	for ; text != "" && (quote != 0 || !commandEnd.MatchString(text)); text = text[1:] {
+	for ; text != "" && (quote != 0 || !commandEnd().MatchString(text)); text = text[1:] {
 		switch c := text[0]; {
 		case c == quote:
 			quote = 0
@@ -79,7 +79,7 @@ func parseAdvised(words []string) (cmdline.Invocation, error) {
 	words = slices.DeleteFunc(words, func(w string) bool { return cmdline.IsFlag(w) && strings.Contains(w, computed) })
 	v, err := cmdline.ParseCommandLine(globalFlags(), allCommands(), append(words, "…")) // the last word is the value of a flag that is only named
 	open := func(w string) bool { return strings.Contains(w, computed) || strings.ContainsAny(w, "…|") }
-	if len(v.Path) == 0 && slices.ContainsFunc(words, func(w string) bool { return open(w) || cmdline.IsFlag(w) || w == strings.ToUpper(w) }) && !plainWord.MatchString(words[0]) {
+	if len(v.Path) == 0 && slices.ContainsFunc(words, func(w string) bool { return open(w) || cmdline.IsFlag(w) || w == strings.ToUpper(w) }) && !plainWord().MatchString(words[0]) {
 		return v, nil // the command itself is a placeholder
 	}
 	if len(v.Path) > 0 && len(v.Path[len(v.Path)-1].Subcommands) > 0 || v.Name() == "request" {
@@ -100,7 +100,7 @@ func parseAdvised(words []string) (cmdline.Invocation, error) {
 		return v, fmt.Errorf("aergo %s cannot be requested", v.Name())
 	case cmdline.IsFamily(command) && len(arguments) > 0 && !strings.HasSuffix(arguments[0], "s"): // "aergo proof makes …" is prose
 		return v, cmdline.UnknownCommand(command.Subcommands, "aergo "+v.Name(), arguments[0])
-	case !cmdline.IsFamily(command) && len(arguments) > most && !slices.ContainsFunc(arguments, func(w string) bool { return open(w) || plainWord.MatchString(w) }):
+	case !cmdline.IsFamily(command) && len(arguments) > most && !slices.ContainsFunc(arguments, func(w string) bool { return open(w) || plainWord().MatchString(w) }):
 		return v, fmt.Errorf("aergo %s takes at most %d arguments", v.Name(), most)
 	}
 	return v, nil

@@ -17,6 +17,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/server/hook"
@@ -93,7 +94,7 @@ func readErrorLog(log string) (list []failedCommand, err error) {
 }
 
 // excerptLine matches a quoted line of a contract.
-var excerptLine = regexp.MustCompile(`(?m)^ *\d* \|.*$`)
+var excerptLine = lazyregexp.New(`(?m)^ *\d* \|.*$`)
 
 // advice returns what the command printed below its error.
 func (c failedCommand) advice() string {
@@ -103,7 +104,7 @@ func (c failedCommand) advice() string {
 	}
 	_, report, _ := strings.Cut(c.Stderr, "✗ AG")
 	_, below, _ := strings.Cut(report, "\n")
-	return excerptLine.ReplaceAllString(below, "")
+	return excerptLine().ReplaceAllString(below, "")
 }
 
 // checkAdvice parses the advised commands. A flag that is advised alone must exist on the command that failed, or on an advised one.

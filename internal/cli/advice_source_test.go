@@ -8,13 +8,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
@@ -47,7 +47,7 @@ type sourceText struct {
 // adviceArgument has the position of the advice among the arguments of the functions that take one.
 var adviceArgument = map[string]int{"fault.New": 1, "fault.Mark": 2, "Mark": 2, "a.Next": 0, "a.confirm": 1, "c.refuse": 2, "p.Fail": 2, "c.Fail": 2, "s.Fail": 2}
 
-var formatVerb = regexp.MustCompile(`%(\[\d+\])?[-+#.\d]*[a-z]`)
+var formatVerb = lazyregexp.New(`%(\[\d+\])?[-+#.\d]*[a-z]`)
 
 // TestAdviceInSource gives each aergo command in a text of the source or of explain.txt to the parser of the command line, and
 // checks each flag that an advice names alone. With -v it prints how much advice there is.
@@ -165,7 +165,7 @@ func textsOf(name string, files *token.FileSet, file *ast.File) (list []sourceTe
 		text, literal := textOfExpr(n)
 		if literal && strings.Contains(strings.TrimSpace(text), " ") {
 			advice := slices.ContainsFunc(adviceAt, func(a ast.Node) bool { return a.Pos() <= n.Pos() && n.End() <= a.End() })
-			list = append(list, sourceText{file: name, place: name + ":" + strconv.Itoa(files.Position(n.Pos()).Line), text: formatVerb.ReplaceAllString(text, computed), advice: advice})
+			list = append(list, sourceText{file: name, place: name + ":" + strconv.Itoa(files.Position(n.Pos()).Line), text: formatVerb().ReplaceAllString(text, computed), advice: advice})
 		}
 		return !literal
 	})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/testing/evmtest"
 	"github.com/aergo-git/aergo-git/internal/testing/wasmtest"
 )
@@ -109,22 +110,22 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 var unsteady = []struct {
-	pattern *regexp.Regexp
+	pattern func() *regexp.Regexp
 	instead string
 }{
-	{regexp.MustCompile(`ag1[a-z0-9]{50,}`), "<account>"},
-	{regexp.MustCompile(`\b[0-9a-f]{64}\b`), "<id>"},
-	{regexp.MustCompile(`\b0x8201[0-9a-f]{68}\b`), "<descriptor>"},
-	{regexp.MustCompile(`\b20\d\d-\d\d-\d\dT[0-9:.]+Z\b`), "<time>"},
-	{regexp.MustCompile(`ssh-ed25519 [A-Za-z0-9+/=]+`), "ssh-ed25519 <key>"},
-	{regexp.MustCompile(`\b20\d\d-\d\d-\d\d \d\d:\d\d\b`), "<minute>"},
-	{regexp.MustCompile(`SHA256:[A-Za-z0-9+/]{43}`), "<fingerprint>"},
-	{regexp.MustCompile(`\b(block|show|revert) [0-9a-f]{7}\b`), "$1 <short>"},
-	{regexp.MustCompile(`\bkey [0-9a-f]{8}\b`), "key <short>"},
-	{regexp.MustCompile(`\b(shop\.\w+)\([^)]*\)`), "$1(…)"},
-	{regexp.MustCompile(`"gas": ?\d+`), `"gas": 0`},
-	{regexp.MustCompile(`gas_64": ?\d+`), `gas_64": 0`},
-	{regexp.MustCompile(`"(\w*bytes)": ?\d+`), `"$1": 0`},
+	{lazyregexp.New(`ag1[a-z0-9]{50,}`), "<account>"},
+	{lazyregexp.New(`\b[0-9a-f]{64}\b`), "<id>"},
+	{lazyregexp.New(`\b0x8201[0-9a-f]{68}\b`), "<descriptor>"},
+	{lazyregexp.New(`\b20\d\d-\d\d-\d\dT[0-9:.]+Z\b`), "<time>"},
+	{lazyregexp.New(`ssh-ed25519 [A-Za-z0-9+/=]+`), "ssh-ed25519 <key>"},
+	{lazyregexp.New(`\b20\d\d-\d\d-\d\d \d\d:\d\d\b`), "<minute>"},
+	{lazyregexp.New(`SHA256:[A-Za-z0-9+/]{43}`), "<fingerprint>"},
+	{lazyregexp.New(`\b(block|show|revert) [0-9a-f]{7}\b`), "$1 <short>"},
+	{lazyregexp.New(`\bkey [0-9a-f]{8}\b`), "key <short>"},
+	{lazyregexp.New(`\b(shop\.\w+)\([^)]*\)`), "$1(…)"},
+	{lazyregexp.New(`"gas": ?\d+`), `"gas": 0`},
+	{lazyregexp.New(`gas_64": ?\d+`), `gas_64": 0`},
+	{lazyregexp.New(`"(\w*bytes)": ?\d+`), `"$1": 0`},
 }
 
 // plain rewrites files, or stdout into a file: plain stdout FILE. Ids, accounts,
@@ -135,7 +136,7 @@ func plain(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	text := strings.ReplaceAll(ts.ReadFile(args[0]), ts.Getenv("WORK"), "$WORK")
 	for _, u := range unsteady {
-		text = u.pattern.ReplaceAllString(text, u.instead)
+		text = u.pattern().ReplaceAllString(text, u.instead)
 	}
 	ts.Check(os.WriteFile(ts.MkAbs(args[1]), []byte(text), 0o644))
 }

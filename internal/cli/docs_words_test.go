@@ -4,11 +4,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 )
 
@@ -20,8 +20,8 @@ var playedElsewhere = map[string]string{
 
 var (
 	// writtenCommand is a command in a sentence, an indented line or a block for a shell.
-	writtenCommand = regexp.MustCompile("(?m)(?:`|^ *)aergo(?:-git)? ([a-z][^`\n#|·;&(]*)")
-	consoleBlock   = regexp.MustCompile("(?ms)^```console\n.*?^```$")
+	writtenCommand = lazyregexp.New("(?m)(?:`|^ *)aergo(?:-git)? ([a-z][^`\n#|·;&(]*)")
+	consoleBlock   = lazyregexp.New("(?ms)^```console\n.*?^```$")
 )
 
 // TestPagesNameWhatExists covers what TestDocs cannot play: each command in the prose of a page has its verb and its
@@ -51,10 +51,10 @@ func TestPagesNameWhatExists(t *testing.T) {
 			return nil
 		}
 		text, err := os.ReadFile(path)
-		if (folder == "how-to" || folder == "tutorial") && !consoleBlock.Match(text) && playedElsewhere[d.Name()] == "" {
+		if (folder == "how-to" || folder == "tutorial") && !consoleBlock().Match(text) && playedElsewhere[d.Name()] == "" {
 			t.Errorf("%s has no console block, so no test plays it", path)
 		}
-		for _, m := range writtenCommand.FindAllStringSubmatch(consoleBlock.ReplaceAllString(string(text), ""), -1) {
+		for _, m := range writtenCommand().FindAllStringSubmatch(consoleBlock().ReplaceAllString(string(text), ""), -1) {
 			seen++
 			command, _, _ := strings.Cut(m[1], " -- ")
 			words := strings.Fields(command)

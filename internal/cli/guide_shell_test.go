@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -18,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
@@ -80,7 +80,7 @@ func (s *stage) check(err error) {
 
 // turnTo selects the person of a line's prompt, if it has one, and returns the command with the values of this run.
 func (s *stage) turnTo(line string) string {
-	if m := prompt.FindStringSubmatch(line); m != nil {
+	if m := prompt().FindStringSubmatch(line); m != nil {
 		name := cmp.Or(m[1], "me")
 		if s.people[name] == nil {
 			home := filepath.Join(s.root, name)
@@ -105,14 +105,14 @@ func (s *stage) setUp(line string) {
 }
 
 var (
-	killJob      = regexp.MustCompile(`^kill (-9 )?%(\d)$`)
-	showsFailure = regexp.MustCompile(`^✗|^ERROR:|\n✗ AG|  CONFLICT  `)
+	killJob      = lazyregexp.New(`^kill (-9 )?%(\d)$`)
+	showsFailure = lazyregexp.New(`^✗|^ERROR:|\n✗ AG|  CONFLICT  `)
 )
 
 // play runs the command of a line and returns its output.
 func (s *stage) play(line, want string, eventually bool) string {
 	command := s.turnTo(line)
-	if m := killJob.FindStringSubmatch(command); m != nil {
+	if m := killJob().FindStringSubmatch(command); m != nil {
 		s.last.jobs[m[2][0]-'1'].stop(m[1] != "")
 		return ""
 	}
@@ -129,7 +129,7 @@ func (s *stage) play(line, want string, eventually bool) string {
 		if eventually && steady(out) != steady(want) && time.Now().Before(deadline) {
 			continue
 		}
-		if err != nil && !showsFailure.MatchString(want) {
+		if err != nil && !showsFailure().MatchString(want) {
 			s.Fatalf("%s%v\n%s", line, err, out)
 		}
 		return out
@@ -218,14 +218,14 @@ func (s *stage) withPagePaths(text string) string {
 
 var (
 	// copiedValue matches what a person copies from an output to a command.
-	copiedValue = regexp.MustCompile(`ag1[a-z0-9]{7,}|sha256//[A-Za-z0-9+/]+=|\b(?:AAAAC3|whpk_)[A-Za-z0-9+/]+|\bwh_[0-9a-z]+|\b[A-Z2-7]{26}\b|\b(?:[0-9a-f]{64}|[0-9a-f]{40}|[0-9a-f]{7,8})\b|20\d\d-\d\d-\d\d \d\d:\d\d`)
-	pagePort    = regexp.MustCompile(`(localhost|\.org|127\.0\.0\.1|listen |sql |gossip ):\d{4}\b`)
-	anyPort     = regexp.MustCompile(`:\d{5}\b`)
+	copiedValue = lazyregexp.New(`ag1[a-z0-9]{7,}|sha256//[A-Za-z0-9+/]+=|\b(?:AAAAC3|whpk_)[A-Za-z0-9+/]+|\bwh_[0-9a-z]+|\b[A-Z2-7]{26}\b|\b(?:[0-9a-f]{64}|[0-9a-f]{40}|[0-9a-f]{7,8})\b|20\d\d-\d\d-\d\d \d\d:\d\d`)
+	pagePort    = lazyregexp.New(`(localhost|\.org|127\.0\.0\.1|listen |sql |gossip ):\d{4}\b`)
+	anyPort     = lazyregexp.New(`:\d{5}\b`)
 )
 
 // learn pairs the values in an output with those that the page shows in their places.
 func (s *stage) learn(got, want string) {
-	now, old := copiedValue.FindAllString(got, -1), copiedValue.FindAllString(want, -1)
+	now, old := copiedValue().FindAllString(got, -1), copiedValue().FindAllString(want, -1)
 	for i := 0; i < len(now) && len(now) == len(old); i++ {
 		s.actual[old[i]], s.shown[now[i]] = now[i], old[i]
 		short := 7 // outputs abbreviate ids and accounts
@@ -240,7 +240,7 @@ func (s *stage) learn(got, want string) {
 
 // asActual replaces the values, ports, folders and the host name of the page by those of this run.
 func (s *stage) asActual(text string) string {
-	text = pagePort.ReplaceAllStringFunc(text, func(address string) string {
+	text = pagePort().ReplaceAllStringFunc(text, func(address string) string {
 		host, port := address[:len(address)-5], address[len(address)-5:]
 		if s.actual[port] == "" {
 			s.actual[port] = s.freePort()
@@ -248,7 +248,7 @@ func (s *stage) asActual(text string) string {
 		}
 		return host + s.actual[port]
 	})
-	text = copiedValue.ReplaceAllStringFunc(text, func(v string) string { return cmp.Or(s.actual[v], v) })
+	text = copiedValue().ReplaceAllStringFunc(text, func(v string) string { return cmp.Or(s.actual[v], v) })
 	if strings.Contains(text, " /srv/") {
 		s.check(os.MkdirAll(filepath.Join(s.root, "srv"), 0o700))
 	}
@@ -257,7 +257,7 @@ func (s *stage) asActual(text string) string {
 
 // asShown is for an update: it keeps the values that the page has already, so that a block has one id throughout.
 func (s *stage) asShown(text string) string {
-	return copiedValue.ReplaceAllStringFunc(text, func(v string) string {
+	return copiedValue().ReplaceAllStringFunc(text, func(v string) string {
 		if len(v) == 64 && s.shown[v] == "" && s.shown[v[:7]] != "" {
 			s.shown[v] = s.shown[v[:7]] + v[7:]
 			s.actual[s.shown[v]] = v
@@ -267,7 +267,7 @@ func (s *stage) asShown(text string) string {
 }
 
 func (s *stage) withPagePorts(text string) string {
-	return anyPort.ReplaceAllStringFunc(text, func(port string) string { return cmp.Or(s.shown[port], port) })
+	return anyPort().ReplaceAllStringFunc(text, func(port string) string { return cmp.Or(s.shown[port], port) })
 }
 
 var guidePorts atomic.Int64

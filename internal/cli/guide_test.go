@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
@@ -64,9 +65,9 @@ func TestDocs(t *testing.T) {
 const newStory = "<!-- new story -->\n"
 
 var (
-	exampleFolder = regexp.MustCompile(`examples/(bank|books|supply|registry|dumps|functions)|clients/`)
-	prompt        = regexp.MustCompile(`^([a-z][a-z0-9-]*)?\$ `)
-	setupComment  = regexp.MustCompile(`^<!-- setup: (.*) -->`)
+	exampleFolder = lazyregexp.New(`examples/(bank|books|supply|registry|dumps|functions)|clients/`)
+	prompt        = lazyregexp.New(`^([a-z][a-z0-9-]*)?\$ `)
+	setupComment  = lazyregexp.New(`^<!-- setup: (.*) -->`)
 )
 
 func playPage(t *testing.T, path, text string) {
@@ -92,7 +93,7 @@ func playPage(t *testing.T, path, text string) {
 			}
 			t.Parallel()
 			example := "examples/bank"
-			if named := exampleFolder.FindString(filepath.ToSlash(path) + " " + story); named != "" {
+			if named := exampleFolder().FindString(filepath.ToSlash(path) + " " + story); named != "" {
 				example = named
 			}
 			stories[i] = playStory(newStage(t, filepath.Join("../..", example)), story)
@@ -106,7 +107,7 @@ func playStory(s *stage, story string) string {
 	lines, eventually := strings.SplitAfter(story, "\n"), false
 	for i := 0; i < len(lines); i++ {
 		result.WriteString(lines[i])
-		if m := setupComment.FindStringSubmatch(lines[i]); m != nil {
+		if m := setupComment().FindStringSubmatch(lines[i]); m != nil {
 			s.setUp(m[1])
 		}
 		eventually = eventually || strings.HasPrefix(lines[i], "<!-- eventually -->")
@@ -132,11 +133,11 @@ func playStory(s *stage, story string) string {
 // playBlock plays the lines of a console block, and returns them with the present output.
 func playBlock(s *stage, block []string, eventually bool) (now []string) {
 	for len(block) > 0 {
-		if !prompt.MatchString(block[0]) {
+		if !prompt().MatchString(block[0]) {
 			s.Fatalf("a console block must begin with a prompt: %s", block[0])
 		}
 		end := 1
-		for end < len(block) && !prompt.MatchString(block[end]) {
+		for end < len(block) && !prompt().MatchString(block[end]) {
 			end++
 		}
 		want := strings.Join(block[1:end], "")
@@ -156,33 +157,33 @@ func playBlock(s *stage, block []string, eventually bool) (now []string) {
 
 // changing has the parts of an output that differ from run to run.
 var changing = []struct {
-	pattern *regexp.Regexp
+	pattern func() *regexp.Regexp
 	instead string
 }{
-	{regexp.MustCompile(`ag1[a-z0-9]{7,}…?`), "ag1…"},
-	{regexp.MustCompile(`\b[0-9a-f]{64}\b`), "id"},
-	{regexp.MustCompile(`\b[0-9a-f]{40}\b`), "commit"},
-	{regexp.MustCompile(`blob/[0-9a-f]+…`), "blob/commit…"},
-	{regexp.MustCompile(`\b[0-9a-f]{7}\b`), "short"},
-	{regexp.MustCompile(`directory block #\d+`), "directory block"},                 // servers add their keys in any order
-	{regexp.MustCompile(`[A-Z][a-z]{2} [A-Z][a-z]{2} \d+ [\d:]{8} 20\d\d`), "date"}, // of Git
-	{regexp.MustCompile(`20\d\d-\d\d-\d\d( \d\d:\d\d|T[\d:.]+Z)`), "date"},
-	{regexp.MustCompile(`\bgas +\d+(  fee [\d.]+)?`), "gas"},
-	{regexp.MustCompile(` *\b\d+\.\d( |$)`), " units "},
-	{regexp.MustCompile(`\d+ (bytes|KB|MB)`), "bytes"},
-	{regexp.MustCompile(`\b1[78]\d{11}\b`), "time"}, // milliseconds
-	{regexp.MustCompile(`AAAAC3[A-Za-z0-9+/]+`), "public key"},
-	{regexp.MustCompile(`\b[0-9a-f]{8}\b`), "key"},
-	{regexp.MustCompile(`localhost:\d+`), "localhost:port"},
-	{regexp.MustCompile(`\b[A-Z2-7]{26}\b`), "secret"},
-	{regexp.MustCompile(`\bwh_[0-9a-z]+`), "endpoint"},
-	{regexp.MustCompile(`\bwhpk_[A-Za-z0-9+/]+`), "public key"},
-	{regexp.MustCompile(`sha256//[A-Za-z0-9+/]+=`), "pin"},
+	{lazyregexp.New(`ag1[a-z0-9]{7,}…?`), "ag1…"},
+	{lazyregexp.New(`\b[0-9a-f]{64}\b`), "id"},
+	{lazyregexp.New(`\b[0-9a-f]{40}\b`), "commit"},
+	{lazyregexp.New(`blob/[0-9a-f]+…`), "blob/commit…"},
+	{lazyregexp.New(`\b[0-9a-f]{7}\b`), "short"},
+	{lazyregexp.New(`directory block #\d+`), "directory block"},                 // servers add their keys in any order
+	{lazyregexp.New(`[A-Z][a-z]{2} [A-Z][a-z]{2} \d+ [\d:]{8} 20\d\d`), "date"}, // of Git
+	{lazyregexp.New(`20\d\d-\d\d-\d\d( \d\d:\d\d|T[\d:.]+Z)`), "date"},
+	{lazyregexp.New(`\bgas +\d+(  fee [\d.]+)?`), "gas"},
+	{lazyregexp.New(` *\b\d+\.\d( |$)`), " units "},
+	{lazyregexp.New(`\d+ (bytes|KB|MB)`), "bytes"},
+	{lazyregexp.New(`\b1[78]\d{11}\b`), "time"}, // milliseconds
+	{lazyregexp.New(`AAAAC3[A-Za-z0-9+/]+`), "public key"},
+	{lazyregexp.New(`\b[0-9a-f]{8}\b`), "key"},
+	{lazyregexp.New(`localhost:\d+`), "localhost:port"},
+	{lazyregexp.New(`\b[A-Z2-7]{26}\b`), "secret"},
+	{lazyregexp.New(`\bwh_[0-9a-z]+`), "endpoint"},
+	{lazyregexp.New(`\bwhpk_[A-Za-z0-9+/]+`), "public key"},
+	{lazyregexp.New(`sha256//[A-Za-z0-9+/]+=`), "pin"},
 }
 
 func steady(s string) string {
 	for _, c := range changing {
-		s = c.pattern.ReplaceAllString(s, c.instead)
+		s = c.pattern().ReplaceAllString(s, c.instead)
 	}
 	return strings.TrimRight(s, "\n ")
 }

@@ -20,6 +20,7 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/testing/ssotest"
 	"github.com/aergo-git/aergo-git/ledger/audit"
@@ -302,14 +303,14 @@ func (s *scene) restore(p picture) {
 
 var (
 	// stored matches what is judged by opening the ledger, and caches.
-	stored = regexp.MustCompile(`^bucket/|^[^/]+\.git/|/\.aergo/(db[^/]*/|index/|work/|files/|git/|links/[^/]+/[^/]+/|user$)`)
+	stored = lazyregexp.New(`^bucket/|^[^/]+\.git/|/\.aergo/(db[^/]*/|index/|work/|files/|git/|links/[^/]+/[^/]+/|user$)`)
 	// random matches what differs between two runs of a command.
-	random = regexp.MustCompile(`(?s)-----BEGIN.*-----END|[\w+/=-]{16,}|\d{4}-\d\d-\d\dT[\d:.+Z-]+`)
+	random = lazyregexp.New(`(?s)-----BEGIN.*-----END|[\w+/=-]{16,}|\d{4}-\d\d-\d\dT[\d:.+Z-]+`)
 )
 
 // isSetting tells whether a path is that of a key, or of a file in .aergo outside the ledger.
 func isSetting(path string) bool {
-	return (strings.HasPrefix(path, "keys/") || strings.Contains(path, "/.aergo/")) && !stored.MatchString(path)
+	return (strings.HasPrefix(path, "keys/") || strings.Contains(path, "/.aergo/")) && !stored().MatchString(path)
 }
 
 // state describes each ledger and each other file in some folders of the scene, without what differs between two runs. It
@@ -320,7 +321,7 @@ func (s *scene) state(folders map[string]bool) map[string]string {
 		top, _, _ := strings.Cut(path, "/")
 		switch {
 		case !folders[top]:
-		case strings.HasSuffix(path, "/.aergo/") && !stored.MatchString(path):
+		case strings.HasSuffix(path, "/.aergo/") && !stored().MatchString(path):
 			if text, err := describeLedger(filepath.Join(s.dir, path, "..")); err == nil {
 				state[path] = text
 			} else if strings.Contains(err.Error(), "published two heads") {
@@ -332,8 +333,8 @@ func (s *scene) state(folders map[string]bool) map[string]string {
 			}
 		case strings.HasSuffix(path, "/.aergo/lockbox"): // a key of random bytes
 			state[path] = fmt.Sprintf("file: %d bytes", len(data))
-		case !strings.HasSuffix(path, "/") && !stored.MatchString(path):
-			state[path] = "file: " + random.ReplaceAllString(string(data), "…")
+		case !strings.HasSuffix(path, "/") && !stored().MatchString(path):
+			state[path] = "file: " + random().ReplaceAllString(string(data), "…")
 		}
 	}
 	return state

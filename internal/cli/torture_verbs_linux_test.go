@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
@@ -167,7 +167,7 @@ func (v *victim) anyChange(rng *rand.Rand) int {
 	return min(at, len(v.changes)-1)
 }
 
-var errorCode = regexp.MustCompile(`✗ AG\d{4}`)
+var errorCode = lazyregexp.New(`✗ AG\d{4}`)
 
 // suffer runs the command with a plague, and tells whether it has finished.
 func (v *victim) suffer(kind string, at int, p plague) (finished bool) {
@@ -188,7 +188,7 @@ func (v *victim) suffer(kind string, at int, p plague) (finished bool) {
 	}
 	finished = status == v.status()
 	died := kind == "kill" || kind == "little memory" // Go ends a program that gets no memory
-	explained := errorCode.MatchString(said) && !strings.Contains(said, "AG0999") || kind == "few files" && strings.Contains(said, "and does not answer")
+	explained := errorCode().MatchString(said) && !strings.Contains(said, "AG0999") || kind == "few files" && strings.Contains(said, "and does not answer")
 	if !finished && (kind == "slow disk" || !died && !explained) {
 		fail("this is no clear answer")
 	}

@@ -3,13 +3,13 @@ package cmdline
 import (
 	"math"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
 	"github.com/aergo-git/aergo-git/internal/server/human"
@@ -284,13 +284,13 @@ func (q *RequestFlags) set(verbs []*ucli.Command, name, value string) bool {
 func IsFamily(c *ucli.Command) bool { return len(c.Subcommands) > 0 && c.ArgsUsage == "" }
 
 // qualifiedName matches CONTRACT.ACTION.
-var qualifiedName = regexp.MustCompile(`^[a-z][a-z0-9_]{0,62}\.[a-z][a-z0-9_]{0,62}$`)
+var qualifiedName = lazyregexp.New(`^[a-z][a-z0-9_]{0,62}\.[a-z][a-z0-9_]{0,62}$`)
 
 // notNumber matches the flag parser's error for a wrong number.
-var notNumber = regexp.MustCompile(`^invalid value (".*") for flag -(\S+): parse error$`)
+var notNumber = lazyregexp.New(`^invalid value (".*") for flag -(\S+): parse error$`)
 
 func FlagValueError(_ *ucli.Context, err error, _ bool) error {
-	if m := notNumber.FindStringSubmatch(err.Error()); m != nil {
+	if m := notNumber().FindStringSubmatch(err.Error()); m != nil {
 		return fault.New(fault.InvalidFlagValue, "", "--%s takes a number, not %s", m[2], m[1])
 	}
 	return fault.New(fault.InvalidFlagValue, "", "%s", err.Error())
@@ -317,7 +317,7 @@ func UnknownCommand(verbs []*ucli.Command, where, given string) error {
 		case ".sql":
 			return fault.New(fault.UnknownCommand, "aergo deploy "+human.ShellWord(given), "a file is not a command; if it is a contract, use deploy")
 		}
-		if qualifiedName.MatchString(given) {
+		if qualifiedName().MatchString(given) {
 			return fault.New(fault.UnknownCommand, "aergo call "+given+" NAME=VALUE", "an action is not a command; to run it, use call")
 		}
 		if word := suggest.MisspeltForeignCommand(given); best == "" && word != "" {

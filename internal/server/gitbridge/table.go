@@ -7,9 +7,9 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -69,11 +69,11 @@ func nameOfPart(values []any) string {
 }
 
 // device matches the names that Windows keeps for devices, whatever follows a dot. Git checks nothing out there if a path has one.
-var device = regexp.MustCompile(`(?i)^(aux|con|nul|prn|com\d|lpt\d|conin\$|conout\$) *(\.|$)`)
+var device = lazyregexp.New(`(?i)^(aux|con|nul|prn|com\d|lpt\d|conin\$|conout\$) *(\.|$)`)
 
 // portable writes the first letter of a device's name as %XX.
 func portable(name string) string {
-	if device.MatchString(name) {
+	if device().MatchString(name) {
 		return fmt.Sprintf("%%%02X%s", name[0], name[1:])
 	}
 	return name

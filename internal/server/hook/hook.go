@@ -9,13 +9,13 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 )
 
 // Hook binds a program or URL to an event or schedule.
@@ -176,11 +176,11 @@ func stateOf(dir string, h Hook) string { return filepath.Join(dir, folder, h.Na
 
 // validName matches the names of hooks. They must be valid identity names, because a hook's token has the hook's name.
 // Windows would drop a dot from the end of the folder's name.
-var validName = regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,98}[a-z0-9_-])?$`)
+var validName = lazyregexp.New(`^[a-z0-9]([a-z0-9._-]{0,98}[a-z0-9_-])?$`)
 
 // Set adds a hook. If an equivalent hook with this name exists, that hook gets the new settings and keeps its position.
 func Set(dir string, h Hook) (Hook, error) {
-	if !validName.MatchString(h.Name) {
+	if !validName().MatchString(h.Name) {
 		return h, fault.New(fault.InvalidValue, "aergo on EVENT --name mail …", "%q cannot be the name of a hook: use a-z 0-9 . _ -, begin with a letter or digit, and do not end in a dot", h.Name)
 	}
 	u, err := url.Parse(h.URL)

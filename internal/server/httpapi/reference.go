@@ -11,12 +11,12 @@ import (
 	"io"
 	"net/http"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -269,10 +269,10 @@ func (s sample) in(line string) string {
 }
 
 // plain matches ledger names and values that are safe in a shell command.
-var plain = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)
+var plain = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.-]*$`)
 
 // address matches URLs that are safe in a shell command. The path is untrusted: it can come from a link.
-var address = regexp.MustCompile(`^https?://[A-Za-z0-9.:\[\]-]+/[A-Za-z0-9._~%/-]+$`)
+var address = lazyregexp.New(`^https?://[A-Za-z0-9.:\[\]-]+/[A-Za-z0-9._~%/-]+$`)
 
 // sampleOf takes sample values from the client's ledger, or else from the example ledger.
 func (c *call) sampleOf(url string) sample {
@@ -296,7 +296,7 @@ func (c *call) sampleOf(url string) sample {
 		}
 	}
 	if all, err := l.Branches(); err == nil {
-		if i := slices.IndexFunc(all, func(b ledger.Branch) bool { return b.Name != "main" && plain.MatchString(b.Name) }); i >= 0 {
+		if i := slices.IndexFunc(all, func(b ledger.Branch) bool { return b.Name != "main" && plain().MatchString(b.Name) }); i >= 0 {
 			s.source = all[i].Name
 		}
 	}
@@ -306,12 +306,12 @@ func (c *call) sampleOf(url string) sample {
 	}
 	for _, info := range all {
 		is, _, err := l.Contract("", info.Name)
-		if err != nil || len(is.Tables) == 0 || !plain.MatchString(is.Name) {
+		if err != nil || len(is.Tables) == 0 || !plain().MatchString(is.Name) {
 			continue
 		}
 		t := is.Tables[0]
 		first := t.Columns[t.Key[0]]
-		if !plain.MatchString(t.Name) || !plain.MatchString(first.Name) {
+		if !plain().MatchString(t.Name) || !plain().MatchString(first.Name) {
 			continue
 		}
 		s.contract, s.table, s.column, s.key, s.value = is.Name, is.Name+"."+t.Name, first.Name, "1", "1"
@@ -340,7 +340,7 @@ func (c *call) sampleOf(url string) sample {
 
 var (
 	page  = template.Must(template.ParseFS(examples, "reference.html"))
-	style = regexp.MustCompile(`(?s)<style>(.*?)</style>`)
+	style = lazyregexp.New(`(?s)<style>(.*?)</style>`)
 )
 
 // serve responds with the OpenAPI document and the reference. Both look the same for a ledger that the client may not read and for a
@@ -361,7 +361,7 @@ func (d *document) serve(w http.ResponseWriter, r *http.Request, c *call, rest s
 		scheme = "https://"
 	}
 	base = scheme + r.Host + base
-	if !address.MatchString(base) {
+	if !address().MatchString(base) {
 		return false
 	}
 	h := w.Header()
@@ -395,7 +395,7 @@ func (d *document) serve(w http.ResponseWriter, r *http.Request, c *call, rest s
 		writeError(w, c.problem(err))
 		return true
 	}
-	sum := sha256.Sum256(style.FindSubmatch(text.Bytes())[1])
+	sum := sha256.Sum256(style().FindSubmatch(text.Bytes())[1])
 	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'sha256-"+base64.StdEncoding.EncodeToString(sum[:])+"'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	_, _ = w.Write(text.Bytes())

@@ -1,16 +1,17 @@
 package jsonview
 
 import (
-	"regexp"
 	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 )
 
 var (
 	// formulaStart matches the beginning of a text that a spreadsheet may run as a formula. Some programs trim spaces first, and
 	// some accept the full-width forms of the signs.
-	formulaStart = regexp.MustCompile(`^([\t\r\n]|[\s\pZ]*[-+=@＝＋－＠])`)
+	formulaStart = lazyregexp.New(`^([\t\r\n]|[\s\pZ]*[-+=@＝＋－＠])`)
 	// harmless matches the exceptions: a dash alone, a negative number and a telephone number.
-	harmless = regexp.MustCompile(`^(-[0-9.]*|\+[-0-9 ().]*)$`)
+	harmless = lazyregexp.New(`^(-[0-9.]*|\+[-0-9 ().]*)$`)
 )
 
 // Download returns the function that formats the lines of a CSV file for a server's clients, who may open it in a
@@ -27,7 +28,7 @@ func Download(raw bool) func(row []any) string {
 func escapeFormulas(row []any) []any {
 	row = slices.Clone(row)
 	for i, cell := range row {
-		if text, ok := cell.(string); ok && formulaStart.MatchString(text) && !harmless.MatchString(text) {
+		if text, ok := cell.(string); ok && formulaStart().MatchString(text) && !harmless().MatchString(text) {
 			row[i] = "'" + text
 		}
 	}

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 	"unicode"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
@@ -166,10 +166,10 @@ func Steers(r rune) bool {
 func TimeIn(column string, cell any) (t time.Time, ok bool) {
 	const from, to = 1_000_000_000_000, 4_000_000_000_000 // 2001 to 2096
 	ms, ok := cell.(int64)
-	if !ok || ms < from || ms >= to || !timeColumn.MatchString(column) {
+	if !ok || ms < from || ms >= to || !timeColumn().MatchString(column) {
 		return t, false
 	}
 	return time.UnixMilli(ms), true
 }
 
-var timeColumn = regexp.MustCompile(`(?i)^(.*_)?(at|time|timestamp|created|updated|changed|modified|expiry|expires|due|since|until|when)$`)
+var timeColumn = lazyregexp.New(`(?i)^(.*_)?(at|time|timestamp|created|updated|changed|modified|expiry|expires|due|since|until|when)$`)

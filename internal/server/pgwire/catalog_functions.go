@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -160,7 +161,7 @@ func (k *catalog) functions(c *session) {
 	})
 	fn("format", func(a []any) any {
 		list := a[1:]
-		return verbs.ReplaceAllStringFunc(fmt.Sprint(a[0]), func(verb string) string {
+		return verbs().ReplaceAllStringFunc(fmt.Sprint(a[0]), func(verb string) string {
 			if verb == "%%" || len(list) == 0 {
 				return "%"
 			}
@@ -245,13 +246,13 @@ func (k *catalog) functions(c *session) {
 }
 
 var (
-	verbs = regexp.MustCompile(`%[sIL%]`) // of format()
-	plain = regexp.MustCompile(`^[a-z_][a-z0-9_$]*$`)
+	verbs = lazyregexp.New(`%[sIL%]`) // of format()
+	plain = lazyregexp.New(`^[a-z_][a-z0-9_$]*$`)
 )
 
 // ident writes a name as a statement needs it.
 func ident(name string) string {
-	if plain.MatchString(name) && !aergosql.ReservedWord(name) {
+	if plain().MatchString(name) && !aergosql.ReservedWord(name) {
 		return name
 	}
 	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`

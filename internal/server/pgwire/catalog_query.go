@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -82,13 +83,13 @@ func (c *session) queryCatalog(w wordList, args []any) (*result, error) {
 }
 
 // catalogTypes are the types of the columns of the catalog.
-var catalogTypes = func() map[string]string {
+var catalogTypes = sync.OnceValue(func() map[string]string {
 	list := map[string]string{}
 	for _, m := range regexp.MustCompile(`(\w+) ([A-Z][A-Z0-9]+)\b`).FindAllStringSubmatch(catalogTables, -1) {
 		list[m[1]] = m[2]
 	}
 	return list
-}()
+})
 
 // arrayType returns the type of a column of the answer whose expression gives an array, or else 0. For SQLite, and so for
 // the inference of types, an array is a text.
@@ -101,7 +102,7 @@ func (w wordList) arrayType(column string) uint32 {
 	}
 	switch fn := x.upper(0); {
 	case (fn == "MIN" || fn == "MAX") && x.close(1) == len(x)-1 && of.integers():
-		return declared[catalogTypes[of[len(of)-1].name()]]
+		return declared[catalogTypes()[of[len(of)-1].name()]]
 	case fn == "ARRAY_AGG" && of != nil && (of.decl() == "BOOL" || w.expression(of[len(of)-1].name()).decl() == "BOOL"):
 		return typeBools
 	case x.decl() == "TEXTS":
@@ -112,7 +113,7 @@ func (w wordList) arrayType(column string) uint32 {
 
 // integers tells whether an expression is a column of the catalog that holds an array of integers.
 func (w wordList) integers() bool {
-	return len(w) > 0 && strings.HasPrefix(catalogTypes[w[len(w)-1].name()], "INT2")
+	return len(w) > 0 && strings.HasPrefix(catalogTypes()[w[len(w)-1].name()], "INT2")
 }
 
 // unfolded moves set-returning array functions from the select list to the FROM clause:
@@ -343,7 +344,7 @@ func (w wordList) forCatalog() string {
 			i--
 		case w[i].kind == mark && match[w[i].text] != "":
 			w[i] = word{name, match[w[i].text], true}
-		case w.op(i-1, "=") && i > 1 && catalogTypes[w[i-2].name()] == "BOOL" && w[i].kind == text: // indisprimary = 'f'
+		case w.op(i-1, "=") && i > 1 && catalogTypes()[w[i-2].name()] == "BOOL" && w[i].kind == text: // indisprimary = 'f'
 			w[i] = word{number, map[bool]string{true: "1", false: "0"}[strings.HasPrefix(w[i].text, "'t")], true}
 		case w[i].is("ILIKE"):
 			w[i].text = "LIKE"

@@ -2,11 +2,11 @@ package pgwire
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 )
 
@@ -64,14 +64,14 @@ func words(sql string) (list wordList) {
 }
 
 var (
-	escape  = regexp.MustCompile(`(?s)\\(x..|[0-7]..|u.{4}|U.{8}|.)`)
-	numeral = regexp.MustCompile(`^(0[xX]\w*|[\d_.]+([eE][-+]\d)?[\w.]*)`) // with all letters that follow, so that 1x is an error and no alias
+	escape  = lazyregexp.New(`(?s)\\(x..|[0-7]..|u.{4}|U.{8}|.)`)
+	numeral = lazyregexp.New(`^(0[xX]\w*|[\d_.]+([eE][-+]\d)?[\w.]*)`) // with all letters that follow, so that 1x is an error and no alias
 )
 
 // unescaped writes E'…' as a plain text.
 func unescaped(x string) (kind, string) {
 	known := true
-	plain := escape.ReplaceAllStringFunc(x[1:], func(e string) string {
+	plain := escape().ReplaceAllStringFunc(x[1:], func(e string) string {
 		v, err := strconv.Unquote(`"` + e + `"`)
 		if err != nil || e == `\a` { // \' is ', and \a is no bell
 			v, known = e[1:], known && !strings.Contains("xuU01234567", e[1:2])
@@ -133,7 +133,7 @@ func next(s string) (kind, int) {
 	case letter(c):
 		return name, until(1, func(c byte) bool { return letter(c) || digit(c) || c == '$' })
 	case digit(c):
-		return number, len(numeral.FindString(s))
+		return number, len(numeral().FindString(s))
 	case c == '$' && len(s) > 1 && digit(s[1]):
 		return number, until(1, digit)
 	}
@@ -232,7 +232,7 @@ func (w wordList) expression(as string) wordList {
 }
 
 // boolFunctions are the functions of the catalog that give true or false.
-var boolFunctions = regexp.MustCompile(`^(bool_and|bool_or|every|has_\w+_privilege|pg_has_role|pg_is_\w+|pg_\w+_is_\w+)$`)
+var boolFunctions = lazyregexp.New(`^(bool_and|bool_or|every|has_\w+_privilege|pg_has_role|pg_is_\w+|pg_\w+_is_\w+)$`)
 
 // decl returns the declared type of an expression if its form shows one: BOOL, TEXTS for an array, or "".
 func (w wordList) decl() string {
@@ -254,7 +254,7 @@ func (w wordList) decl() string {
 		case depth > 0:
 		case x.kind == mark && (slices.Contains([]string{"=", "<", ">", "<=", ">=", "<>", "!="}, x.text) || strings.Contains(x.text, "~")),
 			slices.Contains([]string{"IS", "IN", "NOT", "AND", "OR", "LIKE", "ILIKE", "EXISTS", "BETWEEN", "TRUE", "FALSE"}, w.upper(i)),
-			w.op(i+1, "(") && boolFunctions.MatchString(x.name()):
+			w.op(i+1, "(") && boolFunctions().MatchString(x.name()):
 			return "BOOL"
 		}
 	}
@@ -450,13 +450,13 @@ func (w wordList) pattern(i int) int {
 }
 
 var (
-	member   = regexp.MustCompile(`(?s)"(?:[^"\\]|\\.)*"|[^",\s](?:[^",]*[^",\s])?`)
+	member   = lazyregexp.New(`(?s)"(?:[^"\\]|\\.)*"|[^",\s](?:[^",]*[^",\s])?`)
 	unquoted = strings.NewReplacer(`\"`, `"`, `\\`, `\`, `"`, "")
 )
 
 // members writes the array '{a,"b c",NULL}' as a list of quoted literals for IN, which take the type of the left side.
 func members(array string) string {
-	list := member.FindAllString(array[2:len(array)-2], -1)
+	list := member().FindAllString(array[2:len(array)-2], -1)
 	for i, x := range list {
 		if !strings.EqualFold(x, "NULL") {
 			list[i] = "'" + unquoted.Replace(x) + "'"
@@ -473,9 +473,9 @@ var globs = strings.NewReplacer(`\%`, "%", `\_`, "_", `\\`, `\`, "%", "*", "_", 
 
 // These words mark a query about the catalog or the server: reserved words, functions and tables.
 var (
-	aboutServer    = regexp.MustCompile(`^(current_schema|current_user|session_user|current_catalog)$`)
-	catalogCalls   = regexp.MustCompile(`^(pg_\w+|current_schemas|version|current_database|current_setting|format_type|has_\w+_privilege|set_config)$`)
-	catalogSchemas = regexp.MustCompile(`^(pg_catalog|information_schema)$`)
+	aboutServer    = lazyregexp.New(`^(current_schema|current_user|session_user|current_catalog)$`)
+	catalogCalls   = lazyregexp.New(`^(pg_\w+|current_schemas|version|current_database|current_setting|format_type|has_\w+_privilege|set_config)$`)
+	catalogSchemas = lazyregexp.New(`^(pg_catalog|information_schema)$`)
 )
 
 func (w wordList) isCatalogQuery() bool {
@@ -484,7 +484,7 @@ func (w wordList) isCatalogQuery() bool {
 			continue
 		}
 		switch n := x.name(); {
-		case x.kind == name && !w.op(i-1, ".") && aboutServer.MatchString(n), w.op(i+1, "(") && catalogCalls.MatchString(n), w.op(i+1, ".") && catalogSchemas.MatchString(n),
+		case x.kind == name && !w.op(i-1, ".") && aboutServer().MatchString(n), w.op(i+1, "(") && catalogCalls().MatchString(n), w.op(i+1, ".") && catalogSchemas().MatchString(n),
 			(w.upper(i-1) == "FROM" || w.upper(i-1) == "JOIN") && strings.HasPrefix(n, "pg_"), w.op(i-1, "::") && strings.HasPrefix(n, "reg"):
 			return true
 		}

@@ -231,7 +231,7 @@ func (k *catalog) Routine(_, name string) *sqltype.Routine {
 	switch {
 	case name == "json_each": // of an array, see unfolded
 		return &sqltype.Routine{Params: []sqltype.Column{result}, Results: []sqltype.Column{{Name: "key", Type: sqltype.Integer}, {Name: "value"}}}
-	case name == "in_array", name == "pg_relation_is_publishable", boolFunctions.MatchString(name):
+	case name == "in_array", name == "pg_relation_is_publishable", boolFunctions().MatchString(name):
 		result.Type = sqltype.Bool
 	case slices.Contains([]string{"array_lower", "array_upper", "array_length", "pg_backend_pid", "pg_my_temp_schema", "pg_stat_get_numscans"}, name), strings.HasSuffix(name, "_size"):
 		result.Type = sqltype.Integer

@@ -2,10 +2,10 @@ package pgwire
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 )
 
@@ -14,7 +14,7 @@ const readOnly = "DEFAULT_TRANSACTION_READ_ONLY"
 
 // withoutEffect matches the settings that SET accepts and ignores, because they cannot change a result: a ledger has no types for
 // times or money, every transaction is serializable, and the planner is SQLite's. A name with a dot belongs to the application.
-var withoutEffect = regexp.MustCompile(`^(application_name|datestyle|intervalstyle|timezone|lc_(messages|monetary|numeric|time)|xmloption|` +
+var withoutEffect = lazyregexp.New(`^(application_name|datestyle|intervalstyle|timezone|lc_(messages|monetary|numeric|time)|xmloption|` +
 	`client_min_messages|log_\w+|escape_string_warning|check_function_bodies|row_security|\w+_timeout|synchronous_commit|ssl_renegotiation_limit|` +
 	`(default_)?transaction_(isolation|deferrable)|default_(tablespace|table_access_method|with_oids)|` +
 	`enable_\w+|\w+_cost|\w*work_mem|max_parallel_\w+|jit|geqo|plan_cache_mode|synchronize_seqscans|\w+(\.\w+)+)$`)
@@ -113,7 +113,7 @@ func (c *session) assign(setting, value string, local bool) error {
 		if lower != "none" && lower != "default" && value != c.name {
 			return &sqlError{"0A000", "a session has the rights of its token, and cannot take another role", "Connect with another token."}
 		}
-	case lower == "default", withoutEffect.MatchString(setting), slices.Contains(allowed, lower):
+	case lower == "default", withoutEffect().MatchString(setting), slices.Contains(allowed, lower):
 	case setting == "search_path":
 		return c.checkSearchPath(lower)
 	case fixed:
@@ -125,13 +125,13 @@ func (c *session) assign(setting, value string, local bool) error {
 }
 
 // startupOption matches one setting in the parameter "options": -c name=value or --name=value. A backslash escapes a space.
-var startupOption = regexp.MustCompile(`^\s*(?:-c\s*|--)([\w.-]+)=((?:\\.|[^\s\\])*)`)
+var startupOption = lazyregexp.New(`^\s*(?:-c\s*|--)([\w.-]+)=((?:\\.|[^\s\\])*)`)
 
 // applyStartup applies the settings with which a client connects, as SET does.
 func (c *session) applyStartup(parameters map[string]string) error {
 	var list [][2]string
 	for options := parameters["options"]; strings.TrimSpace(options) != ""; {
-		m := startupOption.FindStringSubmatch(options)
+		m := startupOption().FindStringSubmatch(options)
 		if m == nil {
 			return &sqlError{"42601", "the connection's options cannot be read at " + strings.TrimSpace(options), "Write each as -c name=value."}
 		}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
@@ -72,12 +73,12 @@ var ledgerTypes = map[uint32]sqltype.Type{
 
 // converted and function match the names that SQLite gives to CAST(x AS TEXT) and sum(x). PostgreSQL calls them x and sum.
 var (
-	converted = regexp.MustCompile(`^CAST\( ?(?:\w+\.)*"?(\w+)"? AS \w+\)$`)
-	function  = regexp.MustCompile(`(?s)^(\w+)\(.*\)$`)
+	converted = lazyregexp.New(`^CAST\( ?(?:\w+\.)*"?(\w+)"? AS \w+\)$`)
+	function  = lazyregexp.New(`(?s)^(\w+)\(.*\)$`)
 )
 
 func called(name string) string {
-	for _, shape := range []*regexp.Regexp{converted, function} {
+	for _, shape := range []*regexp.Regexp{converted(), function()} {
 		if m := shape.FindStringSubmatch(name); m != nil {
 			return strings.ToLower(m[1])
 		}

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -17,6 +16,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/health"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/objectstore/bucket"
@@ -60,7 +60,7 @@ type Settings struct {
 // Check fails if an owner has no valid name or account.
 func (s Settings) Check() error {
 	for name, account := range s.Accounts {
-		if !placePart.MatchString(name) {
+		if !placePart().MatchString(name) {
 			return fault.New(fault.InvalidValue, "Use lower-case letters, digits, dots, hyphens and underscores, and no dot at the end.", "%q cannot be the name of an owner's folder", name)
 		}
 		if _, _, err := sign.ParseAccount(string(account)); err != nil {
@@ -186,7 +186,7 @@ func (h *Host) Healthy() error {
 func (h *Host) Stuck() bool { return h.index.db.Stuck() }
 
 // placePart matches each of the two parts of a place. It allows only lower case and no dot at the end, so that names mean the same on all file systems.
-var placePart = regexp.MustCompile(`^[a-z0-9]([a-z0-9._-]{0,98}[a-z0-9_-])?$`)
+var placePart = lazyregexp.New(`^[a-z0-9]([a-z0-9._-]{0,98}[a-z0-9_-])?$`)
 
 // IsPlace reports whether a host accepts OWNER/NAME as the place of a ledger.
 func IsPlace(place string) bool {
@@ -197,7 +197,7 @@ func IsPlace(place string) bool {
 // split gives the parts of a place; ok is false if it cannot be one.
 func split(place string) (owner, name string, ok bool) {
 	owner, name, ok = strings.Cut(place, "/")
-	return owner, name, ok && placePart.MatchString(owner) && placePart.MatchString(name) && filepath.IsLocal(place) // not a device of Windows, such as nul
+	return owner, name, ok && placePart().MatchString(owner) && placePart().MatchString(name) && filepath.IsLocal(place) // not a device of Windows, such as nul
 }
 
 // Place gives the place of a folder with a repository, or "".

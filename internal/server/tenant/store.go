@@ -14,12 +14,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/keys"
@@ -138,7 +138,7 @@ func (s *store) claim(name, text string) (won bool, err error) {
 }
 
 // logName matches the name of a log.
-var logName = regexp.MustCompile(`^[a-z2-7]{26}$`)
+var logName = lazyregexp.New(`^[a-z2-7]{26}$`)
 
 func newLogName() string { return strings.ToLower(rand.Text()[:26]) }
 
@@ -148,7 +148,7 @@ func (s *store) logOf(place string) (string, error) {
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return "", nil
 	}
-	if err == nil && !logName.Match(data) {
+	if err == nil && !logName().Match(data) {
 		err = fault.New(fault.StoreDamaged, "Write the name of the ledger's folder below "+logsPrefix+place+" into it.", "%s in %s is damaged", placesPrefix+place, s.address)
 	}
 	return string(data), err

@@ -19,7 +19,7 @@ import (
 const module = "github.com/aergo-git/aergo-git/"
 
 // allowed lists, for each package, the packages of ours that it may import.
-// internal/base/fault, internal/base/atomicfile, internal/base/health, internal/base/jsontext and internal/base/slicesx are open to all. A package that is not listed fails the test:
+// internal/base/fault, internal/base/atomicfile, internal/base/health, internal/base/jsontext, internal/base/lazyregexp and internal/base/slicesx are open to all. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
 	"internal/base/metadir":       "",
@@ -30,6 +30,7 @@ var allowed = map[string]string{
 	"internal/base/notify":        "",
 	"internal/base/slicesx":       "",
 	"internal/base/jsontext":      "",
+	"internal/base/lazyregexp":    "",
 	"internal/testing/seed":       "",
 	"internal/testing/tier":       "",
 	"internal/base/wire":          "",
@@ -167,7 +168,7 @@ func TestImportDirection(t *testing.T) {
 			t.Errorf("package %s has no import rule yet: add it to allowed", pkg)
 			continue
 		}
-		may := map[string]bool{"internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true}
+		may := map[string]bool{"internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/lazyregexp": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true}
 		for _, p := range strings.Fields(rule) {
 			may[p] = true
 		}

@@ -1,7 +1,6 @@
 package contracttest
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -358,12 +358,12 @@ func (p *parser) persona() (string, error) {
 	return "", p.wrong("who: @owner, or a name such as bob")
 }
 
-var personaName = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,62}$`)
+var personaName = lazyregexp.New(`^[a-z_][a-z0-9_]{0,62}$`)
 
 // actor adds a name to the personas of the file.
 func (p *parser) actor(name string, off int) (string, error) {
 	name = strings.ToLower(name)
-	if !personaName.MatchString(name) {
+	if !personaName().MatchString(name) {
 		return "", p.fail(off, "", "the name of a persona can have only letters a-z, digits and _")
 	}
 	if name == owner || slices.Contains(p.personas, name) {

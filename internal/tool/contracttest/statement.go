@@ -3,12 +3,12 @@ package contracttest
 import (
 	"crypto"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/repo"
@@ -56,7 +56,7 @@ type (
 	}
 )
 
-var errorCode = regexp.MustCompile(`^AG\d{4}$`)
+var errorCode = lazyregexp.New(`^AG\d{4}$`)
 
 func (c call) run(w *world) error {
 	w.last, w.why = nil, ""
@@ -140,9 +140,9 @@ func (c call) refused(w *world, name string, f *fault.Error, text string) error 
 	switch {
 	case c.fails == nil:
 		return w.script.failAt(w.step.off, fmt.Sprintf("%s is refused: %s %s%s", name, f.ID, f.What, why), f)
-	case errorCode.MatchString(*c.fails) && f.ID == *c.fails:
+	case errorCode().MatchString(*c.fails) && f.ID == *c.fails:
 		return nil
-	case !errorCode.MatchString(*c.fails) && (text == *c.fails || text == "" && f.What == *c.fails):
+	case !errorCode().MatchString(*c.fails) && (text == *c.fails || text == "" && f.What == *c.fails):
 		return nil
 	}
 	return w.script.failAt(w.step.off, fmt.Sprintf("%s should fail with %s, but fails with %s %s%s", name, show(*c.fails), f.ID, f.What, why), f)

@@ -5,18 +5,18 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 )
 
 var (
 	// sepLine matches a first line such as "sep=;", which spreadsheets write and obey.
-	sepLine = regexp.MustCompile(`^(?i:sep=)[^\r\n](\r\n|\r|\n)`)
+	sepLine = lazyregexp.New(`^(?i:sep=)[^\r\n](\r\n|\r|\n)`)
 	// looseComma matches a comma that is no decimal point: it is not between digits.
-	looseComma = regexp.MustCompile(`(^|\D),|,(\D|$)`)
+	looseComma = lazyregexp.New(`(^|\D),|,(\D|$)`)
 )
 
 // separator finds the character that splits the first lines into equally many fields. If both semicolon and comma do, semicolon
@@ -33,7 +33,7 @@ func separator(name string, head []byte) (byte, error) {
 	case len(fit) == 0:
 		count := func(c byte) int { return bytes.Count(head[:end], []byte{c}) }
 		return slices.MaxFunc([]byte(","+separators), func(a, b byte) int { return count(a) - count(b) }), nil
-	case fit[0] == ';' && slices.Contains(fit, ',') && looseComma.Match(head[end:]):
+	case fit[0] == ';' && slices.Contains(fit, ',') && looseComma().Match(head[end:]):
 		return 0, fault.New(fault.ImportRefused, "Say which one separates the fields: --separator ';'", "%s: both ';' and ',' separate every line into equally many fields", name)
 	}
 	return fit[0], nil
@@ -89,7 +89,10 @@ func with(begin string) func([]byte) bool {
 	return func(head []byte) bool { return bytes.HasPrefix(head, []byte(begin)) }
 }
 
-func like(pattern string) func([]byte) bool { return regexp.MustCompile(pattern).Match }
+func like(pattern string) func([]byte) bool {
+	compiled := lazyregexp.New(pattern)
+	return func(head []byte) bool { return compiled().Match(head) }
+}
 
 // toPlainUTF8 has the command that converts a file, by the encoding that its byte order mark announces.
 var toPlainUTF8 = map[string]string{

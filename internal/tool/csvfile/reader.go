@@ -76,7 +76,7 @@ func NewReader(from io.Reader, name string, comma byte) (*Reader, error) {
 	if err := rejectOtherFormats(name, head, encoding); err != nil {
 		return nil, err
 	}
-	if said := sepLine.Find(head); said != nil {
+	if said := sepLine().Find(head); said != nil {
 		if comma == 0 {
 			r.Comma = said[len("sep=")]
 		}

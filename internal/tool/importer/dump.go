@@ -10,12 +10,12 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -23,10 +23,10 @@ import (
 
 var (
 	// dumpStart matches the beginning of what pg_dump writes, or, as its first group, dolt dump.
-	dumpStart    = regexp.MustCompile(`^--\r?\n-- PostgreSQL database dump\r?\n|(?m:^(SET FOREIGN_KEY_CHECKS=0;\r?\nSET UNIQUE_CHECKS=0;))`)
-	literalValue = regexp.MustCompile(`^(true|false|-?[0-9.]+(e[-+]?[0-9]+)?)$`)
-	numberType   = regexp.MustCompile(`^((tiny|small|medium|big)?int|integer|boolean|year|numeric|decimal|real|float|double)$`)
-	bytesType    = regexp.MustCompile(`^(bytea|(tiny|medium|long)?blob|(var)?binary)$`)
+	dumpStart    = lazyregexp.New(`^--\r?\n-- PostgreSQL database dump\r?\n|(?m:^(SET FOREIGN_KEY_CHECKS=0;\r?\nSET UNIQUE_CHECKS=0;))`)
+	literalValue = lazyregexp.New(`^(true|false|-?[0-9.]+(e[-+]?[0-9]+)?)$`)
+	numberType   = lazyregexp.New(`^((tiny|small|medium|big)?int|integer|boolean|year|numeric|decimal|real|float|double)$`)
+	bytesType    = lazyregexp.New(`^(bytea|(tiny|medium|long)?blob|(var)?binary)$`)
 )
 
 const notPlain = "Import the dump as pg_dump or dolt dump writes it without options; nothing was written."
@@ -204,7 +204,7 @@ func (s *dumpSource) column(t *dumpTable, ts tokens) {
 		c.kind = "array"
 	case c.kind == "bit" && s.dolt:
 		s.fail("Give the column the type INT on a branch, and dump that branch.", "%s.%s is BIT, whose values dolt dump does not write as SQL", short(t.name), short(c.name))
-	case bytesType.MatchString(c.kind):
+	case bytesType().MatchString(c.kind):
 		c.bytes, sql = true, aergosql.Name(c.name)+" BLOB"
 	}
 	if ts.has("NOT NULL") {
@@ -339,7 +339,7 @@ func (c dumpColumn) value(v cell, dolt bool) (any, error) {
 	case c.kind == "boolean" && strings.HasPrefix(v.text, "f"):
 		return "0", nil
 	case c.kind == "real" || c.kind == "float" || c.kind == "double":
-		if f, err := strconv.ParseFloat(v.text, 64); err == nil && literalValue.MatchString(v.text) {
+		if f, err := strconv.ParseFloat(v.text, 64); err == nil && literalValue().MatchString(v.text) {
 			return written(f).text, nil
 		}
 	case c.kind == "numeric" && c.scale == 0 && strings.Contains(v.text, "."): // 1.5 and 1.50 are one number
@@ -350,7 +350,7 @@ func (c dumpColumn) value(v cell, dolt bool) (any, error) {
 
 // scan reads the texts in columns of numbers as numbers.
 func (s *dumpSource) scan(t *Table, fn func(at int64, row []cell) error) error {
-	numbers := slicesx.Map(t.Columns, func(c Column) bool { return numberType.MatchString(s.dumped[t.From].column(c.From).kind) })
+	numbers := slicesx.Map(t.Columns, func(c Column) bool { return numberType().MatchString(s.dumped[t.From].column(c.From).kind) })
 	return s.sqliteSource.scan(t, func(at int64, row []cell) error {
 		for i, v := range row {
 			if numbers[i] && v.kind == text {
@@ -366,7 +366,7 @@ func (s *dumpSource) complete(ctx context.Context, d *Draft) error {
 	for _, t := range d.Tables {
 		for i := range t.Columns {
 			c := &t.Columns[i]
-			if declared := s.dumped[t.From].column(c.From); c.empty() && numberType.MatchString(declared.kind) && declared.scale <= maxScale {
+			if declared := s.dumped[t.From].column(c.From); c.empty() && numberType().MatchString(declared.kind) && declared.scale <= maxScale {
 				c.Type, c.Scale = "INTEGER", declared.scale
 			}
 		}

@@ -274,7 +274,7 @@ func (l *lexer) insertRow() (row []cell, more bool) {
 		switch {
 		case first.is("NULL"):
 			row = append(row, cell{})
-		case first.quote == '\'' && v == first.text, first.quote == 0 && literalValue.MatchString(v):
+		case first.quote == '\'' && v == first.text, first.quote == 0 && literalValue().MatchString(v):
 			row = append(row, cell{text, v})
 		case first.quote == 0 && strings.HasPrefix(v, "0x"):
 			row = append(row, cell{blob, v})

@@ -59,7 +59,7 @@ func Open(ctx context.Context, path string, o Options) (*File, error) {
 	}
 	f.Draft.Contract = cmp.Or(o.Contract, name)
 	head := beginning(path)
-	if dump := dumpStart.FindSubmatch(head); dump != nil {
+	if dump := dumpStart().FindSubmatch(head); dump != nil {
 		f.source, err = openDump(ctx, path, dump[1] != nil, o)
 	} else if bytes.HasPrefix(head, []byte(sqliteMagic)) || slices.Contains([]string{".sqlite", ".sqlite3", ".db", ".db3"}, strings.ToLower(ext)) {
 		f.source, err = openDatabase(ctx, path, o)

@@ -4,25 +4,25 @@ import (
 	"context"
 	"fmt"
 	"hash/maphash"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 )
 
 const keyWords = "(id|key|code|no|nr|num|number|uuid|guid|sku|isbn|ean|gtin)_?$"
 
-var keyName, keyEnd = regexp.MustCompile("^_?" + keyWords), regexp.MustCompile("_" + keyWords)
+var keyName, keyEnd = lazyregexp.New("^_?" + keyWords), lazyregexp.New("_" + keyWords)
 
 // guessKey picks a column that is named like a key, or else the first column. A name like customer_id counts as a reference to
 // another table, unless the table is called customers. A column without a key's name must be unique in many rows, because in a
 // few rows it may be unique by chance.
 func (t *Table) guessKey() {
 	inTable := func(c Column) string { return strings.TrimPrefix(c.Name, strings.TrimSuffix(t.Name, "s")) }
-	i := slices.IndexFunc(t.Columns, func(c Column) bool { return keyName.MatchString(inTable(c)) })
-	if first := t.Columns[0]; i < 0 && !keyEnd.MatchString(first.Name) && strings.Trim(inTable(first), "_") != "" {
+	i := slices.IndexFunc(t.Columns, func(c Column) bool { return keyName().MatchString(inTable(c)) })
+	if first := t.Columns[0]; i < 0 && !keyEnd().MatchString(first.Name) && strings.Trim(inTable(first), "_") != "" {
 		t.sureAfter = sureRows
 	}
 	t.Key, t.KeyNote = []string{t.Columns[max(i, 0)].Name}, "differs in every row"

@@ -2,19 +2,20 @@ package importer
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/gosimple/unidecode"
+
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 )
 
 var (
-	noName = regexp.MustCompile(`[^a-z0-9]+`)
+	noName = lazyregexp.New(`[^a-z0-9]+`)
 	// reserved matches the beginnings of names that belong to SQLite or to the ledger, and digits.
-	reserved = regexp.MustCompile(`^([0-9]|sqlite_|aergo_|jsonb?_|pragma_|fts5|rtree|dbstat|geopoly)`)
+	reserved = lazyregexp.New(`^([0-9]|sqlite_|aergo_|jsonb?_|pragma_|fts5|rtree|dbstat|geopoly)`)
 )
 
 // rename turns the names in a file into distinct names that AERGOSQL accepts: 번호 becomes beonho. A name without letters and
@@ -22,11 +23,11 @@ var (
 func rename(kind string, from ...string) []string {
 	var list []string
 	for i, name := range from {
-		name = strings.Trim(noName.ReplaceAllString(strings.ToLower(unidecode.Unidecode(name)), "_"), "_")
+		name = strings.Trim(noName().ReplaceAllString(strings.ToLower(unidecode.Unidecode(name)), "_"), "_")
 		if name == "" {
 			name = fmt.Sprintf("%s_%d", kind, i+1)
 		}
-		if reserved.MatchString(name) {
+		if reserved().MatchString(name) {
 			name = kind[:1] + "_" + name
 		}
 		plain := strings.TrimRight(name[:min(len(name), 40)], "_")

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -13,15 +14,15 @@ func unit(scale int) string { return "in 1/1" + strings.Repeat("0", scale) }
 
 var (
 	// marked finds such a comment. A name of the file, which comes before it in quotes, does not count.
-	marked     = regexp.MustCompile(`--.*in 1/1(0+)[^"]*$`)
-	nextCreate = regexp.MustCompile(`(?i)\n\s*CREATE\s`)
+	marked     = lazyregexp.New(`--.*in 1/1(0+)[^"]*$`)
+	nextCreate = lazyregexp.New(`(?i)\n\s*CREATE\s`)
 )
 
 // scaleIn reads the scale of a column from its line in a text that begins with the CREATE of its table.
 func scaleIn(sql, column string) int {
-	table := nextCreate.Split(sql, 2)[0]
+	table := nextCreate().Split(sql, 2)[0]
 	declared := regexp.MustCompile(`(?im)^\s*"?` + regexp.QuoteMeta(column) + `"?\s.*$`).FindString(table)
-	if found := marked.FindStringSubmatch(declared); found != nil {
+	if found := marked().FindStringSubmatch(declared); found != nil {
 		return len(found[1])
 	}
 	return 0
