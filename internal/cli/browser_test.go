@@ -27,6 +27,24 @@ type browser struct {
 	ctx context.Context
 }
 
+// leanBrowser turns off what costs CPU time and changes no page: the emulated graphics card, the browser's own pages, and a new
+// process for each page that is opened.
+var leanBrowser = []chromedp.ExecAllocatorOption{
+	chromedp.DisableGPU,
+	chromedp.Flag("disable-software-rasterizer", true),
+	chromedp.Flag("disable-features", "Translate,BlinkGenPropertyTrees,BackForwardCache,ProactivelySwapBrowsingInstance,RenderDocument,"+
+		"SpareRendererForSitePerProcess,PreloadTopChromeWebUI,WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI,OptimizationHints,PaintHolding"),
+}
+
+// axeSource returns the script of axe-core, which judges whether everybody can read a page.
+var axeSource = sync.OnceValues(func() ([]byte, error) {
+	root, err := exec.Command("npm", "root", "--global").Output()
+	if err != nil {
+		return nil, err
+	}
+	return os.ReadFile(filepath.Join(strings.TrimSpace(string(root)), "axe-core", "axe.min.js"))
+})
+
 func newBrowser(t *testing.T) browser {
 	t.Helper()
 	tier.Needs(t)
@@ -43,6 +61,7 @@ func newBrowser(t *testing.T) browser {
 		t.Skip(said)
 	}
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(program), chromedp.WSURLReadTimeout(2*time.Minute), chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true))
+	options = append(options, leanBrowser...)
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox)
 	}
@@ -65,11 +84,7 @@ func (b browser) does(what string, steps ...step) {
 // reads looks at a page in light and dark colours for what keeps people from reading it, and for words that need scripts.
 func (b browser) reads(url string) {
 	b.Helper()
-	root, err := exec.Command("npm", "root", "--global").Output()
-	var axe []byte
-	if err == nil {
-		axe, err = os.ReadFile(filepath.Join(strings.TrimSpace(string(root)), "axe-core", "axe.min.js"))
-	}
+	axe, err := axeSource()
 	if err != nil && os.Getenv("AERGO_REQUIRE_JUDGES") != "" {
 		b.Fatal("npm install -g axe-core: ", err)
 	}
@@ -88,7 +103,7 @@ func (b browser) reads(url string) {
 	for i, colours := range []string{"light", "dark"} { // the second time on a telephone
 		b.does(url, chromedp.EmulateViewport([]int64{1200, 375}[i], 800), set(true, colours), chromedp.Navigate(url))
 		found, err := chromedp.Run(b.ctx, chromedp.Evaluate[string](string(axe)+`;
-			axe.run().then(r => r.violations.map(v => v.help + ": " + v.nodes.map(n => n.html + " " + n.failureSummary).join("; ")).join("\n"))`, chromedp.EvalAwaitPromise))
+			axe.run({resultTypes: ["violations"]}).then(r => r.violations.map(v => v.help + ": " + v.nodes.map(n => n.html + " " + n.failureSummary).join("; ")).join("\n"))`, chromedp.EvalAwaitPromise))
 		if err != nil || found != "" {
 			b.Errorf("%s in %s colours: %v %s", url, colours, err, found)
 		}
