@@ -1,7 +1,7 @@
 # CONTRIBUTING.md says when to run which job. A newcomer needs only: make quick
 export CGO_ENABLED ?= 0
 
-.PHONY: build quick test race served limits judges evm languages starlark modules engines released freeze other-sqlite kills fuzz soak torture sabotage services corpus cross bench scale release newcomer abroad ci
+.PHONY: build quick test race served processes limits judges evm languages starlark modules engines released freeze other-sqlite kills fuzz soak torture sabotage services corpus cross bench scale release newcomer abroad ci
 
 build: ## both names of the command, and aergo-sim, in bin/
 	go build -trimpath -ldflags '-s -w' -o bin/ ./cmd/...
@@ -22,6 +22,9 @@ race: ## the tests of what runs at once, with the race detector
 
 served: ## all stories of the command once more, with a daemon in each repository
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestScriptsServed' ./internal/cli
+
+processes: ## the stories and guides with a new process for each command; the usual run has one worker for a story's short commands
+	AERGO_PROCESSES=1 go test -count=1 -timeout 1h -run 'TestScripts|TestDocs|TestHabits' ./internal/cli
 
 limits: ## the stories that reach a large limit or a long timeout
 	AERGO_SOAK=1s go test -count=1 -timeout 1h -run 'TestLimits' ./internal/cli

@@ -36,25 +36,35 @@ type failedCommand struct {
 
 // mainLoggingErrors is Main. In a script it also records the command line and the error if the command fails.
 func mainLoggingErrors() {
-	log := os.Getenv(errorLog)
-	if log == "" || isTerminal(os.Stderr) || slices.Contains(os.Args, hook.SandboxCommand) {
+	if os.Getenv(errorLog) == "" || isTerminal(os.Stderr) || slices.Contains(os.Args, hook.SandboxCommand) {
 		Main()
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop)
-	stderr := &copiedStderr{}
+	os.Exit(runLoggingErrors(ctx))
+}
+
+// runLoggingErrors runs the command line of the process, and returns the exit status.
+func runLoggingErrors(ctx context.Context) int {
+	log := os.Getenv(errorLog)
+	if log == "" {
+		return Run(ctx, os.Args, os.Stdin, os.Stdout, os.Stderr, os.Getenv)
+	}
+	stderr := &copiedStderr{to: os.Stderr}
 	status := Run(ctx, os.Args, os.Stdin, os.Stdout, stderr, os.Getenv)
-	stderr.mu.Lock() // until the process ends
+	stderr.mu.Lock() // for ever: the command has ended
 	if status != 0 {
 		if f, err := os.OpenFile(log, os.O_APPEND|os.O_WRONLY, 0); err == nil { // the file is gone after the end of the script
 			_ = json.NewEncoder(f).Encode(failedCommand{os.Args[1:], stderr.text.String()})
+			_ = f.Close()
 		}
 	}
-	os.Exit(status)
+	return status
 }
 
 // copiedStderr writes to standard error, and keeps a copy.
 type copiedStderr struct {
+	to   *os.File
 	mu   sync.Mutex // a server writes from several goroutines
 	text strings.Builder
 }
@@ -63,7 +73,7 @@ func (c *copiedStderr) Write(p []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.text.Write(p)
-	return os.Stderr.Write(p)
+	return c.to.Write(p)
 }
 
 // watchAdvice makes a script fail at its end if one of its errors has advised what the command line does not accept.

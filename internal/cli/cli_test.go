@@ -1,12 +1,15 @@
 package cli
 
 import (
+	"flag"
 	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -27,15 +30,21 @@ func TestMain(m *testing.M) {
 	for name, value := range commandGC {
 		_ = os.Setenv(name, value) // fails only for an invalid name
 	}
-	testscript.Main(m, map[string]func(){"aergo": mainServed, "acme": acme})
+	// Many stories wait for a server or a timeout, so more of them run at once than there are processors. -parallel overrides this.
+	_ = flag.Set("test.parallel", strconv.Itoa(runtime.GOMAXPROCS(0)+2))
+	testscript.Main(m, map[string]func(){"aergo": mainServed, "aergo-worker": mainWorker, "acme": acme})
 }
 
 // quickScripts are the scripts of go test -short. They start no program but aergo.
 var quickScripts = []string{"first_five_minutes", "exit_codes", "json", "keys", "taken_back", "token"}
 
+// withoutWorker are the scripts in which every command has its own process: they change the program or its user, or kill commands.
+var withoutWorker = []string{"follow_other_build", "follow_other_user", "push_killed"}
+
 // TestScripts plays the stories in testdata/script: alice, bob and mallory at
 // their shells.
 func TestScripts(t *testing.T) {
+	t.Parallel()
 	p := scripts()
 	if testing.Short() {
 		p.Dir = ""
@@ -77,12 +86,32 @@ func scripts() testscript.Params {
 				}
 				e.Setenv(s[0], p)
 			}
-			return watchAdvice(e)
+			if err := watchAdvice(e); err != nil || slices.Contains(withoutWorker, strings.TrimPrefix(filepath.Base(e.WorkDir), "script-")) {
+				return err
+			}
+			vars, stop, err := startWorker(e.Vars)
+			if err == nil {
+				e.Vars = append(e.Vars, vars...)
+				e.Defer(stop)
+			}
+			return err
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"exits": exits, "only": only, "plain": plain, "capture": capture, "flip": flip, "module": module, "port": port, "evmstandin": evmStandIn, "follow": followAdvice,
 		},
 	}
+}
+
+// storyEnv returns the environment of a story that is no script, and starts its worker.
+func storyEnv(t *testing.T) []string {
+	t.Helper()
+	env := append(os.Environ(), "AERGO_KEY=", "TZ=UTC")
+	vars, stop, err := startWorker(append(slices.Clip(env), "GOMAXPROCS=1"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(stop)
+	return slices.Clip(append(env, vars...))
 }
 
 // evmStandIn installs the stand-in for the EVM module: evmstandin FOLDER

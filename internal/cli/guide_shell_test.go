@@ -43,6 +43,7 @@ func awaitProcesses(t *testing.T) *os.File {
 type stage struct {
 	*testing.T
 	root    string
+	env     []string
 	running *os.File // see awaitProcesses
 	people  map[string]*person
 	last    *person // of the last prompt
@@ -65,7 +66,7 @@ const stepTimeout = 2 * time.Minute
 
 func newStage(t *testing.T, example string) *stage {
 	s := &stage{T: t, root: t.TempDir(), people: map[string]*person{}, actual: map[string]string{}, shown: map[string]string{}}
-	s.running = awaitProcesses(t)
+	s.env, s.running = storyEnv(t), awaitProcesses(t)
 	s.turnTo("$ ")
 	s.check(os.CopyFS(s.last.home, os.DirFS(example)))
 	return s
@@ -151,7 +152,7 @@ func (s *stage) needProgram(command string) {
 func (s *stage) shell(ctx context.Context, script string) *exec.Cmd {
 	c := exec.CommandContext(ctx, "sh", "-c", script)
 	c.Dir, c.ExtraFiles = s.last.dir, []*os.File{s.running}
-	c.Env = append(os.Environ(), "AERGO_KEYS="+filepath.Join(s.last.home, "keys"), "AERGO_KEY=", "TZ=UTC")
+	c.Env = append(s.env, "AERGO_KEYS="+filepath.Join(s.last.home, "keys"))
 	return c
 }
 

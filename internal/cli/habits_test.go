@@ -52,10 +52,11 @@ func TestHabits(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(home, "shop.sql"), shop, 0o644); err != nil {
 		t.Fatal(err)
 	}
+	env := storyEnv(t)
 	run := func(dir, command string) (string, error) {
 		c := exec.Command("sh", "-c", command)
 		c.Dir = filepath.Join(home, dir)
-		c.Env = append(os.Environ(), "AERGO_KEYS="+filepath.Join(home, "keys"), "AERGO_KEY=", "TZ=UTC", "NO_COLOR=1")
+		c.Env = append(env, "AERGO_KEYS="+filepath.Join(home, "keys"), "NO_COLOR=1")
 		out, err := c.CombinedOutput()
 		return string(out), err
 	}

@@ -27,17 +27,27 @@ const servedBy = "AERGO_TEST_SERVED"
 
 // mainServed is the program aergo of the scripts.
 func mainServed() {
+	serveIfAsked()
+	if runsLong(os.Args) {
+		runtime.SetDefaultGOMAXPROCS()
+	}
+	joinChaos()
+	mainLoggingErrors()
+}
+
+// serveIfAsked starts a daemon for the command of this process, in the mode "served".
+func serveIfAsked() {
 	if list := os.Getenv(servedBy); list != "" && !slices.Contains(os.Args, "serve") && !slices.Contains(os.Args, "init") {
 		if err := startServing(list); err != nil {
 			fmt.Fprintln(os.Stderr, "the test cannot start aergo serve:", err)
 			os.Exit(99)
 		}
 	}
-	if slices.ContainsFunc(os.Args, func(arg string) bool { return slices.Contains([]string{"serve", "follow", "node", "--batch"}, arg) }) {
-		runtime.SetDefaultGOMAXPROCS()
-	}
-	joinChaos()
-	mainLoggingErrors()
+}
+
+// runsLong reports whether a command line is that of a server or a batch.
+func runsLong(args []string) bool {
+	return slices.ContainsFunc(args, func(arg string) bool { return slices.Contains([]string{"serve", "follow", "node", "--batch"}, arg) })
 }
 
 func startServing(list string) error {
@@ -121,6 +131,7 @@ var quickServed = []string{"calls", "clone", "batch", "csv", "sql", "export", "f
 // TestScriptsServed plays the same stories while aergo serve has each repository.
 func TestScriptsServed(t *testing.T) {
 	tier.Slow(t)
+	t.Parallel()
 	p := scripts()
 	setup := p.Setup
 	p.Setup = func(e *testscript.Env) error {
