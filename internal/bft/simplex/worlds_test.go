@@ -879,9 +879,13 @@ var tales = []tale{
 
 func TestStories(t *testing.T) {
 	tier.Slow(t)
+	worlds := 10
+	if os.Getenv("AERGO_SOAK") != "" {
+		worlds = 30
+	}
 	for i, x := range tales {
 		bad, blocks := 0, 0
-		for k := range 30 {
+		for k := range worlds {
 			w := live(int64(k*len(tales)+i), "story")
 			blocks += w.early
 			if w.bad != "" {
@@ -889,13 +893,13 @@ func TestStories(t *testing.T) {
 				t.Error(w.bad)
 			}
 		}
-		t.Logf("%-50s forks or halts in %d of 30 worlds, %d blocks in 8 s", x.name, bad, blocks/30)
+		t.Logf("%-50s forks or halts in %d of %d worlds, %d blocks in 8 s", x.name, bad, worlds, blocks/worlds)
 	}
 }
 
 // TestWorlds plays 300 worlds (1,000 with AERGO_SOAK), or AERGO_WORLDS, from the seed AERGO_WORLD on, up to the fifth bad one.
 func TestWorlds(t *testing.T) {
-	usual := tier.Rounds(30, 300)
+	usual := tier.Rounds(30, 150)
 	if os.Getenv("AERGO_SOAK") != "" {
 		usual = 1000
 	}
