@@ -17,6 +17,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/aergo-git/aergo-git/decimal"
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
@@ -84,12 +85,12 @@ var ledgerTypes = map[uint32]sqltype.Type{
 
 // converted and function match the names that SQLite gives to CAST(x AS TEXT), x::date and sum(x). PostgreSQL calls them x, x and sum.
 var (
-	converted = regexp.MustCompile(`^(?i:CAST ?\( ?)?(?:"?\w+"?\.)*("?\w+"?)(?: +(?i:AS) [\w ,()]+\)|(?:::[\w ,()]+)+)$`)
-	function  = regexp.MustCompile(`(?s)^(\w+)\(.*\)$`)
+	converted = lazyregexp.New(`^(?i:CAST ?\( ?)?(?:"?\w+"?\.)*("?\w+"?)(?: +(?i:AS) [\w ,()]+\)|(?:::[\w ,()]+)+)$`)
+	function  = lazyregexp.New(`(?s)^(\w+)\(.*\)$`)
 )
 
 func called(name string) string {
-	for _, shape := range []*regexp.Regexp{converted, function} {
+	for _, shape := range []*regexp.Regexp{converted(), function()} {
 		if m := shape.FindStringSubmatch(name); m != nil {
 			return words(m[1])[0].name()
 		}
