@@ -1,7 +1,6 @@
 package pgwire
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"regexp"
@@ -9,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 )
 
@@ -69,7 +69,11 @@ func (k *catalog) functions(c *session) {
 		if a[0] == nil {
 			return nil
 		}
-		return cmp.Or(typeNames[uint32(number(a[0]))][1], "???")
+		modifier := int64(-1)
+		if len(a) > 1 && a[1] != nil {
+			modifier = number(a[1])
+		}
+		return formatType(uint32(number(a[0])), modifier)
 	})
 	fn("regclass", func(a []any) any { // OID to name, or name to OID
 		if _, text := a[0].(string); !text {
@@ -160,7 +164,7 @@ func (k *catalog) functions(c *session) {
 	})
 	fn("format", func(a []any) any {
 		list := a[1:]
-		return verbs.ReplaceAllStringFunc(fmt.Sprint(a[0]), func(verb string) string {
+		return verbs().ReplaceAllStringFunc(fmt.Sprint(a[0]), func(verb string) string {
 			if verb == "%%" || len(list) == 0 {
 				return "%"
 			}
@@ -245,13 +249,13 @@ func (k *catalog) functions(c *session) {
 }
 
 var (
-	verbs = regexp.MustCompile(`%[sIL%]`) // of format()
-	plain = regexp.MustCompile(`^[a-z_][a-z0-9_$]*$`)
+	verbs = lazyregexp.New(`%[sIL%]`) // of format()
+	plain = lazyregexp.New(`^[a-z_][a-z0-9_$]*$`)
 )
 
 // ident writes a name as a statement needs it.
 func ident(name string) string {
-	if plain.MatchString(name) && !aergosql.ReservedWord(name) {
+	if plain().MatchString(name) && !aergosql.ReservedWord(name) {
 		return name
 	}
 	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`

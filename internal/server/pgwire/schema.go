@@ -140,14 +140,14 @@ func (s *ledgerSchema) tableOf(c *sqlcontract.Contract, name string) *sqltype.Ta
 	if c == nil {
 		return nil
 	}
-	found := &sqltype.Table{Schema: c.Name}
+	found := &sqltype.Table{Schema: c.Name, Name: name, Dialect: c.Dialect}
 	if t := c.Table(name); t != nil {
 		found.Columns = slicesx.Map(t.Columns, func(x sqlcontract.Column) sqltype.Column {
-			return sqltype.Column{Name: x.Name, Type: sqltype.Named(x.Type), Generated: x.Generated}
+			return sqltype.Column{Name: x.Name, Type: sqltype.Named(x.Type), Declared: x.Type, Generated: x.Generated}
 		})
 		found.Key = slicesx.Map(t.Key, func(i int) sqltype.Column { return found.Columns[i] })
-	} else if i := slices.IndexFunc(c.Schema, func(o sqlcontract.Object) bool { return o.Type == "view" && o.Name == name }); i >= 0 {
-		found.View = c.Schema[i].SQL
+	} else if i := slices.IndexFunc(c.Schema, func(o sqlcontract.Object) bool { return o.Type == "view" && strings.EqualFold(o.Name, name) }); i >= 0 {
+		found.View = c.Schema[i].Statement()
 	} else {
 		return nil
 	}
@@ -231,7 +231,7 @@ func (k *catalog) Routine(_, name string) *sqltype.Routine {
 	switch {
 	case name == "json_each": // of an array, see unfolded
 		return &sqltype.Routine{Params: []sqltype.Column{result}, Results: []sqltype.Column{{Name: "key", Type: sqltype.Integer}, {Name: "value"}}}
-	case name == "in_array", name == "pg_relation_is_publishable", boolFunctions.MatchString(name):
+	case name == "in_array", name == "pg_relation_is_publishable", boolFunctions().MatchString(name):
 		result.Type = sqltype.Bool
 	case slices.Contains([]string{"array_lower", "array_upper", "array_length", "pg_backend_pid", "pg_my_temp_schema", "pg_stat_get_numscans"}, name), strings.HasSuffix(name, "_size"):
 		result.Type = sqltype.Integer

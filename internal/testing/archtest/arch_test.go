@@ -19,7 +19,7 @@ import (
 const module = "github.com/aergo-git/aergo-git/"
 
 // allowed lists, for each package, the packages of ours that it may import.
-// decimal, internal/base/fault, internal/base/atomicfile, internal/base/health, internal/base/jsontext and internal/base/slicesx are open to all. A package that is not listed fails the test:
+// decimal, internal/base/fault, internal/base/atomicfile, internal/base/health, internal/base/jsontext, internal/base/lazyregexp and internal/base/slicesx are open to all. A package that is not listed fails the test:
 // a new package gets its rule here first.
 var allowed = map[string]string{
 	"decimal":                     "",
@@ -31,6 +31,7 @@ var allowed = map[string]string{
 	"internal/base/notify":        "",
 	"internal/base/slicesx":       "",
 	"internal/base/jsontext":      "",
+	"internal/base/lazyregexp":    "",
 	"internal/testing/seed":       "",
 	"internal/testing/pgtest":     "internal/engine/sqlvalue internal/testing/tier",
 	"internal/testing/tier":       "",
@@ -85,7 +86,7 @@ var allowed = map[string]string{
 	"internal/server/gateway":     "internal/server/preview internal/server/token internal/base/fairshare repo sync request ledger sqlcontract keys branch objectstore",
 	"internal/testing/ssotest":    "",
 	"internal/server/sso":         "internal/server/token repo keys dd objectstore",
-	"internal/server/pgwire":      "internal/engine/sqltype ledger/history internal/server/sqlsession internal/server/gateway internal/server/preview internal/server/token internal/base/fairshare internal/server/jsonview internal/engine/sqlfunc internal/engine/aergosql internal/engine/sqlite repo request ledger sqlcontract keys branch objectstore",
+	"internal/server/pgwire":      "internal/engine/sqlvalue internal/engine/sqltype ledger/history internal/server/sqlsession internal/server/gateway internal/server/preview internal/server/token internal/base/fairshare internal/server/jsonview internal/engine/sqlfunc internal/engine/aergosql internal/engine/sqlite repo request ledger sqlcontract keys branch objectstore",
 	"internal/server/gossip":      "sync objectstore internal/base/fairshare internal/base/sign internal/base/wire",
 	"internal/server/control":     "internal/base/fairshare",
 	"internal/server/httpapi":     "internal/server/gateway internal/bft/validatorset internal/server/preview internal/base/fairshare internal/server/jsonview repo sync request ledger/proof ledger sqlcontract keys dd objectstore internal/base/sign",
@@ -170,7 +171,7 @@ func TestImportDirection(t *testing.T) {
 			t.Errorf("package %s has no import rule yet: add it to allowed", pkg)
 			continue
 		}
-		may := map[string]bool{"decimal": true, "internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true}
+		may := map[string]bool{"decimal": true, "internal/base/fault": true, "internal/base/atomicfile": true, "internal/base/health": true, "internal/base/jsontext": true, "internal/base/lazyregexp": true, "internal/base/slicesx": true, "internal/base/metadir": true, "internal/base/notify": true}
 		for _, p := range strings.Fields(rule) {
 			may[p] = true
 		}
