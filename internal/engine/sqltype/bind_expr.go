@@ -79,7 +79,9 @@ func (b *binder) form(e *expr, in *scope) value {
 	case queryExpr:
 		return b.subquery(e.query, in, demand{order: true})
 	case inQueryExpr:
-		b.compareAll([]value{b.expr(e.args[0], in), b.subquery(e.query, in, demand{})}, false)
+		sides := []value{b.expr(e.args[0], in), b.subquery(e.query, in, demand{})}
+		b.compareAll(sides, false)
+		return value{typ: Bool, logical: isLogical(sides)}
 	case existsExpr:
 		for _, f := range b.query(e.query, in, demand{}).fields {
 			b.ignore(f.value)
@@ -164,7 +166,7 @@ func (b *binder) operator(e *expr, in *scope) value {
 		if args[0].typ == JSONB && args[1].typ == JSONB {
 			return b.noOverload(e, e.text, args)
 		}
-		args[0], args[1] = b.basic(args[0], Text), b.basic(args[1], Text)
+		args[0], args[1] = b.basic(args[0].asBoolean(), Text), b.basic(args[1].asBoolean(), Text)
 		t := Text
 		if args[0].typ == Blob || args[1].typ == Blob {
 			t = Blob
@@ -177,7 +179,10 @@ func (b *binder) operator(e *expr, in *scope) value {
 	case "->", "->>":
 		b.settle(args[0], Text)
 		b.settle(args[1], Text)
-		if b.mayFail(); e.text == "->" && args[0].typ == JSONB {
+		if args[0].typ == JSONB {
+			e.typ = JSONB
+		}
+		if b.mayFail(); e.text == "->" && e.typ == JSONB {
 			b.callConversion(value{at: e}, sqlvalue.Type{Kind: sqlvalue.JSONB}, conversion{})
 			return value{typ: JSONB}
 		}
@@ -195,7 +200,7 @@ func (b *binder) operator(e *expr, in *scope) value {
 	default: // =, <>, IS and IN
 		b.compareAll(args, false)
 	}
-	return value{typ: Bool}
+	return value{typ: Bool, logical: isLogical(args)}
 }
 
 // arithmetic binds a sign, or an operator with two numbers.

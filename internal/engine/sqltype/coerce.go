@@ -3,6 +3,7 @@ package sqltype
 import (
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -23,6 +24,7 @@ type value struct {
 	constant any     // if it is a number: its cell
 	latent   Type    // if it is a Text that stands for a date or the like: the type that it has in arithmetic and beside extended types
 	collated bool    // SQLite compares it in the order of its type
+	logical  bool    // it is a condition about extended values: a Bool that is a Boolean where it meets a text
 	inexact  []*expr // if it is a Real: the numbers with a fraction that it may come from
 	arms     []value // if it is a column of a compound query: that column of each arm
 }
@@ -32,6 +34,28 @@ func (v value) members() []value {
 		return v.row
 	}
 	return []value{v}
+}
+
+// asBoolean returns a condition about extended values as a Boolean, and any other value unchanged.
+func (v value) asBoolean() value {
+	if v.typ == Bool && v.logical {
+		v.typ = Boolean
+	}
+	return v
+}
+
+// isLogical tells whether a condition about these values is about extended ones.
+func isLogical(values []value) bool {
+	return slices.ContainsFunc(values, func(v value) bool { return v.typ.Extended() || v.logical || isLogical(v.row) })
+}
+
+// meetLiterals makes Booleans of the conditions about extended values if they meet a quoted literal, such as 'yes'.
+func meetLiterals(values []value) {
+	if slices.ContainsFunc(values, func(v value) bool { return len(v.open) > 0 && v.open[0].kind == literalExpr }) {
+		for i, v := range values {
+			values[i] = v.asBoolean()
+		}
+	}
 }
 
 // common returns the type that holds the values of two types.
@@ -131,7 +155,7 @@ func castName(t Type) Type { return max(t, Integer) }
 // unify returns the type of an expression that is one of several values, such as CASE or a column of a UNION. SQLite lets
 // them have different types, and then the result is Unknown.
 func (b *binder) unify(values []value) value {
-	if anyExtended(values) {
+	if meetLiterals(values); anyExtended(values) {
 		return b.unifyExtended(values)
 	}
 	result := value{typ: Null, float: true}
@@ -173,7 +197,7 @@ func (b *binder) unify(values []value) value {
 	if result.open != nil && target != Unknown {
 		result.typ = common(result.typ, b.settle(value{open: result.open}, target).typ)
 	}
-	return value{typ: result.typ, float: result.float, mixed: result.mixed}
+	return value{typ: result.typ, float: result.float, mixed: result.mixed, logical: result.typ == Bool && isLogical(values)}
 }
 
 // compareAll binds the comparison of the first value with each of the others.
@@ -212,7 +236,7 @@ func (b *binder) compareExtended(values []value) bool {
 			}
 		}
 	}
-	if !anyExtended(values) {
+	if meetLiterals(values); !anyExtended(values) {
 		return false
 	}
 	b.meet(values)

@@ -143,7 +143,11 @@ func (b *binder) fold(e *expr, cell any, to sqlvalue.Type, how conversion) any {
 		}
 		return nil
 	}
-	b.replace(e.span, Literal(cell))
+	if text := Literal(cell); how.explicit && to.Kind.Storage() == "INTEGER" { // ORDER BY would read a bare integer as a position
+		b.replace(e.span, "("+text+"+0)")
+	} else {
+		b.replace(e.span, text)
+	}
 	return cell
 }
 
@@ -182,7 +186,9 @@ func (b *binder) callConversion(v value, to sqlvalue.Type, how conversion) {
 		from = sqlvalue.Any
 	}
 	if e := v.at; v.typ == extracted && e != nil && e.kind == operatorExpr && e.text == "->>" { // ->> would read a number as a float
-		b.replace(e.head, "->")
+		if b.replace(e.head, "->"); e.typ == JSONB { // SQLite removes the blanks
+			b.wrap(e, "aergo_cast(", ", 'ANY', 'JSONB')")
+		}
 		b.wrap(e, "aergo_unquote(", ")")
 	}
 	b.mayFail()
@@ -351,7 +357,7 @@ func (b *binder) isExact(e *expr) bool { return b.Replayed || b.exact.all || b.e
 
 // castValue binds a cast.
 func (b *binder) castValue(e *expr, in *scope) value {
-	v := b.expr(e.args[0], in)
+	v := b.expr(e.args[0], in).asBoolean()
 	t := OfKind(e.to.Kind)
 	basic := !t.Extended() && !e.to.Limited || t == Double && !b.Replayed
 	switch {
