@@ -1,0 +1,4 @@
+DIALECT 2;
+CREATE TABLE item (sku TEXT PRIMARY KEY, price DECIMAL(10,2) NOT NULL CHECK (price > 0), stock INTEGER NOT NULL CHECK (stock >= 0));
+CREATE INDEX by_price ON item (price);
+MIGRATION FROM 1 AS BEGIN INSERT INTO item SELECT sku, CAST(cents AS DECIMAL) / 100, stock FROM old.item; END;
