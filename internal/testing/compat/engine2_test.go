@@ -43,9 +43,8 @@ func TestUpgradeToEngine2(t *testing.T) {
 
 	s.refuses("init behind --origin shop --engine 1", "cannot continue it with engine 1")
 	s.ok("-C private call shop.sell sku=mint n=1")
-	s.refuses("-C private pull", "aergo dd engine 2")
-	s.ok("-C private dd engine 2")
 	s.ok("-C private pull")
+	s.ok("-C private dd show", "engine 2")
 	s.ok("-C private verify --full")
 }
 
@@ -89,12 +88,12 @@ func TestTheFirstReleaseMeetsEngine2(t *testing.T) {
 	s.ok("-C fresh deploy ../shop.sql --yes")
 	for _, name := range []string{"shop", "fresh"} {
 		s.ok("-C " + name + " call shop.add_item sku=rum price=900 stock=9")
-		s.ok("-C " + name + " bundle create ../new.bundle --force")
+		s.ok("-C " + name + " bundle create ../" + name + "2.bundle")
 		s.ok("-C " + name + " proof row shop.item rum -o ../" + name + ".proof")
-		s.ok("clone new.bundle stored-" + name)
+		s.ok("clone " + name + "2.bundle stored-" + name)
 		s.ok("-C stored-" + name + " store attach ../bucket-" + name)
 		for _, line := range []string{
-			"-C " + name + " status", "clone " + name + " copy", "init private --origin " + name, "clone new.bundle copy", "bundle verify new.bundle",
+			"-C " + name + " status", "clone " + name + " copy", "init private --origin " + name, "clone " + name + "2.bundle copy", "bundle verify " + name + "2.bundle",
 			"proof verify " + name + ".proof", "clone bucket-" + name + " copy",
 		} {
 			old.tooOld(line)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/aergo-git/aergo-git/branch"
@@ -136,10 +135,6 @@ func (b *Builder) start() error {
 		if err := checkClock(spec.Branch, b.parent, spec.Time); err != nil {
 			return err
 		}
-	}
-	if later := max(b.parent.Engine, spec.Source.Engine); later > engine { // only an origin can be ahead of the directory
-		return fault.New(fault.NewerEngine, fmt.Sprintf("Upgrade this ledger first: aergo dd engine %d", engine+1),
-			"the origin has moved to engine %d, and this private branch has engine %d", later, engine)
 	}
 	if err := checkSource(spec.Source, b.parent, spec.Time); err != nil {
 		return err
