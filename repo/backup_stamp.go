@@ -124,7 +124,7 @@ func (r *Repository) markIfRestored() (valid bool, err error) {
 				return err
 			}
 		}
-		return marks.SetRestored(b, store, r.ledger.ID())
+		return errors.Join(marks.SetRestored(b, store, r.ledger.ID()), r.cursors.Copied(b))
 	})
 }
 

@@ -72,6 +72,11 @@ func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.D
 		defer d.Session().SetTimeout(0)
 	}
 	receipt, err := d.runSigned(t)
+	if err == nil || fault.Is(err, fault.IdempotencyKeyReused) {
+		if err := d.updateCursors(t.Header(), receipt.Status != sqlcontract.StatusOK); err != nil {
+			return outcome{}, err
+		}
+	}
 	if sqlcontract.NotAdmitted(err) {
 		// Nobody pays for the work on such a transaction, and its signer can send it again and again. So let other accounts go next.
 		if fault.Is(err, fault.ExecutionTimeout) || fault.Is(err, evm.CodeMissing) || fault.Is(err, fault.OutOfGas) {

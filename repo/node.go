@@ -28,6 +28,9 @@ func (r *Repository) Node(key crypto.Signer) Node {
 	if r.timeout == 0 {
 		r = r.With(Options{Patience: servedTimeout, Slow: r.slow})
 	}
+	if key != nil {
+		r.nodeKeys.add(key)
+	}
 	return Node{Repository: r, key: key}
 }
 

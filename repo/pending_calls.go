@@ -85,7 +85,7 @@ func (r *Repository) CallAhead(ctx context.Context, key crypto.Signer, what Requ
 	call.Args = t.Arguments() // as the types of SQL
 	var a outcome
 	_, err = r.runPending(ctx, st.Branch, func(d *draft) (err error) {
-		a, err = d.runCall(call, t.Header().Account, t.Header().Salt, func() (sqlcontract.VerifiedTransaction, error) { return t, nil })
+		a, err = d.runCall(call, t.Header().Account, t.Header().Salt, signedAlready(t))
 		if err == nil {
 			err = d.addChanges(&a)
 		}

@@ -215,7 +215,15 @@ func (r *Repository) repeat(ctx context.Context, key crypto.Signer, t ledger.Bod
 		_, modules := sqlcontract.SplitModules(t.Args)
 		return r.Deploy(ctx, key, "", h.Contract, source, DeployOptions{Modules: modules})
 	case h.Kind == sqlcontract.KindCall:
-		return r.Call(ctx, key, Call{Contract: h.Contract, Action: h.Action, Args: t.Args, GasLimit: h.GasLimit, provenance: t.First(), basis: basis})
+		directory, err := r.ledger.DD().Head()
+		if err != nil {
+			return Result{}, err
+		}
+		same, err := request.SameKeys(directory, h)
+		if err != nil {
+			return Result{}, err
+		}
+		return r.Call(ctx, key, Call{Contract: h.Contract, Action: h.Action, Args: t.Args, GasLimit: h.GasLimit, provenance: t.First(), basis: basis, reservation: same})
 	}
 	return Result{}, fault.New(fault.NotForOrigin, "The private branch (a forked ledger) was recreated from its origin. Revert the calls again.", "a revert cannot be repeated on the new private branch, which has other rows")
 }

@@ -106,6 +106,13 @@ func (r *Repository) askTransaction(ctx context.Context, s dd.State, as objectst
 	if q, err = by.complete(q); err != nil {
 		return request.Request{}, err
 	}
+	needs, err := by.keysNeeded(q)
+	if err == nil {
+		err = by.reserveAhead(ctx, &q, needs)
+	}
+	if err = cmp.Or(err, by.saveCursorsFor(q)); err != nil {
+		return request.Request{}, err
+	}
 	if q.Basis, err = r.basisOf(ctx, s, by, q); err != nil {
 		return request.Request{}, err
 	}

@@ -77,6 +77,9 @@ type Transaction struct {
 	args     map[string]any
 	writes   bool
 	unsigned string // a query of present rows that no contract could repeat
+
+	reservation sqlcontract.Reservation // decides the keys that its statements have generated
+	unreserved  bool                    // a key has come from the seed, so later keys must come from there too
 }
 
 // Begin begins a transaction on a branch for an account.
@@ -210,7 +213,11 @@ func (t *Transaction) tryAt(r *Repository, at branch.Block, more bool, now time.
 	if err != nil {
 		return sqlcontract.Answer{}, err
 	}
-	receipt, answer, err := d.Session().Try(q, more)
+	receipt, answer, again, err := t.tryReserving(d, q, more)
+	if again && err == nil {
+		d.Abort()
+		return t.tryAt(r, at, more, now)
+	}
 	answer.Columns = sqlcontract.NamesWithValues(answer.Columns, t.args)
 	if err != nil {
 		return answer, err
@@ -219,7 +226,7 @@ func (t *Transaction) tryAt(r *Repository, at branch.Block, more bool, now time.
 }
 
 func (t *Transaction) call() Call {
-	return Call{Contract: t.contract, Action: t.text, Args: t.args, Branch: t.Branch}
+	return Call{Contract: t.contract, Action: t.text, Args: t.args, Branch: t.Branch, reservation: t.reservation}
 }
 
 // Call gives the call that commits the transaction. It gives false if the transaction wrote nothing:

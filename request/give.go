@@ -126,10 +126,23 @@ func giveOne(l *ledger.Ledger, key crypto.Signer, there dd.State, keys []byte, f
 	if err != nil {
 		return sqlcontract.Transaction{}, err
 	}
+	same, err := SameKeys(there, f.Header)
+	if err != nil {
+		return sqlcontract.Transaction{}, err
+	}
 	t, err := sqlcontract.NewVerifier(origin).Had(there.Had).Sign(sqlcontract.Request{
 		Kind: f.Header.Kind, Ledger: origin, Branch: to, Contract: f.Header.Contract, Action: f.Header.Action, Args: f.Args,
-		Account: f.Header.Account, Keys: keys, Salt: salt, Keyed: true, Created: l.Now(), GasLimit: f.Header.GasLimit, Price: price, Provenance: f.First(),
+		Account: f.Header.Account, Keys: keys, Salt: salt, Keyed: true, Created: l.Now(), GasLimit: f.Header.GasLimit, Price: price, Provenance: f.First(), Reservation: same,
 		Owners: f.Header.Owners, Replaces: f.Header.Replaces, // no name changed its owner since the private branch began
 	}, key, rand.Reader)
 	return t.Raw(), err
+}
+
+// SameKeys returns the reservation with which a transaction that is signed again for another ledger generates the same keys. It is
+// empty if that ledger has engine 1, which generates none.
+func SameKeys(there dd.State, h sqlcontract.Header) (sqlcontract.Reservation, error) {
+	if engine, err := there.Engine(); err != nil || engine < 2 && !h.HasReservation() {
+		return sqlcontract.Reservation{}, err
+	}
+	return h.Reservation()
 }

@@ -194,6 +194,8 @@ var reasons = map[string]string{
 	fault.RequireFailed:          "%s",
 	fault.CheckViolation:         "CHECK would break: %s",
 	fault.UniqueViolation:        "this key is taken: %s",
+	fault.KeyCollision:           "another row has the generated key already: %s",
+	fault.KeysExhausted:          "the identity column %s has no keys left",
 	fault.NotNullViolation:       "a value is missing: %s",
 	fault.ForeignKeyViolation:    "a referenced row is missing, or still referenced: %s",
 	fault.InvariantViolation:     "INVARIANT %s would break",

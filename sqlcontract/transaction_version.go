@@ -11,7 +11,7 @@ import (
 )
 
 // A transaction has version 2 if it has anything that version 1 of the format does not allow: a cell of the new types, more
-// arguments or more bytes. The fields are the same. Only engine 2 runs it, and a program that knows only version 1 calls it newer
+// arguments, more bytes or a Reservation. The fields are the same. Only engine 2 runs it, and a program that knows only version 1 calls it newer
 // instead of malformed. All other transactions keep version 1, so they can run on both engines.
 
 // maxArguments1 bounds the arguments of a transaction of version 1.
@@ -23,7 +23,7 @@ const plainSeal = 105
 // versionOf returns the version that a new transaction needs. size is the length of its header and arguments. Its signatures are
 // not known yet, and count as one.
 func versionOf(h *Header, args map[string]any, size int) uint64 {
-	if size+plainSeal > h.maxSize1() || checkArguments1(h, args) != nil {
+	if size+plainSeal > h.maxSize1() || checkArguments1(h, args) != nil || h.HasReservation() {
 		return 2
 	}
 	return 1
@@ -69,7 +69,9 @@ func (s *Session) checkVersion(tx VerifiedTransaction) error {
 	}
 	const next = "An admin can upgrade the ledger: aergo dd engine 2"
 	why := checkArguments1(&tx.header, tx.args)
-	if why == nil {
+	if why == nil && tx.header.HasReservation() {
+		why = errors.New("it reserves generated keys")
+	} else if why == nil {
 		why = fmt.Errorf("it has %d bytes, %d are allowed", tx.size(), tx.header.maxSize1())
 	}
 	return fault.New(fault.NeedsEngine2, next, "transaction %s needs engine 2, and this ledger has engine 1: %v", tx.id.Short(), why)

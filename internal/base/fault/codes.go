@@ -110,6 +110,8 @@ const (
 	SerializationFailure   = "AG0444"
 	NotInTransaction       = "AG0445"
 	EVMMissing             = "AG0446"
+	KeyCollision           = "AG0455"
+	KeysExhausted          = "AG0456"
 	NeedsEngine2           = "AG0449"
 	NoLink                 = "AG0470"
 	LinkFrozen             = "AG0471"

@@ -82,6 +82,8 @@ var statuses = map[error]Status{
 	Code(RequireFailed):                 {SQLState: "P0001"},
 	Code(CheckViolation):                {SQLState: "23514"},
 	Code(UniqueViolation):               {SQLState: "23505"},
+	Code(KeyCollision):                  {SQLState: "23505"},
+	Code(KeysExhausted):                 {SQLState: "2200H"},
 	Code(NotNullViolation):              {SQLState: "23502"},
 	Code(ForeignKeyViolation):           {SQLState: "23503"},
 	Code(SerializationFailure):          {SQLState: "40001"},

@@ -1,0 +1,162 @@
+package merge
+
+import (
+	"fmt"
+	"hash/crc32"
+	"slices"
+
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A transaction generates the same keys wherever it runs. Two things can still give a key to another row than the one whose key a
+// caller was told. A replayed call can insert other rows, so that its keys shift among them. And two branches can draw the same key.
+
+// generatedRows selects the rows that a call has inserted under generated keys, for its basis.
+func generatedRows(versions []sqlcontract.ContractVersion, args map[string]any, written []sqlcontract.RowChange) (list []sqlcontract.NewRow, err error) {
+	if !sqlcontract.MayGenerateKeys(versions) {
+		return nil, nil
+	}
+	given := map[any]bool{}
+	for _, v := range args {
+		switch v.(type) {
+		case int64, string:
+			given[v] = true
+		}
+	}
+	var table string
+	var columns []int // of its key that can be generated
+	from, count := 0, 0
+	for _, c := range written { // they are in key order, so those of a table are together
+		if len(c.Old) > 0 || len(c.New) == 0 || c.Derived() {
+			continue
+		}
+		contract, name, key, err := sqlcontract.RowKey(c.Key)
+		if err != nil {
+			return nil, err
+		}
+		if contract+"."+name != table {
+			setCounts(list[from:], count)
+			table, columns, from, count = contract+"."+name, sqlcontract.GeneratedKeyColumns(versions, contract, name), len(list), 0
+		}
+		if count++; slices.ContainsFunc(columns, func(i int) bool { return i < len(key) && (isNumber(key[i]) || !given[key[i]]) }) {
+			list = append(list, sqlcontract.NewRow{Key: c.Key, Index: count - 1, Value: crc32.ChecksumIEEE(c.New)})
+		}
+	}
+	setCounts(list[from:], count)
+	return list, nil
+}
+
+func setCounts(rows []sqlcontract.NewRow, count int) {
+	for i := range rows {
+		rows[i].Count = count
+	}
+}
+
+// shiftedKey names a generated key that a call gives to another of its rows than when it was made, or returns "". A row is taken
+// for another one if its values differ, and the call also inserts another number of rows or has these values under another key.
+func shiftedKey(c *checkedCall, written []sqlcontract.RowChange) (string, error) {
+	if !slices.ContainsFunc(c.basis.Rows, func(r sqlcontract.NewRow) bool { return r.By.IsZero() }) {
+		return "", nil
+	}
+	now, err := generatedRows(c.versions, c.Arguments(), written)
+	if len(now) == 0 {
+		return "", err
+	}
+	type content struct {
+		table string
+		value uint32
+	}
+	byKey, byValue := map[string]sqlcontract.NewRow{}, map[content][]any{}
+	for _, row := range now {
+		table, key, err := tableOfRow(row.Key)
+		if err != nil {
+			return "", err
+		}
+		byKey[string(row.Key)], byValue[content{table, row.Value}] = row, key
+	}
+	for _, was := range c.basis.Rows {
+		is, inserted := byKey[string(was.Key)]
+		if !was.By.IsZero() || inserted && is.Value == was.Value {
+			continue
+		}
+		table, key, err := tableOfRow(was.Key)
+		if err != nil {
+			return "", err
+		}
+		if other, moved := byValue[content{table, was.Value}]; moved {
+			return fmt.Sprintf("it gave a row of %s the key %s, but here it would give that row the key %s", table, keyText(key), keyText(other)), nil
+		}
+		if inserted && is.Count != was.Count {
+			return fmt.Sprintf("it inserts another number of rows into %s here, and would give the key %s to another row", table, keyText(key)), nil
+		}
+	}
+	return "", nil
+}
+
+// collides tells whether both sides have inserted a row under the same key of an identity column, by different transactions. No
+// rule may join such rows, even if they are equal. special is as in mergeRow.
+func collides(r Row, special func(column int) Kind) bool {
+	return r.Base == nil && r.Unknown == nil && r.Ours != nil && r.Theirs != nil && sqlcontract.HasIdentityKey(r.Table) &&
+		(special == nil || rowMark(r.Theirs, special) == "")
+}
+
+// checkCollisions refuses a plan whose choices keep one of two rows with the same generated key, although other rows refer to the one
+// that is dropped: they would refer to the kept row.
+func (p *Plan) checkCollisions(s *sqlcontract.Session) error {
+	settled := map[string][]Row{} // by contract
+	for _, r := range p.Rows {
+		if r.collided && len(r.Conflicts) == 0 {
+			settled[r.Contract] = append(settled[r.Contract], r)
+		}
+	}
+	for _, contract := range slices.Sorted(maps.Keys(settled)) {
+		ours, err := p.referredBy(s, contract, func(r Row) []any { return r.Ours })
+		if err != nil {
+			return err
+		}
+		theirs, err := p.referredBy(s, contract, func(r Row) []any { return r.Theirs })
+		if err != nil {
+			return err
+		}
+		for _, r := range settled[contract] {
+			byOurs, byTheirs := ours[string(r.Key)], theirs[string(r.Key)]
+			if byOurs && byTheirs || byOurs && !equalRow(r.Merged, r.Ours) || byTheirs && !equalRow(r.Merged, r.Theirs) {
+				_, key, err := tableOfRow(r.Key)
+				if err != nil {
+					return err
+				}
+				return fault.New(fault.KeyCollision, "On one of the branches, give the row another key, and change the rows that refer to it. Then merge again.",
+					"each branch has its own row of %s.%s with the key %s, and other rows refer to the one that would be dropped", contract, r.Table.Name, keyText(key))
+			}
+		}
+	}
+	return nil
+}
+
+// referredBy returns the state keys to which the rows refer that one side has written in a contract.
+func (p *Plan) referredBy(s *sqlcontract.Session, contract string, side func(Row) []any) (map[string]bool, error) {
+	versions, err := s.Versions(contract)
+	if err != nil {
+		return nil, err
+	}
+	keys := map[string]bool{}
+	var refs sqlcontract.References
+	for _, r := range p.Rows {
+		if r.Contract != contract || r.Merged == nil || side(r) == nil || equalRow(side(r), r.Base) || r.collided && !equalRow(side(r), r.Merged) {
+			continue
+		}
+		value, err := (&layout{Table: r.Table}).value(side(r))
+		if err != nil {
+			return nil, err
+		}
+		refers, err := refs.Of(versions, sqlcontract.Header{Contract: contract}, nil, []sqlcontract.RowChange{{Key: r.Key, New: value}})
+		if err != nil {
+			return nil, err
+		}
+		for key := range refers {
+			keys[key] = keys[key] || key != string(r.Key)
+		}
+	}
+	return keys, nil
+}

@@ -1,0 +1,238 @@
+package repo
+
+import (
+	"context"
+	"crypto"
+	"io"
+	"slices"
+	"sync"
+
+	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/repo/internal/keyrange"
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
+
+// A call gets its generated keys before it is signed. This file finds out how many it needs, and takes them from the cursors of
+// package keyrange. If the number depends on the stored rows, the call runs once without a signature to count them.
+
+// nodeKeys has the public keys with which the Nodes of a repository make blocks.
+type nodeKeys struct{ sync.Map }
+
+func (n *nodeKeys) add(key crypto.Signer) {
+	if public, err := keys.PublicKey(key); err == nil { // a key that cannot sign makes no blocks
+		n.LoadOrStore(string(public), keys.Public(public))
+	}
+}
+
+// producesHere reports whether this replica makes the blocks of the signer's branch, with the signer's key or with another one.
+func (s signer) producesHere(state dd.State) (here bool, err error) {
+	try := func(account objectstore.Account) {
+		if err = s.r.mayProduce(state, account, s.record); fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+			err = nil
+		} else {
+			here = err == nil
+		}
+	}
+	tryKey := func(_, key any) bool {
+		var by identity
+		if by, err = identityOf(state, key.(crypto.Signer)); err == nil {
+			try(by.account)
+		} else if fault.Of(err) != nil && !fault.IsLocalFailure(err) { // the key is revoked or replaced
+			err = nil
+		}
+		return !here && err == nil
+	}
+	if try(s.account); !here && err == nil && (s.r.sealer == nil || tryKey(nil, s.r.sealer)) {
+		s.r.nodeKeys.Range(tryKey)
+	}
+	return here, err
+}
+
+// keyWriter returns the writer whose cursors serve a completed call. ok is false if the call must reserve nothing, because this
+// replica could not remember it, or because the account would use up keys although it may not write.
+func (s signer) keyWriter(q sqlcontract.Request) (w keyrange.Writer, ok bool, err error) {
+	state, err := s.r.ledger.DD().Head()
+	if err != nil || s.r.ledger.Store().Writable() != nil {
+		return w, false, err
+	}
+	if err := s.r.ledger.MayWrite(state, q.Account, s.record); fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+		return w, false, nil
+	} else if err != nil {
+		return w, false, err
+	}
+	w = keyrange.Writer{Branch: s.record.ID, State: s.state, Signer: keyrange.Signer{Account: q.Account, Created: q.Created.UnixMilli()}}
+	w.Produces, err = s.producesHere(state)
+	return w, err == nil, err
+}
+
+// keysNeeded tells which keys a completed request generates.
+func (s signer) keysNeeded(q sqlcontract.Request) (needs sqlcontract.KeyNeeds, err error) {
+	if q.Kind != sqlcontract.KindCall {
+		return needs, nil
+	}
+	c, err := s.r.ledger.Engine().ContractAt(s.state, q.Contract)
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) { // running the call reports it
+		return needs, nil
+	} else if err != nil {
+		return needs, err
+	}
+	return s.keysNeededIn(c, q)
+}
+
+// keysNeededIn is keysNeeded for a caller that has the contract, or nil if there is none.
+func (s signer) keysNeededIn(c *sqlcontract.Contract, q sqlcontract.Request) (sqlcontract.KeyNeeds, error) {
+	if c == nil || !q.Reservation.Seed.IsZero() { // the call has its keys already
+		return sqlcontract.KeyNeeds{}, nil
+	}
+	return s.r.ledger.Engine().KeysNeeded(s.state, c, q)
+}
+
+// reserve adds the keys that a completed call needs to its reservation. If that takes a trial, it runs in the draft d.
+func (s signer) reserve(q *sqlcontract.Request, needs sqlcontract.KeyNeeds, d *draft) error {
+	if len(needs.Sequences) == 0 && !needs.Trial {
+		return nil
+	}
+	w, ok, err := s.keyWriter(*q)
+	if !ok {
+		return err
+	}
+	list := needs.Sequences
+	if needs.Trial && d != nil {
+		trial, stop := d.Session().CountKeys(func(of sqlcontract.Sequence) (int64, error) { return s.r.cursors.Next(w, of) })
+		defer stop()
+		d.Session().SetTimeout(d.timeoutFor(q.Account))
+		defer d.Session().SetTimeout(0)
+		if _, err := d.Session().Written(*q); err != nil {
+			return err
+		}
+		list = slices.Concat(trial.Needs(), list)
+	}
+	for _, need := range list {
+		span, err := s.r.cursors.Reserve(w, need)
+		if err != nil {
+			return err
+		}
+		q.Reservation, _ = q.Reservation.With(span) // without room, the keys come from the seed
+	}
+	return nil
+}
+
+// reserveAhead is reserve for a call that is signed before its block begins, perhaps for another producer. A trial runs after the
+// calls that wait here.
+func (s signer) reserveAhead(ctx context.Context, q *sqlcontract.Request, needs sqlcontract.KeyNeeds) (err error) {
+	if err := s.r.seedIf(needs.Varies, q); err != nil {
+		return err
+	}
+	if !needs.Trial {
+		return s.reserve(q, needs, nil)
+	}
+	_, err = s.r.runPending(ctx, string(s.record.Name), func(d *draft) error { return s.reserve(q, needs, d) })
+	if fault.Is(err, branch.ShallowCode) || fault.Is(err, fault.MergeBlockFull) { // it cannot be tried here, so its keys come from its seed
+		return nil
+	}
+	return err
+}
+
+// seedIf gives a request a seed, so that its keys are known before its salt. A call that waits needs this if its basis has to name its
+// own rows.
+func (r *Repository) seedIf(needed bool, q *sqlcontract.Request) error {
+	if !needed || !q.Reservation.Seed.IsZero() {
+		return nil
+	}
+	if _, err := io.ReadFull(r.random, q.Reservation.Seed[:]); err != nil {
+		return fmt.Errorf("reading randomness: %w", err)
+	}
+	return nil
+}
+
+// tryReserving runs the statements of a transaction, and reserves the keys that its last statement generates. again tells that the
+// reserved keys are not those of this run, because another call has taken them meanwhile.
+func (t *Transaction) tryReserving(d *draft, q sqlcontract.Request, more bool) (receipt sqlcontract.Receipt, answer sqlcontract.Answer, again bool, err error) {
+	if d.Parent().Engine < 2 || !t.writes {
+		receipt, answer, err = d.Session().Try(q, more)
+		return receipt, answer, false, err
+	}
+	w, counts, err := d.keyWriter(q)
+	if err == nil {
+		w.State, err = d.r.ledger.HeadState(d.record.ID)
+	}
+	if err = cmp.Or(err, d.r.seedIf(true, &q)); err != nil {
+		return receipt, answer, false, err
+	}
+	var next func(sqlcontract.Sequence) (int64, error)
+	tried := map[sqlcontract.SequenceName]int64{}
+	if counts = counts && !t.unreserved; counts {
+		next = func(s sqlcontract.Sequence) (key int64, err error) {
+			key, err = d.r.cursors.Next(w, s)
+			tried[s.SequenceName] = key
+			return key, err
+		}
+	}
+	trial, stop := d.Session().CountKeys(next)
+	defer stop()
+	if receipt, answer, err = d.Session().Try(q, more); err != nil || receipt.Status != sqlcontract.StatusOK || !trial.Generated() {
+		return receipt, answer, false, err
+	}
+	t.reservation = q.Reservation
+	for _, need := range trial.Needs() {
+		if !counts {
+			t.unreserved = true
+			break
+		}
+		span, err := d.r.cursors.Reserve(w, need)
+		if err != nil {
+			return receipt, answer, false, err
+		}
+		with, fits := t.reservation.With(span)
+		t.reservation, t.unreserved = with, t.unreserved || !fits || span.Count == 0
+		again = again || t.unreserved || span.First != tried[need.SequenceName]
+	}
+	return receipt, answer, again, nil
+}
+
+// saveCursorsFor stores the cursors at once if a transaction with reserved keys leaves this replica. Otherwise its block stores them.
+func (s signer) saveCursorsFor(q sqlcontract.Request) error {
+	if len(q.Reservation.Spans) == 0 {
+		return nil
+	}
+	if w, ok, err := s.keyWriter(q); !ok || w.Produces {
+		return err
+	}
+	return s.r.saveCursors()
+}
+
+func (r *Repository) saveCursors() error {
+	if !r.cursors.Unsaved() || r.ledger.Store().Writable() != nil {
+		return nil
+	}
+	return r.ledger.Store().Update(r.cursors.Save)
+}
+
+// updateCursors is called for each transaction of an ordinary block. void tells that the transaction can never take effect.
+func (d *draft) updateCursors(h sqlcontract.Header, void bool) error {
+	cursors := d.r.cursors
+	switch {
+	case void && h.HasReservation():
+		reserved, err := h.Reservation()
+		if err != nil {
+			return err
+		}
+		cursors.Release(d.record.ID, keyrange.Signer{Account: h.Account, Created: h.Created}, reserved.Spans)
+	case !void && h.Kind == sqlcontract.KindDeploy && !d.preview:
+		c, _, _, err := d.Session().Contract(h.Contract)
+		if err == nil {
+			err = cursors.Deployed(d.record.ID, c)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if !d.preview && cursors.Unsaved() {
+		d.AlsoWrite(cursors.Save)
+	}
+	return nil
+}

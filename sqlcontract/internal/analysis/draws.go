@@ -1,0 +1,214 @@
+package analysis
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+// Draws describes the keys that an action generates. It decides no result: a signer uses it to choose which keys to reserve.
+type Draws struct {
+	Columns []*ColumnDraw // of the tables that the action inserts into or deletes from
+	Calls   []Callee      // the actions of other contracts that it calls
+	UUIDs   bool          // it may generate a UUID
+	Trial   bool          // the number of its integer keys depends on the stored rows, so Columns may count too few
+	Varies  bool          // the number of its integer keys or of its UUIDs does
+}
+
+// ColumnDraw is what an action does with an identity column.
+type ColumnDraw struct {
+	Table    *ir.Table
+	Column   int
+	Count    int64      // rows that certainly get a generated key
+	Params   []ir.Param // parameters whose values it stores in the column
+	Explicit bool       // it stores other values in the column
+}
+
+// Callee names an action of another contract.
+type Callee struct{ Contract, Action string }
+
+// Counts tells whether the action may generate an integer key.
+func (d *Draws) Counts() bool {
+	return d.Trial || slices.ContainsFunc(d.Columns, func(c *ColumnDraw) bool { return c.Count > 0 || len(c.Params) > 0 })
+}
+
+// drawFinder walks an action, and the actions of its own contract that it calls.
+type drawFinder struct {
+	Draws
+	contract *ir.Contract
+	params   map[string]ir.Param // of the action, by their names with the colon
+	called   []*ir.Action
+	writes   bool // a statement writes
+	mayEnd   bool // a RETURN may have ended the action before the present statement
+}
+
+// DrawsOf finds the keys that an action generates.
+func DrawsOf(c *ir.Contract, action string) *Draws {
+	f, a := drawFinder{contract: c, params: map[string]ir.Param{}}, c.Action(action)
+	if a == nil {
+		return &f.Draws
+	}
+	for _, p := range a.Params {
+		f.params[":"+p.Name] = p
+	}
+	f.statements(a.Body, true)
+	for _, o := range c.Schema {
+		if o.Type == "trigger" && f.writes { // cascades and other triggers can fire it too
+			f.sql(wordsOf(o.SQL), false)
+		}
+	}
+	return &f.Draws
+}
+
+// statements walks a list of statements. once tells that each call of the action runs the list exactly once.
+func (f *drawFinder) statements(list []ir.Statement, once bool) {
+	for i, st := range list {
+		switch {
+		case st.If != nil:
+			f.statements(st.If.Then, false)
+			f.statements(st.If.Else, false)
+		case st.For != nil:
+			f.statements(st.For.Body, false)
+		case st.Call != nil && st.Call.Use != nil:
+			f.Calls = append(f.Calls, Callee{st.Call.Use.Contract, st.Call.Action})
+		case st.Call != nil:
+			if a := f.contract.Action(st.Call.Action); a != nil && !slices.Contains(f.called, a) {
+				f.called = append(f.called, a)
+				f.statements(a.Body, false)
+			}
+		default:
+			f.writes = f.writes || st.Query != nil && !st.Query.ReadOnly
+			f.sql(wordsOfBody(list[i:i+1]), once && !f.mayEnd)
+			f.mayEnd = f.mayEnd || st.Return != nil
+		}
+	}
+}
+
+// sql reads the words of statements.
+func (f *drawFinder) sql(w words, once bool) {
+	for i, word := range w {
+		switch {
+		case word == "aergo_uuid":
+			f.UUIDs, f.Varies = true, f.Varies || !once || slices.Contains(w, "from") || slices.Contains(w, "update")
+		case word == "into":
+			f.insert(w, i+1, once)
+		case word == "delete" && w.at(i+1) == "from":
+			f.identities(f.table(w.at(i + 2)))
+		}
+	}
+}
+
+func (f *drawFinder) table(name string) *ir.Table {
+	return slicesx.Find(f.contract.Tables, func(t *ir.Table) bool { return aergosql.Fold(t.Name) == aergosql.Fold(name) })
+}
+
+// identities returns the entries of Columns for a table, which may be nil.
+func (f *drawFinder) identities(t *ir.Table) (list []*ColumnDraw) {
+	for i := 0; t != nil && i < len(t.Columns); i++ {
+		if ir.IdentityOf(t, i) == nil {
+			continue
+		}
+		d := slicesx.Find(f.Columns, func(d *ColumnDraw) bool { return d.Table == t && d.Column == i })
+		if d == nil {
+			d = &ColumnDraw{Table: t, Column: i}
+			f.Columns = append(f.Columns, d)
+		}
+		list = append(list, d)
+	}
+	return list
+}
+
+// insert reads an INSERT whose table is word i.
+func (f *drawFinder) insert(w words, i int, once bool) {
+	t := f.table(w.at(i))
+	if i++; t == nil {
+		return
+	}
+	if w.at(i) == "as" {
+		i += 2
+	}
+	names, i := w.list(i)
+	rows, known := valuesAt(w, i)
+	if names == nil && w.at(i) != "default" {
+		for _, c := range t.Columns {
+			if !c.Generated {
+				names = append(names, aergosql.Fold(c.Name))
+			}
+		}
+	}
+	if slices.ContainsFunc(t.Columns, func(c ir.Column) bool { return c.Type == "UUID" && !slices.Contains(names, aergosql.Fold(c.Name)) }) {
+		f.UUIDs, f.Varies = true, f.Varies || !once || !known
+	}
+	for _, d := range f.identities(t) {
+		at := slices.Index(names, aergosql.Fold(t.Columns[d.Column].Name))
+		if at >= 0 && !slices.Contains(w, "aergo_next") { // the compiler adds this call to each value that may generate a key
+			d.Explicit = true
+			continue
+		}
+		if !known || !once {
+			f.Trial, f.Varies, d.Explicit = true, true, d.Explicit || at >= 0
+			continue
+		}
+		for _, row := range rows {
+			value := "default"
+			if at >= 0 && at < len(row) {
+				value = row[at]
+			}
+			f.value(d, value)
+		}
+	}
+}
+
+// value notes the expression that one row has in an identity column.
+func (f *drawFinder) value(d *ColumnDraw, value string) {
+	// The compiler may wrap a value that can be NULL, so that it generates a key instead.
+	if inner, ok := strings.CutPrefix(value, "coalesce ( "); ok {
+		if first, rest, _ := strings.Cut(inner, " , "); strings.HasPrefix(rest, "aergo_next ") {
+			value = first
+		}
+	}
+	param, isParam := f.params[value]
+	switch {
+	case value == "default", strings.HasPrefix(value, "aergo_next "):
+		d.Count++
+	case isParam:
+		d.Params = append(d.Params, param)
+	case strings.Trim(value, "0123456789") == "":
+		d.Explicit = true
+	default:
+		f.Trial, f.Varies, d.Explicit = true, true, true
+	}
+}
+
+// valuesAt reads the rows of a VALUES or DEFAULT VALUES at word i. known is false if the rows come from a query.
+func valuesAt(w words, i int) (rows [][]string, known bool) {
+	if w.at(i) == "default" {
+		return [][]string{nil}, true
+	}
+	if w.at(i) != "values" {
+		return nil, false
+	}
+	for {
+		var row []string
+		row, i = w.list(i + 1)
+		if rows = append(rows, row); w.at(i) != "," {
+			return rows, slices.Contains([]string{"", ";", "on", "returning"}, w.at(i))
+		}
+	}
+}
+
+// InsertTarget returns the table into which a statement inserts, or nil.
+func InsertTarget(c *ir.Contract, sql string) *ir.Table {
+	const enough = 512 // bytes in which INSERT names its table, unless a comment or a WITH comes first
+	w := wordsOf(sql[:min(len(sql), enough)])
+	if len(sql) > enough && (w.at(0) == "with" || len(w) < 8) {
+		w = wordsOf(sql)
+	}
+	if i := slices.Index(w, "into"); i >= 0 {
+		return (&drawFinder{contract: c}).table(w.at(i + 1))
+	}
+	return nil
+}

@@ -1,0 +1,148 @@
+package sqlcontract
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+
+	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/analysis"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+)
+
+// KeyNeed is what a call does with a sequence.
+type KeyNeed struct {
+	Sequence
+	Count    int64 // the number of keys that it generates
+	From     int64 // if it is not zero, a trial has found the key before it taken
+	Explicit bool  // it may store keys of its own choice in the column
+}
+
+// KeyNeeds tells a signer which keys to reserve for a call.
+type KeyNeeds struct {
+	// Sequences has an entry for each sequence from which the call generates keys, and for each one whose table it changes in
+	// another way that matters to the choice of the next key.
+	Sequences []KeyNeed
+	// Trial is set if the counts depend on the stored rows. They are all zero then, and a KeyTrial finds them.
+	Trial bool
+	// Varies is set if the stored rows can decide which row gets which key. Unlike Trial, it also covers UUIDs.
+	Varies bool
+}
+
+// drawCache has the results of analysis.DrawsOf, by contract and action.
+type drawCache struct {
+	mu    sync.Mutex
+	draws map[adhocKey]*analysis.Draws
+}
+
+// drawsOf analyses an action, or ad-hoc statements. A call that cannot run draws nothing.
+func (e *Engine) drawsOf(c *Contract, action string, gas uint64) *analysis.Draws {
+	key := adhocKey{codeKey{c.Name, c.Code}, action}
+	e.draws.mu.Lock()
+	d := e.draws.draws[key]
+	e.draws.mu.Unlock()
+	if d != nil {
+		return d
+	}
+	if IsTyped(action) {
+		var err error
+		if c, err = e.compileAdhoc(c, action, cmp.Or(gas, DefaultGas)); err != nil {
+			return &analysis.Draws{}
+		}
+	}
+	d = analysis.DrawsOf(c, action)
+	e.draws.mu.Lock()
+	defer e.draws.mu.Unlock()
+	if e.draws.draws == nil || len(e.draws.draws) >= maxAdhoc {
+		e.draws.draws = map[adhocKey]*analysis.Draws{}
+	}
+	e.draws.draws[key] = d
+	return d
+}
+
+// KeysNeeded tells which keys a call of a contract generates, as far as that is known without running it. c is the contract in the
+// state. q must have been completed by Complete.
+func (e *Engine) KeysNeeded(state objectstore.Hash, c *Contract, q Request) (needs KeyNeeds, err error) {
+	if c.Dialect < 2 && len(c.Uses) == 0 {
+		return needs, nil
+	}
+	d := e.drawsOf(c, q.Action, q.GasLimit)
+	needs.Trial, needs.Varies = d.Trial, d.Varies
+	if err := e.followCalls(state, slices.Clip(d.Calls), &needs); err != nil {
+		return needs, err
+	}
+	for _, draw := range d.Columns {
+		need := KeyNeed{Count: draw.Count, Explicit: draw.Explicit}
+		need.Sequence, _ = sequenceOf(c, draw.Table, draw.Column)
+		for _, p := range draw.Params {
+			v, given := q.Args[p.Name]
+			if need.Explicit = true; given && v == nil || !given && p.Default == nil {
+				needs.Trial = true // the column decides whether NULL generates a key
+			}
+		}
+		needs.Trial = needs.Trial || need.Explicit && need.Count > 0 // a generated key must avoid the explicit ones
+		needs.Sequences = append(needs.Sequences, need)
+	}
+	for i := range needs.Sequences {
+		if needs.Trial {
+			needs.Sequences[i].Count = 0
+		}
+	}
+	return needs, nil
+}
+
+// followCalls notes in needs whether actions of other contracts, or those that they call in turn, generate keys.
+func (e *Engine) followCalls(state objectstore.Hash, calls []analysis.Callee, needs *KeyNeeds) error {
+	for i := 0; i < len(calls) && !needs.Trial; i++ {
+		callee, err := e.find(prolly.Load(e.nodes, state).Get, calls[i].Contract, "")
+		if err != nil {
+			return err
+		}
+		if callee == nil {
+			continue
+		}
+		d := e.drawsOf(callee.contract, calls[i].Action, 0)
+		needs.Trial, needs.Varies = d.Counts(), needs.Varies || d.Counts() || d.UUIDs
+		for _, next := range d.Calls {
+			if !slices.Contains(calls, next) {
+				calls = append(calls, next)
+			}
+		}
+	}
+	return nil
+}
+
+// KeyTrial counts the keys that a transaction generates beyond its reservation, see Session.CountKeys.
+type KeyTrial struct {
+	next  func(Sequence) (int64, error)
+	draws *draws // of the last run
+}
+
+// CountKeys makes the following transactions of the session, until stop is called, generate the keys that their reservation lacks by
+// counting up from next. If next is nil, they take them from their seeds as usual. It serves Try and Written: no such transaction may be recorded.
+func (s *Session) CountKeys(next func(Sequence) (int64, error)) (trial *KeyTrial, stop func()) {
+	set := func(t *KeyTrial) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.keyTrial = t
+	}
+	trial = &KeyTrial{next: next}
+	set(trial)
+	return trial, func() { set(nil) }
+}
+
+// Generated tells whether the transaction has generated any key or UUID.
+func (t *KeyTrial) Generated() bool { return t.draws != nil }
+
+// Needs returns the keys that the transaction's reservation lacks.
+func (t *KeyTrial) Needs() (list []KeyNeed) {
+	if t.draws == nil {
+		return nil
+	}
+	for _, d := range t.draws.sequences {
+		if d.lacking.Count > 0 {
+			list = append(list, d.lacking)
+		}
+	}
+	return list
+}
