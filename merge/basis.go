@@ -72,13 +72,17 @@ func numbered(key []any) bool {
 	})
 }
 
-// newRows gives the rows to which a call refers and which it inserts itself, or for which find returns an insertion.
-func (g *Guard) newRows(versions []sqlcontract.ContractVersion, h sqlcontract.Header, args map[string]any, written []sqlcontract.RowChange, find func(key string) (insertion, bool, error)) (list []sqlcontract.NewRow, err error) {
+// newRows gives the rows whose keys a call generates, and the rows to which it refers and which it inserts itself or for which find
+// returns an insertion.
+func (g *Guard) newRows(versions []sqlcontract.ContractVersion, h sqlcontract.Header, reserved sqlcontract.Reservation, args map[string]any, written []sqlcontract.RowChange, find func(key string) (insertion, bool, error)) (list []sqlcontract.NewRow, err error) {
 	refers, err := g.refs.Of(versions, h, args, written)
 	if err != nil {
 		return nil, err
 	}
 	own, err := insertedRows(written)
+	if err == nil {
+		list, err = generatedRows(versions, reserved, args, written)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +96,10 @@ func (g *Guard) newRows(versions []sqlcontract.ContractVersion, h sqlcontract.He
 			continue
 		}
 		in, ok, err := find(key)
-		if err == nil && ok && namedBy(args, in.row.Key) {
+		if err == nil && ok {
+			in.row.Generated, err = drewKey(versions, in)
+		}
+		if err == nil && ok && !in.row.Generated && namedBy(args, in.row.Key) {
 			in.row.Generated, err = generatedNumber(versions, in, args)
 		}
 		if err != nil {
@@ -130,14 +137,14 @@ func (g *Guard) BasisFor(s *sqlcontract.Session, q sqlcontract.Request) (b sqlco
 	if b.Seen, err = g.past.History.Number(g.past.Target); err != nil {
 		return b, err
 	}
-	if err := g.index(s); err != nil || len(g.inserted) == 0 && !sqlcontract.IsTyped(q.Action) {
+	if err := g.index(s); err != nil || len(g.inserted) == 0 && !sqlcontract.IsTyped(q.Action) && q.Reservation.Seed.IsZero() {
 		return b, err
 	}
 	written, err := s.Written(q)
 	if err != nil {
 		return b, err
 	}
-	b.Rows, err = g.newRows(b.Versions, sqlcontract.Header{Contract: q.Contract, Action: q.Action}, q.Args, written, func(key string) (insertion, bool, error) {
+	b.Rows, err = g.newRows(b.Versions, sqlcontract.Header{Contract: q.Contract, Action: q.Action}, q.Reservation, q.Args, written, func(key string) (insertion, bool, error) {
 		in, ok := g.inserted[key]
 		return in, ok, nil
 	})
@@ -209,7 +216,13 @@ func (g *Guard) BasisIn(block objectstore.Hash, position int, h sqlcontract.Head
 	if err != nil {
 		return b, state, err
 	}
-	b.Rows, err = g.newRows(b.Versions, h, args, written, func(key string) (insertion, bool, error) {
+	var reserved sqlcontract.Reservation
+	if h.HasReservation() {
+		if reserved, err = h.Reservation(); err != nil {
+			return b, state, err
+		}
+	}
+	b.Rows, err = g.newRows(b.Versions, h, reserved, args, written, func(key string) (insertion, bool, error) {
 		list, err := g.insertionsUpTo(block, key)
 		i := slices.IndexFunc(list, func(in insertion) bool {
 			return in.number < o.number || in.number == o.number && in.position < position

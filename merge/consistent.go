@@ -239,6 +239,9 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 	})
 	p.fees = m.fees
 	if err == nil {
+		err = p.checkCollisions(s)
+	}
+	if err == nil {
 		err = in.keepsPromises(s, p, theirs)
 	}
 	return p, err

@@ -3,6 +3,7 @@ package merge
 import (
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -13,38 +14,55 @@ import (
 // caller was told. A replayed call can insert other rows, so that its keys shift among them. And two branches can draw the same key.
 
 // generatedRows selects the rows that a call has inserted under generated keys, for its basis.
-func generatedRows(versions []sqlcontract.ContractVersion, args map[string]any, written []sqlcontract.RowChange) (list []sqlcontract.NewRow, err error) {
+func generatedRows(versions []sqlcontract.ContractVersion, reserved sqlcontract.Reservation, args map[string]any, written []sqlcontract.RowChange) (list []sqlcontract.NewRow, err error) {
 	if !sqlcontract.MayGenerateKeys(versions) {
 		return nil, nil
 	}
-	given := map[any]bool{}
+	texts := map[string]bool{}
 	for _, v := range args {
-		switch v.(type) {
-		case int64, string:
-			given[v] = true
+		if text, ok := v.(string); ok {
+			texts[text] = true
 		}
 	}
-	var table string
-	var columns []int // of its key that can be generated
-	from, count := 0, 0
+	last, from, count := "", 0, 0
 	for _, c := range written { // they are in key order, so those of a table are together
 		if len(c.Old) > 0 || len(c.New) == 0 || c.Derived() {
 			continue
 		}
-		contract, name, key, err := sqlcontract.RowKey(c.Key)
+		table, _, err := tableOfRow(c.Key)
 		if err != nil {
 			return nil, err
 		}
-		if contract+"."+name != table {
+		if table != last {
 			setCounts(list[from:], count)
-			table, columns, from, count = contract+"."+name, sqlcontract.GeneratedKeyColumns(versions, contract, name), len(list), 0
+			last, from, count = table, len(list), 0
 		}
-		if count++; slices.ContainsFunc(columns, func(i int) bool { return i < len(key) && (isNumber(key[i]) || !given[key[i]]) }) {
-			list = append(list, sqlcontract.NewRow{Key: c.Key, Index: count - 1, Value: crc32.ChecksumIEEE(c.New)})
+		if is, err := reserved.Generated(versions, c.Key, func(text string) bool { return texts[text] }); err != nil {
+			return nil, err
+		} else if is {
+			list = append(list, sqlcontract.NewRow{Key: c.Key, Index: count, Value: crc32.ChecksumIEEE(c.New)})
 		}
+		count++
 	}
 	setCounts(list[from:], count)
 	return list, nil
+}
+
+// drewKey tells whether an insertion has taken a number of its key from an identity column. Another row with that key is then never
+// the row that a later call means, however the call has found the key.
+func drewKey(versions []sqlcontract.ContractVersion, in insertion) (bool, error) {
+	if !sqlcontract.MayGenerateKeys(versions) {
+		return false, nil
+	}
+	h, err := sqlcontract.DecodeHeader(in.call.Data)
+	if err != nil || h.Kind != sqlcontract.KindCall {
+		return false, err
+	}
+	reserved, err := h.Reservation()
+	if err != nil {
+		return false, err
+	}
+	return reserved.Generated(versions, in.row.Key, func(string) bool { return true })
 }
 
 func setCounts(rows []sqlcontract.NewRow, count int) {
@@ -59,7 +77,11 @@ func shiftedKey(c *checkedCall, written []sqlcontract.RowChange) (string, error)
 	if !slices.ContainsFunc(c.basis.Rows, func(r sqlcontract.NewRow) bool { return r.By.IsZero() }) {
 		return "", nil
 	}
-	now, err := generatedRows(c.versions, c.Arguments(), written)
+	reserved, err := c.Header().Reservation()
+	if err != nil {
+		return "", err
+	}
+	now, err := generatedRows(c.versions, reserved, c.Arguments(), written)
 	if len(now) == 0 {
 		return "", err
 	}

@@ -21,6 +21,7 @@ import (
 //   - The call refers to a row that an earlier call inserted. Here the earlier call gave the row another key, or did not insert
 //     it, and the call would still use the old key.
 //   - The call refers to a row by its number. Here that row was deleted, and the number was generated again for a new row.
+//   - The call inserts other rows here, so that its generated keys would belong to other rows.
 //
 // A call that fails gets its usual receipt. The guard changes no verdict, so a verifier needs none. A Guard serves one session,
 // in one goroutine.
@@ -315,6 +316,9 @@ func (g *Guard) changesOf(s *sqlcontract.Session, tx objectstore.Hash) ([]sqlcon
 // wrongRow names a moved row whose old key a call has used, or returns "". A call that has found the row under its new
 // key, for example by a name, is right, unless an argument also leads it to the old key.
 func (g *Guard) wrongRow(c *checkedCall, written []sqlcontract.RowChange) (string, error) {
+	if cause, err := shiftedKey(c, written); cause != "" || err != nil {
+		return cause, err
+	}
 	refers, err := g.refs.Of(c.versions, c.Header(), c.Arguments(), written)
 	if err != nil {
 		return "", err

@@ -22,6 +22,7 @@ type Kind string
 const (
 	KindCell       Kind = "cell"          // both sides changed the cell, and no rule settles it
 	KindRow        Kind = "row"           // one side deleted the row, the other changed or deleted it
+	KindKey        Kind = "key"           // each side inserted a row of its own under the same key of an identity column
 	KindOverflow   Kind = "overflow"      // the result of DELTA does not fit 64 bits
 	KindTwice      Kind = "twice"         // the same transaction wrote the cell on both sides
 	KindCrissCross Kind = "criss-cross"   // the merge bases have different values, or the value was erased

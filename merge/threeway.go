@@ -66,6 +66,8 @@ type Row struct {
 	Base, Ours, Theirs, Merged []any  // value cells, in the order of Table.Values; nil if the row does not exist
 	Unknown                    []bool // cells of Base in which the merge bases differ; all cells if they differ about whether the row exists; nil if none
 	Conflicts                  []Conflict
+
+	collided bool // it had a conflict of KindKey
 }
 
 // each computes the merge and calls fn for each touched row, in key order. It skips system
@@ -220,6 +222,10 @@ func (m *threeWay) row(l *layout, joined base, key, base, ours, theirs []byte) (
 	r.Base, r.Unknown = was.cells, was.unknown
 	if was.lost {
 		r.Unknown = slices.Repeat([]bool{true}, len(l.Values))
+	}
+	if r.collided = collides(r, m.special(key)); r.collided {
+		r.Merged, r.Conflicts = r.Ours, []Conflict{{KindKey, WholeRow}}
+		return r, nil
 	}
 	run := func(action string, c Cell) (any, bool, error) {
 		return m.Action(l.contract, action, c.Base, c.Ours, c.Theirs)

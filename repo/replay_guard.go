@@ -129,7 +129,7 @@ func (r *Repository) basisOf(ctx context.Context, s dd.State, by signer, q sqlco
 	if err != nil {
 		return nil, err
 	}
-	if len(waiting) > 0 || sqlcontract.IsTyped(q.Action) {
+	if len(waiting) > 0 || sqlcontract.IsTyped(q.Action) || !q.Reservation.Seed.IsZero() {
 		var b sqlcontract.Basis
 		_, err = r.runPending(ctx, string(by.record.Name), func(d *draft) (err error) {
 			b, err = d.Guard().BasisFor(d.Session(), q)

@@ -151,18 +151,25 @@ func MayGenerateKeys(versions []ContractVersion) bool {
 	return slices.ContainsFunc(versions, func(v ContractVersion) bool { return v.contract != nil && v.contract.Dialect >= 2 })
 }
 
-// GeneratedKeyColumns returns the positions in a table's primary key that can hold generated keys: identity columns and UUIDs. table
-// is the name in its state keys.
-func GeneratedKeyColumns(versions []ContractVersion, contract, table string) (positions []int) {
+// Generated tells whether a transaction with this reservation may have generated a part of the key of a row that it has inserted: a
+// number in the spans or among the unreserved keys, or a UUID that is not among its arguments. versions must have the row's contract.
+func (r Reservation) Generated(versions []ContractVersion, stateKey []byte, isArgument func(text string) bool) (bool, error) {
+	contract, table, key, err := RowKey(stateKey)
 	c := contractIn(versions, contract)
-	if c == nil || c.TableStoredAs(table) == nil {
-		return nil
+	if err != nil || c == nil {
+		return false, err
 	}
 	t := c.TableStoredAs(table)
-	for i, column := range t.Key {
-		if ir.IdentityOf(t, column) != nil || t.Columns[column].Type == "UUID" {
-			positions = append(positions, i)
+	for i := 0; t != nil && i < min(len(t.Key), len(key)); i++ {
+		if text, ok := key[i].(string); ok && t.Columns[t.Key[i]].Type == "UUID" && !isArgument(text) {
+			return true, nil
+		}
+		n, isNumber := key[i].(int64)
+		if s, ok := sequenceOf(c, t, t.Key[i]); ok && isNumber && (n >= s.Unreserved() || slices.ContainsFunc(r.Spans, func(span KeySpan) bool {
+			return span.First <= n && n < span.First+span.Count && span.Sequence() == s.SequenceName
+		})) {
+			return true, nil
 		}
 	}
-	return positions
+	return false, nil
 }
