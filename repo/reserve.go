@@ -1,16 +1,18 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"crypto"
+	"fmt"
 	"io"
 	"slices"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/keys"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/keyrange"
 	"github.com/aergo-git/aergo-git/sqlcontract"

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/analysis"
-	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // KeyNeed is what a call does with a sequence.

@@ -2,6 +2,7 @@ package sqlcontract
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
