@@ -237,6 +237,7 @@ END;`
 // what each client says of the same story.
 const told = `without a key ["AG0501",false]
 sold [[{"stock":98}],true]
+message [true]
 again [[{"stock":98}],true]
 another order ["AG0434","not admitted"]
 too much ["AG0411","failed"]

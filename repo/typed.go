@@ -80,6 +80,8 @@ type Transaction struct {
 
 	reservation sqlcontract.Reservation // decides the keys that its statements have generated
 	unreserved  bool                    // a key has come from the seed, so later keys must come from there too
+	lastKey     int64                   // see LastInsertID
+	inserted    bool
 }
 
 // Begin begins a transaction on a branch for an account.
@@ -218,12 +220,16 @@ func (t *Transaction) tryAt(r *Repository, at branch.Block, more bool, now time.
 		d.Abort()
 		return t.tryAt(r, at, more, now)
 	}
+	t.lastKey, t.inserted = receipt.LastInsertID()
 	answer.Columns = sqlcontract.NamesWithValues(answer.Columns, t.args)
 	if err != nil {
 		return answer, err
 	}
 	return answer, receiptError(receipt)
 }
+
+// LastInsertID is [sqlcontract.Receipt.LastInsertID] for the last statement that has written.
+func (t *Transaction) LastInsertID() (key int64, ok bool) { return t.lastKey, t.inserted }
 
 func (t *Transaction) call() Call {
 	return Call{Contract: t.contract, Action: t.text, Args: t.args, Branch: t.Branch, reservation: t.reservation}

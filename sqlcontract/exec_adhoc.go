@@ -85,6 +85,7 @@ func (r *run) collectResult(q *Query) error {
 		return err
 	}
 	hashed, before := r.seen != nil || r.s.tried != nil, r.changes()
+	captured := len(r.s.capture.rows)
 	err := r.query(q, func(st *statement) error {
 		row, err := r.readRow(st)
 		if err != nil {
@@ -105,6 +106,9 @@ func (r *run) collectResult(q *Query) error {
 	changed := r.changes() - before // with triggers and cascades; engine 1 hashes this number
 	if r.matched = (rowCount{known: true}); !q.ReadOnly {
 		r.matched.rows = r.db.conn.Changes()
+		if r.matched.last, err = r.lastInserted(q, captured); err != nil {
+			return err
+		}
 	}
 	st, err := r.db.prepare(q)
 	if err != nil {
@@ -139,6 +143,7 @@ func (r *run) collectResult(q *Query) error {
 type rowCount struct {
 	rows  int
 	known bool
+	last  insertedKey
 }
 
 // RowsAffected returns the number of rows that the last ad-hoc statement of the transaction has matched, like SQLite's changes():

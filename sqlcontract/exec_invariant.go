@@ -17,6 +17,9 @@ import (
 // check checks the constraints of all contracts in use after the transaction's action, in the order
 // of first use.
 func (r *run) check() error {
+	if err := r.checkKeys(); err != nil {
+		return err
+	}
 	first := r.place
 	for _, r.place = range r.touched {
 		if err := r.checkPlace(); err != nil {

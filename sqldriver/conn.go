@@ -125,7 +125,7 @@ func (c *conn) ExecContext(ctx context.Context, query string, args []driver.Name
 		}
 	}
 	n, err := res.RowsAffected() // now, because the repository may be closed when the caller asks
-	return result{int64(n), err}, nil
+	return result{int64(n), err, res.LastInsertID, res.Inserted}, nil
 }
 
 // parse returns the statements of a script. database/sql lends a connection to whoever asks next, and must know whether it is in a
@@ -157,10 +157,15 @@ func (c *conn) parse(query string) ([]sqlsession.Statement, error) {
 type result struct {
 	affected int64
 	err      error // the statement is committed, but affected is unknown
+	key      int64
+	inserted bool
 }
 
 func (r result) LastInsertId() (int64, error) {
-	return 0, errors.New("LastInsertId is not supported by this driver: use RETURNING")
+	if !r.inserted {
+		return 0, errors.New("LastInsertId needs an INSERT that has added a row to a table with an identity column: use RETURNING")
+	}
+	return r.key, nil
 }
 
 func (r result) RowsAffected() (int64, error) { return r.affected, r.err }

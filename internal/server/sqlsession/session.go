@@ -45,6 +45,9 @@ type Result struct {
 	Withheld bool
 	// RolledBack is set if a COMMIT has ended a failed transaction.
 	RolledBack bool
+	// LastInsertID is the identity column of the last row that an INSERT has inserted, if Inserted is set.
+	LastInsertID int64
+	Inserted     bool
 
 	count func() (int, error) // nil: no rows were written
 }
@@ -159,7 +162,9 @@ func (s *Session) write(ctx context.Context, t Target, st Statement, args []any)
 		return Result{}, err
 	}
 	count := func() (int, error) { return t.Repository.RowsAffected(context.WithoutCancel(ctx), done) }
-	return Result{Rows: rowsOf(ctx, done.Receipt, call.Args), Submitted: true, count: count}, nil
+	res := Result{Rows: rowsOf(ctx, done.Receipt, call.Args), Submitted: true, count: count}
+	res.LastInsertID, res.Inserted = done.Receipt.LastInsertID()
+	return res, nil
 }
 
 func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) (Result, error) {
@@ -232,6 +237,9 @@ func (s *Session) add(ctx context.Context, t Target, st Statement, contract stri
 	s.tx.used = true
 	s.tx.writes++
 	res := Result{count: func() (int, error) { return rows.Changed(), nil }}
+	if st.Kind == Write {
+		res.LastInsertID, res.Inserted = s.tx.LastInsertID()
+	}
 	if len(rows.Columns()) == 0 {
 		return res, rows.Close()
 	}
