@@ -79,8 +79,13 @@ func (r *run) newUUID(name string) (string, error) {
 	}
 	h, err := keyHash("uuid", all.Seed[:], string(r.account), c.Name, at.storedAs, at.count)
 	at.count++
-	h[6], h[8] = h[6]&0x0f|0x40, h[8]&0x3f|0x80 // version 4, and the variant of RFC 9562
-	return fmt.Sprintf("%x-%x-%x-%x-%x", h[:4], h[4:6], h[6:8], h[8:10], h[10:16]), err
+	return formatUUID([16]byte(h[:16])), err
+}
+
+// formatUUID returns the UUID of version 4 that has these random bits.
+func formatUUID(b [16]byte) string {
+	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
+	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
 // columnNamed finds the column "table.column". Its position is -1 if there is none.

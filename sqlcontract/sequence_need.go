@@ -74,12 +74,6 @@ func (e *Engine) KeysNeeded(state objectstore.Hash, c *Contract, q Request) (nee
 	for _, draw := range d.Columns {
 		need := KeyNeed{Count: draw.Count, Explicit: draw.Explicit}
 		need.Sequence, _ = sequenceOf(c, draw.Table, draw.Column)
-		for _, p := range draw.Params {
-			v, given := q.Args[p.Name]
-			if need.Explicit = true; given && v == nil || !given && p.Default == nil {
-				needs.Trial = true // the column decides whether NULL generates a key
-			}
-		}
 		needs.Trial = needs.Trial || need.Explicit && need.Count > 0 // a generated key must avoid the explicit ones
 		needs.Sequences = append(needs.Sequences, need)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -22,9 +23,8 @@ type Draws struct {
 type ColumnDraw struct {
 	Table    *ir.Table
 	Column   int
-	Count    int64      // rows that certainly get a generated key
-	Params   []ir.Param // parameters whose values it stores in the column
-	Explicit bool       // it stores other values in the column
+	Count    int64 // rows that certainly get a generated key
+	Explicit bool  // it stores other values in the column
 }
 
 // Callee names an action of another contract.
@@ -32,14 +32,13 @@ type Callee struct{ Contract, Action string }
 
 // Counts tells whether the action may generate an integer key.
 func (d *Draws) Counts() bool {
-	return d.Trial || slices.ContainsFunc(d.Columns, func(c *ColumnDraw) bool { return c.Count > 0 || len(c.Params) > 0 })
+	return d.Trial || slices.ContainsFunc(d.Columns, func(c *ColumnDraw) bool { return c.Count > 0 })
 }
 
 // drawFinder walks an action, and the actions of its own contract that it calls.
 type drawFinder struct {
 	Draws
 	contract *ir.Contract
-	params   map[string]ir.Param // of the action, by their names with the colon
 	called   []*ir.Action
 	writes   bool // a statement writes
 	mayEnd   bool // a RETURN may have ended the action before the present statement
@@ -47,12 +46,9 @@ type drawFinder struct {
 
 // DrawsOf finds the keys that an action generates.
 func DrawsOf(c *ir.Contract, action string) *Draws {
-	f, a := drawFinder{contract: c, params: map[string]ir.Param{}}, c.Action(action)
+	f, a := drawFinder{contract: c}, c.Action(action)
 	if a == nil {
 		return &f.Draws
-	}
-	for _, p := range a.Params {
-		f.params[":"+p.Name] = p
 	}
 	f.statements(a.Body, true)
 	for _, o := range c.Schema {
@@ -65,7 +61,7 @@ func DrawsOf(c *ir.Contract, action string) *Draws {
 
 // statements walks a list of statements. once tells that each call of the action runs the list exactly once.
 func (f *drawFinder) statements(list []ir.Statement, once bool) {
-	for i, st := range list {
+	for _, st := range list {
 		switch {
 		case st.If != nil:
 			f.statements(st.If.Then, false)
@@ -79,20 +75,31 @@ func (f *drawFinder) statements(list []ir.Statement, once bool) {
 				f.called = append(f.called, a)
 				f.statements(a.Body, false)
 			}
-		default:
-			f.writes = f.writes || st.Query != nil && !st.Query.ReadOnly
-			f.sql(wordsOfBody(list[i:i+1]), once && !f.mayEnd)
-			f.mayEnd = f.mayEnd || st.Return != nil
+		case st.Query != nil && !st.Query.ReadOnly:
+			f.writes = true
+			f.sql(wordsOf(st.Query.SQL), once && !f.mayEnd)
+		case st.Let != nil:
+			f.sql(wordsOf(st.Let.Value.SQL), once)
+		case st.Return != nil:
+			if st.Return.Value != nil {
+				f.sql(wordsOf(st.Return.Value.SQL), once && !f.mayEnd)
+			}
+			f.mayEnd = true
 		}
 	}
 }
 
 // sql reads the words of statements.
 func (f *drawFinder) sql(w words, once bool) {
+	sets, scans := false, slices.Contains(w, "from")
 	for i, word := range w {
 		switch {
-		case word == "aergo_uuid":
-			f.UUIDs, f.Varies = true, f.Varies || !once || slices.Contains(w, "from") || slices.Contains(w, "update")
+		case word == "set":
+			sets = true
+		case word == ir.NextKeyFunction && sets: // UPDATE … SET id = DEFAULT
+			f.Trial, f.Varies = true, true
+		case word == sqltype.UUIDFunction:
+			f.UUIDs, f.Varies = true, f.Varies || !once || scans || sets
 		case word == "into":
 			f.insert(w, i+1, once)
 		case word == "delete" && w.at(i+1) == "from":
@@ -144,42 +151,20 @@ func (f *drawFinder) insert(w words, i int, once bool) {
 	}
 	for _, d := range f.identities(t) {
 		at := slices.Index(names, aergosql.Fold(t.Columns[d.Column].Name))
-		if at >= 0 && !slices.Contains(w, "aergo_next") { // the compiler adds this call to each value that may generate a key
+		switch {
+		case at >= 0 && !slices.Contains(w, ir.NextKeyFunction): // the compiler writes this call for DEFAULT and NULL
 			d.Explicit = true
-			continue
-		}
-		if !known || !once {
+		case !known || !once:
 			f.Trial, f.Varies, d.Explicit = true, true, d.Explicit || at >= 0
-			continue
-		}
-		for _, row := range rows {
-			value := "default"
-			if at >= 0 && at < len(row) {
-				value = row[at]
+		default:
+			for _, row := range rows {
+				if at < 0 || at < len(row) && strings.Contains(row[at], ir.NextKeyFunction) {
+					d.Count++
+				} else {
+					d.Explicit = true
+				}
 			}
-			f.value(d, value)
 		}
-	}
-}
-
-// value notes the expression that one row has in an identity column.
-func (f *drawFinder) value(d *ColumnDraw, value string) {
-	// The compiler may wrap a value that can be NULL, so that it generates a key instead.
-	if inner, ok := strings.CutPrefix(value, "coalesce ( "); ok {
-		if first, rest, _ := strings.Cut(inner, " , "); strings.HasPrefix(rest, "aergo_next ") {
-			value = first
-		}
-	}
-	param, isParam := f.params[value]
-	switch {
-	case value == "default", strings.HasPrefix(value, "aergo_next "):
-		d.Count++
-	case isParam:
-		d.Params = append(d.Params, param)
-	case strings.Trim(value, "0123456789") == "":
-		d.Explicit = true
-	default:
-		f.Trial, f.Varies, d.Explicit = true, true, true
 	}
 }
 
