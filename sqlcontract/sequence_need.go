@@ -32,12 +32,18 @@ type KeyNeeds struct {
 // drawCache has the results of analysis.DrawsOf, by contract and action.
 type drawCache struct {
 	mu    sync.Mutex
-	draws map[adhocKey]*analysis.Draws
+	draws map[drawKey]*analysis.Draws
+}
+
+type drawKey struct {
+	codeKey
+	action string
 }
 
 // drawsOf analyses an action, or ad-hoc statements. A call that cannot run draws nothing.
-func (e *Engine) drawsOf(c *Contract, action string, gas uint64) *analysis.Draws {
-	key := adhocKey{codeKey{c.Name, c.Code}, action}
+func (e *Engine) drawsOf(c *Contract, q Request) *analysis.Draws {
+	action := q.Action
+	key := drawKey{codeKey{c.Name, c.Code}, action}
 	e.draws.mu.Lock()
 	d := e.draws.draws[key]
 	e.draws.mu.Unlock()
@@ -46,7 +52,7 @@ func (e *Engine) drawsOf(c *Contract, action string, gas uint64) *analysis.Draws
 	}
 	if IsTyped(action) {
 		var err error
-		if c, err = e.compileAdhoc(c, action, cmp.Or(gas, DefaultGas)); err != nil {
+		if c, err = e.compileAdhoc(c, action, q.Args, cmp.Or(q.GasLimit, DefaultGas)); err != nil {
 			return &analysis.Draws{}
 		}
 	}
@@ -54,7 +60,7 @@ func (e *Engine) drawsOf(c *Contract, action string, gas uint64) *analysis.Draws
 	e.draws.mu.Lock()
 	defer e.draws.mu.Unlock()
 	if e.draws.draws == nil || len(e.draws.draws) >= maxAdhoc {
-		e.draws.draws = map[adhocKey]*analysis.Draws{}
+		e.draws.draws = map[drawKey]*analysis.Draws{}
 	}
 	e.draws.draws[key] = d
 	return d
@@ -66,7 +72,7 @@ func (e *Engine) KeysNeeded(state objectstore.Hash, c *Contract, q Request) (nee
 	if c.Dialect < 2 && len(c.Uses) == 0 {
 		return needs, nil
 	}
-	d := e.drawsOf(c, q.Action, q.GasLimit)
+	d := e.drawsOf(c, q)
 	needs.Trial, needs.Varies = d.Trial, d.Varies
 	if err := e.followCalls(state, slices.Clip(d.Calls), &needs); err != nil {
 		return needs, err
@@ -95,7 +101,7 @@ func (e *Engine) followCalls(state objectstore.Hash, calls []analysis.Callee, ne
 		if callee == nil {
 			continue
 		}
-		d := e.drawsOf(callee.contract, calls[i].Action, 0)
+		d := e.drawsOf(callee.contract, Request{Action: calls[i].Action})
 		needs.Trial, needs.Varies = d.Counts(), needs.Varies || d.Counts() || d.UUIDs
 		for _, next := range d.Calls {
 			if !slices.Contains(calls, next) {
