@@ -46,7 +46,10 @@ func TypeName(c sqltype.Column) string {
 }
 
 // Declared returns the statement that creates an object, as the source has it.
-func Declared(o *Object) string {
+func Declared(o *Object) string { return o.Statement() }
+
+// Statement returns the statement that creates the object, as its author wrote it. In dialect 2, SQL is what SQLite gets instead.
+func (o Object) Statement() string {
 	if o.written != "" {
 		return o.written
 	}
@@ -94,7 +97,8 @@ func TableRelation(c *Contract, t *Table) *sqltype.Table {
 	r := &sqltype.Table{Schema: c.Name, Name: t.Name, Dialect: c.Dialect, Padded: t.DroppedSlots() != nil, Columns: make([]sqltype.Column, len(t.Columns))}
 	for i, x := range t.Columns {
 		id := x.filling.Identity
-		r.Columns[i] = sqltype.Column{Name: x.Name, Type: sqltype.Named(x.Type), Generated: x.Generated, Default: x.filling.SQL, Identity: id != nil, Always: id != nil && id.Always}
+		r.Columns[i] = sqltype.Column{Name: x.Name, Type: sqltype.Named(x.Type), Generated: x.Generated, Default: x.filling.SQL, Identity: id != nil, Always: id != nil && id.Always,
+			Supplied: x.storage.HasDefault}
 		if !IsBasicType(x.Type) {
 			r.Columns[i].Declared = x.Type
 		}
