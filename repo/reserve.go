@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"cmp"
 	"context"
 	"crypto"
 	"fmt"
@@ -158,30 +157,28 @@ func (t *Transaction) tryReserving(d *draft, q sqlcontract.Request, more bool) (
 		receipt, answer, err = d.Session().Try(q, more)
 		return receipt, answer, false, err
 	}
-	w, counts, err := d.keyWriter(q)
-	if err == nil {
-		w.State, err = d.r.ledger.HeadState(d.record.ID)
-	}
-	if err = cmp.Or(err, d.r.seedIf(true, &q)); err != nil {
+	if err := d.r.seedIf(true, &q); err != nil {
 		return receipt, answer, false, err
 	}
-	var next func(sqlcontract.Sequence) (int64, error)
-	tried := map[sqlcontract.SequenceName]int64{}
-	if counts = counts && !t.unreserved; counts {
-		next = func(s sqlcontract.Sequence) (key int64, err error) {
-			key, err = d.r.cursors.Next(w, s)
-			tried[s.SequenceName] = key
-			return key, err
+	var w keyrange.Writer
+	tried := map[sqlcontract.SequenceName]int64{} // the first key that the run has counted in each sequence
+	trial, stop := d.Session().CountKeys(func(s sqlcontract.Sequence) (_ int64, err error) {
+		var ok bool
+		if w, ok, err = d.keyWriter(q); !ok || t.unreserved {
+			return 0, err
 		}
-	}
-	trial, stop := d.Session().CountKeys(next)
+		if w.State, err = d.r.ledger.HeadState(d.record.ID); err == nil {
+			tried[s.SequenceName], err = d.r.cursors.Next(w, s)
+		}
+		return tried[s.SequenceName], err
+	})
 	defer stop()
 	if receipt, answer, err = d.Session().Try(q, more); err != nil || receipt.Status != sqlcontract.StatusOK || !trial.Generated() {
 		return receipt, answer, false, err
 	}
 	t.reservation = q.Reservation
 	for _, need := range trial.Needs() {
-		if !counts {
+		if tried[need.SequenceName] == 0 {
 			t.unreserved = true
 			break
 		}

@@ -36,7 +36,7 @@ CREATE ACTION write_all() PUBLIC AS BEGIN INSERT INTO letter (payer, name) SELEC
 const (
 	customerIDs = "SELECT group_concat(id, ' ') FROM (SELECT id FROM app.customer ORDER BY id)"
 	billingRows = `SELECT 'customer', id, name, NULL FROM app.customer UNION ALL SELECT 'invoice', id, name, payer FROM app.invoice
-		UNION ALL SELECT 'letter', id, name, payer FROM app.letter`
+		UNION ALL SELECT 'letter ' || CAST(id AS TEXT), NULL, name, payer FROM app.letter`
 )
 
 func billingOffice(t *testing.T) *story {
@@ -47,7 +47,7 @@ func billingOffice(t *testing.T) *story {
 
 // outpost returns a clone of the office whose calls wait for it.
 func (s *story) outpost(name string) (*story, repo.Target) {
-	s.grant(dd.Writer, "main", name)
+	s.grant(dd.Writer, "*", name)
 	s.call("", "aergo_role", "grant", args{"contract": "app", "role": "clerk", "account": string(accountsOf(name)[0])})
 	to := s.asks(s.serve(), keyOf(name))
 	site, _ := s.clone(keyOf(name), to, full)
@@ -91,6 +91,16 @@ func TestFirstWriterCountsFromOne(t *testing.T) {
 		}
 	}
 	s.returns("", "CALL app.enroll('hal')", "[[104]]")
+
+	s.grant(dd.Writer, "main", "token")
+	server := s.Node(s.key) // it signs for a client, and makes the block with another key
+	st, err := server.Ask(ctx, keyOf("token"), repo.Call{Contract: "app", Action: "enroll", Args: args{"name": "ida"}}, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if answers, err := server.Accept(ctx, "", []request.Request{st.Request}); err != nil || fmt.Sprint(answers[0].Receipt.Rows) != "[[105]]" {
+		t.Errorf("%+v, %v", answers, err)
+	}
 	s.verify()
 }
 
@@ -100,13 +110,13 @@ func TestSequenceFollowsItsTable(t *testing.T) {
 	s.deploy("", "app", `DIALECT 2;
 		CREATE TABLE note (id INTEGER GENERATED ALWAYS AS IDENTITY (START WITH 10) PRIMARY KEY, body TEXT);
 		CREATE TABLE line (page INTEGER, n SERIAL, PRIMARY KEY (page, n));
-		CREATE TABLE last (id BIGINT GENERATED ALWAYS AS IDENTITY (START WITH 9007199254740990) PRIMARY KEY);
+		CREATE TABLE last (id BIGINT GENERATED ALWAYS AS IDENTITY (START WITH 4000000000000000) PRIMARY KEY);
 		CREATE TRIGGER lines AFTER INSERT ON note BEGIN INSERT INTO line (page) VALUES (new.id); END;
 		CREATE ACTION open() CONSTRUCTOR AS BEGIN INSERT INTO note (body) VALUES ('first'); END;`)
 	s.does("", "INSERT INTO app.line VALUES (0, 40)")
 	s.returns("", "INSERT INTO app.note (body) VALUES ('second') RETURNING id", "[[11]]")
 	s.shows("SELECT * FROM app.line", "0|40\n10|1\n11|41")
-	s.returns("", "INSERT INTO app.last DEFAULT VALUES RETURNING id", "[[9007199254740990]]")
+	s.does("", "INSERT INTO app.last OVERRIDING SYSTEM VALUE VALUES (9007199254740990)")
 	s.returns("", "INSERT INTO app.last DEFAULT VALUES RETURNING id", "[[9007199254740991]]")
 	s.returns("", "INSERT INTO app.last DEFAULT VALUES RETURNING id", fault.KeysExhausted)
 

@@ -106,12 +106,12 @@ func (r *run) collectResult(q *Query) error {
 	changed := r.changes() - before // with triggers and cascades; engine 1 hashes this number
 	if r.matched = (rowCount{known: true}); !q.ReadOnly {
 		r.matched.rows = r.db.conn.Changes()
-		if r.matched.last, err = r.lastInserted(q, captured); err != nil {
-			return err
-		}
 	}
 	st, err := r.db.prepare(q)
 	if err != nil {
+		return err
+	}
+	if r.matched.last, err = r.lastInserted(st, captured); err != nil {
 		return err
 	}
 	columns := st.ColumnNames()

@@ -182,13 +182,15 @@ func (r *run) advance(d *drawing) (key int64, reserved bool, err error) {
 		}
 		return key, true, nil
 	}
-	if !d.counts && r.s != nil && r.s.keyTrial != nil && r.s.keyTrial.next != nil {
-		d.counts = true
-		d.next, err = r.s.keyTrial.next(d.Sequence)
+	if !d.counts && d.beyond == 0 && r.s != nil && r.s.keyTrial != nil {
+		if d.next, err = r.s.keyTrial.next(d.Sequence); err != nil {
+			return 0, false, err
+		}
+		d.counts = d.next != 0
 	}
 	if d.counts {
 		d.next++
-		return d.next - 1, false, err
+		return d.next - 1, false, nil
 	}
 	low := d.Unreserved()
 	size := d.Max - low + 1
@@ -269,27 +271,37 @@ type insertedKey struct {
 	known bool
 }
 
+// insertTarget is the first identity column of the table into which a statement inserts.
+type insertTarget struct {
+	known    bool
+	sequence *Sequence // nil if there is none
+}
+
 // lastInserted finds the insertedKey of a statement that has just run. from is the number of rows that were captured before it.
-func (r *run) lastInserted(q *Query, from int) (last insertedKey, err error) {
-	c, rows := r.contract.contract, r.s.capture.rows[from:]
-	if c.Dialect < 2 || !slices.ContainsFunc(rows, func(row RowChange) bool { return row.Old == nil }) {
+func (r *run) lastInserted(st *statement, from int) (last insertedKey, err error) {
+	c := r.contract.contract
+	if c.Dialect < 2 || st.q.ReadOnly {
 		return last, nil
 	}
-	t := analysis.InsertTarget(c, q.SQL)
-	for i := 0; t != nil && i < len(t.Columns); i++ {
-		s, ok := sequenceOf(c, t, i)
-		if !ok {
-			continue
-		}
-		prefix := s.prefix()
-		for _, row := range slices.Backward(rows) {
-			if row.Old == nil && row.New != nil && bytes.HasPrefix(row.Key, prefix) {
-				last.key, last.known, err = s.keyIn(row.Key, func() ([]byte, error) { return row.New, nil })
-				return last, err
+	if !st.target.known {
+		st.target.known = true
+		t := analysis.InsertTarget(c, st.q.SQL)
+		for i := 0; t != nil && i < len(t.Columns) && st.target.sequence == nil; i++ {
+			if s, ok := sequenceOf(c, t, i); ok {
+				st.target.sequence = &s
 			}
 		}
 	}
-	return last, nil
+	if s := st.target.sequence; s != nil {
+		prefix := s.prefix()
+		for _, row := range slices.Backward(r.s.capture.rows[from:]) {
+			if row.Old == nil && row.New != nil && bytes.HasPrefix(row.Key, prefix) {
+				last.key, last.known, err = s.keyIn(row.Key, func() ([]byte, error) { return row.New, nil })
+				break
+			}
+		}
+	}
+	return last, err
 }
 
 // LastInsertID returns the value of the identity column in the last row that the last ad-hoc statement of the transaction has

@@ -119,7 +119,7 @@ type KeyTrial struct {
 }
 
 // CountKeys makes the following transactions of the session, until stop is called, generate the keys that their reservation lacks by
-// counting up from next. If next is nil, they take them from their seeds as usual. It serves Try and Written: no such transaction may be recorded.
+// counting up from next. Where next returns 0, they take them from their seeds as usual. It serves Try and Written: no such transaction may be recorded.
 func (s *Session) CountKeys(next func(Sequence) (int64, error)) (trial *KeyTrial, stop func()) {
 	set := func(t *KeyTrial) {
 		s.mu.Lock()

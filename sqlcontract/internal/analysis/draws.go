@@ -187,11 +187,7 @@ func valuesAt(w words, i int) (rows [][]string, known bool) {
 
 // InsertTarget returns the table into which a statement inserts, or nil.
 func InsertTarget(c *ir.Contract, sql string) *ir.Table {
-	const enough = 512 // bytes in which INSERT names its table, unless a comment or a WITH comes first
-	w := wordsOf(sql[:min(len(sql), enough)])
-	if len(sql) > enough && (w.at(0) == "with" || len(w) < 8) {
-		w = wordsOf(sql)
-	}
+	w := wordsOf(sql)
 	if i := slices.Index(w, "into"); i >= 0 {
 		return (&drawFinder{contract: c}).table(w.at(i + 1))
 	}
