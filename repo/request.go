@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"fmt"
@@ -104,6 +105,13 @@ func (r *Repository) askTransaction(ctx context.Context, s dd.State, as objectst
 		return request.Request{}, err
 	}
 	if q, err = by.complete(q); err != nil {
+		return request.Request{}, err
+	}
+	needs, err := by.keysNeeded(q)
+	if err == nil {
+		err = by.reserveAhead(ctx, &q, needs)
+	}
+	if err = cmp.Or(err, by.saveCursorsFor(q)); err != nil {
 		return request.Request{}, err
 	}
 	if q.Basis, err = r.basisOf(ctx, s, by, q); err != nil {

@@ -85,6 +85,7 @@ func (r *run) collectResult(q *Query) error {
 		return err
 	}
 	hashed, before := r.seen != nil || r.s.tried != nil, r.changes()
+	captured := len(r.s.capture.rows)
 	err := r.query(q, func(st *statement) error {
 		row, err := r.readRow(st)
 		if err != nil {
@@ -108,6 +109,9 @@ func (r *run) collectResult(q *Query) error {
 	}
 	st, err := r.db.prepare(q)
 	if err != nil {
+		return err
+	}
+	if r.matched.last, err = r.lastInserted(st, captured); err != nil {
 		return err
 	}
 	columns := st.ColumnNames()
@@ -139,6 +143,7 @@ func (r *run) collectResult(q *Query) error {
 type rowCount struct {
 	rows  int
 	known bool
+	last  insertedKey
 }
 
 // RowsAffected returns the number of rows that the last ad-hoc statement of the transaction has matched, like SQLite's changes():
