@@ -1,6 +1,7 @@
 package sqlvalue_test
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"strings"
@@ -94,5 +95,16 @@ func BenchmarkRegister(b *testing.B) {
 		if err := sqlvalue.Register(c); err != nil {
 			b.Fatal(err)
 		}
+	}
+}
+
+// TestGoldenFloats pins the results that are computed with floats. make cross runs it on processors that can fuse a product with a sum.
+func TestGoldenFloats(t *testing.T) {
+	column, err := values(open(t), `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 500),
+		v(span, factor) AS (SELECT printf('%d.%d mons %d.%d days %d.%d hours', i % 40, i * 7, i % 31, i * 13, i * 997, i * 37), printf('%d.%d', i % 9, i * 7919) FROM n)
+		SELECT concat_ws(' ', aergo_multiply_interval_real(span, factor), aergo_divide_interval_real(span, factor), aergo_to_timestamp_real(factor),
+			aergo_cast(aergo_date_part_text_interval('epoch', span), 'REAL', 'TEXT'), aergo_cast(aergo_date_part_text_interval('ms', span), 'REAL', 'TEXT')) FROM v`)
+	if got := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, column))); err != nil || got != "6b41da518ab6ee9a0e006044c4b176550db690c2be77b13828821cd9a81af35b" {
+		t.Errorf("the results have the hash %s: %v", got, err)
 	}
 }
