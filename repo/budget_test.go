@@ -59,7 +59,7 @@ func answers(got []repo.Answer) string {
 }
 
 // TestHeavyCallAmongOthers: one signer asks for more than any block takes. His call
-// fails, with the number of rows that fit, and those of the others run.
+// is refused, with the number of rows that fit, and those of the others run.
 func TestHeavyCallAmongOthers(t *testing.T) {
 	tier.Slow(t)
 	s := begin(t, fixed(8))
@@ -68,7 +68,7 @@ func TestHeavyCallAmongOthers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if said := answers(got); said != "3 ok failedAG04221094 ok" {
+	if said := answers(got); said != "3 ok status 0it changes more rows than the 64 MiB of one block can hold: only 1094 of them fit ok" {
 		t.Error(said)
 	}
 	if got := s.query("", "SELECT (SELECT count(*) FROM fat.ok), (SELECT count(*) FROM fat.t)"); got != "2|0\n" {

@@ -79,7 +79,8 @@ func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.D
 	}
 	if sqlcontract.NotAdmitted(err) {
 		// Nobody pays for the work on such a transaction, and its signer can send it again and again. So let other accounts go next.
-		if fault.Is(err, fault.ExecutionTimeout) || fault.Is(err, evm.CodeMissing) || fault.Is(err, fault.OutOfGas) {
+		long := fault.Is(err, fault.OutOfGas) && t.Header().GasLimit >= sqlcontract.DefaultGas
+		if long || fault.Is(err, fault.ExecutionTimeout) || fault.Is(err, evm.CodeMissing) {
 			d.Cut()
 		}
 		return outcome{err: err}, nil

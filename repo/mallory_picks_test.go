@@ -132,6 +132,7 @@ func (c *cells) aside(on branch.Name, after branch.Block, key string, txs ...sql
 	if len(txs) == 0 {
 		h.Receipts = h.Changes
 	}
+	c.descend(&h)
 	data, err := h.Encode()
 	c.must(err)
 	b, err := branch.DecodeBlock(data)

@@ -120,7 +120,7 @@ func TestWhoPaysWhat(t *testing.T) {
 	limited := func(c repo.Call, gas uint64) repo.Call { c.GasLimit = gas; return c }
 	pays("a sale", "bob", sells(1), "", true)
 	pays("a sale that fails", "bob", sells(5000), "AG0411", true)
-	pays("out of gas", "bob", limited(sells(1), 70), "AG0420", true)
+	pays("out of gas", "bob", limited(sells(1), 70), "AG0420", false)
 	pays("without coins", "carol", sells(1), "AG0591", false)
 	pays("a limit above the balance", "bob", limited(sells(1), 5_000_000), "AG0591", false)
 	pays("all coins, with those for the fee", "bob", coinCall("transfer", args{"to": holder("dave"), "amount": bob}), "AG0593", true)
@@ -156,7 +156,9 @@ func TestWhoPaysWhat(t *testing.T) {
 // Transactions of one block fail in ways that undo much: each pays, and the others keep their rows.
 func TestFailuresInOneBlockPay(t *testing.T) {
 	tier.Slow(t)
-	s := priced(t, fixed(6805))
+	o := fixed(6805)
+	o.Engine = 1 // which records calls that run out of gas
+	s := priced(t, o)
 	s.call("", "coin", "transfer", args{"to": holder("bob"), "amount": 1000 * aCoin})
 	const endless = "DIALECT 1; CREATE TABLE t (i INTEGER PRIMARY KEY); CREATE ACTION fill() PUBLIC AS BEGIN INSERT INTO t WITH RECURSIVE c(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM c) SELECT i FROM c; END;"
 	s.deploy("", "endless", endless)

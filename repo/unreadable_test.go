@@ -12,7 +12,7 @@ import (
 
 func TestADamagedBlockIsNoEmptyHistory(t *testing.T) {
 	t.Parallel()
-	r, err := repo.InMemory(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), repo.Options{})
+	r, err := repo.InMemory(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), repo.Options{Engine: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

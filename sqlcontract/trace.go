@@ -31,11 +31,13 @@ type Step struct {
 
 	// Gas is what this execution itself used, in 1/64 units, with triggers and cascades but without
 	// inner statements. The sum over all steps is the gas of the transaction; its receipt has the
-	// sum rounded up to whole units, and at most the limit.
+	// sum rounded up to whole units, and at most the limit. On engine 2 the gas before a Step
+	// with Again does not count.
 	Gas     uint64
-	Rows    int   // number of rows that its SQL gave: returned, looped over, values of expressions
-	Changes int   // number of changes of rows, also by triggers and cascades
-	Truth   Truth // result of the condition of a REQUIRE or an IF
+	Work    uint64 // on engine 2: what counted towards the limit besides Gas, in 1/64 units
+	Rows    int    // number of rows that its SQL gave: returned, looped over, values of expressions
+	Changes int    // number of changes of rows, also by triggers and cascades
+	Truth   Truth  // result of the condition of a REQUIRE or an IF
 
 	// Again is set in a Step without a Statement: a value was too long for the tier of this run.
 	// The transaction was undone and runs again from its beginning.
@@ -70,7 +72,7 @@ func (s *Session) Observe(o Observer) {
 type trace struct {
 	tell  Observer
 	under []frame // running statements, the outermost first
-	spent uint64  // gas of all ended top-level statements
+	spent usage   // of all ended top-level statements
 
 	broken broken // the violated INVARIANT
 }
@@ -106,9 +108,9 @@ func (t *trace) brokenStored(l *statetable.Layout, row []any) {
 // frame is a running statement.
 type frame struct {
 	Step
-	gas, inner uint64 // gas at its beginning; gas of inner statements
-	changes    int    // number of changes at its beginning
-	innerRows  int    // number of changes by inner statements
+	before, inner usage // at its beginning; of inner statements
+	changes       int   // number of changes at its beginning
+	innerRows     int   // number of changes by inner statements
 }
 
 func newTrace(o Observer) *trace {
@@ -130,7 +132,7 @@ func (t *trace) begin(r *run, a *Action, st *Statement) {
 	if t == nil {
 		return
 	}
-	f := frame{gas: r.meter.used, changes: r.changes()}
+	f := frame{before: r.meter.usage(), changes: r.changes()}
 	f.Contract, f.Action, f.Statement = r.contract.contract, a, st
 	f.Depth = len(r.outer)
 	t.under = append(t.under, f)
@@ -162,13 +164,14 @@ func (t *trace) end(r *run, err error) {
 	n := len(t.under) - 1
 	f := t.under[n]
 	t.under = t.under[:n]
-	gas, changes := r.meter.used-f.gas, r.changes()-f.changes
-	f.Gas, f.Changes = gas-f.inner, changes-f.innerRows
+	used, changes := r.meter.usage().minus(f.before), r.changes()-f.changes
+	own := used.minus(f.inner)
+	f.Gas, f.Work, f.Changes = own.gas, own.work, changes-f.innerRows
 	if n > 0 {
-		t.under[n-1].inner += gas
+		t.under[n-1].inner.add(used)
 		t.under[n-1].innerRows += changes
 	} else {
-		t.spent += gas
+		t.spent.add(used)
 	}
 	t.report(r, f.Step, err)
 }
@@ -178,8 +181,16 @@ func (t *trace) close(r *run, err error) {
 	if t == nil {
 		return
 	}
-	s := Step{Gas: r.meter.used - t.spent, Again: err == tooLong && !r.meter.last()}
-	t.spent = r.meter.used
+	m := &r.meter
+	used, again := m.usage(), err == tooLong && !m.last()
+	if !m.hashesWork() && !again {
+		used.gas = max(used.gas, m.least*gasUnit)
+	}
+	rest := used.minus(t.spent)
+	s := Step{Gas: rest.gas, Work: rest.work, Again: again}
+	if t.spent = used; again && !m.hashesWork() {
+		t.spent = usage{work: m.used}
+	}
 	if r.contract != nil {
 		s.Contract = r.contract.contract
 	}
@@ -201,8 +212,9 @@ func (t *trace) report(r *run, s Step, err error) {
 // Report sums up the steps of one transaction and explains its failure, as `aergo show` prints it.
 // Its method Observe is an Observer. Use a new zero Report for each transaction.
 type Report struct {
-	Lines []Line // grouped by action, the called action first, in source order
-	Rest  uint64 // gas outside the statements, in 1/64 units: signature, arguments, invariants
+	Lines    []Line // grouped by action, the called action first, in source order
+	Rest     uint64 // gas outside the statements, in 1/64 units: signature, arguments, invariants
+	RestWork uint64 // see Step.Work
 
 	// Refusal explains the failure with the state at that moment; nil after success.
 	Refusal *Refusal
@@ -224,6 +236,7 @@ type Line struct {
 	True    int // number of times that the condition of a REQUIRE or IF was true
 	False   int
 	Gas     uint64 // in 1/64 units
+	Work    uint64 // see Step.Work
 	Failed  bool   // the transaction failed here
 
 	offset int
@@ -237,7 +250,10 @@ func (r *Report) Observe(s Step) {
 		r.Refusal = &f
 	}
 	if s.Statement == nil {
-		r.Rest += s.Gas
+		r.Rest, r.RestWork = r.Rest+s.Gas, r.RestWork+s.Work
+		if s.Again && s.run != nil && !s.run.meter.hashesWork() {
+			r.abandon()
+		}
 		if s.Again {
 			return // the lines already have the statements of this run, and the next run adds them again
 		}
@@ -262,12 +278,22 @@ func (r *Report) Observe(s Step) {
 	l.Rows += s.Rows
 	l.Changes += s.Changes
 	l.Gas += s.Gas
+	l.Work += s.Work
 	l.Failed = l.Failed || first
 	switch s.Truth {
 	case True:
 		l.True++
 	case False:
 		l.False++
+	}
+}
+
+// abandon counts all gas so far as work, since engine 2 hashes only the gas of the last run.
+func (r *Report) abandon() {
+	r.Rest, r.RestWork = 0, r.RestWork+r.Rest
+	for i := range r.Lines {
+		l := &r.Lines[i]
+		l.Gas, l.Work = 0, l.Work+l.Gas
 	}
 }
 

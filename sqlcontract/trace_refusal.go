@@ -350,9 +350,9 @@ func (f *Refusal) outOfGas(r *Report) {
 	var most *Line
 	var sum uint64
 	for i := range r.Lines {
-		sum += r.Lines[i].Gas
-		if most == nil || r.Lines[i].Gas > most.Gas {
-			most = &r.Lines[i]
+		l := &r.Lines[i]
+		if sum += l.Gas + l.Work; most == nil || l.Gas+l.Work > most.Gas+most.Work {
+			most = l
 		}
 	}
 	if most == nil || sum == 0 {
@@ -363,5 +363,5 @@ func (f *Refusal) outOfGas(r *Report) {
 		runs = fmt.Sprintf("%d times", most.Runs)
 	}
 	f.Notes = append(f.Notes, fmt.Sprintf("line %d of %s used most, %d%% of the gas of all statements; it ran %s: %s",
-		most.Line, most.Contract, most.Gas*100/sum, runs, most.Text))
+		most.Line, most.Contract, (most.Gas+most.Work)*100/sum, runs, most.Text))
 }

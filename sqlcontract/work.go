@@ -84,6 +84,24 @@ func (m *meter) addWork(cost uint64) {
 // hashed returns the gas so far, without the work, in 1/64 units.
 func (m *meter) hashed() uint64 { return m.used - min(m.work, m.used) }
 
+// usage is an amount of gas and of work, in 1/64 units.
+type usage struct{ gas, work uint64 }
+
+func (u *usage) add(v usage) { u.gas, u.work = u.gas+v.gas, u.work+v.work }
+
+// minus returns the difference, or zero for a part in which v is larger.
+func (u usage) minus(v usage) usage {
+	return usage{u.gas - min(u.gas, v.gas), u.work - min(u.work, v.work)}
+}
+
+// usage returns what was used so far. On engine 1 all of it is gas.
+func (m *meter) usage() usage {
+	if m.hashesWork() {
+		return usage{gas: m.used}
+	}
+	return usage{m.hashed(), m.used - m.hashed()}
+}
+
 // keepHashed turns into work all gas that was charged since hashed returned the given amount.
 func (m *meter) keepHashed(hashed uint64) { m.work = m.used - min(hashed, m.used) }
 

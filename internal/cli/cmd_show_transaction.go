@@ -125,10 +125,10 @@ func (a *app) gasTable(t *sqlcontract.Report) {
 	several := slices.ContainsFunc(t.Lines, func(l sqlcontract.Line) bool {
 		return l.Action != t.Lines[0].Action || l.Contract != t.Lines[0].Contract
 	})
-	rows := [][]string{{"line", "runs", "rows", "changes", "gas", "statement"}}
-	sum := t.Rest
+	rows := [][]string{{"line", "runs", "rows", "changes", "gas", "work", "statement"}}
+	sum, work := t.Rest, t.RestWork
 	for _, l := range t.Lines {
-		sum += l.Gas
+		sum, work = sum+l.Gas, work+l.Work
 		place := strconv.Itoa(l.Line)
 		if several {
 			place = strings.Repeat("  ", l.Depth) + l.Contract + "." + l.Action + ":" + place
@@ -142,10 +142,13 @@ func (a *app) gasTable(t *sqlcontract.Report) {
 		case l.False > 0:
 			truth = "false: "
 		}
-		rows = append(rows, []string{place, strconv.Itoa(l.Runs), strconv.Itoa(l.Rows), strconv.Itoa(l.Changes), units(l.Gas), truth + human.Shorten(human.Clean(l.Text), 60)})
+		rows = append(rows, []string{place, strconv.Itoa(l.Runs), strconv.Itoa(l.Rows), strconv.Itoa(l.Changes), units(l.Gas), units(l.Work), truth + human.Shorten(human.Clean(l.Text), 60)})
 	}
-	rows = append(rows, []string{"", "", "", "", units(t.Rest), "signature, arguments and final checks"}, []string{"", "", "", "", units(sum), "total"})
-	for _, column := range []int{1, 2, 3, 4} { // align numbers to the right
+	rows = append(rows, []string{"", "", "", "", units(t.Rest), units(t.RestWork), "signature, arguments and final checks"}, []string{"", "", "", "", units(sum), units(work), "total"})
+	for i := 0; work == 0 && i < len(rows); i++ { // engine 1 counts work as gas
+		rows[i] = slices.Delete(rows[i], 5, 6)
+	}
+	for column := 1; column < len(rows[0])-1; column++ { // align numbers to the right
 		width := 0
 		for _, r := range rows {
 			width = max(width, len(r[column]))

@@ -139,6 +139,7 @@ type Transaction struct {
 type Trace struct {
 	Statements []Statement `json:"statements"`
 	Rest       uint64      `json:"rest_gas_64"` // gas that belongs to no statement
+	RestWork   uint64      `json:"rest_work_64,omitempty"`
 }
 
 // Statement is what one statement of an action did.
@@ -154,6 +155,7 @@ type Statement struct {
 	True     int    `json:"true,omitempty"`
 	False    int    `json:"false,omitempty"`
 	Gas      uint64 `json:"gas_64"`
+	Work     uint64 `json:"work_64,omitempty"` // counts towards the gas limit, but is not in the receipt of engine 2
 	Failed   bool   `json:"failed,omitempty"`
 }
 
@@ -161,9 +163,9 @@ func TraceOf(t *sqlcontract.Report) *Trace {
 	if t == nil {
 		return nil
 	}
-	j := Trace{Statements: make([]Statement, len(t.Lines)), Rest: t.Rest}
+	j := Trace{Statements: make([]Statement, len(t.Lines)), Rest: t.Rest, RestWork: t.RestWork}
 	for i, l := range t.Lines {
-		j.Statements[i] = Statement{l.Contract, l.Action, l.Depth, l.Line, l.Text, l.Runs, l.Rows, l.Changes, l.True, l.False, l.Gas, l.Failed}
+		j.Statements[i] = Statement{l.Contract, l.Action, l.Depth, l.Line, l.Text, l.Runs, l.Rows, l.Changes, l.True, l.False, l.Gas, l.Work, l.Failed}
 	}
 	return &j
 }
