@@ -217,7 +217,7 @@ func (g *Guard) BasisIn(block objectstore.Hash, position int, h sqlcontract.Head
 		return b, state, err
 	}
 	var reserved sqlcontract.Reservation
-	if h.HasReservation() {
+	if sqlcontract.MayGenerateKeys(b.Versions) {
 		if reserved, err = h.Reservation(); err != nil {
 			return b, state, err
 		}

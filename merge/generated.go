@@ -13,9 +13,10 @@ import (
 // A transaction generates the same keys wherever it runs. Two things can still give a key to another row than the one whose key a
 // caller was told. A replayed call can insert other rows, so that its keys shift among them. And two branches can draw the same key.
 
-// generatedRows selects the rows that a call has inserted under generated keys, for its basis.
+// generatedRows selects the rows that a call has inserted under generated keys, for its basis. It selects none if the call's seed is
+// not known yet, because the signed call will generate other keys.
 func generatedRows(versions []sqlcontract.ContractVersion, reserved sqlcontract.Reservation, args map[string]any, written []sqlcontract.RowChange) (list []sqlcontract.NewRow, err error) {
-	if !sqlcontract.MayGenerateKeys(versions) {
+	if reserved.Seed.IsZero() || !sqlcontract.MayGenerateKeys(versions) {
 		return nil, nil
 	}
 	texts := map[string]bool{}

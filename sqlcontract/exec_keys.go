@@ -109,6 +109,7 @@ func (r *run) nextKey(table, column string) (int64, error) {
 			return 0, err
 		}
 		if key < d.Start || key > d.Max {
+			d.use(key, reserved) // after a trial, the signer refuses the call
 			return 0, fail(fault.KeysExhausted, d.String())
 		}
 		switch taken, err := r.taken(d, key); {
