@@ -9,6 +9,9 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -20,8 +23,45 @@ type inspector struct {
 	contract *Contract
 }
 
-// ask runs a SELECT under the authorizer, for at most inspectRows rows.
+// ask runs a SELECT in the contract's dialect under the authorizer, for at most inspectRows rows.
 func (l inspector) ask(sql string) (columns []string, rows [][]any, more, ok bool) {
+	if l.contract.Dialect < 2 {
+		return l.askSQLite(sql)
+	}
+	bound, err := sqltype.Bind(sql, sqltype.Env{Schema: compiler.SchemaOf(l.contract), Replayed: true, Param: l.typeOf})
+	if err != nil {
+		return nil, nil, false, false
+	}
+	columns, rows, more, ok = l.askSQLite(bound.SQL)
+	for _, row := range rows {
+		for i, c := range bound.Columns {
+			if i < len(row) && c.Type.Extended() {
+				row[i] = c.Type.Kind().Result(row[i])
+			}
+		}
+	}
+	return columns, rows, more, ok
+}
+
+// typeOf returns the type of a parameter or variable of the running action.
+func (l inspector) typeOf(name string, _ int) sqltype.Type {
+	if a := l.run.running; a != nil {
+		if i := slices.IndexFunc(a.Params, func(p Param) bool { return ":"+p.Name == name }); i >= 0 && a.Params[i].Type != "" {
+			return sqltype.Named(a.Params[i].Type)
+		}
+	}
+	switch v := l.run.value(name); v.(type) {
+	case string: // it may be a date or a text
+		return sqltype.Open
+	case nil:
+		return sqltype.Null
+	default:
+		return sqltype.Named(ir.TypeOf(v))
+	}
+}
+
+// askSQLite is ask for SQL that SQLite runs as it is.
+func (l inspector) askSQLite(sql string) (columns []string, rows [][]any, more, ok bool) {
 	db := l.run.db
 	db.auth.Reset()
 	db.authorizing = true
@@ -263,6 +303,9 @@ func (f *Refusal) stored(l inspector) {
 	if b.row == nil {
 		f.dangling(l)
 		return
+	}
+	for i, at := range b.l.Stored() {
+		b.row[i] = sqlvalue.Of(b.l.Columns[at].Type).Kind.Result(b.row[i])
 	}
 	in := Looked{Title: b.l.Name + " has", Columns: b.l.Names(b.l.Stored()), Rows: [][]any{b.row}}
 	if _, unique := keyNames(f.Text); unique != nil { // also show the earlier rows with the same key

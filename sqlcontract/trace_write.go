@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
@@ -156,7 +157,12 @@ func (w *write) insert(t *tokens) bool {
 		if !t.take("(") {
 			return false
 		}
-		values := slicesx.Map(w.table.Columns, func(col Column) string { return ir.SQLLiteral(col.Default) })
+		values := slicesx.Map(w.table.Columns, func(col Column) string {
+			if filling := ir.FillingOf(&col); filling.Computed != "" || filling.Identity != nil {
+				return "" // the value is not known
+			}
+			return ir.SQLLiteral(col.Default)
+		})
 		for k, i := range into {
 			if k > 0 && !t.take(",") {
 				return false
@@ -194,9 +200,16 @@ func (w *write) set(t *tokens) bool {
 }
 
 func (w *write) row(values []string) string {
-	parts := make([]string, len(values))
+	var parts []string
 	for i, v := range values {
-		parts[i] = "(" + v + ") AS " + aergosql.Name(w.table.Columns[i].Name)
+		column := w.table.Columns[i]
+		if v == "" {
+			continue
+		}
+		if sqlvalue.Of(column.Type).Kind > sqlvalue.Blob {
+			v = "CAST(" + v + " AS " + column.Type + ")"
+		}
+		parts = append(parts, "("+v+") AS "+aergosql.Name(column.Name))
 	}
 	return strings.Join(parts, ", ")
 }
