@@ -54,7 +54,7 @@ func Automatic(ctx context.Context, past *Past, s *sqlcontract.Session,
 			return nil, fmt.Errorf("block %s of the source: %w", candidates[i].Block.Short(), err)
 		}
 	}
-	rows := sourceRows{Past: past}
+	rows := sourceRows{Past: past, schemas: s.MergesSchemas()}
 	if len(candidates) > 0 {
 		past.Guard.expect(candidates[len(candidates)-1].Block)
 	}
@@ -118,7 +118,7 @@ func tryOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c Candida
 	var x *comparison
 	var accept func(written []sqlcontract.RowChange) string
 	var failed error
-	if (o.Strict || o.Compare) && c.kind != sqlcontract.KindDeploy { // a deploy brings the same version or is excluded
+	if (o.Strict || o.Compare) && c.kind != sqlcontract.KindDeploy { // a deploy brings the same change or is excluded
 		if x, err = rows.comparison(c.Block, c.contracts, c.Position, s.Time(), tableOf(s)); err != nil {
 			return result, err
 		}
@@ -129,7 +129,7 @@ func tryOne(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, c Candida
 			return ""
 		}
 	}
-	receipt, err := rows.Guard.replay(s, t, c.Block, c.Position, accept)
+	receipt, err := rows.replay(s, t, c.Block, c.Position, accept)
 	if err == nil && x != nil {
 		x.done(receipt.Status == sqlcontract.StatusOK)
 	}
@@ -152,7 +152,7 @@ func tableOf(s *sqlcontract.Session) func(contract, table string) (*sqlcontract.
 		if err != nil {
 			return nil, err
 		}
-		return c.Table(table), nil
+		return c.TableStoredAs(table), nil
 	}
 }
 

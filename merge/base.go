@@ -7,43 +7,11 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
-
-// A layout reads and writes the rows of one table.
-type layout struct {
-	contract string
-	*sqlcontract.Table
-	rules rowRules
-}
-
-// row decodes the value cells of a row and fills in trailing defaults. nil stays nil.
-func (l *layout) row(value []byte) ([]any, error) {
-	if value == nil {
-		return nil, nil
-	}
-	row, err := l.DecodeRow(value)
-	if errors.Is(err, sqlcontract.ErrColumns) {
-		return nil, fault.New(fault.NotMergeableByCell, joinNext,
-			"a row of %s.%s has more columns than the target's version of the contract, so the row cannot be merged by cell", l.contract, l.Name)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("contract %s: %w", l.contract, err)
-	}
-	return row, nil
-}
-
-// value encodes a row for the state map. nil stays nil.
-func (l *layout) value(row []any) ([]byte, error) {
-	if row == nil {
-		return nil, nil
-	}
-	return l.AppendRow(nil, row)
-}
 
 // A base is the common ancestor of a three-way merge: the state of the first merge base,
 // and the rows in which the join of all merge bases differs from it.
@@ -74,7 +42,7 @@ func (b base) row(key, stored []byte, l *layout) (baseRow, error) {
 	} else if erased {
 		return baseRow{cells: make([]any, len(l.Values)), unknown: slices.Repeat([]bool{true}, len(l.Values))}, nil
 	}
-	cells, err := l.row(stored)
+	cells, err := l.rowIn(b.Map, stored)
 	return baseRow{cells: cells}, err
 }
 

@@ -191,27 +191,10 @@ func (g *Guard) index(s *sqlcontract.Session) error {
 // BasisIn gives the basis of the call at a position of a block, and a state that has the versions of the basis. The basis has
 // the rows that were inserted since the first-parent histories of the block and of the target have diverged.
 func (g *Guard) BasisIn(block objectstore.Hash, position int, h sqlcontract.Header, args map[string]any) (b sqlcontract.Basis, state objectstore.Hash, err error) {
-	o, err := g.origin(block)
-	if err != nil {
+	if b.Versions, state, err = g.versionsIn(block, position, h.Contract); err != nil {
 		return b, state, err
 	}
-	if o.contracts.IsZero() {
-		if o.contracts, err = g.sources.Contracts(block); err != nil {
-			return b, state, err
-		}
-	}
-	key, earlier := versionsKey{state: o.contracts, contract: h.Contract}, map[string]int{}
-	for _, d := range slices.Backward(o.deploys) { // a later deploy in the same block has replaced the version of the call
-		if d.position > position {
-			key.block, key.position, earlier[d.Contract] = block, d.position, d.Before
-		}
-	}
-	if b.Versions = g.versions[key]; b.Versions == nil {
-		if b.Versions, err = g.past.Engine.VersionsAt(o.contracts, h.Contract, earlier); err != nil {
-			return b, state, err
-		}
-		g.versions[key] = b.Versions
-	}
+	o := g.origins[block]
 	written, err := g.rows.of(block, position)
 	if err != nil {
 		return b, state, err
@@ -233,6 +216,31 @@ func (g *Guard) BasisIn(block objectstore.Hash, position int, h sqlcontract.Head
 		return list[i], true, err
 	})
 	return b, o.contracts, err
+}
+
+// versionsIn gives the versions of a contract and of those that it USEs after the transaction at a position of a block, and a
+// state that has them.
+func (g *Guard) versionsIn(block objectstore.Hash, position int, contract string) (list []sqlcontract.ContractVersion, state objectstore.Hash, err error) {
+	o, err := g.origin(block)
+	if err != nil {
+		return nil, state, err
+	}
+	if o.contracts.IsZero() {
+		if o.contracts, err = g.sources.Contracts(block); err != nil {
+			return nil, state, err
+		}
+	}
+	key, earlier := versionsKey{state: o.contracts, contract: contract}, map[string]int{}
+	for _, d := range slices.Backward(o.deploys) { // a later deploy in the same block has replaced the version of the call
+		if d.position > position {
+			key.block, key.position, earlier[d.Contract] = block, d.position, d.Before
+		}
+	}
+	if list = g.versions[key]; list == nil {
+		list, err = g.past.Engine.VersionsAt(o.contracts, contract, earlier)
+		g.versions[key] = list
+	}
+	return list, o.contracts, err
 }
 
 // versionsKey identifies the versions that a call of a contract met. block and position name the next deploy in the call's block, if any.

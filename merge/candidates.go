@@ -185,8 +185,9 @@ const keptBlocks = 8
 // sourceRows reads the change lists of the source's blocks, with a cache for the last ones.
 type sourceRows struct {
 	*Past
-	own    own // cells with the target's own value, after the last comparison
-	blocks map[objectstore.Hash]map[uint64][]sqlcontract.RowChange
+	schemas bool // a comparison matches columns by their storage names
+	own     own  // cells with the target's own value, after the last comparison
+	blocks  map[objectstore.Hash]map[uint64][]sqlcontract.RowChange
 }
 
 // of gives the rows that the transaction at a position of a block changed.

@@ -41,7 +41,7 @@ type Choice struct {
 	Key    []byte   // of the row in the state map
 	Column string   // "" for a conflict of the whole row, which has no Value
 	Take   Side
-	Value  any // nil, int64, string or []byte
+	Value  any // a cell
 }
 
 // MaxChoices is how many choices one merge takes. They are arguments of one transaction,
@@ -108,10 +108,8 @@ func checkChoices(list []Choice) error {
 		if _, _, _, err := sqlcontract.RowKey(c.Key); err != nil {
 			return fmt.Errorf("the choices of a merge: %w", err)
 		}
-		switch c.Value.(type) {
-		case nil, int64, string, []byte:
-		default:
-			return errors.New("the value of a choice is neither INTEGER, TEXT, BLOB nor NULL")
+		if !wire.IsCell(c.Value) {
+			return fmt.Errorf("the value of a choice has the type %T, which no cell has", c.Value)
 		}
 		if c.Take < Ours || c.Take > Value || c.Take != Value && c.Value != nil || c.Take == Value && c.Column == "" {
 			return errors.New("a choice of a merge must be ours, theirs, or a value for a column")

@@ -8,6 +8,7 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -32,8 +33,8 @@ type own map[string]map[string]bool // state key of the row, column
 type comparison struct {
 	there []sqlcontract.RowChange // on the source, in key order
 	later int64                   // ms from the source's block to the block on the target
-	// tables gives the table of a row if it has the same columns on both sides, otherwise nil.
-	tables map[[2]string]*sqlcontract.Table
+	// tables gives the table of a row on the source, if the target has its columns, otherwise nil.
+	tables map[[2]string]*version
 
 	own     own
 	changed own // cells that this transaction changes on the source; false if it changes them on the target too
@@ -57,7 +58,7 @@ func (s *sourceRows) comparison(block, contracts objectstore.Hash, position int,
 	if s.own == nil {
 		s.own = own{}
 	}
-	x := &comparison{there: there, later: at - b.Time, tables: map[[2]string]*sqlcontract.Table{}, own: s.own}
+	x := &comparison{there: there, later: at - b.Time, tables: map[[2]string]*version{}, own: s.own}
 	for _, r := range there {
 		contract, name, _, err := sqlcontract.RowKey(r.Key)
 		if err != nil {
@@ -77,22 +78,20 @@ func (s *sourceRows) comparison(block, contracts objectstore.Hash, position int,
 	return x, nil
 }
 
-// sameTable gives a table of the target if it has the same columns in a state of the source.
-func (s *sourceRows) sameTable(here *sqlcontract.Table, state objectstore.Hash, contract, table string) (*sqlcontract.Table, error) {
+// sameTable gives a table in a state of the source, if the table here on the target has the same columns.
+func (s *sourceRows) sameTable(here *sqlcontract.Table, state objectstore.Hash, contract, table string) (*version, error) {
 	if here == nil {
 		return nil, nil
 	}
-	there, err := s.Engine.ContractAt(state, contract)
-	if fault.Is(err, fault.NotDeployed) {
-		return nil, nil
-	}
-	if err != nil {
+	switch there, err := s.tableIn(state, contract, table); {
+	case there == nil:
 		return nil, err
+	case sqlcontract.SameLayout(here, there):
+		return &version{Table: here, target: here}, nil
+	case s.schemas && matches(here, there):
+		return newVersion(there, here), nil
 	}
-	if t := there.Table(table); t == nil || !sqlcontract.SameLayout(here, t) {
-		return nil, nil
-	}
-	return here, nil
+	return nil, nil
 }
 
 // with compares the source's changes with here: the rows that the transaction writes on the target, in key order, including rows
@@ -149,16 +148,21 @@ func (x *comparison) row(there, here sqlcontract.RowChange) (columns []string, d
 	if err != nil {
 		return nil, false, err
 	}
-	t := x.tables[[2]string{contract, name}]
-	if t == nil || (len(there.New) == 0) != (len(here.New) == 0) {
+	source := x.tables[[2]string{contract, name}]
+	if source == nil || (len(there.New) == 0) != (len(here.New) == 0) {
 		return []string{""}, true, nil
 	}
 	var rows [4][]any // nil: no row
+	t := source.target
 	for i, value := range [][]byte{there.Old, there.New, here.Old, here.New} {
 		if len(value) == 0 {
 			continue
 		}
-		if rows[i], err = t.DecodeRow(value); errors.Is(err, sqlcontract.ErrColumns) {
+		decode := t.DecodeRow
+		if i < 2 {
+			decode = source.row
+		}
+		if rows[i], err = decode(value); errors.Is(err, sqlcontract.ErrColumns) {
 			return []string{""}, true, nil // written by another version of the contract
 		} else if err != nil {
 			return nil, false, fmt.Errorf("comparing a row of %s.%s: %w", contract, name, err)
@@ -205,7 +209,7 @@ func (x *comparison) done(included bool) {
 // Compare fills in Outcome.Compared for re-executed transactions. at is the time of their block; table returns a table as it was
 // before the transaction at a position. Erased values are not compared.
 func (p *Past) Compare(outcomes []Outcome, at int64, table func(contract, table string, position int) (*sqlcontract.Table, error)) error {
-	rows := sourceRows{Past: p}
+	rows := sourceRows{Past: p, schemas: true}
 	for i, o := range outcomes {
 		if _, deploy, err := sqlcontract.DeploymentIn(o.Changes); o.Code == branch.Excluded || deploy || err != nil {
 			if err != nil {
@@ -261,11 +265,14 @@ func (x *comparison) alike(a, b, c, d any) bool {
 	if equal(b, d) { // same result from different old values: the value was set, not added to
 		return false
 	}
+	if same, _ := sqlvalue.SameDifference(orZero(a), orZero(b), orZero(c), orZero(d)); same {
+		return true
+	}
 	was, ok1 := number(a)
 	is, ok2 := number(b)
 	had, ok3 := number(c)
 	has, ok4 := number(d)
-	if ok1 && ok2 && ok3 && ok4 && is-was == has-had {
+	if ok1 && ok2 && ok3 && ok4 && is-was == has-had { // also if the differences wrap around
 		return true
 	}
 	return ok2 && ok4 && x.later != 0 && has-is == x.later && !equal(a, b) && !equal(c, d) && none(a) == none(c)
@@ -284,13 +291,17 @@ func none(v any) bool {
 	return absent || v == nil
 }
 
-// number returns the value of an INTEGER cell. A row that does not exist counts as 0, because
-// adding 5 to a missing row inserts 5.
-func number(v any) (n int64, ok bool) {
+// orZero returns 0 for the cell of a row that does not exist, because adding 5 to a missing row inserts 5.
+func orZero(v any) any {
 	if _, no := v.(absent); no {
-		return 0, true
+		return int64(0)
 	}
-	n, ok = v.(int64)
+	return v
+}
+
+// number returns the value of an INTEGER cell, see orZero.
+func number(v any) (n int64, ok bool) {
+	n, ok = orZero(v).(int64)
 	return n, ok
 }
 

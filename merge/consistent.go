@@ -24,7 +24,8 @@ type Input struct {
 	// these keys (VerifiedTransaction.Keys). The error says why not.
 	May func(account objectstore.Account, keys []byte) error
 
-	nodes *prolly.Cache
+	nodes   *prolly.Cache
+	schemas bool // see sqlcontract.Session.MergesSchemas
 }
 
 // root gives the state root of a block.
@@ -69,13 +70,19 @@ func (in Input) sameMeaning(base, ours, theirs *prolly.Map) error {
 			if err := errors.Join(err1, err2); err != nil {
 				return err
 			}
-			if a.Code != b.Code {
+			if a.Code == b.Code {
+				continue
+			}
+			if !in.schemas {
 				return fault.New(fault.NotMergeableByCell, joinNext, "each branch deployed a different contract called %s, so its rows cannot be merged by cell", name)
 			}
-			continue
+		}
+		migratedSince := in.Engine.Migrated
+		if in.schemas {
+			migratedSince = in.Engine.MigratedApart
 		}
 		for _, side := range []*prolly.Map{ours, theirs} {
-			migrated, err := in.Engine.Migrated(base.Get, side.Get, name, "")
+			migrated, err := migratedSince(base.Get, side.Get, name, "")
 			if err != nil {
 				return err
 			}
@@ -89,8 +96,7 @@ func (in Input) sameMeaning(base, ours, theirs *prolly.Map) error {
 }
 
 // sameColumns refuses a merge if a table of the source has a column layout that the target
-// cannot read after replaying the source's deploys, for example because each side added
-// another column.
+// cannot read after replaying the source's deploys.
 func (in Input) sameColumns(s *sqlcontract.Session, theirs *prolly.Map) error {
 	there, err := in.Engine.Contracts(theirs.Root())
 	if err != nil {
@@ -112,7 +118,7 @@ func (in Input) sameColumns(s *sqlcontract.Session, theirs *prolly.Map) error {
 			continue
 		}
 		for _, was := range source.Tables {
-			if is := merged.Table(was.Name); is != nil && !begins(is, was) {
+			if is := merged.TableStoredAs(was.StoredAs()); is != nil && !(in.schemas && matches(is, was) || begins(is, was)) {
 				return fault.New(fault.NotMergeableByCell, joinNext,
 					"table %s.%s has different columns on the two branches, so its rows cannot be merged by cell", name, was.Name)
 			}
@@ -155,7 +161,7 @@ type Plan struct {
 // head. Consistent replays the source's transactions on system contracts, deploys among
 // them, in s, and merges all other rows by cell. choices settle conflicts.
 func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices []Choice) (Plan, error) {
-	in.nodes = prolly.Shared(in.Engine)
+	in.nodes, in.schemas = prolly.Shared(in.Engine), s.MergesSchemas()
 	history, source, target := in.History, in.Source, in.Target
 
 	p := Plan{choices: choices}
@@ -215,6 +221,9 @@ func Consistent(ctx context.Context, in Input, s *sqlcontract.Session, choices [
 			return Rule{By: r.By, FromZero: r.FromZero, Action: r.Action}, ok, err
 		},
 		Action: s.Settle,
+	}
+	if in.schemas {
+		m.TableIn = in.tableIn
 	}
 	if p.seen, err = s.Unseen(theirs.Root()); err != nil {
 		return p, err

@@ -17,22 +17,25 @@ import (
 
 // A Guard keeps a call out of a new block if it would succeed with another meaning than it had when it was made:
 //
-//   - The call depends on a part of a contract that has changed, see sqlcontract.Session.MeaningChanged.
+//   - The call depends on a part of a contract that has changed, see sqlcontract.Meanings.
 //   - The call refers to a row that an earlier call inserted. Here the earlier call gave the row another key, or did not insert
 //     it, and the call would still use the old key.
 //   - The call refers to a row by its number. Here that row was deleted, and the number was generated again for a new row.
 //   - The call inserts other rows here, so that its generated keys would belong to other rows.
 //
-// A call that fails gets its usual receipt. The guard changes no verdict, so a verifier needs none. A Guard serves one session,
-// in one goroutine.
+// On engine 2, a replayed transaction of the first kind is excluded with a verdict, see changed.go. In all other cases the guard
+// gives no verdict, and a call that fails gets its usual receipt. A Guard serves one session, in one goroutine.
 type Guard struct {
 	Stopped []Stop // the calls that the guard has kept out, in order
+	// Skip stops the calls that would be excluded for their changed meaning, so that they get no verdict. Allow lets all calls
+	// run. Neither applies to deploys.
+	Skip, Allow bool
 
-	past    *Past
-	sources Sources
-	rows    sourceRows
-	refs    sqlcontract.References
-	causes  map[string]string // results of MeaningChanged, by versions and form of the call
+	past     *Past
+	sources  Sources
+	rows     sourceRows
+	refs     sqlcontract.References
+	meanings sqlcontract.Meanings
 
 	// About the session: its first indexed transactions are in positions and inserted.
 	indexed   int
@@ -70,7 +73,7 @@ type Stop struct {
 // NewGuard returns a guard for a block on past.Target.
 func NewGuard(past *Past, sources Sources) *Guard {
 	return &Guard{
-		past: past, sources: sources, rows: sourceRows{Past: past}, causes: map[string]string{},
+		past: past, sources: sources, rows: sourceRows{Past: past},
 		positions: map[objectstore.Hash]int{}, inserted: map[string]insertion{}, effects: map[objectstore.Hash]map[string]tableEffect{},
 		origins: map[objectstore.Hash]*origin{}, versions: map[versionsKey][]sqlcontract.ContractVersion{}, insertions: map[string]rowHistory{},
 		existed: map[string]bool{}, histories: map[string]targetHistory{},
@@ -87,27 +90,6 @@ func (g *Guard) Run(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction) (
 	}
 	return g.run(s, &checkedCall{VerifiedTransaction: t, basis: b, from: viewpoint{number: branch.Number(b.Seen)}}, nil)
 }
-
-// replay is Session.RunIf for a transaction that ran at a position of a block before. g may be nil.
-func (g *Guard) replay(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, block objectstore.Hash, position int, accept func([]sqlcontract.RowChange) string) (sqlcontract.Receipt, error) {
-	if g == nil || t.Header().Kind != sqlcontract.KindCall || t.Arguments() == nil { // deploys and reverts name what they expect
-		return s.RunIf(t, accept)
-	}
-	if position == unknownPosition {
-		e, err := g.past.find(block, t.ID())
-		if err != nil {
-			return sqlcontract.Receipt{}, err
-		}
-		position = e.position
-	}
-	b, state, err := g.BasisIn(block, position, t.Header(), t.Arguments())
-	if err != nil {
-		return sqlcontract.Receipt{}, err
-	}
-	return g.run(s, &checkedCall{VerifiedTransaction: t, basis: b, state: state, from: viewpoint{block: block}}, accept)
-}
-
-const unknownPosition = -1
 
 // checkedCall is a call with all that the guard compares.
 type checkedCall struct {
@@ -126,8 +108,11 @@ func (g *Guard) run(s *sqlcontract.Session, c *checkedCall, accept func([]sqlcon
 		return receipt, err
 	}
 	stop := Stop{Transaction: t, Code: sqlcontract.CodeMeaningChanged}
-	if stop.Cause, err = g.meaningChanged(s, t, c.basis.Versions, c.versions, c.state); err != nil {
+	if stop.Cause, err = g.meanings.Changed(s, t, c.basis.Versions, c.state); err != nil {
 		return receipt, err
+	}
+	if stop.Cause != "" && s.MergesSchemas() && !g.Skip {
+		return s.ExcludeChanged(t, stop.Cause)
 	}
 	if stop.Cause == "" {
 		if len(c.basis.Rows) == 0 && !slices.ContainsFunc(slices.Collect(maps.Values(t.Arguments())), isNumber) {
@@ -159,24 +144,6 @@ func (g *Guard) run(s *sqlcontract.Session, c *checkedCall, accept func([]sqlcon
 		g.Stopped = append(g.Stopped, stop)
 	}
 	return receipt, err
-}
-
-func (g *Guard) meaningChanged(s *sqlcontract.Session, t sqlcontract.VerifiedTransaction, was, now []sqlcontract.ContractVersion, state objectstore.Hash) (string, error) {
-	if len(was) == 0 || len(now) == 0 || slices.EqualFunc(was, now, sqlcontract.ContractVersion.Same) {
-		return "", nil
-	}
-	key := fmt.Sprintf("%q %q", t.Header().Action, slices.Sorted(maps.Keys(t.Arguments())))
-	for _, v := range slices.Concat(was, now) {
-		key += fmt.Sprintf(" %q %d %s", v.Name, v.Number, v.Code)
-	}
-	if cause, known := g.causes[key]; known {
-		return cause, nil
-	}
-	cause, err := s.MeaningChanged(t, was, state)
-	if err == nil {
-		g.causes[key] = cause
-	}
-	return cause, err
 }
 
 // movedRow is a row of a basis that does not have its key here.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -333,6 +334,11 @@ func (s *sourceRows) wrote(into Cells, e execution, table func(key []byte) (*lay
 	if err != nil {
 		return err
 	}
+	b, err := s.History.Read(e.block)
+	if err != nil {
+		return err
+	}
+	state := prolly.Load(prolly.Shared(s.Engine), b.State)
 	for _, c := range changes {
 		l, err := table(c.Key)
 		if err != nil {
@@ -341,8 +347,8 @@ func (s *sourceRows) wrote(into Cells, e execution, table func(key []byte) (*lay
 		if l == nil {
 			continue
 		}
-		old, err1 := l.row(c.Old)
-		new, err2 := l.row(c.New)
+		old, err1 := l.rowIn(state, c.Old)
+		new, err2 := l.rowIn(state, c.New)
 		if err := errors.Join(err1, err2); err != nil {
 			return err
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -18,7 +19,7 @@ type Reverted struct {
 // Revert computes the revert of changes by a three-way merge of each cell: base is the value
 // after the change, theirs the value before it, ours the value now. A cell that has not
 // changed since gets its old value. In a column with the rule DELTA the difference is
-// subtracted, if the result fits 64 bits. Any other cell is a conflict; a row that was
+// subtracted, if the result fits the column. Any other cell is a conflict; a row that was
 // inserted or deleted is in conflict as a whole.
 //
 // changes are in order of key, without system contracts. get reads the present state; contract
@@ -36,7 +37,7 @@ func Revert(changes []sqlcontract.RowChange, get func(key []byte) ([]byte, bool,
 		if err != nil {
 			return nil, err
 		}
-		l := &layout{contract: name, Table: in.Table(table)}
+		l := &layout{contract: name, Table: in.TableStoredAs(table)}
 		if l.Table == nil {
 			return nil, fault.New(fault.RevertSchemaChanged, "Correct the rows with a new call.", "contract %s no longer has table %s, so the changes of its rows cannot be reverted", name, table)
 		}
@@ -53,7 +54,7 @@ func Revert(changes []sqlcontract.RowChange, get func(key []byte) ([]byte, bool,
 			return nil, err
 		}
 		delta := func(column int) (bool, error) {
-			by, err := rule(name, table, l.Columns[l.Values[column]].Name)
+			by, err := rule(name, l.Name, l.Columns[l.Values[column]].Name)
 			return by.By == "DELTA", err
 		}
 		if err := r.compute(l, delta); err != nil {
@@ -103,20 +104,16 @@ func (r *Reverted) compute(l *layout, delta func(column int) (bool, error)) erro
 			if err != nil {
 				return err
 			}
-			before, ok1 := r.Theirs[i].(int64)
-			after, ok2 := was.(int64)
-			now, ok3 := r.Ours[i].(int64)
-			if !by || !ok1 || !ok2 || !ok3 {
-				conflict(KindCell, i)
-				continue
+			sum, kind := shift(sqlvalue.Of(l.Columns[l.Values[i]].Type), r.Ours[i], was, r.Theirs[i])
+			if !by || was == nil {
+				kind = KindCell
 			}
-			sum, ok := addExact(now, before, after)
-			if !ok {
-				conflict(KindOverflow, i)
+			if kind != "" {
+				conflict(kind, i)
 				continue
 			}
 			r.Merged[i] = sum
-			r.set(l, i, now, sum)
+			r.set(l, i, r.Ours[i], sum)
 		}
 	}
 	if len(r.Conflicts) > 0 {

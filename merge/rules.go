@@ -1,10 +1,12 @@
 package merge
 
 import (
-	"bytes"
 	"cmp"
-	"math/bits"
+	"fmt"
 	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Rule says how to settle a cell that both sides changed. It is a row of the system
@@ -13,6 +15,8 @@ type Rule struct {
 	By       string // SAME OURS THEIRS MAX MIN DELTA ACTION MANUAL; "" means MANUAL
 	FromZero bool   // DELTA takes 0 as the base of rows that both sides inserted
 	Action   string // for ACTION
+
+	typ sqlvalue.Type // of the column
 }
 
 // Kind says why a cell or a row is in conflict.
@@ -23,7 +27,7 @@ const (
 	KindCell       Kind = "cell"          // both sides changed the cell, and no rule settles it
 	KindRow        Kind = "row"           // one side deleted the row, the other changed or deleted it
 	KindKey        Kind = "key"           // each side inserted a row of its own under the same key of an identity column
-	KindOverflow   Kind = "overflow"      // the result of DELTA does not fit 64 bits
+	KindOverflow   Kind = "overflow"      // the result of DELTA does not fit the column
 	KindTwice      Kind = "twice"         // the same transaction wrote the cell on both sides
 	KindCrissCross Kind = "criss-cross"   // the merge bases have different values, or the value was erased
 	KindDenied     Kind = "not permitted" // the signer on the source has no right to write on the target
@@ -57,14 +61,18 @@ func (r Rule) settle(c Cell, s Kind, run runAction) (any, Kind, error) {
 	case "THEIRS":
 		return c.Theirs, "", nil
 	case "MAX":
-		return pick(c, compareCells(c.Ours, c.Theirs) >= 0), "", nil
+		return pick(c, r.compare(c.Ours, c.Theirs) >= 0), "", nil
 	case "MIN":
-		return pick(c, compareCells(c.Ours, c.Theirs) <= 0), "", nil
+		return pick(c, r.compare(c.Ours, c.Theirs) <= 0), "", nil
 	case "DELTA":
 		if s != "" || c.BaseAbsent && !r.FromZero {
 			return nil, conflict, nil
 		}
-		return delta(c)
+		if !c.BaseAbsent && c.Base == nil {
+			return nil, KindCell, nil // the column allowed NULL once
+		}
+		v, kind := shift(r.typ, c.Ours, c.Base, c.Theirs)
+		return v, kind, nil
 	case "ACTION":
 		if s != "" {
 			return nil, conflict, nil
@@ -85,62 +93,25 @@ func pick(c Cell, ours bool) any {
 	return c.Theirs
 }
 
-// delta returns ours + theirs - base, so both sides' differences are added to the base.
-func delta(c Cell) (any, Kind, error) {
-	ours, ok1 := c.Ours.(int64)
-	theirs, ok2 := c.Theirs.(int64)
-	base, ok3 := c.Base.(int64)
-	if c.BaseAbsent {
-		base, ok3 = 0, true
+// compare orders two cells by their values. Equal values in different forms, such as 1 day and 24 hours, are ordered by their texts,
+// so that MAX and MIN do not depend on the direction of the merge.
+func (r Rule) compare(a, b any) int {
+	if order := r.typ.Kind.Compare(a, b); order != 0 || equalCell(a, b) {
+		return order
 	}
-	if !ok1 || !ok2 || !ok3 {
-		return nil, KindCell, nil // the column allowed NULL once
-	}
-	sum, ok := addExact(ours, theirs, base)
-	if !ok {
-		return nil, KindOverflow, nil
-	}
-	return sum, "", nil
+	return strings.Compare(fmt.Sprint(a), fmt.Sprint(b))
 }
 
-// addExact gives a+b-c if the result fits 64 bits. Intermediate sums may be larger.
-func addExact(a, b, c int64) (sum int64, ok bool) {
-	high := func(v int64) uint64 { return uint64(v >> 63) } // the upper half of v in 128 bits
-	low, carry := bits.Add64(uint64(a), uint64(b), 0)
-	top, _ := bits.Add64(high(a), high(b), carry)
-	low, borrow := bits.Sub64(low, uint64(c), 0)
-	top, _ = bits.Sub64(top, high(c), borrow)
-	sum = int64(low)
-	return sum, top == high(sum)
+// shift returns v + (to - from) for the rule DELTA, or the kind of conflict.
+func shift(t sqlvalue.Type, v, from, to any) (any, Kind) {
+	switch sum, ok := t.Shift(v, from, to); {
+	case !ok:
+		return nil, KindCell
+	case sum == nil:
+		return nil, KindOverflow
+	default:
+		return sum, ""
+	}
 }
 
-// compareCells orders values as SQLite's ORDER BY with BINARY collation does: NULL,
-// INTEGER, TEXT, BLOB.
-func compareCells(a, b any) int {
-	if x, y := rank(a), rank(b); x != y {
-		return cmp.Compare(x, y)
-	}
-	switch a := a.(type) {
-	case int64:
-		return cmp.Compare(a, b.(int64))
-	case string:
-		return strings.Compare(a, b.(string))
-	case []byte:
-		return bytes.Compare(a, b.([]byte))
-	}
-	return 0
-}
-
-func rank(v any) int {
-	switch v.(type) {
-	case nil:
-		return 0
-	case int64:
-		return 1
-	case string:
-		return 2
-	}
-	return 3
-}
-
-func equalCell(a, b any) bool { return rank(a) == rank(b) && compareCells(a, b) == 0 }
+func equalCell(a, b any) bool { return sqlcontract.SameCell(a, b) }

@@ -6,7 +6,6 @@ import (
 	"math"
 
 	"github.com/aergo-git/aergo-git/branch"
-	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -140,7 +139,7 @@ func (c *pastCall) at(head objectstore.Hash) (execution, error) {
 			if err != nil {
 				return found, err
 			}
-			if found, err = c.merged(b.Parents[0], b.Parents[1], record.Bases, choices, c.tables(b.State)); err != nil {
+			if found, err = c.merged(b.Parents[0], b.Parents[1], record.Bases, choices, c.tables(b)); err != nil {
 				return found, err
 			}
 			break
@@ -284,21 +283,22 @@ func (p *Past) choices(b branch.Block) ([]Choice, error) {
 	return list, err
 }
 
-// tables gives the tables of a state by the keys of their rows, and nil for a system contract.
-func (p *Past) tables(state objectstore.Hash) func(key []byte) (*layout, error) {
+// tables gives the tables after a block by the keys of their rows, and nil for a system contract.
+func (p *Past) tables(b branch.Block) func(key []byte) (*layout, error) {
 	return func(key []byte) (*layout, error) {
 		contract, table, _, err := sqlcontract.RowKey(key)
 		if err != nil || sqlcontract.IsSystem(contract) || sqlcontract.IsFeeTable(table) {
 			return nil, err
 		}
-		in, err := p.Engine.ContractAt(state, contract)
-		if fault.Is(err, fault.NotDeployed) {
-			return nil, nil
-		}
-		if err != nil || in.Table(table) == nil {
+		t, err := p.tableIn(b.State, contract, table)
+		if t == nil {
 			return nil, err
 		}
-		return &layout{contract: contract, Table: in.Table(table)}, nil
+		l := &layout{contract: contract, Table: t}
+		if b.Engine >= 2 {
+			l.tableIn = p.tableIn
+		}
+		return l, nil
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -21,8 +22,11 @@ type threeWay struct {
 	Erased   func(id objectstore.Hash) (bool, error) // see Past.Erased
 	State    func(block objectstore.Hash) (*prolly.Map, error)
 	BasesOf  func(a, b objectstore.Hash) ([]objectstore.Hash, error)
-	Contract func(name string) (*sqlcontract.Contract, error) // in force on the target; AG0401 if there is none
-	Rules    func(contract, table, column string) (Rule, bool, error)
+	Contract func(name string) (*sqlcontract.Contract, error)         // in force on the target; AG0401 if there is none
+	Rules    func(contract, table, column string) (Rule, bool, error) // by the names that ours has
+	// TableIn gives a table of a state by its storage name, or nil. If TableIn is nil, all states have the tables of Contract, or
+	// their first columns.
+	TableIn func(state objectstore.Hash, contract, table string) (*sqlcontract.Table, error)
 	// Action runs the action of a USING ACTION rule. ok is false if the action fails.
 	Action func(contract, action string, base, ours, theirs any) (v any, ok bool, err error)
 
@@ -67,7 +71,8 @@ type Row struct {
 	Unknown                    []bool // cells of Base in which the merge bases differ; all cells if they differ about whether the row exists; nil if none
 	Conflicts                  []Conflict
 
-	collided bool // it had a conflict of KindKey
+	stored   []byte // Ours in the state map, if encoding Ours gives other bytes
+	collided bool   // it had a conflict of KindKey
 }
 
 // each computes the merge and calls fn for each touched row, in key order. It skips system
@@ -147,6 +152,9 @@ func (r Row) Change() (c sqlcontract.RowChange, ok bool, err error) {
 	l := layout{Table: r.Table}
 	old, err1 := l.value(r.Ours)
 	new, err2 := l.value(r.Merged)
+	if r.stored != nil {
+		old = r.stored
+	}
 	return sqlcontract.RowChange{Key: r.Key, Old: old, New: new}, true, errors.Join(err1, err2)
 }
 
@@ -168,26 +176,31 @@ func (m *threeWay) table(key []byte) (*layout, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := c.Table(table)
+	t := c.TableStoredAs(table)
 	if t == nil {
 		return nil, fault.New(fault.NotMergeableByCell, joinNext,
 			"the source has rows in table %[2]s of contract %[1]s, but the target's version has no such table", contract, table)
 	}
-	l := &layout{contract: contract, Table: t}
+	l := &layout{contract: contract, Table: t, tableIn: m.TableIn}
 	l.rules.fits = func(cell int, v any) bool { return t.Columns[t.Values[cell]].Takes(v) }
-	whole, _, err := m.Rules(contract, table, "")
+	ours, err := l.in(m.Ours.Root())
+	if err != nil {
+		return nil, err
+	}
+	whole, _, err := m.Rules(contract, ours.Name, "")
 	if err != nil {
 		return nil, err
 	}
 	l.rules.whole = whole
-	for _, i := range t.Values {
-		rule, ok, err := m.Rules(contract, table, t.Columns[i].Name)
+	for cell, i := range t.Values {
+		rule, ok, err := m.Rules(contract, ours.Name, ours.nameOf(cell, t.Columns[i].Name))
 		if err != nil {
 			return nil, err
 		}
 		if !ok {
 			rule = whole
 		}
+		rule.typ = sqlvalue.Of(t.Columns[i].Type)
 		l.rules.column = append(l.rules.column, rule)
 	}
 	if m.layouts == nil {
@@ -201,11 +214,17 @@ func (m *threeWay) row(l *layout, joined base, key, base, ours, theirs []byte) (
 	r := Row{Key: bytes.Clone(key), Contract: l.contract, Table: l.Table}
 	var err, err2 error
 	r.Ours, err = l.row(ours)
-	r.Theirs, err2 = l.row(theirs)
+	r.Theirs, err2 = l.rowIn(m.Theirs, theirs)
 	if err := errors.Join(err, err2); err != nil {
 		return r, err
 	}
 	was, err := joined.row(key, base, l)
+	if err == nil && m.TableIn != nil {
+		err = l.keepsValues(joined.Map, m.Theirs, base, theirs)
+		if again, _ := l.value(r.Ours); !bytes.Equal(again, ours) { // a dropped column has left its value
+			r.stored = bytes.Clone(ours)
+		}
+	}
 	if err != nil {
 		return r, err
 	}

@@ -57,12 +57,14 @@ func (s *story) merge(from, into string, o repo.MergeOptions) repo.MergeResult {
 	return m
 }
 
-// mergeChanged merges calls whose action has changed: the merge stops, and then a person allows them.
+// mergeChanged merges calls whose action has changed: the merge would stop or exclude them, and then a person allows them.
 func (s *story) mergeChanged(from, into string, o repo.MergeOptions) repo.MergeResult {
 	s.Helper()
 	o.Into = into
-	if _, err := s.Merge(ctx, s.key, from, o); code(err) != "AG0750" {
-		s.Fatalf("the merge does not stop: %v", err)
+	dry := o
+	dry.DryRun = true
+	if m, err := s.Merge(ctx, s.key, from, dry); code(err) != "AG0750" && !strings.Contains(verdicts(m), "excluded AG0750") {
+		s.Fatalf("the merge does not find the change: %v", err)
 	}
 	m, err := s.AllowChanged().Merge(ctx, s.key, from, o)
 	if err != nil {
@@ -102,11 +104,8 @@ func TestMergeOfOneNameDeployedTwice(t *testing.T) {
 			s.call("eu", "till", "put", args{"id": int64(2), "n": int64(20)})
 			s.call("eu", "till", "pay", args{"id": int64(2), "n": int64(5)})
 			there, back := s.mergeChanged, s.mergeChanged
-			if !strings.Contains(c.want, "different") {
-				there = s.merge
-			}
 			if c.name == "equal" {
-				back = s.merge
+				there, back = s.merge, s.merge
 			}
 			s.wantMerge(there("eu", "main", repo.MergeOptions{Strict: c.strict}), c.want)
 			if got := s.query("main", "SELECT id, amount FROM till.till ORDER BY id"); got != c.rows {
@@ -209,7 +208,7 @@ func TestMergeOfAnUpgradeAndCalls(t *testing.T) {
 		s.deploy("main", "till", strings.ReplaceAll(till(0), "pay(", "take("))
 		pay(s, "eu", 10)
 		s.call("eu", "till", "put", args{"id": int64(1), "n": int64(1)})
-		s.wantMerge(s.merge("eu", "main", repo.MergeOptions{}), "till.pay(id=1, n=10): excluded AG0401\ntill.put(id=1, n=1): included \n")
+		s.wantMerge(s.merge("eu", "main", repo.MergeOptions{}), "till.pay(id=1, n=10): excluded AG0750\ntill.put(id=1, n=1): included \n")
 		s.verify()
 	})
 	t.Run("a column more", func(t *testing.T) {

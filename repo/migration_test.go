@@ -122,7 +122,7 @@ insert  {"id":3,"amount":"3.50","who":"ann"}
 	s.verify()
 }
 
-// A MIGRATION block is written for one version. Where a merge meets another one
+// A MIGRATION block is written for one version. On engine 1, where a merge meets another one
 // its deploy is excluded, and says so: it neither runs on rows that it does not
 // know, nor is it left out in silence.
 func TestMigrationMeetsAnotherVersion(t *testing.T) {
@@ -139,7 +139,7 @@ func TestMigrationMeetsAnotherVersion(t *testing.T) {
 		{"the same there", shouted, shouted, "", "1|1.50|ANN\n2|2.50|ann\n"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := begin(t, fixed(8))
+			s := begin(t, engine1(fixed(8)))
 			s.deploy("", "ledger", ledger1)
 			s.call("", "ledger", "add", args{"id": int64(1), "amount": "1.50"})
 			s.branch("eu")
@@ -170,7 +170,7 @@ func TestMigrationMeetsAnotherVersion(t *testing.T) {
 		})
 	}
 	t.Run("the same number of another source", func(t *testing.T) {
-		s := begin(t, fixed(9))
+		s := begin(t, engine1(fixed(9)))
 		s.branch("eu")
 		s.deploy("", "ledger", noted)
 		s.call("", "ledger", "add", args{"id": int64(1), "amount": "1.50"})
@@ -186,7 +186,7 @@ func TestMigrationMeetsAnotherVersion(t *testing.T) {
 		s.verify()
 	})
 	t.Run("a later version picked alone", func(t *testing.T) {
-		s := begin(t, fixed(10))
+		s := begin(t, engine1(fixed(10)))
 		s.deploy("", "ledger", ledger1)
 		s.call("", "ledger", "add", args{"id": int64(1), "amount": "1.50"})
 		s.branch("eu")
@@ -198,4 +198,9 @@ func TestMigrationMeetsAnotherVersion(t *testing.T) {
 		}
 		s.verify()
 	})
+}
+
+func engine1(o repo.Options) repo.Options {
+	o.Engine = 1
+	return o
 }

@@ -40,9 +40,8 @@ func (d *draft) past() (*merge.Past, error) {
 		return nil, err
 	}
 	past := d.r.ledger.PastFor(directory, d.Parent().ID)
-	if !d.r.allowChanged {
-		past.Guard = d.Guard()
-	}
+	past.Guard = d.Guard()
+	past.Guard.Allow = d.r.allowChanged
 	return past, nil
 }
 
@@ -99,7 +98,7 @@ func (d *draft) branchAdvice(source objectstore.Hash, then string) string {
 
 // runSigned runs a transaction in an ordinary block. It refuses a call whose recorded basis does not hold any more.
 func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receipt, error) {
-	if !t.Header().HasBasis() || d.r.allowChanged {
+	if !t.Header().HasBasis() || t.Header().Kind != sqlcontract.KindCall || d.r.allowChanged {
 		return d.Session().Run(t)
 	}
 	g := d.Guard()
@@ -117,7 +116,7 @@ func (d *draft) runSigned(t sqlcontract.VerifiedTransaction) (sqlcontract.Receip
 // once. In a view of Ahead, the call follows the transactions that wait here.
 func (r *Repository) basisOf(ctx context.Context, s dd.State, by signer, q sqlcontract.Request) (*sqlcontract.Basis, error) {
 	if q.Kind != sqlcontract.KindCall {
-		return nil, nil
+		return q.Basis, nil
 	}
 	if !r.includePending {
 		if here, err := r.producesFor(s, by); here || err != nil {
@@ -140,6 +139,19 @@ func (r *Repository) basisOf(ctx context.Context, s dd.State, by signer, q sqlco
 		}
 	}
 	return by.basisAtHead(q.Contract)
+}
+
+// addDeployBasis lets a deploy carry the source that it replaces, if the ledger's engine can merge deploys.
+func (s signer) addDeployBasis(q *sqlcontract.Request) error {
+	state, err := s.r.ledger.DD().Head()
+	if err != nil {
+		return err
+	}
+	engine, err := state.Engine()
+	if err == nil && engine >= 2 {
+		q.Basis, err = s.r.ledger.Engine().DeployBasis(s.state, *q)
+	}
+	return err
 }
 
 // basisAtHead returns the basis of a call that relies on no waiting call.

@@ -140,8 +140,10 @@ func (c replayCase) ended(s *story, err error) {
 	}
 }
 
-func branched(t *testing.T) *story {
-	s := begin(t, repo.Options{})
+func branched(t *testing.T) *story { return branchedOn(t, 0) }
+
+func branchedOn(t *testing.T, engine uint64) *story {
+	s := begin(t, repo.Options{Engine: engine})
 	s.deploy("", "app", replayApp)
 	if _, err := s.CreateBranch("site", "main", s.key, false); err != nil {
 		t.Fatal(err)
@@ -149,7 +151,7 @@ func branched(t *testing.T) *story {
 	return s
 }
 
-// TestReplayKeepsMeaning: a merge, its preview, a cherry-pick and a rebase all stop at the same calls, and change nothing.
+// TestReplayKeepsMeaning: on engine 1 a merge, its preview, a cherry-pick and a rebase all stop at the same calls, and change nothing.
 // A cherry-pick that skips these calls brings the rest.
 func TestReplayKeepsMeaning(t *testing.T) {
 	tier.Slow(t)
@@ -157,7 +159,7 @@ func TestReplayKeepsMeaning(t *testing.T) {
 	for _, c := range replayCases() {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			s := branched(t)
+			s := branchedOn(t, 1)
 			s.does("site", c.site...)
 			s.does("main", c.office...)
 			if c.stops == "" {
@@ -185,6 +187,45 @@ func TestReplayKeepsMeaning(t *testing.T) {
 			// The rest is stopped, too, now that the earlier calls have run in another block.
 			_, err = s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"})
 			c.ended(s, err)
+			s.verify()
+		})
+	}
+}
+
+// TestChangedCallsGetVerdicts: on engine 2 a merge, a cherry-pick and a rebase exclude a call whose meaning has changed, and say why.
+// A call with a moved key still stops them.
+func TestChangedCallsGetVerdicts(t *testing.T) {
+	t.Parallel()
+	for i, c := range replayCases() {
+		t.Run(c.name, func(t *testing.T) {
+			if i > 0 {
+				tier.Slow(t)
+			}
+			t.Parallel()
+			s := branchedOn(t, 2)
+			s.does("site", c.site...)
+			s.does("main", c.office...)
+			if c.stops != sqlcontract.CodeMeaningChanged {
+				if _, err := s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"}); c.stops == "" {
+					c.ended(s, err)
+				} else {
+					s.wants(c.stops, err)
+				}
+				return
+			}
+			picked, err1 := s.CherryPick(ctx, s.key, "..site", repo.PickOptions{Into: "main"})
+			skipped, err2 := s.CherryPick(ctx, s.key, "..site", repo.PickOptions{Into: "main", SkipChanged: true})
+			if err1 != nil || err2 != nil || len(skipped.Skipped) != 1 || len(skipped.Verdicts) != 0 {
+				t.Fatal(err1, err2, skipped)
+			}
+			rebased := s.rebase("main", "site")
+			merged := s.merge(rebased.From.String(), "main", repo.MergeOptions{})
+			for _, m := range []repo.MergeResult{picked, rebased.MergeResult, merged} {
+				if v := m.Verdicts[0]; v.Included || v.Code != c.stops || !strings.Contains(v.Reason, c.cause) {
+					t.Errorf("%s: %+v", m.Kind, v)
+				}
+			}
+			s.gives(s.query("main", c.query), c.want)
 			s.verify()
 		})
 	}
@@ -289,7 +330,7 @@ func TestReplayInBothDirections(t *testing.T) {
 		t.Errorf("ann has the key 1 on the branch: %v", err)
 	}
 
-	s = branched(t)
+	s = branchedOn(t, 1)
 	s.does("main", toCents, "CALL app.book('ben', 500)")
 	s.does("site", replayApp+"CREATE TABLE more (id INTEGER PRIMARY KEY);") // so the deploy of main is excluded there
 	_, err := s.Merge(ctx, s.key, "main", repo.MergeOptions{Into: "site"})

@@ -2,11 +2,12 @@ package repo
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -92,7 +93,7 @@ func (d *draft) checkHasEffect(b branch.Block, of []objectstore.Hash) error {
 		return err
 	}
 	var here map[int][]sqlcontract.RowChange
-	var read objectstore.Hash // the block whose changes were read last
+	var read branch.Block // the block whose changes were read last
 	for _, id := range of {
 		if id == b.ID {
 			continue
@@ -109,17 +110,20 @@ func (d *draft) checkHasEffect(b branch.Block, of []objectstore.Hash) error {
 			if own || i < 0 {
 				continue
 			}
-			if block != read {
-				at, err := d.r.ledger.History().Read(block)
-				if err != nil {
+			if block != read.ID {
+				if read, err = d.r.ledger.History().Read(block); err != nil {
 					return err
 				}
-				if here, err = d.r.ledger.Changes(at); err != nil {
+				if here, err = d.r.ledger.Changes(read); err != nil {
 					return err
 				}
-				read = block
 			}
-			if !slices.EqualFunc(sqlcontract.WithoutDerived(there[i]), sqlcontract.WithoutDerived(here[position]), sameDifference) {
+			was, err1 := merge.Convert(d.r.ledger.Engine(), sqlcontract.WithoutDerived(there[i]), b.State, d.Parent().State)
+			is, err2 := merge.Convert(d.r.ledger.Engine(), sqlcontract.WithoutDerived(here[position]), read.State, d.Parent().State)
+			if err := cmp.Or(err1, err2); err != nil {
+				return err
+			}
+			if !slices.EqualFunc(was, is, d.sameDifference) {
 				return fault.New(fault.NothingToPick, "To revert its changes on this branch: aergo revert --tx "+id.Short(),
 					"transaction %s ran again on branch %s, with another effect than in block %s", id.Short(), d.record.Name, b.ID.Short())
 			}
@@ -140,26 +144,23 @@ func (d *draft) checkHasEffect(b branch.Block, of []objectstore.Hash) error {
 
 // sameDifference reports whether two changes of a row make the same difference. Numbers may have had
 // different values before.
-func sameDifference(a, b sqlcontract.RowChange) bool {
+func (d *draft) sameDifference(a, b sqlcontract.RowChange) bool {
 	if a.Same(b) {
 		return true
 	}
+	contract, table, _, _ := sqlcontract.RowKey(a.Key) // merge.Convert has read the key
+	c, _, _, err := d.Session().Contract(contract)
+	if err != nil || c.TableStoredAs(table) == nil {
+		return false
+	}
 	var rows [4][]any
 	for i, v := range [][]byte{a.Old, a.New, b.Old, b.New} {
-		var err error
-		if rows[i], err = wire.DecodeRow(v); v == nil || err != nil || len(rows[i]) != len(rows[0]) {
+		if rows[i], err = c.TableStoredAs(table).DecodeRow(v); v == nil || err != nil {
 			return false
 		}
 	}
 	for i := range rows[0] {
-		var n [4]int64
-		numbers := true
-		for j := range rows {
-			var is bool
-			n[j], is = rows[j][i].(int64)
-			numbers = numbers && is
-		}
-		if numbers && n[1]-n[0] != n[3]-n[2] {
+		if same, numbers := sqlvalue.SameDifference(rows[0][i], rows[1][i], rows[2][i], rows[3][i]); numbers && !same {
 			return false
 		}
 	}

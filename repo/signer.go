@@ -106,6 +106,9 @@ func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
 	q.Keys, q.Price, q.Message = s.keys, s.offer, cmp.Or(q.Message, s.r.message)
 	q.Created, q.Stays = s.r.ledger.Now(), s.record.Scratch
 	err := s.r.ledger.Engine().Complete(s.state, &q)
+	if err == nil && q.Kind == sqlcontract.KindDeploy {
+		err = s.addDeployBasis(&q)
+	}
 	return q, err
 }
 

@@ -19,7 +19,7 @@ type Choice struct {
 	Key             []string // as text; a BLOB as 0x…
 	Column          string
 	Take            merge.Side
-	Value           any // only with merge.Value: nil, int64, string or []byte
+	Value           any // only with merge.Value: nil, or a value of the column's type
 
 	// GiveUp allows a choice of one side in a column with MERGE RULE DELTA, which loses what the
 	// other side added. See repo.MergeResult.GivenUp.

@@ -13,11 +13,13 @@ import (
 )
 
 // Basis is what a call relied on when it was made. A call that waits for its producer carries its basis in an extension of its
-// header. The basis decides no verdict: a producer uses it only to choose which calls enter a new block, see merge.Guard.
+// header. That basis decides no verdict: a producer uses it only to choose which calls enter a new block, see merge.Guard.
 type Basis struct {
 	Versions []ContractVersion `cbor:"1,keyasint,omitempty"` // the called contract first, then all that it USEs
 	Rows     []NewRow          `cbor:"2,keyasint,omitempty"`
 	Seen     uint64            `cbor:"3,keyasint,omitempty"` // number of the branch's last block that the signer had
+	// Replaced is the only field for a deploy: its difference from the source that it replaces, see Engine.DeployBasis.
+	Replaced []byte `cbor:"4,keyasint,omitempty"`
 }
 
 // ContractVersion identifies one version of a contract.
@@ -48,7 +50,8 @@ type NewRow struct {
 	Value     uint32 // CRC-32 of the inserted value
 }
 
-// Codes of a call that is not run, because its basis does not hold any more. No receipt has them.
+// Codes of a call that is not run, because its basis does not hold any more. Only the first can be in a receipt, see
+// Session.ExcludeChanged.
 const (
 	CodeMeaningChanged = fault.MeaningChanged // a contract has changed in a way that changes the effect of the call
 	CodeKeyChanged     = fault.RowKeyChanged  // a row to which the call refers has another key
@@ -59,7 +62,7 @@ const basisExtension = 7
 
 // extensions gives the extensions of a header with this basis. b may be nil.
 func (b *Basis) extensions() (wire.Extensions, error) {
-	if b == nil || len(b.Versions) == 0 {
+	if b == nil || len(b.Versions) == 0 && len(b.Replaced) == 0 {
 		return nil, nil
 	}
 	data, err := wire.Marshal(b)

@@ -24,8 +24,8 @@ func (r *References) Of(versions []ContractVersion, h Header, args map[string]an
 func GeneratedIn(versions []ContractVersion, key []byte, h Header, args map[string]any) (numbers []int64, err error) {
 	contract, table, primary, err := RowKey(key)
 	c := contractIn(versions, contract)
-	if err != nil || c == nil || c.Table(table) == nil || len(c.Table(table).Key) != len(primary) {
+	if err != nil || c == nil || c.TableStoredAs(table) == nil || len(c.TableStoredAs(table).Key) != len(primary) {
 		return nil, err
 	}
-	return analysis.GeneratedNumbers(analysis.Call{Contract: h.Contract, Action: h.Action, Args: args}, c.Table(table), primary), nil
+	return analysis.GeneratedNumbers(analysis.Call{Contract: h.Contract, Action: h.Action, Args: args}, c.TableStoredAs(table), primary), nil
 }

@@ -32,6 +32,8 @@ type deploy struct {
 	old    *deployed // nil at the first deploy
 	plan   Plan      // from old to the new version
 	fresh  *database // database of the new version, under construction
+
+	merged *mergedDeploy // nil unless the source was merged into the active version
 }
 
 // OriginArg is the argument of a deploy that gives the location of its source, such as the address of a commit: at most
@@ -72,6 +74,9 @@ func (d *deploy) do() error {
 		delete(d.args, OriginArg)
 	}
 	modules := d.takeModules()
+	if source, err = d.mergeSource(source); err != nil {
+		return err
+	}
 	if d.old != nil && d.old.contract.Source == source {
 		return checkModules(d.old.contract, modules)
 	}
@@ -101,7 +106,7 @@ func (d *deploy) do() error {
 	for i, u := range c.Uses {
 		used, err := s.find(u.Contract)
 		if err == nil {
-			err = used.of(d.header.owner(i))
+			err = used.of(d.ownerOfUse(i, used))
 		}
 		if err != nil {
 			return err
@@ -151,7 +156,7 @@ func (s *Session) compile(name, source string) (*Contract, error) {
 func (d *deploy) meetsVersion(c *Contract) error {
 	was := d.header.Replaces
 	switch {
-	case d.old == nil && was == nil:
+	case d.old == nil && was == nil, d.merged != nil:
 		return nil
 	case d.old == nil:
 		return fail(fault.NotDeployed, d.name)

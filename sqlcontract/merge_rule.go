@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -108,6 +109,9 @@ func (p revert) maySet(contract, table, column string, account objectstore.Accou
 		return d.contract.OwnerMay(ir.RightWrite), nil
 	}
 	get := p.get
+	if t := d.contract.TableStoredAs(table); t != nil { // rules have the present names
+		table = t.Name
+	}
 	rule, ok, err := MergeRuleIn(get, contract, table, column)
 	if err == nil && !ok {
 		rule, _, err = MergeRuleIn(get, contract, table, "")
@@ -157,11 +161,49 @@ func (e *Engine) Migrated(before, after func(key []byte) (value []byte, ok bool,
 			if err != nil {
 				return false, err
 			}
-			if m := plan.Migration; m != nil && (table == "" || ir.AccessOf(m).Writes[table]) || deployplan.ReplacesRows(plan, table) {
+			if rewrites(plan, old, c, table) {
 				return true, nil
 			}
 		}
 		old = c
+	}
+	return false, nil
+}
+
+// rewrites tells whether a deploy writes or drops the table with a storage name. For the name "", it tells whether the deploy runs a
+// MIGRATION block.
+func rewrites(plan Plan, old, next *Contract, table string) bool {
+	if t := old.TableStoredAs(table); t != nil && deployplan.ReplacesRows(plan, t.Name) {
+		return true
+	}
+	t, m := next.TableStoredAs(table), plan.Migration
+	return m != nil && (table == "" || t != nil && ir.AccessOf(m).Writes[t.Name])
+}
+
+// MigratedApart is Migrated for two states that may have deployed their versions in different orders. It looks at the deploys that only
+// one of them has.
+func (e *Engine) MigratedApart(a, b func(key []byte) (value []byte, ok bool, err error), name, table string) (bool, error) {
+	first, err1 := versionsIn(a, name)
+	second, err2 := versionsIn(b, name)
+	if err := errors.Join(err1, err2); err != nil {
+		return false, err
+	}
+	for _, pair := range [][2][]version{{first, second}, {second, first}} {
+		shared := slicesx.Set(slicesx.Map(pair[1], func(v version) string { return deployOf(v.author, v.created) }))
+		for from := 1; from < len(pair[0]); from++ {
+			v := pair[0][from]
+			if shared[deployOf(v.author, v.created)] {
+				continue
+			}
+			old, err1 := e.contract(name, pair[0][from-1].source, false)
+			next, err2 := e.contract(name, v.source, false)
+			if err := errors.Join(err1, err2); err != nil {
+				return false, err
+			}
+			if plan, err := deployplan.Compare(old, next, from); err != nil || rewrites(plan, old, next, table) {
+				return err == nil, err
+			}
+		}
 	}
 	return false, nil
 }

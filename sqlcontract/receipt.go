@@ -234,6 +234,7 @@ var reasons = map[string]string{
 	fault.FeeSpent:               "it would leave too few coins for its own fee",
 	fault.ContractOwnerChanged:   "on this branch the contract %s belongs to another owner",
 	fault.DeployOutdated:         "it was made for an older version than the current one, %s",
+	fault.MeaningChanged:         "it would have another meaning here: %s",
 	fault.DeployBreaksConstraint: "the stored rows break the new contract: %s",
 
 	codeNoLink:       "no link authorizes this: %s",

@@ -81,7 +81,7 @@ func (p revert) permit(account objectstore.Account, rows []PatchRow) error {
 				return err
 			}
 			if d != nil {
-				if t := d.contract.Table(table); t != nil {
+				if t := d.contract.TableStoredAs(table); t != nil {
 					columns = append(columns, t.Names(t.Values)...)
 				}
 			}
@@ -125,10 +125,10 @@ func (p revert) changes(rows []PatchRow) ([]RowChange, error) {
 		if err != nil {
 			return nil, err
 		}
-		if d == nil || d.contract.Table(table) == nil || IsFeeTable(table) {
+		if d == nil || d.contract.TableStoredAs(table) == nil || IsFeeTable(table) {
 			return nil, fail(fault.NotDeployed, contract+"."+table)
 		}
-		l := statetable.NewLayout(contract, d.contract.Table(table))
+		l := statetable.NewLayout(contract, d.contract.TableStoredAs(table))
 		old, _, err := p.get(r.Key)
 		if err != nil {
 			return nil, err
@@ -360,8 +360,7 @@ const (
 	RowDelete RowOp = 3 // delete a row that has the old values of Cells, and defaults in its other columns
 )
 
-// PatchCell is one column of a row, with its expected value and its new value: nil, int64, string
-// or []byte.
+// PatchCell is one column of a row, with its expected value and its new value.
 type PatchCell struct {
 	_      struct{} `cbor:",toarray"`
 	Column string   // neither a key column nor generated

@@ -72,7 +72,7 @@ func (v *run) execute(part *ledger.Part, b branch.Block, parent branch.Header, s
 	case m != nil && m.Kind == branch.Consistent:
 		sealed, err = v.mergeAgain(part, s, b, parent, state, m, txs)
 	case m != nil && m.Kind == branch.Picked:
-		sealed, err = v.pickAgain(s, b, state, m, txs)
+		sealed, err = v.pickAgain(s, b, state, m, txs, receipts)
 	default:
 		sealed, err = v.again(part, s, b.Parents[0], state, m, txs, receipts)
 	}
@@ -108,7 +108,7 @@ func (v *run) execute(part *ledger.Part, b branch.Block, parent branch.Header, s
 // again executes the transactions of a block in a session, as its maker did.
 func (v *run) again(part *ledger.Part, s *sqlcontract.Session, parent objectstore.Hash, state dd.State, m *merged, txs []sqlcontract.VerifiedTransaction, receipts []sqlcontract.Receipt) (*sqlcontract.Sealed, error) {
 	if m != nil {
-		outcomes, err := merge.Automatic(v.ctx, v.pastOf(parent, state), s, part.Verifier, m.candidates, merge.Options{Strict: m.Strict})
+		outcomes, err := merge.Automatic(v.ctx, v.pastOf(parent, state).Recorded(receipts), s, part.Verifier, m.candidates, merge.Options{Strict: m.Strict})
 		if err != nil {
 			return nil, err
 		}

@@ -145,12 +145,12 @@ func (s *sources) read(b branch.Block, at objectstore.Hash) (source, error) {
 }
 
 // pickAgain runs a picked block again in a session on its parent's state.
-func (v *run) pickAgain(s *sqlcontract.Session, b branch.Block, state dd.State, m *merged, txs []sqlcontract.VerifiedTransaction) (*sqlcontract.Sealed, error) {
+func (v *run) pickAgain(s *sqlcontract.Session, b branch.Block, state dd.State, m *merged, txs []sqlcontract.VerifiedTransaction, receipts []sqlcontract.Receipt) (*sqlcontract.Sealed, error) {
 	picks := make([]merge.Pick, len(txs))
 	for i, t := range txs {
 		picks[i] = merge.Pick{Transaction: t, Block: m.Verdicts[i].Block}
 	}
-	outcomes, err := merge.Picks(v.ctx, v.pastOf(b.Parents[0], state), s, b.Branch, picks)
+	outcomes, err := merge.Picks(v.ctx, v.pastOf(b.Parents[0], state).Recorded(receipts), s, b.Branch, picks)
 	if err != nil {
 		return nil, err
 	}

@@ -196,7 +196,7 @@ func (p *replay) merge(s *sqlcontract.Session) (again sqlcontract.Receipt, err e
 	if record.Kind == branch.Consistent {
 		candidates = merge.System(candidates)
 	}
-	outcomes, err := merge.Automatic(p.ctx, p.r.PastFor(p.directory, p.parent.ID), s, p.part.Verifier, candidates, merge.Options{Strict: record.Strict})
+	outcomes, err := merge.Automatic(p.ctx, p.r.PastFor(p.directory, p.parent.ID).Recorded(p.receipts), s, p.part.Verifier, candidates, merge.Options{Strict: record.Strict})
 	if err != nil {
 		return again, err
 	}
@@ -209,7 +209,7 @@ func (p *replay) picks(s *sqlcontract.Session) (again sqlcontract.Receipt, err e
 	if err != nil {
 		return again, err
 	}
-	outcomes, err := merge.Picks(p.ctx, p.r.PastFor(p.directory, p.parent.ID), s, p.Block.Branch, list[:p.At.Position+1])
+	outcomes, err := merge.Picks(p.ctx, p.r.PastFor(p.directory, p.parent.ID).Recorded(p.receipts), s, p.Block.Branch, list[:p.At.Position+1])
 	if err != nil {
 		return again, p.differs("%w", err)
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/sqltext"
 )
@@ -14,12 +16,11 @@ import (
 // may have more parts than one execution uses.
 type Dependencies struct {
 	contracts []*ir.Contract
-	signedFor []*ir.Contract     // the versions for which the call was signed
-	parts     map[string]part    // by name for people, such as "trigger shop.restock"
-	tables    map[[2]string]bool // contract and table
+	signedFor []*ir.Contract  // the versions for which the call was signed
+	parts     map[string]part // by name for people, such as "trigger shop.restock"
+	entry     string          // the name of the called action among the parts
+	tables    []*tableUse
 	written   map[[3]string]bool // contract, table and event
-
-	positional map[string]bool // tables that a statement may use without a list of columns
 }
 
 // part is the definition of an action, a view, a function, a column, or of something that is attached to a table.
@@ -31,10 +32,7 @@ type part struct {
 // DependenciesOf collects the dependencies of a call under some versions of the called contract and of those that it USEs.
 // signedFor has the versions for which the call was signed.
 func DependenciesOf(call Call, contracts, signedFor []*ir.Contract) *Dependencies {
-	d := &Dependencies{
-		contracts: contracts, signedFor: signedFor,
-		parts: map[string]part{}, tables: map[[2]string]bool{}, written: map[[3]string]bool{}, positional: map[string]bool{},
-	}
+	d := &Dependencies{contracts: contracts, signedFor: signedFor, parts: map[string]part{}, written: map[[3]string]bool{}}
 	c := contractNamed(contracts, call.Contract)
 	if c == nil {
 		return d
@@ -46,7 +44,9 @@ func DependenciesOf(call Call, contracts, signedFor []*ir.Contract) *Dependencie
 			if _, given := call.Args[p.Name]; !given {
 				d.add(fmt.Sprintf("the default of :%s in action %s.%s", p.Name, c.Name, a.Name), part{text: fmt.Sprintf("%#v", p.Default)})
 			}
+			d.add(fmt.Sprintf("the type of :%s in action %s.%s", p.Name, c.Name, a.Name), part{text: p.Type})
 		}
+		d.entry = "action " + c.Name + "." + a.Name
 		d.action(c, a)
 	}
 	return d
@@ -62,7 +62,9 @@ func (d *Dependencies) add(name string, p part) bool {
 // adhoc adds the dependencies of ad-hoc statements, which may CALL actions.
 func (d *Dependencies) adhoc(c *ir.Contract, text string) {
 	words := wordsOf(text)
-	d.sql(c, words)
+	for _, statement := range words.statements() {
+		d.sql(c, statement, nil)
+	}
 	for i, w := range words {
 		if w != "call" {
 			continue
@@ -86,8 +88,10 @@ func (d *Dependencies) action(c *ir.Contract, a *ir.Action) {
 	if !d.add(name, part{text: text}) {
 		return
 	}
-	d.sql(c, wordsOfBody(a.Body))
 	for st := range a.Statements() {
+		for _, q := range queriesOf(st) {
+			d.sql(c, wordsOf(ir.Written(q)), ir.UsesOf(q))
+		}
 		if st.Call != nil {
 			d.call(c, st.Call.Use, st.Call.Action)
 		} else if st.EVM != nil && c.EVM != nil {
@@ -109,7 +113,7 @@ func (d *Dependencies) withoutNewColumns(c *ir.Contract, w words) (out words) {
 		if columns == nil {
 			for _, column := range c.Table(w[i]).Columns {
 				if !column.Generated {
-					columns = append(columns, column.Name)
+					columns = append(columns, aergosql.Fold(column.Name))
 				}
 			}
 		}
@@ -137,22 +141,38 @@ func (d *Dependencies) call(c *ir.Contract, use *ir.Use, action string) {
 	}
 	a := c.Action(action)
 	for i, p := range a.Params {
-		d.add(fmt.Sprintf("parameter %d of action %s.%s", i+1, c.Name, a.Name), part{text: fmt.Sprintf("%s %#v", p.Name, p.Default)})
+		d.add(fmt.Sprintf("parameter %d of action %s.%s", i+1, c.Name, a.Name), part{text: fmt.Sprintf("%s %s %#v", p.Name, p.Type, p.Default)})
 	}
 	d.action(c, a)
 }
 
-// sql adds everything that statements name or fire.
-func (d *Dependencies) sql(c *ir.Contract, words words) {
-	named := map[string]bool{}
-	for i, w := range words {
-		if w != "*" || slices.Contains([]string{"select", "distinct", "returning", ",", "."}, words.at(i-1)) { // not a product or count(*)
-			named[w] = true
-		}
-		if w == "into" && words.at(i+2) != "(" {
-			d.positional[words.at(i+1)] = true
-		}
+// queriesOf returns the SQL of a statement, without that of inner statements.
+func queriesOf(st *ir.Statement) []*ir.Query {
+	list := []*ir.Query{st.Query}
+	switch {
+	case st.Require != nil:
+		list = []*ir.Query{st.Require.Cond, st.Require.Else}
+	case st.Let != nil:
+		list[0] = st.Let.Value
+	case st.If != nil:
+		list[0] = st.If.Cond
+	case st.For != nil:
+		list[0] = st.For.Rows
+	case st.Return != nil:
+		list[0] = st.Return.Value
+	case st.Emit != nil:
+		list[0] = st.Emit.Values
+	case st.Call != nil:
+		list[0] = st.Call.Values
+	case st.EVM != nil:
+		list[0] = st.EVM.Values
 	}
+	return slices.DeleteFunc(list, func(q *ir.Query) bool { return q == nil })
+}
+
+// sql adds everything that statements name or fire. bound has the names that the binder has found in them, if it has seen them.
+func (d *Dependencies) sql(c *ir.Contract, words words, bound []sqltype.Use) {
+	named := words.names()
 	for _, f := range c.Functions {
 		if named[f.Name] {
 			d.add("function "+c.Name+"."+f.Name, part{text: fmt.Sprint(f.Module, f.Script, f.Returns, ir.LinkageOf(f).Signature.Params)})
@@ -160,14 +180,19 @@ func (d *Dependencies) sql(c *ir.Contract, words words) {
 	}
 	for _, o := range c.Schema {
 		switch name := o.Type + " " + c.Name + "." + o.Name; {
-		case o.Type == "table" && named[o.Name]:
-			d.table(c, o, named)
-		case o.Type == "view" && named[o.Name]:
-			if d.add(name, part{text: sqltext.Canonical(o.SQL)}) {
-				d.sql(c, wordsOf(o.SQL))
+		case o.Type == "table" && named[aergosql.Fold(o.Name)]:
+			if columns := boundColumns(bound, o.Name); columns != nil && !named["using"] && !named["natural"] {
+				columns["*"], columns["into"] = named["*"], named["into"]
+				d.table(c, o, words, columns)
+			} else {
+				d.table(c, o, words, named)
 			}
-		case named[o.Table] && ir.IsUnique(o) && (named["replace"] || named["ignore"] || named["conflict"]): // it decides which rows collide
-			d.add(name, part{sqltext.Canonical(o.SQL), c.Name, o.Table})
+		case o.Type == "view" && named[aergosql.Fold(o.Name)]:
+			if d.add(name, part{text: sqltext.Canonical(ir.Declared(&o))}) {
+				d.sql(c, wordsOf(ir.Declared(&o)), nil)
+			}
+		case named[aergosql.Fold(o.Table)] && ir.IsUnique(o) && (named["replace"] || named["ignore"] || named["conflict"]): // it decides which rows collide
+			d.add(name, part{sqltext.Canonical(ir.Declared(&o)), c.Name, o.Table})
 		}
 	}
 	for _, w := range writesIn(words) {
@@ -175,14 +200,30 @@ func (d *Dependencies) sql(c *ir.Contract, words words) {
 	}
 }
 
-// table adds a table with the definitions of its generated columns that a statement may read.
-func (d *Dependencies) table(c *ir.Contract, o ir.Object, named map[string]bool) {
-	d.tables[[2]string{c.Name, o.Name}] = true
-	d.positional[o.Name] = d.positional[o.Name] || named["*"]
-	for i, column := range c.Table(o.Name).Columns {
-		if column.Generated && (named[column.Name] || named["*"]) {
-			m := sqltext.NewEditor(c.Name, o.SQL)
-			d.add("column "+c.Name+"."+o.Name+"."+column.Name, part{text: sqltext.Canonical(m.ColumnTexts(0, len(m.Tokens))[i])})
+// boundColumns returns the names of the columns of a table that the binder has found, or nil if it has not found the table.
+func boundColumns(bound []sqltype.Use, table string) (named map[string]bool) {
+	for _, u := range bound {
+		if u.Table != nil && u.Table.Name == table {
+			if named == nil {
+				named = map[string]bool{}
+			}
+			named[aergosql.Fold(u.Column)] = true
+		}
+	}
+	return named
+}
+
+// table adds the use of a table, with the definitions of its generated columns that the statements may read.
+func (d *Dependencies) table(c *ir.Contract, o ir.Object, words words, named map[string]bool) {
+	use := useOf(c, c.Table(o.Name), words, named)
+	d.tables = append(d.tables, use)
+	for i, column := range use.Columns {
+		if column.Generated && use.columns[column.StoredAs()] {
+			m := sqltext.NewEditor(c.Name, ir.Declared(&o))
+			text := m.ColumnTexts(0, len(m.Tokens))[i]
+			if d.add("column "+c.Name+"."+o.Name+"."+column.Name, part{text: sqltext.Canonical(text)}) {
+				d.table(c, o, nil, wordsOf(text).names())
+			}
 		}
 	}
 }
@@ -195,25 +236,25 @@ func (d *Dependencies) write(c *ir.Contract, table, event string) {
 	}
 	d.written[key] = true
 	for _, o := range c.Schema {
-		if o.Type != "trigger" || o.Table != table {
+		if o.Type != "trigger" || aergosql.Fold(o.Table) != table {
 			continue
 		}
-		words := wordsOf(o.SQL)
+		words := wordsOf(ir.Declared(&o))
 		fires := slices.IndexFunc(words, func(w string) bool { return w == "insert" || w == "update" || w == "delete" })
-		if words.at(fires) == event && d.add("trigger "+c.Name+"."+o.Name, part{sqltext.Canonical(o.SQL), c.Name, table}) {
-			d.sql(c, words)
+		if words.at(fires) == event && d.add("trigger "+c.Name+"."+o.Name, part{sqltext.Canonical(ir.Declared(&o)), c.Name, o.Table}) {
+			d.sql(c, words, nil)
 		}
 	}
 	for _, child := range c.Tables {
 		for _, k := range ir.ForeignKeys(child) {
-			if k.Parent != table || event != "delete" || k.OnDelete == "RESTRICT" || k.OnDelete == "NO ACTION" {
+			if aergosql.Fold(k.Parent) != table || event != "delete" || k.OnDelete == "RESTRICT" || k.OnDelete == "NO ACTION" {
 				continue
 			}
 			d.add(fmt.Sprintf("the foreign key (%s) of table %s.%s", strings.Join(k.From, ", "), c.Name, child.Name), part{k.OnDelete, c.Name, child.Name})
 			if k.OnDelete == "CASCADE" {
-				d.write(c, child.Name, "delete")
+				d.write(c, aergosql.Fold(child.Name), "delete")
 			} else {
-				d.write(c, child.Name, "update")
+				d.write(c, aergosql.Fold(child.Name), "update")
 			}
 		}
 	}
@@ -231,6 +272,8 @@ func (d *Dependencies) Difference(now *Dependencies) string {
 		switch {
 		case before && after && was.text != is.text:
 			return name + " has changed"
+		case !after && name == d.entry:
+			return name + " does not exist here"
 		case before == after || !d.has(p.contract, p.table) || !now.has(p.contract, p.table):
 		case after:
 			return name + " did not exist when the call was made"
@@ -238,33 +281,7 @@ func (d *Dependencies) Difference(now *Dependencies) string {
 			return name + " does not exist here"
 		}
 	}
-	for _, v := range d.contracts {
-		c := contractNamed(now.contracts, v.Name)
-		for _, t := range v.Tables {
-			if d.tables[[2]string{v.Name, t.Name}] && c != nil && c.Table(t.Name) != nil && d.layoutChanged(t, c.Table(t.Name)) {
-				return "table " + v.Name + "." + t.Name + " has other columns"
-			}
-		}
-	}
 	return ""
-}
-
-// layoutChanged tells whether two versions of a table differ in their keys, in a column that both have, or in the order of columns on
-// which a statement relies.
-func (d *Dependencies) layoutChanged(was, is *ir.Table) bool {
-	if !slices.Equal(was.KeyNames(), is.KeyNames()) {
-		return true
-	}
-	for i, old := range was.Columns {
-		if d.positional[was.Name] && i < len(is.Columns) && is.Columns[i].Name != old.Name {
-			return true
-		}
-		at := slices.IndexFunc(is.Columns, func(c ir.Column) bool { return c.Name == old.Name })
-		if at >= 0 && (is.Columns[at].Type != old.Type || is.Columns[at].Generated != old.Generated || !ir.SameCell(is.Columns[at].Default, old.Default)) {
-			return true
-		}
-	}
-	return false
 }
 
 // has tells whether a contract has a table or view.

@@ -59,7 +59,7 @@ func (f *KeyFinder) linksOf(c *ir.Contract, t *ir.Table) []tableLink {
 		if declared[column.Name] {
 			continue
 		}
-		for _, parent := range parentsByName(c, t, column.Name) {
+		for _, parent := range parentsByName(c, t, aergosql.Fold(column.Name)) {
 			links = append(links, tableLink{parent, []int{i}})
 		}
 	}
@@ -76,7 +76,7 @@ func parentsByName(c *ir.Contract, t *ir.Table, column string) (parents []string
 	var others []string
 	for _, p := range c.Tables {
 		switch {
-		case len(p.Key) != 1 || p == t && column == t.Columns[t.Key[0]].Name:
+		case len(p.Key) != 1 || p == t && column == aergosql.Fold(t.Columns[t.Key[0]].Name):
 		case namedAfter(column, p) || p == t && strings.HasPrefix(column, "parent"):
 			parents = append(parents, p.Name)
 		case p != t:
@@ -91,7 +91,8 @@ func parentsByName(c *ir.Contract, t *ir.Table, column string) (parents []string
 
 // namedAfter tells whether a name suggests the key of a table: customer, customer_id, cust or billed_customer for customers.
 func namedAfter(name string, t *ir.Table) bool {
-	if name != "id" && slices.Contains(t.KeyNames(), name) {
+	table := aergosql.Fold(t.Name)
+	if name != "id" && slices.Contains(slicesx.Map(t.KeyNames(), aergosql.Fold), name) {
 		return true
 	}
 	for _, suffix := range []string{"_id", "id", "_no", "_nr", "_number", "_key", "_ref"} {
@@ -101,7 +102,7 @@ func namedAfter(name string, t *ir.Table) bool {
 		}
 	}
 	stem := strings.TrimSuffix(name[strings.LastIndexByte(name, '_')+1:], "y") // category, categories
-	return name == t.Name || len(stem) >= 3 && (strings.HasPrefix(t.Name, stem) || strings.HasPrefix(t.Name, name))
+	return name == table || len(stem) >= 3 && (strings.HasPrefix(table, stem) || strings.HasPrefix(table, name))
 }
 
 // lookupsOf gives the parameters that an action or ad-hoc statements compare with keys.

@@ -17,17 +17,17 @@ type Row struct{ Key, Old, New []byte }
 // itself. written has the rows that the call wrote under the given contracts.
 func (f *KeyFinder) ReferencedRows(call Call, contracts []*ir.Contract, written []Row) (map[string]bool, error) {
 	keys := map[string]bool{}
-	add := func(contract, table string, cells ...any) {
+	add := func(c *ir.Contract, table string, cells ...any) {
 		if slices.Contains(cells, nil) {
 			return
 		}
-		if key, err := wire.AppendKey(statetable.TablePrefix(contract, table), cells...); err == nil { // no row has a key that cannot be encoded
+		if key, err := wire.AppendKey(statetable.TablePrefix(c.Name, c.Table(table).StoredAs()), cells...); err == nil { // no row has a key that cannot be encoded
 			keys[string(key)] = true
 		}
 	}
 	if c := contractNamed(contracts, call.Contract); c != nil {
 		for _, l := range f.lookupsOf(c, call.Action) {
-			add(c.Name, l.table, call.Args[l.param])
+			add(c, l.table, call.Args[l.param])
 		}
 	}
 	for _, row := range written {
@@ -36,13 +36,13 @@ func (f *KeyFinder) ReferencedRows(call Call, contracts []*ir.Contract, written 
 			return nil, err
 		}
 		c := contractNamed(contracts, contract)
-		if c == nil || c.Table(table) == nil { // a system table
+		if c == nil || c.TableStoredAs(table) == nil { // a system table
 			continue
 		}
 		if len(row.Old) > 0 {
 			keys[string(row.Key)] = true
 		}
-		t := c.Table(table)
+		t := c.TableStoredAs(table)
 		links := f.linksOf(c, t)
 		if len(links) == 0 || len(row.New) == 0 {
 			continue
@@ -57,7 +57,7 @@ func (f *KeyFinder) ReferencedRows(call Call, contracts []*ir.Contract, written 
 		}
 		for _, l := range links {
 			if len(row.Old) == 0 || slices.ContainsFunc(l.columns, func(i int) bool { return !ir.SameCell(before[i], after[i]) }) {
-				add(contract, l.parent, slicesx.Map(l.columns, func(i int) any { return after[i] })...)
+				add(c, l.parent, slicesx.Map(l.columns, func(i int) any { return after[i] })...)
 			}
 		}
 	}

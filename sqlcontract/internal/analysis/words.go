@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -27,6 +28,29 @@ func wordsOf(sql string) (list words) {
 // wordsOfBody gives the words of statements, with a semicolon after each.
 func wordsOfBody(body []ir.Statement) words {
 	return wordsOf(strings.ReplaceAll(ir.BodyText(body), "\n", " ; "))
+}
+
+// statements splits words at their semicolons.
+func (w words) statements() (list []words) {
+	for len(w) > 0 {
+		n := slices.Index(w, ";") + 1
+		if n == 0 {
+			n = len(w)
+		}
+		list, w = append(list, w[:n]), w[n:]
+	}
+	return list
+}
+
+// names returns the set of the words. It has "*" only if a star stands for columns.
+func (w words) names() map[string]bool {
+	named := map[string]bool{}
+	for i, word := range w {
+		if word != "*" || slices.Contains([]string{"select", "distinct", "returning", ",", "."}, w.at(i-1)) { // not a product or count(*)
+			named[word] = true
+		}
+	}
+	return named
 }
 
 // list gives the items of the list in parentheses that begins at word i, and the position after it. Without such a list it gives nil and i.

@@ -200,8 +200,12 @@ func (c *compiler) rule(r *ir.MergeRule, t *ir.Table, col *ir.Column, at int) er
 		return c.Fail(fault.InvalidSchema, at, "name other columns", "%s.%s is part of the key, and a key never changes", t.Name, col.Name)
 	case col.Generated:
 		return c.Fail(fault.InvalidSchema, at, "give rules for the columns from which it is computed", "%s.%s is a generated column", t.Name, col.Name)
-	case r.By == "DELTA" && (!isExact(col) || !col.NotNull):
-		return c.Fail(fault.InvalidSchema, at, "declare it INTEGER NOT NULL", "DELTA needs an INTEGER or DECIMAL column, but %s.%s is %s", t.Name, col.Name, describe(col))
+	case r.By == "DELTA" && (!isExact(col) && col.Type != "INTERVAL" || !col.NotNull):
+		types := "INTEGER"
+		if c.Dialect > 1 {
+			types = "INTEGER, DECIMAL or INTERVAL"
+		}
+		return c.Fail(fault.InvalidSchema, at, "declare it "+types+" NOT NULL", "DELTA needs an %s column, but %s.%s is %s", types, t.Name, col.Name, describe(col))
 	case r.By != "ACTION":
 		return nil
 	}
