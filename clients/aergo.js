@@ -24,7 +24,8 @@
  *
  *     const receipts = await shop.submit(await Promise.all(basket.map(sku => shop.sign('shop.sell', { sku, n: 1 }))))
  *
- * An INTEGER beyond 2^53 is a BigInt, a BLOB of an argument a Uint8Array.
+ * An INTEGER beyond 2^53 is a BigInt, a BLOB of an argument a Uint8Array. A REAL is a number, and a BOOLEAN a boolean. Every
+ * other type is a string: a DECIMAL is '12.50', which no number could hold exactly, and a DATE is '2026-03-01'.
  * A page and its ledger have the same origin: let one proxy serve both.
  * Formats: docs/formats/encoding.md, keys-and-signatures.md, transaction.md and request.md of aergo-git.
  */
@@ -131,7 +132,7 @@ export class Key {
 
 /** One branch of a ledger. connect makes it. */
 class Ledger {
-  #url; #server; #token; #owners = new Map()
+  #url; #server; #token; #owners = new Map(); #types = new Map()
 
   constructor (url, key, branch, server) {
     this.#url = url
@@ -143,7 +144,8 @@ class Ledger {
   /**
    * Runs an action, 'contract.action', and returns its receipt when the block is on the disk of the server.
    *
-   * Arguments are a whole number, BigInt, boolean, string, Uint8Array or null. Any other value, such as 12.5, throws
+   * Arguments are a whole number, BigInt, boolean, string, Uint8Array or null. A REAL also takes a fraction, a TIMESTAMP a
+   * Date, and a DATE a Date at midnight in UTC. Any other value, such as the number 12.5 for a DECIMAL, throws
    * a TypeError or RangeError before anything is signed. The receipt has the rows that
    * the action returns, its events, and the rows that it changed. If the contract refuses the call, nothing
    * changes, and call throws Refused. The status 'waiting' means that the producer of the branch is
@@ -225,7 +227,9 @@ class Ledger {
   async sign (name, args = {}, { idempotencyKey, gasLimit = 1_000_000 } = {}) {
     const [, contract, action] = name.match(/^([^.]*)\.?(.*)$/s)
     if (Object.prototype.toString.call(args) !== '[object Object]') throw new TypeError('the arguments are an object with a property for each: { sku: \'tea\' }')
-    const values = cbor(new Map(Object.entries(args).map(([k, v]) => [k, exact(`argument ${k}`, v)])))
+    const cells = new Map()
+    for (const [k, v] of Object.entries(args)) cells.set(k, await this.#argument(contract, action, k, v))
+    const values = cbor(cells)
     const keyed = idempotencyKey !== undefined && idempotencyKey !== null
     if (keyed) exact('idempotencyKey', idempotencyKey)
     const owner = await this.#owner(contract === 'aergo_role' ? args.account : contract)
@@ -254,7 +258,9 @@ class Ledger {
       [20, keyed || undefined],
       [21, owner === this.account ? undefined : [owner]]
     ]
-    const header = cbor(new Map(fields.filter(([, v]) => v !== undefined)))
+    const present = new Map(fields.filter(([, v]) => v !== undefined))
+    if ([...cells.values()].some(kindsOf) || cbor(present).length + values.length > MAX_VERSION_1) present.set(1, 2)
+    const header = cbor(present)
     const signature = await this.key.sign('transaction', id, await digest(0x32, header))
     const request = [[1, 1], [2, 1], [3, header], [4, blind], [5, values], [6, [[this.account, ...signature]]]]
     return 'aergo-request-v1 ' + base64(cbor(new Map(request)))
@@ -285,7 +291,8 @@ class Ledger {
   /** Returns the rows of a SELECT as objects. at is a revision: 'main~3', '#12', '@2026-11-01', a tag or block. */
   async query (sql, params = [], { at = this.branch } = {}) {
     const values = Array.from(params, (v, i) => {
-      const value = Number.isFinite(v) && !Number.isInteger(v) ? v : exact(`parameter ?${i + 1}`, v) // a query takes fractions, too
+      const what = `parameter ?${i + 1}`, fraction = Number.isFinite(v) && !Number.isInteger(v) // a query takes fractions, too
+      const value = fraction ? v : v instanceof Date ? moment(what, v, 'TIMESTAMPTZ') : exact(what, v)
       return typeof value === 'bigint' ? String(value) : JSON.stringify(value)
     })
     const ask = JSON.stringify({ sql, at })
@@ -362,6 +369,23 @@ class Ledger {
     }
   }
 
+  /** Returns the cell for an argument. It reads the types of the parameters only for a value that depends on them. */
+  async #argument (contract, action, name, v) {
+    const what = `argument ${name}`, id = `${contract}.${action}.${name}`, kinds = kindsOf(v)
+    if (!kinds) return exact(what, v)
+    if (!kinds.includes(this.#types.get(id))) { // a new version may have other types
+      const is = await this.get('contracts/' + encodeURIComponent(contract), { at: this.branch }).catch(e => {
+        if (!(e instanceof Refused) || typeof v !== 'boolean') throw e // for a boolean, the receipt says what is wrong
+      })
+      for (const a of is?.abi.actions ?? []) for (const p of a.params) this.#types.set(`${contract}.${a.name}.${p.name}`, p.type.split('(')[0])
+    }
+    const kind = this.#types.get(id)
+    if (kind === 'DECIMAL' && typeof v === 'number') throw new TypeError(`${what} is a DECIMAL, which a number cannot hold exactly: give a string, such as '12.50'`)
+    if (kind === 'INTEGER' || !kinds.includes(kind)) return exact(what, v)
+    if (kind === 'REAL' && !Number.isFinite(v)) throw new RangeError(`${what} is ${v}, which is not a finite number`)
+    return v instanceof Date ? moment(what, v, kind) : v
+  }
+
   /** Returns the owner of a contract. A name that no contract has counts as our own. */
   async #owner (contract) {
     if (!this.#owners.has(contract) && !/^(aergo_|ag1)/.test(contract)) {
@@ -404,6 +428,7 @@ async function refusal (answer) {
 }
 
 const PKCS8 = unhex('302e020100300506032b657004220420') // what comes before the 32 secret bytes, RFC 8410
+const MAX_VERSION_1 = 2 ** 20 - 106 // bytes of the header and arguments of a transaction of version 1, which has one signature
 const sleep = seconds => new Promise(resolve => setTimeout(resolve, seconds * 1000))
 const done = request => new Promise((resolve, reject) => { request.onsuccess = () => resolve(request.result); request.onerror = () => reject(request.error) })
 const random = n => crypto.getRandomValues(new Uint8Array(n))
@@ -431,13 +456,29 @@ async function digest (kind, ...parts) {
   return new Uint8Array(await crypto.subtle.digest('SHA-256', join([kind], ...parts)))
 }
 
+/** Returns the types of the parameters that take a value, or undefined for a value that is sent as it is. */
+function kindsOf (v) {
+  if (typeof v === 'boolean') return ['BOOLEAN', 'INTEGER']
+  if (typeof v === 'number' && !Number.isSafeInteger(v)) return ['REAL']
+  if (v instanceof Date) return ['TIMESTAMPTZ', 'TIMESTAMP', 'DATE']
+}
+
+/** Writes a Date in UTC, as a ledger shows a value of the type. */
+function moment (what, date, kind) {
+  if (isNaN(date)) throw new RangeError(`${what} is an invalid Date`)
+  const [day, time] = date.toISOString().replace(/\.?0*Z$/, '').split('T')
+  if (kind !== 'DATE') return `${day} ${time}${kind === 'TIMESTAMPTZ' ? '+00' : ''}`
+  if (time !== '00:00:00') throw new RangeError(`${what} is a DATE, but the Date is not at midnight in UTC: give a string, such as '${day}'`)
+  return day
+}
+
 /** Returns a value as a ledger stores it, or throws if the ledger would get another value. what names it in the error. */
 function exact (what, v) {
   switch (typeof v) {
     case 'boolean':
       return Number(v)
     case 'number':
-      if (!Number.isInteger(v)) throw new RangeError(`${what} is ${v}, but a ledger stores only whole numbers: count in a smaller unit, such as cents`)
+      if (!Number.isInteger(v)) throw new RangeError(`${what} is ${v}, but only a whole number fits here`)
       if (!Number.isSafeInteger(v)) throw new RangeError(`${what} is beyond 2^53, where a number loses digits: give a BigInt`)
       return v
     case 'bigint':
@@ -453,7 +494,13 @@ function exact (what, v) {
 
 /** Encodes a value in its only form: RFC 8949, section 4.2.1. */
 function cbor (v) {
-  if (v === null || v === true) return Uint8Array.of(v ? 0xf5 : 0xf6)
+  if (v === null) return Uint8Array.of(0xf6)
+  if (typeof v === 'boolean') return Uint8Array.of(v ? 0xf5 : 0xf4)
+  if (typeof v === 'number' && !Number.isSafeInteger(v)) {
+    const data = new Uint8Array(9).fill(0xfb)
+    new DataView(data.buffer).setFloat64(1, v)
+    return data
+  }
   if (typeof v === 'number' || typeof v === 'bigint') return v < 0 ? head(1, -1n - BigInt(v)) : head(0, v)
   if (v instanceof Uint8Array) return join(head(2, v.length), v)
   if (typeof v === 'string') return join(head(3, utf8(v).length), utf8(v))

@@ -23,25 +23,34 @@ your own, and call again after the crash. The second call gets the first answer,
 
     receipts = shop.submit([shop.sign("shop.sell", {"sku": sku, "n": 1}) for sku in basket])
 
+**Values** come as the ledger shows them everywhere: an INTEGER as int, a REAL as a number, a BOOLEAN as bool, and
+every other type as str. So a DECIMAL is "12.50", which decimal.Decimal reads exactly, and a DATE is "2026-03-01".
+
 This file needs Python 3.9 and the package cryptography. Copy it into your program.
 Formats: docs/formats/encoding.md, keys-and-signatures.md, transaction.md and request.md of aergo-git.
 """
 
 import base64
+import datetime
+import decimal
 import hashlib
 import http.client
 import json
 import math
 import os
 import ssl
+import struct
 import time
 import urllib.error
 import urllib.parse
 import urllib.request
+import uuid
 
 from cryptography import x509
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
+MAX_VERSION_1 = (1 << 20) - 106  # bytes of the header and arguments of a transaction of version 1, which has one signature
 
 
 def connect(address, key=None, branch="main"):
@@ -103,7 +112,7 @@ class Ledger:
         self._url = urllib.parse.urlsplit(url.rstrip("/"))
         self._server = bytes.fromhex(server) or bytes(16)  # the pin of its certificate
         self._tls = pinned(self._url, self._server) if server else None
-        self._token, self._owners = None, {}
+        self._token, self._owners, self._types = None, {}, {}
         self.key, self.branch = key, branch
         status = self.get("status")
         if ledger and ledger != status["ledger"]:
@@ -120,8 +129,9 @@ class Ledger:
     def call(self, action, args={}, idempotency_key=None):
         """Runs an action, "contract.action", and returns its receipt when the block is on the disk of the server.
 
-        Arguments are int, bool, str, bytes or None. Any other value, such as 12.5, raises TypeError or
-        ValueError before anything is signed. The receipt has the rows that the action returns, its
+        Arguments are int, bool, str, bytes or None, or for a parameter of the matching type a Decimal, float,
+        date, datetime, time, timedelta or UUID. Any other value, such as the float 12.5 for a DECIMAL, raises
+        TypeError or ValueError before anything is signed. The receipt has the rows that the action returns, its
         events, and the rows that it changed. If the contract refuses the call, nothing changes, and call
         raises Refused. The status "waiting" means that the producer of the branch is elsewhere and runs
         the call later.
@@ -135,7 +145,8 @@ class Ledger:
         """Signs a call without sending it. The result is a line of text, good for 90 days and for one run."""
         contract, _, action = action.partition(".")
         owner = self._owner(args.get("account", "") if contract == "aergo_role" else contract)
-        arguments = cbor({name: exact(f"argument {name}", v) for name, v in args.items()})
+        cells = {name: self._argument(contract, action, name, v) for name, v in args.items()}
+        arguments = cbor(cells)
         blind, now = os.urandom(32), milliseconds()
         if idempotency_key is None:
             salt = now.to_bytes(6, "big") + os.urandom(26)
@@ -161,7 +172,10 @@ class Ledger:
             20: idempotency_key is not None or None,
             21: [owner] if owner != self.account else None,
         }
-        header = cbor({number: v for number, v in fields.items() if v is not None})
+        fields = {number: v for number, v in fields.items() if v is not None}
+        if any(isinstance(v, (bool, float)) for v in cells.values()) or len(cbor(fields)) + len(arguments) > MAX_VERSION_1:
+            fields[1] = 2
+        header = cbor(fields)
         signature = self.key.sign("transaction", self.id, digest(0x32, header))
         request = cbor({1: 1, 2: 1, 3: header, 4: blind, 5: arguments, 6: [[self.account] + signature]})
         return "aergo-request-v1 " + base64.b64encode(request).decode()
@@ -189,10 +203,9 @@ class Ledger:
 
     def query(self, sql, *params, at=None):
         """Returns the rows of a SELECT as dicts. at is a revision: "main~3", "#12", "@2026-11-01", a tag or block."""
-        params = [v if isinstance(v, float) and math.isfinite(v) else exact(f"parameter ?{i}", v)  # a query takes fractions, too
-                  for i, v in enumerate(params, 1)]
-        ask = {"sql": sql, "params": params, "at": at or self.branch}
-        return self._json("query", json.dumps(ask).encode(), "application/json")["rows"]
+        values = ",".join(parameter(f"parameter ?{i}", v) for i, v in enumerate(params, 1))
+        ask = json.dumps({"sql": sql, "at": at or self.branch})
+        return self._json("query", f'{ask[:-1]},"params":[{values}]}}'.encode(), "application/json")["rows"]
 
     def follow(self, since=None, rows=False):
         """Yields each new block of the branch with its events, for ever. It connects again by itself.
@@ -255,6 +268,29 @@ class Ledger:
         with self._open(f"{self._url.scheme}://{host}/v1/session", body, {}) as answer:
             return answer.read().hex()
 
+    def _argument(self, contract, action, name, v):
+        """Returns the cell for an argument. It reads the types of the parameters only for a value that depends on them."""
+        what = f"argument {name}"
+        kinds = kinds_of(v)
+        if not kinds:
+            return exact(what, v)
+        kind = self._types.get((contract, action, name))
+        if kind not in kinds and not (kind == "INTEGER" and isinstance(v, bool)):  # a new version may have other types
+            try:
+                actions = self.get("contracts/" + urllib.parse.quote(contract, safe=""), at=self.branch)["abi"]["actions"]
+            except Refused:
+                if not isinstance(v, bool):
+                    raise
+                actions = []  # the receipt says what is wrong
+            self._types.update({(contract, a["name"], p["name"]): p["type"].partition("(")[0] for a in actions for p in a["params"]})
+            kind = self._types.get((contract, action, name))
+        if kind in kinds:
+            return typed(what, v, kind)
+        if isinstance(v, bool):
+            return int(v)
+        advice = 'give a Decimal or a str, such as "12.50"' if kind == "DECIMAL" else f"it needs a parameter of the type {kinds[0]}"
+        raise TypeError(f"{what} is a {type(v).__name__}, but its parameter is {kind or 'unknown'}: {advice}")
+
     def _owner(self, contract):
         """Returns the owner of a contract. A name that no contract has counts as our own."""
         if contract not in self._owners and not contract.startswith(("aergo_", "ag1")):
@@ -298,6 +334,46 @@ def digest(kind, *parts):
     return hashlib.sha256(bytes([kind]) + b"".join(parts)).digest()
 
 
+def kinds_of(v):
+    """Returns the types of the parameters that take a value. It is empty for a value that is sent as it is."""
+    naive = isinstance(v, (datetime.datetime, datetime.time)) and v.utcoffset() is None
+    for python, kinds in (
+        (bool, ["BOOLEAN"]), (float, ["REAL"]), (decimal.Decimal, ["DECIMAL", "REAL"]), (uuid.UUID, ["UUID"]),
+        (datetime.datetime, ["TIMESTAMP"] if naive else ["TIMESTAMPTZ", "TIMESTAMP"]), (datetime.date, ["DATE"]),
+        (datetime.time, ["TIME"] if naive else []), (datetime.timedelta, ["INTERVAL"]),
+    ):
+        if isinstance(v, python):
+            return kinds
+    return []
+
+
+def typed(what, v, kind):
+    """Returns the cell for a value that a parameter of this type takes. A datetime with a zone is converted to UTC."""
+    if isinstance(v, float) and not math.isfinite(v) or isinstance(v, decimal.Decimal) and not v.is_finite():
+        raise ValueError(f"{what} is {v}, which is not a finite number")
+    if isinstance(v, float):
+        return v + 0.0  # a ledger has no negative zero
+    if isinstance(v, decimal.Decimal):
+        return format(v, "f")
+    if isinstance(v, datetime.timedelta):
+        sign, v = "-" if v.days < 0 else "", abs(v)
+        return f"{sign}{v.days} days {sign}{v.seconds}.{v.microseconds:06} seconds"
+    if isinstance(v, datetime.datetime) and v.utcoffset() is not None:
+        v = v.astimezone(datetime.timezone.utc).replace(tzinfo=None)
+    if isinstance(v, (datetime.datetime, datetime.time)):
+        return (str(v).rstrip("0") if v.microsecond else str(v)) + ("+00" if kind == "TIMESTAMPTZ" else "")
+    return v if isinstance(v, bool) else str(v)
+
+
+def parameter(what, v):
+    """Returns the JSON for a parameter of a query. A Decimal is a number with all its digits."""
+    kinds = kinds_of(v)
+    if not kinds or isinstance(v, bool):
+        return json.dumps(exact(what, v))
+    cell = typed(what, v, kinds[0])
+    return cell if isinstance(v, decimal.Decimal) else json.dumps(cell)
+
+
 def exact(what, v):
     """Returns a value as a ledger stores it, or raises if the ledger would get another value. what names it in the error."""
     if isinstance(v, int):
@@ -313,8 +389,12 @@ def exact(what, v):
 
 def cbor(v):
     """Encodes a value in its only form: RFC 8949, section 4.2.1."""
-    if v is None or v is True:
-        return b"\xf6" if v is None else b"\xf5"
+    if v is None:
+        return b"\xf6"
+    if isinstance(v, bool):
+        return b"\xf5" if v else b"\xf4"
+    if isinstance(v, float):
+        return b"\xfb" + struct.pack(">d", v)
     if isinstance(v, int):
         return head(0, v) if v >= 0 else head(1, -1 - v)
     if isinstance(v, bytes):

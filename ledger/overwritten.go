@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -159,11 +160,11 @@ func (r *Ledger) sum(rec branch.MergeRecord, d RowDiff) (bool, error) {
 		return false, err
 	}
 	at := len(d.Key)
-	base, ok1 := known[0][d.Columns[at]].(int64)
-	theirs, ok2 := known[1][d.Columns[at]].(int64)
-	old, ok3 := d.Old[at].(int64)
-	merged, ok4 := d.New[at].(int64)
-	return ok1 && ok2 && ok3 && ok4 && merged-old == theirs-base, nil
+	base, ok1 := sqlvalue.Exact(known[0][d.Columns[at]])
+	theirs, ok2 := sqlvalue.Exact(known[1][d.Columns[at]])
+	old, ok3 := sqlvalue.Exact(d.Old[at])
+	merged, ok4 := sqlvalue.Exact(d.New[at])
+	return ok1 && ok2 && ok3 && ok4 && merged.Sub(old).Cmp(theirs.Sub(base)) == 0, nil
 }
 
 // OverwrittenByCell is Overwritten for a merge by cell. tables returns the tables in force on the

@@ -11,6 +11,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/merge"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -63,10 +64,6 @@ func typedText(text string, args map[string]any) string {
 func cellText(v any) string {
 	const most = 40
 	switch x := v.(type) {
-	case nil:
-		return "NULL"
-	case int64:
-		return strconv.FormatInt(x, 10)
 	case string:
 		if r := []rune(x); len(r) > most {
 			x = string(r[:most]) + "…"
@@ -79,9 +76,8 @@ func cellText(v any) string {
 		if len(x) > most/2 {
 			return "0x" + hex.EncodeToString(x[:most/2]) + "…"
 		}
-		return "0x" + hex.EncodeToString(x)
 	}
-	return fmt.Sprint(v)
+	return sqlvalue.CellText(v)
 }
 
 func DescribeContract(t *sqlcontract.Tree, name string, version, current int) (ContractInfo, error) {

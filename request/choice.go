@@ -19,7 +19,7 @@ type Choice struct {
 	Key             []string // as text; a BLOB as 0x…
 	Column          string
 	Take            merge.Side
-	Value           any // only with merge.Value: nil, int64, string or []byte
+	Value           any // only with merge.Value: a cell of the column's type, or nil
 
 	// GiveUp allows a choice of one side in a column with MERGE RULE DELTA, which loses what the
 	// other side added. See repo.MergeResult.GivenUp.
@@ -135,7 +135,7 @@ func SetPath(l *ledger.Ledger, into, path string, text *string) (Choice, error) 
 	}
 	if t := contract.Table(choice.Table); t != nil {
 		for _, column := range t.Columns {
-			if column.Name != choice.Column {
+			if !strings.EqualFold(column.Name, choice.Column) {
 				continue
 			}
 			if text == nil {

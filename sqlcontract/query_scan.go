@@ -7,32 +7,64 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // Scan copies the cells of the current row to the variables that dest points to, one for each
-// column, as database/sql does. Into a *time.Time it reads milliseconds or RFC 3339.
+// column, as database/sql does. A *time.Time takes a DATE, a TIMESTAMP, milliseconds or RFC 3339, and gets the time in UTC
+// unless the text has another zone. A DECIMAL scans into a decimal.Decimal, a string or a float64. A *any gets a time.Time for a
+// DATE or TIMESTAMP, and otherwise the cell.
 func (r *Rows) Scan(dest ...any) error {
 	if len(dest) != len(r.columns) {
 		return fault.New(fault.InvalidValue, "Give Scan a pointer for each column.", "the query gives %d columns, and Scan got %d pointers", len(r.columns), len(dest))
 	}
 	for i, v := range r.Values() {
-		if err := scan(dest[i], v); err != nil {
-			return fault.New(fault.InvalidValue, "Scan into the column's type, or into any. For a column with NULL, scan into a pointer to a pointer.", "column %s is %#v, which %T cannot hold: %w", r.columns[i], v, dest[i], err)
+		if err := scan(dest[i], v, sqlvalue.Of(r.types[i]).Kind); err != nil {
+			return fault.New(fault.InvalidValue, "Scan into the column's type, or into any. For a column with NULL, scan into a pointer to a pointer.", "column %s is %s, which %T cannot hold: %w", r.columns[i], goText(v), dest[i], err)
 		}
 	}
 	return nil
 }
 
-func scan(dest, v any) (err error) {
+// goText formats a cell for an error.
+func goText(v any) string {
+	if d, ok := v.(decimal.Decimal); ok {
+		return d.String()
+	}
+	return fmt.Sprintf("%#v", v)
+}
+
+// scanInto gives a cell to an sql.Scanner, in the first form that it accepts: sql.NullString and sql.NullTime both take a DATE,
+// and sql.NullBool and sql.NullInt64 both take a BOOLEAN.
+func scanInto(dest interface{ Scan(any) error }, v any, kind sqlvalue.Kind) error {
+	if d, ok := v.(decimal.Decimal); ok {
+		v = d.String()
+	}
+	err := dest.Scan(v)
+	if _, isBool := v.(bool); err != nil && isBool {
+		return dest.Scan(ir.FromGo(v, "INTEGER"))
+	}
+	if err != nil && kind.HasDay() {
+		return dest.Scan(sqlvalue.GoValue(v, kind))
+	}
+	return err
+}
+
+func scan(dest, v any, kind sqlvalue.Kind) (err error) {
 	switch d := dest.(type) {
 	case interface{ Scan(any) error }: // sql.Scanner
-		return d.Scan(v)
+		return scanInto(d, v, kind)
 	case *any:
-		*d = v
+		*d = sqlvalue.GoValue(v, kind)
 		return nil
 	case *time.Time:
-		switch v := v.(type) {
+		switch v := sqlvalue.GoValue(v, kind).(type) {
+		case time.Time:
+			*d = v
+			return nil
 		case int64:
 			*d = time.UnixMilli(v).UTC()
 			return nil
@@ -54,14 +86,27 @@ func scan(dest, v any) (err error) {
 	if v == nil {
 		return errors.New("it cannot hold NULL")
 	}
-	text := fmt.Sprint(v)
-	if b, ok := v.([]byte); ok {
-		text = string(b)
+	text := sqlvalue.CellText(v)
+	switch x := v.(type) {
+	case []byte:
+		text = string(x)
+	case bool:
+		if to.CanInt() || to.CanUint() || to.CanFloat() {
+			text = sqlvalue.CellText(ir.FromGo(x, "INTEGER"))
+		}
+	case float64:
+		if kind != sqlvalue.Real {
+			text = fmt.Sprint(x)
+		}
+	case decimal.Decimal:
+		if n, exact := x.Int64(); exact && (to.CanInt() || to.CanUint()) {
+			text = sqlvalue.CellText(n)
+		}
 	}
 	switch {
 	case to.Kind() == reflect.Pointer:
 		to.Set(reflect.New(to.Type().Elem()))
-		return scan(to.Interface(), v)
+		return scan(to.Interface(), v, kind)
 	case bytes:
 		to.SetBytes([]byte(text))
 	case to.Kind() == reflect.String:

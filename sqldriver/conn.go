@@ -1,15 +1,11 @@
 package sqldriver
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"database/sql/driver"
 	"errors"
-	"io"
-	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
@@ -191,7 +187,7 @@ func (c *conn) QueryContext(ctx context.Context, query string, args []driver.Nam
 	if res.Rows == nil {
 		res.Rows = sqlcontract.Answer{}.Result(ctx)
 	}
-	return &rows{res.Rows}, nil
+	return newRows(res.Rows), nil
 }
 
 // CheckNamedValue converts an argument to a type that a ledger has.
@@ -240,39 +236,4 @@ func (s *stmt) ExecContext(ctx context.Context, args []driver.NamedValue) (drive
 
 func (s *stmt) QueryContext(ctx context.Context, args []driver.NamedValue) (driver.Rows, error) {
 	return s.c.QueryContext(ctx, s.query, args)
-}
-
-// rows implements driver.Rows and the interfaces for column types.
-type rows struct{ r *sqlcontract.Rows }
-
-func (r *rows) Columns() []string { return r.r.Columns() }
-
-func (r *rows) Close() error { return r.r.Close() }
-
-func (r *rows) Next(dest []driver.Value) error {
-	if !r.r.Next() {
-		return cmp.Or(r.r.Err(), io.EOF)
-	}
-	for i, v := range r.r.Values() {
-		dest[i] = v
-	}
-	return nil
-}
-
-// ColumnTypeDatabaseTypeName returns INTEGER, TEXT or BLOB, or nothing for a computed
-// column.
-func (r *rows) ColumnTypeDatabaseTypeName(i int) string { return strings.ToUpper(r.r.Types()[i]) }
-
-// ColumnTypeScanType returns a type into which every value of the column can be scanned,
-// also NULL.
-func (r *rows) ColumnTypeScanType(i int) reflect.Type {
-	switch r.ColumnTypeDatabaseTypeName(i) {
-	case "INTEGER":
-		return reflect.TypeFor[sql.NullInt64]()
-	case "TEXT":
-		return reflect.TypeFor[sql.NullString]()
-	case "BLOB":
-		return reflect.TypeFor[[]byte]()
-	}
-	return reflect.TypeFor[any]()
 }

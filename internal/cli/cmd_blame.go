@@ -73,7 +73,7 @@ func tableNamed(r *repo.Repository, rev, name string) string {
 	list, _ := shell.DeployedContracts(r, rev) // after an error the hint may be missing
 	for _, c := range list {
 		for _, t := range c.Tables {
-			if full := c.Name + "." + t.Name; t.Name == name || c.Name == name || full == name {
+			if full := c.Name + "." + t.Name; t == c.Table(name) || c.Name == name || full == name {
 				return full
 			}
 		}

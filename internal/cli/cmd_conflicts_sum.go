@@ -2,7 +2,9 @@ package cli
 
 import (
 	"fmt"
+	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
@@ -12,12 +14,12 @@ import (
 // sumText gives both sides of a sum with their differences: "ours 85 (-15), theirs 70 (-30)".
 func sumText(c repo.Conflict) string {
 	side := func(name string, cells []any) string {
-		now, ok1 := cells[0].(int64)
-		was, ok2 := c.Base[0].(int64)
+		now, ok1 := sqlvalue.Exact(cells[0])
+		was, ok2 := sqlvalue.Exact(c.Base[0])
 		if !ok1 || !ok2 || c.BaseUnknown {
 			return name + " " + human.Cell(cells[0])
 		}
-		return fmt.Sprintf("%s %d (%+d)", name, now, now-was)
+		return strings.Replace(fmt.Sprintf("%s %s (+%s)", name, now, now.Sub(was)), "+-", "-", 1)
 	}
 	return fmt.Sprintf("%s, %s", side("ours", c.Ours), side("theirs", c.Theirs))
 }

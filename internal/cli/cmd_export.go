@@ -57,10 +57,10 @@ func (a *app) export(c *ucli.Context) (err error) {
 	if _, err := a.disk.Lstat(path); err == nil {
 		return fault.New(fault.OutputExists, "Choose another name, or move the existing file away.", "%s exists already", name)
 	}
-	write, where := export.CSV, "CSV files in the folder "+name
+	write, where, database := export.CSV, "CSV files in the folder "+name, false
 	switch ending := strings.ToLower(strings.TrimPrefix(filepath.Ext(name), ".")); {
 	case slices.Contains([]string{"sqlite", "sqlite3", "db", "db3"}, ending):
-		write, where = export.SQLite, name
+		write, where, database = export.SQLite, name, true
 	case name == "-":
 		return fault.New(fault.InvalidArgument, `aergo query "SELECT …" --format csv`, "export writes several tables, so it cannot write to standard output")
 	case slices.Contains(otherFormats, ending):
@@ -109,6 +109,9 @@ func (a *app) export(c *ucli.Context) (err error) {
 			return fault.New(fault.FileAccess, "", "%s cannot be written: %w", name, err)
 		}
 		return err
+	}
+	if omitted := export.Omitted(list); database && len(omitted) > 0 {
+		a.Note("Not exported, because SQLite lacks the types with which they compute: %s.", strings.Join(omitted, ", "))
 	}
 	a.Done("%s with %s exported to %s, as of block %s (number %d).", human.Plural(len(j.Tables), "table"), human.Plural(total, "row"), where, id.Short(), block.Number)
 	return a.document(j)

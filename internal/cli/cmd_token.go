@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/daemon"
 	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/token"
 	"github.com/aergo-git/aergo-git/keys"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -245,8 +246,8 @@ func exampleCall(contract string, action *sqlcontract.Action) string {
 	args := make([]string, len(action.Params))
 	for i, p := range action.Params {
 		args[i] = fmt.Sprintf("%q: %q", p.Name, p.Type)
-		if p.Type == "INTEGER" {
-			args[i] = fmt.Sprintf("%q: 1", p.Name)
+		if example := jsonview.Example(p.Type); example != nil && p.Type != "TEXT" && p.Type != "BLOB" {
+			args[i] = fmt.Sprintf("%q: %#v", p.Name, example)
 		}
 	}
 	return fmt.Sprintf(`{"contract": %q, "action": %q, "args": {%s}}`, contract, action.Name, strings.Join(args, ", "))

@@ -2,7 +2,6 @@ package history
 
 import (
 	"bytes"
-	"encoding/hex"
 	"fmt"
 	"maps"
 	"reflect"
@@ -14,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -365,7 +365,7 @@ func (t *tableRows) rowJSON(layout *sqlcontract.Table, key, value []byte) (any, 
 	return cellsJSON(ledger.ColumnsOf(layout), row), nil // an erased row has only its key
 }
 
-// cellsJSON formats values as a JSON object. An INTEGER is a number, and a BLOB is a text of 0x and
+// cellsJSON formats values as a JSON object. A DECIMAL is a string, and a BLOB is a string of 0x and
 // hex digits.
 func cellsJSON(names []string, values []any) string {
 	b := append(make([]byte, 0, 128), '{')
@@ -378,12 +378,12 @@ func cellsJSON(names []string, values []any) string {
 		switch v := v.(type) {
 		case int64:
 			b = strconv.AppendInt(b, v, 10)
-		case string:
-			b = appendText(b, v)
-		case []byte:
-			b = append(hex.AppendEncode(append(b, `"0x`...), v), '"')
-		default:
+		case nil:
 			b = append(b, "null"...)
+		case bool, float64:
+			b = append(b, sqlvalue.CellText(v)...)
+		default:
+			b = appendText(b, sqlvalue.CellText(v))
 		}
 	}
 	return string(append(b, '}'))

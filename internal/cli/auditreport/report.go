@@ -227,7 +227,7 @@ func keyLiterals(key []any) string {
 		if text, ok := v.(string); ok {
 			return strconv.Quote(text)
 		}
-		return fmt.Sprint(jsonview.Cell(v))
+		return human.Cell(v)
 	}), ",")
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/cli/suggest"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/human"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -256,7 +257,7 @@ func (t *csvTable) line(record *csvfile.Record) map[string]any {
 // that the line is refused with that text.
 func csvCell(p sqlcontract.Param, text string) any {
 	switch {
-	case p.Type == "TEXT":
+	case sqlvalue.Of(p.Type).Kind == sqlvalue.Text && p.Type != sqlcontract.FileType:
 		return text
 	case text == "":
 		return nil

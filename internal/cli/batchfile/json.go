@@ -10,8 +10,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
-// maxBatchLine is the largest size of a line of a batch file; a transaction can have 1 MiB.
-const maxBatchLine = 2 << 20
+// maxBatchLine is the largest size of a line of a batch file; the longest value fits in hexadecimal.
+const maxBatchLine = 33 << 20
 
 // NextLine returns the next line of a batch: its number in the file and its text as JSON with "call" and "args". If
 // the line is refused, the error is AG0491. Any other error ends the batch; io.EOF means the

@@ -4,6 +4,7 @@ package export
 import (
 	"bufio"
 	"errors"
+	"maps"
 	"path/filepath"
 	"strings"
 
@@ -12,8 +13,8 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
-	"github.com/aergo-git/aergo-git/internal/tool/importer"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -27,6 +28,7 @@ func CSV(d forward.Disk, dir string, list []*sqlcontract.Contract, read RowReade
 		return err
 	}
 	for _, c := range list {
+		units := aergosql.UnitsOf(c.Source)
 		for _, t := range c.Tables {
 			f, err := d.Create(filepath.Join(dir, c.Name+"."+t.Name+".csv"))
 			if err != nil {
@@ -41,15 +43,13 @@ func CSV(d forward.Disk, dir string, list []*sqlcontract.Contract, read RowReade
 			var head []any
 			var scales []int
 			for _, col := range t.Columns {
-				names, head, scales = append(names, col.Name), append(head, col.Name), append(scales, importer.Scale(c, t, col.Name))
+				names, head, scales = append(names, col.Name), append(head, col.Name), append(scales, units.Scale(t.Name, col.Name))
 			}
 			err = write(head)
 			if err == nil {
 				err = read(c, t, names, func(row []any) error {
 					for i, v := range row {
-						if n, ok := v.(int64); ok && scales[i] > 0 {
-							row[i] = importer.Decimal(n, scales[i])
-						}
+						row[i] = sqlvalue.Scaled(v, scales[i])
 					}
 					return write(row)
 				})
@@ -71,10 +71,10 @@ func exportSQLite(path string, list []*sqlcontract.Contract, read RowReader) (er
 	of := map[string]string{}
 	for _, c := range list {
 		for _, o := range c.Schema {
-			if other, ok := of[o.Name]; ok {
+			if other, ok := of[aergosql.Fold(o.Name)]; ok {
 				return fault.New(fault.InvalidArgument, "aergo export FILE.sqlite --contract "+c.Name+" · aergo export DIR", "contracts %s and %s both have a %s named %s, but names in one SQLite database must be unique", other, c.Name, o.Type, o.Name)
 			}
-			of[o.Name] = c.Name
+			of[aergosql.Fold(o.Name)] = c.Name
 		}
 	}
 	db, err := sqlite.Open(path, sqlite.Options{NoPreupdate: true})
@@ -85,13 +85,18 @@ func exportSQLite(path string, list []*sqlcontract.Contract, read RowReader) (er
 	if err := errors.Join(sqlfunc.Files(db), db.SetForeignKeys(false), db.Exec("BEGIN")); err != nil { // the rows of one table follow each other
 		return err
 	}
+	var objects []sqlcontract.Object
+	copied := map[string]bool{}
+	for _, c := range list {
+		more, tables, _ := plainSchema(c)
+		objects = append(objects, more...)
+		maps.Copy(copied, tables)
+	}
 	create := func(triggers bool) error {
-		for _, c := range list {
-			for _, o := range c.Schema {
-				if (o.Type == "trigger") == triggers {
-					if err := db.Exec(o.SQL); err != nil {
-						return err
-					}
+		for _, o := range objects {
+			if (o.Type == "trigger") == triggers {
+				if err := db.Exec(o.SQL); err != nil {
+					return err
 				}
 			}
 		}
@@ -104,7 +109,7 @@ func exportSQLite(path string, list []*sqlcontract.Contract, read RowReader) (er
 		for _, t := range c.Tables {
 			var names []string
 			for _, col := range t.Columns {
-				if !col.Generated {
+				if !col.Generated || copied[t.Name] {
 					names = append(names, col.Name)
 				}
 			}

@@ -133,11 +133,7 @@ func (w *RowWriter) readable(i int, v any) (text string, number bool) {
 	if text, ok := w.p.readableValue(w.columns[i], v); ok {
 		return text, false
 	}
-	switch v.(type) {
-	case string, []byte:
-		return human.Cell(v), false
-	}
-	return human.Cell(v), true
+	return human.Cell(v), jsonview.IsNumber(v)
 }
 
 func (w *RowWriter) jsonRow(values []any) error {
@@ -309,7 +305,7 @@ func (p *Printer) PrintQuery(rows *sqlcontract.Rows) (err error) {
 		return err
 	}
 	for rows.Next() {
-		if err := w.Row(rows.Values()); err != nil {
+		if err := w.Row(jsonview.Values(rows)); err != nil {
 			return err
 		}
 	}

@@ -22,8 +22,8 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// maxStatement is the greatest length of a statement, and of a line of a script.
-const maxStatement = 4 << 20
+// maxStatement is the greatest length of a statement, and of a line of a script. The longest value fits in hexadecimal.
+const maxStatement = 33 << 20
 
 // A Shell reads statements and commands, and keeps the branch and the block at which they run.
 type Shell struct {

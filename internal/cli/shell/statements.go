@@ -31,7 +31,8 @@ type statements struct {
 	read func(more bool) (string, error)
 
 	line    int         // number of the last line
-	pending string      // text of the unfinished statement
+	pending []byte      // text of the unfinished statement
+	begun   bool        // pending has more than blanks and comments
 	from    int         // the line of pending's first byte
 	ready   []statement // complete statements
 }
@@ -42,27 +43,27 @@ var errDropped = errors.New("the statement was cancelled")
 // semicolon.
 func (s *statements) next() (statement, error) {
 	for len(s.ready) == 0 {
-		begun := len(aergosql.Split(s.pending)) > 0
-		line, err := s.read(begun)
+		s.begun = s.begun || len(aergosql.Split(string(s.pending))) > 0
+		line, err := s.read(s.begun)
 		switch {
 		case errors.Is(err, errDropped):
-			s.pending, s.line = "", 0
+			s.pending, s.begun, s.line = nil, false, 0
 			continue
-		case errors.Is(err, io.EOF) && begun:
-			last := statement{s.pending, s.from}
-			s.pending = ""
+		case errors.Is(err, io.EOF) && s.begun:
+			last := statement{string(s.pending), s.from}
+			s.pending, s.begun = nil, false
 			return last.trimmed(), nil
 		case err != nil:
 			return statement{}, err
 		}
 		s.line++
-		if !begun {
-			s.pending, s.from = "", s.line
+		if !s.begun {
+			s.pending, s.from = nil, s.line
 			if _, ok := shellCommand(line); ok {
 				return statement{line, s.line}, nil
 			}
 		}
-		if s.pending += line + "\n"; len(s.pending) > maxStatement {
+		if s.pending = append(append(s.pending, line...), '\n'); len(s.pending) > maxStatement {
 			return statement{}, fault.New(fault.FileTooLarge, "Each statement must end with a semicolon.", "a statement is longer than %d bytes", maxStatement)
 		}
 		if strings.Contains(line, ";") {
@@ -76,14 +77,15 @@ func (s *statements) next() (statement, error) {
 
 // cut moves the complete statements of pending to ready; empty ones are dropped.
 func (s *statements) cut() {
-	spans, rest := sqlsession.Split(s.pending)
+	text := string(s.pending)
+	spans, rest := sqlsession.Split(text)
 	at := 0
 	for _, span := range spans {
-		s.from += strings.Count(s.pending[at:span.Start], "\n")
-		s.ready, at = append(s.ready, statement{s.pending[span.Start:span.End], s.from}), span.Start
+		s.from += strings.Count(text[at:span.Start], "\n")
+		s.ready, at = append(s.ready, statement{text[span.Start:span.End], s.from}), span.Start
 	}
-	s.from += strings.Count(s.pending[at:rest], "\n")
-	s.pending = s.pending[rest:]
+	s.from += strings.Count(text[at:rest], "\n")
+	s.pending, s.begun = s.pending[rest:], false
 }
 
 // trimmed removes blanks and comments before the first token.

@@ -31,7 +31,7 @@ func DeployedContracts(r *repo.Repository, rev string) (list []*sqlcontract.Cont
 type Words struct {
 	Branches, Tags, Contracts []string
 	Tables                    []string            // shop.item
-	Columns                   map[string][]string // by shop.item and by item
+	Columns                   map[string][]string // by shop.item and by item, in lower case
 	Actions                   []ActionWord
 }
 
@@ -56,8 +56,9 @@ func WordsOf(r *repo.Repository, rev string) Words {
 		}
 		for _, t := range c.Tables {
 			for _, col := range t.Columns {
-				w.Columns[c.Name+"."+t.Name] = append(w.Columns[c.Name+"."+t.Name], col.Name)
-				w.Columns[t.Name] = append(w.Columns[t.Name], col.Name)
+				name := strings.ToLower(t.Name)
+				w.Columns[c.Name+"."+name] = append(w.Columns[c.Name+"."+name], col.Name)
+				w.Columns[name] = append(w.Columns[name], col.Name)
 			}
 		}
 		for _, x := range c.Actions {
@@ -147,7 +148,7 @@ func (w Words) sqlCandidates(head, word string) []string {
 	list = append(list, inSQL(w.Tables...)...)
 	for _, t := range w.Tables {
 		_, name, _ := strings.Cut(t, ".")
-		list = append(append(list, aergosql.Name(name)), inSQL(w.Columns[t]...)...)
+		list = append(append(list, aergosql.Name(name)), inSQL(w.Columns[strings.ToLower(t)]...)...)
 	}
 	for _, k := range sqlKeywords {
 		if word != "" && word == strings.ToLower(word) {

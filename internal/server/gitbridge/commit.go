@@ -221,7 +221,8 @@ func (g *Projection) deployed(v *view, name string) error {
 		return err
 	}
 	for _, n := range slices.Clone(in.entries) {
-		if table := strings.TrimSuffix(n.name, ".csv"); c.Table(table) == nil && n.name != name+".sql" && !isProof(n.name) {
+		table := strings.TrimSuffix(n.name, ".csv")
+		if t := c.Table(table); (t == nil || t.Name != table) && n.name != name+".sql" && !isProof(n.name) {
 			if err := g.remove(in, n.order()); err != nil {
 				return err
 			}
@@ -231,19 +232,19 @@ func (g *Projection) deployed(v *view, name string) error {
 		return err
 	}
 	for _, t := range c.Tables {
-		if err := g.changed(v, name, t.Name, nil); err != nil {
+		if err := g.changed(v, name, t.StoredAs(), nil); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (g *Projection) changed(v *view, contract, name string, keys [][]byte) error {
+func (g *Projection) changed(v *view, contract, storedAs string, keys [][]byte) error {
 	c, err := g.ledger.Engine().ContractIn(v.rows.Get, contract)
 	if err != nil {
 		return err
 	}
-	t, err := tableIn(v.rows, contract, c.Table(name))
+	t, err := tableIn(v.rows, contract, c.TableStoredAs(storedAs))
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -44,14 +45,7 @@ func nameOfPart(values []any) string {
 		if i > 0 {
 			b.WriteByte(',')
 		}
-		s, ok := v.(string)
-		if !ok {
-			if data, blob := v.([]byte); blob {
-				s = "0x" + hex.EncodeToString(data)
-			} else {
-				s = fmt.Sprint(v)
-			}
-		}
+		s := sqlvalue.CellText(v)
 		for _, c := range []byte(s) {
 			if c < ' ' || c == 0x7f || strings.IndexByte(`"%*,/:<>?\|`, c) >= 0 || c == '_' && s == "_" || (c == '.' || c == '-' || c == ' ') && b.Len() == 0 {
 				fmt.Fprintf(&b, "%%%02X", c)
@@ -88,7 +82,7 @@ type table struct {
 }
 
 func tableIn(rows *prolly.Map, contract string, t *sqlcontract.Table) (table, error) {
-	prefix, err := wire.AppendKey(nil, contract, t.Name)
+	prefix, err := wire.AppendKey(nil, contract, t.StoredAs())
 	return table{t, rows, prefix, wire.KeyPrefixEnd(prefix), 2}, err
 }
 

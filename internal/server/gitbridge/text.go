@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -40,8 +41,6 @@ func escapeText(s string, most int) string {
 // valueText writes a value as SQL does. most is the longest text; 0: any.
 func valueText(v any, most int) string {
 	switch v := v.(type) {
-	case nil:
-		return "NULL"
 	case string:
 		return "'" + strings.ReplaceAll(escapeText(v, most), "'", "''") + "'"
 	case []byte:
@@ -51,7 +50,7 @@ func valueText(v any, most int) string {
 		}
 		return "x'" + s + "'"
 	}
-	return fmt.Sprint(v) // an INTEGER
+	return sqlvalue.CellText(v)
 }
 
 // callText describes a transaction in one line.

@@ -58,12 +58,11 @@ func limitClient(ctx huma.Context, next func(huma.Context)) {
 	}
 	defer leave()
 	if op.RequestBody != nil {
-		b := &limitedBody{ReadCloser: r.Body, c: c, headers: w.Header(), announced: r.ContentLength, limit: maxJSON, memoryFactor: jsonMemoryFactor}
-		if op.RequestBody.Content["application/json"] == nil {
-			b.limit, b.memoryFactor = maxText, textMemoryFactor
-			if c.Member {
-				b.limit = maxMemberText
-			}
+		b := &limitedBody{ReadCloser: r.Body, c: c, headers: w.Header(), announced: r.ContentLength, limit: maxText, json: op.RequestBody.Content["application/json"] != nil}
+		if c.Member {
+			b.limit = maxMemberText
+		} else if b.json {
+			b.limit = maxJSON
 		}
 		defer func() { c.memory.Hold(c.sender, -b.held) }()
 		r.Body = b
@@ -78,32 +77,61 @@ func busy(why string) error {
 // limitedBody is a request body. It counts against the shared memory limit until the response is sent.
 type limitedBody struct {
 	io.ReadCloser
-	c            *call
-	headers      http.Header // of the response
-	announced    int64       // bytes; -1: unknown
-	limit        int64       // bytes
-	memoryFactor int         // bytes of memory for each byte
-	held         int         // bytes of memory
+	c         *call
+	headers   http.Header // of the response
+	announced int64       // bytes; -1: unknown
+	limit     int64       // bytes
+	came      int64       // bytes
+	held      int         // bytes of memory
+
+	json              bool
+	structure         int64 // bytes of JSON outside strings
+	inString, escaped bool  // escaped: the last byte was a backslash in a string
+}
+
+// countStructure returns how many of the next bytes are JSON outside strings.
+func (b *limitedBody) countStructure(p []byte) (n int) {
+	if !b.json {
+		return 0
+	}
+	for _, c := range p {
+		if !b.inString {
+			n++
+		}
+		if c == '"' && !b.escaped {
+			b.inString = !b.inString
+		}
+		b.escaped = b.inString && c == '\\' && !b.escaped
+	}
+	return n
 }
 
 // Read implements io.Reader. It fails with a problem if the client sends too much.
 func (b *limitedBody) Read(p []byte) (n int, err error) {
-	came := int64(b.held / b.memoryFactor)
 	if b.announced <= b.limit {
-		n, err = b.ReadCloser.Read(p[:min(int64(len(p)), b.limit+1-came)])
+		n, err = b.ReadCloser.Read(p[:min(int64(len(p)), b.limit+1-b.came, maxJSON+1-b.structure)])
 	}
+	structure := b.countStructure(p[:n])
+	memory := structure*jsonMemoryFactor + (n-structure)*textMemoryFactor
+	b.came, b.structure = b.came+int64(n), b.structure+int64(structure)
 	var refused *problem
-	if max(came+int64(n), b.announced) > b.limit {
-		refused = &problem{status: http.StatusRequestEntityTooLarge, Code: fault.InvalidArgument, What: fmt.Sprintf("the request is larger than %d MB", b.limit>>20), Next: "Send it in several parts. " + seeReference}
-	} else if !b.c.memory.Hold(b.c.sender, n*b.memoryFactor) {
+	switch {
+	case max(b.came, b.announced) > b.limit:
+		refused = tooLarge(fmt.Sprintf("the request is larger than %d MB", b.limit>>20))
+	case b.structure > maxJSON:
+		refused = tooLarge(fmt.Sprintf("the request is larger than %d MB, not counting its strings", maxJSON>>20))
+	case !b.c.memory.Hold(b.c.sender, memory):
 		refused = b.c.problem(busy("the server has too little free memory for your request"))
-	}
-	if refused == nil {
-		b.held += n * b.memoryFactor
+	default:
+		b.held += memory
 		return n, err
 	}
 	if !b.c.Hidden { // the headers would reveal that the ledger exists
 		maps.Copy(b.headers, refused.GetHeaders())
 	}
 	return 0, refused
+}
+
+func tooLarge(what string) *problem {
+	return &problem{status: http.StatusRequestEntityTooLarge, Code: fault.InvalidArgument, What: what, Next: "Send it in several parts. " + seeReference}
 }

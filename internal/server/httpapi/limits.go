@@ -14,7 +14,7 @@ const (
 	maxStreams = 1024
 
 	// maxBodyMemory is the memory for request bodies, in bytes. One address gets at most half of the memory that others do not use.
-	// One byte of a body needs up to textMemoryFactor bytes or, in JSON, jsonMemoryFactor: {"":0} becomes a map.
+	// One byte of a body needs up to textMemoryFactor bytes or, in JSON outside strings, jsonMemoryFactor: {"":0} becomes a map.
 	maxBodyMemory    = 320 << 20
 	textMemoryFactor = 4
 	jsonMemoryFactor = 64
@@ -25,11 +25,11 @@ const (
 	// listBuffer is how many bytes of a list the server holds before the client gets them.
 	listBuffer = 256 << 10
 
-	// maxJSON and maxText limit the size of a body in bytes. The largest call fits in maxText. A member of the ledger may
-	// send maxMemberText bytes of text, which is enough for many requests, or for a deploy with its modules.
+	// maxJSON and maxText limit the size of a body in bytes. A member of the ledger may send maxMemberText bytes, which is
+	// enough for many requests, a deploy with its modules, or the longest value in hexadecimal. In JSON, only strings may exceed maxJSON.
 	maxJSON       = 1 << 20
 	maxText       = 2 << 20
-	maxMemberText = 32 << 20
+	maxMemberText = 33 << 20
 
 	// keepAliveInterval is how often a stream without news shows that it is still open.
 	keepAliveInterval = 15 * time.Second

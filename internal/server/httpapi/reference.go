@@ -324,10 +324,7 @@ func (c *call) sampleOf(url string) sample {
 			}
 			args := map[string]any{}
 			for _, p := range a.Params {
-				args[p.Name] = map[string]any{"INTEGER": 1, "BLOB": "0x00"}[p.Type]
-				if p.Type == "TEXT" {
-					args[p.Name] = "text"
-				}
+				args[p.Name] = jsonview.Example(p.Type)
 			}
 			text, _ := json.Marshal(args)
 			s.action, s.arguments = a.Name, string(text)

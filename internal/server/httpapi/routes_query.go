@@ -17,7 +17,7 @@ import (
 // Query is a read-only query.
 type Query struct {
 	SQL    string            `json:"sql" doc:"one SELECT statement; write tables as contract.table" example:"SELECT stock FROM shop.item WHERE sku = ?1"`
-	Params []json.RawMessage `json:"params,omitempty" doc:"values for ?1, ?2 …: numbers, strings or null"`
+	Params []json.RawMessage `json:"params,omitempty" doc:"values for ?1, ?2 …: numbers, strings, booleans or null; a number for a DECIMAL keeps all its digits"`
 	At     string            `json:"at,omitempty" doc:"revision (default: the head of main)"`
 }
 
@@ -37,7 +37,7 @@ func queryRoutes(api huma.API) {
 	addList(api, "GET", "/query", "query-table", "Run a read-only query, with optional CSV output", answers, func(ctx context.Context, in *struct {
 		Revision
 		SQL    string   `query:"sql" required:"true" doc:"one SELECT statement; write tables as contract.table" example:"SELECT * FROM shop.item"`
-		Params []string `query:"p,explode" doc:"values for ?1, ?2 …; a whole number is bound as INTEGER, anything else as TEXT"`
+		Params []string `query:"p,explode" doc:"values for ?1, ?2 …; a whole number is bound as INTEGER, anything else as a text, which is converted if the parameter is a DECIMAL, a DATE or the like"`
 		Format string   `query:"format" enum:"json,csv" doc:"response format (default: chosen by the Accept header)"`
 		Raw    bool     `query:"raw" doc:"in CSV, do not add an apostrophe before text that a spreadsheet would run as a formula"`
 		Accept string   `header:"Accept" hidden:"true"`
@@ -103,7 +103,7 @@ func (l *list) query(ctx context.Context, sql, at string, params []any, csv func
 		}{jsonview.ID(block), columns}, "rows")
 	}
 	for err == nil && rows.Next() {
-		err = row(rows.Values())
+		err = row(jsonview.Values(rows))
 	}
 	if err != nil {
 		return err

@@ -146,7 +146,7 @@ func diff(ctx context.Context, in *struct {
 		return err
 	}
 	return l.Diff(ctx, from, to, func(d ledger.RowDiff) error {
-		if in.Table != "" && in.Table != d.Contract+"."+d.Table {
+		if in.Table != "" && !strings.EqualFold(in.Table, d.Contract+"."+d.Table) {
 			return nil
 		}
 		return out.entry(jsonview.Row(d))

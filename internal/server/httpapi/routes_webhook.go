@@ -10,13 +10,15 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/repo"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // webhookRoutes adds the operation for messages from programs that know nothing of the ledger, such as webhooks.
 func webhookRoutes(api huma.API) {
 	addRoute(api, "POST", "/in/{action}", "receive", "Pass a JSON body to an action, and let the server sign the call", func(ctx context.Context, c *call, in *struct {
-		Action string `path:"action" doc:"CONTRACT.ACTION; the action must take one TEXT argument" example:"shop.receive"`
+		Action string `path:"action" doc:"CONTRACT.ACTION; the action must take one TEXT or JSON argument" example:"shop.receive"`
 		Branch string `query:"branch" doc:"branch name (default: main)"`
 		ID     string `header:"Webhook-Id" doc:"message id; a message with the same id is applied only once"`
 		Key    string `header:"Idempotency-Key" doc:"alternative header for the message id"`
@@ -64,7 +66,7 @@ func (c *call) textOf(branch, contract, name string) (text string, err error) {
 	for _, p := range action.Params {
 		if !p.HasDefault {
 			needed++
-			if p.Type == "TEXT" {
+			if kind := sqlvalue.Of(p.Type).Kind; kind == sqlvalue.Text && p.Type != sqlcontract.FileType || kind == sqlvalue.JSON || kind == sqlvalue.JSONB {
 				text = p.Name
 			}
 		}

@@ -27,7 +27,7 @@ import (
 type CallRequest struct {
 	Contract string          `json:"contract" example:"shop"`
 	Action   string          `json:"action" example:"sell"`
-	Args     json.RawMessage `json:"args,omitempty" doc:"arguments by name; write a BLOB as a hexadecimal string that begins with 0x" example:"{\"sku\": \"tea\", \"n\": 2}"`
+	Args     json.RawMessage `json:"args,omitempty" doc:"arguments by name; write a BLOB as a hexadecimal string that begins with 0x, a DECIMAL as a string or a number, and a DATE, TIMESTAMP or UUID as a string" example:"{\"sku\": \"tea\", \"n\": 2}"`
 	Branch   string          `json:"branch,omitempty" doc:"branch name (default: main)"`
 	Key      string          `json:"idempotency_key,omitempty" doc:"repeating a call with the same key returns the original result"`
 	Gas      uint64          `json:"gas_limit,omitempty"`

@@ -12,26 +12,13 @@ import (
 	"github.com/mattn/go-runewidth"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
 )
 
 // Cell formats a value for a terminal. In texts it replaces control characters.
-func Cell(v any) string {
-	switch x := v.(type) {
-	case nil:
-		return "NULL"
-	case int64:
-		return strconv.FormatInt(x, 10)
-	case float64:
-		return strconv.FormatFloat(x, 'g', -1, 64)
-	case string:
-		return Clean(x)
-	case []byte:
-		return "0x" + hex.EncodeToString(x)
-	}
-	return Clean(fmt.Sprint(v))
-}
+func Cell(v any) string { return Clean(sqlvalue.CellText(v)) }
 
 // Clean replaces control characters, so that text from a ledger cannot control a terminal or look
 // like another line.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -192,7 +193,7 @@ func Conflicts(list []repo.Conflict) []Conflict {
 func ConflictPath(c repo.Conflict) string {
 	keys := make([]string, len(c.Key))
 	for i, v := range c.Key {
-		keys[i] = fmt.Sprint(Cell(v))
+		keys[i] = sqlvalue.CellText(v)
 		if text, ok := v.(string); ok && (strings.ContainsAny(text, `,]"=`) || strings.TrimSpace(text) != text || strings.ContainsFunc(text, Steers)) {
 			keys[i] = quoted(text)
 		}

@@ -9,8 +9,8 @@ var (
 	// formulaStart matches the beginning of a text that a spreadsheet may run as a formula. Some programs trim spaces first, and
 	// some accept the full-width forms of the signs.
 	formulaStart = regexp.MustCompile(`^([\t\r\n]|[\s\pZ]*[-+=@＝＋－＠])`)
-	// harmless matches the exceptions: a dash alone, a negative number and a telephone number.
-	harmless = regexp.MustCompile(`^(-[0-9.]*|\+[-0-9 ().]*)$`)
+	// harmless matches the exceptions: a dash alone, a negative number, a negative INTERVAL and a telephone number.
+	harmless = regexp.MustCompile(`^(-[0-9:.]*|-\d+ (years?|mons?|days?)( [-+]?\d+ (mons?|days?))*( [-+]?[0-9:.]+)?|\+[-0-9 ().]*)$`)
 )
 
 // Download returns the function that formats the lines of a CSV file for a server's clients, who may open it in a

@@ -1,7 +1,6 @@
 package jsonview
 
 import (
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -12,22 +11,52 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/objectstore"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Cell converts a cell to its JSON value: a BLOB becomes "0x…", an infinite REAL a text, and other
-// values stay as they are.
+// Cell converts a cell to its JSON value. A BLOB becomes "0x…", and an infinite REAL a text. A DECIMAL stays as it is, and is
+// written as a string, which no reader rounds.
 func Cell(v any) any {
 	switch x := v.(type) {
 	case []byte:
-		return "0x" + hex.EncodeToString(x)
+		return sqlvalue.CellText(x)
 	case float64:
-		if math.IsInf(x, 0) || math.IsNaN(x) {
-			return strconv.FormatFloat(x, 'g', -1, 64)
+		if isFinite(x) {
+			return json.Number(sqlvalue.CellText(x))
 		}
+		return sqlvalue.CellText(x)
 	}
 	return v
+}
+
+func isFinite(x float64) bool { return !math.IsInf(x, 0) && !math.IsNaN(x) }
+
+// IsNumber tells whether a cell, or its JSON value, is a number. Tables align numbers to the right.
+func IsNumber(v any) bool {
+	switch v.(type) {
+	case int64, float64, decimal.Decimal, json.Number, untypedFloat:
+		return true
+	}
+	return false
+}
+
+// untypedFloat is a result of SQLite's own functions and operators, such as avg() of integers. Its released text has an exponent
+// from a million on.
+type untypedFloat float64
+
+// Values returns the current row of a query for printing.
+func Values(rows *sqlcontract.Rows) []any {
+	row := rows.Values()
+	for i, v := range row {
+		if x, ok := v.(float64); ok && rows.Types()[i] == "" && isFinite(x) {
+			row[i] = untypedFloat(x)
+		}
+	}
+	return row
 }
 
 // Cells converts the values of a map, such as the arguments of a call.
@@ -88,7 +117,7 @@ func AppendCSV(to []byte, values []any) []byte {
 			to = append(to, strings.ReplaceAll(v, `"`, `""`)...)
 			to = append(to, '"')
 		default:
-			to = fmt.Append(to, Cell(v))
+			to = append(to, sqlvalue.CellText(v)...)
 		}
 	}
 	return append(to, '\n')

@@ -2,9 +2,12 @@ package webui
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 )
 
@@ -17,49 +20,66 @@ const (
 // chart draws a column of a row over its changes, the oldest on the left.
 type chart struct {
 	Column        string
-	Least, Most   int64
-	First, Last   int64
+	Least, Most   string
+	First, Last   any    // cells
 	Path          string // of SVG
 	Width, Height int
 }
 
-// charts draws a chart for each numeric column that changed in a row's history. life has the newest change first.
-func charts(life []jsonview.RowChange) (list []chart) {
-	values := map[string][]int64{}
+// Charts draws a chart for each numeric column that changed in a row's history.
+func (v *visit) Charts(life Life) (list []chart, err error) {
+	cells := map[string][]any{}
 	var names []string
-	for _, change := range slices.Backward(life) {
+	for _, change := range slices.Backward(life.Changes) {
 		for i, name := range change.Row.Columns {
-			if i < len(change.Row.Key) || i >= len(change.Row.New) {
+			if i < len(change.Row.Key) || i >= len(change.Row.New) || !jsonview.IsNumber(change.Row.New[i]) {
 				continue
 			}
-			n, ok := change.Row.New[i].(int64)
-			if !ok {
-				continue
+			cell, err := v.Amount(life.Table, name, change.Row.New[i])
+			if err != nil {
+				return nil, err
 			}
-			if values[name] == nil {
+			if cells[name] == nil {
 				names = append(names, name)
+			} else if reflect.TypeOf(cell) != reflect.TypeOf(cells[name][0]) { // a change of the type may have changed the unit, too
+				cells[name] = nil
 			}
-			values[name] = append(values[name], n)
+			cells[name] = append(cells[name], cell)
 		}
 	}
 	for _, name := range names {
-		v := values[name]
-		least, most := slices.Min(v), slices.Max(v)
-		if _, isTime := jsonview.TimeIn(name, most); least == most || isTime {
-			continue
+		if c, ok := chartOf(name, cells[name]); ok {
+			list = append(list, c)
 		}
-		least, most = min(least, 0), max(most, 0) // include zero, so that heights are proportional to values
-		c := chart{Column: name, Least: least, Most: most, First: v[0], Last: v[len(v)-1], Width: chartWidth, Height: chartHeight}
-		var path strings.Builder
-		to := 'M'
-		for i, n := range v {
-			x := chartWidth * i / len(v)
-			y := 4 + int(float64(chartHeight-8)*(1-(float64(n)-float64(least))/(float64(most)-float64(least))))
-			fmt.Fprintf(&path, "%c%d %dH%d", to, x, y, chartWidth*(i+1)/len(v))
-			to = 'L'
-		}
-		c.Path = path.String()
-		list = append(list, c)
 	}
-	return list
+	return list, nil
+}
+
+// chartOf draws numbers. ok is false if they are all equal, or are times.
+func chartOf(column string, cells []any) (c chart, ok bool) {
+	values := slicesx.Map(cells, func(cell any) float64 {
+		if d, ok := sqlvalue.Exact(cell); ok {
+			return d.Float64()
+		}
+		return cell.(float64)
+	})
+	least, most := slices.Min(values), slices.Max(values)
+	if _, isTime := jsonview.TimeIn(column, cells[slices.Index(values, most)]); least == most || isTime {
+		return c, false
+	}
+	text := func(value float64) string {
+		if value == 0 {
+			return "0"
+		}
+		return sqlvalue.CellText(cells[slices.Index(values, value)])
+	}
+	least, most = min(least, 0), max(most, 0) // include zero, so that heights are proportional to values
+	var path strings.Builder
+	to := 'M'
+	for i, n := range values {
+		y := 4 + int(float64(chartHeight-8)*(1-(n/2-least/2)/(most/2-least/2))) // the difference of two halves is finite
+		fmt.Fprintf(&path, "%c%d %dH%d", to, chartWidth*i/len(values), y, chartWidth*(i+1)/len(values))
+		to = 'L'
+	}
+	return chart{column, text(least), text(most), cells[0], cells[len(cells)-1], path.String(), chartWidth, chartHeight}, true
 }

@@ -1,18 +1,17 @@
 package webui
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/history"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // Compare is the preview of a merge.
@@ -89,10 +88,11 @@ func (v *visit) setBy(block objectstore.Hash, c repo.Conflict) ([]jsonview.Call,
 // MayBeNull tells whether the cell of a conflict can be without a value on a branch.
 func (v *visit) MayBeNull(branch string, c jsonview.Conflict) bool {
 	is, _, err := v.Contract(branch, c.Contract)
-	if err != nil || is.Table(c.Table) == nil {
+	if err != nil {
 		return false
 	}
-	return slices.ContainsFunc(is.Table(c.Table).Columns, func(k sqlcontract.Column) bool { return k.Name == c.Column && !k.NotNull })
+	column := columnOf(is.Table(c.Table), c.Column)
+	return column != nil && !column.NotNull
 }
 
 // Waits tells whether a request of an account waits here: its merge, or its approval.
@@ -108,7 +108,7 @@ func (c Compare) Chosen(path string) jsonview.Choice {
 		choices, _ := w.Change["choices"].([]jsonview.Choice)
 		if i := slices.IndexFunc(choices, func(x jsonview.Choice) bool { return x.Path == path }); i >= 0 {
 			if c := choices[i]; c.Value != nil {
-				return jsonview.Choice{Path: path, Take: c.Take, Value: fmt.Sprint(c.Value)}
+				return jsonview.Choice{Path: path, Take: c.Take, Value: sqlvalue.CellText(c.Value)}
 			} else if c.Take == "set" {
 				return jsonview.Choice{Path: path, Take: "null"}
 			}

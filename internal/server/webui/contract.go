@@ -3,6 +3,7 @@ package webui
 import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
@@ -44,6 +45,31 @@ func contractPage(v *visit) (page, error) {
 	}
 	c := Contract{jsonview.ContractOf(info), is.Source, is.ABI()}
 	return page{name: "contract", Title: c.Name, Data: c, list: c.ABI.Actions}, nil
+}
+
+// field describes the input of a form for a parameter.
+type field struct {
+	Hint          string // shown while the field is empty
+	Mode, Pattern string // the attributes inputmode and pattern
+	Required      bool   // the empty text is no value of the type
+}
+
+func fieldOf(p sqlcontract.ABIParam) field {
+	kind := sqlvalue.Of(p.Type).Kind
+	f := field{Hint: p.Default, Required: kind != sqlvalue.Text && kind != sqlvalue.Blob}
+	switch kind {
+	case sqlvalue.Integer:
+		f.Mode, f.Pattern = "numeric", "-?[0-9]+"
+	case sqlvalue.Decimal, sqlvalue.Real: // a field of the type number would depend on the browser's language, and drop digits
+		f.Mode, f.Pattern = "decimal", `-?([0-9]+\.?[0-9]*|\.[0-9]+)([eE][\-+]?[0-9]+)?`
+	}
+	switch example, isText := jsonview.Example(p.Type).(string); {
+	case p.Default == "NULL":
+		f.Hint = "may be empty"
+	case p.Default == "" && f.Required && isText:
+		f.Hint = "such as " + example
+	}
+	return f
 }
 
 // answerPage shows what a READONLY action returns. Nobody has to sign for that.

@@ -25,7 +25,7 @@ func (v *visit) csvLine() (func([]any) string, error) {
 }
 
 // queryCSV formats all rows of a query. The download is complete before it is sent, so that an error gets its HTTP status.
-func (v *visit) queryCSV(rows *sqlcontract.Rows) (string, error) {
+func (v *visit) queryCSV(t Table, rows *sqlcontract.Rows) (string, error) {
 	textLine, err := v.csvLine()
 	if err != nil {
 		return "", err
@@ -33,7 +33,11 @@ func (v *visit) queryCSV(rows *sqlcontract.Rows) (string, error) {
 	var text strings.Builder
 	text.WriteString(textLine(slicesx.Map(rows.Columns(), func(name string) any { return name })))
 	for rows.Next() {
-		if text.WriteString(textLine(rows.Values())); text.Len() > maxPageBytes {
+		row := jsonview.Values(rows)
+		for i, cell := range row {
+			row[i] = t.Amount(i, cell)
+		}
+		if text.WriteString(textLine(row)); text.Len() > maxPageBytes {
 			return "", fault.New(fault.TooManyRequests, "The API has no such limit: /api/v1"+v.Place+"/query?format=csv&sql=…", "this download would have more than %d MB", maxPageBytes>>20)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/clients"
 	"github.com/aergo-git/aergo-git/internal/base/fairshare"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/server/gateway"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/sso"
@@ -55,8 +56,9 @@ type visit struct {
 	Account        objectstore.Account // of the visitor; empty: anonymous
 	Address        string              // for aergo clone
 	Options
-	names map[string]bool // see isName
-	bytes int             // see chargeBytes
+	names map[string]bool           // see isName
+	units map[string]aergosql.Units // by contract; see Amount
+	bytes int                       // see chargeBytes
 }
 
 // page is the response to a visit.

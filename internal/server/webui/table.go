@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"crypto"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/history"
@@ -25,7 +27,9 @@ type Table struct {
 	Rows    [][]any  `json:"rows"` // a value for each column
 	More    bool     `json:"more"` // there are rows after these
 
-	csv string // in place of Rows, for the download of a query
+	csv   string         // in place of Rows, for the download of a query
+	name  string         // of the table, without its contract
+	units aergosql.Units // of the contract
 }
 
 // tablesPage lists the tables of all contracts.
@@ -45,39 +49,27 @@ func tablePage(v *visit) (page, error) {
 	}
 	name := is.Name + "." + t.Name
 	sql, args := "SELECT * FROM "+aergosql.Name(is.Name)+"."+aergosql.Name(t.Name), []any(nil)
-	column := func(name string) (sqlcontract.Column, error) {
-		for _, c := range t.Columns {
-			if c.Name == name {
-				return c, nil
-			}
+	units := aergosql.UnitsOf(is.Source)
+	column := func(name string) (*sqlcontract.Column, error) {
+		if c := columnOf(t, name); c != nil {
+			return c, nil
 		}
-		return sqlcontract.Column{}, fault.New(fault.NoSuchEntry, "Choose one of its columns.", "table %s has no column %s", t.Name, name)
+		return nil, fault.New(fault.NoSuchEntry, "Choose one of its columns.", "table %s has no column %s", t.Name, name)
 	}
 	if by := v.r.FormValue("column"); by != "" {
 		c, err := column(by)
 		if err != nil {
 			return page{}, err
 		}
-		value, operator := any(v.r.FormValue("value")), ""
-		for _, s := range filterOperators {
-			if s.Name == v.r.FormValue("sign") {
-				operator = s.Operator
-			}
+		scale := units.Scale(t.Name, c.Name)
+		if v.format == ".json" {
+			scale = 0
 		}
-		switch n, err := strconv.ParseInt(v.r.FormValue("value"), 10, 64); {
-		case operator == "":
-			return page{}, fault.New(fault.InvalidArgument, "Choose a comparison from the list in the filter.", "%q is not a comparison that a filter can use", v.r.FormValue("sign"))
-		case operator == "LIKE":
-			value = "%" + strings.NewReplacer(`\`, `\\`, "%", `\%`, "_", `\_`).Replace(v.r.FormValue("value")) + "%"
-		case value == "": // an empty field means that there is no value
-			value = nil
-		case err == nil && c.Type == "INTEGER":
-			value = n
+		condition, value, err := filter(c, scale, v.r.FormValue("sign"), v.r.FormValue("value"))
+		if err != nil {
+			return page{}, err
 		}
-		sql, args = sql+" WHERE "+aergosql.Name(by)+" "+operator+" ?1", []any{value}
-		if operator == "LIKE" {
-			sql += ` ESCAPE '\'`
-		}
+		sql, args = sql+" WHERE "+condition, []any{value}
 	}
 	if sort := v.r.FormValue("sort"); sort != "" {
 		by, down := strings.CutPrefix(sort, "-")
@@ -92,9 +84,36 @@ func tablePage(v *visit) (page, error) {
 	if v.format != ".csv" {
 		sql += fmt.Sprint(" LIMIT ", v.Number()*tableLines+1) // then SQLite need not sort the others
 	}
-	rows, err := v.query(sql, args...)
-	rows.Table, rows.Key = name, t.KeyNames()
+	rows, err := v.query(Table{Table: name, Key: t.KeyNames(), name: t.Name, units: units}, sql, args...)
 	return page{name: "table", Title: name, Data: rows, list: rows}, err
+}
+
+// filter returns the condition that compares a column with a text, and the value for its parameter.
+func filter(c *sqlcontract.Column, scale int, sign, text string) (condition string, value any, err error) {
+	i := slices.IndexFunc(filterOperators, func(s struct{ Name, Operator string }) bool { return s.Name == sign })
+	if i < 0 {
+		return "", nil, fault.New(fault.InvalidArgument, "Choose a comparison from the list in the filter.", "%q is not a comparison that a filter can use", sign)
+	}
+	name, operator := aergosql.Name(c.Name), filterOperators[i].Operator
+	switch n, notInteger := strconv.ParseInt(text, 10, 64); {
+	case operator == "LIKE":
+		if scale > 0 {
+			unit := "1" + strings.Repeat("0", scale)
+			name = fmt.Sprintf("printf('%%s%%d.%%0%dd', iif(%[2]s < 0, '-', ''), abs(%[2]s / %[3]s), abs(%[2]s %% %[3]s))", scale, name, unit)
+			name = "iif(" + aergosql.Name(c.Name) + " IS NULL, NULL, " + name + ")"
+		} else if kind := sqlvalue.Of(c.Type).Kind; kind > sqlvalue.Blob {
+			name = "CAST(" + name + " AS TEXT)"
+		}
+		return name + ` LIKE ?1 ESCAPE '\'`, "%" + strings.NewReplacer(`\`, `\\`, "%", `\%`, "_", `\_`).Replace(text) + "%", nil
+	case text == "": // an empty field means that there is no value
+	case scale > 0:
+		value, err = storedAmount(c.Name, text, scale)
+	case notInteger == nil && c.Type == "INTEGER":
+		value = n
+	default: // the query converts it to the type of the column
+		value = text
+	}
+	return name + " " + operator + " ?1", value, err
 }
 
 // table finds the table that the path names.
@@ -118,8 +137,8 @@ func (v *visit) lines(page int) int {
 	return page
 }
 
-// query reads one page of a query's rows. The URL parameter page selects it, from 1. A CSV download has all rows.
-func (v *visit) query(sql string, args ...any) (t Table, err error) {
+// query reads one page of a query's rows into t. The URL parameter page selects it, from 1. A CSV download has all rows.
+func (v *visit) query(t Table, sql string, args ...any) (Table, error) {
 	id, err := v.Resolve(v.At())
 	if err != nil {
 		return t, err
@@ -129,9 +148,9 @@ func (v *visit) query(sql string, args ...any) (t Table, err error) {
 		return t, err
 	}
 	defer rows.Close()
-	t = Table{Block: jsonview.ID(id), Columns: rows.Columns(), Rows: [][]any{}}
+	t.Block, t.Columns, t.Rows = jsonview.ID(id), rows.Columns(), [][]any{}
 	if v.format == ".csv" {
-		t.csv, err = v.queryCSV(rows)
+		t.csv, err = v.queryCSV(t, rows)
 		return t, err
 	}
 	for skip := (v.Number() - 1) * tableLines; rows.Next(); {
@@ -143,7 +162,7 @@ func (v *visit) query(sql string, args ...any) (t Table, err error) {
 			t.More = true
 			break
 		}
-		cells := rows.Values()
+		cells := jsonview.Values(rows)
 		if err := v.chargeBytes(cells); err != nil {
 			return t, err
 		}
@@ -163,7 +182,7 @@ func sqlPage(v *visit) (page, error) {
 		p.Data = Table{Rows: [][]any{}}
 		return p, nil
 	}
-	rows, err := v.query(q)
+	rows, err := v.query(Table{}, q)
 	p.Data, p.list = rows, rows
 	return p, err
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/horde"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -50,7 +51,7 @@ func (v *visit) chargeBytes(values ...[]any) error {
 // templates has one for each page. Only a server needs them, and parsing them takes longer than most commands.
 var templates = sync.OnceValue(func() map[string]*template.Template {
 	base := template.Must(template.New("base").Funcs(template.FuncMap{
-		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "draw": draw, "changes": changes, "charts": charts, "schema": schemaOf, "plural": plural, "title": title, "qr": drawCode,
+		"short": short, "base": path.Base, "size": func(n int64) string { return thousands(n) + " bytes" }, "when": when, "draw": draw, "changes": changes, "schema": schemaOf, "field": fieldOf, "plural": plural, "title": title, "qr": drawCode,
 		"disk": horde.Size, "coins": sqlcontract.Coins, "style": checkStyle, "script": checkScript,
 		"list": func(v ...any) []any { return v }, "add": func(a, b int) int { return a + b }, "sub": func(a, b int) int { return a - b },
 		"right": rightAligned, "rows": func(r jsonview.Row) []jsonview.Row { return []jsonview.Row{r} }, "has": func(list []string, s string) bool { return slices.Contains(list, s) },
@@ -192,7 +193,7 @@ func (v *visit) Cell(column string, value any) string {
 			return thousands(x)
 		}
 	}
-	return fmt.Sprint(value)
+	return sqlvalue.CellText(value)
 }
 
 // Show is Cell, with a link to a file.
@@ -238,7 +239,7 @@ func thousands(n int64) string {
 // Row returns the address of a row's page.
 func (v *visit) Row(table string, key []any) string {
 	contract, table, _ := strings.Cut(table, ".")
-	q := url.Values{"key": slicesx.Map(key, func(k any) string { return fmt.Sprint(k) })}
+	q := url.Values{"key": slicesx.Map(key, sqlvalue.CellText)}
 	return address(v.Place+"/rows/"+contract+"/"+table, q, v.At())
 }
 
@@ -258,10 +259,7 @@ func rightAligned(columns []string, rows [][]any) []bool {
 	list := make([]bool, len(columns))
 	for _, row := range rows {
 		for i, cell := range row {
-			switch cell.(type) {
-			case int64, float64:
-				list[i] = true
-			}
+			list[i] = list[i] || jsonview.IsNumber(cell)
 		}
 	}
 	for _, row := range rows {

@@ -7,7 +7,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
@@ -63,14 +65,17 @@ func (w *world) wrongQuery(q query, err error) error {
 
 // compare fails unless both lists have equal rows in the same order.
 func (w *world) compare(off int, what string, columns []string, want, came [][]any, one bool) error {
-	if len(want) == len(came) {
-		same := true
-		for i := range want {
-			same = same && slices.EqualFunc(want[i], came[i], sqlcontract.SameCell)
+	same := len(want) == len(came)
+	want = slices.Clone(want)
+	for i := range min(len(want), len(came)) {
+		if slices.EqualFunc(want[i], came[i], matches) {
+			want[i] = came[i] // so that 12.5 and 12.50 are not shown as a difference
+		} else {
+			same = false
 		}
-		if same {
-			return nil
-		}
+	}
+	if same {
+		return nil
 	}
 	expected, got := showRows(want), showRows(came)
 	if one && len(came) == 1 && len(came[0]) == 1 {
@@ -82,6 +87,32 @@ func (w *world) compare(off int, what string, columns []string, want, came [][]a
 	err := fault.Of(w.failed(off, "%s other rows (- expected, + actual)", what))
 	err.What += difference(columns, want, came)
 	return err
+}
+
+// matches tells whether a cell has the value of a literal. The scale of a DECIMAL does not matter, and TRUE and FALSE are also 1
+// and 0.
+func matches(literal, cell any) bool {
+	switch x := cell.(type) {
+	case decimal.Decimal:
+		d, ok := sqlvalue.Exact(literal)
+		return ok && d.Cmp(x) == 0
+	case float64:
+		if d, ok := literal.(decimal.Decimal); ok {
+			literal = d.Float64()
+		}
+	}
+	return sqlcontract.SameCell(asInteger(literal), asInteger(cell))
+}
+
+// asInteger returns 1 for true, 0 for false, and any other value unchanged.
+func asInteger(v any) any {
+	switch v {
+	case true:
+		return int64(1)
+	case false:
+		return int64(0)
+	}
+	return v
 }
 
 // show formats a cell as a literal of the test language and cuts a long one.

@@ -11,8 +11,10 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/sign"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
 	"github.com/aergo-git/aergo-git/internal/bft/lightclient"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -78,7 +80,7 @@ type fakeBlock struct {
 }
 
 // prove replaces each foreignRow among the arguments by its proof.
-func (w *world) prove(action *sqlcontract.Action, args map[string]any) error {
+func (w *world) prove(contract *sqlcontract.Contract, action *sqlcontract.Action, args map[string]any) error {
 	blocks := map[string]*fakeBlock{}
 	for _, name := range slices.Sorted(maps.Keys(args)) {
 		row, ok := args[name].(foreignRow)
@@ -93,6 +95,9 @@ func (w *world) prove(action *sqlcontract.Action, args map[string]any) error {
 		}
 		if of == nil {
 			return w.failed(w.step.off, "%s is not a ROW OF or NO ROW OF parameter", name)
+		}
+		if contract.Dialect == 1 { // it has no BOOLEAN
+			row.cells = slicesx.Map(row.cells, func(c argument) argument { return argument{c.off, c.name, asInteger(c.value)} })
 		}
 		if blocks[row.link] == nil {
 			blocks[row.link] = &fakeBlock{time: w.now.UnixMilli(), rows: map[string][]byte{}, args: map[string][]byte{}}
@@ -122,6 +127,10 @@ func (b *fakeBlock) add(param string, of *sqlcontract.RowOf, row foreignRow, thi
 			typ = "INTEGER"
 		case []byte:
 			typ = "BLOB"
+		case bool:
+			typ = "BOOLEAN"
+		case decimal.Decimal:
+			typ = "DECIMAL"
 		}
 		tuple, columns = append(tuple, c.value), append(columns, c.name+" "+typ)
 	}

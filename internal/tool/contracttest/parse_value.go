@@ -5,8 +5,11 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // argument is a value of a call or an event. name may be empty.
@@ -41,8 +44,8 @@ func (p *parser) value() (any, error) {
 	return v, err
 }
 
-// literal parses a literal, or @persona, which gives the persona's account. Values are nil, int64,
-// string, []byte, and in queries float64.
+// literal parses a literal, or @persona, which gives the persona's account. A number with a point is
+// a decimal, also if it is meant for a REAL.
 func (p *parser) literal() (any, error) {
 	negative := p.op("-")
 	if p.at == len(p.toks) {
@@ -70,7 +73,7 @@ func (p *parser) literal() (any, error) {
 		if negative {
 			text = "-" + text
 		}
-		x, err := strconv.ParseFloat(strings.ReplaceAll(text, "_", ""), 64)
+		x, err := decimal.Parse(strings.ReplaceAll(text, "_", ""))
 		if err != nil {
 			return nil, p.fail(t.Start, "", "this is not a number")
 		}
@@ -88,12 +91,20 @@ func (p *parser) literal() (any, error) {
 		case "NULL":
 			return nil, nil
 		case "TRUE":
-			return int64(1), nil
+			return true, nil
 		case "FALSE":
-			return int64(0), nil
+			return false, nil
 		case "LEDGER":
 			link, err := p.name("the name of a link")
 			return ledgerOf(link).String(), err
+		}
+		if typ := sqlvalue.Of(strings.ToUpper(text)); typ.Kind > sqlvalue.Blob && p.at < len(p.toks) && p.toks[p.at].Kind == aergosql.String { // DATE '2026-03-01'
+			p.at++
+			v, err := sqlcontract.Param{Type: typ.String()}.Value(unquote(p.textOf(p.at - 1)))
+			if err != nil {
+				return nil, p.fail(t.Start, "", "this is not a value of the type "+typ.String())
+			}
+			return v, nil
 		}
 	case aergosql.Variable:
 		if text[0] == '@' {

@@ -79,7 +79,7 @@ func (c call) run(w *world) error {
 	if request.Args, err = c.bind(w, action); err != nil {
 		return err
 	}
-	if err := w.prove(action, request.Args); err != nil {
+	if err := w.prove(contract, action, request.Args); err != nil {
 		return err
 	}
 	var count *Action
@@ -290,8 +290,8 @@ func (e expectEvent) run(w *world) error {
 // fits tells whether the event has all listed fields.
 func (e expectEvent) fits(x sqlcontract.Event) bool {
 	for _, f := range e.fields {
-		i := slices.Index(x.Fields, f.name)
-		if i < 0 || !sqlcontract.SameCell(f.value, x.Values[i]) {
+		i := slices.IndexFunc(x.Fields, func(name string) bool { return strings.EqualFold(name, f.name) })
+		if i < 0 || !matches(f.value, x.Values[i]) {
 			return false
 		}
 	}

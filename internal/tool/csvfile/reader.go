@@ -34,7 +34,7 @@ import (
 const (
 	// MaxRecord bounds a record in bytes. Without it, an unclosed quote would read the whole file
 	// into one record.
-	MaxRecord = 1 << 20
+	MaxRecord = 33 << 20
 	// sampled is how many bytes NewReader examines to find the separator.
 	sampled = 64 << 10
 )

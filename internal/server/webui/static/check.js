@@ -78,6 +78,7 @@ function read (data) {
   }
   const next = () => {
     const [first] = take(1), major = first >> 5, short = first & 31
+    if (first === 0xfb) return real(take(8))
     if (major === 7) return { 20: false, 21: true, 22: null }[short]
     const long = short < 24 ? BigInt(short) : BigInt('0x' + hex(take(1 << short - 24)))
     const n = long > Number.MAX_SAFE_INTEGER ? long : Number(long)
@@ -92,6 +93,7 @@ function read (data) {
         next()
         return [key, data.subarray(from, at)]
       }))
+      case 6: return tagged(n, next())
     }
     throw new Error('The code is damaged.')
   }
@@ -101,6 +103,25 @@ function read (data) {
 }
 const value = encoded => read(encoded ?? [])
 
+/** Reads a large integer, or a DECIMAL as its text. */
+function tagged (tag, content) {
+  if (tag === 2 || tag === 3) return BigInt('0x' + hex(content)) ^ BigInt(2 - tag) // tag 3 has the complement
+  if (tag !== 4 || !(content[0] <= 0 && content[0] >= -1000)) throw new Error('The code is damaged.')
+  return decimal(BigInt(content[1]), -content[0])
+}
+
+/** Writes coefficient × 10^-scale with all its digits. */
+function decimal (coefficient, scale) {
+  const digits = String(coefficient < 0 ? -coefficient : coefficient).padStart(scale + 1, '0'), point = digits.length - scale
+  return (coefficient < 0 ? '-' : '') + digits.slice(0, point) + (scale ? '.' : '') + digits.slice(point)
+}
+
+/** Writes the REAL in 8 bytes as the ledger does. */
+function real (data) {
+  const x = new DataView(Uint8Array.from(data).buffer).getFloat64(0), size = Math.abs(x)
+  return !x || (size >= 1e-4 && size < 1e15) ? String(x) : x.toExponential().replace(/(e.)(\d)$/, (_, sign, digit) => `${sign}0${digit}`)
+}
+
 /** Reads the elements of a key of the state. */
 function tuple (key) {
   const list = []
@@ -109,6 +130,25 @@ function tuple (key) {
     if (kind === 1) {
       const n = BigInt('0x' + hex(key.subarray(at, at += 8))) - (1n << 63n)
       list.push(Number.isSafeInteger(Number(n)) ? Number(n) : n)
+      continue
+    }
+    if (kind === 4) {
+      list.push(key[at++] === 1)
+      continue
+    }
+    if (kind === 5) {
+      const data = key.subarray(at, at += 8)
+      list.push(real(data.map((b, i) => data[0] < 128 ? ~b : i ? b : b ^ 128)))
+      continue
+    }
+    if (kind === 6) {
+      const invert = key[at] < 128 ? 255 : 0, next = () => key[at++] ^ invert
+      const exponent = (next() << 8 | next()) - 0xc000
+      let digits = ''
+      for (let pair; at < key.length && (pair = next());) digits += String(pair - 1).padStart(2, '0')
+      const scale = key[at++] << 8 | key[at++]
+      const coefficient = BigInt(digits && digits.padEnd(exponent + scale, '0').slice(0, exponent + scale))
+      list.push(decimal(invert ? -coefficient : coefficient, scale))
       continue
     }
     const part = []

@@ -98,9 +98,10 @@ function signs (selector, send) {
 
 signs('form[data-action]', async (form, ledger, say, answer) => {
   const args = {}
-  for (const input of form.querySelectorAll('input')) {
+  for (const input of form.querySelectorAll('input, select')) {
     if (input.value === '' && input.dataset.default !== undefined) continue
-    args[input.name] = input.dataset.type === 'INTEGER' ? BigInt(input.value) : input.type === 'file' ? await ledger.store(input.files[0]) : input.value
+    const read = { INTEGER: BigInt, REAL: Number, BOOLEAN: text => text === 'true' }[input.dataset.type] ?? String // the ledger reads the other types
+    args[input.name] = input.type === 'file' ? await ledger.store(input.files[0]) : read(input.value)
   }
   const receipt = await ledger.call(form.dataset.action, args)
   say(receipt.status === 'waiting' ? '✓ Signed. The branch’s producer runs it soon.' : '✓ Done. ' + rows(receipt.rows))

@@ -37,7 +37,7 @@ function show (text) {
 function written (column, cell) {
   if (cell === null) return 'nothing'
   if (cell instanceof Uint8Array) return hex(cell)
-  const time = /^(.*_)?(at|time|created|expiry|expires|since|until|when)$/i.test(column) && cell >= 1e12 && cell < 4e12
+  const time = /^(.*_)?(at|time|created|expiry|expires|since|until|when)$/i.test(column) && typeof cell === 'number' && cell >= 1e12 && cell < 4e12
   return time ? when(cell) : String(cell)
 }
 
