@@ -50,3 +50,34 @@ func TestRawDownload(t *testing.T) {
 		}
 	}
 }
+
+// TestUnits reads a column that counts hundredths. Its CSV must import back as the same amounts.
+func TestUnits(t *testing.T) {
+	t.Parallel()
+	s := open(t)
+	s.change(dd.SetVisibility{Public: true})
+	must(s.Deploy(t.Context(), keyOf("alice"), "", "till", "DIALECT 1;\nCREATE TABLE bill (\n  id INTEGER PRIMARY KEY,\n  total INTEGER -- in 1/100\n);"))
+	must(s.Exec(t.Context(), keyOf("alice"), "", "INSERT INTO till.bill VALUES (1, 198), (2, 1386), (3, -5), (4, NULL)"))
+	must(s.Exec(t.Context(), keyOf("alice"), "", "UPDATE till.bill SET total = 52306 WHERE id = 2"))
+	const table = "/shop/tables/till/bill"
+	for path, want := range map[string]string{
+		table + ".csv": "id,total\n1,1.98\n2,523.06\n3,-0.05\n4,\n",
+		table + ".csv?column=total&sign=more+than&value=2":   "id,total\n2,523.06\n",
+		table + ".csv?column=total&sign=contains&value=-0.0": "id,total\n3,-0.05\n",
+	} {
+		if _, got := s.get("", path); got != want {
+			t.Errorf("%s: got %q, want %q", path, got, want)
+		}
+	}
+	for path, want := range map[string]string{
+		table:           `class="number">523.06<`,
+		table + ".json": "52306",
+		table + "?column=total&sign=is&value=1.985": "which has 2 decimals",
+		"/shop/rows/till/bill?key=2":                "<del>13.86</del> → <ins>523.06</ins>",
+		"/shop/blocks/main":                         "<del>13.86</del> → <ins>523.06</ins>",
+	} {
+		if _, got := s.get("", path); !strings.Contains(got, want) {
+			t.Errorf("%s lacks %q:\n%s", path, want, got)
+		}
+	}
+}
