@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -155,6 +156,10 @@ func TestLargeBodies(t *testing.T) {
 		if c.who == "" && (w.Body.String() != none.Body.String() || !maps.EqualFunc(w.Header(), none.Header(), func(x, y []string) bool { return strings.Join(x, "") == strings.Join(y, "") })) {
 			t.Errorf("%s: %v %s\nwithout a ledger: %v %s", c.path, w.Header(), w.Body, none.Header(), none.Body)
 		}
+	}
+	long := `{"sql": "SELECT length(?1) AS n", "params": ["` + strings.Repeat(`\"`, maxJSON) + `"]}`
+	if w := m.send("alice", "192.0.2.1", "/api/v1/shop/query", -1, strings.NewReader(long)); !strings.Contains(w.Body.String(), fmt.Sprint(maxJSON)) {
+		t.Errorf("a member sends a long string, and gets %d %.200s", w.Code, w.Body)
 	}
 	m.change(dd.SetVisibility{Public: true})
 	body := &endless{}

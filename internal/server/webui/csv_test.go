@@ -1,6 +1,7 @@
 package webui
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -56,9 +57,12 @@ func TestUnits(t *testing.T) {
 	t.Parallel()
 	s := open(t)
 	s.change(dd.SetVisibility{Public: true})
-	must(s.Deploy(t.Context(), keyOf("alice"), "", "till", "DIALECT 1;\nCREATE TABLE bill (\n  id INTEGER PRIMARY KEY,\n  total INTEGER -- in 1/100\n);"))
-	must(s.Exec(t.Context(), keyOf("alice"), "", "INSERT INTO till.bill VALUES (1, 198), (2, 1386), (3, -5), (4, NULL)"))
-	must(s.Exec(t.Context(), keyOf("alice"), "", "UPDATE till.bill SET total = 52306 WHERE id = 2"))
+	_, err1 := s.Deploy(t.Context(), keyOf("alice"), "", "till", "DIALECT 1;\nCREATE TABLE bill (\n  id INTEGER PRIMARY KEY,\n  total INTEGER -- in 1/100\n);")
+	_, err2 := s.Exec(t.Context(), keyOf("alice"), "", "INSERT INTO till.bill VALUES (1, 198), (2, 1386), (3, -5), (4, NULL)")
+	_, err3 := s.Exec(t.Context(), keyOf("alice"), "", "UPDATE till.bill SET total = 52306 WHERE id = 2")
+	if err := errors.Join(err1, err2, err3); err != nil {
+		t.Fatal(err)
+	}
 	const table = "/shop/tables/till/bill"
 	for path, want := range map[string]string{
 		table + ".csv": "id,total\n1,1.98\n2,523.06\n3,-0.05\n4,\n",

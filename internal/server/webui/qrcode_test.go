@@ -16,7 +16,10 @@ import (
 	"testing"
 
 	"github.com/aergo-git/aergo-git/dd"
+	"github.com/aergo-git/aergo-git/decimal"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
@@ -187,5 +190,22 @@ func TestCodeTooLarge(t *testing.T) {
 	s.call("", "add_item", map[string]any{"sku": "tea", "name": strings.Repeat("tea ", 700), "stock": 1})
 	if status, text := s.get("", postPrefix+"/shop/rows/shop/item?key=tea&code=yes"); status == 200 || !strings.Contains(text, "the row is too long") || !strings.Contains(text, "Download the proof file instead.") || !strings.Contains(text, "item.proof?") {
 		t.Error(status, text)
+	}
+}
+
+// TestCheckReadsEveryCell: the page that checks codes shows each cell of a key and of a row with the text that the ledger shows.
+func TestCheckReadsEveryCell(t *testing.T) {
+	tier.Needs(t, "node")
+	cells := []any{true, false, 0.0, 0.1, -1234567.5, 1e15, -2.5e-7, math.MaxFloat64, int64(-3), "text"}
+	for _, text := range []string{"0", "0.00", "12.50", "-12.50", "0.005", "-100", "1000.1", "18446744073709551616", "-12345678901234567890123456789012.345678"} {
+		cells = append(cells, decimal.MustParse(text))
+	}
+	script := read("libraries.js") + read("check.js") +
+		fmt.Sprintf("\nconsole.log(tuple(unhex('%x')).join('|'), read(unhex('%x')).join('|'))", must(wire.AppendKey(nil, cells...)), must(wire.AppendRow(nil, cells)))
+	node := exec.Command("node")
+	node.Stdin, node.Stderr = strings.NewReader(script), os.Stderr
+	want := strings.Join(slicesx.Map(cells, sqlvalue.CellText), "|")
+	if got := string(must(node.Output())); got != want+" "+want+"\n" {
+		t.Errorf("got %swant %s twice", got, want)
 	}
 }
