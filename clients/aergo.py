@@ -381,7 +381,9 @@ def parameter(what, v):
     if not kinds or isinstance(v, bool):
         return json.dumps(exact(what, v))
     cell = typed(what, v, kinds[0])
-    return cell if isinstance(v, decimal.Decimal) else json.dumps(cell)
+    if not isinstance(v, decimal.Decimal):
+        return json.dumps(cell)
+    return cell if "." in cell or abs(v) < 1 << 63 else cell + "e0"  # the server takes a plain whole number for an INTEGER
 
 
 def exact(what, v):

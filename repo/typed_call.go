@@ -49,7 +49,7 @@ func (r *Repository) arguments(ctx context.Context, c *sqlcontract.CallStatement
 	if len(args) == 0 {
 		return args, action.CheckArgs(args)
 	}
-	rows, err := r.Query(ctx, rev, c.Select, params...)
+	rows, err := r.Query(ctx, rev, c.SelectFor(action), params...)
 	if err != nil {
 		return nil, asWritten(err, c.Select, c.Text)
 	}

@@ -4,9 +4,12 @@ import (
 	"context"
 	"database/sql"
 	"database/sql/driver"
+	"encoding/json"
 	"errors"
 	"slices"
+	"time"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 	"github.com/aergo-git/aergo-git/keys"
@@ -192,13 +195,17 @@ func (c *conn) QueryContext(ctx context.Context, query string, args []driver.Nam
 
 // CheckNamedValue converts an argument to a type that a ledger has.
 func (c *conn) CheckNamedValue(v *driver.NamedValue) (err error) {
-	if v.Value, err = driver.DefaultParameterConverter.ConvertValue(v.Value); err != nil {
-		return fault.New(fault.ArgumentMismatch, "Pass an integer, float64, string, []byte, bool, time.Time or nil.", "argument %d has a type that a ledger cannot store: %w", v.Ordinal, err)
-	}
-	if on, ok := v.Value.(bool); ok { // the session converts a time.Time
-		if v.Value = int64(0); on {
-			v.Value = int64(1)
+	switch x := v.Value.(type) {
+	case decimal.Decimal, time.Duration, json.RawMessage: // their cells depend on the type of the parameter
+		return nil
+	case *decimal.Decimal:
+		if x != nil {
+			v.Value = *x
+			return nil
 		}
+	}
+	if v.Value, err = driver.DefaultParameterConverter.ConvertValue(v.Value); err != nil {
+		return fault.New(fault.ArgumentMismatch, "Pass an integer, float64, string, []byte, bool, time.Time, decimal.Decimal or nil.", "argument %d has a type that a ledger cannot store: %w", v.Ordinal, err)
 	}
 	return nil
 }

@@ -43,10 +43,13 @@
 //
 // # Values
 //
-// Columns have the types int64, float64 (only computed values), string, []byte or nil.
-// Arguments may also be any integer, bool (stored as 0 or 1) and time.Time (milliseconds
-// since 1970, as in AERGOSQL). A time.Time must be assigned to or compared with an INTEGER
-// column, and is refused beside a text (AG0136). Parameters are ?, ?1, or :name with
+// Columns give int64, float64, bool, string, []byte or nil. A DATE or TIMESTAMP gives a time.Time in UTC. A DECIMAL gives its
+// text, which scans into a decimal.Decimal, a string or a float64.
+//
+// Arguments may also be any integer, a decimal.Decimal and a time.Duration. For an INTEGER column, a bool is 0 or 1, and a
+// time.Time is milliseconds since 1970. A time.Time is refused beside a text (AG0136).
+//
+// Parameters are ?, ?1, or :name with
 // sql.Named. Each parameter needs a value, and each value a parameter. An argument named
 // time or height takes the place of the system's @time or @height. A prepared statement is
 // checked when it runs.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -9,10 +10,10 @@ import (
 	ucli "github.com/urfave/cli/v2"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/cli/export"
 	"github.com/aergo-git/aergo-git/internal/cli/shell"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/server/human"
+	"github.com/aergo-git/aergo-git/internal/tool/export"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -57,10 +58,10 @@ func (a *app) export(c *ucli.Context) (err error) {
 	if _, err := a.disk.Lstat(path); err == nil {
 		return fault.New(fault.OutputExists, "Choose another name, or move the existing file away.", "%s exists already", name)
 	}
-	write, where, database := export.CSV, "CSV files in the folder "+name, false
+	where, database := "CSV files in the folder "+name, false
 	switch ending := strings.ToLower(strings.TrimPrefix(filepath.Ext(name), ".")); {
 	case slices.Contains([]string{"sqlite", "sqlite3", "db", "db3"}, ending):
-		write, where, database = export.SQLite, name, true
+		where, database = name, true
 	case name == "-":
 		return fault.New(fault.InvalidArgument, `aergo query "SELECT …" --format csv`, "export writes several tables, so it cannot write to standard output")
 	case slices.Contains(otherFormats, ending):
@@ -85,7 +86,7 @@ func (a *app) export(c *ucli.Context) (err error) {
 	}
 	j := exportJSON{File: name, Block: id.String(), Number: block.Number, Tables: []exportTableJSON{}}
 	total := 0
-	err = write(a.disk, path, list, func(c *sqlcontract.Contract, t *sqlcontract.Table, columns []string, fn func([]any) error) (err error) {
+	read := func(c *sqlcontract.Contract, t *sqlcontract.Table, columns []string, fn func([]any) error) (err error) {
 		rows, err := r.Query(a.ctx, at, "SELECT "+aergosql.Names(columns...)+" FROM "+aergosql.Name(c.Name)+"."+aergosql.Name(t.Name))
 		if err != nil {
 			return err
@@ -100,7 +101,12 @@ func (a *app) export(c *ucli.Context) (err error) {
 		total += n
 		j.Tables = append(j.Tables, exportTableJSON{c.Name + "." + t.Name, n})
 		return rows.Err()
-	})
+	}
+	if database {
+		err = a.disk.Make(path, func(path string) error { return export.SQLite(path, list, read) })
+	} else if err = a.disk.Mkdir(path, 0o755); err == nil {
+		err = export.CSV(func(name string) (io.WriteCloser, error) { return a.disk.Create(filepath.Join(path, name)) }, list, read)
+	}
 	if err != nil {
 		if e := a.disk.RemoveAll(path); e != nil { // remove an incomplete export, which would look complete
 			return errors.Join(err, e)

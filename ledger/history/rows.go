@@ -102,10 +102,11 @@ func newTableRowsLike(r *ledger.Ledger, state objectstore.Hash, args map[string]
 		if !ok {
 			break
 		}
-		if i > len(t.Key) || !fits(v, t.Columns[t.Key[i-1]].Type) {
+		cell, ok := keyCell(t, i-1, v)
+		if !ok {
 			return nil, fault.New(fault.InvalidQuery, "", "%v cannot be a key value of %s; its key is %s", v, full, rows.keyForm())
 		}
-		rows.given = append(rows.given, v)
+		rows.given = append(rows.given, cell)
 	}
 	rows.prefix, err = wire.AppendKey(slices.Clone(rows.whole), rows.given...)
 	return rows, err
@@ -215,16 +216,14 @@ func (t *tableRows) changed(b branch.Block, position int, of []sqlcontract.RowCh
 	return list, err
 }
 
-func fits(v any, kind string) bool {
-	switch v.(type) {
-	case int64:
-		return kind == "INTEGER"
-	case string:
-		return kind == "TEXT" || kind == "FILE"
-	case []byte:
-		return kind == "BLOB"
+// keyCell converts a value to the type of column i of a table's key. ok is false if there is no such column, or the value does not fit.
+func keyCell(t *sqlcontract.Table, i int, v any) (cell any, ok bool) {
+	if i >= len(t.Key) {
+		return nil, false
 	}
-	return false
+	cell, err := t.KeyCell(i, v)
+	_, ok = sqlvalue.Of(t.Columns[t.Key[i]].Type).Cell(cell)
+	return cell, ok && err == nil
 }
 
 // keyForm describes the key: "region TEXT, id INTEGER".

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -111,6 +112,12 @@ func RowProof(r *ledger.Ledger, w HeadWord, at objectstore.Hash, contract, table
 	}
 	if len(t.Key) != len(pk) {
 		return nil, fault.New(fault.NoSuchEntry, "Give a value for each, in this order: "+strings.Join(t.KeyNames(), ", "), "the key of %s.%s has %d columns, not %d", contract, table, len(t.Key), len(pk))
+	}
+	pk = slices.Clone(pk)
+	for i := range pk {
+		if pk[i], err = t.KeyCell(i, pk[i]); err != nil {
+			return nil, err
+		}
 	}
 	row, err := wire.AppendKey(nil, append([]any{contract, t.StoredAs()}, pk...)...)
 	if err != nil {
@@ -388,6 +395,11 @@ func (in *Proven) verifyRow(b branch.Block, rep *Report) error {
 	t := c.TableStoredAs(rep.Table)
 	if t == nil || len(t.Key) != len(rep.Key) {
 		return fmt.Errorf("contract %s has no table %s with this key", rep.Contract, rep.Table)
+	}
+	for i, v := range rep.Key { // or else the absence of the text '12.50' would pass for that of the number
+		if cell, err := t.KeyCell(i, v); err != nil || !sqlcontract.SameCell(cell, v) {
+			return fmt.Errorf("no row of %s.%s could have this key", rep.Contract, t.Name)
+		}
 	}
 	rep.Table, rep.Columns = t.Name, ledger.ColumnsOf(t)
 	if present {

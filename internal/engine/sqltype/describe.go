@@ -6,6 +6,7 @@ import "cmp"
 type Description struct {
 	SQL     string   // the statement to run
 	Params  []Type   // of ?1, ?2, …
+	Unused  []bool   // for each parameter: it is only returned or tested for NULL, so any type fits
 	Columns []Column // nil if the statement returns no rows, or if the number of its columns is not known
 }
 
@@ -39,10 +40,11 @@ func Describe(sql string, declared []Type, schema Schema) (Description, error) {
 	}
 	for i := range b.params {
 		x := &b.params[i]
-		if x.typ == Unknown && x.uses > 0 && x.ignored == x.uses && !x.needed {
+		unused := x.typ == Unknown && x.uses > 0 && x.ignored == x.uses && !x.needed
+		if unused {
 			x.typ = Text
 		}
-		d.Params = append(d.Params, x.typ)
+		d.Params, d.Unused = append(d.Params, x.typ), append(d.Unused, unused)
 	}
 	d.Columns = b.resultColumns(result)
 	if err := b.failure(); err != nil {

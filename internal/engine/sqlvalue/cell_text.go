@@ -3,7 +3,6 @@ package sqlvalue
 import (
 	"encoding/hex"
 	"fmt"
-	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -27,10 +26,7 @@ func CellText(cell any) string {
 	case []byte:
 		return "0x" + hex.EncodeToString(v)
 	case float64:
-		if size := math.Abs(v); size == 0 || size >= 1e-4 && size < 1e15 {
-			return strconv.FormatFloat(v, 'f', -1, 64)
-		}
-		return strconv.FormatFloat(v, 'e', -1, 64)
+		return formatReal(v)
 	}
 	return fmt.Sprint(cell)
 }
@@ -70,5 +66,5 @@ func GoValue(cell any, k Kind) any {
 	if t, err := time.Parse(layout, strings.TrimSuffix(text, "+00")); err == nil {
 		return t
 	}
-	return cell // infinity
+	return cell
 }

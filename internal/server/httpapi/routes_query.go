@@ -57,25 +57,27 @@ func queryRoutes(api huma.API) {
 	})
 }
 
-// value reads a parameter: a whole number as an INTEGER, a text, or null.
+// value reads a parameter. A number that is no INTEGER stays a json.Number, because only the query knows if it is a DECIMAL.
 func value(raw json.RawMessage) (v any, err error) {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.UseNumber()
-	err = d.Decode(&v)
-	if n, ok := v.(json.Number); ok {
-		if v, err = n.Int64(); err != nil && !strings.ContainsAny(n.String(), ".eE") {
-			return nil, fault.New(fault.InvalidArgument, "Pass it as a text.", "the parameter %s does not fit an INTEGER of 64 bits", raw)
-		} else if err != nil {
-			v, err = n.Float64()
-		}
-	}
-	if err == nil {
-		switch v.(type) {
-		case nil, int64, float64, string:
+	if err = d.Decode(&v); err == nil {
+		switch x := v.(type) {
+		case json.Number:
+			if n, err := x.Int64(); err == nil {
+				return n, nil
+			}
+			if !strings.ContainsAny(x.String(), ".eE") {
+				return nil, fault.New(fault.InvalidArgument, "Pass it as a text.", "the parameter %s does not fit an INTEGER of 64 bits", raw)
+			}
+			if _, err := x.Float64(); err == nil {
+				return x, nil
+			}
+		case nil, bool, string:
 			return v, nil
 		}
 	}
-	return nil, fault.New(fault.InvalidArgument, "A parameter is a number, a text or null.", "%s cannot be a parameter of a query", raw)
+	return nil, fault.New(fault.InvalidArgument, "A parameter is a number, a text, a boolean or null.", "%s cannot be a parameter of a query", raw)
 }
 
 // query writes the rows of a query, with csv or, if that is nil, as JSON.

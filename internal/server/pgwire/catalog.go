@@ -109,7 +109,7 @@ func (c *session) catalogOf() (*catalog, error) {
 		k.insert("pg_settings", "name", s.name, "setting", s.value)
 	}
 	for _, contract := range has.list {
-		k.contract(c.database, contract, &ledgerSchema{ledger: c.view.Ledger(), revision: c.revision(), present: has.list})
+		k.contract(c.database, contract, sqlsession.NewLedgerSchema(c.view.Ledger(), c.revision(), has.list))
 	}
 	k.exec(informationTables)
 	k.readTables()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 )
 
 // translation is a statement in SQLite's dialect, with its types and the values of its parameters.
@@ -47,14 +48,14 @@ func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Descriptio
 	if err != nil {
 		return d, err
 	}
-	schema := &ledgerSchema{ledger: c.view.Ledger(), revision: c.revision(), present: has.list}
+	schema := sqlsession.NewLedgerSchema(c.view.Ledger(), c.revision(), has.list)
 	d, err = sqltype.Describe(sql, params, schema)
 	if e, ok := errors.AsType[*sqltype.Error](err); ok {
 		if err = (&sqlError{typeStates[e.Cause], e.What, e.Advice}); e.Cause == sqltype.TooComplex {
 			return d, err
 		}
 	}
-	if err = cmp.Or(schema.err, err); err != nil {
+	if err = cmp.Or(schema.Err(), err); err != nil {
 		return d, cmp.Or(c.invalid(w, d), err)
 	}
 	return d, nil

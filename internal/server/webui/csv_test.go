@@ -59,7 +59,7 @@ func TestUnits(t *testing.T) {
 	s.change(dd.SetVisibility{Public: true})
 	_, err1 := s.Deploy(t.Context(), keyOf("alice"), "", "till", "DIALECT 1;\nCREATE TABLE bill (\n  id INTEGER PRIMARY KEY,\n  total INTEGER -- in 1/100\n);")
 	_, err2 := s.Exec(t.Context(), keyOf("alice"), "", "INSERT INTO till.bill VALUES (1, 198), (2, 1386), (3, -5), (4, NULL)")
-	_, err3 := s.Exec(t.Context(), keyOf("alice"), "", "UPDATE till.bill SET total = 52306 WHERE id = 2")
+	res, err3 := s.Exec(t.Context(), keyOf("alice"), "", "UPDATE till.bill SET total = 52306 WHERE id = 2")
 	if err := errors.Join(err1, err2, err3); err != nil {
 		t.Fatal(err)
 	}
@@ -76,9 +76,9 @@ func TestUnits(t *testing.T) {
 	for path, want := range map[string]string{
 		table:           `class="number">523.06<`,
 		table + ".json": "52306",
-		table + "?column=total&sign=is&value=1.985": "which has 2 decimals",
-		"/shop/rows/till/bill?key=2":                "<del>13.86</del> → <ins>523.06</ins>",
-		"/shop/blocks/main":                         "<del>13.86</del> → <ins>523.06</ins>",
+		table + "?column=total&sign=is&value=1.985":              "which has 2 decimals",
+		"/shop/rows/till/bill?key=2":                             "<del>13.86</del> → <ins>523.06</ins>",
+		"/shop/transactions/" + res.Receipt.Transaction.String(): "<del>13.86</del> → <ins>523.06</ins>",
 	} {
 		if _, got := s.get("", path); !strings.Contains(got, want) {
 			t.Errorf("%s lacks %q:\n%s", path, want, got)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 // read gives all records, with "~" for NULL, and then the error if there is one.
@@ -71,6 +72,10 @@ func TestRead(t *testing.T) {
 			t.Errorf("%q\ngives %s\nwant  %s", c.text, got, c.want)
 		}
 	}
+}
+
+func TestLongLine(t *testing.T) {
+	tier.Slow(t)
 	long := read("a,b\n1,"+strings.Repeat("x", MaxRecord), 0)
 	if len(long) != 2 || !strings.Contains(long[1], errLong.Error()) {
 		t.Errorf("a long line: %.80q", long)

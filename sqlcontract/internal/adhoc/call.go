@@ -1,10 +1,13 @@
 package adhoc
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
 )
 
 // CallStatement is a parsed statement CALL contract.action(name => expression, …), which a shell or a tool for SQL
@@ -15,6 +18,8 @@ type CallStatement struct {
 	Text   string
 	Names  []string // of the arguments; "" for an argument by position
 	Select string   // a query that computes the expressions, each at its old offset in Text
+
+	computed [][2]int // where each expression is in Select; zero for a plain text
 }
 
 // ParseCall parses a CALL. It returns nil for any other statement.
@@ -73,6 +78,9 @@ func ParseCall(text string) (*CallStatement, error) {
 		}
 		c.Names = append(c.Names, name)
 		stop := toks[i].Start
+		if c.computed = append(c.computed, [2]int{}); i > from+1 || toks[from].Kind != aergosql.String {
+			c.computed[len(c.computed)-1] = [2]int{toks[from].Start, toks[i-1].End}
+		}
 		sql = append(sql, blanked(text[toks[at].Start:toks[from].Start])...)
 		sql = append(sql, text[toks[from].Start:stop]...)
 		if at = i + 1; !end {
@@ -84,6 +92,22 @@ func ParseCall(text string) (*CallStatement, error) {
 	}
 	c.Select = string(sql)
 	return c, nil
+}
+
+// SelectFor returns Select for an action. An expression for a DECIMAL, a date or a time is computed in that type, so that no
+// digit of a number is lost in a float. All Names must be filled in.
+func (c *CallStatement) SelectFor(action *ir.Action) string {
+	sql := c.Select
+	for i, at := range slices.Backward(c.computed) {
+		param := slices.IndexFunc(action.Params, func(p ir.Param) bool { return p.Name == c.Names[i] })
+		if param < 0 || at[1] == 0 {
+			continue
+		}
+		if kind := sqlvalue.Of(action.Params[param].Type).Kind; kind >= sqlvalue.Decimal && kind <= sqlvalue.Interval {
+			sql = sql[:at[0]] + "(" + sql[at[0]:at[1]] + ")::" + kind.String() + sql[at[1]:]
+		}
+	}
+	return sql
 }
 
 // blanked replaces each byte of s with a blank, and keeps line ends.

@@ -53,6 +53,9 @@ func Declared(o *Object) string {
 	return o.SQL
 }
 
+// Written returns the statement that creates the object, as the source has it. In dialect 2, SQL is its translation for SQLite.
+func (o Object) Written() string { return Declared(&o) }
+
 // SetDeclared records the statement of an object whose SQL the compiler rewrites.
 func SetDeclared(o *Object, written string) { o.written = written }
 

@@ -4,12 +4,11 @@ package export
 import (
 	"bufio"
 	"errors"
+	"io"
 	"maps"
-	"path/filepath"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -21,16 +20,13 @@ import (
 // RowReader calls a function for each row of a table.
 type RowReader func(c *sqlcontract.Contract, t *sqlcontract.Table, columns []string, fn func(row []any) error) error
 
-// CSV writes a file for each table into a new folder. A CSV file has no comments that name units, so a column
-// that counts in 1/100 gets its decimal point back.
-func CSV(d forward.Disk, dir string, list []*sqlcontract.Contract, read RowReader) error {
-	if err := d.Mkdir(dir, 0o755); err != nil {
-		return err
-	}
+// CSV writes a file for each table. A CSV file has no comments that name units, so a column that counts in 1/100 gets its
+// decimal point back.
+func CSV(create func(name string) (io.WriteCloser, error), list []*sqlcontract.Contract, read RowReader) error {
 	for _, c := range list {
 		units := aergosql.UnitsOf(c.Source)
 		for _, t := range c.Tables {
-			f, err := d.Create(filepath.Join(dir, c.Name+"."+t.Name+".csv"))
+			f, err := create(c.Name + "." + t.Name + ".csv")
 			if err != nil {
 				return err
 			}
@@ -62,12 +58,8 @@ func CSV(d forward.Disk, dir string, list []*sqlcontract.Contract, read RowReade
 	return nil
 }
 
-func SQLite(d forward.Disk, path string, list []*sqlcontract.Contract, read RowReader) error {
-	return d.Make(path, func(path string) error { return exportSQLite(path, list, read) })
-}
-
-// exportSQLite makes a database with the tables of the contracts.
-func exportSQLite(path string, list []*sqlcontract.Contract, read RowReader) (err error) {
+// SQLite makes a database with the tables of the contracts.
+func SQLite(path string, list []*sqlcontract.Contract, read RowReader) (err error) {
 	of := map[string]string{}
 	for _, c := range list {
 		for _, o := range c.Schema {
