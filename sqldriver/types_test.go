@@ -27,7 +27,9 @@ func TestTypes(t *testing.T) {
 	must(err)
 	defer r.Close()
 	_, err = r.Deploy(t.Context(), key, "", "books", `DIALECT 2;
-CREATE TABLE bill (id INTEGER PRIMARY KEY, "Total" DECIMAL(30,2), paid BOOLEAN, due DATE, at TIMESTAMPTZ, weight REAL, note VARCHAR(9), ms INTEGER);`)
+CREATE TABLE bill (id INTEGER PRIMARY KEY, "Total" DECIMAL(30,2), paid BOOLEAN, due DATE, at TIMESTAMPTZ, weight REAL, note VARCHAR(9), ms INTEGER);
+CREATE ACTION echo(:total DECIMAL(30,2), :paid BOOLEAN, :due DATE, :at TIMESTAMPTZ, :weight REAL, :ms INTEGER) PUBLIC
+RETURNS (total DECIMAL(30,2), paid BOOLEAN, due DATE, at TIMESTAMPTZ, weight REAL, ms INTEGER) AS BEGIN SELECT :total, :paid, :due, :at, :weight, :ms; END;`)
 	must(err)
 	db := sql.OpenDB(sqldriver.Connector(r, sqldriver.Options{Key: key}))
 	defer db.Close()
@@ -46,6 +48,8 @@ CREATE TABLE bill (id INTEGER PRIMARY KEY, "Total" DECIMAL(30,2), paid BOOLEAN, 
 	const insert = "INSERT INTO books.bill (id, " + columns + ") VALUES (?, ?, ?, ?, ?, ?, ?) RETURNING " + columns
 	check("RETURNING", db.QueryRow(insert, 1, total, true, due, at, 0.1, at))
 	check("a query", db.QueryRow(`SELECT `+columns+` FROM books.bill WHERE "Total" = ? AND paid = ? AND due = ? AND at >= ? AND ms = ?`, total, true, due, at, at))
+	check("a CALL", db.QueryRow("CALL books.echo(?, ?, ?, ?, ?, ?)", total, true, due, at, 0.1, at))
+	check("a CALL with literals", db.QueryRow("CALL books.echo(123456789012345678901234.5, TRUE, '2026-03-01', ?1, 0.1, ?2)", at, at))
 	tx, err := db.Begin()
 	must(err)
 	check("RETURNING in a transaction", tx.QueryRow(insert, 2, &total, sql.NullBool{Bool: true, Valid: true}, sql.NullTime{Time: due, Valid: true}, at, 0.1, at))

@@ -1,12 +1,15 @@
 package cli
 
 import (
+	"flag"
 	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -14,6 +17,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 	"github.com/aergo-git/aergo-git/internal/testing/evmtest"
 	"github.com/aergo-git/aergo-git/internal/testing/wasmtest"
 )
@@ -26,15 +30,21 @@ func TestMain(m *testing.M) {
 	for name, value := range commandGC {
 		_ = os.Setenv(name, value) // fails only for an invalid name
 	}
-	testscript.Main(m, map[string]func(){"aergo": mainServed, "acme": acme})
+	// Many stories wait for a server or a timeout, so more of them run at once than there are processors. -parallel overrides this.
+	_ = flag.Set("test.parallel", strconv.Itoa(runtime.GOMAXPROCS(0)+2))
+	testscript.Main(m, map[string]func(){"aergo": mainServed, "aergo-worker": mainWorker, "acme": acme})
 }
 
 // quickScripts are the scripts of go test -short. They start no program but aergo.
 var quickScripts = []string{"first_five_minutes", "exit_codes", "json", "keys", "taken_back", "token"}
 
+// withoutWorker are the scripts in which every command has its own process: they change the program or its user, or kill commands.
+var withoutWorker = []string{"follow_other_build", "follow_other_user", "push_killed"}
+
 // TestScripts plays the stories in testdata/script: alice, bob and mallory at
 // their shells.
 func TestScripts(t *testing.T) {
+	t.Parallel()
 	p := scripts()
 	if testing.Short() {
 		p.Dir = ""
@@ -76,12 +86,32 @@ func scripts() testscript.Params {
 				}
 				e.Setenv(s[0], p)
 			}
-			return watchAdvice(e)
+			if err := watchAdvice(e); err != nil || slices.Contains(withoutWorker, strings.TrimPrefix(filepath.Base(e.WorkDir), "script-")) {
+				return err
+			}
+			vars, stop, err := startWorker(e.Vars)
+			if err == nil {
+				e.Vars = append(e.Vars, vars...)
+				e.Defer(stop)
+			}
+			return err
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"exits": exits, "only": only, "plain": plain, "capture": capture, "flip": flip, "module": module, "port": port, "evmstandin": evmStandIn, "follow": followAdvice,
 		},
 	}
+}
+
+// storyEnv returns the environment of a story that is no script, and starts its worker.
+func storyEnv(t *testing.T) []string {
+	t.Helper()
+	env := append(os.Environ(), "AERGO_KEY=", "TZ=UTC")
+	vars, stop, err := startWorker(append(slices.Clip(env), "GOMAXPROCS=1"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(stop)
+	return slices.Clip(append(env, vars...))
 }
 
 // evmStandIn installs the stand-in for the EVM module: evmstandin FOLDER
@@ -109,22 +139,22 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 var unsteady = []struct {
-	pattern *regexp.Regexp
+	pattern func() *regexp.Regexp
 	instead string
 }{
-	{regexp.MustCompile(`ag1[a-z0-9]{50,}`), "<account>"},
-	{regexp.MustCompile(`\b[0-9a-f]{64}\b`), "<id>"},
-	{regexp.MustCompile(`\b0x8201[0-9a-f]{68}\b`), "<descriptor>"},
-	{regexp.MustCompile(`\b20\d\d-\d\d-\d\dT[0-9:.]+Z\b`), "<time>"},
-	{regexp.MustCompile(`ssh-ed25519 [A-Za-z0-9+/=]+`), "ssh-ed25519 <key>"},
-	{regexp.MustCompile(`\b20\d\d-\d\d-\d\d \d\d:\d\d\b`), "<minute>"},
-	{regexp.MustCompile(`SHA256:[A-Za-z0-9+/]{43}`), "<fingerprint>"},
-	{regexp.MustCompile(`\b(block|show|revert) [0-9a-f]{7}\b`), "$1 <short>"},
-	{regexp.MustCompile(`\bkey [0-9a-f]{8}\b`), "key <short>"},
-	{regexp.MustCompile(`\b(shop\.\w+)\([^)]*\)`), "$1(…)"},
-	{regexp.MustCompile(`"gas": ?\d+`), `"gas": 0`},
-	{regexp.MustCompile(`gas_64": ?\d+`), `gas_64": 0`},
-	{regexp.MustCompile(`"(\w*bytes)": ?\d+`), `"$1": 0`},
+	{lazyregexp.New(`ag1[a-z0-9]{50,}`), "<account>"},
+	{lazyregexp.New(`\b[0-9a-f]{64}\b`), "<id>"},
+	{lazyregexp.New(`\b0x8201[0-9a-f]{68}\b`), "<descriptor>"},
+	{lazyregexp.New(`\b20\d\d-\d\d-\d\dT[0-9:.]+Z\b`), "<time>"},
+	{lazyregexp.New(`ssh-ed25519 [A-Za-z0-9+/=]+`), "ssh-ed25519 <key>"},
+	{lazyregexp.New(`\b20\d\d-\d\d-\d\d \d\d:\d\d\b`), "<minute>"},
+	{lazyregexp.New(`SHA256:[A-Za-z0-9+/]{43}`), "<fingerprint>"},
+	{lazyregexp.New(`\b(block|show|revert) [0-9a-f]{7}\b`), "$1 <short>"},
+	{lazyregexp.New(`\bkey [0-9a-f]{8}\b`), "key <short>"},
+	{lazyregexp.New(`\b(shop\.\w+)\([^)]*\)`), "$1(…)"},
+	{lazyregexp.New(`"gas": ?\d+`), `"gas": 0`},
+	{lazyregexp.New(`gas_64": ?\d+`), `gas_64": 0`},
+	{lazyregexp.New(`"(\w*bytes)": ?\d+`), `"$1": 0`},
 }
 
 // plain rewrites files, or stdout into a file: plain stdout FILE. Ids, accounts,
@@ -135,7 +165,7 @@ func plain(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	text := strings.ReplaceAll(ts.ReadFile(args[0]), ts.Getenv("WORK"), "$WORK")
 	for _, u := range unsteady {
-		text = u.pattern.ReplaceAllString(text, u.instead)
+		text = u.pattern().ReplaceAllString(text, u.instead)
 	}
 	ts.Check(os.WriteFile(ts.MkAbs(args[1]), []byte(text), 0o644))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 )
 
@@ -33,7 +34,8 @@ func (c *session) translate(w wordList, args []any) (t translation, err error) {
 }
 
 // typeStates are the SQLSTATEs of the errors of inference.
-var typeStates = map[sqltype.Cause]string{sqltype.InvalidLiteral: "22P02", sqltype.Ambiguous: "42P18", sqltype.Mismatch: "42883", sqltype.TooComplex: "54001"}
+var typeStates = map[sqltype.Cause]string{sqltype.InvalidLiteral: "22P02", sqltype.Ambiguous: "42P18", sqltype.Mismatch: "42883", sqltype.TooComplex: "54001",
+	sqltype.UnknownType: "0A000", sqltype.Syntax: "42601"}
 
 // infer translates a statement to the dialect of the ledger or the catalog, and infers its types.
 func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Description, err error) {
@@ -51,7 +53,10 @@ func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Descriptio
 	schema := sqlsession.NewLedgerSchema(c.view.Ledger(), c.revision(), has.list)
 	d, err = sqltype.Describe(sql, params, schema)
 	if e, ok := errors.AsType[*sqltype.Error](err); ok {
-		if err = (&sqlError{typeStates[e.Cause], e.What, e.Advice}); e.Cause == sqltype.TooComplex {
+		if wrong, is := errors.AsType[*sqlvalue.Error](e); is {
+			return d, &sqlError{wrong.SQLState(), e.What, e.Advice}
+		}
+		if err = (&sqlError{typeStates[e.Cause], e.What, e.Advice}); e.Cause == sqltype.TooComplex || e.Cause == sqltype.UnknownType {
 			return d, err
 		}
 	}
@@ -126,7 +131,7 @@ func columnType(columns []sqltype.Column, n, i int, decl string) uint32 {
 	if len(columns) == n {
 		return inferred[columns[i].Type]
 	}
-	return cmp.Or(declared[strings.ToUpper(decl)], typeText)
+	return cmp.Or(declared[strings.ToUpper(decl)], inferred[sqltype.Named(decl)])
 }
 
 // shape gives the columns of a prepared statement that has no values yet. It runs nothing.
@@ -192,7 +197,7 @@ func (c *session) parameters(w wordList, told []uint32) ([]uint32, error) {
 		}
 		if ledgerTypes[typ] == sqltype.Unknown && !w.isCatalogQuery() {
 			return nil, &sqlError{"0A000", fmt.Sprintf("parameter $%d has the type with the OID %d, which a ledger does not have", i+1, typ),
-				"Declare it as bigint, text, bytea, float8 or boolean."}
+				"Declare it as bigint, text, or another type of docs/reference/types.md."}
 		}
 		list[i], types[i] = typ, cmp.Or(ledgerTypes[typ], sqltype.Text)
 	}

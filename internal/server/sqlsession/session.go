@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -151,12 +153,16 @@ func (s *Session) write(ctx context.Context, t Target, st Statement, args []any)
 	if s.tx != nil || t.More {
 		return s.add(ctx, t, st, call.Contract, args)
 	}
+	types, err := returnedTypes(t.Repository, s.Revision(t), st, args)
+	if err != nil {
+		return Result{}, err
+	}
 	done, err := s.submit(t, call)
 	if err != nil {
 		return Result{}, err
 	}
 	count := func() (int, error) { return t.Repository.RowsAffected(context.WithoutCancel(ctx), done) }
-	return Result{Rows: rowsOf(ctx, done.Receipt, call.Args), Submitted: true, count: count}, nil
+	return Result{Rows: rowsOf(ctx, done.Receipt, call.Args, types), Submitted: true, count: count}, nil
 }
 
 func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) (Result, error) {
@@ -187,12 +193,13 @@ func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) 
 	if err != nil {
 		return Result{}, err
 	}
+	types := slicesx.Map(action.Returns, func(p sqlcontract.Param) string { return p.Type })
 	if !action.ReadOnly {
 		done, err := s.submit(t, call)
 		if err != nil {
 			return Result{}, err
 		}
-		return Result{Rows: rowsOf(ctx, done.Receipt, nil), Submitted: true}, nil
+		return Result{Rows: rowsOf(ctx, done.Receipt, nil, types), Submitted: true}, nil
 	}
 	var receipt sqlcontract.Receipt
 	if s.tx != nil {
@@ -206,7 +213,7 @@ func (s *Session) call(ctx context.Context, t Target, st Statement, args []any) 
 	if err != nil {
 		return Result{}, err
 	}
-	return Result{Rows: rowsOf(ctx, receipt, nil)}, nil
+	return Result{Rows: rowsOf(ctx, receipt, nil, types)}, nil
 }
 
 // add runs a write in the open transaction, or in a new implicit one.
@@ -236,12 +243,25 @@ func (s *Session) add(ctx context.Context, t Target, st Statement, contract stri
 	return res, nil
 }
 
+// returnedTypes returns the types of the columns that a write returns, which its receipt does not have.
+func returnedTypes(r *repo.Repository, revision string, st Statement, args []any) ([]string, error) {
+	if text := strings.ToUpper(st.Text); !strings.Contains(text, "RETURNING") && !strings.Contains(text, "SELECT") {
+		return nil, nil
+	}
+	state, err := r.Ledger().StateOf(revision)
+	if err != nil {
+		return nil, err
+	}
+	typed, err := r.Ledger().Engine().Typed(state, st.Text, 0, args...)
+	return typed.Types, err
+}
+
 // rowsOf returns the rows of a receipt, or nil if it has no columns. args are the values that Typed has moved out of the text.
-func rowsOf(ctx context.Context, r sqlcontract.Receipt, args map[string]any) *sqlcontract.Rows {
+func rowsOf(ctx context.Context, r sqlcontract.Receipt, args map[string]any, types []string) *sqlcontract.Rows {
 	if len(r.Columns) == 0 {
 		return nil
 	}
-	return sqlcontract.Answer{Columns: sqlcontract.NamesWithValues(r.Columns, args), Rows: r.Rows}.Result(ctx)
+	return sqlcontract.Answer{Columns: sqlcontract.NamesWithValues(r.Columns, args), Rows: r.Rows, Types: types}.Result(ctx)
 }
 
 // Drain reads and closes the rows of a result, so that the errors of a query are not lost.

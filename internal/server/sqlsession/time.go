@@ -123,9 +123,12 @@ func numberParameters(p *parser, args []any) (sql string, uses []parameterUse) {
 		}
 		if arg >= 0 && arg < len(args) {
 			uses = append(uses, parameterUse{offset: t.Start, arg: arg})
-			out.WriteString(p.Text[at:t.Start] + "?" + strconv.Itoa(len(uses)))
-			at = t.End
+			text = "?" + strconv.Itoa(len(uses))
+		} else if text[0] != '@' {
+			text = "NULL" // running the statement reports the missing argument
 		}
+		out.WriteString(p.Text[at:t.Start] + text)
+		at = t.End
 	}
 	return out.String() + p.Text[at:], uses
 }

@@ -19,7 +19,22 @@ type CallStatement struct {
 	Names  []string // of the arguments; "" for an argument by position
 	Select string   // a query that computes the expressions, each at its old offset in Text
 
-	computed [][2]int // where each expression is in Select; zero for a plain text
+	spans [][2]int // of the expressions in Select
+}
+
+// SelectFor is Select for an action. It casts the arguments for decimals, dates and times, so that a number keeps all its digits and a
+// time.Time its meaning.
+func (c *CallStatement) SelectFor(a *ir.Action) string {
+	sql := c.Select
+	for i, s := range slices.Backward(c.spans) {
+		for k, p := range a.Params {
+			kind := sqlvalue.Of(p.Type).Kind
+			if (p.Name == c.Names[i] || c.Names[i] == "" && k == i) && kind >= sqlvalue.Decimal && kind <= sqlvalue.Interval {
+				sql = sql[:s[0]] + " CAST(" + sql[s[0]:s[1]] + " AS " + kind.String() + ")" + sql[s[1]:]
+			}
+		}
+	}
+	return sql
 }
 
 // ParseCall parses a CALL. It returns nil for any other statement.
@@ -77,10 +92,8 @@ func ParseCall(text string) (*CallStatement, error) {
 			return wrong("an argument is missing")
 		}
 		c.Names = append(c.Names, name)
+		c.spans = append(c.spans, [2]int{toks[from].Start, toks[i-1].End})
 		stop := toks[i].Start
-		if c.computed = append(c.computed, [2]int{}); i > from+1 || toks[from].Kind != aergosql.String {
-			c.computed[len(c.computed)-1] = [2]int{toks[from].Start, toks[i-1].End}
-		}
 		sql = append(sql, blanked(text[toks[at].Start:toks[from].Start])...)
 		sql = append(sql, text[toks[from].Start:stop]...)
 		if at = i + 1; !end {
@@ -92,22 +105,6 @@ func ParseCall(text string) (*CallStatement, error) {
 	}
 	c.Select = string(sql)
 	return c, nil
-}
-
-// SelectFor returns Select for an action. An expression for a DECIMAL, a date or a time is computed in that type, so that no
-// digit of a number is lost in a float. All Names must be filled in.
-func (c *CallStatement) SelectFor(action *ir.Action) string {
-	sql := c.Select
-	for i, at := range slices.Backward(c.computed) {
-		param := slices.IndexFunc(action.Params, func(p ir.Param) bool { return p.Name == c.Names[i] })
-		if param < 0 || at[1] == 0 {
-			continue
-		}
-		if kind := sqlvalue.Of(action.Params[param].Type).Kind; kind >= sqlvalue.Decimal && kind <= sqlvalue.Interval {
-			sql = sql[:at[0]] + "(" + sql[at[0]:at[1]] + ")::" + kind.String() + sql[at[1]:]
-		}
-	}
-	return sql
 }
 
 // blanked replaces each byte of s with a blank, and keeps line ends.

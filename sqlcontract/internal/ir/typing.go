@@ -46,15 +46,15 @@ func TypeName(c sqltype.Column) string {
 }
 
 // Declared returns the statement that creates an object, as the source has it.
-func Declared(o *Object) string {
+func Declared(o *Object) string { return o.Statement() }
+
+// Statement returns the statement that creates the object, as its author wrote it. In dialect 2, SQL is what SQLite gets instead.
+func (o Object) Statement() string {
 	if o.written != "" {
 		return o.written
 	}
 	return o.SQL
 }
-
-// Written returns the statement that creates the object, as the source has it. In dialect 2, SQL is its translation for SQLite.
-func (o Object) Written() string { return Declared(&o) }
 
 // SetDeclared records the statement of an object whose SQL the compiler rewrites.
 func SetDeclared(o *Object, written string) { o.written = written }
