@@ -55,7 +55,7 @@ RETURNS (total DECIMAL(30,2), paid BOOLEAN, due DATE, at TIMESTAMPTZ, weight REA
 	check("RETURNING in a transaction", tx.QueryRow(insert, 2, &total, sql.NullBool{Bool: true, Valid: true}, sql.NullTime{Time: due, Valid: true}, at, 0.1, at))
 	check("a query in a transaction", tx.QueryRow("SELECT "+columns+" FROM books.bill WHERE id = 2"))
 	must(tx.Commit())
-	if _, err := db.Exec("UPDATE books.bill SET note = ?", at); err == nil || !strings.Contains(err.Error(), "AG0136") {
+	if _, err := db.Exec("UPDATE books.bill SET note = ?", at); err == nil || !strings.Contains(err.Error(), "a time.Time is passed as") {
 		t.Errorf("a time for a text: %v", err)
 	}
 
