@@ -70,6 +70,11 @@ type Transaction struct {
 	args     map[string]any
 	writes   bool
 	unsigned string // a query of present rows that no contract could repeat
+
+	reservation sqlcontract.Reservation // decides the keys that its statements have generated
+	unreserved  bool                    // a key has come from the seed, so later keys must come from there too
+	lastKey     int64                   // see LastInsertID
+	inserted    bool
 }
 
 // Begin begins a transaction on a branch for an account.
@@ -203,7 +208,12 @@ func (t *Transaction) tryAt(r *Repository, at branch.Block, more bool, now time.
 	if err != nil {
 		return sqlcontract.Answer{}, err
 	}
-	receipt, answer, err := d.Session().Try(q, more)
+	receipt, answer, again, err := t.tryReserving(d, q, more)
+	if again && err == nil {
+		d.Abort()
+		return t.tryAt(r, at, more, now)
+	}
+	t.lastKey, t.inserted = receipt.LastInsertID()
 	answer.Columns = sqlcontract.NamesWithValues(answer.Columns, t.args)
 	if err != nil {
 		return answer, err
@@ -211,8 +221,11 @@ func (t *Transaction) tryAt(r *Repository, at branch.Block, more bool, now time.
 	return answer, receiptError(receipt)
 }
 
+// LastInsertID is [sqlcontract.Receipt.LastInsertID] for the last statement that has written.
+func (t *Transaction) LastInsertID() (key int64, ok bool) { return t.lastKey, t.inserted }
+
 func (t *Transaction) call() Call {
-	return Call{Contract: t.contract, Action: t.text, Args: t.args, Branch: t.Branch}
+	return Call{Contract: t.contract, Action: t.text, Args: t.args, Branch: t.Branch, reservation: t.reservation}
 }
 
 // Call gives the call that commits the transaction. It gives false if the transaction wrote nothing:

@@ -110,7 +110,7 @@ func (db *database) defineGenerators() error {
 			return inRun(func(r *run) (any, error) { return timestamp(time.UnixMilli(r.created)) })
 		},
 		UUID: func(site string) (any, error) {
-			return inRun(func(r *run) (any, error) { return r.newUUID(site), nil })
+			return inRun(func(r *run) (any, error) { return r.newUUID(site) })
 		},
 		NextKey: func(table, column string) (any, error) {
 			return inRun(func(r *run) (any, error) { return r.nextKey(table, column) })
