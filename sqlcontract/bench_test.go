@@ -4,11 +4,14 @@ import (
 	"database/sql"
 	"fmt"
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	_ "modernc.org/sqlite" // the driver that a Go program would use instead
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
 )
 
@@ -26,7 +29,13 @@ END;
 // fill makes a bank of n accounts.
 func fill(w *world, n int64) {
 	w.t.Helper()
-	w.deploy("alice", "money", money)
+	fillWith(w, money, n)
+}
+
+// fillWith is fill for another source of the contract.
+func fillWith(w *world, source string, n int64) {
+	w.t.Helper()
+	w.deploy("alice", "money", source)
 	r := w.request("alice", "money", "fill", args{"n": n})
 	r.GasLimit = MaxGas
 	w.now += 1000
@@ -42,10 +51,15 @@ func fill(w *world, n int64) {
 // what is measured here.
 func transfers(w *world, n int, rows int64) []VerifiedTransaction {
 	w.t.Helper()
+	return transfersOf(w, n, rows, int64(1))
+}
+
+func transfersOf(w *world, n int, rows int64, amount any) []VerifiedTransaction {
+	w.t.Helper()
 	random := rand.New(rand.NewPCG(1, 2))
 	var list []VerifiedTransaction
 	for range n {
-		r := w.request("bob", "money", "transfer", args{"a": 1 + random.Int64N(rows), "b": 1 + random.Int64N(rows), "n": int64(1)})
+		r := w.request("bob", "money", "transfer", args{"a": 1 + random.Int64N(rows), "b": 1 + random.Int64N(rows), "n": amount})
 		if err := w.engine.Complete(w.tree.Root(), &r); err != nil {
 			w.t.Fatal(err)
 		}
@@ -101,6 +115,39 @@ func BenchmarkTransfer(b *testing.B) {
 			b.ReportMetric(float64(store.Microseconds())/float64(b.N), "store-us/op")
 		})
 	}
+}
+
+// BenchmarkDecimalTransfer runs blocks of 200 transfers in turn with INTEGER on engine 1 and with DECIMAL on engine 2. It reports
+// the ratios of their median times: for running the transactions, and for the whole block with sealing and storing.
+func BenchmarkDecimalTransfer(b *testing.B) {
+	const rows, block = 10_000, 200
+	exact := strings.NewReplacer("DIALECT 1", "DIALECT 2", "amount INTEGER", "amount DECIMAL(18,2)", ":b INTEGER, :n INTEGER", ":b INTEGER, :n DECIMAL(18,2)").Replace(money)
+	worlds := []*world{newWorld(b, b.TempDir()), newWorld(b, b.TempDir())}
+	worlds[1].rules = 2
+	fillWith(worlds[0], money, rows)
+	fillWith(worlds[1], exact, rows)
+	var running, whole [2][]time.Duration
+	for b.Loop() {
+		for i, w := range worlds {
+			list := transfersOf(w, block, rows, []any{int64(125), decimal.MustParse("1.25")}[i])
+			w.now += 1000
+			w.number++
+			start := time.Now()
+			s := w.begin(w.tree)
+			for _, tx := range list {
+				if r, err := s.Run(tx); err != nil || r.Status != StatusOK {
+					b.Fatal(r, err)
+				}
+			}
+			running[i] = append(running[i], time.Since(start))
+			w.commit(s)
+			whole[i] = append(whole[i], time.Since(start))
+		}
+	}
+	median := func(list []time.Duration) float64 { return float64(slices.Sorted(slices.Values(list))[len(list)/2]) }
+	b.ReportMetric(median(running[1])/median(running[0]), "run-ratio")
+	b.ReportMetric(median(whole[1])/median(whole[0]), "block-ratio")
+	b.ReportMetric(median(whole[0])/block/1000, "integer-us/transfer")
 }
 
 // BenchmarkPlainSQLite is the same two updates on SQLite alone, in one

@@ -226,6 +226,9 @@ func (r *sltRun) try(a sltAct) (why string) {
 	}
 	source := a.source(0)
 	_, err := Compile("slt", "DIALECT 1;\n"+r.batch.schema+source)
+	if err == nil && r.dialect > 1 { // only released SQL has SQLite's results there
+		_, err = Compile("slt", "DIALECT 2;\n"+r.batch.schema+source)
+	}
 	switch {
 	case err == nil:
 		r.count.accepted++
@@ -303,7 +306,8 @@ func (r *sltRun) flush() {
 	}
 	b.w = newWorld(r.t, "")
 	defer b.w.close()
-	source := "DIALECT 1;\n" + b.schema
+	b.w.rules = uint64(r.dialect)
+	source := fmt.Sprintf("DIALECT %d;\n", r.dialect) + b.schema
 	var loads []VerifiedTransaction
 	for _, t := range b.tables {
 		var params, marks []string

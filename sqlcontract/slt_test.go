@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -66,18 +67,21 @@ func readSLT(t *testing.T, path string) []sltRecord {
 // query) and must give the corpus's answers; and as contracts, statement by
 // statement, where what the authorizer accepts must give the same answers. With -v
 // it prints what the authorizer refuses and why. The usual run takes a sample of the
-// SELECTs; with AERGO_SOAK or SLT_DIR it takes all.
+// SELECTs; with AERGO_SOAK or SLT_DIR it takes all. SLT_DIALECT chooses the dialect for all files.
 func TestSQLLogic(t *testing.T) {
 	files, all := sltFiles(t)
 	total := newSLTCount()
 	var mu sync.Mutex
 	t.Run("files", func(t *testing.T) {
-		for _, path := range files {
+		for i, path := range files {
 			t.Run(strings.TrimSuffix(filepath.Base(path), ".gz"), func(t *testing.T) {
 				if all {
 					t.Parallel()
 				}
-				r := &sltRun{t: t, every: 1, count: newSLTCount(), known: map[string]error{}, labels: map[string]string{}}
+				r := &sltRun{t: t, every: 1, dialect: 1 + i%2, count: newSLTCount(), known: map[string]error{}, labels: map[string]string{}}
+				if n, err := strconv.Atoi(os.Getenv("SLT_DIALECT")); err == nil {
+					r.dialect = n
+				}
 				records := readSLT(t, path)
 				if !all {
 					records = r.sample(records)
@@ -119,11 +123,12 @@ func (r *sltRun) sample(records []sltRecord) []sltRecord {
 
 // sltRun is one file on its way.
 type sltRun struct {
-	t     *testing.T
-	every int // of the SELECTs, one of so many is judged
-	count *sltCount
-	path  string
-	plain *sqlite.Conn // the database on which every statement of the file runs
+	t       *testing.T
+	every   int // of the SELECTs, one of so many is judged
+	dialect int // of the contracts; every other file has dialect 2
+	count   *sltCount
+	path    string
+	plain   *sqlite.Conn // the database on which every statement of the file runs
 
 	labels map[string]string // the answers of labelled queries
 	known  map[string]error  // what Compile says of a source, for objects that come again and again

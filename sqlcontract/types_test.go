@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 const billing = `DIALECT 2;
@@ -236,4 +237,21 @@ func TestDialect2NeedsEngine2(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, "")
 	w.bad(w.deployTx("owner", "c", "DIALECT 2; CREATE TABLE t (id INTEGER PRIMARY KEY);", nil), fault.DeployDoesNotCompile, fault.NotSupportedYet)
+}
+
+func TestTwoThousandTables(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	source := []byte("DIALECT 2;\n")
+	for i := range 2000 {
+		source = fmt.Appendf(source, "CREATE TABLE t%d (id INTEGER PRIMARY KEY, amount DECIMAL(12,2));\n", i)
+	}
+	w := newWorld(t, "")
+	w.rules = 2
+	w.succeeds(w.deployTx("owner", "big", string(source), nil))
+	w.succeeds(w.typedTx("owner", "INSERT INTO t1999 VALUES (1, 2.5)"))
+	w.want("big", "t1999", "[1] [2.50]\n")
+	if _, err := Compile("big", string(source)+"CREATE TABLE more (id INTEGER PRIMARY KEY);"); !fault.Is(err, fault.ContractTooLarge) || !strings.Contains(err.Error(), "more than 2000 tables") {
+		t.Error(err)
+	}
 }

@@ -1,6 +1,9 @@
 package sqltype
 
-import "slices"
+import (
+	"slices"
+	"strconv"
+)
 
 // demand is what the context of a query asks of it.
 type demand struct {
@@ -37,6 +40,9 @@ func (b *binder) query(q *query, outer *scope, d demand) *relation {
 	result := arms[0]
 	if len(arms) > 1 {
 		result = b.compound(arms)
+		for i := 0; q.distinct && i < len(result.fields); i++ {
+			b.checkMerged(result.fields[i].arms...)
+		}
 	}
 	if b.Replayed && !result.opaque {
 		result.ordered = b.orderRows(q, scopes, arms, d)
@@ -81,6 +87,14 @@ func (b *binder) arm(a *arm, in *scope, order []*expr, compound bool) *relation 
 			b.keys([]*expr{e}, in)
 		}
 	}
+	for i := 0; a.distinct && i < len(r.fields); i++ {
+		b.checkMerged(r.fields[i].value)
+	}
+	for _, e := range a.groups {
+		if n, err := strconv.Atoi(e.text); err == nil && e.kind == constantExpr && n >= 1 && n <= len(r.fields) {
+			b.checkMerged(r.fields[n-1].value)
+		}
+	}
 	if b.Replayed {
 		b.orderCalls(a, in)
 		b.checkGroups(a, in, r, order)
@@ -97,7 +111,9 @@ func (b *binder) clauses(a *arm, in *scope) {
 	if a.having != nil {
 		b.condition(a.having, in)
 	}
-	b.keys(a.groups, in)
+	for _, e := range a.groups {
+		b.checkMerged(b.keys([]*expr{e}, in))
+	}
 	for _, w := range a.windows {
 		b.window(w, in)
 	}

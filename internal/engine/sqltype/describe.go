@@ -13,7 +13,7 @@ type Description struct {
 // that the client has chosen for the first parameters, with Unknown for those that it leaves open. The statement that it returns
 // is for [Bind]: it differs only where the basic types behave differently in SQLite and in PostgreSQL.
 //
-// The error is an [*Error]. With an error, the description has the types that could be inferred and the unchanged statement.
+// The error is an [*Error]. With an error, the description has what could be inferred and rewritten.
 func Describe(sql string, declared []Type, schema Schema) (Description, error) {
 	var b *binder
 	var result *relation
@@ -45,11 +45,10 @@ func Describe(sql string, declared []Type, schema Schema) (Description, error) {
 		d.Params = append(d.Params, x.typ)
 	}
 	d.Columns = b.resultColumns(result)
-	if err := b.failure(); err != nil {
-		return d, err
+	if !b.exhausted {
+		d.SQL, _ = b.edited(span{0, len(sql)})
 	}
-	d.SQL, _ = b.edited(span{0, len(sql)})
-	return d, nil
+	return d, b.failure()
 }
 
 // resultColumns returns the columns of a statement's result, or nil if it has none or they are not known.

@@ -1,15 +1,28 @@
-// Package sqltype infers the types of the parameters and result columns of one SQL statement, before any value is seen.
+// Package sqltype is the parser and binder of SQL. It finds the type of every expression and parameter of one statement, before any
+// value is seen, and rewrites the statement where SQLite alone would give it another meaning.
 //
-//	text -> tokens (aergosql) -> syntax tree (parse*.go) -> names and types (bind*.go, coerce.go) -> [Description]
+//	text -> tokens (aergosql) -> syntax tree (parse*.go) -> names and types (bind*.go) -> edits (edit.go) -> SQL for SQLite
 //
-// The statement is in SQLite's dialect, with parameters written as ?1, ?2, and so on. The rules of inference are
-// PostgreSQL's (https://www.postgresql.org/docs/15/typeconv.html): a parameter without a declared type and a quoted
-// literal both take the type that their context requires. SQLite would treat them as text, and it sorts every number
-// before every text. So [Describe] also returns the statement with each quoted literal written in its inferred type.
+// The grammar is SQLite's, with PostgreSQL's ::, typed literals, EXTRACT, AT TIME ZONE and DEFAULT. The rules of inference are
+// PostgreSQL's (https://www.postgresql.org/docs/15/typeconv.html): a quoted literal, and a parameter whose value is a text, take the type
+// that their context requires.
+//
+// # Use
+//
+//   - [Bind] is for contracts, ad-hoc writes and queries. It turns the operators and conversions of the extended types, such as DECIMAL
+//     and DATE, into calls of package sqlvalue (extended.go, overload.go). For SQL that decides a hash it also supplies the order of rows
+//     (order.go).
+//   - [Describe] is for clients of PostgreSQL, whose statement then goes to Bind. It gives the basic types PostgreSQL's meaning, too
+//     (coerce.go): SQLite would treat '5' as a text, and it sorts every number before every text.
+//   - [OutlineOf] finds the tables, literals and stars of statements that are about to be signed.
 //
 // # Invariants
 //
-//   - A type is derived from the statement and the [Schema] alone. Where they do not determine it, it is [Unknown].
-//   - The package does not validate statements; SQLite does. An unknown name or unknown syntax gives Unknown, not an error.
+//   - A type is derived from the statement and the Schema alone. Where they do not determine it, it is Unknown.
+//   - Bind does not change a query in which no expression has an extended type.
+//   - An extended type is exact: such an expression gives NULL or a value of that type. A basic type is only a forecast, because SQLite
+//     converts and overflows without an error.
+//   - An unknown name gives Unknown, not an error. SQLite reports it.
+//   - What Bind writes for replayed SQL belongs to engine 2.
 //   - Depth and work are bounded for every input.
 package sqltype

@@ -66,6 +66,12 @@ func (b *binder) function(e *expr, in *scope) value {
 			in.calls = append(in.calls, e)
 		}
 	}
+	if e.distinct && e.text != "count" {
+		b.checkMerged(args...)
+	}
+	if (e.text == "min" || e.text == "max") && len(args) == 1 {
+		b.breakTies(args[0])
+	}
 	if strings.HasPrefix(e.text, "aergo_") && b.Schema.Routine("", e.text) == nil {
 		b.refuse(e, Syntax, "no such function: "+e.text, "")
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
 // The functions of this file make replayed SQL independent of SQLite's plan. Where a result depends on the order of rows, they
@@ -338,4 +339,26 @@ func (b *binder) normalized(e *expr) string {
 		}
 	}
 	return out.String()
+}
+
+// hasForms tells whether equal values of an expression can differ in how they are written, as 1.0 and 1.00 do.
+func hasForms(v value) bool {
+	return v.typ.Kind().Collation() != "" && !sqlvalue.Of(v.declared).Limited
+}
+
+// checkMerged refuses values of which DISTINCT, GROUP BY or UNION would keep whichever form comes first.
+func (b *binder) checkMerged(values ...value) {
+	for _, v := range values {
+		if b.Replayed && hasForms(v) {
+			b.refuse(v.at, Unordered, "equal values of the type "+sqlName(v.typ)+" can be written in several ways, and it is not defined which of them is kept here",
+				"Cast the value to a type with one form, such as DECIMAL(12,2) or TEXT.")
+		}
+	}
+}
+
+// breakTies makes min or max choose between the forms of equal values by their bytes.
+func (b *binder) breakTies(v value) {
+	if b.Replayed && hasForms(v) {
+		b.wrap(v.at, "((", ") COLLATE "+v.typ.Kind().Collation()+sqlvalue.Bytewise+")")
+	}
 }

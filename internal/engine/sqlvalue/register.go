@@ -1,6 +1,7 @@
 package sqlvalue
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 
@@ -29,9 +30,9 @@ func Register(c *sqlite.Conn) error {
 		c.CreateFunction("aergo_assign", 4, true, strict(assign)),
 		c.CreateFunction("aergo_cast", 3, true, strict(cast)),
 		c.CreateFunction("aergo_unquote", 1, true, strict(unquoteFunction)),
-		c.CreateCollation(Decimal.Collation(), collate(decimal.Parse, decimal.Decimal.Cmp)),
-		c.CreateCollation(Interval.Collation(), collate(parseInterval, interval.compare)),
-		c.CreateCollation(JSONB.Collation(), collate(parseJSON, document.compare)),
+		createCollations(c, Decimal, collate(decimal.Parse, decimal.Decimal.Cmp)),
+		createCollations(c, Interval, collate(parseInterval, interval.compare)),
+		createCollations(c, JSONB, collate(parseJSON, document.compare)),
 	)
 	for _, o := range catalog().all {
 		if err != nil {
@@ -44,6 +45,16 @@ func Register(c *sqlite.Conn) error {
 		}
 	}
 	return err
+}
+
+// Bytewise follows the name of a collation in that of its twin, which orders the forms of equal values by their bytes.
+const Bytewise = "_bytewise"
+
+func createCollations(c *sqlite.Conn, k Kind, compare func(a, b string) int) error {
+	return errors.Join(
+		c.CreateCollation(k.Collation(), compare),
+		c.CreateCollation(k.Collation()+Bytewise, func(a, b string) int { return cmp.Or(compare(a, b), strings.Compare(a, b)) }),
+	)
 }
 
 // IsFunction reports whether Register defines a SQLite function of this name, which is in lower case.

@@ -201,7 +201,7 @@ func (c *compiler) quotedText(off int) string {
 func (c *compiler) withLimit(message string) string {
 	for begin, size := range map[string]int{
 		"too many columns": c.limit(maxColumns), "too many terms in compound": maxCompound, "too many arguments on function": maxFunctionArgs,
-		"too many SQL variables": c.limit(maxArguments), "string or blob too big": sqlfunc.MaxValue,
+		"too many SQL variables": c.limit(maxArguments), "string or blob too big": c.limit(maxLength),
 	} {
 		if strings.HasPrefix(message, begin) {
 			return fmt.Sprintf("%s: the limit is %d", message, size)

@@ -25,9 +25,10 @@ var (
 	maxInvariants = limit{64, 1000}    // checked after every transaction that changes their table
 	maxRules      = limit{256, 10_000} // a merge looks them up for each cell
 	maxArguments  = limit{MaxArguments, 32_766}
-	maxExprDepth  = limit{100, 1000}                           // the binder adds levels
-	maxProgram    = limit{25_000, 1 << 20}                     // VM instructions of a statement; SQLite's memory doubles, so the actual limit is lower
-	maxSQL        = limit{aergosql.MaxSource + 1024, 64 << 20} // bytes of a statement, with what the compiler adds
+	maxExprDepth  = limit{100, 1000}                            // the binder adds levels
+	maxProgram    = limit{25_000, 1 << 20}                      // VM instructions of a statement; SQLite's memory doubles, so the actual limit is lower
+	maxSQL        = limit{aergosql.MaxSource + 1024, 64 << 20}  // bytes of a statement, with what the compiler adds
+	maxLength     = limit{sqlfunc.MaxValue, sqlvalue.MaxLength} // bytes of a value, and so of the statement that creates an object
 	maxWork       = limit{MaxWork, 30 * MaxWork}
 )
 
@@ -87,7 +88,7 @@ func SetLimits(c *sqlite.Conn, dialect int) error {
 		id    sqlite.Limit
 		value int
 	}{
-		{sqlite.LimitLength, sqlfunc.MaxValue}, // bytes of one string or blob: bounds the work of one function call
+		{sqlite.LimitLength, maxLength.in(dialect)}, // bytes of one string or blob: bounds the work of one function call
 		{sqlite.LimitSQLLength, maxSQL.in(dialect)},
 		{sqlite.LimitColumn, maxColumns.in(dialect)},
 		{sqlite.LimitExprDepth, maxExprDepth.in(dialect)},
