@@ -184,7 +184,7 @@ func TestWritesOfTypes(t *testing.T) {
 	writes("UPDATE invoice SET net = 10001 WHERE nr = 2", "AG0415 small")
 	writes("INSERT INTO invoice (nr, net) VALUES (9, -1)", "AG0411 net >= 0")
 	writes("INSERT INTO tariff VALUES (9.50, 3) ON CONFLICT (upto) DO UPDATE SET fee = fee + excluded.fee WHERE excluded.fee < 10 RETURNING *", "[[9.50 4.00]]")
-	writes("INSERT INTO tariff SELECT DISTINCT qty, net / 3 FROM invoice WHERE nr = 2 ON CONFLICT DO NOTHING RETURNING *", "[[1.00 3.00]]")
+	writes("INSERT INTO tariff SELECT qty, net / 3 FROM invoice WHERE nr = 2 ON CONFLICT DO NOTHING RETURNING *", "[[1.00 3.00]]")
 	writes("INSERT INTO entry VALUES (1, 1, 0.1), (1, 2, 0.2), (1, 3, -0.3)", "[]")
 	writes("INSERT INTO entry VALUES (2, 1, 0.1), (2, 2, -0.11)", "AG0415 balanced")
 	writes(`INSERT INTO "Customer" ("firstName") VALUES ('Bartholomew')`, "AG0416 Customer.firstName:")
