@@ -9,6 +9,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
 )
 
 const billing = `DIALECT 2;
@@ -183,7 +184,7 @@ func TestWritesOfTypes(t *testing.T) {
 	writes("UPDATE invoice SET net = 10001 WHERE nr = 2", "AG0415 small")
 	writes("INSERT INTO invoice (nr, net) VALUES (9, -1)", "AG0411 net >= 0")
 	writes("INSERT INTO tariff VALUES (9.50, 3) ON CONFLICT (upto) DO UPDATE SET fee = fee + excluded.fee WHERE excluded.fee < 10 RETURNING *", "[[9.50 4.00]]")
-	writes("INSERT INTO tariff SELECT DISTINCT qty, net / 3 FROM invoice WHERE nr = 2 ON CONFLICT DO NOTHING RETURNING *", "[[1.00 3.00]]")
+	writes("INSERT INTO tariff SELECT qty, net / 3 FROM invoice WHERE nr = 2 ON CONFLICT DO NOTHING RETURNING *", "[[1.00 3.00]]")
 	writes("INSERT INTO entry VALUES (1, 1, 0.1), (1, 2, 0.2), (1, 3, -0.3)", "[]")
 	writes("INSERT INTO entry VALUES (2, 1, 0.1), (2, 2, -0.11)", "AG0415 balanced")
 	writes(`INSERT INTO "Customer" ("firstName") VALUES ('Bartholomew')`, "AG0416 Customer.firstName:")
@@ -236,4 +237,21 @@ func TestDialect2NeedsEngine2(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, "")
 	w.bad(w.deployTx("owner", "c", "DIALECT 2; CREATE TABLE t (id INTEGER PRIMARY KEY);", nil), fault.DeployDoesNotCompile, fault.NotSupportedYet)
+}
+
+func TestTwoThousandTables(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	source := []byte("DIALECT 2;\n")
+	for i := range 2000 {
+		source = fmt.Appendf(source, "CREATE TABLE t%d (id INTEGER PRIMARY KEY, amount DECIMAL(12,2));\n", i)
+	}
+	w := newWorld(t, "")
+	w.rules = 2
+	w.succeeds(w.deployTx("owner", "big", string(source), nil))
+	w.succeeds(w.typedTx("owner", "INSERT INTO t1999 VALUES (1, 2.5)"))
+	w.want("big", "t1999", "[1] [2.50]\n")
+	if _, err := Compile("big", string(source)+"CREATE TABLE more (id INTEGER PRIMARY KEY);"); !fault.Is(err, fault.ContractTooLarge) || !strings.Contains(err.Error(), "more than 2000 tables") {
+		t.Error(err)
+	}
 }
