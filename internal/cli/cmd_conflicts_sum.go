@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/human"
@@ -18,10 +19,7 @@ func sumText(c repo.Conflict) string {
 		if !ok1 || !ok2 || c.BaseUnknown {
 			return name + " " + human.Cell(cells[0])
 		}
-		if now.Cmp(was) < 0 {
-			return fmt.Sprintf("%s %s (%s)", name, now, now.Sub(was))
-		}
-		return fmt.Sprintf("%s %s (+%s)", name, now, now.Sub(was))
+		return strings.Replace(fmt.Sprintf("%s %s (+%s)", name, now, now.Sub(was)), "+-", "-", 1)
 	}
 	return fmt.Sprintf("%s, %s", side("ours", c.Ours), side("theirs", c.Theirs))
 }

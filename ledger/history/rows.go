@@ -2,7 +2,6 @@ package history
 
 import (
 	"bytes"
-	"encoding/hex"
 	"fmt"
 	"maps"
 	"reflect"
@@ -14,6 +13,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/base/wire"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -102,10 +102,11 @@ func newTableRowsLike(r *ledger.Ledger, state objectstore.Hash, args map[string]
 		if !ok {
 			break
 		}
-		if i > len(t.Key) || !fits(v, t.Columns[t.Key[i-1]].Type) {
+		cell, ok := keyCell(t, i-1, v)
+		if !ok {
 			return nil, fault.New(fault.InvalidQuery, "", "%v cannot be a key value of %s; its key is %s", v, full, rows.keyForm())
 		}
-		rows.given = append(rows.given, v)
+		rows.given = append(rows.given, cell)
 	}
 	rows.prefix, err = wire.AppendKey(slices.Clone(rows.whole), rows.given...)
 	return rows, err
@@ -215,16 +216,14 @@ func (t *tableRows) changed(b branch.Block, position int, of []sqlcontract.RowCh
 	return list, err
 }
 
-func fits(v any, kind string) bool {
-	switch v.(type) {
-	case int64:
-		return kind == "INTEGER"
-	case string:
-		return kind == "TEXT" || kind == "FILE"
-	case []byte:
-		return kind == "BLOB"
+// keyCell converts a value to the type of column i of a table's key. ok is false if there is no such column, or the value does not fit.
+func keyCell(t *sqlcontract.Table, i int, v any) (cell any, ok bool) {
+	if i >= len(t.Key) {
+		return nil, false
 	}
-	return false
+	cell, err := t.KeyCell(i, v)
+	_, ok = sqlvalue.Of(t.Columns[t.Key[i]].Type).Cell(cell)
+	return cell, ok && err == nil
 }
 
 // keyForm describes the key: "region TEXT, id INTEGER".
@@ -377,7 +376,7 @@ func (t *tableRows) rowJSON(layout *sqlcontract.Table, key, value []byte) (any, 
 	return cellsJSON(ledger.ColumnsOf(layout), row), nil // an erased row has only its key
 }
 
-// cellsJSON formats values as a JSON object. An INTEGER is a number, and a BLOB is a text of 0x and
+// cellsJSON formats values as a JSON object. A DECIMAL is a string, and a BLOB is a string of 0x and
 // hex digits.
 func cellsJSON(names []string, values []any) string {
 	b := append(make([]byte, 0, 128), '{')
@@ -390,12 +389,12 @@ func cellsJSON(names []string, values []any) string {
 		switch v := v.(type) {
 		case int64:
 			b = strconv.AppendInt(b, v, 10)
-		case string:
-			b = appendText(b, v)
-		case []byte:
-			b = append(hex.AppendEncode(append(b, `"0x`...), v), '"')
-		default:
+		case nil:
 			b = append(b, "null"...)
+		case bool, float64:
+			b = append(b, sqlvalue.CellText(v)...)
+		default:
+			b = appendText(b, sqlvalue.CellText(v))
 		}
 	}
 	return string(append(b, '}'))

@@ -6,6 +6,7 @@ import "cmp"
 type Description struct {
 	SQL     string   // the statement to run
 	Params  []Type   // of ?1, ?2, …
+	Unused  []bool   // for each parameter: it is only returned or tested for NULL, so any type fits
 	Columns []Column // nil if the statement returns no rows, or if the number of its columns is not known
 }
 
@@ -13,7 +14,7 @@ type Description struct {
 // that the client has chosen for the first parameters, with Unknown for those that it leaves open. The statement that it returns
 // is for [Bind]: it differs only where the basic types behave differently in SQLite and in PostgreSQL.
 //
-// The error is an [*Error]. With an error, the description has the types that could be inferred and the unchanged statement.
+// The error is an [*Error]. With an error, the description has what could be inferred and rewritten.
 func Describe(sql string, declared []Type, schema Schema) (Description, error) {
 	var b *binder
 	var result *relation
@@ -39,17 +40,17 @@ func Describe(sql string, declared []Type, schema Schema) (Description, error) {
 	}
 	for i := range b.params {
 		x := &b.params[i]
-		if x.typ == Unknown && x.uses > 0 && x.ignored == x.uses && !x.needed {
+		unused := x.typ == Unknown && x.uses > 0 && x.ignored == x.uses && !x.needed
+		if unused {
 			x.typ = Text
 		}
-		d.Params = append(d.Params, x.typ)
+		d.Params, d.Unused = append(d.Params, x.typ), append(d.Unused, unused)
 	}
 	d.Columns = b.resultColumns(result)
-	if err := b.failure(); err != nil {
-		return d, err
+	if !b.exhausted {
+		d.SQL, _ = b.edited(span{0, len(sql)})
 	}
-	d.SQL, _ = b.edited(span{0, len(sql)})
-	return d, nil
+	return d, b.failure()
 }
 
 // resultColumns returns the columns of a statement's result, or nil if it has none or they are not known.

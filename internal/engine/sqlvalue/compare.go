@@ -93,15 +93,6 @@ func (t Type) Shift(v, from, to any) (cell any, ok bool) {
 	return cell, true
 }
 
-// Exact returns the value of an INTEGER or DECIMAL cell.
-func Exact(v any) (d decimal.Decimal, ok bool) {
-	if n, ok := v.(int64); ok {
-		return decimal.FromInt(n), true
-	}
-	d, ok = v.(decimal.Decimal)
-	return d, ok
-}
-
 // SameDifference reports whether four cells are INTEGER or DECIMAL values, and whether then b - a equals d - c.
 func SameDifference(a, b, c, d any) (same, numbers bool) {
 	var n [4]decimal.Decimal
