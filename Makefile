@@ -88,11 +88,12 @@ freeze: ## records what a new release promises: make freeze RELEASE=1.1 COMMIT=H
 	go test -count=1 $(FROZEN)
 
 OTHER_SQLITE ?= v1.60.1
-other-sqlite: ## builds the command with another SQLite, which must make no block and accuse no ledger; the first build takes minutes
+other-sqlite: ## builds the command with another SQLite, which must make the same blocks of engine 2, and none of engine 1; the first build takes minutes
 	mkdir -p bin && cp go.mod bin/other-sqlite.mod && cp go.sum bin/other-sqlite.sum
 	go mod edit -replace modernc.org/sqlite=modernc.org/sqlite@$(OTHER_SQLITE) bin/other-sqlite.mod
 	go build -mod=mod -modfile bin/other-sqlite.mod -o bin/aergo-other-sqlite ./cmd/aergo
 	AERGO_OTHER_SQLITE=$(CURDIR)/bin/aergo-other-sqlite go test -count=1 -run TestAnotherSQLite -v $(FROZEN)
+	go test -mod=mod -modfile bin/other-sqlite.mod -count=1 -v ./internal/testing/corpus
 
 KILLS ?= 1000
 kills: ## the machine that writes to an S3 engine is killed and replaced, KILLS times
@@ -136,7 +137,7 @@ EXPRESSIONS ?= 100000
 expressions: ## PostgreSQL 15 judges EXPRESSIONS random expressions over the types of dialect 2
 	AERGO_REQUIRE_ALL_JUDGES=1 AERGO_EXPRESSIONS=$(EXPRESSIONS) go test -count=1 -timeout 1h -run 'SameAsPostgreSQL' -v ./internal/engine/sqlvalue ./sqlcontract
 
-CROSS = -count=1 -run 'Vectors|Golden' ./internal/base/wire ./internal/base/prolly ./internal/base/sign ./internal/engine/wasm ./internal/engine/function ./internal/engine/sqlvalue ./dd ./sqlcontract ./repo ./internal/server/gitbridge ./internal/tool/bridge
+CROSS = -count=1 -run 'Vectors|Golden' ./internal/base/wire ./internal/base/prolly ./internal/base/sign ./internal/engine/wasm ./internal/engine/function ./internal/engine/sqlvalue ./dd ./sqlcontract ./repo ./internal/testing/corpus ./internal/server/gitbridge ./internal/tool/bridge
 cross: ## golden vectors on other processors, a big-endian one too; needs qemu-user, takes some minutes
 	GOOS=linux GOARCH=s390x go test -exec qemu-s390x $(CROSS)
 	GOOS=linux GOARCH=arm64 go test -exec qemu-aarch64 $(CROSS)

@@ -173,7 +173,7 @@ var unasked = map[string]string{
 	"they take what the caller has read": `Bodies RecentBodies Changes RecentChanges ContractStates Entry Describe BranchByID DiffTable DiffWith HeadState ContractState TreeOf TreeIn Nearest Judged Ran Since Partial MergeInput Overwritten OverwrittenAgain OverwrittenIn OverwrittenByCell TakenBack Held PastFor
 		Pins Speaker Remains Counts MayContinue MayMerge Within Stands Later Behind DirectoryBranches StateFor OtherLine`,
 	"they tell what an account may do, which they are given": `MayProduce MayWrite MayRun CheckRead ExportDirectory AccountFor KeysOf`,
-	"they tell nothing that the ledger id and main do not":   `ID Owner ErasedIDs ErasedFile Origins Current CurrentName Shallow Period Free Called For`,
+	"they tell nothing that the ledger id and main do not":   `ID Owner ErasedIDs ErasedFile Origins Current CurrentName Shallow Period Free Called For CurrentEngine`,
 }
 
 func logOf(l *ledger.Ledger, rev string) (any, error) {

@@ -274,7 +274,7 @@ func (d *deploy) build(c *Contract) (err error) {
 	if err := db.conn.SetForeignKeys(true); err != nil {
 		return err
 	}
-	if err := d.checkReferences("PRAGMA foreign_key_check"); err != nil {
+	if err := d.checkAllReferences(); err != nil {
 		return err
 	}
 	if err := db.begin(&s.capture); err != nil {
@@ -358,7 +358,7 @@ func (d *deploy) copyRows(from *database, l *statetable.Layout, schema string) e
 	if err != nil {
 		return err
 	}
-	return from.each(l.SelectSQL(), func(row *sqlite.Stmt) error {
+	return from.each(l.SelectSQL()+d.inOrder(l), func(row *sqlite.Stmt) error {
 		size := 0
 		stored := make([]any, len(l.Stored()))
 		for i := range stored {

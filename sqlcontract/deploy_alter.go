@@ -41,7 +41,7 @@ func (d *deploy) alter(c *Contract, a *deployplan.Alteration) error {
 	}
 	for _, l := range db.plain {
 		if a.References[l.StoredAs()] {
-			if err := d.checkReferences("PRAGMA main.foreign_key_check(" + aergosql.Name(l.Name) + ")"); err != nil {
+			if err := d.checkReferencesOf(l); err != nil {
 				return err
 			}
 		}

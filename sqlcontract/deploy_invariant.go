@@ -30,7 +30,7 @@ func (d *deploy) total(totals []*sums) error {
 
 func (d *deploy) totalTable(l *statetable.Layout, totals []*sums) error {
 	cells := make([]any, len(l.Columns))
-	return d.fresh.each(l.SelectSQL(), func(row *sqlite.Stmt) error {
+	return d.fresh.each(l.SelectSQL()+d.inOrder(l), func(row *sqlite.Stmt) error {
 		if d.meter.add(gasRowRead); d.meter.over() {
 			return fail(fault.OutOfGas, "")
 		}
@@ -117,7 +117,7 @@ func (d *deploy) refusedInvariant(err error) error {
 func (d *deploy) eachKey(l *statetable.Layout, fn func(key []byte) error) error {
 	names := slicesx.Map(l.Key, func(c int) string { return aergosql.Name(l.Columns[c].Name) })
 	var key []byte
-	return d.db.each("SELECT "+strings.Join(names, ",")+" FROM "+aergosql.Name(l.Name), func(row *sqlite.Stmt) (err error) {
+	return d.db.each("SELECT "+strings.Join(names, ",")+" FROM "+aergosql.Name(l.Name)+d.inOrder(l), func(row *sqlite.Stmt) (err error) {
 		if d.meter.add(gasRowRead); d.meter.over() {
 			return fail(fault.OutOfGas, "")
 		}

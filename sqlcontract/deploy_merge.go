@@ -134,8 +134,8 @@ func (m sourceMerge) rename(c *Contract, table, column, to string) (*Contract, e
 	var unpaid error
 	renamed, err := adhoc.Rename(c, table, column, aergosql.Name(to), func(name, source string) (*Contract, error) {
 		c, err := m.s.tree.engine.contract(name, source, false)
-		if m.meter.add(compiler.Work(c, err) * gasUnit); m.meter.over() {
-			unpaid = fail(fault.OutOfGas, "")
+		if failed := m.compiled(c, err); m.meter.over() {
+			unpaid = failed
 		}
 		return c, err
 	})

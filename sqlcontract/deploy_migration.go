@@ -86,7 +86,7 @@ func (d *deploy) removeRows(from *database, l *statetable.Layout) error {
 		at[c] = i
 	}
 	c := &d.s.capture
-	return from.each(l.SelectSQL(), func(row *sqlite.Stmt) error {
+	return from.each(l.SelectSQL()+d.inOrder(l), func(row *sqlite.Stmt) error {
 		if d.meter.add(gasRowWritten); d.meter.over() {
 			return fail(fault.OutOfGas, "")
 		}

@@ -140,8 +140,10 @@ func (p *player) run(text string) string {
 		p.branch = words[1]
 		return "ok"
 	case "merge":
-		must(p.Merge(ctx, owner, words[1], repo.MergeOptions{Consistent: len(words) > 2}))
-		return "ok"
+		m := must(p.Merge(ctx, owner, words[1], repo.MergeOptions{Consistent: len(words) > 2}))
+		return fmt.Sprint(m.Included, " included, ", m.Excluded, " excluded")
+	case "CREATE", "ALTER", "DROP":
+		return describe(p.Alter(ctx, owner, p.branch, text))
 	case "revert":
 		must(p.Revert(ctx, owner, words[1], repo.RevertOptions{}))
 		return "ok"
