@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
@@ -31,7 +32,8 @@ func (t *Tree) Query(ctx context.Context, sql string, args ...any) (*Rows, error
 // QueryAt is Query on another state (zero: the committed one), which can also read the past. The
 // tree moves to that state, unless the tree is in use (ErrBusy).
 func (t *Tree) QueryAt(ctx context.Context, root objectstore.Hash, past Past, sql string, args ...any) (*Rows, error) {
-	return t.engine.openQuery(ctx, past, sql, args, func(open func(querySource) error) error {
+	now := func() *prolly.Map { return prolly.Load(t.engine.nodes, cmp.Or(root, t.Root())) }
+	return t.engine.openQuery(ctx, now, past, sql, args, func(open func(querySource) error) error {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if err := t.move(root); err != nil {
@@ -58,9 +60,9 @@ const maxAttached = 10
 
 // openQuery opens a query. with calls its argument with the queried state, and may lock that state. So the tables AS OF other
 // revisions are opened first, because their states may have to be computed again.
-func (e *Engine) openQuery(ctx context.Context, past Past, sql string, args []any, with func(open func(querySource) error) error) (*Rows, error) {
+func (e *Engine) openQuery(ctx context.Context, now func() *prolly.Map, past Past, sql string, args []any, with func(open func(querySource) error) error) (*Rows, error) {
 	o := &opening{Rows: &Rows{ctx: ctx}, original: sql}
-	err := o.tablesAsOf(e, past)
+	err := o.tablesAsOf(e, now, past)
 	if err == nil {
 		err = with(func(on querySource) error {
 			o.on = on

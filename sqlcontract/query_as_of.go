@@ -1,6 +1,7 @@
 package sqlcontract
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -41,7 +42,7 @@ const maxAsOf = 64
 //
 // The rest of the query keeps its offsets, so SQLite's errors point into the query as it was typed. In plain SQL, no text can
 // follow AS OF.
-func (o *opening) tablesAsOf(e *Engine, past Past) error {
+func (o *opening) tablesAsOf(e *Engine, now func() *prolly.Map, past Past) error {
 	toks := aergosql.Split(o.original)
 	text := func(i int) string {
 		if i < 0 || i >= len(toks) {
@@ -77,7 +78,10 @@ func (o *opening) tablesAsOf(e *Engine, past Past) error {
 			first -= 2
 			t.contract = nameOf(o.original, toks[first])
 		}
-		if t.contract, err = e.contractOf(t); err != nil {
+		if t, err = e.nameThen(t, now()); err == nil {
+			t.contract, err = e.contractOf(t)
+		}
+		if err != nil {
 			return fail(first, err)
 		}
 		n := slices.IndexFunc(o.old, func(x oldTable) bool { return x.root == t.root && x.contract == t.contract && x.name == t.name })
@@ -119,6 +123,23 @@ func aliasAt(sql string, t aergosql.Token) bool {
 		return false
 	}
 	return t.Kind == aergosql.Quoted || t.Kind == aergosql.String || t.Kind == aergosql.Word && !aergosql.ReservedWord(word)
+}
+
+// nameThen gives a table of the queried state the name that it has in its own state. It leaves any other name as it is.
+func (e *Engine) nameThen(t oldTable, now *prolly.Map) (oldTable, error) {
+	present, contract := e.pastState(now), t.contract
+	if contract == "" {
+		contract, _ = contractOfTable(present, t.name) // without one, the name is looked up in the other state alone
+	}
+	is, err1 := present.find(contract)
+	was, err2 := e.pastState(prolly.Load(e.nodes, t.root)).find(contract)
+	if is == nil || was == nil || is.Table(t.name) == nil {
+		return t, cmp.Or(err1, err2)
+	}
+	if then := was.TableStoredAs(is.Table(t.name).StoredAs()); then != nil && !strings.EqualFold(then.Name, t.name) {
+		t.contract, t.name = contract, aergosql.Fold(then.Name)
+	}
+	return t, nil
 }
 
 // contractOf finds the contract of a table, and fails if there is none.

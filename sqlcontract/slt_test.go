@@ -204,7 +204,7 @@ func (r *sltRun) temporary(sql string) bool {
 
 // ask runs a SELECT as aergo query does.
 func (r *sltRun) ask(sql string) (names []string, list [][]any, err error) {
-	rows, err := (*Engine)(nil).openQuery(r.t.Context(), Past{}, sql, nil, func(open func(querySource) error) error { return open((*sltState)(r)) })
+	rows, err := (*Engine)(nil).openQuery(r.t.Context(), nil, Past{}, sql, nil, func(open func(querySource) error) error { return open((*sltState)(r)) })
 	if err != nil {
 		return nil, nil, err
 	}
