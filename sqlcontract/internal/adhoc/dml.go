@@ -10,6 +10,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
@@ -23,6 +24,7 @@ type Typed struct {
 	Text     string         // the action, see sqlcontract.IsTyped
 	Args     map[string]any // the values of its parameters
 	Writes   bool           // it can change rows or emit events
+	Types    []string       // of the columns that it returns, as sqlcontract.Rows.Types gives those of dialect 2
 }
 
 // Rewrite converts one statement to the form that a call signs. It moves the values into parameters, and spells out the columns of
@@ -55,6 +57,9 @@ func Rewrite(state Catalog, sql string, after int, args []any) (Typed, error) {
 	}
 	for st := range with.Action(t.Text).Statements() {
 		t.Writes = t.Writes || st.Call != nil || st.Emit != nil || st.Query != nil && !st.Query.ReadOnly
+		if st.Query != nil && ir.TypingOf(st.Query).Results != nil {
+			t.Types = slicesx.Map(ir.TypingOf(st.Query).Results, ir.TypeName)
+		}
 	}
 	if w.Upper(0) == "CALL" {
 		return t, ir.CheckAccounts(w.name(3), t.Args)

@@ -4,31 +4,29 @@ package export
 import (
 	"bufio"
 	"errors"
-	"path/filepath"
+	"io"
+	"maps"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/cli/forward"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlfunc"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/server/jsonview"
-	"github.com/aergo-git/aergo-git/internal/tool/importer"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // RowReader calls a function for each row of a table.
 type RowReader func(c *sqlcontract.Contract, t *sqlcontract.Table, columns []string, fn func(row []any) error) error
 
-// CSV writes a file for each table into a new folder. A CSV file has no comments that name units, so a column
-// that counts in 1/100 gets its decimal point back.
-func CSV(d forward.Disk, dir string, list []*sqlcontract.Contract, read RowReader) error {
-	if err := d.Mkdir(dir, 0o755); err != nil {
-		return err
-	}
+// CSV writes a file for each table. A CSV file has no comments that name units, so a column that counts in 1/100 gets its
+// decimal point back.
+func CSV(create func(name string) (io.WriteCloser, error), list []*sqlcontract.Contract, read RowReader) error {
 	for _, c := range list {
+		units := aergosql.UnitsOf(c.Source)
 		for _, t := range c.Tables {
-			f, err := d.Create(filepath.Join(dir, c.Name+"."+t.Name+".csv"))
+			f, err := create(c.Name + "." + t.Name + ".csv")
 			if err != nil {
 				return err
 			}
@@ -41,15 +39,13 @@ func CSV(d forward.Disk, dir string, list []*sqlcontract.Contract, read RowReade
 			var head []any
 			var scales []int
 			for _, col := range t.Columns {
-				names, head, scales = append(names, col.Name), append(head, col.Name), append(scales, importer.Scale(c, t, col.Name))
+				names, head, scales = append(names, col.Name), append(head, col.Name), append(scales, units.Scale(t.Name, col.Name))
 			}
 			err = write(head)
 			if err == nil {
 				err = read(c, t, names, func(row []any) error {
 					for i, v := range row {
-						if n, ok := v.(int64); ok && scales[i] > 0 {
-							row[i] = importer.Decimal(n, scales[i])
-						}
+						row[i] = sqlvalue.Scaled(v, scales[i])
 					}
 					return write(row)
 				})
@@ -62,19 +58,15 @@ func CSV(d forward.Disk, dir string, list []*sqlcontract.Contract, read RowReade
 	return nil
 }
 
-func SQLite(d forward.Disk, path string, list []*sqlcontract.Contract, read RowReader) error {
-	return d.Make(path, func(path string) error { return exportSQLite(path, list, read) })
-}
-
-// exportSQLite makes a database with the tables of the contracts.
-func exportSQLite(path string, list []*sqlcontract.Contract, read RowReader) (err error) {
+// SQLite makes a database with the tables of the contracts.
+func SQLite(path string, list []*sqlcontract.Contract, read RowReader) (err error) {
 	of := map[string]string{}
 	for _, c := range list {
 		for _, o := range c.Schema {
-			if other, ok := of[o.Name]; ok {
+			if other, ok := of[aergosql.Fold(o.Name)]; ok {
 				return fault.New(fault.InvalidArgument, "aergo export FILE.sqlite --contract "+c.Name+" · aergo export DIR", "contracts %s and %s both have a %s named %s, but names in one SQLite database must be unique", other, c.Name, o.Type, o.Name)
 			}
-			of[o.Name] = c.Name
+			of[aergosql.Fold(o.Name)] = c.Name
 		}
 	}
 	db, err := sqlite.Open(path, sqlite.Options{NoPreupdate: true})
@@ -85,13 +77,18 @@ func exportSQLite(path string, list []*sqlcontract.Contract, read RowReader) (er
 	if err := errors.Join(sqlfunc.Files(db), db.SetForeignKeys(false), db.Exec("BEGIN")); err != nil { // the rows of one table follow each other
 		return err
 	}
+	var objects []sqlcontract.Object
+	copied := map[string]bool{}
+	for _, c := range list {
+		more, tables, _ := plainSchema(c)
+		objects = append(objects, more...)
+		maps.Copy(copied, tables)
+	}
 	create := func(triggers bool) error {
-		for _, c := range list {
-			for _, o := range c.Schema {
-				if (o.Type == "trigger") == triggers {
-					if err := db.Exec(o.SQL); err != nil {
-						return err
-					}
+		for _, o := range objects {
+			if (o.Type == "trigger") == triggers {
+				if err := db.Exec(o.SQL); err != nil {
+					return err
 				}
 			}
 		}
@@ -104,7 +101,7 @@ func exportSQLite(path string, list []*sqlcontract.Contract, read RowReader) (er
 		for _, t := range c.Tables {
 			var names []string
 			for _, col := range t.Columns {
-				if !col.Generated {
+				if !col.Generated || copied[t.Name] {
 					names = append(names, col.Name)
 				}
 			}
