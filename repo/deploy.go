@@ -113,7 +113,7 @@ func (r *Repository) deployRequest(branch, contract, source string, opts ...Depl
 			q.Args[sqlcontract.OriginArg] = o.Origin
 		}
 	}
-	c, err := sqlcontract.Compile(contract, source)
+	c, err := r.ledger.Engine().Compile(contract, source)
 	if err != nil || len(c.Functions) == 0 {
 		return q, err
 	}

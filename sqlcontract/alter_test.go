@@ -438,6 +438,17 @@ func TestAlteredTreeRollsBack(t *testing.T) {
 	w.shows("SELECT * FROM customer", "-2 Bob 4")
 }
 
+func TestManyTables(t *testing.T) {
+	source := "DIALECT 2;\n"
+	for i := range sqlite.ManyObjects/2 + 1 {
+		source += fmt.Sprintf("CREATE TABLE t%d (id INTEGER PRIMARY KEY, name TEXT UNIQUE, up INTEGER REFERENCES t0); CREATE INDEX i%[1]d ON t%[1]d (up);\n", i)
+	}
+	w := newAlterWorld(t, source)
+	w.write("INSERT INTO t0 VALUES (1, 'a', NULL); INSERT INTO t7 VALUES (1, 'a', 1), (2, 'a', 1) ON CONFLICT (name) DO NOTHING")
+	w.alter("ALTER TABLE t7 ALTER up TYPE INTEGER USING nullif(up, 1)", "CREATE TABLE crm.last (id INTEGER PRIMARY KEY)")
+	w.shows("SELECT * FROM t7", "1 a <nil>")
+}
+
 func TestReleasedStatementsInDialect2(t *testing.T) {
 	w := newWorld(t, "")
 	w.rules = 2
@@ -448,4 +459,13 @@ func TestReleasedStatementsInDialect2(t *testing.T) {
 	w.alter("DROP TABLE actor", "CREATE TABLE crm.actor (id TEXT PRIMARY KEY)")
 	w.shows("SELECT count(*) FROM actor", "0")
 	w.want("crm", "actor", "")
+
+	// A script can go on with a source of dialect 1, while that can read the rows.
+	w.alter("DROP TABLE actor", "CREATE TABLE crm.film (id INT PRIMARY KEY, title VARCHAR(20))")
+	w.write("INSERT INTO film VALUES (1, 'Up')")
+	const first = "DIALECT 1; CREATE TABLE film (id INTEGER PRIMARY KEY, title TEXT);"
+	w.deploy("alice", "crm", first)
+	w.shows("SELECT * FROM film", "1 Up")
+	w.alter("ALTER TABLE film RENAME title TO name")
+	w.bad(w.deployTx("alice", "crm", first, nil), fault.DeployLosesRows, "")
 }

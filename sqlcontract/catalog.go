@@ -76,7 +76,7 @@ func (c catalog) Query(sql string, started func(), row func([]any) bool) error {
 
 // Compile compiles a contract with the engine's cache.
 func (c catalog) Compile(name, source string) (*Contract, error) {
-	return c.engine.contract(name, source, false)
+	return c.engine.Compile(name, source)
 }
 
 // CompileAdhoc compiles ad-hoc statements with the engine's cache.

@@ -16,6 +16,11 @@ func Format(name, text string) (string, error) { return aergosql.Format(name, te
 // Code.
 func Compile(name, source string) (*Contract, error) { return compiler.Compile(name, source) }
 
+// Compile is the function Compile with the engine's cache.
+func (e *Engine) Compile(name, source string) (*Contract, error) {
+	return e.contract(name, source, false)
+}
+
 // PinModules reads the modules that a source names, and returns the source with SHA256 '…' after each path. Only such a source can be
 // deployed, so the hash of a source covers all of its code. read gets paths that are valid for [fs.ValidPath].
 //

@@ -233,7 +233,7 @@ func (c conversion) statement(contract string, withDefault bool) string {
 }
 
 func (c conversion) needsUnit(contract string, withDefault bool) error {
-	return fault.New(fault.MigrationNeeded, c.statement(contract, withDefault), "the values and the default of %s.%s count %s, so as %s they would be 1%s times too large",
+	return fault.New(fault.MigrationNeeded, c.statement(contract, withDefault), "%s.%s counts %s, so as %s its values, or its default, would be 1%s times too large",
 		c.table.Name, c.column.Name, aergosql.Unit(c.scale), c.to, strings.Repeat("0", c.scale))
 }
 

@@ -90,13 +90,8 @@ func (c *compiler) openSchema() error {
 		return err
 	}
 	c.conn.SetAuthorizer(nil)
-	for _, o := range c.contract.Schema {
-		if err := c.conn.Exec(o.SQL); err != nil {
-			return err
-		}
-		if c.contract.Dialect > 1 { // see createObject
-			c.steps = 0
-		}
+	if err := c.declare(c.contract.Schema); err != nil {
+		return err
 	}
 	c.conn.SetAuthorizer(c.auth.Authorize)
 	return c.declareFunctions()

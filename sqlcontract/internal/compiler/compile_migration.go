@@ -50,12 +50,8 @@ func (c *compiler) openMigration() error {
 	if err := c.conn.SetForeignKeys(false); err != nil {
 		return err
 	}
-	for _, o := range c.contract.Schema {
-		if o.Type != "trigger" {
-			if err := c.conn.Exec(o.SQL); err != nil {
-				return err
-			}
-		}
+	if err := c.declare(slices.DeleteFunc(slices.Clone(c.contract.Schema), func(o ir.Object) bool { return o.Type == "trigger" })); err != nil {
+		return err
 	}
 	if err := c.declareFunctions(); err != nil {
 		return err
@@ -66,6 +62,24 @@ func (c *compiler) openMigration() error {
 	}
 	c.auth.AllowOldTables(names)
 	c.conn.SetAuthorizer(c.auth.Authorize)
+	return nil
+}
+
+// declare gives the scratch database objects that have compiled before.
+func (c *compiler) declare(objects []ir.Object) error {
+	if len(objects) > sqlite.ManyObjects {
+		return c.conn.Declare(slicesx.Map(objects, func(o ir.Object) sqlite.SchemaRow {
+			return sqlite.SchemaRow{Type: o.Type, Name: o.Name, Table: o.Table, SQL: o.SQL}
+		}))
+	}
+	for _, o := range objects {
+		if err := c.conn.Exec(o.SQL); err != nil {
+			return err
+		}
+		if c.contract.Dialect > 1 { // see createObject
+			c.steps = 0
+		}
+	}
 	return nil
 }
 

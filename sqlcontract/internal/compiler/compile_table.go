@@ -32,8 +32,8 @@ func (c *compiler) boundSchema() error {
 			c.contract.Tables = append(c.contract.Tables, tableOf(o, c.Line(o.from)))
 		}
 	}
-	for i, o := range ordered {
-		var err error
+	err := c.conn.CreateAll(len(ordered), func(i int) (err error) {
+		o := ordered[i]
 		if o.Type == "table" {
 			err = c.createTable(o, c.contract.Table(o.Name))
 		} else {
@@ -46,6 +46,10 @@ func (c *compiler) boundSchema() error {
 		for i := o.from; i < o.to; i++ {
 			c.longest = max(c.longest, c.Tokens[i].LiteralLen())
 		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	c.spellForeignKeys()
 	c.auth = NewAuthorizer(c.contract)

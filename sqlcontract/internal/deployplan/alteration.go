@@ -148,9 +148,11 @@ func (p *Plan) alterColumns(oldContract *ir.Contract, old, new *ir.Table, is tab
 			if at >= 0 && slots[at].Column != nil {
 				p.add(PlanForbidden, "+", "column "+new.Name+"."+slots[at].Column.Name, "a dropped column was stored under this name")
 			}
-		case at < 0 && !slices.Contains(new.StoredNames(new.Key), s.Name):
-			p.add(PlanForbidden, "-", "column "+new.Name+"."+s.Column.Name, "its values would be deleted; to drop it, write DROPPED COLUMN %s in its place", aergosql.Name(s.Name))
+		case at < 0 && slices.Contains(new.StoredNames(new.Key), s.Name):
+		case at < 0 && p.Migration != nil:
+			p.add(PlanForbidden, "-", "column "+new.Name+"."+s.Column.Name, "its values would be deleted")
 		case at < 0:
+			p.add(PlanForbidden, "-", "column "+new.Name+"."+s.Column.Name, "its values would be deleted; to drop it, write DROPPED COLUMN %s in its place", aergosql.Name(s.Name))
 		case slots[at].Column != nil:
 			p.alterColumn(new, s.Column, slots[at].Column, false)
 		case old.AppendOnly:

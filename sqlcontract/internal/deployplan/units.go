@@ -48,13 +48,16 @@ func sample(scale int) string {
 	return strings.TrimSuffix(digits[:len(digits)-scale]+"."+digits[len(digits)-scale:], ".")
 }
 
-// usersOf returns a remark about the declarations outside its table that name a column, or "".
+// usersOf returns a remark about the declarations that use a column, or "".
 func usersOf(c *ir.Contract, column *ir.Column) string {
 	var users []string
 	ed := sqltext.NewEditor(c.Name, c.Source)
 	for _, d := range ed.Declarations() {
-		mentions := ir.Mentions(c, ed.Offset(d.From), ed.Offset(d.To))
-		if d.Name != "" && d.Kind != "table" && d.Kind != "index" && slices.ContainsFunc(mentions, func(m ir.Mention) bool { return m.Column == column }) {
+		uses := len(slices.DeleteFunc(slices.Clone(ir.Mentions(c, ed.Offset(d.From), ed.Offset(d.To))), func(m ir.Mention) bool { return m.Column != column }))
+		if d.Kind == "table" {
+			uses-- // its declaration
+		}
+		if uses > 0 && d.Name != "" && d.Kind != "index" {
 			users = append(users, d.Kind+" "+d.Name)
 		}
 	}
