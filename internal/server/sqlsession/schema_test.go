@@ -1,0 +1,35 @@
+package sqlsession_test
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+)
+
+func TestSchemaChangesInATransaction(t *testing.T) {
+	t.Parallel()
+	db := open(t).db()
+	must(t, db, "CREATE TABLE crm.note (id INTEGER PRIMARY KEY); INSERT INTO note VALUES (1)")
+	must(t, db, "BEGIN; ALTER TABLE note ADD a INT DEFAULT 7; SAVEPOINT s; DROP TABLE note; ROLLBACK TO s; ALTER TABLE note RENAME a TO b; COMMIT")
+	gives(t, db, "7", "SELECT b FROM note")
+
+	refused(t, db, "AG0442", "BEGIN; ALTER TABLE note RENAME b TO c; ALTER TABLE note ADD CHECK (c > 7); COMMIT")
+	refused(t, db, "AG0113", "BEGIN; ALTER TABLE note RENAME b TO c; SELECT * FROM note; COMMIT")
+	refused(t, db, "AG0445", "BEGIN; ALTER TABLE note RENAME b TO c; CREATE TABLE other.tag (id INTEGER PRIMARY KEY); COMMIT")
+	gives(t, db, "7", "SELECT b FROM note")
+}
+
+func TestConcurrentSchemaChangesAllStay(t *testing.T) {
+	t.Parallel()
+	db := open(t).db()
+	var clients sync.WaitGroup
+	for i := range 4 {
+		clients.Go(func() {
+			if _, err := db.Exec(fmt.Sprintf("CREATE TABLE crm.t%d (id INTEGER PRIMARY KEY)", i)); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	clients.Wait()
+	gives(t, db, "0", "SELECT count(*) FROM crm.t0, crm.t1, crm.t2, crm.t3")
+}
