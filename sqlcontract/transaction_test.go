@@ -233,7 +233,7 @@ func FuzzTransaction(f *testing.F) {
 			t.Fatalf("re-encodes as %x, %v", again, err)
 		}
 		if v.args != nil {
-			if again, err := encodeArguments(v.args); err != nil || !bytes.Equal(again, tx.Arguments) {
+			if again, err := encodeArguments(v.header.Kind, v.args); err != nil || !bytes.Equal(again, tx.Arguments) {
 				t.Fatalf("re-encodes as %x, %v", again, err)
 			}
 		}

@@ -79,7 +79,7 @@ func (s *Session) checkVersion(tx VerifiedTransaction) error {
 }
 
 // encodeArguments gives the canonical CBOR map of arguments.
-func encodeArguments(args map[string]any) ([]byte, error) {
+func encodeArguments(kind TransactionKind, args map[string]any) ([]byte, error) {
 	if args == nil {
 		args = map[string]any{}
 	}
@@ -90,7 +90,7 @@ func encodeArguments(args map[string]any) ([]byte, error) {
 		if !wire.IsCell(v) {
 			return nil, fault.New(fault.ArgumentMismatch, "Arguments are numbers, texts, BLOBs, booleans or NULL.", "argument %s has type %T, which a ledger cannot store", name, v)
 		}
-		if length(v) > MaxValue {
+		if length(v) > MaxValue && kind != KindPatch { // a patch has many values in one argument
 			return nil, fault.New(fault.TransactionLimit, "Store it as a file: aergo put FILE PATH", "argument %s has %d bytes, but a text or BLOB can have at most %d MiB (%d bytes)", name, length(v), MaxValue>>20, MaxValue)
 		}
 	}
