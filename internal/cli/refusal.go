@@ -39,6 +39,9 @@ func (a *app) explained(err error, f *sqlcontract.Refusal, caller objectstore.Ac
 	if f == nil {
 		return err
 	}
+	if e := fault.Of(err); e != nil && e.ID == fault.OutOfGas && !a.JSON {
+		e.Next = "" // gasAdvice knows the command
+	}
 	return refused{err, *f, a.why(*f, caller)}
 }
 
