@@ -78,6 +78,13 @@ func (a *app) importFile(c *ucli.Context) error {
 		return err
 	}
 	defer done()
+	r, err := a.open()
+	if err == nil {
+		o.Dialect, err = importer.DialectFor(r, c.String("branch"), path, o)
+	}
+	if err != nil && !fault.Is(err, fault.NoLedger) { // a draft needs no ledger
+		return err
+	}
 	file, err := importer.Open(a.ctx, path, o)
 	bar.End()
 	if err != nil {
@@ -243,6 +250,10 @@ func (a *app) importPlan(r *repo.Repository, branch string, file *importer.File,
 		a.report(j.Notes)
 		a.Say("%s", strings.TrimSpace(human.CleanLines(plan.String())))
 		j.Plan = planLines(plan)
+	} else if w := file.Widening; w != nil {
+		a.report(j.Notes)
+		a.Say("%s", strings.TrimSpace(human.CleanLines(w.Plan.String())))
+		j.Plan = planLines(w.Plan)
 	} else {
 		a.report(j.Notes)
 		a.Say("Contract %s is deployed already and matches the file.", j.Contract)

@@ -1,8 +1,9 @@
 package aergosql
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
 )
 
 // Units has the INTEGER columns that count fractions, by table and column in small letters. The value is the number of
@@ -17,9 +18,9 @@ func Unit(scale int) string { return "in 1/1" + strings.Repeat("0", scale) }
 
 // unitComment matches a whole comment that names a unit. An import that renames a column writes the old name first, as a
 // comment of its own on the same line.
-var unitComment = regexp.MustCompile(`^--\s*(?:"(?:[^"\\]|\\.)*"\s*--\s*)?in 1/1(0{1,18})\s*$`)
+var unitComment = lazyregexp.New(`^--\s*(?:"(?:[^"\\]|\\.)*"\s*--\s*)?in 1/1(0{1,18})\s*$`)
 
-var integerType = regexp.MustCompile(`^(integer|(tiny|small|medium|big)?int|int[248])$`)
+var integerType = lazyregexp.New(`^(integer|(tiny|small|medium|big)?int|int[248])$`)
 
 // UnitsOf reads the unit comments in the CREATE TABLE statements of a text. A comment names a unit only if "in 1/100" is all
 // that it says, and only for the INTEGER column that comes directly before it on its line.
@@ -39,7 +40,7 @@ func UnitsOf(source string) Units {
 		text := source[t.Start:t.End]
 		switch {
 		case t.Kind == Space:
-			if found := unitComment.FindStringSubmatch(text); found != nil && before[1] != "" {
+			if found := unitComment().FindStringSubmatch(text); found != nil && before[1] != "" {
 				units[before] = len(found[1])
 			}
 			if strings.Contains(text, "\n") {
@@ -67,7 +68,7 @@ func UnitsOf(source string) Units {
 			if len(item) < 2 {
 				item = append(item, NameOf(text))
 			}
-			if before = [2]string{}; table != "" && len(item) == 2 && integerType.MatchString(item[1]) {
+			if before = [2]string{}; table != "" && len(item) == 2 && integerType().MatchString(item[1]) {
 				before = [2]string{table, item[0]}
 			}
 		}

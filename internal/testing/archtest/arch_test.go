@@ -76,7 +76,7 @@ var allowed = map[string]string{
 	"internal/tool/contracttest":  "internal/bft/lightclient internal/base/prolly internal/base/sign internal/base/wire branch repo keys dd sqlcontract objectstore internal/engine/aergosql internal/engine/sqlvalue",
 	"internal/tool/export":        "sqlcontract internal/server/jsonview internal/engine/aergosql internal/engine/sqlfunc internal/engine/sqlite internal/engine/sqlvalue",
 	"internal/tool/csvfile":       "",
-	"internal/tool/importer":      "internal/tool/csvfile repo sqlcontract internal/engine/aergosql internal/engine/sqlite",
+	"internal/tool/importer":      "internal/engine/sqlvalue internal/tool/csvfile repo sqlcontract internal/engine/aergosql internal/engine/sqlite",
 	"internal/server/sqlsession":  "internal/base/wire repo sqlcontract objectstore internal/engine/aergosql internal/engine/sqltype internal/engine/sqlvalue ledger ledger/history",
 	"sqldriver":                   "internal/server/sqlsession repo sqlcontract keys internal/engine/sqlvalue",
 	"internal/server/jsonview":    "repo request ledger/proof ledger/audit ledger sqlcontract dd objectstore internal/engine/sqlvalue",

@@ -7,6 +7,7 @@ import (
 	"text/template"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
 // ownerActions writes the actions of a table's owner: three for one row, if it has no more columns than
@@ -45,8 +46,8 @@ BEGIN
 END;
 `))
 
-// actions gives the actions of the table.
-func (t *Table) actions() string {
+// actions gives the actions of the table. Without oneRow it gives only the action for many rows.
+func (t *Table) actions(oneRow bool) string {
 	var keys, others []Column
 	for i := range t.Columns {
 		c := &t.Columns[i]
@@ -58,7 +59,7 @@ func (t *Table) actions() string {
 	}
 	var b strings.Builder
 	if err := ownerActions.Execute(&b, map[string]any{
-		"Name": t.Name, "All": t.Columns, "Keys": keys, "Others": others, "OneRow": len(t.Columns) <= maxParams,
+		"Name": t.Name, "All": t.Columns, "Keys": keys, "Others": others, "OneRow": oneRow && len(t.Columns) <= maxParams,
 		"Blobs": slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Type == "BLOB" }),
 	}); err != nil {
 		panic(err) // the template does not fit its data
@@ -72,8 +73,13 @@ func list(indent int, text string, columns []Column) string {
 	at := 0
 	for i, c := range columns {
 		cell, optional, ifGiven := fmt.Sprintf("value ->> %d", i), " DEFAULT NULL", " DEFAULT NULL"
-		if c.Type == "BLOB" {
+		kind := c.kind() // without the column's limits, which can then be widened
+		switch kind {
+		case sqlvalue.Integer, sqlvalue.Text:
+		case sqlvalue.Blob:
 			cell = "unhex(" + cell + ")"
+		default:
+			cell = fmt.Sprintf("CAST(%s AS %s)", cell, kind)
 		}
 		if c.inKey || c.NotNull {
 			optional = ""
@@ -81,7 +87,7 @@ func list(indent int, text string, columns []Column) string {
 		if c.inKey {
 			ifGiven = ""
 		}
-		s := strings.NewReplacer(":NAME", ":"+c.Name, "NAME", aergosql.Name(c.Name), "TYPE", c.Type, "CELL", cell, " OPTIONAL", optional, " IFGIVEN", ifGiven).Replace(text)
+		s := strings.NewReplacer(":NAME", ":"+c.Name, "NAME", aergosql.Name(c.Name), "TYPE", kind.String(), "CELL", cell, " OPTIONAL", optional, " IFGIVEN", ifGiven).Replace(text)
 		switch {
 		case i > 0 && at+len(s) > 100:
 			b.WriteString(",\n" + strings.Repeat(" ", indent))

@@ -7,13 +7,14 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
 // Column is one column of a table of the draft.
 type Column struct {
 	Name    string
 	From    string // column name in the file
-	Type    string // INTEGER, TEXT or BLOB
+	Type    string // its canonical name; in dialect 1 INTEGER, TEXT or BLOB
 	Scale   int    // a stored INTEGER counts units of 10^-Scale
 	NotNull bool
 
@@ -23,6 +24,11 @@ type Column struct {
 	scaled   int  // the INTEGERs of a database count units of 10^-scaled already, as those of an export do
 	field    int  // CSV: its place in a line, or numberOfRow
 	seen     columnStats
+
+	// In dialect 2:
+	guess     *typeGuess // nil in dialect 1
+	shift     int        // the INTEGERs of a database count units of 10^-shift, so the source gives them a decimal point
+	generator string     // the clause that generates a key, if the file declares one
 }
 
 // cell is a value as the file writes it.
@@ -34,11 +40,11 @@ type cell struct {
 type kind int
 
 const (
-	null    kind = iota
-	whole        // 12
-	decimal      // 12.50 or, in some CSV files, 12,50
-	text         // anything else
-	blob         // bytes
+	null     kind = iota
+	whole         // 12
+	fraction      // 12.50 or, in some CSV files, 12,50
+	text          // anything else
+	blob          // bytes
 )
 
 // read classifies a text. A text that could not be restored from its number stays a text: 007, +1, -0, 1e5.
@@ -52,7 +58,7 @@ func read(s string, comma bool) cell {
 		s[0] == '-' && strings.Trim(first+after, "0") == "":
 		return cell{text, s}
 	case point:
-		return cell{decimal, s}
+		return cell{fraction, s}
 	case len(first) > 18: // perhaps more than 64 bits
 		if _, err := strconv.ParseInt(s, 10, 64); err != nil {
 			return cell{text, s}
@@ -78,6 +84,12 @@ func (c *Column) store(v cell) (any, error) {
 	switch {
 	case v.kind == null && !c.filled:
 		return nil, nil
+	case c.guess != nil && c.Scale == 0 && c.Type != "BLOB":
+		value, err := convert(sqlvalue.Of(c.Type), v)
+		if err != nil {
+			return nil, fmt.Errorf("%s cannot hold %q", c.Type, short(v.text))
+		}
+		return value, nil
 	case c.Type == "TEXT":
 		return v.text, nil
 	case c.Type == "BLOB":
@@ -92,6 +104,29 @@ func (c *Column) store(v cell) (any, error) {
 	return nil, fmt.Errorf("%q is not a number with up to %d decimals", short(v.text), c.Scale)
 }
 
+// described returns the type of the column, with its unit if it has one.
+func (c *Column) described() string {
+	if c.Scale > 0 {
+		return c.Type + " " + aergosql.Unit(c.Scale)
+	}
+	return c.Type
+}
+
+// kind returns the kind of the column's type.
+func (c *Column) kind() sqlvalue.Kind { return sqlvalue.Of(c.Type).Kind }
+
+// observe looks at the next value of the column.
+func (c *Column) observe(v cell) {
+	c.seen.add(v)
+	if c.guess == nil {
+		return
+	}
+	if c.guess.add(v); v.kind == text && c.guess.form == sqlvalue.Decimal {
+		before, _ := split(strings.TrimPrefix(v.text, "-"))
+		c.seen.before = max(c.seen.before, len(before))
+	}
+}
+
 // columnStats summarizes the values of a column.
 type columnStats struct {
 	has   [blob + 1]bool   // by kind
@@ -102,6 +137,8 @@ type columnStats struct {
 	uneven        bool // the fractions differ in length
 	endInZero     bool // some fraction ends in 0
 	points        bool // the values mix decimal points and decimal commas
+
+	unlikeThousands bool // some fraction is not of the form 1,234, or the file is known to have decimal commas
 }
 
 // add looks at the next value.
@@ -109,44 +146,52 @@ func (s *columnStats) add(v cell) {
 	if !s.has[v.kind] {
 		s.has[v.kind], s.first[v.kind] = true, v.text
 	}
-	if v.kind != whole && v.kind != decimal {
+	if v.kind != whole && v.kind != fraction {
 		return
 	}
 	before, after := split(v.text)
 	s.before = max(s.before, len(strings.TrimPrefix(before, "-")))
-	if v.kind == decimal {
-		s.points = s.points || strings.Contains(v.text, ",") != strings.Contains(s.first[decimal], ",")
+	if v.kind == fraction {
+		s.points = s.points || strings.Contains(v.text, ",") != strings.Contains(s.first[fraction], ",")
 		s.uneven = s.uneven || s.after > 0 && len(after) != s.after
 		s.endInZero = s.endInZero || strings.HasSuffix(after, "0")
 		s.after = max(s.after, len(after))
+		unsigned := strings.TrimPrefix(before, "-")
+		s.unlikeThousands = s.unlikeThousands || len(after) != 3 || len(unsigned) > 3 || unsigned == "0"
 	}
 }
 
 // mixed tells whether values that differ may be stored alike, such as 1 and '1'.
 func (s *columnStats) mixed() bool {
-	numbers := s.has[whole] || s.has[decimal]
+	numbers := s.has[whole] || s.has[fraction]
 	return s.has[text] && (numbers || s.has[blob]) || s.has[blob] && numbers
 }
+
+// Reasons why numbers stay texts.
+const (
+	mixedPoints  = "some of its numbers have a decimal point, others a comma"
+	likeVersions = "its fractions differ in length and some end in 0, as in versions: 1.10 and 1.1 would become equal"
+)
 
 // unfit says why the decimals cannot become INTEGER, or gives "": different texts would become equal, or
 // the numbers are too large.
 func (s *columnStats) unfit() string {
 	switch {
 	case s.points:
-		return "some of its numbers have a decimal point, others a comma"
+		return mixedPoints
 	case s.after > maxScale || s.before+s.after > 18:
 		return "its numbers have too many digits for an INTEGER"
 	case s.endInZero && s.uneven:
-		return "its fractions differ in length and some end in 0, as in versions: 1.10 and 1.1 would become equal"
+		return likeVersions
 	}
 	return ""
 }
 
-// chooseType decides the type of the column by its values, and says what changes. It adds no constraint,
+// chooseType decides the type of the column in dialect 1 by its values, and says what changes. It adds no constraint,
 // since the next file may have other values.
 func (c *Column) chooseType() (note string) {
 	s := &c.seen
-	if slices.Contains(s.has[decimal:], true) {
+	if slices.Contains(s.has[fraction:], true) {
 		c.scaled = 0
 	}
 	c.Scale = c.scaled
@@ -161,7 +206,7 @@ func (c *Column) chooseType() (note string) {
 			return fmt.Sprintf("stays TEXT: %q is not a plain number", short(first))
 		}
 	case c.empty(): // the declared type stays
-	case !s.has[decimal]:
+	case !s.has[fraction]:
 		c.Type = "INTEGER"
 	case s.after == 0: // REALs such as 3.0
 		c.Type = "INTEGER"
@@ -171,8 +216,8 @@ func (c *Column) chooseType() (note string) {
 		return "stays TEXT: " + unfit
 	default:
 		c.Type, c.Scale = "INTEGER", s.after
-		first := s.first[decimal]
-		n, _ := c.store(cell{decimal, first})
+		first := s.first[fraction]
+		n, _ := c.store(cell{fraction, first})
 		return fmt.Sprintf("counts %s: %s becomes %v", aergosql.Unit(c.Scale), first, n)
 	}
 	return ""

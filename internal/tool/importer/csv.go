@@ -12,6 +12,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/tool/csvfile"
 )
 
@@ -55,8 +56,8 @@ func (s *csvSource) tables(d *Draft) error {
 	if err != nil {
 		return err
 	}
-	if len(first.Fields) > maxColumns {
-		return r.Fail(first.Line, "it has %d columns, but a table can have at most %d", len(first.Fields), maxColumns)
+	if most := limitsOf(d.Dialect).columns; len(first.Fields) > most {
+		return r.Fail(first.Line, "it has %d columns, but a table can have at most %d", len(first.Fields), most)
 	}
 	if isNumber(first.Fields[0]) {
 		return fault.New(fault.ImportRefused, "Add a first line that names the columns.",
@@ -71,7 +72,9 @@ func (s *csvSource) tables(d *Draft) error {
 		if bad := badText(first.Fields[i]); bad != "" {
 			return r.Fail(first.Line, "the name of column %d %s", i+1, bad)
 		}
-		t.Columns = append(t.Columns, Column{From: first.Fields[i], Name: name, Type: "TEXT", field: i})
+		c := Column{From: first.Fields[i], Name: name, Type: "TEXT", field: i, guess: d.newGuess(sqlvalue.Type{})}
+		c.seen.unlikeThousands = s.Separator == ';'
+		t.Columns = append(t.Columns, c)
 	}
 	d.Tables = []*Table{t}
 	if len(s.Key) == 0 {
@@ -124,6 +127,9 @@ func (s *csvSource) scan(t *Table, fn func(at int64, row []cell) error) error {
 	}
 }
 
+// isAmount tells whether the column has numbers with decimals, which are unique only by chance.
+func (c *Column) isAmount() bool { return c.Scale > 0 || c.kind() == sqlvalue.Decimal }
+
 // complete chooses the key, and says what looks like a table without names or of one column.
 func (s *csvSource) complete(_ context.Context, d *Draft) error {
 	t := d.Tables[0]
@@ -135,7 +141,7 @@ func (s *csvSource) complete(_ context.Context, d *Draft) error {
 	if len(t.Columns) == 1 && strings.ContainsFunc(t.Columns[0].From, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
 		d.note("", "each line is one field; if a character separates several, add --separator C")
 	}
-	if t.Key == nil || !t.fixed && (t.Rows < t.sureAfter || t.Columns[t.index(t.Key[0])].Scale > 0) {
+	if t.Key == nil || !t.fixed && (t.Rows < t.sureAfter || t.Columns[t.index(t.Key[0])].isAmount()) {
 		t.numberRows("counts the rows; --primary-key COL,COL names a key of the file")
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -85,7 +86,7 @@ func openDatabase(ctx context.Context, path string, o Options) (_ source, err er
 	if s.conn, err = sqlite.Open(path, sqlite.Options{ReadOnly: s.temp == "", NoPreupdate: true, CacheKiB: 16 << 10}); err != nil {
 		return nil, s.broken(err)
 	}
-	s.conn.Limit(sqlite.LimitLength, maxValueRead)
+	s.conn.Limit(sqlite.LimitLength, limitsOf(o.Dialect).read)
 	s.conn.Limit(sqlite.LimitVDBEOp, maxSteps)
 	s.conn.SetProgress(100, func() bool { return ctx.Err() != nil })
 	if err = s.conn.Exec("PRAGMA cell_size_check=ON; PRAGMA query_only=ON; BEGIN; SELECT count(*) FROM sqlite_schema"); err != nil {
@@ -182,7 +183,7 @@ func written(v any) cell {
 	case float64:
 		c := read(strconv.FormatFloat(v+0, 'f', -1, 64), false) // -0.0 + 0 is 0
 		if c.kind == whole {
-			c.kind = decimal // a REAL is a decimal even if it is whole: half of 3.0 is 1.5
+			c.kind = fraction // a REAL is a decimal even if it is whole: half of 3.0 is 1.5
 		}
 		return c
 	case string:
@@ -211,5 +212,16 @@ func (s *sqliteSource) query(sql string, args ...string) (list [][]string, err e
 // scan reads a table in the order of its key, which stays the same within a read transaction.
 func (s *sqliteSource) scan(t *Table, fn func(at int64, row []cell) error) error {
 	columns := slicesx.Map(t.Columns, func(c Column) string { return c.From })
-	return s.each("SELECT "+aergosql.Names(columns...)+" FROM "+aergosql.Name(t.From)+" NOT INDEXED", nil, fn)
+	return s.each("SELECT "+aergosql.Names(columns...)+" FROM "+aergosql.Name(t.From)+" NOT INDEXED", nil, func(at int64, row []cell) error {
+		for i, v := range row {
+			if scale := t.Columns[i].shift; scale > 0 && (v.kind == whole || v.kind == fraction) {
+				d, err := v.number()
+				if err != nil {
+					return err
+				}
+				row[i] = cell{fraction, d.Mul(decimal.New(1, scale)).String()}
+			}
+		}
+		return fn(at, row)
+	})
 }

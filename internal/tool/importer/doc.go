@@ -10,8 +10,10 @@
 // this way:
 //
 //   - csvSource, sqliteSource or dumpSource reads it as cells.
-//   - Table.observeRow collects statistics of the values, and Column.chooseType decides the column types.
-//   - Column.store converts the values, and Table.fit adapts that to a deployed contract.
+//   - Table.observeRow collects statistics of the values, and Column.inferType decides the column types
+//     (Column.chooseType in dialect 1).
+//   - Column.store converts the values, and Table.fit adapts that to a deployed contract. File.checkValues
+//     finds the columns of that contract that must be widened.
 //   - stored tells whether the table has the row already, and sender sends it.
 //
 // A draft that has triggers, or foreign keys between tables that refer to each other, is deployed twice:
@@ -20,6 +22,7 @@
 // # Invariants
 //
 //   - Draft.Notes lists everything that the draft leaves out or changes.
+//   - No value is rounded or cut, and no time zone is dropped or assumed.
 //   - Load writes nothing until the whole file was read and every row fits the limits of a
 //     contract. It skips rows that the table has. So a repeated import changes nothing, an
 //     interrupted import continues, and rows that were reverted or deleted come back.

@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
 var (
@@ -36,6 +37,7 @@ const notPlain = "Import the dump as pg_dump or dolt dump writes it without opti
 type dumpSource struct {
 	*sqliteSource
 	lexer
+	dialect int
 	dumped  map[string]*dumpTable
 	indexes []string            // SQL for SQLite
 	omitted map[string][]string // by kind, such as CHECK: the tables that have it, or the names
@@ -51,6 +53,9 @@ type dumpColumn struct {
 	name, kind string // kind is the first word of the type, or "array"
 	scale      int
 	bytes      bool
+
+	declared  sqlvalue.Type // in dialect 2
+	generator string
 }
 
 func (t *dumpTable) column(name string) dumpColumn {
@@ -67,7 +72,7 @@ func openDump(ctx context.Context, path string, dolt bool, o Options) (_ source,
 		return nil, fault.New(fault.FileAccess, "", "%s cannot be read: %w", path, err)
 	}
 	defer func() { _ = file.Close() }() // it was only read
-	s := &dumpSource{sqliteSource: &sqliteSource{name: filepath.Base(path), shows: filepath.Base(path), only: o.Tables}, dumped: map[string]*dumpTable{}, omitted: map[string][]string{}}
+	s := &dumpSource{sqliteSource: &sqliteSource{name: filepath.Base(path), shows: filepath.Base(path), only: o.Tables}, dialect: o.Dialect, dumped: map[string]*dumpTable{}, omitted: map[string][]string{}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.close())
@@ -95,7 +100,7 @@ func openDump(ctx context.Context, path string, dolt bool, o Options) (_ source,
 
 // pass reads the whole dump: its schema if there is no database yet, and otherwise its rows.
 func (s *dumpSource) pass(ctx context.Context, file *os.File, dolt bool) error {
-	s.lexer = lexer{in: bufio.NewReader(io.NewSectionReader(file, 0, 1<<62)), file: s.name, dolt: dolt, line: 1}
+	s.lexer = lexer{in: bufio.NewReader(io.NewSectionReader(file, 0, 1<<62)), file: s.name, dolt: dolt, line: 1, longest: limitsOf(s.dialect).read}
 	for s.more() && ctx.Err() == nil {
 		line := s.line
 		switch ts := s.statement(); {
@@ -121,7 +126,7 @@ func (s *dumpSource) pass(ctx context.Context, file *os.File, dolt bool) error {
 }
 
 func (s *dumpSource) omit(kind, name string) {
-	if list := s.omitted[kind]; !slices.Contains(list, short(name)) && len(list) < maxObjects {
+	if list := s.omitted[kind]; !slices.Contains(list, short(name)) && len(list) < maxOmitted {
 		s.omitted[kind] = append(list, short(name))
 	}
 }
@@ -151,6 +156,11 @@ func (s *dumpSource) declare(ts tokens) {
 		case t == nil: // a view or a sequence
 		case ts.take("ADD"):
 			s.constraint(t, ts)
+		case ts.take("ALTER COLUMN"):
+			name := ts.name()
+			if i := slices.IndexFunc(t.columns, func(c dumpColumn) bool { return c.name == name }); i >= 0 {
+				s.rules(t, &t.columns[i], ts)
+			}
 		default:
 			s.omitWords(t, ts)
 		}
@@ -178,18 +188,56 @@ func (s *dumpSource) declare(ts tokens) {
 }
 
 // omitWords notes the rules of a column or table that the draft will not have.
-func (s *dumpSource) omitWords(t *dumpTable, ts tokens) {
+func (s *dumpSource) omitWords(t *dumpTable, ts tokens, kept ...string) {
 	for _, word := range []string{"DEFAULT", "COLLATE", "AUTO_INCREMENT", "IDENTITY", "DEFERRABLE", "PARTITION"} {
-		if ts.has(word) {
+		if ts.has(word) && !slices.Contains(kept, word) {
 			s.omit(word, t.name)
 		}
 	}
 }
 
+// rules keeps the generator of a column in dialect 2, and notes its other rules as left out.
+func (s *dumpSource) rules(t *dumpTable, c *dumpColumn, ts tokens) {
+	switch {
+	case s.dialect == 1:
+		s.omitWords(t, ts)
+		return
+	case c.declared.Kind == sqlvalue.Integer && (ts.has("AUTO_INCREMENT") || ts.has("AS IDENTITY") || ts.has("DEFAULT nextval")):
+		c.generator = identity
+	case c.declared.Kind == sqlvalue.UUID && (ts.has("DEFAULT gen_random_uuid") || ts.has("DEFAULT public . uuid_generate_v4")):
+		c.generator = randomUUID
+	default:
+		s.omitWords(t, ts)
+		return
+	}
+	s.omitWords(t, ts, "DEFAULT", "AUTO_INCREMENT", "IDENTITY")
+}
+
+// typeOf returns the type in dialect 2 of a column with these numbers in parentheses. rest is what follows them. A type that
+// dialect 2 lacks, such as an array or an enum, becomes TEXT.
+func (c dumpColumn) typeOf(size []string, rest tokens) sqlvalue.Type {
+	name := c.kind + "(" + strings.Join(size, ",") + ")"
+	switch {
+	case c.bytes:
+		name = "BLOB"
+	case name == "tinyint(1)": // MySQL's BOOLEAN
+		name = "BOOLEAN"
+	case c.kind == "year":
+		name = "INTEGER"
+	case rest.take("WITH TIME ZONE"):
+		name += " WITH TIME ZONE"
+	}
+	t := declaredType(name)
+	t.Kind = cmp.Or(t.Kind, sqlvalue.Text)
+	return t
+}
+
 func (s *dumpSource) column(t *dumpTable, ts tokens) {
 	c := dumpColumn{name: ts[0].text, kind: strings.ToLower(ts[1].text)}
 	ts = ts[2:]
-	if size := ts.names(); len(size) == 2 {
+	ts.take("varying")
+	size := ts.names()
+	if len(size) == 2 {
 		c.scale, _ = strconv.Atoi(size[1]) // no number: no scale
 	}
 	sql := aergosql.Name(c.name) + " TEXT"
@@ -210,14 +258,15 @@ func (s *dumpSource) column(t *dumpTable, ts tokens) {
 	if ts.has("NOT NULL") {
 		sql += " NOT NULL"
 	}
-	s.omitWords(t, ts)
+	c.declared = c.typeOf(size, ts)
+	s.rules(t, &c, ts)
 	t.columns, t.parts = append(t.columns, c), append(t.parts, sql)
 }
 
 // own removes a list of columns of the table, and gives it as SQL. It gives "" if the list has anything else.
 func (t *dumpTable) own(ts *tokens) string {
 	names := ts.names()
-	if len(names) > maxColumns || slices.ContainsFunc(names, func(name string) bool { return t.column(name).kind == "" }) {
+	if len(names) > limitsOf(1).columns || slices.ContainsFunc(names, func(name string) bool { return t.column(name).kind == "" }) {
 		return ""
 	}
 	return aergosql.Names(names...)
@@ -312,7 +361,7 @@ func (s *dumpSource) store(insert *sqlite.Stmt, columns []dumpColumn, row []cell
 		return errors.New("it has " + aergosql.Plural(len(row), "value") + " for " + aergosql.Plural(len(columns), "column"))
 	}
 	for i, v := range row {
-		value, err := columns[i].value(v, s.dolt)
+		value, err := columns[i].value(v, s.dolt, s.dialect)
 		if err = cmp.Or(err, insert.Bind(i+1, value)); err != nil {
 			return err
 		}
@@ -322,11 +371,11 @@ func (s *dumpSource) store(insert *sqlite.Stmt, columns []dumpColumn, row []cell
 }
 
 // value converts a value of the dump: bytes to a BLOB, a truth to 1 or 0, a number to its plain digits.
-func (c dumpColumn) value(v cell, dolt bool) (any, error) {
+func (c dumpColumn) value(v cell, dolt bool, dialect int) (any, error) {
 	switch {
 	case v.kind == null:
 		return nil, nil
-	case len(v.text) == maxValueRead:
+	case len(v.text) == limitsOf(dialect).read:
 		return nil, errors.New(short(c.name) + " is too long; store it as a file")
 	case v.kind == blob, c.bytes && !dolt && strings.HasPrefix(v.text, `\x`):
 		return hex.DecodeString(v.text[2:])
@@ -342,10 +391,23 @@ func (c dumpColumn) value(v cell, dolt bool) (any, error) {
 		if f, err := strconv.ParseFloat(v.text, 64); err == nil && literalValue().MatchString(v.text) {
 			return written(f).text, nil
 		}
-	case c.kind == "numeric" && c.scale == 0 && strings.Contains(v.text, "."): // 1.5 and 1.50 are one number
+	case dialect == 1 && c.kind == "numeric" && c.scale == 0 && strings.Contains(v.text, "."): // 1.5 and 1.50 are one number
 		return strings.TrimSuffix(strings.TrimRight(v.text, "0"), "."), nil
 	}
 	return v.text, nil
+}
+
+// tables adds the tables, with the types and generators that the dump declares.
+func (s *dumpSource) tables(d *Draft) error {
+	err := s.sqliteSource.tables(d)
+	for _, t := range d.Tables {
+		for i := range t.Columns {
+			c := &t.Columns[i]
+			dumped := s.dumped[t.From].column(c.From)
+			c.guess, c.generator = d.newGuess(dumped.declared), dumped.generator
+		}
+	}
+	return err
 }
 
 // scan reads the texts in columns of numbers as numbers.
@@ -361,12 +423,12 @@ func (s *dumpSource) scan(t *Table, fn func(at int64, row []cell) error) error {
 	})
 }
 
-// complete gives columns without values the type that the dump declares, and lists what the draft lacks.
+// complete gives columns without values the type that the dump declares in dialect 1, and lists what the draft lacks.
 func (s *dumpSource) complete(ctx context.Context, d *Draft) error {
 	for _, t := range d.Tables {
 		for i := range t.Columns {
 			c := &t.Columns[i]
-			if declared := s.dumped[t.From].column(c.From); c.empty() && numberType().MatchString(declared.kind) && declared.scale <= maxScale {
+			if declared := s.dumped[t.From].column(c.From); d.Dialect == 1 && c.empty() && numberType().MatchString(declared.kind) && declared.scale <= maxScale {
 				c.Type, c.Scale = "INTEGER", declared.scale
 			}
 		}

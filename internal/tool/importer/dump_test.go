@@ -34,7 +34,7 @@ func openBytes(t *testing.T, data []byte, o Options) (*File, error) {
 	return f, err
 }
 
-// TestRealDumps compares the rows in the ledger with those that were put into the databases.
+// TestRealDumps compares the rows in a contract of dialect 1 with those that were put into the databases.
 func TestRealDumps(t *testing.T) {
 	tier.Slow(t)
 	type rows = [][]any
@@ -70,7 +70,7 @@ func TestRealDumps(t *testing.T) {
 		{"dolt.sql", "\n", 4, dolt, keys + "AUTO_INCREMENT (customer)|KEY (odd name)|views, triggers and procedures (from line"},
 	} {
 		t.Run(c.file, func(t *testing.T) {
-			f, err := openBytes(t, bytes.ReplaceAll(dumped(t, c.file), []byte("\n"), []byte(c.lineEnd)), Options{})
+			f, err := openBytes(t, bytes.ReplaceAll(dumped(t, c.file), []byte("\n"), []byte(c.lineEnd)), Options{Dialect: 1})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -110,7 +110,7 @@ func TestRefusedDumps(t *testing.T) {
 		{"postgresql.sql", "'UTF8'", "'LATIN1'", "not in UTF-8"},
 		{"postgresql.sql", "\tBob\t99999", "\tBob", "a row of customer: it has 7 values for 8 columns"},
 		{"postgresql.sql", "\n2\tBob", "\n1\tBob", "a row of customer: UNIQUE"},
-		{"postgresql.sql", "\tBob\t", "\t" + strings.Repeat("x", maxValueRead+1) + "\t", "name is too long"},
+		{"postgresql.sql", "\tBob\t", "\t" + strings.Repeat("x", limitsOf(1).read+1) + "\t", "name is too long"},
 		{"postgresql.sql", "CREATE TABLE audit.log", "CREATE TABLE audit.other", "not its CREATE TABLE"},
 		{"postgresql.sql", "what text\n)", "what text\n) INHERITS (public.customer)", "inherits"},
 		{"dolt.sql", "`y` year", "`y` bit(3)", "odd name.y is BIT"},
@@ -118,7 +118,7 @@ func TestRefusedDumps(t *testing.T) {
 		{"dolt.sql", "DROP TABLE IF EXISTS `orders`", "DELETE FROM `customer`", "not expected in a dump"},
 	} {
 		data := bytes.Replace(dumped(t, c[0]), []byte(c[1]), []byte(c[2]), 1)
-		if _, err := openBytes(t, data, Options{}); !fault.Is(err, "AG0122") || !strings.Contains(err.Error(), c[3]) {
+		if _, err := openBytes(t, data, Options{Dialect: 1}); !fault.Is(err, "AG0122") || !strings.Contains(err.Error(), c[3]) {
 			t.Errorf("want %q, got %v", c[3], err)
 		}
 		if strings.HasPrefix(c[1], "\t") { // the other tables can be imported

@@ -96,13 +96,14 @@ func (ts *tokens) names() (names []string) {
 
 // lexer reads a dump. After its first error it reads nothing more.
 type lexer struct {
-	in    *bufio.Reader
-	file  string
-	dolt  bool // MySQL's quotes and escapes, not PostgreSQL's
-	line  int
-	ended bool // pg_dump's last comment was read
-	text  []byte
-	err   error
+	in      *bufio.Reader
+	file    string
+	dolt    bool // MySQL's quotes and escapes, not PostgreSQL's
+	longest int  // bytes of a text
+	line    int
+	ended   bool // pg_dump's last comment was read
+	text    []byte
+	err     error
 }
 
 func (l *lexer) fail(next, format string, args ...any) {
@@ -129,9 +130,9 @@ func (l *lexer) read() byte {
 	return b
 }
 
-// add appends a byte to the current text. A text is cut at maxValueRead bytes.
+// add appends a byte to the current text. A text is cut at l.longest bytes.
 func (l *lexer) add(b byte) {
-	if len(l.text) < maxValueRead {
+	if len(l.text) < l.longest {
 		l.text = append(l.text, b)
 	}
 }
@@ -224,7 +225,7 @@ func (l *lexer) statement() (ts tokens) {
 		case t.is(";") && depth <= 0 && !atomic, n > 0 && t.is("VALUES") && ts[0].is("INSERT"):
 			return ts
 		}
-		if size += len(t.text) + 32; size > 4*maxValueRead {
+		if size += len(t.text) + 32; size > 4*l.longest {
 			l.fail("", "the statement is too long")
 		}
 		if ts = append(ts, t); l.dolt && n == 1 && program(ts) {

@@ -17,6 +17,7 @@ import (
 // Options say how to read a file. The zero value is right for most files.
 type Options struct {
 	Contract  string           // contract name; empty: derived from the file name
+	Dialect   int              // of the draft, see DialectFor; 0: the latest
 	Tables    []string         // SQLite: only these tables. CSV: the table's name
 	Key       []string         // CSV: columns of the primary key, by their names in the file
 	Separator byte             // CSV: separates the fields; 0: detect it
@@ -25,10 +26,13 @@ type Options struct {
 
 // File is an open file with its draft.
 type File struct {
-	Draft  *Draft
+	Draft *Draft
+	// Widening is set by Prepare if the deployed contract must change to hold the values of the file.
+	Widening *Widening
+
 	source source
 
-	checkedFor *string // the source of the contract for which Prepare has checked the keys
+	checkedFor *string // the source of the contract for which Prepare has checked the rows
 }
 
 // source is a file of one format.
@@ -51,13 +55,9 @@ func Open(ctx context.Context, path string, o Options) (*File, error) {
 	if err := Readable(path, info, err); err != nil {
 		return nil, err
 	}
-	f := &File{Draft: &Draft{From: filepath.Base(path)}}
+	o.Dialect = cmp.Or(o.Dialect, 2)
+	f := &File{Draft: &Draft{From: filepath.Base(path), Contract: o.contract(path), Dialect: o.Dialect}}
 	ext := filepath.Ext(path)
-	name := rename("contract", strings.TrimSuffix(f.Draft.From, ext))[0]
-	if strings.HasSuffix(name, "_test") { // the suffix marks files of tests
-		name += "s"
-	}
-	f.Draft.Contract = cmp.Or(o.Contract, name)
 	head := beginning(path)
 	if dump := dumpStart().FindSubmatch(head); dump != nil {
 		f.source, err = openDump(ctx, path, dump[1] != nil, o)
@@ -73,6 +73,15 @@ func Open(ctx context.Context, path string, o Options) (*File, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	return f, nil
+}
+
+// contract returns the name of the contract for a file.
+func (o Options) contract(path string) string {
+	name := rename("contract", strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)))[0]
+	if strings.HasSuffix(name, "_test") { // the suffix marks files of tests
+		name += "s"
+	}
+	return cmp.Or(o.Contract, name)
 }
 
 // Readable checks a file by its fs.FileInfo before Open.
@@ -102,7 +111,7 @@ func (f *File) draft(ctx context.Context, progress func(rows int64)) error {
 	for _, t := range d.Tables {
 		t.keys = map[uint64]bool{}
 		err := f.source.scan(t, func(at int64, row []cell) error {
-			if err := t.observeRow(row); err != nil {
+			if err := t.observeRow(row, limitsOf(d.Dialect)); err != nil {
 				return fault.New(fault.ImportRefused, "Correct the file and import it again; nothing was written.", "%s: %w", t.place(at), err)
 			}
 			if progress != nil && t.Rows%4096 == 0 {
@@ -115,8 +124,14 @@ func (f *File) draft(ctx context.Context, progress func(rows int64)) error {
 		}
 		t.keys = nil
 		for i := range t.Columns {
-			if note := t.Columns[i].chooseType(); note != "" {
-				d.note(t.Name+"."+t.Columns[i].Name, "%s", note)
+			c, note := &t.Columns[i], ""
+			if d.Dialect == 1 {
+				note = c.chooseType()
+			} else {
+				note = c.inferType(slices.Contains(t.Key, c.Name) && (t.fixed || t.rowid != ""))
+			}
+			if note != "" {
+				d.Notes = append(d.Notes, Note{What: t.Name + "." + c.Name, Text: note, aboutType: true})
 			}
 		}
 	}

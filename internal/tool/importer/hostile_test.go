@@ -41,7 +41,7 @@ func TestHostileCSV(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		f, err := Open(context.Background(), path, Options{})
+		f, err := Open(context.Background(), path, Options{Dialect: 1})
 		if err == nil {
 			_ = f.Close()
 			t.Errorf("%.40q was taken", text)
@@ -285,7 +285,7 @@ func TestJournals(t *testing.T) {
 	}
 }
 
-// TestKept checks which parts of a schema are kept, changed and left out, and the reasons.
+// TestKept checks which parts of a schema dialect 1 has kept, changed and left out, and the reasons.
 func TestKept(t *testing.T) {
 	tier.Slow(t)
 	path := database(t, `
@@ -305,7 +305,7 @@ CREATE TRIGGER up AFTER UPDATE ON a BEGIN UPDATE b SET a = NULL WHERE a = old.id
 CREATE TABLE mixed (k PRIMARY KEY); INSERT INTO mixed VALUES (1), ('1'); CREATE UNIQUE INDEX apart ON mixed(k); CREATE INDEX together ON mixed(k);
 CREATE TABLE whole (id INTEGER PRIMARY KEY, w REAL); INSERT INTO whole VALUES (1, 3); CREATE VIEW half AS SELECT w / 2 FROM whole;
 CREATE VIRTUAL TABLE ft USING fts5(x);`)
-	f := open(t, path, Options{Contract: "kept"})
+	f := open(t, path, Options{Contract: "kept", Dialect: 1})
 	source := f.Draft.Source()
 	for _, want := range []string{
 		"-- in 1/100", "FOREIGN KEY (boss) REFERENCES customer (id) DEFERRABLE", "FOREIGN KEY (customer) REFERENCES customer (id) ON DELETE CASCADE",

@@ -14,9 +14,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/internal/testing/seed"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/keys"
@@ -31,7 +33,7 @@ func books(t *testing.T) (*repo.Repository, LoadOptions) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := repo.InMemory(key, repo.Options{})
+	r, err := repo.InMemory(key, repo.Options{Engine: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,11 +111,11 @@ func TestRandomDatabases(t *testing.T) {
 	first := seed.New(t)
 	for round := range rounds() {
 		seed := first + uint64(round)
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { randomDatabase(t, rand.New(rand.NewPCG(seed, 1))) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { randomDatabase(t, rand.New(rand.NewPCG(seed, 1)), 1+int(seed%2)) })
 	}
 }
 
-func randomDatabase(t *testing.T, rnd *rand.Rand) {
+func randomDatabase(t *testing.T, rnd *rand.Rand, dialect int) {
 	types := []string{"INTEGER", "TEXT", "REAL", "BLOB", "NUMERIC", "DECIMAL(10,2)", "", "VARCHAR(20)", "DATETIME", "BOOLEAN"}
 	value := func(kind int) string {
 		switch kind {
@@ -185,7 +187,7 @@ func randomDatabase(t *testing.T, rnd *rand.Rand) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := open(t, path, Options{Contract: "file"})
+	f := open(t, path, Options{Contract: "file", Dialect: dialect})
 	r, o := books(t)
 	if _, err := f.Load(context.Background(), r, o); err != nil {
 		t.Fatalf("%v\n%s\n%s", err, b.String(), f.Draft.Source())
@@ -259,7 +261,19 @@ func same(c Column, file, cell any) bool {
 	if file == nil || cell == nil {
 		return file == nil && cell == nil
 	}
-	switch c.Type {
+	switch c.kind().String() {
+	case "DECIMAL":
+		d := cell.(decimal.Decimal)
+		if f, ok := file.(float64); ok {
+			return d.Float64() == f
+		}
+		return d.Cmp(decimal.MustParse(fmt.Sprint(file))) == 0
+	case "REAL":
+		return cell == number(file)
+	case "BOOLEAN":
+		return cell == (fmt.Sprint(file) == "1")
+	case "TIMESTAMP":
+		return cell == strings.TrimSuffix(file.(string), ".000")
 	case "INTEGER":
 		n := cell.(int64)
 		if _, whole := file.(int64); whole && c.Scale == 0 {
@@ -355,7 +369,7 @@ func TestRandomCSV(t *testing.T) {
 			if err := os.WriteFile(path, text.Bytes(), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			f := open(t, path, Options{})
+			f := open(t, path, Options{Dialect: 1 + int(seed%2)})
 			r, o := books(t)
 			if _, err := f.Load(context.Background(), r, o); err != nil {
 				t.Fatalf("%v\n%s", err, f.Draft.Source())
@@ -412,11 +426,12 @@ func sameDecimal(t *Table, i int, v string) string {
 	if t.counted() {
 		c = t.Columns[i+1]
 	}
-	if c.Scale == 0 || v == "" {
+	scale := max(c.Scale, sqlvalue.Of(c.Type).Scale)
+	if scale == 0 || v == "" {
 		return v
 	}
 	whole, fraction, _ := strings.Cut(v, ".")
-	return whole + "." + fraction + strings.Repeat("0", c.Scale-len(fraction))
+	return whole + "." + fraction + strings.Repeat("0", scale-len(fraction))
 }
 
 // TestInterrupted interrupts imports after some blocks and continues them.

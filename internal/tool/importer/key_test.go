@@ -20,7 +20,7 @@ func TestKeyTwice(t *testing.T) {
 		"update":        {"id,n\n1,10\n", "id", "id,n\n1,30\n1,990\n", "id = 1", Update},
 		"skip":          {"id,n\n1,10\n", "id", "id,n\n2,30\n2,990\n", "id = 2", Skip},
 		"composite":     {"day,payee,n\nmo,inn,1\n", "day,payee", "day,payee,n\ntu,inn,2\ntu,bar,2\ntu,inn,3\n", "day = tu, payee = inn", Refuse},
-		"equal numbers": {"id,n\n1.5,10\n", "id", "id,n\n2,30\n2.0,990\n", "id = 20", Refuse},
+		"equal numbers": {"id,n\n1.5,10\n", "id", "id,n\n2,30\n2.0,990\n", "id = 2.0", Refuse},
 		"empty key":     {"id,n\n1,10\n", "id", "id,n\n2,30\n,990\n", "id is empty", Refuse},
 		"database":      {"id,n\n1,10\n", "id", "CREATE TABLE t (id INTEGER, n INTEGER); INSERT INTO t VALUES (3, 30), (3, 990)", "id = 3", Refuse},
 		"dump":          {"id,n\n1,10\n", "id", dump, "id = 3", Refuse},

@@ -1,15 +1,40 @@
 package importer
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/aergo-git/aergo-git/sqlcontract"
+)
 
 // Limits of contracts, in bytes unless noted.
 const (
-	maxColumns  = 256           // columns of a table
-	maxParams   = 64            // arguments of an action
-	maxRow      = 64<<10 - 1024 // a row, and each value in it, less what the engine adds
-	maxKeyBytes = 1024 - 2*66   // a key, less the names of contract and table
-	maxCall     = 60_000        // JSON in a call of load_T: an argument can have 64 KiB
-	maxScale    = 9             // decimals of a column
+	maxActions  = 4000        // of a contract in dialect 2
+	maxParams   = 64          // arguments of an action
+	maxKeyBytes = 1024 - 2*66 // a key, less the names of contract and table
+	maxScale    = 9           // decimals of a column in dialect 1
+)
+
+// limits has the bounds that depend on the dialect, in bytes unless noted.
+type limits struct {
+	row     int // a row, and each value in it, less what the engine adds
+	call    int // JSON in a call of load_T, which is one argument
+	read    int // a value of a database, or its text in a dump: an error about one that exceeds row can still name its place
+	columns int // the number of columns of a table
+	objects int // the number of indexes, views and triggers that are tried by compiling the draft
+}
+
+func limitsOf(dialect int) limits {
+	if dialect == 1 {
+		return limits{row: 64<<10 - 1024, call: 60_000, read: 4 << 20, columns: 256, objects: 256}
+	}
+	return limits{row: sqlcontract.MaxValue - 1024, call: sqlcontract.MaxValue - 1024, read: 2*sqlcontract.MaxValue + 1024, columns: 1000, objects: maxSchemaRows}
+}
+
+// The digits of a DECIMAL whose precision the file does not declare.
+const (
+	usualPrecision = 18
+	spareDigits    = 4  // a column has at least these more than its largest value, if a DECIMAL can
+	integerDigits  = 19 // of the largest INTEGER
 )
 
 // Sizes that work well.
@@ -27,31 +52,30 @@ const (
 	maxSchemaRows  = 10_000  // in the answer to a query about the schema
 	maxSteps       = 100_000 // of the program that reads a table: generated columns that use one another can double it each time
 	maxDumpColumns = 2000    // of a table in a dump: SQLite's limit
-	maxObjects     = 256     // indexes, views and triggers that are tried by compiling the draft
-	maxValueRead   = 4 << 20 // bytes of a value: an error about one over maxRow can name its row
+	maxOmitted     = 256     // names of one kind in the list of what a draft lacks
 )
 
 // observeRow looks at the next row of the file. Its values decide the types of the columns and the key, and the
 // row has to fit the limits of a contract.
-func (t *Table) observeRow(row []cell) error {
+func (t *Table) observeRow(row []cell, most limits) error {
 	t.Rows++
 	size := 0
 	for i, v := range row {
 		c := &t.Columns[i]
-		c.seen.add(v)
+		c.observe(v)
 		if v.kind == text && badText(v.text) != "" {
 			return fmt.Errorf("%s %s", c.Name, badText(v.text))
 		}
-		if len(v.text) > maxRow {
-			return fmt.Errorf("%s has %d bytes, but a row can have at most %d; store the text elsewhere, and its hash here", c.Name, len(v.text), maxRow)
+		if len(v.text) > most.row {
+			return fmt.Errorf("%s has %d bytes, but a row can have at most %d; store the text elsewhere, and its hash here", c.Name, len(v.text), most.row)
 		}
 		size += len(v.text) + 9
 	}
 	switch {
-	case size > maxRow:
-		return fmt.Errorf("the row has %d bytes, but the limit is %d", size, maxRow)
-	case len(row) > maxParams && 2*size > maxCall && jsonBytes(row) > maxCall: // no action adds one row
-		return fmt.Errorf("the row has %d bytes as JSON, but the limit is %d in a table of over %d columns", jsonBytes(row), maxCall, maxParams)
+	case size > most.row:
+		return fmt.Errorf("the row has %d bytes, but the limit is %d", size, most.row)
+	case len(row) > maxParams && 2*size > most.call && jsonBytes(row) > most.call: // no action adds one row
+		return fmt.Errorf("the row has %d bytes as JSON, but the limit is %d in a table of over %d columns", jsonBytes(row), most.call, maxParams)
 	}
 	return t.checkKey(row)
 }

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"sync"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -47,7 +48,7 @@ type Loaded struct {
 	Deployed int   `json:"-"` // number of deployed versions of the contract
 }
 
-// Load deploys the draft, unless a fitting contract is deployed (see Prepare), and loads the rows
+// Load deploys the draft, or widens the deployed contract if necessary (see Prepare), and loads the rows
 // that the table does not have yet. After an error, rows loaded before it stay; another Load
 // continues from there.
 func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loaded, error) {
@@ -56,8 +57,8 @@ func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loa
 	if err != nil {
 		return s.loaded, err
 	}
-	deploy := func(source string) error {
-		_, err := r.Deploy(ctx, o.Key, o.Branch, f.Draft.Contract, source)
+	deploy := func(source string, options ...repo.DeployOptions) error {
+		_, err := r.Deploy(ctx, o.Key, o.Branch, f.Draft.Contract, source, options...)
 		if err == nil {
 			s.loaded.Deployed++
 		}
@@ -69,6 +70,11 @@ func (f *File) Load(ctx context.Context, r *repo.Repository, o LoadOptions) (Loa
 			return s.loaded, err
 		}
 		inForce = loading
+	}
+	if w := f.Widening; w != nil {
+		if err := deploy(w.Source, repo.DeployOptions{Replaces: &w.replaces}); err != nil {
+			return s.loaded, w.failed(err)
+		}
 	}
 	if err := s.tables(ctx, r); err != nil {
 		return s.loaded, err
@@ -86,6 +92,7 @@ type sender struct {
 	LoadOptions
 	file   *File
 	writer *repo.Writer
+	priced bool                    // see chargesForLimit
 	stop   context.CancelCauseFunc // ends the import after a refused call
 
 	mu      sync.Mutex // guards what follows, because the Writer reports from its own goroutine
@@ -112,6 +119,9 @@ type call struct {
 func (s *sender) tables(ctx context.Context, r *repo.Repository) (err error) {
 	ctx, s.stop = context.WithCancelCause(ctx)
 	defer s.stop(nil)
+	if s.priced, err = chargesForLimit(r, s.Branch); err != nil {
+		return err
+	}
 	if s.writer, err = r.NewWriter(s.Key, s.Branch, callsInBlock, s.report); err != nil {
 		return err
 	}
@@ -124,6 +134,24 @@ func (s *sender) tables(ctx context.Context, r *repo.Repository) (err error) {
 	closed := s.writer.Close(context.WithoutCancel(ctx)) // stores the submitted calls, even after an interruption
 	counted := s.countStored(r)
 	return cmp.Or(context.Cause(ctx), closed, err, counted)
+}
+
+// chargesForLimit tells whether a call on the branch pays for a part of its gas limit, even if it uses less.
+func chargesForLimit(r *repo.Repository, branch string) (bool, error) {
+	record, err := r.Ledger().Record(branch)
+	if err != nil {
+		return false, err
+	}
+	state, err := r.Ledger().DD().Head()
+	if err != nil {
+		return false, err
+	}
+	engine, err := state.Engine()
+	if err != nil || engine == 1 {
+		return false, err
+	}
+	price, err := state.Price(record.ID)
+	return price != nil, err
 }
 
 // table sends the rows of one table that the ledger does not have yet.
@@ -159,7 +187,7 @@ func (s *sender) table(ctx context.Context, r *repo.Repository, t *Table) error 
 			return s.refuse(t, at, row)
 		}
 		line := toJSON(row)
-		if len(line) > maxCall { // too long for load_T
+		if len(line) > limitsOf(s.file.Draft.Dialect).call { // too long for load_T
 			args := map[string]any{}
 			for i, v := range row {
 				args[t.Columns[i].Name] = v
@@ -191,8 +219,12 @@ func (s *sender) send(ctx context.Context, c call, action string, args map[strin
 	n := len(s.calls)
 	s.calls = append(s.calls, c)
 	s.mu.Unlock()
+	gas := uint64(sqlcontract.MaxGas)
+	if s.priced && c.rows > 1 { // several rows are short; a single one may be long
+		gas = sqlcontract.DefaultGas
+	}
 	return s.writer.Add(ctx, n, repo.Call{
-		Contract: s.file.Draft.Contract, Action: action + c.table.Name, Args: args, Branch: s.Branch, GasLimit: sqlcontract.MaxGas,
+		Contract: s.file.Draft.Contract, Action: action + c.table.Name, Args: args, Branch: s.Branch, GasLimit: gas,
 	})
 }
 
@@ -225,12 +257,15 @@ func (s *sender) refuse(t *Table, at int64, row []any) error {
 		"%s: a row of %s with this key is there already, with other values: %s", t.place(at), t.Name, t.keyText(row))
 }
 
-// toJSON gives a row as a JSON array, with BLOBs in hex.
+// toJSON gives a row as a JSON array, with BLOBs in hex. DECIMALs and REALs are texts, which no reader of JSON rounds.
 func toJSON(row []any) []byte {
 	cells := slices.Clone(row)
 	for i, v := range cells {
-		if blob, ok := v.([]byte); ok {
-			cells[i] = hex.EncodeToString(blob)
+		switch v := v.(type) {
+		case []byte:
+			cells[i] = hex.EncodeToString(v)
+		case float64:
+			cells[i] = strconv.FormatFloat(v, 'g', -1, 64)
 		}
 	}
 	var b bytes.Buffer

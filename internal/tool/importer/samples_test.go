@@ -76,3 +76,19 @@ func TestManyShortRows(t *testing.T) {
 		t.Fatalf("%+v, %v", l, err)
 	}
 }
+
+// TestBerka imports 30,200 transactions of a Czech bank (PKDD'99, Petr Berka and Marta Sochorova), and adds them up.
+func TestBerka(t *testing.T) {
+	dir := os.Getenv("AERGO_TESTDATA")
+	if dir == "" {
+		t.Skip("the real bank data is not part of this repository: set AERGO_TESTDATA to the folder that holds berka/trans_test.csv")
+	}
+	r, o := books(t)
+	f := open(t, filepath.Join(dir, "berka", "trans_test.csv"), Options{Contract: "berka", Tables: []string{"trans"}})
+	if _, err := f.Load(context.Background(), r, o); err != nil {
+		t.Fatal(err)
+	}
+	if got := query(t, r, "SELECT sum(CASE type WHEN 'credit' THEN amount ELSE -amount END), count(*) FROM berka.trans"); got != "15012846.20 30200" {
+		t.Errorf("total and count are %s", got)
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlite"
+	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 )
 
 // tables adds the ordinary tables of a database.
@@ -58,12 +59,12 @@ func containsFold(list []string, name string) bool {
 	return slices.ContainsFunc(list, func(x string) bool { return strings.EqualFold(x, name) })
 }
 
-// columns reads the columns of a table and its primary key. The declared type is used only for a column without values, but
-// DECIMAL(10,2) says how many decimals later files may have.
+// columns reads the columns of a table and its primary key. In dialect 1 the declared type is used only for a column without
+// values, but DECIMAL(10,2) says how many decimals later files may have.
 func (s *sqliteSource) columns(d *Draft, t *Table) error {
 	rows, err := s.query(`SELECT name, hidden, "notnull", iif(type GLOB '*[, ][1-9])', substr(type, -2, 1), '0'),
 		CASE WHEN type LIKE '%INT%' OR type LIKE '%BOOL%' THEN 'INTEGER' WHEN type LIKE '%BLOB%' THEN 'BLOB' ELSE 'TEXT' END,
-		iif(type = 'INTEGER', (SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?1), '')
+		iif(type = 'INTEGER', (SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?1), ''), type, pk
 		FROM pragma_table_xinfo(?1)`, t.From)
 	if err != nil {
 		return err
@@ -72,9 +73,12 @@ func (s *sqliteSource) columns(d *Draft, t *Table) error {
 	for i, name := range rename("column", from...) {
 		c := Column{From: from[i], Name: name, computed: rows[i][1] != "0", NotNull: rows[i][2] != "0", Type: rows[i][4]}
 		c.seen.after, c.scaled = int(rows[i][3][0]-'0'), aergosql.UnitsOf(rows[i][5]).Scale(t.From, c.From)
+		if d.Dialect > 1 {
+			c.declare(d, rows[i][6], rows[i][7] != "0", rows[i][5])
+		}
 		t.Columns = append(t.Columns, c)
 		if c.computed {
-			s.conn.Limit(sqlite.LimitLength, maxRow) // instr takes time quadratic in the length, and cannot be interrupted
+			s.conn.Limit(sqlite.LimitLength, limitsOf(1).row) // instr takes time quadratic in the length, and cannot be interrupted
 			d.note(t.Name+"."+name, "is a generated column in the file; the draft stores its values")
 		}
 	}
@@ -83,6 +87,22 @@ func (s *sqliteSource) columns(d *Draft, t *Table) error {
 		t.Key = t.named(key[0][0])
 	}
 	return err
+}
+
+// declare takes over what an SQLite file declares about a column. create is the SQL of the table if the type is INTEGER.
+func (c *Column) declare(d *Draft, typeName string, inKey bool, create string) {
+	declared := declaredType(typeName)
+	if c.scaled > 0 {
+		declared, _ = roomy(0, c.scaled)
+		c.shift, c.scaled = c.scaled, 0
+	}
+	c.seen.after, c.guess = 0, d.newGuess(declared)
+	if !inKey {
+		return
+	}
+	if _, words := wordsOf(create); containsFold(words, "autoincrement") {
+		c.generator = identity
+	}
 }
 
 // named converts names of columns in the file, with a NUL between them, to names in the draft.
@@ -112,8 +132,9 @@ func (s *sqliteSource) complete(ctx context.Context, d *Draft) error {
 	}
 	err = s.objects(ctx, d)
 	for _, t := range d.Tables {
-		err = cmp.Or(err, s.foreign(ctx, d, t))
+		err = cmp.Or(err, s.foreign(d, t))
 	}
+	d.dropUnfitForeignKeys(ctx)
 	err = cmp.Or(err, s.leftOut(d))
 	d.order()
 	return err
@@ -141,6 +162,7 @@ func (s *sqliteSource) unique(d *Draft, t *Table) error {
 func (s *sqliteSource) objects(ctx context.Context, d *Draft) error {
 	changed := map[string]bool{} // original names of things that have another name or meaning in the draft
 	mixed := map[string]bool{}   // of these, columns in which values that differed may be equal now
+	typed := map[string]bool{}   // columns with a type that SQLite lacks
 	for _, t := range d.Tables {
 		if t.Name != strings.ToLower(t.From) || t.Columns[0].field == numberOfRow { // an INSERT without a number fails now
 			changed[strings.ToLower(t.From)] = true
@@ -148,12 +170,14 @@ func (s *sqliteSource) objects(ctx context.Context, d *Draft) error {
 		for _, c := range t.Columns {
 			from := strings.ToLower(c.From)
 			mixed[from] = mixed[from] || c.seen.mixed()
-			changed[from] = changed[from] || mixed[from] || c.seen.has[decimal] || c.computed || c.Name != from
+			scaled := c.seen.has[fraction] && (d.Dialect == 1 || c.shift > 0 || c.kind() == sqlvalue.Text)
+			changed[from] = changed[from] || mixed[from] || scaled || c.computed || c.Name != from
+			typed[from] = typed[from] || c.kind() > sqlvalue.Blob && c.kind() != sqlvalue.Real
 		}
 	}
 	rows, err := s.query("SELECT type, name, sql FROM sqlite_schema WHERE type <> 'table' AND sql IS NOT NULL ORDER BY type = 'trigger', type = 'view', rowid")
 	var same []Object
-	for _, r := range rows[:min(len(rows), maxObjects)] {
+	for _, r := range rows[:min(len(rows), limitsOf(d.Dialect).objects)] {
 		sql, words := wordsOf(r[2])
 		// An index on plain columns still works if their form has changed, unless it is UNIQUE and distinct values became equal.
 		index, unique := r[0] == "index" && !slices.Contains(words, "WHERE"), slices.Contains(words, "UNIQUE")
@@ -162,6 +186,12 @@ func (s *sqliteSource) objects(ctx context.Context, d *Draft) error {
 		}
 	}
 	addFitting(ctx, d, &d.Objects, same)
+	for _, o := range d.Objects {
+		_, words := wordsOf(o.SQL)
+		if i := slices.IndexFunc(words, func(w string) bool { return typed[w] }); i >= 0 && o.Type != "index" {
+			d.note(o.Type+" "+short(o.Name), "check it: %s now has a type, which decides how its values compare and divide", short(words[i]))
+		}
+	}
 	return err
 }
 
@@ -185,13 +215,12 @@ func wordsOf(sql string) (statement string, words []string) {
 }
 
 // foreign adds the foreign keys that fit the draft and that no row of the file violates.
-func (s *sqliteSource) foreign(ctx context.Context, d *Draft, t *Table) error {
+func (s *sqliteSource) foreign(d *Draft, t *Table) error {
 	keys, err := s.query(`SELECT f."table", group_concat(f."from", char(0) ORDER BY seq), group_concat(coalesce(f."to", p.name), char(0) ORDER BY seq),
 		iif(on_delete = 'NO ACTION', '', ' ON DELETE ' || on_delete) || iif(on_update = 'NO ACTION', '', ' ON UPDATE ' || on_update), id,
 		(SELECT sql LIKE '%COLLATE%' FROM sqlite_schema WHERE type = 'table' AND name = f."table" COLLATE NOCASE)
 		FROM pragma_foreign_key_list(?1) AS f LEFT JOIN pragma_table_xinfo(f."table") AS p ON f."to" IS NULL AND p.pk = seq + 1
 		GROUP BY id ORDER BY id DESC`, t.From)
-	var fit []ForeignKey
 	for _, k := range keys {
 		from := t.named(k[1])
 		why := "that table is not imported"
@@ -200,16 +229,30 @@ func (s *sqliteSource) foreign(ctx context.Context, d *Draft, t *Table) error {
 			to := parent.named(k[2])
 			if why = s.unfit(t, parent, from, to, k[4], k[5] == "1"); why == "" {
 				sql := fmt.Sprintf("FOREIGN KEY (%s) REFERENCES %s (%s)%s", aergosql.Names(from...), aergosql.Name(parent.Name), aergosql.Names(to...), k[3])
-				fit = append(fit, ForeignKey{SQL: sql, Parent: parent})
+				t.Foreign = append(t.Foreign, ForeignKey{SQL: sql, Parent: parent})
 				continue
 			}
 		}
 		d.note("table "+t.Name, "FOREIGN KEY (%s) REFERENCES %s is left out: %s", aergosql.Names(from...), short(k[0]), why)
 	}
-	for _, f := range addFitting(ctx, d, &t.Foreign, fit) { // the UNIQUE index of the other table is left out
-		d.note("table "+t.Name, "%s is left out: the contract does not compile with it", f.SQL)
-	}
 	return err
+}
+
+// dropUnfitForeignKeys leaves out the foreign keys with which the draft does not compile, as when the UNIQUE index of the other
+// table is left out.
+func (d *Draft) dropUnfitForeignKeys(ctx context.Context) {
+	if d.compile(ctx) == nil {
+		return
+	}
+	all := make([][]ForeignKey, len(d.Tables))
+	for i, t := range d.Tables {
+		all[i], t.Foreign = t.Foreign, nil
+	}
+	for i, t := range d.Tables {
+		for _, f := range addFitting(ctx, d, &t.Foreign, all[i]) {
+			d.note("table "+t.Name, "%s is left out: the contract does not compile with it", f.SQL)
+		}
+	}
 }
 
 // unfit says why a foreign key, by its id in the file, does not fit the draft. collated tells whether the other
@@ -218,11 +261,11 @@ func (s *sqliteSource) unfit(t, parent *Table, from, to []string, id string, col
 	for i := range min(len(from), len(to)) {
 		a, b := t.Columns[t.index(from[i])], parent.Columns[parent.index(to[i])]
 		switch {
-		case a.Type != b.Type || a.Scale != b.Scale:
+		case a.kind() != b.kind() || a.Scale != b.Scale:
 			return fmt.Sprintf("%s and %s are stored in different forms", a.Name, b.Name)
 		case b.seen.mixed():
 			return b.Name + " has numbers and texts, and the draft stores both as texts, so 1 and '1' are equal"
-		case b.Type == "TEXT" && collated:
+		case b.kind() == sqlvalue.Text && collated:
 			return "the other table has a COLLATE, and texts that were equal there may differ now"
 		}
 	}
@@ -259,10 +302,10 @@ func (d *Draft) order() {
 	d.Tables = sorted
 }
 
-// notTranslated finds the SQL of a file that is not in the draft: expressions of the tables ?1, and indexes, views
-// and triggers other than ?2. Both are JSON arrays.
+// notTranslated finds the SQL of a file that is not in the draft: the clauses ?3 of the tables ?1, and indexes, views
+// and triggers other than ?2. All are JSON arrays.
 const notTranslated = `SELECT what || ' (' || group_concat(name, ', ' ORDER BY name) || ')' FROM (
-	SELECT w.key AS place, w.value AS what, lower(name) AS name FROM sqlite_schema, json_each('["CHECK", "DEFAULT", "COLLATE", "AUTOINCREMENT"]') AS w
+	SELECT w.key AS place, w.value AS what, lower(name) AS name FROM sqlite_schema, json_each(?3) AS w
 		WHERE name IN (SELECT value FROM json_each(?1)) AND upper(sql) GLOB '*[^A-Z_"[' || char(96) || ']' || w.value || '[^A-Z_]*'
 	UNION ALL SELECT 4, type, name FROM sqlite_schema
 		WHERE type <> 'table' AND sql IS NOT NULL AND type || name NOT IN (SELECT value FROM json_each(?2)))
@@ -277,7 +320,11 @@ func (s *sqliteSource) leftOut(d *Draft) error {
 	for _, o := range d.Objects {
 		objects = append(objects, o.Type+o.Name)
 	}
-	rows, err := s.query(notTranslated, string(toJSON(tables)), string(toJSON(objects)))
+	clauses := []any{"CHECK", "DEFAULT", "COLLATE"}
+	if d.Dialect == 1 {
+		clauses = append(clauses, "AUTOINCREMENT")
+	}
+	rows, err := s.query(notTranslated, string(toJSON(tables)), string(toJSON(objects)), string(toJSON(clauses)))
 	if list := append(slices.Concat(rows...), s.lacks...); len(list) > 0 {
 		d.note("", "not translated: %s. Add them by hand; %s shows their SQL", strings.Join(list, ", "), s.shows)
 	}

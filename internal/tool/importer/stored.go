@@ -3,8 +3,10 @@ package importer
 import (
 	"context"
 	"hash/maphash"
+	"math"
 	"slices"
 
+	"github.com/aergo-git/aergo-git/decimal"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -25,8 +27,14 @@ func hash(values []any) uint64 {
 	var h maphash.Hash
 	h.SetSeed(hashSeed)
 	for _, v := range values {
-		if blob, ok := v.([]byte); ok {
-			v = string(blob)
+		switch x := v.(type) {
+		case []byte:
+			v = string(x)
+		case float64: // NaN is not equal to itself
+			v = math.Float64bits(x)
+		case decimal.Decimal: // 1.5 and 1.50 are one number
+			_, decimals := size(x)
+			v = x.Round(decimals)
 		}
 		maphash.WriteComparable(&h, v)
 	}
