@@ -68,6 +68,17 @@ func (a *app) contractNew(c *ucli.Context) error {
 	} else if c.IsSet("supply") || c.IsSet("split") {
 		return fault.New(fault.InvalidArgument, "aergo contract new "+name+" --template coin", "--supply and --split work only with the template coin, not with %s", template)
 	}
+	if r, err := a.open(); errors.Is(err, errServed) {
+		return err
+	} else if err == nil { // without a ledger, the template stays in the dialect that most ledgers run
+		engine, err := r.Ledger().CurrentEngine()
+		if err != nil {
+			return err
+		}
+		if engine > 1 {
+			source = templates.Latest(source)
+		}
+	}
 	files, err := a.writeContract(name, []byte(source), []byte(tests))
 	if err != nil {
 		return err

@@ -27,7 +27,7 @@ import (
 // one.
 var neverForwarded = [...]string{
 	"aergo init", "aergo clone", "aergo db create", "aergo login", "aergo bundle verify", "aergo git verify", "aergo git import", "aergo demo", "aergo serve", "aergo config", "aergo test", "aergo explain", "aergo completion", "aergo version", "aergo help",
-	"aergo node join", "aergo node leave", "aergo key new", "aergo contract new", "aergo contract get", "aergo contract fmt", "aergo store check", "aergo store attach", "aergo store take", "aergo store cache", "aergo store detach",
+	"aergo node join", "aergo node leave", "aergo key new", "aergo contract get", "aergo contract fmt", "aergo store check", "aergo store attach", "aergo store take", "aergo store cache", "aergo store detach",
 }
 
 // forward lets the daemon of the repository run the command, if there is one. dir is the value of
