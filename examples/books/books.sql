@@ -5,11 +5,11 @@
 -- make it otherwise: the two INVARIANTs below are checked after every
 -- transaction and in every merge.
 --
--- Amounts are cents. Debits are above 0, credits below: what the bank has
+-- Amounts are exact. Debits are above 0, credits below: what the bank has
 -- (assets) and spends (expenses) is above 0, what it owes (liabilities: its
 -- customers' money), its equity and its income are below 0. The sum of all
 -- balances is always 0.
-DIALECT 1;
+DIALECT 2;
 
 -- The chart of accounts, the customers' accounts among them. An account belongs
 -- to a group of the chart; a group has no postings of its own.
@@ -19,9 +19,9 @@ CREATE TABLE account (
   kind      TEXT NOT NULL CHECK (kind IN ('asset', 'liability', 'equity', 'income', 'expense')),
   parent    TEXT REFERENCES account(id),                    -- its group; NULL at the top
   holder    TEXT,                                           -- whose money it is: ag1…; NULL: the bank's own
-  overdraft INTEGER NOT NULL DEFAULT 0 CHECK (overdraft >= 0),
+  overdraft DECIMAL(18,2) NOT NULL DEFAULT 0 CHECK (overdraft >= 0),
   state     TEXT NOT NULL DEFAULT 'open' CHECK (state IN ('group', 'open', 'frozen', 'closed')),
-  balance   INTEGER NOT NULL DEFAULT 0,
+  balance   DECIMAL(18,2) NOT NULL DEFAULT 0,
   -- A customer may owe the bank what was agreed, and no more.
   CHECK (holder IS NULL OR balance <= overdraft),
   CHECK (state NOT IN ('group', 'closed') OR balance = 0)
@@ -29,10 +29,10 @@ CREATE TABLE account (
 CREATE INDEX account_parent ON account(parent);
 CREATE INDEX account_holder ON account(holder);
 
--- Months in which entries may have their day. A closed one stays closed.
+-- Months in which entries may have their day, each named by its first day. A closed one stays closed.
 CREATE TABLE period (
-  month     TEXT PRIMARY KEY CHECK (month GLOB '[0-9][0-9][0-9][0-9]-[01][0-9]'),
-  closed_at INTEGER,                                        -- ms since 1970; NULL: open
+  month     DATE PRIMARY KEY CHECK (extract(day FROM month) = 1),
+  closed_at TIMESTAMPTZ, -- NULL: open
   closed_by TEXT
 );
 
@@ -40,18 +40,18 @@ CREATE TABLE period (
 -- entry that reverses it.
 CREATE TABLE entry (
   id       TEXT PRIMARY KEY,
-  day      TEXT NOT NULL CHECK (day GLOB '[0-9][0-9][0-9][0-9]-[01][0-9]-[0-3][0-9]'),
+  day      DATE NOT NULL,
   kind     TEXT NOT NULL CHECK (kind IN ('journal', 'cash', 'transfer', 'standing', 'interest', 'reversal', 'closing')),
   text     TEXT NOT NULL DEFAULT '',
-  by       TEXT NOT NULL,                                   -- who made it, and when: @created stays as it is
-  at       INTEGER NOT NULL,                                -- when a merge brings it to another branch
+  by       TEXT NOT NULL,                                   -- who made it, and when: now() stays as it is
+  at       TIMESTAMPTZ NOT NULL,                                -- when a merge brings it to another branch
   reverses TEXT UNIQUE REFERENCES entry(id)
 );
 CREATE TABLE posting (
   entry   TEXT NOT NULL REFERENCES entry(id),
   line    INTEGER NOT NULL,
   account TEXT NOT NULL REFERENCES account(id),
-  amount  INTEGER NOT NULL CHECK (amount <> 0),
+  amount  DECIMAL(18,2) NOT NULL CHECK (amount <> 0),
   PRIMARY KEY (entry, line)
 );
 CREATE INDEX posting_account ON posting(account);
@@ -60,18 +60,18 @@ CREATE TABLE standing (
   id     TEXT PRIMARY KEY,
   payer  TEXT NOT NULL REFERENCES account(id),
   payee  TEXT NOT NULL REFERENCES account(id),
-  amount INTEGER NOT NULL CHECK (amount > 0),
+  amount DECIMAL(18,2) NOT NULL CHECK (amount > 0),
   text   TEXT NOT NULL,
   days   INTEGER NOT NULL CHECK (days BETWEEN 1 AND 366), -- between two payments
-  next   INTEGER NOT NULL,                                -- ms since 1970
+  next   INTEGER NOT NULL, -- ms since 1970, as the block's @time
   runs   INTEGER NOT NULL DEFAULT 0,
-  active INTEGER NOT NULL DEFAULT 1 CHECK (active IN (0, 1))
+  active BOOLEAN NOT NULL DEFAULT TRUE
 );
 CREATE INDEX standing_next ON standing(next);
 
 CREATE TABLE price (
   what   TEXT PRIMARY KEY CHECK (what IN ('transfer')),
-  amount INTEGER NOT NULL CHECK (amount >= 0)
+  amount DECIMAL(18,2) NOT NULL CHECK (amount >= 0)
 );
 
 -- The two laws of double entry, and one for the journal: an entry says something.
@@ -152,7 +152,7 @@ BEGIN
 END;
 
 -- An account of the bank's own, or a group.
-CREATE ACTION add_account(:id TEXT, :name TEXT, :parent TEXT, :grouping INTEGER DEFAULT FALSE) ROLE (accountant) AS
+CREATE ACTION add_account(:id TEXT, :name TEXT, :parent TEXT, :grouping BOOLEAN DEFAULT FALSE) ROLE (accountant) AS
 BEGIN
   LET :kind = (SELECT kind FROM account WHERE id = :parent AND state = 'group');
   REQUIRE :kind IS NOT NULL ELSE 'no such group: ' || :parent;
@@ -161,7 +161,7 @@ END;
 
 -- A customer's account. Who may pay from it is the holder; the teller looked at
 -- his passport.
-CREATE ACTION open(:id TEXT, :name TEXT, :holder TEXT, :overdraft INTEGER DEFAULT 0) ROLE (teller) AS
+CREATE ACTION open(:id TEXT, :name TEXT, :holder TEXT, :overdraft DECIMAL(18,2) DEFAULT 0) ROLE (teller) AS
 BEGIN
   REQUIRE length(:holder) >= 40 AND substr(:holder, 1, 3) = 'ag1' ELSE 'no account of anybody: ' || :holder;
   INSERT INTO account(id, name, kind, parent, holder, overdraft) VALUES (:id, :name, 'liability', 'deposits', :holder, :overdraft);
@@ -185,7 +185,7 @@ BEGIN
   RETURN CASE WHEN 'closed' IN (:ours, :theirs) THEN 'closed' WHEN 'frozen' IN (:ours, :theirs) THEN 'frozen' ELSE :ours END;
 END;
 
-CREATE ACTION set_price(:what TEXT, :amount INTEGER) ROLE (accountant) AS
+CREATE ACTION set_price(:what TEXT, :amount DECIMAL(18,2)) ROLE (accountant) AS
 BEGIN
   REQUIRE EXISTS (SELECT 1 FROM price WHERE what = :what) ELSE 'no such price: ' || :what;
   UPDATE price SET amount = :amount WHERE what = :what;
@@ -193,7 +193,7 @@ END;
 
 -- ---------------------------------------------------------------- periods
 
-CREATE ACTION open_period(:month TEXT) ROLE (accountant) AS
+CREATE ACTION open_period(:month DATE) ROLE (accountant) AS
 BEGIN
   REQUIRE NOT EXISTS (SELECT 1 FROM period WHERE month >= :month AND closed_at IS NOT NULL) ELSE 'the books are closed up to a later month';
   INSERT INTO period(month) VALUES (:month);
@@ -203,20 +203,20 @@ END;
 -- the retained earnings, and no entry can have a day of this month any more,
 -- made wherever. An entry that a merge brings too late is excluded, with the
 -- reason.
-CREATE ACTION close_period(:day TEXT, :entry TEXT) ROLE (accountant) RETURNS (result INTEGER) AS
+CREATE ACTION close_period(:day DATE, :entry TEXT) ROLE (accountant) RETURNS (result DECIMAL(18,2)) AS
 BEGIN
-  LET :month = substr(:day, 1, 7);
-  REQUIRE EXISTS (SELECT 1 FROM period WHERE month = :month AND closed_at IS NULL) ELSE :month || ' is not open';
+  LET :month DATE = date_trunc('month', :day);
+  REQUIRE EXISTS (SELECT 1 FROM period WHERE month = :month AND closed_at IS NULL) ELSE 'the month of ' || :day || ' is not open';
   REQUIRE NOT EXISTS (SELECT 1 FROM period WHERE month < :month AND closed_at IS NULL) ELSE 'close the months before first';
   LET :result = ifnull((SELECT sum(balance) FROM account WHERE kind IN ('income', 'expense')), 0);
   IF EXISTS (SELECT 1 FROM account WHERE kind IN ('income', 'expense') AND balance <> 0) THEN
-    INSERT INTO entry(id, day, kind, text, by, at) VALUES (:entry, :day, 'closing', 'result of ' || :month, @caller, @created);
+    INSERT INTO entry(id, day, kind, text, by, at) VALUES (:entry, :day, 'closing', 'result up to ' || :day, @caller, now());
     INSERT INTO posting
       SELECT :entry, row_number() OVER (ORDER BY id), id, -balance FROM account
       WHERE kind IN ('income', 'expense') AND balance <> 0;
     INSERT INTO posting SELECT :entry, 0, 'retained', :result WHERE :result <> 0;
   END IF;
-  UPDATE period SET closed_at = @time, closed_by = @caller WHERE month = :month;
+  UPDATE period SET closed_at = now(), closed_by = @caller WHERE month = :month;
   EMIT closed(month => :month, result => -:result);
   RETURN -:result;
 END;
@@ -224,38 +224,39 @@ END;
 -- ---------------------------------------------------------------- entries
 
 -- What every entry asks first.
-CREATE ACTION in_open_period(:day TEXT) PRIVATE READONLY AS
+CREATE ACTION in_open_period(:day DATE) PRIVATE READONLY AS
 BEGIN
-  REQUIRE EXISTS (SELECT 1 FROM period WHERE month = substr(:day, 1, 7) AND closed_at IS NULL) ELSE substr(:day, 1, 7) || ' is not open';
+  REQUIRE EXISTS (SELECT 1 FROM period WHERE month = date_trunc('month', :day) AND closed_at IS NULL) ELSE 'the month of ' || :day || ' is not open';
 END;
 
 -- Any entry of the accountant's, its lines as JSON:
--- [{"account": "cash", "amount": 500000}, {"account": "capital", "amount": -500000}]
-CREATE ACTION post(:entry TEXT, :day TEXT, :text TEXT, :lines TEXT) ROLE (accountant) AS
+-- [{"account": "cash", "amount": 5000.00}, {"account": "capital", "amount": -5000.00}]
+CREATE ACTION post(:entry TEXT, :day DATE, :text TEXT, :lines TEXT) ROLE (accountant) AS
 BEGIN
   CALL in_open_period(:day);
   REQUIRE json_valid(:lines) ELSE 'the lines are no JSON';
-  REQUIRE (SELECT sum(value ->> 'amount') FROM json_each(:lines)) = 0 ELSE 'debits and credits differ';
-  INSERT INTO entry(id, day, kind, text, by, at) VALUES (:entry, :day, 'journal', :text, @caller, @created);
-  FOR l IN (SELECT key + 1 AS line, value ->> 'account' AS account, value ->> 'amount' AS amount FROM json_each(:lines) ORDER BY key) DO
+  REQUIRE (SELECT sum(CAST(value ->> 'amount' AS DECIMAL(18,2))) FROM json_each(:lines)) = 0 ELSE 'debits and credits differ';
+  INSERT INTO entry(id, day, kind, text, by, at) VALUES (:entry, :day, 'journal', :text, @caller, now());
+  FOR l IN (SELECT key + 1 AS line, value ->> 'account' AS account, CAST(value ->> 'amount' AS DECIMAL(18,2)) AS amount
+            FROM json_each(:lines) ORDER BY key) DO
     REQUIRE EXISTS (SELECT 1 FROM account WHERE id = :l.account) ELSE 'line ' || :l.line || ': no such account: ' || ifnull(:l.account, '?');
     INSERT INTO posting VALUES (:entry, :l.line, :l.account, :l.amount);
   END FOR;
 END;
 
 -- A teller takes cash (amount above 0) or pays it out.
-CREATE ACTION cash_desk(:entry TEXT, :day TEXT, :account TEXT, :amount INTEGER, :text TEXT DEFAULT '') ROLE (teller) AS
+CREATE ACTION cash_desk(:entry TEXT, :day DATE, :account TEXT, :amount DECIMAL(18,2), :text TEXT DEFAULT '') ROLE (teller) AS
 BEGIN
   CALL in_open_period(:day);
   LET :state = (SELECT state FROM account WHERE id = :account AND holder IS NOT NULL);
   REQUIRE :state IS NOT NULL ELSE 'no such account of a customer: ' || :account;
   REQUIRE :amount > 0 OR :state = 'open' ELSE :account || ' is ' || :state;
-  INSERT INTO entry(id, day, kind, text, by, at) VALUES (:entry, :day, 'cash', :text, @caller, @created);
+  INSERT INTO entry(id, day, kind, text, by, at) VALUES (:entry, :day, 'cash', :text, @caller, now());
   INSERT INTO posting VALUES (:entry, 1, 'cash', :amount), (:entry, 2, :account, -:amount);
 END;
 
 -- A customer pays another one, and the bank its fee.
-CREATE ACTION transfer(:entry TEXT, :day TEXT, :payer TEXT, :payee TEXT, :amount INTEGER, :text TEXT DEFAULT '') PUBLIC AS
+CREATE ACTION transfer(:entry TEXT, :day DATE, :payer TEXT, :payee TEXT, :amount DECIMAL(18,2), :text TEXT DEFAULT '') PUBLIC AS
 BEGIN
   CALL in_open_period(:day);
   REQUIRE :amount > 0 ELSE 'an amount is above 0';
@@ -263,7 +264,7 @@ BEGIN
   REQUIRE EXISTS (SELECT 1 FROM account WHERE id = :payee AND holder IS NOT NULL) ELSE 'no such account of a customer: ' || :payee;
   REQUIRE (SELECT state FROM account WHERE id = :payer) = 'open' ELSE :payer || ' is frozen or closed';
   LET :fee = (SELECT amount FROM price WHERE what = 'transfer');
-  INSERT INTO entry(id, day, kind, text, by, at) VALUES (:entry, :day, 'transfer', :text, @caller, @created);
+  INSERT INTO entry(id, day, kind, text, by, at) VALUES (:entry, :day, 'transfer', :text, @caller, now());
   -- The payee first: what comes in may pay what goes out.
   INSERT INTO posting VALUES (:entry, 1, :payee, -:amount), (:entry, 2, :payer, :amount);
   IF :fee > 0 THEN
@@ -273,7 +274,7 @@ BEGIN
 END;
 
 -- Takes an entry back by one with the opposite postings, on a day of its own.
-CREATE ACTION reverse(:entry TEXT, :original TEXT, :day TEXT, :reason TEXT) ROLE (accountant) AS
+CREATE ACTION reverse(:entry TEXT, :original TEXT, :day DATE, :reason TEXT) ROLE (accountant) AS
 BEGIN
   CALL in_open_period(:day);
   LET :kind = (SELECT kind FROM entry WHERE id = :original);
@@ -281,24 +282,24 @@ BEGIN
   REQUIRE :kind NOT IN ('closing', 'reversal') ELSE 'a ' || :kind || ' is not taken back';
   REQUIRE NOT EXISTS (SELECT 1 FROM entry WHERE reverses = :original) ELSE :original || ' is reversed already';
   REQUIRE length(:reason) > 0 ELSE 'say why';
-  INSERT INTO entry VALUES (:entry, :day, 'reversal', :reason, @caller, @created, :original);
+  INSERT INTO entry VALUES (:entry, :day, 'reversal', :reason, @caller, now(), :original);
   INSERT INTO posting SELECT :entry, line, account, -amount FROM posting WHERE entry = :original;
   EMIT reversed(entry => :original, by => :entry, reason => :reason);
 END;
 
 -- Interest for a month, basis points a year, for every customer who has money:
 -- one entry with a line for each.
-CREATE ACTION pay_interest(:entry TEXT, :day TEXT, :basis_points INTEGER) ROLE (accountant) RETURNS (paid INTEGER) AS
+CREATE ACTION pay_interest(:entry TEXT, :day DATE, :basis_points INTEGER) ROLE (accountant) RETURNS (paid DECIMAL(18,2)) AS
 BEGIN
   CALL in_open_period(:day);
   REQUIRE :basis_points BETWEEN 1 AND 1000 ELSE 'between 1 and 1000 basis points a year';
-  LET :paid = 0;
+  LET :paid DECIMAL(18,2) = 0;
   LET :line = 0;
-  FOR a IN (SELECT id, -balance * :basis_points / 120000 AS amount FROM account
+  FOR a IN (SELECT id, trunc(-balance * :basis_points / 120000, 2) AS amount FROM account
             WHERE holder IS NOT NULL AND state <> 'closed' AND balance < 0 ORDER BY id) DO
     IF :a.amount > 0 THEN
       IF :line = 0 THEN
-        INSERT INTO entry(id, day, kind, text, by, at) VALUES (:entry, :day, 'interest', 'interest ' || substr(:day, 1, 7), @caller, @created);
+        INSERT INTO entry(id, day, kind, text, by, at) VALUES (:entry, :day, 'interest', 'interest up to ' || :day, @caller, now());
       END IF;
       LET :line = :line + 1;
       LET :paid = :paid + :a.amount;
@@ -312,7 +313,7 @@ END;
 
 -- ---------------------------------------------------------------- standing orders
 
-CREATE ACTION order_standing(:id TEXT, :payer TEXT, :payee TEXT, :amount INTEGER, :days INTEGER, :first INTEGER, :text TEXT DEFAULT '') PUBLIC AS
+CREATE ACTION order_standing(:id TEXT, :payer TEXT, :payee TEXT, :amount DECIMAL(18,2), :days INTEGER, :first INTEGER, :text TEXT DEFAULT '') PUBLIC AS
 BEGIN
   REQUIRE EXISTS (SELECT 1 FROM account WHERE id = :payer AND holder = @caller) ELSE 'not your account: ' || :payer;
   REQUIRE EXISTS (SELECT 1 FROM account WHERE id = :payee AND holder IS NOT NULL) ELSE 'no such account of a customer: ' || :payee;
@@ -323,13 +324,13 @@ END;
 CREATE ACTION end_standing(:id TEXT) PUBLIC AS
 BEGIN
   REQUIRE EXISTS (SELECT 1 FROM standing JOIN account ON account.id = payer WHERE standing.id = :id AND holder = @caller) ELSE 'not your standing order: ' || :id;
-  UPDATE standing SET active = 0 WHERE id = :id;
+  UPDATE standing SET active = FALSE WHERE id = :id;
 END;
 
 -- Pays what is due. Anybody may ask for it, a timer for instance: the outcome
 -- depends on the books and the block's time only. An order that cannot be paid
 -- is told by an event and waits for its next day.
-CREATE ACTION run_standing(:day TEXT) PUBLIC RETURNS (paid INTEGER, bounced INTEGER) AS
+CREATE ACTION run_standing(:day DATE) PUBLIC RETURNS (paid INTEGER, bounced INTEGER) AS
 BEGIN
   CALL in_open_period(:day);
   LET :paid = 0;
@@ -338,7 +339,7 @@ BEGIN
             WHERE active AND next <= @time ORDER BY next, id LIMIT 500) DO
     LET :entry = 'so-' || :s.id || '-' || (:s.runs + 1);
     IF EXISTS (SELECT 1 FROM account WHERE id = :s.payer AND state = 'open' AND balance + :s.amount <= overdraft) THEN
-      INSERT INTO entry(id, day, kind, text, by, at) VALUES (:entry, :day, 'standing', :s.text, @caller, @created);
+      INSERT INTO entry(id, day, kind, text, by, at) VALUES (:entry, :day, 'standing', :s.text, @caller, now());
       INSERT INTO posting VALUES (:entry, 1, :s.payee, -:s.amount), (:entry, 2, :s.payer, :s.amount);
       LET :paid = :paid + 1;
     ELSE
@@ -352,8 +353,8 @@ END;
 
 -- ---------------------------------------------------------------- for customers
 
-CREATE ACTION my_statement(:account TEXT, :since TEXT DEFAULT '') PUBLIC READONLY
-  RETURNS (day TEXT, entry TEXT, amount INTEGER, balance INTEGER, text TEXT) AS
+CREATE ACTION my_statement(:account TEXT, :since DATE DEFAULT '0001-01-01') PUBLIC READONLY
+  RETURNS (day DATE, entry TEXT, amount DECIMAL(18,2), balance DECIMAL(18,2), text TEXT) AS
 BEGIN
   REQUIRE EXISTS (SELECT 1 FROM account WHERE id = :account AND holder = @caller) ELSE 'not your account: ' || :account;
   SELECT day, entry, amount, balance, text FROM statement WHERE account = :account AND day >= :since ORDER BY day, entry, line;

@@ -5,11 +5,11 @@
 -- then anybody may carry it out. Every change of a parcel is a deed, deeds are
 -- never changed, and the invariants hold that a parcel is what its deeds say.
 --
--- Times are milliseconds since 1970, areas square metres, amounts cents.
-DIALECT 1;
+-- Times are milliseconds since 1970, and areas are square metres.
+DIALECT 2;
 
 -- Fees are paid out of a prepaid purse, another contract. Whoever proposes has
--- allowed this one to take them: purse.allow('registry', 10000).
+-- allowed this one to take them: purse.allow('registry', 100.00).
 USE purse AS purse;
 
 CREATE TABLE parcel (
@@ -45,7 +45,7 @@ CREATE TABLE lien (
   id       TEXT PRIMARY KEY,
   parcel   TEXT NOT NULL REFERENCES parcel(id),
   creditor TEXT NOT NULL,
-  amount   INTEGER NOT NULL CHECK (amount > 0),
+  amount   DECIMAL(18,2) NOT NULL CHECK (amount > 0),
   proposal TEXT NOT NULL REFERENCES proposal(id),
   at       INTEGER NOT NULL,
   released INTEGER                                          -- NULL: still there
@@ -59,7 +59,7 @@ CREATE TABLE rule (
   notaries   INTEGER NOT NULL CHECK (notaries BETWEEN 0 AND 9),
   wait       INTEGER NOT NULL CHECK (wait >= 0),                  -- days for objections, from the proposal on
   expires    INTEGER NOT NULL,                                    -- days after which it is void
-  fee        INTEGER NOT NULL CHECK (fee >= 0),                   -- cents, paid with the proposal
+  fee        DECIMAL(18,2) NOT NULL CHECK (fee >= 0),                   -- paid with the proposal
   CHECK (wait < expires)
 );
 
@@ -151,7 +151,7 @@ BEGIN
     ('register', 2, 1, 14, 90, 0), ('transfer', 2, 1, 14, 90, 0), ('divide', 2, 0, 14, 90, 0), ('lien', 1, 1, 0, 30, 0), ('release', 1, 0, 0, 30, 0);
 END;
 
-CREATE ACTION set_rule(:kind TEXT, :registrars INTEGER, :notaries INTEGER, :wait INTEGER, :expires INTEGER, :fee INTEGER DEFAULT 0) OWNER AS
+CREATE ACTION set_rule(:kind TEXT, :registrars INTEGER, :notaries INTEGER, :wait INTEGER, :expires INTEGER, :fee DECIMAL(18,2) DEFAULT 0) OWNER AS
 BEGIN
   REQUIRE EXISTS (SELECT 1 FROM rule WHERE kind = :kind) ELSE 'no such kind: ' || :kind;
   UPDATE rule SET registrars = :registrars, notaries = :notaries, wait = :wait, expires = :expires, fee = :fee WHERE kind = :kind;
@@ -176,9 +176,9 @@ END;
 
 -- What a proposal says stands in its terms, JSON:
 --   register  {"place": "Mill Lane 4", "area": 600, "owner": "ag1…"}
---   transfer  {"to": "ag1…", "price": 25000000}
+--   transfer  {"to": "ag1…", "price": 250000.00}
 --   divide    {"into": [{"id": "P1a", "area": 250}, {"id": "P1b", "area": 350}]}
---   lien      {"id": "M1", "creditor": "ag1…", "amount": 10000000}
+--   lien      {"id": "M1", "creditor": "ag1…", "amount": 100000.00}
 --   release   {"lien": "M1"}
 -- Who may propose: a notary may register, a creditor releases his lien, all else
 -- is for the owner of the parcel.
@@ -199,7 +199,7 @@ BEGIN
     REQUIRE ifnull(json_type(:terms, '$.into') = 'array', FALSE) ELSE 'a division needs into what';
     REQUIRE (SELECT sum(value ->> 'area') FROM json_each(:terms, '$.into')) = (SELECT area FROM parcel WHERE id = :parcel) ELSE 'the parts are not as large as the whole';
   ELSEIF :kind = 'lien' THEN
-    REQUIRE ifnull(length(:terms ->> 'creditor') >= 40 AND :terms ->> 'amount' > 0 AND length(:terms ->> 'id') > 0, FALSE) ELSE 'a lien needs an id, a creditor and an amount';
+    REQUIRE ifnull(length(:terms ->> 'creditor') >= 40 AND CAST(:terms ->> 'amount' AS DECIMAL) > 0 AND length(:terms ->> 'id') > 0, FALSE) ELSE 'a lien needs an id, a creditor and an amount';
   END IF;
   CALL enter(:id, :kind, :parcel, :terms, 'party');
 END;
@@ -301,7 +301,7 @@ BEGIN
       INSERT INTO deed SELECT value ->> 'id', 1, 'divide', :proposal, :owner, value ->> 'area', @time FROM json_each(:p.terms, '$.into');
       INSERT INTO deed VALUES (:p.parcel, :seq, 'divide', :proposal, :owner, 0, @time);
     ELSEIF :p.kind = 'lien' THEN
-      INSERT INTO lien(id, parcel, creditor, amount, proposal, at) VALUES (:p.terms ->> 'id', :p.parcel, :party, :p.terms ->> 'amount', :proposal, @time);
+      INSERT INTO lien(id, parcel, creditor, amount, proposal, at) VALUES (:p.terms ->> 'id', :p.parcel, :party, CAST(:p.terms ->> 'amount' AS DECIMAL), :proposal, @time);
     ELSE
       UPDATE lien SET released = @time WHERE id = :p.terms ->> 'lien';
     END IF;

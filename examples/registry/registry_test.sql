@@ -35,7 +35,7 @@ TEST 'a sale, with an objection on the way' AS
   AS nora: CALL propose_parcel('A1', 'P1', '{"place": "Mill Lane 4", "area": 600, "owner": "' || @bob || '"}');
   AS bob: CALL agree('A1'); CALL carry_out('A1');
 
-  AS bob: CALL propose('A2', 'transfer', 'P1', '{"to": "' || @eve || '", "price": 25000000}');
+  AS bob: CALL propose('A2', 'transfer', 'P1', '{"to": "' || @eve || '", "price": 250000.00}');
   AS olga: CALL object('O1', 'A2', 'my path to the mill goes over it');
   EXPECT EVENT objected(id => 'O1', proposal => 'A2', by => @olga);
   AS rita: CALL approve('A2'); AS ruth: CALL approve('A2'); AS eve: CALL agree('A2');
@@ -90,10 +90,10 @@ TEST 'a lien stays on the land until the lender releases it' AS
   GRANT registrar TO rita; GRANT notary TO nora;
   AS nora: CALL propose_parcel('A1', 'P1', '{"place": "Mill Lane 4", "area": 600, "owner": "' || @bob || '"}');
   AS bob: CALL agree('A1'); CALL carry_out('A1');
-  AS bob: CALL propose('A2', 'lien', 'P1', '{"id": "M1", "creditor": "' || @lena || '", "amount": 10000000}');
+  AS bob: CALL propose('A2', 'lien', 'P1', '{"id": "M1", "creditor": "' || @lena || '", "amount": 100000.00}');
   AS rita: CALL approve('A2'); AS nora: CALL attest('A2'); AS lena: CALL agree('A2');
   CALL carry_out('A2') RETURNS (0);
-  EXPECT SELECT liens FROM register = 10000000;
+  EXPECT SELECT liens FROM register = 100000.00;
   AS bob: CALL propose('A3', 'divide', 'P1', '{"into": [{"id": "P1a", "area": 250}, {"id": "P1b", "area": 350}]}');
   AS rita: CALL approve('A3');
   CALL carry_out('A3') FAILS 'a parcel with liens is not divided';
@@ -135,15 +135,15 @@ TEST 'approvals of two offices come together' AS
 END;
 
 TEST 'a proposal costs its fee, or is none' AS
-  CALL set_rule('register', 0, 0, 0, 90); CALL set_rule('transfer', 2, 1, 14, 90, 5000);
+  CALL set_rule('register', 0, 0, 0, 90); CALL set_rule('transfer', 2, 1, 14, 90, 49.50);
   GRANT notary TO nora;
   AS nora: CALL propose_parcel('A1', 'P1', '{"place": "Mill Lane 4", "area": 600, "owner": "' || @bob || '"}');
   AS bob: CALL agree('A1'); CALL carry_out('A1');
-  AS bob: CALL propose('A2', 'transfer', 'P1', '{"to": "' || @eve || '"}') FAILS 'registry may not take 5000';
-  CALL purse.pay_in('R1', @bob, 7000);
-  AS bob: CALL purse.allow('registry', 10000);
+  AS bob: CALL propose('A2', 'transfer', 'P1', '{"to": "' || @eve || '"}') FAILS 'registry may not take 49.50';
+  CALL purse.pay_in('R1', @bob, 70.00);
+  AS bob: CALL purse.allow('registry', 100.00);
   AS bob: CALL propose('A2', 'transfer', 'P1', '{"to": "' || @eve || '"}');
   AS bob: CALL propose('A3', 'transfer', 'P1', '{"to": "' || @joe || '"}') FAILS 'the purse is empty';
-  CALL purse.left_in(@bob) RETURNS (2000);
-  EXPECT SELECT contract, amount FROM purse.earned = ('registry', 5000);
+  CALL purse.left_in(@bob) RETURNS (20.50);
+  EXPECT SELECT contract, amount FROM purse.earned = ('registry', 49.50);
 END;
