@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
+	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
@@ -117,7 +118,13 @@ func (in Input) sameColumns(s *sqlcontract.Session, theirs *prolly.Map) error {
 		if source.Code == merged.Code {
 			continue
 		}
+		units, sourceUnits := aergosql.UnitsOf(merged.Source), aergosql.UnitsOf(source.Source)
 		for _, was := range source.Tables {
+			for _, c := range was.Columns {
+				if a, b := units.Scale(was.Name, c.Name), sourceUnits.Scale(was.Name, c.Name); in.schemas && a > 0 && b > 0 && a != b {
+					return fault.New(fault.NotMergeableByCell, joinNext, "column %s.%s.%s has different units on the two branches, so its cells cannot be compared", name, was.Name, c.Name)
+				}
+			}
 			if is := merged.TableStoredAs(was.StoredAs()); is != nil && !(in.schemas && matches(is, was) || begins(is, was)) {
 				return fault.New(fault.NotMergeableByCell, joinNext,
 					"table %s.%s has different columns on the two branches, so its rows cannot be merged by cell", name, was.Name)

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/testing/tier"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -160,6 +161,19 @@ func TestMigrationsMerge(t *testing.T) {
 			s.verify()
 		})
 	}
+}
+
+// TestUnitsOfTwoImports: each branch has created a table, and the comments give its amounts different units.
+func TestUnitsOfTwoImports(t *testing.T) {
+	t.Parallel()
+	const prices = "DIALECT 1;\nCREATE TABLE item (id INTEGER PRIMARY KEY, price INTEGER -- in 1/100\n);"
+	s := begin(t, repo.Options{Engine: 2})
+	s.branch("try")
+	s.does("main", prices)
+	s.does("try", strings.Replace(prices, "1/100", "1/1000", 1), "INSERT INTO item VALUES (1, 12500)", "INSERT INTO item (id) VALUES (2)")
+	s.wants(fault.NotMergeableByCell, second(s.Merge(ctx, s.key, "try", repo.MergeOptions{Into: "main", Consistent: true})))
+	s.excludes(s.merge("try", "main", repo.MergeOptions{}), "the comment after column item.price", "column app.item.price is in 1/100 here, not in 1/1000")
+	s.gives(s.query("main", "SELECT * FROM item"), "2|<nil>\n")
 }
 
 // TestMergedSourceKeepsTheRules: a merged deploy is checked like any other, and a conflict names the part.

@@ -57,7 +57,7 @@ var allowed = map[string]string{
 	"internal/testing/evmtest":    "internal/engine/evm internal/base/wire",
 	"internal/bft/lightclient":    "internal/bft/simplex dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire",
 	"sqlcontract":                 "internal/engine/evm internal/engine/function internal/engine/wasm internal/bft/lightclient internal/base/prolly objectstore internal/base/sign internal/engine/sqlfunc internal/engine/aergosql internal/engine/sqlite internal/base/wire internal/engine/sqltype internal/engine/sqlvalue",
-	"merge":                       "internal/engine/sqlvalue sqlcontract branch internal/base/prolly objectstore internal/base/wire",
+	"merge":                       "internal/engine/aergosql internal/engine/sqlvalue sqlcontract branch internal/base/prolly objectstore internal/base/wire",
 	"states":                      "sqlcontract branch internal/base/prolly objectstore",
 	"keys":                        "objectstore internal/base/sign",
 	"ledger":                      "states merge sqlcontract dd branch internal/base/prolly objectstore internal/base/sign internal/base/wire internal/engine/sqlvalue",

@@ -3,6 +3,7 @@ package analysis
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/aergosql"
@@ -59,6 +60,26 @@ func (d *Dependencies) ColumnDifference(now *Dependencies) string {
 		if c := contractNamed(now.contracts, use.contract); c != nil {
 			if change := use.change(c.TableStoredAs(use.StoredAs()), c); change != "" {
 				return change
+			}
+		}
+	}
+	return d.unitDifference(now)
+}
+
+// unitDifference names an INTEGER column of the call to which the comments of two versions give different units, or returns "".
+func (d *Dependencies) unitDifference(now *Dependencies) string {
+	for _, c := range d.contracts {
+		other := contractNamed(now.contracts, c.Name)
+		if other == nil || other.Code == c.Code || !strings.Contains(c.Source, aergosql.Unit(1)) {
+			continue
+		}
+		before, after := aergosql.UnitsOf(c.Source), aergosql.UnitsOf(other.Source)
+		for _, use := range d.tables {
+			for _, column := range use.Columns {
+				was, is := before.Scale(use.Name, column.Name), after.Scale(use.Name, column.Name)
+				if use.contract == c.Name && use.columns[column.StoredAs()] && was > 0 && is > 0 && was != is {
+					return fmt.Sprintf("column %s.%s.%s is %s here, not %s", c.Name, use.Name, column.Name, aergosql.Unit(is), aergosql.Unit(was))
+				}
 			}
 		}
 	}

@@ -125,6 +125,8 @@ func (m *merger) part(b, o, t *part, within string) *part {
 	switch {
 	case b != nil && o != nil && t != nil && b.table != nil && b.body != o.body && b.body != t.body:
 		return m.table(b, o, t)
+	case b == nil && ours == theirs && o.table != nil && o.body != t.body: // the comments of its columns must agree, too
+		return m.table(withoutComments(t), o, t)
 	case ours == theirs, theirs == base, ours != base && m.made(o, base, theirs):
 		if b != nil && t != nil && o != nil && o.body == b.body { // theirs has changed at most comments, blanks or the order of columns
 			return m.withComments(t, b, o)
@@ -189,6 +191,17 @@ func (m *merger) table(b, o, t *part) *part {
 	p := *o
 	p.body = join(merged.parts(), len(merged.columns)+len(merged.constraints)-1)
 	return m.withComments(&p, b, t)
+}
+
+// withoutComments returns a table with the columns of p, but without comments around it or after its columns.
+func withoutComments(p *part) *part {
+	t := *p.table
+	t.columns = slicesx.Map(t.columns, func(column *part) *part {
+		bare := *column
+		bare.trail = commaMark
+		return &bare
+	})
+	return &part{table: &t}
 }
 
 // edits describes what a side has added to a part or changed in it. Either part may be nil.

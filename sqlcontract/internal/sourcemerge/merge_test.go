@@ -60,9 +60,11 @@ func TestDifferentPartsMerge(t *testing.T) {
 	)
 	type edits = []string
 	for name, c := range map[string]struct{ ours, theirs, want edits }{
-		"two tables":            {edits{"", shelf}, edits{"", review}, edits{"", shelf + review}},
-		"two columns":           {edits{stock, stock + color}, edits{stock, stock + size}, edits{stock, stock + color + size}},
-		"the same column":       {edits{stock, stock + color + size}, edits{stock, stock + "  SIZE integer,\n"}, edits{stock, stock + color + size}},
+		"two tables":      {edits{"", shelf}, edits{"", review}, edits{"", shelf + review}},
+		"two columns":     {edits{stock, stock + color}, edits{stock, stock + size}, edits{stock, stock + color + size}},
+		"the same column": {edits{stock, stock + color + size}, edits{stock, stock + "  SIZE integer,\n"}, edits{stock, stock + color + size}},
+		"the same table": {edits{"", "CREATE TABLE t (a INTEGER, b TEXT);\n"}, edits{"", "-- Ours.\nCREATE TABLE t (b TEXT, a INTEGER);\n"},
+			edits{"", "-- Ours.\nCREATE TABLE t (a INTEGER, b TEXT);\n"}},
 		"a column and a CHECK":  {edits{stock, stock + color}, edits{"stock >= 0", "stock > 0"}, edits{stock, stock + color, "stock >= 0", "stock > 0"}},
 		"no CHECK and a column": {edits{",\n  CHECK (stock >= 0)", " -- pieces"}, edits{stock, "  stock INTEGER, size INTEGER,\n"}, edits{stock + "  CHECK (stock >= 0)", "  stock INTEGER, -- pieces\n size INTEGER"}},
 		"code and a comment":    {edits{"- 1", "- 2"}, edits{"Anybody", "Everybody", "The shop", "Our shop"}, edits{"- 1", "- 2", "Anybody", "Everybody", "The shop", "Our shop"}},
