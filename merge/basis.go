@@ -308,7 +308,7 @@ func (g *Guard) origin(block objectstore.Hash) (*origin, error) {
 // expect tells the guard from which block the last call comes, so that it searches the history of each row once. g may be nil.
 func (g *Guard) expect(last objectstore.Hash) {
 	if g != nil {
-		g.last = last
+		g.last, g.onSource = last, nil
 	}
 }
 
@@ -321,6 +321,9 @@ type rowHistory struct {
 // insertionsUpTo gives the insertions of a numbered row in the first-parent history of a block, newest first. It leaves out those that
 // the target's first-parent history shares. The list may begin with insertions of later blocks.
 func (g *Guard) insertionsUpTo(block objectstore.Hash, key string) ([]insertion, error) {
+	if may, err := g.sourceMayHave(block, key); !may || err != nil {
+		return nil, err
+	}
 	if _, cells, err := tableOfRow([]byte(key)); err != nil || !numbered(cells) {
 		return nil, err
 	}

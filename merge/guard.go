@@ -51,6 +51,9 @@ type Guard struct {
 	insertions map[string]rowHistory
 
 	histories map[string]targetHistory // see targetChanges
+
+	onSource, onTarget *insertedKeys    // nil until they are needed
+	first              objectstore.Hash // the block of the source for which onTarget was made
 }
 
 // Sources are the functions with which a Guard reads the ledger.

@@ -27,10 +27,15 @@ type unseenChanges struct {
 }
 
 // unseen reads the changes of a numbered row on the target, in the session and before it, that a viewpoint does not include.
-// The session must have been indexed.
+// The session must have been indexed. If the row was not inserted, the result may be zero.
 func (g *Guard) unseen(from viewpoint, key string) (u unseenChanges, err error) {
 	if from == (viewpoint{}) {
 		return u, nil
+	}
+	if _, here := g.inserted[key]; !here && !from.block.IsZero() {
+		if may, err := g.targetMayHave(from.block, key); !may || err != nil {
+			return u, err
+		}
 	}
 	stored, err := g.unseenInBlocks(from, key)
 	if err != nil {

@@ -389,6 +389,28 @@ func TestReusedKey(t *testing.T) {
 	}
 }
 
+// TestKeysInALongMerge: after many calls the guard has read the blocks of both branches instead of the index. It still finds a moved
+// and a reused key.
+func TestKeysInALongMerge(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	const ann, ben, remove = "CALL app.enroll('ann')", "CALL app.enroll('ben')", "CALL app.remove(1)"
+	for cause, c := range map[string]struct{ shared, site, office []string }{
+		"here that row has the key 2":    {nil, []string{ann}, []string{ben}},
+		"has given the key to a new row": {[]string{ann}, nil, []string{remove, ben}},
+	} {
+		s := begin(t, repo.Options{})
+		s.does("", append([]string{replayApp}, c.shared...)...)
+		s.branch("site")
+		s.does("main", c.office...)
+		s.does("site", c.site...)
+		s.does("site", "UPDATE app.item SET stock = 1 WHERE NOT EXISTS (SELECT 1 FROM sale WHERE id IN (7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18))", remove)
+		if _, err := s.Merge(ctx, s.key, "site", repo.MergeOptions{Into: "main"}); code(err) != sqlcontract.CodeKeyChanged || !strings.Contains(err.Error(), cause) {
+			t.Errorf("want %s, got %v", cause, err)
+		}
+	}
+}
+
 // TestKeyWithinATransaction: one transaction enrolls a customer, and then uses the number that it has seen.
 func TestKeyWithinATransaction(t *testing.T) {
 	t.Parallel()
