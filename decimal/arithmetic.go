@@ -2,10 +2,9 @@ package decimal
 
 import (
 	"errors"
+	"math/big"
 	"strconv"
 	"strings"
-
-	"github.com/cockroachdb/apd/v3"
 )
 
 var errDivisionByZero = errors.New("decimal: division by zero")
@@ -32,17 +31,17 @@ func (d Decimal) small(scale int) (n int64, ok bool) {
 }
 
 // big returns d × 10^scale. scale is at least d.Scale().
-func (d Decimal) big(scale int) *apd.BigInt {
+func (d Decimal) big(scale int) *big.Int {
 	if n, ok := d.small(scale); ok {
-		return apd.NewBigInt(n)
+		return big.NewInt(n)
 	}
 	whole, fraction, _ := strings.Cut(d.String(), ".")
-	n, _ := new(apd.BigInt).SetString(whole+fraction+strings.Repeat("0", scale-len(fraction)), 10) // these are digits
+	n, _ := new(big.Int).SetString(whole+fraction+strings.Repeat("0", scale-len(fraction)), 10) // these are digits
 	return n
 }
 
 // fromBig returns n × 10^-scale. It changes n.
-func fromBig(n *apd.BigInt, scale int) Decimal {
+func fromBig(n *big.Int, scale int) Decimal {
 	negative := n.Sign() < 0
 	return fromDigits(negative, n.Abs(n).Append(nil, 10), scale)
 }

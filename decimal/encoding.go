@@ -83,7 +83,7 @@ func (d Decimal) MarshalCBOR() ([]byte, error) {
 	if n, ok := d.small(scale); ok {
 		return appendInt(data, n), nil
 	}
-	n, major, tag := d.big(scale).MathBigInt(), byte(cborUint), byte(cborBignum)
+	n, major, tag := d.big(scale), byte(cborUint), byte(cborBignum)
 	if negative {
 		n, major, tag = n.Not(n), cborNegint, cborBignum+1
 	}
