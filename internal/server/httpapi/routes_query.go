@@ -17,7 +17,7 @@ import (
 // Query is a read-only query.
 type Query struct {
 	SQL    string            `json:"sql" doc:"one SELECT statement; write tables as contract.table" example:"SELECT stock FROM shop.item WHERE sku = ?1"`
-	Params []json.RawMessage `json:"params,omitempty" doc:"values for ?1, ?2 …: numbers, strings or null"`
+	Params []json.RawMessage `json:"params,omitempty" doc:"values for ?1, ?2 …: numbers, strings, booleans or null; a number for a DECIMAL keeps all its digits"`
 	At     string            `json:"at,omitempty" doc:"revision (default: the head of main)"`
 }
 
@@ -37,7 +37,7 @@ func queryRoutes(api huma.API) {
 	addList(api, "GET", "/query", "query-table", "Run a read-only query, with optional CSV output", answers, func(ctx context.Context, in *struct {
 		Revision
 		SQL    string   `query:"sql" required:"true" doc:"one SELECT statement; write tables as contract.table" example:"SELECT * FROM shop.item"`
-		Params []string `query:"p,explode" doc:"values for ?1, ?2 …; a whole number is bound as INTEGER, anything else as TEXT"`
+		Params []string `query:"p,explode" doc:"values for ?1, ?2 …; a whole number is bound as INTEGER, anything else as a text, which is converted if the parameter is a DECIMAL, a DATE or the like"`
 		Format string   `query:"format" enum:"json,csv" doc:"response format (default: chosen by the Accept header)"`
 		Raw    bool     `query:"raw" doc:"in CSV, do not add an apostrophe before text that a spreadsheet would run as a formula"`
 		Accept string   `header:"Accept" hidden:"true"`
@@ -57,25 +57,27 @@ func queryRoutes(api huma.API) {
 	})
 }
 
-// value reads a parameter: a whole number as an INTEGER, a text, or null.
+// value reads a parameter. A number that is no INTEGER stays a json.Number, because only the query knows if it is a DECIMAL.
 func value(raw json.RawMessage) (v any, err error) {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.UseNumber()
-	err = d.Decode(&v)
-	if n, ok := v.(json.Number); ok {
-		if v, err = n.Int64(); err != nil && !strings.ContainsAny(n.String(), ".eE") {
-			return nil, fault.New(fault.InvalidArgument, "Pass it as a text.", "the parameter %s does not fit an INTEGER of 64 bits", raw)
-		} else if err != nil {
-			v, err = n.Float64()
-		}
-	}
-	if err == nil {
-		switch v.(type) {
-		case nil, int64, float64, string:
+	if err = d.Decode(&v); err == nil {
+		switch x := v.(type) {
+		case json.Number:
+			if n, err := x.Int64(); err == nil {
+				return n, nil
+			}
+			if !strings.ContainsAny(x.String(), ".eE") {
+				return nil, fault.New(fault.InvalidArgument, "Pass it as a text.", "the parameter %s does not fit an INTEGER of 64 bits", raw)
+			}
+			if _, err := x.Float64(); err == nil {
+				return x, nil
+			}
+		case nil, bool, string:
 			return v, nil
 		}
 	}
-	return nil, fault.New(fault.InvalidArgument, "A parameter is a number, a text or null.", "%s cannot be a parameter of a query", raw)
+	return nil, fault.New(fault.InvalidArgument, "A parameter is a number, a text, a boolean or null.", "%s cannot be a parameter of a query", raw)
 }
 
 // query writes the rows of a query, with csv or, if that is nil, as JSON.
@@ -103,7 +105,7 @@ func (l *list) query(ctx context.Context, sql, at string, params []any, csv func
 		}{jsonview.ID(block), columns}, "rows")
 	}
 	for err == nil && rows.Next() {
-		err = row(rows.Values())
+		err = row(jsonview.Values(rows))
 	}
 	if err != nil {
 		return err

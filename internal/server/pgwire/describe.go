@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/engine/sqltype"
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
+	"github.com/aergo-git/aergo-git/internal/server/sqlsession"
 )
 
 // translation is a statement in SQLite's dialect, with its types and the values of its parameters.
@@ -49,7 +50,7 @@ func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Descriptio
 	if err != nil {
 		return d, err
 	}
-	schema := &ledgerSchema{ledger: c.view.Ledger(), revision: c.revision(), present: has.list}
+	schema := sqlsession.NewLedgerSchema(c.view.Ledger(), c.revision(), has.list)
 	d, err = sqltype.Describe(sql, params, schema)
 	if e, ok := errors.AsType[*sqltype.Error](err); ok {
 		if wrong, is := errors.AsType[*sqlvalue.Error](e); is {
@@ -59,7 +60,7 @@ func (c *session) infer(w wordList, params []sqltype.Type) (d sqltype.Descriptio
 			return d, err
 		}
 	}
-	if err = cmp.Or(schema.err, err); err != nil {
+	if err = cmp.Or(schema.Err(), err); err != nil {
 		return d, cmp.Or(c.invalid(w, d), err)
 	}
 	return d, nil
