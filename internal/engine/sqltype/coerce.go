@@ -293,7 +293,9 @@ func (b *binder) against(v, other value) value {
 	}
 	for _, e := range v.open {
 		if e.kind == paramExpr {
-			b.params[e.number-1].needed = true
+			if b.describing {
+				b.params[e.number-1].needed = true
+			}
 		} else if b.spend(len(e.text)) && isNumber(e.text) {
 			b.differs(Ambiguous, fmt.Sprintf("'%.40s' can be a number or a text, because the type of what it is compared with is not known%s", e.text, b.near(v, other)),
 				"Cast the other side: CAST(… AS bigint), or CAST(… AS text).")
