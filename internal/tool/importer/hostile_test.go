@@ -30,7 +30,7 @@ func TestHostileCSV(t *testing.T) {
 		"a\n\"x\"y\n":                       "line 2 of x.csv: text follows the closing quote",
 		"a\n" + strings.Repeat("x", 64<<10): "line 2 of x.csv: a has 65536 bytes",
 		"a,b\n" + strings.Repeat("x", 40<<10) + "," + strings.Repeat("y", 40<<10): "line 2 of x.csv: the row has",
-		"a\n\"" + strings.Repeat("x\n", 2<<20):                                    "perhaps a quote is not closed",
+		"a\n\"" + strings.Repeat("x\n", 2<<20):                                    "line 2 of x.csv: a quote is not closed",
 		" id | name\n----+------\n  1 | a\n":                                      "is formatted text with drawn borders",
 		"| id |\n|----|\n| 1 |\n":                                                 "is formatted text with drawn borders",
 		"+----+\n| id |\n+----+\n|  1 |\n":                                        "is formatted text with drawn borders",

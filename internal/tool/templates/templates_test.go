@@ -1,0 +1,41 @@
+package templates_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/aergo-git/aergo-git/internal/testing/tier"
+	"github.com/aergo-git/aergo-git/internal/tool/contracttest"
+	"github.com/aergo-git/aergo-git/internal/tool/templates"
+)
+
+// TestLatest: each template passes its tests in the dialect in which a new ledger gets it.
+func TestLatest(t *testing.T) {
+	tier.Slow(t)
+	files := fstest.MapFS{}
+	for _, name := range templates.Names {
+		for _, file := range []string{name + ".sql", name + contracttest.Suffix} {
+			text, err := templates.Files.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			files[file] = &fstest.MapFile{Data: []byte(templates.Latest(string(text)))}
+		}
+	}
+	for _, name := range templates.Names {
+		if !strings.Contains(string(files[name+".sql"].Data), "\nDIALECT 2;") {
+			t.Errorf("%s is not in dialect 2", name)
+		}
+		f := contracttest.Run(context.Background(), files, name+contracttest.Suffix, contracttest.Options{})
+		if f.Err != nil {
+			t.Errorf("%s: %v", name, f.Err)
+		}
+		for _, x := range f.Tests {
+			if x.Err != nil {
+				t.Errorf("%s: %v", name, x.Err)
+			}
+		}
+	}
+}
