@@ -229,6 +229,8 @@ func (n *clientSession) mayAccess(path string, changes bool) bool {
 		switch {
 		case path == w, path == w+".refused", path == w+".sig":
 			return true
+		case n.Command == "aergo contract new" && !changes && (path == w+".sql" || path == w+"_test.sql" || path == n.path("coin.sql")):
+			return true // the contract and its tests, which may need the coin
 		case n.Command == "aergo put" && !changes && isInside(w, path):
 			return true // with -r
 		case n.Command == "aergo get" && n.mayCreate(w, path):
