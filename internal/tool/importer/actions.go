@@ -73,13 +73,12 @@ func list(indent int, text string, columns []Column) string {
 	at := 0
 	for i, c := range columns {
 		cell, optional, ifGiven := fmt.Sprintf("value ->> %d", i), " DEFAULT NULL", " DEFAULT NULL"
-		kind := c.kind() // without the column's limits, which can then be widened
-		switch kind {
+		switch kind := c.kind(); kind {
 		case sqlvalue.Integer, sqlvalue.Text:
 		case sqlvalue.Blob:
 			cell = "unhex(" + cell + ")"
 		default:
-			cell = fmt.Sprintf("CAST(%s AS %s)", cell, kind)
+			cell = fmt.Sprintf("CAST(%s AS %s)", cell, kind) // without the limits of the column, which may be widened
 		}
 		if c.inKey || c.NotNull {
 			optional = ""
@@ -87,7 +86,7 @@ func list(indent int, text string, columns []Column) string {
 		if c.inKey {
 			ifGiven = ""
 		}
-		s := strings.NewReplacer(":NAME", ":"+c.Name, "NAME", aergosql.Name(c.Name), "TYPE", kind.String(), "CELL", cell, " OPTIONAL", optional, " IFGIVEN", ifGiven).Replace(text)
+		s := strings.NewReplacer(":NAME", ":"+c.Name, "NAME", aergosql.Name(c.Name), "TYPE", c.Type, "CELL", cell, " OPTIONAL", optional, " IFGIVEN", ifGiven).Replace(text)
 		switch {
 		case i > 0 && at+len(s) > 100:
 			b.WriteString(",\n" + strings.Repeat(" ", indent))

@@ -169,6 +169,9 @@ func TestLaterFilesWidenColumns(t *testing.T) {
 	if got := query(t, r, "SELECT amount, n FROM file.file WHERE id = 1"); got != "0.75 1.5" {
 		t.Errorf("the actions were not widened: %s", got)
 	}
+	if _, err := r.Call(context.Background(), o.Key, repo.Call{Contract: "file", Action: "add_file", Args: map[string]any{"id": 9, "amount": "0.755"}}); err == nil {
+		t.Error("add_file has rounded an amount")
+	}
 	if _, err := r.Verify(context.Background(), audit.Options{Full: true}); err != nil {
 		t.Error(err)
 	}

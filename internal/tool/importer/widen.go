@@ -110,9 +110,10 @@ func (w *Widening) plan(ctx context.Context, r *repo.Repository, branch, contrac
 	return w.Plan.Forbidden()
 }
 
-// widenActions lets the actions that an import has drafted take the column as a DECIMAL without limits, so that they round nothing.
+// widenActions lets the actions that an import has drafted take all values of the new type.
 func (x widenedColumn) widenActions(source string) (string, error) {
-	param, place := ":"+x.table.Columns[x.place].Name, strconv.Itoa(x.place)
+	col := x.table.Columns[x.place]
+	param, place := ":"+col.Name, strconv.Itoa(x.place)
 	e := &sourceEditor{source: source, tokens: aergosql.Split(source)}
 	verb := "" // of the drafted action that has the token
 	for i := 0; i < len(e.tokens); i++ {
@@ -125,7 +126,7 @@ func (x widenedColumn) widenActions(source string) (string, error) {
 		case verb == "":
 		case verb != "load":
 			if e.is(i, param) && e.isNumberType(i+1) {
-				e.replace(i+1, e.typeEnd(i+1), "DECIMAL")
+				e.replace(i+1, e.typeEnd(i+1), col.Type)
 			}
 		case e.is(i, "value", "->>", place, "as") && e.isNumberType(i+4):
 			e.replace(i+4, e.typeEnd(i+4), "DECIMAL")
