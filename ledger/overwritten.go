@@ -160,11 +160,8 @@ func (r *Ledger) sum(rec branch.MergeRecord, d RowDiff) (bool, error) {
 		return false, err
 	}
 	at := len(d.Key)
-	base, ok1 := sqlvalue.Exact(known[0][d.Columns[at]])
-	theirs, ok2 := sqlvalue.Exact(known[1][d.Columns[at]])
-	old, ok3 := sqlvalue.Exact(d.Old[at])
-	merged, ok4 := sqlvalue.Exact(d.New[at])
-	return ok1 && ok2 && ok3 && ok4 && merged.Sub(old).Cmp(theirs.Sub(base)) == 0, nil
+	same, _ := sqlvalue.SameDifference(known[0][d.Columns[at]], known[1][d.Columns[at]], d.Old[at], d.New[at])
+	return same, nil
 }
 
 // OverwrittenByCell is Overwritten for a merge by cell. tables returns the tables in force on the
