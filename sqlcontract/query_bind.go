@@ -66,7 +66,8 @@ func (s *querySchema) relation(on querySource, contract, name, revision string) 
 func (s *querySchema) Routine(_, name string) *sqltype.Routine {
 	for _, f := range s.functions {
 		if f.Schema == "" && f.Name == name {
-			return &sqltype.Routine{Params: ir.TypedColumns(f.Params), Results: ir.TypedColumns(f.Columns)}
+			keyed := slices.ContainsFunc(f.Params, func(p Param) bool { return p.Type == "" }) // such parameters take the key of a row
+			return &sqltype.Routine{Params: ir.TypedColumns(f.Params), Results: ir.TypedColumns(f.Columns), Keyed: keyed}
 		}
 	}
 	return nil

@@ -121,10 +121,10 @@ func (f *functionTable) BestIndex(info *sqlite.IndexInfo) error {
 	var plan []rune
 	for i := range info.Constraints {
 		k := &info.Constraints[i]
-		if k.Op != sqlite.EQ || k.Column < 0 || k.Collation != "" && k.Collation != "BINARY" {
+		argument := k.Column >= len(f.Columns) // its collation does not matter, and a DECIMAL brings one
+		if k.Op != sqlite.EQ || k.Column < 0 || !argument && k.Collation != "" && k.Collation != "BINARY" {
 			continue
 		}
-		argument := k.Column >= len(f.Columns)
 		if !argument && !slices.Contains(f.Lookups, f.Columns[k.Column].Name) || slices.Contains(plan, rune('A'+k.Column)) {
 			continue
 		}

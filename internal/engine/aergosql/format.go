@@ -286,7 +286,7 @@ type outLine struct {
 	empty      bool
 	indent     int
 	from, to   int
-	name, kind int // widths of the first two tokens of a column; 0 keeps the author's blanks
+	name, kind int // widths of the name and the type of a column; 0 keeps the author's blanks
 	text       string
 	comment    string
 	column     int // where the comment begins
@@ -295,6 +295,10 @@ type outLine struct {
 func (f *formatter) print(l *outLine) {
 	var b strings.Builder
 	b.WriteString(strings.Repeat(" ", l.indent))
+	var typeEnd, typeWidth int
+	if l.kind > 0 {
+		typeEnd, typeWidth = f.columnType(*l)
+	}
 	for i := l.from; i < l.to; i++ {
 		x := f.list[i]
 		if i > l.from && f.spaced(i) {
@@ -306,8 +310,8 @@ func (f *formatter) print(l *outLine) {
 		switch {
 		case i == l.from && l.name > 0:
 			b.WriteString(x.text + strings.Repeat(" ", l.name-utf8.RuneCountInString(x.text)))
-		case i == l.from+1 && l.kind > 0:
-			b.WriteString(x.text + strings.Repeat(" ", max(0, l.kind-len(x.text))))
+		case i == typeEnd-1 && l.kind > 0:
+			b.WriteString(x.text + strings.Repeat(" ", max(0, l.kind-typeWidth)))
 		default:
 			b.WriteString(x.text)
 		}
@@ -323,6 +327,8 @@ func (f *formatter) spaced(i int) bool {
 		return x.blank || x.comment && strings.HasPrefix(x.text, "--")
 	case x.kind == Op && (x.text == "," || x.text == ";" || x.text == ")"), p.kind == Op && p.text == "(":
 		return false
+	case p.kind == Op && p.text == "," && i >= 4 && f.list[i-3].text == "(" && (f.list[i-4].upper == "DECIMAL" || f.list[i-4].upper == "NUMERIC"):
+		return x.blank // DECIMAL(12,2)
 	case p.kind == Op && p.text == ",", p.kind == Op && p.text == ";":
 		return true
 	case x.text == "." && named(p), p.text == "." && named(x) && i > 1 && named(f.list[i-2]):
@@ -374,14 +380,15 @@ func (f *formatter) align(lines []outLine) {
 		for _, g := range group {
 			l := lines[g]
 			name = max(name, utf8.RuneCountInString(f.list[l.from].text))
-			kind = max(kind, len(f.list[l.from+1].text))
-			if l.to > l.from+2 && f.list[l.from+2].text != "," {
-				at := f.list[l.from+2].column
+			end, width := f.columnType(l)
+			kind = max(kind, width)
+			if l.to > end && f.list[end].text != "," {
+				at := f.list[end].column
 				if third < 0 {
 					third = at
 				}
 				padded = padded && at == third
-				lengths[len(f.list[l.from+1].text)] = true
+				lengths[width] = true
 			}
 		}
 		for _, g := range group {
@@ -390,6 +397,18 @@ func (f *formatter) align(lines []outLine) {
 			}
 		}
 	}
+}
+
+// columnType returns the index after the type of the column that a line declares, and the width of the type. The type includes
+// its numbers, as in DECIMAL(12,2).
+func (f *formatter) columnType(l outLine) (end, width int) {
+	end, width = l.from+2, len(f.list[l.from+1].text)
+	for ; end < l.to && (f.list[end].paren > 1 || f.list[end-1].paren > 1 || end == l.from+2 && f.list[end].text == "("); end++ {
+		if width += len(f.list[end].text); f.spaced(end) {
+			width++
+		}
+	}
+	return end, width
 }
 
 // column tells whether a line begins with the name and type of a table's column.
@@ -408,14 +427,20 @@ func (f *formatter) column(l outLine) bool {
 	return f.list[l.from+1].kind == Word
 }
 
+// before returns the index of the token before i, comments skipped, or -1.
+func (f *formatter) before(i int) int {
+	for i--; i >= 0 && f.list[i].comment; {
+		i--
+	}
+	return max(i, -1)
+}
+
 // previous returns the text of the token before i.
 func (f *formatter) previous(i int) string {
-	for i--; i >= 0; i-- {
-		if !f.list[i].comment {
-			return f.list[i].text
-		}
+	if i = f.before(i); i < 0 {
+		return ""
 	}
-	return ""
+	return f.list[i].text
 }
 
 // comments aligns the comments at the ends of a table's lines. If the author aligned them and there

@@ -97,6 +97,21 @@ BEGIN SELECT id FROM t; END;
 	}
 }
 
+func TestFormatTypes(t *testing.T) {
+	const want = `DIALECT 2;
+CREATE TABLE bill (
+  date    DATE          NOT NULL REFERENCES date,
+  "Total" DECIMAL(12,2) DEFAULT 0.50,
+  code    VARCHAR(3)    CHECK (code::date IS NULL)
+);
+CREATE ACTION pay(:n DECIMAL(12, 2), :on DATE) PUBLIC RETURNS (time TIME) AS BEGIN SELECT :on::date time; END;
+`
+	in := strings.NewReplacer("DATE", "date", "DECIMAL", "decimal", "VARCHAR", "varchar", "TIME", "time").Replace(want)
+	if got, err := aergosql.Format("x.sql", in); err != nil || got != want {
+		t.Errorf("%s%v", got, err)
+	}
+}
+
 // FuzzFormat does not compile, which is slow; TestFormatShuffled does.
 func FuzzFormat(f *testing.F) {
 	for _, file := range written(f) {

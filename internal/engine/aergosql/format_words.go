@@ -57,6 +57,9 @@ func (f *formatter) keyword(i int, p *lexeme, head string, returns bool) bool {
 		return p.start && p.upper == "MERGE"
 	case "INTEGER", "TEXT", "BLOB", "FILE":
 		return p.kind == Variable || x.table && x.paren == 1 && named(*p) || returns && x.paren == 1
+	case "BOOLEAN", "REAL", "DECIMAL", "NUMERIC", "DATE", "TIME", "TIMESTAMP", "TIMESTAMPTZ", "INTERVAL", "UUID", "JSON", "JSONB", "VARCHAR": // also usual names
+		declares, beforeName := x.table || head == "CREATE ACTION" || head == "CREATE FUNCTION", f.previous(f.before(i))
+		return declares && x.paren == 1 && (named(*p) && !p.word || p.kind == Variable) && (beforeName == "(" || beforeName == ",")
 	case "PUBLIC", "OWNER", "PRIVATE", "ROLE", "READONLY", "CONSTRUCTOR", "RETURNS":
 		return head == "CREATE ACTION" && x.paren == 0
 	case "LEDGER":

@@ -13,8 +13,32 @@ import (
 // isPlain tells whether any SQLite can run the SQL of an object: it names none of the functions and collations of dialect 2.
 func isPlain(c *sqlcontract.Contract, o sqlcontract.Object) bool {
 	return c.Dialect == 1 || !slices.ContainsFunc(aergosql.Split(o.SQL), func(t aergosql.Token) bool {
-		return t.Kind == aergosql.Word && strings.HasPrefix(o.SQL[t.Start:t.End], "aergo_")
+		return t.Kind != aergosql.String && strings.HasPrefix(aergosql.NameOf(o.SQL[t.Start:t.End]), "aergo_")
 	})
+}
+
+// unfit returns the views and triggers that would fail or give other results in the export. They use a function of dialect 2, a
+// column that SQLite would compare as a text, or another such view.
+func unfit(c *sqlcontract.Contract) map[string]bool {
+	found, reason := map[string]bool{}, map[string]bool{}
+	for _, t := range c.Tables {
+		for _, column := range t.Columns {
+			if sqlvalue.Of(column.Type).Kind.Collation() != "" {
+				reason[aergosql.Fold(column.Name)] = true
+			}
+		}
+	}
+	for more := c.Dialect > 1; more; {
+		more = false
+		for _, o := range c.Schema {
+			if (o.Type == "view" || o.Type == "trigger") && !found[o.Name] && (!isPlain(c, o) || slices.ContainsFunc(aergosql.Split(o.SQL), func(t aergosql.Token) bool {
+				return reason[aergosql.NameOf(o.SQL[t.Start:t.End])]
+			})) {
+				found[o.Name], reason[aergosql.Fold(o.Name)], more = true, true, true
+			}
+		}
+	}
+	return found
 }
 
 // needsPlainTable tells whether the SQL of a table in the ledger is not fit for an export: it is not plain, or does not say the types.
@@ -31,13 +55,13 @@ func plainSchema(c *sqlcontract.Contract) (objects []sqlcontract.Object, copied 
 	for _, t := range c.ABI().Tables {
 		references[t.Name] = t.References
 	}
-	copied = map[string]bool{}
+	copied, left := map[string]bool{}, unfit(c)
 	for _, o := range c.Schema {
 		switch {
 		case needsPlainTable(c, o):
 			t := c.Table(o.Name)
 			o.SQL, copied[t.Name] = plainTable(t, references[t.Name], units), true
-		case !isPlain(c, o):
+		case o.Type != "table" && (left[o.Name] || !isPlain(c, o)):
 			omitted = append(omitted, o.Type+" "+c.Name+"."+o.Name)
 			continue
 		}
