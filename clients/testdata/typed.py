@@ -15,7 +15,7 @@ bill = {
     "at": datetime(2026, 3, 1, 12, 0, 0, 500000, timezone(timedelta(hours=9))), "term": -timedelta(days=1, seconds=1),
     "id": UUID("a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"),
 }
-for name, value in (("total", 12.5), ("total", Decimal("NaN")), ("weight", float("inf")), ("due", bill["at"]), ("at", datetime(2026, 3, 1))):
+for name, value in (("total", 12.5), ("total", Decimal("NaN")), ("weight", float("inf")), ("due", bill["at"]), ("at", bill["at"].replace(tzinfo=None))):
     with unittest.TestCase().assertRaisesRegex((TypeError, ValueError), "argument " + name):
         shop.call("shop.add", {**bill, name: value})
 shop.call("shop.add", bill)
