@@ -181,6 +181,8 @@ func (m *schemaModel) bill(b modelBranch) {
 func (m *schemaModel) step() {
 	b := m.on(oneOf(m.rng, modelBranches))
 	switch n := m.rng.IntN(20); {
+	case len(b.columns) == 0: // two branches have each dropped another one
+		m.run(b.name, "ALTER TABLE "+b.invoices.Name+" ADD COLUMN a INTEGER")
 	case n < 4:
 		m.bill(b)
 	case n < 7:
