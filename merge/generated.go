@@ -38,7 +38,7 @@ func generatedRows(versions []sqlcontract.ContractVersion, reserved sqlcontract.
 			setCounts(list[from:], count)
 			last, from, count = table, len(list), 0
 		}
-		if is, err := reserved.Generated(versions, c.Key, func(text string) bool { return texts[text] }); err != nil {
+		if is, err := sqlcontract.KeyIsGenerated(reserved, versions, c.Key, func(text string) bool { return texts[text] }); err != nil {
 			return nil, err
 		} else if is {
 			list = append(list, sqlcontract.NewRow{Key: c.Key, Index: count, Value: crc32.ChecksumIEEE(c.New)})
@@ -63,7 +63,7 @@ func drewKey(versions []sqlcontract.ContractVersion, in insertion) (bool, error)
 	if err != nil {
 		return false, err
 	}
-	return reserved.Generated(versions, in.row.Key, func(string) bool { return true })
+	return sqlcontract.KeyIsGenerated(reserved, versions, in.row.Key, func(string) bool { return true })
 }
 
 func setCounts(rows []sqlcontract.NewRow, count int) {

@@ -168,9 +168,9 @@ func (t *Transaction) tryReserving(d *draft, q sqlcontract.Request, more bool) (
 			return 0, err
 		}
 		if w.State, err = d.r.ledger.HeadState(d.record.ID); err == nil {
-			tried[s.SequenceName], err = d.r.cursors.Next(w, s)
+			tried[s.Name], err = d.r.cursors.Next(w, s)
 		}
-		return tried[s.SequenceName], err
+		return tried[s.Name], err
 	})
 	defer stop()
 	if receipt, answer, err = d.Session().Try(q, more); err != nil || receipt.Status != sqlcontract.StatusOK || !trial.Generated() {
@@ -178,7 +178,7 @@ func (t *Transaction) tryReserving(d *draft, q sqlcontract.Request, more bool) (
 	}
 	t.reservation = q.Reservation
 	for _, need := range trial.Needs() {
-		if tried[need.SequenceName] == 0 {
+		if tried[need.Name] == 0 {
 			t.unreserved = true
 			break
 		}
@@ -188,7 +188,7 @@ func (t *Transaction) tryReserving(d *draft, q sqlcontract.Request, more bool) (
 		}
 		with, fits := t.reservation.With(span)
 		t.reservation, t.unreserved = with, t.unreserved || !fits || span.Count == 0
-		again = again || t.unreserved || span.First != tried[need.SequenceName]
+		again = again || t.unreserved || span.First != tried[need.Name]
 	}
 	return receipt, answer, again, nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/engine/sqlvalue"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/compiler"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/ir"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/sequence"
 )
 
 // querySchema shows the state of a query to the binder.
@@ -95,7 +96,7 @@ func (o *opening) bind(functions []TableFunction, args []any) error {
 		UUID: func(string) (any, error) {
 			var random [16]byte
 			_, err := rand.Read(random[:])
-			return formatUUID(random), err
+			return sequence.FormatUUID(random), err
 		},
 	}))
 }

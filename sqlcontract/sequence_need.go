@@ -8,15 +8,11 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract/internal/analysis"
+	"github.com/aergo-git/aergo-git/sqlcontract/internal/sequence"
 )
 
 // KeyNeed is what a call does with a sequence.
-type KeyNeed struct {
-	Sequence
-	Count    int64 // the number of keys that it generates
-	From     int64 // if it is not zero, a trial has found the key before it taken
-	Explicit bool  // it may store keys of its own choice in the column
-}
+type KeyNeed = sequence.Need
 
 // KeyNeeds tells a signer which keys to reserve for a call.
 type KeyNeeds struct {
@@ -79,7 +75,7 @@ func (e *Engine) KeysNeeded(state objectstore.Hash, c *Contract, q Request) (nee
 	}
 	for _, draw := range d.Columns {
 		need := KeyNeed{Count: draw.Count, Explicit: draw.Explicit}
-		need.Sequence, _ = sequenceOf(c, draw.Table, draw.Column)
+		need.Sequence, _ = sequence.Of(c, draw.Table, draw.Column)
 		needs.Trial = needs.Trial || need.Explicit && need.Count > 0 // a generated key must avoid the explicit ones
 		needs.Sequences = append(needs.Sequences, need)
 	}
@@ -115,7 +111,7 @@ func (e *Engine) followCalls(state objectstore.Hash, calls []analysis.Callee, ne
 // KeyTrial counts the keys that a transaction generates beyond its reservation, see Session.CountKeys.
 type KeyTrial struct {
 	next  func(Sequence) (int64, error)
-	draws *draws // of the last run
+	draws *sequence.Draws // of the last run
 }
 
 // CountKeys makes the following transactions of the session, until stop is called, generate the keys that their reservation lacks by
@@ -135,14 +131,9 @@ func (s *Session) CountKeys(next func(Sequence) (int64, error)) (trial *KeyTrial
 func (t *KeyTrial) Generated() bool { return t.draws != nil }
 
 // Needs returns the keys that the transaction's reservation lacks.
-func (t *KeyTrial) Needs() (list []KeyNeed) {
+func (t *KeyTrial) Needs() []KeyNeed {
 	if t.draws == nil {
 		return nil
 	}
-	for _, d := range t.draws.sequences {
-		if d.lacking.Count > 0 {
-			list = append(list, d.lacking)
-		}
-	}
-	return list
+	return t.draws.Lacking()
 }

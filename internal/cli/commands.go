@@ -22,8 +22,8 @@ func (a *app) commands() []*ucli.Command {
 		a.explainCommand(), a.configCommand(), a.completionCommand(), a.versionCommand(), a.helpCommand(),
 	}
 	for _, c := range verbs {
-		a.addMessageFlag(c)
 		a.prepare("aergo", c)
+		cmdline.AddMessageFlag(c, &a.message)
 	}
 	return verbs
 }

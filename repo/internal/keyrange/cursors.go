@@ -91,7 +91,7 @@ func indexKey(branch objectstore.Hash, s sqlcontract.SequenceName) string {
 
 // load returns a writer's cursor, which counts as changed from now on.
 func (c *Cursors) load(w Writer, s sqlcontract.Sequence) (*cursor, error) {
-	key := indexKey(w.Branch, s.SequenceName)
+	key := indexKey(w.Branch, s.Name)
 	at := c.cursors[key]
 	if at == nil {
 		at = &cursor{}

@@ -1,4 +1,4 @@
-package cli
+package cmdline
 
 import (
 	"slices"
@@ -12,11 +12,11 @@ import (
 // explained are the commands that sign a transaction, a merge or a change of rights, and so take a message.
 var explained = strings.Fields(`call sql deploy import send put rm merge resolve pull revert cherry-pick rebase grant revoke visibility erase`)
 
-// addMessageFlag gives --message to a command that takes it. The repository that the command opens signs the message.
-func (a *app) addMessageFlag(c *ucli.Command) {
+// AddMessageFlag gives --message to a command that takes it. The flag stores its value in message.
+func AddMessageFlag(c *ucli.Command, message *string) {
 	if slices.Contains(explained, c.Name) {
 		c.Flags = append(c.Flags, &ucli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "add the message `TEXT`", Action: func(_ *ucli.Context, text string) error {
-			a.message = text
+			*message = text
 			return wire.CheckMessage(text)
 		}})
 	}
